@@ -7,8 +7,6 @@ import (
 	"net/http"
 	"sync/atomic"
 	"time"
-
-	"fletch/storage/object/retry"
 )
 
 const (
@@ -68,7 +66,7 @@ func (h *hedges) roundTrip(r *http.Request, send func(*http.Request) (*http.Resp
 		}
 		switch response, err := send(r.WithContext(second)); {
 		case err != nil:
-		case retry.IsTransientStatus(response.StatusCode) || decided.Swap(true):
+		case response.StatusCode >= http.StatusBadRequest || decided.Swap(true): // the first request may still succeed
 			response.Body.Close() //nolint:errcheck // nothing was read
 		default:
 			cancelFirst(nil)

@@ -35,6 +35,7 @@ func TestHedge(t *testing.T) {
 		"never answered": {http.MethodGet, time.Hour, 30 * ms, 200, "2", 1030 * ms, 2},
 		"first wins":     {http.MethodGet, 1500 * ms, time.Hour, 200, "1", 1500 * ms, 2},
 		"second fails":   {http.MethodGet, 1500 * ms, 0, 500, "1", 1500 * ms, 2},
+		"second denied":  {http.MethodGet, 1500 * ms, 0, 403, "1", 1500 * ms, 2},
 		"write":          {http.MethodPut, 30 * time.Second, 0, 200, "1", 30 * time.Second, 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -15,6 +15,8 @@ const (
 	successesPerStep = 16
 	// maxQueued is how long a request waits for its turn. Then it is sent anyway, so that a store that has gone silent fails it in time.
 	maxQueued = 20 * time.Second
+	// limitLifetime is how long a limit lasts after it was halved. One that was set in a quiet moment says little about a later burst.
+	limitLifetime = 10 * time.Second
 )
 
 // throttle limits the requests in flight once a host has said to slow down. The limit is halved at most once in a round trip, and grows again
@@ -25,7 +27,8 @@ type throttle struct {
 	inFlight  int
 	successes int
 	halvings  int
-	queue     []chan struct{} // leave closes each when it is its turn
+	halved    time.Time
+	queue     []chan struct{} // admitLocked closes each when it is its turn
 }
 
 // turn is the state of a throttle when it let a request pass.
@@ -38,6 +41,10 @@ type turn struct {
 func (t *throttle) enter(ctx context.Context) turn {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if t.limit > 0 && time.Since(t.halved) > limitLifetime {
+		t.limit = 0
+		t.admitLocked()
+	}
 	if t.limit == 0 || t.inFlight < t.limit {
 		t.inFlight++
 		return turn{t.halvings, t.limit > 0 && 2*t.inFlight > t.limit}
@@ -66,14 +73,19 @@ func (t *throttle) leave(began turn, response *http.Response) {
 	case response == nil:
 	case response.StatusCode == http.StatusTooManyRequests || response.StatusCode == http.StatusServiceUnavailable:
 		if began.halvings == t.halvings { // earlier requests were sent under the previous limit
-			t.limit, t.halvings = max(t.inFlight/2, minInFlight), t.halvings+1
+			t.limit, t.halvings, t.halved = max(t.inFlight/2, minInFlight), t.halvings+1, time.Now()
 		}
 	case t.limit > 0:
 		if t.successes++; t.successes%successesPerStep == 0 {
 			t.limit++
 		}
 	}
-	for t.inFlight--; len(t.queue) > 0 && t.inFlight < t.limit; t.inFlight++ {
+	t.inFlight--
+	t.admitLocked()
+}
+
+func (t *throttle) admitLocked() {
+	for ; len(t.queue) > 0 && (t.limit == 0 || t.inFlight < t.limit); t.inFlight++ {
 		close(t.queue[0])
 		t.queue = t.queue[1:]
 	}

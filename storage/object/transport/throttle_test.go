@@ -54,6 +54,30 @@ func TestThrottle(t *testing.T) {
 	})
 }
 
+// TestThrottleExpires has a store that throttles one request of an idle process. That must not slow down a later burst.
+func TestThrottleExpires(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(t, func(ctx context.Context, number int64, w io.Writer) {
+			if number == 1 {
+				reply(ctx, w, 0, http.StatusServiceUnavailable, "")
+			} else {
+				reply(ctx, w, time.Minute, http.StatusOK, "")
+			}
+		})
+		s.fetch(t.Context(), http.MethodPut)
+		var all sync.WaitGroup
+		for range 100 {
+			all.Go(func() { s.fetch(t.Context(), http.MethodPut) })
+		}
+		time.Sleep(maxQueued - time.Second)
+		all.Go(func() { s.fetch(t.Context(), http.MethodPut) })
+		if synctest.Wait(); s.requests.Load() != 102 {
+			t.Errorf("%d of 102 requests were sent", s.requests.Load())
+		}
+		all.Wait()
+	})
+}
+
 // TestThrottleQueue has a store that throttles, and then goes silent. Waiting requests can be cancelled, and are sent in the end.
 func TestThrottleQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
