@@ -23,7 +23,8 @@ type pager struct {
 	at             string   // the last key that the caller has seen or skipped
 	sample         []Object // the last page that it has seen
 	ahead          []span
-	used, requests int // pages
+	used, requests int  // pages
+	unsorted       bool // a page has broken the order of bytes, so the listing goes on by tokens alone
 }
 
 // span is a page with all the objects after a key, up to its last one.
@@ -35,6 +36,11 @@ type span struct {
 // reaches reports whether a key comes before the end of the span. The last page of a listing has no end.
 func (s span) reaches(key string) bool { return s.Next == "" || key < lastKey(s.Objects) }
 
+// isUnsorted reports whether the store has not listed the span in the order of bytes.
+func (s span) isUnsorted() bool {
+	return len(s.Objects) > 0 && s.Objects[0].Key <= s.after || !slices.IsSortedFunc(s.Objects, byKey)
+}
+
 func lastKey(objects []Object) string {
 	if len(objects) == 0 {
 		return ""
@@ -44,11 +50,11 @@ func lastKey(objects []Object) string {
 
 // List implements Client.
 func (p *pager) List(ctx context.Context, prefix string, from Cursor) (page Page, err error) {
-	if limits := p.Limits(); limits.Unordered || limits.TokensOnly {
-		return p.Client.List(ctx, prefix, from)
-	}
 	if from.Token == "" && from.After == "" {
 		*p = pager{Client: p.Client}
+	}
+	if limits := p.Limits(); limits.Unordered || limits.TokensOnly || p.unsorted {
+		return p.Client.List(ctx, prefix, from)
 	}
 	p.at = max(p.at, from.After)
 	p.ahead = slices.DeleteFunc(p.ahead, func(s span) bool { return !s.reaches(p.at) })
@@ -65,10 +71,11 @@ func (p *pager) List(ctx context.Context, prefix string, from Cursor) (page Page
 	return page, nil
 }
 
-// spanAfter returns a span that has the objects which directly follow a key.
+// spanAfter returns a span that has the objects which directly follow a key. The span must begin at the key or contain it. Comparing
+// keys is not enough: in a store with another order, a sorted span may begin anywhere.
 func (p *pager) spanAfter(key string) (span, bool) {
 	for _, s := range p.ahead {
-		if s.after <= key && s.reaches(key) {
+		if (s.after == key || has(s.Objects, key)) && s.reaches(key) {
 			return s, true
 		}
 	}
@@ -95,6 +102,7 @@ func (p *pager) request(ctx context.Context, prefix string, from Cursor) (page P
 	}
 	p.used, p.requests = p.used+1, p.requests+len(requests)
 	p.ahead = append(p.ahead, spans...)
+	p.unsorted = span{p.at, page}.isUnsorted() || slices.ContainsFunc(spans, span.isUnsorted)
 	if p.needsOrder(page) || slices.ContainsFunc(spans, func(s span) bool { return p.needsOrder(s.Page) }) {
 		p.ahead = nil
 	}

@@ -20,7 +20,8 @@ import (
 // listed is a store that can only list. A request takes a second.
 type listed struct {
 	objecttest.Memory
-	keys     []string // sorted
+	keys     []string              // sorted
+	order    func(a, b string) int // nil: that of the bytes
 	pageKeys int
 	seekless bool // it ignores Cursor.After without saying so
 	mu       sync.Mutex
@@ -36,7 +37,7 @@ func (l *listed) List(_ context.Context, prefix string, from object.Cursor) (pag
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.requests++
-	i, _ := slices.BinarySearch(l.keys, max(prefix, after+"\x00"))
+	i, _ := slices.BinarySearchFunc(l.keys, max(prefix, after+"\x00"), l.compare)
 	for ; i < len(l.keys) && strings.HasPrefix(l.keys[i], prefix); i++ {
 		if len(page.Objects) == l.pageKeys {
 			page.Next = l.keys[i-1]
@@ -47,10 +48,17 @@ func (l *listed) List(_ context.Context, prefix string, from object.Cursor) (pag
 	return page, nil
 }
 
+func (l *listed) compare(a, b string) int {
+	if l.order != nil {
+		return l.order(a, b)
+	}
+	return strings.Compare(a, b)
+}
+
 // pages lists all keys through a pager, checks that it gets each once and in order, and returns them with the round trips.
 func (l *listed) pages(t *testing.T) (all []object.Object, inRow int) {
 	t.Helper()
-	slices.Sort(l.keys)
+	slices.SortFunc(l.keys, l.compare)
 	l.keys = slices.Compact(l.keys)
 	began, pager := time.Now(), object.NewPager(l)
 	for from := (object.Cursor{}); ; {
@@ -111,6 +119,28 @@ func TestPagesOfAnyKeys(t *testing.T) {
 				t.Errorf("%d requests, %d in a row, for %d pages", l.requests, inRow, pages)
 			}
 		})
+	}
+}
+
+// TestPagesInOtherOrders lists stores that break the order of bytes: one walks directories, so a/ precedes a-b/, and one ignores case.
+func TestPagesInOtherOrders(t *testing.T) {
+	list := func(rank func(string) string, files func() int, dirs ...string) {
+		synctest.Test(t, func(t *testing.T) {
+			l := &listed{pageKeys: 100, order: func(a, b string) int { return strings.Compare(rank(a), rank(b)) }}
+			for _, dir := range dirs {
+				for i := range files() {
+					l.keys = append(l.keys, fmt.Sprintf("in/%s/%03d", dir, i))
+				}
+			}
+			l.pages(t)
+		})
+	}
+	r, walk := seed.Rand(t), strings.NewReplacer("/", "\x01").Replace
+	list(walk, func() int { return 600 }, "1-", "2", "3") // the pager guesses keys in 2-/, whose pages are sorted but skip 2/
+	for _, rank := range []func(string) string{walk, strings.ToLower} {
+		for range 30 {
+			list(rank, func() int { return []int{0, 50 * r.IntN(12), 1000}[r.IntN(3)] }, "1", "1-b", "2", "3", "a", "a-b", "B", "c")
+		}
 	}
 }
 
