@@ -1,6 +1,7 @@
 package object
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -224,5 +225,5 @@ func (o *output) unchanged(ctx context.Context, m manifest.Manifest, version str
 	if errors.Is(err, fs.ErrExist) || o.loc.Mode == plan.Replace && version != there.holder.Previous {
 		err = manifest.Appeared(o.name.String())
 	}
-	return there, err
+	return there, cmp.Or(err, m.CheckCompatible(o.name.String(), o.loc)) // Reserve may have seen an earlier manifest
 }

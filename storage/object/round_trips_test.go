@@ -143,6 +143,29 @@ func TestPublishedDuringReserve(t *testing.T) {
 	}
 }
 
+// TestOtherFormatDuringReserve appends to an output that was empty when Reserve read it, but has parts of another format by now.
+func TestOtherFormatDuringReserve(t *testing.T) {
+	b := newBucket()
+	var once sync.Mutex
+	b.Fail = func(method, key string) error {
+		if method == "Put" && key == reservation && once.TryLock() {
+			return embedded(b, "words-2e-0", plan.Append, []string{"other"})
+		}
+		return nil
+	}
+	csv := b.location(plan.Append)
+	csv.Suffix = ".csv"
+	o, err := storage.NewOutput(job, csv)
+	must(t, err)
+	part, err := write(o, attempt(job, 0, 1), 0, "new")
+	must(t, err)
+	err = o.Publish([]plan.Part{part})
+	must(t, o.Abort())
+	if !strings.Contains(fmt.Sprint(err), "same format") || errors.Is(err, storage.ErrMaybePublished) || len(b.keys(t)) != 2 {
+		t.Errorf("there is %q; error %v", b.keys(t), err)
+	}
+}
+
 // TestRemovedBeforeManifest removes the parts and the reservation just before the first commit, as an abort by version 1.8 does, which ignores
 // the decision.
 func TestRemovedBeforeManifest(t *testing.T) {
