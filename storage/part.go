@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -42,6 +43,13 @@ func NewPartWriter(file PartFile, name string, partition int) *PartWriter {
 	w := &PartWriter{file: file, part: plan.Part{Name: name, Partition: partition}}
 	w.buf = bufio.NewWriterSize((*checksumWriter)(w), partBufferBytes)
 	return w
+}
+
+// SetContext makes Write and Commit stop waiting for a store when ctx ends. Call it before the first Write. It has no effect on a disk.
+func (w *PartWriter) SetContext(ctx context.Context) {
+	if f, ok := w.file.(interface{ SetContext(context.Context) }); ok {
+		f.SetContext(ctx)
+	}
 }
 
 // checksumWriter is the PartWriter below its buffer.

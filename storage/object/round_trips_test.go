@@ -1,6 +1,7 @@
 package object_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -10,7 +11,10 @@ import (
 	"time"
 
 	"fletch/engine/plan"
+	"fletch/internal/backoff"
 	"fletch/storage"
+	"fletch/storage/object"
+	"fletch/storage/object/objecttest"
 )
 
 // inRow returns how many requests in a row a function sends to a bucket. It must run in a bubble.
@@ -178,5 +182,37 @@ func TestRemovedBeforeManifest(t *testing.T) {
 	}
 	if err := embedded(b, job, plan.Create, []string{"new"}); err == nil || len(b.keys(t)) > 0 {
 		t.Errorf("there is %q; error %v", b.keys(t), err)
+	}
+}
+
+// slowWrites is a store that takes an hour for an object or a chunk.
+type slowWrites struct{ objecttest.Memory }
+
+func (s *slowWrites) Put(ctx context.Context, _ string, _ []byte, _ object.Condition) (string, error) {
+	return "", backoff.Sleep(ctx, time.Hour)
+}
+
+func (s *slowWrites) Upload(ctx context.Context, _, _ string, _ int, _ []byte) (string, error) {
+	return "", backoff.Sleep(ctx, time.Hour)
+}
+
+// TestCancelledCommit ends the context of a part while its record or its chunk is being stored.
+func TestCancelledCommit(t *testing.T) {
+	for _, text := range []string{"inline", large[:object.InlineBytes+1]} {
+		synctest.Test(t, func(t *testing.T) {
+			s := new(slowWrites)
+			w, err := object.NewOutput(s, job, "token", plan.Location{}, object.InlineBytes, false).Create(attempt(job, 0, 1), 0)
+			must(t, err)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			w.SetContext(ctx)
+			_, err = w.Write([]byte(text))
+			must(t, err)
+			began := time.Now()
+			_, err = w.Commit()
+			if left := (&bucket{Memory: &s.Memory}).keys(t); err == nil || time.Since(began) != time.Second || len(left) > 0 {
+				t.Errorf("%d bytes: %q is left after %v: %v", len(text), left, time.Since(began), err)
+			}
+		})
 	}
 }

@@ -35,10 +35,11 @@ const keptRecordBytes = 4 << 20
 // file is a storage.PartFile. Its chunks are uploaded while it is written.
 type file struct {
 	output *output
-	name   string // of the staged file
-	part   string // the name of the part; empty if the file is an object as soon as it is committed
-	key    string // of the object
-	listed bool   // a list of such files is committed after it
+	name   string          // of the staged file
+	part   string          // the name of the part; empty if the file is an object as soon as it is committed
+	key    string          // of the object
+	listed bool            // a list of such files is committed after it
+	parent context.Context // ends all requests but those of Remove; may be nil
 
 	filled *chunk // what is not being uploaded yet; nil if there is nothing
 	bytes  int64
@@ -58,6 +59,10 @@ type file struct {
 func afterReserve() context.Context { return retry.Reached(context.Background()) }
 
 func (f *file) Name() string { return f.name }
+
+func (f *file) SetContext(ctx context.Context) { f.parent = retry.Reached(ctx) }
+
+func (f *file) context() context.Context { return cmp.Or(f.parent, afterReserve()) }
 
 func (f *file) Write(p []byte) (n int, err error) {
 	for n < len(p) {
@@ -100,7 +105,7 @@ func (f *file) failed() error {
 // send uploads the chunk that was filled, while the next one is filled.
 func (f *file) send() {
 	if f.stop == nil {
-		f.ctx, f.stop = context.WithCancel(afterReserve())
+		f.ctx, f.stop = context.WithCancel(f.context())
 		f.begin = sync.OnceValues(func() (string, error) { return f.output.client.Begin(f.ctx, f.key) })
 	}
 	p, number := f.filled, len(f.tags)
@@ -144,7 +149,7 @@ func (f *file) upload(number int, content []byte) (tag string, err error) {
 // time: that only stops a job early whose commit would fail.
 func (f *file) Sync() error {
 	o := f.output
-	held := func() error { _, _, err := o.held(context.Background()); return err }
+	held := func() error { _, _, err := o.held(f.context()); return err }
 	switch {
 	case f.listed:
 		return f.store()
@@ -161,7 +166,7 @@ func (f *file) Sync() error {
 }
 
 func (f *file) store() error {
-	ctx := afterReserve()
+	ctx := f.context()
 	c, err := f.flush()
 	if err != nil {
 		return err

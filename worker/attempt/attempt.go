@@ -147,6 +147,7 @@ func (a *attempt) newRun(search *exec.Search) *run {
 	if r.task.Origin = spec.Task.Index; spec.Task.Hi > 0 {
 		r.task.Origin = spec.Task.Lo
 	}
+	r.storing, r.stopStoring = context.WithCancel(a.ctx)
 	r.task.WriterStage = func(exchange int) int { return plan.WriterStage(j.Stages, stage, exchange) }
 	r.task.KeptPartition = func(exchange int) int { return plan.KeptPartition(j.Stages, stage, exchange, r.task.Ordinal) }
 	r.task.SideInput, r.task.CountedElsewhere = r.side, plan.CountedElsewhere(j.Stages, stage)

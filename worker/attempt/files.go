@@ -111,6 +111,7 @@ func (f *files) next(directory string) error {
 		f.file, err = f.parts.Create(directory)
 	}
 	if err == nil {
+		f.file.SetContext(f.run.storing)
 		if f.directory = directory; !utf8.ValidString(where.Unescape(directory)) {
 			f.run.task.Warnings.Add(f.sink, fmt.Sprintf("a value in the columns %s of sink.By is not UTF-8, so DuckDB refuses the names of the directories: "+
 				"pass it through strings.ToValidUTF8", strings.Join(f.location.By, ", ")))
@@ -133,7 +134,7 @@ func (f *files) end() error {
 		f.shrinks = min(1, float64(file.Size()-before)/float64(buffered))
 	}
 	f.file, f.writer = nil, nil
-	done := beginCommit(f.sink, func() (plan.Part, error) { return plan.Part{}, f.parts.Add(directory, file) })
+	done := f.run.beginCommit(f.sink, func() (plan.Part, error) { return plan.Part{}, f.parts.Add(directory, file) })
 	f.syncing = append(f.syncing, done)
 	return f.run.limitCommits(done)
 }
@@ -161,7 +162,7 @@ func (f *files) commit() *coro.Future[plan.Part] {
 		failed.Complete(plan.Part{}, err)
 		return failed
 	}
-	return beginCommit(f.sink, f.parts.Commit)
+	return f.run.beginCommit(f.sink, f.parts.Commit)
 }
 
 func (f *files) discard() error {
@@ -180,7 +181,7 @@ type sharedPart struct {
 }
 
 func (s *sharedPart) commit() *coro.Future[plan.Part] {
-	return beginCommit(s.sink, s.none.Commit)
+	return s.run.beginCommit(s.sink, s.none.Commit)
 }
 
 func (s *sharedPart) discard() error { return s.none.Discard() }

@@ -2,9 +2,13 @@ package attempt
 
 import (
 	"cmp"
+	"context"
+	"runtime"
+	"runtime/debug"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"golang.org/x/sync/semaphore"
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
@@ -46,6 +50,7 @@ func (r *run) openPart(sink, partition int) (sinkPart, error) {
 	if err != nil {
 		return nil, err
 	}
+	file.SetContext(r.storing)
 	p := &part{run: r, sink: sink, file: file}
 	r.parts = append(r.parts, p)
 	return p, r.job.Program.Guard(r.task, sink, func() error {
@@ -70,7 +75,7 @@ func (p *part) close() error {
 	if err := p.run.job.Program.Guard(p.run.task, p.sink, writer.Close); err != nil {
 		return err
 	}
-	p.done = beginCommit(p.sink, p.file.Commit)
+	p.done = p.run.beginCommit(p.sink, p.file.Commit)
 	return p.run.limitCommits(p.done)
 }
 
@@ -83,15 +88,30 @@ func (p *part) discard() error {
 	return p.file.Discard()
 }
 
-// beginCommit commits a part of a sink in the background. The caller must join it. It does not use coro.Go, whose goroutines are few:
-// reads would queue up after commits that wait for the disk or the store.
-func beginCommit(sink int, commit func() (plan.Part, error)) *coro.Future[plan.Part] {
-	done := new(coro.Future[plan.Part])
+// commits bounds the commits of all attempts in the process. Each holds a file and a thread, or a record in memory.
+var commits = semaphore.NewWeighted(int64(max(64, 4*runtime.GOMAXPROCS(0))))
+
+// beginCommit waits for its turn, and then commits a part of a sink in the background. The caller must join it. It does not use coro.Go, whose
+// goroutines are few: reads would queue up after commits that wait for the disk or the store.
+func (r *run) beginCommit(sink int, commit func() (plan.Part, error)) *coro.Future[plan.Part] {
+	begun, done := new(coro.Future[struct{}]), new(coro.Future[plan.Part])
 	go func() {
+		if commits.Acquire(r.storing, 1) == nil { // a cancelled run does not wait, but only commit closes the file
+			defer commits.Release(1)
+		}
+		begun.Complete(struct{}{}, nil)
+		defer func() {
+			if v := recover(); v != nil {
+				done.Complete(plan.Part{}, &coro.PanicError{Value: v, Stack: debug.Stack()})
+			}
+		}()
 		out, err := commit()
-		out.Sink = sink
+		if out.Sink = sink; err != nil {
+			err = cmp.Or(context.Cause(r.storing), err)
+		}
 		done.Complete(out, err)
 	}()
+	coro.Join(r.coroutine, begun) //nolint:errcheck // it never fails
 	return done
 }
 

@@ -52,13 +52,14 @@ func (r *run) commitQuarantine(result *plan.Result, q *plan.Quarantine, lines []
 	if err != nil {
 		return err
 	}
+	file.SetContext(r.storing)
 	p := &part{run: r, sink: sink, file: file}
 	r.parts = append(r.parts, p)
 	if _, err := file.Write(lines); err != nil {
 		return err
 	}
 	file.AddRows(int64(len(q.Records)))
-	if q.Part, err = coro.Join(r.coroutine, beginCommit(sink, file.Commit)); err != nil {
+	if q.Part, err = coro.Join(r.coroutine, r.beginCommit(sink, file.Commit)); err != nil {
 		return err
 	}
 	if result.Quarantine = q; r.spec.Task.Orders == nil || !r.job.Graph.HasCheckpoints() {

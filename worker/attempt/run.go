@@ -1,6 +1,7 @@
 package attempt
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -41,6 +42,8 @@ type run struct {
 	waited    time.Duration       // for memory and a core
 	wrote     time.Duration       // how long the ports have taken
 
+	storing       context.Context //nolint:containedctx // ends the uploads of its parts when the run is cancelled or discarded
+	stopStoring   context.CancelFunc
 	committing    []*coro.Future[plan.Part] // of the latest files and pieces
 	reused        map[string]int64          // counts the pieces that it has taken
 	restored      *plan.Quarantine          // by a stage that seals
@@ -328,6 +331,7 @@ func (r *run) commitBlocks(result *plan.Result) error {
 // discard removes everything that the run wrote. Parts may be committed by then, but not the blocks, which are
 // committed last.
 func (r *run) discard() error {
+	r.stopStoring()
 	var errs []error
 	if r.spill != nil {
 		errs = append(errs, r.spill.Close())
