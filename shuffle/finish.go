@@ -9,8 +9,8 @@ func (w *Writer) finish() (*output, error) {
 			if err := w.encode(p, &p.blocks[i]); err != nil {
 				return nil, err
 			}
-			w.free(&p.blocks[i])
 		}
+		w.store.spare.put(p)
 	}
 	if !w.store.config.Durable && !w.spilled && len(w.arena) == 0 {
 		return w.inMemory(), nil

@@ -27,6 +27,7 @@ type Store struct {
 	network bottleneck
 	disk    bottleneck
 	files   files
+	spare   spareBuilders
 	madeDir bool
 
 	mu struct {

@@ -80,6 +80,7 @@ func (w *Writer) Port(exchange int, schema *arrow.Schema, partitions int) (*Port
 	}
 	p.blocks = make([]block, partitions)
 	p.blocks[0].builder = first
+	w.store.spare.take(p)
 	w.ports = append(w.ports, p)
 	return p, nil
 }
