@@ -174,7 +174,7 @@ func (sc *scaler) coalesce(stages []plan.Stage, s *plan.Stage, w work) (plan.Tas
 		rule.Runs.SingleBytes, rule.Runs.MinBytes = 0, scale.FileBytes
 	case small: // such a job has one part, in the order of its keys, unless its functions make much more
 		rule.Runs.SingleBytes = max(rule.Runs.SingleBytes, r.PartitionBytes)
-	case !w.stores && !n.Optional():
+	case w.calls && !w.stores && !n.Optional():
 		rule.Runs.SingleBytes, rule.Runs.MinBytes = 0, scale.MinTaskBytes
 	}
 	if w.fileBytes > 0 { // the runs of a task would share files
