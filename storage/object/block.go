@@ -1,6 +1,7 @@
 package object
 
 import (
+	"context"
 	"math"
 	"runtime"
 	"runtime/debug"
@@ -17,6 +18,8 @@ type block struct {
 	data []byte
 	done chan struct{} // closed once data is read, or err is set
 	err  error
+	// abandoned says that err is no fault of the store: the file that sent the request was closed, or its task was cancelled.
+	abandoned bool
 
 	holders atomic.Int32 // the last one returns the memory
 }
@@ -36,6 +39,18 @@ func newBlock(at int64, size int) *block {
 	return b
 }
 
+// newBlocks returns blocks for the bytes from at to end, or for as many of them as there is memory for.
+func newBlocks(at, end int64) (blocks []*block) {
+	for ; at < end; at += blockBytes {
+		b := newBlock(at, int(min(end-at, blockBytes)))
+		if b == nil {
+			break
+		}
+		blocks = append(blocks, b)
+	}
+	return blocks
+}
+
 var buffers = sync.Pool{New: func() any { return new([blockBytes]byte) }}
 
 func (b *block) hold() *block {
@@ -53,11 +68,33 @@ func (b *block) release() {
 	}
 }
 
-func (b *block) has(at int64) bool { return b.at <= at && at < b.at+int64(len(b.data)) }
+func releaseAll(blocks []*block) {
+	for _, b := range blocks {
+		b.release()
+	}
+}
+
+func (b *block) end() int64 { return b.at + int64(len(b.data)) }
+
+func (b *block) has(at int64) bool { return b.at <= at && at < b.end() }
+
+// failed reports whether the block's request has ended with an error.
+func (b *block) failed() bool {
+	select {
+	case <-b.done:
+		return b.err != nil
+	default:
+		return false
+	}
+}
 
 // read waits for the block and copies what it has from an offset on.
-func (b *block) read(p []byte, at int64) (int, error) {
-	<-b.done
+func (b *block) read(ctx context.Context, p []byte, at int64) (int, error) {
+	select {
+	case <-b.done:
+	case <-ctx.Done(): // the request may be that of another task
+		return 0, context.Cause(ctx)
+	}
 	if b.err != nil {
 		return 0, b.err
 	}
@@ -89,7 +126,11 @@ func aheadBytes() int64 {
 	return min(max(limit/16, 4<<20), 1<<30)
 }
 
-// windowBytes returns how much a file reads ahead, so that there is enough for two files on each core.
-func windowBytes() int64 {
-	return min(max(aheadBytes()/int64(2*runtime.GOMAXPROCS(0)), 2*blockBytes), 32<<20)
+// windowBytes returns how much a task reads ahead: a part of the memory that is left. So a few tasks have large windows, and some memory
+// remains when many wait for the store.
+func windowBytes() int64 { return partOf(aheadBytes() - ahead.used.Load()) }
+
+// partOf divides memory so that there is enough for two windows on each core.
+func partOf(bytes int64) int64 {
+	return min(max(bytes/int64(max(4, 2*runtime.GOMAXPROCS(0))), 2*blockBytes), 32<<20)
 }

@@ -21,7 +21,7 @@ func (s *store) Expect(ctx context.Context, ranges []plan.FileRange) context.Con
 type expectedKey struct{ *store }
 
 // maxExpected is how many files are read ahead of the current one.
-const maxExpected = 64
+const maxExpected = 128
 
 // expected are the ranges that a task will open. While it reads one, the beginnings of the next ones are read, and small ones as a whole.
 type expected struct {
@@ -54,22 +54,22 @@ func (e *expected) open(ctx context.Context, r plan.FileRange) (*source, error) 
 			return nil, err
 		}
 	}
-	f.begin()
-	bytes := int64(0)
+	f.begin(windowBytes())
+	room := windowBytes()
 	for _, f := range e.files {
-		bytes += min(f.in.Size, blockBytes)
+		room -= f.begin(0)
 	}
-	for len(e.files) < min(len(e.ranges), maxExpected) && bytes < windowBytes() {
+	for len(e.files) < min(len(e.ranges), maxExpected) && room > 0 {
 		next, err := e.store.openRange(e.ctx, e.ranges[len(e.files)])
 		if err != nil {
 			break // opening it returns the error again
 		}
-		if !next.begin() {
+		bytes := next.begin(max(room, blockBytes))
+		if bytes == 0 && next.in.Size > 0 {
 			next.Close() //nolint:errcheck // it always succeeds
 			break
 		}
-		e.files = append(e.files, next)
-		bytes += min(next.in.Size, blockBytes)
+		e.files, room = append(e.files, next), room-bytes
 	}
 	return f, nil
 }
@@ -86,21 +86,4 @@ func closeAll(files []*source) {
 	for _, f := range files {
 		f.Close() //nolint:errcheck // it always succeeds
 	}
-}
-
-// begin begins to read what is wanted first. It returns false if there is no memory for that.
-func (f *source) begin() bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	switch {
-	case f.kept != nil || len(f.window) > 0 || f.in.Size == 0:
-	case f.in.Size <= wholeBytes:
-		f.keep(0)
-	case f.in.Blocks:
-		f.keep(f.in.Size - tailBytes)
-	default:
-		f.next = max(f.in.Offset-1, 0)
-		f.extend(blockBytes)
-	}
-	return f.kept != nil || len(f.window) > 0 || f.in.Size == 0
 }

@@ -34,6 +34,7 @@ func TestExpect(t *testing.T) {
 	for _, s := range splits {
 		ranges = append(ranges, s.Files...)
 	}
+	before := object.AheadUsed() // the ends of other tests' objects
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		ctx = storage.Expect(ctx, ranges)
@@ -46,12 +47,12 @@ func TestExpect(t *testing.T) {
 			}
 			must(t, f.Close())
 		}
-		if object.AheadUsed() == 0 {
+		if object.AheadUsed() == before {
 			t.Error("nothing is read ahead")
 		}
 		cancel()
 		synctest.Wait()
-		if n := object.AheadUsed(); n != 0 {
+		if n := object.AheadUsed() - before; n != 0 {
 			t.Errorf("%d bytes are left", n)
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 
 	"fletch/engine/plan"
@@ -48,14 +49,12 @@ func (s *store) openRange(ctx context.Context, r plan.FileRange) (*source, error
 	if err != nil {
 		return nil, err
 	}
-	return newSource(ctx, c, n.key, version, r), nil
+	f := newSource(ctx, c, n.key, version, r)
+	f.ends, f.prefetches = &s.ends, s.prefetches
+	return f, nil
 }
 
 const (
-	// wholeBytes is the size up to which an object is read at once, whatever part of it is wanted.
-	wholeBytes = 512 << 10
-	// tailBytes is read ahead of a file that is read in blocks. Its footer is there.
-	tailBytes = 64 << 10
 	// longRead is how much a read outside the range has to ask for, so that the next one may follow there. Shorter ones look at a header.
 	longRead = 64 << 10
 	// overrunBytes is read ahead after a range, to complete its last record.
@@ -65,18 +64,21 @@ const (
 // source is an open object in one version.
 //
 // Where it is read from front to back, it reads ahead: several requests run at the same time, each for some blocks of the window, which
-// begins at the place of the last read. Other reads ask for exactly the bytes that are wanted: a format that reads in blocks reads
-// ahead by itself, and knows what it needs. If there is no memory for a window, all reads do that.
+// begins at the place of the last read. Other reads ask for exactly the bytes that are wanted: a format that reads in blocks knows
+// what it needs, and calls Prefetch. If there is no memory for a window, all reads do that.
 type source struct {
 	ctx          context.Context //nolint:containedctx // that of the task, which ends with Close
 	cancel       context.CancelFunc
 	client       Getter
 	key, version string
 	in           plan.FileRange
+	ends         *ends         // nil: they are not shared with other tasks
+	prefetches   chan struct{} // that of the store; nil: there is no limit
 	requests     sync.WaitGroup
 
 	mu     sync.Mutex
-	kept   *block   // until the file is closed: the whole of a small object, or the end of another one
+	kept   []*block // outside the window: the ends of the file, and what is prefetched
+	tail   int64    // how many of the last bytes are kept; all of a small object
 	window []*block // one after the other
 	next   int64    // the end of the window
 	last   int64    // where the last long read ended that was not in the window
@@ -101,7 +103,10 @@ func (f *source) ReadAt(p []byte, at int64) (n int, err error) {
 	for n < want && err == nil {
 		var got int
 		if b := f.block(at + int64(n)); b != nil {
-			got, err = b.read(p[n:want], at+int64(n))
+			if got, err = b.read(f.ctx, p[n:want], at+int64(n)); err != nil && f.ctx.Err() == nil && b.abandoned {
+				f.forget(b)
+				err = nil
+			}
 			b.release()
 		} else {
 			got, err = io.ReadFull(f.body(at+int64(n), at+int64(want)), p[n:want])
@@ -126,11 +131,15 @@ func (f *source) block(at int64) *block {
 	if f.closed {
 		return nil
 	}
-	if f.kept == nil && f.in.Size <= wholeBytes {
-		f.keep(0)
+	if size := f.in.Size; size <= wholeBytes || f.in.Blocks && at >= size-tailBytes(size) || at == 0 && (f.in.Blocks || f.in.Offset > 0) {
+		f.beginLocked(blockBytes) // a reader that looks at the header waits for both requests at once
 	}
-	if f.kept != nil && f.kept.has(at) {
-		return f.kept.hold()
+	isKept := func(b *block) bool { return b.has(at) }
+	if at == 0 && f.in.Offset > headBytes && !slices.ContainsFunc(f.kept, isKept) {
+		f.keep(0, headBytes)
+	}
+	if i := slices.IndexFunc(f.kept, isKept); i >= 0 {
+		return f.kept[i].hold()
 	}
 	if len(f.window) == 0 || at < f.window[0].at || at >= f.next {
 		begins := at == f.last || at == f.in.Offset || at == f.in.Offset-1
@@ -145,7 +154,11 @@ func (f *source) block(at int64) *block {
 		passed++
 	}
 	f.drop(passed)
-	f.extend(windowBytes())
+	if at < f.in.Offset+blockBytes {
+		f.extend(windowBytes())
+	} else { // the task computes, and tasks that wait must not slow it down
+		f.extend(partOf(aheadBytes()))
+	}
 	if len(f.window) == 0 {
 		return nil
 	}
@@ -155,14 +168,6 @@ func (f *source) block(at int64) *block {
 // end is where reading from front to back will probably end.
 func (f *source) end() int64 { return min(f.in.Offset+f.in.Length+overrunBytes, f.in.Size) }
 
-// keep reads the file from an offset to its end, and keeps that. It does nothing if there is no memory.
-func (f *source) keep(from int64) {
-	if b := newBlock(from, int(f.in.Size-from)); b != nil {
-		f.kept = b
-		f.fetch(b)
-	}
-}
-
 // extend begins to read what follows the window, until it has a number of bytes or memory is short.
 func (f *source) extend(most int64) {
 	begin := f.next
@@ -171,49 +176,18 @@ func (f *source) extend(most int64) {
 	}
 	stride := max(most/4, blockBytes)
 	for end := min(begin+most, f.end()); f.next < end && (end-f.next >= stride || end == f.end() || len(f.window) == 0); {
-		var blocks []*block
-		for to := min(f.next+stride, end); f.next < to; {
-			b := newBlock(f.next, int(min(to-f.next, blockBytes)))
-			if b == nil {
-				break
-			}
-			blocks = append(blocks, b)
-			f.next += int64(len(b.data))
-		}
+		blocks := newBlocks(f.next, min(f.next+stride, end))
 		if len(blocks) == 0 {
 			return
 		}
-		f.window = append(f.window, blocks...)
+		f.window, f.next = append(f.window, blocks...), blocks[len(blocks)-1].end()
 		f.fetch(blocks...)
 	}
 }
 
-// fetch reads blocks that follow each other, by one request.
-func (f *source) fetch(blocks ...*block) {
-	last := blocks[len(blocks)-1]
-	for _, b := range blocks {
-		b.hold()
-	}
-	f.requests.Go(func() {
-		body := f.body(blocks[0].at, last.at+int64(len(last.data)))
-		defer body.close()
-		var err error
-		for _, b := range blocks {
-			if err == nil {
-				_, err = io.ReadFull(body, b.data)
-			}
-			b.err = err
-			close(b.done)
-			b.release()
-		}
-	})
-}
-
 // drop removes the first blocks of the window.
 func (f *source) drop(n int) {
-	for _, b := range f.window[:n] {
-		b.release()
-	}
+	releaseAll(f.window[:n])
 	f.window = f.window[n:]
 }
 
@@ -222,11 +196,8 @@ func (f *source) Close() error {
 	f.cancel()
 	f.mu.Lock()
 	f.drop(len(f.window))
-	if f.kept != nil {
-		f.kept.release()
-		f.kept = nil
-	}
-	f.closed = true
+	releaseAll(f.kept)
+	f.kept, f.closed = nil, true
 	f.mu.Unlock()
 	f.requests.Wait()
 	return nil
