@@ -19,8 +19,9 @@ type column struct {
 	row  int64 // the next one to begin
 	left int64 // entries after those that were read or skipped; unknown after a jump
 	// index has the places of the pages once a jump has needed them.
-	index  []parquet.PagePlace
-	jumped bool
+	index     []parquet.PagePlace
+	unindexed bool // the chunk has no usable index
+	jumped    bool
 
 	ahead      *columnBatch // the rows that were read and are not over yet; they end before row
 	valueBytes int          // the size of a value, stored or converted, apart from stored strings
@@ -42,7 +43,8 @@ func (c *column) open(f *file, chunk *parquet.Chunk, rows, to int64, readBytes i
 	if err := chunk.Codec.Check(); err != nil {
 		return err
 	}
-	c.chunk, c.rows, c.row, c.left, c.index, c.jumped = chunk, rows, 0, chunk.Values, nil, false
+	c.chunk, c.rows, c.row, c.left = chunk, rows, 0, chunk.Values
+	c.index, c.unindexed, c.jumped = nil, chunk.OffsetIndex.Bytes == 0, false
 	c.stream.open(f, chunk, float64(to)/float64(rows), readBytes)
 	return nil
 }
@@ -235,12 +237,12 @@ func (c *column) skipTo(row int64, most int) error {
 
 // jump goes to the page that has a row, if the file has an index of the pages and some are between.
 func (c *column) jump(row int64) error {
-	if row-c.row < batchRows || c.chunk.OffsetIndex.Bytes == 0 {
+	if row-c.row < batchRows || c.unindexed {
 		return nil
 	}
 	if c.index == nil {
 		index, err := c.stream.file.pagePlaces(c.chunk, c.rows)
-		if index == nil {
+		if c.unindexed = index == nil; c.unindexed {
 			return err
 		}
 		c.index = index

@@ -21,6 +21,7 @@ type taskEnv struct {
 	ctx       context.Context
 	start     input.Start[[]byte]
 	memory    *memoryAccount
+	footers   *footers // may be nil
 	warn      func(text string)
 	warnIfAll func(topic, text string) // may be nil
 	// dictionaries says that columns of strings may be dictionary arrays, which the decoders of package batch take.
@@ -36,6 +37,10 @@ type file struct {
 	footer *parquet.Footer
 	held   int   // for the footer
 	read   int64 // bytes that were read from the file
+
+	ahead *input.Prefetcher // of its reader; nil unless the file is remote
+	// indexes collects the indexes that prune would read, instead of reading them. It is nil at other times.
+	indexes *[]input.Span
 }
 
 // openFile opens a file and reads its footer. want is that of parquet.ReadFooter.
@@ -45,7 +50,10 @@ func openFile(a *taskEnv, in plan.FileRange, want func(*parquet.Footer) []int) (
 		return nil, err
 	}
 	f := &file{taskEnv: a, in: in, stored: stored}
-	if err := f.readFooter(want); err != nil {
+	if err = f.shareFooter(want); err == nil && f.footer == nil {
+		f.footer, err = f.readFooter(f.readNow, want, f.hold)
+	}
+	if err != nil {
 		return nil, errors.Join(f.wrong(err), f.close())
 	}
 	return f, nil
@@ -54,32 +62,32 @@ func openFile(a *taskEnv, in plan.FileRange, want func(*parquet.Footer) []int) (
 // tailBytes is read at once from the end of a file. Most footers are smaller.
 const tailBytes = 64 << 10
 
-func (f *file) readFooter(want func(*parquet.Footer) []int) error {
+// readFooter reads and decodes the footer. It may run wherever its arguments may.
+func (f *file) readFooter(read func(at int64, n int) ([]byte, error), want func(*parquet.Footer) []int, hold func(int64) error) (*parquet.Footer, error) {
 	size := f.in.Size // a file that has grown since is not the one that was listed
-	tail, err := f.readNow(max(size-tailBytes, 0), int(min(size, tailBytes)))
+	tail, err := read(max(size-tailBytes, 0), int(min(size, tailBytes)))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	n, err := parquet.FooterBytes(tail[max(len(tail)-parquet.TailBytes, 0):], size)
 	if err != nil {
-		return f.whatIs(err)
+		return nil, f.whatIs(read, err)
 	}
-	if err := f.hold(n); err != nil {
-		return err
+	if err := hold(n); err != nil {
+		return nil, err
 	}
 	if n > int64(len(tail)-parquet.TailBytes) {
-		if tail, err = f.readNow(size-n-parquet.TailBytes, int(n)+parquet.TailBytes); err != nil {
-			return err
+		if tail, err = read(size-n-parquet.TailBytes, int(n)+parquet.TailBytes); err != nil {
+			return nil, err
 		}
 	}
 	end := len(tail) - parquet.TailBytes
-	f.footer, err = parquet.ReadFooter(tail[end-int(n):end], size, want, f.hold)
-	return err
+	return parquet.ReadFooter(tail[end-int(n):end], size, want, hold)
 }
 
 // whatIs returns the error for a file without a footer. It names the file's format if its first bytes identify it.
-func (f *file) whatIs(err error) error {
-	head, readErr := f.readNow(0, int(min(f.in.Size, content.HeadBytes)))
+func (f *file) whatIs(read func(at int64, n int) ([]byte, error), err error) error {
+	head, readErr := read(0, int(min(f.in.Size, content.HeadBytes)))
 	if readErr != nil {
 		return readErr
 	}
@@ -121,15 +129,26 @@ type storageError struct{ error }
 
 func (e *storageError) Unwrap() error { return e.error }
 
+func ofStorage(err error) bool {
+	_, is := errors.AsType[*storageError](err)
+	return is
+}
+
 // readNow returns a part of the file and counts it.
 func (f *file) readNow(at int64, n int) ([]byte, error) {
-	await, join := f.start(func() ([]byte, error) { return f.fetch(at, n) })
+	data, err := f.do(func() ([]byte, error) { return f.fetch(at, n) })
+	f.read += int64(len(data))
+	return data, err
+}
+
+// do runs a read while other tasks use the core. The read has ended when it returns.
+func (f *file) do(read func() ([]byte, error)) ([]byte, error) {
+	await, join := f.start(read)
 	data, err := await()
 	if err != nil { // the task may be cancelled while the file is being read
-		_, err = join()
-		return nil, cmp.Or(context.Cause(f.ctx), err)
+		_, failed := join()
+		return nil, cmp.Or(context.Cause(f.ctx), failed, err)
 	}
-	f.read += int64(n)
 	return data, nil
 }
 
@@ -138,7 +157,7 @@ func (f *file) wrong(err error) error {
 	if err == nil {
 		return nil
 	}
-	if _, stored := errors.AsType[*storageError](err); !stored && fault.ClassOf(err) == fault.Retryable {
+	if !ofStorage(err) && fault.ClassOf(err) == fault.Retryable {
 		err = fault.WithClass(fault.User, err)
 	}
 	return fmt.Errorf("%s: %w", f.in.Path, err)

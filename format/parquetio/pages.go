@@ -91,9 +91,12 @@ func (p *pages) resume(c *leaf) error {
 // maxPageBytes is more than writers put into a page, and keeps offsets within 31 bits.
 const maxPageBytes = 1 << 29
 
+// headerBytes is read at first for the header of a page.
+const headerBytes = 1 << 10
+
 // header reads the header of the next page.
 func (p *pages) header() (parquet.PageHeader, error) {
-	for ask := 1 << 10; ; ask *= 8 { // statistics can make a header long
+	for ask := headerBytes; ; ask *= 8 { // statistics can make a header long
 		data, err := p.stream.peek(ask)
 		if err != nil {
 			return parquet.PageHeader{}, err

@@ -35,12 +35,13 @@ func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 	if err == nil {
 		in.Err = cmp.Or(in.Err, checkTextOrder(codec.Schema(), o.conditions))
 	}
+	footers := newFooters()
 	in.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 		if err != nil {
 			return nil, err
 		}
 		return newReader(&taskEnv{
-			ctx: t.Context(), start: input.ReadAhead[[]byte](t.Coroutine()), memory: newMemoryAccount(t, t.Share),
+			ctx: t.Context(), start: input.ReadAhead[[]byte](t.Coroutine()), memory: newMemoryAccount(t, t.Share), footers: footers,
 			warn: t.Warn, warnIfAll: t.WarnIfAll, reject: t.Reject, dictionaries: true,
 		}, codec.Schema(), o, split), nil
 	}

@@ -28,7 +28,16 @@ func (m *member) prune(f *file, g *parquet.Group) (spans[int64], filter, error) 
 	} else if !some {
 		return spans[int64]{}, m, nil
 	}
-	if wanted := m.wanted(); wanted != nil && chunk.Bloom.Start > 0 {
+	wanted := m.wanted()
+	hasBloom := wanted != nil && chunk.Bloom.Start > 0
+	if f.indexes != nil {
+		if hasBloom && chunk.Bloom.Bytes <= chunk.Bytes {
+			*f.indexes = append(*f.indexes, spanOf(parquet.Span{Start: chunk.Bloom.Start, Bytes: max(chunk.Bloom.Bytes, parquet.BloomHeadBytes)}))
+		}
+		*f.indexes = append(*f.indexes, spanOf(chunk.ColumnIndex), spanOf(chunk.OffsetIndex))
+		return everything, m, nil
+	}
+	if hasBloom {
 		bloom, err := f.bloom(chunk)
 		if err != nil || bloom != nil && !slices.ContainsFunc(wanted, func(stored []byte) bool { return parquet.InBloom(bloom, stored) }) {
 			return spans[int64]{}, m, err
@@ -160,11 +169,7 @@ func readIndex[E any](f *file, s parquet.Span, decode func(data []byte) ([]E, er
 
 // pagePlaces returns the places of a chunk's pages; nil if it has no usable index.
 func (f *file) pagePlaces(c *parquet.Chunk, rows int64) ([]parquet.PagePlace, error) {
-	places, err := readIndex(f, c.OffsetIndex, func(data []byte) ([]parquet.PagePlace, error) { return parquet.ReadOffsetIndex(data, c, rows) })
-	if places == nil {
-		c.OffsetIndex = parquet.Span{} // it is not read again
-	}
-	return places, err
+	return readIndex(f, c.OffsetIndex, func(data []byte) ([]parquet.PagePlace, error) { return parquet.ReadOffsetIndex(data, c, rows) })
 }
 
 // bloom returns the Bloom filter of a chunk; nil if it is of an unknown kind, or too large to be worth it.

@@ -2,14 +2,13 @@ package parquetio
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/plan"
-	"fletch/format/internal/dirs"
 	"fletch/format/internal/parquet"
 )
 
@@ -34,24 +33,18 @@ type reader struct {
 	*taskEnv
 	records *arrow.Schema // the columns that Next returns
 	options *options
-	files   []plan.FileRange // after the current one
 	sample  *sampler
 	names   *seenNames // nil without the option Partial
 
 	restrictions []restriction
+	lookahead
 
-	file         *file         // nil: the next one has to be opened
-	schema       *arrow.Schema // of records, those that the file has
-	dirColumns   *dirs.Columns // the others; nil if there are none
-	table        *table
-	filter       *combination // of all conditions and restrictions
-	open         []filter     // those of its parts that the statistics of the row group do not decide
+	*scan                 // of the current row group; nil before the first one
+	open         []filter // those parts of the filter that the statistics of the row group do not decide
 	columns      []*column
 	decompressor parquet.Decompressor
-	group        int    // the current row group
-	first        int64  // its first row in the file
-	runs         []rows // what is left of it
-	read         int64  // bytes of earlier files
+	runs         []rows // what is left of the row group
+	read         int64  // bytes of the files that are closed
 
 	active   *column // that is being read; it can't be suspended
 	recent   int     // its index in columns
@@ -73,7 +66,7 @@ type batchPlace struct {
 }
 
 func newReader(a *taskEnv, schema *arrow.Schema, o *options, split plan.Split) *reader {
-	r := &reader{taskEnv: a, records: schema, options: o, files: split.Files, sample: newSampler(split)}
+	r := &reader{taskEnv: a, records: schema, options: o, sample: newSampler(split), lookahead: lookahead{files: split.Files}}
 	a.memory.reclaim = r.suspendColumn
 	if o.partial && a.warnIfAll != nil {
 		r.names = newNames(schema, o.conditions)
@@ -109,136 +102,66 @@ func (r *reader) Next() (arrow.Record, error) {
 
 // advance goes to the next row that is to be read. It returns false if there is none.
 func (r *reader) advance() (bool, error) {
-	for len(r.runs) == 0 {
-		if r.file == nil {
-			if len(r.files) == 0 {
-				if r.names != nil {
-					r.names.fields.Report(r.warnIfAll, r.names.records, "")
-				}
-				return false, nil
-			}
-			if err := r.openNext(); err != nil {
-				return false, err
-			}
-			if r.file == nil {
-				continue
-			}
-		} else {
-			r.first += r.file.footer.Groups[r.group].Rows
-			r.group++
-		}
-		if r.group == len(r.file.footer.Groups) {
-			if err := r.closeFile(); err != nil {
-				return false, err
-			}
-		} else if err := r.openGroup(); err != nil {
-			return false, r.file.wrong(fmt.Errorf("row group %d: %w", r.group+1, err))
-		}
+	if len(r.runs) > 0 {
+		r.prefetch()
+		return true, nil
 	}
-	return true, nil
+	if err := r.endGroup(); err != nil {
+		return false, err
+	}
+	if err := r.plan(); err != nil {
+		return false, err
+	}
+	if len(r.groups) == 0 {
+		if r.names != nil {
+			r.names.fields.Report(r.warnIfAll, r.names.records, "")
+		}
+		return false, nil
+	}
+	g := r.groups[0]
+	return true, g.wrong(r.beginGroup(g))
 }
 
-// openNext opens the next file. The columns of a file without rows do not matter.
-func (r *reader) openNext() error {
-	in := r.files[0]
-	r.files = r.files[1:]
-	var mismatch error
-	file, err := openFile(r.taskEnv, in, func(f *parquet.Footer) (want []int) {
-		if mismatch = r.match(f, in.Path); mismatch != nil {
-			return nil
-		}
+// beginGroup begins the columns of a row group.
+func (r *reader) beginGroup(g *group) error {
+	if r.scan != g.scan {
+		r.scan, r.columns = g.scan, nil
 		for _, c := range r.table.columns {
-			want = append(want, c.node.Column)
+			r.columns = append(r.columns, newColumn(c, &r.decompressor, len(r.options.conditions.Parts) == 0))
 		}
-		return want
-	})
-	if err != nil {
-		return err
 	}
-	r.file, r.group, r.first = file, 0, 0
-	if !slices.ContainsFunc(file.footer.Groups, func(g parquet.Group) bool { return g.Rows > 0 }) {
-		return r.closeFile()
-	}
-	if mismatch != nil {
-		return file.wrong(mismatch)
-	}
-	if r.names != nil {
-		r.names.add(in.Path, file.footer.Root, r.table)
-	}
-	for _, c := range r.table.columns {
-		r.columns = append(r.columns, newColumn(c, &r.decompressor, len(r.options.conditions.Parts) == 0))
-	}
-	return nil
-}
-
-// match finds the columns of the records and of the conditions in a file.
-func (r *reader) match(f *parquet.Footer, path string) (err error) {
-	if err := r.setSchema(f, path); err != nil {
-		return err
-	}
-	if r.table, err = match(r.schema, f, r.options.partial); err != nil {
-		return err
-	}
-	conditions, err := (&binder{table: r.table, root: f.Root, path: path, records: r.records}).bind(r.options.conditions)
-	if err != nil {
-		return err
-	}
-	r.filter = &combination{parts: []filter{conditions}}
-	if all, ok := conditions.(*combination); ok && !all.any {
-		r.filter = all
-	}
-	for _, restriction := range r.restrictions {
-		r.filter.parts = append(r.filter.parts, r.table.restrict(restriction))
-	}
-	return nil
-}
-
-// setSchema divides the columns of the records into those that a file has and those that the names of its directories have.
-func (r *reader) setSchema(f *parquet.Footer, path string) (err error) {
-	r.schema = r.records
-	r.dirColumns, err = dirs.For(path, r.records, func(column string) bool { return childOf(f.Root, column) != nil })
-	if r.dirColumns != nil {
-		r.schema = r.dirColumns.Files
-	}
-	return err
-}
-
-// openGroup finds the rows of a row group that are to be read, and begins its columns if there are any.
-func (r *reader) openGroup() error {
-	for _, c := range r.columns {
-		c.close()
-	}
-	g := &r.file.footer.Groups[r.group]
-	within := rowsIn(g, r.file.in)
-	if within.from == within.to {
-		return nil
-	}
-	runs := r.sample.choose(g, within)
-	if len(runs) == 0 {
-		return nil
-	}
-	match, open, err := r.filter.prune(r.file, g)
-	if runs = intersect(runs, rangesOf(match)); err != nil || len(runs) == 0 {
-		return err
-	}
-	if r.open = nil; open != nil { // of the same type, since some rows may match
-		r.open = open.(*combination).parts
-	}
+	r.open, r.runs, g.begun = g.open, g.runs, true
 	readBytes := min(max(aheadBytes/len(r.columns)/2, minReadBytes), maxReadBytes, max(r.memory.share()/8/len(r.columns)/2, tinyReadBytes))
 	for i, c := range r.columns {
 		likely := len(r.open) == 0 || c.used // to be needed
-		if err := c.in(c.open(r.file, &g.Columns[i], g.Rows, runs[len(runs)-1].to, readBytes)); err != nil {
+		if err := c.in(c.open(r.file, &g.Columns[i], g.Rows, g.runs[len(g.runs)-1].to, readBytes)); err != nil {
 			return err
 		}
-		if likely && runs[0].from == 0 && !r.crowded {
+		if g.places != nil {
+			c.index = g.places[i]
+		}
+		if likely && g.runs[0].from == 0 && !r.crowded {
 			if err := c.in(c.resume(c.leaf)); err != nil {
 				return err
 			}
 			c.stream.readAhead(0)
 		}
 	}
-	r.runs = runs
 	return nil
+}
+
+// endGroup ends the current row group, if there is one.
+func (r *reader) endGroup() error {
+	for _, c := range r.columns {
+		c.close()
+	}
+	if len(r.groups) == 0 || !r.groups[0].begun {
+		return nil
+	}
+	g := r.groups[0]
+	r.groups = r.groups[1:]
+	r.ended(g)
+	return r.closeIfDone(g.scan)
 }
 
 // suspendColumn makes a column give up its pages. It takes the one that was read last, because its next turn is the furthest away.
@@ -257,10 +180,11 @@ func (r *reader) suspendColumn() bool {
 
 // BytesRead returns how much was read from the files.
 func (r *reader) BytesRead() int64 {
-	if r.file == nil {
-		return r.read
+	read := r.read
+	for _, s := range r.scans {
+		read += s.file.read
 	}
-	return r.read + r.file.read
+	return read
 }
 
 // Position returns the file and the number of a row of the last batch, counted from 1.
@@ -274,20 +198,13 @@ func (r *reader) Place(row int) (file string, number int64) {
 	return r.last.path, r.last.row + int64(r.last.kept[row])
 }
 
-func (r *reader) closeFile() error {
+// Close ends the reads in progress.
+func (r *reader) Close() (err error) {
 	for _, c := range r.columns {
 		c.close()
 	}
-	r.read += r.file.read
-	f := r.file
-	r.file, r.columns = nil, nil
-	return f.wrong(f.close())
-}
-
-// Close ends the reads in progress.
-func (r *reader) Close() (err error) {
-	if r.file != nil {
-		err = r.closeFile()
+	for len(r.scans) > 0 {
+		err = errors.Join(err, r.closeFile(r.scans[0]))
 	}
 	r.decompressor.Close()
 	r.memory.hold.Release()

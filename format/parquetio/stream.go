@@ -53,7 +53,17 @@ func (s *stream) suspend() {
 // readAhead begins a read of at least n bytes, unless the chunk ends here. Reads are smaller around the end of what is needed.
 func (s *stream) readAhead(n int) {
 	at := s.pos + int64(len(s.data))
-	n = max(n, int(min(max(s.until-at, at-s.until, minReadBytes), int64(s.readBytes))))
+	usual := min(max(s.until-at, at-s.until, minReadBytes), int64(s.readBytes))
+	if s.file.ahead != nil {
+		end, started := s.file.ahead.Reach(s.file.stored, at)
+		if n == 0 && (started || end == at) { // the bytes are on their way, or not needed
+			return
+		}
+		if end > at {
+			usual = min(usual, end-at)
+		}
+	}
+	n = max(n, int(usual))
 	if s.ahead = int(max(min(int64(n), s.end-at), 0)); s.ahead > 0 {
 		f, n := s.file, s.ahead
 		s.await, s.join = f.start(func() ([]byte, error) { return f.fetch(at, n) })

@@ -53,12 +53,13 @@ func (r *reader) batch() (rec arrow.Record, err error) {
 			break
 		}
 	}
+	r.matched(len(w.rows))
 	for i := 0; i < r.table.needed && len(w.rows) > 0; i++ {
 		if err := r.fill(w, i); err != nil {
 			return nil, err
 		}
 	}
-	r.last = batchPlace{path: r.file.in.Path, row: r.first + run.from, kept: w.rows}
+	r.last = batchPlace{path: r.file.in.Path, row: r.groups[0].first + run.from, kept: w.rows}
 	if run.from += int64(w.n); run.from == run.to {
 		r.runs = r.runs[1:]
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"regexp"
+	"sync"
 	"time"
 
 	"fletch/format/internal/flat"
@@ -18,6 +19,8 @@ type HybridCalendar struct {
 	zoneName string         // of the writer; UTC if the file does not name it
 	zone     *time.Location // nil until a timestamp needs it
 	standard int64          // the present offset of the zone in seconds, without daylight saving time
+	load     sync.Once      // tasks share a footer
+	err      error          // of loading the zone
 }
 
 const (
@@ -115,10 +118,8 @@ func julianShift(day int64) int64 {
 
 // shift returns how many seconds rebasing adds to a second before 1900.
 func (c *HybridCalendar) shift(second int64) (int64, error) {
-	if c.zone == nil {
-		if err := c.loadZone(); err != nil {
-			return 0, err
-		}
+	if c.load.Do(func() { c.err = c.loadZone() }); c.err != nil {
+		return 0, c.err
 	}
 	local := second + c.standard
 	local += julianShift(floorDiv(local, daySeconds)) * daySeconds

@@ -1,0 +1,200 @@
+package parquetio
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"fletch/engine/batch"
+	"fletch/engine/plan"
+	"fletch/format/internal/input/inputtest"
+	"fletch/format/probe"
+	"fletch/storage"
+	"fletch/storage/object/objecttest"
+	"fletch/storage/storagetest"
+	"fletch/test/seed"
+)
+
+// event has columns of 8 bytes that can't be compressed, apart from the first one, which ascends.
+type event struct{ Row, Key, A, B, C int64 }
+
+// eventFile returns a file of row groups with a number of rows each, and pages of about 4,000 rows.
+func eventFile(t *testing.T, groups, rows int) []byte {
+	codec, err := batch.CodecOf[event]()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var out buffer
+	w, err := newWriter(codec.Schema(), 1000, &out, inputtest.Ample())
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := rand.New(rand.NewPCG(1, 2))
+	for g := range groups {
+		for from := 0; from < rows; from += 4000 {
+			var events []event
+			for i := from; i < min(from+4000, rows); i++ {
+				events = append(events, event{int64(g*rows + i), r.Int64() &^ 1, r.Int64(), r.Int64(), r.Int64()})
+			}
+			b := codec.NewBuilder(memory.DefaultAllocator)
+			if err := errors.Join(b.Append(events), w.Write(b.Record())); err != nil {
+				t.Fatal(err)
+			}
+			for _, c := range w.shred.columns {
+				c.endPage(w.rows)
+			}
+		}
+		if err := w.endGroup(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return out
+}
+
+// remoteFiles stores files, and returns their ranges.
+func remoteFiles(t *testing.T, d *objecttest.Distant, contents ...[]byte) (files []plan.FileRange) {
+	for i, content := range contents {
+		key := fmt.Sprintf("%03d", i)
+		d.Add(t, key, content)
+		o, err := d.Stat(t.Context(), key)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, plan.FileRange{Path: d.Root + key, Length: o.Size, Size: o.Size, Blocks: true, Stamp: o.Version})
+	}
+	return files
+}
+
+func eventReader(t *testing.T, shared *footers, split plan.Split, options ...Option) *reader {
+	env := &taskEnv{ctx: storage.Expect(t.Context(), split.Files), start: probe.Lazily[[]byte], memory: accountOf(inputtest.Ample()), footers: shared}
+	return newReader(env, schemaFor[struct{ A, C int64 }](t), newOptions(options), split)
+}
+
+// readEvents returns the numbers of the rows that a reader returns, and closes it.
+func readEvents(r *reader) (rows []int64, err error) {
+	for {
+		rec, err := r.Next()
+		if errors.Is(err, io.EOF) {
+			return rows, r.Close()
+		} else if err != nil {
+			return rows, errors.Join(err, r.Close())
+		}
+		for i := range int(rec.NumRows()) {
+			_, row := r.Place(i)
+			rows = append(rows, row)
+		}
+		rec.Release()
+	}
+}
+
+// TestRemoteCost limits the requests, the round trips in a row, and the bytes: 1.5 times those of the pages that have to be read.
+func TestRemoteCost(t *testing.T) {
+	small, large, one := eventFile(t, 30, 8000), eventFile(t, 1, 200_000), eventFile(t, 1, 20_000)
+	for _, c := range []struct {
+		name            string
+		files           [][]byte
+		options         []Option
+		rows            int
+		requests, trips int64
+		values          int64 // that are needed
+	}{
+		{"two columns", [][]byte{small}, nil, 240_000, 61, 3, 2 * 240_000},
+		{"half of the rows match", [][]byte{small}, []Option{Where("Key", "<", 1<<62)}, -1, 91, 4, 3 * 240_000},
+		{"no row matches", [][]byte{small}, []Option{Where("Key", "=", 1<<62+1)}, 0, 31, 2, 240_000},
+		{"some row groups", [][]byte{small}, []Option{Where("Row", "<", 80_000)}, 80_000, 21, 2, 2 * 80_000},
+		{"some pages", [][]byte{large}, []Option{Where("Row", "between", 100_000, 159_999)}, 60_000, 7, 3, 3 * 60_000},
+		{"many files", slices.Repeat([][]byte{one}, 100), []Option{Where("Key", "<", 1<<62)}, -1, 350, 8, 3 * 20_000 * 100},
+	} {
+		test := func(t *testing.T) {
+			d := objecttest.NewDistant(t)
+			rows, err := readEvents(eventReader(t, nil, plan.Split{Files: remoteFiles(t, d, c.files...)}, c.options...))
+			if err != nil || c.rows >= 0 && len(rows) != c.rows {
+				t.Errorf("%s: %d rows, want %d; error %v", c.name, len(rows), c.rows, err)
+			}
+			d.Check(t, c.name, objecttest.Cost{Requests: c.requests, RoundTrips: c.trips, Bytes: c.values * 8 * 3 / 2})
+		}
+		t.Run(c.name, func(t *testing.T) { synctest.Test(t, test) })
+	}
+}
+
+// TestRemoteRows reads random ranges, samples and selections from a store and from memory.
+func TestRemoteRows(t *testing.T) {
+	contents := [][]byte{eventFile(t, 12, 5000), eventFile(t, 0, 0), eventFile(t, 1, 300_000)}
+	r := seed.Rand(t)
+	synctest.Test(t, func(t *testing.T) {
+		remote := remoteFiles(t, objecttest.NewDistant(t), contents...)
+		var near []plan.FileRange
+		for i, content := range contents {
+			near = append(near, storagetest.Put(fmt.Sprint("events", i), content))
+		}
+		for range 30 {
+			from := r.Int64N(100_000)
+			options := []Option{Where("Row", ">=", from), Where("Key", "<", 1<<(48+r.IntN(15))), AnyOf(Where("Row", "<", 3000), Where("Row", ">", 2*from))}
+			options = slices.DeleteFunc(options, func(Option) bool { return r.IntN(2) == 0 })
+			for i := range remote {
+				offset := r.Int64N(remote[i].Size) * r.Int64N(2)
+				length := 1 + r.Int64N(remote[i].Size-offset)
+				remote[i].Offset, remote[i].Length, near[i].Offset, near[i].Length = offset, length, offset, length
+			}
+			oneIn := r.IntN(4)
+			want, wantErr := readEvents(eventReader(t, nil, plan.Split{Files: near, OneIn: oneIn}, options...))
+			got, err := readEvents(eventReader(t, newFooters(), plan.Split{Files: remote, OneIn: oneIn}, options...))
+			if err := errors.Join(wantErr, err); err != nil || !slices.Equal(got, want) {
+				t.Fatalf("%v: %d rows, want %d; error %v", remote, len(got), len(want), err)
+			}
+		}
+	})
+}
+
+// A file that is opened early fails only when it is its turn.
+func TestRemoteErrorsKeepTheirOrder(t *testing.T) {
+	good := eventFile(t, 2, 100)
+	synctest.Test(t, func(t *testing.T) {
+		files := remoteFiles(t, objecttest.NewDistant(t), good, good, good[:len(good)-1], good)
+		rows, err := readEvents(eventReader(t, nil, plan.Split{Files: files}))
+		if len(rows) != 400 || err == nil || !strings.Contains(err.Error(), files[2].Path) {
+			t.Errorf("%d rows, then the error %v", len(rows), err)
+		}
+	})
+}
+
+// The tasks that divide a file use one footer, even if it is larger than what the store keeps.
+func TestFooterIsShared(t *testing.T) {
+	const tasks = 8
+	content := eventFile(t, 400, 50)
+	synctest.Test(t, func(t *testing.T) {
+		d, shared := objecttest.NewDistant(t), newFooters()
+		in := remoteFiles(t, d, content)[0]
+		in.Length = 1
+		scans := make(chan *scan, tasks)
+		for range tasks {
+			go func() {
+				s, err := eventReader(t, shared, plan.Split{}).openScan(in)
+				if err != nil {
+					t.Error(err)
+				}
+				scans <- s
+			}()
+		}
+		first := <-scans
+		defer first.file.close()
+		for range tasks - 1 {
+			s := <-scans
+			if s.file.footer != first.file.footer || s.file.held != first.file.held || s.table == nil {
+				t.Error("a task has its own footer, does not count it, or has not found its columns")
+			}
+			s.file.close()
+		}
+		d.Check(t, "the footer", objecttest.Cost{Requests: 2, RoundTrips: 2, Bytes: in.Size})
+	})
+}
