@@ -50,7 +50,7 @@ type loop struct {
 
 	slots   int           // for attempts that compute or wait for memory
 	storing atomic.Int32  // attempts that only wait until their parts are stored
-	stores  chan struct{} // says that storing has risen; capacity 1, never closed
+	stores  chan struct{} // says that another attempt waits for a store; capacity 1, never closed
 }
 
 // ended is the outcome of an attempt.
@@ -148,7 +148,7 @@ func (l *loop) performAction(ctx context.Context) error {
 // waits.
 func (l *loop) assign(ctx context.Context) <-chan time.Time {
 	now := time.Now()
-	l.taskScheduler.SetSlots(worker, l.slots+min(int(l.storing.Load()), maxStoring))
+	l.taskScheduler.SetSlots(worker, l.slots+min(int(l.storing.Load()), maxStoring)+l.attempts.Pool.Aside())
 	d := l.taskScheduler.Assign(l.machine.Active(), schedule.Args{Now: now, Term: 1, Next: l.number})
 	for _, s := range d.Starts {
 		l.start(ctx, s)
@@ -179,16 +179,22 @@ func (l *loop) start(ctx context.Context, s schedule.Start) {
 	spec.Storing = func() {
 		stores++
 		l.storing.Add(1)
-		select {
-		case l.stores <- struct{}{}:
-		default:
-		}
+		l.slotFreed()
 	}
+	spec.SteppedAside = l.slotFreed
 	l.reads[s.Attempt] = spec
 	l.running[s.Attempt] = l.attempts.Start(context.WithoutCancel(ctx), l.scheduler, l.id, spec, func(result plan.Result, err error) {
 		l.storing.Add(-stores)
 		l.ended <- ended{s.Attempt, result, err}
 	})
+}
+
+// slotFreed wakes the loop, because an attempt waits for a store and fills no slot meanwhile.
+func (l *loop) slotFreed() {
+	select {
+	case l.stores <- struct{}{}:
+	default:
+	}
 }
 
 // end applies the outcome of an attempt.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"runtime"
 	"slices"
 	"time"
 
@@ -113,6 +114,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 	}()
 	// Removing blocks takes a while, and so comes first: once the checkpoints are gone, a killed job looks like one that has never run.
 	defer func() { p.logLeftovers(temp, store.Close()) }()
+	defer fetchFooters(ctx, p.splits)()
 	if err := p.retry(ctx, "begin the outputs", 0, func() error { return p.steps.Begin(ctx) }); err != nil {
 		return report.Job{}, err
 	}
@@ -120,8 +122,16 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		p.config.status.checkpoints(p.graph.Checkpoints.Dir)
 	}
 
+	// One attempt per core computes. Sources read ahead anyway, and the tables of more attempts would compete for
+	// memory and caches. If each would have too little memory, there are fewer. There are slots for twice as many
+	// attempts, so that the next one is ready when memory is released. Attempts that wait for a store come on top.
+	pool := attempt.PoolBytes(p.config.MemoryBytes)
+	seats := budget.Seats(pool, p.config.Parallelism, p.config.Parallelism)
+	slots, aside := 2*seats, budget.MostAside(pool, seats)
+	io := max(16, 4*runtime.GOMAXPROCS(0)) + aside // each of these blocks an I/O goroutine
+
 	// The loop waits for the attempts to unwind before it stops the scheduler.
-	scheduler, err := coro.New(coro.Config{Runners: p.config.Parallelism, Grace: 100 * time.Millisecond, OnBlocked: func(name string, running time.Duration) {
+	scheduler, err := coro.New(coro.Config{Runners: p.config.Parallelism, IO: io, Grace: 100 * time.Millisecond, OnBlocked: func(name string, running time.Duration) {
 		if p.job.Program().Opening() {
 			return
 		}
@@ -130,12 +140,6 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 	if err != nil {
 		return report.Job{}, fault.WithClass(fault.Permanent, err)
 	}
-	// One attempt per core computes. Sources read ahead anyway, and the tables of more attempts would compete for
-	// memory and caches. If each would have too little memory, there are fewer. There are slots for twice as many
-	// attempts, so that the next one is ready when memory is released.
-	pool := attempt.PoolBytes(p.config.MemoryBytes)
-	seats := budget.Seats(pool, p.config.Parallelism, p.config.Parallelism)
-	slots := 2 * seats
 	taskScheduler := schedule.New()
 	taskScheduler.Put(schedule.Worker{ID: worker, Slots: slots})
 	l := &loop{
@@ -149,7 +153,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		running: map[state.AttemptID]*attempt.Running{},
 		reads:   map[state.AttemptID]attempt.Spec{},
 		causes:  map[state.AttemptID]error{},
-		ended:   make(chan ended, slots+maxStoring+p.callTasks()),
+		ended:   make(chan ended, slots+maxStoring+aside+p.callTasks()),
 		slots:   slots,
 		stores:  make(chan struct{}, 1),
 		history: advice.History{MemoryBytes: p.config.MemoryBytes / 50}, // a loop may have any number of attempts

@@ -23,7 +23,7 @@ func (c *Common) Take(n int64) bool {
 	p := c.pool
 	p.mu.Lock()
 	defer p.unlock()
-	if n > p.mu.limit/commonPart-p.mu.common || n > p.mu.limit-p.mu.common-p.mu.used {
+	if n > p.mu.limit/commonPart-p.mu.common || n > p.mu.limit-p.mu.common-p.mu.asideBytes-p.mu.used {
 		return false
 	}
 	p.mu.common += n
@@ -52,4 +52,6 @@ func (c *Common) giveLocked(n int64) {
 }
 
 // forSharesLocked returns what the shares divide. The limit may have fallen since common memory was taken.
-func (p *Pool) forSharesLocked() int64 { return max(p.mu.limit-p.mu.common, p.mu.limit/2) }
+func (p *Pool) forSharesLocked() int64 {
+	return max(p.mu.limit-p.mu.common-p.mu.asideBytes, p.mu.limit/2)
+}

@@ -36,6 +36,11 @@
 //
 // Share.Must accounts for memory that is already in use, or small. It may exceed the limit, and the refusals that follow make up for it.
 //
+// # Stepping aside
+//
+// An attempt that waits for its first bytes from a store may give up its seat (Share.StepAside). What such shares hold, an eighth of the
+// limit at most, lowers the limit that the seated ones divide. So no seated share waits for memory of one that waits for a seat.
+//
 // # Common memory
 //
 // What several attempts use together is a Common. As long as it is taken, it lowers the limit that the shares divide, by half at most, and

@@ -28,6 +28,10 @@ type Pool struct {
 		shares  int64     // joined
 		joining []*waiter // for a seat, the oldest first
 		waiting []*waiter // for bytes, the oldest first
+
+		aside      int64     // shares that have stepped aside, which shares does not count
+		asideBytes int64     // used by these
+		returning  []*waiter // those of them that wait for a seat, the oldest first
 	}
 }
 
@@ -90,7 +94,7 @@ func (p *Pool) JoinWaiting(among int) *Share {
 func (p *Pool) Used() int64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.mu.used + p.mu.common
+	return p.mu.used + p.mu.common + p.mu.asideBytes
 }
 
 // unlock settles what can be settled after a change, releases the lock and wakes the coroutines whose requests were settled.
@@ -105,10 +109,16 @@ func (p *Pool) unlock() {
 // settleLocked grants seats and bytes, the oldest request first, and removes requests for more than a share can ever get. A request that
 // only had to wait before the limit fell might now wait forever, so it is granted at once.
 func (p *Pool) settleLocked() (settled []*waiter) {
-	for len(p.mu.joining) > 0 && p.mu.shares < p.seatsLocked() {
-		w := p.mu.joining[0]
-		p.mu.joining = p.mu.joining[1:]
-		p.mu.shares++
+	for len(p.mu.joining)+len(p.mu.returning) > 0 && p.mu.shares < p.seatsLocked() {
+		var w *waiter
+		// A new attempt goes first if it can step aside too: it then waits for its store while the others compute.
+		if len(p.mu.returning) == 0 || len(p.mu.joining) > 0 && p.roomAsideLocked() {
+			w, p.mu.joining = p.mu.joining[0], p.mu.joining[1:]
+			p.mu.shares++
+		} else {
+			w, p.mu.returning = p.mu.returning[0], p.mu.returning[1:]
+			w.share.setAsideLocked(false)
+		}
 		w.granted = true
 		settled = append(settled, w)
 	}
@@ -154,6 +164,7 @@ func (p *Pool) withdraw(w *waiter) {
 	switch {
 	case !w.granted:
 		p.mu.joining = slices.DeleteFunc(p.mu.joining, same)
+		p.mu.returning = slices.DeleteFunc(p.mu.returning, same)
 		p.mu.waiting = slices.DeleteFunc(p.mu.waiting, same)
 	case w.bytes == 0:
 		w.share.closeLocked()

@@ -16,6 +16,7 @@ type Share struct {
 	among int64
 	// Guarded by the pool's lock.
 	used, peak, granted int64
+	aside               bool // see StepAside
 	closed              bool
 }
 
@@ -31,7 +32,7 @@ func (s *Share) takeLocked(n int64) bool {
 	p := s.pool
 	// Compare differences: a sum could wrap around if a damaged length asks for the bytes.
 	limit := p.forSharesLocked()
-	if s.closed || n > s.mostNowLocked()-s.used || s.among == 0 && n > limit-p.mu.used {
+	if s.closed || n > s.mostNowLocked()-s.used || s.among == 0 && !s.aside && n > limit-p.mu.used {
 		return false
 	}
 	s.addLocked(n)
@@ -43,12 +44,17 @@ func (s *Share) mostNowLocked() int64 {
 	if s.among > 0 {
 		return s.pool.mu.limit / 2 / s.among
 	}
+	if s.aside {
+		return s.used + s.pool.freeAsideLocked()
+	}
 	return s.pool.forSharesLocked() / s.pool.mu.shares
 }
 
 func (s *Share) addLocked(n int64) {
 	if s.used += n; s.among > 0 {
 		s.pool.mu.common += n
+	} else if s.aside {
+		s.pool.mu.asideBytes += n
 	} else {
 		s.pool.mu.used += n
 	}
@@ -111,6 +117,9 @@ func (s *Share) Await(c *coro.Coroutine, n int64) error {
 	if n == 0 {
 		return nil
 	}
+	if err := s.TakeSeat(c); err != nil {
+		return err
+	}
 	p := s.pool
 	p.mu.Lock()
 	if s.closed {
@@ -172,6 +181,9 @@ func (s *Share) Close() {
 }
 
 func (s *Share) closeLocked() {
+	if s.aside {
+		s.setAsideLocked(false)
+	}
 	s.addLocked(-s.used)
 	s.closed = true
 	if s.among == 0 {

@@ -195,9 +195,9 @@ type action struct {
 // nothing to spill. All of them must end. If none takes memory with Must, the granted memory stays within the limit.
 func TestNoShareWaitsForever(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		limit := rapid.Int64Range(1, 100).Draw(rt, "limit") * mebi
+		limit := rapid.Int64Range(1, 200).Draw(rt, "limit") * mebi
 		slots := rapid.IntRange(1, 5).Draw(rt, "slots")
-		actions := []string{"take", "take", "yield"}
+		actions := []string{"take", "take", "yield", "aside", "return"}
 		exact := rapid.Bool().Draw(rt, "exact")
 		if !exact {
 			actions = append(actions, "must", "limit", "common")
@@ -230,7 +230,7 @@ func TestNoShareWaitsForever(t *testing.T) {
 					rt.Error(err)
 				}
 			}
-			if p.Used() != 0 || p.mu.shares != 0 {
+			if p.Used() != 0 || p.mu.shares != 0 || p.Aside() != 0 {
 				rt.Errorf("%d bytes and %d shares are left", p.Used(), p.mu.shares)
 			}
 		})
@@ -269,6 +269,12 @@ func follow(c *coro.Coroutine, p *Pool, script []action, granted func()) error {
 			s.Must(x.n / 16)
 		case "yield":
 			if err := c.Yield(); err != nil {
+				return err
+			}
+		case "aside":
+			s.StepAside()
+		case "return":
+			if err := s.TakeSeat(c); err != nil {
 				return err
 			}
 		case "limit":

@@ -102,13 +102,13 @@ func (t *Task) Buffers(sinks bool) Buffers {
 	return Buffers{t, &t.sourceBytes}
 }
 
-// Hold takes n bytes, and waits for them. It fails with a *budget.TooLargeError if the buffers would take more than the share's
-// guaranteed minimum.
+// Hold takes n bytes, and waits for them. It fails with a *budget.TooLargeError if the buffers would take more than a share
+// was ever guaranteed.
 func (b Buffers) Hold(n int64) error {
 	if b.TryHold(n) {
 		return nil
 	}
-	if all, sure := b.held.Load()+n, b.task.Share.Sure(); all > sure {
+	if all, sure := b.held.Load()+n, b.task.Share.Most(); all > sure {
 		return &budget.TooLargeError{Bytes: all, Share: sure}
 	}
 	err := b.task.Await(n)

@@ -71,7 +71,7 @@ func (p Program) Run(t *Task, stage *plan.Stage, ports map[int]Port, srcs ...Sou
 	if root.Kind == plan.Join {
 		err = root.Join(t, &input{Source: srcs[0], task: t}, &input{Source: srcs[1], task: t}, out)
 	} else {
-		err = root.Pull(t, &input{Source: srcs[0], task: t}, out)
+		err = root.Pull(t, &input{Source: srcs[0], task: t, distant: t.SteppedAside != nil}, out)
 	}
 	t.row = -1
 	// Each stream was built after the streams that it feeds, so the last one is finished first.

@@ -49,15 +49,29 @@ type input struct {
 	Source
 	task *Task
 	read int64 // bytes that the task has counted
+	// distant says that the next batch is the first one, and has to come from a store. Later ones are read ahead.
+	distant bool
 }
 
 // Next counts the bytes that were read for the batch, and the time that it took.
 func (in *input) Next() (arrow.Record, error) {
 	t := in.task
 	t.source = in.Source
+	aside := in.distant && t.Share.StepAside()
+	if in.distant = false; aside {
+		t.SteppedAside()
+	}
 	began := time.Now()
 	rec, err := in.Source.Next()
 	t.metrics.ReadNanos += time.Since(began).Nanoseconds()
+	if aside {
+		if err := t.takeSeat(); err != nil {
+			if rec != nil {
+				rec.Release()
+			}
+			return nil, err
+		}
+	}
 	if m, ok := in.Source.(Measured); ok {
 		read := m.BytesRead()
 		t.Progress.Bytes.Add(read - in.read)
@@ -71,6 +85,12 @@ func (in *input) Next() (arrow.Record, error) {
 		return nil, errors.New("the source returned neither a batch nor an error: io.EOF ends it")
 	}
 	return rec, err
+}
+
+func (t *Task) takeSeat() error {
+	t.Progress.Waits.Store(true)
+	defer t.Progress.Waits.Store(false)
+	return t.Share.TakeSeat(t.Coroutine)
 }
 
 // Indirect is a Source whose records only name files. The next operator reads the content from the source, so it is in no batch, and its

@@ -31,6 +31,9 @@ type Task struct {
 	Share *budget.Share
 	// Spill stores what does not fit in Share.
 	Spill Spill
+	// SteppedAside is called when the task has given up its seat in the pool, to wait for the first batch of its split. If it is nil, the
+	// task keeps its seat.
+	SteppedAside func()
 	// Log is the logger of user code.
 	Log *slog.Logger
 	// MaxLineBytes is the length of the longest line of text that is accepted.

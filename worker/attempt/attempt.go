@@ -60,6 +60,8 @@ type Spec struct {
 	Ordered     time.Time // when the attempt was requested
 	// Storing is called when the attempt has released its memory, and only waits until its parts are stored. It may be nil.
 	Storing func()
+	// SteppedAside is called when the attempt has given up its seat in the pool, to wait for a store. If it is nil, the attempt keeps its seat.
+	SteppedAside func()
 
 	job string // its ID, which Start sets
 }
@@ -148,6 +150,9 @@ func (a *attempt) newRun(search *exec.Search) *run {
 		r.task.Origin = spec.Task.Lo
 	}
 	r.storing, r.stopStoring = context.WithCancel(a.ctx)
+	if split := spec.Task.Split; split != nil && len(split.Files) > 0 && storage.Remote(split.Files[0].Path) {
+		r.task.SteppedAside = spec.SteppedAside
+	}
 	r.task.WriterStage = func(exchange int) int { return plan.WriterStage(j.Stages, stage, exchange) }
 	r.task.KeptPartition = func(exchange int) int { return plan.KeptPartition(j.Stages, stage, exchange, r.task.Ordinal) }
 	r.task.SideInput, r.task.CountedElsewhere = r.side, plan.CountedElsewhere(j.Stages, stage)

@@ -1,0 +1,34 @@
+package local
+
+import (
+	"context"
+	"sync"
+
+	"fletch/internal/plan"
+	"fletch/storage"
+)
+
+// fetchFooters starts to fetch the footer of the first remote file of each source that is read in blocks. The store keeps them for the
+// tasks, so that sources which are read one after the other do not each wait for it. stop cancels the requests and waits for them.
+func fetchFooters(ctx context.Context, splits map[int][]plan.Split) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var requests sync.WaitGroup
+	for _, source := range splits {
+		if len(splits) < 2 || len(source) == 0 || len(source[0].Files) == 0 {
+			continue
+		}
+		if in := source[0].Files[0]; in.Blocks && in.Size > 0 && storage.Remote(in.Path) {
+			in.Length = 0 // the rest belongs to other readers
+			requests.Go(func() {
+				if f, err := storage.OpenRange(ctx, in); err == nil {
+					f.ReadAt(make([]byte, 1), in.Size-1) //nolint:errcheck // a task that reads the file reports the error
+					f.Close()                            //nolint:errcheck // likewise
+				}
+			})
+		}
+	}
+	return func() {
+		cancel()
+		requests.Wait()
+	}
+}
