@@ -1,4 +1,5 @@
-// Package distant makes an HTTP server on this machine behave like a remote one, through a proxy that delays each request.
+// Package distant makes an HTTP server on this machine behave like a remote one, through a proxy that delays each request, and
+// may limit the rate of each connection.
 //
 // The proxy shares the cores with what is measured, so it does as little as it can: the kernel forwards the responses without copying them.
 package distant
@@ -23,13 +24,21 @@ type Proxy struct {
 
 	server   string // its address
 	latency  time.Duration
+	rate     float64 // of the responses on one connection, in bytes a second; zero: unlimited
 	requests atomic.Int64
+	bytes    atomic.Int64 // of responses
+	trips    atomic.Int64 // see RoundTrips
 	stop     context.CancelFunc
 	running  sync.WaitGroup
 }
 
 // Start starts a proxy for a server such as http://127.0.0.1:7070. It runs until Close.
 func Start(ctx context.Context, url string, latency time.Duration) (*Proxy, error) {
+	return StartLimited(ctx, url, latency, 0)
+}
+
+// StartLimited is Start for a proxy whose connections each return at most so many bytes a second.
+func StartLimited(ctx context.Context, url string, latency time.Duration, rate float64) (*Proxy, error) {
 	server, err := netip.ParseAddrPort(strings.TrimPrefix(url, "http://"))
 	if err != nil || !server.Addr().IsLoopback() {
 		return nil, fmt.Errorf("%s is not on the loopback interface", url)
@@ -38,7 +47,7 @@ func Start(ctx context.Context, url string, latency time.Duration) (*Proxy, erro
 	if err != nil {
 		return nil, err
 	}
-	p := &Proxy{URL: "http://" + l.Addr().String(), server: server.String(), latency: latency}
+	p := &Proxy{URL: "http://" + l.Addr().String(), server: server.String(), latency: latency, rate: rate}
 	ctx, p.stop = context.WithCancel(ctx)
 	p.closeAfter(ctx, l)
 	p.running.Go(func() {
@@ -55,6 +64,12 @@ func Start(ctx context.Context, url string, latency time.Duration) (*Proxy, erro
 
 // Requests returns how many requests there were.
 func (p *Proxy) Requests() int64 { return p.requests.Load() }
+
+// Bytes returns the size of all responses. The last ones of a connection count once it is closed.
+func (p *Proxy) Bytes() int64 { return p.bytes.Load() }
+
+// RoundTrips returns the length of the longest chain of requests of which each came after the delay of the one before.
+func (p *Proxy) RoundTrips() int64 { return p.trips.Load() }
 
 // Close ends the proxy and all connections.
 func (p *Proxy) Close() {
@@ -79,22 +94,46 @@ func (p *Proxy) relay(ctx context.Context, client net.Conn) {
 		return
 	}
 	p.closeAfter(ctx, server)
+	var asked atomic.Pointer[time.Time]
+	asked.Store(new(time.Time))
 	p.running.Go(func() {
 		defer hangUp()
-		io.Copy(client, server) //nolint:errcheck // see above
+		p.respond(client, server, &asked)
 	})
 	for from := bufio.NewReaderSize(client, 64<<10); err == nil; {
-		err = p.forward(server, from)
+		err = p.forward(server, from, &asked)
+	}
+}
+
+// respond forwards the responses of a connection until it fails. asked is when the server got the latest request.
+func (p *Proxy) respond(to io.Writer, from io.Reader, asked *atomic.Pointer[time.Time]) {
+	const chunkBytes = 256 << 10
+	var due time.Time
+	for {
+		n, err := io.CopyN(to, from, chunkBytes)
+		if p.bytes.Add(n); err != nil {
+			return
+		}
+		if p.rate > 0 {
+			if began := *asked.Load(); began.After(due) { // an idle connection saves nothing up
+				due = began
+			}
+			due = due.Add(time.Duration(chunkBytes / p.rate * float64(time.Second)))
+			time.Sleep(time.Until(due))
+		}
 	}
 }
 
 // forward forwards one request, byte for byte. Clients wait for its response before they send the next one.
-func (p *Proxy) forward(to io.Writer, from *bufio.Reader) error {
+func (p *Proxy) forward(to io.Writer, from *bufio.Reader, asked *atomic.Pointer[time.Time]) error {
 	if _, err := from.Peek(1); err != nil {
 		return err
 	}
 	p.requests.Add(1)
+	before := p.trips.Load()
 	time.Sleep(p.latency)
+	p.trips.CompareAndSwap(before, before+1)
+	asked.Store(new(time.Now()))
 	request, err := http.ReadRequest(bufio.NewReader(io.TeeReader(from, to)))
 	if err != nil {
 		return err

@@ -34,8 +34,30 @@ func TestProxy(t *testing.T) {
 			t.Errorf("%d bytes came back as %.60q after %v: %v", len(body), got, took, err)
 		}
 	}
-	if n := p.Requests(); n != 3 {
-		t.Errorf("%d requests, want 3", n)
+	if n, trips := p.Requests(), p.RoundTrips(); n != 3 || trips != 3 {
+		t.Errorf("%d requests and %d round trips, want 3", n, trips)
+	}
+}
+
+// A response takes at least as long as the rate demands, and its bytes are counted.
+func TestRate(t *testing.T) {
+	const bytes, rate = 2 << 20, 40e6
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Write(make([]byte, bytes)) }))
+	defer server.Close()
+	p, err := StartLimited(t.Context(), server.URL, 0, rate)
+	if err != nil {
+		t.Fatal(err)
+	}
+	began := time.Now()
+	answer, err := server.Client().Get(p.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n, err := io.Copy(io.Discard, answer.Body)
+	took := time.Since(began)
+	answer.Body.Close()
+	if p.Close(); err != nil || n != bytes || took.Seconds() < bytes/rate || p.Bytes() < bytes {
+		t.Errorf("%d bytes came after %v, and %d were counted: %v", n, took, p.Bytes(), err)
 	}
 }
 

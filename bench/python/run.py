@@ -1,4 +1,4 @@
-"""Does the work of a benchmark with Polars or DataFusion:
+"""Does the work of a benchmark with Polars or DataFusion, or answers TPC-H from an S3 server with DuckDB:
 
     run.py --engine polars --work wordcount --input FILE --output PATH
     run.py --engine polars --work groupby --question N --input FILE --output PATH
@@ -7,7 +7,7 @@
     run.py --engine datafusion --work sort --input FILE --output PATH
     run.py --engine polars --work columns --input FILE --output PATH
 
-Either engine uses all cores, like Fletch. The output is a file or a directory. It is on the disk when the program ends.
+Each engine uses all cores, like Fletch. The output is a file or a directory. It is on the disk when the program ends.
 The program prints how long the work took, without starting Python and importing the engine.
 """
 
@@ -26,6 +26,8 @@ SMALL = {"id1": int, "id4": str, "v2": float}
 MEDIUM = {"id1": int, "id2": int, "id4": str, "id5": str, "v2": float}
 Y = {1: SMALL, 2: MEDIUM, 3: MEDIUM, 4: MEDIUM, 5: KEYS | {"v2": float}}  # by question
 
+TPCH_TABLES = ["customer", "lineitem", "nation", "orders", "part", "partsupp", "region", "supplier"]
+
 BENCH = pathlib.Path(__file__).parents[1]
 
 
@@ -43,7 +45,7 @@ def main():
         case "tpch":
             query = (BENCH / "tpch" / "queries" / f"{flags.query:02}.sql").read_text()
             words = re.findall(r"\w+", query)  # opening the other tables would cost time
-            tables = {file.stem: (str(file), None) for file in pathlib.Path(flags.input).glob("*.parquet") if file.stem in words}
+            tables = {name: (f"{flags.input}/{name}.parquet", None) for name in TPCH_TABLES if name in words}
             engine.answer(query, tables, flags.output, in_order=True)
         case "sort":
             engine.sort_lines(flags.input, flags.output)
@@ -55,7 +57,7 @@ def main():
 
 def parse():
     parser = argparse.ArgumentParser()
-    parser.add_argument("--engine", choices=["polars", "datafusion"], required=True)
+    parser.add_argument("--engine", choices=["polars", "datafusion", "duckdb"], required=True)
     parser.add_argument("--work", choices=["wordcount", "groupby", "join", "tpch", "sort", "columns"], required=True)
     parser.add_argument("--question", type=int, help="number of the group-by or join question")
     parser.add_argument("--query", type=int, help="number of the query of TPC-H")

@@ -101,6 +101,8 @@ var benchmarks = map[string]benchmark{
 	"small":            {"word count of 1 KB: what a process costs", small},
 	"store":            {"word count from and to an S3 server, also one 20 ms away, and from 100,000 objects", objectStore},
 	"round-trips":      {"the requests in a row of a one-line job from store to store, and of one with 256 parts", roundTrips},
+	"store-reads":      {"TPC-H, 200 Parquet files and 10,000 JSON files from an S3 server that is 30 ms away; slow", storeReads},
+	"store-files":      {"only the Parquet and JSON files of these", storeFiles},
 	"cluster":          {"word count on a local cluster against one process; its start; its idle memory", clusterWordCount},
 	"encryption":       {"word count and sort on a cluster with a secret against an open one; one connection with and without", encryption},
 	"killed":           {"word count on four workers, one of which is killed in the middle", killedWorker},

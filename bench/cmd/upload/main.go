@@ -2,6 +2,7 @@
 // metadata. The environment names the server and its keys, as for AWS's tools:
 //
 //	upload FILE BUCKET KEY           as one object
+//	upload DIR BUCKET DIR/           each file of a directory as one object
 //	upload FILE BUCKET DIR/ PIECES   cut at the ends of lines into about as many objects, 1000 in each directory below DIR/
 package main
 
@@ -14,7 +15,9 @@ import (
 	"io"
 	"log"
 	"os"
+	"path/filepath"
 	"strconv"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -38,6 +41,9 @@ func run(ctx context.Context, args []string) (err error) {
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
 	to := target{newClient(), args[1]}
+	if len(args) == 3 && strings.HasSuffix(args[2], "/") {
+		return to.putFiles(ctx, args[2], file)
+	}
 	if len(args) == 3 {
 		return to.put(ctx, args[2], file)
 	}
@@ -69,6 +75,23 @@ type target struct {
 func (t target) put(ctx context.Context, key string, content io.ReadSeeker) error {
 	_, err := t.client.PutObject(ctx, &s3.PutObjectInput{Bucket: &t.bucket, Key: &key, Body: content})
 	return err
+}
+
+func (t target) putFiles(ctx context.Context, dir string, from *os.File) error {
+	names, err := from.Readdirnames(0)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		file, err := os.Open(filepath.Join(from.Name(), name))
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(t.put(ctx, dir+name, file), file.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // parallel is how many objects are sent at the same time.
