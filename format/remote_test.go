@@ -108,3 +108,17 @@ func TestWaitingTasksGiveUpTheirSeats(t *testing.T) {
 		})
 	}
 }
+
+// The batches of an Arrow file are fetched ahead, and only the columns that are needed.
+func TestRemoteArrowFile(t *testing.T) {
+	const rows = 35_000
+	content := wideFile(t, "arrow", rows)
+	synctest.Test(t, func(t *testing.T) {
+		d := objecttest.NewDistant(t)
+		d.Add(t, "in", content)
+		expectCount(t, ones[wide](engine.NewJob("read"), "arrow", d.Root+"in"), rows)
+		d.Check(t, "all columns", objecttest.Cost{Requests: 6, RoundTrips: 3, Bytes: int64(len(content)) * 11 / 10})
+		expectCount(t, ones[narrow](engine.NewJob("read"), "arrow", d.Root+"in"), rows)
+		d.Check(t, "one column", objecttest.Cost{Requests: 40, RoundTrips: 3, Bytes: 8 * rows * 3 / 2})
+	})
+}

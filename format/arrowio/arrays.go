@@ -24,24 +24,11 @@ type loader struct {
 
 // arrays returns some columns of a batch. The columns are all that the batch has, and an index of -1 gives nil.
 func (l *loader) arrays(m *message, batch flatbuffers.Table, columns []*column, places []int) ([]arrow.Array, error) {
-	rows := batch.GetInt64Slot(slotBatchRows, 0)
-	all := newLayout(batch, m.end-m.body)
-	parts := make([]part, len(columns))
-	for i, c := range columns {
-		if parts[i] = all.next(c); parts[i].rows != rows {
-			panic(fmt.Sprintf("column %s has %d rows instead of %d", c.Name, parts[i].rows, rows))
-		}
-	}
+	parts, extents := partsOf(m, batch, columns, places)
 	b := &body{loader: l, codec: noCodec}
 	if c, ok := table(batch, slotBatchCompression); ok {
 		if b.codec = int(c.GetByteSlot(slotCompressionCodec, codecLZ4)); b.codec > codecZstd {
 			return nil, notArrow(fmt.Sprintf("is compressed with the codec number %d, which this version of Fletch does not know: write it with lz4 or zstd", b.codec))
-		}
-	}
-	var extents []extent
-	for _, i := range places {
-		if i >= 0 {
-			extents = parts[i].extents(extents)
 		}
 	}
 	if err := b.fetch(m.body, extents); err != nil {
@@ -54,6 +41,25 @@ func (l *loader) arrays(m *message, batch flatbuffers.Table, columns []*column, 
 		}
 	}
 	return out, nil
+}
+
+// partsOf returns the columns of a batch, and the extents of those at some places.
+func partsOf(m *message, batch flatbuffers.Table, columns []*column, places []int) ([]part, []extent) {
+	rows := batch.GetInt64Slot(slotBatchRows, 0)
+	all := newLayout(batch, m.end-m.body)
+	parts := make([]part, len(columns))
+	for i, c := range columns {
+		if parts[i] = all.next(c); parts[i].rows != rows {
+			panic(fmt.Sprintf("column %s has %d rows instead of %d", c.Name, parts[i].rows, rows))
+		}
+	}
+	var extents []extent
+	for _, i := range places {
+		if i >= 0 {
+			extents = parts[i].extents(extents)
+		}
+	}
+	return parts, extents
 }
 
 // data returns a part of a batch as the library wants it. The library checks that the buffers are long enough.

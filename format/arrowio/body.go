@@ -24,16 +24,22 @@ type run struct {
 // gapBytes is the largest gap between two buffers that is read through instead of starting another read.
 const gapBytes = 32 << 10
 
-// fetch reads extents of the body that begins at an offset of the file.
-func (b *body) fetch(at int64, extents []extent) error {
+// runsOf merges extents that are close to each other.
+func runsOf(extents []extent) (runs []run) {
 	slices.SortFunc(extents, func(a, b extent) int { return cmp.Compare(a.from, b.from) })
 	for _, p := range extents {
-		if n := len(b.runs); n > 0 && p.from <= b.runs[n-1].to+gapBytes {
-			b.runs[n-1].to = max(b.runs[n-1].to, p.to)
+		if n := len(runs); n > 0 && p.from <= runs[n-1].to+gapBytes {
+			runs[n-1].to = max(runs[n-1].to, p.to)
 		} else {
-			b.runs = append(b.runs, run{extent: p})
+			runs = append(runs, run{extent: p})
 		}
 	}
+	return runs
+}
+
+// fetch reads extents of the body that begins at an offset of the file.
+func (b *body) fetch(at int64, extents []extent) error {
+	b.runs = runsOf(extents)
 	for i := range b.runs {
 		r := &b.runs[i]
 		var err error

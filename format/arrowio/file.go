@@ -37,6 +37,8 @@ type file struct {
 	index int   // of the next batch
 	at    int64 // where a stream's next message is
 	rows  int64 // before the next batch; unknownRows if batches were skipped
+
+	ahead *lookahead // nil unless the file is remote
 }
 
 const unknownRows = -1
@@ -168,6 +170,9 @@ func (f *file) match() (err error) {
 // batch returns the next batch that has rows for the task, or io.EOF.
 func (f *file) batch() (result, error) {
 	for {
+		if f.prefetch(); f.err != nil {
+			return result{}, f.err
+		}
 		m, c, err := f.find()
 		if err != nil {
 			return result{}, err

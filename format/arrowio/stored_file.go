@@ -112,7 +112,10 @@ func (s *storedFile) expect(at int64, kind byte) (*message, error) {
 }
 
 // block is where a file has a message.
-type block struct{ at, size int64 }
+type block struct {
+	at, size int64
+	head     int64 // the size without the body
+}
 
 // footer is what the end of a file says.
 type footer struct {
@@ -152,7 +155,8 @@ func blocks(t flatbuffers.Table, slot flatbuffers.VOffsetT) []block {
 	out := make([]block, len(all)/blockBytes)
 	for i := range out {
 		b := all[i*blockBytes:]
-		out[i] = block{int64(binary.LittleEndian.Uint64(b)), int64(binary.LittleEndian.Uint32(b[8:])) + int64(binary.LittleEndian.Uint64(b[16:]))}
+		head := int64(binary.LittleEndian.Uint32(b[8:]))
+		out[i] = block{int64(binary.LittleEndian.Uint64(b)), head + int64(binary.LittleEndian.Uint64(b[16:])), head}
 	}
 	return out
 }
