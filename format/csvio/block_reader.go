@@ -20,6 +20,7 @@ type settings struct {
 	do        func(f func() error) error // runs f, which may block
 	alive     func()                     // see engine.Task.Alive
 	reject    rejecter                   // see engine.Task.Reject; nil: no record is quarantined
+	quoteless *quoteless                 // may be nil
 	onEscapes func()                     // is called for a range that seems to have escapes although no option says so; may be nil
 	onComment func()                     // is called for a range with a comment that may be a record; may be nil
 

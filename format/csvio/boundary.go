@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"fletch/engine/plan"
 	"fletch/format/internal/input"
 )
 
@@ -32,12 +33,13 @@ const maxPeekBytes = 16 << 20
 // Analytics, SIGMOD 2019. Unlike there, a task whose records count never uses a guess.
 //
 // The cost is 64 KiB for each range if there are quotes, or if there are none at all: in that case the first 16 MiB of
-// the range are kept until they are needed. It is up to --max-line if the memory for that is not granted, the range is
-// shorter, or all quotes are doubled. The whole file up to the range is read only if both assumptions yield records all
+// the range are kept until they are needed. It is up to --max-line if the memory for that is not granted, all quotes
+// are doubled, or the range is shorter and the process has not read its neighbours. The whole file up to the range is read only if both assumptions yield records all
 // the way, for example if quoted fields hold only a delimiter and a newline.
 type boundary struct {
 	*settings
 	file    *peekedFile
+	in      *plan.FileRange
 	scanner *scanner
 	records int64       // where the file's records begin
 	hold    *input.Hold // the memory of text
@@ -48,7 +50,7 @@ type boundary struct {
 }
 
 func newBoundary(s *rangeReader) *boundary {
-	b := &boundary{settings: s.settings, file: s.file, scanner: newScanner(s.settings, 0), records: s.head.records, hold: s.beginning.hold}
+	b := &boundary{settings: s.settings, file: s.file, in: &s.in, scanner: newScanner(s.settings, 0), records: s.head.records, hold: s.beginning.hold}
 	b.scanner.readOnly = true
 	b.scanner.delimiter, b.scanner.wanted = s.head.delimiter, slices.Clone(s.head.wanted)
 	for i, cell := range b.scanner.wanted {
@@ -158,6 +160,8 @@ func (b *boundary) nextIfQuoted(at, from int64, keep bool) (next int64, err erro
 		return impossible, nil
 	}
 	c := quoteFinder{delimiter: b.scanner.delimiter, escape: b.scanner.escape, guessEscapes: b.scanner.guessEscapes}
+	// The range is examined even if others have ruled out quotes, because the next range relies on that. What is kept of it is not read again.
+	own, noQuote := from+min(b.in.Length, maxPeekBytes), true
 	for pos := at; pos-at <= int64(b.maxLine); {
 		text := b.cached(pos)
 		if len(text) == 0 && keep && pos < from+maxPeekBytes {
@@ -180,7 +184,10 @@ func (b *boundary) nextIfQuoted(at, from int64, keep bool) (next int64, err erro
 		mark, end := c.add(text)
 		switch {
 		case !end:
-			pos += int64(len(text))
+			pos, noQuote = pos+int64(len(text)), noQuote && bytes.IndexByte(text, '"') < 0
+			if noQuote && b.quoteless.add(b.in, stretch{at, pos}) > int64(b.maxLine) && pos >= own {
+				return impossible, nil
+			}
 		case mark < 0:
 			return int64(mark), nil
 		case pos+int64(mark)-at > int64(b.maxLine):

@@ -1,6 +1,7 @@
 package csvio
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,6 +30,29 @@ func cutEvenly(whole plan.FileRange, n int64) []plan.FileRange {
 		cuts = append(cuts, whole.Size/n*(i+1))
 	}
 	return cutAt(whole, cuts...)
+}
+
+// Short ranges share what they know of a file. That must not hide a quoted field that spans several of them.
+func TestShortRangesWithoutQuotes(t *testing.T) {
+	const maxLine, lines = 8 << 20, 1 << 19
+	half := strings.Repeat("1,some text without a quote\n", lines)
+	for name, middle := range map[string]string{"no quotes": "2,x\n", "a long field": `2,"` + half[:7<<20] + "\"\n"} {
+		whole := storagetest.Put(name, []byte(half+middle+half))
+		whole.Stamp = cmp.Or(whole.Stamp, "1")
+		before, known, rows := storagetest.BytesRead(whole), new(quoteless), 0
+		for _, in := range cutEvenly(whole, 16) {
+			r := newTestReader(t, textColumns(2), maxLine, []plan.FileRange{in}, NoHeader())
+			r.blocks.quoteless = known
+			got, err := readText(t, r)
+			if err != nil {
+				t.Fatal(name, err)
+			}
+			rows += len(got)
+		}
+		if n := storagetest.BytesRead(whole) - before; rows != 2*lines+1 || name == "no quotes" && n > whole.Size*3/2 {
+			t.Errorf("%s: %d bytes of %d were read, and %d rows", name, n, whole.Size, rows)
+		}
+	}
 }
 
 // In a file without quotes, reading a range or a sample reads little outside of it.

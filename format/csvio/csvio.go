@@ -30,13 +30,14 @@ func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 		l, err = layoutOf(codec.Schema())
 		in.Err = cmp.Or(in.Err, err)
 	}
+	known := new(quoteless)
 	in.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 		if err != nil {
 			return nil, err
 		}
 		return newReader(split.Files, codec.Schema(), l, settings{
 			options: o, ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), memory: t,
-			start: input.ReadAhead[chunk](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject,
+			start: input.ReadAhead[chunk](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject, quoteless: known,
 			onEscapes: func() { t.Warn(o.escapeWarning()) }, onComment: func() { t.Warn(o.commentWarning()) },
 		}), nil
 	}
