@@ -39,7 +39,7 @@ func (s *footers) of(in plan.FileRange) *sharedFooter {
 
 // shareFooter sets the footer if it can be shared. If it does not, the caller reads the footer, and finds what is wrong with it.
 func (f *file) shareFooter(want func(*parquet.Footer) []int) error {
-	if f.footers == nil || f.in.Length == f.in.Size || f.in.Stamp == "" || strings.HasSuffix(f.in.Stamp, storage.UnknownVersion) {
+	if f.footers == nil || f.in.Length == f.in.Size || !hasVersion(f.in.Stamp) {
 		return nil
 	}
 	e, most, held := f.footers.of(f.in), int64(f.memory.share()/4), int64(0)
@@ -64,6 +64,11 @@ func (f *file) shareFooter(want func(*parquet.Footer) []int) error {
 		return err
 	}
 	return f.hold(held)
+}
+
+// hasVersion reports whether a stamp identifies a file's content. That of an object is the options of its store, a space and the version.
+func hasVersion(stamp string) bool {
+	return stamp != "" && !strings.HasSuffix(stamp, " ") && !strings.HasSuffix(stamp, storage.UnknownVersion)
 }
 
 // fill reads a footer that needs at most so many bytes.

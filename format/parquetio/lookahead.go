@@ -31,6 +31,8 @@ type lookahead struct {
 	window int64            // how many bytes of pages may be prefetched; zero until a remote file is opened
 	// stuck says that the next file could not be opened ahead of its turn.
 	stuck bool
+	// failed is why the next row group could not be planned. It is returned once the groups before that one are read.
+	failed error
 	// dense says that rows are expected to match. Otherwise only the columns of the conditions are prefetched until a row does, unless the
 	// others add little.
 	dense bool
@@ -40,7 +42,7 @@ type lookahead struct {
 // to merge, and one wait for indexes serves many files.
 func (r *reader) plan() error {
 	refill := len(r.groups) == 0 || r.hasRoom(2)
-	for len(r.groups) == 0 || refill && r.hasRoom(1) {
+	for r.failed == nil && (len(r.groups) == 0 || refill && r.hasRoom(1)) {
 		if err := r.openAhead(); err != nil {
 			return err
 		}
@@ -48,9 +50,10 @@ func (r *reader) plan() error {
 		if i < 0 {
 			break
 		}
-		if err := r.planGroup(r.scans[i]); err != nil {
-			return err
-		}
+		r.failed = r.planGroup(r.scans[i])
+	}
+	if len(r.groups) == 0 {
+		return r.failed
 	}
 	r.prefetch()
 	return nil
@@ -80,11 +83,11 @@ func (r *reader) openAhead() error {
 
 func (r *reader) mostScans() int { return int(min(r.window/scanBytes, maxScans)) }
 
-// openNext opens the next file. A file that is wrong, or whose footer needs much memory, waits for its turn.
+// openNext opens the next file. A file that is wrong or can't be read, or whose footer needs much memory, waits for its turn.
 func (r *reader) openNext() error {
 	early := len(r.scans) > 0
 	s, err := r.openScan(r.files[0])
-	if err != nil && (!early || ofStorage(err) || context.Cause(r.ctx) != nil) {
+	if err != nil && (!early || context.Cause(r.ctx) != nil) {
 		return err
 	}
 	if r.stuck = err != nil || early && r.memory.used > r.memory.share()/16; r.stuck {

@@ -1,12 +1,15 @@
 package parquetio
 
 import (
+	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
@@ -70,7 +73,7 @@ func remoteFiles(t *testing.T, d *objecttest.Distant, contents ...[]byte) (files
 		if err != nil {
 			t.Fatal(err)
 		}
-		files = append(files, plan.FileRange{Path: d.Root + key, Length: o.Size, Size: o.Size, Blocks: true, Stamp: o.Version})
+		files = append(files, plan.FileRange{Path: d.Root + key, Length: o.Size, Size: o.Size, Blocks: true, Stamp: " " + o.Version}) // no options
 	}
 	return files
 }
@@ -168,6 +171,47 @@ func TestRemoteErrorsKeepTheirOrder(t *testing.T) {
 	})
 }
 
+var (
+	errForbidden     = errors.New("forbidden")
+	forbiddingStores atomic.Int32
+)
+
+// forbidding is a provider with one file, which fails after a number of reads.
+type forbidding struct {
+	storage.Provider
+	*bytes.Reader
+	reads int
+}
+
+func (f *forbidding) Open(context.Context, string) (storage.File, error) { return f, nil }
+
+func (f *forbidding) Close() error { return nil }
+
+func (f *forbidding) ReadAt(p []byte, at int64) (int, error) {
+	if f.reads--; f.reads < 0 {
+		return 0, errForbidden
+	}
+	return f.Reader.ReadAt(p, at)
+}
+
+// A store's errors also wait for their turn, so a reader that stops early does not see them.
+func TestStorageErrorsKeepTheirOrder(t *testing.T) {
+	good := eventFile(t, 1, 20_000)
+	for name, reads := range map[string]int{"footer": 0, "index": 1} {
+		test := func(t *testing.T) {
+			files := remoteFiles(t, objecttest.NewDistant(t), good, good, good)
+			scheme := fmt.Sprint("forbidding", forbiddingStores.Add(1))
+			storage.Register(scheme, &forbidding{Reader: bytes.NewReader(good), reads: reads})
+			files[1].Path, files[1].Stamp = scheme+"://file", ""
+			rows, err := readEvents(eventReader(t, nil, plan.Split{Files: files}, Where("Row", ">=", 10_000)))
+			if len(rows) != 10_000 || !errors.Is(err, errForbidden) {
+				t.Errorf("%d rows, then the error %v", len(rows), err)
+			}
+		}
+		t.Run(name, func(t *testing.T) { synctest.Test(t, test) })
+	}
+}
+
 // The tasks that divide a file use one footer, even if it is larger than what the store keeps.
 func TestFooterIsShared(t *testing.T) {
 	const tasks = 8
@@ -196,5 +240,17 @@ func TestFooterIsShared(t *testing.T) {
 			s.file.close()
 		}
 		d.Check(t, "the footer", objecttest.Cost{Requests: 2, RoundTrips: 2, Bytes: in.Size})
+	})
+}
+
+// An object without a version may have been replaced by one of the same size.
+func TestFooterWithoutVersionIsNotShared(t *testing.T) {
+	content := eventFile(t, 2, 50)
+	synctest.Test(t, func(t *testing.T) {
+		in, shared := remoteFiles(t, objecttest.NewDistant(t), content)[0], newFooters()
+		in.Length, in.Stamp = 1, " "
+		if _, err := readEvents(eventReader(t, shared, plan.Split{Files: []plan.FileRange{in}})); err != nil || len(shared.byFile) > 0 {
+			t.Errorf("%d footers are shared; error %v", len(shared.byFile), err)
+		}
 	})
 }
