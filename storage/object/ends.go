@@ -20,19 +20,22 @@ type ends struct {
 }
 
 type end struct {
-	path, version string
+	path, stamp string // the stamp has the version and the options, such as the endpoint
+	size        int64  // of the object
 	*block
 }
 
 // share returns the block of a file that begins at an offset, or nil if there is no memory for it. The caller releases it. If it is new,
-// the caller also fetches it. A nil ends keeps nothing.
+// the caller also fetches it. A nil ends keeps nothing, and nothing is kept of an object without a version.
 func (e *ends) share(f *source, at int64, size int) (b *block, isNew bool) {
-	if e == nil {
+	if e == nil || f.version == "" {
 		return newBlock(at, size), true
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	i := slices.IndexFunc(e.kept, func(k end) bool { return k.at == at && k.path == f.in.Path && k.version == f.version })
+	i := slices.IndexFunc(e.kept, func(k end) bool {
+		return k.at == at && k.path == f.in.Path && k.stamp == f.in.Stamp && k.size == f.in.Size
+	})
 	if i >= 0 && !e.kept[i].failed() {
 		return e.kept[i].hold(), false
 	}
@@ -48,7 +51,7 @@ func (e *ends) share(f *source, at int64, size int) (b *block, isNew bool) {
 	if b = newBlock(at, size); b == nil {
 		return nil, false
 	}
-	e.kept, e.bytes = append(e.kept, end{f.in.Path, f.version, b.hold()}), e.bytes+int64(size)
+	e.kept, e.bytes = append(e.kept, end{f.in.Path, f.in.Stamp, f.in.Size, b.hold()}), e.bytes+int64(size)
 	return b, true
 }
 

@@ -2,6 +2,7 @@ package object_test
 
 import (
 	"bytes"
+	"errors"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -62,4 +63,34 @@ func TestEndsAreShared(t *testing.T) {
 		must(t, first.Close())
 		tasks.Wait()
 	})
+}
+
+// TestEndsOfOtherObjects reads two ranges with the same path that may belong to different objects. Each needs its own request.
+func TestEndsOfOtherObjects(t *testing.T) {
+	for name, change := range map[string]func(first, second *plan.FileRange){
+		"options":    func(_, second *plan.FileRange) { second.Stamp = "account=other" + second.Stamp },
+		"size":       func(_, second *plan.FileRange) { second.Size-- },
+		"no version": func(first, second *plan.FileRange) { first.Stamp, second.Stamp = " ", " " },
+	} {
+		test := func(t *testing.T) {
+			d := objecttest.NewDistant(t)
+			d.Add(t, "x", make([]byte, 100))
+			splits, _, err := storage.Find(t.Context(), []string{d.Root + "x"})
+			must(t, err)
+			first, second := splits[0].Files[0], splits[0].Files[0]
+			change(&first, &second)
+			d.Cost()
+			for _, in := range []plan.FileRange{first, second} {
+				in.Length = 1
+				f, err := storage.OpenRange(t.Context(), in)
+				must(t, err)
+				_, err = f.ReadAt(make([]byte, 1), 0)
+				must(t, errors.Join(err, f.Close()))
+			}
+			if got := d.Cost().Requests; got != 2 {
+				t.Errorf("%d requests, want 2", got)
+			}
+		}
+		t.Run(name, func(t *testing.T) { synctest.Test(t, test) })
+	}
 }
