@@ -32,7 +32,7 @@ func (s *Share) TakeSeat(c *coro.Coroutine) error {
 		p.mu.Unlock()
 		return nil
 	}
-	w := &waiter{share: s}
+	w := &waiter{share: s, due: p.mu.joined + int64(MostAside(p.mu.limit, p.cores))}
 	p.mu.returning = append(p.mu.returning, w)
 	p.unlock()
 	return p.await(c, w)

@@ -63,3 +63,64 @@ func TestStepAside(t *testing.T) {
 		})
 	}
 }
+
+// A share must not return to its seat with more than it may hold there.
+func TestAsideHoldsOneShare(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := NewPool(4096*mebi, 64, 64)
+		co := startScheduler(t, coro.Config{Runners: 1}).Spawn(coro.Spec{}, func(co *coro.Coroutine) error {
+			s, err := p.Join(co)
+			if err != nil {
+				return err
+			}
+			defer s.Close()
+			if !s.StepAside() || s.Take(s.Sure()+1) || !s.Take(s.Sure()) {
+				t.Errorf("a share without a seat holds %d bytes, want its minimum, %d", s.Used(), s.Sure())
+			}
+			return nil
+		})
+		if <-co.Done(); co.Err() != nil {
+			t.Error(co.Err())
+		}
+	})
+}
+
+// TestReturningShareIsSeated queues many attempts that never step aside. Only some of them may overtake a share that returns.
+func TestReturningShareIsSeated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sched := startScheduler(t, coro.Config{Runners: 1})
+		p := NewPool(1024*mebi, 1, 1)
+		var answer, computed coro.Future[struct{}]
+		var all []*coro.Coroutine
+		ended, most := 0, 1+MostAside(1024*mebi, 1) // one has the seat already
+		for i := range 40 {
+			all = append(all, sched.Spawn(coro.Spec{}, func(co *coro.Coroutine) error {
+				s, err := p.Join(co)
+				if err != nil {
+					return err
+				}
+				defer s.Close()
+				if i > 0 {
+					_, err = coro.Await(co, &computed)
+					ended++
+					return err
+				}
+				s.StepAside()
+				_, err = coro.Await(co, &answer)
+				if err = errors.Join(err, s.TakeSeat(co)); ended > most {
+					t.Errorf("%d attempts went first, want at most %d", ended, most)
+				}
+				return err
+			}))
+			synctest.Wait()
+		}
+		answer.Complete(struct{}{}, nil)
+		synctest.Wait()
+		computed.Complete(struct{}{}, nil)
+		for _, co := range all {
+			if <-co.Done(); co.Err() != nil {
+				t.Error(co.Err())
+			}
+		}
+	})
+}

@@ -32,6 +32,7 @@ type Pool struct {
 		aside      int64     // shares that have stepped aside, which shares does not count
 		asideBytes int64     // used by these
 		returning  []*waiter // those of them that wait for a seat, the oldest first
+		joined     int64     // shares that have been seated by Join so far
 	}
 }
 
@@ -39,6 +40,7 @@ type Pool struct {
 type waiter struct {
 	share   *Share
 	bytes   int64 // zero for a request for a seat
+	due     int64 // a returning share is not overtaken once the pool's joined reaches this
 	settled coro.Future[struct{}]
 	err     error // with which settled is completed
 	granted bool  // the request was granted; guarded by the pool's lock
@@ -111,10 +113,11 @@ func (p *Pool) unlock() {
 func (p *Pool) settleLocked() (settled []*waiter) {
 	for len(p.mu.joining)+len(p.mu.returning) > 0 && p.mu.shares < p.seatsLocked() {
 		var w *waiter
-		// A new attempt goes first if it can step aside too: it then waits for its store while the others compute.
-		if len(p.mu.returning) == 0 || len(p.mu.joining) > 0 && p.roomAsideLocked() {
+		// A new attempt goes first if it can step aside too: it then waits for its store while the others compute. It may never do so,
+		// and therefore only a limited number overtake each returning share.
+		if len(p.mu.returning) == 0 || len(p.mu.joining) > 0 && p.roomAsideLocked() && p.mu.joined < p.mu.returning[0].due {
 			w, p.mu.joining = p.mu.joining[0], p.mu.joining[1:]
-			p.mu.shares++
+			p.mu.shares, p.mu.joined = p.mu.shares+1, p.mu.joined+1
 		} else {
 			w, p.mu.returning = p.mu.returning[0], p.mu.returning[1:]
 			w.share.setAsideLocked(false)

@@ -44,8 +44,8 @@ func (s *Share) mostNowLocked() int64 {
 	if s.among > 0 {
 		return s.pool.mu.limit / 2 / s.among
 	}
-	if s.aside {
-		return s.used + s.pool.freeAsideLocked()
+	if s.aside { // with more than its minimum, it would be refused everything once it has a seat
+		return min(s.used+s.pool.freeAsideLocked(), s.pool.minimumLocked())
 	}
 	return s.pool.forSharesLocked() / s.pool.mu.shares
 }
