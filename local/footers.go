@@ -8,8 +8,9 @@ import (
 	"fletch/storage"
 )
 
-// fetchFooters starts to fetch the footer of the first remote file of each source that is read in blocks. The store keeps them for the
-// tasks, so that sources which are read one after the other do not each wait for it. stop cancels the requests and waits for them.
+// fetchFooters starts to fetch the footer of the first file of each source that is read in blocks from an object store. The store keeps
+// them for the tasks, so that sources which are read one after the other do not each wait for it. Nothing keeps the footers of files on a
+// web server. stop cancels the requests and waits for them.
 func fetchFooters(ctx context.Context, splits map[int][]plan.Split) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var requests sync.WaitGroup
@@ -17,7 +18,7 @@ func fetchFooters(ctx context.Context, splits map[int][]plan.Split) (stop func()
 		if len(splits) < 2 || len(source) == 0 || len(source[0].Files) == 0 {
 			continue
 		}
-		if in := source[0].Files[0]; in.Blocks && in.Size > 0 && storage.Remote(in.Path) {
+		if in := source[0].Files[0]; in.Blocks && in.Size > 0 && storage.InStore(in.Path) {
 			in.Length = 0 // the rest belongs to other readers
 			requests.Go(func() {
 				if f, err := storage.OpenRange(ctx, in); err == nil {

@@ -17,3 +17,10 @@ func Remote(name string) bool {
 	_, versioned := p.(Versioned)
 	return err == nil && versioned
 }
+
+// InStore reports whether an input file is in an object store.
+func InStore(name string) bool {
+	p, err := providerOf("input", name)
+	_, isStore := p.(Store)
+	return err == nil && isStore
+}

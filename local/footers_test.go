@@ -1,0 +1,44 @@
+package local
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"fletch/internal/plan"
+	"fletch/storage"
+	"fletch/storage/object/objecttest"
+)
+
+// webServer is a provider that is remote, but no store.
+type webServer struct {
+	storage.Versioned
+	opened atomic.Int32
+}
+
+var webServers atomic.Int32
+
+func (w *webServer) OpenRange(context.Context, plan.FileRange) (storage.File, error) {
+	w.opened.Add(1)
+	return nil, context.Canceled
+}
+
+// Only an object store keeps a footer for the tasks.
+func TestFootersAreFetchedFromStores(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d, web, scheme := objecttest.NewDistant(t), new(webServer), fmt.Sprint("web", webServers.Add(1))
+		storage.Register(scheme, web)
+		splits := map[int][]plan.Split{}
+		for i, path := range []string{d.Root + "x", scheme + "://server/x"} {
+			splits[i] = []plan.Split{{Files: []plan.FileRange{{Path: path, Length: 100, Size: 100, Blocks: true, Stamp: " 1"}}}}
+		}
+		stop := fetchFooters(t.Context(), splits)
+		synctest.Wait()
+		stop()
+		if store, server := d.Cost().Requests, web.opened.Load(); store != 1 || server != 0 {
+			t.Errorf("%d requests to the store and %d to the web server, want 1 and 0", store, server)
+		}
+	})
+}
