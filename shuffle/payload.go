@@ -31,6 +31,8 @@ const (
 	mergedRows  = 4096
 	mergedBytes = 256 << 10
 	maxLZ4Bytes = 2 * maxFrameBytes
+	// mergerBytes is the most memory that a decoder keeps for merging. Buffers grow by doubling.
+	mergerBytes = 3 * mergedBytes
 )
 
 // appendFrame appends the rows of b as a frame.
@@ -79,7 +81,7 @@ func decompress(payload []byte) ([]byte, error) {
 type decoder struct {
 	schema *arrow.Schema
 	source *gather.Source  // nil before the first packed frame
-	merged *gather.Builder // nil if it would be empty
+	merged *gather.Builder // likewise
 	record arrow.Record    // follows merged; nil if there is none
 }
 
@@ -135,9 +137,8 @@ func (d *decoder) full() bool {
 
 // take returns the next record, or nil if the decoder has no rows.
 func (d *decoder) take() (rec arrow.Record) {
-	if d.merged != nil {
-		rec, d.merged = d.merged.Record(), nil
-		return rec
+	if d.merged != nil && d.merged.Rows() > 0 {
+		return d.merged.Take(mergerBytes)
 	}
 	rec, d.record = d.record, nil
 	return rec

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/apache/arrow/go/v15/arrow"
 	"pgregory.net/rapid"
 
 	"fletch/engine/batch/frame"
@@ -125,4 +126,37 @@ func FuzzPayload(f *testing.F) {
 			t.Errorf("%d rows, the header says %d", rec.NumRows(), rows)
 		}
 	})
+}
+
+// Operators keep merged records and count only the lengths of their buffers.
+func TestMergedRecordsHaveNoSpareCapacity(t *testing.T) {
+	rec, _ := record(rows(1000, 1))
+	source := gather.NewSource(pairs)
+	b, err := gather.NewBuilder(pairs)
+	if err != nil || source.Reset(rec) != nil {
+		t.Fatal("no builder")
+	}
+	d := decoder{schema: pairs}
+	merge := func(rows []uint32) arrow.Record {
+		b.Reset()
+		b.Append(source, rows)
+		for range 5 {
+			if err := d.merge(b.Pack(nil), len(rows)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return d.take()
+	}
+	first := merge(firstRows[:500])
+	before := fmt.Sprint(first.Columns())
+	if merge(firstRows[500:1000]); fmt.Sprint(first.Columns()) != before || d.take() != nil {
+		t.Error("the next record has changed the first one, or rows are left")
+	}
+	for _, c := range first.Columns() {
+		for _, buffer := range c.Data().Buffers() {
+			if buffer != nil && cap(buffer.Buf()) > buffer.Len()*5/4 { // the allocator rounds up
+				t.Errorf("a buffer of %d bytes holds %d", buffer.Len(), cap(buffer.Buf()))
+			}
+		}
+	}
 }

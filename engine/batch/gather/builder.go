@@ -2,6 +2,7 @@ package gather
 
 import (
 	"fmt"
+	"slices"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -51,12 +52,39 @@ func (b *Builder) Size() int64 { return int64(unsafe.Sizeof(*b)) + b.columns.siz
 func (b *Builder) Capacity() int64 { return b.columns.capacity() }
 
 // Record returns the rows as a record over the Builder's buffers. It is valid until the next Append, Reset or Free.
-func (b *Builder) Record() arrow.Record {
+func (b *Builder) Record() arrow.Record { return b.record(false) }
+
+// Take empties the Builder and returns a copy of its rows. The copy has no spare capacity, which batch.SizeOf would not count. The Builder keeps
+// its memory, unless that is more than keepBytes.
+func (b *Builder) Take(keepBytes int64) arrow.Record {
+	rec := b.record(true)
+	if b.Reset(); b.Capacity() > keepBytes {
+		b.Free()
+	}
+	return rec
+}
+
+func (b *Builder) record(copied bool) arrow.Record {
 	columns := make([]arrow.Array, len(b.columns))
 	for i, c := range b.columns {
-		columns[i] = array.MakeFromData(c.data())
+		data := c.data()
+		if copied {
+			copyBuffers(data)
+		}
+		columns[i] = array.MakeFromData(data)
 	}
 	return array.NewRecord(b.schema, columns, int64(b.rows))
+}
+
+func copyBuffers(data arrow.ArrayData) {
+	for _, b := range data.Buffers() {
+		if b != nil {
+			b.Reset(slices.Clone(b.Bytes()))
+		}
+	}
+	for _, child := range data.Children() {
+		copyBuffers(child)
+	}
 }
 
 // Reset drops the rows and keeps the memory.
