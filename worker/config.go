@@ -85,6 +85,7 @@ type waits struct {
 	drain   time.Duration // for the output of an executor that has ended, if another process holds its pipes
 	fetch   time.Duration // for a plugin to arrive
 	offer   time.Duration // for a follower to say that it has a plugin, before the leader is asked
+	stall   time.Duration // for that follower to send the next chunk
 	files   time.Duration // for a job's files to arrive, which all workers may be fetching at once
 	poll    time.Duration // between two checks of the executors' memory
 	shrink  time.Duration // for an executor to adapt to a smaller share
@@ -110,6 +111,7 @@ var defaultWaits = waits{
 	drain:   time.Second,
 	fetch:   2 * time.Minute,
 	offer:   500 * time.Millisecond,
+	stall:   5 * time.Second,
 	files:   30 * time.Minute,
 	poll:    100 * time.Millisecond,
 	shrink:  5 * time.Second,

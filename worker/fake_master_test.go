@@ -40,6 +40,7 @@ type fakeMaster struct {
 	leader  string // empty if this master leads
 	members []string
 	delay   time.Duration // before it welcomes a worker; until then it only says that it is alive
+	stalls  bool          // after the first chunk of a plugin
 	refuse  error
 	welcome *api.Welcome
 	plugins map[string][]byte
@@ -186,6 +187,7 @@ func (m *fakeMaster) GetPlugin(q *api.GetPluginRequest, stream grpc.ServerStream
 	m.mu.Lock()
 	data, ok := m.plugins[q.Sha256]
 	m.fetches++
+	stalls := m.stalls
 	m.mu.Unlock()
 	if !ok {
 		return &api.NotFound{What: "plugin " + q.Sha256}
@@ -195,6 +197,10 @@ func (m *fakeMaster) GetPlugin(q *api.GetPluginRequest, stream grpc.ServerStream
 		first.Data = c
 		if err := stream.Send(first); err != nil {
 			return err
+		}
+		if stalls {
+			<-stream.Context().Done()
+			return stream.Context().Err()
 		}
 		first = &api.PluginChunk{}
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -117,18 +118,19 @@ func (a *agent) download(ctx context.Context, store *plugins.Store, sha256 strin
 	return err
 }
 
-// downloadFrom gets a file from one master. If that is optional, the master must say promptly that it has the file.
+// downloadFrom gets a file from one master. If that is optional, the master must say promptly that it has the file, and keep sending.
 func (a *agent) downloadFrom(ctx context.Context, store *plugins.Store, address, sha256 string, optional bool) error {
 	conn, err := grpc.NewClient(address, api.DialOptions(a.config.Credentials)...)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	ctx, cancel := context.WithCancel(ctx) // ends the stream
-	defer cancel()
+	ctx, end := context.WithCancel(ctx) // ends the stream
+	defer end()
 	master := api.NewClusterClient(conn)
 	asking := ctx
 	if optional {
+		var cancel context.CancelFunc
 		asking, cancel = context.WithTimeout(ctx, a.config.waits.offer)
 		defer cancel()
 	}
@@ -139,6 +141,12 @@ func (a *agent) downloadFrom(ctx context.Context, store *plugins.Store, address,
 	if reply.GetHave() && reply.GetFile() != "" && take(ctx, store, reply.GetFile(), sha256) == nil {
 		return nil
 	}
+	patience := time.Duration(math.MaxInt64)
+	if optional {
+		patience = a.config.waits.stall
+	}
+	stalled := time.AfterFunc(patience, end)
+	defer stalled.Stop()
 	stream, err := master.GetPlugin(ctx, &api.GetPluginRequest{Sha256: sha256})
 	if err != nil {
 		return err
@@ -147,7 +155,10 @@ func (a *agent) downloadFrom(ctx context.Context, store *plugins.Store, address,
 	if err != nil {
 		return err
 	}
-	return store.Put(ctx, sha256, first.GetSize(), api.ReadChunks(first.GetData(), stream.Recv))
+	return store.Put(ctx, sha256, first.GetSize(), api.ReadChunks(first.GetData(), func() (*api.PluginChunk, error) {
+		stalled.Reset(patience)
+		return stream.Recv()
+	}))
 }
 
 // take gets a file from a master on this machine: as a link, if both use the same file system.

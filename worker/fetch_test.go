@@ -1,13 +1,14 @@
 package worker
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"testing"
 	"time"
 )
 
-// TestDownloadFromAllMasters downloads many files. Each follower that has them sends some, and one that lacks them or hangs does no harm.
+// TestDownloadFromAllMasters downloads many files. Each follower that has them sends some, and one that lacks them, stalls or hangs does no harm.
 func TestDownloadFromAllMasters(t *testing.T) {
 	hung, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -34,7 +35,9 @@ func TestDownloadFromAllMasters(t *testing.T) {
 		files++
 		text := fmt.Sprint("file ", files)
 		follower.plugin(text)
-		if err := a.download(t.Context(), a.storeOf(file{}), b.master.plugin(text)); err != nil {
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		defer cancel()
+		if err := a.download(ctx, a.storeOf(file{}), b.master.plugin(text)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -44,6 +47,9 @@ func TestDownloadFromAllMasters(t *testing.T) {
 	if leader := b.master.fetches; leader == 0 || follower.fetches == 0 || lacking.fetches > 0 || leader+follower.fetches != files {
 		t.Errorf("the masters sent %d, %d and %d of %d files", leader, follower.fetches, lacking.fetches, files)
 	}
+	follower.set(func(m *fakeMaster) { m.stalls = true })
+	b.inLoop(func(a *agent) { a.config.waits.stall = 50 * time.Millisecond })
+	download(follower.address, follower.address)
 	b.inLoop(func(a *agent) { a.config.waits.offer = time.Millisecond })
 	download(hung.Addr().String(), hung.Addr().String())
 	follower.server.Stop()
