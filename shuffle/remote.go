@@ -121,7 +121,7 @@ func (r *remote) next(from workerEpoch) (portion, error) {
 }
 
 // requestRest requests more of the block that the Reader is in, if that is more than a chunk. With many streams, chunks are small, because
-// each may wait for long. This one is read next, so it counts towards ReadBytes, as a portion of a file does.
+// each may wait for long. This one is read next, so it counts towards Reader.Bytes, as a portion of a file does.
 func (r *remote) requestRest(s *stream) bool {
 	rest := s.restOfBlock()
 	if rest > r.chunk {

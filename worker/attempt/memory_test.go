@@ -17,6 +17,7 @@ import (
 	"fletch/fault"
 	"fletch/format/textio"
 	"fletch/internal/plan"
+	"fletch/shuffle"
 	"fletch/shuffle/spill"
 )
 
@@ -295,4 +296,24 @@ func TestTooManyPartitions(t *testing.T) {
 		t.Errorf("error is %v of class %v", err, fault.ClassOf(err))
 	}
 	b.empty()
+}
+
+// A reader of files needs memory for the records that it merges, beside what it reads.
+func TestReaderIsCounted(t *testing.T) {
+	var b *bench
+	var used int64
+	job := engine.NewJob("reader")
+	none := engine.Filter(engine.Repartition(engine.Range(job, 0, 10), 1), func(int64) bool {
+		used = b.job.Pool.Used()
+		return false
+	})
+	textio.Write(engine.Map(none, func(int64) string { return "" }), filepath.Join(t.TempDir(), "out"))
+	b = newBench(t, job, 1)
+	b.job.Shuffle.SetMemory(0, 0)
+	if _, err := b.run("map", plan.Task{Split: &plan.Split{Count: 10}}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := b.run("reduce", plan.Task{Stage: 1, Hi: 1}, "map"); err != nil || used < shuffle.ReadBytes+1<<20 {
+		t.Errorf("%d bytes were taken, error %v", used, err)
+	}
 }

@@ -17,6 +17,7 @@ type blockSource struct {
 		Close() error
 	}
 	share     *budget.Share // it includes the Reader's memory
+	extra     int64         // of that memory, what exceeds shuffle.ReadBytes
 	partition int           // the first one
 	rows      int64         // of the batches before the last one
 	last      int64         // rows of the last batch
@@ -25,6 +26,13 @@ type blockSource struct {
 
 func (s *blockSource) Next() (arrow.Record, error) {
 	rec, err := s.Reader.Next()
+	if r, ok := s.Reader.(*shuffle.Reader); ok && s.share != nil {
+		if extra := max(0, r.Bytes()-shuffle.ReadBytes); extra != s.extra {
+			s.share.Must(extra)
+			s.share.Give(s.extra)
+			s.extra = extra
+		}
+	}
 	s.rows += s.last
 	s.last = 0
 	if err == nil {
@@ -37,7 +45,7 @@ func (s *blockSource) Next() (arrow.Record, error) {
 // Close may be called more than once.
 func (s *blockSource) Close() error {
 	if s.share != nil {
-		s.share.Give(shuffle.ReadBytes)
+		s.share.Give(shuffle.ReadBytes + s.extra)
 		s.share = nil
 	}
 	return s.Reader.Close()
