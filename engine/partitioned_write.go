@@ -38,7 +38,9 @@ func (in dataset) toDirectories(typ reflect.Type, sink anySink) {
 		return exec.Sink(t, x.ID, out, records)
 	}
 	x.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return sorting.GroupByDirectory(t, src, x.Moved, records.Codec(), to.Batches)
+		return exec.Rebatch(t, x.Moved, true, to.Batches, func(add func(arrow.Record) error) error {
+			return sorting.GroupByDirectory(t, src, x.Moved, records.Codec(), add)
+		})
 	}
 	together.toBatches(typ, sink)
 }

@@ -3,6 +3,8 @@ package engine
 import (
 	"reflect"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"fletch/engine/exec"
 	"fletch/engine/plan"
 )
@@ -17,7 +19,9 @@ func (in dataset) toStdout(typ reflect.Type, sink anySink) {
 	x.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
 		return exec.RoundRobin(t, x.ID, port, records, 1)
 	}
-	x.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error { return exec.PullBatches(t, src, to.Batches) }
+	x.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
+		return exec.Rebatch(t, x.Moved, false, to.Batches, func(add func(arrow.Record) error) error { return exec.PullBatches(t, src, add) })
+	}
 	id := gathered.toBatches(typ, sink)
 
 	const advice = "standard output (-) is one stream, not a directory of files: leave out sink.%s, or name a directory"

@@ -130,19 +130,43 @@ func TestRandomJobsWithAnySlots(t *testing.T) {
 
 // TestBatchesWithAnySlots writes Arrow files, which show where batches end.
 func TestBatchesWithAnySlots(t *testing.T) {
-	type row struct{ Kind, Line string }
-	in := linesFile(t, 10_000, func(i int) string { return fmt.Sprintf("%0999d", i) })
-	var written []map[string]string
-	for _, slots := range []int{1, 64} {
+	type row struct {
+		Kind  string
+		Words []string
+		Even  *bool
+	}
+	in := linesFile(t, 20_000, func(i int) string { return fmt.Sprintf("%d %0*d", i%3, 1+i%2000+i/19_999<<20, i) })
+	var reference map[string]string
+	for _, config := range []local.Config{{Parallelism: 1, MemoryBytes: 16 << 30}, {Parallelism: 64, MemoryBytes: 16 << 30}, {Parallelism: 2, MemoryBytes: 64 << 20}} {
 		out, job := filepath.Join(t.TempDir(), "out"), engine.NewJob("batches")
-		arrowio.WriteWith(engine.Map(textio.Read(job, in), func(line string) row { return row{"all", line} }), out, sink.By("Kind"))
-		if _, err := local.Run(t.Context(), job, local.Config{Parallelism: slots, MemoryBytes: 16 << 30}); err != nil {
+		rows := func(lines engine.Dataset[string]) engine.Dataset[row] {
+			return engine.Map(lines, func(line string) row {
+				if len(line)%2 == 0 {
+					return row{line[:1], strings.Fields(line), new(true)}
+				}
+				return row{line[:1], []string{line}, nil}
+			})
+		}
+		arrowio.WriteWith(rows(textio.Read(job, in)), out, sink.By("Kind"), sink.FileSize(4<<20))
+		arrowio.Write(rows(engine.Union(textio.Read(job, in), engine.Distinct(textio.Read(job, in)))), "-")
+		printed := capture(t, &os.Stdout)
+		_, err := local.Run(t.Context(), job, config)
+		stdout := printed()
+		if err != nil {
 			t.Fatal(err)
 		}
-		written = append(written, parts(files(t, out)))
-	}
-	if len(written[0]) != 1 || !maps.Equal(written[0], written[1]) {
-		t.Errorf("the files %v differ from %v", names(written[1]), names(written[0]))
+		got := parts(files(t, out))
+		if got["-"] = stdout; reference == nil {
+			reference = got
+		}
+		if len(got) != len(reference) || len(got) < 7 || len(stdout) < 40e6 {
+			t.Errorf("with %+v, the files are %v, and %d bytes are printed", config, names(got), len(stdout))
+		}
+		for name := range reference {
+			if got[name] != reference[name] {
+				t.Errorf("with %d slots and %d bytes, %s differs", config.Parallelism, config.MemoryBytes, name)
+			}
+		}
 	}
 }
 

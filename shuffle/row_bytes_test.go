@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"fletch/engine/batch/gather"
 	"fletch/engine/coro"
 )
 
@@ -41,6 +42,13 @@ func TestSizesFollowFromRows(t *testing.T) {
 	want := []int64{201 * rowSize, 200 * noneSize, 0}
 	if got := RowBytes(rec); got != want[0]+want[1] {
 		t.Errorf("the record has %d bytes, want %d", got, want[0]+want[1])
+	}
+	source := gather.NewSource(schema)
+	if err := source.Reset(rec.NewSlice(1, rec.NumRows())); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := source.RowBytes(0, 2)+source.RowBytes(2, 400), want[0]+want[1]-rowSize; got != want {
+		t.Errorf("the rows after the first have %d bytes, want %d", got, want)
 	}
 	sched := startScheduler(t)
 	for _, config := range []Config{{MemoryBytes: math.MaxInt64}, {BufferBytes: 1, FrameBytes: 1}, {FrameBytes: 700}} {

@@ -23,7 +23,7 @@ func RoundRobin(t *Task, node int, port Port, typ *Type, partitions int) Stream 
 	})
 }
 
-// WriteBatches returns the stream that writes the batches of sorting.GroupByDirectory or PullBatches to the port of a node.
+// WriteBatches returns the stream that writes the batches of Rebatch to the port of a node.
 func WriteBatches(t *Task, node int, port Port) Stream {
 	return Stream{Batches: func(rec arrow.Record) error {
 		t.metrics.RowsOut += rec.NumRows()

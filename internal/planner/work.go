@@ -47,16 +47,13 @@ func (sc *scaler) addWork(w work, s *plan.Stage, shownTasks map[int]bool) work {
 	return w
 }
 
-// shownTasks returns the exchanges for which an output can show which task has written a record. Standard output and partitioned writes encode the
-// batches as they come. The stripes of a join are sets of tasks, and may make parts.
+// shownTasks returns the exchanges for which an output can show which task has written a record. The stripes of a join are sets of tasks, and
+// may make parts.
 func (sc *scaler) shownTasks(stages []plan.Stage) map[int]bool {
 	g, shown := sc.Graph, map[int]bool{}
 	for _, s := range slices.Backward(stages) {
 		for _, out := range s.Outputs {
 			n := &g.Nodes[out]
-			if n.WritesFiles() && (n.WritesStdout() || len(n.Sink.By) > 0) {
-				shown[s.Root] = true
-			}
 			for _, whole := range g.Nodes[s.Root].Lookup {
 				if x := g.Nodes[s.Root].Inputs[1-whole]; (n.WritesFiles() || shown[out]) && sc.adapts(s.Root, g.Nodes[x].Exchange) {
 					shown[x] = true

@@ -42,6 +42,27 @@ func (s *Source) Bytes() int64 {
 	return n
 }
 
+// RowBytes returns what the rows lo to hi-1 add to Builder.RowBytes.
+func (s *Source) RowBytes(lo, hi int) int64 { return int64(hi - lo + rowBytes(s.columns, lo, hi)) }
+
+func rowBytes(columns []view, lo, hi int) (n int) {
+	for i := range columns {
+		switch v := &columns[i]; v.kind {
+		case arrow.STRING, arrow.BINARY:
+			n += 4*(hi-lo) + int(v.offsets[hi]-v.offsets[lo])
+		case arrow.LIST:
+			n += 4*(hi-lo) + rowBytes(v.children, int(v.offsets[lo]-v.offsets[0]), int(v.offsets[hi]-v.offsets[0]))
+		case arrow.FIXED_SIZE_LIST:
+			n += rowBytes(v.children, lo*v.size, hi*v.size)
+		case arrow.STRUCT:
+			n += rowBytes(v.children, lo, hi)
+		default:
+			n += (hi - lo) * max(v.width, 1) // a Boolean counts as a byte
+		}
+	}
+	return n
+}
+
 // view is a range of an array's rows, without the array. Row i of the view is row i in each of its slices.
 type view struct {
 	kind     arrow.Type
