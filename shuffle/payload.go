@@ -31,8 +31,7 @@ const (
 	mergedRows  = 4096
 	mergedBytes = 256 << 10
 	maxLZ4Bytes = 2 * maxFrameBytes
-	// mergerBytes is the most memory that a decoder keeps for merging. Buffers grow by doubling.
-	mergerBytes = 3 * mergedBytes
+	mergerBytes = 3 * mergedBytes // the most that a decoder keeps for merging; buffers grow by doubling
 )
 
 // appendFrame appends the rows of b as a frame.

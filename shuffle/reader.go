@@ -79,14 +79,10 @@ func (r *Reader) Next() (arrow.Record, error) {
 	return nil, r.err
 }
 
-// Bytes returns the memory that the Reader needs until its end, without what the Store's budget counts. It is zero before the first record.
-// A single frame that is larger than a portion is not included.
-func (r *Reader) Bytes() (n int64) {
-	if r.local == nil {
-		return 0
-	}
-	n = mergerBytes + maxFrameBytes // the last record may be merged or decompressed
-	if r.local.inFiles {
+// Bytes returns the memory that a Reader needs between its first record and its end, besides prefetches and frames larger than a portion.
+func (r *Reader) Bytes() int64 {
+	n := int64(mergerBytes + maxFrameBytes) // the last record may be merged or decompressed
+	if r.local != nil && r.local.inFiles {
 		n += ReadBytes
 	}
 	if r.remote != nil { // two portions of the current block, and what each stream has fetched when its prefetch was refused

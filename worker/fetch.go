@@ -125,28 +125,23 @@ func (a *agent) downloadFrom(ctx context.Context, store *plugins.Store, address,
 		return err
 	}
 	defer conn.Close()
-	ctx, end := context.WithCancel(ctx) // ends the stream
-	defer end()
+	ctx, cancel := context.WithCancel(ctx) // ends the stream
+	defer cancel()
 	master := api.NewClusterClient(conn)
-	asking := ctx
-	if optional {
-		var cancel context.CancelFunc
-		asking, cancel = context.WithTimeout(ctx, a.config.waits.offer)
-		defer cancel()
+	offer, stall := a.config.waits.offer, a.config.waits.stall
+	if !optional {
+		offer, stall = math.MaxInt64, math.MaxInt64
 	}
-	reply, err := master.HavePlugin(asking, &api.HavePluginRequest{Sha256: sha256, Local: true})
+	silence := time.AfterFunc(offer, cancel)
+	defer silence.Stop()
+	reply, err := master.HavePlugin(ctx, &api.HavePluginRequest{Sha256: sha256, Local: true})
+	silence.Reset(stall)
 	if optional && !reply.GetHave() {
 		return cmp.Or[error](err, &api.NotFound{What: "plugin " + sha256})
 	}
 	if reply.GetHave() && reply.GetFile() != "" && take(ctx, store, reply.GetFile(), sha256) == nil {
 		return nil
 	}
-	patience := time.Duration(math.MaxInt64)
-	if optional {
-		patience = a.config.waits.stall
-	}
-	stalled := time.AfterFunc(patience, end)
-	defer stalled.Stop()
 	stream, err := master.GetPlugin(ctx, &api.GetPluginRequest{Sha256: sha256})
 	if err != nil {
 		return err
@@ -156,7 +151,7 @@ func (a *agent) downloadFrom(ctx context.Context, store *plugins.Store, address,
 		return err
 	}
 	return store.Put(ctx, sha256, first.GetSize(), api.ReadChunks(first.GetData(), func() (*api.PluginChunk, error) {
-		stalled.Reset(patience)
+		silence.Reset(stall)
 		return stream.Recv()
 	}))
 }

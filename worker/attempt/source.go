@@ -27,11 +27,10 @@ type blockSource struct {
 func (s *blockSource) Next() (arrow.Record, error) {
 	rec, err := s.Reader.Next()
 	if r, ok := s.Reader.(*shuffle.Reader); ok && s.share != nil {
-		if extra := max(0, r.Bytes()-shuffle.ReadBytes); extra != s.extra {
-			s.share.Must(extra)
-			s.share.Give(s.extra)
-			s.extra = extra
-		}
+		extra := max(0, r.Bytes()-shuffle.ReadBytes)
+		s.share.Must(max(0, extra-s.extra))
+		s.share.Give(max(0, s.extra-extra))
+		s.extra = extra
 	}
 	s.rows += s.last
 	s.last = 0

@@ -52,31 +52,26 @@ func (b *Builder) Size() int64 { return int64(unsafe.Sizeof(*b)) + b.columns.siz
 func (b *Builder) Capacity() int64 { return b.columns.capacity() }
 
 // Record returns the rows as a record over the Builder's buffers. It is valid until the next Append, Reset or Free.
-func (b *Builder) Record() arrow.Record { return b.record(false) }
+func (b *Builder) Record() arrow.Record { return b.record(column.data) }
 
-// Take empties the Builder and returns a copy of its rows. The copy has no spare capacity, which batch.SizeOf would not count. The Builder keeps
-// its memory, unless that is more than keepBytes.
+// Take empties the Builder and keeps up to keepBytes of its memory. It returns a copy of the rows without spare capacity, which SizeOf omits.
 func (b *Builder) Take(keepBytes int64) arrow.Record {
-	rec := b.record(true)
+	rec := b.record(func(c column) arrow.ArrayData { return copyBuffers(c.data()) })
 	if b.Reset(); b.Capacity() > keepBytes {
 		b.Free()
 	}
 	return rec
 }
 
-func (b *Builder) record(copied bool) arrow.Record {
+func (b *Builder) record(data func(column) arrow.ArrayData) arrow.Record {
 	columns := make([]arrow.Array, len(b.columns))
 	for i, c := range b.columns {
-		data := c.data()
-		if copied {
-			copyBuffers(data)
-		}
-		columns[i] = array.MakeFromData(data)
+		columns[i] = array.MakeFromData(data(c))
 	}
 	return array.NewRecord(b.schema, columns, int64(b.rows))
 }
 
-func copyBuffers(data arrow.ArrayData) {
+func copyBuffers(data arrow.ArrayData) arrow.ArrayData {
 	for _, b := range data.Buffers() {
 		if b != nil {
 			b.Reset(slices.Clone(b.Bytes()))
@@ -85,6 +80,7 @@ func copyBuffers(data arrow.ArrayData) {
 	for _, child := range data.Children() {
 		copyBuffers(child)
 	}
+	return data
 }
 
 // Reset drops the rows and keeps the memory.
