@@ -893,6 +893,7 @@ type Load struct {
 	Tickets       []string `protobuf:"bytes,13,rep,name=tickets,proto3" json:"tickets,omitempty"`
 	Servers       []string `protobuf:"bytes,14,rep,name=servers,proto3" json:"servers,omitempty"`
 	Profile       bool     `protobuf:"varint,15,opt,name=profile,proto3" json:"profile,omitempty"` // record a CPU profile; programs before version 1.8 ignore it
+	Preload       bool     `protobuf:"varint,16,opt,name=preload,proto3" json:"preload,omitempty"` // open the plugin even without stages; programs before version 1.9 ignore it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1028,6 +1029,13 @@ func (x *Load) GetServers() []string {
 func (x *Load) GetProfile() bool {
 	if x != nil {
 		return x.Profile
+	}
+	return false
+}
+
+func (x *Load) GetPreload() bool {
+	if x != nil {
+		return x.Preload
 	}
 	return false
 }
@@ -1636,7 +1644,7 @@ const file_executor_proto_rawDesc = "" +
 	"\x06epochs\x18\x06 \x01(\v2\x11.fletch.v1.EpochsH\x00R\x06epochs\x12-\n" +
 	"\x05rates\x18\a \x01(\v2\x15.fletch.v1.RateGrantsH\x00R\x05rates\x12/\n" +
 	"\x05stack\x18\x14 \x01(\v2\x17.fletch.v1.StackRequestH\x00R\x05stackB\t\n" +
-	"\amessage\"\xc8\x03\n" +
+	"\amessage\"\xe2\x03\n" +
 	"\x04Load\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06plugin\x18\x02 \x01(\tR\x06plugin\x12\x16\n" +
@@ -1653,7 +1661,8 @@ const file_executor_proto_rawDesc = "" +
 	"\x12max_failed_records\x18\f \x01(\x05R\x10maxFailedRecords\x12\x18\n" +
 	"\atickets\x18\r \x03(\tR\atickets\x12\x18\n" +
 	"\aservers\x18\x0e \x03(\tR\aservers\x12\x18\n" +
-	"\aprofile\x18\x0f \x01(\bR\aprofile\"b\n" +
+	"\aprofile\x18\x0f \x01(\bR\aprofile\x12\x18\n" +
+	"\apreload\x18\x10 \x01(\bR\apreload\"b\n" +
 	"\tSetLimits\x12!\n" +
 	"\fmemory_bytes\x18\x01 \x01(\x03R\vmemoryBytes\x12\x18\n" +
 	"\atickets\x18\x02 \x03(\tR\atickets\x12\x18\n" +

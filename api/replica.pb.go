@@ -2006,6 +2006,8 @@ func (x *LogCommand_Publish) GetJob() string {
 type LogCommand_Published struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	CpuNanos      int64                  `protobuf:"varint,2,opt,name=cpu_nanos,json=cpuNanos,proto3" json:"cpu_nanos,omitempty"` // this and the next: state.Usage, since 1.9
+	PeakBytes     int64                  `protobuf:"varint,3,opt,name=peak_bytes,json=peakBytes,proto3" json:"peak_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2045,6 +2047,20 @@ func (x *LogCommand_Published) GetJob() string {
 		return x.Job
 	}
 	return ""
+}
+
+func (x *LogCommand_Published) GetCpuNanos() int64 {
+	if x != nil {
+		return x.CpuNanos
+	}
+	return 0
+}
+
+func (x *LogCommand_Published) GetPeakBytes() int64 {
+	if x != nil {
+		return x.PeakBytes
+	}
+	return 0
 }
 
 type LogCommand_Abort struct {
@@ -2868,11 +2884,14 @@ type SnapshotRecord_Job struct {
 	Leftovers   bool                          `protobuf:"varint,22,opt,name=leftovers,proto3" json:"leftovers,omitempty"`
 	Moves       int32                         `protobuf:"varint,27,opt,name=moves,proto3" json:"moves,omitempty"`
 	// Of a job with checkpoints or loops:
-	Damaged       []int32                `protobuf:"varint,23,rep,packed,name=damaged,proto3" json:"damaged,omitempty"`
-	Resets        int32                  `protobuf:"varint,24,opt,name=resets,proto3" json:"resets,omitempty"`
-	Restarts      int32                  `protobuf:"varint,25,opt,name=restarts,proto3" json:"restarts,omitempty"`
-	Loops         []*SnapshotRecord_Loop `protobuf:"bytes,26,rep,name=loops,proto3" json:"loops,omitempty"`
-	Plan          *JobPlan               `protobuf:"bytes,28,opt,name=plan,proto3" json:"plan,omitempty"` // without its stages, which have their own records; absent for a legacy job
+	Damaged  []int32                `protobuf:"varint,23,rep,packed,name=damaged,proto3" json:"damaged,omitempty"`
+	Resets   int32                  `protobuf:"varint,24,opt,name=resets,proto3" json:"resets,omitempty"`
+	Restarts int32                  `protobuf:"varint,25,opt,name=restarts,proto3" json:"restarts,omitempty"`
+	Loops    []*SnapshotRecord_Loop `protobuf:"bytes,26,rep,name=loops,proto3" json:"loops,omitempty"`
+	Plan     *JobPlan               `protobuf:"bytes,28,opt,name=plan,proto3" json:"plan,omitempty"` // without its stages, which have their own records; absent for a legacy job
+	// Of a job that has succeeded, since 1.9:
+	CpuNanos      int64 `protobuf:"varint,40,opt,name=cpu_nanos,json=cpuNanos,proto3" json:"cpu_nanos,omitempty"`
+	PeakBytes     int64 `protobuf:"varint,41,opt,name=peak_bytes,json=peakBytes,proto3" json:"peak_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3101,6 +3120,20 @@ func (x *SnapshotRecord_Job) GetPlan() *JobPlan {
 		return x.Plan
 	}
 	return nil
+}
+
+func (x *SnapshotRecord_Job) GetCpuNanos() int64 {
+	if x != nil {
+		return x.CpuNanos
+	}
+	return 0
+}
+
+func (x *SnapshotRecord_Job) GetPeakBytes() int64 {
+	if x != nil {
+		return x.PeakBytes
+	}
+	return 0
 }
 
 type SnapshotRecord_Loop struct {
@@ -4048,7 +4081,7 @@ const file_replica_proto_rawDesc = "" +
 	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\x1a\n" +
 	"plan.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xbc\"\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xf8\"\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -4140,9 +4173,12 @@ const file_replica_proto_rawDesc = "" +
 	" \x01(\v2\x12.fletch.v1.JobPlanR\x04plan\x12(\n" +
 	"\x06splits\x18\v \x03(\v2\x10.fletch.v1.SplitR\x06splits\x1a\x1b\n" +
 	"\aPublish\x12\x10\n" +
-	"\x03job\x18\x01 \x01(\tR\x03job\x1a\x1d\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x1aY\n" +
 	"\tPublished\x12\x10\n" +
-	"\x03job\x18\x01 \x01(\tR\x03job\x1aI\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1b\n" +
+	"\tcpu_nanos\x18\x02 \x01(\x03R\bcpuNanos\x12\x1d\n" +
+	"\n" +
+	"peak_bytes\x18\x03 \x01(\x03R\tpeakBytes\x1aI\n" +
 	"\x05Abort\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\rR\x05class\x12\x18\n" +
@@ -4222,7 +4258,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\fR\amembers\x12#\n" +
-	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\x98&\n" +
+	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xd4&\n" +
 	"\x0eSnapshotRecord\x124\n" +
 	"\x04head\x18\x01 \x01(\v2\x1e.fletch.v1.SnapshotRecord.HeadH\x00R\x04head\x12:\n" +
 	"\x06worker\x18\x02 \x01(\v2 .fletch.v1.SnapshotRecord.WorkerH\x00R\x06worker\x127\n" +
@@ -4254,7 +4290,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x12\x18\n" +
 	"\asubject\x18\x03 \x01(\tR\asubject\x12\"\n" +
-	"\rat_unix_nanos\x18\x04 \x01(\x03R\vatUnixNanos\x1a\x8b\t\n" +
+	"\rat_unix_nanos\x18\x04 \x01(\x03R\vatUnixNanos\x1a\xc7\t\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
 	"\x05graph\x18\x02 \x01(\v2\x10.fletch.v1.GraphR\x05graph\x129\n" +
@@ -4284,7 +4320,10 @@ const file_replica_proto_rawDesc = "" +
 	"\x06resets\x18\x18 \x01(\x05R\x06resets\x12\x1a\n" +
 	"\brestarts\x18\x19 \x01(\x05R\brestarts\x124\n" +
 	"\x05loops\x18\x1a \x03(\v2\x1e.fletch.v1.SnapshotRecord.LoopR\x05loops\x12&\n" +
-	"\x04plan\x18\x1c \x01(\v2\x12.fletch.v1.JobPlanR\x04plan\x1a;\n" +
+	"\x04plan\x18\x1c \x01(\v2\x12.fletch.v1.JobPlanR\x04plan\x12\x1b\n" +
+	"\tcpu_nanos\x18( \x01(\x03R\bcpuNanos\x12\x1d\n" +
+	"\n" +
+	"peak_bytes\x18) \x01(\x03R\tpeakBytes\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a\xec\x02\n" +

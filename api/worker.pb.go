@@ -339,6 +339,7 @@ type Heartbeat struct {
 	Copied        []*Copied              `protobuf:"bytes,10,rep,name=copied,proto3" json:"copied,omitempty"`                  // each is sent once
 	Stores        []*StoreStatus         `protobuf:"bytes,20,rep,name=stores,proto3" json:"stores,omitempty"`                  // what executors have reported since the last heartbeat
 	Usage         *Usage                 `protobuf:"bytes,21,opt,name=usage,proto3" json:"usage,omitempty"`                    // unset before version 1.8
+	Jobs          []*JobUsage            `protobuf:"bytes,22,rep,name=jobs,proto3" json:"jobs,omitempty"`                      // none before version 1.9
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -457,6 +458,74 @@ func (x *Heartbeat) GetUsage() *Usage {
 	return nil
 }
 
+func (x *Heartbeat) GetJobs() []*JobUsage {
+	if x != nil {
+		return x.Jobs
+	}
+	return nil
+}
+
+// JobUsage is what a job has used on a worker since the worker got its JobOrder.
+type JobUsage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	CpuNanos      int64                  `protobuf:"varint,2,opt,name=cpu_nanos,json=cpuNanos,proto3" json:"cpu_nanos,omitempty"`    // of its executors and the programs that they start
+	PeakBytes     int64                  `protobuf:"varint,3,opt,name=peak_bytes,json=peakBytes,proto3" json:"peak_bytes,omitempty"` // of its executor and its blocks in memory
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobUsage) Reset() {
+	*x = JobUsage{}
+	mi := &file_worker_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobUsage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobUsage) ProtoMessage() {}
+
+func (x *JobUsage) ProtoReflect() protoreflect.Message {
+	mi := &file_worker_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobUsage.ProtoReflect.Descriptor instead.
+func (*JobUsage) Descriptor() ([]byte, []int) {
+	return file_worker_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *JobUsage) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *JobUsage) GetCpuNanos() int64 {
+	if x != nil {
+		return x.CpuNanos
+	}
+	return 0
+}
+
+func (x *JobUsage) GetPeakBytes() int64 {
+	if x != nil {
+		return x.PeakBytes
+	}
+	return 0
+}
+
 // Usage is what a worker and its executors have used since its process began.
 type Usage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -471,7 +540,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_worker_proto_msgTypes[3]
+	mi := &file_worker_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -483,7 +552,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[3]
+	mi := &file_worker_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -496,7 +565,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{3}
+	return file_worker_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Usage) GetUptimeNanos() int64 {
@@ -559,7 +628,7 @@ type MasterMessage struct {
 
 func (x *MasterMessage) Reset() {
 	*x = MasterMessage{}
-	mi := &file_worker_proto_msgTypes[4]
+	mi := &file_worker_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -571,7 +640,7 @@ func (x *MasterMessage) String() string {
 func (*MasterMessage) ProtoMessage() {}
 
 func (x *MasterMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[4]
+	mi := &file_worker_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -584,7 +653,7 @@ func (x *MasterMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterMessage.ProtoReflect.Descriptor instead.
 func (*MasterMessage) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{4}
+	return file_worker_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *MasterMessage) GetMessage() isMasterMessage_Message {
@@ -808,7 +877,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_worker_proto_msgTypes[5]
+	mi := &file_worker_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -820,7 +889,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[5]
+	mi := &file_worker_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -833,7 +902,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{5}
+	return file_worker_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Welcome) GetCluster() string {
@@ -891,13 +960,14 @@ type JobOrder struct {
 	Program          string                 `protobuf:"bytes,8,opt,name=program,proto3" json:"program,omitempty"`          // SHA-256 of the program that opens the plugin; empty: the worker's own
 	Profile          bool                   `protobuf:"varint,9,opt,name=profile,proto3" json:"profile,omitempty"`         // as in Load
 	Environment      *Environment           `protobuf:"bytes,10,opt,name=environment,proto3" json:"environment,omitempty"` // unset if the job has none
+	Preload          bool                   `protobuf:"varint,11,opt,name=preload,proto3" json:"preload,omitempty"`        // tasks will probably follow, so the worker should open the plugin now; workers before version 1.9 only fetch it
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *JobOrder) Reset() {
 	*x = JobOrder{}
-	mi := &file_worker_proto_msgTypes[6]
+	mi := &file_worker_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -909,7 +979,7 @@ func (x *JobOrder) String() string {
 func (*JobOrder) ProtoMessage() {}
 
 func (x *JobOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[6]
+	mi := &file_worker_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -922,7 +992,7 @@ func (x *JobOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobOrder.ProtoReflect.Descriptor instead.
 func (*JobOrder) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{6}
+	return file_worker_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *JobOrder) GetJob() string {
@@ -995,6 +1065,13 @@ func (x *JobOrder) GetEnvironment() *Environment {
 	return nil
 }
 
+func (x *JobOrder) GetPreload() bool {
+	if x != nil {
+		return x.Preload
+	}
+	return false
+}
+
 // StagingOrder tells every worker where a job has staged outputs, so that it hides them from other jobs. It holds until EndJob or the next Welcome.
 type StagingOrder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1006,7 +1083,7 @@ type StagingOrder struct {
 
 func (x *StagingOrder) Reset() {
 	*x = StagingOrder{}
-	mi := &file_worker_proto_msgTypes[7]
+	mi := &file_worker_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1018,7 +1095,7 @@ func (x *StagingOrder) String() string {
 func (*StagingOrder) ProtoMessage() {}
 
 func (x *StagingOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[7]
+	mi := &file_worker_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1031,7 +1108,7 @@ func (x *StagingOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagingOrder.ProtoReflect.Descriptor instead.
 func (*StagingOrder) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{7}
+	return file_worker_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StagingOrder) GetJob() string {
@@ -1065,7 +1142,7 @@ type ProducersOrder struct {
 
 func (x *ProducersOrder) Reset() {
 	*x = ProducersOrder{}
-	mi := &file_worker_proto_msgTypes[8]
+	mi := &file_worker_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1077,7 +1154,7 @@ func (x *ProducersOrder) String() string {
 func (*ProducersOrder) ProtoMessage() {}
 
 func (x *ProducersOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[8]
+	mi := &file_worker_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1090,7 +1167,7 @@ func (x *ProducersOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProducersOrder.ProtoReflect.Descriptor instead.
 func (*ProducersOrder) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{8}
+	return file_worker_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ProducersOrder) GetJob() string {
@@ -1163,7 +1240,7 @@ type StartOrder struct {
 
 func (x *StartOrder) Reset() {
 	*x = StartOrder{}
-	mi := &file_worker_proto_msgTypes[9]
+	mi := &file_worker_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1175,7 +1252,7 @@ func (x *StartOrder) String() string {
 func (*StartOrder) ProtoMessage() {}
 
 func (x *StartOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[9]
+	mi := &file_worker_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1188,7 +1265,7 @@ func (x *StartOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartOrder.ProtoReflect.Descriptor instead.
 func (*StartOrder) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{9}
+	return file_worker_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *StartOrder) GetAttempt() string {
@@ -1243,7 +1320,7 @@ type StopOrder struct {
 
 func (x *StopOrder) Reset() {
 	*x = StopOrder{}
-	mi := &file_worker_proto_msgTypes[10]
+	mi := &file_worker_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1255,7 +1332,7 @@ func (x *StopOrder) String() string {
 func (*StopOrder) ProtoMessage() {}
 
 func (x *StopOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[10]
+	mi := &file_worker_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1268,7 +1345,7 @@ func (x *StopOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOrder.ProtoReflect.Descriptor instead.
 func (*StopOrder) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{10}
+	return file_worker_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *StopOrder) GetAttempt() string {
@@ -1296,7 +1373,7 @@ type Done struct {
 
 func (x *Done) Reset() {
 	*x = Done{}
-	mi := &file_worker_proto_msgTypes[11]
+	mi := &file_worker_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1308,7 +1385,7 @@ func (x *Done) String() string {
 func (*Done) ProtoMessage() {}
 
 func (x *Done) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[11]
+	mi := &file_worker_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1321,7 +1398,7 @@ func (x *Done) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Done.ProtoReflect.Descriptor instead.
 func (*Done) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{11}
+	return file_worker_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Done) GetAttempts() []string {
@@ -1348,7 +1425,7 @@ type Leave struct {
 
 func (x *Leave) Reset() {
 	*x = Leave{}
-	mi := &file_worker_proto_msgTypes[12]
+	mi := &file_worker_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1360,7 +1437,7 @@ func (x *Leave) String() string {
 func (*Leave) ProtoMessage() {}
 
 func (x *Leave) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[12]
+	mi := &file_worker_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1373,7 +1450,7 @@ func (x *Leave) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leave.ProtoReflect.Descriptor instead.
 func (*Leave) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{12}
+	return file_worker_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Leave) GetForMillis() int64 {
@@ -1392,7 +1469,7 @@ type Released struct {
 
 func (x *Released) Reset() {
 	*x = Released{}
-	mi := &file_worker_proto_msgTypes[13]
+	mi := &file_worker_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1404,7 +1481,7 @@ func (x *Released) String() string {
 func (*Released) ProtoMessage() {}
 
 func (x *Released) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[13]
+	mi := &file_worker_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1417,7 +1494,7 @@ func (x *Released) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Released.ProtoReflect.Descriptor instead.
 func (*Released) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{13}
+	return file_worker_proto_rawDescGZIP(), []int{14}
 }
 
 // EndJob ends a job on the worker: its executors, its blocks, everything except its logs.
@@ -1430,7 +1507,7 @@ type EndJob struct {
 
 func (x *EndJob) Reset() {
 	*x = EndJob{}
-	mi := &file_worker_proto_msgTypes[14]
+	mi := &file_worker_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1442,7 +1519,7 @@ func (x *EndJob) String() string {
 func (*EndJob) ProtoMessage() {}
 
 func (x *EndJob) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[14]
+	mi := &file_worker_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1455,7 +1532,7 @@ func (x *EndJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndJob.ProtoReflect.Descriptor instead.
 func (*EndJob) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{14}
+	return file_worker_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *EndJob) GetJob() string {
@@ -1477,7 +1554,7 @@ type CopyOrder struct {
 
 func (x *CopyOrder) Reset() {
 	*x = CopyOrder{}
-	mi := &file_worker_proto_msgTypes[15]
+	mi := &file_worker_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1489,7 +1566,7 @@ func (x *CopyOrder) String() string {
 func (*CopyOrder) ProtoMessage() {}
 
 func (x *CopyOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[15]
+	mi := &file_worker_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1502,7 +1579,7 @@ func (x *CopyOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyOrder.ProtoReflect.Descriptor instead.
 func (*CopyOrder) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{15}
+	return file_worker_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CopyOrder) GetJob() string {
@@ -1537,7 +1614,7 @@ type Copied struct {
 
 func (x *Copied) Reset() {
 	*x = Copied{}
-	mi := &file_worker_proto_msgTypes[16]
+	mi := &file_worker_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1549,7 +1626,7 @@ func (x *Copied) String() string {
 func (*Copied) ProtoMessage() {}
 
 func (x *Copied) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[16]
+	mi := &file_worker_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1562,7 +1639,7 @@ func (x *Copied) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Copied.ProtoReflect.Descriptor instead.
 func (*Copied) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{16}
+	return file_worker_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Copied) GetAttempt() string {
@@ -1620,7 +1697,7 @@ const file_worker_proto_rawDesc = "" +
 	"\x12unconfined_secrets\x18\x12 \x01(\bR\x11unconfinedSecrets\x12\x16\n" +
 	"\x06mounts\x18\x13 \x01(\tR\x06mounts\x12\x1a\n" +
 	"\blandlock\x18\x1f \x01(\rR\blandlock\x12\x16\n" +
-	"\x06former\x18\x1e \x03(\tR\x06former\"\xc4\x03\n" +
+	"\x06former\x18\x1e \x03(\tR\x06former\"\xed\x03\n" +
 	"\tHeartbeat\x12-\n" +
 	"\x05ended\x18\x01 \x03(\v2\x17.fletch.v1.AttemptEndedR\x05ended\x126\n" +
 	"\bprogress\x18\x02 \x03(\v2\x1a.fletch.v1.AttemptProgressR\bprogress\x12%\n" +
@@ -1635,7 +1712,13 @@ const file_worker_proto_rawDesc = "" +
 	"\x06copied\x18\n" +
 	" \x03(\v2\x11.fletch.v1.CopiedR\x06copied\x12.\n" +
 	"\x06stores\x18\x14 \x03(\v2\x16.fletch.v1.StoreStatusR\x06stores\x12&\n" +
-	"\x05usage\x18\x15 \x01(\v2\x10.fletch.v1.UsageR\x05usage\"\xa3\x01\n" +
+	"\x05usage\x18\x15 \x01(\v2\x10.fletch.v1.UsageR\x05usage\x12'\n" +
+	"\x04jobs\x18\x16 \x03(\v2\x13.fletch.v1.JobUsageR\x04jobs\"X\n" +
+	"\bJobUsage\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1b\n" +
+	"\tcpu_nanos\x18\x02 \x01(\x03R\bcpuNanos\x12\x1d\n" +
+	"\n" +
+	"peak_bytes\x18\x03 \x01(\x03R\tpeakBytes\"\xa3\x01\n" +
 	"\x05Usage\x12!\n" +
 	"\fuptime_nanos\x18\x01 \x01(\x03R\vuptimeNanos\x12\x1b\n" +
 	"\tcpu_nanos\x18\x02 \x01(\x03R\bcpuNanos\x12%\n" +
@@ -1665,7 +1748,7 @@ const file_worker_proto_rawDesc = "" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12)\n" +
 	"\x10heartbeat_millis\x18\x04 \x01(\x03R\x0fheartbeatMillis\x12%\n" +
 	"\x0esilence_millis\x18\x05 \x01(\x03R\rsilenceMillis\x12\x14\n" +
-	"\x05rates\x18\x06 \x01(\bR\x05rates\"\xdc\x02\n" +
+	"\x05rates\x18\x06 \x01(\bR\x05rates\"\xf6\x02\n" +
 	"\bJobOrder\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06plugin\x18\x02 \x01(\tR\x06plugin\x12\x12\n" +
@@ -1677,7 +1760,8 @@ const file_worker_proto_rawDesc = "" +
 	"\aprogram\x18\b \x01(\tR\aprogram\x12\x18\n" +
 	"\aprofile\x18\t \x01(\bR\aprofile\x128\n" +
 	"\venvironment\x18\n" +
-	" \x01(\v2\x16.fletch.v1.EnvironmentR\venvironment\"\x9c\x01\n" +
+	" \x01(\v2\x16.fletch.v1.EnvironmentR\venvironment\x12\x18\n" +
+	"\apreload\x18\v \x01(\bR\apreload\"\x9c\x01\n" +
 	"\fStagingOrder\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12>\n" +
 	"\aoutputs\x18\x02 \x03(\v2$.fletch.v1.StagingOrder.OutputsEntryR\aoutputs\x1a:\n" +
@@ -1738,73 +1822,75 @@ func file_worker_proto_rawDescGZIP() []byte {
 	return file_worker_proto_rawDescData
 }
 
-var file_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_worker_proto_goTypes = []any{
 	(*WorkerMessage)(nil),     // 0: fletch.v1.WorkerMessage
 	(*Hello)(nil),             // 1: fletch.v1.Hello
 	(*Heartbeat)(nil),         // 2: fletch.v1.Heartbeat
-	(*Usage)(nil),             // 3: fletch.v1.Usage
-	(*MasterMessage)(nil),     // 4: fletch.v1.MasterMessage
-	(*Welcome)(nil),           // 5: fletch.v1.Welcome
-	(*JobOrder)(nil),          // 6: fletch.v1.JobOrder
-	(*StagingOrder)(nil),      // 7: fletch.v1.StagingOrder
-	(*ProducersOrder)(nil),    // 8: fletch.v1.ProducersOrder
-	(*StartOrder)(nil),        // 9: fletch.v1.StartOrder
-	(*StopOrder)(nil),         // 10: fletch.v1.StopOrder
-	(*Done)(nil),              // 11: fletch.v1.Done
-	(*Leave)(nil),             // 12: fletch.v1.Leave
-	(*Released)(nil),          // 13: fletch.v1.Released
-	(*EndJob)(nil),            // 14: fletch.v1.EndJob
-	(*CopyOrder)(nil),         // 15: fletch.v1.CopyOrder
-	(*Copied)(nil),            // 16: fletch.v1.Copied
-	nil,                       // 17: fletch.v1.StagingOrder.OutputsEntry
-	(*RateRequests)(nil),      // 18: fletch.v1.RateRequests
-	(*AttemptEnded)(nil),      // 19: fletch.v1.AttemptEnded
-	(*AttemptProgress)(nil),   // 20: fletch.v1.AttemptProgress
-	(*StoreStatus)(nil),       // 21: fletch.v1.StoreStatus
-	(*Epochs)(nil),            // 22: fletch.v1.Epochs
-	(*RateGrants)(nil),        // 23: fletch.v1.RateGrants
-	(*Graph)(nil),             // 24: fletch.v1.Graph
-	(*Stage)(nil),             // 25: fletch.v1.Stage
-	(*Environment)(nil),       // 26: fletch.v1.Environment
-	(*ExchangeProducers)(nil), // 27: fletch.v1.ExchangeProducers
-	(*Task)(nil),              // 28: fletch.v1.Task
+	(*JobUsage)(nil),          // 3: fletch.v1.JobUsage
+	(*Usage)(nil),             // 4: fletch.v1.Usage
+	(*MasterMessage)(nil),     // 5: fletch.v1.MasterMessage
+	(*Welcome)(nil),           // 6: fletch.v1.Welcome
+	(*JobOrder)(nil),          // 7: fletch.v1.JobOrder
+	(*StagingOrder)(nil),      // 8: fletch.v1.StagingOrder
+	(*ProducersOrder)(nil),    // 9: fletch.v1.ProducersOrder
+	(*StartOrder)(nil),        // 10: fletch.v1.StartOrder
+	(*StopOrder)(nil),         // 11: fletch.v1.StopOrder
+	(*Done)(nil),              // 12: fletch.v1.Done
+	(*Leave)(nil),             // 13: fletch.v1.Leave
+	(*Released)(nil),          // 14: fletch.v1.Released
+	(*EndJob)(nil),            // 15: fletch.v1.EndJob
+	(*CopyOrder)(nil),         // 16: fletch.v1.CopyOrder
+	(*Copied)(nil),            // 17: fletch.v1.Copied
+	nil,                       // 18: fletch.v1.StagingOrder.OutputsEntry
+	(*RateRequests)(nil),      // 19: fletch.v1.RateRequests
+	(*AttemptEnded)(nil),      // 20: fletch.v1.AttemptEnded
+	(*AttemptProgress)(nil),   // 21: fletch.v1.AttemptProgress
+	(*StoreStatus)(nil),       // 22: fletch.v1.StoreStatus
+	(*Epochs)(nil),            // 23: fletch.v1.Epochs
+	(*RateGrants)(nil),        // 24: fletch.v1.RateGrants
+	(*Graph)(nil),             // 25: fletch.v1.Graph
+	(*Stage)(nil),             // 26: fletch.v1.Stage
+	(*Environment)(nil),       // 27: fletch.v1.Environment
+	(*ExchangeProducers)(nil), // 28: fletch.v1.ExchangeProducers
+	(*Task)(nil),              // 29: fletch.v1.Task
 }
 var file_worker_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.WorkerMessage.hello:type_name -> fletch.v1.Hello
 	2,  // 1: fletch.v1.WorkerMessage.heartbeat:type_name -> fletch.v1.Heartbeat
-	18, // 2: fletch.v1.WorkerMessage.rates:type_name -> fletch.v1.RateRequests
-	19, // 3: fletch.v1.Heartbeat.ended:type_name -> fletch.v1.AttemptEnded
-	20, // 4: fletch.v1.Heartbeat.progress:type_name -> fletch.v1.AttemptProgress
-	16, // 5: fletch.v1.Heartbeat.copied:type_name -> fletch.v1.Copied
-	21, // 6: fletch.v1.Heartbeat.stores:type_name -> fletch.v1.StoreStatus
-	3,  // 7: fletch.v1.Heartbeat.usage:type_name -> fletch.v1.Usage
-	5,  // 8: fletch.v1.MasterMessage.welcome:type_name -> fletch.v1.Welcome
-	6,  // 9: fletch.v1.MasterMessage.job:type_name -> fletch.v1.JobOrder
-	8,  // 10: fletch.v1.MasterMessage.producers:type_name -> fletch.v1.ProducersOrder
-	9,  // 11: fletch.v1.MasterMessage.start:type_name -> fletch.v1.StartOrder
-	10, // 12: fletch.v1.MasterMessage.stop:type_name -> fletch.v1.StopOrder
-	11, // 13: fletch.v1.MasterMessage.done:type_name -> fletch.v1.Done
-	14, // 14: fletch.v1.MasterMessage.end_job:type_name -> fletch.v1.EndJob
-	22, // 15: fletch.v1.MasterMessage.epochs:type_name -> fletch.v1.Epochs
-	12, // 16: fletch.v1.MasterMessage.leave:type_name -> fletch.v1.Leave
-	13, // 17: fletch.v1.MasterMessage.released:type_name -> fletch.v1.Released
-	7,  // 18: fletch.v1.MasterMessage.staging:type_name -> fletch.v1.StagingOrder
-	23, // 19: fletch.v1.MasterMessage.rates:type_name -> fletch.v1.RateGrants
-	15, // 20: fletch.v1.MasterMessage.copy:type_name -> fletch.v1.CopyOrder
-	24, // 21: fletch.v1.JobOrder.graph:type_name -> fletch.v1.Graph
-	25, // 22: fletch.v1.JobOrder.stages:type_name -> fletch.v1.Stage
-	26, // 23: fletch.v1.JobOrder.environment:type_name -> fletch.v1.Environment
-	17, // 24: fletch.v1.StagingOrder.outputs:type_name -> fletch.v1.StagingOrder.OutputsEntry
-	27, // 25: fletch.v1.ProducersOrder.exchanges:type_name -> fletch.v1.ExchangeProducers
-	28, // 26: fletch.v1.StartOrder.task:type_name -> fletch.v1.Task
-	0,  // 27: fletch.v1.Workers.Connect:input_type -> fletch.v1.WorkerMessage
-	4,  // 28: fletch.v1.Workers.Connect:output_type -> fletch.v1.MasterMessage
-	28, // [28:29] is the sub-list for method output_type
-	27, // [27:28] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	19, // 2: fletch.v1.WorkerMessage.rates:type_name -> fletch.v1.RateRequests
+	20, // 3: fletch.v1.Heartbeat.ended:type_name -> fletch.v1.AttemptEnded
+	21, // 4: fletch.v1.Heartbeat.progress:type_name -> fletch.v1.AttemptProgress
+	17, // 5: fletch.v1.Heartbeat.copied:type_name -> fletch.v1.Copied
+	22, // 6: fletch.v1.Heartbeat.stores:type_name -> fletch.v1.StoreStatus
+	4,  // 7: fletch.v1.Heartbeat.usage:type_name -> fletch.v1.Usage
+	3,  // 8: fletch.v1.Heartbeat.jobs:type_name -> fletch.v1.JobUsage
+	6,  // 9: fletch.v1.MasterMessage.welcome:type_name -> fletch.v1.Welcome
+	7,  // 10: fletch.v1.MasterMessage.job:type_name -> fletch.v1.JobOrder
+	9,  // 11: fletch.v1.MasterMessage.producers:type_name -> fletch.v1.ProducersOrder
+	10, // 12: fletch.v1.MasterMessage.start:type_name -> fletch.v1.StartOrder
+	11, // 13: fletch.v1.MasterMessage.stop:type_name -> fletch.v1.StopOrder
+	12, // 14: fletch.v1.MasterMessage.done:type_name -> fletch.v1.Done
+	15, // 15: fletch.v1.MasterMessage.end_job:type_name -> fletch.v1.EndJob
+	23, // 16: fletch.v1.MasterMessage.epochs:type_name -> fletch.v1.Epochs
+	13, // 17: fletch.v1.MasterMessage.leave:type_name -> fletch.v1.Leave
+	14, // 18: fletch.v1.MasterMessage.released:type_name -> fletch.v1.Released
+	8,  // 19: fletch.v1.MasterMessage.staging:type_name -> fletch.v1.StagingOrder
+	24, // 20: fletch.v1.MasterMessage.rates:type_name -> fletch.v1.RateGrants
+	16, // 21: fletch.v1.MasterMessage.copy:type_name -> fletch.v1.CopyOrder
+	25, // 22: fletch.v1.JobOrder.graph:type_name -> fletch.v1.Graph
+	26, // 23: fletch.v1.JobOrder.stages:type_name -> fletch.v1.Stage
+	27, // 24: fletch.v1.JobOrder.environment:type_name -> fletch.v1.Environment
+	18, // 25: fletch.v1.StagingOrder.outputs:type_name -> fletch.v1.StagingOrder.OutputsEntry
+	28, // 26: fletch.v1.ProducersOrder.exchanges:type_name -> fletch.v1.ExchangeProducers
+	29, // 27: fletch.v1.StartOrder.task:type_name -> fletch.v1.Task
+	0,  // 28: fletch.v1.Workers.Connect:input_type -> fletch.v1.WorkerMessage
+	5,  // 29: fletch.v1.Workers.Connect:output_type -> fletch.v1.MasterMessage
+	29, // [29:30] is the sub-list for method output_type
+	28, // [28:29] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_worker_proto_init() }
@@ -1820,7 +1906,7 @@ func file_worker_proto_init() {
 		(*WorkerMessage_Heartbeat)(nil),
 		(*WorkerMessage_Rates)(nil),
 	}
-	file_worker_proto_msgTypes[4].OneofWrappers = []any{
+	file_worker_proto_msgTypes[5].OneofWrappers = []any{
 		(*MasterMessage_Welcome)(nil),
 		(*MasterMessage_Job)(nil),
 		(*MasterMessage_Producers)(nil),
@@ -1841,7 +1927,7 @@ func file_worker_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_worker_proto_rawDesc), len(file_worker_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   18,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
