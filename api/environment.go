@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"google.golang.org/protobuf/proto"
 
@@ -20,7 +21,7 @@ const (
 )
 
 var (
-	variableName = regexp.MustCompile(`^[A-Za-z_]\w{0,127}$`)
+	variableName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z_]\w{0,127}$`) })
 	// reservedName matches the variables that decide how an executor starts: those of Fletch, of the loader, and of Go's runtime. The time zone
 	// is part of the graph.
 	reservedName = regexp.MustCompile(`^(_?FLETCH_.*|LD_.*|GLIBC_TUNABLES|GO(DEBUG|GC|MAXPROCS|MEMLIMIT|TRACEBACK)|TMPDIR|TZ)$`)
@@ -37,7 +38,7 @@ func (m *Environment) Check() error {
 		size += len(variable)
 		name, value, ok := strings.Cut(string(variable), "=")
 		switch {
-		case !ok || !variableName.MatchString(name):
+		case !ok || !variableName().MatchString(name):
 			return fmt.Errorf("%.20q is not the name of a variable: use up to 128 letters, digits and '_', and no digit first", name)
 		case reservedName.MatchString(name):
 			return fmt.Errorf("a job can't set the variable %s, which would change how its process starts: choose another name, or set it for the program that needs it", name)

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"io"
 	"io/fs"
 	"path"
 	"strings"
@@ -56,20 +57,33 @@ func hashPackage(root fs.FS, dir string) (hash string, files int, err error) {
 	if err != nil {
 		return "", 0, err
 	}
-	h := sha256.New()
+	h, buffer := sha256.New(), make([]byte, 4<<10)
 	for _, e := range entries {
 		name := e.Name()
 		source := strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go") || strings.HasSuffix(name, ".s")
 		if e.IsDir() || !source || name[0] == '_' || name[0] == '.' {
 			continue // as the go tool does
 		}
-		text, err := fs.ReadFile(root, path.Join(dir, name))
-		if err != nil {
+		if err := hashFile(h, root, path.Join(dir, name), buffer); err != nil {
 			return "", 0, err
 		}
 		files++
-		fmt.Fprintf(h, "%s %d\n", name, len(text))
-		h.Write(text)
 	}
 	return hex.EncodeToString(h.Sum(nil)), files, nil
+}
+
+// hashFile reads through a buffer, because allocating a copy of each file takes longer than hashing it.
+func hashFile(h io.Writer, root fs.FS, name string, buffer []byte) error {
+	f, err := root.Open(name)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(h, "%s %d\n", path.Base(name), info.Size())
+	_, err = io.CopyBuffer(h, f, buffer)
+	return err
 }

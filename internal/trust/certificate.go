@@ -16,6 +16,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 	"unicode/utf8"
 )
@@ -78,11 +79,12 @@ func serverName(authority *x509.Certificate) string {
 	return hex.EncodeToString(sum[:16]) + suffix
 }
 
-var nameForm = regexp.MustCompile(`^[^\x00-\x1f\x7f]{0,200}$`)
+// nameForm is compiled at its first use, because the long repetition would slow down the start of every process.
+var nameForm = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[^\x00-\x1f\x7f]{0,200}$`) })
 
 // certificate makes a certificate for a process.
 func (k *key) certificate(who Identity, now time.Time) (*tls.Certificate, error) {
-	if !nameForm.MatchString(who.Name) {
+	if !nameForm().MatchString(who.Name) {
 		return nil, fmt.Errorf("%q can't be the name of a process", who.Name)
 	}
 	public, private, err := ed25519.GenerateKey(rand.Reader)
@@ -136,7 +138,7 @@ func identityOf(leaf *x509.Certificate) (Identity, error) {
 		if u.Scheme != "fletch" || !isProcess && (name == "" || !slices.Contains([]Role{Reader, Submitter, Admin, Owner}, role)) {
 			continue // without a name, the user could choose one with each request
 		}
-		if !nameForm.MatchString(name) || !utf8.ValidString(name) { // it becomes a label of metrics
+		if !nameForm().MatchString(name) || !utf8.ValidString(name) { // it becomes a label of metrics
 			return Identity{}, fmt.Errorf("%q can't be the name of a process or user", name)
 		}
 		return Identity{role, name}, nil

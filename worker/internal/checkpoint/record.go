@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"sync"
 
 	"fletch/fault"
 	"fletch/internal/plan"
@@ -68,7 +69,7 @@ type entry struct {
 const maxRuns = 1000
 
 // validID matches the IDs of checkpoints and outputs. They become parts of paths.
-var validID = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,199}$`)
+var validID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,199}$`) })
 
 func (d Dir) readRecord(ctx context.Context, r *record) error {
 	if err := get(ctx, d, recordName, r); err != nil {
@@ -76,10 +77,10 @@ func (d Dir) readRecord(ctx context.Context, r *record) error {
 	}
 	valid := true
 	for _, e := range r.Checkpoints {
-		valid = valid && validID.MatchString(e.ID)
+		valid = valid && validID().MatchString(e.ID)
 	}
 	for _, run := range r.Runs {
-		valid = valid && !slices.ContainsFunc(run.Outputs, func(o output) bool { return !validID.MatchString(o.ID) })
+		valid = valid && !slices.ContainsFunc(run.Outputs, func(o output) bool { return !validID().MatchString(o.ID) })
 	}
 	if !valid {
 		return d.damaged(recordName, errors.New("it has an ID that no job has made"))
