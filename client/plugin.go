@@ -10,6 +10,12 @@ import (
 	"fletch/api"
 )
 
+// HasPlugin reports whether the cluster has the plugin or program with a SHA-256.
+func (c *Client) HasPlugin(ctx context.Context, sha256 string) (bool, error) {
+	reply, err := unary(ctx, c, api.ClusterClient.HavePlugin, &api.HavePluginRequest{Sha256: sha256})
+	return reply.GetHave(), err
+}
+
 // PutPlugin uploads the plugin in a file, unless the cluster has it already. sha256 is the file's SHA-256.
 func (c *Client) PutPlugin(ctx context.Context, path, sha256 string) error {
 	return c.putPlugin(ctx, path, sha256, false)

@@ -44,12 +44,14 @@ func (c *Client) submitFile(ctx context.Context, file string, s Submission) (id 
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	config := describe.Config{Executable: filepath.Join(dir, "program"), Path: filepath.Join(dir, "job.so"), Args: s.Args}
-	if err := unpack(file, &config); err != nil {
+	program, err := unpack(file, &config)
+	if err != nil {
 		return "", nil, err
 	}
 	secrets := api.Strings(env.GetSecrets())
 	config.Env, config.Mask = append(api.Strings(env.GetVariables()), secrets...), mask.New(secrets)
-	err = upload.Submit(ctx, c, config, true, func(job upload.Job) (err error) {
+	known := upload.Known{Final: true, ProgramSum: func() (string, error) { return program, nil }}
+	err = upload.Submit(ctx, c, config, known, func(job upload.Job) (err error) {
 		id = cmp.Or(s.ID, report.NewID(job.Graph.Job))
 		s.ID, s.Graph, s.Plugin, s.Program, s.Protocol = id, job.Graph, job.Plugin, job.Program, job.Protocol
 		warnings, err = c.Submit(ctx, s)
@@ -58,18 +60,18 @@ func (c *Client) submitFile(ctx context.Context, file string, s Submission) (id 
 	return id, warnings, err
 }
 
-// unpack writes the plugin in a file, and the program that opens it, to the paths of a configuration.
-func unpack(file string, to *describe.Config) error {
+// unpack writes the plugin in a file, and the program that opens it, to the paths of a configuration. It returns the program's SHA-256.
+func unpack(file string, to *describe.Config) (program string, err error) {
 	packed, err := plugins.OpenPacked(file)
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer packed.Close()
 	if !packed.HasProgram() {
-		return fmt.Errorf("%s does not have the program that opens it: make it with fletch build", file)
+		return "", fmt.Errorf("%s does not have the program that opens it: make it with fletch build", file)
 	}
 	if err := errors.Join(packed.Plugin(to.Path), packed.Program(to.Executable)); err != nil {
-		return fmt.Errorf("unpack %s: %w", file, err)
+		return "", fmt.Errorf("unpack %s: %w", file, err)
 	}
-	return nil
+	return packed.ProgramSum(), nil
 }

@@ -7,6 +7,9 @@ package upload
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
 
 	"golang.org/x/sync/errgroup"
 
@@ -18,6 +21,7 @@ import (
 
 // Cluster takes files: see client.Client.
 type Cluster interface {
+	HasPlugin(ctx context.Context, sha256 string) (bool, error)
 	PutPlugin(ctx context.Context, path, sha256 string) error
 	GivePlugin(ctx context.Context, path, sha256 string) error
 }
@@ -35,21 +39,29 @@ func (e *DescribeError) Error() string { return e.Err.Error() }
 
 func (e *DescribeError) Unwrap() error { return e.Err }
 
-// Submit sends the plugin and the program that config names, and calls submit. final says that the plugin's bytes will never change. If the job
-// resumes one that was submitted at another time, it is described again with that time, and submit is called once more.
-func Submit(ctx context.Context, cluster Cluster, config describe.Config, final bool, submit func(Job) error) (err error) {
-	if !final { // Describe checks it, so that the described plugin is the one that is sent
-		if config.SHA256, _, err = plugins.Sum(config.Path); err != nil {
+// Known is what the caller knows about a job's files.
+type Known struct {
+	// Final says that the plugin's file has no program at its end, and that its bytes will never change.
+	Final bool
+	// ProgramSum returns the SHA-256 of the program. It runs while the job is described.
+	ProgramSum func() (string, error)
+}
+
+// Submit sends the plugin and the program that config names, and calls submit. If the job resumes one that was submitted at another time, it
+// is described again with that time, and submit is called once more.
+func Submit(ctx context.Context, cluster Cluster, config describe.Config, known Known, submit func(Job) error) (err error) {
+	if !known.Final {
+		if submit, err = ifUnchanged(config.Path, submit); err != nil {
 			return err
 		}
 	}
-	job, err := send(ctx, cluster, config)
+	job, err := send(ctx, cluster, config, known)
 	if err != nil {
 		return err
 	}
 	err = submit(job)
 	if _, gone := errors.AsType[*api.NotFound](err); gone { // masters that are short of space keep an upload only briefly
-		if job, err = send(ctx, cluster, config); err != nil {
+		if job, err = send(ctx, cluster, config, known); err != nil {
 			return err
 		}
 		err = submit(job)
@@ -64,20 +76,32 @@ func Submit(ctx context.Context, cluster Cluster, config describe.Config, final 
 	return err
 }
 
+// ifUnchanged returns a submit that fails if the plugin's file has changed since this call. So the plugin that is described is the one that is sent.
+func ifUnchanged(path string, submit func(Job) error) (func(Job) error, error) {
+	before, err := plugins.FileVersion(path)
+	return func(job Job) error {
+		if now, err := plugins.FileVersion(path); err != nil || now != before {
+			return fmt.Errorf("%s changed while it was being read: try again when it is complete", path)
+		}
+		return submit(job)
+	}, err
+}
+
 // send uploads the files while the job is described. If describing fails, the cluster removes them after a while.
-func send(ctx context.Context, cluster Cluster, config describe.Config) (job Job, err error) {
+func send(ctx context.Context, cluster Cluster, config describe.Config, known Known) (job Job, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var sending errgroup.Group
 	sending.Go(func() (err error) {
-		if job.Program, _, err = plugins.Sum(config.Executable); err != nil {
+		if job.Program, err = known.ProgramSum(); err != nil {
 			return err
 		}
 		return cluster.PutPlugin(ctx, config.Executable, job.Program)
 	})
 	sending.Go(func() (err error) {
-		if job.Plugin = config.SHA256; job.Plugin != "" {
-			return cluster.PutPlugin(ctx, config.Path, job.Plugin)
+		if !known.Final {
+			job.Plugin, err = sendCopy(ctx, cluster, config.Path)
+			return err
 		}
 		if job.Plugin, _, err = plugins.Sum(config.Path); err != nil {
 			return err
@@ -93,4 +117,29 @@ func send(ctx context.Context, cluster Cluster, config describe.Config) (job Job
 	err = sending.Wait() // before job is read
 	job.Description = described
 	return job, err
+}
+
+// sendCopy gives the cluster a copy of the plugin in a file, unless the cluster has it. It returns the plugin's SHA-256.
+func sendCopy(ctx context.Context, cluster Cluster, file string) (sum string, err error) {
+	packed, err := plugins.OpenPacked(file)
+	if err != nil {
+		return "", err
+	}
+	defer packed.Close()
+	if sum, err = packed.PluginSum(); err != nil {
+		return "", fmt.Errorf("read %s: %w", file, err)
+	}
+	if has, err := cluster.HasPlugin(ctx, sum); has || err != nil {
+		return sum, err
+	}
+	dir, err := os.MkdirTemp("", "fletch-job-")
+	if err != nil {
+		return "", fmt.Errorf("%w: set TMPDIR to a writable directory", err)
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	path := filepath.Join(dir, "job.so")
+	if err := packed.Plugin(path); err != nil {
+		return "", fmt.Errorf("unpack %s: %w", file, err)
+	}
+	return sum, cluster.GivePlugin(ctx, path, sum)
 }

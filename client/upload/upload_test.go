@@ -1,11 +1,14 @@
 package upload
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -14,6 +17,7 @@ import (
 	"fletch/api"
 	"fletch/engine"
 	"fletch/format/textio"
+	"fletch/plugins"
 	"fletch/plugins/describe"
 )
 
@@ -36,8 +40,11 @@ func TestMain(m *testing.M) {
 // counter is a cluster that counts its uploads.
 type counter struct{ atomic.Int32 }
 
+func (c *counter) HasPlugin(context.Context, string) (bool, error)  { return false, nil }
 func (c *counter) PutPlugin(context.Context, string, string) error  { c.Add(1); return nil }
 func (c *counter) GivePlugin(context.Context, string, string) error { c.Add(1); return nil }
+
+func anySum() (string, error) { return "program", nil }
 
 // TestUploadIsRepeated has masters that remove the plugin before the job is submitted.
 func TestUploadIsRepeated(t *testing.T) {
@@ -51,7 +58,7 @@ func TestUploadIsRepeated(t *testing.T) {
 		err     error
 	}{{2, nil}, {4, nil}, {4, gone}} {
 		var cluster counter
-		err := Submit(t.Context(), &cluster, describe.Config{Executable: "/proc/self/exe", Path: plugin}, true, func(Job) error {
+		err := Submit(t.Context(), &cluster, describe.Config{Executable: "/proc/self/exe", Path: plugin}, Known{Final: true, ProgramSum: anySum}, func(Job) error {
 			if losses--; losses >= 0 {
 				return gone
 			}
@@ -60,5 +67,61 @@ func TestUploadIsRepeated(t *testing.T) {
 		if !errors.Is(err, want.err) || cluster.Load() != want.uploads {
 			t.Errorf("%d uploads and error %v, want %+v", cluster.Load(), err, want)
 		}
+	}
+}
+
+// store is a cluster that keeps the plugins that it is given.
+type store struct {
+	plugins map[string]string // by SHA-256
+	given   int
+	asked   func() // is called by HasPlugin
+}
+
+func (s *store) PutPlugin(context.Context, string, string) error { return nil }
+
+func (s *store) HasPlugin(_ context.Context, sum string) (bool, error) {
+	s.asked()
+	return s.plugins[sum] != "", nil
+}
+
+func (s *store) GivePlugin(_ context.Context, path, sum string) error {
+	text, err := os.ReadFile(path)
+	s.plugins[sum] = string(text)
+	s.given++
+	return err
+}
+
+// TestPackedFile copies the plugin out of its file only if the cluster lacks it, and submits no file that is replaced meanwhile.
+func TestPackedFile(t *testing.T) {
+	dir, temp := t.TempDir(), t.TempDir()
+	t.Setenv("TMPDIR", temp)
+	file := filepath.Join(dir, "job.so")
+	build := func() {
+		var packed bytes.Buffer
+		part := filepath.Join(dir, "part")
+		err := errors.Join(os.WriteFile(part, []byte("a plugin"), 0o600), plugins.Pack(&packed, part, part))
+		if err := errors.Join(err, os.WriteFile(part, packed.Bytes(), 0o600), os.Rename(part, file)); err != nil {
+			t.Error(err)
+		}
+	}
+	build()
+	cluster, submitted := &store{plugins: map[string]string{}, asked: func() {}}, 0
+	submit := func() error {
+		return Submit(t.Context(), cluster, describe.Config{Executable: "/proc/self/exe", Path: file}, Known{ProgramSum: anySum}, func(job Job) error {
+			if submitted++; job.Plugin != fmt.Sprintf("%x", sha256.Sum256([]byte("a plugin"))) || cluster.plugins[job.Plugin] != "a plugin" {
+				t.Errorf("the job names plugin %s, and the cluster has %q", job.Plugin, cluster.plugins)
+			}
+			return nil
+		})
+	}
+	if err := errors.Join(submit(), submit()); err != nil || cluster.given != 1 {
+		t.Errorf("%d uploads: %v", cluster.given, err)
+	}
+	cluster.asked = build
+	if err := submit(); err == nil || !strings.Contains(err.Error(), "changed while") || submitted != 2 {
+		t.Errorf("%d submissions: %v", submitted, err)
+	}
+	if left, err := os.ReadDir(temp); err != nil || len(left) > 0 {
+		t.Errorf("%v are left: %v", left, err)
 	}
 }

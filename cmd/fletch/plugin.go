@@ -10,6 +10,7 @@ import (
 
 	"fletch/cmd/fletch/launch"
 	"fletch/cmd/fletch/userdir"
+	"fletch/plugins"
 	"fletch/plugins/build"
 )
 
@@ -47,4 +48,16 @@ func buildPackage(ctx context.Context, c *cli.Context, name string) (job *build.
 	}
 	// What the next build needs stays.
 	return job, func() error { return errors.Join(os.Remove(job.Plugin), dir.Unlock()) }, nil
+}
+
+// programSum returns the SHA-256 of the program that opens a job's plugin.
+func programSum(job *build.Job) (sum string, err error) {
+	switch {
+	case job.ProgramSum != "":
+		return job.ProgramSum, nil
+	case job.Program == plugins.ThisFile:
+		return userdir.ThisSum()
+	}
+	sum, _, err = plugins.Sum(job.Program)
+	return sum, err
 }

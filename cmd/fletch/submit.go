@@ -105,7 +105,8 @@ func (s *submitSettings) submit(ctx context.Context, c *cli.Context, cluster *cl
 	job, release, err := builtJob(ctx, c)
 	if err == nil {
 		files := describe.Config{Executable: job.Program, Path: job.Plugin, Args: out.Args, Env: env.process(), Mask: mask.New(env.secrets), Stderr: c.App.ErrWriter}
-		err = upload.Submit(ctx, cluster, files, job.Final, func(job upload.Job) error {
+		known := upload.Known{Final: job.Final, ProgramSum: func() (string, error) { return programSum(job) }}
+		err = upload.Submit(ctx, cluster, files, known, func(job upload.Job) error {
 			id = report.NewID(job.Graph.Job)
 			out.ID, out.Graph, out.Plugin, out.Program, out.Protocol = id, job.Graph, job.Plugin, job.Program, job.Protocol
 			warnings, err := cluster.Submit(ctx, out)

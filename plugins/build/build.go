@@ -38,6 +38,8 @@ type Config struct {
 type Job struct {
 	Plugin  string // the plugin's file
 	Program string // the program that opens it
+	// ProgramSum is the SHA-256 of the program if that was just checked, and otherwise empty.
+	ProgramSum string
 	// Final says that nothing will change the bytes of the plugin's file, though its name may be removed.
 	Final bool
 }

@@ -65,19 +65,17 @@ func compile(ctx context.Context, name string) (p program, err error) {
 
 // open returns the program that opens a plugin, with the arguments that run the job.
 func open(file string) (p program, err error) {
-	job, release, err := unpack(file, false)
+	job, release, err := Unpack(file)
 	if err != nil {
 		return program{unlock: release}, err
 	}
-	return program{path: job.Program, name: "fletch", args: []string{"executor", "run", file, "--"}, unlock: release}, nil
+	return program{path: job.Program, name: "fletch", args: []string{"executor", "run", job.Plugin, "--"}, unlock: release}, nil
 }
 
-// Unpack separates a file that fletch build has made into the plugin and the program that opens it. That is this program if the
-// plugin fits it. release removes the files, and must also be called after an error.
-func Unpack(file string) (job *build.Job, release func() error, err error) { return unpack(file, true) }
-
-// unpack is Unpack if apart is true. Otherwise the plugin stays in the file: what follows a plugin does no harm when it is opened.
-func unpack(file string, apart bool) (job *build.Job, release func() error, err error) {
+// Unpack returns the plugin in a file that fletch build has made, and the program that opens it. That is this program if the plugin fits
+// it. The plugin stays in the file unless its file system is mounted noexec: what follows a plugin does no harm when it is opened.
+// release removes the files that Unpack has made, and must also be called after an error.
+func Unpack(file string) (job *build.Job, release func() error, err error) {
 	release = func() error { return nil }
 	unfit := plugins.Fits(file) // the process that opens the plugin verifies its checksum
 	mismatch, _ := errors.AsType[*plugins.Mismatch](unfit)
@@ -94,6 +92,7 @@ func unpack(file string, apart bool) (job *build.Job, release func() error, err 
 		_, err := plugins.Preflight(file, "") // it tells a damaged plugin from one that does not fit
 		return job, release, err
 	}
+	apart := machine.NoExec(file)
 	if unfit == nil && !apart {
 		return job, release, nil
 	}
@@ -108,6 +107,7 @@ func unpack(file string, apart bool) (job *build.Job, release func() error, err 
 		err = packed.Plugin(job.Plugin)
 	}
 	if err == nil && unfit != nil {
+		job.ProgramSum = packed.ProgramSum()
 		job.Program, err = programOf(packed, dir)
 	}
 	if err != nil {

@@ -2,7 +2,9 @@ package launch
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -10,7 +12,7 @@ import (
 	"fletch/plugins"
 )
 
-// TestUnpack separates a file whose plugin does not fit this program, so that the file's own program has to open it. Without a program,
+// TestUnpack takes the program from a file whose plugin does not fit this program, so that the file's own program has to open it. Without a program,
 // nothing can.
 func TestUnpack(t *testing.T) {
 	dir := t.TempDir()
@@ -34,7 +36,7 @@ func TestUnpack(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for path, want := range map[string]string{job.Plugin: "a plugin", job.Program: "a program"} {
+		for path, want := range map[string]string{job.Plugin: packed.String(), job.Program: "a program"} {
 			if text, err := os.ReadFile(path); err != nil || string(text) != want {
 				t.Errorf("%s has %q, %v, want %q", path, text, err, want)
 			}
@@ -42,8 +44,8 @@ func TestUnpack(t *testing.T) {
 		if err := release(); err != nil {
 			t.Error(err)
 		}
-		if _, err := os.Stat(job.Plugin); !errors.Is(err, os.ErrNotExist) {
-			t.Errorf("the plugin is left: %v", err)
+		if sum := fmt.Sprintf("%x", sha256.Sum256([]byte("a program"))); job.Plugin != file || job.Final || job.ProgramSum != sum {
+			t.Errorf("%+v, want the plugin in its file, and a program with the SHA-256 %s", job, sum)
 		}
 		if _, err := os.Stat(job.Program); (err == nil) != usable {
 			t.Errorf("there is a cache: %t, the program afterwards: %v", usable, err)

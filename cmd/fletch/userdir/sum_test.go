@@ -1,0 +1,45 @@
+package userdir
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+// TestCachedSum takes the sum from the cache until the file is replaced, even by one of the same size and time.
+func TestCachedSum(t *testing.T) {
+	cache, path := t.TempDir(), filepath.Join(t.TempDir(), "program")
+	install := func(text string) (sum string) {
+		t.Helper()
+		built := time.Unix(1, 0)
+		if err := errors.Join(os.WriteFile(path+".new", []byte(text), 0o600), os.Chtimes(path+".new", built, built), os.Rename(path+".new", path)); err != nil {
+			t.Fatal(err)
+		}
+		return fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
+	}
+	check := func(want string) {
+		t.Helper()
+		if sum, err := cachedSum(path); err != nil || sum != want {
+			t.Errorf("%s, %v, want %s", sum, err, want)
+		}
+	}
+	t.Setenv("XDG_CACHE_HOME", cache)
+	check(install("one"))
+	entries, err := filepath.Glob(cache + "/fletch/sums/*")
+	if err != nil || len(entries) != 1 {
+		t.Fatalf("the cache has %q: %v", entries, err)
+	}
+	marked := strings.Repeat("0", 64)
+	if err := errors.Join(os.Remove(entries[0]), os.Symlink(marked, entries[0])); err != nil {
+		t.Fatal(err)
+	}
+	check(marked)
+	check(install("two"))
+	t.Setenv("XDG_CACHE_HOME", path) // no directory can be made there
+	check(install("six"))
+}
