@@ -60,10 +60,10 @@ func (l *Coordinator) Workers(now time.Time) []*api.Worker {
 	return workers
 }
 
-// busySlots returns how many slots some attempts fill. Those that make calls fill none.
+// busySlots returns how many slots some attempts fill. Those that make calls or have ended fill none.
 func (l *Coordinator) busySlots(running map[state.AttemptID]*attempt) (n int) {
-	for id := range running {
-		if j := l.jobs[id.Job]; j == nil || !j.callsIn(id.Stage) {
+	for id, a := range running {
+		if j := l.jobs[id.Job]; !a.deciding && (j == nil || !j.callsIn(id.Stage)) {
 			n++
 		}
 	}

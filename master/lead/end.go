@@ -42,6 +42,9 @@ func (l *Coordinator) end(now time.Time, c *Connection, e *api.AttemptEnded) {
 	case state.Commit:
 		c.Ordered = a.ordered
 		command = c
+		if l.running[id] == a {
+			l.scheduler.Finish(id)
+		}
 	case state.Fail:
 		if l.excuseReader(now, a, &c) {
 			return

@@ -46,7 +46,7 @@ func (s *Scheduler) fill(q *queue, fair int, args Args, d *Decision) {
 	own := map[*worker]int{}
 	for _, a := range q.attempts {
 		for ; a != nil; a = a.next {
-			if !a.calls {
+			if a.fillsSlot() {
 				own[a.worker]++
 			}
 		}

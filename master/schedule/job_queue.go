@@ -127,7 +127,7 @@ func (q *queue) count(a *attempt) {
 }
 
 func (q *queue) discount(a *attempt) {
-	if a.counts && !a.calls {
+	if a.counts && a.fillsSlot() {
 		q.running--
 	}
 	a.counts = false

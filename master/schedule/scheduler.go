@@ -26,7 +26,7 @@ type Scheduler struct {
 	added, removed []*attempt
 }
 
-// attempt fills a slot, unless it makes calls.
+// attempt fills a slot, unless it makes calls or has finished.
 type attempt struct {
 	id     state.AttemptID
 	worker *worker
@@ -38,7 +38,10 @@ type attempt struct {
 	reported bool // it was reported, not started here
 	second   bool // it was started beside another one
 	calls    bool // its stage makes calls; if it was reported, the first decision after that finds out
+	finished bool // see Finish
 }
+
+func (a *attempt) fillsSlot() bool { return !a.calls && !a.finished }
 
 // New returns a Scheduler without workers.
 func New() *Scheduler {
@@ -85,7 +88,18 @@ func (s *Scheduler) Remove(id string) {
 	delete(s.workers, id)
 }
 
-// End frees the slot of an attempt. It does nothing for an attempt that it does not know.
+// Finish frees the slot of an attempt whose result waits to be committed, so that the worker is not idle meanwhile. Its task is not started
+// again before End.
+func (s *Scheduler) Finish(id state.AttemptID) {
+	if a := s.attempts[id]; a != nil && a.counts && a.fillsSlot() {
+		a.finished = true
+		a.worker.running--
+		s.queues[id.Job].running--
+		s.free.update(a.worker)
+	}
+}
+
+// End forgets an attempt and frees its slot. It does nothing for an attempt that it does not know.
 func (s *Scheduler) End(id state.AttemptID) {
 	if a := s.attempts[id]; a != nil {
 		s.drop(a)
@@ -115,7 +129,7 @@ func (s *Scheduler) drop(a *attempt) {
 	delete(s.attempts, a.id)
 	if a.calls {
 		a.worker.calling--
-	} else {
+	} else if !a.finished {
 		a.worker.running--
 	}
 	if a.second {

@@ -106,7 +106,7 @@ func (q *queue) slowTasks(now time.Time, slow []slowTask) []slowTask {
 	medians := make(map[int]float64)
 	for id, a := range q.attempts {
 		elapsed := now.Sub(a.started)
-		if !a.counts || a.next != nil || elapsed < minSlowTime {
+		if !a.counts || a.finished || a.next != nil || elapsed < minSlowTime {
 			continue
 		}
 		s := q.job.Stages[id.stage]
