@@ -60,7 +60,7 @@ func (a *agent) start(m *api.StartOrder) {
 	a.expire(j, m.GetTask().GetOrders())
 	t := &attempt{name: name, epoch: a.epoch, order: m, job: j}
 	a.attempts[name], j.attempts[name] = t, t
-	j.waiting = append(j.waiting, t)
+	j.waiting, j.preload = append(j.waiting, t), false
 	a.advance(j)
 }
 
@@ -155,6 +155,10 @@ func (a *agent) ended(c *child, m *api.AttemptEnded) {
 	switch {
 	case t.isStep():
 		a.finish(t, m)
+		if j := t.job; t.order.GetTask().GetStep().GetKind() == api.Step_BEGIN && m.GetError() == nil && c.plugin != "" && !c.stages {
+			j.preload = true // tasks follow
+			a.advance(j)
+		}
 	case m.GetError() != nil && t.stuck:
 		a.fail(t, t.stopped())
 	case m.GetError() != nil:

@@ -42,6 +42,8 @@ type child struct {
 	// The loop owns the fields below.
 
 	job        *job        // nil for a spare
+	assigned   time.Time   // when it got its job
+	unused     bool        // it got its job for a preload, and has had no attempt
 	loaded     bool        // it has loaded its job
 	plugin     string      // SHA-256 of the plugin that it was given; empty if there is none
 	graph      *api.Graph  // that it was given

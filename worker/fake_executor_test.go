@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"runtime"
 	"runtime/debug"
 	"strconv"
 	"strings"
@@ -24,6 +25,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/machine"
 	"fletch/shuffle"
 )
 
@@ -206,6 +208,12 @@ func (x *fakeExecutor) perform(attempt, script string, stop <-chan struct{}) err
 		}
 		fmt.Println("hoarded", n)
 		<-stop
+	case "spin": // uses this many milliseconds of CPU time
+		for machine.CPUTime() < time.Duration(n)*time.Millisecond {
+			runtime.Gosched()
+		}
+	case "preloading":
+		fmt.Println("preload", x.load.Preload)
 	case "print":
 		fmt.Println(rest)
 	case "log":

@@ -25,6 +25,7 @@ type job struct {
 	extraSince time.Time  // since when all its attempts here have been extra ones; zero otherwise
 	ended      bool       // it is no longer in agent.jobs
 	sweeping   bool       // files of its last executor are being deleted, and a new one must wait
+	preload    bool       // its executor should open the plugin now, although no attempt waits for that
 }
 
 // order handles the description of a job.
@@ -40,8 +41,9 @@ func (a *agent) order(m *api.JobOrder) {
 		a.config.Log.Error("could not start a job", "job", m.GetJob(), "error", err)
 		return
 	}
-	a.jobs[m.GetJob()] = j
+	a.jobs[m.GetJob()], j.preload = j, m.GetPreload()
 	a.prepare(j)
+	a.advance(j)
 }
 
 // newJob creates a job whose intermediate data is in dir.
@@ -128,7 +130,7 @@ func (a *agent) failWaiting(j *job, err error) {
 // advance sends waiting attempts to the executor, or starts one, if that is possible now.
 func (a *agent) advance(j *job) {
 	switch c := j.child; {
-	case len(j.waiting) == 0 || j.sweeping:
+	case len(j.waiting) == 0 && !j.preload || j.sweeping:
 	case c == nil:
 		if a.hasFiles(j) {
 			a.giveExecutor(j)
@@ -136,10 +138,11 @@ func (a *agent) advance(j *job) {
 			a.prepare(j)
 		}
 	case !c.loaded || c.killReason != nil:
-	case c.plugin != j.order.GetPlugin(): // an earlier leader has left one for steps with files
+	case c.plugin != j.order.GetPlugin(), // an earlier leader has left one for steps with files
+		c.unused && c.data != "" && c.view != a.sandbox().View(): // it may not see the staging directories that were made since
 		c.killReason = &killReason{}
 		c.end()
-	case !c.stages && (j.hasWaitingTasks() || c.graph != j.order.GetGraph()): // later steps need what the list step has found
+	case !c.stages && (j.hasWaitingTasks() || j.preload || c.graph != j.order.GetGraph()): // later steps need what the list step has found
 		if a.hasFiles(j) {
 			a.load(c)
 		} else {
@@ -152,7 +155,7 @@ func (a *agent) advance(j *job) {
 				Attempt: t.name, Task: t.order.GetTask(), Producers: t.order.GetProducers(), Omit: t.order.GetOmit(),
 			}}})
 		}
-		j.waiting = nil
+		j.waiting, c.unused = nil, false
 	}
 }
 
@@ -163,7 +166,7 @@ func (j *job) hasWaitingTasks() bool {
 // giveExecutor gives a job the spare executor, or a new one.
 func (a *agent) giveExecutor(j *job) {
 	c := a.executorFor(j)
-	c.job, j.child = j, c
+	c.job, c.assigned, c.unused, j.child = j, time.Now(), j.preload, c
 	a.hideStaging(c)
 	c.outputs.Store(j.outputs)
 	c.printed.attach(j.log)
@@ -193,8 +196,9 @@ func (a *agent) load(c *child) {
 		Job: o.GetJob(), Plugin: path, Sha256: o.GetPlugin(), Args: o.GetArgs(), Graph: o.GetGraph(), Stages: stages, Dir: j.dir,
 		MaxLineBytes: o.GetMaxLineBytes(), Parallelism: int32(a.config.Parallelism), Slots: int32(a.config.Slots),
 		Limits: &api.SetLimits{MemoryBytes: c.limit}, MaxFailedRecords: o.GetMaxFailedRecords(), Tickets: tickets, Servers: servers,
-		Profile: o.GetProfile(),
+		Profile: o.GetProfile(), Preload: j.preload,
 	}}})
+	j.preload = false // if it fails, the first attempt finds out why
 	a.share()
 }
 

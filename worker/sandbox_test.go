@@ -112,6 +112,12 @@ func TestLandlock(t *testing.T) {
 	s.job("second", b.plugin, "ok", "read "+dir+"/secret/file")
 	s.start("second", "second_0", 0)
 	want(t, s.end("second_0"), fault.User, "permission denied")
+
+	s.preload("third", b.plugin, "preloading", "read "+dir+"/staged/file")
+	b.logged("third", "preload true")
+	create("staged") // as another worker does, which begins the job's outputs
+	s.start("third", "third_0", 0)
+	succeeded(t, s.end("third_0"))
 }
 
 // TestOnlyNamespaces does not fall back to Landlock.

@@ -21,9 +21,13 @@ type killReason struct {
 // respawnAfter is how long the agent waits before it replaces a dead spare.
 const respawnAfter = time.Second
 
+// spareDelay is how long after an executor has got its job the next spare starts, unless the job ends first. Starting a process takes as much
+// CPU time as all the tasks of a small job.
+const spareDelay = 250 * time.Millisecond
+
 // keepSpare starts a spare executor if there is none.
 func (a *agent) keepSpare() {
-	if a.spare == nil && time.Now().After(a.spareAt) && !a.loading() {
+	if a.spare == nil && time.Now().After(a.spareAt) && !a.starting() {
 		data := ""
 		if a.hidden != nil {
 			data = a.directory("data")
@@ -33,10 +37,10 @@ func (a *agent) keepSpare() {
 	}
 }
 
-// loading reports whether an executor is loading a job. Starting another executor at the same time would delay the job.
-func (a *agent) loading() bool {
+// starting reports whether an executor is loading a job, or has just got one. Starting another executor at the same time would delay the job.
+func (a *agent) starting() bool {
 	for c := range a.children {
-		if !c.loadBy.IsZero() && c.killReason == nil {
+		if (!c.loadBy.IsZero() || time.Since(c.assigned) < spareDelay) && c.killReason == nil {
 			return true
 		}
 	}
@@ -132,6 +136,7 @@ func (a *agent) exited(c *child, x exit) {
 	a.withdrawRates(c)
 	if j.ended {
 		a.clear(j)
+		a.keepSpare()
 		return
 	}
 	if c.program != "" && !c.hasConnected() && x.failedToExec() {

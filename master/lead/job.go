@@ -158,6 +158,7 @@ func (l *Coordinator) runAction(now time.Time, j *job) {
 			}
 		}}
 		g.begin(now)
+		l.preload(now, j)
 	default:
 		l.host.Plan(next, propose)
 	}

@@ -38,7 +38,7 @@ func (l *Coordinator) start(now time.Time, s schedule.Start) {
 	}
 
 	c := w.connection
-	sent, err := l.describe(c, j, false)
+	sent, err := l.describe(c, j, forCode)
 	if err != nil {
 		l.host.Propose(state.Abort{Job: j.state.ID, Class: fault.Permanent, Message: err.Error(), At: now}, func(time.Time, state.Outcome, error) {})
 		return // the slot becomes free when the job ends
@@ -66,15 +66,25 @@ func (c *Connection) sendProducers(sent *sentJob, p *producers) {
 	}
 }
 
-// describe sends a worker the order for a job, unless it has it. If filesOnly is set, the job's executor runs none of its code, and can perform
-// only steps with files. The job is then ended on the worker first, so nothing that it holds there may be needed.
-func (l *Coordinator) describe(c *Connection, j *job, filesOnly bool) (*sentJob, error) {
-	id, before := j.state.ID, c.jobs[j.state.ID]
+// purpose says why a worker is told about a job.
+type purpose int
+
+const (
+	forCode    purpose = iota // a task or a step follows, which the job's own program runs
+	forFiles                  // a step with files follows, and the executor runs none of the job's code
+	forPreload                // tasks will probably follow
+)
+
+// describe sends a worker the order for a job, unless it has it. With forFiles, the job is ended on the worker first, so nothing that it holds
+// there may be needed.
+func (l *Coordinator) describe(c *Connection, j *job, why purpose) (*sentJob, error) {
+	id, before, filesOnly := j.state.ID, c.jobs[j.state.ID], why == forFiles
 	sent := &sentJob{producers: map[int]uint64{}, filesOnly: filesOnly, listed: !j.state.Unlisted}
 	if before != nil && before.filesOnly == filesOnly && (before.listed || !sent.listed) {
 		return before, nil
 	}
 	order := jobOrder(j.state)
+	order.Preload = why == forPreload
 	var err error
 	if order.Environment, err = l.environmentFor(j.state, c.hello); err != nil {
 		return nil, err

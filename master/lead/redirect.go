@@ -48,7 +48,7 @@ func (l *Coordinator) redirect(c *Connection) {
 		if s := j.state.Stages[id.Stage]; s.Len() == 0 || s.Complete() || !j.state.Runnable(id.Stage) {
 			continue // there is no complete list
 		}
-		if sent, err := l.describe(c, j, false); err == nil { // otherwise the next start ends the job
+		if sent, err := l.describe(c, j, forCode); err == nil { // otherwise the next start ends the job
 			c.sendProducers(sent, l.producersOf(j, id.Stage))
 		}
 	}

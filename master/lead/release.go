@@ -27,7 +27,7 @@ func (l *Coordinator) releasePlans(j *job) {
 				continue
 			}
 			j.released[r] = true
-			if _, err := l.describe(c, j, false); err == nil { // otherwise the worker can't run the job
+			if _, err := l.describe(c, j, forCode); err == nil { // otherwise the worker can't run the job
 				l.sendStep(c, j, &api.Step{Kind: api.Step_RELEASE, Source: int32(source)})
 			}
 		}

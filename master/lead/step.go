@@ -309,9 +309,12 @@ func (l *Coordinator) order(now time.Time, s *step, w *worker) {
 	j, c := s.job, w.connection
 	// The job's executor is there anyway, or will be needed. But its code may be why a try has failed, or the job itself. And not each
 	// worker that is asked should fetch a job whose input is wrong.
-	own := s.needsCode() || j.state.Graph.Steps && c.hello.GetProtocol() > api.BaseProtocol && !j.state.Status.Ended() &&
-		s.crashes+s.cycles == 0 && s.cycle.best.worker == nil && !j.filesOnly && l.incompatibility(j, w) == ""
-	if _, err := l.describe(c, j, !own); err != nil {
+	why := forFiles
+	if s.needsCode() || j.state.Graph.Steps && c.hello.GetProtocol() > api.BaseProtocol && !j.state.Status.Ended() &&
+		s.crashes+s.cycles == 0 && s.cycle.best.worker == nil && !j.filesOnly && l.incompatibility(j, w) == "" {
+		why = forCode
+	}
+	if _, err := l.describe(c, j, why); err != nil {
 		l.finish(now, s, outcome{err: fault.WithClass(fault.Permanent, err)})
 		return
 	}

@@ -149,6 +149,7 @@ type peer struct {
 	answer     answer
 	hanging    *api.StartOrder // the latest step that has not ended
 	programs   []string        // of the jobs' orders
+	preloads   bool            // an order has asked for that
 	stopped    []string
 	told       []string // jobs
 	let        []string // jobs that it was told to release
@@ -201,6 +202,7 @@ func (p *peer) Send(m *api.MasterMessage) {
 	case m.GetJob() != nil:
 		p.told = append(p.told, m.GetJob().GetJob())
 		p.programs = append(p.programs, m.GetJob().GetProgram())
+		p.preloads = p.preloads || m.GetJob().GetPreload()
 	case m.GetStart().GetTask().GetStep() != nil:
 		p.world.steps = append(p.world.steps, m.GetStart().GetTask().GetStep().GetKind().String()+" "+p.hello.GetId())
 		if m.GetStart().GetTask().GetStep().GetKind() != api.Step_RELEASE { // nothing waits for its end

@@ -6,6 +6,7 @@
 //	  |  --- starts it, with two sockets: 3 and 4 --->           |
 //	  |  <-------------------- Hello ------------------------    |  a warm spare waits here, small
 //	  |  --- Load without stages, then steps (optional) ---->    |  lists and stages; each step is a goroutine
+//	  |  --- Load without stages, with preload (optional) -->    |  opens the plugin ahead of the tasks
 //	  |  --- Load: plugin, arguments, graph, stages -------->    |  opens the plugin, calls Job, compares the graphs
 //	  |  <-------------------- Loaded -----------------------    |  or the error why not
 //	  |  --- Producers, Epochs, StartAttempt, StopAttempt, ... ->|  each attempt is a coroutine

@@ -240,6 +240,25 @@ func TestLoadChanged(t *testing.T) {
 	}
 }
 
+// TestPreload opens the plugin before the job has stages, and not again with them.
+func TestPreload(t *testing.T) {
+	w := plans(t, counts, text(t), filepath.Join(t.TempDir(), "out"))
+	w.stage(t)
+	opened := 0
+	a := newAgent(t, opens(func(args []string) (*engine.Job, error) { opened++; return counts(args) }))
+	early := w.message()
+	early.Stages, early.Preload = nil, true
+	for _, m := range []*api.Load{early, w.message()} {
+		if err := a.load(m); err != nil || opened != 1 {
+			t.Fatalf("opened %d times: %v", opened, err)
+		}
+	}
+	a.succeeded(len(a.startSplits(w)))
+	if err := a.leave(); err != nil {
+		t.Error(err)
+	}
+}
+
 // TestLoadErrors loads jobs that cannot be loaded. The executor says why and continues.
 func TestLoadErrors(t *testing.T) {
 	dir := t.TempDir()
