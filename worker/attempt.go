@@ -152,6 +152,9 @@ func (a *agent) ended(c *child, m *api.AttemptEnded) {
 		return
 	}
 	a.bill(c, m)
+	if len(t.job.attempts) == 1 {
+		a.measure(c)
+	}
 	switch {
 	case t.isStep():
 		a.finish(t, m)
@@ -224,6 +227,6 @@ func (a *agent) heartbeat(repeat time.Duration) beat {
 			m.Progress = append(m.Progress, &api.AttemptProgress{Attempt: name, Rows: t.rows, Bytes: t.bytes, Calls: api.CallCountsOf(t.calls)})
 		}
 	}
-	m.Stores, m.Usage = a.storeStatuses(), a.usageReport()
+	m.Stores, m.Usage, m.Jobs = a.storeStatuses(), a.usageReport(), a.jobUsages()
 	return beat{m, more}
 }

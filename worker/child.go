@@ -36,6 +36,7 @@ type child struct {
 	endOnce   sync.Once
 	outputs   atomic.Pointer[jobOutputs] // of its job; nil for a spare
 	profile   atomic.Pointer[jobLog]     // where its CPU profile goes; nil unless one is expected
+	cpuNanos  atomic.Int64               // its CPU time at the last reading
 	hiding    *queue.Queue[[]string]     // directories to hide from it
 	hidden    chan struct{}              // closed when the first of these lists is hidden
 

@@ -26,6 +26,7 @@ type job struct {
 	ended      bool       // it is no longer in agent.jobs
 	sweeping   bool       // files of its last executor are being deleted, and a new one must wait
 	preload    bool       // its executor should open the plugin now, although no attempt waits for that
+	usage      jobUsage
 }
 
 // order handles the description of a job.

@@ -65,7 +65,9 @@ func (a *agent) residentBytes() int64 {
 // executor whose share was lowered gets time to adapt, unless far too much memory is used.
 func (a *agent) checkMemory(now time.Time) {
 	for c := range a.children {
-		c.resident = machine.Resident(c.pid())
+		if c.resident = machine.Resident(c.pid()); c.job != nil {
+			c.job.notePeak(c.resident)
+		}
 	}
 	total := a.residentBytes()
 	if total <= a.config.MemoryBytes {

@@ -76,10 +76,11 @@ func (o *outputs) used() (bytes int64, files int) {
 
 // jobOutputs are the outputs of one job.
 type jobOutputs struct {
-	all *outputs
-	job string
-	dir atomic.Pointer[string] // of its files
-	mu  struct {
+	all   *outputs
+	job   string
+	dir   atomic.Pointer[string] // of its files
+	bytes atomic.Int64           // in memory
+	mu    struct {
 		sync.Mutex
 		ended     bool
 		reserved  map[string]memoryFile // by attempt, not yet committed
@@ -129,6 +130,7 @@ func (j *jobOutputs) reserve(attempt string, bytes int64) (*os.File, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	j.mu.reserved[attempt] = memoryFile{f, bytes}
+	j.bytes.Add(bytes)
 	return theirs, nil
 }
 
@@ -180,6 +182,7 @@ func (j *jobOutputs) releaseLocked(attempt string) error {
 	}
 	delete(j.mu.reserved, attempt)
 	j.all.give(m.bytes)
+	j.bytes.Add(-m.bytes)
 	// The executor may still have it open. The registry also truncates committed files.
 	return errors.Join(m.file.Truncate(0), m.file.Close())
 }
@@ -217,6 +220,7 @@ func (j *jobOutputs) dropLocked(attempt string) (remove func() error) {
 	if m.file == nil {
 		return drop
 	}
+	j.bytes.Add(-m.bytes)
 	return func() error {
 		defer j.all.give(m.bytes)
 		return drop()

@@ -133,6 +133,7 @@ func (a *agent) exited(c *child, x exit) {
 		return
 	}
 	j.child = nil
+	j.usage.cpuNanos += c.cpuNanos.Load()
 	a.withdrawRates(c)
 	if j.ended {
 		a.clear(j)

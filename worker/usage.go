@@ -26,7 +26,6 @@ const cpuInterval = 250 * time.Millisecond
 func (u *usage) meter(c *child, exited <-chan struct{}) {
 	ticks := time.NewTicker(cpuInterval)
 	defer ticks.Stop()
-	var counted time.Duration
 	for ending := c.ending; ; {
 		select {
 		case <-ticks.C:
@@ -35,12 +34,18 @@ func (u *usage) meter(c *child, exited <-chan struct{}) {
 		case <-exited:
 			return
 		}
-		if c.outputs.Load() == nil { // a spare is idle
-			continue
+		if c.outputs.Load() != nil { // a spare is idle
+			u.read(c)
 		}
-		if total := machine.TreeCPUTime(c.process.pid()); total > counted {
-			u.cpuNanos.Add(int64(total - counted))
-			counted = total
+	}
+}
+
+// read counts the CPU time that an executor has used since the last reading.
+func (u *usage) read(c *child) {
+	total := int64(machine.TreeCPUTime(c.process.pid()))
+	for counted := c.cpuNanos.Load(); total > counted; counted = c.cpuNanos.Load() {
+		if c.cpuNanos.CompareAndSwap(counted, total) {
+			u.cpuNanos.Add(total - counted)
 		}
 	}
 }
@@ -54,4 +59,34 @@ func (a *agent) usageReport() *api.Usage {
 		UptimeNanos: int64(time.Since(began)), CpuNanos: int64(a.usage.cpuTime()), Cores: int32(a.config.Parallelism),
 		ReceivedBytes: a.usage.receivedBytes.Load(), SentBytes: a.usage.writtenBytes.Load() + a.blocks.SentBytes(),
 	}
+}
+
+// jobUsage is what a job has used on this worker. The loop owns it.
+type jobUsage struct {
+	cpuNanos  int64 // of its executors that have ended
+	peakBytes int64
+}
+
+// notePeak records that a job's executor has this much memory, beside the job's blocks.
+func (j *job) notePeak(resident int64) {
+	j.usage.peakBytes = max(j.usage.peakBytes, resident+j.outputs.bytes.Load())
+}
+
+// measure reads what a job's executor has used. It is called when the last of the job's attempts here ends, because a short job ends between
+// two of the regular readings.
+func (a *agent) measure(c *child) {
+	a.usage.read(c)
+	c.job.notePeak(machine.Resident(c.pid()))
+}
+
+// jobUsages returns what each job has used, for a heartbeat.
+func (a *agent) jobUsages() (all []*api.JobUsage) {
+	for id, j := range a.jobs {
+		m := &api.JobUsage{Job: id, CpuNanos: j.usage.cpuNanos, PeakBytes: j.usage.peakBytes}
+		if j.child != nil {
+			m.CpuNanos += j.child.cpuNanos.Load()
+		}
+		all = append(all, m)
+	}
+	return all
 }

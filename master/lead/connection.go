@@ -235,6 +235,7 @@ func (l *Coordinator) Heartbeat(now time.Time, c *Connection, s *api.Heartbeat) 
 		}
 	}
 	l.observeStores(now, c.worker, s.GetStores())
+	l.observeUsage(c.worker, s.GetJobs())
 	for _, e := range s.GetEnded() {
 		l.end(now, c, e)
 	}

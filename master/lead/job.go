@@ -25,6 +25,7 @@ type job struct {
 	progress      progress
 	slotWait      slotWait
 	outages       outage.Tracker
+	usage         usage
 	// addUnlisted adds a draft to the state at once, while its list step continues. It is nil if that is not possible.
 	addUnlisted func(now time.Time, warnings ...string)
 	moved       map[state.AttemptID]int // by output that has moved in this term: state.Job.Moves after that
@@ -48,7 +49,7 @@ type job struct {
 func newJob(s *state.Job) *job {
 	return &job{
 		state: s, producers: map[int]*producers{}, machineFaults: map[string]machineFault{}, mayHaveCommitted: s.Decided, endedBefore: s.Status.Ended(),
-		planners: map[*Connection]bool{}, released: map[release]bool{},
+		planners: map[*Connection]bool{}, released: map[release]bool{}, usage: usage{byWorker: map[string]state.Usage{}},
 	}
 }
 

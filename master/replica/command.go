@@ -36,7 +36,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		publish := &api.LogCommand_Publish{Job: api.Text(c.Job)}
 		return &api.LogCommand{Command: &api.LogCommand_Publish_{Publish: publish}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Published:
-		published := &api.LogCommand_Published{Job: api.Text(c.Job)}
+		published := &api.LogCommand_Published{Job: api.Text(c.Job), CpuNanos: int64(c.Usage.CPU), PeakBytes: c.Usage.PeakBytes}
 		return &api.LogCommand{Command: &api.LogCommand_Published_{Published: published}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Abort:
 		abort := &api.LogCommand_Abort{Job: api.Text(c.Job), Class: uint32(c.Class), Message: api.Text(c.Message)}
@@ -128,7 +128,8 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 	case *api.LogCommand_Publish_:
 		return state.Publish{Job: c.Publish.GetJob(), At: at}, nil
 	case *api.LogCommand_Published_:
-		return state.Published{Job: c.Published.GetJob(), At: at}, nil
+		usage := state.Usage{CPU: time.Duration(c.Published.GetCpuNanos()), PeakBytes: c.Published.GetPeakBytes()}
+		return state.Published{Job: c.Published.GetJob(), At: at, Usage: usage}, nil
 	case *api.LogCommand_Abort_:
 		class, err := classOf(c.Abort.GetClass())
 		return state.Abort{Job: c.Abort.GetJob(), Class: class, Message: c.Abort.GetMessage(), At: at}, err

@@ -71,7 +71,7 @@ func commands() []state.Command {
 		commit,
 		state.Fail{Attempt: commit.Attempt, Worker: "w1", Epoch: 9, Class: fault.FetchFailed, Message: "it is gone", Lost: []state.AttemptID{commitOf("a", 0).Attempt}, At: at, Ordered: at},
 		state.Publish{Job: "a", At: at},
-		state.Published{Job: "a", At: at},
+		state.Published{Job: "a", At: at, Usage: state.Usage{CPU: time.Second, PeakBytes: 7}},
 		state.Abort{Job: "a", Class: fault.Permanent, Message: "the output exists", At: at},
 		state.Cancel{Job: "a", Reason: "enough", User: "bob", At: at},
 		state.Register{Worker: "w1", Incarnation: "x7", Address: "127.0.0.1:7100", At: at},

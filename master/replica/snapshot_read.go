@@ -119,6 +119,7 @@ func (l *loader) job(m *api.SnapshotRecord_Job) error {
 			Unlisted: m.GetUnlisted(), Replans: int(m.GetReplans()), Leftovers: m.GetLeftovers(), Resets: int(m.GetResets()), Restarts: int(m.GetRestarts()),
 			Moves: int(m.GetMoves()), Legacy: logged == nil, RulesID: p.RulesID, Notes: p.Notes,
 			Submitted: timeOf(m.GetSubmittedUnixNanos()), Started: timeOf(m.GetStartedUnixNanos()), Finished: timeOf(m.GetFinishedUnixNanos()),
+			Usage: state.Usage{CPU: time.Duration(m.GetCpuNanos()), PeakBytes: m.GetPeakBytes()},
 		},
 		Splits:   make(map[int][]plan.Split),
 		Bytes:    make(map[int][]int64),

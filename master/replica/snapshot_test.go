@@ -60,7 +60,7 @@ func fullStateOf(t testing.TB, prepare func(state.Submit) state.Submit) *state.M
 			for i := range m.Job(id).Stages[1].Len() {
 				apply(shuffleCommit(id, 1, i, "w1", m))
 			}
-			apply(state.Publish{Job: id, At: epoch}, state.Published{Job: id, At: epoch})
+			apply(state.Publish{Job: id, At: epoch}, state.Published{Job: id, At: epoch, Usage: state.Usage{CPU: 1e9, PeakBytes: 7}})
 		case "failed":
 			apply(state.Abort{Job: id, Class: fault.Permanent, Message: "it can't be", At: epoch})
 		case "cancelled":

@@ -95,6 +95,7 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 		Id: j.ID, Graph: api.GraphOf(j.Graph), Settings: settingsOf(j.Settings), Plugin: j.Code.Plugin, Program: j.Code.Program, Protocol: j.Code.Protocol, Args: api.BytesOf(j.Args), User: j.User,
 		Status: uint32(j.Status), Decided: j.Decided, Failure: failureOf(j.Failure),
 		SubmittedUnixNanos: nanos(j.Submitted), StartedUnixNanos: nanos(j.Started), FinishedUnixNanos: nanos(j.Finished),
+		CpuNanos: int64(j.Usage.CPU), PeakBytes: j.Usage.PeakBytes,
 		Counters: s.Counters, Environment: environmentOf(&j.Environment), Unlisted: j.Unlisted, Replans: narrow(j.Replans), Leftovers: j.Leftovers,
 		Resets: narrow(j.Resets), Restarts: narrow(j.Restarts), Moves: narrow(j.Moves), Damaged: api.Each(j.Damaged, narrow), Loops: api.Each(j.Loops, loopRecord),
 	}

@@ -32,8 +32,15 @@ func (c Publish) change(j *Job) (*Job, error) {
 
 // Published reports that all outputs of the job are published.
 type Published struct {
-	Job string
-	At  time.Time
+	Job   string
+	At    time.Time
+	Usage Usage
+}
+
+// Usage is what a job has used on a cluster. It is only shown, so a master before version 1.9 may drop it.
+type Usage struct {
+	CPU       time.Duration // of its executors and the programs that they start
+	PeakBytes int64         // the sum of each worker's peak
 }
 
 func (c Published) apply(m *Machine) (Outcome, error) { return m.change(c.Job, c.change) }
@@ -47,7 +54,9 @@ func (c Published) change(j *Job) (*Job, error) {
 	case !j.Decided:
 		return j, fmt.Errorf("the commit of job %s is not decided", j.ID)
 	}
-	return j.end(Succeeded, nil, c.At), nil
+	after := j.end(Succeeded, nil, c.At)
+	after.Usage = c.Usage
+	return after, nil
 }
 
 // Abort fails the job for a reason outside its attempts: it can't be planned, or its outputs can't be published.

@@ -152,6 +152,8 @@ type Job struct {
 	// Quarantined holds the records that the job's tasks have quarantined, in the order of their commits. Of an ended job
 	// only the number for each stage is kept.
 	Quarantined []Quarantined
+	// Usage is zero unless the job has succeeded.
+	Usage Usage
 
 	Submitted time.Time
 	Started   time.Time // zero while it waits

@@ -38,6 +38,7 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 		}
 	}
 	out.Priority = j.Settings.Priority
+	out.CPUSeconds, out.PeakMemoryBytes = j.Usage.CPU.Seconds(), j.Usage.PeakBytes
 	out.NameInputs(j.Graph, j.Executed())
 	out.Loops = loops(j, &out)
 	if !j.Unlisted {
