@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"time"
@@ -160,7 +161,8 @@ func (l *localCluster) workers() []int {
 	return pids
 }
 
-// clusterWordCount compares the cluster that `cluster up` starts by default with one process that does the same work. It also measures an idle cluster.
+// clusterWordCount compares the cluster that `cluster up` starts by default, and one with as many slots as cores, with one process that does the
+// same work. It also measures an idle cluster.
 func clusterWordCount(ctx context.Context, c Config) (rows []report.Row, err error) {
 	bytes := c.scaled(500e6)
 	input, err := text(ctx, c, bytes)
@@ -183,14 +185,20 @@ func clusterWordCount(ctx context.Context, c Config) (rows []report.Row, err err
 	if err != nil {
 		return nil, err
 	}
+	fitted, err := startCluster(ctx, c, 3, 2, "--slots", strconv.Itoa(max(runtime.NumCPU()/2, 1)))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, fitted.stop()) }()
 	name := "word count " + size(bytes)
 	rows, err = run(ctx, c, name, bytes, keysAndValues(),
 		contest.Contestant{Name: embedded, Program: c.bin("wordcount"), Args: inputOutput(input)},
-		l.contestant(onCluster, plugin, inputOutput(input)))
+		l.contestant(onCluster, plugin, inputOutput(input)), fitted.contestant(onCluster+", a slot per core", plugin, inputOutput(input)))
 	if err != nil {
 		return nil, err
 	}
 	rows[1].Targets = []report.Target{overhead(rows, 1.2)}
+	rows[2].Targets = []report.Target{overhead([]report.Row{rows[0], rows[2]}, 1.1)}
 	return append(rows, idle...), nil
 }
 

@@ -43,10 +43,10 @@ func Job(args []string) (*engine.Job, error) {
 func main() { local.Main(Job) }
 `
 
-// latency measures a job of two stages that does nothing, from the client's first call to the last reply.
+// latency measures a job of two stages that does nothing, from the client's first call to the last reply, and then whole commands.
 func latency(ctx context.Context, c Config) (rows []report.Row, err error) {
 	const plugins, again = 5, 20
-	l, err := startCluster(ctx, c, 3, 2)
+	l, err := startCluster(ctx, c, 3, 4)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,13 @@ func latency(ctx context.Context, c Config) (rows []report.Row, err error) {
 		median := times[len(times)/2].Seconds()
 		return report.Row{Benchmark: name, Contestant: onCluster, Seconds: median, Targets: []report.Target{report.AtMost("time", 1e3*median, bound, "ms")}}
 	}
-	return []report.Row{row("empty job, new plugin", fresh, 100), row("empty job, known plugin", known, 50)}, nil
+	commands, err := l.submitCommand(ctx, c, l.emptyJob(0))
+	return append([]report.Row{row("empty job, new plugin", fresh, 100), row("empty job, known plugin", known, 50)}, commands...), err
+}
+
+// emptyJob returns the file that fletch build writes for one version of the job that does nothing.
+func (l *localCluster) emptyJob(version int) string {
+	return filepath.Join(l.dir, fmt.Sprintf("nothing-%d.so", version))
 }
 
 // buildEmptyJob builds one version of the job that does nothing, in a directory within the repository's module.
@@ -92,7 +98,7 @@ func (l *localCluster) buildEmptyJob(ctx context.Context, c Config, version int)
 	if err := os.WriteFile(filepath.Join(dir, "main.go"), fmt.Appendf(nil, twoStageJob, version), 0o666); err != nil {
 		return "", err
 	}
-	file := filepath.Join(l.dir, fmt.Sprintf("nothing-%d.so", version))
+	file := l.emptyJob(version)
 	if _, err := l.run(ctx, "build", dir, "-o", file); err != nil {
 		return "", err
 	}
