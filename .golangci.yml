@@ -102,13 +102,13 @@ linters:
         exec:
           list-mode: lax
           files: ["${config-path}/engine/exec/**", "!$test"]
-          allow: [fletch/internal/ratelimit, fletch/internal/warning, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/exec, fletch/internal/mask]
+          allow: [fletch/internal/ratelimit, fletch/internal/warning, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/internal/plan$, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/exec, fletch/internal/mask]
           deny:
             - { pkg: fletch, desc: "exec is built on plan, batch, coro and budget alone; worker/attempt plugs the rest in" }
         operators:
           list-mode: lax
           files: ["${config-path}/engine/internal/operator/**", "!$test"]
-          allow: [fletch/internal/backoff, fletch/internal/ratelimit, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/exec, fletch/engine/internal/operator]
+          allow: [fletch/internal/backoff, fletch/internal/ratelimit, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/internal/plan$, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/exec, fletch/engine/internal/operator]
           deny:
             - { pkg: fletch, desc: "operators are built on exec and what is below it; package engine declares them" }
         optest:
