@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/internal/plan"
 	"fletch/master/state"
 )
 
@@ -32,7 +33,7 @@ func (l *Coordinator) preload(now time.Time, j *job) {
 }
 
 // width estimates how many tasks of a job run at a time. It takes the stages with the same distance from the sources together, each with a
-// task for every split, or with one.
+// task for every split or slice, or with one.
 func width(j *state.Job) (most int) {
 	splits := j.Facts().Splits
 	depth, tasks := make([]int, len(j.Stages)), make([]int, len(j.Stages)) // by stage, and by depth
@@ -40,7 +41,11 @@ func width(j *state.Job) (most int) {
 		for _, parent := range s.Parents {
 			depth[i] = max(depth[i], depth[parent]+1)
 		}
-		tasks[depth[i]] += max(len(splits[s.Root]), 1)
+		n := max(len(splits[s.Root]), 1)
+		if s.Rule.Kind == plan.SlicedSplits {
+			n = s.Rule.Tasks
+		}
+		tasks[depth[i]] += n
 		most = max(most, tasks[depth[i]])
 	}
 	return most
