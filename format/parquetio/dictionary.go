@@ -37,6 +37,9 @@ func newDictionary(width int) *dictionary {
 // before, and takes no further values.
 func (d *dictionary) number(v *flat.Values) (entries []uint32, ok bool) {
 	before, n := d.values.Len(), v.Len()
+	if before == 0 && d.mostlyDistinct(v) {
+		return nil, false
+	}
 	entries = make([]uint32, n)
 	clear(d.used)
 	switch v.Width {
@@ -58,6 +61,36 @@ func (d *dictionary) number(v *flat.Values) (entries []uint32, ok bool) {
 		d.values.Fixed = d.values.Fixed[:before*d.values.Width]
 	}
 	return nil, false
+}
+
+// mostlyDistinct reports whether more than half of the values are certainly distinct. It counts their hashes in a bitmap, which is much cheaper
+// than a dictionary. It gives up early if the first values repeat.
+func (d *dictionary) mostlyDistinct(v *flat.Values) bool {
+	const trial, hashBits = 4096, 20
+	n, distinct := v.Len(), 0
+	if n <= trial {
+		return false
+	}
+	seen := make([]uint64, 1<<hashBits/64)
+	short, long := flat.View[uint32](v.Fixed), flat.View[uint64](v.Fixed)
+	for i := 0; i < n && distinct <= n/2; i++ {
+		if i == trial && distinct < trial*3/4 {
+			return false
+		}
+		var hash uint64
+		switch v.Width {
+		case 0:
+			hash = maphash.Bytes(d.seed, v.String(i))
+		case 4:
+			hash = uint64(short[i]) * 0x9e3779b97f4a7c15
+		default:
+			hash = long[i] * 0x9e3779b97f4a7c15
+		}
+		word, bit := &seen[hash>>(64-hashBits)/64], hash>>(64-hashBits)%64
+		distinct += int(^*word >> bit & 1)
+		*word |= 1 << bit
+	}
+	return distinct > n/2
 }
 
 func numberFixed[E uint32 | uint64](d *dictionary, in []E, entries []uint32) bool {
