@@ -13,6 +13,9 @@ type Common struct {
 // NewCommon returns an empty Common. Its owner ends it with Close.
 func (p *Pool) NewCommon() *Common { return &Common{pool: p} }
 
+// Cores returns how many attempts can work on common memory at a time.
+func (p *Pool) Cores() int { return p.cores }
+
 // commonPart is the part of the limit that may be taken in common: a quarter.
 const commonPart = 4
 

@@ -2,7 +2,10 @@
 // the shuffle, or in the reader before their other columns are decoded.
 package keyset
 
-import "math"
+import (
+	"math"
+	"sync/atomic"
+)
 
 // Set is a bitmap of integers. It may report integers that were not added, but never misses one.
 //
@@ -33,6 +36,23 @@ func (s *Set) Add(key int64) {
 	s.Min, s.Max = min(s.Min, key), max(s.Max, key)
 	word, bit := s.bit(key)
 	s.words[word] |= 1 << bit
+}
+
+// AddConcurrently adds integers. Several goroutines may call it at a time, but no other method meanwhile.
+func (s *Set) AddConcurrently(keys []int64) {
+	lowest, highest := int64(math.MaxInt64), int64(math.MinInt64)
+	for _, key := range keys {
+		lowest, highest = min(lowest, key), max(highest, key)
+		if word, bit := s.bit(key); atomic.LoadUint64(&s.words[word])>>bit&1 == 0 { // a write takes the cache line from the other cores
+			atomic.OrUint64(&s.words[word], 1<<bit)
+		}
+	}
+	for old := atomic.LoadInt64(&s.Min); lowest < old && !atomic.CompareAndSwapInt64(&s.Min, old, lowest); {
+		old = atomic.LoadInt64(&s.Min)
+	}
+	for old := atomic.LoadInt64(&s.Max); highest > old && !atomic.CompareAndSwapInt64(&s.Max, old, highest); {
+		old = atomic.LoadInt64(&s.Max)
+	}
 }
 
 // Has returns 1 if the integer may have been added, and otherwise 0. A number lets callers select rows without a branch. It does not look

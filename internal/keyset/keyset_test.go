@@ -2,6 +2,8 @@ package keyset
 
 import (
 	"math/rand/v2"
+	"slices"
+	"sync"
 	"testing"
 )
 
@@ -30,5 +32,27 @@ func TestHasAllKeysAndFewOthers(t *testing.T) {
 		if others > 150 { // 2000 keys in 65,536 bits make about 60
 			t.Errorf("%s: %d of 2000 other keys are reported", name, others)
 		}
+	}
+}
+
+// TestAddConcurrently lets goroutines add neighbouring integers, which share their words.
+func TestAddConcurrently(t *testing.T) {
+	const writers, n = 4, 1 << 18
+	got, want := New(20), New(20)
+	var all sync.WaitGroup
+	for w := range int64(writers) {
+		var keys []int64
+		for key := w - 1000; key < n; key += writers {
+			keys = append(keys, key)
+			want.Add(key)
+		}
+		all.Go(func() {
+			for some := range slices.Chunk(keys, 256) {
+				got.AddConcurrently(some)
+			}
+		})
+	}
+	if all.Wait(); got.Min != want.Min || got.Max != want.Max || !slices.Equal(got.words, want.words) {
+		t.Errorf("the set from %d to %d differs from the one that Add makes", got.Min, got.Max)
 	}
 }

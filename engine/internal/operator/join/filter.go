@@ -2,14 +2,12 @@ package join
 
 import (
 	"cmp"
-	"errors"
 	"math/bits"
 	"reflect"
 	"slices"
 	"unsafe"
 
 	"fletch/engine/batch"
-	"fletch/engine/budget"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/internal/keyset"
@@ -89,13 +87,18 @@ type joinFilter struct {
 	recent      *recentKeys // nil if records with equal keys are needed
 
 	// Of the current vector:
-	vector  batch.Vector
-	keys    [exec.VectorRows]int64
+	filterKeys
 	numbers [exec.VectorRows]int32
 }
 
+// filterKeys holds the keys of one vector.
+type filterKeys struct {
+	vector batch.Vector
+	keys   [exec.VectorRows]int64
+}
+
 // keysOf returns the keys of n records as integers. Other keys are hashed.
-func (f *joinFilter) keysOf(keyer *keyed.Keyer, first unsafe.Pointer, n int) []int64 {
+func (f *filterKeys) keysOf(keyer *keyed.Keyer, first unsafe.Pointer, n int) []int64 {
 	in, keys := keyer.Side, f.keys[:n]
 	if in.IntegerKind != reflect.Invalid {
 		in.Integers(keys, first)
@@ -169,59 +172,53 @@ func (f *joinFilter) load() *filterSets {
 	return f.sets
 }
 
-// build returns the keys that another attempt has read, or reads them.
+// build returns the keys that the attempts read together, or reads them alone.
 func (f *joinFilter) build() *filterSets {
 	t, bytes := f.task, keyset.Bytes(filterLog)
 	if filtersByPart(f.of) {
 		bytes += keyset.Bytes(partLog)
 	}
 	defer t.Aside(f.node)()
-	made, err := exec.StateOf[sharedTables](t.Shared).get(t, tableID{f.node, t.Writers(f.other)}, func(memory *budget.Common) (any, error) {
+	made, err := exec.StateOf[sharedTables](t.Shared).get(t, f.node, f.other, func(memory inputMemory, _ int) sideBuilder {
 		if !memory.Take(bytes) {
-			return nil, nil
+			return nil
 		}
-		return f.read()
+		return newFilterBuilder(f.of)
 	})
 	if made == nil && err == nil {
 		t.AbortOn(t.TakeForSideInput(bytes))
-		made, err = f.read()
+		made, err = buildAlone(t, f.other, newFilterBuilder(f.of))
 	}
 	t.AbortOn(t.WithOperator(err))
 	return made.(*filterSets)
 }
 
-// read returns a *filterSets, or nil after an error.
-func (f *joinFilter) read() (any, error) {
-	t := f.task
-	src, err := t.SideInput(f.other, 0, t.Partitions(f.other))
-	if err != nil {
-		return nil, err
+// filterBuilder is the sideBuilder of a *filterSets. All ranges are added to the same sets.
+type filterBuilder struct {
+	of   *keyed.Side
+	sets *filterSets
+}
+
+func newFilterBuilder(of *keyed.Side) *filterBuilder {
+	b := &filterBuilder{of, &filterSets{whole: keyset.New(filterLog)}}
+	if filtersByPart(of) {
+		b.sets.part = keyset.New(partLog)
 	}
-	closed := false
-	defer func() {
-		if !closed {
-			src.Close() //nolint:errcheck // the run is being unwound
-		}
-	}()
-	sets, keyer := &filterSets{whole: keyset.New(filterLog)}, f.of.NewKeyer()
-	if filtersByPart(f.of) {
-		sets.part = keyset.New(partLog)
-	}
-	err = exec.Vectors(t, src, f.of.Type, func(first unsafe.Pointer, _, n int) bool {
-		for _, k := range f.keysOf(keyer, first, n) {
-			sets.whole.Add(k)
-		}
-		if sets.part != nil {
-			f.of.IntegersOf(f.of.Parts[0], f.keys[:n], first)
-			for _, k := range f.keys[:n] {
-				sets.part.Add(k)
-			}
+	return b
+}
+
+func (b *filterBuilder) read(t *exec.Task, _ int, src exec.Source) (granted bool, err error) {
+	f, keyer := new(filterKeys), b.of.NewKeyer()
+	return true, exec.Vectors(t, src, b.of.Type, func(first unsafe.Pointer, _, n int) bool {
+		b.sets.whole.AddConcurrently(f.keysOf(keyer, first, n))
+		if b.sets.part != nil {
+			b.of.IntegersOf(b.of.Parts[0], f.keys[:n], first)
+			b.sets.part.AddConcurrently(f.keys[:n])
 		}
 		return true
 	})
-	closed = true
-	if err = errors.Join(err, src.Close()); err != nil {
-		return nil, err
-	}
-	return sets, nil
 }
+
+func (b *filterBuilder) finish(*exec.Task) (any, error) { return b.sets, nil }
+
+func (b *filterBuilder) release() {}

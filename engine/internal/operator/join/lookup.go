@@ -1,11 +1,10 @@
 package join
 
 import (
-	"errors"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/budget"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/spill"
 )
@@ -90,46 +89,16 @@ func (l *lookupJoin) begin() {
 // getTable returns a *joinTable, or nil if there is no memory for it.
 func (l *lookupJoin) getTable() (any, error) {
 	t := l.task
-	made, err := exec.StateOf[sharedTables](t.Shared).get(t, tableID{l.join.Node, t.Writers(l.exchange)}, func(memory *budget.Common) (any, error) { return l.makeTable(memory) })
+	made, err := exec.StateOf[sharedTables](t.Shared).get(t, l.join.Node, l.exchange, l.newBuilder)
 	if made == nil && err == nil && t.Search != nil {
 		// A search needs records to fail one at a time, which spilled records don't. Few operators compete for memory in a search.
-		return l.makeTable(t.Share)
+		return buildAlone(t, l.exchange, l.newBuilder(t.Share, 1))
 	}
 	return made, err
 }
 
-// makeTable makes the table of the side input. It returns nil if there is no memory for it.
-func (l *lookupJoin) makeTable(memory inputMemory) (table any, err error) {
-	src, err := l.task.SideInput(l.exchange, 0, l.task.Partitions(l.exchange))
-	if err != nil {
-		return nil, err
-	}
-	defer func() {
-		if err = errors.Join(err, src.Close()); err != nil {
-			table = nil
-		}
-	}()
-	in := &joinInput{task: l.task, memory: memory, src: src, shared: true}
-	defer func() {
-		if table != nil {
-			in.taken = in.unused // the table keeps the rest
-		}
-		in.release()
-	}()
-	for !in.ended {
-		if granted, err := in.fill(); err != nil || !granted {
-			return nil, err
-		}
-	}
-	if !in.take(l.join.tableBytes(l.side, in.rows, in.bytes) - in.bytes) {
-		return nil, nil
-	}
-	made, err := l.join.newTable(l.task, l.side, in)
-	if err != nil {
-		made.release()
-		return nil, err
-	}
-	return made, nil
+func (l *lookupJoin) newBuilder(memory inputMemory, ranges int) sideBuilder {
+	return &lookupBuilder{join: l.join, side: l.side, ranges: slices.Repeat([]joinInput{{memory: memory}}, ranges)}
 }
 
 // finish joins the records that were spilled.

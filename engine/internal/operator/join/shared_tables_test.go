@@ -34,6 +34,7 @@ func lookupTogether(t *testing.T, b *joinInputs, pool *budget.Pool, writers ...s
 				}
 				return err
 			})
+			task.Share.Close()
 		})
 	}
 	all.Wait()
@@ -52,8 +53,8 @@ func TestAttemptsShareTables(t *testing.T) {
 		if err := errors.Join(lookupTogether(t, b, budget.NewPool(128<<20, 8, 8), "a", "a", "a", "b", "a")...); err != nil {
 			t.Error(err)
 		}
-		if n := opened.Load(); n != 2 {
-			t.Errorf("%d tables were made, want one for each of two sets of writers", n)
+		if n := opened.Load(); n != 2*8 {
+			t.Errorf("%d ranges were read, want one for each core and each of two sets of writers", n)
 		}
 	}
 }
@@ -64,7 +65,7 @@ func TestTableDoesNotFit(t *testing.T) {
 	b := newJoinInputs(t, rand.New(rand.NewPCG(1, 1)), 3000, 2000, 100)
 	var opened atomic.Int64
 	b.open = func(*exec.Task) error { opened.Add(1); return nil }
-	pool := budget.NewPool(128<<20, 8, 8)
+	pool := budget.NewPool(128<<20, 1, 4) // one range
 	held := pool.NewCommon()
 	defer held.Close()
 	if !held.Take(32 << 20) {
@@ -78,29 +79,59 @@ func TestTableDoesNotFit(t *testing.T) {
 	}
 }
 
-// TestSharedTableFails lets the first attempt fail or be cancelled while it makes the table. The others make it themselves.
-func TestSharedTableFails(t *testing.T) {
+// TestAttemptsReadRanges holds four attempts until each has opened its own range of the side input. Then one of them fails, is cancelled,
+// or lowers the limit of the memory. The others must still get their results, from a new table or without one.
+func TestAttemptsReadRanges(t *testing.T) {
 	lost := errors.New("lost")
-	for name, open := range map[string]func(*exec.Task) error{
-		"lost":      func(*exec.Task) error { return lost },
-		"cancelled": func(t *exec.Task) error { t.Coroutine.Cancel(lost); return nil },
-		"panic":     func(*exec.Task) error { panic(lost) },
+	const attempts = 4
+	for name, c := range map[string]struct {
+		last           func(*exec.Task) error
+		failed, opened int
+	}{
+		"succeeds":  {func(*exec.Task) error { return nil }, 0, attempts},
+		"lost":      {func(*exec.Task) error { return lost }, 1, 2 * attempts},
+		"cancelled": {func(t *exec.Task) error { t.Coroutine.Cancel(lost); return nil }, 1, 2 * attempts},
+		"panic":     {func(*exec.Task) error { panic(lost) }, 1, 2 * attempts},
+		"refused":   {func(t *exec.Task) error { t.Share.Pool().SetLimit(128 << 20); return nil }, 0, attempts + attempts*2*lookupBuckets},
 	} {
 		t.Run(name, func(t *testing.T) {
+			pool := budget.NewPool(256<<20, attempts, attempts)
+			others := pool.NewCommon()
+			defer others.Close()
+			others.Take(32 << 20) // half of the common memory
 			b := newJoinInputs(t, rand.New(rand.NewPCG(1, 1)), 3000, 2000, 1000)
 			var opened atomic.Int64
+			all := make(chan struct{})
 			b.open = func(t *exec.Task) error {
-				if opened.Add(1) > 1 {
+				if opened.Add(1) != attempts {
+					<-all
 					return nil
 				}
-				return open(t)
+				defer close(all)
+				return c.last(t)
 			}
-			errs := lookupTogether(t, b, budget.NewPool(64<<20, 4, 4), "a", "a", "a", "a")
+			errs := lookupTogether(t, b, pool, "a", "a", "a", "a")
 			failed := slices.DeleteFunc(errs, func(err error) bool { return err == nil })
-			if len(failed) != 1 || !errors.Is(failed[0], lost) || opened.Load() != 2 {
-				t.Errorf("%d tables were begun, the errors are %v", opened.Load(), failed)
+			if len(failed) != c.failed || c.failed > 0 && !errors.Is(failed[0], lost) || int(opened.Load()) != c.opened {
+				t.Errorf("%d ranges were opened, want %d; the errors are %v", opened.Load(), c.opened, failed)
 			}
 		})
+	}
+}
+
+// TestFailureLeavesRanges fails an attempt before the other ranges are claimed. The next attempt must not wait for them.
+func TestFailureLeavesRanges(t *testing.T) {
+	b, lost := newJoinInputs(t, rand.New(rand.NewPCG(1, 1)), 300, 200, 100), errors.New("lost")
+	var opened atomic.Int64
+	b.open = func(*exec.Task) error {
+		if opened.Add(1) == 1 {
+			return lost
+		}
+		return nil
+	}
+	errs := lookupTogether(t, b, budget.NewPool(256<<20, 16, 1), "a", "a")
+	if (errs[0] == nil) == (errs[1] == nil) || opened.Load() != 1+16 {
+		t.Errorf("%d ranges were opened; the errors are %v", opened.Load(), errs)
 	}
 }
 
