@@ -46,6 +46,8 @@ type loop struct {
 	history advice.History
 	logged  map[string]bool // the texts of events that are in the log, and that the progress need not repeat
 
+	producers map[int]producers // by stage
+
 	stepErr error // why a step has failed the job
 
 	slots   int           // for attempts that compute or wait for memory
@@ -167,13 +169,8 @@ func (l *loop) start(ctx context.Context, s schedule.Start) {
 	l.number = s.Attempt.Number + 1
 	spec := attempt.Spec{
 		Name: s.Attempt.String(), Task: s.Task,
-		Producers: map[int][]shuffle.Producer{}, Quarantined: l.job().QuarantinedRecords(s.Task.Stage, s.Task.Index),
+		Producers: l.producersOf(s.Task.Stage), Quarantined: l.job().QuarantinedRecords(s.Task.Stage, s.Task.Index),
 		Log: l.config.Log.With("job", l.id, "stage", s.Attempt.Stage, "task", s.Attempt.Task, "attempt", s.Attempt.Number),
-	}
-	for exchange, producers := range l.job().Producers(s.Task.Stage) {
-		for _, p := range producers {
-			spec.Producers[exchange] = append(spec.Producers[exchange], shuffle.Producer{Attempt: p.Attempt.String()})
-		}
 	}
 	var stores int32
 	spec.Storing = func() {

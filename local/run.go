@@ -158,6 +158,8 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		stores:  make(chan struct{}, 1),
 		history: advice.History{MemoryBytes: p.config.MemoryBytes / 50}, // a loop may have any number of attempts
 		logged:  map[string]bool{},
+
+		producers: map[int]producers{},
 	}
 	l.record(written)
 	return l.run(ctx)

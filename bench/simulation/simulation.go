@@ -60,6 +60,7 @@ type simulation struct {
 	coroutines *coro.Scheduler
 	attempts   *attempt.Job
 	tables     *tables
+	producers  map[int]map[int][]shuffle.Producer // by stage
 
 	now     time.Duration
 	work    time.Duration
@@ -74,10 +75,11 @@ type running struct {
 	end    time.Duration
 }
 
-// Run runs a job that reads and writes files, and returns its time on so many cores. The job must not be used again. The process must do
+// Run runs a job without loops, calls or connectors, and returns its time on so many cores. The job must not be used again. The process must do
 // nothing else meanwhile, because all its CPU time is counted. Intermediate data goes to the directory temp.
 func Run(ctx context.Context, job *engine.Job, cores int, temp string) (_ Result, err error) {
 	s := &simulation{machine: state.New(), scheduler: schedule.New(), tables: observeTables(job.Program()), serial: map[string]time.Duration{}}
+	s.producers = map[int]map[int][]shuffle.Producer{}
 	s.scheduler.Put(schedule.Worker{ID: "machine", Slots: cores})
 	s.attempts = &attempt.Job{
 		Program: job.Program(), Outputs: map[int]storage.Output{}, Memory: memory.NewGoAllocator(), Pool: budget.NewPool(poolBytes, cores, cores),
@@ -216,15 +218,7 @@ func (s *simulation) assign(ctx context.Context) error {
 // start runs one of so many attempts of a stage that start together, and notes when it ends on the virtual clock.
 func (s *simulation) start(ctx context.Context, start *schedule.Start, together int) error {
 	stage := start.Task.Stage
-	spec := attempt.Spec{Name: start.Attempt.String(), Task: start.Task, Producers: map[int][]shuffle.Producer{}, Log: slog.New(slog.DiscardHandler)}
-	s.serially("event loop", func() error { //nolint:errcheck // it can't fail
-		for exchange, producers := range s.job().Producers(stage) {
-			for _, p := range producers {
-				spec.Producers[exchange] = append(spec.Producers[exchange], shuffle.Producer{Attempt: p.Attempt.String()})
-			}
-		}
-		return nil
-	})
+	spec := attempt.Spec{Name: start.Attempt.String(), Task: start.Task, Producers: s.producersOf(stage), Log: slog.New(slog.DiscardHandler)}
 	r, ended := running{commit: state.Commit{Attempt: start.Attempt}}, make(chan error, 1)
 	shared, before := s.tables.begin(stage), machine.CPUTime()
 	s.attempts.Start(ctx, s.coroutines, jobID, spec, func(result plan.Result, err error) {
@@ -244,6 +238,23 @@ func (s *simulation) start(ctx context.Context, start *schedule.Start, together 
 	longest := fmt.Sprintf("longest of %d tasks of stage %d", s.job().Stages[stage].Len(), stage)
 	s.serial[longest] = max(s.serial[longest], own)
 	return err
+}
+
+// producersOf returns what a stage reads. The list is made once, as in package local.
+func (s *simulation) producersOf(stage int) map[int][]shuffle.Producer {
+	if s.producers[stage] == nil {
+		s.serially("event loop", func() error { //nolint:errcheck // it can't fail
+			list := map[int][]shuffle.Producer{}
+			for exchange, producers := range s.job().Producers(stage) {
+				for _, p := range producers {
+					list[exchange] = append(list[exchange], shuffle.Producer{Attempt: p.Attempt.String()})
+				}
+			}
+			s.producers[stage] = list
+			return nil
+		})
+	}
+	return s.producers[stage]
 }
 
 // endFirst advances the clock to the end of the next attempt, and commits it.
