@@ -19,6 +19,7 @@ const (
 // Pool is the memory of one process. It may be used from any goroutine.
 type Pool struct {
 	cores, slots int
+	gauges       gauges
 	mu           struct {
 		sync.Mutex
 		limit   int64
@@ -102,6 +103,7 @@ func (p *Pool) Used() int64 {
 // unlock settles what can be settled after a change, releases the lock and wakes the coroutines whose requests were settled.
 func (p *Pool) unlock() {
 	settled := p.settleLocked()
+	p.updateGaugesLocked()
 	p.mu.Unlock()
 	for _, w := range settled {
 		w.settled.Complete(struct{}{}, w.err)

@@ -3,6 +3,8 @@ package budget
 import (
 	"errors"
 	"fmt"
+	"math"
+	"sync/atomic"
 
 	"fletch/engine/coro"
 	"fletch/internal/units"
@@ -12,6 +14,8 @@ import (
 // that a Share takes nothing, and Give does nothing.
 type Share struct {
 	pool *Pool
+	// gauge mirrors used for readers without the lock. After Close it exceeds every limit.
+	gauge atomic.Int64
 	// among is zero unless the share has no seat: see Pool.JoinWaiting.
 	among int64
 	// Guarded by the pool's lock.
@@ -23,6 +27,9 @@ type Share struct {
 // Take takes n bytes if the share may have them now.
 func (s *Share) Take(n int64) bool {
 	assert(n)
+	if n == 0 && s.withinMinimum() {
+		return true
+	}
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
 	return s.takeLocked(n)
@@ -60,6 +67,8 @@ func (s *Share) addLocked(n int64) {
 	}
 	s.peak = max(s.peak, s.used)
 	s.granted += max(n, 0)
+	s.gauge.Store(s.used)
+	s.pool.updateGaugesLocked()
 }
 
 // Must takes n bytes even beyond the limit. It is for small amounts, and for memory that is in use already. What exceeds the limit keeps
@@ -75,7 +84,9 @@ func (s *Share) Must(n int64) {
 
 // Give returns n bytes that were taken.
 func (s *Share) Give(n int64) {
-	assert(n)
+	if assert(n); n == 0 {
+		return
+	}
 	p := s.pool
 	p.mu.Lock()
 	defer p.unlock()
@@ -134,12 +145,12 @@ func (s *Share) Await(c *coro.Coroutine, n int64) error {
 
 // Sure returns the share's guaranteed minimum. The share may have to wait for it. It changes with the pool's limit.
 func (s *Share) Sure() int64 {
+	if s.among == 0 {
+		return s.pool.gauges.minimum.Load()
+	}
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
-	if s.among > 0 {
-		return s.mostNowLocked()
-	}
-	return s.pool.minimumLocked()
+	return s.mostNowLocked()
 }
 
 // Most returns the greatest minimum that any share of the pool has been guaranteed. The share gets that much if it needs it, even if the
@@ -186,6 +197,7 @@ func (s *Share) closeLocked() {
 	}
 	s.addLocked(-s.used)
 	s.closed = true
+	s.gauge.Store(math.MaxInt64)
 	if s.among == 0 {
 		s.pool.mu.shares--
 	}
