@@ -26,18 +26,18 @@ type localBlocks struct {
 // newLocalBlocks looks up the outputs of those producers that are on this machine. The position is at the start of a partition.
 func newLocalBlocks(c *coro.Coroutine, s *Store, producers []Producer, at position) (*localBlocks, error) {
 	l := &localBlocks{c: c, scan: &localScan{position: at}}
-	for _, p := range producers {
-		if p.Worker != "" {
-			continue
+	l.scan.attempts, l.scan.outputs = s.outputsOf(producers)
+	for i, out := range l.scan.outputs {
+		if attempt := l.scan.attempts[i]; out == nil {
+			var err error
+			if out, err = s.find(c, attempt); err != nil {
+				return nil, err
+			}
+			if out == nil {
+				return nil, lost([]string{attempt}, at.exchange, at.partition, errNoOutput)
+			}
+			l.scan.outputs[i] = out
 		}
-		out, err := s.find(c, p.Attempt)
-		if err != nil {
-			return nil, err
-		}
-		if out == nil {
-			return nil, lost([]string{p.Attempt}, at.exchange, at.partition, errNoOutput)
-		}
-		l.scan.attempts, l.scan.outputs = append(l.scan.attempts, p.Attempt), append(l.scan.outputs, out)
 		l.inFiles = l.inFiles || out.file != nil
 	}
 	return l, nil

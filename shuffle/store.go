@@ -31,7 +31,7 @@ type Store struct {
 	madeDir bool
 
 	mu struct {
-		sync.Mutex
+		sync.RWMutex
 		closed  bool
 		writers map[string]*Writer // neither committed nor discarded, by attempt
 		outputs map[string]*output // committed, by attempt
@@ -133,9 +133,21 @@ func (s *Store) fileAt(attempt, path string) *File {
 
 // output returns an output on this machine that the Store knows, or nil.
 func (s *Store) output(attempt string) *output {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.mu.RLock()
+	defer s.mu.RUnlock()
 	return s.mu.outputs[attempt]
+}
+
+// outputsOf is output for each producer on this machine. It locks once, because every task of a stage asks for all of them.
+func (s *Store) outputsOf(producers []Producer) (attempts []string, outputs []*output) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for _, p := range producers {
+		if p.Worker == "" {
+			attempts, outputs = append(attempts, p.Attempt), append(outputs, s.mu.outputs[p.Attempt])
+		}
+	}
+	return attempts, outputs
 }
 
 // find returns an output on this machine, or nil. It also looks for one that another Store has written.
