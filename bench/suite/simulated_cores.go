@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -104,21 +106,32 @@ func buildSimulated(ctx context.Context, c Config, job string) (program string, 
 
 // simulate returns the row of a job on 64 cores, and how many times as fast as one core they are.
 func simulate(ctx context.Context, c Config, name, program string, args func(output string) []string) (row report.Row, speed float64, err error) {
-	fmt.Fprintln(c.Progress, "simulate", name)
-	one, err := simulateOn(ctx, c, 1, program, args)
-	if err != nil {
-		return row, 0, err
+	row = report.Row{Benchmark: name, Contestant: fmt.Sprint(manySlots, " simulated cores")}
+	var ones, manys []simulation.Result
+	for round := range c.Rounds { // CPU times vary with the state of the caches, and with the garbage collector
+		fmt.Fprintf(c.Progress, "simulate %s, round %d\n", name, round+1)
+		one, err := simulateOn(ctx, c, 1, program, args)
+		if err != nil {
+			return row, 0, err
+		}
+		many, err := simulateOn(ctx, c, manySlots, program, args)
+		if err != nil {
+			return row, 0, err
+		}
+		ones, manys, row.Rounds = append(ones, one), append(manys, many), append(row.Rounds, many.Elapsed.Seconds())
 	}
-	many, err := simulateOn(ctx, c, manySlots, program, args)
-	if err != nil {
-		return row, 0, err
-	}
-	row = report.Row{Benchmark: name, Contestant: fmt.Sprint(manySlots, " simulated cores"), Seconds: many.Elapsed.Seconds()}
+	one, many := medianResult(ones), medianResult(manys)
+	row.Seconds = many.Elapsed.Seconds()
 	row.Notes = []string{fmt.Sprintf("%d tasks, %.2f times the work of one core", many.Tasks, many.Work.Seconds()/one.Work.Seconds())}
 	for _, part := range many.Serial[:3] {
 		row.Notes = append(row.Notes, fmt.Sprintf("serial: %s, %v", part.Name, part.Time.Round(100*time.Microsecond)))
 	}
 	return row, one.Elapsed.Seconds() / many.Elapsed.Seconds(), nil
+}
+
+func medianResult(all []simulation.Result) simulation.Result {
+	slices.SortFunc(all, func(a, b simulation.Result) int { return cmp.Compare(a.Elapsed, b.Elapsed) })
+	return all[len(all)/2]
 }
 
 func simulateOn(ctx context.Context, c Config, cores int64, program string, args func(output string) []string) (result simulation.Result, err error) {
