@@ -214,6 +214,11 @@ func (x *fakeExecutor) perform(attempt, script string, stop <-chan struct{}) err
 		}
 	case "preloading":
 		fmt.Println("preload", x.load.Preload)
+	case "slow-plugin":
+		if x.load.Preload {
+			fmt.Println("opening the plugin")
+			select {}
+		}
 	case "print":
 		fmt.Println(rest)
 	case "log":

@@ -234,7 +234,7 @@ func (a *agent) endJob(id string) {
 		return
 	}
 	delete(a.jobs, id)
-	j.ended = true
+	j.ended, j.preload = true, false
 	for _, t := range j.attempts {
 		a.fail(t, errJobEnded)
 	}

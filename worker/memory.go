@@ -69,7 +69,7 @@ func (a *agent) checkMemory(now time.Time) {
 			c.job.notePeak(c.resident)
 		}
 	}
-	total := a.residentBytes()
+	total := a.evictIdle(a.residentBytes())
 	if total <= a.config.MemoryBytes {
 		return
 	}
@@ -102,6 +102,18 @@ func (a *agent) checkMemory(now time.Time) {
 		class = fault.Interrupted
 	}
 	a.killExecutor(worst, &killReason{what: what, class: class})
+}
+
+// evictIdle discards executors that wait for their first task until total fits the worker's memory, and returns what is left of total.
+// They have no share, but a preload may have taken much memory. One that has performed a step may hold a connector's plan, and stays.
+func (a *agent) evictIdle(total int64) int64 {
+	for c := range a.children {
+		if j := c.job; total > a.config.MemoryBytes && j != nil && !c.stages && c.dumping.IsZero() && len(j.attempts) == 0 && (c.unused || !j.hasConnectors()) {
+			c.discard()
+			total -= c.resident
+		}
+	}
+	return total
 }
 
 // evictExtra makes room for an executor that had enough memory until other jobs got extra attempts beside it. It reports whether those give way.

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -70,4 +71,49 @@ func TestSpareWaitsForANewJob(t *testing.T) {
 	if c.killReason, c.assigned = nil, time.Now().Add(-spareDelay); a.starting() {
 		t.Error("no spare may start beside a job that goes on")
 	}
+}
+
+// TestPreloadYieldsMemory ends an idle executor when memory is short, although it is within its limit. Neither job is to blame.
+func TestPreloadYieldsMemory(t *testing.T) {
+	b := newBench(t, func(c *Config) { c.MemoryBytes = 512 << 20 })
+	s := b.master.session()
+	s.preload("idle", b.plugin, "hoard 300")
+	b.logged("idle", "hoarded 300")
+	s.job("busy", b.plugin, "ok", "hoard 300")
+	s.start("busy", "busy_0", 0)
+	b.until("the idle executor has ended", func(a *agent) bool { return a.jobs["idle"].child == nil })
+	b.logged("busy", "hoarded 300")
+	s.stop("busy_0", "enough")
+	succeeded(t, s.end("busy_0"))
+	if log := b.log.String(); strings.Contains(log, "an executor died") {
+		t.Errorf("a job is blamed: %s", log)
+	}
+}
+
+// TestStepOvertakesPreload performs a step although the plugin never finishes loading.
+func TestStepOvertakesPreload(t *testing.T) {
+	b := newBench(t, nil)
+	s := b.master.session()
+	s.preload("job", b.plugin, "slow-plugin", "ok")
+	b.logged("job", "opening the plugin")
+	s.send(&api.MasterMessage{Message: &api.MasterMessage_Start{Start: &api.StartOrder{
+		Attempt: "job_verify", Job: "job", Task: &api.Task{Step: &api.Step{Kind: api.Step_VERIFY}},
+	}}})
+	succeeded(t, s.end("job_verify"))
+}
+
+// TestNoPreloadAfterEnd starts no executor if a sweep finishes after the job has ended.
+func TestNoPreloadAfterEnd(t *testing.T) {
+	b := newBench(t, nil)
+	b.master.session().preload("job", b.plugin, "exit 3")
+	b.logged("job", "the executor died")
+	b.until("the sweep", func(a *agent) bool { j := a.jobs["job"]; return j.child == nil && !j.sweeping })
+	b.inLoop(func(a *agent) {
+		j := a.jobs["job"]
+		j.preload = true
+		a.endJob("job")
+		if a.advance(j); j.child != nil {
+			t.Error("the ended job has an executor")
+		}
+	})
 }

@@ -59,8 +59,11 @@ func (a *agent) has(f file) bool {
 // needs reports whether a job's waiting attempts need one of its files. Steps don't open the plugin unless the job has connectors, so a wrong
 // input is reported while the plugin is still on its way.
 func (j *job) needs(f file) bool {
-	return f.sha256 != j.order.GetPlugin() || j.hasWaitingTasks() || j.preload ||
-		slices.ContainsFunc(j.order.GetGraph().GetNodes(), func(n *api.Node) bool { return n.GetConnector() != nil })
+	return f.sha256 != j.order.GetPlugin() || j.hasWaitingTasks() || j.preload || j.hasConnectors()
+}
+
+func (j *job) hasConnectors() bool {
+	return slices.ContainsFunc(j.order.GetGraph().GetNodes(), func(n *api.Node) bool { return n.GetConnector() != nil })
 }
 
 // hasFiles reports whether the files that a job's waiting attempts need are here and checked.

@@ -259,6 +259,15 @@ func (a *agent) killExecutor(c *child, v *killReason) {
 	c.dumpAndKill(a.config.waits.dump)
 }
 
+// discard kills an executor that has nothing to finish, unless it is ending already. Nothing counts against its job.
+func (c *child) discard() {
+	if c.killReason == nil {
+		c.killReason = &killReason{}
+		c.end()
+		c.process.kill()
+	}
+}
+
 // checkLoading kills executors that take too long to load their job.
 func (a *agent) checkLoading(now time.Time) {
 	for c := range a.children {
