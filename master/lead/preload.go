@@ -33,7 +33,7 @@ func (l *Coordinator) preload(now time.Time, j *job) {
 }
 
 // width estimates how many tasks of a job run at a time. It takes the stages with the same distance from the sources together, each with a
-// task for every split or slice, or with one.
+// task for every split or slice, or with one, but with no more than its connectors allow.
 func width(j *state.Job) (most int) {
 	splits := j.Facts().Splits
 	depth, tasks := make([]int, len(j.Stages)), make([]int, len(j.Stages)) // by stage, and by depth
@@ -44,6 +44,9 @@ func width(j *state.Job) (most int) {
 		n := max(len(splits[s.Root]), 1)
 		if s.Rule.Kind == plan.SlicedSplits {
 			n = s.Rule.Tasks
+		}
+		for _, limit := range s.Policy.Limits {
+			n = min(n, limit.Attempts)
 		}
 		tasks[depth[i]] += n
 		most = max(most, tasks[depth[i]])

@@ -50,3 +50,15 @@ func TestPreload(t *testing.T) {
 		w.wantSucceeded("a")
 	}
 }
+
+// TestWidthOfConnector counts no more tasks than a connector allows at once.
+func TestWidthOfConnector(t *testing.T) {
+	w := newWorld(t)
+	w.submit("a", 9, state.Settings{})
+	j := *w.machine.Job("a")
+	j.Stages = slices.Clone(j.Stages)
+	j.Stages[0].Policy.Limits = []plan.Limit{{Attempts: 3}}
+	if got := width(&j); got != 3 {
+		t.Errorf("the width is %d, want 3", got)
+	}
+}
