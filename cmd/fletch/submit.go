@@ -13,6 +13,7 @@ import (
 	"fletch/client/upload"
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/launch"
+	"fletch/cmd/fletch/userdir"
 	"fletch/internal/mask"
 	"fletch/internal/plan"
 	"fletch/internal/terminal"
@@ -115,6 +116,9 @@ func (s *submitSettings) submit(ctx context.Context, c *cli.Context, cluster *cl
 			}
 			return err
 		})
+		if err != nil && id == "" { // the cluster may have refused the program because its cached sum is wrong
+			userdir.ForgetThisSum()
+		}
 	}
 	const check = "%w\n\nfletch job status %s  shows whether the cluster has the job"
 	undescribed, _ := errors.AsType[*upload.DescribeError](err)

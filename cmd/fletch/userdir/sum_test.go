@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// TestCachedSum takes the sum from the cache until the file is replaced, even by one of the same size and time.
+// TestCachedSum takes the sum from the cache until the file is replaced, even by one of the same size and time. It ignores an entry
+// that was forgotten, or that another user has made.
 func TestCachedSum(t *testing.T) {
 	cache, path := t.TempDir(), filepath.Join(t.TempDir(), "program")
 	install := func(text string) (sum string) {
@@ -22,23 +23,35 @@ func TestCachedSum(t *testing.T) {
 		}
 		return fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
 	}
+	user := os.Geteuid()
 	check := func(want string) {
 		t.Helper()
-		if sum, err := cachedSum(path); err != nil || sum != want {
+		if sum, err := cachedSum(path, user); err != nil || sum != want {
 			t.Errorf("%s, %v, want %s", sum, err, want)
 		}
 	}
 	t.Setenv("XDG_CACHE_HOME", cache)
-	check(install("one"))
+	one := install("one")
+	check(one)
 	entries, err := filepath.Glob(cache + "/fletch/sums/*")
 	if err != nil || len(entries) != 1 {
 		t.Fatalf("the cache has %q: %v", entries, err)
 	}
 	marked := strings.Repeat("0", 64)
-	if err := errors.Join(os.Remove(entries[0]), os.Symlink(marked, entries[0])); err != nil {
-		t.Fatal(err)
+	mark := func() {
+		t.Helper()
+		if err := errors.Join(os.Remove(entries[0]), os.Symlink(marked, entries[0])); err != nil {
+			t.Fatal(err)
+		}
+		check(marked)
 	}
-	check(marked)
+	mark()
+	forgetSum(path)
+	check(one)
+	mark()
+	user++ // the entry belongs to someone else
+	check(one)
+	user--
 	check(install("two"))
 	t.Setenv("XDG_CACHE_HOME", path) // no directory can be made there
 	check(install("six"))
