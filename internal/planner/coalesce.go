@@ -25,7 +25,7 @@ func coalescedShares(s *plan.Spec, stages []plan.Spec, bytes []int64, f *plan.Fa
 	case folded == nil:
 		runs = equalShares(int64(s.Partitions), 1)
 	default: // the measured sizes depend on the memory
-		runs = equalShares(int64(s.Partitions), rule.Runs.Of(rule.Folding.Bytes(folded), s.Partitions))
+		runs = equalShares(int64(s.Partitions), evenly(s.Partitions, rule.Runs.Of(rule.Folding.Bytes(folded), s.Partitions)))
 	}
 	taskBytes := max(rule.GroupBytes, 1)
 	if len(hot) > 0 {
@@ -53,9 +53,13 @@ func tasksOfRuns(runs []plan.Share, bytes []int64, n int64, most int) []plan.Sha
 	return tasks
 }
 
-// balanced divides sizes into at most n ranges with about equal sums, or into more if a range would have more than most sizes. Zeros stay with their
-// neighbours.
+// evenly returns the least number of groups, from n on, into which count things can be divided evenly but for the last group. If a few groups had two
+// things and the others one, a stage would wait for those.
+func evenly(count, n int) int { return max(int(plan.CeilDiv(int64(count), int64(max(count/n, 1)))), 1) }
+
+// balanced divides sizes into about n ranges with equal sums, or into more if a range would have more than most sizes. Zeros stay with their neighbours.
 func balanced(sizes []int64, n, most int) (ranges []plan.Share) {
+	n = evenly(len(slices.DeleteFunc(slices.Clone(sizes), func(size int64) bool { return size == 0 })), n)
 	left, lo, sum := plan.Sum(sizes), 0, int64(0) // left is the sum from lo on
 	for i, size := range sizes {
 		// The target follows what is left, so that one large size does not leave too few ranges for the others.

@@ -50,6 +50,9 @@ type scaler struct {
 // newScaler returns the scaler of a job. Stored are the checkpoints that must be divided as in version 1.8.
 func (r *Rules) newScaler(j Job, upstream []int64, stored []int) *scaler {
 	sc := &scaler{Job: j, rules: r, upstream: upstream, tasks: r.Scale.TasksPerSlot * cmp.Or(j.Facts.Slots, r.Scale.AssumedSlots)}
+	if j.Facts.Slots == 1 { // there is nothing to balance
+		sc.tasks = 1
+	}
 	if r.Scale != (Scale{}) {
 		sc.refined, sc.shown = refinedNodes(j.Graph, stored), shownOrder(j.Graph, j.Quarantines)
 	}

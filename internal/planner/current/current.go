@@ -63,7 +63,7 @@ func Rules() planner.Rules {
 			// Each task has its own combiner, which gains less the less it reads.
 			TasksPerSlot: 2,
 			AssumedSlots: 64,
-			Folding:      plan.Folding{Copies: 8, KeyBytes: 64 << 10, GrowingBytes: 64 << 10},
+			Folding:      plan.Folding{Copies: 4, KeyBytes: 64 << 10, GrowingBytes: 64 << 10},
 			CopyBytes:    512 << 20,
 			StripeBytes:  1 << 20,
 			MaxBlocks:    1 << 20,
