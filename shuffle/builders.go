@@ -8,6 +8,9 @@ import (
 	"fletch/engine/batch/gather"
 )
 
+// maxSpareBytes limits the builders that one port leaves, which no budget counts.
+const maxSpareBytes = 8 << 20
+
 // spareBuilders passes the empty builders of a port on to the next one like it. With many partitions and small tasks, growing new ones would take as
 // long as filling them. The garbage collector frees those that nothing takes.
 type spareBuilders struct {
@@ -41,7 +44,10 @@ func (s *spareBuilders) put(p *Port) {
 	for i := range p.blocks {
 		b := &p.blocks[i]
 		p.writer.buffered -= b.capacity
-		spare[i], b.builder, b.capacity = b.builder, nil, 0
+		if b.capacity <= maxSpareBytes/int64(len(spare)) {
+			spare[i] = b.builder
+		}
+		b.builder, b.capacity = nil, 0
 	}
 	s.pool(p).Put(&spare)
 }
