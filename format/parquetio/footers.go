@@ -3,13 +3,12 @@ package parquetio
 import (
 	"context"
 	"errors"
-	"strings"
 	"sync"
 	"weak"
 
 	"fletch/engine/plan"
+	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
-	"fletch/storage"
 )
 
 // footers lets the tasks of one source share the footers of the files that they divide. A footer has only the columns that this source needs.
@@ -39,7 +38,7 @@ func (s *footers) of(in plan.FileRange) *sharedFooter {
 
 // shareFooter sets the footer if it can be shared. If it does not, the caller reads the footer, and finds what is wrong with it.
 func (f *file) shareFooter(want func(*parquet.Footer) []int) error {
-	if f.footers == nil || f.in.Length == f.in.Size || !hasVersion(f.in.Stamp) {
+	if f.footers == nil || f.in.Length == f.in.Size || !input.HasVersion(f.in.Stamp) {
 		return nil
 	}
 	e, most, held := f.footers.of(f.in), int64(f.memory.share()/4), int64(0)
@@ -64,11 +63,6 @@ func (f *file) shareFooter(want func(*parquet.Footer) []int) error {
 		return err
 	}
 	return f.hold(held)
-}
-
-// hasVersion reports whether a stamp identifies a file's content. That of an object is the options of its store, a space and the version.
-func hasVersion(stamp string) bool {
-	return stamp != "" && !strings.HasSuffix(stamp, " ") && !strings.HasSuffix(stamp, storage.UnknownVersion)
 }
 
 // fill reads a footer that needs at most so many bytes.
