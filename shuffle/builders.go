@@ -9,7 +9,7 @@ import (
 )
 
 // maxSpareBytes limits the builders that one port leaves, which no budget counts.
-const maxSpareBytes = 8 << 20
+const maxSpareBytes = 16 << 20
 
 // spareBuilders passes the empty builders of a port on to the next one like it. With many partitions and small tasks, growing new ones would take as
 // long as filling them. The garbage collector frees those that nothing takes.

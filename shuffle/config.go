@@ -16,11 +16,12 @@ type Config struct {
 	// MemoryBytes limits the encoded frames in memory, for all outputs and writers together. If it is zero, all frames go to Dir.
 	MemoryBytes int64
 	// BufferBytes limits the memory in which one writer collects rows before it encodes them. A second limit is an eighth of the minimum
-	// that its share guarantees, but at least 256 KiB. Default: 32 KiB for each partition of its largest exchange, and at least 8 MiB.
+	// that its share guarantees, but at least 256 KiB. Default: 128 KiB for each partition of its largest exchange, from 8 to 32 MiB, and
+	// at least 32 KiB for each.
 	BufferBytes int64
 	// FrameBytes is the size at which a partition's rows become a frame. By default, the frames of an exchange's partitions fill a quarter
-	// of the writer's buffers together, but each has between 64 KiB and 1 MiB. Larger ones don't pay: the builders should stay in the
-	// processor's cache, and beyond 64 KiB the fixed cost of a frame is below 2 ns a row.
+	// of the writer's buffers together, up to 1 MiB each. Then the builders keep their memory. If that makes frames of less than 16 KiB, they
+	// have up to 64 KiB instead, and the largest builders are encoded and freed whenever the buffers are full.
 	FrameBytes int
 
 	// Durable makes committed outputs outlive the Store and its process, so none stays in the process's memory. MemoryBytes then limits the
@@ -44,10 +45,13 @@ type Config struct {
 
 const (
 	defaultBufferBytes  = 8 << 20
-	partitionBytes      = 32 << 10 // with less, frames are so small that their fixed costs and their index dominate
+	partitionBytes      = 32 << 10  // with less, frames are so small that their fixed costs and their index dominate
+	roomyPartitionBytes = 128 << 10 // holds a builder of frames of 32 KiB, with its unused capacity
+	roomyBufferBytes    = 32 << 20
 	minBufferBytes      = 256 << 10
 	bufferShare         = 8 // of the minimum that a Writer's share guarantees
-	minFrameBytes       = 64 << 10
+	minFrameBytes       = 16 << 10
+	crowdedFrameBytes   = 64 << 10
 	maxFrameBytes       = 1 << 20
 	defaultAheadBytes   = 64 << 20
 	defaultTryTimeout   = 10 * time.Second
@@ -76,7 +80,7 @@ func (c *Config) validate() error {
 
 // bufferBytes returns the size of a Writer's buffers for that many partitions, if its share guarantees sureBytes.
 func (c *Config) bufferBytes(partitions int, sureBytes int64) int64 {
-	wanted := cmp.Or(c.BufferBytes, max(defaultBufferBytes, int64(partitions)*partitionBytes))
+	wanted := cmp.Or(c.BufferBytes, max(defaultBufferBytes, min(int64(partitions)*roomyPartitionBytes, roomyBufferBytes), int64(partitions)*partitionBytes))
 	return min(wanted, max(sureBytes/bufferShare, minBufferBytes))
 }
 
@@ -85,5 +89,8 @@ func (c *Config) frameBytes(partitions int, buffers int64) int64 {
 	if c.FrameBytes > 0 {
 		return int64(c.FrameBytes)
 	}
-	return min(max(buffers/int64(4*partitions), minFrameBytes), maxFrameBytes)
+	if size := buffers / int64(4*partitions); size >= minFrameBytes {
+		return min(size, maxFrameBytes)
+	}
+	return crowdedFrameBytes
 }

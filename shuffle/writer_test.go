@@ -360,7 +360,8 @@ func TestBuffersFollowPartitions(t *testing.T) {
 		partitions        []int // of each port
 		shareMiB, wantMiB int64
 	}{
-		{[]int{256}, 1024, 8},
+		{[]int{8}, 1024, 8},
+		{[]int{128}, 1024, 16},
 		{[]int{1024, 1}, 1024, 32},
 		{[]int{1, 8000}, 1024, 128},
 		{[]int{1024}, 32, 4},
