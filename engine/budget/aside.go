@@ -1,6 +1,10 @@
 package budget
 
-import "fletch/engine/coro"
+import (
+	"slices"
+
+	"fletch/engine/coro"
+)
 
 // asidePart is the part of the limit that the shares without a seat may hold together: an eighth.
 const asidePart = 8
@@ -12,12 +16,17 @@ func MostAside(bytes int64, cores int) int {
 }
 
 // StepAside gives the share's seat to another attempt, while its own waits for a store. It returns false, and keeps the seat, if the share
-// holds too much or too many have stepped aside. Until TakeSeat, the share may hold only little, and Await takes a seat first.
+// holds too much or too many have stepped aside. It then changes places with the next share that returns, so TakeSeat follows in any case.
+// Until TakeSeat, the share may hold only little, and Await takes a seat first.
 func (s *Share) StepAside() bool {
 	p := s.pool
 	p.mu.Lock()
 	defer p.unlock()
-	if s.closed || s.among > 0 || s.aside || !p.roomAsideLocked() || s.used > p.freeAsideLocked() {
+	if s.closed || s.among > 0 || s.aside {
+		return false
+	}
+	if !p.roomAsideLocked() || s.used > p.freeAsideLocked() {
+		p.mu.stalled = append(p.mu.stalled, s)
 		return false
 	}
 	s.setAsideLocked(true)
@@ -28,7 +37,7 @@ func (s *Share) StepAside() bool {
 func (s *Share) TakeSeat(c *coro.Coroutine) error {
 	p := s.pool
 	p.mu.Lock()
-	if !s.aside {
+	if s.unstallLocked(); !s.aside {
 		p.mu.Unlock()
 		return nil
 	}
@@ -36,6 +45,22 @@ func (s *Share) TakeSeat(c *coro.Coroutine) error {
 	p.mu.returning = append(p.mu.returning, w)
 	p.unlock()
 	return p.await(c, w)
+}
+
+func (s *Share) unstallLocked() {
+	s.pool.mu.stalled = slices.DeleteFunc(s.pool.mu.stalled, func(o *Share) bool { return o == s })
+}
+
+// swapLocked gives the seats of shares that only wait for a store to those that return.
+func (p *Pool) swapLocked() (settled []*waiter) {
+	for ; len(p.mu.returning) > 0 && len(p.mu.stalled) > 0; p.mu.stalled = p.mu.stalled[1:] {
+		if w, s := p.mu.returning[0], p.mu.stalled[0]; s.used <= p.freeAsideLocked()+w.share.used {
+			s.setAsideLocked(true)
+			w.share.setAsideLocked(false)
+			w.granted, p.mu.returning, settled = true, p.mu.returning[1:], append(settled, w)
+		}
+	}
+	return settled
 }
 
 // Aside returns how many shares have stepped aside.

@@ -33,6 +33,7 @@ type Pool struct {
 		aside      int64     // shares that have stepped aside, which shares does not count
 		asideBytes int64     // used by these
 		returning  []*waiter // those of them that wait for a seat, the oldest first
+		stalled    []*Share  // seated shares that would have stepped aside, the oldest first
 		joined     int64     // shares that have been seated by Join so far
 	}
 }
@@ -127,6 +128,7 @@ func (p *Pool) settleLocked() (settled []*waiter) {
 		w.granted = true
 		settled = append(settled, w)
 	}
+	settled = append(settled, p.swapLocked()...)
 	sure := p.minimumLocked()
 	p.mu.most = max(p.mu.most, sure)
 	p.mu.waiting = slices.DeleteFunc(p.mu.waiting, func(w *waiter) bool {

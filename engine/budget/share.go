@@ -192,7 +192,7 @@ func (s *Share) Close() {
 }
 
 func (s *Share) closeLocked() {
-	if s.aside {
+	if s.unstallLocked(); s.aside {
 		s.setAsideLocked(false)
 	}
 	s.addLocked(-s.used)

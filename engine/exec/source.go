@@ -57,14 +57,14 @@ type input struct {
 func (in *input) Next() (arrow.Record, error) {
 	t := in.task
 	t.source = in.Source
-	aside := in.distant && t.Share.StepAside()
-	if in.distant = false; aside {
+	distant := in.distant
+	if in.distant = false; distant && t.Share.StepAside() {
 		t.SteppedAside()
 	}
 	began := time.Now()
 	rec, err := in.Source.Next()
 	t.metrics.ReadNanos += time.Since(began).Nanoseconds()
-	if aside {
+	if distant {
 		if err := t.takeSeat(); err != nil {
 			if rec != nil {
 				rec.Release()
