@@ -2,6 +2,7 @@ package local
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"fletch/internal/plan"
@@ -9,13 +10,14 @@ import (
 )
 
 // fetchFooters starts to fetch the footer of the first file of each source that is read in blocks from an object store. The store keeps
-// them for the tasks, so that sources which are read one after the other do not each wait for it. Nothing keeps the footers of files on a
+// them for the tasks, so that a stage that waits for another one does not wait for the footer afterwards. Nothing keeps the footers of files on a
 // web server. stop cancels the requests and waits for them.
-func fetchFooters(ctx context.Context, splits map[int][]plan.Split) (stop func()) {
+func fetchFooters(ctx context.Context, stages []plan.Stage, splits map[int][]plan.Split) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var requests sync.WaitGroup
-	for _, source := range splits {
-		if len(splits) < 2 || len(source) == 0 || len(source[0].Files) == 0 {
+	for node, source := range splits {
+		atOnce := slices.ContainsFunc(stages, func(s plan.Stage) bool { return s.Root == node && len(s.Parents) == 0 })
+		if atOnce || len(source) == 0 || len(source[0].Files) == 0 {
 			continue
 		}
 		if in := source[0].Files[0]; in.Blocks && in.Size > 0 && storage.InStore(in.Path) {

@@ -25,16 +25,16 @@ func (w *webServer) OpenRange(context.Context, plan.FileRange) (storage.File, er
 	return nil, context.Canceled
 }
 
-// Only an object store keeps a footer for the tasks.
+// Only an object store keeps a footer for the tasks. A stage that starts at once fetches its own.
 func TestFootersAreFetchedFromStores(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, web, scheme := objecttest.NewDistant(t), new(webServer), fmt.Sprint("web", webServers.Add(1))
 		storage.Register(scheme, web)
 		splits := map[int][]plan.Split{}
-		for i, path := range []string{d.Root + "x", scheme + "://server/x"} {
+		for i, path := range []string{d.Root + "x", scheme + "://server/x", d.Root + "first"} {
 			splits[i] = []plan.Split{{Files: []plan.FileRange{{Path: path, Length: 100, Size: 100, Blocks: true, Stamp: " 1"}}}}
 		}
-		stop := fetchFooters(t.Context(), splits)
+		stop := fetchFooters(t.Context(), []plan.Stage{{Root: 2}, {Root: 0, Parents: []int{0}}}, splits)
 		synctest.Wait()
 		stop()
 		if store, server := d.Cost().Requests, web.opened.Load(); store != 1 || server != 0 {

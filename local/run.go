@@ -114,7 +114,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 	}()
 	// Removing blocks takes a while, and so comes first: once the checkpoints are gone, a killed job looks like one that has never run.
 	defer func() { p.logLeftovers(temp, store.Close()) }()
-	defer fetchFooters(ctx, p.splits)()
+	defer fetchFooters(ctx, p.stages, p.splits)()
 	if err := p.retry(ctx, "begin the outputs", 0, func() error { return p.steps.Begin(ctx) }); err != nil {
 		return report.Job{}, err
 	}
