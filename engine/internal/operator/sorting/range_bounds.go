@@ -19,7 +19,7 @@ type Bound struct {
 // The smallest size for which a sort makes another partition. If the planner does not coalesce partitions, each is a file.
 const (
 	rangeBytes          = 4 << 20
-	coalescedRangeBytes = 1 << 20
+	coalescedRangeBytes = 2 << 20
 )
 
 // Bounds computes the bounds of a number of partitions from the samples of src, and feeds them to a stream. There are fewer bounds if
