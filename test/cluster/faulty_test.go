@@ -33,7 +33,7 @@ func TestCodeGoesWrong(t *testing.T) {
 	// slowly that the attempt counts as stuck first; worker.TestMemory accepts nothing but the message about memory.
 	const place = `.*unruly/main\.go:\d+`
 	const stuck = `finished no record.*Process at` + place
-	const tooMuch = `the job used \d+ MiB on this worker, but its share is \d+ MiB.*\(Range at` + place
+	const tooMuch = `the job used \d+ MiB on this worker, but its share is \d+ MiB.*\(Numbers at.*Process at` + place
 	wrong := map[string]string{
 		"error":    `Process \(unruly/main\.go:\d+\), at .*: I do not like this`,
 		"panic":    `Process \(unruly/main\.go:\d+\), at .*: panic: I do not like this.*unruly\.act` + place,

@@ -14,7 +14,7 @@ var table = []file{
 		{"a result that lacks blocks", `if «!ok» {
 		return fmt.Errorf("its shuffle output`, "false", "TestCommitRefusesResultsThatDoNotFit"},
 		{"a result that lacks parts", `if «!ok» {
-		return fmt.Errorf("its parts`, "false", "TestCommitRefusesResultsThatDoNotFit"},
+		lo, hi := t.ordinals()`, "false", "TestCommitRefusesResultsThatDoNotFit"},
 	}},
 	{"master/state/worker.go", []safeguard{
 		{"the loss of a worker that has come back", `case «w.Epoch != c.Epoch»:`, "false", "TestScripts/workers"},

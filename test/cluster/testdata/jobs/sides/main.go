@@ -18,8 +18,12 @@ func Job(args []string) (*engine.Job, error) {
 	flags := flag.NewFlagSet("sides", flag.ContinueOnError)
 	input := flags.String("input", "", "text files")
 	output := flags.String("output", "", "directory for the ranks; NAME-sorted, NAME-joined and NAME-found get the others")
+	gate := flags.String("hot", "", "run hotJob instead, with this gate")
 	if err := flags.Parse(args); err != nil {
 		return nil, err
+	}
+	if *gate != "" {
+		return hotJob(*input, *output, *gate), nil
 	}
 	job := engine.NewJob("sides")
 	words := engine.FlatMap(textio.Read(job, *input), func(line string) iter.Seq[string] { return strings.FieldsSeq(line) })

@@ -21,12 +21,6 @@ import (
 	"fletch/local"
 )
 
-// The numbers are cut into this many splits of a MiB.
-const (
-	splits = 8
-	each   = 1 << 17
-)
-
 // Job counts the last digits of numbers.
 func Job(args []string) (*engine.Job, error) {
 	flags := flag.NewFlagSet("unruly", flag.ContinueOnError)
@@ -44,7 +38,10 @@ func Job(args []string) (*engine.Job, error) {
 		return nil, err
 	}
 	job := engine.NewJob(*name)
-	numbers := engine.Range(job, 0, splits*each)
+	numbers, err := numbersOf(job)
+	if err != nil {
+		return nil, err
+	}
 	for range *sources - 1 {
 		numbers = engine.Union(numbers, engine.Range(job, 0, 1<<40))
 	}
