@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -26,11 +27,11 @@ func TestCauses(t *testing.T) {
 		{"memory", []string{"--splits", "96", "--pause"}, []string{`The tasks of stage \d had too little memory.*--memory`}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			report, memory := filepath.Join(t.TempDir(), "job.html"), "1GiB"
+			report, run := filepath.Join(t.TempDir(), "job.html"), []string{"run", "--memory", "1GiB"}
 			if test.name == "memory" {
-				memory = "64MiB"
+				run = []string{"run", "--memory", "64MiB", "--partitions", "8"} // more partitions would fit
 			}
-			r := c.Run(t, 0, append([]string{"run", "--memory", memory, "--report", report, fletch.Plugin(t, causes), "--output", filepath.Join(t.TempDir(), "out")}, test.flags...)...)
+			r := c.Run(t, 0, slices.Concat(run, []string{"--report", report, fletch.Plugin(t, causes), "--output", filepath.Join(t.TempDir(), "out")}, test.flags)...)
 			b := open(t, "file://"+report)
 			b.sees("What to do")
 			b.sees(test.wants...)

@@ -24,6 +24,7 @@ func TestOtherRules(t *testing.T) {
 	other := fletch.WithRules(t, map[string]string{
 		"WantedPartitions": "4", "GroupBytes": "1 << 10", "Lookup": "plan.LookupLimits{Bytes: 1, Blocks: 1}", "AlwaysKeptBytes": "0",
 		"Sampling": "plan.Sampling{Runs: 2, RunBytes: 1 << 10, WholeBytes: 4 << 10}",
+		"Parts":    "plan.Grain{SingleBytes: 1 << 20, Count: 64, MinBytes: 1 << 20, MaxBytes: 8 << 20}", "TasksPerSlot": "1",
 	})
 	c, dir := fletch.Cluster(t, harness.Size{Masters: 3, Workers: 1, Memory: "1GiB", Slots: 8}), t.TempDir()
 	harness.Must(t, os.WriteFile(dir+"/text", bytes.Repeat([]byte("one word after the other\n"), 1_600_000), 0o600))
@@ -32,7 +33,7 @@ func TestOtherRules(t *testing.T) {
 		c.Run(t, 0, "job", "wait", "--quiet", id)
 		return id, c.Run(t, 0, "job", "explain", id).Stdout
 	}
-	counted, explained := countWords("eight")
+	counted, explained := countWords("ours")
 
 	builds := []*harness.Program{fletch, other, fletch}
 	for i, next := range builds[1:] {
@@ -44,8 +45,8 @@ func TestOtherRules(t *testing.T) {
 			t.Errorf("the first job is now %s, with the plan\n%s\nIt was\n%s", state, again, explained)
 		}
 		if next == other {
-			if _, four := countWords("four"); !strings.Contains(explained, "8 partitions") || !strings.Contains(four, "4 partitions") {
-				t.Fatalf("the builds have planned\n%s\nand\n%s", explained, four)
+			if _, theirs := countWords("theirs"); !strings.Contains(explained, "128 partitions") || !strings.Contains(theirs, "64 partitions") {
+				t.Fatalf("the builds have planned\n%s\nand\n%s", explained, theirs)
 			}
 			resumePlanned(t, c)
 		}

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// WithRules builds fletch with other numbers in its planner: values has Go expressions, by the fields of planner.Rules.
+// WithRules builds fletch with other numbers in its planner: values has Go expressions, by the fields of planner.Rules and planner.Scale.
 func (p *Program) WithRules(t *testing.T, values map[string]string) *Program {
 	t.Helper()
 	root, err := moduleDir()
@@ -18,7 +18,7 @@ func (p *Program) WithRules(t *testing.T, values map[string]string) *Program {
 	source, err := os.ReadFile(file)
 	Must(t, err)
 	for name, value := range values {
-		field := regexp.MustCompile(`(?m)^\t\t` + name + `: .*,$`)
+		field := regexp.MustCompile(`(?m)^\t+` + name + `: .*,$`)
 		if !field.Match(source) {
 			t.Fatalf("%s does not set %s", file, name)
 		}
