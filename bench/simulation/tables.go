@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"slices"
 	"time"
 
 	"fletch/engine/exec"
@@ -25,15 +26,24 @@ type stageTables struct {
 	ready time.Duration // when the tables are complete, on the virtual clock
 }
 
-// build is the work for some tables. Waiting attempts share the reads of side inputs. One attempt does the rest.
+// build is the work for some tables. Waiting attempts share the parts of its steps. One attempt does the rest.
 type build struct {
-	total, reads, longestRead time.Duration
-	ranges                    int // that were read
+	total time.Duration
+	steps [][]time.Duration // the times of their parts
 }
 
 // elapsed returns how long so many attempts take for the build.
 func (b build) elapsed(attempts int) time.Duration {
-	return b.total - b.reads + max(b.longestRead, b.reads/time.Duration(min(attempts, b.ranges)))
+	elapsed := b.total
+	for _, parts := range b.steps {
+		busy := make([]time.Duration, attempts)
+		for _, part := range parts {
+			busy[slices.Index(busy, slices.Min(busy))] += part
+			elapsed -= part
+		}
+		elapsed += slices.Max(busy)
+	}
+	return elapsed
 }
 
 // observeTables wraps the operators of a program that build tables.
@@ -97,36 +107,25 @@ func (ts *tables) observe(t *exec.Task, s exec.Stream) exec.Stream {
 	return s
 }
 
-// measure counts the time until end as a build, if the task reads a side input meanwhile.
+// measure counts the time until end as a build, if the task builds a table meanwhile.
 func (ts *tables) measure(t *exec.Task) (end func()) {
 	if ts.measuring { // an upstream operator has called this one
 		return func() {}
 	}
 	ts.measuring = true
 	var b build
-	open, began := t.SideInput, machine.CPUTime()
-	t.SideInput = func(exchange, lo, hi int) (exec.Source, error) {
-		opened := machine.CPUTime()
-		src, err := open(exchange, lo, hi)
-		return &timedSource{Source: src, build: &b, opened: opened}, err
+	began := machine.CPUTime()
+	t.ObservePart = func(part int) func() {
+		if part == 0 {
+			b.steps = append(b.steps, nil)
+		}
+		parts, began := &b.steps[len(b.steps)-1], machine.CPUTime()
+		return func() { *parts = append(*parts, machine.CPUTime()-began) }
 	}
 	return func() {
-		t.SideInput, ts.measuring = open, false
-		if b.total = machine.CPUTime() - began; b.ranges > 0 {
+		t.ObservePart, ts.measuring = nil, false
+		if b.total = machine.CPUTime() - began; len(b.steps) > 0 {
 			ts.builds = append(ts.builds, b)
 		}
 	}
-}
-
-// timedSource adds the time for which a range of a side input is open to a build.
-type timedSource struct {
-	exec.Source
-	build  *build
-	opened time.Duration
-}
-
-func (s *timedSource) Close() error {
-	b, took := s.build, machine.CPUTime()-s.opened
-	b.ranges, b.reads, b.longestRead = b.ranges+1, b.reads+took, max(b.longestRead, took)
-	return s.Source.Close()
 }

@@ -65,6 +65,9 @@ type Task struct {
 	Writers func(exchange int) string
 	// Shared holds what all attempts at the stage share within the process, such as lookup tables and the permits of calls.
 	Shared *State
+	// ObservePart, unless it is nil, is called at the start of each part of a step that the stage's attempts may divide among them, such as
+	// reading a lookup's table. A step begins with part 0. Its result is called at the part's end.
+	ObservePart func(part int) (end func())
 	// Rounds and Converged say how the loop has ended whose outcome the stage reads.
 	Rounds    int
 	Converged bool

@@ -31,15 +31,8 @@ func (s *Set) bit(key int64) (word int, bit uint64) {
 	return int(at>>6) & (len(s.words) - 1), at & 63
 }
 
-// Add adds an integer.
-func (s *Set) Add(key int64) {
-	s.Min, s.Max = min(s.Min, key), max(s.Max, key)
-	word, bit := s.bit(key)
-	s.words[word] |= 1 << bit
-}
-
-// AddConcurrently adds integers. Several goroutines may call it at a time, but no other method meanwhile.
-func (s *Set) AddConcurrently(keys []int64) {
+// Add adds integers. Several goroutines may call it at a time, but no other method meanwhile.
+func (s *Set) Add(keys ...int64) {
 	lowest, highest := int64(math.MaxInt64), int64(math.MinInt64)
 	for _, key := range keys {
 		lowest, highest = min(lowest, key), max(highest, key)

@@ -48,11 +48,11 @@ func TestAddConcurrently(t *testing.T) {
 		}
 		all.Go(func() {
 			for some := range slices.Chunk(keys, 256) {
-				got.AddConcurrently(some)
+				got.Add(some...)
 			}
 		})
 	}
 	if all.Wait(); got.Min != want.Min || got.Max != want.Max || !slices.Equal(got.words, want.words) {
-		t.Errorf("the set from %d to %d differs from the one that Add makes", got.Min, got.Max)
+		t.Errorf("the set from %d to %d differs from the one that one goroutine makes", got.Min, got.Max)
 	}
 }

@@ -32,9 +32,9 @@ func filtersByPart(s *keyed.Side) bool {
 }
 
 // newPartSets returns an empty set for each part of a lookup table's keys, as far as there is memory.
-func newPartSets(t *exec.Task, side *keyed.Side, in *joinInput) (sets []*keyset.Set) {
+func newPartSets(t *exec.Task, side *keyed.Side, in *joinInput, rows int64) (sets []*keyset.Set) {
 	const ample = 64 << 20
-	log := uint(bits.Len64(uint64(in.rows))) + 6
+	log := uint(bits.Len64(uint64(rows))) + 6
 	if t.Share.Sure() >= ample {
 		log = max(log, partLog)
 	}
@@ -179,46 +179,35 @@ func (f *joinFilter) build() *filterSets {
 		bytes += keyset.Bytes(partLog)
 	}
 	defer t.Aside(f.node)()
-	made, err := exec.StateOf[sharedTables](t.Shared).get(t, f.node, f.other, func(memory inputMemory, _ int) sideBuilder {
+	made, err := exec.StateOf[sharedTables](t.Shared).get(t, f.node, f.other, func(t *exec.Task, c *crew, memory inputMemory) (any, error) {
 		if !memory.Take(bytes) {
-			return nil
+			return nil, errNoMemory
 		}
-		return newFilterBuilder(f.of)
+		return f.read(t, c)
 	})
 	if made == nil && err == nil {
 		t.AbortOn(t.TakeForSideInput(bytes))
-		made, err = buildAlone(t, f.other, newFilterBuilder(f.of))
+		made, err = f.read(t, newCrew(1))
 	}
 	t.AbortOn(t.WithOperator(err))
 	return made.(*filterSets)
 }
 
-// filterBuilder is the sideBuilder of a *filterSets. All ranges are added to the same sets.
-type filterBuilder struct {
-	of   *keyed.Side
-	sets *filterSets
-}
-
-func newFilterBuilder(of *keyed.Side) *filterBuilder {
-	b := &filterBuilder{of, &filterSets{whole: keyset.New(filterLog)}}
+// read adds all ranges of the other input to the same sets.
+func (f *joinFilter) read(t *exec.Task, c *crew) (*filterSets, error) {
+	of, sets := f.of, &filterSets{whole: keyset.New(filterLog)}
 	if filtersByPart(of) {
-		b.sets.part = keyset.New(partLog)
+		sets.part = keyset.New(partLog)
 	}
-	return b
-}
-
-func (b *filterBuilder) read(t *exec.Task, _ int, src exec.Source) (granted bool, err error) {
-	f, keyer := new(filterKeys), b.of.NewKeyer()
-	return true, exec.Vectors(t, src, b.of.Type, func(first unsafe.Pointer, _, n int) bool {
-		b.sets.whole.AddConcurrently(f.keysOf(keyer, first, n))
-		if b.sets.part != nil {
-			b.of.IntegersOf(b.of.Parts[0], f.keys[:n], first)
-			b.sets.part.AddConcurrently(f.keys[:n])
-		}
-		return true
+	return sets, c.readRanges(t, f.other, func(t *exec.Task, _ int, src exec.Source) error {
+		own, keyer := new(filterKeys), of.NewKeyer()
+		return exec.Vectors(t, src, of.Type, func(first unsafe.Pointer, _, n int) bool {
+			sets.whole.Add(own.keysOf(keyer, first, n)...)
+			if sets.part != nil {
+				of.IntegersOf(of.Parts[0], own.keys[:n], first)
+				sets.part.Add(own.keys[:n]...)
+			}
+			return true
+		})
 	})
 }
-
-func (b *filterBuilder) finish(*exec.Task) (any, error) { return b.sets, nil }
-
-func (b *filterBuilder) release() {}

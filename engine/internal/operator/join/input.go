@@ -43,6 +43,19 @@ func (in *joinInput) fill() (granted bool, err error) {
 	return in.take(batch.SizeOf(rec)), nil
 }
 
+// fillAll reads all batches into memory, or returns errNoMemory.
+func (in *joinInput) fillAll() error {
+	for !in.ended {
+		in.task.MaybeYield()
+		if granted, err := in.fill(); err != nil {
+			return err
+		} else if !granted {
+			return errNoMemory
+		}
+	}
+	return nil
+}
+
 // keep adds a batch to those in memory.
 func (in *joinInput) keep(rec arrow.Record) {
 	in.batches = append(in.batches, rec)

@@ -82,7 +82,7 @@ func (j *Operator) run(t *exec.Task, left, right exec.Source, out *exec.Output) 
 
 // hash joins one input, the build side, which it holds in memory, with the other one, the probe side. The memory has been taken.
 func (j *Operator) hash(t *exec.Task, side int, build *joinInput, probe exec.Source, out *exec.Output) error {
-	table, err := j.newTable(t, side, build)
+	table, err := j.newTable(t, nil, side, build)
 	defer table.release()
 	if err != nil {
 		return err

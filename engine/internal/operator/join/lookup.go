@@ -1,7 +1,7 @@
 package join
 
 import (
-	"slices"
+	"errors"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -89,16 +89,44 @@ func (l *lookupJoin) begin() {
 // getTable returns a *joinTable, or nil if there is no memory for it.
 func (l *lookupJoin) getTable() (any, error) {
 	t := l.task
-	made, err := exec.StateOf[sharedTables](t.Shared).get(t, l.join.Node, l.exchange, l.newBuilder)
+	made, err := exec.StateOf[sharedTables](t.Shared).get(t, l.join.Node, l.exchange, l.build)
 	if made == nil && err == nil && t.Search != nil {
 		// A search needs records to fail one at a time, which spilled records don't. Few operators compete for memory in a search.
-		return buildAlone(t, l.exchange, l.newBuilder(t.Share, 1))
+		if made, err = l.build(t, newCrew(1), t.Share); errors.Is(err, errNoMemory) {
+			return nil, nil
+		}
 	}
 	return made, err
 }
 
-func (l *lookupJoin) newBuilder(memory inputMemory, ranges int) sideBuilder {
-	return &lookupBuilder{join: l.join, side: l.side, ranges: slices.Repeat([]joinInput{{memory: memory}}, ranges)}
+// build is the buildTable of a *joinTable. It keeps the batches of each range, and indexes them in the order of the partitions.
+func (l *lookupJoin) build(t *exec.Task, c *crew, memory inputMemory) (any, error) {
+	ranges := make([]*joinInput, c.size)
+	for i := range ranges {
+		ranges[i] = &joinInput{memory: memory, shared: true}
+		defer ranges[i].release()
+	}
+	err := c.readRanges(t, l.exchange, func(t *exec.Task, i int, src exec.Source) error {
+		ranges[i].task, ranges[i].src = t, src
+		return ranges[i].fillAll()
+	})
+	if err != nil {
+		return nil, err
+	}
+	in, rows, bytes := ranges[0], ranges[0].rows, ranges[0].bytes // the first range accounts for all
+	for _, next := range ranges[1:] {
+		rows, bytes, in.taken, next.taken = rows+next.rows, bytes+next.bytes, in.taken+next.taken, 0
+	}
+	if !in.take(l.join.tableBytes(l.side, rows, bytes) - bytes) {
+		return nil, errNoMemory
+	}
+	table, err := l.join.newTable(t, c, l.side, ranges...)
+	if err != nil {
+		table.release()
+		return nil, err
+	}
+	in.taken = in.unused // the table keeps the rest
+	return table, nil
 }
 
 // finish joins the records that were spilled.

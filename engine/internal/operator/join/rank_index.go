@@ -3,6 +3,7 @@ package join
 import (
 	"math"
 	"math/bits"
+	"sync/atomic"
 )
 
 // rankIndex finds the groups of integer keys without hashing. Such keys are often a good part of all numbers between the lowest and the
@@ -23,18 +24,29 @@ func rankBytesOf(lowest, highest int64) int64 {
 	return int64(min((uint64(highest)-uint64(lowest))/32, math.MaxInt64/16)+2) * 8
 }
 
-// newRankIndex returns the index of keys in a range, and the number of different ones.
-func newRankIndex(lowest, highest int64, keys []int64) (x *rankIndex, groups int) {
-	x = &rankIndex{lowest: uint64(lowest), words: make([]uint64, rankBytesOf(lowest, highest)/8)}
+// newRankIndex returns an empty index of a range. Call add for all keys, and then count.
+func newRankIndex(lowest, highest int64) *rankIndex {
+	return &rankIndex{lowest: uint64(lowest), words: make([]uint64, rankBytesOf(lowest, highest)/8)}
+}
+
+// add adds keys. Concurrently says that other goroutines do so too.
+func (x *rankIndex) add(keys []int64, concurrently bool) {
 	for _, k := range keys {
-		at := uint64(k) - x.lowest
-		x.words[at/32] |= 1 << (at % 32)
+		if at := uint64(k) - x.lowest; concurrently {
+			atomic.OrUint64(&x.words[at/32], 1<<(at%32))
+		} else {
+			x.words[at/32] |= 1 << (at % 32)
+		}
 	}
+}
+
+// count computes the ranks, and returns the number of different keys.
+func (x *rankIndex) count() (groups int) {
 	for i, w := range x.words {
 		x.words[i] = uint64(groups)<<32 | w
 		groups += bits.OnesCount64(w)
 	}
-	return x, groups
+	return groups
 }
 
 // ranks stores the ranks of keys that are in the index.

@@ -24,7 +24,10 @@ func TestRankIndex(t *testing.T) {
 		if rapid.Bool().Draw(rt, "borders") {
 			keys = append(keys, lowest+width, lowest)
 		}
-		x, groups := newRankIndex(lowest, lowest+width, keys)
+		x := newRankIndex(lowest, lowest+width)
+		x.add(keys[:len(keys)/2], false)
+		x.add(keys[len(keys)/2:], true)
+		groups := x.count()
 		sorted := slices.Compact(slices.Sorted(slices.Values(keys)))
 		if bytes := int64(8 * len(x.words)); groups != len(sorted) || bytes != rankBytesOf(lowest, lowest+width) {
 			rt.Fatalf("%d groups in %d bytes, want %d", groups, bytes, len(sorted))
@@ -94,7 +97,7 @@ func integerKeys[K int8 | int16 | int32 | int64 | int | uint8 | uint16 | uint32 
 	optest.OnCoroutine(t, func(task *exec.Task) error {
 		in := &joinInput{task: task, memory: task.Share, src: optest.NewSource(optest.Arriving(task), optest.CodecOf[K](), keys, 3), rows: int64(len(keys))}
 		defer in.release()
-		table, err := j.newTable(task, rightSide, in)
+		table, err := j.newTable(task, nil, rightSide, in)
 		if err != nil {
 			return err
 		}
