@@ -21,6 +21,9 @@ import (
 type Scale struct {
 	// Parts is the division of the second case, by the size of the input.
 	Parts plan.Grain
+	// Inner replaces Parts for runs that make no files, and InnerCopies replaces Folding.Copies.
+	Inner       plan.Grain
+	InnerCopies int64
 	// MinTaskBytes replaces Parts.MinBytes for slices and runs that make no files. Each file of a source counts FileBytes more than its size.
 	MinTaskBytes, FileBytes int64
 	// TasksPerSlot is how many tasks a stage should have for each slot. If the slots are unknown, there are AssumedSlots.
@@ -172,13 +175,17 @@ func (sc *scaler) coalesce(stages []plan.Stage, s *plan.Stage, w work) (plan.Tas
 		rule.Runs, rule.Tasks = plan.Grain{Count: sc.tasks, MinBytes: least, MaxBytes: scale.Parts.MaxBytes}, plan.MaxPartitions
 		return rule, "any runs"
 	}
+	copies := scale.Folding.Copies
 	switch {
 	case w.directories: // each file takes time, and a run may have only so many
 		rule.Runs.SingleBytes, rule.Runs.MinBytes = 0, scale.FileBytes
 	case small: // such a job has one part, in the order of its keys, unless its functions make much more
 		rule.Runs.SingleBytes = max(rule.Runs.SingleBytes, r.PartitionBytes)
-	case w.calls && !w.stores && !n.Optional():
-		rule.Runs.SingleBytes, rule.Runs.MinBytes = 0, scale.MinTaskBytes
+	case w.files || n.Optional():
+	case w.calls && !w.stores:
+		rule.Runs.SingleBytes, rule.Runs.MinBytes, copies = 0, scale.MinTaskBytes, scale.InnerCopies
+	default:
+		rule.Runs, copies = scale.Inner, scale.InnerCopies
 	}
 	if w.fileBytes > 0 { // the runs of a task would share files
 		rule.GroupPartitions = 1
@@ -188,7 +195,7 @@ func (sc *scaler) coalesce(stages []plan.Stage, s *plan.Stage, w work) (plan.Tas
 	}
 	if n.Exchange.Combine {
 		rule.Folding = scale.Folding
-		rule.Folding.Copies, rule.Folding.InputBytes = max(scale.Folding.Copies, upstream/scale.CopyBytes), upstream
+		rule.Folding.Copies, rule.Folding.InputBytes = max(copies, upstream/scale.CopyBytes), upstream
 		if !w.calls || w.fileBytes > 0 || small {
 			rule.Folding.KeyBytes = 0
 		}

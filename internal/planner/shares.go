@@ -46,8 +46,12 @@ func splitShares(rule *plan.TaskRule, splits []plan.Split) []plan.Share {
 // slicedShares cuts splits into about n slices of equal size.
 func slicedShares(n int, splits []plan.Split) []plan.Share {
 	shares, total := equalShares(int64(len(splits)), max(len(splits), 1)), plan.BytesOf(splits)
+	// The sum is rounded, not each number: a few slices more than the slots can take at once would make a stage take another task's time.
+	var bytes, before int64
 	for i := 0; total > 0 && i < len(splits); i++ {
-		shares[i].Cuts = cutsOf(&splits[i], (plan.Scaled(2*int64(n), splits[i].Bytes, total)+1)/2)
+		bytes = plan.AddCapped(bytes, splits[i].Bytes)
+		upTo := max((plan.Scaled(2*int64(n), bytes, total)+1)/2, before+1)
+		shares[i].Cuts, before = cutsOf(&splits[i], upTo-before), upTo
 	}
 	return shares
 }

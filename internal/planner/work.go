@@ -12,6 +12,7 @@ import (
 type work struct {
 	calls       bool  // they run functions of the job on the records of the root
 	stores      bool  // each run makes a file, or a partition that is kept
+	files       bool  // each run makes a file
 	directories bool  // they write a file for each directory, whatever the runs
 	checkpoints bool  // they write a checkpoint
 	fileBytes   int64 // the smallest size that the job wants for the files of a run; zero if it names none
@@ -31,11 +32,11 @@ func (sc *scaler) addWork(w work, s *plan.Stage, shownTasks map[int]bool) work {
 		case n.WritesFiles() && len(n.Sink.By) > 0:
 			w.directories = true
 		case n.WritesFiles():
-			if w.stores = true; n.Sink.FileBytes > 0 {
+			if w.stores, w.files = true, true; n.Sink.FileBytes > 0 {
 				w.fileBytes = min(cmp.Or(w.fileBytes, math.MaxInt64), n.Sink.FileBytes, sc.rules.MaxGroupBytes)
 			}
 		case n.Forwards() || n.Optional():
-			w.stores, w.checkpoints = true, w.checkpoints || n.Checkpoint != nil
+			w.stores, w.files, w.checkpoints = true, w.files || !n.Optional(), w.checkpoints || n.Checkpoint != nil
 		case n.Kind == plan.Exchange && slices.Contains(s.Outputs, id):
 			// A sort orders equal keys by their splits. The tasks that make items have none.
 			sortsItems := !root.Listed() && (n.Exchange.Thin || n.Exchange.Partitioning == plan.ByRange)

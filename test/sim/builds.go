@@ -17,6 +17,7 @@ func (w *world) newPlanner() *planning.Planner {
 	// The simulated inputs are small, and each partition costs time.
 	s := &p.Rules.Scale
 	s.Parts = plan.Grain{SingleBytes: 1 << w.rand.IntN(22), Count: 1 + w.rand.IntN(w.scale.partitions), MinBytes: 1 << w.rand.IntN(22), MaxBytes: 1 << 30}
+	s.Inner = s.Parts
 	s.MinTaskBytes, s.StripeBytes, s.TasksPerSlot, s.AssumedSlots = 1<<w.rand.IntN(22), 1<<w.rand.IntN(10), 1+w.rand.IntN(2), 4
 	p.Rules.PartitionBytes = 1 << (20 + w.rand.IntN(6))
 	return p

@@ -57,6 +57,9 @@ func Rules() planner.Rules {
 			// Twice as many parts as a large machine has cores, so that it does not wait for a few last ones. Smaller files cost their readers more
 			// than they gain. Larger inputs have enough parts for hundreds of workers.
 			Parts: plan.Grain{SingleBytes: 4 << 20, Count: 128, MinBytes: 2 << 20, MaxBytes: 16 << 20},
+			// Such runs cost less than files, so some megabytes are worth several tasks.
+			Inner:       plan.Grain{Count: 16, MinBytes: 256 << 10, MaxBytes: 2 << 20},
+			InnerCopies: 16,
 			// The work on so much takes a few times the fixed costs of a task.
 			MinTaskBytes: 256 << 10,
 			FileBytes:    16 << 10,
