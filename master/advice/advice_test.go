@@ -32,10 +32,13 @@ func TestScripts(t *testing.T) {
 			d.MaybeScanArgs(t, "concurrency", &concurrency)
 			text, live := expand(fmt.Sprintf(begin, op, concurrency) + d.Input)
 			d.MaybeScanArgs(t, "waits", &live.Job.Waits)
+			var parts, bytes int
+			d.MaybeScanArgs(t, "output", &parts, &bytes)
 			if d.Cmd == "cut" {
 				live = nil
 			} else if d.Cmd != "running" {
-				text += fmt.Sprintf(`{"event":"end","at":%.0f,"job":{"state":%q}}`+"\n", live.Job.Seconds*1e6, d.Cmd)
+				text += fmt.Sprintf(`{"event":"end","at":%.0f,"job":{"state":%q,"outputs":[{"path":"out","parts":%d,"bytes":%d}]}}`+"\n",
+					live.Job.Seconds*1e6, d.Cmd, parts, bytes)
 			}
 			var h History
 			if _, err := io.Copy(&h, iotest.OneByteReader(strings.NewReader(text))); err != nil {

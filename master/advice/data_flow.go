@@ -5,9 +5,9 @@ import (
 	"fletch/report"
 )
 
-// dataFlow finds data that need not have gone to the disk, or through a shuffle.
+// dataFlow finds data that need not have gone to the disk, through a shuffle, or into so many files.
 func (a *analysis) dataFlow() []*report.Advice {
-	list, taskTime := []*report.Advice{a.spilled()}, 0.0
+	list, taskTime := []*report.Advice{a.spilled(), a.smallFiles()}, 0.0
 	for _, f := range a.stages {
 		taskTime += f.sum.time
 	}
@@ -55,6 +55,21 @@ func (a *analysis) grouped(f *figures, taskTime float64) *report.Advice {
 		if group := a.operators[id]; group.Op == "GroupByKey" {
 			return say("fold", f.ID, 0, "%s sends %s records through the shuffle, and %s come out. If its function adds them up, counts them or keeps a few, "+
 				"use Reduce, Aggregate or Count, which fold most of them before the shuffle.", named(&group), units.Count(f.sum.rowsIn), units.Count(f.sum.rowsOut))
+		}
+	}
+	return nil
+}
+
+// smallFiles finds a small output with many parts. Each run of the last stage makes one, however little its operators leave of it.
+func (a *analysis) smallFiles() *report.Advice {
+	const manyParts, smallBytes = 32, 4 << 20
+	if a.job == nil {
+		return nil
+	}
+	for _, o := range a.job.Outputs {
+		if o.Parts >= manyParts && o.Bytes <= smallBytes {
+			return say("parts", report.WholeJob, 0, "The output %s has %s in %d files. For one file, write Repartition(records, 1): "+
+				"the operators before it keep their tasks. With sink.By, use fewer directories.", o.Path, units.Bytes(o.Bytes), o.Parts)
 		}
 	}
 	return nil
