@@ -180,7 +180,7 @@ func (s *Search) Finish(splits map[int][]plan.Split, volatile func(node int) str
 		switch why := volatile(n.ID); {
 		case stored.Seal != nil || stored.ID == s.newID(n):
 		case why == "":
-			stored.Note += ", so only the pieces that were finished, if any, are used"
+			stored.Note += ", so only the finished pieces that fit this run are used"
 		default: // Begin removes its pieces
 			stored.ID, stored.Note = s.newID(n), stored.Note+", and its pieces can't be used, because "+why
 			s.is.Checkpoints[n.Checkpoint.Name] = entry{stored.ID, s.is.Checkpoints[n.Checkpoint.Name].Fingerprint}
