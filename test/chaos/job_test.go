@@ -57,7 +57,7 @@ func (j *job) begin(ahead ...moment) {
 	for _, m := range ahead {
 		harness.Must(j.t, os.WriteFile(j.file(m), nil, 0o600))
 	}
-	j.id = j.Detach(j.t, "--partitions", partitions, j.plugin, "--moments", dir, "--output", j.output())
+	j.id = j.Detach(j.t, slices.Concat(j.submit, []string{"--moments", dir, "--output", j.output()})...)
 }
 
 // next waits until a task is at one of the moments ahead.

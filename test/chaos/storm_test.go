@@ -51,14 +51,16 @@ type field struct {
 	*harness.Cluster
 	client *client.Client
 	plugin string
-	dir    string // for outputs
-	quiet  string // the output that all jobs must have
+	submit []string // the arguments of submit, without the moments and the output
+	dir    string   // for outputs
+	quiet  string   // the output that all jobs must have
 }
 
 // newField starts a cluster whose workers share that much memory, with more variables for its processes.
 func newField(t *testing.T, memory string, environment ...string) *field {
 	t.Helper()
 	f := &field{plugin: fletch.Plugin(t, "testdata/jobs/storm"), dir: t.TempDir()}
+	f.submit = []string{"--partitions", partitions, f.plugin}
 	// There are slots for waiting tasks and for others.
 	f.Cluster = fletch.Cluster(t, harness.Size{Masters: 3, Workers: 4, Memory: memory, Slots: 4, Failpoints: true, Environment: environment})
 	var err error

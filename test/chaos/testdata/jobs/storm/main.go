@@ -30,8 +30,12 @@ func Job(args []string) (*engine.Job, error) {
 	output := flags.String("output", "", "directory for the lines")
 	moments := flags.String("moments", "", "directory of files STAGE-KEY: at that split, group or line the task waits until the file is gone")
 	log := flags.String("log", "", "add two checkpoints and a loop, and append the loop's input to this directory")
+	input := flags.String("divided", "", "run the job divided instead, with this input")
 	if err := flags.Parse(args); err != nil {
 		return nil, err
+	}
+	if *input != "" {
+		return divided(*input, *output, *moments), nil
 	}
 	job := engine.NewJob("storm")
 	var all engine.Dataset[int64]
