@@ -19,6 +19,8 @@ type Contestant struct {
 	Env     []string                     // NAME=value, in addition to this process's environment
 	// ReportsTime says that the program prints a line such as "took 0.25s", which counts instead of the time of its process.
 	ReportsTime bool
+	// Session, if not nil, does the work instead of Program. Of the other fields, only Name and Args apply.
+	Session *Session
 	// Servers are the processes that do the work if Program only asks them to. Then their memory is measured, with that
 	// of their descendants, instead of the program's.
 	Servers []int
@@ -121,6 +123,7 @@ func (r *rounds) run(ctx context.Context, round, i int) error {
 	usage, err := run(limited, process{
 		program: contestant.Program, args: contestant.Args(output), env: append([]string{"TMPDIR=" + temporary}, contestant.Env...),
 		servers: contestant.Servers, background: contestant.Background, metered: r.metered(round), reportsTime: contestant.ReportsTime,
+		session: contestant.Session,
 	})
 	if err != nil {
 		return err

@@ -19,7 +19,7 @@ import (
 // Usage is what one run of a program used.
 type Usage struct {
 	Wall      time.Duration
-	CPU       time.Duration // user and system, of the program and of the processes that it waited for; 0 if servers do the work
+	CPU       time.Duration // user and system, of the program and of the processes that it waited for; 0 if servers or a session do the work
 	PeakBytes int64         // the memory peak: see proc.Memory; 0 if a small program ended before it was measured
 }
 
@@ -31,18 +31,19 @@ type process struct {
 	servers     []int    // see Contestant
 	metered     bool     // memory is watched while it runs; otherwise only the kernel's peak of the program is known
 	background  func(context.Context) error
-	reportsTime bool // see Contestant
+	reportsTime bool     // see Contestant
+	session     *Session // if not nil, it gets the arguments, and no program starts
 }
 
 // run runs a program to its end. If ctx ends first, run kills the program and everything that it has started.
 func run(ctx context.Context, p process) (Usage, error) {
+	if p.session != nil {
+		return p.session.run(ctx, p.args)
+	}
 	var output bytes.Buffer
-	cmd := exec.CommandContext(ctx, p.program, p.args...)
-	cmd.Env = append(os.Environ(), p.env...)
+	cmd := command(ctx, p.program, p.args, p.env)
 	cmd.Stdout = &output
 	cmd.Stderr = &output
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	begin := time.Now()
 	if err := cmd.Start(); err != nil {
 		return Usage{}, err
@@ -78,6 +79,15 @@ func run(ctx context.Context, p process) (Usage, error) {
 		u.PeakBytes = max(peak, exact)
 	}
 	return u, nil
+}
+
+// command returns a command that is killed with everything that it has started when ctx ends.
+func command(ctx context.Context, program string, args, env []string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Env = append(os.Environ(), env...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	return cmd
 }
 
 var timeLine = regexp.MustCompile(`(?m)^took (\S+)$`)
