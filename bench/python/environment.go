@@ -1,5 +1,5 @@
-// Package python installs the Python packages that take part in the benchmarks: Polars and DataFusion, for which
-// run.py does the work, and the program tpchgen-cli.
+// Package python installs the Python packages that take part in the benchmarks: Polars, DataFusion, Spark and Daft, for
+// which run.py does the work, and the program tpchgen-cli.
 package python
 
 import (
@@ -19,10 +19,22 @@ import (
 //go:embed requirements.txt
 var requirements []byte
 
+//go:embed rivals.txt
+var rivalRequirements []byte
+
 // Install makes a Python environment with the required packages in a directory, and returns its interpreter. If the
 // directory has one with the same requirements, Install keeps it. Processes that install the same environment wait for
 // each other.
 func Install(ctx context.Context, dir string) (interpreter string, err error) {
+	return install(ctx, dir, requirements)
+}
+
+// InstallRivals is Install for an environment with Spark and Daft.
+func InstallRivals(ctx context.Context, dir string) (interpreter string, err error) {
+	return install(ctx, dir, rivalRequirements)
+}
+
+func install(ctx context.Context, dir string, requirements []byte) (interpreter string, err error) {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return "", err
 	}

@@ -1,4 +1,4 @@
-"""Does the work of a benchmark with Polars or DataFusion, or answers TPC-H from an S3 server with DuckDB:
+"""Does the work of a benchmark with Polars, DataFusion, Spark or Daft, or answers TPC-H from an S3 server with DuckDB:
 
     run.py --engine polars --work wordcount --input FILE --output PATH
     run.py --engine polars --work groupby --question N --input FILE --output PATH
@@ -9,13 +9,17 @@
 
 Each engine uses all cores, like Fletch. The output is a file or a directory. It is on the disk when the program ends.
 The program prints how long the work took, without starting Python and importing the engine.
+
+With --session as its only argument, it does the work for each line of its input, which has the arguments as a JSON array.
 """
 
 import argparse
 import importlib
+import json
 import os
 import pathlib
 import re
+import sys
 import time
 
 # The columns of package dbbench's tables.
@@ -32,7 +36,14 @@ BENCH = pathlib.Path(__file__).parents[1]
 
 
 def main():
-    flags = parse()
+    if sys.argv[1:] == ["--session"]:
+        for line in sys.stdin:
+            work(parse(json.loads(line)))
+    else:
+        work(parse(sys.argv[1:]))
+
+
+def work(flags):
     engine = importlib.import_module("with_" + flags.engine)
     began = time.perf_counter()
     match flags.work:
@@ -43,7 +54,7 @@ def main():
         case "join":
             engine.answer(question(f"join-{flags.question}"), {"x": (flags.input, X), "y": (flags.other, Y[flags.question])}, flags.output)
         case "tpch":
-            query = (BENCH / "tpch" / "queries" / f"{flags.query:02}.sql").read_text()
+            query = tpch_query(flags.query, flags.engine)
             words = re.findall(r"\w+", query)  # opening the other tables would cost time
             tables = {name: (f"{flags.input}/{name}.parquet", None) for name in TPCH_TABLES if name in words}
             engine.answer(query, tables, flags.output, in_order=True)
@@ -52,24 +63,30 @@ def main():
         case "columns":
             engine.copy_columns(flags.input, ["id1", "id3", "id4", "id6", "v1", "v3"], flags.output)
     sync(pathlib.Path(flags.output))
-    print(f"took {time.perf_counter() - began:.6f}s")
+    print(f"took {time.perf_counter() - began:.6f}s", flush=True)
 
 
-def parse():
+def parse(arguments):
     parser = argparse.ArgumentParser()
-    parser.add_argument("--engine", choices=["polars", "datafusion", "duckdb"], required=True)
+    parser.add_argument("--engine", choices=["polars", "datafusion", "duckdb", "spark", "daft"], required=True)
     parser.add_argument("--work", choices=["wordcount", "groupby", "join", "tpch", "sort", "columns"], required=True)
     parser.add_argument("--question", type=int, help="number of the group-by or join question")
     parser.add_argument("--query", type=int, help="number of the query of TPC-H")
     parser.add_argument("--input", required=True, help="file to read")
     parser.add_argument("--with", dest="other", help="file to join the input with")
     parser.add_argument("--output", required=True, help="path for the result")
-    return parser.parse_args()
+    return parser.parse_args(arguments)
 
 
 def question(name):
     """Returns a question of package dbbench in SQL. DuckDB answers the same ones."""
     return (BENCH / "dbbench" / "questions" / f"{name}.sql").read_text()
+
+
+def tpch_query(number, engine):
+    """Returns a query of package tpch, or the engine's own version if it can't run that one."""
+    own = BENCH / "python" / f"{engine}_queries" / f"{number:02}.sql"
+    return (own if own.exists() else BENCH / "tpch" / "queries" / own.name).read_text()
 
 
 def sync(output):

@@ -22,6 +22,8 @@ const (
 	duckdb     = "duckdb"
 	polars     = "polars"
 	datafusion = "datafusion"
+	spark      = "spark"
+	daft       = "daft"
 	gnuSort    = "sort"
 	fletch     = "fletch"
 	// withWords is the word count of the README, which splits lines with engine.Words.
@@ -76,13 +78,14 @@ var benchmarks = map[string]benchmark{
 	"headline":         {"the rows of the README: TPC-H, a word count, a sort, two group-bys and two joins", headline},
 	"wordcount":        {"word count of Zipf text", wordCount},
 	"terasort":         {"2 GB of lines sorted by 10-byte keys in little memory, against GNU sort, which compares whole lines", teraSort},
-	"sort":             {"1 GB sorted by whole lines in plenty of memory, against all peers", sortInMemory},
+	"sort":             {"1 GB sorted by whole lines in plenty of memory, against GNU sort, DuckDB, Polars and DataFusion", sortInMemory},
 	"checkpoint":       {"the sort of terasort with a checkpoint before it, against the same without", checkpointed},
 	"iterate":          {"20 rounds of a join and a sum in a loop against the same unrolled, also on a cluster; an empty round", iterate},
 	"linear":           {"sorting 0.5 to 8 GB in little memory; slow", linear},
 	"spill":            {"100 million rows grouped by 20 million keys in little memory and in 4 GiB; slow", spill},
 	"sweep":            {"each operator that holds data, by memory, number of keys, skew, key order, key width and size; slow", sweep},
 	"tpch":             {"the 22 queries of TPC-H at scale 1, from Parquet to CSV", tpchPeers},
+	"rivals":           {"word count, sort and TPC-H at scale 3 against Spark and Daft; needs Java; slow", rivals},
 	"tpch-large":       {"TPC-H at scale 10 in 512 MiB, against scale 1; slow", tpchLarge},
 	"tpch-cluster":     {"TPC-H at scale 1 on a local cluster against one process", tpchCluster},
 	"groupby":          {"db-benchmark's ten group-bys of 10 million rows, from CSV to CSV", fromCSV.groupBy},

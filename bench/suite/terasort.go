@@ -29,7 +29,7 @@ func teraSort(ctx context.Context, c Config) ([]report.Row, error) {
 	return rows, nil
 }
 
-// sortInMemory compares Fletch with all peers, with so much memory that nothing has to be spilled. All compare whole lines.
+// sortInMemory compares Fletch with GNU sort and the peers, with so much memory that nothing has to be spilled. All compare whole lines.
 func sortInMemory(ctx context.Context, c Config) ([]report.Row, error) {
 	c.MemoryBytes = largeMemory
 	file, bytes, err := lines(ctx, c, teraBytes/2)
@@ -37,8 +37,7 @@ func sortInMemory(ctx context.Context, c Config) ([]report.Row, error) {
 		return nil, err
 	}
 	entrants := append([]entrant{gnuSorter(c, file)}, peers(c, "sort", file)...)
-	own := entrant{name: fletch, module: c.Module, command: "./jobs/sortlines", args: inputOutput(file), env: withMemory(c.MemoryBytes)}
-	rows, err := compete(ctx, c, c.sorting(bytes), bytes, &contest.Same{}, append(entrants, own)...)
+	rows, err := compete(ctx, c, c.sorting(bytes), bytes, &contest.Same{}, append(entrants, lineSorter(c, file))...)
 	if err != nil {
 		return nil, err
 	}
@@ -118,6 +117,11 @@ func gnuSorter(c Config, file string) entrant {
 // teraSorter is the example that sorts lines by their first ten bytes, with the configured memory.
 func teraSorter(c Config, file string) entrant {
 	return entrant{name: fletch, module: c.Repository, command: "./examples/terasort", args: inputOutput(file), env: withMemory(c.MemoryBytes)}
+}
+
+// lineSorter is the job that sorts whole lines, with the configured memory.
+func lineSorter(c Config, file string) entrant {
+	return entrant{name: fletch, module: c.Module, command: "./jobs/sortlines", args: inputOutput(file), env: withMemory(c.MemoryBytes)}
 }
 
 // lines returns a file of lines to sort, and its size.
