@@ -54,6 +54,9 @@ var table = []file{
 		{"a commit of a job that has tasks to run", `if «j.NextAction != ActionCommit» {`, "false", "TestScripts/success"},
 		{"a published job that was not decided", `case «!j.Decided»:`, "false", "TestScripts/success"},
 	}},
+	{"engine/internal/operator/join/crew.go", []safeguard{
+		{"a table that lacks the part of a failed attempt", `«s.failed.Store(true)»`, skipped, "TestCrewBuildsTable"},
+	}},
 	{"engine/batch/frame/frame.go", []safeguard{
 		{"a damaged header", `if «crc32.Checksum(b[:20], castagnoli) != binary.LittleEndian.Uint32(b[20:])» {`, "false", "TestEveryFlippedBitIsFound"},
 		{"a damaged payload", `if «crc32.Checksum(payload, castagnoli) != h.crc» {`, "false",
@@ -287,6 +290,7 @@ var table = []file{
 	}},
 	{"internal/planner/reuse.go", []safeguard{
 		{"a checkpoint of other rules", `if «r.rulesID != ""» {`, "false", "master/planning.TestCheckpointNamesItsRules"},
+		{"pieces of other slices or runs", `if «s.Grain != ""» {`, "false", "TestPiecesOfSlices"},
 		{"a checkpoint of other stages", `«seal.Layout != r.Layout(c)»`, "false", "TestCheckpointMustFit"},
 		{"checkpoints of two results of a volatile stage", `«r.Used[other].Origin != seal.Origin»`, "false", "TestCheckpointsMustAgree"},
 		{"a checkpoint beside a new result of a volatile stage", `if «n.stages[i]» || `, "false", "TestCheckpointsMustAgree"},
