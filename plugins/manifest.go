@@ -48,6 +48,14 @@ func (m *Manifest) Append(dst []byte) ([]byte, error) {
 	return append(dst, manifestMagic...), nil
 }
 
+// verify compares the SHA-256 of a shared object with the one in its manifest.
+func (m *Manifest) verify(sha256 string) error {
+	if sha256 != m.SHA256 {
+		return fmt.Errorf("%w: the SHA-256 of its shared object is %s, but its manifest says %s", ErrDamaged, sha256, m.SHA256)
+	}
+	return nil
+}
+
 // errNoManifest means that the file does not end like a file from fletch build.
 var errNoManifest = errors.New("there is no manifest")
 

@@ -129,12 +129,6 @@ func (p *Packed) HasProgram() bool { return p.sum != "" }
 // ProgramSum returns the SHA-256 that the program should have.
 func (p *Packed) ProgramSum() string { return p.sum }
 
-// PluginSum computes the SHA-256 of the plugin.
-func (p *Packed) PluginSum() (string, error) {
-	sum, _, err := sums(p.file, p.plugin, p.plugin)
-	return sum, err
-}
-
 // Plugin writes the plugin to a new file.
 func (p *Packed) Plugin(path string) error {
 	return create(path, 0o644, func(f *os.File) error {

@@ -117,8 +117,8 @@ func inspect(f io.ReaderAt, info os.FileInfo, wantSHA256 string, this *Build, so
 			return nil, fmt.Errorf("read the plugin: %w", err)
 		case wantSHA256 != "" && fileSHA256 != wantSHA256:
 			return nil, fmt.Errorf("%w: its SHA-256 is %s, want %s", ErrDamaged, fileSHA256, wantSHA256)
-		case notRead == nil && sharedSHA256 != m.SHA256:
-			damaged = fmt.Errorf("%w: the SHA-256 of its shared object is %s, but its manifest says %s", ErrDamaged, sharedSHA256, m.SHA256)
+		case notRead == nil:
+			damaged = m.verify(sharedSHA256)
 		}
 	}
 	header, err := readHeader(f, size)
@@ -162,6 +162,29 @@ func Sum(path string) (sum string, size int64, err error) {
 	h := sha256.New()
 	size, err = io.Copy(h, f)
 	return hex.EncodeToString(h.Sum(nil)), size, err
+}
+
+// VerifiedSum returns the SHA-256 of the plugin in a file, without the program that may follow it. The error is ErrDamaged if the
+// plugin does not match its manifest. After it, Fits is as good as Preflight.
+func VerifiedSum(path string) (string, error) {
+	p, err := OpenPacked(path)
+	if err != nil {
+		return "", err
+	}
+	defer p.Close()
+	shared := p.plugin
+	m, notRead := readManifest(p.file, p.plugin) // Fits reports the error, unless the file's own program knows a later format
+	if notRead == nil {
+		shared = m.Size
+	}
+	sharedSum, sum, err := sums(p.file, shared, p.plugin)
+	if err == nil && notRead == nil {
+		err = m.verify(sharedSum)
+	}
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
+	}
+	return sum, nil
 }
 
 // sums returns the SHA-256 of the first bytes of a file, and that of the whole file.

@@ -336,6 +336,29 @@ func TestSum(t *testing.T) {
 	}
 }
 
+// TestVerifiedSum returns the same sum with and without a program at the end, and none for a damaged plugin.
+func TestVerifiedSum(t *testing.T) {
+	plugin, _, _ := fitting(t)
+	alone := write(t, plugin)
+	var packed bytes.Buffer
+	want, _, err := Sum(alone)
+	if err := errors.Join(err, Pack(&packed, alone, write(t, []byte("a program")))); err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range [][]byte{plugin, packed.Bytes()} {
+		if sum, err := VerifiedSum(write(t, text)); err != nil || sum != want {
+			t.Errorf("%d bytes: %s, %v, want %s", len(text), sum, err, want)
+		}
+		text[100] ^= 1
+		if _, err := VerifiedSum(write(t, text)); !errors.Is(err, ErrDamaged) {
+			t.Errorf("%d bytes with a flipped bit: %v", len(text), err)
+		}
+	}
+	if _, err := VerifiedSum(write(t, []byte("a plugin of a later format"))); err != nil {
+		t.Errorf("its own program may be able to open it: %v", err)
+	}
+}
+
 // Functions in assembly are part of a package like those in Go.
 func TestHashCoversAssembly(t *testing.T) {
 	hash := func(assembly string) string {

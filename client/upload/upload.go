@@ -43,6 +43,8 @@ func (e *DescribeError) Unwrap() error { return e.Err }
 type Known struct {
 	// Final says that the plugin's file has no program at its end, and that its bytes will never change.
 	Final bool
+	// PluginSum is like plugins.VerifiedSum. It is not needed if Final is set.
+	PluginSum func(path string) (string, error)
 	// ProgramSum returns the SHA-256 of the program. It runs while the job is described.
 	ProgramSum func() (string, error)
 }
@@ -51,9 +53,10 @@ type Known struct {
 // is described again with that time, and submit is called once more.
 func Submit(ctx context.Context, cluster Cluster, config describe.Config, known Known, submit func(Job) error) (err error) {
 	if !known.Final {
-		if submit, err = ifUnchanged(config.Path, submit); err != nil {
+		if config.Verified, err = plugins.FileVersion(config.Path); err != nil { // send verifies it before the job is described
 			return err
 		}
+		submit = ifUnchanged(config.Path, config.Verified, submit)
 	}
 	job, err := send(ctx, cluster, config, known)
 	if err != nil {
@@ -76,19 +79,23 @@ func Submit(ctx context.Context, cluster Cluster, config describe.Config, known 
 	return err
 }
 
-// ifUnchanged returns a submit that fails if the plugin's file has changed since this call. So the plugin that is described is the one that is sent.
-func ifUnchanged(path string, submit func(Job) error) (func(Job) error, error) {
-	before, err := plugins.FileVersion(path)
+// ifUnchanged returns a submit that fails if the plugin's file has another version. So the plugin that is described is the one that is sent.
+func ifUnchanged(path, version string, submit func(Job) error) func(Job) error {
 	return func(job Job) error {
-		if now, err := plugins.FileVersion(path); err != nil || now != before {
+		if now, err := plugins.FileVersion(path); err != nil || now != version {
 			return fmt.Errorf("%s changed while it was being read: try again when it is complete", path)
 		}
 		return submit(job)
-	}, err
+	}
 }
 
 // send uploads the files while the job is described. If describing fails, the cluster removes them after a while.
 func send(ctx context.Context, cluster Cluster, config describe.Config, known Known) (job Job, err error) {
+	if !known.Final {
+		if job.Plugin, err = known.PluginSum(config.Path); err != nil {
+			return Job{}, err
+		}
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var sending errgroup.Group
@@ -100,8 +107,7 @@ func send(ctx context.Context, cluster Cluster, config describe.Config, known Kn
 	})
 	sending.Go(func() (err error) {
 		if !known.Final {
-			job.Plugin, err = sendCopy(ctx, cluster, config.Path)
-			return err
+			return sendCopy(ctx, cluster, config.Path, job.Plugin)
 		}
 		if job.Plugin, _, err = plugins.Sum(config.Path); err != nil {
 			return err
@@ -119,27 +125,24 @@ func send(ctx context.Context, cluster Cluster, config describe.Config, known Kn
 	return job, err
 }
 
-// sendCopy gives the cluster a copy of the plugin in a file, unless the cluster has it. It returns the plugin's SHA-256.
-func sendCopy(ctx context.Context, cluster Cluster, file string) (sum string, err error) {
+// sendCopy gives the cluster a copy of the plugin in a file, unless the cluster has it.
+func sendCopy(ctx context.Context, cluster Cluster, file, sha256 string) (err error) {
+	if has, err := cluster.HasPlugin(ctx, sha256); has || err != nil {
+		return err
+	}
 	packed, err := plugins.OpenPacked(file)
 	if err != nil {
-		return "", err
+		return err
 	}
 	defer packed.Close()
-	if sum, err = packed.PluginSum(); err != nil {
-		return "", fmt.Errorf("read %s: %w", file, err)
-	}
-	if has, err := cluster.HasPlugin(ctx, sum); has || err != nil {
-		return sum, err
-	}
 	dir, err := os.MkdirTemp("", "fletch-job-")
 	if err != nil {
-		return "", fmt.Errorf("%w: set TMPDIR to a writable directory", err)
+		return fmt.Errorf("%w: set TMPDIR to a writable directory", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	path := filepath.Join(dir, "job.so")
 	if err := packed.Plugin(path); err != nil {
-		return "", fmt.Errorf("unpack %s: %w", file, err)
+		return fmt.Errorf("unpack %s: %w", file, err)
 	}
-	return sum, cluster.GivePlugin(ctx, path, sum)
+	return cluster.GivePlugin(ctx, path, sha256)
 }

@@ -91,7 +91,7 @@ func (s *store) GivePlugin(_ context.Context, path, sum string) error {
 	return err
 }
 
-// TestPackedFile copies the plugin out of its file only if the cluster lacks it, and submits no file that is replaced meanwhile.
+// TestPackedFile copies the plugin out of its file only if the cluster lacks it, and submits no file that is damaged or is replaced meanwhile.
 func TestPackedFile(t *testing.T) {
 	dir, temp := t.TempDir(), t.TempDir()
 	t.Setenv("TMPDIR", temp)
@@ -106,8 +106,9 @@ func TestPackedFile(t *testing.T) {
 	}
 	build()
 	cluster, submitted := &store{plugins: map[string]string{}, asked: func() {}}, 0
+	known := Known{ProgramSum: anySum, PluginSum: func(string) (string, error) { return fmt.Sprintf("%x", sha256.Sum256([]byte("a plugin"))), nil }}
 	submit := func() error {
-		return Submit(t.Context(), cluster, describe.Config{Executable: "/proc/self/exe", Path: file}, Known{ProgramSum: anySum}, func(job Job) error {
+		return Submit(t.Context(), cluster, describe.Config{Executable: "/proc/self/exe", Path: file}, known, func(job Job) error {
 			if submitted++; job.Plugin != fmt.Sprintf("%x", sha256.Sum256([]byte("a plugin"))) || cluster.plugins[job.Plugin] != "a plugin" {
 				t.Errorf("the job names plugin %s, and the cluster has %q", job.Plugin, cluster.plugins)
 			}
@@ -120,6 +121,10 @@ func TestPackedFile(t *testing.T) {
 	cluster.asked = build
 	if err := submit(); err == nil || !strings.Contains(err.Error(), "changed while") || submitted != 2 {
 		t.Errorf("%d submissions: %v", submitted, err)
+	}
+	known.PluginSum = func(string) (string, error) { return "", plugins.ErrDamaged }
+	if err := submit(); !errors.Is(err, plugins.ErrDamaged) || submitted != 2 {
+		t.Errorf("%d submissions with a damaged plugin: %v", submitted, err)
 	}
 	if left, err := os.ReadDir(temp); err != nil || len(left) > 0 {
 		t.Errorf("%v are left: %v", left, err)

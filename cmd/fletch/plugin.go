@@ -56,7 +56,7 @@ func programSum(job *build.Job) (sum string, err error) {
 	case job.ProgramSum != "":
 		return job.ProgramSum, nil
 	case job.Program == plugins.ThisFile:
-		return userdir.ThisSum()
+		return userdir.ProgramSum(job.Program)
 	}
 	sum, _, err = plugins.Sum(job.Program)
 	return sum, err

@@ -106,7 +106,7 @@ func (s *submitSettings) submit(ctx context.Context, c *cli.Context, cluster *cl
 	job, release, err := builtJob(ctx, c)
 	if err == nil {
 		files := describe.Config{Executable: job.Program, Path: job.Plugin, Args: out.Args, Env: env.process(), Mask: mask.New(env.secrets), Stderr: c.App.ErrWriter}
-		known := upload.Known{Final: job.Final, ProgramSum: func() (string, error) { return programSum(job) }}
+		known := upload.Known{Final: job.Final, PluginSum: userdir.PluginSum, ProgramSum: func() (string, error) { return programSum(job) }}
 		err = upload.Submit(ctx, cluster, files, known, func(job upload.Job) error {
 			id = report.NewID(job.Graph.Job)
 			out.ID, out.Graph, out.Plugin, out.Program, out.Protocol = id, job.Graph, job.Plugin, job.Program, job.Protocol
@@ -116,8 +116,8 @@ func (s *submitSettings) submit(ctx context.Context, c *cli.Context, cluster *cl
 			}
 			return err
 		})
-		if err != nil && id == "" { // the cluster may have refused the program because its cached sum is wrong
-			userdir.ForgetThisSum()
+		if err != nil && id == "" { // the cluster may have refused a file because its cached sum is wrong
+			userdir.ForgetSums()
 		}
 	}
 	const check = "%w\n\nfletch job status %s  shows whether the cluster has the job"

@@ -112,6 +112,9 @@ func parseGraph(message []byte) (*plan.Graph, error) {
 // Loader checks and opens a plugin, and returns its function Job.
 type Loader func(path, sha256 string, args []string) (func(args []string) (*engine.Job, error), error)
 
+// Verified returns the parent's Config.Verified to the child.
+func Verified() string { return os.Getenv(verifiedEnv) }
+
 // Answer is the child's side of Job. It calls the plugin's function Job and writes the result to w.
 func Answer(w io.Writer, load Loader, path, sha256 string, args []string) error {
 	if err := limitData(); err != nil {

@@ -35,6 +35,8 @@ type Config struct {
 	Path string
 	// SHA256 is the expected digest of the file, in hexadecimal digits. Default: any.
 	SHA256 string
+	// Verified is the plugins.FileVersion of the file, if the caller has verified its checksum. The child does not hash that version again.
+	Verified string
 	// Args are the job's own arguments.
 	Args []string
 	// Submitted is the time of the job's submission, as in plan.Graph. Default: now.
@@ -105,6 +107,9 @@ type describer struct {
 // submittedEnv names the variable that passes Config.Submitted. Programs before version 1.8 would refuse a flag.
 const submittedEnv = "_FLETCH_SUBMITTED"
 
+// verifiedEnv likewise passes Config.Verified.
+const verifiedEnv = "_FLETCH_VERIFIED"
+
 // answerFD is the descriptor on which the child answers: the first one of ExtraFiles.
 const answerFD = 3
 
@@ -119,7 +124,7 @@ func startDescriber(config Config) (*describer, error) {
 		mask: config.Mask, answer: make(chan []byte, 1), ended: make(chan error, 1),
 	}
 	d.cmd.Args[0], d.cmd.Env = "fletch", append(credentials.Inherited(os.Environ(), config.Env), config.Env...)
-	d.cmd.Env = append(d.cmd.Env, submittedEnv+"="+strconv.FormatInt(config.Submitted, 10))
+	d.cmd.Env = append(d.cmd.Env, submittedEnv+"="+strconv.FormatInt(config.Submitted, 10), verifiedEnv+"="+config.Verified)
 	printed := &truncatingWriter{w: config.Mask.Writer(config.Stderr), left: printedBytes}
 	d.cmd.Stdout, d.cmd.Stderr = printed, printed
 	d.cmd.ExtraFiles = []*os.File{w}

@@ -97,11 +97,12 @@ var jobs = map[string]func(args []string) (*engine.Job, error){
 	"credentials": func([]string) (*engine.Job, error) {
 		return nil, fmt.Errorf("key %q, token %q", os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SESSION_TOKEN"))
 	},
-	"panics":  func([]string) (*engine.Job, error) { panic("out of luck") },
-	"goexit":  func([]string) (*engine.Job, error) { new(testing.T).FailNow(); return nil, nil },
-	"nothing": func([]string) (*engine.Job, error) { return nil, nil },
-	"exits":   func([]string) (*engine.Job, error) { os.Exit(3); return nil, nil },
-	"leaves":  func([]string) (*engine.Job, error) { os.Exit(0); return nil, nil },
+	"verified": func([]string) (*engine.Job, error) { return nil, fmt.Errorf("verified %q", Verified()) },
+	"panics":   func([]string) (*engine.Job, error) { panic("out of luck") },
+	"goexit":   func([]string) (*engine.Job, error) { new(testing.T).FailNow(); return nil, nil },
+	"nothing":  func([]string) (*engine.Job, error) { return nil, nil },
+	"exits":    func([]string) (*engine.Job, error) { os.Exit(3); return nil, nil },
+	"leaves":   func([]string) (*engine.Job, error) { os.Exit(0); return nil, nil },
 	"crashes": func([]string) (*engine.Job, error) {
 		go func() { panic("apart") }()
 		select {}
@@ -351,6 +352,16 @@ func eventually(is func() bool) bool {
 func TestDescribeNobody(t *testing.T) {
 	if _, err := Job(t.Context(), Config{Executable: "/nonexistent", Path: "x"}); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the error is %v", err)
+	}
+}
+
+// TestVerified gives the child the version that its parent has verified, and never one from the job's variables.
+func TestVerified(t *testing.T) {
+	for _, version := range []string{"one", ""} {
+		_, err := Job(t.Context(), Config{Path: "verified", Verified: version, Env: []string{verifiedEnv + "=another"}, Timeout: testTimeout})
+		if want := fmt.Sprintf("verified %q", version); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %s", err, want)
+		}
 	}
 }
 

@@ -41,11 +41,20 @@ func Main(ctx context.Context, args []string) error {
 
 // load checks and opens a plugin. Errors have class fault.Permanent, because another try would use the same file.
 func load(path, sha256 string, args []string) (func(args []string) (*engine.Job, error), error) {
-	if _, err := plugins.Preflight(path, sha256); err != nil {
+	if err := check(path, sha256); err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
 	declare, err := open.Open(path, args)
 	return declare, fault.WithClass(fault.Permanent, err)
+}
+
+// check is plugins.Preflight, but does not hash a file that the parent process has verified.
+func check(path, sha256 string) error {
+	if version, err := plugins.FileVersion(path); err == nil && version == describe.Verified() {
+		return plugins.Fits(path)
+	}
+	_, err := plugins.Preflight(path, sha256)
+	return err
 }
 
 // pluginJob is a plugin with the job's arguments. Its form on a command line is [--sha256 DIGEST] FILE -- ARGUMENTS.

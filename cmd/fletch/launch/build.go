@@ -77,7 +77,7 @@ func open(file string) (p program, err error) {
 // release removes the files that Unpack has made, and must also be called after an error.
 func Unpack(file string) (job *build.Job, release func() error, err error) {
 	release = func() error { return nil }
-	unfit := plugins.Fits(file) // the process that opens the plugin verifies its checksum
+	unfit := plugins.Fits(file) // its checksum is verified before it is opened
 	mismatch, _ := errors.AsType[*plugins.Mismatch](unfit)
 	if unfit != nil && mismatch == nil && !errors.Is(unfit, plugins.ErrNoCgo) || mismatch != nil && mismatch.OtherMachine {
 		return nil, release, unfit

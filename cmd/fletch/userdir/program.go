@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"fletch/plugins"
 )
 
 // programTTL is how long a program is kept after its last use.
@@ -23,7 +21,7 @@ func Program(sum string, write func(path string) error) (path string, err error)
 	}
 	dir, now := filepath.Join(cache, "programs"), time.Now()
 	path = filepath.Join(dir, sum)
-	if os.Chtimes(path, now, now) == nil && intact(path, sum) {
+	if touch(path, now) == nil && intact(path, sum) {
 		return path, nil
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -42,12 +40,20 @@ func Program(sum string, write func(path string) error) (path string, err error)
 	return path, os.Rename(temp, path)
 }
 
+// touch records a use of a program. It skips most uses, because a new time makes the cached sum obsolete.
+func touch(path string, now time.Time) error {
+	if info, err := os.Stat(path); err != nil || now.Sub(info.ModTime()) < sumTTL {
+		return err
+	}
+	return os.Chtimes(path, now, now)
+}
+
 // intact reports whether a file is executable and has the given SHA-256.
 func intact(path, sum string) bool {
 	if unix.Access(path, unix.X_OK) != nil {
 		return false
 	}
-	found, _, err := plugins.Sum(path)
+	found, err := ProgramSum(path)
 	return err == nil && found == sum
 }
 

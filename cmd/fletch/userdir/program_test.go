@@ -9,6 +9,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"fletch/plugins"
 )
 
 // programs gives a test an empty cache. get returns the path of the program that consists of a text, and whether it had to be written.
@@ -45,6 +47,17 @@ func TestProgramIsWrittenUnlessIntact(t *testing.T) {
 		if _, written := get("a program"); written == (what == "intact") {
 			t.Errorf("%s: written again: %t", what, written)
 		}
+	}
+}
+
+// TestProgramKeepsItsVersion checks that using a program does not make its cached sum obsolete.
+func TestProgramKeepsItsVersion(t *testing.T) {
+	get := programs(t)
+	path, _ := get("a program")
+	before, errBefore := plugins.FileVersion(path)
+	get("a program")
+	if after, err := plugins.FileVersion(path); errors.Join(errBefore, err) != nil || after != before {
+		t.Errorf("version %s became %s: %v", before, after, errors.Join(errBefore, err))
 	}
 }
 

@@ -4,48 +4,63 @@ import (
 	"crypto/sha256"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"fletch/plugins"
 )
 
-// ThisSum returns the SHA-256 of this program. It keeps the result in the cache, because hashing the program takes longer than a small job.
-func ThisSum() (string, error) { return cachedSum(plugins.ThisFile, os.Geteuid()) }
+// The cache keeps the SHA-256 of programs and plugins, because hashing one takes longer than a small job.
 
-// ForgetThisSum makes the next ThisSum hash the program again.
-func ForgetThisSum() { forgetSum(plugins.ThisFile) }
+// sumTTL is how long a cached sum is trusted. A crash or a disk can damage a file without changing its version.
+const sumTTL = time.Hour
 
-// cachedSum returns the SHA-256 of a file that nothing writes meanwhile. The kernel ensures that for a running program.
+// ProgramSum returns the SHA-256 of a program.
+func ProgramSum(path string) (string, error) {
+	return cachedSum(path, os.Geteuid(), func(path string) (string, error) {
+		sum, _, err := plugins.Sum(path)
+		return sum, err
+	})
+}
+
+// PluginSum is plugins.VerifiedSum with the cache.
+func PluginSum(path string) (string, error) {
+	return cachedSum(path, os.Geteuid(), plugins.VerifiedSum)
+}
+
+// ForgetSums empties the cache of sums.
+func ForgetSums() {
+	if dir, err := sumDir(); err == nil {
+		_ = os.RemoveAll(dir) //nolint:errcheck // the entries expire anyway
+	}
+}
+
+// cachedSum calls hash, unless it has the result for this version of the file.
 // It trusts only entries of the given user, because the sum decides which program a cluster runs.
-func cachedSum(path string, user int) (string, error) {
-	entry, noCache := sumEntry(path)
-	var link syscall.Stat_t
-	if noCache == nil && syscall.Lstat(entry, &link) == nil && int(link.Uid) == user {
+func cachedSum(path string, user int, hash func(path string) (string, error)) (string, error) {
+	dir, noCache := sumDir()
+	version, err := plugins.FileVersion(path)
+	if noCache != nil || err != nil {
+		return hash(path)
+	}
+	entry, expired := filepath.Join(dir, version), time.Now().Add(-sumTTL)
+	var link unix.Stat_t
+	if unix.Lstat(entry, &link) == nil && int(link.Uid) == user && link.Mtim.Nano() >= expired.UnixNano() {
 		if sum, err := os.Readlink(entry); err == nil && len(sum) == 2*sha256.Size {
 			return sum, nil
 		}
 	}
-	sum, _, err := plugins.Sum(path)
-	if dir := filepath.Dir(entry); err == nil && noCache == nil && os.MkdirAll(dir, 0o755) == nil {
-		removeUnused(dir, time.Now().Add(-programTTL))
+	sum, err := hash(path) // if the file changes meanwhile, it will never have this version again
+	if err == nil && os.MkdirAll(dir, 0o755) == nil {
+		removeUnused(dir, expired)
 		_ = os.Symlink(sum, entry) //nolint:errcheck // the next call hashes the file again; unlike a file, a link is never incomplete
 	}
 	return sum, err
 }
 
-func forgetSum(path string) {
-	if entry, err := sumEntry(path); err == nil {
-		_ = os.Remove(entry) //nolint:errcheck // there may be none
-	}
-}
-
-// sumEntry returns the path of the link that holds a file's sum.
-func sumEntry(path string) (string, error) {
-	version, err := plugins.FileVersion(path)
-	if err != nil {
-		return "", err
-	}
+// sumDir returns the directory of the sums. Each is the target of a link that is named after its file's version.
+func sumDir() (string, error) {
 	cache, err := Cache()
-	return filepath.Join(cache, "sums", version), err
+	return filepath.Join(cache, "sums"), err
 }

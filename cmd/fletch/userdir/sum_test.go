@@ -9,10 +9,12 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // TestCachedSum takes the sum from the cache until the file is replaced, even by one of the same size and time. It ignores an entry
-// that was forgotten, or that another user has made.
+// that was forgotten or has expired, or that another user has made.
 func TestCachedSum(t *testing.T) {
 	cache, path := t.TempDir(), filepath.Join(t.TempDir(), "program")
 	install := func(text string) (sum string) {
@@ -23,10 +25,14 @@ func TestCachedSum(t *testing.T) {
 		}
 		return fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
 	}
+	hash := func(path string) (string, error) {
+		text, err := os.ReadFile(path)
+		return fmt.Sprintf("%x", sha256.Sum256(text)), err
+	}
 	user := os.Geteuid()
 	check := func(want string) {
 		t.Helper()
-		if sum, err := cachedSum(path, user); err != nil || sum != want {
+		if sum, err := cachedSum(path, user, hash); err != nil || sum != want {
 			t.Errorf("%s, %v, want %s", sum, err, want)
 		}
 	}
@@ -46,7 +52,13 @@ func TestCachedSum(t *testing.T) {
 		check(marked)
 	}
 	mark()
-	forgetSum(path)
+	ForgetSums()
+	check(one)
+	mark()
+	old := unix.NsecToTimeval(time.Now().Add(-2 * sumTTL).UnixNano())
+	if err := unix.Lutimes(entries[0], []unix.Timeval{old, old}); err != nil {
+		t.Fatal(err)
+	}
 	check(one)
 	mark()
 	user++ // the entry belongs to someone else
