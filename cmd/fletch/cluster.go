@@ -32,6 +32,7 @@ type clusterSettings struct {
 	masters, workers int
 	memory           int64
 	slots            int
+	parallelism      int
 }
 
 func (s *clusterSettings) section() config.Section {
@@ -41,6 +42,8 @@ func (s *clusterSettings) section() config.Section {
 		{Name: "workers", Usage: "start `N` workers (default: the previous number; at first 4)", Value: config.Count(&s.workers, 1, 256)},
 		{Name: "memory", Usage: "let all workers together use `SIZE` (default: the previous value; at first half of the memory)", Value: config.Size(&s.memory, machine.LeastMemory, 1<<60)},
 		{Name: "slots", Usage: "run up to `N` attempts on a worker (default: the previous value; at first 2 for each core of the worker's share, or 1 if workers share cores)", Value: config.Count(&s.slots, 1, 1<<14)},
+		// Only a flag, because FLETCH_PARALLELISM may be set for jobs that run in one process.
+		{Name: "parallelism", Usage: "let a job use `N` cores at a time on a worker (default: the previous value; at first an equal share of the cores)", Value: config.Count(&s.parallelism, 1, 4096), FlagOnly: true},
 	}}
 }
 
@@ -81,7 +84,7 @@ accept connections only from this machine.`,
 			ctx, stop := interruptible(c)
 			defer stop()
 			r, err := cluster.Up(ctx, cluster.Config{
-				Dir: s.dir, Masters: s.masters, Workers: s.workers, MemoryBytes: s.memory, Cores: runtime.GOMAXPROCS(0), Slots: s.slots,
+				Dir: s.dir, Masters: s.masters, Workers: s.workers, MemoryBytes: s.memory, Cores: runtime.GOMAXPROCS(0), Slots: s.slots, Parallelism: s.parallelism,
 				Program: program, Wait: upTimeout,
 			})
 			if usage, ok := errors.AsType[*cluster.UsageError](err); ok {

@@ -316,6 +316,25 @@ func TestPlan(t *testing.T) {
 	}
 }
 
+// TestParallelism gives workers more than their share of the cores, also at the next up, and leaves them their default slots.
+func TestParallelism(t *testing.T) {
+	var s *state
+	for _, up := range []struct {
+		parallelism int
+		want        string
+	}{{0, "--parallelism 1 "}, {4, "--parallelism 4 "}, {0, "--parallelism 4 "}} {
+		config := Config{Cores: 2, Parallelism: up.parallelism}
+		var err error
+		if s, err = plan(s, config); err != nil {
+			t.Fatal(err)
+		}
+		args := strings.Join(s.workerArgs(config, s.Workers[0], 4), " ") + " "
+		if !strings.Contains(args, up.want) || strings.Contains(args, "--slots") != (s.Parallelism == 0) {
+			t.Errorf("%+v: %s", up, args)
+		}
+	}
+}
+
 func TestDownWithoutCluster(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "none")
 	e, err := Down(t.Context(), dir, true)

@@ -27,6 +27,7 @@ type state struct {
 	Workers     []*Process `json:"workers"`
 	MemoryBytes int64      `json:"memory_bytes,omitempty"` // of all workers together; zero: half of the machine's
 	Slots       int        `json:"slots,omitempty"`        // of each worker; zero: the worker's default
+	Parallelism int        `json:"parallelism,omitempty"`  // of each worker; zero: its share of the cores
 }
 
 // stateFormat is the version of the layout above.

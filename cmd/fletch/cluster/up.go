@@ -32,6 +32,7 @@ type Config struct {
 	MemoryBytes int64 // of all workers together; zero: as at the last Up, or half of the machine's
 	Cores       int   // of all workers together
 	Slots       int   // of each worker; zero: as at the last Up, or the worker's default
+	Parallelism int   // of each worker; zero: as at the last Up, or its share of Cores
 	Program     string
 	Wait        time.Duration // how long the cluster may take to become ready
 }
@@ -110,6 +111,7 @@ func plan(s *state, config Config) (*state, error) {
 			"or create a new cluster after fletch cluster down --delete", config.Dir, len(s.Masters))}
 	}
 	s.MemoryBytes, s.Slots = cmp.Or(config.MemoryBytes, s.MemoryBytes), cmp.Or(config.Slots, s.Slots)
+	s.Parallelism = cmp.Or(config.Parallelism, s.Parallelism)
 	if least := machine.LeastMemory * int64(workers); s.MemoryBytes > 0 && s.MemoryBytes < least {
 		return nil, &UsageError{fmt.Sprintf("%d MiB of memory are not enough for %d workers: give them at least %d MiB, which is %d MiB each, or start fewer --workers",
 			s.MemoryBytes>>20, workers, least>>20, machine.LeastMemory>>20)}
@@ -249,14 +251,14 @@ func (s *state) workerArgs(config Config, w *Process, workers int) []string {
 		"worker", "--id", w.ID, "--listen", w.Address, "--advertise", w.Address, "--dir", filepath.Join(config.Dir, w.ID),
 		"--cluster", s.Cluster, "--master", strings.Join(s.addresses(), ","),
 		"--hide", s.hidden(config), "--memory", strconv.FormatInt(s.share(workers), 10),
-		"--parallelism", strconv.Itoa(max(1, config.Cores/workers)),
+		"--parallelism", strconv.Itoa(cmp.Or(s.Parallelism, config.Cores/workers, 1)),
 	}
 	// Landlock would keep jobs from creating outputs beside the cluster's directory or above it, such as in the user's home.
 	if os.Getenv("FLETCH_SANDBOX") == "" {
 		args = append(args, "--sandbox", "namespaces")
 	}
 	slots := s.Slots
-	if slots == 0 && workers > config.Cores {
+	if slots == 0 && s.Parallelism == 0 && workers > config.Cores {
 		slots = 1 // a worker's default is for a whole core, and the tables of more attempts would compete for the caches
 	}
 	if slots > 0 {
