@@ -22,8 +22,8 @@ type killReason struct {
 const respawnAfter = time.Second
 
 // spareDelay is how long after an executor has got its job the next spare starts, unless the job ends first. Starting a process takes as much
-// CPU time as all the tasks of a small job.
-const spareDelay = 250 * time.Millisecond
+// CPU time as all the tasks of a small job, and the workers of a local cluster would all do so at once, on the same cores.
+const spareDelay = 5 * time.Second
 
 // keepSpare starts a spare executor if there is none.
 func (a *agent) keepSpare() {
