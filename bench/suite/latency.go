@@ -88,18 +88,24 @@ func (l *localCluster) emptyJob(version int) string {
 	return filepath.Join(l.dir, fmt.Sprintf("nothing-%d.so", version))
 }
 
-// buildEmptyJob builds one version of the job that does nothing, in a directory within the repository's module.
-func (l *localCluster) buildEmptyJob(ctx context.Context, c Config, version int) (plugin string, err error) {
-	dir, err := os.MkdirTemp(c.Repository, "nothing-")
+// buildSource builds a job's source in a directory within the repository's module, so that fletch itself opens the plugin.
+func (l *localCluster) buildSource(ctx context.Context, c Config, source []byte, file string) (err error) {
+	dir, err := os.MkdirTemp(c.Repository, "job-")
 	if err != nil {
-		return "", err
+		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	if err := os.WriteFile(filepath.Join(dir, "main.go"), fmt.Appendf(nil, twoStageJob, version), 0o666); err != nil {
-		return "", err
+	if err := os.WriteFile(filepath.Join(dir, "main.go"), source, 0o666); err != nil {
+		return err
 	}
+	_, err = l.run(ctx, "build", dir, "-o", file)
+	return err
+}
+
+// buildEmptyJob builds one version of the job that does nothing.
+func (l *localCluster) buildEmptyJob(ctx context.Context, c Config, version int) (plugin string, err error) {
 	file := l.emptyJob(version)
-	if _, err := l.run(ctx, "build", dir, "-o", file); err != nil {
+	if err := l.buildSource(ctx, c, fmt.Appendf(nil, twoStageJob, version), file); err != nil {
 		return "", err
 	}
 	packed, err := plugins.OpenPacked(file)

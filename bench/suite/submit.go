@@ -3,6 +3,7 @@ package suite
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -18,7 +19,12 @@ func (l *localCluster) submitCommand(ctx context.Context, c Config, empty string
 		rounds = 11
 		pause  = 500 * time.Millisecond // for the workers to replace their spare executors
 	)
-	chain, err := l.benchPlugin(ctx, c, "chain")
+	// Both jobs need the same program. Otherwise each would find the spare executors of the other one, and have to start its own.
+	chain := filepath.Join(l.dir, "chain.so")
+	source, err := os.ReadFile(filepath.Join(c.Module, "jobs", "chain", "main.go"))
+	if err == nil {
+		err = l.buildSource(ctx, c, source, chain)
+	}
 	if err != nil {
 		return nil, err
 	}
