@@ -152,6 +152,19 @@ func (l *localCluster) contestant(name, plugin string, args func(output string) 
 	}}
 }
 
+// timeOnly runs a contest without the additional round that measures the memory of servers. Its rows have no memory.
+func timeOnly(ctx context.Context, c Config, game contest.Contest) ([]report.Row, error) {
+	game.Scratch, game.Timeout, game.Progress = c.data(), c.Timeout, c.Progress
+	for i := range game.Contestants {
+		game.Contestants[i].Servers = nil
+	}
+	scores, err := game.Run(ctx)
+	for i := range scores {
+		scores[i].PeakBytes = 0
+	}
+	return rowsOf(game.Name, 0, scores), err
+}
+
 // workers returns the PIDs of the workers.
 func (l *localCluster) workers() []int {
 	var pids []int

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"fletch/bench/contest"
@@ -33,7 +34,8 @@ func manyCores(ctx context.Context, c Config) (rows []report.Row, err error) {
 	if rows, err = hotKey(ctx, c, dir); err != nil {
 		return nil, err
 	}
-	l, err := startCluster(ctx, c, 3, 16, "--slots", number(manySlots/16), "--memory", "1GiB")
+	// Each worker stands in for a machine with 4 cores and 512 MiB.
+	l, err := startCluster(ctx, c, 3, 16, "--parallelism", number(manySlots/16), "--slots", number(manySlots/16), "--memory", "8GiB")
 	if err != nil {
 		return rows, err
 	}
@@ -44,21 +46,32 @@ func manyCores(ctx context.Context, c Config) (rows []report.Row, err error) {
 	}
 	// One slot takes at least as long as all pauses, so these stand in for its time.
 	total := time.Duration(c.scaled(300e9))
-	c.Rounds = 1
 	for _, in := range []struct{ about, name string }{{"one text file", "lines.txt"}, {"256 files", "files"}, {"64 row groups", "lines.parquet"}} {
-		for _, when := range []string{"before", "after"} {
-			args := inputOutput(filepath.Join(dir, in.name), "--work", when, "--every", number(sleepEvery), "--sleep", (total / time.Duration(lines/sleepEvery)).String(),
+		args := func(when string, pause time.Duration) func(output string) []string {
+			return inputOutput(filepath.Join(dir, in.name), "--work", when, "--every", number(sleepEvery), "--sleep", pause.String(),
 				fmt.Sprint("--parquet=", filepath.Ext(in.name) == ".parquet"))
-			more, err := run(ctx, c, fmt.Sprintf("%s, %v of sleep %s a shuffle", in.about, total, when), 0, keysAndValues(),
-				contest.Contestant{Name: "64 slots in one process", Program: c.bin("sleeper"), Args: args, Env: []string{"FLETCH_PARALLELISM=" + number(manySlots)}},
-				l.contestant("64 slots on 16 workers", plugin, args))
+		}
+		// A run without pauses is enough to warm up: it reads the input, and gives the workers the plugin.
+		if _, err := l.run(ctx, l.contestant("", plugin, args("before", 0)).Args(filepath.Join(l.dir, "warm-"+in.name))...); err != nil {
+			return rows, err
+		}
+		for _, when := range []string{"before", "after"} {
+			wait(ctx, 2*time.Second) // for the workers to replace their spare executors
+			job := args(when, total/time.Duration(lines/sleepEvery))
+			more, err := timeOnly(ctx, c, contest.Contest{
+				Name: fmt.Sprintf("%s, %v of sleep %s a shuffle", in.about, total, when), Rounds: 1, NoWarmUp: true, Judge: keysAndValues(),
+				Contestants: []contest.Contestant{ // the last one runs first
+					l.contestant("64 slots on 16 workers", plugin, job),
+					{Name: "64 slots in one process", Program: c.bin("sleeper"), Args: job, Env: []string{"FLETCH_PARALLELISM=" + number(manySlots)}},
+				},
+			})
 			if err != nil {
 				return rows, err
 			}
-			for i := range more {
-				more[i].Targets = []report.Target{report.AtLeast("speed of one slot", total.Seconds()/more[i].Seconds, 48, "times")}
+			for _, row := range slices.Backward(more) {
+				row.Targets = []report.Target{report.AtLeast("speed of one slot", total.Seconds()/row.Seconds, 48, "times")}
+				rows = append(rows, row)
 			}
-			rows = append(rows, more...)
 		}
 	}
 	return rows, nil

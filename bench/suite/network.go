@@ -68,7 +68,7 @@ func joinsThroughLinks(ctx context.Context, c Config, db database, speed string,
 		return nil, err
 	}
 	judge := contest.Answer{Want: path.Join(clusters[0].dir, "answer.csv"), Floats: tpchFloats}
-	for _, n := range largeJoins {
+	for i, n := range largeJoins {
 		query := []string{"--query", number(n)}
 		if err := duck(ctx, c, "tpch", db.dir, judge.Want, query...); err != nil {
 			return rows, err
@@ -80,7 +80,10 @@ func joinsThroughLinks(ctx context.Context, c Config, db database, speed string,
 			contestant.Args = func(output string) []string { return append(args(output), query...) }
 			contestants = append(contestants, contestant)
 		}
-		both, err := run(ctx, c, fmt.Sprintf("%s, Q%d, %s", db.name, n, speed), 0, judge, contestants...)
+		both, err := timeOnly(ctx, c, contest.Contest{
+			Name: fmt.Sprintf("%s, Q%d, %s", db.name, n, speed), Rounds: c.Rounds, Judge: judge, Contestants: contestants,
+			NoWarmUp: i > 0, // the first query has sent the plugin, and DuckDB has just read the tables
+		})
 		if err != nil {
 			return rows, err
 		}

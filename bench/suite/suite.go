@@ -100,6 +100,7 @@ var benchmarks = map[string]benchmark{
 	"groupby-cluster":  {"db-benchmark's group-by with the most groups on a local cluster against one process", clusterGroupBy},
 	"wordcount-small":  {"word count in the least memory, which its table does not fit in; slow", wordCountSmall},
 	"scale":            {"what 64 slots gain, in one process and on 16 workers; a join with a hot key; all of simulation", scale},
+	"slots":            {"scale without the simulation", manyCores},
 	"simulation":       {"word count and sort of 4 GB, and TPC-H at scale 10, on 64 simulated cores against one; slow", simulatedCores},
 	"wordcount-large":  {"word count of four times the text; slow", wordCountLarge},
 	"small":            {"word count of 1 KB: what a process costs", small},
