@@ -461,3 +461,27 @@ func TestUnreadableRecords(t *testing.T) {
 		}
 	}
 }
+
+// oneWay is a value that can't be read back if it is "bad".
+type oneWay struct{ text string }
+
+func (o oneWay) MarshalText() ([]byte, error) { return []byte(o.text), nil }
+
+func (o *oneWay) UnmarshalText(text []byte) error {
+	if o.text = string(text); o.text == "bad" {
+		return errBadRecord
+	}
+	return nil
+}
+
+// TestUnreadableRowOfALookup fails the job, as a join with a shuffle does. No line of the file that is being read is to blame.
+func TestUnreadableRowOfALookup(t *testing.T) {
+	job := engine.NewJob("lookup")
+	type row struct{ Good string }
+	rows := csvio.Read[row](job, linesFile(t, 1000, func(i int) string { return []string{"Good", "bad"}[i%2] }))
+	table := engine.Map(engine.FromSlice(job, []string{"good", "bad"}), func(s string) engine.KV[string, oneWay] { return engine.Pair(s, oneWay{s}) })
+	textio.Write(engine.Keys(engine.LeftJoin(engine.KeyBy(rows, func(r row) string { return r.Good }), table)), filepath.Join(t.TempDir(), "out"))
+	if result, err := local.Run(t.Context(), job, local.Config{MaxFailedRecords: 5}); err == nil || !strings.Contains(err.Error(), errBadRecord.Error()) {
+		t.Errorf("%d records were quarantined, and the error is %v", result.FailedRecords, err)
+	}
+}

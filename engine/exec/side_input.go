@@ -124,10 +124,11 @@ func (t *Task) Aside(node int) (end func()) {
 	row := t.row
 	t.dropViews() // now, because a fold may wait for memory, and other attempts may soon wait for this one's table
 	t.EnterMany(node)
+	source := t.SwapSource(nil) // a row of a side input is not one of the file that the task reads
 	return func() {
 		uncount()
 		if t.aborted == nil {
-			t.op, t.row = op, row
+			t.op, t.row, t.source = op, row, source
 		}
 	}
 }

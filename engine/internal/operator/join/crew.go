@@ -39,7 +39,8 @@ func newCrew(size int) *crew {
 	return c
 }
 
-// each runs the parts of a step, together with the attempts that help. None of them is running when it returns or is unwound.
+// each runs the parts of a step, together with the attempts that help. None of them is running when it returns or is unwound, so even a
+// cancelled leader waits for its helpers, whose reads have deadlines.
 func (c *crew) each(t *exec.Task, parts int, do func(t *exec.Task, part int) error) (err error) {
 	s := &step{parts: int64(parts), do: do}
 	c.next.Complete(s, nil)

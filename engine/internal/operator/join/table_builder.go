@@ -139,10 +139,6 @@ func (p *tablePart) read(t *exec.Task) error {
 		_, err := exec.BatchVectors(t, typ, d, rec, scratch, p.add)
 		return err
 	})
-	rejected := p.groupOf[len(p.groupOf):cap(p.groupOf)] // the room for the rows that could not be decoded
-	for i := range rejected {
-		rejected[i] = noGroup
-	}
 	for _, k := range p.integers {
 		p.lowest, p.highest = min(p.lowest, k), max(p.highest, k)
 	}
