@@ -21,10 +21,10 @@ import (
 type Scale struct {
 	// Parts is the division of the second case, by the size of the input.
 	Parts plan.Grain
-	// Inner replaces Parts for runs that make no files, and InnerCopies replaces Folding.Copies.
+	// Inner replaces Parts for runs that make no files, unless functions of the job follow. InnerCopies replaces Folding.Copies in both cases.
 	Inner       plan.Grain
 	InnerCopies int64
-	// MinTaskBytes replaces Parts.MinBytes for slices and runs that make no files. Each file of a source counts FileBytes more than its size.
+	// MinTaskBytes replaces Parts.MinBytes for the other slices and runs that make no files. Each file of a source counts FileBytes more than its size.
 	MinTaskBytes, FileBytes int64
 	// TasksPerSlot is how many tasks a stage should have for each slot. If the slots are unknown, there are AssumedSlots.
 	TasksPerSlot, AssumedSlots int
@@ -115,7 +115,7 @@ func (sc *scaler) divide(stages []plan.Stage) {
 		case plan.EachSplit, plan.EqualItems:
 			rule, s.Grain = sc.slice(base, s.Root, w)
 		case plan.GroupedPartitions:
-			rule, s.Grain = sc.coalesce(stages, s, w)
+			rule, s.Grain = sc.coalesce(base, stages, s, w)
 		}
 		if s.Grain = cmp.Or(s.Grain, "whole"); rule.Kind != 0 {
 			sc.taskRules[i] = rule
@@ -139,7 +139,7 @@ func (sc *scaler) slice(base plan.TaskRule, root int, w work) (rule plan.TaskRul
 		return rule, ""
 	}
 	tasks := sc.parts(w).Of(bytes, sc.rules.MaxAutoPartitions)
-	if grain = fmt.Sprint("slices ", tasks); !w.showsCuts {
+	if grain = fmt.Sprint(tasks, " slices"); !w.showsCuts {
 		for _, split := range sc.Facts.Splits[root] {
 			bytes = plan.AddCapped(bytes, int64(len(split.Files))*scale.FileBytes)
 		}
@@ -155,17 +155,20 @@ func (sc *scaler) slice(base plan.TaskRule, root int, w work) (rule plan.TaskRul
 	return rule, grain
 }
 
-// coalesce returns the task rule and the Grain of a stage that reads an exchange. They are zero if each partition stays a run.
-func (sc *scaler) coalesce(stages []plan.Stage, s *plan.Stage, w work) (plan.TaskRule, string) {
+// coalesce returns the task rule and the Grain of a stage that reads an exchange. The Grain is zero if each partition stays a run.
+func (sc *scaler) coalesce(base plan.TaskRule, stages []plan.Stage, s *plan.Stage, w work) (plan.TaskRule, string) {
 	g, r, scale := sc.Graph, sc.rules, &sc.rules.Scale
 	n, upstream := &g.Nodes[s.Inputs(g)[0]], sc.upstream[s.Root]
-	if !sc.adapts(s.Root, n.Exchange) || n.Checkpoint != nil && repartitions(g, stages, n.ID) {
-		return plan.TaskRule{}, ""
-	}
 	// Few records can be a lot of work for functions. With a small input, the fixed costs of more tasks would matter more often.
 	small, least := upstream <= scale.Parts.SingleBytes, scale.MinTaskBytes
 	if w.calls && !small {
 		least = 1
+	}
+	if !sc.adapts(s.Root, n.Exchange) || n.Checkpoint != nil && repartitions(g, stages, n.ID) {
+		if w.calls && !small && w.fileBytes == 0 && !w.showsTasks {
+			base.GroupPartitions = min(base.GroupPartitions, max(s.Partitions/sc.tasks, 1))
+		}
+		return base, ""
 	}
 	rule := plan.TaskRule{Kind: plan.CoalescedPartitions, Tasks: sc.tasks, GroupBytes: r.PartitionBytes, GroupPartitions: r.MaxParts, Runs: sc.parts(w)}
 	if root := &g.Nodes[s.Root]; root.Kind == plan.Join && !w.checkpoints { // a piece is that of whole partitions
@@ -181,7 +184,7 @@ func (sc *scaler) coalesce(stages []plan.Stage, s *plan.Stage, w work) (plan.Tas
 		rule.Runs.SingleBytes, rule.Runs.MinBytes = 0, scale.FileBytes
 	case small: // such a job has one part, in the order of its keys, unless its functions make much more
 		rule.Runs.SingleBytes = max(rule.Runs.SingleBytes, r.PartitionBytes)
-	case w.files || n.Optional():
+	case w.files || n.Optional(): // small files cost their readers time, and kept records only pass on to their sort
 	case w.calls && !w.stores:
 		rule.Runs.SingleBytes, rule.Runs.MinBytes, copies = 0, scale.MinTaskBytes, scale.InnerCopies
 	default:

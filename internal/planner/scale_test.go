@@ -169,26 +169,23 @@ func TestPartsDoNotDependOnTheSlots(t *testing.T) {
 	})
 }
 
-// TestPiecesOfSlices has a checkpoint whose layout differs from that of version 1.8 only in the slices, each of which makes a piece.
-func TestPiecesOfSlices(t *testing.T) {
-	g, err := plantest.Parse("read in | Map | checkpoint a | write out")
+// TestPiecesOfRuns has a checkpoint whose stages have as many partitions as in version 1.8. Only its runs differ, each of which makes a piece.
+func TestPiecesOfRuns(t *testing.T) {
+	g, err := plantest.Parse("read in | shuffle hash | Map | checkpoint a | write out")
 	if err != nil {
 		t.Fatal(err)
 	}
-	const a = 2
+	const a = 3
 	g.Checkpoints, g.Earlier = &plan.Checkpoints{Dir: "dir"}, &plan.Earlier{Stored: []plan.Stored{{Node: a}}}
 	layout := func(r Rules, slots int) string {
-		p, err := r.Plan(Job{Graph: g, Facts: plan.Facts{Splits: map[int][]plan.Split{0: oneFile(256 << 20)}, Slots: slots}})
+		p, err := r.Plan(Job{Graph: g, Facts: plan.Facts{Splits: map[int][]plan.Split{0: oneFile(1 << 40)}, Slots: slots}})
 		if err != nil {
 			t.Fatal(err)
-		}
-		for i := range p.Stages { // other rules could give the same numbers
-			p.Stages[i].OutputPartitions = make([]int, len(p.Stages[i].Outputs))
 		}
 		return NewReuse(g, plan.Executed(p.Stages), p.RulesID, nil).Layout(a)
 	}
 	if layout(scaled, 64) == layout(rules, 64) {
-		t.Error("the pieces of splits would be taken for those of slices")
+		t.Error("the pieces of partitions would be taken for those of runs")
 	}
 	if layout(scaled, 64) != layout(scaled, 2) {
 		t.Error("a machine with other slots could not use the pieces")

@@ -43,7 +43,7 @@ func splitShares(rule *plan.TaskRule, splits []plan.Split) []plan.Share {
 	return shares
 }
 
-// slicedShares cuts splits into about n slices of equal size.
+// slicedShares cuts splits into about n slices. Those of one split have equal sizes.
 func slicedShares(n int, splits []plan.Split) []plan.Share {
 	shares, total := equalShares(int64(len(splits)), max(len(splits), 1)), plan.BytesOf(splits)
 	// The sum is rounded, not each number: a few slices more than the slots can take at once would make a stage take another task's time.

@@ -49,14 +49,15 @@ func (sc *scaler) addWork(w work, s *plan.Stage, shownTasks map[int]bool) work {
 }
 
 // shownTasks returns the exchanges for which an output can show which task has written a record. The stripes of a join are sets of tasks, and
-// may make parts.
+// may make parts, the partitions of a loop, or the sample of a sort.
 func (sc *scaler) shownTasks(stages []plan.Stage) map[int]bool {
 	g, shown := sc.Graph, map[int]bool{}
 	for _, s := range slices.Backward(stages) {
 		for _, out := range s.Outputs {
 			n := &g.Nodes[out]
+			shows := n.WritesFiles() || shown[out] || n.Forwards() || n.Exchange != nil && (n.Exchange.Thin || n.Exchange.Partitioning == plan.ByRange || n.Exchange.Partitioning == plan.ByRow)
 			for _, whole := range g.Nodes[s.Root].Lookup {
-				if x := g.Nodes[s.Root].Inputs[1-whole]; (n.WritesFiles() || shown[out]) && sc.adapts(s.Root, g.Nodes[x].Exchange) {
+				if x := g.Nodes[s.Root].Inputs[1-whole]; shows && sc.adapts(s.Root, g.Nodes[x].Exchange) {
 					shown[x] = true
 				}
 			}

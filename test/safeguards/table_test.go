@@ -290,7 +290,7 @@ var table = []file{
 	}},
 	{"internal/planner/reuse.go", []safeguard{
 		{"a checkpoint of other rules", `if «r.rulesID != ""» {`, "false", "master/planning.TestCheckpointNamesItsRules"},
-		{"pieces of other slices or runs", `if «s.Grain != ""» {`, "false", "TestPiecesOfSlices"},
+		{"pieces of other slices or runs", `if «s.Grain != ""» {`, "false", "TestPiecesOfRuns"},
 		{"a checkpoint of other stages", `«seal.Layout != r.Layout(c)»`, "false", "TestCheckpointMustFit"},
 		{"checkpoints of two results of a volatile stage", `«r.Used[other].Origin != seal.Origin»`, "false", "TestCheckpointsMustAgree"},
 		{"a checkpoint beside a new result of a volatile stage", `if «n.stages[i]» || `, "false", "TestCheckpointsMustAgree"},
