@@ -3,6 +3,7 @@ package local
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 
 	"fletch/internal/plan"
@@ -17,10 +18,10 @@ func fetchFooters(ctx context.Context, stages []plan.Stage, splits map[int][]pla
 	var requests sync.WaitGroup
 	for node, source := range splits {
 		atOnce := slices.ContainsFunc(stages, func(s plan.Stage) bool { return s.Root == node && len(s.Parents) == 0 })
-		if atOnce || len(source) == 0 || len(source[0].Files) == 0 {
+		if atOnce || len(source) == 0 || !plan.IsRemote(&source[0]) {
 			continue
 		}
-		if in := source[0].Files[0]; in.Blocks && in.Size > 0 && storage.InStore(in.Path) {
+		if in := source[0].Files[0]; in.Blocks && in.Size > 0 && !strings.HasPrefix(in.Path, "http") {
 			in.Length = 0 // the rest belongs to other readers
 			requests.Go(func() {
 				if f, err := storage.OpenRange(ctx, in); err == nil {

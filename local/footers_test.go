@@ -28,7 +28,7 @@ func (w *webServer) OpenRange(context.Context, plan.FileRange) (storage.File, er
 // Only an object store keeps a footer for the tasks. A stage that starts at once fetches its own.
 func TestFootersAreFetchedFromStores(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d, web, scheme := objecttest.NewDistant(t), new(webServer), fmt.Sprint("web", webServers.Add(1))
+		d, web, scheme := objecttest.NewDistant(t), new(webServer), fmt.Sprint("http", webServers.Add(1))
 		storage.Register(scheme, web)
 		splits := map[int][]plan.Split{}
 		for i, path := range []string{d.Root + "x", scheme + "://server/x", d.Root + "first"} {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan/where"
+	"fletch/internal/stamps"
 	"fletch/storage/internal/glob"
 	"fletch/storage/internal/table"
 )
@@ -35,7 +36,7 @@ func provided(ctx context.Context, p Provider, pattern string, conditions []wher
 			if _, options, err = p.Resolve(pattern); err != nil {
 				return out, err
 			}
-			options += " "
+			options = stamps.OfObject(options, "")
 			drop = func(o Object) bool { return !excluded(o.Name) && filter.has(fileOf(o)) }
 		}
 		found, left, err = p.FindObserved(ctx, pattern, excluded, observe, drop)

@@ -6,7 +6,6 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/format/internal/input"
-	"fletch/storage"
 )
 
 // aheadBatches is how many batches have their descriptions fetched at a time.
@@ -22,7 +21,7 @@ type lookahead struct {
 
 // prefetch releases the batches that were read, and requests the next ones.
 func (f *file) prefetch() {
-	remote, ok := f.File.(storage.Prefetcher)
+	remote, ok := f.File.(input.Remote)
 	if !ok || f.mismatch != nil {
 		return
 	}
@@ -56,7 +55,7 @@ func (f *file) needsAll() bool {
 }
 
 // planBatches adds the next batches of the range: each as a whole, or its description and then the buffers that this names.
-func (f *file) planBatches(remote storage.Prefetcher, whole bool, window int64) {
+func (f *file) planBatches(remote input.Remote, whole bool, window int64) {
 	a := f.ahead
 	var described []int
 	for ; a.next < len(f.footer.batches) && len(described) < aheadBatches && a.HasRoom(window, 1); a.next++ {

@@ -6,7 +6,6 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
-	"fletch/storage"
 )
 
 const (
@@ -103,7 +102,7 @@ func (r *reader) openNext() error {
 	if r.names != nil {
 		r.names.add(s.file.in.Path, s.file.footer.Root, s.table)
 	}
-	if remote, ok := s.file.stored.(storage.Prefetcher); ok {
+	if remote, ok := s.file.stored.(input.Remote); ok {
 		s.file.ahead, r.window = &r.pages, remote.Window()
 		s.prefetchIndexes(r.window/8, r.sample.oneIn > 1)
 	}
@@ -156,7 +155,7 @@ func (r *reader) matched(rows int) {
 // prefetch releases the pages that were read, and requests the next ones.
 func (r *reader) prefetch() {
 	if len(r.groups) > 0 && r.groups[0].begun && r.file.ahead != nil {
-		r.window = r.file.stored.(storage.Prefetcher).Window()
+		r.window = r.file.stored.(input.Remote).Window()
 		r.pages.Release(r.file.stored, func(number int, s input.Span) bool {
 			return number == r.groups[0].number && !slices.ContainsFunc(r.columns, func(c *column) bool { return c.stream.pos < s.To && s.From < c.stream.end })
 		})

@@ -1,5 +1,7 @@
 package plan
 
+import "strings"
+
 // FileRange is a range of one file's bytes.
 type FileRange struct {
 	Path   string `json:"path"`
@@ -35,6 +37,16 @@ const (
 	MinSplitBytes = 1 << 10
 	MaxSplitBytes = 1 << 40
 )
+
+// IsRemote reports whether a split begins with a file in an object store or on a web server. Of the files that URLs name, only these and
+// local ones have stamps. The split may be nil.
+func IsRemote(s *Split) bool {
+	if s == nil || len(s.Files) == 0 {
+		return false
+	}
+	scheme, _, isURL := strings.Cut(s.Files[0].Path, "://")
+	return isURL && scheme != "file" && s.Files[0].Stamp != ""
+}
 
 // Recorded reports whether a split of a connector's source only has the size that it had in an earlier run. A resumed job has such splits for a
 // source that it does not expect to read. If it has to, the source is planned again.

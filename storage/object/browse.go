@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"fletch/internal/stamps"
 	"fletch/storage"
 )
 
@@ -63,7 +64,7 @@ func (s *store) Browse(ctx context.Context, pattern, prefix string, enough int) 
 			return nil, false, err
 		}
 		for _, o := range page.Objects {
-			found = append(found, storage.Object{Info: storage.Info{Name: n.with(o.Key).String(), Size: o.Size}, Version: stamp(n, o.Version)})
+			found = append(found, storage.Object{Info: storage.Info{Name: n.with(o.Key).String(), Size: o.Size}, Version: stamps.OfObject(n.options, o.Version)})
 		}
 		if page.Next == "" || len(found) >= enough || c.Limits().Unordered {
 			return found, page.Next != "", nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/internal/stamps"
 	"fletch/storage/object/retry"
 )
 
@@ -87,12 +88,9 @@ func (n name) with(key string) name {
 	return n
 }
 
-// stamp returns the version of an object with the options of its store, which a listed name does not have.
-func stamp(n name, version string) string { return n.options + " " + version }
-
-// listed is the opposite of stamp: it takes apart what Find has returned.
+// listed takes apart what Find has returned.
 func listed(path, stamp string) (n name, version string, err error) {
 	n, err = parse(path, nil)
-	n.options, version, _ = strings.Cut(stamp, " ")
+	n.options, version = stamps.ParseObject(stamp)
 	return n, version, err
 }

@@ -18,10 +18,10 @@ const (
 // tailBytes returns how much is read from the end of a file that is read in blocks. Its footer and indexes are there, and grow with it.
 func tailBytes(size int64) int64 { return min(max(size/512, 64<<10), blockBytes) }
 
-// Window implements storage.Prefetcher.
+// Window returns how much a task should prefetch. Package format/internal/input has the contracts of the exported methods in this file.
 func (*source) Window() int64 { return windowBytes() }
 
-// Prefetch implements storage.Prefetcher.
+// Prefetch starts to read some bytes, and keeps them until release is called.
 func (f *source) Prefetch(at, n int64) (release func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -150,7 +150,7 @@ func (a *attempt) newRun(search *exec.Search) *run {
 		r.task.Origin = spec.Task.Lo
 	}
 	r.storing, r.stopStoring = context.WithCancel(a.ctx)
-	if split := spec.Task.Split; split != nil && len(split.Files) > 0 && storage.Remote(split.Files[0].Path) {
+	if plan.IsRemote(spec.Task.Split) {
 		r.task.SteppedAside = spec.SteppedAside
 	}
 	r.task.WriterStage = func(exchange int) int { return plan.WriterStage(j.Stages, stage, exchange) }

@@ -16,6 +16,16 @@ const (
 	gapBytes = 8 << 10
 )
 
+// Remote is a file whose reads have a high latency. A reader that knows which bytes it will need hides that latency by asking for them early.
+type Remote interface {
+	storage.File
+	// Prefetch starts to read n bytes at an offset. ReadAt takes them from memory until release is called. If there is no memory for them,
+	// Prefetch does nothing and returns nil.
+	Prefetch(offset, n int64) (release func())
+	// Window returns how many bytes one task should hold in this way, in all its files together. It changes with the free memory.
+	Window() int64
+}
+
 // Span is a range of a file's bytes.
 type Span struct{ From, To int64 }
 
@@ -37,7 +47,7 @@ type Prefetcher struct {
 
 type request struct {
 	Span
-	file        storage.Prefetcher
+	file        Remote
 	first, last int     // the steps that need it
 	progress    float64 // the fraction of the first step after which it is needed
 	gaps        int64   // bytes that are not needed
@@ -47,7 +57,7 @@ type request struct {
 // Add announces what one step of the reader, such as a row group, needs of a file. Steps are read in the order of their numbers. The step
 // reads its streams side by side, each from front to back. Add ignores files that are not remote.
 func (p *Prefetcher) Add(f storage.File, step int, streams ...[]Span) {
-	file, ok := f.(storage.Prefetcher)
+	file, ok := f.(Remote)
 	if !ok {
 		return
 	}
