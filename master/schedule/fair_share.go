@@ -52,14 +52,10 @@ func (s *Scheduler) fill(q *queue, fair int, args Args, d *Decision) {
 		}
 	}
 	// An executor runs as many attempts at a time as its worker has slots.
-	hasRoom := func(w *worker) bool { return w.free() <= 0 && w.running < Overcommit*w.slots && own[w] < w.slots }
-	var hosts []*worker
-	for _, w := range s.workers {
-		if hasRoom(w) && !w.noExtra && !args.Excluded[q.job.ID][w.id] {
-			hosts = append(hosts, w)
-		}
+	hasRoom := func(w *worker) bool {
+		return w.free() <= 0 && w.running-w.ahead < Overcommit*w.slots && own[w] < w.slots
 	}
-	slices.SortFunc(hosts, func(a, b *worker) int { return cmp.Or(cmp.Compare(b.free(), a.free()), cmp.Compare(a.id, b.id)) })
+	hosts := s.hosts(q, args, hasRoom)
 	for q.stage, q.open = len(q.job.Stages), false; q.running < fair && len(hosts) > 0; {
 		t := q.take(args.Now)
 		if t == nil {
@@ -77,6 +73,17 @@ func (s *Scheduler) fill(q *queue, fair int, args Args, d *Decision) {
 			hosts = append(hosts, w)
 		}
 	}
+}
+
+// hosts returns the workers that may run attempts of a job beyond their slots, the least busy one first.
+func (s *Scheduler) hosts(q *queue, args Args, hasRoom func(*worker) bool) (hosts []*worker) {
+	for _, w := range s.workers {
+		if hasRoom(w) && !w.noExtra && !args.Excluded[q.job.ID][w.id] {
+			hosts = append(hosts, w)
+		}
+	}
+	slices.SortFunc(hosts, func(a, b *worker) int { return cmp.Or(cmp.Compare(b.free(), a.free()), cmp.Compare(a.id, b.id)) })
+	return hosts
 }
 
 // suitable removes the hosts that a task should not get. Where it was interrupted, it may have had to give way, as would the tasks after it.

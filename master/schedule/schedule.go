@@ -15,7 +15,7 @@ type Worker struct {
 	ID      string
 	Slots   int               // attempts that it may run at once
 	Running []state.AttemptID // ordered and not known to have ended; each fills a slot, unless it makes calls
-	NoExtra bool              // it would not make extra attempts give way if memory is short
+	NoExtra bool              // it gets no attempts beyond its slots, for example because it would not make them give way if memory is short
 }
 
 // Args holds the time and the other arguments of a decision.

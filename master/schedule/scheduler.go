@@ -93,7 +93,7 @@ func (s *Scheduler) Remove(id string) {
 func (s *Scheduler) Finish(id state.AttemptID) {
 	if a := s.attempts[id]; a != nil && a.counts && a.fillsSlot() {
 		a.finished = true
-		a.worker.running--
+		a.worker.freeSlot()
 		s.queues[id.Job].running--
 		s.free.update(a.worker)
 	}
@@ -130,7 +130,7 @@ func (s *Scheduler) drop(a *attempt) {
 	if a.calls {
 		a.worker.calling--
 	} else if !a.finished {
-		a.worker.running--
+		a.worker.freeSlot()
 	}
 	if a.second {
 		s.speculative--
@@ -158,6 +158,7 @@ func (s *Scheduler) queue(job string) *queue {
 // only if the task avoids all workers: a broken worker always has free slots, while the others are busy. A running task
 // is not started again, unless it is slow and nothing else needs the slot. If all free workers are excluded from a job, the
 // job waits. Tasks that make calls need no slot: see startCalls. Nor do those of a job below its fair share: see startExtra.
+// Short tasks that read from a store may start ahead of a free slot: see startAhead.
 //
 // The jobs are those that have not ended, in the order of their submission, in a later snapshot with each call. The
 // attempts that Assign starts count as running from then on.
@@ -192,6 +193,7 @@ func (s *Scheduler) Assign(jobs []*state.Job, args Args) Decision {
 		offer()
 	}
 	s.startExtra(jobs, args, &d)
+	s.startAhead(jobs, args, &d)
 	if s.free.Len() > 0 {
 		s.speculate(jobs, args, &d)
 		for _, j := range jobs {

@@ -11,6 +11,7 @@ type worker struct {
 	slots   int
 	noExtra bool
 	running int // attempts that fill a slot
+	ahead   int // those of them that startAhead has started, and for which no slot has become free
 	calling int // attempts that make calls
 	index   int // among the free workers, or notInHeap
 }
@@ -18,6 +19,11 @@ type worker struct {
 const notInHeap = -1
 
 func (w *worker) free() int { return w.slots - w.running }
+
+func (w *worker) freeSlot() {
+	w.running--
+	w.ahead = min(w.ahead, max(-w.free(), 0))
+}
 
 // freeWorkers is a heap of the workers with free slots: the one with the most first, then by ID.
 type freeWorkers []*worker
