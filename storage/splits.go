@@ -182,6 +182,7 @@ func list(ctx context.Context, pattern string, conditions []where.Condition, fil
 		}
 		return out, err
 	}
+	defer tables.checkEarly(ctx, p, pattern)()
 	out, err := provided(ctx, p, pattern, conditions, filter)
 	switch {
 	case err != nil:

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"fletch/engine/plan"
+	"fletch/storage/internal/glob"
 	"fletch/storage/internal/table"
 )
 
@@ -64,6 +65,28 @@ func (t *tables) checkDisk(ctx context.Context, pattern string, l *listing) erro
 	l.leaveOutAll(func(i int) bool { return notData[named.Files[i].Name] })
 	_, err = t.check(ctx, c, pattern, targets)
 	return err
+}
+
+// checkEarly starts to check a pattern that looks like the name of one Parquet file, so that the requests for the tables around it run during
+// its listing. The checker remembers the answers. stop cancels the check and waits for it.
+func (t *tables) checkEarly(ctx context.Context, p Provider, pattern string) (stop func()) {
+	b, browses := p.(browser)
+	if !browses || len(t.in.Patterns) > 1 {
+		return func() {}
+	}
+	name, _, err := b.Resolve(pattern)
+	if err != nil || !strings.HasSuffix(name, ".parquet") || glob.Is(name) {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var check sync.WaitGroup
+	check.Go(func() {
+		t.checkProvided(ctx, p, pattern, &listing{files: []file{{Info: Info{Name: name}}}}) //nolint:errcheck // the check of the listed files decides
+	})
+	return func() {
+		cancel()
+		check.Wait()
+	}
 }
 
 // checkProvided checks what a pattern has found through a provider other than the local one.

@@ -102,6 +102,25 @@ func TestSourcesInRow(t *testing.T) {
 	})
 }
 
+// TestParquetFileInRow looks for tables around a file while it is listed.
+func TestParquetFileInRow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBucket()
+		put(t, b.Memory, "db/t.parquet", "x")
+		find := func() error {
+			_, _, err := storage.Find(t.Context(), []string{"bucket://" + b.name + "/db/t.parquet"})
+			return err
+		}
+		if got := b.inRow(func() { must(t, find()) }); got > 1 {
+			t.Errorf("%d requests in a row", got)
+		}
+		put(t, b.Memory, "db/.hoodie/hoodie.properties", "x")
+		if err := find(); err == nil || !strings.Contains(err.Error(), "Hudi") {
+			t.Errorf("the error is %v, want one about the table", err)
+		}
+	})
+}
+
 // TestLateAttemptOfSoleJob commits a part while its process cleans up, which does not look for late records.
 func TestLateAttemptOfSoleJob(t *testing.T) {
 	b := newBucket()
