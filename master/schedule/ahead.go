@@ -7,10 +7,12 @@ import (
 	"fletch/master/state"
 )
 
-// A short task that reads from a store spends most of its time waiting for the first bytes. So a worker gets as many such attempts again as it
-// has slots. Its executor lets them all wait at once, and still lets only one for each slot compute. Long tasks gain nothing from that, and
+// A short task that reads from a store spends most of its time waiting for the first bytes. So a worker gets several such attempts for each
+// slot. Its executor lets them all wait at once, and still lets only one for each slot compute. Long tasks gain nothing from that, and
 // would queue on one worker while another one is idle.
 const (
+	// aheadPerSlot is how many attempts are started ahead for each slot. With one, a stage would often have a few tasks left for a second wave.
+	aheadPerSlot = 2
 	// shortTime is how long a short task takes at most.
 	shortTime = time.Second
 	// shortBytes is the size up to which a task counts as short, until one of its stage has finished.
@@ -36,7 +38,7 @@ func (s *Scheduler) startAhead(jobs []*state.Job, args Args, d *Decision) {
 	if t == nil {
 		return
 	}
-	hasRoom := func(w *worker) bool { return w.free() <= 0 && w.running < Overcommit*w.slots }
+	hasRoom := func(w *worker) bool { return w.free() <= 0 && w.running < (1+aheadPerSlot)*w.slots }
 	for hosts := s.hosts(q, args, hasRoom); t != nil && len(hosts) > 0; t = q.takeShort(args.Now) {
 		w := hosts[0]
 		s.start(q, t, w, args, d)

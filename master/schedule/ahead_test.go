@@ -27,7 +27,7 @@ func TestShortRemoteTasksStartAhead(t *testing.T) {
 		planVersion uint32
 		want        string
 	}{
-		"store":         {"s3://b/x", 1 << 20, 1, inSlots + " a4:w1 a5:w2 a6:w1"},
+		"store":         {"s3://b/x", 1 << 20, 1, inSlots + " a4:w1 a5:w2 a6:w1 a7:w2 a8:w1 a9:w1"},
 		"disk":          {"/x", 1 << 20, 1, inSlots},
 		"large":         {"s3://b/x", shortBytes + 1, 1, inSlots},
 		"older program": {"s3://b/x", 1 << 20, 0, inSlots},
@@ -42,7 +42,7 @@ func TestShortRemoteTasksStartAhead(t *testing.T) {
 
 // Once a task has finished, its time decides, not the size.
 func TestLongTasksWaitForSlots(t *testing.T) {
-	for took, want := range map[time.Duration]string{shortTime / 2: "a2:w1", 2 * shortTime: ""} {
+	for took, want := range map[time.Duration]string{shortTime / 2: "a3:w1", 2 * shortTime: ""} {
 		m, s, now := state.New(), New(), time.Unix(1000, 0)
 		addReads(t, m, "s3://b/x", 1<<20, 1)
 		s.Put(Worker{ID: "w1", Slots: 1})
@@ -59,7 +59,7 @@ func TestAheadLeavesRoomForOtherJobs(t *testing.T) {
 	addReads(t, m, "s3://b/x", 1<<20, 1)
 	s.Put(Worker{ID: "w1", Slots: 2})
 	first := s.Assign(m.Active(), Args{Term: 1, Next: 1})
-	wantStarts(t, first, "a0:w1 a1:w1 a2:w1 a3:w1")
+	wantStarts(t, first, "a0:w1 a1:w1 a2:w1 a3:w1 a4:w1 a5:w1")
 	addJob(t, m, "b", 9)
 	wantStarts(t, s.Assign(m.Active(), Args{Term: 1, Next: 10}), "b0:w1")
 	for _, start := range first.Starts[2:] {

@@ -44,7 +44,7 @@ func (x *executor) open(d *description, c *code, l limits) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
-	io := max(16, 4*runtime.GOMAXPROCS(0)) + d.slots // each attempt that waits for a store without a seat blocks an I/O goroutine
+	io := max(16, 4*runtime.GOMAXPROCS(0)) + 2*d.slots // each attempt that waits for a store without a seat blocks an I/O goroutine
 	scheduler, err := coro.New(coro.Config{Runners: d.parallelism, IO: io, Grace: x.grace(), OnBlocked: func(name string, running time.Duration) {
 		if !code.Program().Opening() {
 			x.blocked(name, running)
