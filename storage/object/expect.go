@@ -10,6 +10,11 @@ import (
 
 // Expect implements storage.Versioned.
 func (s *store) Expect(ctx context.Context, ranges []plan.FileRange) context.Context {
+	for i := range ranges {
+		if r := &ranges[i]; r.Length < r.Size {
+			s.shared.expect(ctx, r)
+		}
+	}
 	if len(ranges) < 2 {
 		return ctx
 	}

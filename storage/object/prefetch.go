@@ -18,7 +18,7 @@ const (
 // tailBytes returns how much is read from the end of a file that is read in blocks. Its footer and indexes are there, and grow with it.
 func tailBytes(size int64) int64 { return min(max(size/512, 64<<10), blockBytes) }
 
-// Window returns how much a task should prefetch. Package format/internal/input has the contracts of the exported methods in this file.
+// Window returns how much a task should prefetch. Package format/internal/input has the contracts of the exported methods of a source.
 func (*source) Window() int64 { return windowBytes() }
 
 // Prefetch starts to read some bytes, and keeps them until release is called.
@@ -32,14 +32,28 @@ func (f *source) Prefetch(at, n int64) (release func()) {
 	if at >= end || f.closed {
 		return func() {}
 	}
+	var blocks []*block
+	if f.isCommonLocked(at, end) {
+		blocks = f.shared.blocks(f, at, end)
+	} else {
+		blocks = f.request(at, end)
+	}
+	if blocks == nil {
+		return nil
+	}
+	f.kept = append(f.kept, blocks...)
+	return func() { f.forget(blocks...) }
+}
+
+// request starts to read the bytes from at to end, and returns their blocks. It returns nil unless there is memory for all of them.
+func (f *source) request(at, end int64) []*block {
 	blocks := newBlocks(at, end)
 	if len(blocks) == 0 || blocks[len(blocks)-1].end() < end {
 		releaseAll(blocks)
 		return nil
 	}
-	f.kept = append(f.kept, blocks...)
 	f.fetch(blocks...)
-	return func() { f.forget(blocks...) }
+	return blocks
 }
 
 // forget releases those of some blocks that the file still keeps.
@@ -70,7 +84,7 @@ func (f *source) beginLocked(most int64) int64 {
 	case f.in.Blocks:
 		f.tail = f.keep(size-tailBytes(size), tailBytes(size))
 	default:
-		f.next = max(f.in.Offset-1, 0)
+		f.next = max(f.in.Offset-behindBytes, 0)
 		f.extend(most)
 	}
 	if len(f.window) > 0 {

@@ -50,7 +50,7 @@ func (s *store) openRange(ctx context.Context, r plan.FileRange) (*source, error
 		return nil, err
 	}
 	f := newSource(ctx, c, n.key, version, r)
-	f.ends, f.prefetches = &s.ends, s.prefetches
+	f.ends, f.shared, f.prefetches = &s.ends, &s.shared, s.prefetches
 	return f, nil
 }
 
@@ -59,6 +59,8 @@ const (
 	longRead = 64 << 10
 	// overrunBytes is read ahead after a range, to complete its last record.
 	overrunBytes = 32 << 10
+	// behindBytes is read before a range, where its reader looks for the end of the previous record.
+	behindBytes = 1 << 10
 )
 
 // source is an open object in one version.
@@ -73,6 +75,7 @@ type source struct {
 	key, version string
 	in           plan.FileRange
 	ends         *ends         // nil: they are not shared with other tasks
+	shared       *shared       // nil: nor are other bytes
 	prefetches   chan struct{} // that of the store; nil: there is no limit
 	requests     sync.WaitGroup
 
@@ -82,6 +85,7 @@ type source struct {
 	window []*block // one after the other
 	next   int64    // the end of the window
 	last   int64    // where the last long read ended that was not in the window
+	common []extent // see Share
 	closed bool
 }
 
@@ -100,16 +104,24 @@ func (f *source) ReadAt(p []byte, at int64) (n int, err error) {
 		return 0, fmt.Errorf("%s: read at %d", f.in.Path, at)
 	}
 	want := int(max(min(int64(len(p)), f.in.Size-at), 0))
+	var release func()
 	for n < want && err == nil {
 		var got int
-		if b := f.block(at + int64(n)); b != nil {
+		b := f.block(at + int64(n))
+		if b == nil && release == nil && f.isCommon(at+int64(n)) { // another task may have the bytes, or need them
+			if release = f.Prefetch(at+int64(n), int64(want-n)); release != nil {
+				continue
+			}
+		}
+		if b != nil {
 			if got, err = b.read(f.ctx, p[n:want], at+int64(n)); err != nil && f.ctx.Err() == nil && b.abandoned {
-				f.forget(b)
+				f.discard(b)
 				err = nil
 			}
 			b.release()
 		} else {
-			got, err = io.ReadFull(f.body(at+int64(n), at+int64(want)), p[n:want])
+			end := f.before(at+int64(n), at+int64(want))
+			got, err = io.ReadFull(f.body(at+int64(n), end), p[n:end-at])
 			if got >= longRead {
 				f.mu.Lock()
 				f.last = at + int64(n+got)
@@ -118,10 +130,23 @@ func (f *source) ReadAt(p []byte, at int64) (n int, err error) {
 		}
 		n += got
 	}
+	if release != nil {
+		release()
+	}
 	if err == nil && n < len(p) {
 		return n, io.EOF
 	}
 	return n, Failed(err)
+}
+
+// discard forgets a block whose request another task has abandoned.
+func (f *source) discard(b *block) {
+	f.forget(b)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if slices.Contains(f.window, b) {
+		f.drop(len(f.window))
+	}
 }
 
 // block returns the block with a byte, or nil if the byte is not read ahead. The caller releases it.
@@ -165,6 +190,16 @@ func (f *source) block(at int64) *block {
 	return f.window[0].hold()
 }
 
+// before returns where a read of its own ends: at the window, if that begins within it.
+func (f *source) before(at, end int64) int64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if len(f.window) > 0 && at < f.window[0].at {
+		return min(end, f.window[0].at)
+	}
+	return end
+}
+
 // end is where reading from front to back will probably end.
 func (f *source) end() int64 { return min(f.in.Offset+f.in.Length+overrunBytes, f.in.Size) }
 
@@ -176,12 +211,16 @@ func (f *source) extend(most int64) {
 	}
 	stride := max(most/4, blockBytes)
 	for end := min(begin+most, f.end()); f.next < end && (end-f.next >= stride || end == f.end() || len(f.window) == 0); {
-		blocks := newBlocks(f.next, min(f.next+stride, end))
+		var blocks []*block
+		if to := min(f.next+stride, end); f.isCommonLocked(f.next, to) {
+			blocks = f.shared.blocks(f, f.next, to)
+		} else if blocks = newBlocks(f.next, to); len(blocks) > 0 {
+			f.fetch(blocks...)
+		}
 		if len(blocks) == 0 {
 			return
 		}
 		f.window, f.next = append(f.window, blocks...), blocks[len(blocks)-1].end()
-		f.fetch(blocks...)
 	}
 }
 

@@ -16,7 +16,10 @@ type Open func(ctx context.Context, bucket string, options url.Values) (Client, 
 // Register makes the objects of a kind of store usable as inputs and outputs. Their names begin with scheme:// and may end in options, as in
 // scheme://bucket/dir?region=eu-west-1.
 func Register(scheme string, open Open, options ...string) {
-	storage.Register(scheme, &store{scheme: scheme, open: open, options: options, clients: map[name]*opened{}, prefetches: make(chan struct{}, maxPrefetches)})
+	storage.Register(scheme, &store{
+		scheme: scheme, open: open, options: options, clients: map[name]*opened{},
+		shared: shared{tasks: map[identity]int{}}, prefetches: make(chan struct{}, maxPrefetches),
+	})
 }
 
 // store is a storage.Store for all buckets of a scheme.
@@ -26,6 +29,7 @@ type store struct {
 	options []string
 
 	ends       ends
+	shared     shared
 	prefetches chan struct{} // has an element for each request that reads ahead; capacity maxPrefetches, never closed
 
 	mu      sync.Mutex
