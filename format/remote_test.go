@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"runtime"
+	"runtime/debug"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -65,7 +67,12 @@ func ones[T any](job *engine.Job, format, pattern string) engine.Dataset[int] {
 // expectCount runs a job on one core.
 func expectCount(t *testing.T, in engine.Dataset[int], want int) {
 	t.Helper()
-	got, err := local.CollectWith(t.Context(), engine.Count(in), local.Config{Parallelism: 1, MemoryBytes: 2 << 30})
+	expectCountWith(t, in, want, local.Config{Parallelism: 1, MemoryBytes: 2 << 30})
+}
+
+func expectCountWith(t *testing.T, in engine.Dataset[int], want int, config local.Config) {
+	t.Helper()
+	got, err := local.CollectWith(t.Context(), engine.Count(in), config)
 	if err != nil || !slices.Equal(got, []engine.KV[int, int64]{engine.Pair(1, int64(want))}) {
 		t.Errorf("counted %v, want %d; error %v", got, want, err)
 	}
@@ -106,6 +113,38 @@ func TestWaitingTasksGiveUpTheirSeats(t *testing.T) {
 			expectCount(t, engine.Union(all[0], all[1:]...), tasks*rows)
 			d.Check(t, format, objecttest.Cost{Requests: tasks, RoundTrips: 4, Bytes: int64(tasks * len(content))})
 		})
+	}
+}
+
+// On 64 cores the memory for reading ahead is divided among many tasks, and each reads little of a large file.
+func TestRemoteFilesOnManyCores(t *testing.T) {
+	const much, little = 16 << 30, 256 << 20
+	for _, c := range []struct {
+		format      string
+		files, rows int
+		requests    int64
+		trips       map[int64]int64 // by memory
+	}{
+		{"parquet", 100, 11_000, 220, map[int64]int64{much: 4, little: 30}},
+		{"parquet", 1, 180_000, 40, map[int64]int64{much: 4, little: 16}},
+		{"json", 1000, 10, 1000, map[int64]int64{much: 6, little: 12}},
+		{"json", 1, 180_000, 120, map[int64]int64{much: 4, little: 16}},
+		{"csv", 1, 180_000, 120, map[int64]int64{much: 4}}, // it has no quotes, so the tasks look further ahead than little memory holds
+	} {
+		content := wideFile(t, c.format, c.rows)
+		for memory, trips := range c.trips {
+			test := func(t *testing.T) {
+				d := objecttest.NewDistant(t)
+				runtime.GOMAXPROCS(64) // the cleanup of d restores it
+				defer debug.SetMemoryLimit(debug.SetMemoryLimit(memory))
+				for i := range c.files {
+					d.Add(t, fmt.Sprintf("in/%04d", i), content)
+				}
+				expectCountWith(t, ones[wide](engine.NewJob("read"), c.format, d.Root+"in"), c.files*c.rows, local.Config{Parallelism: 64, MemoryBytes: memory})
+				d.Check(t, c.format, objecttest.Cost{Requests: c.requests, RoundTrips: trips, Bytes: int64(c.files*len(content)) * 3 / 2})
+			}
+			t.Run(fmt.Sprintf("%d %s in %d MiB", c.files, c.format, memory>>20), func(t *testing.T) { synctest.Test(t, test) })
+		}
 	}
 }
 

@@ -21,9 +21,10 @@ type group struct {
 	// places has the index of each column's pages, if the file is remote and only some rows are read. A column may have none.
 	places [][]parquet.PagePlace
 
-	begun   bool
-	whole   bool // all columns were requested, not only those of the conditions
-	matches int  // rows so far
+	begun    bool
+	whole    bool // all columns were requested, not only those of the conditions
+	expected bool // they were requested because of the estimate
+	matched  bool // a row has matched
 }
 
 // tests reports whether a condition has to read a column.

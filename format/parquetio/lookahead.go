@@ -14,8 +14,6 @@ const (
 	maxGroups = 1024
 	// scanBytes is how much of the window an open file counts as, because the store keeps its end.
 	scanBytes = 512 << 10
-	// denseRows is how many rows of a row group have to match, so that the next ones are expected to have matches too.
-	denseRows = 4
 )
 
 // lookahead is what a reader is going to read. Files on a disk are opened, and their row groups planned, one at a time. For remote files it
@@ -32,9 +30,10 @@ type lookahead struct {
 	stuck bool
 	// failed is why the next row group could not be planned. It is returned once the groups before that one are read.
 	failed error
-	// dense says that rows are expected to match. Otherwise only the columns of the conditions are prefetched until a row does, unless the
-	// others add little.
-	dense bool
+	// streak is how many rows have matched since the last row group without a match.
+	streak int
+	// misled says that the estimate has expected matches in a row group that had none.
+	misled bool
 }
 
 // plan plans row groups: at least one, unless the input ends. It refills the lookahead once that is half empty, so that there are neighbours
@@ -128,28 +127,33 @@ func (r *reader) planGroup(s *scan) error {
 		return nil
 	}
 	columns, others := g.spans(true), g.spans(false)
-	if g.whole = r.dense || len(g.open) == 0 || input.Bytes(others...) <= input.Bytes(columns...)/4; g.whole {
+	g.whole = len(r.groups) <= r.reach() || len(g.open) == 0 || input.Bytes(others...) <= input.Bytes(columns...)/4
+	if g.expected = !g.whole && !r.misled && g.likely(); g.whole || g.expected {
+		g.whole = true
 		columns = append(columns, others...)
 	}
 	r.pages.Add(s.file.stored, g.number, columns...)
 	return nil
 }
 
+// reach returns how many row groups, from the current one on, probably have matches. One row says nothing about the next group, and a few
+// dozen say enough about all. Of later groups only the columns of the conditions are prefetched, unless the others add little or the estimate
+// expects matches.
+func (r *reader) reach() int { return r.streak * r.streak }
+
 // matched notes that rows of the current row group match, so that its other columns are needed.
 func (r *reader) matched(rows int) {
-	current := r.groups[0]
-	if rows == 0 || r.file.ahead == nil || current.matches >= denseRows {
+	if rows == 0 || r.file.ahead == nil {
 		return
 	}
-	current.matches += rows
-	r.dense = r.dense || current.matches >= denseRows
-	for _, g := range r.groups {
-		if !g.whole && (g == current || r.dense) && g.scan.file.ahead != nil {
+	r.groups[0].matched, r.streak = true, min(r.streak+rows, maxGroups)
+	for _, g := range r.groups[:min(r.reach(), len(r.groups))] {
+		if !g.whole && g.scan.file.ahead != nil {
 			g.whole = true
 			r.pages.Add(g.scan.file.stored, g.number, g.spans(false)...)
 		}
 	}
-	r.prefetch()
+	r.pages.Start(r.window)
 }
 
 // prefetch releases the pages that were read, and requests the next ones.
@@ -166,7 +170,9 @@ func (r *reader) prefetch() {
 // ended releases the pages of a row group that has ended.
 func (r *reader) ended(g *group) {
 	g.scan.planned--
-	r.dense = r.dense && g.matches > 0
+	if !g.matched {
+		r.streak, r.misled = 0, r.misled || g.expected
+	}
 	r.pages.Release(g.scan.file.stored, func(number int, _ input.Span) bool { return number <= g.number })
 }
 

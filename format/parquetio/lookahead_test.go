@@ -14,11 +14,13 @@ import (
 	"testing/synctest"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
+	"golang.org/x/sync/errgroup"
 
 	"fletch/engine/batch"
 	"fletch/engine/plan"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/probe"
+	"fletch/internal/keyset"
 	"fletch/storage"
 	"fletch/storage/object/objecttest"
 	"fletch/storage/storagetest"
@@ -30,6 +32,10 @@ type event struct{ Row, Key, A, B, C int64 }
 
 // eventFile returns a file of row groups with a number of rows each, and pages of about 4,000 rows.
 func eventFile(t *testing.T, groups, rows int) []byte {
+	return eventFileWith(t, groups, rows, func(*event) {}, true)
+}
+
+func eventFileWith(t *testing.T, groups, rows int, change func(*event), indexed bool) []byte {
 	codec, err := batch.CodecOf[event]()
 	if err != nil {
 		t.Fatal(err)
@@ -45,6 +51,7 @@ func eventFile(t *testing.T, groups, rows int) []byte {
 			var events []event
 			for i := from; i < min(from+4000, rows); i++ {
 				events = append(events, event{int64(g*rows + i), r.Int64() &^ 1, r.Int64(), r.Int64(), r.Int64()})
+				change(&events[len(events)-1])
 			}
 			b := codec.NewBuilder(memory.DefaultAllocator)
 			if err := errors.Join(b.Append(events), w.Write(b.Record())); err != nil {
@@ -57,6 +64,9 @@ func eventFile(t *testing.T, groups, rows int) []byte {
 		if err := w.endGroup(); err != nil {
 			t.Fatal(err)
 		}
+	}
+	if !indexed {
+		w.indexes = nil
 	}
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
@@ -103,6 +113,16 @@ func readEvents(r *reader) (rows []int64, err error) {
 // TestRemoteCost limits the requests, the round trips in a row, and the bytes: 1.5 times those of the pages that have to be read.
 func TestRemoteCost(t *testing.T) {
 	small, large, one := eventFile(t, 30, 8000), eventFile(t, 1, 200_000), eventFile(t, 1, 20_000)
+	// rare returns a file in which some rows have the key 1. All other keys are 0 or very large.
+	rare := func(has func(row int64) bool) [][]byte {
+		return [][]byte{eventFileWith(t, 30, 8000, func(e *event) {
+			if e.Row%8000 == 0 {
+				e.Key = 0
+			} else if e.Key |= 1 << 62; has(e.Row) {
+				e.Key = 1
+			}
+		}, true)}
+	}
 	for _, c := range []struct {
 		name            string
 		files           [][]byte
@@ -112,8 +132,11 @@ func TestRemoteCost(t *testing.T) {
 		values          int64 // that are needed
 	}{
 		{"two columns", [][]byte{small}, nil, 240_000, 61, 3, 2 * 240_000},
-		{"half of the rows match", [][]byte{small}, []Option{Where("Key", "<", 1<<62)}, -1, 91, 4, 3 * 240_000},
+		{"half of the rows match", [][]byte{small}, []Option{Where("Key", "<", 1<<62)}, -1, 61, 2, 3 * 240_000},
 		{"no row matches", [][]byte{small}, []Option{Where("Key", "=", 1<<62+1)}, 0, 31, 2, 240_000},
+		{"two rows of each group match", rare(func(row int64) bool { return row%4000 == 1 }), []Option{Where("Key", "=", 1)}, 60, 91, 5, 3 * 240_000},
+		{"four rows of one group match", rare(func(row int64) bool { return row <= 4 }), []Option{Where("Key", "=", 1)}, 4, 63, 3, 240_000 + 16*2*8000},
+		{"one row matches", rare(func(row int64) bool { return row == 1 }), []Option{Where("Key", "=", 1)}, 1, 33, 3, 240_000 + 2*8000},
 		{"some row groups", [][]byte{small}, []Option{Where("Row", "<", 80_000)}, 80_000, 21, 2, 2 * 80_000},
 		{"some pages", [][]byte{large}, []Option{Where("Row", "between", 100_000, 159_999)}, 60_000, 7, 3, 3 * 60_000},
 		{"many files", slices.Repeat([][]byte{one}, 100), []Option{Where("Key", "<", 1<<62)}, -1, 350, 8, 3 * 20_000 * 100},
@@ -127,6 +150,57 @@ func TestRemoteCost(t *testing.T) {
 			d.Check(t, c.name, objecttest.Cost{Requests: c.requests, RoundTrips: c.trips, Bytes: c.values * 8 * 3 / 2})
 		}
 		t.Run(c.name, func(t *testing.T) { synctest.Test(t, test) })
+	}
+}
+
+// A join's keys count in the estimate, so one round trip fetches all columns if many match, and only the keys if none does.
+func TestRemoteCostOfKeys(t *testing.T) {
+	content := eventFileWith(t, 30, 8000, func(e *event) { e.A = e.Row % 8000 * 1000 }, true)
+	for _, c := range []struct{ step, first, rows, values int64 }{{10, 0, 24_000, 2 * 240_000}, {1_000_000, 1, 0, 240_000}} {
+		synctest.Test(t, func(t *testing.T) {
+			d, keys := objecttest.NewDistant(t), keyset.New(23)
+			for key := c.first; key < 8_000_000; key += c.step {
+				if c.rows == 0 || key%1000 != 0 || key%10_000 == 0 {
+					keys.Add(key)
+				}
+			}
+			r := eventReader(t, nil, plan.Split{Files: remoteFiles(t, d, content)})
+			r.Restrict(0, keys)
+			if rows, err := readEvents(r); err != nil || int64(len(rows)) != c.rows {
+				t.Errorf("%d rows, want %d; error %v", len(rows), c.rows, err)
+			}
+			d.Check(t, fmt.Sprint(c.rows, " rows"), objecttest.Cost{Requests: 61, RoundTrips: 2, Bytes: c.values * 8})
+		})
+	}
+}
+
+// Tasks that divide a row group fetch its bytes once, although without an index each has to pass the pages before its rows.
+func TestDividedGroupIsFetchedOnce(t *testing.T) {
+	const tasks, rows = 8, 1_100_000 // 4 MiB for each
+	for _, indexed := range []bool{false, true} {
+		content := eventFileWith(t, 1, rows, func(*event) {}, indexed)
+		for _, atOnce := range []int{1, tasks} {
+			synctest.Test(t, func(t *testing.T) {
+				d := objecttest.NewDistant(t)
+				in := remoteFiles(t, d, content)[0]
+				var running errgroup.Group
+				running.SetLimit(atOnce)
+				var readers []*reader
+				for i := range int64(tasks) {
+					in.Offset, in.Length = in.Size*i/tasks, in.Size*(i+1)/tasks-in.Size*i/tasks
+					readers = append(readers, eventReader(t, nil, plan.Split{Files: []plan.FileRange{in}}))
+				}
+				got := make([][]int64, tasks)
+				for i, r := range readers {
+					running.Go(func() (err error) { got[i], err = readEvents(r); return err })
+				}
+				err := running.Wait()
+				if all := slices.Concat(got...); err != nil || len(all) != rows || !slices.IsSorted(all) {
+					t.Errorf("%d rows, want %d in order; error %v", len(all), rows, err)
+				}
+				d.Check(t, fmt.Sprint(indexed, atOnce), objecttest.Cost{Requests: 50, RoundTrips: int64(4 * tasks / atOnce), Bytes: 2 * 8 * rows * 11 / 10})
+			})
+		}
 	}
 }
 

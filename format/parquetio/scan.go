@@ -102,6 +102,11 @@ func (s *scan) plan(sample *sampler) (*group, error) {
 	if s.file.ahead == nil || g.runs[0] == (rows{0, g.Rows}) {
 		return g, nil
 	}
+	if within != (rows{0, g.Rows}) { // all its tasks need the dictionaries and, without an index, the pages before their rows
+		for _, c := range g.Columns {
+			s.file.stored.(input.Remote).Share(c.Start, c.Bytes)
+		}
+	}
 	g.places = make([][]parquet.PagePlace, len(g.Columns))
 	for i := 0; i < len(g.places) && err == nil; i++ {
 		g.places[i], err = s.file.pagePlaces(&g.Columns[i], g.Rows)

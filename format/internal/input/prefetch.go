@@ -22,6 +22,8 @@ type Remote interface {
 	// Prefetch starts to read n bytes at an offset. ReadAt takes them from memory until release is called. If there is no memory for them,
 	// Prefetch does nothing and returns nil.
 	Prefetch(offset, n int64) (release func())
+	// Share says that other tasks probably read n bytes at an offset too. The tasks of one process then fetch them once, if memory allows.
+	Share(offset, n int64)
 	// Window returns how many bytes one task should hold in this way, in all its files together. It changes with the free memory.
 	Window() int64
 }
