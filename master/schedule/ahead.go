@@ -30,7 +30,7 @@ func (s *Scheduler) startAhead(jobs []*state.Job, args Args, d *Decision) {
 			q = other
 		}
 	}
-	if q == nil || q.job.Graph.PlanVersion == 0 { // an attempt of a program before version 1.9 keeps its seat while it waits
+	if q == nil {
 		return
 	}
 	q.stage, q.open = len(q.job.Stages), false
@@ -52,10 +52,11 @@ func (s *Scheduler) startAhead(jobs []*state.Job, args Args, d *Decision) {
 	}
 }
 
-// takeShort returns the next task if it is short, reads from a store and has never failed. Otherwise it returns nil.
+// takeShort returns the next task if it is short, reads from a store and has never failed. Otherwise it returns nil. Its stage must
+// have a grain, which those of programs before version 1.9 lack: their attempts keep their seats while they wait.
 func (q *queue) takeShort(now time.Time) *state.Task {
 	t := q.take(now)
-	if t == nil || plan.IsRemote(t.Split) && len(t.Failures)+len(t.CutOff) == 0 && q.isShort(t) {
+	if t == nil || plan.IsRemote(t.Split) && q.job.Stages[t.Stage].Grain != "" && len(t.Failures)+len(t.CutOff) == 0 && q.isShort(t) {
 		return t
 	}
 	q.offer(t.Stage, t.Index)

@@ -32,8 +32,8 @@ func (s *shared) expect(ctx context.Context, r *plan.FileRange) {
 			return
 		}
 		delete(s.tasks, id)
-		for i := len(s.kept) - 1; i >= 0; i-- {
-			if s.kept[i].identity == id {
+		for i, k := range slices.Backward(s.kept) {
+			if k.identity == id {
 				s.remove(i)
 			}
 		}
