@@ -13,6 +13,7 @@ import (
 
 	"fletch/internal/machine"
 	"fletch/internal/plan"
+	"fletch/internal/units"
 	"fletch/report"
 	"fletch/storage"
 )
@@ -190,7 +191,7 @@ func size(least, most int64, set func(*Config, int64)) func(*Config, string) err
 		case err != nil:
 			return errors.New("want a size with its unit, such as 512MiB or 2GB")
 		case n < least:
-			return fmt.Errorf("want at least %d MiB", least>>20)
+			return fmt.Errorf("want at least %s", units.Exact(least))
 		case n > most:
 			return fmt.Errorf("want at most %d MiB", most>>20)
 		}
@@ -200,7 +201,7 @@ func size(least, most int64, set func(*Config, int64)) func(*Config, string) err
 }
 
 // units of sizes. Longer names come first, because some of them end with a shorter one.
-var units = []struct {
+var sizeUnits = []struct {
 	name  string
 	bytes float64
 }{
@@ -212,7 +213,7 @@ var units = []struct {
 // ParseSize parses a number of bytes with a unit: 512MiB, 1.5 GB, 64k (of 1024), 1000.
 func ParseSize(s string) (int64, error) {
 	lower := strings.ToLower(strings.TrimSpace(s))
-	for _, u := range units {
+	for _, u := range sizeUnits {
 		number, ok := strings.CutSuffix(lower, u.name)
 		if !ok {
 			continue

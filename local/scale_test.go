@@ -228,11 +228,15 @@ func TestHotKeyOfAJoin(t *testing.T) {
 	}
 	var reference map[string]string
 	for _, slots := range []int{1, 64} {
-		got, _ := runLines(t, local.Config{Parallelism: slots}, func(job *engine.Job) engine.Dataset[string] {
+		journal := filepath.Join(t.TempDir(), "journal")
+		got, _ := runLines(t, local.Config{Parallelism: slots, Journal: journal}, func(job *engine.Job) engine.Dataset[string] {
 			return engine.Map(engine.LeftJoin(keyed(job, left), keyed(job, right)), func(r engine.KV[string, engine.Joined[string, engine.Optional[string]]]) string {
 				return fmt.Sprint(r.Value.Left[394:], " ", r.Value.Right.Valid)
 			})
 		})
+		if text, err := os.ReadFile(journal); !bytes.Contains(text, []byte(`"stripes":`)) {
+			t.Errorf("with %d slots, the journal has no stripes; error %v", slots, err)
+		}
 		var all []string
 		for name, text := range got {
 			lines := sortedLines(text)

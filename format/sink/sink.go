@@ -60,7 +60,8 @@ func By(columns ...string) Option {
 }
 
 // FileSize sets the target size of files in bytes: FileSize(128<<20) for 128 MiB. Without it, each task writes one file, however large or
-// small. A task starts a new file once the current one reaches the size; records are never split. Tasks with little to write are merged.
+// small. A task starts a new file once the current one reaches the size; records are never split. Tasks with little to write are merged,
+// except those after a Repartition. So a small job has fewer tasks.
 func FileSize(bytes int64) Option {
 	return func(o *options) {
 		if bytes <= 0 {

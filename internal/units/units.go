@@ -16,6 +16,14 @@ func Memory(n int64) string {
 	return scale(n, 1024, [...]string{" B", " KiB", " MiB", " GiB", " TiB", " PiB", " EiB"})
 }
 
+// Exact formats a limit of a setting as it could be typed: a multiple of 1 KiB.
+func Exact(n int64) string {
+	if n%(1<<20) == 0 {
+		return fmt.Sprintf("%d MiB", n>>20)
+	}
+	return fmt.Sprintf("%d KiB", n>>10)
+}
+
 // Count formats a number of things: 850, 12.3 M.
 func Count(n int64) string {
 	return scale(n, 1000, [...]string{"", " k", " M", " G", " T", " P", " E"})

@@ -23,7 +23,7 @@ func (a *analysis) stragglers(outage bool) (list []*report.Advice) {
 	}
 	cores := atOnce(done)
 	if a.end != nil {
-		cores = max(cores, a.end.Job.Parallelism)
+		cores = cmp.Or(a.end.Job.Parallelism, cores)
 	}
 	for _, f := range a.computing() {
 		cause := cmp.Or(a.oneFile(f), a.oneKey(f), unevenInput(f))
@@ -58,6 +58,11 @@ func (a *analysis) oneKey(f *figures) *report.Advice {
 		if f.lags {
 			slow = fmt.Sprintf(", and %s; the median of stage %d is %s", f.took(), f.ID, duration(f.medianTime))
 		}
+		if f.lags && f.plan.Stripes > 0 {
+			return say("key", f.ID, f.lag(), "%s of the records have the key “%s”. %d tasks share them by their bytes, but one %s; the median of stage %d is %s. "+
+				"If the functions after %s are slow, put Repartition before them.",
+				percent(key.Share), key.Key, f.plan.Stripes, f.took(), f.ID, duration(f.medianTime), named(&f.root))
+		}
 		if f.lags || f.size() == 1 && f.elapsed > 2*matters*a.total && key.Share > 0.4 {
 			remedy := fmt.Sprintf("If they can be folded, use Reduce, Aggregate or Count in place of %s: they fold before the shuffle. "+
 				"Otherwise add something to the key that divides its records", named(&exchange))
@@ -77,7 +82,7 @@ func unevenInput(f *figures) *report.Advice {
 		return nil
 	}
 	return say("skew", f.ID, f.lag(), "Task %d of stage %d reads %s, %s times as much as the median, and the job waits for it. Some keys have many "+
-		"more records than others: use more partitions (--partitions), or a key with more parts.",
+		"more records than others: use a key with more parts. If you have set --partitions, raise it or leave it out.",
 		f.slowest.task, f.ID, units.Bytes(f.slowest.bytesIn), units.Number(float64(f.slowest.bytesIn)/max(f.medianBytes, 1)))
 }
 
@@ -100,18 +105,23 @@ func (a *analysis) fewTasks(f *figures, cores int) *report.Advice {
 	if tasks == 0 || 2*tasks > cores || min(f.elapsed, max(f.sum.time-f.sum.wait, f.most)) < max(2*matters*a.total, 2*noise) {
 		return nil
 	}
-	repartition := fmt.Sprintf("If its functions are slow, put Repartition(records, %d) before them", 2*cores)
-	remedy := "It reads few records, or few keys. " + repartition + ". If you have set --partitions, raise it or leave it out"
+	repartition := fmt.Sprintf(". If its functions are slow, put Repartition(records, %d) before them", 2*cores)
+	if slices.ContainsFunc(f.Writes, func(id int) bool { return a.operators[id].Op == "Repartition" }) {
+		repartition = ""
+	}
+	remedy := "It reads few bytes, or few keys" + repartition + ". If you have set --partitions, raise it or leave it out"
 	switch whole := f.plan.Whole; {
 	case whole != nil && 2*int64(tasks)*whole.Bytes >= f.root.Bytes:
 		remedy = fmt.Sprintf("Files such as %s (%s) can't be divided, because they are compressed or read as a whole: store the input as at least %d files, "+
-			"or as Parquet. %s", whole.File, units.Bytes(whole.Bytes), 2*cores, repartition)
+			"or as Parquet%s", whole.File, units.Bytes(whole.Bytes), 2*cores, repartition)
 	case f.root.Files > 0:
 		remedy = fmt.Sprintf("Let each task read less: --split-size %dKiB", max(f.root.Bytes/int64(2*cores)>>10, 1))
 	case f.root.Kind == "source":
-		remedy = "Its source has no more splits. " + repartition
+		remedy = "Its source has no more splits" + repartition
 	case f.root.Partitions > 0:
 		remedy = named(&f.root) + " fixes that number, so --partitions will not help. Raise it there if you can, or do the slow work before that operator"
+	case slices.ContainsFunc(f.Writes, func(id int) bool { return a.operators[id].Kind == "sink" }):
+		remedy += ". It has at most one task for each part, and sink.FileSize makes fewer parts. To lift that limit, put Repartition(records, 1) directly before the write"
 	}
 	return say("tasks", f.ID, 0, "Stage %d has %s, but %d could run at a time. %s.", f.ID, units.Plural(tasks, "task"), cores, remedy)
 }

@@ -216,6 +216,7 @@ type (
 		Skipped    bool       `json:"skipped,omitempty"`
 		Skew       *plan.Skew `json:"skew,omitempty"`
 		Whole      *whole     `json:"whole,omitempty"`
+		Stripes    int        `json:"stripes,omitempty"` // the most tasks that share a partition
 	}
 	whole struct {
 		File  string `json:"file"`
@@ -306,7 +307,8 @@ func (w *Writer) stage(j *state.Job, s *state.Stage) Planned {
 	p := Planned{Event: "stage", At: w.at(at), Stage: s.ID, Tasks: s.Len(), Earlier: s.EarlierTasks, InputBytes: s.InputBytes, Skipped: s.Skipped, Skew: s.Skew}
 	for t := range s.Tasks() {
 		if t.Split == nil {
-			break // all tasks of a stage read the same kind of input
+			p.Stripes = max(p.Stripes, plan.StripeOf(&t.Task).Of)
+			continue
 		}
 		for i := range t.Split.Files {
 			if f := &t.Split.Files[i]; f.Whole && (p.Whole == nil || f.Size > p.Whole.Bytes) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"fletch/internal/units"
 	"fletch/local"
 )
 
@@ -75,7 +76,7 @@ func Size(to *int64, least, most int64) Value {
 		case err != nil:
 			return errors.New("want a size with its unit, such as 512MiB or 2GB")
 		case n < least:
-			return fmt.Errorf("want at least %d MiB", least>>20)
+			return fmt.Errorf("want at least %s", units.Exact(least))
 		case n > most:
 			return fmt.Errorf("want at most %d MiB", most>>20)
 		}
