@@ -21,6 +21,7 @@ import (
 var largeJoins = []int64{9, 10, 18, 21}
 
 // network shows what compressing the shuffle gains if each worker sends 1 Gbit/s in total, and that it costs nothing without that limit.
+// With 250 Mbit/s, a worker of one core has as much bandwidth for each core as one of four has with 1 Gbit/s.
 // The clusters that it compares differ only in their links, which may hide that a reader accepts compression.
 func network(ctx context.Context, c Config) (rows []report.Row, err error) {
 	db, err := newDatabase(ctx, c, 3)
@@ -34,7 +35,7 @@ func network(ctx context.Context, c Config) (rows []report.Row, err error) {
 		name     string
 		byteTime time.Duration
 		bound    float64
-	}{{"1 Gbit/s", 8 * time.Nanosecond, 0.95}, {"loopback", 0, 1.03}} {
+	}{{"1 Gbit/s", 8 * time.Nanosecond, 0.95}, {"250 Mbit/s", 32 * time.Nanosecond, 0.95}, {"loopback", 0, 1.03}} {
 		more, err := joinsThroughLinks(ctx, c, db, speed.name, speed.byteTime, speed.bound)
 		if rows = append(rows, more...); err != nil {
 			return rows, err
