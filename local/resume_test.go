@@ -206,7 +206,7 @@ func TestResumeUnfinished(t *testing.T) {
 	}
 	r.fail(local.Config{})
 	r.middle = nil
-	if done := r.resume(local.Config{}, -1, -1, "only the pieces that were finished"); done.Counters["reused pieces of checkpoint counts"] != 3 {
+	if done := r.resume(local.Config{}, -1, -1, "only the finished pieces"); done.Counters["reused pieces of checkpoint counts"] != 3 {
 		t.Errorf("%v", done.Counters)
 	}
 }
@@ -222,7 +222,7 @@ func TestDamagedPieceIsComputedAgain(t *testing.T) {
 		r = newResumable(t)
 		r.fail(local.Config{})
 		damage(t, r.stored("fletch-seal.*")[0], how)
-		r.resume(local.Config{}, 1000, 0, "only the pieces that were finished")
+		r.resume(local.Config{}, 1000, 0, "only the finished pieces")
 	}
 }
 
