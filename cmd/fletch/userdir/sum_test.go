@@ -29,15 +29,20 @@ func TestCachedSum(t *testing.T) {
 		text, err := os.ReadFile(path)
 		return fmt.Sprintf("%x", sha256.Sum256(text)), err
 	}
-	user := os.Geteuid()
+	user, later := os.Geteuid(), -time.Minute
 	check := func(want string) {
 		t.Helper()
-		if sum, err := cachedSum(path, user, hash); err != nil || sum != want {
+		if sum, err := cachedSum(path, user, time.Now().Add(later), hash); err != nil || sum != want {
 			t.Errorf("%s, %v, want %s", sum, err, want)
 		}
 	}
 	t.Setenv("XDG_CACHE_HOME", cache)
 	one := install("one")
+	check(one)
+	if _, err := os.Stat(cache + "/fletch/sums"); err == nil {
+		t.Error("the sum of a file that has just changed was kept")
+	}
+	later = time.Minute
 	check(one)
 	entries, err := filepath.Glob(cache + "/fletch/sums/*")
 	if err != nil || len(entries) != 1 {
