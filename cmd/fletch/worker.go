@@ -38,7 +38,7 @@ func (s *workerSettings) section() config.Section {
 		{Name: "dir", Usage: "store the data in `DIR` (default: fletch/worker in $XDG_STATE_HOME)", Value: config.Text(&s.dir)},
 		{Name: "id", Usage: "name this worker `NAME` (default: the name stored in DIR, or a new one)", Value: config.Text(&s.id)},
 		{Name: "cluster", Usage: "belong to the cluster `NAME`, and refuse other clusters (default: the one stored in DIR, or any)", Value: config.Text(&s.cluster)},
-		{Name: "slots", Usage: "run up to `N` attempts at a time (default: 2 for each core)", Value: config.Count(&s.slots, 1, 1<<14)},
+		{Name: "slots", Usage: "run up to `N` attempts at a time, besides those that wait for a store (default: 2 for each core)", Value: config.Count(&s.slots, 1, 1<<14)},
 		{Name: "parallelism", Usage: "let a job use `N` cores at a time (default: all)", Value: config.Count(&s.parallelism, 1, 4096)},
 		{Name: "memory", Usage: "use up to `SIZE`, such as 8GiB (default: half of the memory)", Value: config.Size(&s.memory, machine.LeastMemory, 1<<60)},
 		{Name: "stuck-after", Usage: "stop an attempt that finishes no record for `DURATION` (default: 10m)", Value: config.Duration(&s.stuck, time.Second)},

@@ -182,6 +182,7 @@ func (l *Coordinator) assign(now time.Time, active []*state.Job) (wake time.Time
 	}
 	for _, s := range d.Stops {
 		if r := l.running[s.Attempt]; r != nil {
+			r.recalled = s.Recalled
 			r.worker.stop(r, s.Cause)
 		}
 	}

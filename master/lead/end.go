@@ -46,6 +46,10 @@ func (l *Coordinator) end(now time.Time, c *Connection, e *api.AttemptEnded) {
 			l.scheduler.Finish(id)
 		}
 	case state.Fail:
+		if a.recalled { // the state would count its end against the task
+			l.acknowledge(a, refused, true)
+			return
+		}
 		if l.excuseReader(now, a, &c) {
 			return
 		}

@@ -45,6 +45,7 @@ type attempt struct {
 	rows, bytes int64
 	calls       plan.CallCounts
 	deciding    bool // its end is proposed
+	recalled    bool // see schedule.Stop
 	moves       int  // state.Job.Moves when it was ordered; zero if that is unknown
 }
 

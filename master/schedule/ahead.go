@@ -1,8 +1,11 @@
 package schedule
 
 import (
+	"fmt"
+	"slices"
 	"time"
 
+	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/master/state"
 )
@@ -17,6 +20,8 @@ const (
 	shortTime = time.Second
 	// shortBytes is the size up to which a task counts as short, until one of its stage has finished.
 	shortBytes = 32 << 20
+	// recallTime is how long an attempt waits for a slot at most. By then, short tasks would have made room for it.
+	recallTime = (1 + aheadPerSlot) * shortTime
 )
 
 // startAhead starts short tasks that read from a store on workers without a free slot, unless several jobs compete for the slots.
@@ -38,17 +43,40 @@ func (s *Scheduler) startAhead(jobs []*state.Job, args Args, d *Decision) {
 	if t == nil {
 		return
 	}
-	hasRoom := func(w *worker) bool { return w.free() <= 0 && w.running < (1+aheadPerSlot)*w.slots }
+	// A worker with attempts of other jobs gets none: there, the fair shares decide, and which job gives way if memory is short.
+	own := q.filled()
+	hasRoom := func(w *worker) bool {
+		return w.free() <= 0 && own[w] == w.running && w.running < (1+aheadPerSlot)*w.slots
+	}
 	for hosts := s.hosts(q, args, hasRoom); t != nil && len(hosts) > 0; t = q.takeShort(args.Now) {
 		w := hosts[0]
-		s.start(q, t, w, args, d)
-		w.ahead++
+		a := s.start(q, t, w, args, d)
+		a.ahead, w.ahead, s.ahead = true, append(w.ahead, a), append(s.ahead, a)
+		own[w]++
 		if hosts = hosts[1:]; hasRoom(w) {
 			hosts = append(hosts, w)
 		}
 	}
 	if t != nil {
 		q.offer(t.Stage, t.Index)
+	}
+}
+
+// recall stops the attempts that have waited too long for a slot, so that any worker can take their tasks. Their stage starts no more ahead.
+func (s *Scheduler) recall(now time.Time, d *Decision) {
+	for ; len(s.ahead) > 0; s.ahead = s.ahead[1:] {
+		a := s.ahead[0]
+		if !a.counts || !slices.Contains(a.worker.ahead, a) {
+			continue
+		}
+		if due := a.started.Add(recallTime); now.Before(due) {
+			d.Wake = earlier(d.Wake, due)
+			return
+		}
+		q := s.queues[a.id.Job]
+		q.rates[a.id.Stage].long = true
+		q.stop(a, fault.WithClass(fault.Fenced, fmt.Errorf("attempt %s has got no slot within %v, so its task waits for one on any worker", a.id, recallTime)), d)
+		d.Stops[len(d.Stops)-1].Recalled = true
 	}
 }
 
@@ -64,8 +92,12 @@ func (q *queue) takeShort(now time.Time) *state.Task {
 }
 
 func (q *queue) isShort(t *state.Task) bool {
-	if rates := &q.rates[t.Stage]; len(rates.latest) > 0 {
+	switch rates := &q.rates[t.Stage]; {
+	case rates.long:
+		return false
+	case len(rates.latest) > 0:
 		return rates.median()*q.weight(t) <= shortTime.Seconds()
+	default:
+		return t.Split.Bytes <= shortBytes
 	}
-	return t.Split.Bytes <= shortBytes
 }

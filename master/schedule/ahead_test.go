@@ -67,3 +67,36 @@ func TestAheadLeavesRoomForOtherJobs(t *testing.T) {
 	}
 	wantStarts(t, s.Assign(m.Active(), Args{Term: 1, Next: 20}), "")
 }
+
+// A job that has come second gets its fair share and no more, and all of these attempts are extra ones, which give way.
+func TestNothingStartsAheadBesideAnotherJob(t *testing.T) {
+	m, s := state.New(), New()
+	addJob(t, m, "b", 2)
+	s.Put(Worker{ID: "w1", Slots: 2})
+	wantStarts(t, s.Assign(m.Active(), Args{Term: 1, Next: 1}), "b0:w1 b1:w1")
+	addReads(t, m, "s3://b/x", 1<<20, 1)
+	wantStarts(t, s.Assign(m.Active(), Args{Term: 1, Next: 10}), "a0:w1")
+}
+
+// Small tasks may take long. Those that were started ahead then go to the workers that have room.
+func TestRecall(t *testing.T) {
+	m, s, now := state.New(), New(), time.Unix(1000, 0)
+	addReads(t, m, "s3://b/x", 1<<20, 1)
+	s.Put(Worker{ID: "w1", Slots: 1})
+	first := s.Assign(m.Active(), Args{Term: 1, Next: 1, Now: now})
+	if wantStarts(t, first, "a0:w1 a1:w1 a2:w1"); !first.Wake.Equal(now.Add(recallTime)) {
+		t.Errorf("the next decision is due at %v", first.Wake)
+	}
+	if d := s.Assign(m.Active(), Args{Term: 1, Next: 10, Now: first.Wake.Add(-1)}); len(d.Stops) > 0 {
+		t.Errorf("%v are stopped too early", d.Stops)
+	}
+	stops := s.Assign(m.Active(), Args{Term: 1, Next: 10, Now: first.Wake}).Stops
+	if len(stops) != 2 || stops[0].Attempt != first.Starts[1].Attempt || stops[1].Attempt != first.Starts[2].Attempt {
+		t.Fatalf("%v are stopped", stops)
+	}
+	for _, stop := range stops {
+		s.End(stop.Attempt)
+	}
+	s.Put(Worker{ID: "w2", Slots: 2})
+	wantStarts(t, s.Assign(m.Active(), Args{Term: 1, Next: 10, Now: first.Wake}), "a1:w2 a2:w2")
+}

@@ -43,17 +43,10 @@ func (s *Scheduler) startExtra(jobs []*state.Job, args Args, d *Decision) {
 
 // fill starts extra attempts of a job until it has that many, on the least busy workers in turn.
 func (s *Scheduler) fill(q *queue, fair int, args Args, d *Decision) {
-	own := map[*worker]int{}
-	for _, a := range q.attempts {
-		for ; a != nil; a = a.next {
-			if a.fillsSlot() {
-				own[a.worker]++
-			}
-		}
-	}
+	own := q.filled()
 	// An executor runs as many attempts at a time as its worker has slots.
 	hasRoom := func(w *worker) bool {
-		return w.free() <= 0 && w.running-w.ahead < Overcommit*w.slots && own[w] < w.slots
+		return w.free() <= 0 && w.running-len(w.ahead) < Overcommit*w.slots && own[w] < w.slots
 	}
 	hosts := s.hosts(q, args, hasRoom)
 	for q.stage, q.open = len(q.job.Stages), false; q.running < fair && len(hosts) > 0; {
@@ -73,6 +66,19 @@ func (s *Scheduler) fill(q *queue, fair int, args Args, d *Decision) {
 			hosts = append(hosts, w)
 		}
 	}
+}
+
+// filled returns how many slots of each worker the job's attempts fill.
+func (q *queue) filled() map[*worker]int {
+	own := map[*worker]int{}
+	for _, a := range q.attempts {
+		for ; a != nil; a = a.next {
+			if a.fillsSlot() {
+				own[a.worker]++
+			}
+		}
+	}
+	return own
 }
 
 // hosts returns the workers that may run attempts of a job beyond their slots, the least busy one first.

@@ -36,11 +36,13 @@ type Start struct {
 	Extra   bool   // the worker has no free slot, but the job is below its fair share
 }
 
-// Stop orders the end of an attempt that can't win any more.
+// Stop orders the end of an attempt that can't win any more, or that has waited too long for a slot.
 type Stop struct {
 	Worker  string
 	Attempt state.AttemptID
 	Cause   error // of class fault.Fenced
+	// Recalled says that it has waited too long. The state has not fenced it, and its task starts again after End.
+	Recalled bool
 }
 
 // Decision says what must happen now.

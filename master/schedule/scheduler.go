@@ -19,6 +19,7 @@ type Scheduler struct {
 	queues      map[string]*queue // by job: those that have not ended, and those with running attempts
 	decisions   uint64            // decisions so far
 	slow        time.Time         // when it last looked for slow tasks
+	ahead       []*attempt        // those that may still wait for a slot, the oldest first: see startAhead
 	speculative int               // running attempts that were started beside another one
 
 	// What was reported since the last decision: attempts that were added, and attempts that were removed.
@@ -37,6 +38,7 @@ type attempt struct {
 	started  time.Time
 	reported bool // it was reported, not started here
 	second   bool // it was started beside another one
+	ahead    bool // it was started before a slot was free
 	calls    bool // its stage makes calls; if it was reported, the first decision after that finds out
 	finished bool // see Finish
 }
@@ -93,7 +95,7 @@ func (s *Scheduler) Remove(id string) {
 func (s *Scheduler) Finish(id state.AttemptID) {
 	if a := s.attempts[id]; a != nil && a.counts && a.fillsSlot() {
 		a.finished = true
-		a.worker.freeSlot()
+		a.worker.freeSlot(a)
 		s.queues[id.Job].running--
 		s.free.update(a.worker)
 	}
@@ -130,7 +132,7 @@ func (s *Scheduler) drop(a *attempt) {
 	if a.calls {
 		a.worker.calling--
 	} else if !a.finished {
-		a.worker.freeSlot()
+		a.worker.freeSlot(a)
 	}
 	if a.second {
 		s.speculative--
@@ -194,6 +196,7 @@ func (s *Scheduler) Assign(jobs []*state.Job, args Args) Decision {
 	}
 	s.startExtra(jobs, args, &d)
 	s.startAhead(jobs, args, &d)
+	s.recall(args.Now, &d)
 	if s.free.Len() > 0 {
 		s.speculate(jobs, args, &d)
 		for _, j := range jobs {

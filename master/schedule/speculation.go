@@ -30,6 +30,7 @@ const (
 type rates struct {
 	latest []float64 // a ring
 	next   int
+	long   bool // an attempt was recalled
 }
 
 func (p *rates) add(secondsPerByte float64) {
@@ -46,9 +47,9 @@ func (p *rates) median() float64 {
 	return sorted[len(sorted)/2]
 }
 
-// recordRate records the time of an ended attempt if it has won.
+// recordRate records the time of an ended attempt if it has won, and has not waited for a slot.
 func (q *queue) recordRate(a *attempt, now time.Time) {
-	if q.job == nil || a.reported || a.id.Stage >= len(q.job.Stages) || a.id.Task >= q.job.Stages[a.id.Stage].Len() {
+	if q.job == nil || a.reported || a.ahead || a.id.Stage >= len(q.job.Stages) || a.id.Task >= q.job.Stages[a.id.Stage].Len() {
 		return
 	}
 	if t := q.job.Stages[a.id.Stage].Task(a.id.Task); t.Committed && t.Winner == a.id {

@@ -3,6 +3,7 @@ package schedule
 import (
 	"cmp"
 	"container/heap"
+	"slices"
 )
 
 // worker is a worker that the Scheduler knows.
@@ -10,19 +11,20 @@ type worker struct {
 	id      string
 	slots   int
 	noExtra bool
-	running int // attempts that fill a slot
-	ahead   int // those of them that startAhead has started, and for which no slot has become free
-	calling int // attempts that make calls
-	index   int // among the free workers, or notInHeap
+	running int        // attempts that fill a slot
+	ahead   []*attempt // those of them that startAhead has started, and for which no slot has become free; the oldest first
+	calling int        // attempts that make calls
+	index   int        // among the free workers, or notInHeap
 }
 
 const notInHeap = -1
 
 func (w *worker) free() int { return w.slots - w.running }
 
-func (w *worker) freeSlot() {
+func (w *worker) freeSlot(of *attempt) {
 	w.running--
-	w.ahead = min(w.ahead, max(-w.free(), 0))
+	w.ahead = slices.DeleteFunc(w.ahead, func(a *attempt) bool { return a == of })
+	w.ahead = w.ahead[max(len(w.ahead)-max(-w.free(), 0), 0):]
 }
 
 // freeWorkers is a heap of the workers with free slots: the one with the most first, then by ID.
