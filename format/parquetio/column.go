@@ -218,6 +218,9 @@ func (c *column) skipTo(row int64, most int) error {
 			}
 			c.row += skipped.rows
 			c.left -= skipped.entries
+			if f := c.stream.file; f.ahead != nil { // the way to a row may be longer than the window
+				f.refill()
+			}
 			continue
 		}
 		if rest := int64(c.len - c.at); c.rep == nil && rest <= row-c.row {

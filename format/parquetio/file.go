@@ -39,6 +39,8 @@ type file struct {
 	read   int64 // bytes that were read from the file
 
 	ahead *input.Prefetcher // of its reader; nil unless the file is remote
+	// refill moves the window of ahead to where the columns are.
+	refill func()
 	// indexes collects the indexes that prune would read, instead of reading them. It is nil at other times.
 	indexes *[]input.Span
 }

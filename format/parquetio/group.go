@@ -42,6 +42,9 @@ func (g *group) spans(tested bool) (out [][]input.Span) {
 	return out
 }
 
+// usualPageBytes is the size at which most writers end a page.
+const usualPageBytes = 1 << 20
+
 // pages returns the bytes that a column reads for the runs. It reads a little beyond a page, because headers do not say their length.
 func (g *group) pages(column int) []input.Span {
 	c := &g.Columns[column]
@@ -49,8 +52,13 @@ func (g *group) pages(column int) []input.Span {
 		return input.Span{From: from, To: min(to+headerBytes, c.Start+c.Bytes+maxUnderstatedBytes)}
 	}
 	if g.places == nil || g.places[column] == nil { // only the headers lead to the rows
-		needed := float64(g.runs[len(g.runs)-1].to) / float64(g.Rows)
-		return []input.Span{span(c.Start, c.Start+int64(needed*float64(c.Bytes)))}
+		about := func(row int64) int64 { return c.Start + int64(float64(row)/float64(g.Rows)*float64(c.Bytes)) }
+		all := span(c.Start, about(g.runs[len(g.runs)-1].to))
+		if g.runs[0].from == 0 {
+			return []input.Span{all}
+		}
+		arrived := min(about(g.runs[0].from)+usualPageBytes, all.To) // the first batch is read before the next column begins
+		return []input.Span{{From: all.From, To: arrived, Skipped: true}, {From: arrived, To: all.To}}
 	}
 	places := g.places[column]
 	pageOf := func(row int64) parquet.PagePlace {

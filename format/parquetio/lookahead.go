@@ -102,7 +102,7 @@ func (r *reader) openNext() error {
 		r.names.add(s.file.in.Path, s.file.footer.Root, s.table)
 	}
 	if remote, ok := s.file.stored.(input.Remote); ok {
-		s.file.ahead, r.window = &r.pages, remote.Window()
+		s.file.ahead, s.file.refill, r.window = &r.pages, r.prefetch, remote.Window()
 		s.prefetchIndexes(r.window/8, r.sample.oneIn > 1)
 	}
 	return nil
@@ -161,7 +161,8 @@ func (r *reader) prefetch() {
 	if len(r.groups) > 0 && r.groups[0].begun && r.file.ahead != nil {
 		r.window = r.file.stored.(input.Remote).Window()
 		r.pages.Release(r.file.stored, func(number int, s input.Span) bool {
-			return number == r.groups[0].number && !slices.ContainsFunc(r.columns, func(c *column) bool { return c.stream.pos < s.To && s.From < c.stream.end })
+			needs := func(c *column) bool { return c.stream.pos < s.To && s.From < c.stream.end-maxUnderstatedBytes }
+			return number == r.groups[0].number && !slices.ContainsFunc(r.columns, needs)
 		})
 	}
 	r.pages.Start(r.window)

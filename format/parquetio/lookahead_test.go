@@ -328,3 +328,19 @@ func TestFooterWithoutVersionIsNotShared(t *testing.T) {
 		}
 	})
 }
+
+// Without an index, the last task of a row group passes the earlier pages of one column after the other. They are twice the window.
+func TestSkippedPagesArePrefetched(t *testing.T) {
+	const rows = 1_100_000
+	content := eventFileWith(t, 1, rows, func(*event) {}, false)
+	synctest.Test(t, func(t *testing.T) {
+		d := objecttest.NewDistant(t)
+		in := remoteFiles(t, d, content)[0]
+		in.Offset, in.Length = in.Size*7/8, in.Size-in.Size*7/8
+		got, err := readEvents(eventReader(t, nil, plan.Split{Files: []plan.FileRange{in}}, Where("Key", "<", 1<<62), Where("B", "<", 1<<62)))
+		if err != nil || len(got) == 0 || got[0] < rows*3/4 {
+			t.Errorf("%d rows, want some of the last; error %v", len(got), err)
+		}
+		d.Check(t, "the last task", objecttest.Cost{Requests: 30, RoundTrips: 5, Bytes: 4 * 8 * rows * 11 / 10})
+	})
+}

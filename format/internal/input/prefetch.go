@@ -29,7 +29,11 @@ type Remote interface {
 }
 
 // Span is a range of a file's bytes.
-type Span struct{ From, To int64 }
+type Span struct {
+	From, To int64
+	// Skipped says that the reader only passes the bytes, to find those that follow.
+	Skipped bool
+}
 
 // Bytes returns the length of all spans together.
 func Bytes(streams ...[]Span) (n int64) {
@@ -51,26 +55,30 @@ type request struct {
 	Span
 	file        Remote
 	first, last int     // the steps that need it
-	progress    float64 // the fraction of the first step after which it is needed
+	progress    float64 // the fraction of the first step after which it is needed; negative if it is skipped
 	gaps        int64   // bytes that are not needed
+	reached     bool    // the reader has asked for one of its bytes
 	release     func()  // nil until it is started
 }
 
 // Add announces what one step of the reader, such as a row group, needs of a file. Steps are read in the order of their numbers. The step
-// reads its streams side by side, each from front to back. Add ignores files that are not remote.
+// passes the skipped spans of one stream after the other, and then reads its streams side by side, each from front to back. Add ignores
+// files that are not remote.
 func (p *Prefetcher) Add(f storage.File, step int, streams ...[]Span) {
 	file, ok := f.(Remote)
 	if !ok {
 		return
 	}
 	var pieces []*request
-	for _, spans := range streams {
+	for i, spans := range streams {
 		total, before := Bytes(spans), int64(0)
 		for _, s := range spans {
 			for at := s.From; at < s.To; at += requestBytes {
-				piece := Span{at, min(at+requestBytes, s.To)}
-				pieces = append(pieces, &request{Span: piece, file: file, first: step, last: step, progress: float64(before) / float64(total)})
-				before += piece.To - at
+				piece := &request{Span: Span{From: at, To: min(at+requestBytes, s.To)}, file: file, first: step, last: step}
+				if piece.progress = float64(before) / float64(total); s.Skipped {
+					piece.progress += float64(i - len(streams))
+				}
+				pieces, before = append(pieces, piece), before+piece.To-at
 			}
 		}
 	}
@@ -114,7 +122,10 @@ func (p *Prefetcher) Start(window int64) {
 		if window <= 0 {
 			return
 		}
-		if window -= r.To - r.From; r.release == nil {
+		if r.progress >= 0 || !r.reached { // each stream rests at the end of what it has skipped, and together they may fill the window
+			window -= r.To - r.From
+		}
+		if r.release == nil {
 			if r.release = r.file.Prefetch(r.From, r.To-r.From); r.release == nil {
 				return
 			}
@@ -126,6 +137,7 @@ func (p *Prefetcher) Start(window int64) {
 func (p *Prefetcher) Reach(f storage.File, at int64) (end int64, started bool) {
 	for _, r := range p.requests {
 		if r.file == f && r.From <= at && at < r.To {
+			r.reached = true
 			return r.To, r.release != nil
 		}
 	}
