@@ -21,7 +21,7 @@ func TestDivided(t *testing.T) {
 		text = fmt.Appendf(text, "%08d %0450d\n", n, n)
 	}
 	harness.Must(t, os.WriteFile(input, text, 0o600))
-	f.submit = []string{f.plugin, "--divided", input}
+	f.submit, f.sliced = []string{f.plugin, "--divided", input}, true
 	f.Run(t, 0, slices.Concat([]string{"run", "--quiet", "--parallelism", "1"}, f.submit, []string{"--output", f.quiet})...)
 	t.Logf("%s", table([]*figures{f.expose(t, storm{"divided", 1, 50, (*job).kills})}))
 }

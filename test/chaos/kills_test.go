@@ -40,9 +40,10 @@ var killNow = failpoint.Order{Action: failpoint.Kill, Passage: 1}
 func (j *job) kill(m moment) {
 	j.t.Helper()
 	choices := 4
-	// A failpoint needs a task that ends after this moment. There may be none in the last stage, nor in stage 1 before its other moments: a
-	// task there has many groups, and may wait at several.
-	if m.stage == 2 || m.stage == 1 && slices.ContainsFunc(j.ahead, func(next moment) bool { return next.stage == 1 }) {
+	// A failpoint needs a task that ends after this moment. There may be none in the last stage, nor before the other moments of a stage
+	// whose tasks have many keys, and may wait at several.
+	manyKeys := m.stage == 1 || j.sliced
+	if m.stage == 2 || manyKeys && slices.ContainsFunc(j.ahead, func(next moment) bool { return next.stage == m.stage }) {
 		choices = 3
 	}
 	switch j.random.IntN(choices) {

@@ -54,6 +54,8 @@ type field struct {
 	submit []string // the arguments of submit, without the moments and the output
 	dir    string   // for outputs
 	quiet  string   // the output that all jobs must have
+	// sliced says that a task of the first stage has several keys.
+	sliced bool
 }
 
 // newField starts a cluster whose workers share that much memory, with more variables for its processes.

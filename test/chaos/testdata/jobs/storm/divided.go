@@ -26,7 +26,9 @@ func divided(input, output, moments string) *engine.Job {
 	skewed := engine.KeyBy(left, func(text string) int64 { n := number(text); return n % 2 * n })
 	pairs := engine.Values(engine.Join(skewed, engine.KeyBy(textio.Read(job, input), number)))
 	pairs = waiting(moments, 1, pairs, func(p engine.Joined[string, string]) int64 { return number(p.Left) })
-	byLine := engine.Map(pairs, func(p engine.Joined[string, string]) line { return engine.Pair(number(p.Left)%lines, p.Left+p.Right[:8]) })
+	byLine := engine.Map(pairs, func(p engine.Joined[string, string]) line {
+		return engine.Pair(number(p.Left)%lines, p.Left+p.Right[:8])
+	})
 	names := engine.Map(engine.Range(job, 0, lines), func(n int64) line { return engine.Pair(n, fmt.Sprint("line ", n)) })
 	sums := engine.GroupByKey(engine.Join(byLine, names), func(key int64, all iter.Seq[engine.Joined[string, string]]) iter.Seq[engine.KV[int64, int64]] {
 		var sum int64 // the order of a join is not fixed
