@@ -115,8 +115,12 @@ test-bench: ## Run the contests of the benchmarks on tiny inputs; needs what tes
 
 race race-cluster race-services: export GORACE := atexit_sleep_ms=0
 
+# The timers of a synctest bubble share one context of the race detector, which crashes if two cores fire timers that are already due. Any
+# code in a bubble may set such timers, hence -cpu=1. The detector does not need goroutines to run in parallel to find their races.
+RACE = $(TEST) -race -cpu=1
+
 race: ## Run the tests of the main module with the race detector; needs what test-integration needs
-	$(TEST) -race -tags=integration -timeout=2h ./...
+	$(RACE) -tags=integration -timeout=2h ./...
 
 # The detector makes tests that mostly move bytes ten times slower. make race has them.
 BULK = 'Damage|Flipped|^TestSpill|^TestPlaces$$|^TestManyCoroutines$$|^TestUploadsLeaveRoomForTheLog$$|^TestBurstOnSmallDisk$$|^TestCallKeepsOrder$$'
@@ -126,15 +130,13 @@ race-core: ## Run the tests of the concurrent core with the race detector; insta
 	$(TOGETHER) race-cluster race-services
 
 race-cluster:
-	$(TEST) -p=$$(nproc) -race -skip=$(BULK) ./worker ./master ./master/replica ./worker/attempt ./shuffle/... ./engine/coro ./engine/budget ./client \
+	$(RACE) -p=$$(nproc) -skip=$(BULK) ./worker ./master ./master/replica ./worker/attempt ./shuffle/... ./engine/coro ./engine/budget ./client \
 		./serve ./internal/queue
 
-# The timers of a synctest bubble share one context of the detector, which crashes if two cores fire timers that are already due. Rate limits
-# set such timers, hence -cpu=1. The detector does not need goroutines to run in parallel to find their races.
 race-services: engine/call_test.go connector/postgres/locks_test.go
-	@$(TEST) -p=1 -race -cpu=1 -skip=$(BULK) -run $(call TESTS_IN,engine/call*_test.go internal/ratelimit/*_test.go) ./engine ./internal/ratelimit
-	$(TEST) -p=1 -race -skip=$(BULK) ./worker/internal/saved ./worker/steps ./engine/httpcall ./connector ./connector/connectortest
-	@$(TEST) -race -tags=integration -run $(call TESTS_IN,connector/postgres/locks_test.go) ./connector/postgres
+	@$(RACE) -p=1 -skip=$(BULK) -run $(call TESTS_IN,engine/call*_test.go internal/ratelimit/*_test.go) ./engine ./internal/ratelimit
+	$(RACE) -p=1 -skip=$(BULK) ./worker/internal/saved ./worker/steps ./engine/httpcall ./connector ./connector/connectortest
+	@$(RACE) -tags=integration -run $(call TESTS_IN,connector/postgres/locks_test.go) ./connector/postgres
 
 safeguards: ## Show for each safeguard which test fails without it
 	go test -tags=integration -count=1 -v -timeout=30m ./test/safeguards -switch
