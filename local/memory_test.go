@@ -52,7 +52,8 @@ func TestWithinItsMemory(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			job := engine.NewJob(name)
 			declare(job, filepath.Join(t.TempDir(), "out"))
-			out, err := local.Run(context.Background(), job, local.Config{MemoryBytes: leastMemory, Partitions: 2, TempDir: t.TempDir()})
+			// With one slot, an attempt fills the whole pool, and takes the buffer for its spill on top of that.
+			out, err := local.Run(context.Background(), job, local.Config{MemoryBytes: leastMemory, Parallelism: 2, Partitions: 2, TempDir: t.TempDir()})
 			if err != nil {
 				t.Fatal(err)
 			}
