@@ -172,7 +172,7 @@ linters:
         storage:
           list-mode: lax
           files: ["${config-path}/storage/**", "!$test"]
-          allow: [fletch/internal/outage, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/regular, fletch/internal/durable, fletch/internal/stamps, fletch/fault, fletch/engine/plan, fletch/storage]
+          allow: [fletch/internal/lease, fletch/internal/plan$, fletch/internal/outage, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/regular, fletch/internal/durable, fletch/internal/stamps, fletch/fault, fletch/engine/plan, fletch/storage]
           deny:
             - { pkg: fletch, desc: "storage moves bytes: it knows no records and nothing that is built on it" }
         storage-small:
@@ -189,7 +189,7 @@ linters:
         connector:
           list-mode: lax
           files: ["${config-path}/connector/*.go", "!$test"]
-          allow: [fletch/fault, fletch/engine]
+          allow: [fletch/internal/lease, fletch/internal/plan$, fletch/fault, fletch/engine]
           deny:
             - { pkg: fletch, desc: "package connector is built on the engine alone; worker/steps calls what it declares" }
         connectortest:
@@ -220,7 +220,7 @@ linters:
         worker:
           list-mode: lax
           files: ["${config-path}/worker/**", "!$test"]
-          allow: [fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/durable, fletch/internal/queue, fletch/internal/trust, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planner/current, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped, fletch/internal/credentials]
+          allow: [fletch/internal/lease, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/durable, fletch/internal/queue, fletch/internal/trust, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planner/current, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped, fletch/internal/credentials]
           deny:
             - { pkg: fletch, desc: "master and worker meet in api" }
         master:
@@ -259,7 +259,7 @@ linters:
         local:
           list-mode: lax
           files: ["${config-path}/local/**", "!$test"]
-          allow: [fletch/master/advice, fletch/internal/outage, fletch/internal/units, fletch/internal/ratelimit, fletch/internal/plan$, fletch/internal/planner$, fletch/master/planning, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/worker/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/flock]
+          allow: [fletch/internal/rerun, fletch/internal/lease, fletch/master/advice, fletch/internal/outage, fletch/internal/units, fletch/internal/ratelimit, fletch/internal/plan$, fletch/internal/planner$, fletch/master/planning, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/worker/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/flock]
           deny:
             - { pkg: fletch, desc: "local is the engine without a cluster" }
             - { pkg: "github.com/urfave/cli", desc: "local stays small, as every job's plugin carries it" }
@@ -312,7 +312,7 @@ linters:
         client:
           list-mode: lax
           files: ["${config-path}/client/**", "!$test"]
-          allow: [fletch/internal/backoff, fletch/internal/trust, fletch/internal/plan$, fletch/fault, fletch/engine/plan, fletch/report, fletch/client, fletch/api, fletch/internal/shipped, fletch/internal/mask, fletch/plugins/describe, fletch/plugins$, fletch/storage$]
+          allow: [fletch/internal/rerun, fletch/internal/backoff, fletch/internal/trust, fletch/internal/plan$, fletch/fault, fletch/engine/plan, fletch/report, fletch/client, fletch/api, fletch/internal/shipped, fletch/internal/mask, fletch/plugins/describe, fletch/plugins$, fletch/storage$]
           deny:
             - { pkg: fletch, desc: "a client knows the masters' api and the files of jobs, not how masters and workers work" }
 

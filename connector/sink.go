@@ -8,6 +8,7 @@ import (
 	"io"
 	"iter"
 	"reflect"
+	"time"
 	"unsafe"
 
 	"fletch/engine"
@@ -25,6 +26,9 @@ type Sink[T, R any] struct {
 	// Name says what is written, such as "table orders". Plans, logs and the dashboard show it, so it must contain no secret.
 	Name string
 
+	// Effect is what a commit does to the records of earlier jobs.
+	Effect Effect
+
 	// Begin checks the destination and creates the place for staged records, before any task runs. If that place exists, it must be kept as it
 	// is. Begin may be nil.
 	Begin func(ctx context.Context, id string) error
@@ -41,7 +45,8 @@ type Sink[T, R any] struct {
 
 	// Commit makes the records of these receipts visible in one atomic action, and no others. Each call for an id gets the same receipts, at
 	// least one, in the order of the dataset. If an earlier call has committed them, Commit changes nothing and returns nil. If any receipt's
-	// staged data is missing, even an empty one's, it changes nothing and fails: the call comes from a process that was cut off, and Cleanup has run.
+	// staged data is missing, even an empty one's, it changes nothing and returns ErrNotStaged: usually the call comes from a process that was cut off,
+	// and Cleanup has run. A later run may call Commit for an earlier one's id, to finish its commit.
 	//
 	// A Permanent error says that this call has committed nothing, and fails the job. After any other error Commit is called again, and
 	// the outcome counts as unknown unless RolledBack has marked the error.
@@ -51,6 +56,20 @@ type Sink[T, R any] struct {
 	// even if Begin was not. A late call of Commit may overlap with it, and must then commit all records or none. Cleanup
 	// may be nil.
 	Cleanup func(ctx context.Context, id string) error
+
+	// Load, Save and CommitWith store values for the engine in the destination: the names of runs, the positions of sources, and the records of
+	// unfinished runs. Jobs with --id or a position need them. A sink has all three or none.
+	//
+	// Load returns the value of a key, which is empty if there is none. It changes nothing.
+	Load func(ctx context.Context, key string) ([]byte, error)
+	// Save makes a change atomically and durably, or returns ErrConflict.
+	Save func(ctx context.Context, change Change) error
+	// CommitWith is Commit and Save in one atomic action. It need not recognise a repeated call, whose change is in conflict.
+	CommitWith func(ctx context.Context, id string, receipts []R, change Change) error
+
+	// Renew is called after Begin, and then several times in each term of the lease until the job ends. It lets a sink find what dead jobs have
+	// staged, and remove it in Begin. A late call must create nothing. Renew may be nil.
+	Renew func(ctx context.Context, id string, lease Lease) error
 
 	// Concurrency is the most calls of Write that run at once in the whole job. Zero means one for each free slot.
 	Concurrency int
@@ -68,12 +87,15 @@ func Write[T, R any](in engine.Dataset[T], sink Sink[T, R]) {
 	if sink.Write == nil || sink.Commit == nil {
 		mistake = errors.New("the sink needs the functions Write and Commit")
 	}
+	if stores := sink.Load != nil; stores != (sink.Save != nil) || stores != (sink.CommitWith != nil) {
+		mistake = errors.New("the sink needs all of the functions Load, Save and CommitWith, or none")
+	}
 	engine.To(in, engine.Sink[T]{Op: "connector.Write", Location: plan.Location{Path: "connector"}, Err: cmp.Or(sink.Err, mistake), Open: noFiles})
 	op := attach(in.Job(), sink.Name, sink.Concurrency)
-	op.Sink.Path = sink.Name
+	op.Sink.Path, op.Connector.Effect, op.Connector.State = sink.Name, sink.Effect, sink.Load != nil
 	codec, _ := batch.CodecOf[T]() //nolint:errcheck // To reports it
 	op.Steps = &exec.Connector{
-		Begin: sink.Begin, Commit: sink.commit, Cleanup: sink.Cleanup,
+		Begin: sink.Begin, Commit: sink.commit, Cleanup: sink.Cleanup, Load: sink.Load, Swap: sink.swap,
 		Open: func(t *exec.Task, id, attempt string) exec.Transfer {
 			return newTransfer(t, op, codec, func(ctx context.Context, records iter.Seq[T]) (string, error) {
 				receipt, err := sink.write(ctx, id, attempt, records)
@@ -83,6 +105,11 @@ func Write[T, R any](in engine.Dataset[T], sink Sink[T, R]) {
 				return receipt, err
 			})
 		},
+	}
+	if sink.Renew != nil {
+		op.Steps.Renew = func(ctx context.Context, id string, term time.Duration, process string, decided bool) error {
+			return sink.Renew(ctx, id, Lease{Term: term, Process: process, Decided: decided})
+		}
 	}
 	if sink.Check != nil {
 		op.CheckInSearch(sink.check)
@@ -108,12 +135,32 @@ func (s *Sink[T, R]) write(ctx context.Context, id, attempt string, records iter
 	return text, err
 }
 
-func (s *Sink[T, R]) commit(ctx context.Context, id string, texts []string) (err error) {
-	receipts := make([]R, len(texts))
-	for i, text := range texts {
-		if receipts[i], err = decode[R]("receipt", text); err != nil {
-			return err
-		}
+func (s *Sink[T, R]) commit(ctx context.Context, id string, texts []string) error {
+	receipts, err := decodeReceipts[R](texts)
+	if err != nil {
+		return err
 	}
 	return s.Commit(ctx, id, receipts)
+}
+
+func (s *Sink[T, R]) swap(ctx context.Context, id string, texts []string, key string, old, next []byte) error {
+	change := Change{Key: key, Old: old, New: next}
+	receipts, err := decodeReceipts[R](texts)
+	switch {
+	case err != nil:
+		return err
+	case len(receipts) == 0:
+		return s.Save(ctx, change)
+	}
+	return s.CommitWith(ctx, id, receipts, change)
+}
+
+func decodeReceipts[R any](texts []string) (receipts []R, err error) {
+	receipts = make([]R, len(texts))
+	for i, text := range texts {
+		if receipts[i], err = decode[R]("receipt", text); err != nil {
+			return nil, err
+		}
+	}
+	return receipts, nil
 }

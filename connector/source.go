@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"unicode/utf8"
 
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/plan"
+	internalplan "fletch/internal/plan"
 )
 
 // Source reads records of type T. Values of type S describe its splits, and are stored as JSON.
@@ -26,6 +28,15 @@ type Source[T, S any] struct {
 	// splits together may take 16 MiB. The context lasts until the job has read all splits, or has ended. So Plan may leave something open
 	// until then, such as a transaction.
 	Plan func(ctx context.Context) ([]Split[S], error)
+
+	// Advance and PlanRange take the place of Plan in a source with a position, which reads only what the job's outputs have not consumed. A
+	// position is UTF-8 text of up to 64 KiB that only the source understands, such as offsets in a log. The outputs store it under the source's Name.
+	//
+	// Advance returns the position up to which a run reads. from is that of the outputs, and empty before the first run. Advance returns from if
+	// nothing is new, and may stop early to limit a run.
+	Advance func(ctx context.Context, from string) (to string, err error)
+	// PlanRange is Plan for the records between two different positions. It must select the same records whenever it is called with them.
+	PlanRange func(ctx context.Context, from, to string) ([]Split[S], error)
 
 	// Read passes the records of a split to emit, and stops at emit's first error. emit copies the record, and is not safe for concurrent use.
 	//
@@ -61,7 +72,10 @@ var ErrPlanLost = plan.ErrLost
 // Read returns the dataset of a source's records.
 func Read[T, S any](job *engine.Job, source Source[T, S]) engine.Dataset[T] {
 	mistake := checkEncodable("split", reflect.TypeFor[S]())
-	if source.Plan == nil || source.Read == nil {
+	switch positioned := source.Advance != nil || source.PlanRange != nil; {
+	case positioned && (source.Advance == nil || source.PlanRange == nil || source.Read == nil || source.Plan != nil):
+		mistake = errors.New("a source with a position needs the functions Advance, PlanRange and Read, and not Plan")
+	case !positioned && (source.Plan == nil || source.Read == nil):
 		mistake = errors.New("the source needs the functions Plan and Read")
 	}
 	var op *exec.Operator
@@ -72,11 +86,29 @@ func Read[T, S any](job *engine.Job, source Source[T, S]) engine.Dataset[T] {
 	out := engine.From(job, engine.Source[T]{Op: "connector.Read", Options: source.Options, Err: cmp.Or(source.Err, mistake), Open: open})
 	op = attach(job, source.Name, source.Concurrency)
 	op.Order, op.Steps = plan.LosesOrder, &exec.Connector{Plan: source.plan, Release: source.release}
+	if source.Advance != nil {
+		op.Source.OnlyNew, op.Steps.Advance, op.Steps.PlanRange = true, source.advance, source.planRange
+	}
 	return out
 }
 
 func (s *Source[T, S]) plan(ctx context.Context) ([]plan.Split, error) {
-	splits, err := s.Plan(ctx)
+	return encodeSplits(s.Plan(ctx))
+}
+
+func (s *Source[T, S]) advance(ctx context.Context, from string) (string, error) {
+	to, err := s.Advance(ctx, from)
+	if err == nil && (len(to) > internalplan.MaxPositionBytes || !utf8.ValidString(to) || to == "" && from != "") {
+		err = Permanent(fmt.Errorf("the position after %.100q is %.100q: return 1 to %d bytes of UTF-8", from, to, internalplan.MaxPositionBytes))
+	}
+	return to, err
+}
+
+func (s *Source[T, S]) planRange(ctx context.Context, from, to string) ([]plan.Split, error) {
+	return encodeSplits(s.PlanRange(ctx, from, to))
+}
+
+func encodeSplits[S any](splits []Split[S], err error) ([]plan.Split, error) {
 	if err != nil {
 		return nil, err
 	}

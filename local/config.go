@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"os"
 	"runtime"
 	"strconv"
 	"strings"
+	"time"
 
 	"fletch/internal/machine"
 	"fletch/internal/plan"
@@ -43,6 +45,14 @@ type Config struct {
 	MaxFailedRecords int
 	// Overwrite replaces outputs that exist. Sinks that append are not affected. Default: the job fails if an output exists.
 	Overwrite bool
+	// RunID names the run. A later call with the same name joins the run, finishes it, or reports that it has succeeded: see
+	// docs/guide/retries.md. Default: each call is a new run.
+	RunID string
+	// Lease is how long the job's outputs stay reserved if the process stops. Default: 30 seconds.
+	Lease time.Duration
+	// MaxNewFiles and MaxNewBytes limit what the sources with OnlyNewFiles read together. Default: all new files.
+	MaxNewFiles int
+	MaxNewBytes int64
 	// Resume uses what earlier runs of the job have left in its checkpoint directory. Default: that is discarded.
 	Resume bool
 	// Checkpoints is the job's checkpoint directory: a path or the URL of an object store, which no other job uses. Default: a hidden
@@ -99,6 +109,19 @@ var Settings = []Setting{
 		number(0, plan.MaxFailedRecords, func(c *Config) *int { return &c.MaxFailedRecords })},
 	{"FLETCH_OVERWRITE", "overwrite", true, "replace outputs that exist, when the job has succeeded",
 		on(func(c *Config) *bool { return &c.Overwrite })},
+	{"FLETCH_ID", "id", false, "give the run a `NAME`, so that repeating the command writes no record twice",
+		func(c *Config, value string) error { c.RunID = value; return plan.CheckRunID(value) }},
+	{"FLETCH_LEASE", "lease", false, "let another run take over if this one has stopped for `DURATION` (default: 30s)",
+		func(c *Config, value string) (err error) {
+			if c.Lease, err = time.ParseDuration(value); err != nil || c.Lease < plan.MinLease || c.Lease > plan.MaxLease {
+				return fmt.Errorf("want a duration from %v to %v", plan.MinLease, plan.MaxLease)
+			}
+			return nil
+		}},
+	{"FLETCH_MAX_NEW_FILES", "max-new-files", false, "with OnlyNewFiles: read at most `N` files (default: all)",
+		number(1, math.MaxInt32, func(c *Config) *int { return &c.MaxNewFiles })},
+	{"FLETCH_MAX_NEW_BYTES", "max-new-bytes", false, "with OnlyNewFiles: read at most `SIZE`, but at least one file (default: all)",
+		size(1, 1<<60, func(c *Config, n int64) { c.MaxNewBytes = n })},
 	{"FLETCH_RESUME", "resume", true, "skip the work that the checkpoints of a failed run make unnecessary",
 		on(func(c *Config) *bool { return &c.Resume })},
 	{"FLETCH_CHECKPOINTS", "checkpoints", false, "keep the job's checkpoints in `DIR` (default: beside its first output)",

@@ -11,9 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/internal/failpoint"
-	"fletch/internal/regular"
+	"fletch/internal/plan"
 	"fletch/storage/internal/manifest"
 )
 
@@ -48,6 +47,7 @@ type dirOutput struct {
 	suffix   string
 	mode     plan.Mode
 	consumes string                      // as in plan.Location; only Publish decodes it
+	update   *plan.Update                // likewise
 	synced   string                      // the closest directory above path that existed before; those made below it need a sync
 	staging  string                      // the staging directory
 	owner    interface{ remove() error } // owns staging
@@ -81,7 +81,8 @@ func newDirOutput(jobID string, loc plan.Location, d disk) (*dirOutput, error) {
 		return nil, errors.Join(fmt.Errorf("output %s: %w", path, err), staging.remove())
 	}
 	return &dirOutput{
-		jobID: jobID, path: path, suffix: loc.Suffix, mode: loc.Mode, consumes: loc.Consumes, synced: synced, staging: staging.dir, owner: staging, disk: d,
+		jobID: jobID, path: path, suffix: loc.Suffix, mode: loc.Mode, consumes: loc.Consumes, update: loc.Update,
+		synced: synced, staging: staging.dir, owner: staging, disk: d,
 	}, nil
 }
 
@@ -188,7 +189,7 @@ func (o *dirOutput) Create(attempt string, partition int) (*PartWriter, error) {
 }
 
 func (o *dirOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
-	if err := checkParts(parts, quarantine, o.consumes != ""); err != nil {
+	if err := checkParts(parts, quarantine, o.consumes != "" || o.update != nil); err != nil {
 		return err
 	}
 	names := o.names()
@@ -229,10 +230,9 @@ func (o *dirOutput) explain(err error) error {
 // renamed publish/ or removed the staging directory, so the manifest is read again after it (invariant 4).
 func (o *dirOutput) ensureVisible(names partNames, parts, quarantine []plan.Part) error {
 	m := newManifest(o.jobID, names, parts, quarantine)
-	text := m.Encode()
-	there, err := o.holds(text)
+	there, err := o.holds(m)
 	if err == nil && !there {
-		if err = o.makeVisible(names, m, parts, quarantine); err == nil || errors.Is(err, ErrPublished) || !o.isPublished(text) {
+		if err = o.makeVisible(names, m, parts, quarantine); err == nil || errors.Is(err, ErrPublished) || !o.isPublished(m) {
 			return err
 		}
 	} else if err != nil {
@@ -249,7 +249,7 @@ func (o *dirOutput) isComplete() bool {
 
 // isIn reports whether a manifest has the parts of this output. There may be none.
 func (o *dirOutput) isIn(m manifest.Manifest) bool {
-	return m.WrittenBy(o.jobID) || o.mode != plan.Create && o.names().among(m.Parts) // only then the names contain the job
+	return m.WrittenBy(o.jobID) || m.Has(o.update) || o.mode != plan.Create && o.names().among(m.Parts) // only then the names contain the job
 }
 
 func (o *dirOutput) names() partNames {
@@ -261,21 +261,18 @@ func (o *dirOutput) names() partNames {
 
 // holds reports whether the output exists and was made from the same parts for the same job. An output that was appended is there as
 // soon as one of its parts is.
-func (o *dirOutput) holds(text []byte) (bool, error) {
+func (o *dirOutput) holds(own manifest.Manifest) (bool, error) {
+	m, err := readManifest(o.path)
 	if o.mode == plan.Append {
-		m, err := readManifest(o.path)
 		return o.isIn(m), err
 	}
-	found, err := regular.Read(filepath.Join(o.path, manifestName), int64(len(text))+1)
-	if isMissing(err) {
-		return false, nil
-	}
-	return bytes.Equal(found, text), err
+	own.State, own.Consumed = m.State, m.Consumed
+	return bytes.Equal(m.Encode(), own.Encode()), err
 }
 
 // isPublished reports whether another process has published the same parts in the meantime.
-func (o *dirOutput) isPublished(text []byte) bool {
-	there, err := o.holds(text)
+func (o *dirOutput) isPublished(own manifest.Manifest) bool {
+	there, err := o.holds(own)
 	return there && err == nil
 }
 
@@ -288,6 +285,9 @@ func (o *dirOutput) makeVisible(names partNames, m manifest.Manifest, parts, qua
 	err := o.disk.mkdir(ready)
 	if err == nil || errors.Is(err, os.ErrExist) {
 		m.Consumed, err = o.writeConsumed(ready, manifest.Manifest{})
+	}
+	if err == nil {
+		m.State, err = manifest.State{}.Next(o.update, false)
 	}
 	if err == nil {
 		err = o.assemble(ready, m, parts, quarantine, m.Encode())

@@ -143,6 +143,10 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	if err := o.checkLocked(previous, m); err != nil {
 		return err
 	}
+	state, err := m.Next(o.update, o.mode == plan.Replace)
+	if err != nil {
+		return err
+	}
 	ready := filepath.Join(o.staging, swapName+randomHex()+inodeSuffix(old))
 	if err := o.disk.mkdir(ready); err != nil {
 		return err
@@ -157,6 +161,7 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 			return err
 		}
 	}
+	all.State = state
 	if err := o.assemble(ready, added, parts, quarantine, all.Encode()); err != nil {
 		return err
 	}

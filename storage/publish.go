@@ -3,6 +3,8 @@ package storage
 import (
 	"errors"
 	"fmt"
+
+	"fletch/storage/internal/manifest"
 )
 
 // An error of Publish wraps one of these, unless the job has certainly not published the output. A user who takes a published output for a
@@ -15,3 +17,6 @@ var (
 	// ErrMaybePublished means that this process can't tell whether the output is published.
 	ErrMaybePublished = errors.New("may be published")
 )
+
+// ErrDuplicate is wrapped by the error of Publish if the output already has the run of the location's Update. Nothing was changed.
+var ErrDuplicate = manifest.ErrDuplicate

@@ -148,7 +148,8 @@ func sharedOutput(jobID string, loc plan.Location, d disk) (*dirOutput, *reserva
 	}
 	r := reservationOf(path, jobID, d)
 	return &dirOutput{
-		jobID: jobID, path: path, suffix: loc.Suffix, mode: loc.Mode, consumes: loc.Consumes, synced: filepath.Dir(path), staging: r.dir(), owner: r, disk: d,
+		jobID: jobID, path: path, suffix: loc.Suffix, mode: loc.Mode, consumes: loc.Consumes, update: loc.Update,
+		synced: filepath.Dir(path), staging: r.dir(), owner: r, disk: d,
 	}, r, nil
 }
 

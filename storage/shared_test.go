@@ -281,7 +281,7 @@ func TestPublishInParallel(t *testing.T) {
 						if err == nil {
 							err = o.Publish(parts)
 						}
-						if _, late := o.holds(newManifest("job-1", partNames{suffix: ".txt"}, parts, nil).Encode()); err != nil || late != nil {
+						if _, late := o.holds(newManifest("job-1", partNames{suffix: ".txt"}, parts, nil)); err != nil || late != nil {
 							t.Errorf("published with %v", err)
 						}
 					})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"runtime/debug"
+	"time"
 	"unsafe"
 
 	"fletch/engine/plan"
@@ -19,7 +20,22 @@ type Connector struct {
 	Open    func(t *Task, output, attempt string) Transfer
 	Commit  func(ctx context.Context, output string, receipts []string) error
 	Cleanup func(ctx context.Context, output string) error
+
+	// A source with a position has these in place of Plan.
+	Advance   func(ctx context.Context, from string) (to string, err error)
+	PlanRange func(ctx context.Context, from, to string) ([]plan.Split, error)
+
+	Renew func(ctx context.Context, output string, term time.Duration, process string, decided bool) error // may be nil
+	Load  func(ctx context.Context, key string) ([]byte, error)
+	// Swap replaces a value, and commits the receipts in the same action if there are any.
+	Swap func(ctx context.Context, output string, receipts []string, key string, old, next []byte) error
 }
+
+// These are the errors of package connector with the same names.
+var (
+	ErrConflict  = errors.New("the stored value has changed")
+	ErrNotStaged = errors.New("the staged records are gone")
+)
 
 // Transfer passes the records of one attempt to a connector.
 type Transfer interface {

@@ -21,6 +21,16 @@ const (
 	// before such an upload is completed.
 	OutputUploading  Point = "output.uploading"
 	OutputCompleting Point = "output.completing"
+	// RunClaimed is after a job has its run's record, before it begins its outputs. RunBegun is after that. RunDeciding is after the staged
+	// outputs are kept, before the decision is recorded, and RunDecided is after that. SinkCommitted is after the commit of each output.
+	// RunEnding is before a job removes what it has staged, and RunCleaned is after that, before it gives up the record.
+	RunClaimed    Point = "run.claimed"
+	RunBegun      Point = "run.begun"
+	RunDeciding   Point = "run.deciding"
+	RunDecided    Point = "run.decided"
+	SinkCommitted Point = "sink.committed"
+	RunEnding     Point = "run.ending"
+	RunCleaned    Point = "run.cleaned"
 	// SnapshotWritten is after a snapshot of the masters' state is complete, before it gets its name.
 	SnapshotWritten Point = "snapshot.written"
 

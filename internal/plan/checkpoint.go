@@ -111,9 +111,9 @@ func (g *Graph) StoredOf(node int) *Stored {
 	return nil
 }
 
-// Commits reports whether the job begins and commits a sink. It does not if an earlier run has published it, or if there is nothing to append.
+// Commits reports whether the job begins and commits a sink. It does not if an earlier run has published it, or if there is nothing to record.
 func (g *Graph) Commits(sink int) bool {
-	return (g.Earlier == nil || !slices.Contains(g.Earlier.Published, sink)) && (!g.NothingNew() || g.Consumes() != "")
+	return !slices.Contains(g.Published(), sink) && (!g.NothingNew() || g.Consumes() != "" || g.Run != nil && g.Run.ID != "")
 }
 
 // checkpoints checks the names of checkpoints, and their directory.

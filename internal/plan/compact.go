@@ -18,7 +18,7 @@ func Compact(g *Graph, bytes int64) *Graph {
 
 // withoutLists returns a graph without the lists of pieces and of consumed files, or the graph itself if it has none.
 func withoutLists(g *Graph) *Graph {
-	if g.Earlier == nil && g.Consumes() == "" {
+	if g.Earlier == nil && g.Consumes() == "" && (g.Run == nil || g.Run.Progress == nil) {
 		return g
 	}
 	l := Listing{Found: map[int]Found{}}
@@ -37,6 +37,10 @@ func withoutLists(g *Graph) *Graph {
 				l.Earlier.Stored[i].Seal = &Seal{Layout: s.Seal.Layout, Origin: s.Seal.Origin, Quarantine: s.Seal.Quarantine[:min(len(s.Seal.Quarantine), 1)]}
 			}
 		}
+	}
+	if g.Run != nil && g.Run.Progress != nil {
+		l.Progress = new(*g.Run.Progress)
+		l.Progress.Files = ""
 	}
 	return l.Graph(g)
 }
@@ -59,7 +63,7 @@ func Unlisted(g *Graph) *Graph {
 // Outline returns a graph without the texts that only its author reads. The paths of sinks stay, because staged files
 // are removed after the job has ended.
 func Outline(g *Graph) *Graph {
-	out := &Graph{Job: g.Job, Nodes: slices.Clone(g.Nodes), Checkpoints: g.Checkpoints, Earlier: g.Earlier}
+	out := &Graph{Job: g.Job, Nodes: slices.Clone(g.Nodes), Checkpoints: g.Checkpoints, Earlier: g.Earlier, Run: g.Run}
 	for i := range out.Nodes {
 		n := &out.Nodes[i]
 		n.Type, n.Site = "", ""
@@ -75,6 +79,9 @@ func GraphBytes(g *Graph) int64 {
 	n := int64(len(g.Job))
 	if g.Earlier != nil {
 		n += int64(len(g.Earlier.Record)) + TextBytes(g.Earlier.Notes) + recordBytes*int64(len(g.Earlier.Stored))
+	}
+	if g.Run != nil && g.Run.Progress != nil {
+		n += int64(len(g.Run.Progress.State)) + TextBytes(g.Run.Progress.Notes)
 	}
 	for i := range g.Nodes {
 		node := &g.Nodes[i]

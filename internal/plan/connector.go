@@ -11,12 +11,27 @@ type Connector struct {
 	Name string `json:"name"`
 	// Concurrency is the most attempts that use the connector at once. Zero means no limit.
 	Concurrency int `json:"concurrency,omitempty"`
+	// Of a sink:
+	Effect Effect `json:"effect,omitempty"`
+	State  bool   `json:"state,omitempty"` // it stores values for the engine
 }
+
+// Effect is what the commit of a connector's sink does to the records of earlier jobs.
+type Effect uint8
+
+// The effects: see package connector.
+const (
+	Appends Effect = iota
+	Upserts
+	Replaces
+)
 
 // Limits of what connectors put into the replicated state, in bytes.
 const (
 	MaxPlanBytes    = 16 << 20 // of all splits of a source
 	MaxReceiptBytes = 4 << 10
+	// MaxPositionBytes is the limit for the position of a source.
+	MaxPositionBytes = 64 << 10
 )
 
 // ErrLost is wrapped by the error of an attempt whose split can't be read any more, so that its source has to be planned again.

@@ -41,6 +41,8 @@ type Graph struct {
 	Checkpoints *Checkpoints `json:"checkpoints,omitempty"`
 	// Earlier is set by the list step if the job has a checkpoint directory.
 	Earlier *Earlier `json:"earlier,omitempty"`
+	// Run is nil if the job's submitter, its program or a master is older than version 1.9. The submitter sets it.
+	Run *RunSpec `json:"-"`
 	// Args is a hash of the job's arguments.
 	Args string `json:"-"`
 

@@ -23,7 +23,7 @@ type Input struct {
 	Where []where.Condition `json:"where,omitempty"`
 	// TablesAsFiles reads the files of a table, such as one of Delta Lake, without a proof that they hold its current rows.
 	TablesAsFiles bool `json:"tables_as_files,omitempty"`
-	// OnlyNew leaves out the files that the job's output has consumed in earlier jobs.
+	// OnlyNew says that the source has a position, and reads only what the job's outputs have not consumed in earlier jobs.
 	OnlyNew bool `json:"only_new,omitempty"`
 	// Found is what the patterns matched when the job was submitted. It is nil before.
 	Found *Found `json:"found,omitempty"`
@@ -53,6 +53,10 @@ type Found struct {
 	// Of a source with Input.OnlyNew, whose Files and Bytes count only the new files:
 	Consumed int `json:"consumed,omitempty"` // files that earlier jobs have consumed
 	Adopted  int `json:"adopted,omitempty"`  // files that this job records as consumed, without reading them
+	Waiting  int `json:"waiting,omitempty"`  // new files that a limit leaves for later runs
+	// From and To are the positions between which a connector's source reads.
+	From string `json:"from,omitempty"`
+	To   string `json:"to,omitempty"`
 	// Consumes is what the job's commit adds to the output's list of consumed files, in an encoding of package storage. It covers all such
 	// sources of the job, and one of them has it. It is empty if there is nothing to add.
 	Consumes string `json:"-"`

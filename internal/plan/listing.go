@@ -7,15 +7,20 @@ import (
 
 // Listing is what a list step has found.
 type Listing struct {
-	Splits  map[int][]Split // by node, of every source that is listed and that a stage reads; must not change any more
-	Found   map[int]Found   // by node, of the sources of files
-	Earlier *Earlier        // nil unless the job has a checkpoint directory
+	Splits   map[int][]Split // by node, of every source that is listed and that a stage reads; must not change any more
+	Found    map[int]Found   // by node, of the sources of files
+	Earlier  *Earlier        // nil unless the job has a checkpoint directory
+	Progress *Progress       // nil unless the graph has a Run
 }
 
 // Graph returns a copy of a graph that says what was found.
 func (l Listing) Graph(g *Graph) *Graph {
 	out := *g
 	out.Nodes, out.Earlier = slices.Clone(g.Nodes), l.Earlier
+	if g.Run != nil {
+		out.Run = new(*g.Run)
+		out.Run.Progress = l.Progress
+	}
 	for i := range out.Nodes {
 		if found, ok := l.Found[i]; ok && out.Nodes[i].Source != nil {
 			source := *out.Nodes[i].Source
@@ -43,19 +48,17 @@ func (g *Graph) CheckListed(stages []Stage) error {
 	if (g.Checkpoints == nil) != (g.Earlier == nil) {
 		return fmt.Errorf("job %s: its checkpoint directory has not been examined", g.Job)
 	}
-	if g.Earlier != nil && !g.Earlier.fits(g) {
+	if slices.ContainsFunc(g.Published(), func(sink int) bool { return sink < 0 || sink >= len(g.Nodes) || g.Nodes[sink].Kind != Sink }) {
+		return fmt.Errorf("job %s: what was found of its earlier runs does not fit its operators", g.Job)
+	}
+	if g.Earlier != nil && !g.Earlier.fits() {
 		return fmt.Errorf("job %s: what was found in its checkpoint directory does not fit its operators", g.Job)
 	}
 	return nil
 }
 
 // fits checks what a job's own process has sent, as far as planning relies on it.
-func (e *Earlier) fits(g *Graph) bool {
-	for _, sink := range e.Published {
-		if sink < 0 || sink >= len(g.Nodes) || g.Nodes[sink].Kind != Sink {
-			return false
-		}
-	}
+func (e *Earlier) fits() bool {
 	return !slices.ContainsFunc(e.Stored, func(s Stored) bool {
 		return s.Seal != nil && slices.ContainsFunc(s.Seal.Pieces, func(p Part) bool { return p.Partition < 0 || p.Bytes < 0 })
 	})

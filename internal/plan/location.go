@@ -1,6 +1,9 @@
 package plan
 
-import "strings"
+import (
+	"strings"
+	"time"
+)
 
 // Location is where a sink publishes its parts.
 type Location struct {
@@ -11,8 +14,15 @@ type Location struct {
 	By []string `json:"by,omitempty"`
 	// FileBytes is the size at which a task ends a file and begins another one. Zero is for one file, however large.
 	FileBytes int64 `json:"file_bytes,omitempty"`
-	// Consumes is Found.Consumes. It is set only in the location that the steps of a job pass to package storage.
+
+	// The other fields are set only in the location that the steps of a job pass to package storage.
+
+	// Consumes is Found.Consumes.
 	Consumes string `json:"-"`
+	// Update is stored with the parts. It may be nil.
+	Update *Update `json:"-"`
+	// Lease is the term of the reservation, which the caller renews. If it is zero, the reservation does not expire.
+	Lease time.Duration `json:"-"`
 }
 
 // Lists reports whether the attempts write lists of files in place of single files: see Part.

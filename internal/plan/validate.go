@@ -60,6 +60,7 @@ func (g *Graph) Validate() error {
 	p.joins(g)
 	p.overlaps(g)
 	p.newFiles(g)
+	p.run(g)
 	p.checkpoints(g)
 	p.loops(g)
 	return errors.Join(p.found...)

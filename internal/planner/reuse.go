@@ -41,18 +41,18 @@ type needs struct {
 func NewReuse(g *plan.Graph, stages []plan.Stage, rulesID string, damaged []int) *Reuse {
 	r := &Reuse{Used: map[int]*plan.Seal{}, Refused: map[int]string{}, graph: g, stages: stages, rulesID: rulesID, before: map[int]*needs{}}
 	r.Skipped, r.Omitted = make([]bool, len(stages)), make([][]int, len(stages))
-	nothingNew := g.NothingNew()
-	if g.Earlier == nil && !nothingNew {
+	nothingNew, published := g.NothingNew(), g.Published()
+	if g.Earlier == nil && !nothingNew && len(published) == 0 {
 		return r
 	}
 	var sinks []int
 	for i := range g.Nodes {
-		if g.Nodes[i].Kind == plan.Sink && !nothingNew && !slices.Contains(g.Earlier.Published, i) {
+		if g.Nodes[i].Kind == plan.Sink && !nothingNew && !slices.Contains(published, i) {
 			sinks = append(sinks, i)
 		}
 	}
-	for i := 0; g.Earlier != nil && i < len(g.Earlier.Published); i++ {
-		r.before[g.Earlier.Published[i]] = r.needsOf(g.Earlier.Published[i : i+1])
+	for _, sink := range published {
+		r.before[sink] = r.needsOf([]int{sink})
 	}
 	var sealed []int
 	for i := range stages {
@@ -96,7 +96,7 @@ func NewReuse(g *plan.Graph, stages []plan.Stage, rulesID string, damaged []int)
 
 // quarantineIsPublished reports whether an earlier run has published the output that lists the quarantined records.
 func quarantineIsPublished(g *plan.Graph) bool {
-	return slices.Contains(g.Earlier.Published, slices.IndexFunc(g.Nodes, func(n plan.Node) bool { return n.WritesFiles() }))
+	return slices.Contains(g.Published(), slices.IndexFunc(g.Nodes, func(n plan.Node) bool { return n.WritesFiles() }))
 }
 
 // needsOf follows outputs back to the sources, and to the checkpoints that are used.
@@ -249,7 +249,7 @@ func Notes(g *plan.Graph, r *Reuse) (notes []string) {
 	if g.Earlier == nil {
 		return nil
 	}
-	for _, sink := range g.Earlier.Published {
+	for _, sink := range g.Published() {
 		for _, i := range r.Before(sink) {
 			if why := r.whyVolatile(&r.stages[i]); why != "" && !r.Skipped[i] {
 				notes = append(notes, fmt.Sprintf("the other outputs may disagree with %s: %s, and runs again", g.Nodes[sink].Sink.Path, why))

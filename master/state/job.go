@@ -350,7 +350,7 @@ func (j *Job) nextAction() Action {
 func (j *Job) end(status Status, why *Failure, at time.Time) *Job {
 	after := *j
 	after.Status, after.Failure, after.Finished, after.NextAction = status, why, at, NoAction
-	if after.Leftovers = status != Succeeded || j.writes(plan.Receipts) || j.Graph.Checkpoints != nil; !after.Leftovers {
+	if after.Leftovers = status != Succeeded || j.writes(plan.Receipts) || j.Graph.Checkpoints != nil || j.Graph.KeepsRecord(); !after.Leftovers {
 		after.Environment = Environment{}
 	}
 	return &after

@@ -8,7 +8,7 @@ import (
 
 // Order returns a task with what an attempt that starts now has to know about the job's checkpoints and loops. Its stage must be runnable.
 func (j *Job) Order(t plan.Task) plan.Task {
-	if j.Graph.Earlier == nil && len(j.Loops) == 0 {
+	if j.Graph.Earlier == nil && len(j.Graph.Published()) == 0 && len(j.Loops) == 0 {
 		return t
 	}
 	s := j.Stages[t.Stage]

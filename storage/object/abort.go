@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"fletch/internal/lease"
 	"fletch/storage/internal/manifest"
 	"fletch/storage/object/retry"
 )
@@ -42,7 +43,7 @@ func (o *output) markAborted(ctx context.Context) error {
 		if err != nil || holder.Job != o.jobID || holder.Aborted {
 			return err
 		}
-		holder.Aborted = !o.sole.Load() && !isDead(holder.Process)
+		holder.Aborted = !o.sole.Load() && !lease.Ended(holder.Process)
 		if !o.withdraw(&holder) && !holder.Aborted {
 			return nil
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"fletch/engine/plan"
+	"fletch/internal/lease"
 	"fletch/storage/internal/manifest"
 )
 
@@ -79,7 +80,7 @@ func (o *output) giveUp(ctx context.Context, first bool) bool {
 
 // withdraw removes the decision from a reservation, if no other process may write its manifest.
 func (o *output) withdraw(r *reserved) bool {
-	if r.Decided == nil || r.Decided.Publisher != o.token && !isDead(r.Process) {
+	if r.Decided == nil || r.Decided.Publisher != o.token && !lease.Ended(r.Process) {
 		return false
 	}
 	r.Decided = nil

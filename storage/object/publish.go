@@ -35,7 +35,7 @@ const Parallel = 256
 
 // Publish implements storage.Output.
 func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
-	if len(parts) == 0 && o.loc.Consumes == "" {
+	if len(parts) == 0 && o.loc.Consumes == "" && o.loc.Update == nil {
 		return retry.Permanentf("publish output %s: it has no parts: an empty result has one empty part", o.name)
 	}
 	ctx := context.Background()
@@ -100,7 +100,7 @@ func (o *output) commit(ctx context.Context, parts, quarantine []plan.Part) (m m
 
 // isPublished reports whether a manifest has parts of the job.
 func (o *output) isPublished(m manifest.Manifest) bool {
-	return m.WrittenBy(o.jobID) || slices.ContainsFunc(m.Parts, func(p manifest.Part) bool { return wrote(o.jobID, p.Name) })
+	return m.WrittenBy(o.jobID) || m.Has(o.loc.Update) || slices.ContainsFunc(m.Parts, func(p manifest.Part) bool { return wrote(o.jobID, p.Name) })
 }
 
 // commitParts completes the parts' uploads, and then writes the manifest. m is the existing manifest, with the given version.
@@ -114,6 +114,10 @@ func (o *output) isPublished(m manifest.Manifest) bool {
 //     so whoever cleans up finishes both.
 func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version string, parts, quarantine []plan.Part) (manifest.Manifest, error) {
 	there, err := o.unchanged(ctx, m, version)
+	if err != nil {
+		return m, err
+	}
+	state, err := m.Next(o.loc.Update, o.loc.Mode != plan.Append)
 	if err != nil {
 		return m, err
 	}
@@ -138,6 +142,7 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 		next = m.Extended(next, func(name string) bool { return there.files[name].Key != "" })
 		next.Consumed = list
 	}
+	next.State = state
 	err = o.stageQuarantine(ctx, next, quarantine)
 	if _, exists := there.files[manifest.QuarantineName]; err == nil && (len(quarantine) > 0 || exists && o.loc.Mode == plan.Replace) {
 		err = o.fenceQuarantine(ctx, version)

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 
 	"fletch/fault"
+	"fletch/internal/lease"
 	"fletch/storage"
 	"fletch/storage/object/retry"
 )
@@ -29,7 +30,7 @@ func (o *output) Reserve(shared bool) error {
 	ctx := context.Background()
 	mine := reserved{reservation: reservation{Job: o.jobID, Mode: o.loc.Mode}}
 	if !shared {
-		mine.Process = thisProcess()
+		mine.Process = lease.ThisProcess()
 		o.sole.Store(true)
 		o.unpublished.Store(true)
 	}
@@ -48,7 +49,7 @@ func (o *output) Reserve(shared bool) error {
 	switch {
 	case err != nil:
 		return o.wrap(err)
-	case isDead(holder.Process): // only its reservation says what it has begun, so that is finished first
+	case lease.Ended(holder.Process): // only its reservation says what it has begun, so that is finished first
 		return o.takeOver(ctx, holder, shared)
 	case holder.reservation == mine.reservation:
 		return nil
@@ -117,7 +118,7 @@ func (o *output) of(dead reserved) *output {
 // Sweep implements storage.StoreOutput.
 func (o *output) Sweep() error {
 	holder, _, err := o.holder(context.Background())
-	if err != nil || !isDead(holder.Process) {
+	if err != nil || !lease.Ended(holder.Process) {
 		return o.wrap(err)
 	}
 	return o.of(holder).Abort()
@@ -146,7 +147,7 @@ func (o *output) rewrite(ctx context.Context, r reserved, version string) error 
 
 func (o *output) reservedError(holder reserved) error {
 	return fault.WithClass(fault.Permanent, &storage.ReservedError{
-		Holder: holder.Job, Output: o.name.String(), Owner: describe(holder.Process), Remove: o.name.with(o.key(reservedName)).String(),
+		Holder: holder.Job, Output: o.name.String(), Owner: lease.Describe(holder.Process), Remove: o.name.with(o.key(reservedName)).String(),
 	})
 }
 

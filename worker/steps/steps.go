@@ -101,6 +101,9 @@ func (j *Job) Begin(ctx context.Context) error {
 	return nil
 }
 
+// Renew renews the job's leases. The caller repeats it every plan.RunSpec.RenewEvery from the start of Begin until the job has ended.
+func (j *Job) Renew(context.Context) error { return nil }
+
 // Cleanup removes what the job has staged in any sink, and what it does not keep in its checkpoint directory. uncommitted is
 // Tries.Uncommitted after the last try of the commit.
 func (j *Job) Cleanup(ctx context.Context, succeeded bool, uncommitted int) error {

@@ -35,6 +35,7 @@ type Manifest struct {
 	Quarantine *Part `json:"quarantine,omitempty"`
 	// Consumed is nil unless a job that reads only new files has written to the output.
 	Consumed *Consumed `json:"consumed,omitempty"`
+	State
 }
 
 // Part is a file of an output.

@@ -1,4 +1,4 @@
-package object
+package lease
 
 import (
 	"errors"
@@ -13,8 +13,8 @@ import (
 // A process is named by its number and its machine, for people, and by what distinguishes it from all others: when the machine was started, the
 // namespace of the number, and when the process was started.
 
-// thisProcess names this process.
-func thisProcess() string {
+// ThisProcess names this process.
+func ThisProcess() string {
 	host, err := os.Hostname()
 	if err != nil {
 		host = "unknown"
@@ -48,8 +48,8 @@ func started(pid int) string {
 	return after[startTime]
 }
 
-// isDead reports whether a process has certainly ended. That can be seen only on its own machine.
-func isDead(process string) bool {
+// Ended reports whether a process has certainly ended. That can be seen only on its own machine.
+func Ended(process string) bool {
 	fields := strings.Fields(process)
 	if len(fields) < 4 || fields[2] == "?" || fields[2] != place() {
 		return false
@@ -65,8 +65,8 @@ func isDead(process string) bool {
 	return is != "?" && fields[1] != "?" && is != fields[1]
 }
 
-// describe tells people where a process runs. It returns an empty string for a cluster.
-func describe(process string) string {
+// Describe tells people where a process runs. It returns an empty string for a cluster.
+func Describe(process string) string {
 	fields := strings.Fields(process)
 	if len(fields) < 4 {
 		return ""

@@ -1,0 +1,27 @@
+package plan
+
+// Update is what a commit stores in an output besides its records and its consumed files.
+type Update struct {
+	// Commit identifies the commit, so that the output can be asked whether it has happened. It may be empty.
+	Commit string `json:"commit,omitempty"`
+	// Run is the entry of the run that commits, and empty if that has no name. The commit does nothing if the output has it.
+	Run string `json:"run,omitempty"`
+	// Supersedes are the entries of earlier runs that have failed, and that must not replace the output after this one.
+	Supersedes []string `json:"supersedes,omitempty"`
+	// Roots are the directories in which the job's new files were listed.
+	Roots     []Root    `json:"roots,omitempty"`
+	Positions []Advance `json:"positions,omitempty"`
+}
+
+// Root is a directory, or a prefix in a store, from which a job has consumed files.
+type Root struct {
+	Job  string `json:"job"` // its name
+	Path string `json:"path"`
+}
+
+// Advance moves the position of a connector's source. The commit fails unless the output has the position From.
+type Advance struct {
+	Source string `json:"source"`
+	From   string `json:"from"`
+	To     string `json:"to"`
+}

@@ -1,0 +1,73 @@
+package manifest
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"fletch/fault"
+	"fletch/internal/plan"
+)
+
+// State is what an output knows of the runs that have written it, besides their consumed files. Each list has its latest entry last.
+type State struct {
+	Runs      []string          `json:"runs,omitempty"`    // as in plan.Update
+	Commits   []string          `json:"commits,omitempty"` // likewise
+	Roots     []plan.Root       `json:"roots,omitempty"`
+	Positions map[string]string `json:"positions,omitempty"` // by source
+}
+
+// How many entries an output keeps.
+const (
+	maxRuns    = 1000
+	maxCommits = 100
+	maxRoots   = 100
+)
+
+// ErrDuplicate means that an output already has the records of a run, so the commit has changed nothing.
+var ErrDuplicate = errors.New("another try of the run has published it")
+
+// Has reports whether the commit with an update has happened. The update may be nil.
+func (s State) Has(u *plan.Update) bool { return u != nil && slices.Contains(s.Commits, u.Commit) }
+
+// Next returns the state after a commit, whose update may be nil. Names of runs outlive the records that a commit replaces, but positions don't.
+// The caller must make sure that the output still has the state s when it commits.
+func (s State) Next(u *plan.Update, replace bool) (State, error) {
+	if replace {
+		s.Roots, s.Positions = nil, nil
+	}
+	if u == nil {
+		return s, nil
+	}
+	if slices.Contains(s.Runs, u.Run) {
+		return s, fault.WithClass(fault.Permanent, ErrDuplicate)
+	}
+	s.Runs = extended(s.Runs, maxRuns, append(slices.Clip(u.Supersedes), u.Run)...)
+	s.Commits, s.Roots = extended(s.Commits, maxCommits, u.Commit), extended(s.Roots, maxRoots, u.Roots...)
+	if len(u.Positions) > 0 {
+		was := s.Positions
+		s.Positions = map[string]string{}
+		maps.Copy(s.Positions, was)
+	}
+	for _, a := range u.Positions {
+		if s.Positions[a.Source] != a.From {
+			return s, fault.WithClass(fault.Permanent, fmt.Errorf("another job has read from %s since this one began, so this one has published nothing: "+
+				"run it again to read what is still new", a.Source))
+		}
+		s.Positions[a.Source] = a.To
+	}
+	return s, nil
+}
+
+// extended returns a copy of a list that ends with the entries that are not zero, without repetitions, and with at most the given length.
+func extended[T comparable](list []T, most int, entries ...T) []T {
+	list = slices.Clone(list)
+	var zero T
+	for _, e := range entries {
+		if e != zero {
+			list = append(slices.DeleteFunc(list, func(old T) bool { return old == e }), e)
+		}
+	}
+	return list[max(len(list)-most, 0):]
+}
