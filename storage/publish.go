@@ -20,3 +20,7 @@ var (
 
 // ErrDuplicate is wrapped by the error of Publish if the output already has the run of the location's Update. Nothing was changed.
 var ErrDuplicate = manifest.ErrDuplicate
+
+// ErrNotStaged is wrapped by the error of Publish if the job's staged parts or its reservation are gone, and the output does not have the job's
+// commit. No later call can succeed. On a cluster, a machine that lacks the output's file system says the same.
+var ErrNotStaged = errors.New("the job's staged records are gone")
