@@ -39,8 +39,8 @@ func subtests(t *testing.T) runner {
 }
 
 // tryAll tries the rules up to the first broken one, because the later ones would fail with misleading advice. A rule with a fuse is tried again
-// with a longer one, until the call finishes first.
-func tryAll[C any](run runner, rules []rule[C], setup func(*check) C) {
+// with a longer one, until the call finishes first. tryAll reports whether all rules are kept.
+func tryAll[C any](run runner, rules []rule[C], setup func(*check) C) bool {
 	for _, r := range rules {
 		for looks, again := int64(0), true; again && looks <= maxLooks; looks += 1 + looks/4 {
 			again = false
@@ -49,10 +49,11 @@ func tryAll[C any](run runner, rules []rule[C], setup func(*check) C) {
 				r.try(setup(c))
 				again = c.fuse != nil && c.fuse.burnt()
 			}) {
-				return
+				return false
 			}
 		}
 	}
+	return true
 }
 
 func (c *check) failf(format string, args ...any) {

@@ -13,7 +13,7 @@ import (
 	"fletch/fault"
 )
 
-// Sink is a sink under test, with a destination that has no records yet. The sink may append, replace or upsert.
+// Sink is a sink under test, with a destination that has no records and no state yet. The sink may append, replace or upsert.
 type Sink[T, R any] struct {
 	// New returns a sink that writes to the destination. Each value stands for another process, so the values must share nothing else. The job is
 	// for engine.NewResource.
@@ -22,26 +22,36 @@ type Sink[T, R any] struct {
 	Records []T
 	// Visible returns the records that a reader of the destination sees.
 	Visible func() ([]T, error)
-	// Staged names what is staged and not committed, such as tables or files.
+	// Staged names what is staged and not committed, such as tables or files. What Save stores is not staged.
 	Staged func() ([]string, error)
 }
 
-// TestSink checks a sink. It calls setup in each subtest, for a new destination.
+// TestSink checks a sink. It calls setup in each subtest, for a new destination. The rules of Load, Save, CommitWith and Renew apply if the
+// sink has these functions.
 func TestSink[T, R any](t *testing.T, setup func(t *testing.T) Sink[T, R]) {
 	testSink(subtests(t), setup)
 }
 
 func testSink[T, R any](run runner, setup func(*testing.T) Sink[T, R]) {
-	tryAll(run, sinkRules[T, R](), func(c *check) *sinkJob[T, R] {
+	var sample connector.Sink[T, R] // shows which functions the sink has
+	newJob := func(c *check) *sinkJob[T, R] {
 		s := setup(c.t)
 		n := len(s.Records)
 		if s.New == nil || s.Visible == nil || s.Staged == nil || n < 6 || len(bagOf(s.Records)) < n {
 			c.fatal("connectortest.Sink needs New, Visible, Staged and at least 6 Records, which must all differ")
 		}
+		sample = s.New(engine.NewJob("connectortest"))
 		// IDs are long, and differ only at their end, so that a sink which shortens them confuses two jobs.
 		id := "Connector_test.0-" + rand.Text() + strings.Repeat("-x", 16)
 		return &sinkJob[T, R]{check: c, subject: s, id: id + "-1", tasks: [][]T{s.Records[:n/3], s.Records[n/3 : n-n/3]}, spare: s.Records[n-n/3:]}
-	})
+	}
+	kept := tryAll(run, sinkRules[T, R](), newJob)
+	if kept && sample.Load != nil {
+		kept = tryAll(run, stateRules[T, R](), newJob)
+	}
+	if kept && sample.Renew != nil {
+		tryAll(run, leaseRules[T, R](), newJob)
+	}
 }
 
 // sinkJob plays the engine for one job that writes to a sink.
@@ -52,6 +62,7 @@ type sinkJob[T, R any] struct {
 	tasks    [][]T                 // the records of each task
 	spare    []T                   // records for losers and for other jobs
 	receipts []R                   // of the winners
+	stateful bool                  // it commits with CommitWith, as a job with a name or a position does
 	shared   *connector.Sink[T, R] // see inOneProcess
 }
 
@@ -60,7 +71,7 @@ type step[T, R any] func(context.Context, connector.Sink[T, R]) error
 
 // other returns a second job with the same destination, which writes the spare records.
 func (j *sinkJob[T, R]) other() *sinkJob[T, R] {
-	return &sinkJob[T, R]{check: j.check, subject: j.subject, id: strings.TrimSuffix(j.id, "1") + "2", tasks: [][]T{j.spare}}
+	return &sinkJob[T, R]{check: j.check, subject: j.subject, id: strings.TrimSuffix(j.id, "1") + "2", tasks: [][]T{j.spare}, stateful: j.stateful}
 }
 
 // process returns the sink of a new process, and the function that ends the process.
@@ -140,6 +151,9 @@ func (j *sinkJob[T, R]) write(records []T, receipt *R) step[T, R] {
 }
 
 func (j *sinkJob[T, R]) commit(ctx context.Context, s connector.Sink[T, R]) error {
+	if j.stateful {
+		return j.commitAndRecord(ctx, s)
+	}
 	receipts, err := stored(j.receipts)
 	if err != nil {
 		return err
@@ -171,6 +185,7 @@ func (j *sinkJob[T, R]) win() {
 func (j *sinkJob[T, R]) finish() {
 	j.do("Commit", j.commit)
 	j.expect("after Commit", bagOf(j.tasks...))
+	j.agree("after Commit")
 	j.clean()
 }
 
@@ -184,10 +199,14 @@ func (j *sinkJob[T, R]) complete() {
 // clean cleans up after the only job that has anything staged.
 func (j *sinkJob[T, R]) clean() {
 	j.unchanged("Cleanup", func() { j.do("Cleanup", j.cleanup) })
+	j.nothingStaged("Cleanup")
+}
+
+func (j *sinkJob[T, R]) nothingStaged(after string) {
 	staged, err := j.subject.Staged()
 	j.must("Staged", err)
 	if len(staged) > 0 {
-		j.failf("Cleanup has left something staged: %.300s", strings.Join(staged, ", "))
+		j.failf("%s has left something staged: %.300s", after, strings.Join(staged, ", "))
 	}
 }
 

@@ -153,6 +153,7 @@ func (j *sinkJob[T, R]) crashInCommit() {
 	default:
 		j.expect("after an interrupted Commit", bagOf(j.tasks...), bag{})
 	}
+	j.agree("after an interrupted Commit")
 	j.finish()
 }
 
@@ -177,6 +178,7 @@ func (j *sinkJob[T, R]) commitDuringCleanup() {
 		func(_ context.Context, s connector.Sink[T, R]) error { defer start(); return j.commit(j.fuse, s) },
 		func(ctx context.Context, s connector.Sink[T, R]) error { <-due.Done(); return j.cleanup(ctx, s) })
 	j.expect("after Commit and Cleanup have overlapped", bagOf(j.tasks...), bag{})
+	j.agree("after Commit and Cleanup have overlapped")
 	j.clean()
 	j.unchanged("a stale Commit or Cleanup", func() { j.call(j.t.Context(), "Commit or Cleanup", j.commit, j.cleanup) })
 }

@@ -3,7 +3,7 @@ package connectortest
 import (
 	"context"
 	"errors"
-	"iter"
+	"slices"
 	"testing"
 
 	"fletch/connector"
@@ -19,23 +19,33 @@ type Source[T, S any] struct {
 	Records []T
 	// Change adds, changes or removes records, or makes a plan expire. It may be nil if neither can happen.
 	Change func() error
+	// Add appends at least one record that the source has not had, and returns the new records. Only a source with a position needs it. It is
+	// called up to twice in a subtest.
+	Add func() ([]T, error)
 }
 
-// TestSource checks a source. It calls setup in each subtest, for new data.
+// TestSource checks a source. It calls setup in each subtest, for new data. The rules of positions apply if the source has Advance.
 func TestSource[T, S any](t *testing.T, setup func(t *testing.T) Source[T, S]) {
 	testSource(subtests(t), setup)
 }
 
 func testSource[T, S any](run runner, setup func(*testing.T) Source[T, S]) {
-	tryAll(run, sourceRules[T, S](), func(c *check) *sourceJob[T, S] {
+	var positioned bool
+	newJob := func(c *check) *sourceJob[T, S] {
 		s := setup(c.t)
 		if s.New == nil || len(s.Records) == 0 {
 			c.fatal("connectortest.Source needs New and Records")
 		}
 		j := &sourceJob[T, S]{check: c, subject: s}
 		j.planner, j.reader = j.process(), j.process()
+		if positioned = j.planner.Advance != nil; positioned && s.Add == nil {
+			c.fatal("connectortest.Source needs Add, because the source has a position")
+		}
 		return j
-	})
+	}
+	if tryAll(run, sourceRules[T, S](), newJob) && positioned {
+		tryAll(run, positionRules[T, S](), newJob)
+	}
 }
 
 // sourceJob plays the engine for one job that reads a source.
@@ -51,29 +61,42 @@ type sourceJob[T, S any] struct {
 func (j *sourceJob[T, S]) process() connector.Source[T, S] {
 	job := engine.NewJob("connectortest")
 	source := j.subject.New(job)
-	connector.Write(connector.Read(job, source), connector.Sink[T, bool]{ // a job without a sink is invalid
-		Name:   "nothing",
-		Write:  func(context.Context, string, string, iter.Seq[T]) (bool, error) { return false, nil },
-		Commit: func(context.Context, string, []bool) error { return nil },
-	})
+	connector.Write(connector.Read(job, source), newOutput[T]().sink()) // a job without a sink is invalid
 	j.open(job)
 	return source
 }
 
+// plan plans all records. A source with a position may need several ranges for that.
 func (j *sourceJob[T, S]) plan() {
+	if j.planner.Advance != nil {
+		j.planRanges(j.positions(""))
+	} else {
+		j.planWith("Plan", j.planner.Plan)
+	}
+}
+
+// planning is a call of Plan or PlanRange.
+type planning[S any] func(context.Context) ([]connector.Split[S], error)
+
+func (j *sourceJob[T, S]) planWith(what string, calls ...planning[S]) {
 	ctx, end := context.WithCancel(j.t.Context())
-	var values []S
-	j.must("Plan", j.together("Plan", func() error {
-		splits, err := j.planner.Plan(ctx)
-		for _, split := range splits {
-			values = append(values, split.Value)
+	plans := make([][]S, len(calls))
+	for i, call := range calls {
+		j.must(what, j.together(what, func() error {
+			splits, err := call(ctx)
+			for _, split := range splits {
+				plans[i] = append(plans[i], split.Value)
+			}
+			return err
+		})[0])
+	}
+	planner := j.planner
+	j.splits, j.endPlan = slices.Concat(plans...), func() {
+		if end(); planner.Release == nil {
+			return
 		}
-		return err
-	})[0])
-	j.splits, j.endPlan = values, func() {
-		end()
-		if j.planner.Release != nil {
-			j.must("Release", j.together("Release", func() error { return j.planner.Release(j.t.Context(), values) })[0])
+		for _, splits := range plans {
+			j.must("Release", j.together("Release", func() error { return planner.Release(j.t.Context(), splits) })[0])
 		}
 	}
 }
@@ -91,7 +114,11 @@ func (j *sourceJob[T, S]) collect(source connector.Source[T, S], split S, into b
 }
 
 // readAll checks that the splits together have the source's records, and returns those of each.
-func (j *sourceJob[T, S]) readAll(source connector.Source[T, S]) (bySplit []bag) {
+func (j *sourceJob[T, S]) readAll(source connector.Source[T, S]) []bag {
+	return j.readExactly(source, j.subject.Records)
+}
+
+func (j *sourceJob[T, S]) readExactly(source connector.Source[T, S], want []T) (bySplit []bag) {
 	all := bag{}
 	for _, split := range j.splits {
 		got := bag{}
@@ -101,7 +128,7 @@ func (j *sourceJob[T, S]) readAll(source connector.Source[T, S]) (bySplit []bag)
 		}
 		bySplit = append(bySplit, got)
 	}
-	if diff := all.diff(bagOf(j.subject.Records)); diff != "" {
+	if diff := all.diff(bagOf(want)); diff != "" {
 		j.failf("the splits together have the wrong records: %s", diff)
 	}
 	return bySplit

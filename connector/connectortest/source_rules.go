@@ -23,7 +23,7 @@ func sourceRules[T, S any]() []rule[*sourceJob[T, S]] {
 		{"error of emit", "Read stops at the first error of emit. Return that error, or wrap it with %w.", (*job).failingEmit},
 		{"ended context", "Read stops with an error when its context ends. Pass the context to all that waits, or check ctx.Err().", (*job).endedContext},
 		{"ended plan", "The process that has planned may die. Read must then emit the same records or return ErrPlanLost, and Plan must start " +
-			"afresh. Wrap ErrPlanLost if a snapshot or a cursor is gone.", (*job).endedPlan},
+			"afresh. Wrap ErrPlanLost if a snapshot or a cursor is gone, and acknowledge nothing: only the outputs know what is consumed.", (*job).endedPlan},
 		{"changed data", "After a change of the data, Read must emit the same records as before or return ErrPlanLost. Put a snapshot, a version " +
 			"or a checksum into the split.", (*job).changedData},
 		{"real job", "The source must work in a job. The engine's error says what to change.", (*job).realJob},
@@ -111,11 +111,16 @@ func (j *sourceJob[T, S]) changedData() {
 }
 
 func (j *sourceJob[T, S]) realJob() {
-	job := engine.NewJob("connectortest")
-	in := connector.Read(job, j.subject.New(job))
-	var got []T
-	j.must("the job", j.together("the job", func() (err error) { got, err = local.Collect(j.t.Context(), in); return err })[0])
-	if diff := bagOf(got).diff(bagOf(j.subject.Records)); diff != "" {
+	out, runs := newOutput[T](), 1
+	if j.planner.Advance != nil {
+		runs = len(j.positions("")) // the last one finds nothing new
+	}
+	for range runs {
+		job := engine.NewJob("connectortest")
+		connector.Write(connector.Read(job, j.subject.New(job)), out.sink())
+		j.must("the job", j.together("the job", func() error { _, err := local.Run(j.t.Context(), job, local.Config{}); return err })[0])
+	}
+	if diff := bagOf(out.visible).diff(bagOf(j.subject.Records)); diff != "" {
 		j.failf("the job has read the wrong records: %s", diff)
 	}
 }
