@@ -257,6 +257,7 @@ func TestFailures(t *testing.T) {
 		{func(s *source, _ *sink) { s.Name = "" }, "connector.Read (connector/connector_test.go:", "Name is empty", ""},
 		{func(s *source, _ *sink) { s.Read = nil }, "connector.Read", "needs the functions", ""},
 		{func(_ *source, s *sink) { s.Commit = nil }, "connector.Write", "needs the functions", ""},
+		{func(s *source, _ *sink) { s.Plan = nil }, "connector.Read", "needs the functions Plan and Read", ""},
 		{func(_ *source, s *sink) { s.Concurrency = -1 }, "connector.Write", "concurrency is -1", ""},
 		{func(s *source, _ *sink) {
 			s.Plan = func(context.Context) ([]connector.Split[span], error) { return nil, permanent }

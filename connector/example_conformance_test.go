@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -45,7 +46,39 @@ func TestOrderSink(t *testing.T) {
 	})
 }
 
-// listedOrders reads the files that the manifests list.
+func TestLogSource(t *testing.T) {
+	connectortest.TestSource(t, func(t *testing.T) connectortest.Source[Order, Span] {
+		log, end := Log{t.TempDir()}, 0
+		add := func() ([]Order, error) {
+			end++
+			return orders[end-1 : end], save(log.path(end-1), slices.Values(orders[end-1:end]))
+		}
+		for range 3 {
+			if _, err := add(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return connectortest.Source[Order, Span]{
+			New:     func(*engine.Job) connector.Source[Order, Span] { return LogSource(log) },
+			Records: orders[:3],
+			Add:     add,
+		}
+	})
+}
+
+func TestLedgerSink(t *testing.T) {
+	connectortest.TestSink(t, func(t *testing.T) connectortest.Sink[Order, string] {
+		db := DB{t.TempDir()}
+		return connectortest.Sink[Order, string]{
+			New:     func(*engine.Job) connector.Sink[Order, string] { return LedgerSink(db) },
+			Records: orders,
+			Visible: func() ([]Order, error) { tx, err := db.Snapshot(); return tx.Orders, err },
+			Staged:  func() ([]string, error) { tx, err := db.Snapshot(); return slices.Collect(maps.Keys(tx.Staged)), err },
+		}
+	})
+}
+
+// committedOrders reads the files that a reader sees.
 func committedOrders(dir string) (all []Order, err error) {
 	files, err := filepath.Glob(filepath.Join(dir, "[^.]*", "*"))
 	for _, file := range files {

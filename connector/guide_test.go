@@ -16,7 +16,13 @@ func TestGuide(t *testing.T) {
 		return string(text)
 	}
 	page := read("../docs/guide/connectors.md")
-	for heading, file := range map[string]string{"A source": "example_source_test.go", "A sink": "example_sink_test.go", "Test it": "example_conformance_test.go"} {
+	for heading, file := range map[string]string{
+		"A source":                 "example_source_test.go",
+		"A source with a position": "example_position_test.go",
+		"A sink":                   "example_sink_test.go",
+		"State":                    "example_state_test.go",
+		"Test it":                  "example_conformance_test.go",
+	} {
 		_, section, _ := strings.Cut(page, "\n## "+heading+"\n")
 		_, block, _ := strings.Cut(section, "\n```go\n")
 		if block, _, _ = strings.Cut(block, "```"); block == "" || !strings.Contains(read(file), block) {
