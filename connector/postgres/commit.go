@@ -37,17 +37,30 @@ type blockedCommit struct {
 	until time.Time // when to try anyway, because a rollback to a savepoint may have released the lock
 }
 
-// commit moves the staged rows into the target. Whatever fails before the statement COMMIT has rolled back.
-func (s *sink) commit(ctx context.Context, id string, receipts []receipt) error {
-	began, committing := time.Now(), false
-	err := s.step(ctx, func(tx session) error {
-		err := s.commitIn(ctx, tx, id, receipts)
-		committing = err == nil
-		return err
+// commit moves the staged rows into the target, and makes the change unless it is nil.
+func (s *sink) commit(ctx context.Context, id string, receipts []receipt, change *connector.Change) error {
+	began := time.Now()
+	err := s.atomically(ctx, func(tx session) error {
+		move := func() error { return s.commitIn(ctx, tx, id, receipts) }
+		if change == nil {
+			return move()
+		}
+		return s.swap(ctx, tx, *change, move)
 	})
 	if locked, ok := errors.AsType[*lockError](err); ok && locked.by != nil {
 		s.blocked.CompareAndSwap(nil, &blockedCommit{locked.by, errors.New(err.Error()), time.Now().Add(max(time.Minute, 10*time.Since(began)))})
 	}
+	return s.nameCulprit(ctx, id, receipts, err)
+}
+
+// atomically is step for a change that the engine must know the outcome of. Whatever fails before the statement COMMIT has rolled back.
+func (s *sink) atomically(ctx context.Context, f func(session) error) error {
+	committing := false
+	err := s.step(ctx, func(tx session) error {
+		err := f(tx)
+		committing = err == nil
+		return err
+	})
 	if committing {
 		return err
 	}
@@ -98,7 +111,9 @@ func (s *sink) checkBlocker(ctx context.Context, tx session) error {
 // claim waits for other commits, and reports whether none of them has succeeded. If so, it marks the rows as committed, which takes effect
 // only with the transaction. The lock excludes commits and DROP TABLE, but not the COPY of an attempt that has lost.
 func (s staging) claim(ctx context.Context, tx session) (first bool, err error) {
-	if _, err := tx.Exec(ctx, "LOCK TABLE "+s.name+" IN SHARE UPDATE EXCLUSIVE MODE"); err != nil {
+	if _, err := tx.Exec(ctx, "LOCK TABLE "+s.name+" IN SHARE UPDATE EXCLUSIVE MODE"); code(err) == codeNoTable {
+		return false, errNoStaging
+	} else if err != nil {
 		return false, err
 	}
 	var comment string
@@ -124,8 +139,9 @@ func (s staging) verify(ctx context.Context, tx session, receipts []receipt) (ta
 		count = "coalesce(sum(" + countColumn + "), 0)"
 	}
 	if err = tx.QueryRow(ctx, "SELECT "+count+s.winners(), tags).Scan(&got); err == nil && got != want {
-		return nil, refuse("the staging table %s has %d of the job's %d rows, as after a crash of the server or a failover: run the job again; "+
-			"if the database has logical replication, staged rows are durable only if the option StagingSchema names an unpublished schema", s.name, got, want)
+		return nil, refuse("%w: the staging table %s has %d of the job's %d rows, as after a crash of the server or a failover: run the job again; "+
+			"if the database has logical replication, staged rows are durable only if the option StagingSchema names an unpublished schema",
+			connector.ErrNotStaged, s.name, got, want)
 	}
 	return tags, err
 }

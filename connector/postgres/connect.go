@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"net/url"
 	"regexp"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -159,3 +160,8 @@ func list[V any](ctx context.Context, s session, sql string, args ...any) ([]V, 
 }
 
 func quote(name string) string { return pgx.Identifier{name}.Sanitize() }
+
+// commentOn returns a statement that sets a table's comment. COMMENT takes no parameters, and an E string does not depend on settings.
+func commentOn(table, text string) string {
+	return "COMMENT ON TABLE " + table + " IS E'" + strings.NewReplacer(`\`, `\\`, "'", "''").Replace(text) + "'"
+}

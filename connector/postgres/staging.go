@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
+
+	"fletch/connector"
 )
 
 // staging is the table that holds a sink's rows until the job ends. It has the rows of all attempts, each with its
@@ -33,9 +35,12 @@ const (
 
 	// maxPackedColumns keeps a row within a page. It has a pointer of 18 bytes to each array.
 	maxPackedColumns = 400
+
+	// isPublished is a condition in SQL: a publication includes the table whose name is $1.
+	isPublished = "EXISTS (SELECT FROM pg_publication_tables WHERE format('%I.%I', schemaname, tablename) = $1)"
 )
 
-var errNoStaging = refuse("the job's staging table has been dropped")
+var errNoStaging = refuse("%w: the job's staging table has been dropped", connector.ErrNotStaged)
 
 // stagingName hashes the id, because the server truncates names to 63 bytes.
 func stagingName(id string) string {
@@ -55,21 +60,21 @@ func findStaging(ctx context.Context, tx session, id string) (s staging, err err
 	return s, err
 }
 
-// lockName makes those who create or drop a staging table take turns. IF NOT EXISTS does not see a table that is being created.
-func lockName(ctx context.Context, tx session, id string) error {
-	_, err := tx.Exec(ctx, "SELECT pg_advisory_xact_lock(hashtextextended($1, 0))", stagingName(id))
+// lockName makes transactions take turns at something that may not exist yet. IF NOT EXISTS does not see a table that is being created.
+func lockName(ctx context.Context, tx session, name string) error {
+	_, err := tx.Exec(ctx, "SELECT pg_advisory_xact_lock(hashtextextended($1, 0))", name)
 	return err
 }
 
 // createStaging creates the table unless it exists. Its schema is that of the option StagingSchema, which may be empty.
 func createStaging(ctx context.Context, tx session, id, schema string, to *target) (staging, error) {
-	if err := lockName(ctx, tx, id); err != nil {
+	if err := lockName(ctx, tx, stagingName(id)); err != nil {
 		return staging{}, err
 	}
 	if s, err := findStaging(ctx, tx, id); !errors.Is(err, errNoStaging) {
 		return s, err
 	}
-	place, err := chooseSchema(ctx, tx, schema, to)
+	place, err := chooseSchema(ctx, tx, schema, to.table)
 	if err != nil {
 		return staging{}, err
 	}
@@ -86,7 +91,7 @@ func createStaging(ctx context.Context, tx session, id, schema string, to *targe
 	return s, err
 }
 
-func chooseSchema(ctx context.Context, tx session, given string, to *target) (string, error) {
+func chooseSchema(ctx context.Context, tx session, given string, to table) (string, error) {
 	const allowed = "has_schema_privilege(name, 'CREATE') AND has_schema_privilege(name, 'USAGE')"
 	if given != "" {
 		schemas, err := list[string](ctx, tx, "SELECT name::text FROM pg_namespace n (oid, name) WHERE CASE WHEN oid = to_regnamespace($1) THEN "+allowed+" END", given)
@@ -130,9 +135,8 @@ func (s staging) makePrivate(ctx context.Context, tx session) error {
 // has chosen the schema, any logical slot is a reason too. Its plugin may ignore publications, or its publication may grow during the job.
 func (s staging) avoidReplication(ctx context.Context, tx session, chosen bool) error {
 	var exposed bool
-	err := tx.QueryRow(ctx, `
-		SELECT NOT $2 AND EXISTS (SELECT FROM pg_replication_slots WHERE database = current_database())
-			OR EXISTS (SELECT FROM pg_publication_tables WHERE format('%I.%I', schemaname, tablename) = $1)`, s.name, chosen).Scan(&exposed)
+	err := tx.QueryRow(ctx, "SELECT NOT $2 AND EXISTS (SELECT FROM pg_replication_slots WHERE database = current_database()) OR "+isPublished,
+		s.name, chosen).Scan(&exposed)
 	if err == nil && exposed {
 		_, err = tx.Exec(ctx, "ALTER TABLE "+s.name+" SET UNLOGGED")
 	}
@@ -172,7 +176,7 @@ func (s staging) winners() string {
 // dropStaging drops the table if it exists. It first ends the job's own sessions that still write or commit: they belong to processes that
 // were cut off, and may keep their locks for ever.
 func dropStaging(ctx context.Context, tx session, id string) error {
-	if err := lockName(ctx, tx, id); err != nil {
+	if err := lockName(ctx, tx, stagingName(id)); err != nil {
 		return err
 	}
 	s, err := findStaging(ctx, tx, id)

@@ -53,8 +53,12 @@ func newSink[T any](url, table string, options ...WriteOption) connector.Sink[T,
 	}
 	return connector.Sink[T, receipt]{
 		Name: "table " + table, Begin: s.begin, Cleanup: s.cleanup, Concurrency: s.connections, Err: cmp.Or(checkURL(url), err),
+		Effect: s.effect(), Load: s.load, Save: s.save,
 		Commit: func(ctx context.Context, id string, receipts []receipt) error {
-			return s.nameCulprit(ctx, id, receipts, s.commit(ctx, id, receipts))
+			return s.commit(ctx, id, receipts, nil)
+		},
+		CommitWith: func(ctx context.Context, id string, receipts []receipt, change connector.Change) error {
+			return s.commit(ctx, id, receipts, &change)
 		},
 		Check: func(ctx context.Context) (func(T) error, error) {
 			var record T
@@ -75,6 +79,16 @@ func newSink[T any](url, table string, options ...WriteOption) connector.Sink[T,
 			})
 		},
 	}
+}
+
+func (s *sink) effect() connector.Effect {
+	switch {
+	case s.replace:
+		return connector.Replaces
+	case s.keys != nil:
+		return connector.Upserts
+	}
+	return connector.Appends
 }
 
 func (s *sink) begin(ctx context.Context, id string) error {

@@ -33,8 +33,13 @@ type staged struct {
 
 func stage(t *testing.T, url string, records []item, options ...WriteOption) *staged {
 	t.Helper()
+	return stageIn(t, url, "items", records, options...)
+}
+
+func stageIn(t *testing.T, url, table string, records []item, options ...WriteOption) *staged {
+	t.Helper()
 	// The ids differ only after the 63 bytes of a name.
-	s := &staged{Sink: newSink[item](url, "items", options...), t: t, id: fmt.Sprint(strings.Repeat("long", 20), names.Add(1))}
+	s := &staged{Sink: newSink[item](url, table, options...), t: t, id: fmt.Sprint(strings.Repeat("long", 20), names.Add(1))}
 	must(t, s.Begin(t.Context(), s.id))
 	r, err := s.Write(t.Context(), s.id, "attempt", slices.Values(records))
 	must(t, err)
@@ -124,7 +129,7 @@ func TestStagingLayouts(t *testing.T) {
 		must(t, s.begin(t.Context(), table))
 		r, err := s.write(t.Context(), table, reflect.New(record).Interface(), func(next func() bool) { next() })
 		must(t, err)
-		must(t, s.commit(t.Context(), table, []receipt{r}))
+		must(t, s.commit(t.Context(), table, []receipt{r}, nil))
 		d.expect("SELECT count(*) FROM "+table, "1")
 	}
 }
