@@ -22,7 +22,8 @@ import (
 // one IdempotencyKey. f runs on many goroutines at once, must not change the request, and must return when its context ends.
 // If it returns an error, it is called again after a pause: see Final and RetryAfter.
 //
-// If the failures reach no output, the first one fails the job, unless it can be quarantined or CallOptions.MaxFailed allows it.
+// If the failures reach no output, the first one fails the job, unless it can be quarantined or CallOptions.MaxFailed allows it. In a job that
+// reads only what is new, MaxFailed does not, because no later run would read the record again.
 func Call[T, U any](in Dataset[T], f func(ctx context.Context, request T) (U, error), opts CallOptions[T]) (Dataset[U], Dataset[Failure[T]]) {
 	each := func(ctx context.Context, request unsafe.Pointer, _ int) (unsafe.Pointer, error) {
 		result, err := f(ctx, *(*T)(request))
@@ -131,7 +132,8 @@ func (in dataset) call(name string, c *call.Operator, opts CallOptions[struct{}]
 	c.Tally, c.Tallies = tally.node, tally.typ
 	results = requests.answers(name+".results", c, c.Result, false, wrongResult)
 	failures = requests.answers(name+".failures", c, c.Failure, true, nil)
-	c.Failures = failures.node
+	c.Results, c.Failures = results.node, failures.node
+	in.job.calls = append(in.job.calls, c)
 	return results, failures
 }
 

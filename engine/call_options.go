@@ -23,7 +23,7 @@ type CallOptions[T any] struct {
 	Attempts int
 	// MaxFailed is the share of the different requests that may fail for good, up to 1. If more do, the job fails, as soon as that is
 	// clear. Unless it is 1, the job also fails if all requests without a saved result do and that looks like an outage: see docs/guide/calls.md.
-	// Default: 0.5 if the failures reach an output, and otherwise none.
+	// Default: 0.5 if the failures reach an output, and otherwise none. A job that reads only what is new allows none unless they do.
 	MaxFailed float64
 
 	// Saved is a directory, or a prefix in an object store. Results are saved in Saved/Name/Version while the job runs, and requests

@@ -28,11 +28,15 @@ func Checkpoint[T any](in Dataset[T], name, version string) Dataset[T] {
 // withOptions adds a text to plan.Node.Options, so that a change of it outdates the checkpoints after the operator. Stored checkpoints have its
 // hash: later versions must make the same text for the same job.
 func (in dataset) withOptions(text string) dataset {
-	if op := in.op(); text != "" {
-		sum := sha256.Sum256([]byte(op.Options + text))
-		op.Options = hex.EncodeToString(sum[:16])
-	}
+	addOptions(&in.op().Node, text)
 	return in
+}
+
+func addOptions(n *plan.Node, text string) {
+	if text != "" {
+		sum := sha256.Sum256([]byte(n.Options + text))
+		n.Options = hex.EncodeToString(sum[:16])
+	}
 }
 
 // nullable lists the positions of the fields that may be null, which plan.Node.Type does not show.

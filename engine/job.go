@@ -15,6 +15,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/call"
 	"fletch/engine/internal/operator/check"
 	"fletch/engine/plan"
 	"fletch/fault"
@@ -35,6 +36,7 @@ type Job struct {
 	readTime atomic.Bool // Submitted was called
 	loop     *loop       // nil unless the body of an Iterate is running
 
+	calls     []*call.Operator
 	callSites map[[2]string]string // of the operators that make calls, by name and version
 	untyped   map[int]bool         // the nodes whose type is wrong
 	sums      []func()             // each stores the hashes of the records that a source generates
@@ -123,6 +125,9 @@ func (j *Job) graph() *plan.Graph {
 	g.Args = fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", j.args)))
 	for i, op := range j.ops {
 		g.Nodes[i] = op.Node
+	}
+	for _, c := range j.calls { // these options depend on later operators
+		addOptions(&g.Nodes[c.Node], c.Options(j.ops))
 	}
 	return g
 }

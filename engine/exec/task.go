@@ -73,6 +73,8 @@ type Task struct {
 	Converged bool
 	// Job is the ID of the job.
 	Job string
+	// Published are the sinks that the job skips, because an earlier try has written them.
+	Published []int
 	// Limits makes calls wait for their rate limits.
 	Limits *ratelimit.Client
 	// OpenSaved opens saved results. It blocks.

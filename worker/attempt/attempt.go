@@ -163,6 +163,9 @@ func (a *attempt) newRun(search *exec.Search) *run {
 	}
 	r.task.Writers, r.task.Shared, r.task.FiltersJoin = spec.writers, &a.shared.state, spec.Task.FiltersJoin
 	r.task.Job, r.task.Limits, r.task.OpenSaved = spec.job, j.Limits, openSaved
+	if j.Graph != nil {
+		r.task.Published = j.Graph.Published()
+	}
 	return r
 }
 

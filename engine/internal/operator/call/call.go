@@ -5,7 +5,6 @@ import (
 	"errors"
 	"math/bits"
 	"reflect"
-	"slices"
 	"time"
 	"unsafe"
 
@@ -16,8 +15,8 @@ import (
 
 // Operator describes one Call of a job. Its methods run the nodes of that Call.
 type Operator struct {
-	// The nodes: the exchange of the requests, those of Count and Tally, and the dataset of the failures.
-	Node, Count, Tally, Failures int
+	// The nodes: the exchange of the requests, those of Count and Tally, and the datasets of the results and the failures.
+	Node, Count, Tally, Results, Failures int
 	// The types of the job, and those of the exchanges.
 	Request, Result, Failure  reflect.Type
 	Requests, Counts, Tallies *exec.Type
@@ -63,6 +62,7 @@ func (c *Operator) Run(t *exec.Task, src exec.Source, to exec.Stream) (err error
 	if x.saved, err = exec.TypeOf(savedType(c.Request, c.Result)); err != nil {
 		return err
 	}
+	c.warnOfSkippedResults(t)
 	finished := false
 	x.shared.addPermits(t.Ordinal, x.permits, x.spec.Concurrency)
 	defer func() {
@@ -89,22 +89,6 @@ func (c *Operator) Run(t *exec.Task, src exec.Source, to exec.Stream) (err error
 	finished = true
 	t.CountCalls()
 	return nil
-}
-
-// tolerance returns the share of the requests that may fail for good. If the failures reach no output, none may, or records would be lost
-// unnoticed.
-func (c *Operator) tolerance(t *exec.Task) float64 {
-	if c.MaxFailed > 0 {
-		return c.MaxFailed
-	}
-	reached := map[int]bool{c.Failures: true}
-	for _, op := range t.Program()[c.Failures+1:] {
-		reached[op.ID] = slices.ContainsFunc(slices.Concat(op.Inputs, op.Sides), func(id int) bool { return reached[id] })
-		if reached[op.ID] && op.Encode != nil {
-			return 0.5
-		}
-	}
-	return 0
 }
 
 // fatal returns an error that fails the job at once. Running the task again would repeat its calls.

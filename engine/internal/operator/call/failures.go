@@ -16,7 +16,7 @@ func (d *dispatcher) tolerate(c *call) error {
 		return d.fatal(t, &exec.OperatorError{Err: c.err})
 	}
 	if d.tolerance == 0 && t.MaxFailed == 0 {
-		return d.fatal(t, d.failureOf(c, 0, c.numbers[0][0], fmt.Errorf("%w (to go on, write the failures, the operator's second dataset, to an output)", c.err)))
+		return d.fatal(t, d.failureOf(c, 0, c.numbers[0][0], fmt.Errorf("%w (%s)", c.err, d.advice(t))))
 	}
 	// Keys are hashes, so the requests so far are a random sample. By Hoeffding's inequality, chance exceeds this margin once in 10^7 times.
 	// Calls that have not ended count as successes, because failures tend to be quicker.
