@@ -8,6 +8,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/plan"
+	"fletch/format/internal/filename"
 	"fletch/format/internal/form"
 	"fletch/format/internal/input"
 	"fletch/format/internal/writecheck"
@@ -33,7 +34,7 @@ func newSource(typ reflect.Type, patterns []string, set []Option) form.Source {
 		if err != nil {
 			return nil, err
 		}
-		return newReader(codec.Schema(), split, &settings{
+		return newReader(filename.Without(codec.Schema(), source.FileNameField(set...)), split, &settings{
 			ctx: t.Context(), memory: t, start: input.ReadAhead[result](t.Coroutine()), reject: t.Reject, warn: t.WarnIfAll,
 		}), nil
 	}

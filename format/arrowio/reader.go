@@ -144,6 +144,9 @@ func (r *reader) Position(row int) string {
 	return fmt.Sprintf("%s row %d", path, at+1)
 }
 
+// BatchFile returns the file of the last batch, faster than Place does.
+func (r *reader) BatchFile() string { return r.in.Path }
+
 // Place returns the file of a row, and its number in the file, counted from 0. A task that does not begin with the file has to count the rows before
 // its own, so this may be slow.
 func (r *reader) Place(row int) (file string, number int64) {

@@ -5,8 +5,11 @@ import (
 	"io"
 	"reflect"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"fletch/engine"
 	"fletch/engine/plan"
+	"fletch/format/internal/filename"
 	"fletch/format/internal/form"
 	"fletch/format/internal/input"
 	"fletch/format/sink"
@@ -24,10 +27,12 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 	o := newOptions(pattern, set)
 	in := form.Source{Op: "csvio.Read", Input: plan.Input{Patterns: []string{pattern}}, Options: o.signature(), Err: o.Err}
+	var columns *arrow.Schema
 	var l *layout
 	codec, err := form.Read(typ, &in, source.IsNatural(set...))
 	if err == nil { // else From says why T is not supported
-		l, err = layoutOf(codec.Schema())
+		columns = filename.Without(codec.Schema(), source.FileNameField(set...))
+		l, err = layoutOf(columns)
 		in.Err = cmp.Or(in.Err, err)
 	}
 	known := new(quoteless)
@@ -35,7 +40,7 @@ func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 		if err != nil {
 			return nil, err
 		}
-		return newReader(split.Files, codec.Schema(), l, settings{
+		return newReader(split.Files, columns, l, settings{
 			options: o, ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), memory: t,
 			start: input.ReadAhead[chunk](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject, quoteless: known,
 			onEscapes: func() { t.Warn(o.escapeWarning()) }, onComment: func() { t.Warn(o.commentWarning()) },

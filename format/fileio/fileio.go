@@ -55,6 +55,9 @@ func Process[T any](job *engine.Job, pattern string, f func(t *engine.Task, file
 func process[T any](job *engine.Job, op, pattern string, set []Option, f func(*engine.Task, *entries, File, io.Reader, func(T)) error) engine.Dataset[T] {
 	o := &options{}
 	source.Configure(o, set...)
+	if source.FileNameField(set...) != "" {
+		o.err = errors.Join(o.err, errors.New("a fileio.File has its name in the field Path: leave out source.FileName"))
+	}
 	// The two operators are always in one stage, so the second finds the open source by the coroutine of their task.
 	var sources sync.Map
 	from := plan.Input{Patterns: []string{pattern}, Cut: plan.CutNever, TablesAsFiles: true}

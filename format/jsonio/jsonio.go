@@ -10,6 +10,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/plan"
+	"fletch/format/internal/filename"
 	forms "fletch/format/internal/form"
 	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
@@ -55,7 +56,8 @@ func newSource(typ reflect.Type, patterns []string, set []Option) forms.Source {
 			if err != nil {
 				return nil, err
 			}
-			return newReader(split.Files, codec.Schema(), codec.Scalar(), &settings{
+			columns := filename.Without(codec.Schema(), source.FileNameField(set...))
+			return newReader(split.Files, columns, codec.Scalar(), &settings{
 				ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), path: o.path, arrays: arrays, members: members, memory: t,
 				start: input.ReadAhead[lines.Block](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject, warn: t.WarnIfAll,
 			}), nil

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/plan/where"
+	"fletch/format/internal/filename"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/writecheck"
 	"fletch/format/sink"
@@ -98,6 +99,19 @@ func timeNanos(options []sink.Option) int64 {
 		return 1
 	}
 	return 1000
+}
+
+// checkFileName refuses a condition on the field of source.FileName, because it would compare a column that the records do not get.
+func checkFileName(records *arrow.Schema, field string, conditions where.Tree) error {
+	at := filename.Index(records, field)
+	for _, c := range conditions.Leaves() {
+		for _, column := range columnsOf(c) {
+			if at >= 0 && filename.Index(records, column) == at {
+				return fmt.Errorf("the condition on column %q can't be checked, because source.FileName fills it: select files with the pattern, or use engine.Filter", column)
+			}
+		}
+	}
+	return nil
 }
 
 // checkTextOrder refuses to compare the order of texts that stand for other values, because "10" is less than "9".

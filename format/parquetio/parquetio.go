@@ -11,6 +11,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
+	"fletch/format/internal/filename"
 	"fletch/format/internal/form"
 	"fletch/format/internal/input"
 	"fletch/format/internal/writecheck"
@@ -32,8 +33,10 @@ func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 	if err == nil && codec.Schema().NumFields() == 0 { // From says why T is not supported
 		in.Err = cmp.Or(in.Err, errNoColumns)
 	}
-	if err == nil {
-		in.Err = cmp.Or(in.Err, checkTextOrder(codec.Schema(), o.conditions))
+	var columns *arrow.Schema
+	if field := source.FileNameField(set...); err == nil {
+		columns = filename.Without(codec.Schema(), field)
+		in.Err = cmp.Or(in.Err, checkTextOrder(columns, o.conditions), checkFileName(codec.Schema(), field, o.conditions))
 	}
 	footers := newFooters()
 	in.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {
@@ -43,7 +46,7 @@ func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 		return newReader(&taskEnv{
 			ctx: t.Context(), start: input.ReadAhead[[]byte](t.Coroutine()), memory: newMemoryAccount(t, t.Share), footers: footers,
 			warn: t.Warn, warnIfAll: t.WarnIfAll, reject: t.Reject, dictionaries: true,
-		}, codec.Schema(), o, split), nil
+		}, columns, o, split), nil
 	}
 	return source.Apply(in, set...)
 }

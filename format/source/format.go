@@ -3,13 +3,20 @@ package source
 import (
 	"errors"
 	"fmt"
+	"path"
+	"reflect"
+	"runtime"
 	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
 	"fletch/engine/plan"
 	"fletch/format/internal/dirs"
+	"fletch/format/internal/filename"
 )
 
 // OptionOf is the type of the options of a format that has options of its own. F is the struct that these change. Such a format declares
@@ -25,14 +32,36 @@ func (OptionOf[F]) owns(set any) bool {
 
 // Own returns an option that belongs to one format. Configure calls set.
 func Own[F any](set func(*F)) OptionOf[F] {
-	return func(o *options) { o.own = append(o.own, set) }
+	own := ownOption{set: set}
+	runtime.Callers(2, own.callers[:])
+	return func(o *options) { o.own = append(o.own, own) }
+}
+
+// ownOption is an option that Own has made.
+type ownOption struct {
+	set     any        // its func(*F)
+	callers [3]uintptr // of Own, which may be a helper of the function that the job has called
+}
+
+// name returns the exported function that has made the option, such as csvio.Delimiter.
+func (o ownOption) name() string {
+	for frames := runtime.CallersFrames(o.callers[:]); ; {
+		frame, more := frames.Next()
+		name := path.Base(strings.ReplaceAll(frame.Function, "[...]", ""))
+		if first, _ := utf8.DecodeRuneInString(name[strings.LastIndexByte(name, '.')+1:]); unicode.IsUpper(first) {
+			return name
+		}
+		if !more {
+			return "source.Own"
+		}
+	}
 }
 
 // Configure applies a format's own options to its settings, in their order. The format adds the settings that decide which records are
 // read to engine.Source.Options.
 func Configure[F any](settings *F, set ...OptionOf[F]) {
 	for _, own := range newOptions(set).own {
-		if change, ok := own.(func(*F)); ok { // Apply reports the others
+		if change, ok := own.set.(func(*F)); ok { // Apply reports the others
 			change(settings)
 		}
 	}
@@ -41,24 +70,35 @@ func Configure[F any](settings *F, set ...OptionOf[F]) {
 // IsNatural reports whether Natural is among the options. It is the only shared option that Apply leaves to the format.
 func IsNatural[O ~Option](set ...O) bool { return newOptions(set).natural }
 
+// FileNameField returns the argument of FileName, or "" if that is not among the options. The format should not read this field from its files.
+func FileNameField[O ~Option](set ...O) string { return newOptions(set).fileName }
+
 // Apply returns a source with the shared options. It is for formats, which pass the result to engine.From. The options have the type Option,
 // or the format's OptionOf. An invalid option, or one that belongs to another format, is added to Err.
 //
 // InDirectories compares the name of a directory as a value of the field that s.Codec has for its column. Without a codec or such a
 // field, the values of the condition decide whether NULL is a word, and whether a time is a day.
+//
+// FileName needs a reader with the method Place(row int) (file string, offset int64), and batches that each come from one file. They may
+// have any values in the field's column, or lack it.
 func Apply[T any, O ~Option](s engine.Source[T], set ...O) engine.Source[T] {
 	format, _ := any(O(nil)).(owner)
-	return engine.Source[T](newOptions(set).apply(engine.Source[struct{}](s), format))
+	return engine.Source[T](newOptions(set).apply(engine.Source[struct{}](s), reflect.TypeFor[T](), format))
 }
 
 // owner is an OptionOf any format.
 type owner interface{ owns(set any) bool }
 
 // apply is the part of Apply that is not generic. format is nil if the format has no options of its own.
-func (o *options) apply(s engine.Source[struct{}], format owner) engine.Source[struct{}] {
+func (o *options) apply(s engine.Source[struct{}], typ reflect.Type, format owner) engine.Source[struct{}] {
 	s.Err = errors.Join(o.err, s.Err)
-	if slices.ContainsFunc(o.own, func(set any) bool { return format == nil || !format.owns(set) }) {
-		s.Err = errors.Join(s.Err, fmt.Errorf("%s has an option of another format: leave it out", s.Op))
+	for _, own := range o.own {
+		if format == nil || !format.owns(own.set) {
+			s.Err = errors.Join(s.Err, fmt.Errorf("%s has an option of another format: leave out %s", s.Op, own.name()))
+		}
+	}
+	if o.fileName != "" && s.Err == nil && s.Open != nil {
+		s.Err = filename.Add(&s, typ, o.fileName)
 	}
 	in := &s.Input
 	in.Patterns, in.Where = slices.Concat(in.Patterns, o.patterns), slices.Concat(in.Where, o.directories)

@@ -23,7 +23,8 @@ type options struct {
 	tablesAsFiles bool
 	onlyNew       bool
 	natural       bool
-	own           []any // for each option that Own has made, its func(*F)
+	fileName      string // the field
+	own           []ownOption
 	err           error
 }
 
@@ -64,8 +65,21 @@ func InDirectories(column, comparison string, values ...any) Option {
 	}
 }
 
-// OnlyNewFiles reads only the files that the job's output has not consumed in earlier jobs. The job needs exactly one output, with
-// sink.Append, which records them together with its parts. A consumed file that has changed is an error.
+// FileName fills a string field of each record with the name of its file: the absolute path, the URL without a store's options, or
+// "standard input". The field is named like its column, and is not read from the files, even if they have such a column. The records of
+// textio.ReadLines and of package fileio have the name without this option.
+func FileName(field string) Option {
+	return func(o *options) {
+		if field == "" || o.fileName != "" {
+			o.err = errors.Join(o.err, errors.New("give source.FileName once, with the name of a field"))
+		}
+		o.fileName = field
+	}
+}
+
+// OnlyNewFiles reads only the files that the job's outputs have not consumed in earlier runs. Each output stores the list of these files in
+// the same atomic action as its records. So all outputs must append or upsert, and be directories, PostgreSQL tables or connectors that store
+// state. A consumed file that has changed is an error. See docs/guide/retries.md.
 func OnlyNewFiles() Option { return func(o *options) { o.onlyNew = true } }
 
 // TablesAsFiles reads the files of a Delta Lake, Iceberg or Hudi table, or of a Spark streaming output, as they are, with any deleted,

@@ -44,8 +44,9 @@ func TestInvalidOptions(t *testing.T) {
 		err  error
 		want string
 	}{
-		{source.Apply(in, delimiter).Err, "own.Read has an option of another format"},
-		{source.Apply(in, Width(1), delimiter).Err, "own.Read has an option of another format"},
+		{source.Apply(in, delimiter).Err, "own.Read has an option of another format: leave out csvio.Delimiter"},
+		{source.Apply(in, Width(1), delimiter).Err, "own.Read has an option of another format: leave out csvio.Delimiter"},
+		{source.Apply(in, source.Option(parquetio.AnyOf())).Err, "leave out parquetio.AnyOf"},
 		{source.Apply(in, source.InDirectories("a", "~", 1)).Err, "~"},
 		{source.Apply(in, source.InDirectories("a", "<", parquetio.Column("b"))).Err, "nor another column"},
 	} {

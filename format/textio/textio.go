@@ -1,6 +1,7 @@
 package textio
 
 import (
+	"errors"
 	"io"
 
 	"fletch/engine"
@@ -24,7 +25,11 @@ func ReadWith(job *engine.Job, pattern string, set ...Option) engine.Dataset[str
 }
 
 func read(job *engine.Job, patterns []string, set []Option) engine.Dataset[string] {
-	return from[string](job, "textio.Read", patterns, set, func(r *reader) engine.Reader { return r })
+	var err error
+	if source.FileNameField(set...) != "" {
+		err = errors.New("a string has no field for source.FileName: use textio.ReadLinesWith, whose records have the field File")
+	}
+	return from[string](job, "textio.Read", patterns, set, err, func(r *reader) engine.Reader { return r })
 }
 
 // ReadLines is like Read, but also returns the file and offset of each line.
@@ -38,13 +43,14 @@ func ReadLinesWith(job *engine.Job, pattern string, set ...Option) engine.Datase
 }
 
 func readLines(job *engine.Job, patterns []string, set []Option) engine.Dataset[Line] {
-	return from[Line](job, "textio.ReadLines", patterns, set, func(r *reader) engine.Reader { return &lineReader{reader: r} })
+	return from[Line](job, "textio.ReadLines", patterns, set, nil, func(r *reader) engine.Reader { return &lineReader{reader: r} })
 }
 
-// from adds a source of lines. as turns the reader into one of records of type T.
-func from[T any](job *engine.Job, op string, patterns []string, set []Option, as func(*reader) engine.Reader) engine.Dataset[T] {
+// from adds a source of lines. as turns the reader into one of records of type T. err is a mistake in the options.
+func from[T any](job *engine.Job, op string, patterns []string, set []Option, err error, as func(*reader) engine.Reader) engine.Dataset[T] {
 	return engine.From(job, source.Apply(engine.Source[T]{
 		Op:    op,
+		Err:   err,
 		Input: input.Of(patterns, plan.CutText),
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 			return as(newReader(t.Context(), split.Files, t.MaxLine(), t, input.ReadAhead[lines.Block](t.Coroutine()))), nil
