@@ -3,7 +3,6 @@ package storage
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -104,24 +103,13 @@ func PublishedBy(ctx context.Context, path, id string) (bool, error) {
 	if strings.HasPrefix(path, memScheme) {
 		return false, nil
 	}
-	dir, err := FolderAt(ctx, path)
+	m, err := manifestAt(ctx, path)
 	if err != nil {
 		return false, err
-	}
-	file, err := dir.Open(ctx, manifestName)
-	if errors.Is(err, ErrGone) {
-		return false, nil
-	} else if err != nil {
-		return false, err
-	}
-	defer file.Close()
-	text, err := io.ReadAll(io.NewSectionReader(file, 0, min(file.Size(), manifest.MaxBytes)))
-	if err != nil {
-		return false, fmt.Errorf("output %s: %w", path, err)
 	}
 	// Later jobs may have appended. The names of parts have the ID of the output on a disk, and an attempt of the job in a store.
-	m, job := manifest.Parse(text), id[:max(strings.LastIndexByte(id, '-'), 0)]
-	return m.Job == id || slices.ContainsFunc(m.Parts, func(p manifest.Part) bool {
+	job := id[:max(strings.LastIndexByte(id, '-'), 0)]
+	return m.WrittenBy(id) || slices.Contains(m.Commits, id) || slices.ContainsFunc(m.Parts, func(p manifest.Part) bool {
 		return strings.Contains(p.Name, "-"+id+".") || strings.Contains(p.Name, "-"+job+"_")
 	}), nil
 }

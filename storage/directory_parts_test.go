@@ -71,7 +71,7 @@ func TestDirectoriesAreChecked(t *testing.T) {
 	o, err := NewOutput("job-1", at(path))
 	must(t, err)
 	defer o.Abort()
-	list := filepath.Join(o.(*dirOutput).staging, "a.00000")
+	list := filepath.Join(o.(*dirOutput).staging.dir, "a.00000")
 	part := writeDirectories(t, o, "a", 0, "../escape")
 	faulttest.Want(t, o.Publish([]plan.Part{part}), fault.Permanent, `"../escape"`, "not a part of an output")
 	must(t, os.WriteFile(list, nil, 0o666))
@@ -89,7 +89,7 @@ func TestDiscardedDirectories(t *testing.T) {
 	_, err = d.Commit()
 	must(t, err)
 	must(t, d.Discard())
-	if left, err := os.ReadDir(o.(*dirOutput).staging); err != nil || len(left) != 1 { // its lock
+	if left, err := os.ReadDir(o.(*dirOutput).staging.dir); err != nil || len(left) != 1 { // its lock
 		t.Errorf("left are %v, %v", left, err)
 	}
 }

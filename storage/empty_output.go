@@ -8,9 +8,6 @@ import (
 	"fletch/storage/internal/manifest"
 )
 
-// maxEmptyManifest is more than a manifest without parts has, in bytes.
-const maxEmptyManifest = 4 << 10
-
 // isEmptyOutput reports whether a manifest says that its output has no parts. That happens if a job with sink.By wrote no records. Such a
 // directory is a valid empty input; any other directory without files is an error.
 func isEmptyOutput(ctx context.Context, p Provider, manifestName string) bool {
@@ -19,7 +16,7 @@ func isEmptyOutput(ctx context.Context, p Provider, manifestName string) bool {
 		return false
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.NewSectionReader(f, 0, min(f.Size(), maxEmptyManifest)))
+	text, err := io.ReadAll(io.NewSectionReader(f, 0, min(f.Size(), manifest.MaxBytes)))
 	m := manifest.Parse(text)
 	return err == nil && m.Job != "" && len(m.Parts) == 0
 }

@@ -3,29 +3,91 @@ package storage
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 
 	"fletch/engine/plan"
+	"fletch/internal/lease"
 )
 
 // Leased is an Output whose location has a Lease. Those of NewOutput and AdoptOutput are, except outputs in memory.
 type Leased interface {
-	// Renew renews the lease. It may be called at any time from another goroutine, and leaves nothing behind if the job has ended.
+	// Renew renews the lease. It may be called at any time from another goroutine. If the job has ended, it does nothing.
 	Renew() error
 	// Keep makes the committed parts durable, and protects them from sweeps and takeovers. From then on, AdoptOutput can publish or abort them in any
-	// process, also if this one has begun them with NewOutput.
+	// process, also if this one has begun them with NewOutput. If a takeover was faster, the error wraps ErrNotStaged.
 	Keep() error
+}
+
+// leasedPlace is what one job at a time holds, on a disk or in a store.
+type leasedPlace interface {
+	// Holder returns the job, or an empty string if there is none. The lease is zero unless it can expire.
+	Holder(ctx context.Context) (job string, _ lease.Lease, _ error)
+	// Evict removes what a job has staged, so that its commit fails. It does nothing if that is kept, and Keep fails once it has begun.
+	Evict(job string) error
 }
 
 // TakeOver watches the lease of the job that has reserved an output, and revokes the reservation if the lease expires. It reports whether the
 // output may be free now. A reservation without a lease stays, and so does one that is kept.
-func TakeOver(context.Context, plan.Location) (free bool, err error) { return false, nil }
+func TakeOver(ctx context.Context, loc plan.Location) (free bool, err error) {
+	if o, err := storeOutput("takeover", loc); o != nil || err != nil {
+		if place, ok := o.(leasedPlace); ok && err == nil {
+			return takeOver(ctx, place)
+		}
+		return false, err
+	}
+	path, err := localPath(loc.Path)
+	if err != nil {
+		return false, err
+	}
+	if free, err = takeOver(ctx, reservedPath(path)); err != nil {
+		err = fmt.Errorf("output %s: %w", path, err)
+	}
+	return free, err
+}
+
+func takeOver(ctx context.Context, place leasedPlace) (free bool, err error) {
+	job, seen, err := place.Holder(ctx)
+	if err != nil || seen.Term <= 0 {
+		return err == nil && job == "", err
+	}
+	var holder string
+	read := func(ctx context.Context) (is lease.Lease, err error) {
+		if holder, is, err = place.Holder(ctx); holder != job {
+			is = lease.Lease{}
+		}
+		return is, err
+	}
+	expired, err := lease.Expires(ctx, seen, read)
+	if expired {
+		if err = place.Evict(job); err == nil {
+			_, err = read(ctx)
+		}
+	}
+	return err == nil && holder != job, err
+}
 
 // Revoke removes what a job has staged, wherever the job runs and even if it is kept. Once it has returned nil, the job's commit has happened
 // or never will.
 func Revoke(jobID string, loc plan.Location) error {
-	err := ReleaseOutput(jobID, loc)
-	if errors.As(err, new(*ReservedError)) {
-		return nil
+	if o, err := sharedInStore(jobID, loc); o != nil || err != nil || strings.HasPrefix(loc.Path, memScheme) {
+		if o != nil && err == nil {
+			err = o.Abort()
+		}
+		return err
 	}
-	return err
+	path, err := localPath(loc.Path)
+	if err != nil {
+		return err
+	}
+	err = errors.Join(reservationOf(path, jobID, systemDisk).remove(), processStaging(path, jobID, systemDisk).remove())
+	if err == nil { // the job may have been stopped between its commit and this sync
+		err = systemDisk.syncDir(filepath.Dir(path))
+	}
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("output %s: remove what job %s has staged: %w", path, jobID, err)
+	}
+	return nil
 }

@@ -133,14 +133,23 @@ func (o *lockedDir) remove() error {
 	if o.lock == nil {
 		return nil
 	}
-	locks.Delete(o.lock)
-	err := o.lock.Close()
-	o.lock = nil
+	err := o.unlock()
 	dead := o.dir + deadSuffix
 	if os.Rename(o.dir, dead) != nil {
 		dead = o.dir
 	}
 	return errors.Join(err, os.RemoveAll(dead))
+}
+
+// unlock releases the lock. Unless its file was removed before, the next sweep removes the directory.
+func (o *lockedDir) unlock() error {
+	if o.lock == nil {
+		return nil
+	}
+	locks.Delete(o.lock)
+	err := o.lock.Close()
+	o.lock = nil
+	return err
 }
 
 // sweep removes the directories in parent whose names isOurs accepts and whose owners are dead. It skips those that it

@@ -1,7 +1,10 @@
 package storage
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"math"
 	"path"
@@ -115,4 +118,24 @@ func checkParts(parts, quarantine []plan.Part, consumes bool) error {
 		seen[p.Name] = true
 	}
 	return nil
+}
+
+// manifestAt is readManifest for an output on a disk or in a store.
+func manifestAt(ctx context.Context, output string) (m manifest.Manifest, err error) {
+	dir, err := FolderAt(ctx, output)
+	if err != nil {
+		return m, err
+	}
+	file, err := dir.Open(ctx, manifestName)
+	if errors.Is(err, ErrGone) {
+		return m, nil
+	} else if err != nil {
+		return m, err
+	}
+	defer file.Close()
+	text, err := io.ReadAll(io.NewSectionReader(file, 0, min(file.Size(), manifest.MaxBytes)))
+	if err != nil {
+		return m, fmt.Errorf("output %s: %w", output, err)
+	}
+	return manifest.Parse(text), nil
 }

@@ -24,7 +24,7 @@ import (
 //  2. The list step writes nothing to the output. So a job that fails before its commit has consumed nothing.
 //  3. A job commits only if the output still has the list against which it chose its files (consumed.ChangeFor). So of two jobs that chose
 //     the same file, one fails. The check holds until the commit point: the rename of a new directory replaces nothing, an exchange is
-//     made under the lock (checkLocked), and a store writes the manifest conditionally.
+//     made in the publisher's turn (takeTurn), and a store writes the manifest conditionally.
 //  4. A list is verified against the manifest before it is used or extended. A damaged or missing list fails the job unless the user adopts
 //     the present files. If it counted as empty, all files would be read again.
 
@@ -101,24 +101,6 @@ func isNamed(dir *os.File, path string) bool {
 	opened, failed := dir.Stat()
 	named, missing := os.Lstat(path)
 	return failed == nil && missing == nil && os.SameFile(opened, named)
-}
-
-// checkLocked returns an error unless this process holds the lock of the output, which lockPrevious has returned. An exchange has no
-// condition, so only the lock keeps a job from bringing back an earlier list of consumed files, or from committing what another one has just
-// committed. For outputs without a list, lockPrevious decides.
-func (o *dirOutput) checkLocked(previous *os.File, m manifest.Manifest) error {
-	if o.consumes == "" && m.Consumed == nil {
-		return nil
-	}
-	switch locked, err := o.disk.tryLock(previous); {
-	case isLockless(err):
-		return permanentf("this file system has no locks, which an output with a list of consumed files needs: choose another output: %w", err)
-	case err != nil:
-		return err
-	case !locked || !isNamed(previous, o.path):
-		return lockedError(lockWait)
-	}
-	return nil
 }
 
 // writeConsumed writes the next list into the directory that becomes the output. That has links to the files of the present output, whose

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"fletch/internal/failpoint"
+	"fletch/internal/lease"
 	"fletch/internal/plan"
 	"fletch/storage/internal/manifest"
 )
@@ -19,6 +20,7 @@ import (
 // dirOutput publishes a directory. Until then everything is in a staging directory next to it, on the same file system:
 //
 //	.<base>.fletch-<job>/lock              locked while the job runs
+//	.<base>.fletch-<job>/lease             see staging_lease.go
 //	.<base>.fletch-<job>/<attempt>.00003   an attempt's part of partition 3
 //	.<base>.fletch-<job>/publish/          becomes the output: the parts' final names, _SUCCESS, perhaps _quarantine.jsonl
 //
@@ -46,11 +48,10 @@ type dirOutput struct {
 	path     string // of the output
 	suffix   string
 	mode     plan.Mode
-	consumes string                      // as in plan.Location; only Publish decodes it
-	update   *plan.Update                // likewise
-	synced   string                      // the closest directory above path that existed before; those made below it need a sync
-	staging  string                      // the staging directory
-	owner    interface{ remove() error } // owns staging
+	consumes string       // as in plan.Location; only Publish decodes it
+	update   *plan.Update // likewise
+	synced   string       // the closest directory above path that existed before; those made below it need a sync
+	staging  *staging
 	disk     disk
 }
 
@@ -64,26 +65,37 @@ func newDirOutput(jobID string, loc plan.Location, d disk) (*dirOutput, error) {
 	if err != nil {
 		return nil, err
 	}
-	parent, prefix := stagingOf(path)
-	synced := existingAbove(parent)
+	o := dirOutputAt(path, loc, processStaging(path, jobID, d))
+	o.synced = existingAbove(filepath.Dir(path))
 	if err := prepare(path, loc.Mode); err != nil {
 		return nil, err
 	}
-	staging, err := claimStaging(filepath.Join(parent, prefix+jobID), d)
-	if err != nil {
+	if o.staging.lock, err = claimStaging(o.staging.dir, d); err != nil {
 		return nil, fmt.Errorf("output %s: %w", path, err)
 	}
-	// After the claim, so that either this process sees the reservation, or its job sees the staging directory: see isOnlyJob.
+	// After the claim, so that either this process sees the reservation, or its job sees the staging directory: see rivals.
 	if holder := reservationOf(path, jobID, d).holder(); holder != "" {
-		return nil, errors.Join(reservedError(path, holder), staging.remove())
+		return nil, errors.Join(reservedError(path, holder), o.Abort())
 	}
-	if err := recordPrevious(staging.dir, path, loc, d); err != nil {
-		return nil, errors.Join(fmt.Errorf("output %s: %w", path, err), staging.remove())
+	if err := fillStaging(o.staging.dir, path, loc, lease.ThisProcess(), d); err != nil {
+		return nil, errors.Join(fmt.Errorf("output %s: %w", path, err), o.Abort())
 	}
+	return o, nil
+}
+
+func dirOutputAt(path string, loc plan.Location, s *staging) *dirOutput {
 	return &dirOutput{
-		jobID: jobID, path: path, suffix: loc.Suffix, mode: loc.Mode, consumes: loc.Consumes, update: loc.Update,
-		synced: synced, staging: staging.dir, owner: staging, disk: d,
-	}, nil
+		jobID: s.job, path: path, suffix: loc.Suffix, mode: loc.Mode, consumes: loc.Consumes, update: loc.Update,
+		synced: filepath.Dir(path), staging: s, disk: s.disk,
+	}
+}
+
+// fillStaging writes what a staging directory has from its beginning. The process is empty for a cluster's job.
+func fillStaging(dir, path string, loc plan.Location, process string, d disk) error {
+	if err := writeLease(dir, lease.New(loc.Lease, process), d); err != nil {
+		return err
+	}
+	return recordPrevious(dir, path, loc, d)
 }
 
 // prepare makes the directory for the staging directory of an output. It returns an error if the output's path holds something
@@ -181,7 +193,7 @@ func (o *dirOutput) Create(attempt string, partition int) (*PartWriter, error) {
 		return nil, err
 	}
 	name := partName(attempt, partition)
-	file, err := o.disk.create(filepath.Join(o.staging, name))
+	file, err := o.disk.create(filepath.Join(o.staging.dir, name))
 	if err != nil {
 		return nil, fmt.Errorf("output %s: begin a part: %w", o.path, err)
 	}
@@ -206,22 +218,32 @@ func (o *dirOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	if err := syncUp(filepath.Dir(o.path), o.synced, o.disk); err != nil {
 		return fmt.Errorf("output %s %w, but may not survive a crash of the machine: %w", o.path, ErrPublished, err)
 	}
-	if o.hasSwapped() {
+	if swaps, err := o.staging.swaps(); err == nil && len(swaps) > 0 {
 		o.disk.listed()
 	}
 	// Only now: until the sync, a crash of the machine may undo the commit point, and the next call would need the staged parts.
-	o.owner.remove() //nolint:errcheck // the output is complete; the next output with this name removes what remains
+	o.staging.remove() //nolint:errcheck // the output is complete; the next output with this name removes what remains
 	return nil
 }
 
-// explain adds to an error that the output is published, or may be, by this process or another one.
+// explain adds to an error that the output is published, or may be, by this process or another one, or why it never will be.
 func (o *dirOutput) explain(err error) error {
-	switch m, unread := readManifest(o.path); {
+	_, gone := os.Lstat(o.staging.dir) // before the manifest is read, because a publisher removes the directory after its commit
+	missing, _ := errors.AsType[*os.PathError](err)
+	lost := isMissing(gone) || missing != nil && isMissing(missing) && filepath.Dir(missing.Path) == o.staging.dir && stagedForm.MatchString(missing.Path)
+	m, unread := readManifest(o.path)
+	switch {
 	case errors.Is(err, ErrPublished):
+		return err
 	case unread != nil:
 		return fmt.Errorf("output %s %w: %w", o.path, ErrMaybePublished, err)
 	case o.isIn(m):
 		return fmt.Errorf("output %s %w: %w", o.path, ErrPublished, err)
+	case m.HasRun(o.update):
+		err = o.wrap(permanentf("%w", ErrDuplicate))
+	}
+	if lost {
+		return fmt.Errorf("%w: %w", ErrNotStaged, err)
 	}
 	return err
 }
@@ -263,7 +285,7 @@ func (o *dirOutput) names() partNames {
 // soon as one of its parts is.
 func (o *dirOutput) holds(own manifest.Manifest) (bool, error) {
 	m, err := readManifest(o.path)
-	if o.mode == plan.Append {
+	if o.mode == plan.Append || m.Has(o.update) {
 		return o.isIn(m), err
 	}
 	own.State, own.Consumed = m.State, m.Consumed
@@ -281,7 +303,7 @@ func (o *dirOutput) makeVisible(names partNames, m manifest.Manifest, parts, qua
 	if _, err := os.Lstat(o.path); err == nil && o.mode != plan.Create {
 		return o.wrap(o.swap(names, parts, quarantine))
 	}
-	ready := filepath.Join(o.staging, publishName)
+	ready := filepath.Join(o.staging.dir, publishName)
 	err := o.disk.mkdir(ready)
 	if err == nil || errors.Is(err, os.ErrExist) {
 		m.Consumed, err = o.writeConsumed(ready, manifest.Manifest{})
@@ -356,7 +378,7 @@ func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantin
 // writeAtomically writes a file next to the directory that becomes the output, and then moves it there. So the directory
 // never contains an incomplete file.
 func (o *dirOutput) writeAtomically(path string, write func(io.Writer) error) error {
-	f, err := o.disk.create(filepath.Join(o.staging, "new-"+randomHex()))
+	f, err := o.disk.create(filepath.Join(o.staging.dir, "new-"+randomHex()))
 	if err != nil {
 		return err
 	}
@@ -385,4 +407,4 @@ func syncUp(dir, synced string, d disk) error {
 	}
 }
 
-func (o *dirOutput) Abort() error { return o.owner.remove() }
+func (o *dirOutput) Abort() error { return o.staging.remove() }

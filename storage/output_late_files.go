@@ -3,9 +3,10 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
-	"strings"
+	"slices"
 
 	"fletch/engine/plan"
 	"fletch/internal/regular"
@@ -32,45 +33,28 @@ func (o *dirOutput) kept() string {
 
 // resumeAppend repeats keepLateFiles for an output that another call has swapped, because that call may have failed or died after the swap.
 func (o *dirOutput) resumeAppend() error {
-	if o.mode != plan.Append {
+	swaps, err := o.staging.swaps()
+	maps.DeleteFunc(swaps, func(_ string, swapped bool) bool { return !swapped })
+	if _, none := os.Lstat(o.kept()); o.mode != plan.Append || err == nil && len(swaps) == 0 && isMissing(none) {
 		return nil
+	} else if err != nil {
+		return err
 	}
-	current, _, err := openPrevious(o.path, o.mode)
-	if err != nil {
+	current, _, err := o.takeTurn()
+	if _, gone := os.Lstat(o.staging.dir); err != nil && isMissing(gone) { // another process has finished or aborted the job
+		return nil
+	} else if err != nil {
 		return err
 	}
 	defer current.Close()
-	if m, err := readManifest(regular.PathOf(current)); err != nil || !o.isIn(m) { // another job may have replaced it before the lock was taken
+	if m, err := readManifest(regular.PathOf(current)); err != nil || !o.isIn(m) { // another job may have replaced it before this turn
 		return err
 	}
-	olds, err := o.swappedOut()
-	if err != nil {
-		return err
-	}
-	for _, old := range append(olds, o.kept()) {
+	for _, old := range append(slices.Collect(maps.Keys(swaps)), o.kept()) {
 		if err := o.keepLateFiles(old); err != nil {
 			return err
 		}
 	}
 	o.disk.remove(o.kept()) //nolint:errcheck // the output has all its files
 	return nil
-}
-
-// swappedOut returns the directories in the staging directory that were the output before.
-func (o *dirOutput) swappedOut() (olds []string, _ error) {
-	entries, err := os.ReadDir(o.staging)
-	if err != nil && !isMissing(err) {
-		return nil, err
-	}
-	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), swapName) {
-			continue
-		}
-		if info, err := e.Info(); err == nil && strings.HasSuffix(e.Name(), inodeSuffix(info)) {
-			olds = append(olds, filepath.Join(o.staging, e.Name()))
-		} else if err != nil && !isMissing(err) {
-			return nil, err
-		}
-	}
-	return olds, nil
 }

@@ -36,7 +36,7 @@ func (o *dirOutput) staged(name string) (string, error) {
 	if !stagedForm.MatchString(name) {
 		return "", permanentf("%q is not the name of a part", name)
 	}
-	return filepath.Join(o.staging, name), nil
+	return filepath.Join(o.staging.dir, name), nil
 }
 
 func (o *dirOutput) move(p plan.Part, from, to string) error {

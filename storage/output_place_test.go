@@ -20,13 +20,13 @@ func TestOnlyStagedPartsArePublished(t *testing.T) {
 	to := filepath.Join(t.TempDir(), "published")
 
 	part.Name = partName("attempt", 0)
-	must(t, os.Symlink(hidden, filepath.Join(o.staging, part.Name)))
+	must(t, os.Symlink(hidden, filepath.Join(o.staging.dir, part.Name)))
 	if err := o.writeQuarantine(to, []plan.Part{part}); err == nil {
 		t.Error("a link among the parts was followed")
 	}
 
 	part.Name = filepath.Base(hidden)
-	must(t, errors.Join(os.RemoveAll(o.staging), os.Symlink(filepath.Dir(hidden), o.staging)))
+	must(t, errors.Join(os.RemoveAll(o.staging.dir), os.Symlink(filepath.Dir(hidden), o.staging.dir)))
 	if err := o.place(part, to); err == nil {
 		t.Error("a file was published through a link in place of the staging directory")
 	}

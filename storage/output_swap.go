@@ -2,15 +2,12 @@ package storage
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -30,10 +27,10 @@ import (
 // An exchange has no condition, and a second one would undo the first. The invariants of dirOutput hold, and these:
 //
 //  1. Each call assembles a directory of its own, of hard links, and exchanges it at most once, from a name that no other call uses for that.
-//     So a stale publisher can't bring the old directory back. At worst, it exchanges the output with an equal copy.
-//  2. A publisher holds the lock (flock) of the old directory from its checks until the exchange. So what it replaces or extends is what it
-//     has checked. It goes on without the lock only if no other job can publish: see lockPrevious.
-//  3. Under that lock, an append first looks for its own parts in the manifest. So a repeated commit adds nothing.
+//     So a stale publisher can't bring the old directory back.
+//  2. A publisher has the turn at the old directory from its checks until the exchange. So what it replaces or extends is what it
+//     has checked: see output_lock.go.
+//  3. In its turn, an append first looks for its own parts in the manifest. So a repeated commit adds nothing.
 //  4. An append also locks the new directory before the exchange, and holds that lock until it has linked the files that other programs have
 //     added to the old directory meanwhile.
 //
@@ -44,13 +41,6 @@ const (
 	previousName = "previous"
 	swapName     = "swap-"
 	maxIdentity  = 100 // bytes
-)
-
-const (
-	// lockWait is how long a process waits for the lock of an output before it considers that the holder may be stopped.
-	lockWait = 10 * time.Second
-	// lockPatience is how long a publisher waits if it can't go on without the lock. An append holds it while it links all files.
-	lockPatience = 5 * time.Minute
 )
 
 // recordPrevious records in a new staging directory the identity of the existing output. If there is one, it checks that the file
@@ -103,15 +93,17 @@ func probeSwap(staging, path string, mode plan.Mode, d disk) error {
 	return errors.Join(err, d.remove(a), d.remove(b))
 }
 
-// probeLinks links the output's files into a scratch directory. It holds the lock, or another append could remove them meanwhile.
+// probeLinks links the output's files into a scratch directory. It takes the lock if that is free, because another append could remove them
+// meanwhile. That shows no lack of permission, so the trial ends then.
 func probeLinks(path, scratch string, d disk) error {
-	previous, _, err := openPrevious(path, plan.Append)
+	previous, err := regular.OpenDir(path)
 	if err != nil {
 		return err
 	}
 	defer previous.Close()
+	flock.Try(previous)                           //nolint:errcheck // see above
 	d.syncDir = func(string) error { return nil } // the links are only a trial
-	if err := linkDirectory(path, scratch, d); err != nil {
+	if err := linkDirectory(path, scratch, d); err != nil && isNamed(previous, path) {
 		return permanentf("this user can't keep the files that are there, because they can't be linked: %w", err)
 	}
 	return nil
@@ -119,12 +111,9 @@ func probeLinks(path, scratch string, d disk) error {
 
 var errFaster = errors.New("another process has published it")
 
-// inodeSuffix ends the name of a directory that is swapped with old. A directory whose name ends in its own inode has been swapped.
-func inodeSuffix(old fs.FileInfo) string { return fmt.Sprint("-", stampOf(old).inode) }
-
 // swap exchanges the output with the existing directory.
 func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
-	previous, err := o.lockPrevious()
+	previous, ready, err := o.takeTurn()
 	if err != nil {
 		return err
 	}
@@ -132,32 +121,28 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	if err := o.checkUnchanged(); err != nil {
 		return err
 	}
-	old, err := previous.Stat()
-	if err != nil {
-		return err
-	}
 	m, err := readManifest(regular.PathOf(previous))
 	if err != nil || o.mode == plan.Append && o.isIn(m) {
 		return cmp.Or(err, errFaster)
-	}
-	if err := o.checkLocked(previous, m); err != nil {
-		return err
 	}
 	state, err := m.Next(o.update, o.mode == plan.Replace)
 	if err != nil {
 		return err
 	}
-	ready := filepath.Join(o.staging, swapName+randomHex()+inodeSuffix(old))
-	if err := o.disk.mkdir(ready); err != nil {
-		return err
+	if o.consumes != "" || m.Consumed != nil || len(state.Runs)+len(state.Positions) > 0 { // an unnoticed race could bring back earlier ones
+		if _, err := o.disk.tryLock(previous); isLockless(err) {
+			return permanentf("this file system has no locks, which an output with consumed files or names of runs needs: choose another output: %w", err)
+		}
 	}
 	added := newManifest(o.jobID, names, parts, quarantine)
 	all := added
 	if o.mode == plan.Append {
-		if added, all, quarantine, err = o.extend(previous, ready, names, parts, quarantine); err != nil {
-			return err
+		if added, all, quarantine, err = o.extend(previous, ready, names, parts, quarantine); err == nil {
+			all.Consumed, err = o.writeConsumed(ready, m)
 		}
-		if all.Consumed, err = o.writeConsumed(ready, m); err != nil {
+		if err != nil && !isNamed(previous, o.path) { // it is being emptied
+			return errLocked
+		} else if err != nil {
 			return err
 		}
 	}
@@ -166,6 +151,9 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 		return err
 	}
 	if err := copyPermissions(o.path, ready); err != nil {
+		return err
+	}
+	if err := o.fence(previous, ready); err != nil {
 		return err
 	}
 	if err := failpoint.Check(failpoint.OutputLinked); err != nil {
@@ -185,92 +173,13 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	return o.keepLateFiles(ready)
 }
 
-// hasSwapped reports whether the staging directory holds the previous output.
-func (o *dirOutput) hasSwapped() bool {
-	entries, err := os.ReadDir(o.staging)
-	return err == nil && slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), swapName) })
-}
-
-// lockPrevious opens the existing output directory. Until it is closed, no other job exchanges it, unless the file system has no locks.
-//
-// The holder of the lock may be stopped just before its exchange. Once it continues, it would undo whatever was published meanwhile. That is
-// harmless only if it is no other job. So a commit need not wait for a frozen worker of its own job, or for a script that has locked the output.
-func (o *dirOutput) lockPrevious() (*os.File, error) {
-	for range lockPatience / lockWait {
-		previous, locked, err := openPrevious(o.path, o.mode)
-		if err != nil {
-			return nil, err
-		}
-		if (locked || o.isOnlyJob()) && isNamed(previous, o.path) { // last, because another job may just have published and ended
-			return previous, nil
-		}
-		if err := previous.Close(); err != nil {
-			return nil, err
-		}
-	}
-	return nil, lockedError(lockPatience)
-}
-
-func lockedError(waited time.Duration) error {
-	return fmt.Errorf("another process has kept the output locked for %v, so this job has published nothing: run it again when that process has ended", waited)
-}
-
-// isOnlyJob reports whether no other job is staged, which a publisher has to be. One that begins later is refused by a reservation, or finds the
-// lock bypassed and this job staged.
-func (o *dirOutput) isOnlyJob() bool {
-	if holder := reservationOf(o.path, o.jobID, o.disk).holder(); holder != "" && holder != o.jobID {
-		return false
-	}
-	parent, prefix := stagingOf(o.path)
-	sweepStaging(parent, prefix)
-	entries, err := os.ReadDir(parent)
-	return err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
-		id, staged := strings.CutPrefix(e.Name(), prefix)
-		return staged && nameForm.MatchString(id) && !strings.HasSuffix(id, deadSuffix) && id != o.jobID && !strings.HasPrefix(id, o.jobID+".new-")
-	})
-}
-
-// openPrevious opens the existing output directory, and locks it as lockDir does.
-func openPrevious(path string, mode plan.Mode) (_ *os.File, locked bool, _ error) {
-	for {
-		dir, locked, err := lockDir(path)
-		if err != nil {
-			return nil, false, cmp.Or(checkPrevious(path, mode), err) // checkPrevious has the better message
-		}
-		opened, failed := dir.Stat()
-		named, missing := os.Lstat(path)
-		if errors.Join(failed, missing) == nil && os.SameFile(opened, named) {
-			return dir, locked, nil
-		}
-		if err := errors.Join(failed, missing, dir.Close()); err != nil {
-			return nil, false, err
-		}
-	}
-}
-
-// lockDir opens a directory, and waits for its lock up to lockWait. If the file system has no locks, the directory counts as locked.
-func lockDir(path string) (_ *os.File, locked bool, _ error) {
-	dir, err := regular.OpenDir(path)
-	if err != nil {
-		return nil, false, err
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), lockWait)
-	defer cancel()
-	// The context can't end a flock call that hangs in the file system, so there is a second, later timeout.
-	locked, err = withTimeout(path, lockWait+time.Second, func() (bool, error) { return flock.WaitOrBypass(ctx, dir) }, func(bool) {})
-	if err != nil && !isLockless(err) {
-		return nil, false, errors.Join(err, dir.Close())
-	}
-	return dir, locked || err != nil, nil
-}
-
 // checkUnchanged returns an error if the output directory was replaced since the job began, or has gained a file that is not part
 // of an output.
 func (o *dirOutput) checkUnchanged() error {
 	if err := checkPrevious(o.path, o.mode); err != nil || o.mode == plan.Append {
 		return err
 	}
-	was, err := regular.Read(filepath.Join(o.staging, previousName), maxIdentity)
+	was, err := regular.Read(filepath.Join(o.staging.dir, previousName), maxIdentity)
 	if err != nil {
 		return err
 	}

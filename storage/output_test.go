@@ -429,10 +429,10 @@ func TestOutputSweepsTheDead(t *testing.T) {
 	path := filepath.Join(parent, "out")
 	staged := func(job string) string { return filepath.Join(parent, ".out.fletch-"+job) }
 	begin(t, "living", path)
-	die(t, begin(t, "dead", path).(*dirOutput).owner.(*lockedDir))
+	die(t, begin(t, "dead", path).(*dirOutput).staging.lock)
 	must(t, os.Mkdir(staged("empty"), 0o777))
 	must(t, os.MkdirAll(filepath.Join(staged("unlocked"), "data"), 0o777))
-	other := begin(t, "dead", filepath.Join(parent, "other")).(*dirOutput).owner.(*lockedDir)
+	other := begin(t, "dead", filepath.Join(parent, "other")).(*dirOutput).staging.lock
 	die(t, other)
 
 	begin(t, "new", path)

@@ -34,7 +34,7 @@ func (o *dirOutput) writeQuarantine(path string, parts []plan.Part) error {
 // previousQuarantine returns the quarantine that a directory has, as a part in the staging directory, or nothing.
 func (o *dirOutput) previousQuarantine(dir string) ([]plan.Part, error) {
 	part := plan.Part{Name: partName("quarantine-"+randomHex(), 0)}
-	path := filepath.Join(o.staging, part.Name)
+	path := filepath.Join(o.staging.dir, part.Name)
 	if err := o.disk.link(filepath.Join(dir, quarantineName), path); err != nil {
 		if isMissing(err) {
 			err = nil

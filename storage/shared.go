@@ -29,15 +29,16 @@ func Stage(jobID string, loc plan.Location) error {
 }
 
 func stage(jobID string, loc plan.Location, d disk) error {
-	o, r, err := sharedOutput(jobID, loc, d)
+	o, err := sharedOutput(jobID, loc, d)
 	if err != nil {
 		return err
 	}
+	r := o.staging
 	synced := existingAbove(filepath.Dir(o.path))
 	if err := prepare(o.path, o.mode); err != nil {
 		return err
 	}
-	if err := r.make(o.path, func(dir string) error { return recordPrevious(dir, o.path, loc, d) }); err != nil {
+	if err := r.make(o.path, func(dir string) error { return fillStaging(dir, o.path, loc, "", d) }); err != nil {
 		return fmt.Errorf("output %s: %w", o.path, err)
 	}
 	// The masters record commits of parts in this directory, so its name must be durable first. An earlier call may have died before its sync.
@@ -58,11 +59,11 @@ func JoinOutput(jobID string, loc plan.Location) (Output, error) {
 }
 
 func joinOutput(jobID string, loc plan.Location, d disk) (*joinedOutput, error) {
-	o, r, err := sharedOutput(jobID, loc, d)
+	o, err := sharedOutput(jobID, loc, d)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := withTimeout(o.path, openTimeout, func() (struct{}, error) { return struct{}{}, r.check() }, func(struct{}) {}); err != nil {
+	if _, err := withTimeout(o.path, openTimeout, func() (struct{}, error) { return struct{}{}, o.staging.check() }, func(struct{}) {}); err != nil {
 		return nil, fmt.Errorf("output %s: %w", o.path, err)
 	}
 	o.disk.create = func(path string) (PartFile, error) {
@@ -72,10 +73,10 @@ func joinOutput(jobID string, loc plan.Location, d disk) (*joinedOutput, error) 
 		}
 		return &durableFile{PartFile: file, disk: d}, nil
 	}
-	return &joinedOutput{dirOutput: o, reservation: r}, nil
+	return &joinedOutput{o}, nil
 }
 
-// AdoptOutput returns an output that Stage has begun, to publish or abort it. Any process may repeat
+// AdoptOutput returns an output that Stage has begun or that is kept, to publish or abort it. Any process may repeat
 // either, whatever happened to the one that began. Processes that publish the same parts at the same time don't
 // disturb each other.
 func AdoptOutput(jobID string, loc plan.Location) (Output, error) {
@@ -86,11 +87,14 @@ func AdoptOutput(jobID string, loc plan.Location) (Output, error) {
 }
 
 func adoptOutput(jobID string, loc plan.Location, d disk) (*adoptedOutput, error) {
-	o, r, err := sharedOutput(jobID, loc, d)
+	o, err := sharedOutput(jobID, loc, d)
 	if err != nil {
 		return nil, err
 	}
-	return &adoptedOutput{dirOutput: o, reservation: r}, nil
+	if own := processStaging(o.path, jobID, d); own.has(keptName) {
+		o.staging = own
+	}
+	return &adoptedOutput{o}, nil
 }
 
 // ReleaseOutput removes what an earlier job has staged, on a cluster or in one process, so that it can't publish any more. The staging
@@ -104,9 +108,8 @@ func ReleaseOutput(jobID string, loc plan.Location) error {
 	if err != nil || !onDisk {
 		return err
 	}
-	parent, prefix := stagingOf(path)
-	sweepStaging(parent, prefix)
-	staging := filepath.Join(parent, prefix+jobID)
+	sweepStaging(stagingOf(path))
+	staging := processStaging(path, jobID, systemDisk).dir
 	if _, err = os.Lstat(staging); isMissing(err) {
 		return nil
 	} else if err != nil {
@@ -122,7 +125,7 @@ func Directory(name string) (dir string, ok bool) {
 }
 
 // StagingDirectory returns the staging directory that Stage creates for the output directory dir.
-func StagingDirectory(jobID, dir string) string { return reservationOf(dir, jobID, systemDisk).dir() }
+func StagingDirectory(jobID, dir string) string { return reservationOf(dir, jobID, systemDisk).dir }
 
 // sharedInStore returns an output in a store, or nil for a path in the file system.
 func sharedInStore(jobID string, loc plan.Location) (StoreOutput, error) {
@@ -132,39 +135,32 @@ func sharedInStore(jobID string, loc plan.Location) (StoreOutput, error) {
 	return storeOutput(jobID, loc)
 }
 
-func sharedOutput(jobID string, loc plan.Location, d disk) (*dirOutput, *reservation, error) {
+func sharedOutput(jobID string, loc plan.Location, d disk) (*dirOutput, error) {
 	if err := checkOutput(jobID, loc); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if strings.HasPrefix(loc.Path, memScheme) {
-		return nil, nil, permanentf("output %s: a cluster can't keep an output in memory: give a path", loc.Path)
+		return nil, permanentf("output %s: a cluster can't keep an output in memory: give a path", loc.Path)
 	}
 	path, err := localPath(loc.Path)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if !filepath.IsAbs(path) {
-		return nil, nil, permanentf("output %s: a cluster needs an absolute path", path)
+		return nil, permanentf("output %s: a cluster needs an absolute path", path)
 	}
-	r := reservationOf(path, jobID, d)
-	return &dirOutput{
-		jobID: jobID, path: path, suffix: loc.Suffix, mode: loc.Mode, consumes: loc.Consumes, update: loc.Update,
-		synced: filepath.Dir(path), staging: r.dir(), owner: r, disk: d,
-	}, r, nil
+	return dirOutputAt(path, loc, reservationOf(path, jobID, d)), nil
 }
 
 // joinedOutput is a shared output for attempts.
-type joinedOutput struct {
-	*dirOutput
-	reservation *reservation
-}
+type joinedOutput struct{ *dirOutput }
 
 func (o *joinedOutput) Create(attempt string, partition int) (*PartWriter, error) {
 	w, err := withTimeout(o.path, openTimeout, func() (*PartWriter, error) { return o.dirOutput.Create(attempt, partition) }, func(w *PartWriter) {
 		w.Discard() //nolint:errcheck // the part is no longer needed; it is removed with the staging directory
 	})
 	if isMissing(err) {
-		err = fmt.Errorf("output %s: begin a part: %w", o.path, cmp.Or(o.reservation.check(), err))
+		err = fmt.Errorf("output %s: begin a part: %w", o.path, cmp.Or(o.staging.check(), err))
 	}
 	return w, ofMachine(err)
 }
@@ -176,21 +172,20 @@ func (o *joinedOutput) Publish([]plan.Part, ...plan.Part) error {
 func (*joinedOutput) Abort() error { return nil }
 
 // adoptedOutput is a shared output for the steps that end a job.
-type adoptedOutput struct {
-	*dirOutput
-	reservation *reservation
-}
+type adoptedOutput struct{ *dirOutput }
 
 func (o *adoptedOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	err := o.dirOutput.Publish(parts, quarantine...)
-	if err == nil || errors.Is(err, ErrPublished) {
+	if err == nil || errors.Is(err, ErrPublished) || errors.Is(err, ErrDuplicate) {
 		return err
 	}
-	missing := o.reservation.check()
+	missing := o.staging.check()
 	if missing == nil {
 		return err
 	}
-	if isMissing(err) {
+	if errors.Is(err, ErrNotStaged) && isMissing(err) {
+		err = fmt.Errorf("%w: %w", ErrNotStaged, missing)
+	} else if isMissing(err) {
 		err = missing
 	}
 	// Publishing removes the staging directory. Another process may have done that in a file system that this one lacks, or another job may

@@ -491,7 +491,7 @@ func TestJoinedPartIsDurableWithItsName(t *testing.T) {
 	if _, err := w.Commit(); !errors.Is(err, broken) {
 		t.Errorf("committed with %v", err)
 	}
-	if !slices.Equal(synced, []string{o.staging}) || exists(filepath.Join(o.staging, "a.00000")) {
+	if !slices.Equal(synced, []string{o.staging.dir}) || exists(filepath.Join(o.staging.dir, "a.00000")) {
 		t.Errorf("synced %v", synced)
 	}
 }
@@ -510,7 +510,7 @@ func TestPublishChecksWhatItFinds(t *testing.T) {
 			if err := o.Publish(parts); !errors.Is(err, errDied) {
 				t.Fatal(err)
 			}
-			must(t, spoil(filepath.Join(o.staging, publishName, "part-00000.txt")))
+			must(t, spoil(filepath.Join(o.staging.dir, publishName, "part-00000.txt")))
 			o.disk = linkless()
 			faulttest.Want(t, o.Publish(parts), fault.Permanent, "part a.00000 was committed with 4 and")
 			wantNothing(t, kinds[0], path)

@@ -45,12 +45,16 @@ func Wait(ctx context.Context, f *os.File) error {
 func WaitOrBypass(ctx context.Context, f *os.File) (bool, error) {
 	pauses := backoff.Backoff{First: time.Millisecond, Max: 20 * time.Millisecond}
 	for waiting := true; waiting; waiting = pauses.Wait(ctx) == nil {
-		locked, err := Try(f)
-		mark := unix.Flock_t{Type: unix.F_WRLCK}
-		if err != nil || locked && (unix.FcntlFlock(f.Fd(), unix.F_OFD_GETLK, &mark) != nil || mark.Type != unix.F_RDLCK) {
+		if locked, err := Try(f); err != nil || locked && !Bypassed(f) {
 			return locked, err
 		}
 	}
 	unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_RDLCK}) //nolint:errcheck // see above
 	return false, nil
+}
+
+// Bypassed reports whether another open file has the mark of WaitOrBypass.
+func Bypassed(f *os.File) bool {
+	mark := unix.Flock_t{Type: unix.F_WRLCK}
+	return unix.FcntlFlock(f.Fd(), unix.F_OFD_GETLK, &mark) == nil && mark.Type == unix.F_RDLCK
 }

@@ -16,7 +16,7 @@ import (
 //   - The aborting process marks the reservation, before it looks for parts. A process that sees the mark publishes nothing, and removes what it
 //     has made appear since. So all other parts are among those that the aborting process sees.
 //   - If there are any, the other process may be about to write the manifest. If one is there already, the aborting process changes its version,
-//     so that this fails. If that was too late, the output is published, and stays.
+//     so that this fails. If that was too late, the output is published, and stays. A publisher without parts marks the reservation instead.
 //   - If there was none, the write can't be fenced, and the reservation decides: see first_commit.go.
 
 // Abort implements storage.Output.
@@ -29,12 +29,14 @@ func (o *output) Abort() error {
 	if err == nil {
 		err = o.clean(ctx)
 	}
-	if err != nil {
+	if Ignore(err, errKept) != nil {
 		return fmt.Errorf("abort output %s: %w", o.name, err)
 	}
 	o.ended.Store(true)
 	return nil
 }
+
+var errKept = errors.New("the reservation is kept")
 
 // markAborted marks the reservation. If no other process can publish the job, it only withdraws a decision.
 func (o *output) markAborted(ctx context.Context) error {
@@ -43,7 +45,11 @@ func (o *output) markAborted(ctx context.Context) error {
 		if err != nil || holder.Job != o.jobID || holder.Aborted {
 			return err
 		}
-		holder.Aborted = !o.sole.Load() && !lease.Ended(holder.Process)
+		if holder.Kept && o.evicts {
+			return errKept
+		}
+		// The end of a process with a lease proves nothing: it may have kept the reservation since that was read.
+		holder.Aborted, holder.Kept = !o.sole.Load() && (holder.Term > 0 || !lease.Ended(holder.Process)), false
 		if !o.withdraw(&holder) && !holder.Aborted {
 			return nil
 		}

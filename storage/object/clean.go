@@ -86,7 +86,7 @@ func (o *output) cleanFrom(ctx context.Context, s *survey) (err error) {
 		mode = holder.Mode
 	}
 	left := o.orphanedParts(there, m, mode, reserved)
-	aborted := holder.Aborted && !o.isPublished(m) && len(left) > 0
+	aborted := holder.Aborted && !o.isPublished(m) && (len(left) > 0 || holder.Empty)
 	if aborted && version != "" {
 		if err := o.fence(ctx, version); errors.Is(err, ErrChanged) || errors.Is(err, ErrNotFound) {
 			return o.clean(ctx) // another process was faster: the output is published

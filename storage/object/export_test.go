@@ -43,3 +43,6 @@ func Own(o, reserver storage.StoreOutput) {
 
 // NewPager returns a client that requests pages ahead.
 func NewPager(c Client) Client { return &pager{Client: c} }
+
+// Evict does what follows the expiry of a job's lease.
+func Evict(o storage.StoreOutput, job string) error { return o.(*output).Evict(job) }

@@ -10,8 +10,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/internal/manifest"
 	"fletch/storage/object"
@@ -40,6 +41,9 @@ const (
 	owner     = "owner"   // runs the whole job in one process, and aborts it in the end
 	unlucky   = "unlucky" // is an owner, or a publisher beside others, whose write of the manifest fails
 	nextJob   = "next"
+	keeper    = "keeper"  // is an owner that keeps the reservation before it publishes
+	evicts    = "evictor" // has seen the lease expire
+	renews    = "renewer"
 )
 
 // writer is what a job does to the output.
@@ -56,6 +60,7 @@ type scenario struct {
 	old       bool // the output exists
 	job, next writer
 	consumes  bool // the job writes a list of consumed files
+	empty     bool // the job has no parts
 	slow      bool // the first process may stall once more
 	multipart bool
 	hashes    bool     // as in objecttest.Memory
@@ -64,8 +69,8 @@ type scenario struct {
 }
 
 func (s scenario) String() string {
-	return fmt.Sprintf("%s/old=%t,%v,consumes=%t/next=%v/multipart=%t,hashes=%t,slow=%t,reversed=%t",
-		strings.Join(s.roles, ","), s.old, s.job, s.consumes, s.next, s.multipart, s.hashes, s.slow, s.reversed)
+	return fmt.Sprintf("%s/old=%t,%v,consumes=%t,empty=%t/next=%v/multipart=%t,hashes=%t,slow=%t,reversed=%t",
+		strings.Join(s.roles, ","), s.old, s.job, s.consumes, s.empty, s.next, s.multipart, s.hashes, s.slow, s.reversed)
 }
 
 var (
@@ -124,6 +129,14 @@ func scenarios() (all []scenario) {
 	add(slow, true, true, publishes, cleanUp, nextJob)
 	add(jobs[1], false, true, unlucky, publishes)
 	add(jobs[1], false, true, unlucky, cleanUp)
+	for _, s := range []scenario{jobs[0], jobs[10]} {
+		add(s, false, true, owner, evicts, nextJob)
+		add(s, false, false, keeper, evicts)
+		add(s, false, true, publishes, renews, cleanUp)
+	}
+	empty := jobs[10]
+	empty.empty = true
+	add(empty, false, true, owner, evicts, nextJob)
 	return all
 }
 
@@ -177,10 +190,16 @@ func newWorld(t *testing.T, s scenario) *world {
 	w.first.parts = w.start.published(t)
 	w.first.quarantine, _ = w.start.text(t, quarantineKey)
 
+	if slices.Contains(s.roles, evicts) || slices.Contains(s.roles, renews) {
+		loc.Lease, loc.Update = time.Minute, &plan.Update{Commit: job}
+	}
 	shared := slices.Contains(s.roles, publishes)
 	reserver := w.output(w.start.Memory, job, "begin", loc)
 	parts, quarantine, err := attempts(reserver, job, s.job, shared)
 	must(t, err)
+	if s.empty {
+		parts = nil
+	}
 	for i, role := range s.roles {
 		w.processes = append(w.processes, &process{name: fmt.Sprint(role, " ", i), stalls: *stalls, run: func(c object.Client) error {
 			if role == unlucky {
@@ -194,9 +213,20 @@ func newWorld(t *testing.T, s scenario) *world {
 				return w.runNext(c)
 			case cleanUp:
 				return o.Abort()
+			case evicts:
+				return object.Evict(w.output(c, nextID, evicts, loc), job)
+			case renews:
+				return errors.Join(o.(storage.Leased).Renew(), o.(storage.Leased).Renew())
 			}
 			if !shared {
 				object.Own(o, reserver)
+			}
+			if role == keeper {
+				if err := o.(storage.Leased).Keep(); err != nil {
+					return errors.Join(err, o.Abort())
+				} else if err := o.Publish(parts, quarantine...); err != nil {
+					return errors.Join(errAbort, err) // nothing may take over any more
+				}
 			}
 			return publishAndAbort(o, parts, quarantine)
 		}})
@@ -315,7 +345,7 @@ func (w *world) check(s *state[commits]) error {
 	s.history.job = s.history.job || v.manifest.Job == job
 	s.history.next = s.history.next || v.manifest.Job == nextID
 	want := w.first
-	if s.history.job {
+	if s.history.job && !w.empty {
 		want = want.after(w.job, job)
 	}
 	if s.history.next {
@@ -355,12 +385,16 @@ func (w *world) check(s *state[commits]) error {
 func (w *world) checkResult(process int, result error, s *state[commits]) error {
 	role, published := w.roles[process], s.history.job
 	switch {
-	case role == cleanUp && result == nil:
+	case result == nil && (role == renews || role == evicts && slices.Contains(w.roles, keeper)):
+		return nil
+	case (role == cleanUp || role == evicts) && result == nil:
 		if published && !s.before.history.job && len(s.before.results(process)) > 0 {
 			return errors.New("the job is published after that")
 		}
 		return nil
-	case role == cleanUp, errors.Is(result, errAbort), errors.Is(result, storage.ErrPublished):
+	case errors.Is(result, storage.ErrNotStaged) && published && !s.history.next:
+		return errors.New("the job is published")
+	case role == cleanUp, role == evicts, role == renews, errors.Is(result, errAbort), errors.Is(result, storage.ErrPublished):
 		return errors.New("no request has failed")
 	case role == nextJob:
 		published = s.history.next

@@ -83,7 +83,7 @@ func (o *output) completeParts(ctx context.Context, records map[string]Object, f
 // completePart completes the upload of a committed part, and returns the part's name.
 func (o *output) completePart(ctx context.Context, record Object, p plan.Part) (name string, err error) {
 	if record.Key == "" {
-		return "", fmt.Errorf("part %s is missing in %s", p.Name, o.name.with(o.staged("")))
+		return "", fmt.Errorf("part %s is missing in %s: %w", p.Name, o.name.with(o.staged("")), ErrNotFound)
 	}
 	if record.Size > maxRecord {
 		return "", retry.Permanentf("%s has %d bytes, more than Fletch writes there", o.name.with(record.Key), record.Size)

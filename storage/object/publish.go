@@ -41,10 +41,7 @@ func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	ctx := context.Background()
 	m, after, err := o.commit(ctx, parts, quarantine)
 	if err != nil {
-		if _, _, held := o.held(ctx); errors.Is(held, errEnded) { // another process has aborted the job: what has appeared after that must go
-			err = errors.Join(err, o.clean(ctx))
-		}
-		return err
+		return o.explain(ctx, err)
 	}
 	err = o.publishQuarantine(ctx, m)
 	if err == nil && after == nil {
@@ -60,6 +57,26 @@ func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	}
 	o.ended.Store(true)
 	return nil
+}
+
+// explain adds to the error of a commit why it will never succeed, if that is certain.
+func (o *output) explain(ctx context.Context, err error) error {
+	lost := errors.Is(err, ErrNotFound) && !errors.Is(err, storage.ErrMaybePublished)
+	if _, _, held := o.held(ctx); errors.Is(held, errEnded) { // another process has aborted the job: what has appeared after that must go
+		failed := o.clean(ctx)
+		err, lost = errors.Join(err, failed), failed == nil
+	}
+	m, _, unread := o.recallManifest(ctx)
+	if unread != nil || o.isPublished(m) {
+		return err
+	}
+	if m.HasRun(o.loc.Update) {
+		err = retry.Permanentf("publish output %s: %w", o.name, storage.ErrDuplicate)
+	}
+	if lost {
+		return fmt.Errorf("%w: %w", storage.ErrNotStaged, err)
+	}
+	return err
 }
 
 // commit returns a manifest that has the job's parts. It writes one, and returns a survey from after that. If it finds one, the survey is nil.
@@ -146,6 +163,10 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 	err = o.stageQuarantine(ctx, next, quarantine)
 	if _, exists := there.files[manifest.QuarantineName]; err == nil && (len(quarantine) > 0 || exists && o.loc.Mode == plan.Replace) {
 		err = o.fenceQuarantine(ctx, version)
+	}
+	if err == nil && version != "" && len(files) == 0 && o.loc.Consumes == "" && !there.holder.Empty { // see Abort
+		there.holder.Empty = true
+		err = o.rewrite(ctx, there.holder, there.version)
 	}
 	if err == nil {
 		err = failpoint.Check(failpoint.OutputLinked)

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"time"
 
+	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/lease"
 	"fletch/storage"
@@ -16,9 +18,12 @@ import (
 // reserved is the content of reservedName, with what only the job itself needs.
 type reserved struct {
 	reservation
-	Previous string    `json:"previous,omitempty"` // the version of the manifest when the job began
-	Aborted  bool      `json:"aborted,omitempty"`  // a process removes what the job has written
-	Decided  *decision `json:"decided,omitempty"`  // nil unless the job is about to write the first manifest, or has done so
+	Previous string        `json:"previous,omitempty"` // the version of the manifest when the job began
+	Aborted  bool          `json:"aborted,omitempty"`  // a process removes what the job has written
+	Decided  *decision     `json:"decided,omitempty"`  // nil unless the job is about to write the first manifest, or has done so
+	Term     time.Duration `json:"term,omitempty"`     // of its lease; zero if it has none
+	Kept     bool          `json:"kept,omitempty"`     // only the job's own commit or abort ends it
+	Empty    bool          `json:"empty,omitempty"`    // the job is about to write a manifest, although no file of it has appeared
 }
 
 // Reserve implements storage.StoreOutput.
@@ -28,7 +33,7 @@ type reserved struct {
 // Previous is read before the write. If another job publishes in between, a job that replaces fails at its commit, and removes nothing of it.
 func (o *output) Reserve(shared bool) error {
 	ctx := context.Background()
-	mine := reserved{reservation: reservation{Job: o.jobID, Mode: o.loc.Mode}}
+	mine := reserved{reservation: reservation{Job: o.jobID, Mode: o.loc.Mode}, Term: o.loc.Lease}
 	if !shared {
 		mine.Process = lease.ThisProcess()
 		o.sole.Store(true)
@@ -108,11 +113,10 @@ func (o *output) checkPermissions(ctx context.Context) error {
 		func() error { return o.client.DeleteVersion(ctx, nothing, "1") })
 }
 
-// of returns the same output for a dead job, to finish what it has begun.
+// of returns the same output for a job that is taken over, to finish what it has begun.
 func (o *output) of(dead reserved) *output {
-	loc := o.loc
-	loc.Mode = dead.Mode
-	return &output{client: o.client, name: o.name, jobID: dead.Job, loc: loc, token: o.token, inline: o.inline, together: o.together}
+	loc := plan.Location{Path: o.loc.Path, Mode: dead.Mode}
+	return &output{client: o.client, name: o.name, jobID: dead.Job, loc: loc, token: o.token, inline: o.inline, together: o.together, evicts: true}
 }
 
 // Sweep implements storage.StoreOutput.
@@ -146,9 +150,11 @@ func (o *output) rewrite(ctx context.Context, r reserved, version string) error 
 }
 
 func (o *output) reservedError(holder reserved) error {
-	return fault.WithClass(fault.Permanent, &storage.ReservedError{
-		Holder: holder.Job, Output: o.name.String(), Owner: lease.Describe(holder.Process), Remove: o.name.with(o.key(reservedName)).String(),
-	})
+	err := &storage.ReservedError{Holder: holder.Job, Output: o.name.String(), Owner: lease.Describe(holder.Process), Kept: holder.Kept}
+	if holder.Term <= 0 && !holder.Kept {
+		err.Remove = o.name.with(o.key(reservedName)).String()
+	}
+	return fault.WithClass(fault.Permanent, err)
 }
 
 func (o *output) wrap(err error) error {

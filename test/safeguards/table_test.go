@@ -139,8 +139,8 @@ var table = []file{
 		{"fsync of the manifest", `err = «f.Sync()»`, "nil", "TestOutputIsSyncedStepByStep"},
 		{"fsync of an output before it appears", `return «o.disk.syncDir(ready)»`, "nil", "TestOutputIsSyncedStepByStep"},
 		{"fsync of an output's name", `if err := «syncUp(filepath.Dir(o.path), o.synced, o.disk)»; err != nil {`, "nil", "TestOutputIsSyncedStepByStep"},
-		{"readers that still list what was replaced", `if «o.hasSwapped()» {`, "false", "TestReaderFinishesItsList"},
-		{"another job's output", `return «bytes.Equal(found, text)», err`, "true", "TestOutput/directory_lets_one_of_two_jobs_win"},
+		{"readers that still list what was replaced", `err == nil && «len(swaps) > 0» {`, "false", "TestReaderFinishesItsList"},
+		{"another job's output", `return «bytes.Equal(m.Encode(), own.Encode())», err`, "true", "TestOutput/directory_lets_one_of_two_jobs_win"},
 		{"an output that a cluster's job has reserved", `if holder := reservationOf(path, jobID, d).holder(); «holder != ""» {`, "false", "TestStageReserves"},
 	}},
 	{"storage/output_swap.go", []safeguard{
@@ -148,10 +148,12 @@ var table = []file{
 		{"parts that another process has added", `o.mode == plan.Append && «o.isIn(m)» {`, "false", "TestAppendAfterAnotherMaster"},
 		{"parts of another format", `if err = «checkCompatible(path, loc)»; err == nil {`, "nil", "TestAppendOtherParts"},
 		{"a file system that can't exchange directories", `err = «probeSwap(staging, path, loc.Mode, d)»`, "nil", "TestSwapOnSimpleFileSystem"},
-		{"a job that stalls with the lock", `(locked || «o.isOnlyJob()»)`, "true", "TestStalledJobKeepsTheLock"},
+	}},
+	{"storage/output_lock.go", []safeguard{
+		{"a job that stalls with the lock", `if «len(rivals) == 0» && `, "true", "TestStalledJobKeepsTheLock"},
 	}},
 	{"internal/flock/flock.go", []safeguard{
-		{"a job that has gone on without the lock", `«mark.Type != unix.F_RDLCK»`, "true", "storage.TestAppendBypassesAScriptsLock"},
+		{"a job that has gone on without the lock", `«mark.Type == unix.F_RDLCK»`, "false", "storage.TestAppendBypassesAScriptsLock"},
 	}},
 	{"storage/internal/consumed/change.go", []safeguard{
 		{"a list that another job has changed", `case «BaseOf(m) != c.Base» || `, "false", "storage.TestConsumeLosesTheRename"},
@@ -191,8 +193,8 @@ var table = []file{
 		{"a damaged part", `«o.checkSum(p.Name, p, crc32.Checksum(c.Content, castagnoli))»`, "nil", "TestWrongParts"},
 		{"a part of another length", `if «c.Bytes != p.Bytes» {`, "false", "TestWrongParts"},
 	}},
-	{"storage/reservation.go", []safeguard{
-		{"an output that another job has reserved", `if holder := r.holder(); «holder != "" && holder != r.job» {`, "false", "TestStageReserves"},
+	{"storage/staging.go", []safeguard{
+		{"an output that another job has reserved", `if holder := s.holder(); «holder != "" && holder != s.job» {`, "false", "TestStageReserves"},
 	}},
 	{"storage/output_place.go", []safeguard{
 		{"a part of another length", `if «found.Size() != p.Bytes» {`, "false", "TestOutput/directory_refuses_wrong_parts"},

@@ -31,6 +31,9 @@ var ErrDuplicate = errors.New("another try of the run has published it")
 // Has reports whether the commit with an update has happened. The update may be nil.
 func (s State) Has(u *plan.Update) bool { return u != nil && slices.Contains(s.Commits, u.Commit) }
 
+// HasRun reports whether the run of an update has committed, or is superseded. The update may be nil.
+func (s State) HasRun(u *plan.Update) bool { return u != nil && slices.Contains(s.Runs, u.Run) }
+
 // Next returns the state after a commit, whose update may be nil. Names of runs outlive the records that a commit replaces, but positions don't.
 // The caller must make sure that the output still has the state s when it commits.
 func (s State) Next(u *plan.Update, replace bool) (State, error) {
@@ -40,7 +43,7 @@ func (s State) Next(u *plan.Update, replace bool) (State, error) {
 	if u == nil {
 		return s, nil
 	}
-	if slices.Contains(s.Runs, u.Run) {
+	if s.HasRun(u) {
 		return s, fault.WithClass(fault.Permanent, ErrDuplicate)
 	}
 	s.Runs = extended(s.Runs, maxRuns, append(slices.Clip(u.Supersedes), u.Run)...)

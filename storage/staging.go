@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,10 +14,12 @@ import (
 	"fletch/fault"
 )
 
-// A reservation is the staging directory of a cluster's job. Many processes write to it, and any of them may
-// publish or remove it. So it belongs to no single process and has no lock, and sweeps ignore its name:
+// staging is the directory in which a job's parts wait for its commit. That of a job in one process has a lock, until it is kept: see
+// lockedDir. That of a cluster's job is a reservation. Many processes write to it, and any of them may publish or remove it. So it has no
+// lock, and sweeps ignore its name:
 //
-//	.<base>.fletch-.cluster/<job>/                      the staging directory
+//	.<base>.fletch-<job>/                               that of one process
+//	.<base>.fletch-.cluster/<job>/                      a reservation
 //	.<base>.fletch-<job>.new-<16 hex digits>/<job>/     one that is being made
 //	.<base>.fletch-<job>.dead/                          one that is being removed
 //
@@ -34,30 +37,33 @@ import (
 //
 // A worker that was cut off may call make after the job has ended. The new staging directory has no parts, so a stale commit still fails.
 // An empty result of sink.By has a list for that purpose: see DirectoryParts.
-type reservation struct {
+type staging struct {
 	job     string
-	outer   string
-	partial string // the path while it is being made, without the digits, which differ for each process
-	dead    string // the path while it is being removed
+	dir     string
+	outer   string     // empty unless it is a reservation
+	lock    *lockedDir // nil unless this process holds it
+	partial string     // the path while it is being made, without the digits, which differ for each process
+	dead    string     // the path while it is being removed
 	disk    disk
 }
 
-func reservationOf(path, job string, d disk) *reservation {
+func processStaging(path, job string, d disk) *staging {
 	parent, prefix := stagingOf(path)
-	return &reservation{
-		job:     job,
-		outer:   filepath.Join(parent, prefix+".cluster"),
-		partial: filepath.Join(parent, prefix+job+".new-"),
-		dead:    filepath.Join(parent, prefix+job+deadSuffix),
-		disk:    d,
-	}
+	dir := filepath.Join(parent, prefix+job)
+	return &staging{job: job, dir: dir, partial: dir + ".new-", dead: dir + deadSuffix, disk: d}
 }
 
-func (r *reservation) dir() string { return filepath.Join(r.outer, r.job) }
+func reservationOf(path, job string, d disk) *staging {
+	parent, prefix := stagingOf(path)
+	r := processStaging(path, job, d)
+	r.outer = filepath.Join(parent, prefix+".cluster")
+	r.dir = filepath.Join(r.outer, job)
+	return r
+}
 
 // holder returns the job that has the reservation, or an empty string.
-func (r *reservation) holder() string {
-	entries, err := os.ReadDir(r.outer)
+func (s *staging) holder() string {
+	entries, err := os.ReadDir(s.outer)
 	if err != nil || len(entries) == 0 {
 		return ""
 	}
@@ -66,29 +72,29 @@ func (r *reservation) holder() string {
 
 // make reserves the output. It may be called repeatedly, and by several processes at once. fill begins the staging directory
 // before it gets its name.
-func (r *reservation) make(path string, fill func(dir string) error) error {
+func (s *staging) make(path string, fill func(dir string) error) error {
 	var err error
 	for range maxClaims {
-		if _, there := os.Lstat(r.dir()); there == nil {
+		if _, there := os.Lstat(s.dir); there == nil {
 			return nil
 		}
-		partial := r.partial + randomHex()
-		if err = os.MkdirAll(filepath.Join(partial, r.job), 0o700); err == nil {
-			err = fill(filepath.Join(partial, r.job))
+		partial := s.partial + randomHex()
+		if err = os.MkdirAll(filepath.Join(partial, s.job), 0o700); err == nil {
+			err = fill(filepath.Join(partial, s.job))
 		}
 		if err == nil {
-			err = r.disk.rename(partial, r.outer)
+			err = s.disk.rename(partial, s.outer)
 		}
 		if err == nil {
 			return nil
 		}
-		if left := r.disk.remove(partial); left != nil {
+		if left := s.disk.remove(partial); left != nil {
 			return errors.Join(err, left)
 		}
-		if holder := r.holder(); holder != "" && holder != r.job {
+		if holder := s.holder(); holder != "" && holder != s.job {
 			return reservedError(path, holder)
 		}
-		if unix.Rmdir(r.outer) == nil { // it was empty, and some file systems can't replace a directory
+		if unix.Rmdir(s.outer) == nil { // it was empty, and some file systems can't replace a directory
 			continue
 		}
 		if !errors.Is(err, fs.ErrExist) && !isMissing(err) { // missing: a sweep removed it while it was empty
@@ -98,34 +104,49 @@ func (r *reservation) make(path string, fill func(dir string) error) error {
 	return err
 }
 
-// remove removes the reservation with everything that was staged. It may be called again, and then continues where it
+// remove removes the directory with everything that was staged. It may be called again, and then continues where it
 // stopped.
-func (r *reservation) remove() error {
-	if err := r.disk.remove(r.dead); err != nil {
+func (s *staging) remove() error {
+	if s.lock != nil {
+		return s.lock.remove()
+	}
+	if err := s.disk.remove(s.dead); err != nil {
 		return err
 	}
-	if err := r.disk.rename(r.dir(), r.dead); err != nil && !isMissing(err) {
+	if err := s.disk.rename(s.dir, s.dead); err != nil && !isMissing(err) {
 		return err
 	}
-	if err := errors.Join(r.disk.remove(r.dead), r.removePartial()); err != nil {
+	if err := errors.Join(s.disk.remove(s.dead), s.removePartial()); err != nil {
 		return err
 	}
-	if err := unix.Rmdir(r.outer); !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrExist) { // another job may have it by now
+	if s.outer == "" {
+		return nil
+	}
+	if err := unix.Rmdir(s.outer); !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrExist) { // another job may have it by now
 		return err
 	}
 	return nil
 }
 
+// unlock closes a lock whose file was removed.
+func (s *staging) unlock() error {
+	lock := s.lock
+	if s.lock = nil; lock == nil {
+		return nil
+	}
+	return lock.unlock()
+}
+
 // removePartial cleans up after processes that died while making the reservation.
-func (r *reservation) removePartial() error {
-	parent, prefix := filepath.Split(r.partial)
+func (s *staging) removePartial() error {
+	parent, prefix := filepath.Split(s.partial)
 	entries, err := os.ReadDir(parent)
 	if isMissing(err) {
 		return nil
 	}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), prefix) {
-			err = errors.Join(err, r.disk.remove(filepath.Join(parent, e.Name())))
+			err = errors.Join(err, s.disk.remove(filepath.Join(parent, e.Name())))
 		}
 	}
 	return err
@@ -137,20 +158,20 @@ var ErrNotVisible = errors.New("is not visible on this machine: all workers need
 
 // check explains why something in the staging directory is missing or can't be used. A file system that is not mounted
 // looks like an empty directory, so another machine may see the files.
-func (r *reservation) check() error {
-	info, err := os.Lstat(r.dir())
+func (s *staging) check() error {
+	info, err := os.Lstat(s.dir)
 	switch {
 	case err == nil && info.IsDir():
 		return nil
 	case errors.Is(err, fs.ErrPermission):
-		return fault.OfMachine(permanentf("this user may not enter the staging directory %s: run all workers as the same user: %w", r.dir(), err))
+		return fault.OfMachine(permanentf("this user may not enter the staging directory %s: run all workers as the same user: %w", s.dir, err))
 	case err != nil && !isMissing(err):
 		return fault.OfMachine(fmt.Errorf("staging directory: %w", err))
 	}
-	if holder := r.holder(); holder != "" {
-		return permanentf("staging directory %s is gone, and job %s writes there now: this job has ended", r.dir(), holder)
+	if holder := s.holder(); holder != "" {
+		return permanentf("staging directory %s is gone, and job %s writes there now: this job has ended", s.dir, holder)
 	}
-	return fault.OfMachine(fmt.Errorf("staging directory %s %w", r.dir(), ErrNotVisible))
+	return fault.OfMachine(fmt.Errorf("staging directory %s %w", s.dir, ErrNotVisible))
 }
 
 // ReservedError says that another job is writing an output. It matches fs.ErrExist.
@@ -159,12 +180,20 @@ type ReservedError struct {
 	Output string // the output's path
 	// Owner is what runs the job, such as "process 17 on host a". It is empty for a cluster.
 	Owner string
-	// Remove is what to remove if the owner no longer exists.
+	// Remove is what to remove if the owner no longer exists. It is empty if the job has a lease, or is Kept.
 	Remove string
+	// Kept means that the job has decided to commit, so that it is not taken over.
+	Kept bool
 }
 
 func (e *ReservedError) Error() string {
-	if e.Owner == "" {
+	switch {
+	case e.Kept:
+		return fmt.Sprintf("job %s has decided to commit to output %s, and has not finished: wait until it ends; if it has failed, repeat its command, which completes the commit",
+			e.Holder, e.Output)
+	case e.Remove == "":
+		return fmt.Sprintf("job %s, %s, is writing output %s: wait until it ends, or choose another output", e.Holder, cmp.Or(e.Owner, "of a cluster"), e.Output)
+	case e.Owner == "":
 		return fmt.Sprintf("job %s of a cluster is writing output %s: wait until it ends, cancel it, or choose another output; if its cluster no longer exists, remove %s",
 			e.Holder, e.Output, e.Remove)
 	}
@@ -176,6 +205,10 @@ func (e *ReservedError) Error() string {
 func (*ReservedError) Is(target error) bool { return target == fs.ErrExist }
 
 func reservedError(path, holder string) error {
-	parent, prefix := stagingOf(path)
-	return fault.WithClass(fault.Permanent, &ReservedError{Holder: holder, Output: path, Remove: filepath.Join(parent, prefix+".cluster")})
+	r := reservationOf(path, holder, systemDisk)
+	err := &ReservedError{Holder: holder, Output: path, Kept: r.has(keptName)}
+	if !err.Kept && !r.has(leaseName) && !r.has(expiredName) {
+		err.Remove = r.outer
+	}
+	return fault.WithClass(fault.Permanent, err)
 }

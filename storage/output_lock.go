@@ -1,0 +1,154 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"fletch/internal/flock"
+	"fletch/internal/regular"
+)
+
+// An exchange has no condition. So a publisher needs the turn at the old directory from its checks until its exchange, or it could undo another
+// commit. The lock (flock) of that directory gives the turn. But its holder may be frozen, or be a script, so there is a second way:
+//
+//  1. A publisher takes the lock, or marks the directory as bypassed. Then it makes the directory that it will exchange, which announces it.
+//  2. With the lock, it has the turn if there is no mark now. With a mark, it has the turn if no other job is announced now. So of two
+//     jobs, at least one notices the other. A job counts as announced unless it is known to follow these rules, as one with a lease is.
+//  3. A job that stays announced until its lease expires is taken over. Its exchange fails, because its staging directory is gone.
+//  4. The publishers of one job do not wait for each other beyond lockWait. Each fences the others just before its exchange.
+const (
+	// lockWait is how long a process waits for the lock of an output before it looks who may hold it.
+	lockWait = time.Second
+	// lockPatience is how long a publisher waits for its turn. An append has it while it links all files.
+	lockPatience = 5 * time.Minute
+	// lockHangs is the time after which a call of flock is given up. No context can end one that hangs in the file system.
+	lockHangs = 10 * time.Second
+)
+
+var errLocked = errors.New("another process keeps the output locked, so this job has published nothing: run it again when that process has ended")
+
+// inodeSuffix ends the name of a directory that is swapped with old. A directory whose name ends in its own inode has been swapped.
+func inodeSuffix(old fs.FileInfo) string { return fmt.Sprint("-", stampOf(old).inode) }
+
+// takeTurn opens the existing output directory, and makes the empty one that may be exchanged with it until it is closed.
+func (o *dirOutput) takeTurn() (previous *os.File, ready string, err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), lockPatience)
+	defer cancel()
+	for ctx.Err() == nil {
+		previous, locked, err := lockDir(o.path)
+		if err != nil {
+			return nil, "", cmp.Or(checkPrevious(o.path, o.mode), err) // checkPrevious has the better message
+		}
+		old, err := previous.Stat()
+		if err == nil {
+			ready = filepath.Join(o.staging.dir, swapName+randomHex()+inodeSuffix(old))
+			err = o.disk.mkdir(ready)
+		}
+		var rivals []*staging
+		if err == nil && !locked {
+			rivals, err = o.rivals()
+		}
+		if err != nil {
+			return nil, "", errors.Join(err, previous.Close())
+		}
+		// The name comes last, because another job may just have published and ended.
+		if len(rivals) == 0 && (!locked || !flock.Bypassed(previous)) && isNamed(previous, o.path) {
+			return previous, ready, nil
+		}
+		if err := errors.Join(o.disk.remove(ready), previous.Close()); err != nil {
+			return nil, "", err
+		}
+		for _, r := range rivals {
+			if _, err := takeOver(ctx, r); err != nil && ctx.Err() == nil {
+				return nil, "", fmt.Errorf("take over from job %s: %w", r.job, err)
+			}
+		}
+	}
+	return nil, "", errLocked
+}
+
+// rivals returns the staging directories of the other jobs that are announced.
+func (o *dirOutput) rivals() (rivals []*staging, _ error) {
+	parent, prefix := stagingOf(o.path)
+	sweepStaging(parent, prefix)
+	entries, err := os.ReadDir(parent)
+	all := []*staging{reservationOf(o.path, reservationOf(o.path, "", o.disk).holder(), o.disk)}
+	for _, e := range entries {
+		if id, ok := strings.CutPrefix(e.Name(), prefix); ok && nameForm.MatchString(id) && !strings.HasSuffix(id, deadSuffix) {
+			all = append(all, processStaging(o.path, id, o.disk))
+		}
+	}
+	for _, s := range all {
+		if s.job == "" || s.job == o.jobID || strings.HasPrefix(s.job, o.jobID+".new-") {
+			continue
+		}
+		if swaps, err := s.swaps(); err != nil || len(swaps) > 0 || !s.has(leaseName) && !s.has(keptName) {
+			rivals = append(rivals, s)
+		}
+	}
+	return rivals, err
+}
+
+// swaps returns the directories that were made for an exchange, and for each of them whether that has happened.
+func (s *staging) swaps() (swapped map[string]bool, _ error) {
+	entries, err := os.ReadDir(s.dir)
+	if err != nil && !isMissing(err) {
+		return nil, err
+	}
+	swapped = map[string]bool{}
+	for _, e := range entries {
+		if !strings.HasPrefix(e.Name(), swapName) {
+			continue
+		}
+		if info, err := e.Info(); err == nil {
+			swapped[filepath.Join(s.dir, e.Name())] = strings.HasSuffix(e.Name(), inodeSuffix(info))
+		} else if !isMissing(err) {
+			return nil, err
+		}
+	}
+	return swapped, nil
+}
+
+// fence makes the exchanges of the job's other publishers fail, and then checks that none of them was faster. It renames their directories
+// instead of removing them, because one may just have been swapped, and have late files.
+func (o *dirOutput) fence(previous *os.File, ready string) error {
+	swaps, err := o.staging.swaps()
+	if err != nil {
+		return err
+	}
+	for dir, swapped := range swaps {
+		if swapped || dir == ready {
+			continue
+		}
+		fenced := filepath.Join(o.staging.dir, swapName+randomHex()+dir[strings.LastIndexByte(dir, '-'):])
+		if err := o.disk.rename(dir, fenced); err != nil && !isMissing(err) {
+			return err
+		}
+	}
+	if !isNamed(previous, o.path) {
+		return errLocked
+	}
+	return nil
+}
+
+// lockDir opens a directory, and waits for its lock up to lockWait. If the file system has no locks, the directory counts as locked.
+func lockDir(path string) (_ *os.File, locked bool, _ error) {
+	dir, err := regular.OpenDir(path)
+	if err != nil {
+		return nil, false, err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), lockWait)
+	defer cancel()
+	locked, err = withTimeout(path, lockHangs, func() (bool, error) { return flock.WaitOrBypass(ctx, dir) }, func(bool) {})
+	if err != nil && !isLockless(err) {
+		return nil, false, errors.Join(err, dir.Close())
+	}
+	return dir, locked || err != nil, nil
+}

@@ -1,0 +1,150 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"golang.org/x/sys/unix"
+
+	"fletch/internal/lease"
+	"fletch/internal/regular"
+)
+
+// A lease on a disk is a file in the staging directory. Keep and a takeover both begin by renaming it, so only one of them succeeds.
+const (
+	leaseName   = "lease"
+	keptName    = "kept"
+	expiredName = "expired"
+	maxLease    = 4 << 10 // bytes
+)
+
+// writeLease puts a lease into a new staging directory. That of a cluster is synced, because no lock tells of its end after a crash.
+func writeLease(dir string, l lease.Lease, d disk) error {
+	if l.Term <= 0 {
+		return nil
+	}
+	f, err := d.create(filepath.Join(dir, leaseName))
+	if err != nil {
+		return err
+	}
+	if err = json.NewEncoder(f).Encode(l); err == nil && l.Process == "" {
+		err = errors.Join(f.Sync(), d.syncDir(dir))
+	}
+	return errors.Join(err, f.Close())
+}
+
+// readLease returns the lease in a file. It is zero if this process can't read one.
+func readLease(path string) (l lease.Lease) {
+	if text, err := regular.Read(path, maxLease); err != nil || json.Unmarshal(text, &l) != nil {
+		return lease.Lease{}
+	}
+	return l
+}
+
+// has reports whether this process sees a name in the staging directory.
+func (s *staging) has(name string) bool {
+	_, err := os.Lstat(filepath.Join(s.dir, name))
+	return err == nil
+}
+
+// renew overwrites the lease with one of the same length. It makes no file, which could get in the way of the directory's removal.
+func (s *staging) renew() error {
+	f, err := os.OpenFile(filepath.Join(s.dir, leaseName), os.O_RDWR|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
+	if isMissing(err) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if was := readLease(f.Name()); was.Term > 0 {
+		err = json.NewEncoder(f).Encode(lease.New(was.Term, was.Process))
+	}
+	return errors.Join(err, f.Close())
+}
+
+// keep ends the lease, and takes the directory from its process. No release sweeps a directory that has files but no lock.
+func (s *staging) keep() error {
+	kept := filepath.Join(s.dir, keptName)
+	err := s.disk.rename(filepath.Join(s.dir, leaseName), kept)
+	if isMissing(err) && !s.has(expiredName) { // it is kept already, or has no lease
+		var f PartFile
+		if f, err = s.disk.create(kept); err == nil {
+			err = f.Close()
+		} else if errors.Is(err, os.ErrExist) {
+			err = nil
+		}
+	}
+	if isMissing(err) {
+		if s.outer != "" && !s.has(expiredName) { // this machine may lack the file system
+			return fmt.Errorf("%w: %w", ErrNotStaged, cmp.Or(s.check(), err))
+		}
+		return permanentf("%w: another job has taken over", ErrNotStaged)
+	} else if err != nil {
+		return err
+	}
+	return s.disk.remove(filepath.Join(s.dir, lockName))
+}
+
+// Holder implements leasedPlace. A takeover that has not finished leaves a lease that nobody renews.
+func (s *staging) Holder(context.Context) (job string, l lease.Lease, _ error) {
+	if l = readLease(filepath.Join(s.dir, leaseName)); l.Term == 0 {
+		l = readLease(filepath.Join(s.dir, expiredName))
+	}
+	if _, err := os.Lstat(s.dir); isMissing(err) {
+		return "", lease.Lease{}, nil
+	}
+	return s.job, l, nil
+}
+
+// Evict implements leasedPlace.
+func (s *staging) Evict(string) error {
+	if err := s.disk.rename(filepath.Join(s.dir, leaseName), filepath.Join(s.dir, expiredName)); !s.has(expiredName) {
+		if isMissing(err) {
+			return nil
+		}
+		return err
+	}
+	return s.remove()
+}
+
+// reservedPath is the leasedPlace of the jobs of clusters that write an output.
+type reservedPath string
+
+func (p reservedPath) Holder(ctx context.Context) (string, lease.Lease, error) {
+	r := reservationOf(string(p), "", systemDisk)
+	if job := r.holder(); job != "" {
+		return reservationOf(string(p), job, systemDisk).Holder(ctx)
+	}
+	if _, err := os.ReadDir(r.outer); err != nil && !isMissing(err) {
+		return "another user's", lease.Lease{}, nil
+	}
+	return "", lease.Lease{}, nil
+}
+
+func (p reservedPath) Evict(job string) error {
+	return reservationOf(string(p), job, systemDisk).Evict(job)
+}
+
+// Renew implements Leased.
+func (o *dirOutput) Renew() error {
+	if err := o.staging.renew(); err != nil {
+		return fmt.Errorf("output %s: renew its lease: %w", o.path, err)
+	}
+	return nil
+}
+
+// Keep implements Leased. The content of the parts was synced when they were committed.
+func (o *dirOutput) Keep() error {
+	err := o.staging.keep()
+	if err == nil {
+		err = errors.Join(o.staging.unlock(), syncUp(o.staging.dir, o.synced, o.disk))
+	}
+	if err != nil {
+		return fmt.Errorf("output %s: keep what is staged: %w", o.path, err)
+	}
+	return nil
+}

@@ -1,0 +1,204 @@
+package storagetest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"fletch/internal/plan"
+	"fletch/storage"
+)
+
+// Leases of the first term expire unless they are renewed at once, and those of the second never.
+const (
+	brief    = time.Millisecond
+	enduring = time.Hour
+)
+
+func leased(path string, term time.Duration) plan.Location {
+	loc := at(path, plan.Append)
+	loc.Lease = term
+	return loc
+}
+
+// begin stages a job's name as its only part, on a cluster or in this process.
+func begin(t *testing.T, job string, loc plan.Location, shared bool) (storage.Output, []plan.Part) {
+	t.Helper()
+	if !shared {
+		o, err := storage.NewOutput(job, loc)
+		must(t, err)
+		return o, commit(t, o, job, job)
+	}
+	must(t, storage.Stage(job, loc))
+	executor, err := storage.JoinOutput(job, loc)
+	must(t, err)
+	return adopt(t, job, loc), commit(t, executor, job, job)
+}
+
+func adopt(t *testing.T, job string, loc plan.Location) storage.Output {
+	t.Helper()
+	o, err := storage.AdoptOutput(job, loc)
+	must(t, err)
+	return o
+}
+
+func wantTakeOver(t *testing.T, loc plan.Location, want bool) {
+	t.Helper()
+	if free, err := storage.TakeOver(t.Context(), loc); free != want || err != nil {
+		t.Fatalf("after a takeover, the output is free: %t, %v", free, err)
+	}
+}
+
+func wantError(t *testing.T, err, want error) {
+	t.Helper()
+	if !errors.Is(err, want) || errors.Is(err, storage.ErrPublished) {
+		t.Errorf("the error is %v, want %v", err, want)
+	}
+}
+
+// wantReserved checks the advice that another job gets.
+func wantReserved(t *testing.T, loc plan.Location, says string) {
+	t.Helper()
+	err := storage.Stage("other-1-0", loc)
+	if !errors.As(err, new(*storage.ReservedError)) || !strings.Contains(err.Error(), says) || strings.Contains(err.Error(), "remove") != (says == "remove") {
+		t.Errorf("another job begins with %v, want %q", err, says)
+	}
+}
+
+func testTakeOver(t *testing.T, path string) {
+	loc := leased(path, brief)
+	wantTakeOver(t, loc, true)
+	old, _ := begin(t, "old-1-0", at(path, plan.Append), true)
+	wantTakeOver(t, loc, false)
+	wantReserved(t, loc, "remove")
+	must(t, old.Abort())
+
+	stale, parts := begin(t, "stale-1-0", loc, true)
+	must(t, stale.(storage.Leased).Renew())
+	wantReserved(t, loc, "wait until it ends")
+	wantTakeOver(t, loc, true)
+	must(t, stale.(storage.Leased).Renew())
+	wantError(t, stale.(storage.Leased).Keep(), storage.ErrNotStaged)
+	wantError(t, stale.Publish(parts), storage.ErrNotStaged)
+
+	live, parts := begin(t, "live-1-0", leased(path, enduring), true)
+	watching, stop := context.WithCancel(t.Context())
+	go func() {
+		defer stop()
+		if free, err := storage.TakeOver(watching, loc); free || err != nil {
+			t.Errorf("a lease that is renewed is taken over: %t, %v", free, err)
+		}
+	}()
+	for tick := time.Tick(20 * time.Millisecond); watching.Err() == nil; <-tick {
+		if err := live.(storage.Leased).Renew(); err != nil {
+			t.Error(err)
+		}
+	}
+	must(t, live.Publish(parts))
+	want(t, path, "live-1-0")
+}
+
+func testKeep(t *testing.T, path string) {
+	loc := leased(path, brief)
+	var texts []string
+	for i, shared := range []bool{false, true, false} {
+		job := fmt.Sprintf("words-%d-0", i)
+		o, parts := begin(t, job, loc, shared)
+		must(t, o.(storage.Leased).Keep())
+		must(t, adopt(t, job, loc).(storage.Leased).Keep())
+		storage.SweepOutput(path)
+		if shared {
+			wantTakeOver(t, loc, false)
+			wantReserved(t, loc, "repeat its command")
+		}
+		must(t, adopt(t, job, loc).Publish(parts))
+		must(t, o.Publish(parts))
+		texts = append(texts, job)
+		want(t, path, texts...)
+	}
+}
+
+func testRevoke(t *testing.T, path string) {
+	loc := leased(path, enduring)
+	must(t, storage.Revoke("never-1-0", loc))
+	if published, err := storage.PublishedBy(t.Context(), path, "never-1-0"); published || err != nil {
+		t.Errorf("a missing output is published: %t, %v", published, err)
+	}
+	for round := range 2 { // for a new output, and then for an existing one
+		for kind := range 4 {
+			job := fmt.Sprintf("words-%d%d-0", round, kind)
+			o, parts := begin(t, job, loc, kind&1 > 0)
+			if kind&2 > 0 {
+				must(t, o.(storage.Leased).Keep())
+			}
+			must(t, storage.Revoke(job, loc))
+			wantError(t, o.Publish(parts), storage.ErrNotStaged)
+			must(t, o.Abort())
+		}
+		publish(t, fmt.Sprintf("next-%d-0", round), loc, "next")
+	}
+	must(t, storage.Revoke("next-1-0", loc))
+	want(t, path, "next", "next")
+}
+
+// testUpdates follows the names of runs and a position through the commits of one output.
+func testUpdates(t *testing.T, path string) {
+	jobs := 0
+	// try commits a job twice.
+	try := func(mode plan.Mode, u plan.Update, texts ...string) (job string, err error) {
+		t.Helper()
+		jobs++
+		job, loc := fmt.Sprintf("words-%d-0", jobs), at(path, mode)
+		u.Commit, loc.Update = job, &u
+		o, err := storage.NewOutput(job, loc)
+		must(t, err)
+		parts := commit(t, o, job, texts...)
+		if err = o.Publish(parts); err == nil {
+			must(t, adopt(t, job, loc).Publish(parts))
+		}
+		must(t, o.Abort())
+		return job, err
+	}
+	succeeds := func(job string, err error) string { t.Helper(); must(t, err); return job }
+	repeats := func(mode plan.Mode, run string) {
+		t.Helper()
+		_, err := try(mode, plan.Update{Run: run}, "again")
+		wantError(t, err, storage.ErrDuplicate)
+	}
+	move := func(from, to string) plan.Update {
+		return plan.Update{Positions: []plan.Advance{{Source: "log", From: from, To: to}}}
+	}
+
+	first := succeeds(try(plan.Create, plan.Update{Run: "monday"}, "one"))
+	succeeds(try(plan.Append, move("", "1"), "two"))
+	publish(t, "words-2plain-0", at(path, plan.Append), "three")
+	empty := succeeds(try(plan.Append, move("1", "2")))
+	if _, err := try(plan.Append, move("1", "3"), "stale"); err == nil || !strings.Contains(err.Error(), "published nothing") {
+		t.Errorf("a job that has read from an earlier position: %v", err)
+	}
+	repeats(plan.Append, "monday")
+	want(t, path, "one", "two", "three")
+
+	publish(t, "words-5plain-0", at(path, plan.Replace), "four")
+	repeats(plan.Replace, "monday")
+	succeeds(try(plan.Append, move("", "1"), "five"))
+	want(t, path, "four", "five")
+	for _, job := range []string{first, empty} {
+		if published, err := storage.PublishedBy(t.Context(), path, job); !published || err != nil {
+			t.Errorf("job %s is published: %t, %v", job, published, err)
+		}
+	}
+
+	u := plan.Update{Run: "tuesday"}
+	for i := range 999 {
+		u.Supersedes = append(u.Supersedes, fmt.Sprint("run ", i))
+	}
+	succeeds(try(plan.Replace, u))
+	want(t, path)
+	repeats(plan.Replace, "run 0")
+	succeeds(try(plan.Replace, plan.Update{Run: "monday"}, "six"))
+	want(t, path, "six")
+}
