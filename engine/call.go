@@ -123,6 +123,7 @@ func (in dataset) call(name string, c *call.Operator, opts CallOptions[struct{}]
 	c.Node, c.Count, c.Requests, c.Counts = requests.node, count.node, requests.typ, count.typ
 	c.Name, c.Version = cmp.Or(opts.Name, fmt.Sprintf("%s/%d", in.job.name, requests.node)), opts.Version
 	c.Unnamed, c.Timeout, c.Attempts, c.MaxFailed = opts.Name == "", opts.Timeout, opts.Attempts, opts.MaxFailed
+	c.MaxAge, c.Submitted = opts.MaxAge, in.job.submittedAt
 	op := requests.withOptions(fmt.Sprintf("%q %q", opts.Name, opts.Version)).op()
 	op.Moved, op.Out, op.Calls = requests.typ.Schema(), call.OutcomeType(), &plan.Calls{Concurrency: opts.Concurrency, Saved: opts.Saved}
 	op.Write, op.Pull, count.op().Write = c.WriteRequests, c.Run, c.WriteCount

@@ -29,6 +29,9 @@ type CallOptions[T any] struct {
 	// Saved is a directory, or a prefix in an object store. Results are saved in Saved/Name/Version while the job runs, and requests
 	// whose results are there are not made again. Default: nothing is saved.
 	Saved string
+	// MaxAge is how old a saved result may be at the job's time, Job.Submitted. The calls for older ones are made again. Results are removed
+	// at twice that age, unless other jobs that use them have a longer one or none: see docs/guide/calls.md. Default: no limit.
+	MaxAge time.Duration
 	// Name and Version identify the function, for saved results and for idempotency keys. Change Version when the same request should get a new
 	// answer. Both consist of letters, digits and the signs ._- and begin with a letter or a digit. Saved requires a Name. Default Version: 1.
 	Name, Version string
@@ -56,7 +59,7 @@ type RateLimit[T any] struct {
 func (o *CallOptions[T]) untyped() CallOptions[struct{}] {
 	return CallOptions[struct{}]{
 		Concurrency: o.Concurrency, Timeout: o.Timeout, Attempts: o.Attempts, MaxFailed: o.MaxFailed, Saved: o.Saved, Name: o.Name, Version: o.Version,
-		Tasks: o.Tasks,
+		MaxAge: o.MaxAge, Tasks: o.Tasks,
 	}
 }
 
@@ -82,6 +85,7 @@ func (o *CallOptions[T]) check(d dataset, c *call.Operator) {
 	d.require(o.Attempts >= 1, "Attempts is %d: use 1 or more", o.Attempts)
 	d.require(o.MaxFailed >= 0 && o.MaxFailed <= 1, "MaxFailed is %v: it is a share of the requests, from 0 to 1", o.MaxFailed)
 	d.require(o.Saved == "" || o.Name != "", "saved results need a Name, under which later jobs find them")
+	d.require(o.MaxAge == 0 || o.MaxAge >= time.Millisecond, "MaxAge is %v: give a duration, such as 30*24*time.Hour", o.MaxAge)
 	d.require(o.Saved != plan.Stdio, "results can't be saved to standard output: name a directory")
 	label := regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$`)
 	for _, text := range []string{o.Name, o.Version} {

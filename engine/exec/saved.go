@@ -2,6 +2,7 @@ package exec
 
 import (
 	"context"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 )
@@ -10,8 +11,10 @@ import (
 type SavedSpec struct {
 	Root, Name, Version string
 	Schema              *arrow.Schema
-	First, Last         uint64 // of the first eight bytes of the task's keys
-	SegmentBytes        int    // the memory that the store may hold
+	First, Last         uint64        // of the first eight bytes of the task's keys
+	SegmentBytes        int           // the memory that the store may hold
+	MaxAge              time.Duration // zero is no limit
+	Submitted           time.Time     // the job's time, if there is a MaxAge
 	Warn                func(text string)
 }
 

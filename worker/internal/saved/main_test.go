@@ -9,6 +9,7 @@ import (
 	"math"
 	"net/url"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -158,10 +159,10 @@ func upTo(n int) (numbers []int) {
 	return numbers
 }
 
-// files returns the names of all files in the directory, in order.
+// files returns the names of all files in the directory, in order, except for the markers that Open writes.
 func files(t testing.TB, s *Store) (names []string) {
 	t.Helper()
-	for file, err := range s.folder.List(t.Context(), "", func(string) bool { return true }) {
+	for file, err := range s.folder.List(t.Context(), "", func(name string) bool { return !strings.HasPrefix(name, "."+keepMarker) }) {
 		check(t, err)
 		names = append(names, file.Name)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 )
@@ -18,20 +17,29 @@ func markerName(kind string, unixNanos int64, digest uint64) string {
 	return fmt.Sprintf(".%s-%016x-%016x", kind, unixNanos, digest)
 }
 
+type marker struct {
+	name    string
+	written time.Time
+	digest  uint64
+}
+
 // Mark writes the markers that don't exist yet, and deletes the oldest of their kind if there are too many.
 func (s *Store) Mark(ctx context.Context, kind string, digests ...uint64) error {
-	names, marked, err := s.markers(ctx, kind)
+	marked, err := s.markers(ctx, kind)
 	if err != nil {
 		return err
 	}
+	var names []string // the new ones are last and stay, whatever the clocks of others say
+	for _, m := range marked {
+		names = append(names, m.name)
+	}
 	for _, digest := range digests {
-		if err == nil && !slices.Contains(marked, digest) {
+		if err == nil && !slices.ContainsFunc(marked, func(m marker) bool { return m.digest == digest }) {
 			name := markerName(kind, time.Now().UnixNano(), digest)
 			names, err = append(names, name), s.folder.Put(ctx, name, nil)
 		}
 	}
 	if err == nil && len(names) > maxMarkers {
-		slices.Sort(names[:len(marked)]) // the new ones stay, whatever the clocks of others say
 		err = s.folder.Delete(ctx, names[:len(names)-maxMarkers]...)
 	}
 	if err != nil {
@@ -42,20 +50,27 @@ func (s *Store) Mark(ctx context.Context, kind string, digests ...uint64) error 
 
 // Marked returns the digests that have markers of a kind. The directories of version 1.8 have none. Unlike the other methods, it may be
 // called concurrently with them.
-func (s *Store) Marked(ctx context.Context, kind string) ([]uint64, error) {
-	_, digests, err := s.markers(ctx, kind)
+func (s *Store) Marked(ctx context.Context, kind string) (digests []uint64, _ error) {
+	markers, err := s.markers(ctx, kind)
+	for _, m := range markers {
+		digests = append(digests, m.digest)
+	}
 	return digests, err
 }
 
-// markers returns the names of the markers of a kind, and their digests.
-func (s *Store) markers(ctx context.Context, kind string) (names []string, digests []uint64, _ error) {
-	for file, err := range s.folder.List(ctx, "."+kind+"-", func(string) bool { return true }) {
+// markers returns the markers of a kind, the oldest first.
+func (s *Store) markers(ctx context.Context, kind string) (markers []marker, _ error) {
+	prefix := "." + kind + "-"
+	for file, err := range s.folder.List(ctx, prefix, func(string) bool { return true }) {
 		if err != nil {
-			return nil, nil, fmt.Errorf("list saved results: %w", err)
+			return nil, fmt.Errorf("list saved results: %w", err)
 		}
-		if digest, err := strconv.ParseUint(file.Name[strings.LastIndexByte(file.Name, '-')+1:], 16, 64); err == nil {
-			names, digests = append(names, file.Name), append(digests, digest)
+		var nanos int64
+		var digest uint64
+		if _, err := fmt.Sscanf(file.Name, prefix+"%x-%x", &nanos, &digest); err == nil {
+			markers = append(markers, marker{file.Name, time.Unix(0, nanos), digest})
 		}
 	}
-	return names, digests, nil
+	slices.SortFunc(markers, func(a, b marker) int { return strings.Compare(a.name, b.name) })
+	return markers, nil
 }

@@ -25,7 +25,7 @@ type segment struct {
 	level       int
 	first, last uint64 // the smallest and the largest prefix of its keys
 	types       uint64 // see typesOf
-	id          uint64 // random, so that equal content gets another name
+	id          uint64 // the second of its newest row, and 32 random bits, so that equal content gets another name
 	sum         uint32 // CRC32C
 	bytes       int
 }

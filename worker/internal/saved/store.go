@@ -4,7 +4,7 @@
 // Any number of processes may do all of this at once, without locks. Invariants:
 //
 //  1. A segment appears atomically, and is durable before Save returns.
-//  2. An intact segment is deleted only after its rows are durable in segments of a higher level.
+//  2. An intact segment is deleted only after its rows are durable in segments of a higher level, or have expired.
 //  3. No name is used twice. So a process that deletes what it has merged can't hit a newer segment.
 //  4. A segment is verified before any of its rows is used. Damage costs calls, and never gives a wrong result.
 //
@@ -18,6 +18,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -35,6 +36,9 @@ type Config struct {
 	First, Last uint64
 	// SegmentBytes is the size that merged segments aim for, from 256 KiB to 8 MiB. A merge or a Reader holds about three times as much.
 	SegmentBytes int
+	// MaxAge is the age, at the job's time Submitted, above which the job reuses no result. Zero is no limit. A Reader still returns such results.
+	MaxAge    time.Duration
+	Submitted time.Time
 	// Warn reports a damaged segment. It is called by the goroutine that uses the Store or the Reader.
 	Warn func(text string)
 }
@@ -53,10 +57,11 @@ type Store struct {
 	stored *arrow.Schema       // of the segments
 	types  uint64              // see typesOf
 	small  [topLevel][]segment // that wait to be merged, by level
+	expiry time.Time           // results before it are removed; zero keeps all
 }
 
 // Open makes the directory, and checks that it is writable and has no results of other types. It merges the small segments that earlier
-// tasks have left in the range.
+// tasks have left in the range, and removes the expired ones.
 func Open(ctx context.Context, cfg Config) (*Store, error) {
 	for _, part := range []string{cfg.Name, cfg.Version} {
 		if part == "" || part[0] == '.' || strings.ContainsAny(part, "/\\\x00") {
@@ -69,6 +74,9 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 	var err error
 	if s.folder, err = storage.OpenFolder(ctx, cfg.Root, cfg.Name+"/"+cfg.Version); err == nil {
 		err = s.probe(ctx)
+	}
+	if err == nil {
+		err = s.agreeOnAge(ctx)
 	}
 	if err == nil {
 		err = s.tidy(ctx)
@@ -91,10 +99,15 @@ func (s *Store) probe(ctx context.Context) error {
 	return s.folder.Delete(ctx, name)
 }
 
-// tidy merges the small segments that begin in the range. So each segment is one task's to merge, whichever range it was written for.
+// tidy merges or removes the small and the expired segments that begin in the range. So each segment is one task's, whichever range it was written for.
 func (s *Store) tidy(ctx context.Context) error {
-	for p, err := range s.list(ctx, "", func(p segment) bool { return p.level < topLevel && s.overlaps(p.first, p.first) }) {
-		if err == nil {
+	began := time.Now()
+	for p, err := range s.list(ctx, "", func(p segment) bool { return s.overlaps(p.first, p.first) && (p.level < topLevel || s.mayBeExpired(p)) }) {
+		gone := false
+		if err == nil && s.mayBeExpired(p) && time.Since(began) < expireFor {
+			gone, err = s.expire(ctx, p)
+		}
+		if err == nil && !gone {
 			err = s.add(ctx, p)
 		}
 		if err != nil {

@@ -137,7 +137,7 @@ func TestIsSynced(t *testing.T) {
 			return err
 		}
 		return s.Close(t.Context())
-	}, "fetch", ".", unfinished, dir, unfinished, dir, unfinished, dir, unfinished, dir)
+	}, "fetch", ".", unfinished, dir, unfinished, dir, unfinished, dir, unfinished, dir, unfinished, dir)
 }
 
 func TestCloseAfterCancelKeepsAll(t *testing.T) {

@@ -26,6 +26,14 @@ func nanosOf(rec arrow.Record, row int) int64 {
 	return int64(times.Field(0).(*array.Timestamp).Value(row))*1e9 + int64(times.Field(1).(*array.Int32).Value(row))
 }
 
+// newestOf returns the latest time in a batch, or zero.
+func newestOf(rec arrow.Record) (nanos int64) {
+	for row := range int(rec.NumRows()) {
+		nanos = max(nanos, nanosOf(rec, row))
+	}
+	return nanos
+}
+
 // toFile converts a batch to the schema of segments.
 func toFile(rec arrow.Record, schema *arrow.Schema) arrow.Record {
 	stamps := make([]int64, rec.NumRows())

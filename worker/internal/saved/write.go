@@ -30,7 +30,7 @@ type writer struct {
 }
 
 // write stores the rows of batches in new segments. Those that are small get the level. It drops copies of a row: jobs that start together
-// merge the same segments, and would multiply the rows at each level.
+// merge the same segments, and would multiply the rows at each level. It drops expired rows too.
 func (s *Store) write(ctx context.Context, level int, batches ...arrow.Record) ([]segment, error) {
 	rows, err := gather.NewBuilder(s.cfg.Schema)
 	if err != nil {
@@ -44,7 +44,7 @@ func (s *Store) write(ctx context.Context, level int, batches ...arrow.Record) (
 		}
 		for row := []uint32{0}; int64(row[0]) < rec.NumRows(); row[0]++ {
 			id, before := idOf(rec, int(row[0])), rows.Bytes()
-			if seen[id] {
+			if seen[id] || s.isExpired(id.nanos) {
 				continue
 			}
 			seen[id] = true
@@ -89,13 +89,15 @@ func (w *writer) endBatch(lastIsLarge bool) (err error) {
 	}
 	w.content.Grow(int(w.rows.Bytes()) + 8<<10) // with room for the metadata, so that it seldom has to double
 	if w.file == nil {
-		w.segment = segment{first: math.MaxUint64, types: w.types, id: rand.Uint64()}
+		w.segment = segment{first: math.MaxUint64, types: w.types, id: uint64(rand.Uint32())}
 		if w.file, err = ipc.NewFileWriter(&w.content, ipc.WithSchema(w.stored)); err != nil {
 			return err
 		}
 	}
 	defer w.rows.Reset()
-	rec := toFile(w.rows.Record(), w.stored)
+	rec := w.rows.Record()
+	w.segment.id = max(w.segment.id, uint64(newestOf(rec)/1e9)<<32|w.segment.id&math.MaxUint32)
+	rec = toFile(rec, w.stored)
 	first, last, err := keyRange(rec)
 	if err != nil {
 		return err

@@ -28,7 +28,9 @@ type Operator struct {
 	Limits        []Limit
 	Timeout       time.Duration
 	Attempts      int
-	MaxFailed     float64 // zero: see tolerance
+	MaxFailed     float64          // zero: see tolerance
+	MaxAge        time.Duration    // of saved results; zero is no limit
+	Submitted     func() time.Time // the job's time, which may change until the job runs
 }
 
 // Func makes one call for n adjacent requests, and returns as many adjacent results.

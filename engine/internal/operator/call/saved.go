@@ -45,6 +45,9 @@ func (x *callTask) openSaved() (exec.SavedStore, error) {
 		Root: x.spec.Saved, Name: x.Name, Version: x.Version, Schema: x.saved.Schema(), First: x.keys.first, Last: x.keys.last, SegmentBytes: x.segmentBytes(),
 		Warn: func(text string) { t.Warnings.Add(x.Node, text) },
 	}
+	if x.MaxAge > 0 {
+		spec.MaxAge, spec.Submitted = x.MaxAge, x.Submitted()
+	}
 	return coro.Await(t.Coroutine, coro.Go(t.Coroutine, func() (exec.SavedStore, error) { return t.OpenSaved(t.Context, spec) }))
 }
 
@@ -79,6 +82,10 @@ func (x *callTask) reuse(src exec.Source, store exec.SavedStore, todo *backlog) 
 func (x *callTask) reuser(todo *backlog) func(key unsafe.Pointer, requests, saved group.Values) {
 	t, oldest, request := x.task, x.saved.Make(1).First, x.Requests.Make(1).First
 	result := unsafe.Add(oldest, x.saved.Type.Field(3).Offset)
+	var fresh time.Time // earlier results are too old
+	if x.MaxAge > 0 {
+		fresh = x.Submitted().Add(-x.MaxAge)
+	}
 	return func(at unsafe.Pointer, requests, saved group.Values) {
 		if !requests.Exists() {
 			return
@@ -86,10 +93,11 @@ func (x *callTask) reuser(todo *backlog) func(key unsafe.Pointer, requests, save
 		key, found, first := *(*string)(at), false, true
 		if saved.Exists() {
 			saved.Each(func(value unsafe.Pointer) bool { // two jobs may have saved different answers, and all later ones should agree
-				if rec := recordOf(value); !found || (*savedHead)(rec).Time.Before((*savedHead)(oldest).Time) {
+				rec := recordOf(value)
+				if at := (*savedHead)(rec).Time; !at.Before(fresh) && (!found || at.Before((*savedHead)(oldest).Time)) {
 					x.saved.Copy(oldest, rec)
+					found = true
 				}
-				found = true
 				return true
 			})
 		}
