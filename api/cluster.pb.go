@@ -1289,11 +1289,13 @@ type Job struct {
 	LeftOut            int64                  `protobuf:"varint,21,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"` // names that were not part of the input
 	LeftOutExample     string                 `protobuf:"bytes,22,opt,name=left_out_example,json=leftOutExample,proto3" json:"left_out_example,omitempty"`
 	// Since 1.8, as in report.Job:
-	Loops         []*JobLoop   `protobuf:"bytes,23,rep,name=loops,proto3" json:"loops,omitempty"`
-	Notes         []string     `protobuf:"bytes,24,rep,name=notes,proto3" json:"notes,omitempty"`
-	Checkpoints   string       `protobuf:"bytes,25,opt,name=checkpoints,proto3" json:"checkpoints,omitempty"`
-	Advice        []*JobAdvice `protobuf:"bytes,26,rep,name=advice,proto3" json:"advice,omitempty"` // from GetJob, and from WatchJob once the job has ended
-	Priority      int32        `protobuf:"zigzag32,27,opt,name=priority,proto3" json:"priority,omitempty"`
+	Loops       []*JobLoop   `protobuf:"bytes,23,rep,name=loops,proto3" json:"loops,omitempty"`
+	Notes       []string     `protobuf:"bytes,24,rep,name=notes,proto3" json:"notes,omitempty"`
+	Checkpoints string       `protobuf:"bytes,25,opt,name=checkpoints,proto3" json:"checkpoints,omitempty"`
+	Advice      []*JobAdvice `protobuf:"bytes,26,rep,name=advice,proto3" json:"advice,omitempty"` // from GetJob, and from WatchJob once the job has ended
+	Priority    int32        `protobuf:"zigzag32,27,opt,name=priority,proto3" json:"priority,omitempty"`
+	// Since 1.9:
+	RunId         string `protobuf:"bytes,28,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1515,6 +1517,13 @@ func (x *Job) GetPriority() int32 {
 		return x.Priority
 	}
 	return 0
+}
+
+func (x *Job) GetRunId() string {
+	if x != nil {
+		return x.RunId
+	}
+	return ""
 }
 
 type JobAdvice struct {
@@ -3214,7 +3223,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1e\n" +
 	"\n" +
 	"submission\x18\x14 \x01(\bR\n" +
-	"submission\"\xd6\a\n" +
+	"submission\"\xed\a\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3249,7 +3258,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05notes\x18\x18 \x03(\tR\x05notes\x12 \n" +
 	"\vcheckpoints\x18\x19 \x01(\tR\vcheckpoints\x12,\n" +
 	"\x06advice\x18\x1a \x03(\v2\x14.fletch.v1.JobAdviceR\x06advice\x12\x1a\n" +
-	"\bpriority\x18\x1b \x01(\x11R\bpriority\x1a;\n" +
+	"\bpriority\x18\x1b \x01(\x11R\bpriority\x12\x15\n" +
+	"\x06run_id\x18\x1c \x01(\tR\x05runId\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"c\n" +

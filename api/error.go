@@ -54,6 +54,10 @@ func ErrorOf(err error) *Error {
 	if resume, ok := errors.AsType[*plan.ResumeError](err); ok {
 		m.FirstSubmittedUnixNanos = resume.Submitted
 	}
+	if busy, ok := errors.AsType[*plan.BusyError](err); ok {
+		m.BusyJob, m.SameRun = cut(busy.Job, maxMessage), busy.Same
+	}
+	m.Unfinished = errors.As(err, new(*plan.UnfinishedError))
 	return m
 }
 
@@ -88,8 +92,13 @@ func (m *Error) withCode(code codes.Code) error {
 	default:
 		f.cause = causes[code]
 	}
-	if first := m.GetFirstSubmittedUnixNanos(); first != 0 {
-		f.cause = &plan.ResumeError{Submitted: first}
+	switch {
+	case m.GetFirstSubmittedUnixNanos() != 0:
+		f.cause = &plan.ResumeError{Submitted: m.GetFirstSubmittedUnixNanos()}
+	case m.GetBusyJob() != "":
+		f.cause = &plan.BusyError{Job: m.GetBusyJob(), Same: m.GetSameRun()}
+	case m.GetUnfinished():
+		f.cause = &plan.UnfinishedError{}
 	}
 	err := fault.WithClass(m.class(), f)
 	if m.GetOfMachine() {

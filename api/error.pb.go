@@ -45,8 +45,13 @@ type Error struct {
 	Damaged bool `protobuf:"varint,10,opt,name=damaged,proto3" json:"damaged,omitempty"`
 	// first_submitted_unix_nanos is the time with which a job has to be made again, to be resumed.
 	FirstSubmittedUnixNanos int64 `protobuf:"varint,11,opt,name=first_submitted_unix_nanos,json=firstSubmittedUnixNanos,proto3" json:"first_submitted_unix_nanos,omitempty"`
-	unknownFields           protoimpl.UnknownFields
-	sizeCache               protoimpl.SizeCache
+	// busy_job is the job whose end a submission has to wait for. same_run says that it is a try of the same run.
+	BusyJob string `protobuf:"bytes,12,opt,name=busy_job,json=busyJob,proto3" json:"busy_job,omitempty"`
+	SameRun bool   `protobuf:"varint,13,opt,name=same_run,json=sameRun,proto3" json:"same_run,omitempty"`
+	// unfinished says that the commit of an earlier run has to be finished first.
+	Unfinished    bool `protobuf:"varint,14,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Error) Reset() {
@@ -156,11 +161,32 @@ func (x *Error) GetFirstSubmittedUnixNanos() int64 {
 	return 0
 }
 
+func (x *Error) GetBusyJob() string {
+	if x != nil {
+		return x.BusyJob
+	}
+	return ""
+}
+
+func (x *Error) GetSameRun() bool {
+	if x != nil {
+		return x.SameRun
+	}
+	return false
+}
+
+func (x *Error) GetUnfinished() bool {
+	if x != nil {
+		return x.Unfinished
+	}
+	return false
+}
+
 var File_error_proto protoreflect.FileDescriptor
 
 const file_error_proto_rawDesc = "" +
 	"\n" +
-	"\verror.proto\x12\tfletch.v1\"\xbc\x02\n" +
+	"\verror.proto\x12\tfletch.v1\"\x92\x03\n" +
 	"\x05Error\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\rR\x05class\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -174,7 +200,12 @@ const file_error_proto_rawDesc = "" +
 	"\tplan_lost\x18\t \x01(\bR\bplanLost\x12\x18\n" +
 	"\adamaged\x18\n" +
 	" \x01(\bR\adamaged\x12;\n" +
-	"\x1afirst_submitted_unix_nanos\x18\v \x01(\x03R\x17firstSubmittedUnixNanosB\fZ\n" +
+	"\x1afirst_submitted_unix_nanos\x18\v \x01(\x03R\x17firstSubmittedUnixNanos\x12\x19\n" +
+	"\bbusy_job\x18\f \x01(\tR\abusyJob\x12\x19\n" +
+	"\bsame_run\x18\r \x01(\bR\asameRun\x12\x1e\n" +
+	"\n" +
+	"unfinished\x18\x0e \x01(\bR\n" +
+	"unfinishedB\fZ\n" +
 	"fletch/apib\x06proto3"
 
 var (

@@ -11,6 +11,7 @@ import (
 func GraphOf(g *plan.Graph) *Graph {
 	m := &Graph{Job: g.Job, Nodes: EachAt(g.Nodes, nodeOf), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), RowBytes: g.RowBytes, OmitEmpty: g.OmitEmpty, Steps: g.Steps, PlanVersion: g.PlanVersion, Adopt: g.Adopt}
 	m.Checkpoints, m.Earlier, m.Args, m.SplitBytes = checkpointsOf(g.Checkpoints), earlierOf(g.Earlier), Text(g.Args), g.SplitBytes
+	m.Run = runOf(g.Run)
 	return m
 }
 
@@ -21,7 +22,7 @@ func (m *Graph) Plan() (*plan.Graph, error) {
 		return nil, c.err
 	}
 	g := &plan.Graph{Job: m.GetJob(), Submitted: m.GetSubmittedUnixNanos(), Zone: m.GetZone(), RowBytes: m.GetRowBytes(), OmitEmpty: m.GetOmitEmpty(), Steps: m.GetSteps(), PlanVersion: m.GetPlanVersion(), Adopt: m.GetAdopt()}
-	g.Checkpoints, g.Earlier, g.Args = c.checkpoints(m.GetCheckpoints()), c.earlier(m.GetEarlier()), m.GetArgs()
+	g.Checkpoints, g.Earlier, g.Run, g.Args = c.checkpoints(m.GetCheckpoints()), c.earlier(m.GetEarlier()), c.run(m.GetRun()), m.GetArgs()
 	g.SplitBytes, g.Nodes = c.size("the size of splits", m.GetSplitBytes()), Each(m.GetNodes(), c.node)
 	if c.err != nil {
 		return nil, c.err
@@ -58,7 +59,7 @@ func nodeOf(n *plan.Node) *Node {
 		m.Calls = &Calls{Concurrency: narrow(c.Concurrency), Saved: []byte(c.Saved)}
 	}
 	if c := n.Connector; c != nil {
-		m.Connector = &Connector{Name: []byte(c.Name), Concurrency: narrow(c.Concurrency)}
+		m.Connector = &Connector{Name: []byte(c.Name), Concurrency: narrow(c.Concurrency), Effect: uint32(c.Effect), State: c.State}
 	}
 	if c := n.Checkpoint; c != nil {
 		m.Checkpoint = &Checkpoint{Name: []byte(c.Name), Version: []byte(c.Version)}
@@ -134,7 +135,12 @@ func (c *checker) node(m *Node) plan.Node {
 		n.Calls = &plan.Calls{Concurrency: int(calls.GetConcurrency()), Saved: string(calls.GetSaved())}
 	}
 	if connector := m.GetConnector(); connector != nil {
-		n.Connector = &plan.Connector{Name: string(connector.GetName()), Concurrency: int(connector.GetConcurrency())}
+		if connector.GetEffect() > uint32(plan.Replaces) {
+			c.fail("operator %d has the unknown effect %d", m.GetId(), connector.GetEffect())
+		}
+		n.Connector = &plan.Connector{
+			Name: string(connector.GetName()), Concurrency: int(connector.GetConcurrency()), Effect: plan.Effect(connector.GetEffect()), State: connector.GetState(),
+		}
 	}
 	if checkpoint := m.GetCheckpoint(); checkpoint != nil {
 		n.Checkpoint = &plan.Checkpoint{Name: string(checkpoint.GetName()), Version: string(checkpoint.GetVersion())}

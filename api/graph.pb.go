@@ -33,6 +33,7 @@ const (
 	Step_COMMIT   Step_Kind = 4
 	Step_CLEAN_UP Step_Kind = 5
 	Step_RELEASE  Step_Kind = 6 // the plan of one source, if this executor holds it
+	Step_RENEW    Step_Kind = 7 // the job's leases
 )
 
 // Enum value maps for Step_Kind.
@@ -45,6 +46,7 @@ var (
 		4: "COMMIT",
 		5: "CLEAN_UP",
 		6: "RELEASE",
+		7: "RENEW",
 	}
 	Step_Kind_value = map[string]int32{
 		"LIST":     0,
@@ -54,6 +56,7 @@ var (
 		"COMMIT":   4,
 		"CLEAN_UP": 5,
 		"RELEASE":  6,
+		"RENEW":    7,
 	}
 )
 
@@ -81,7 +84,7 @@ func (x Step_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Step_Kind.Descriptor instead.
 func (Step_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{25, 0}
+	return file_graph_proto_rawDescGZIP(), []int{27, 0}
 }
 
 type StepResult_Published int32
@@ -133,7 +136,7 @@ func (x StepResult_Published) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StepResult_Published.Descriptor instead.
 func (StepResult_Published) EnumDescriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{26, 0}
+	return file_graph_proto_rawDescGZIP(), []int{28, 0}
 }
 
 type Graph struct {
@@ -152,6 +155,7 @@ type Graph struct {
 	Args          string       `protobuf:"bytes,11,opt,name=args,proto3" json:"args,omitempty"`
 	PlanVersion   uint32       `protobuf:"varint,12,opt,name=plan_version,json=planVersion,proto3" json:"plan_version,omitempty"` // zero for programs before version 1.9, and unless all masters know it
 	SplitBytes    int64        `protobuf:"varint,13,opt,name=split_bytes,json=splitBytes,proto3" json:"split_bytes,omitempty"`
+	Run           *RunSpec     `protobuf:"bytes,14,opt,name=run,proto3" json:"run,omitempty"` // unset unless the client, the program and all masters are of version 1.9 or later
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -277,6 +281,189 @@ func (x *Graph) GetSplitBytes() int64 {
 	return 0
 }
 
+func (x *Graph) GetRun() *RunSpec {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+type RunSpec struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Dir           []byte                 `protobuf:"bytes,2,opt,name=dir,proto3" json:"dir,omitempty"`
+	LeaseNanos    int64                  `protobuf:"varint,3,opt,name=lease_nanos,json=leaseNanos,proto3" json:"lease_nanos,omitempty"`
+	Resume        bool                   `protobuf:"varint,4,opt,name=resume,proto3" json:"resume,omitempty"`
+	Finishes      bool                   `protobuf:"varint,5,opt,name=finishes,proto3" json:"finishes,omitempty"`
+	Code          string                 `protobuf:"bytes,6,opt,name=code,proto3" json:"code,omitempty"`
+	MaxFiles      int64                  `protobuf:"varint,7,opt,name=max_files,json=maxFiles,proto3" json:"max_files,omitempty"`
+	MaxBytes      int64                  `protobuf:"varint,8,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	Progress      *RunProgress           `protobuf:"bytes,9,opt,name=progress,proto3" json:"progress,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunSpec) Reset() {
+	*x = RunSpec{}
+	mi := &file_graph_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunSpec) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunSpec) ProtoMessage() {}
+
+func (x *RunSpec) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunSpec.ProtoReflect.Descriptor instead.
+func (*RunSpec) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RunSpec) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *RunSpec) GetDir() []byte {
+	if x != nil {
+		return x.Dir
+	}
+	return nil
+}
+
+func (x *RunSpec) GetLeaseNanos() int64 {
+	if x != nil {
+		return x.LeaseNanos
+	}
+	return 0
+}
+
+func (x *RunSpec) GetResume() bool {
+	if x != nil {
+		return x.Resume
+	}
+	return false
+}
+
+func (x *RunSpec) GetFinishes() bool {
+	if x != nil {
+		return x.Finishes
+	}
+	return false
+}
+
+func (x *RunSpec) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *RunSpec) GetMaxFiles() int64 {
+	if x != nil {
+		return x.MaxFiles
+	}
+	return 0
+}
+
+func (x *RunSpec) GetMaxBytes() int64 {
+	if x != nil {
+		return x.MaxBytes
+	}
+	return 0
+}
+
+func (x *RunSpec) GetProgress() *RunProgress {
+	if x != nil {
+		return x.Progress
+	}
+	return nil
+}
+
+type RunProgress struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Published     []int32                `protobuf:"varint,1,rep,packed,name=published,proto3" json:"published,omitempty"`
+	Notes         []string               `protobuf:"bytes,2,rep,name=notes,proto3" json:"notes,omitempty"`
+	State         []byte                 `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
+	Files         []byte                 `protobuf:"bytes,4,opt,name=files,proto3" json:"files,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunProgress) Reset() {
+	*x = RunProgress{}
+	mi := &file_graph_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunProgress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunProgress) ProtoMessage() {}
+
+func (x *RunProgress) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunProgress.ProtoReflect.Descriptor instead.
+func (*RunProgress) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *RunProgress) GetPublished() []int32 {
+	if x != nil {
+		return x.Published
+	}
+	return nil
+}
+
+func (x *RunProgress) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+func (x *RunProgress) GetState() []byte {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+func (x *RunProgress) GetFiles() []byte {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
 type Checkpoints struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Dir           []byte                 `protobuf:"bytes,1,opt,name=dir,proto3" json:"dir,omitempty"`
@@ -289,7 +476,7 @@ type Checkpoints struct {
 
 func (x *Checkpoints) Reset() {
 	*x = Checkpoints{}
-	mi := &file_graph_proto_msgTypes[1]
+	mi := &file_graph_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -301,7 +488,7 @@ func (x *Checkpoints) String() string {
 func (*Checkpoints) ProtoMessage() {}
 
 func (x *Checkpoints) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[1]
+	mi := &file_graph_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -314,7 +501,7 @@ func (x *Checkpoints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoints.ProtoReflect.Descriptor instead.
 func (*Checkpoints) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{1}
+	return file_graph_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Checkpoints) GetDir() []byte {
@@ -358,7 +545,7 @@ type Earlier struct {
 
 func (x *Earlier) Reset() {
 	*x = Earlier{}
-	mi := &file_graph_proto_msgTypes[2]
+	mi := &file_graph_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -370,7 +557,7 @@ func (x *Earlier) String() string {
 func (*Earlier) ProtoMessage() {}
 
 func (x *Earlier) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[2]
+	mi := &file_graph_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -383,7 +570,7 @@ func (x *Earlier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Earlier.ProtoReflect.Descriptor instead.
 func (*Earlier) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{2}
+	return file_graph_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Earlier) GetRecord() []byte {
@@ -433,7 +620,7 @@ type Stored struct {
 
 func (x *Stored) Reset() {
 	*x = Stored{}
-	mi := &file_graph_proto_msgTypes[3]
+	mi := &file_graph_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -445,7 +632,7 @@ func (x *Stored) String() string {
 func (*Stored) ProtoMessage() {}
 
 func (x *Stored) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[3]
+	mi := &file_graph_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -458,7 +645,7 @@ func (x *Stored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stored.ProtoReflect.Descriptor instead.
 func (*Stored) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{3}
+	return file_graph_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Stored) GetNode() int32 {
@@ -501,7 +688,7 @@ type Seal struct {
 
 func (x *Seal) Reset() {
 	*x = Seal{}
-	mi := &file_graph_proto_msgTypes[4]
+	mi := &file_graph_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -513,7 +700,7 @@ func (x *Seal) String() string {
 func (*Seal) ProtoMessage() {}
 
 func (x *Seal) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[4]
+	mi := &file_graph_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -526,7 +713,7 @@ func (x *Seal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seal.ProtoReflect.Descriptor instead.
 func (*Seal) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{4}
+	return file_graph_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Seal) GetLayout() string {
@@ -567,7 +754,7 @@ type Checkpoint struct {
 
 func (x *Checkpoint) Reset() {
 	*x = Checkpoint{}
-	mi := &file_graph_proto_msgTypes[5]
+	mi := &file_graph_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -579,7 +766,7 @@ func (x *Checkpoint) String() string {
 func (*Checkpoint) ProtoMessage() {}
 
 func (x *Checkpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[5]
+	mi := &file_graph_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -592,7 +779,7 @@ func (x *Checkpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoint.ProtoReflect.Descriptor instead.
 func (*Checkpoint) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{5}
+	return file_graph_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Checkpoint) GetName() []byte {
@@ -620,7 +807,7 @@ type Loop struct {
 
 func (x *Loop) Reset() {
 	*x = Loop{}
-	mi := &file_graph_proto_msgTypes[6]
+	mi := &file_graph_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -632,7 +819,7 @@ func (x *Loop) String() string {
 func (*Loop) ProtoMessage() {}
 
 func (x *Loop) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[6]
+	mi := &file_graph_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -645,7 +832,7 @@ func (x *Loop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Loop.ProtoReflect.Descriptor instead.
 func (*Loop) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{6}
+	return file_graph_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Loop) GetRounds() int32 {
@@ -698,7 +885,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_graph_proto_msgTypes[7]
+	mi := &file_graph_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -710,7 +897,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[7]
+	mi := &file_graph_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -723,7 +910,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{7}
+	return file_graph_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Node) GetId() int32 {
@@ -884,7 +1071,7 @@ type Sort struct {
 
 func (x *Sort) Reset() {
 	*x = Sort{}
-	mi := &file_graph_proto_msgTypes[8]
+	mi := &file_graph_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -896,7 +1083,7 @@ func (x *Sort) String() string {
 func (*Sort) ProtoMessage() {}
 
 func (x *Sort) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[8]
+	mi := &file_graph_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -909,7 +1096,7 @@ func (x *Sort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sort.ProtoReflect.Descriptor instead.
 func (*Sort) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{8}
+	return file_graph_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Sort) GetSample() int32 {
@@ -934,16 +1121,19 @@ func (x *Sort) GetRanges() int32 {
 }
 
 type Connector struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          []byte                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Concurrency   int32                  `protobuf:"varint,2,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Name        []byte                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Concurrency int32                  `protobuf:"varint,2,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
+	// Only with a plan_version:
+	Effect        uint32 `protobuf:"varint,3,opt,name=effect,proto3" json:"effect,omitempty"` // plan.Effect
+	State         bool   `protobuf:"varint,4,opt,name=state,proto3" json:"state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_graph_proto_msgTypes[9]
+	mi := &file_graph_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -955,7 +1145,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[9]
+	mi := &file_graph_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -968,7 +1158,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{9}
+	return file_graph_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Connector) GetName() []byte {
@@ -985,6 +1175,20 @@ func (x *Connector) GetConcurrency() int32 {
 	return 0
 }
 
+func (x *Connector) GetEffect() uint32 {
+	if x != nil {
+		return x.Effect
+	}
+	return 0
+}
+
+func (x *Connector) GetState() bool {
+	if x != nil {
+		return x.State
+	}
+	return false
+}
+
 type Calls struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Concurrency   int32                  `protobuf:"varint,1,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
@@ -995,7 +1199,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_graph_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1007,7 +1211,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_graph_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1020,7 +1224,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{10}
+	return file_graph_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Calls) GetConcurrency() int32 {
@@ -1054,7 +1258,7 @@ type Input struct {
 
 func (x *Input) Reset() {
 	*x = Input{}
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_graph_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1066,7 +1270,7 @@ func (x *Input) String() string {
 func (*Input) ProtoMessage() {}
 
 func (x *Input) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_graph_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1079,7 +1283,7 @@ func (x *Input) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Input.ProtoReflect.Descriptor instead.
 func (*Input) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{11}
+	return file_graph_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Input) GetPatterns() [][]byte {
@@ -1146,21 +1350,25 @@ func (x *Input) GetOnlyNew() bool {
 }
 
 type Found struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Files         int64                  `protobuf:"varint,1,opt,name=files,proto3" json:"files,omitempty"`
-	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	LeftOut       int64                  `protobuf:"varint,3,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
-	Example       []byte                 `protobuf:"bytes,4,opt,name=example,proto3" json:"example,omitempty"`
-	Consumed      int64                  `protobuf:"varint,5,opt,name=consumed,proto3" json:"consumed,omitempty"`
-	Adopted       int64                  `protobuf:"varint,6,opt,name=adopted,proto3" json:"adopted,omitempty"`
-	Consumes      []byte                 `protobuf:"bytes,7,opt,name=consumes,proto3" json:"consumes,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Files    int64                  `protobuf:"varint,1,opt,name=files,proto3" json:"files,omitempty"`
+	Bytes    int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	LeftOut  int64                  `protobuf:"varint,3,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
+	Example  []byte                 `protobuf:"bytes,4,opt,name=example,proto3" json:"example,omitempty"`
+	Consumed int64                  `protobuf:"varint,5,opt,name=consumed,proto3" json:"consumed,omitempty"`
+	Adopted  int64                  `protobuf:"varint,6,opt,name=adopted,proto3" json:"adopted,omitempty"`
+	Consumes []byte                 `protobuf:"bytes,7,opt,name=consumes,proto3" json:"consumes,omitempty"`
+	// Since protocol 3:
+	Waiting       int64  `protobuf:"varint,8,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	From          []byte `protobuf:"bytes,9,opt,name=from,proto3" json:"from,omitempty"`
+	To            []byte `protobuf:"bytes,10,opt,name=to,proto3" json:"to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_graph_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1172,7 +1380,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_graph_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1185,7 +1393,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{12}
+	return file_graph_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Found) GetFiles() int64 {
@@ -1237,6 +1445,27 @@ func (x *Found) GetConsumes() []byte {
 	return nil
 }
 
+func (x *Found) GetWaiting() int64 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
+func (x *Found) GetFrom() []byte {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+func (x *Found) GetTo() []byte {
+	if x != nil {
+		return x.To
+	}
+	return nil
+}
+
 type Shuffle struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Partitioning  uint32                 `protobuf:"varint,1,opt,name=partitioning,proto3" json:"partitioning,omitempty"` // plan.Partitioning
@@ -1251,7 +1480,7 @@ type Shuffle struct {
 
 func (x *Shuffle) Reset() {
 	*x = Shuffle{}
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_graph_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1263,7 +1492,7 @@ func (x *Shuffle) String() string {
 func (*Shuffle) ProtoMessage() {}
 
 func (x *Shuffle) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_graph_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1276,7 +1505,7 @@ func (x *Shuffle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shuffle.ProtoReflect.Descriptor instead.
 func (*Shuffle) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{13}
+	return file_graph_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Shuffle) GetPartitioning() uint32 {
@@ -1335,7 +1564,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_graph_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1347,7 +1576,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_graph_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1360,7 +1589,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{14}
+	return file_graph_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Location) GetPath() []byte {
@@ -1422,7 +1651,7 @@ type FileRange struct {
 
 func (x *FileRange) Reset() {
 	*x = FileRange{}
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_graph_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1434,7 +1663,7 @@ func (x *FileRange) String() string {
 func (*FileRange) ProtoMessage() {}
 
 func (x *FileRange) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_graph_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1447,7 +1676,7 @@ func (x *FileRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileRange.ProtoReflect.Descriptor instead.
 func (*FileRange) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{15}
+	return file_graph_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FileRange) GetPath() []byte {
@@ -1527,7 +1756,7 @@ type Split struct {
 
 func (x *Split) Reset() {
 	*x = Split{}
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_graph_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1539,7 +1768,7 @@ func (x *Split) String() string {
 func (*Split) ProtoMessage() {}
 
 func (x *Split) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_graph_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1552,7 +1781,7 @@ func (x *Split) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Split.ProtoReflect.Descriptor instead.
 func (*Split) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{16}
+	return file_graph_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Split) GetFiles() []*FileRange {
@@ -1608,7 +1837,7 @@ type NodeSplits struct {
 
 func (x *NodeSplits) Reset() {
 	*x = NodeSplits{}
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_graph_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1620,7 +1849,7 @@ func (x *NodeSplits) String() string {
 func (*NodeSplits) ProtoMessage() {}
 
 func (x *NodeSplits) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_graph_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1633,7 +1862,7 @@ func (x *NodeSplits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSplits.ProtoReflect.Descriptor instead.
 func (*NodeSplits) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{17}
+	return file_graph_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *NodeSplits) GetNode() int32 {
@@ -1674,7 +1903,7 @@ type Stage struct {
 
 func (x *Stage) Reset() {
 	*x = Stage{}
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_graph_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1686,7 +1915,7 @@ func (x *Stage) String() string {
 func (*Stage) ProtoMessage() {}
 
 func (x *Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_graph_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1699,7 +1928,7 @@ func (x *Stage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stage.ProtoReflect.Descriptor instead.
 func (*Stage) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{18}
+	return file_graph_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Stage) GetId() int32 {
@@ -1824,7 +2053,7 @@ type KeyFilter struct {
 
 func (x *KeyFilter) Reset() {
 	*x = KeyFilter{}
-	mi := &file_graph_proto_msgTypes[19]
+	mi := &file_graph_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1836,7 +2065,7 @@ func (x *KeyFilter) String() string {
 func (*KeyFilter) ProtoMessage() {}
 
 func (x *KeyFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[19]
+	mi := &file_graph_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1849,7 +2078,7 @@ func (x *KeyFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyFilter.ProtoReflect.Descriptor instead.
 func (*KeyFilter) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{19}
+	return file_graph_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *KeyFilter) GetExchange() int32 {
@@ -1876,7 +2105,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_graph_proto_msgTypes[20]
+	mi := &file_graph_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1888,7 +2117,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[20]
+	mi := &file_graph_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1901,7 +2130,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{20}
+	return file_graph_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Condition) GetExchange() int32 {
@@ -1929,7 +2158,7 @@ type Skew struct {
 
 func (x *Skew) Reset() {
 	*x = Skew{}
-	mi := &file_graph_proto_msgTypes[21]
+	mi := &file_graph_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1941,7 +2170,7 @@ func (x *Skew) String() string {
 func (*Skew) ProtoMessage() {}
 
 func (x *Skew) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[21]
+	mi := &file_graph_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1954,7 +2183,7 @@ func (x *Skew) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Skew.ProtoReflect.Descriptor instead.
 func (*Skew) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{21}
+	return file_graph_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Skew) GetPartition() int32 {
@@ -1996,7 +2225,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_graph_proto_msgTypes[22]
+	mi := &file_graph_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2008,7 +2237,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[22]
+	mi := &file_graph_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2021,7 +2250,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{22}
+	return file_graph_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Task) GetStage() int32 {
@@ -2106,7 +2335,7 @@ type Coalesced struct {
 
 func (x *Coalesced) Reset() {
 	*x = Coalesced{}
-	mi := &file_graph_proto_msgTypes[23]
+	mi := &file_graph_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2118,7 +2347,7 @@ func (x *Coalesced) String() string {
 func (*Coalesced) ProtoMessage() {}
 
 func (x *Coalesced) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[23]
+	mi := &file_graph_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2131,7 +2360,7 @@ func (x *Coalesced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Coalesced.ProtoReflect.Descriptor instead.
 func (*Coalesced) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{23}
+	return file_graph_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Coalesced) GetCuts() []int32 {
@@ -2186,7 +2415,7 @@ type Orders struct {
 
 func (x *Orders) Reset() {
 	*x = Orders{}
-	mi := &file_graph_proto_msgTypes[24]
+	mi := &file_graph_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2198,7 +2427,7 @@ func (x *Orders) String() string {
 func (*Orders) ProtoMessage() {}
 
 func (x *Orders) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[24]
+	mi := &file_graph_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2211,7 +2440,7 @@ func (x *Orders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orders.ProtoReflect.Descriptor instead.
 func (*Orders) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{24}
+	return file_graph_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Orders) GetOmit() []int32 {
@@ -2344,7 +2573,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_graph_proto_msgTypes[25]
+	mi := &file_graph_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2356,7 +2585,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[25]
+	mi := &file_graph_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2369,7 +2598,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{25}
+	return file_graph_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Step) GetKind() Step_Kind {
@@ -2456,7 +2685,7 @@ type StepResult struct {
 
 func (x *StepResult) Reset() {
 	*x = StepResult{}
-	mi := &file_graph_proto_msgTypes[26]
+	mi := &file_graph_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2468,7 +2697,7 @@ func (x *StepResult) String() string {
 func (*StepResult) ProtoMessage() {}
 
 func (x *StepResult) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[26]
+	mi := &file_graph_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2481,7 +2710,7 @@ func (x *StepResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepResult.ProtoReflect.Descriptor instead.
 func (*StepResult) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{26}
+	return file_graph_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *StepResult) GetListing() *Listing {
@@ -2566,13 +2795,14 @@ type Listing struct {
 	Splits        []*NodeSplits          `protobuf:"bytes,1,rep,name=splits,proto3" json:"splits,omitempty"`
 	Found         []*NodeFound           `protobuf:"bytes,2,rep,name=found,proto3" json:"found,omitempty"`
 	Earlier       *Earlier               `protobuf:"bytes,3,opt,name=earlier,proto3" json:"earlier,omitempty"`
+	Progress      *RunProgress           `protobuf:"bytes,4,opt,name=progress,proto3" json:"progress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Listing) Reset() {
 	*x = Listing{}
-	mi := &file_graph_proto_msgTypes[27]
+	mi := &file_graph_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2584,7 +2814,7 @@ func (x *Listing) String() string {
 func (*Listing) ProtoMessage() {}
 
 func (x *Listing) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[27]
+	mi := &file_graph_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2597,7 +2827,7 @@ func (x *Listing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listing.ProtoReflect.Descriptor instead.
 func (*Listing) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{27}
+	return file_graph_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Listing) GetSplits() []*NodeSplits {
@@ -2621,6 +2851,13 @@ func (x *Listing) GetEarlier() *Earlier {
 	return nil
 }
 
+func (x *Listing) GetProgress() *RunProgress {
+	if x != nil {
+		return x.Progress
+	}
+	return nil
+}
+
 type NodeFound struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          int32                  `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
@@ -2631,7 +2868,7 @@ type NodeFound struct {
 
 func (x *NodeFound) Reset() {
 	*x = NodeFound{}
-	mi := &file_graph_proto_msgTypes[28]
+	mi := &file_graph_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2643,7 +2880,7 @@ func (x *NodeFound) String() string {
 func (*NodeFound) ProtoMessage() {}
 
 func (x *NodeFound) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[28]
+	mi := &file_graph_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2656,7 +2893,7 @@ func (x *NodeFound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeFound.ProtoReflect.Descriptor instead.
 func (*NodeFound) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{28}
+	return file_graph_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *NodeFound) GetNode() int32 {
@@ -2696,7 +2933,7 @@ type Metrics struct {
 
 func (x *Metrics) Reset() {
 	*x = Metrics{}
-	mi := &file_graph_proto_msgTypes[29]
+	mi := &file_graph_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2708,7 +2945,7 @@ func (x *Metrics) String() string {
 func (*Metrics) ProtoMessage() {}
 
 func (x *Metrics) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[29]
+	mi := &file_graph_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2721,7 +2958,7 @@ func (x *Metrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metrics.ProtoReflect.Descriptor instead.
 func (*Metrics) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{29}
+	return file_graph_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Metrics) GetRowsIn() int64 {
@@ -2844,7 +3081,7 @@ type CallCounts struct {
 
 func (x *CallCounts) Reset() {
 	*x = CallCounts{}
-	mi := &file_graph_proto_msgTypes[30]
+	mi := &file_graph_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2856,7 +3093,7 @@ func (x *CallCounts) String() string {
 func (*CallCounts) ProtoMessage() {}
 
 func (x *CallCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[30]
+	mi := &file_graph_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2869,7 +3106,7 @@ func (x *CallCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallCounts.ProtoReflect.Descriptor instead.
 func (*CallCounts) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{30}
+	return file_graph_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CallCounts) GetDone() int64 {
@@ -2931,7 +3168,7 @@ type ShuffleOutput struct {
 
 func (x *ShuffleOutput) Reset() {
 	*x = ShuffleOutput{}
-	mi := &file_graph_proto_msgTypes[31]
+	mi := &file_graph_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2943,7 +3180,7 @@ func (x *ShuffleOutput) String() string {
 func (*ShuffleOutput) ProtoMessage() {}
 
 func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[31]
+	mi := &file_graph_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2956,7 +3193,7 @@ func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShuffleOutput.ProtoReflect.Descriptor instead.
 func (*ShuffleOutput) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{31}
+	return file_graph_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ShuffleOutput) GetExchange() int32 {
@@ -2989,7 +3226,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_graph_proto_msgTypes[32]
+	mi := &file_graph_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3001,7 +3238,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[32]
+	mi := &file_graph_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3014,7 +3251,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{32}
+	return file_graph_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Part) GetSink() int32 {
@@ -3089,7 +3326,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_graph_proto_msgTypes[33]
+	mi := &file_graph_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3101,7 +3338,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[33]
+	mi := &file_graph_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3114,7 +3351,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{33}
+	return file_graph_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Result) GetShuffles() []*ShuffleOutput {
@@ -3185,7 +3422,7 @@ type Folded struct {
 
 func (x *Folded) Reset() {
 	*x = Folded{}
-	mi := &file_graph_proto_msgTypes[34]
+	mi := &file_graph_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3197,7 +3434,7 @@ func (x *Folded) String() string {
 func (*Folded) ProtoMessage() {}
 
 func (x *Folded) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[34]
+	mi := &file_graph_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3210,7 +3447,7 @@ func (x *Folded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Folded.ProtoReflect.Descriptor instead.
 func (*Folded) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{34}
+	return file_graph_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Folded) GetExchange() int32 {
@@ -3252,7 +3489,7 @@ type Frequent struct {
 
 func (x *Frequent) Reset() {
 	*x = Frequent{}
-	mi := &file_graph_proto_msgTypes[35]
+	mi := &file_graph_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3264,7 +3501,7 @@ func (x *Frequent) String() string {
 func (*Frequent) ProtoMessage() {}
 
 func (x *Frequent) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[35]
+	mi := &file_graph_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3277,7 +3514,7 @@ func (x *Frequent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frequent.ProtoReflect.Descriptor instead.
 func (*Frequent) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{35}
+	return file_graph_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Frequent) GetExchange() int32 {
@@ -3312,7 +3549,7 @@ type Quarantine struct {
 
 func (x *Quarantine) Reset() {
 	*x = Quarantine{}
-	mi := &file_graph_proto_msgTypes[36]
+	mi := &file_graph_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3324,7 +3561,7 @@ func (x *Quarantine) String() string {
 func (*Quarantine) ProtoMessage() {}
 
 func (x *Quarantine) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[36]
+	mi := &file_graph_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3337,7 +3574,7 @@ func (x *Quarantine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quarantine.ProtoReflect.Descriptor instead.
 func (*Quarantine) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{36}
+	return file_graph_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Quarantine) GetRecords() []byte {
@@ -3365,7 +3602,7 @@ var File_graph_proto protoreflect.FileDescriptor
 
 const file_graph_proto_rawDesc = "" +
 	"\n" +
-	"\vgraph.proto\x12\tfletch.v1\"\xae\x03\n" +
+	"\vgraph.proto\x12\tfletch.v1\"\xd4\x03\n" +
 	"\x05Graph\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12%\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x0f.fletch.v1.NodeR\x05nodes\x120\n" +
@@ -3382,7 +3619,24 @@ const file_graph_proto_rawDesc = "" +
 	"\x04args\x18\v \x01(\tR\x04args\x12!\n" +
 	"\fplan_version\x18\f \x01(\rR\vplanVersion\x12\x1f\n" +
 	"\vsplit_bytes\x18\r \x01(\x03R\n" +
-	"splitBytes\"j\n" +
+	"splitBytes\x12$\n" +
+	"\x03run\x18\x0e \x01(\v2\x12.fletch.v1.RunSpecR\x03run\"\x82\x02\n" +
+	"\aRunSpec\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x10\n" +
+	"\x03dir\x18\x02 \x01(\fR\x03dir\x12\x1f\n" +
+	"\vlease_nanos\x18\x03 \x01(\x03R\n" +
+	"leaseNanos\x12\x16\n" +
+	"\x06resume\x18\x04 \x01(\bR\x06resume\x12\x1a\n" +
+	"\bfinishes\x18\x05 \x01(\bR\bfinishes\x12\x12\n" +
+	"\x04code\x18\x06 \x01(\tR\x04code\x12\x1b\n" +
+	"\tmax_files\x18\a \x01(\x03R\bmaxFiles\x12\x1b\n" +
+	"\tmax_bytes\x18\b \x01(\x03R\bmaxBytes\x122\n" +
+	"\bprogress\x18\t \x01(\v2\x16.fletch.v1.RunProgressR\bprogress\"m\n" +
+	"\vRunProgress\x12\x1c\n" +
+	"\tpublished\x18\x01 \x03(\x05R\tpublished\x12\x14\n" +
+	"\x05notes\x18\x02 \x03(\tR\x05notes\x12\x14\n" +
+	"\x05state\x18\x03 \x01(\fR\x05state\x12\x14\n" +
+	"\x05files\x18\x04 \x01(\fR\x05files\"j\n" +
 	"\vCheckpoints\x12\x10\n" +
 	"\x03dir\x18\x01 \x01(\fR\x03dir\x12\x16\n" +
 	"\x06resume\x18\x02 \x01(\bR\x06resume\x12\x12\n" +
@@ -3443,10 +3697,12 @@ const file_graph_proto_rawDesc = "" +
 	"\x04Sort\x12\x16\n" +
 	"\x06sample\x18\x01 \x01(\x05R\x06sample\x12\x16\n" +
 	"\x06bounds\x18\x02 \x01(\x05R\x06bounds\x12\x16\n" +
-	"\x06ranges\x18\x03 \x01(\x05R\x06ranges\"A\n" +
+	"\x06ranges\x18\x03 \x01(\x05R\x06ranges\"o\n" +
 	"\tConnector\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\fR\x04name\x12 \n" +
-	"\vconcurrency\x18\x02 \x01(\x05R\vconcurrency\"?\n" +
+	"\vconcurrency\x18\x02 \x01(\x05R\vconcurrency\x12\x16\n" +
+	"\x06effect\x18\x03 \x01(\rR\x06effect\x12\x14\n" +
+	"\x05state\x18\x04 \x01(\bR\x05state\"?\n" +
 	"\x05Calls\x12 \n" +
 	"\vconcurrency\x18\x01 \x01(\x05R\vconcurrency\x12\x14\n" +
 	"\x05saved\x18\x02 \x01(\fR\x05saved\"\x89\x02\n" +
@@ -3460,7 +3716,7 @@ const file_graph_proto_rawDesc = "" +
 	"\x05where\x18\x06 \x03(\fR\x05where\x12\x1c\n" +
 	"\tmultiline\x18\a \x01(\bR\tmultiline\x12&\n" +
 	"\x0ftables_as_files\x18\b \x01(\bR\rtablesAsFiles\x12\x19\n" +
-	"\bonly_new\x18\t \x01(\bR\aonlyNew\"\xba\x01\n" +
+	"\bonly_new\x18\t \x01(\bR\aonlyNew\"\xf8\x01\n" +
 	"\x05Found\x12\x14\n" +
 	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x19\n" +
@@ -3468,7 +3724,11 @@ const file_graph_proto_rawDesc = "" +
 	"\aexample\x18\x04 \x01(\fR\aexample\x12\x1a\n" +
 	"\bconsumed\x18\x05 \x01(\x03R\bconsumed\x12\x18\n" +
 	"\aadopted\x18\x06 \x01(\x03R\aadopted\x12\x1a\n" +
-	"\bconsumes\x18\a \x01(\fR\bconsumes\"\xb1\x01\n" +
+	"\bconsumes\x18\a \x01(\fR\bconsumes\x12\x18\n" +
+	"\awaiting\x18\b \x01(\x03R\awaiting\x12\x12\n" +
+	"\x04from\x18\t \x01(\fR\x04from\x12\x0e\n" +
+	"\x02to\x18\n" +
+	" \x01(\fR\x02to\"\xb1\x01\n" +
 	"\aShuffle\x12\"\n" +
 	"\fpartitioning\x18\x01 \x01(\rR\fpartitioning\x12\x1e\n" +
 	"\n" +
@@ -3578,7 +3838,7 @@ const file_graph_proto_rawDesc = "" +
 	"blocksFrom\x12\x1f\n" +
 	"\vpieces_from\x18\x0f \x01(\x05R\n" +
 	"piecesFrom\x12\x19\n" +
-	"\brules_id\x18\x10 \x01(\tR\arulesId\"\x8e\x03\n" +
+	"\brules_id\x18\x10 \x01(\tR\arulesId\"\x99\x03\n" +
 	"\x04Step\x12(\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x14.fletch.v1.Step.KindR\x04kind\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\x05R\x06source\x12%\n" +
@@ -3592,7 +3852,7 @@ const file_graph_proto_rawDesc = "" +
 	"partitions\x18\a \x01(\x05R\n" +
 	"partitions\x12\x1c\n" +
 	"\tsucceeded\x18\b \x01(\bR\tsucceeded\x12 \n" +
-	"\vuncommitted\x18\t \x01(\x05R\vuncommitted\"X\n" +
+	"\vuncommitted\x18\t \x01(\x05R\vuncommitted\"c\n" +
 	"\x04Kind\x12\b\n" +
 	"\x04LIST\x10\x00\x12\b\n" +
 	"\x04PLAN\x10\x01\x12\t\n" +
@@ -3602,7 +3862,8 @@ const file_graph_proto_rawDesc = "" +
 	"\n" +
 	"\x06COMMIT\x10\x04\x12\f\n" +
 	"\bCLEAN_UP\x10\x05\x12\v\n" +
-	"\aRELEASE\x10\x06\"\xb1\x03\n" +
+	"\aRELEASE\x10\x06\x12\t\n" +
+	"\x05RENEW\x10\a\"\xb1\x03\n" +
 	"\n" +
 	"StepResult\x12,\n" +
 	"\alisting\x18\x01 \x01(\v2\x12.fletch.v1.ListingR\alisting\x12\x1a\n" +
@@ -3625,11 +3886,12 @@ const file_graph_proto_rawDesc = "" +
 	"\x05MAYBE\x10\x01\x12\n" +
 	"\n" +
 	"\x06PARTLY\x10\x02\x12\r\n" +
-	"\tLEFTOVERS\x10\x03\"\x92\x01\n" +
+	"\tLEFTOVERS\x10\x03\"\xc6\x01\n" +
 	"\aListing\x12-\n" +
 	"\x06splits\x18\x01 \x03(\v2\x15.fletch.v1.NodeSplitsR\x06splits\x12*\n" +
 	"\x05found\x18\x02 \x03(\v2\x14.fletch.v1.NodeFoundR\x05found\x12,\n" +
-	"\aearlier\x18\x03 \x01(\v2\x12.fletch.v1.EarlierR\aearlier\"G\n" +
+	"\aearlier\x18\x03 \x01(\v2\x12.fletch.v1.EarlierR\aearlier\x122\n" +
+	"\bprogress\x18\x04 \x01(\v2\x16.fletch.v1.RunProgressR\bprogress\"G\n" +
 	"\tNodeFound\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12&\n" +
 	"\x05found\x18\x02 \x01(\v2\x10.fletch.v1.FoundR\x05found\"\xee\x03\n" +
@@ -3718,100 +3980,105 @@ func file_graph_proto_rawDescGZIP() []byte {
 }
 
 var file_graph_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_graph_proto_goTypes = []any{
 	(Step_Kind)(0),            // 0: fletch.v1.Step.Kind
 	(StepResult_Published)(0), // 1: fletch.v1.StepResult.Published
 	(*Graph)(nil),             // 2: fletch.v1.Graph
-	(*Checkpoints)(nil),       // 3: fletch.v1.Checkpoints
-	(*Earlier)(nil),           // 4: fletch.v1.Earlier
-	(*Stored)(nil),            // 5: fletch.v1.Stored
-	(*Seal)(nil),              // 6: fletch.v1.Seal
-	(*Checkpoint)(nil),        // 7: fletch.v1.Checkpoint
-	(*Loop)(nil),              // 8: fletch.v1.Loop
-	(*Node)(nil),              // 9: fletch.v1.Node
-	(*Sort)(nil),              // 10: fletch.v1.Sort
-	(*Connector)(nil),         // 11: fletch.v1.Connector
-	(*Calls)(nil),             // 12: fletch.v1.Calls
-	(*Input)(nil),             // 13: fletch.v1.Input
-	(*Found)(nil),             // 14: fletch.v1.Found
-	(*Shuffle)(nil),           // 15: fletch.v1.Shuffle
-	(*Location)(nil),          // 16: fletch.v1.Location
-	(*FileRange)(nil),         // 17: fletch.v1.FileRange
-	(*Split)(nil),             // 18: fletch.v1.Split
-	(*NodeSplits)(nil),        // 19: fletch.v1.NodeSplits
-	(*Stage)(nil),             // 20: fletch.v1.Stage
-	(*KeyFilter)(nil),         // 21: fletch.v1.KeyFilter
-	(*Condition)(nil),         // 22: fletch.v1.Condition
-	(*Skew)(nil),              // 23: fletch.v1.Skew
-	(*Task)(nil),              // 24: fletch.v1.Task
-	(*Coalesced)(nil),         // 25: fletch.v1.Coalesced
-	(*Orders)(nil),            // 26: fletch.v1.Orders
-	(*Step)(nil),              // 27: fletch.v1.Step
-	(*StepResult)(nil),        // 28: fletch.v1.StepResult
-	(*Listing)(nil),           // 29: fletch.v1.Listing
-	(*NodeFound)(nil),         // 30: fletch.v1.NodeFound
-	(*Metrics)(nil),           // 31: fletch.v1.Metrics
-	(*CallCounts)(nil),        // 32: fletch.v1.CallCounts
-	(*ShuffleOutput)(nil),     // 33: fletch.v1.ShuffleOutput
-	(*Part)(nil),              // 34: fletch.v1.Part
-	(*Result)(nil),            // 35: fletch.v1.Result
-	(*Folded)(nil),            // 36: fletch.v1.Folded
-	(*Frequent)(nil),          // 37: fletch.v1.Frequent
-	(*Quarantine)(nil),        // 38: fletch.v1.Quarantine
-	nil,                       // 39: fletch.v1.Result.CountersEntry
+	(*RunSpec)(nil),           // 3: fletch.v1.RunSpec
+	(*RunProgress)(nil),       // 4: fletch.v1.RunProgress
+	(*Checkpoints)(nil),       // 5: fletch.v1.Checkpoints
+	(*Earlier)(nil),           // 6: fletch.v1.Earlier
+	(*Stored)(nil),            // 7: fletch.v1.Stored
+	(*Seal)(nil),              // 8: fletch.v1.Seal
+	(*Checkpoint)(nil),        // 9: fletch.v1.Checkpoint
+	(*Loop)(nil),              // 10: fletch.v1.Loop
+	(*Node)(nil),              // 11: fletch.v1.Node
+	(*Sort)(nil),              // 12: fletch.v1.Sort
+	(*Connector)(nil),         // 13: fletch.v1.Connector
+	(*Calls)(nil),             // 14: fletch.v1.Calls
+	(*Input)(nil),             // 15: fletch.v1.Input
+	(*Found)(nil),             // 16: fletch.v1.Found
+	(*Shuffle)(nil),           // 17: fletch.v1.Shuffle
+	(*Location)(nil),          // 18: fletch.v1.Location
+	(*FileRange)(nil),         // 19: fletch.v1.FileRange
+	(*Split)(nil),             // 20: fletch.v1.Split
+	(*NodeSplits)(nil),        // 21: fletch.v1.NodeSplits
+	(*Stage)(nil),             // 22: fletch.v1.Stage
+	(*KeyFilter)(nil),         // 23: fletch.v1.KeyFilter
+	(*Condition)(nil),         // 24: fletch.v1.Condition
+	(*Skew)(nil),              // 25: fletch.v1.Skew
+	(*Task)(nil),              // 26: fletch.v1.Task
+	(*Coalesced)(nil),         // 27: fletch.v1.Coalesced
+	(*Orders)(nil),            // 28: fletch.v1.Orders
+	(*Step)(nil),              // 29: fletch.v1.Step
+	(*StepResult)(nil),        // 30: fletch.v1.StepResult
+	(*Listing)(nil),           // 31: fletch.v1.Listing
+	(*NodeFound)(nil),         // 32: fletch.v1.NodeFound
+	(*Metrics)(nil),           // 33: fletch.v1.Metrics
+	(*CallCounts)(nil),        // 34: fletch.v1.CallCounts
+	(*ShuffleOutput)(nil),     // 35: fletch.v1.ShuffleOutput
+	(*Part)(nil),              // 36: fletch.v1.Part
+	(*Result)(nil),            // 37: fletch.v1.Result
+	(*Folded)(nil),            // 38: fletch.v1.Folded
+	(*Frequent)(nil),          // 39: fletch.v1.Frequent
+	(*Quarantine)(nil),        // 40: fletch.v1.Quarantine
+	nil,                       // 41: fletch.v1.Result.CountersEntry
 }
 var file_graph_proto_depIdxs = []int32{
-	9,  // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
-	3,  // 1: fletch.v1.Graph.checkpoints:type_name -> fletch.v1.Checkpoints
-	4,  // 2: fletch.v1.Graph.earlier:type_name -> fletch.v1.Earlier
-	5,  // 3: fletch.v1.Earlier.stored:type_name -> fletch.v1.Stored
-	6,  // 4: fletch.v1.Stored.seal:type_name -> fletch.v1.Seal
-	34, // 5: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
-	34, // 6: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
-	13, // 7: fletch.v1.Node.source:type_name -> fletch.v1.Input
-	15, // 8: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
-	16, // 9: fletch.v1.Node.sink:type_name -> fletch.v1.Location
-	12, // 10: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
-	11, // 11: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
-	7,  // 12: fletch.v1.Node.checkpoint:type_name -> fletch.v1.Checkpoint
-	8,  // 13: fletch.v1.Node.loop:type_name -> fletch.v1.Loop
-	10, // 14: fletch.v1.Node.sort:type_name -> fletch.v1.Sort
-	14, // 15: fletch.v1.Input.found:type_name -> fletch.v1.Found
-	17, // 16: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
-	18, // 17: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
-	22, // 18: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
-	21, // 19: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
-	18, // 20: fletch.v1.Task.split:type_name -> fletch.v1.Split
-	27, // 21: fletch.v1.Task.step:type_name -> fletch.v1.Step
-	26, // 22: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
-	25, // 23: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
-	34, // 24: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
-	34, // 25: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
-	0,  // 26: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
-	34, // 27: fletch.v1.Step.parts:type_name -> fletch.v1.Part
-	34, // 28: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
-	29, // 29: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
-	1,  // 30: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
-	19, // 31: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
-	30, // 32: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
-	4,  // 33: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
-	14, // 34: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
-	32, // 35: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
-	33, // 36: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
-	34, // 37: fletch.v1.Result.parts:type_name -> fletch.v1.Part
-	39, // 38: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
-	31, // 39: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
-	38, // 40: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
-	37, // 41: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
-	28, // 42: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
-	36, // 43: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
-	34, // 44: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
-	45, // [45:45] is the sub-list for method output_type
-	45, // [45:45] is the sub-list for method input_type
-	45, // [45:45] is the sub-list for extension type_name
-	45, // [45:45] is the sub-list for extension extendee
-	0,  // [0:45] is the sub-list for field type_name
+	11, // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
+	5,  // 1: fletch.v1.Graph.checkpoints:type_name -> fletch.v1.Checkpoints
+	6,  // 2: fletch.v1.Graph.earlier:type_name -> fletch.v1.Earlier
+	3,  // 3: fletch.v1.Graph.run:type_name -> fletch.v1.RunSpec
+	4,  // 4: fletch.v1.RunSpec.progress:type_name -> fletch.v1.RunProgress
+	7,  // 5: fletch.v1.Earlier.stored:type_name -> fletch.v1.Stored
+	8,  // 6: fletch.v1.Stored.seal:type_name -> fletch.v1.Seal
+	36, // 7: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
+	36, // 8: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
+	15, // 9: fletch.v1.Node.source:type_name -> fletch.v1.Input
+	17, // 10: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
+	18, // 11: fletch.v1.Node.sink:type_name -> fletch.v1.Location
+	14, // 12: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
+	13, // 13: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
+	9,  // 14: fletch.v1.Node.checkpoint:type_name -> fletch.v1.Checkpoint
+	10, // 15: fletch.v1.Node.loop:type_name -> fletch.v1.Loop
+	12, // 16: fletch.v1.Node.sort:type_name -> fletch.v1.Sort
+	16, // 17: fletch.v1.Input.found:type_name -> fletch.v1.Found
+	19, // 18: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
+	20, // 19: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
+	24, // 20: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
+	23, // 21: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
+	20, // 22: fletch.v1.Task.split:type_name -> fletch.v1.Split
+	29, // 23: fletch.v1.Task.step:type_name -> fletch.v1.Step
+	28, // 24: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
+	27, // 25: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
+	36, // 26: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
+	36, // 27: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
+	0,  // 28: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
+	36, // 29: fletch.v1.Step.parts:type_name -> fletch.v1.Part
+	36, // 30: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
+	31, // 31: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
+	1,  // 32: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
+	21, // 33: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
+	32, // 34: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
+	6,  // 35: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
+	4,  // 36: fletch.v1.Listing.progress:type_name -> fletch.v1.RunProgress
+	16, // 37: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
+	34, // 38: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
+	35, // 39: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
+	36, // 40: fletch.v1.Result.parts:type_name -> fletch.v1.Part
+	41, // 41: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
+	33, // 42: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
+	40, // 43: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
+	39, // 44: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
+	30, // 45: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
+	38, // 46: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
+	36, // 47: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
+	48, // [48:48] is the sub-list for method output_type
+	48, // [48:48] is the sub-list for method input_type
+	48, // [48:48] is the sub-list for extension type_name
+	48, // [48:48] is the sub-list for extension extendee
+	0,  // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_graph_proto_init() }
@@ -3825,7 +4092,7 @@ func file_graph_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_graph_proto_rawDesc), len(file_graph_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   38,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

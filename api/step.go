@@ -9,7 +9,7 @@ import (
 
 // ListingOf returns the message for what a list step has found.
 func ListingOf(l plan.Listing) *Listing {
-	m := &Listing{Splits: SplitsOf(l.Splits), Earlier: earlierOf(l.Earlier)}
+	m := &Listing{Splits: SplitsOf(l.Splits), Earlier: earlierOf(l.Earlier), Progress: progressOf(l.Progress)}
 	for _, node := range slices.Sorted(maps.Keys(l.Found)) {
 		m.Found = append(m.Found, &NodeFound{Node: narrow(node), Found: foundOf(l.Found[node])})
 	}
@@ -19,7 +19,7 @@ func ListingOf(l plan.Listing) *Listing {
 // Plan returns the contents of a message.
 func (m *Listing) Plan() (l plan.Listing, err error) {
 	c := &checker{message: "Listing"}
-	l.Found, l.Earlier = map[int]plan.Found{}, c.earlier(m.GetEarlier())
+	l.Found, l.Earlier, l.Progress = map[int]plan.Found{}, c.earlier(m.GetEarlier()), c.progress(m.GetProgress())
 	for _, f := range m.GetFound() {
 		l.Found[c.index("a source", f.GetNode(), maxNodes)] = c.found(f.GetFound())
 	}
@@ -32,6 +32,7 @@ func foundOf(f plan.Found) *Found {
 	return &Found{
 		Files: int64(f.Files), Bytes: f.Bytes, LeftOut: int64(f.LeftOut), Example: []byte(f.Example),
 		Consumed: int64(f.Consumed), Adopted: int64(f.Adopted), Consumes: []byte(f.Consumes),
+		Waiting: int64(f.Waiting), From: []byte(f.From), To: []byte(f.To),
 	}
 }
 
@@ -40,6 +41,7 @@ func (c *checker) found(m *Found) plan.Found {
 		Files: int(c.size("a number of files", m.GetFiles())), Bytes: c.size("the files' size", m.GetBytes()),
 		LeftOut: int(c.size("a number of names", m.GetLeftOut())), Example: string(m.GetExample()),
 		Consumed: int(c.size("a number of files", m.GetConsumed())), Adopted: int(c.size("a number of files", m.GetAdopted())), Consumes: string(m.GetConsumes()),
+		Waiting: int(c.size("a number of files", m.GetWaiting())), From: string(m.GetFrom()), To: string(m.GetTo()),
 	}
 }
 

@@ -195,7 +195,9 @@ func graphOf(m *api.Graph) (*plan.Graph, error) {
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	graph.Earlier = nil // only a list step says that
+	if graph.Earlier = nil; graph.Run != nil { // only a list step says these
+		graph.Run.Progress = nil
+	}
 	return graph, planning.New().Check(graph)
 }
 

@@ -51,7 +51,7 @@ func Unlisted(g *Graph) *Graph {
 	for i := range out.Nodes {
 		n := &out.Nodes[i]
 		*n = n.WithoutOptional()
-		n.Filtered, n.Reduces, n.Options = nil, 0, ""
+		n.Filtered, n.Reduces, n.Options, n.Connector = nil, 0, "", n.Connector.Bare()
 		if n.Source != nil {
 			source := *n.Source
 			source.Found, n.Source = nil, &source
@@ -64,6 +64,9 @@ func Unlisted(g *Graph) *Graph {
 // are removed after the job has ended.
 func Outline(g *Graph) *Graph {
 	out := &Graph{Job: g.Job, Nodes: slices.Clone(g.Nodes), Checkpoints: g.Checkpoints, Earlier: g.Earlier, Run: g.Run}
+	if g.Run != nil { // they identify the job in the record of its run
+		out.Submitted, out.Args = g.Submitted, g.Args
+	}
 	for i := range out.Nodes {
 		n := &out.Nodes[i]
 		n.Type, n.Site = "", ""

@@ -10,7 +10,7 @@ import (
 
 // Fingerprint identifies what a graph does. Two builds of one job with the same arguments have the same fingerprint. Paths and call sites
 // do not count: a client resolves relative paths, and an executor may have been compiled elsewhere. Neither do Node.Given, Node.Filtered,
-// Node.Options, Node.Reduces and Shuffle.Optional, which masters may drop.
+// Node.Options, Node.Reduces, Shuffle.Optional, Connector.Effect and Connector.State, which masters may drop.
 func (g *Graph) Fingerprint() string {
 	bare := Graph{Job: g.Job, Nodes: make([]Node, len(g.Nodes))}
 	for i := range g.Nodes {
@@ -24,7 +24,7 @@ func (g *Graph) Fingerprint() string {
 // Older masters don't know the last ones.
 func (n *Node) bare() Node {
 	b := n.WithoutOptional()
-	b.Site, b.Given, b.Filtered, b.Reduces = "", nil, nil, 0
+	b.Site, b.Given, b.Filtered, b.Reduces, b.Connector = "", nil, nil, 0, b.Connector.Bare()
 	if b.Source != nil {
 		in := *b.Source
 		in.Patterns, in.Found, in.Cut, in.Multiline, in.Where = make([]string, len(in.Patterns)), nil, CutText, false, nil

@@ -57,6 +57,8 @@ func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepR
 		err := outputs.Begin(ctx)
 		result.Staged, _ = outputs.Staged()
 		return err
+	case api.Step_RENEW:
+		return outputs.Renew(ctx)
 	case api.Step_VERIFY:
 		_, result.Missing = outputs.Staged()
 		return nil
@@ -110,6 +112,10 @@ func classify(kind api.Step_Kind, err error, result *api.StepResult) {
 		result.Published = api.StepResult_MAYBE
 	}
 	result.Cause = api.ErrorOf(steps.Cause(err)).GetMessage()
+	if errors.As(err, new(*plan.ResumeError)) || errors.As(err, new(*plan.BusyError)) || errors.As(err, new(*plan.UnfinishedError)) {
+		result.Conclusive = true // the submitter acts on it
+		return
+	}
 	class := fault.ClassOf(err)
 	result.Temporary = class != fault.User && class != fault.Permanent || fault.IsOfMachine(err)
 	if steps.OfConnector(err) {
@@ -121,7 +127,7 @@ func classify(kind api.Step_Kind, err error, result *api.StepResult) {
 		result.Holder = api.Text(reserved.Holder)
 	}
 	// What exists here exists, even if a worker without this file system would not see it.
-	result.Conclusive = result.GetConclusive() || errors.Is(err, fs.ErrExist) || errors.As(err, new(*plan.ResumeError))
+	result.Conclusive = result.GetConclusive() || errors.Is(err, fs.ErrExist)
 	result.Missing = errors.Is(err, storage.ErrNotVisible) || errors.Is(err, fs.ErrNotExist)
 	if kind == api.Step_LIST || kind == api.Step_BEGIN { // the user waits, and no work is lost
 		result.Temporary = class == fault.Cancelled || serverIsDown(err)

@@ -1,0 +1,42 @@
+package api
+
+import (
+	"time"
+
+	"fletch/internal/plan"
+)
+
+func runOf(r *plan.RunSpec) *RunSpec {
+	if r == nil {
+		return nil
+	}
+	return &RunSpec{
+		Id: Text(r.ID), Dir: []byte(r.Dir), LeaseNanos: int64(r.Lease), Resume: r.Resume, Finishes: r.Finishes, Code: Text(r.Code),
+		MaxFiles: r.MaxFiles, MaxBytes: r.MaxBytes, Progress: progressOf(r.Progress),
+	}
+}
+
+func (c *checker) run(m *RunSpec) *plan.RunSpec {
+	if m == nil {
+		return nil
+	}
+	return &plan.RunSpec{
+		ID: m.GetId(), Dir: string(m.GetDir()), Lease: time.Duration(c.size("the term of leases", m.GetLeaseNanos())),
+		Resume: m.GetResume(), Finishes: m.GetFinishes(), Code: m.GetCode(), Progress: c.progress(m.GetProgress()),
+		MaxFiles: c.size("the limit of new files", m.GetMaxFiles()), MaxBytes: c.size("the limit of new bytes", m.GetMaxBytes()),
+	}
+}
+
+func progressOf(p *plan.Progress) *RunProgress {
+	if p == nil {
+		return nil
+	}
+	return &RunProgress{Published: narrowAll(p.Published), Notes: Each(p.Notes, Text), State: []byte(p.State), Files: []byte(p.Files)}
+}
+
+func (c *checker) progress(m *RunProgress) *plan.Progress {
+	if m == nil {
+		return nil
+	}
+	return &plan.Progress{Published: c.nodes("sinks", m.GetPublished()), Notes: m.GetNotes(), State: string(m.GetState()), Files: string(m.GetFiles())}
+}
