@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-
 	"fletch/connector"
 )
 
@@ -17,7 +15,7 @@ import (
 //
 //  1. An attempt stages its rows in one transaction, under a random tag, and returns its receipt after that has committed. So the rows of a
 //     receipt are complete and never change, and those of other attempts are never selected.
-//  2. One transaction moves the rows and sets the marker, which is the staging table's comment. So the marker is there if and only if the
+//  2. One transaction moves the rows and sets the marker, which is in the staging table's comment. So the marker is there if and only if the
 //     rows were moved.
 //  3. A try locks the staging table before it reads the marker, and reads at READ COMMITTED. So tries run one at a time, and each sees the
 //     marker of those before it.
@@ -109,23 +107,14 @@ func (s *sink) checkBlocker(ctx context.Context, tx session) error {
 }
 
 // claim waits for other commits, and reports whether none of them has succeeded. If so, it marks the rows as committed, which takes effect
-// only with the transaction. The lock excludes commits and DROP TABLE, but not the COPY of an attempt that has lost.
+// only with the transaction.
 func (s staging) claim(ctx context.Context, tx session) (first bool, err error) {
-	if _, err := tx.Exec(ctx, "LOCK TABLE "+s.name+" IN SHARE UPDATE EXCLUSIVE MODE"); code(err) == codeNoTable {
-		return false, errNoStaging
-	} else if err != nil {
+	m, _, err := s.lock(ctx, tx, true)
+	if err != nil || m.Committed {
 		return false, err
 	}
-	var comment string
-	err = tx.QueryRow(ctx, "SELECT coalesce(obj_description(oid, 'pg_class'), '') FROM pg_class WHERE oid = $1", s.oid).Scan(&comment)
-	switch {
-	case errors.Is(err, pgx.ErrNoRows): // the lock is on another table of that name
-		return false, errNoStaging
-	case err != nil || comment == committed:
-		return false, err
-	}
-	_, err = tx.Exec(ctx, "COMMENT ON TABLE "+s.name+" IS '"+committed+"'")
-	return true, err
+	m.Committed = true
+	return true, s.mark(ctx, tx, m)
 }
 
 // verify checks that all records of the receipts are staged, and returns their tags.

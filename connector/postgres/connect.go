@@ -26,6 +26,8 @@ const (
 	taskPatience   = 2 * time.Minute
 	connectTimeout = 10 * time.Second
 	closeTimeout   = 2 * time.Second
+	minIdleTimeout = 2 * time.Second
+	maxIdleTimeout = time.Hour
 	bufferBytes    = 64 << 10
 )
 
@@ -116,10 +118,9 @@ func tryBegin(ctx context.Context, config *pgx.ConnConfig, statements string) (s
 }
 
 // transact calls f in a transaction, and commits that durably. It is READ COMMITTED, so a statement after a lock sees what the previous owner
-// of the lock has done. The server ends it if this process stops, or the lock would block all later tries.
+// of the lock has done.
 func (s *sink) transact(ctx context.Context, patience time.Duration, f func(session) error) error {
-	tx, err := begin(ctx, s.url, patience, `BEGIN ISOLATION LEVEL READ COMMITTED, READ WRITE;
-		SET LOCAL idle_in_transaction_session_timeout = '1min';
+	tx, err := begin(ctx, s.url, patience, `BEGIN ISOLATION LEVEL READ COMMITTED, READ WRITE; `+s.limitIdling(0)+`;
 		SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') = 'off'; `+markWriter)
 	if err != nil {
 		return err
@@ -129,6 +130,15 @@ func (s *sink) transact(ctx context.Context, patience time.Duration, f func(sess
 		_, err = tx.Exec(ctx, "COMMIT")
 	}
 	return classify(err)
+}
+
+// limitIdling returns statements that make the server end the transaction about a term after this process has stopped, or its locks would
+// block all later tries. The time to send a parameter counts as idle, so each MiB of the largest one adds a second. A server that can't send
+// the notices of a trigger does not count as idle.
+func (s *sink) limitIdling(parameterBytes int) string {
+	term := max(cmp.Or(time.Duration(s.term.Load()), defaultTerm), minIdleTimeout)
+	limit := min(term+time.Duration(parameterBytes>>20)*time.Second, maxIdleTimeout)
+	return fmt.Sprintf("SET LOCAL idle_in_transaction_session_timeout = %d; SET LOCAL client_min_messages = error", limit.Milliseconds())
 }
 
 // version returns the server's major version, or 0 if it does not say.

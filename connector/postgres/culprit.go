@@ -24,7 +24,7 @@ func (s *sink) nameCulprit(ctx context.Context, id string, receipts []receipt, f
 		return failure
 	}
 	// The lock timeout is short because other sessions queue behind a waiting lock. The two scans of the records must have one order.
-	tx, err := begin(ctx, s.url, 0, `BEGIN ISOLATION LEVEL READ COMMITTED, READ WRITE; SET LOCAL idle_in_transaction_session_timeout = '1min';
+	tx, err := begin(ctx, s.url, 0, `BEGIN ISOLATION LEVEL READ COMMITTED, READ WRITE; `+s.limitIdling(0)+`;
 		SET LOCAL lock_timeout = '1s'; SET LOCAL synchronize_seqscans = off; SET LOCAL max_parallel_workers_per_gather = 0`)
 	if err != nil {
 		return failure

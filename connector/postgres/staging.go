@@ -15,7 +15,7 @@ import (
 )
 
 // staging is the table that holds a sink's rows until the job ends. It has the rows of all attempts, each with its
-// attempt's tag. Its comment says whether the rows are committed.
+// attempt's tag. Its comment says whether the rows are committed, and has the job's lease.
 //
 // It is unlogged only if logical replication could send it, because a crash of the server or a failover empties an unlogged table. The
 // commit notices that, since it counts the rows. The comment is in the catalog, so it survives.
@@ -29,9 +29,9 @@ type staging struct {
 }
 
 const (
-	tagColumn   = "fletch_attempt"
-	countColumn = "fletch_records" // only in a packed table
-	committed   = "Fletch has committed these rows"
+	stagingPrefix = "fletch_staging_"
+	tagColumn     = "fletch_attempt"
+	countColumn   = "fletch_records" // only in a packed table
 
 	// maxPackedColumns keeps a row within a page. It has a pointer of 18 bytes to each array.
 	maxPackedColumns = 400
@@ -45,15 +45,19 @@ var errNoStaging = refuse("%w: the job's staging table has been dropped", connec
 // stagingName hashes the id, because the server truncates names to 63 bytes.
 func stagingName(id string) string {
 	sum := sha256.Sum256([]byte(id))
-	return fmt.Sprintf("fletch_staging_%x", sum[:16])
+	return fmt.Sprintf("%s%x", stagingPrefix, sum[:16])
 }
 
 // findStaging looks in all schemas, so that the table is found even if the target has been dropped or a privilege has changed.
-func findStaging(ctx context.Context, tx session, id string) (s staging, err error) {
+func findStaging(ctx context.Context, tx session, id string) (staging, error) {
+	return findStagingNamed(ctx, tx, stagingName(id))
+}
+
+func findStagingNamed(ctx context.Context, tx session, name string) (s staging, err error) {
 	err = tx.QueryRow(ctx, `
 		SELECT c.oid, format('%I.%I', nspname, relname), EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attname = $2)
 		FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
-		WHERE relname = $1 AND pg_get_userbyid(relowner) = current_user`, stagingName(id), countColumn).Scan(&s.oid, &s.name, &s.packed)
+		WHERE relname = $1 AND pg_get_userbyid(relowner) = current_user`, name, countColumn).Scan(&s.oid, &s.name, &s.packed)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return s, errNoStaging
 	}
@@ -87,6 +91,9 @@ func createStaging(ctx context.Context, tx session, id, schema string, to *targe
 	}
 	if err == nil {
 		err = s.avoidReplication(ctx, tx, schema != "")
+	}
+	if err == nil {
+		err = s.extend(ctx, tx, firstExpiry, connector.Lease{})
 	}
 	return s, err
 }
@@ -173,8 +180,7 @@ func (s staging) winners() string {
 	return " FROM " + s.name + " WHERE " + tagColumn + " = ANY ($1::bigint[])"
 }
 
-// dropStaging drops the table if it exists. It first ends the job's own sessions that still write or commit: they belong to processes that
-// were cut off, and may keep their locks for ever.
+// dropStaging drops the table if it exists.
 func dropStaging(ctx context.Context, tx session, id string) error {
 	if err := lockName(ctx, tx, stagingName(id)); err != nil {
 		return err
@@ -185,9 +191,15 @@ func dropStaging(ctx context.Context, tx session, id string) error {
 	} else if err != nil {
 		return err
 	}
-	_, err = tx.Exec(ctx, `
+	return s.drop(ctx, tx)
+}
+
+// drop first ends the job's own sessions that still write or commit: they belong to processes that were cut off, and may keep their locks
+// for ever.
+func (s staging) drop(ctx context.Context, tx session) error {
+	_, err := tx.Exec(ctx, `
 		SELECT pg_terminate_backend(pid) FROM pg_locks l JOIN pg_stat_activity USING (pid)
-		WHERE relation = $1 AND l.database = datid AND datname = current_database() AND usename = current_user
+		WHERE relation = $1 AND l.database = datid AND datname = current_database() AND usename = current_user AND pid <> pg_backend_pid()
 			AND mode IN ('RowExclusiveLock', 'ShareUpdateExclusiveLock') AND application_name = current_setting('application_name')`, s.oid)
 	if err == nil {
 		_, err = tx.Exec(ctx, "DROP TABLE "+s.name)

@@ -41,6 +41,9 @@ func (s *sink) swap(ctx context.Context, tx session, c connector.Change, f func(
 	if err != nil {
 		return err
 	}
+	if _, err := tx.Exec(ctx, s.limitIdling(len(c.New))); err != nil {
+		return err
+	}
 	if err := lockName(ctx, tx, fmt.Sprint(statePrefix, to.oid, " ", c.Key)); err != nil {
 		return err
 	}
@@ -61,10 +64,8 @@ func (s *sink) swap(ctx context.Context, tx session, c connector.Change, f func(
 	if err != nil {
 		return err
 	}
-	if now.name != before.name { // another key's change has created or dropped the table, or a person has
-		if err := now.compare(ctx, tx, c); err != nil {
-			return err
-		}
+	if err := now.compare(ctx, tx, c); err != nil { // a person may have reset the state meanwhile, or replaced the target
+		return err
 	}
 	return now.write(ctx, tx, c, s.stagingSchema)
 }

@@ -32,6 +32,8 @@ type sink struct {
 	stagingSchema string // empty for the default
 
 	blocked atomic.Pointer[blockedCommit] // the latest try in this process; nil if it has not timed out
+	renewed atomic.Pointer[renewal]       // the latest one in this process, or nil
+	term    atomic.Int64                  // of the job's lease, as a time.Duration; zero until this process has renewed it
 }
 
 // receipt identifies the rows of one attempt in the staging table.
@@ -53,7 +55,7 @@ func newSink[T any](url, table string, options ...WriteOption) connector.Sink[T,
 	}
 	return connector.Sink[T, receipt]{
 		Name: "table " + table, Begin: s.begin, Cleanup: s.cleanup, Concurrency: s.connections, Err: cmp.Or(checkURL(url), err),
-		Effect: s.effect(), Load: s.load, Save: s.save,
+		Effect: s.effect(), Load: s.load, Save: s.save, Renew: s.renew,
 		Commit: func(ctx context.Context, id string, receipts []receipt) error {
 			return s.commit(ctx, id, receipts, nil)
 		},
@@ -92,7 +94,8 @@ func (s *sink) effect() connector.Effect {
 }
 
 func (s *sink) begin(ctx context.Context, id string) error {
-	return s.step(ctx, func(tx session) error {
+	var abandoned []string
+	err := s.step(ctx, func(tx session) error {
 		to, err := s.findTarget(ctx, tx)
 		if err != nil {
 			return err
@@ -104,8 +107,16 @@ func (s *sink) begin(ctx context.Context, id string) error {
 		if err != nil {
 			return err
 		}
-		return to.checkStatements(ctx, tx, staged)
+		if err := to.checkStatements(ctx, tx, staged); err != nil {
+			return err
+		}
+		abandoned, err = findAbandoned(ctx, tx, id)
+		return err
 	})
+	for _, name := range abandoned {
+		s.step(ctx, func(tx session) error { return dropAbandoned(ctx, tx, name) }) //nolint:errcheck // the next job tries again
+	}
+	return err
 }
 
 // write stages records. The function records puts each of them where the pointer record points, and calls its argument.

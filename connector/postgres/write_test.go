@@ -72,7 +72,9 @@ func TestSinkConforms(t *testing.T) {
 						rows, _ := d.conn.Query(t.Context(), "TABLE items")
 						return pgx.CollectRows(rows, pgx.RowToStructByPos[item])
 					},
-					Staged: func() ([]string, error) { return list[string](t.Context(), session{d.conn}, stagingTables) },
+					Staged: func() ([]string, error) {
+						return list[string](t.Context(), session{d.conn}, stagingTables+" AND relname NOT LIKE 'fletch_state%'")
+					},
 				}
 			})
 		})
