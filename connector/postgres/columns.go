@@ -67,6 +67,14 @@ func (c *column) write(to []byte, from reflect.Value) ([]byte, error) {
 	return to, nil
 }
 
+// cast converts an expression for a staged value to the column's type. It leaves out the modifier, to which a cast would truncate.
+func (c *column) cast(staged string) string {
+	if c.typ.textType() != "" {
+		return staged + "::" + c.typ.name
+	}
+	return staged
+}
+
 // fail returns the error for a value that does not fit.
 func (c *column) fail(err error) error {
 	return refuse("column %q (%s, as %v): %w", c.name, c.typ.name, c.field.typ, err)

@@ -53,6 +53,11 @@ func (s *sink) findCulprit(ctx context.Context, tx session, id string, receipts 
 	for _, r := range receipts {
 		tags, total = append(tags, r.Tag), total+r.Rows
 	}
+	if to.newer != nil {
+		if err := tx.QueryRow(ctx, "SELECT count(*) FROM ("+to.records(from)+") AS r", tags).Scan(&total); err != nil {
+			return "", err
+		}
+	}
 	counter := from.name + "_counter"
 	setup := "CREATE SEQUENCE " + counter + " CACHE 1000000; "
 	if to.replace {
@@ -63,7 +68,7 @@ func (s *sink) findCulprit(ctx context.Context, tx session, id string, receipts 
 	}
 	// One more row is counted but not inserted, so that a trigger after the statement does not blame the last record.
 	counted := fmt.Sprintf(" FROM (%s UNION ALL SELECT %s OFFSET 0) AS r WHERE nextval($2::text::regclass) <= $3",
-		from.records(to.columns), commas(to.columns, func(column) string { return "NULL" }))
+		to.records(from), commas(to.columns, func(column) string { return "NULL" }))
 	if _, err := tx.Exec(ctx, to.insertFrom(func(c column) string { return quote(c.name) }, counted), tags, counter, total); code(err) != failure {
 		return "", err
 	}
@@ -84,7 +89,7 @@ func (t *target) showRecord(ctx context.Context, tx session, from staging, tags 
 	}
 	shortened := commas(names, func(name string) string { return "coalesce(left(" + quote(name) + "::text, 64), 'null')" })
 	var values []string
-	err := tx.QueryRow(ctx, "SELECT ARRAY["+shortened+"] FROM ("+from.records(t.columns)+") AS r "+clause+" LIMIT 1", tags).Scan(&values)
+	err := tx.QueryRow(ctx, "SELECT ARRAY["+shortened+"] FROM ("+t.records(from)+") AS r "+clause+" LIMIT 1", tags).Scan(&values)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return "", nil
 	}

@@ -18,6 +18,7 @@ const (
 	codeNoPrivilege   = "42501"
 	codeCardinality   = "21000"
 	codeSyntax        = "42601"
+	codeNoOperator    = "42883"
 	codeNoTable       = "42P01"
 	codeInvalidName   = "42602"
 	codeNoUniqueIndex = "42P10"

@@ -74,7 +74,7 @@ func Replace() WriteOption {
 }
 
 // Upsert updates the row that has a record's key, and inserts the record if there is none. The key's columns need a unique index. If two
-// records have the same key, the job fails and changes nothing, unless the records consist only of the key.
+// records have the same key, the job fails and changes nothing, unless the records consist only of the key, or KeepNewer chooses one.
 func Upsert(key ...string) WriteOption {
 	return writeOption(func(s *sink) error {
 		switch {
@@ -84,6 +84,18 @@ func Upsert(key ...string) WriteOption {
 			return errors.New("the option Upsert needs the columns of the key")
 		}
 		s.keys = key
+		return nil
+	})
+}
+
+// KeepNewer makes an Upsert update a row only if the record has a greater value in a column, such as a time or a version. NULL is less than
+// any value. Of several records with the same key, the one with the greatest value counts. If that is a tie, their other values decide.
+func KeepNewer(column string) WriteOption {
+	return writeOption(func(s *sink) error {
+		if s.newer != "" || column == "" {
+			return errors.New("the option KeepNewer takes one column")
+		}
+		s.newer = column
 		return nil
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"fletch/connector"
 	"fletch/engine"
 )
 
@@ -31,14 +32,16 @@ func TestMistakes(t *testing.T) {
 	type record struct{ ID int }
 	read := func(job *engine.Job) engine.Dataset[record] { return Read[record](job, "", Table("a")) }
 	for want, declare := range map[string]func(*engine.Job){
-		"must be a struct":     func(job *engine.Job) { Read[int](job, "", Table("a")) },
-		"no table or query":    func(job *engine.Job) { Read[record](job, "", Query(" ;")) },
-		"Where is for tables":  func(job *engine.Job) { Read[record](job, "", Query("SELECT 1"), Where("true")) },
-		"Where is given twice": func(job *engine.Job) { Read[record](job, "", Table("a"), Where("true"), Where("true")) },
-		"0, is below 1":        func(job *engine.Job) { Write(read(job), "", "b", Connections(0)) },
-		"no table is given":    func(job *engine.Job) { Write(read(job), "", "") },
-		"only one of":          func(job *engine.Job) { Write(read(job), "", "b", Upsert("id"), Replace()) },
-		"columns of the key":   func(job *engine.Job) { Write(read(job), "", "b", Upsert()) },
+		"must be a struct":        func(job *engine.Job) { Read[int](job, "", Table("a")) },
+		"no table or query":       func(job *engine.Job) { Read[record](job, "", Query(" ;")) },
+		"Where is for tables":     func(job *engine.Job) { Read[record](job, "", Query("SELECT 1"), Where("true")) },
+		"Where is given twice":    func(job *engine.Job) { Read[record](job, "", Table("a"), Where("true"), Where("true")) },
+		"0, is below 1":           func(job *engine.Job) { Write(read(job), "", "b", Connections(0)) },
+		"no table is given":       func(job *engine.Job) { Write(read(job), "", "") },
+		"only one of":             func(job *engine.Job) { Write(read(job), "", "b", Upsert("id"), Replace()) },
+		"needs the option Upsert": func(job *engine.Job) { Write(read(job), "", "b", KeepNewer("at")) },
+		"takes one column":        func(job *engine.Job) { Write(read(job), "", "b", Upsert("id"), KeepNewer("a"), KeepNewer("b")) },
+		"columns of the key":      func(job *engine.Job) { Write(read(job), "", "b", Upsert()) },
 	} {
 		job := engine.NewJob("test")
 		if declare(job); !strings.Contains(fmt.Sprint(job.Err()), want) {
@@ -55,6 +58,14 @@ func TestConnections(t *testing.T) {
 	}
 	if want := [...]int{8, 2, 8, 3}; got != want {
 		t.Errorf("the concurrencies are %v, want %v", got, want)
+	}
+}
+
+func TestEffects(t *testing.T) {
+	for want, option := range map[connector.Effect]WriteOption{connector.Appends: Connections(1), connector.Upserts: Upsert("id"), connector.Replaces: Replace()} {
+		if got := newSink[struct{ ID int }]("", "a", option).Effect; got != want {
+			t.Errorf("the effect is %v, want %v", got, want)
+		}
 	}
 }
 

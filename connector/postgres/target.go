@@ -15,6 +15,7 @@ type target struct {
 	replace bool
 	keys    []string // of an upsert
 	updated []string // the other columns of an upsert
+	newer   *newer   // nil without KeepNewer
 }
 
 // findTarget takes no lock, so a task that stages rows does not block changes of the table.
@@ -42,7 +43,10 @@ func (s *sink) findTargetFor(ctx context.Context, tx session, d direction) (to *
 		to.keys = append(to.keys, names[at])
 	}
 	to.updated = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(to.keys, name) })
-	return to, nil
+	if s.newer != "" {
+		to.newer, err = to.findNewer(ctx, tx, s.newer)
+	}
+	return to, err
 }
 
 // bind finds the columns of the fields. A trigger before INSERT, for each row, or a rule may replace a NULL, and then the server decides.
@@ -105,6 +109,9 @@ func (t *target) checkStatements(ctx context.Context, tx session, from staging) 
 	if code(err) == codeNoUniqueIndex {
 		return refuse("the key %q of Upsert needs a primary key or a unique index on exactly these columns", t.keys)
 	}
+	if code(err) == codeNoOperator && t.newer != nil {
+		return refuse("column %q of KeepNewer needs a type that has an order, such as a time or a number: %w", t.newer.name, err)
+	}
 	if err == nil && t.replace {
 		if _, err := tx.Exec(ctx, "EXPLAIN DELETE FROM "+t.name); err != nil {
 			return fmt.Errorf("delete the rows that Replace replaces: %w", err)
@@ -115,18 +122,26 @@ func (t *target) checkStatements(ctx context.Context, tx session, from staging) 
 }
 
 // insert returns a statement that takes the tags as $1.
-func (t *target) insert(from staging) string { return t.insertFrom(from.value, from.winners()) }
+func (t *target) insert(from staging) string {
+	if t.newer != nil {
+		return t.insertFrom(func(c column) string { return quote(c.name) }, " FROM ("+t.records(from)+") AS r")
+	}
+	return t.insertFrom(from.value, from.winners())
+}
+
+// records returns a query for the staged records that the commit writes. It takes the tags as $1.
+func (t *target) records(from staging) string {
+	if t.newer != nil {
+		return t.newest(from.records(t.columns))
+	}
+	return from.records(t.columns)
+}
 
 // insertFrom returns a statement that inserts the values of staged columns, which the clauses select. Like COPY, it writes them into
 // identity columns too.
 func (t *target) insertFrom(value func(column) string, clauses string) string {
-	values := commas(t.columns, func(c column) string {
-		if c.typ.textType() != "" {
-			return value(c) + "::" + c.typ.name // without the modifier, to which a cast would truncate
-		}
-		return value(c)
-	})
-	sql := fmt.Sprintf("INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE SELECT %s%s", t.name, commas(namesOf(t.columns), quote), values, clauses)
+	values := commas(t.columns, func(c column) string { return c.cast(value(c)) })
+	sql := fmt.Sprintf("INSERT INTO %s AS stored (%s) OVERRIDING SYSTEM VALUE SELECT %s%s", t.name, commas(namesOf(t.columns), quote), values, clauses)
 	if t.keys == nil {
 		return sql
 	}
@@ -134,5 +149,9 @@ func (t *target) insertFrom(value func(column) string, clauses string) string {
 	if len(t.updated) == 0 {
 		return sql + "NOTHING"
 	}
-	return sql + "UPDATE SET " + commas(t.updated, func(name string) string { return quote(name) + " = EXCLUDED." + quote(name) })
+	sql += "UPDATE SET " + commas(t.updated, func(name string) string { return quote(name) + " = EXCLUDED." + quote(name) })
+	if t.newer != nil {
+		sql += " WHERE " + t.newer.condition()
+	}
+	return sql
 }

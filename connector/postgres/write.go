@@ -28,6 +28,7 @@ type sink struct {
 	fields        []field
 	replace       bool
 	keys          []string // of an upsert
+	newer         string   // the column of KeepNewer, or empty
 	connections   int
 	stagingSchema string // empty for the default
 
@@ -49,6 +50,9 @@ func newSink[T any](url, table string, options ...WriteOption) connector.Sink[T,
 	s := &sink{url: url, table: table, fields: fields, connections: defaultConnections}
 	for _, o := range options {
 		err = cmp.Or(err, o.applyWrite(s))
+	}
+	if s.newer != "" && s.keys == nil {
+		err = cmp.Or(err, errors.New("the option KeepNewer needs the option Upsert"))
 	}
 	if table == "" {
 		err = errors.New("no table is given")
