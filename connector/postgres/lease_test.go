@@ -132,20 +132,21 @@ func TestRenewDoesNotWait(t *testing.T) {
 	must(t, s.commit()) // the marker is still there
 }
 
-// freezer is a proxy that holds back the statement COMMIT. To the server, that is a process that has stopped just before it.
+// freezer is a proxy that holds back a text and all that follows it. To the server, that is a process that has stopped there.
 type freezer struct {
 	url    string
-	frozen chan struct{} // gets a value for each COMMIT; capacity 1, never closed
+	frozen chan struct{} // closed at the text
 	thaw   func()
 }
 
-func newFreezer(t *testing.T, address string) *freezer {
+func newFreezer(t *testing.T, address, text string) *freezer {
 	to, err := url.Parse(address)
 	must(t, err)
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	must(t, err)
 	thawed := make(chan struct{})
-	f := &freezer{strings.Replace(address, to.Host, listener.Addr().String(), 1), make(chan struct{}, 1), sync.OnceFunc(func() { close(thawed) })}
+	f := &freezer{strings.Replace(address, to.Host, listener.Addr().String(), 1), make(chan struct{}), sync.OnceFunc(func() { close(thawed) })}
+	freeze := sync.OnceFunc(func() { close(f.frozen) })
 	var serving sync.WaitGroup
 	relay := func(client net.Conn) {
 		defer client.Close()
@@ -162,11 +163,14 @@ func newFreezer(t *testing.T, address string) *freezer {
 		for buffer := make([]byte, bufferBytes); err == nil; {
 			var n int
 			n, err = client.Read(buffer)
-			if bytes.HasSuffix(buffer[:n], []byte("COMMIT\x00")) {
-				f.frozen <- struct{}{}
+			rest := buffer[:n]
+			if at := bytes.Index(rest, []byte(text)); at >= 0 {
+				backend.Write(rest[:at])
+				freeze()
 				<-thawed
+				rest = rest[at:]
 			}
-			backend.Write(buffer[:n])
+			backend.Write(rest)
 		}
 	}
 	serving.Go(func() {
@@ -185,22 +189,22 @@ func newFreezer(t *testing.T, address string) *freezer {
 func TestFrozenProcessLosesItsLocks(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		call      func(s *staged, position string) error
-		rows, pos string
+		call            func(s *staged, position string) error
+		stop, rows, pos string
 	}{
-		"Commit":     {func(s *staged, _ string) error { return s.commit() }, "1 2", ""},
-		"CommitWith": {func(s *staged, position string) error { return s.commitWith("", position) }, "1 2", "next"},
-		"Save":       {func(s *staged, position string) error { return s.Save(s.t.Context(), change("position", "", position)) }, "", "next"},
+		"Commit":     {func(s *staged, _ string) error { return s.commit() }, "COMMIT\x00", "1 2", ""},
+		"CommitWith": {func(s *staged, position string) error { return s.commitWith("", position) }, "COMMIT\x00", "1 2", "next"},
+		"Save":       {func(s *staged, position string) error { return s.Save(s.t.Context(), change("position", "", position)) }, "old position", "", "next"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d := newDatabase(t, "CREATE TABLE items (id bigint, name text)")
-			next, f := stage(t, d.url+"&lock_timeout=25s", items(1, 2)), newFreezer(t, d.url) // less than the default term
+			next, f := stage(t, d.url+"&lock_timeout=25s", items(1, 2)), newFreezer(t, d.url, c.stop) // less than the default term
 			old := &staged{newSink[item](f.url, "items"), t, next.id, slices.Clone(next.receipts)}
 			must(t, old.Renew(t.Context(), "not begun", connector.Lease{Term: 3 * time.Second}))
 			wait := start(func() error {
-				for { // on a busy machine, the server may end a try before it gets to its COMMIT
-					if err := c.call(old, "old"); !exec.IsRolledBack(err) || t.Context().Err() != nil {
+				for { // on a busy machine, the server may end a try before it is frozen
+					if err := c.call(old, "old position"); !exec.IsRolledBack(err) || t.Context().Err() != nil {
 						return err
 					}
 				}
