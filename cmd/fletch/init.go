@@ -70,6 +70,9 @@ func initFrom(c *cli.Context, dir string, how *lookSettings) error {
 	if err != nil {
 		return err
 	}
+	if in.Format == inspect.Checkpoint {
+		return usagef("%s is a checkpoint, which only its own job can read: give --from an input or an output", in.Pattern)
+	}
 	name, err := scaffold.Job(ctx, dir, c.String("module"), in)
 	if err != nil {
 		return err

@@ -46,6 +46,8 @@ Example:
 		}
 		read := source.Read(strconv.Quote(c.Args().First()))
 		switch {
+		case asGo && read == "":
+			_, err = io.WriteString(c.App.Writer, source.Code(in.Notes()))
 		case asGo:
 			_, err = io.WriteString(c.App.Writer, source.Code(in.Notes())+"\n// records := "+read+"\n")
 		case out.json:
@@ -59,7 +61,7 @@ Example:
 		return err
 	}, config.Section{Settings: []config.Setting{
 		{Name: "go", Usage: "print a Go type for the records, and the call that reads them", Value: config.Switch(&asGo), FlagOnly: true},
-	}}, out.section(), how.section())
+	}}, out.section(), how.checkpointSection(), how.section())
 }
 
 // schemaJSON is what fletch schema --json prints.
@@ -110,7 +112,7 @@ Example:
 		return failed
 	}, config.Section{Settings: []config.Setting{
 		{Name: "records", Short: "n", Usage: "show `N` records (default: 10)", Value: config.Count(&how.Records, 0, 1_000_000), FlagOnly: true},
-	}}, out.section(), how.section())
+	}}, out.section(), how.checkpointSection(), how.section())
 }
 
 func printNotes(c *cli.Context, notes []string) {

@@ -41,6 +41,13 @@ func (s *lookSettings) section() config.Section {
 	return config.Section{Settings: settings}
 }
 
+// checkpointSection has the setting of the commands that also show checkpoints.
+func (s *lookSettings) checkpointSection() config.Section {
+	return config.Section{Settings: []config.Setting{
+		{Name: "checkpoint", Usage: "if PATH is a directory with several checkpoints, show the one with `NAME`", Value: config.Text(&s.Checkpoint), FlagOnly: true},
+	}}
+}
+
 // open examines an input.
 func (s *lookSettings) open(ctx context.Context, c *cli.Context, pattern string) (*inspect.Input, error) {
 	if pattern == "" || pattern == "-" {

@@ -22,6 +22,8 @@ type index struct {
 	Reusable bool   `json:"reusable"`
 	// Ends has, for each frame, the offset and the number of rows at its end.
 	Ends [][2]int64 `json:"ends"`
+	// Columns are missing in the pieces of version 1.8. Jobs don't read them.
+	Columns []Column `json:"columns,omitempty"`
 }
 
 // at returns the offset and the row at which a frame begins. It accepts the number after the last frame.
@@ -76,7 +78,7 @@ func (d Dir) Create(name string, schema *arrow.Schema) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Writer{FolderFile: file, encoder: frame.NewEncoder(schema), index: index{Name: name}}, nil
+	return &Writer{FolderFile: file, encoder: frame.NewEncoder(schema), index: index{Name: name, Columns: columnsOf(schema.Fields())}}, nil
 }
 
 // Add adds a batch whose rows have the given size.

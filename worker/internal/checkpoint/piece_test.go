@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -120,7 +121,7 @@ func FuzzPiece(f *testing.F) {
 	d, path, _ := newPiece(f)
 	intact, err := os.ReadFile(path)
 	must(f, err)
-	value := slices.Index(intact[len(intact)-200:], '{') + len(intact) - 200
+	value := bytes.Index(intact, []byte(`{"name":"`+testPiece))
 	f.Add(intact[:value], intact[value:len(intact)-footerBytes])
 	f.Add(intact, []byte(nil))
 	f.Fuzz(func(t *testing.T, content, value []byte) {

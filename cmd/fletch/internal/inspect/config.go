@@ -16,6 +16,8 @@ import (
 // Config overrides what would be detected. Each field up to Records has the flag of its name.
 type Config struct {
 	Format string // one of Formats
+	// Checkpoint chooses among those of a checkpoint directory.
+	Checkpoint string
 	// Strings names the columns whose types are not inferred, with commas between them, or is * for all.
 	Strings string
 

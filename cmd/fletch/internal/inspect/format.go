@@ -27,11 +27,14 @@ const (
 	Arrow   = "arrow"
 )
 
-// Formats are all of them.
+// Checkpoint is the format of a checkpoint directory and of its pieces. No package reads it for jobs.
+const Checkpoint = "checkpoint"
+
+// Formats are those that jobs read.
 var Formats = []string{Text, CSV, JSON, Parquet, Arrow}
 
 var (
-	titles   = map[string]string{Text: "text", CSV: "CSV", JSON: "JSON", Parquet: "Parquet", Arrow: "Arrow"}
+	titles   = map[string]string{Text: "text", CSV: "CSV", JSON: "JSON", Parquet: "Parquet", Arrow: "Arrow", Checkpoint: "checkpoint"}
 	suffixes = map[string]string{
 		".log": Text, ".csv": CSV, ".tsv": CSV, ".tab": CSV, ".psv": CSV, ".json": JSON, ".jsonl": JSON, ".ndjson": JSON, ".geojson": JSON,
 		".parquet": Parquet, ".arrow": Arrow, ".arrows": Arrow, ".feather": Arrow,

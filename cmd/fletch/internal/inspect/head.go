@@ -28,19 +28,15 @@ type Value struct {
 // Head returns the first n records, as a job with the input's type and options gets them. If reading fails, it also returns those before
 // the error. skipped is a note about records that can't be read, or empty.
 func (in *Input) Head(ctx context.Context, n int) (records []Value, skipped string, err error) {
+	if in.checkpoint != nil {
+		batches, err := in.checkpoint.Head(ctx, int64(n))
+		return in.appendRecords(nil, batches, n), "", err
+	}
 	for i := 0; i < len(in.files) && len(records) < n && err == nil; i++ {
 		f := in.files[i]
 		f.Blocks = in.Format == Parquet || in.Format == Arrow
 		p := in.read(ctx, in.reader, in.Record, head{file: f}, n-len(records), 0)
-		for _, rec := range p.batches {
-			values := rec.Column(0)
-			if !in.Record.Scalar() {
-				values = array.RecordToStructArray(rec)
-			}
-			for row := range min(values.Len(), n-len(records)) {
-				records = append(records, Value{in.Record, values, row})
-			}
-		}
+		records = in.appendRecords(records, p.batches, n)
 		skipped, err = cmp.Or(skipped, skippedNote(p.rejected)), p.err
 		if p.escapes && !slices.Contains(in.Guesses, escapesNote) {
 			in.note("%s", escapesNote)
@@ -50,6 +46,20 @@ func (in *Input) Head(ctx context.Context, n int) (records []Value, skipped stri
 		skipped += ". The types are those of a sample: to read a column as text, name it with --strings."
 	}
 	return records, skipped, advise(err)
+}
+
+// appendRecords appends the records of batches, up to a length of n.
+func (in *Input) appendRecords(records []Value, batches []arrow.Record, n int) []Value {
+	for _, rec := range batches {
+		values := rec.Column(0)
+		if !in.Record.Scalar() {
+			values = array.RecordToStructArray(rec)
+		}
+		for row := range min(values.Len(), n-len(records)) {
+			records = append(records, Value{in.Record, values, row})
+		}
+	}
+	return records
 }
 
 // fields returns the values in a struct.
@@ -73,13 +83,13 @@ func (v Value) JSON() string {
 		}
 		return "{" + strings.Join(parts, ",") + "}"
 	case probe.List:
-		list := v.array.(*array.List)
+		list := v.array.(array.ListLike)
 		for i, end := list.ValueOffsets(v.row); i < end; i++ {
 			parts = append(parts, Value{c.Inner[0], list.ListValues(), int(i)}.JSON())
 		}
 		return "[" + strings.Join(parts, ",") + "]"
 	case probe.Map:
-		list := v.array.(*array.List)
+		list := v.array.(array.ListLike)
 		entries := list.ListValues().(*array.Struct)
 		for i, end := list.ValueOffsets(v.row); i < end; i++ {
 			key := Value{c.Inner[0], entries.Field(0), int(i)}.JSON()

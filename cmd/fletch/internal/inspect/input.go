@@ -17,12 +17,13 @@ import (
 	"fletch/format/probe"
 	"fletch/format/textio"
 	"fletch/storage"
+	"fletch/worker/checkpoints"
 )
 
 // Input is what is known about the files of a pattern.
 type Input struct {
 	Pattern string
-	Format  string // one of Formats
+	Format  string // one of Formats, or Checkpoint
 	Record  *probe.Column
 	// Options are the Go expressions that the format's Read needs.
 	Options   []string
@@ -43,6 +44,8 @@ type Input struct {
 	arrays   bool     // see probe.Request.Arrays
 	partial  bool     // some files lack columns
 	inferred []string // the names of the columns whose types were inferred
+
+	checkpoint *checkpoints.Checkpoint // nil unless that is the format
 }
 
 // Open examines the files that a pattern names.
@@ -57,6 +60,13 @@ func Open(ctx context.Context, pattern string, config Config) (*Input, error) {
 func (in *Input) examine(ctx context.Context) error {
 	if err := in.list(ctx); err != nil {
 		return err
+	}
+	if err := in.findCheckpoint(ctx); err != nil {
+		return err
+	}
+	if in.checkpoint != nil {
+		in.describeCheckpoint()
+		return nil
 	}
 	first, err := in.detectFormat(ctx)
 	if err != nil {

@@ -130,8 +130,11 @@ func (s *Source) declarePlaces(places int) string {
 	return name
 }
 
-// Read returns the call that reads the input. pattern is a Go expression.
+// Read returns the call that reads the input. pattern is a Go expression. There is none for a checkpoint.
 func (s *Source) Read(pattern string) string {
+	if s.Format == Checkpoint {
+		return ""
+	}
 	function := s.Format + "io.Read"
 	if s.Format == JSON && len(s.Options) > 0 {
 		function += "With"
@@ -159,6 +162,8 @@ func (in *Input) Basis() string {
 		return "Each line is a record."
 	case in.Format == Parquet || in.Format == Arrow:
 		return "The types are those of the files. A column is Optional unless their metadata proves that it has no nulls."
+	case in.Format == Checkpoint:
+		return "The types are those of the job's records, as they are stored."
 	case in.Estimated:
 		return fmt.Sprintf("The types are inferred from a sample of %s, so other records may not fit.", units.Plural(in.Sampled, "record"))
 	}

@@ -103,7 +103,10 @@ func (s *Source) Summary(read string) string {
 	for _, note := range s.Notes() {
 		sentences = append(sentences, escape(note))
 	}
-	return fmt.Sprintf("%s, %s, %s, %s\n\n%s\n%s\n\n%s\n",
+	if read != "" {
+		read += "\n\n"
+	}
+	return fmt.Sprintf("%s, %s, %s, %s\n\n%s\n%s%s\n",
 		titles[s.Format], units.Plural(s.Files, "file"), units.Bytes(s.Bytes), count, layOut(rows, defaultWidth/2, 0), read, strings.Join(sentences, "\n"))
 }
 

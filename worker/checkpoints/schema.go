@@ -1,0 +1,53 @@
+package checkpoints
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/batch/decimal"
+	"fletch/worker/internal/checkpoint"
+)
+
+// leaves are the types without parts that package batch makes, except for decimals.
+var leaves = []arrow.DataType{
+	arrow.PrimitiveTypes.Int8, arrow.PrimitiveTypes.Int16, arrow.PrimitiveTypes.Int32, arrow.PrimitiveTypes.Int64,
+	arrow.PrimitiveTypes.Uint8, arrow.PrimitiveTypes.Uint16, arrow.PrimitiveTypes.Uint32, arrow.PrimitiveTypes.Uint64,
+	arrow.PrimitiveTypes.Float32, arrow.PrimitiveTypes.Float64, arrow.FixedWidthTypes.Boolean, arrow.BinaryTypes.String, arrow.BinaryTypes.Binary,
+	arrow.FixedWidthTypes.Date32, arrow.FixedWidthTypes.Duration_ns, arrow.FixedWidthTypes.Timestamp_s,
+}
+
+func fieldsOf(columns []checkpoint.Column) (fields []arrow.Field, _ error) {
+	for _, c := range columns {
+		t, err := typeOf(c)
+		if err != nil {
+			return nil, err
+		}
+		fields = append(fields, arrow.Field{Name: c.Name, Type: t, Nullable: c.Nullable})
+	}
+	return fields, nil
+}
+
+func typeOf(c checkpoint.Column) (arrow.DataType, error) {
+	inner, err := fieldsOf(c.Inner)
+	switch {
+	case err != nil:
+		return nil, err
+	case c.Type == "struct":
+		return arrow.StructOf(inner...), nil
+	case c.Type == "list" && len(inner) == 1:
+		return arrow.ListOfField(inner[0]), nil
+	case c.Type == "fixed_size_list" && len(inner) == 1 && c.Len > 0:
+		return arrow.FixedSizeListOfField(c.Len, inner[0]), nil
+	}
+	if i := slices.IndexFunc(leaves, func(t arrow.DataType) bool { return t.String() == c.Type }); i >= 0 {
+		return leaves[i], nil
+	}
+	for places := range int32(decimal.MaxDigits + 1) {
+		if t := (&arrow.Decimal128Type{Precision: decimal.MaxDigits, Scale: places}); t.String() == c.Type {
+			return t, nil
+		}
+	}
+	return nil, fmt.Errorf("its column %.100q has the unknown type %.100q: use the version of Fletch that has written it", c.Name, c.Type)
+}
