@@ -259,7 +259,7 @@ linters:
         local:
           list-mode: lax
           files: ["${config-path}/local/**", "!$test"]
-          allow: [fletch/internal/rerun, fletch/internal/lease, fletch/master/advice, fletch/internal/outage, fletch/internal/units, fletch/internal/ratelimit, fletch/internal/plan$, fletch/internal/planner$, fletch/master/planning, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/worker/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/flock]
+          allow: [fletch/internal/rerun, fletch/internal/lease, fletch/internal/failpoint, fletch/master/advice, fletch/internal/outage, fletch/internal/units, fletch/internal/ratelimit, fletch/internal/plan$, fletch/internal/planner$, fletch/master/planning, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/worker/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/flock]
           deny:
             - { pkg: fletch, desc: "local is the engine without a cluster" }
             - { pkg: "github.com/urfave/cli", desc: "local stays small, as every job's plugin carries it" }

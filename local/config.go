@@ -15,6 +15,7 @@ import (
 
 	"fletch/internal/machine"
 	"fletch/internal/plan"
+	"fletch/internal/terminal"
 	"fletch/internal/units"
 	"fletch/report"
 	"fletch/storage"
@@ -88,7 +89,17 @@ type Config struct {
 	stdout   *os.File         // where Main wants the output - printed; nil: os.Stdout
 	progress *report.Progress // of Main; it ends before that output is printed
 
-	defaultMemory bool // the user has not set MemoryBytes
+	defaultMemory bool   // the user has not set MemoryBytes
+	recordDir     string // see prepared.recordDir
+}
+
+// wait tells the user why the job does not go on.
+func (c Config) wait(reason string) {
+	if c.progress != nil {
+		fmt.Fprintf(c.progress, "waiting %s\n", terminal.Line(reason))
+	} else {
+		c.Log.Warn("waiting " + reason)
+	}
 }
 
 // Settings are the settings that the environment can change, in the order of help texts.
@@ -264,6 +275,7 @@ func (c Config) withDefaults() (Config, error) {
 	require(c.MaxLineBytes >= 0 && c.MaxLineBytes <= maxLine, "the longest line has %d bytes: use 1 to %d", c.MaxLineBytes, maxLine)
 	require(c.MaxFailedRecords >= 0 && c.MaxFailedRecords <= plan.MaxFailedRecords, "the job may quarantine %d records: use 0 to %d", c.MaxFailedRecords, plan.MaxFailedRecords)
 	c.Parallelism = cmp.Or(c.Parallelism, runtime.GOMAXPROCS(0))
+	c.Lease = cmp.Or(c.Lease, plan.DefaultLease)
 	c.MaxLineBytes = cmp.Or(c.MaxLineBytes, 16<<20)
 	if c.MemoryBytes == 0 {
 		c.MemoryBytes, c.defaultMemory = machine.DefaultMemory(), true

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -20,6 +21,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/failpoint"
 	"fletch/internal/machine"
 	"fletch/internal/mask"
 	"fletch/internal/plan"
@@ -55,6 +57,9 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 	config, err := FromEnv(os.Getenv)
 	if err == nil {
 		config, err = config.withDefaults()
+	}
+	if err == nil {
+		_, err = failpoint.Open()
 	}
 	result := os.Stdout
 	if err == nil && config.JSON {
@@ -95,7 +100,7 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 	}
 	out, err := show(ctx, result, job, config)
 	code := exitCode(ctx, err)
-	if code != ExitDone && out.State != report.Succeeded && out.Checkpoints != "" && status.file == nil { // otherwise fletch run names its own command
+	if code != ExitDone && out.State != report.Succeeded && out.Checkpoints != "" && config.RunID == "" && status.file == nil { // otherwise fletch run names its own command
 		command := slices.Concat([]string{"env", "FLETCH_RESUME=1", "FLETCH_CHECKPOINTS=" + out.Checkpoints, os.Args[0]}, args)
 		fmt.Fprint(os.Stderr, mask.Own().Text(report.ResumeHint(command)))
 	}
@@ -197,12 +202,18 @@ func interruptible(status status) context.Context {
 
 // explain prints the job's plan.
 func explain(ctx context.Context, w io.Writer, job *engine.Job, config Config) error {
-	p, err := prepare(ctx, job, config)
-	if err != nil {
-		return err
+	err := eachTry(ctx, job, config, func(p *prepared) error { return cmp.Or(p.explain(w), errExplained) })
+	if errors.Is(err, errExplained) {
+		return nil
 	}
-	defer p.close()
-	if config.JSON {
+	return err
+}
+
+// errExplained ends the tries of a run at the first job, which may be one that finishes an earlier run.
+var errExplained = errors.New("the plan is printed")
+
+func (p *prepared) explain(w io.Writer) error {
+	if p.config.JSON {
 		e := json.NewEncoder(terminal.JSON(w))
 		e.SetIndent("", "  ")
 		return e.Encode(struct {
@@ -210,7 +221,7 @@ func explain(ctx context.Context, w io.Writer, job *engine.Job, config Config) e
 			Stages []plan.Stage `json:"stages"`
 		}{p.graph, p.stages})
 	}
-	_, err = io.WriteString(w, terminal.Lines(planner.Explain(p.graph, p.plan, plan.Facts{Splits: p.splits, Partitions: config.Partitions})))
+	_, err := io.WriteString(w, terminal.Lines(planner.Explain(p.graph, p.plan, plan.Facts{Splits: p.splits, Partitions: p.config.Partitions})))
 	return err
 }
 

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,8 +15,10 @@ import (
 	"fletch/engine"
 	"fletch/fault"
 	"fletch/internal/flock"
+	"fletch/internal/lease"
 	"fletch/internal/mask"
 	"fletch/internal/plan"
+	"fletch/internal/rerun"
 	"fletch/master/planning"
 	"fletch/master/state"
 	"fletch/report"
@@ -35,6 +38,7 @@ type prepared struct {
 	steps      *steps.Job
 	tries      steps.Tries // of the commit
 	storeWatch *storeWatch
+	finishes   bool     // as in plan.RunSpec
 	temporary  bool     // its checkpoint directory ends with it
 	closers    []func() // release standard input, the plans of connectors, the job's resources, and that directory
 }
@@ -45,25 +49,35 @@ func (p *prepared) close() {
 	}
 }
 
-// prepare lists the inputs and plans the stages. Unless it fails, the caller must call close.
-func prepare(ctx context.Context, job *engine.Job, config Config) (*prepared, error) {
-	p := &prepared{config: config, job: job, id: report.NewID(job.Name())}
-	err := p.listAndPlan(ctx)
-	if resume, ok := errors.AsType[*plan.ResumeError](err); ok {
-		p.close()
-		config.Checkpoints = p.graph.Checkpoints.Dir // the default may depend on the time
-		if job, err = job.At(time.Unix(0, resume.Submitted)); err != nil {
-			return nil, err
+// eachTry prepares the jobs that a run needs, and calls use for each of them: see package rerun.
+func eachTry(ctx context.Context, job *engine.Job, config Config, use func(*prepared) error) error {
+	var own int64 // the job's time, once it has been changed
+	return rerun.Command(ctx, func(t rerun.Try) (err error) {
+		if at := cmp.Or(t.Submitted, own); at != 0 {
+			if job, err = job.At(time.Unix(0, at)); err != nil {
+				return err
+			}
+			config.status.outputs(job)
 		}
-		config.status.outputs(job)
-		p = &prepared{config: config, job: job, id: p.id}
-		err = p.listAndPlan(ctx)
+		p := &prepared{config: config, job: job, id: report.NewID(job.Name()), finishes: t.Finishes}
+		defer p.close()
+		if err = p.listAndPlan(ctx); errors.As(err, new(*plan.ResumeError)) && own == 0 {
+			own = p.graph.Submitted
+		}
+		if err != nil {
+			config.recordDir = p.recordDir()
+			return err
+		}
+		return use(p)
+	}, func(busy *plan.BusyError) { config.wait("until it has ended: " + busy.Error()) })
+}
+
+// recordDir returns the directory of the job's records, which later tries keep because the default may depend on the job's time.
+func (p *prepared) recordDir() string {
+	if p.graph == nil || p.graph.Run == nil {
+		return ""
 	}
-	if err != nil {
-		p.close()
-		return nil, err
-	}
-	return p, nil
+	return p.graph.Run.Dir
 }
 
 func (p *prepared) listAndPlan(ctx context.Context) (err error) {
@@ -73,18 +87,9 @@ func (p *prepared) listAndPlan(ctx context.Context) (err error) {
 	if err := p.graph.CheckQuarantine(p.config.MaxFailedRecords); err != nil {
 		return fault.WithClass(fault.Permanent, err)
 	}
-	p.steps = &steps.Job{ID: p.id, Graph: p.graph, Program: p.job.Program()}
-	if p.config.Resume && p.graph.Checkpoints != nil { // before standard input is read, which can be done only once
-		if err := p.steps.CheckTime(ctx); err != nil {
-			return err
-		}
-	}
-	closeStdin, err := p.openStdin(ctx)
-	if err != nil {
-		return err
-	}
+	p.steps = &steps.Job{ID: p.id, Graph: p.graph, Program: p.job.Program(), Process: lease.ThisProcess(), Waiting: p.config.wait}
 	closeResources := p.job.Program().Begin()
-	p.closers = append(p.closers, closeStdin, func() {
+	p.closers = append(p.closers, func() {
 		if err := p.steps.Close(30 * time.Second); err != nil {
 			p.config.Log.Warn("could not release the plan of a source", "error", mask.Own().Text(err.Error()))
 		}
@@ -92,6 +97,11 @@ func (p *prepared) listAndPlan(ctx context.Context) (err error) {
 			p.config.Log.Warn("not all resources were closed", "error", err)
 		}
 	})
+	closeStdin, err := p.openStdin(ctx)
+	if err != nil {
+		return err
+	}
+	p.closers = append(p.closers, closeStdin)
 	var listing plan.Listing
 	var warnings []string
 	err = p.retry(ctx, "plan a source", 0, func() (err error) {
@@ -123,36 +133,56 @@ func (p *prepared) describe() (err error) {
 		return err
 	}
 	c := &p.config
-	stores := p.graph.HasCheckpoints() || c.Checkpoints != ""
-	if stores { // with the job's time, and the versions of generated records
-		if p.graph, err = p.job.Submission(); err != nil {
-			return err
-		}
-	} else if c.Resume {
-		c.Log.Warn("--resume has no effect, because the job has no Checkpoint")
+	if err := p.configure(); err != nil {
+		return err
 	}
-	if err := storage.AbsoluteOutputs(p.graph); err != nil {
+	if p.graph.Checkpoints == nil && !p.graph.KeepsRecord() {
+		if c.Resume {
+			c.Log.Warn("--resume has no effect, because the job has no Checkpoint")
+		}
+		return planning.New().Check(p.graph)
+	}
+	// What is stored needs the job's time, and the versions of generated records.
+	stored, err := p.job.Submission()
+	if err != nil {
+		return err
+	}
+	for i := range stored.Nodes {
+		p.graph.Nodes[i].Given = stored.Nodes[i].Given
+	}
+	p.graph.Submitted, p.graph.Run.Code = stored.Submitted, codeVersion()
+	return planning.New().Check(p.graph)
+}
+
+// configure puts the settings into the graph.
+func (p *prepared) configure() (err error) {
+	c, g := &p.config, p.graph
+	if err := storage.AbsoluteOutputs(g); err != nil {
 		return err
 	}
 	if c.Overwrite {
-		p.graph.ReplaceOutputs()
+		g.ReplaceOutputs()
 	}
-	if stores {
-		p.graph.Checkpoints = &plan.Checkpoints{Resume: c.Resume, Keep: c.KeepCheckpoints}
-		if p.graph.Checkpoints.Dir, err = p.checkpointDir(); err != nil {
+	g.Adopt, g.SplitBytes = c.Adopt, c.SplitBytes
+	g.Run = &plan.RunSpec{
+		ID: c.RunID, Lease: c.Lease, Resume: c.Resume, Finishes: p.finishes, MaxFiles: int64(c.MaxNewFiles), MaxBytes: c.MaxNewBytes,
+		Dir: cmp.Or(c.recordDir, g.DefaultCheckpoints()),
+	}
+	if c.Checkpoints != "" {
+		if g.Run.Dir, err = storage.AbsoluteDirectory(c.Checkpoints); err != nil {
 			return err
 		}
 	}
-	p.graph.Adopt, p.graph.SplitBytes = c.Adopt, c.SplitBytes
-	return planning.New().Check(p.graph)
+	if g.HasCheckpoints() || c.Checkpoints != "" {
+		g.Checkpoints = &plan.Checkpoints{Resume: c.Resume || g.HasCheckpoints() && (c.RunID != "" || p.finishes), Keep: c.KeepCheckpoints}
+		g.Checkpoints.Dir, err = p.checkpointDir()
+	}
+	return err
 }
 
 // checkpointDir returns the job's checkpoint directory. A job without an output of files runs without a lasting one, as in a test.
 func (p *prepared) checkpointDir() (string, error) {
-	if p.config.Checkpoints != "" {
-		return storage.AbsoluteDirectory(p.config.Checkpoints)
-	}
-	if dir := p.graph.DefaultCheckpoints(); dir != "" {
+	if dir := p.graph.Run.Dir; dir != "" {
 		return dir, nil
 	}
 	const why = "the job has no output directory beside which it could keep its checkpoints: name a directory for them (--checkpoints)"
@@ -174,7 +204,7 @@ func (p *prepared) checkpointDir() (string, error) {
 // Where it can't lock, such as in a store, the jobs still have correct results, but one of them fails.
 func (p *prepared) lockCheckpoints() (unlock func(), _ error) {
 	c := p.graph.Checkpoints
-	if c == nil || !filepath.IsAbs(c.Dir) {
+	if c == nil || !filepath.IsAbs(c.Dir) || p.graph.TakesTurns() { // then the lease does that
 		return func() {}, nil
 	}
 	_, missing := os.Stat(c.Dir)

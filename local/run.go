@@ -65,13 +65,15 @@ func run(ctx context.Context, job *engine.Job, config Config, onProgress func(re
 	defer stop()
 	watch, stopWatching := watchStores(ctx, config.Log)
 	defer stopWatching()
-	p, err := prepare(ctx, job, config)
-	if err != nil {
-		return report.Job{}, err
-	}
-	defer p.close()
-	p.storeWatch = watch
-	return p.run(ctx, onProgress)
+	var out report.Job
+	err = eachTry(ctx, job, config, func(p *prepared) (err error) {
+		p.storeWatch = watch
+		if out, err = p.run(ctx, onProgress); p.finishes && err == nil {
+			out = report.Job{} // the command's own job follows
+		}
+		return err
+	})
+	return out, err
 }
 
 // run opens what the job needs, runs the job, and closes everything.
@@ -114,6 +116,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 	}()
 	// Removing blocks takes a while, and so comes first: once the checkpoints are gone, a killed job looks like one that has never run.
 	defer func() { p.logLeftovers(temp, store.Close()) }()
+	defer p.renewLeases(ctx)()
 	defer fetchFooters(ctx, p.stages, p.splits)()
 	if err := p.retry(ctx, "begin the outputs", 0, func() error { return p.steps.Begin(ctx) }); err != nil {
 		return report.Job{}, err

@@ -62,7 +62,12 @@ func (p *prepared) openStdin(ctx context.Context) (release func(), err error) {
 
 // checkFiles finds a missing input or an existing output before standard input is consumed, which may take long and can't be repeated.
 func (p *prepared) checkFiles(ctx context.Context, stages []plan.Stage) error {
-	others := plan.Graph{Nodes: slices.Clone(p.graph.Nodes), Adopt: p.graph.Adopt, SplitBytes: p.graph.SplitBytes}
+	if p.graph.Checkpoints != nil || p.graph.KeepsRecord() {
+		if err := p.steps.CheckTurn(ctx); err != nil || p.graph.TakesTurns() { // then the outputs may be there already
+			return err
+		}
+	}
+	others := plan.Graph{Job: p.graph.Job, Nodes: slices.Clone(p.graph.Nodes), Adopt: p.graph.Adopt, SplitBytes: p.graph.SplitBytes, Run: &plan.RunSpec{Lease: p.config.Lease}}
 	for i := range others.Nodes {
 		if n := &others.Nodes[i]; n.ReadsStdin() {
 			source := *n.Source
@@ -73,7 +78,7 @@ func (p *prepared) checkFiles(ctx context.Context, stages []plan.Stage) error {
 	if _, err := storage.Inputs(ctx, &others, stages); err != nil || p.config.Explain {
 		return err
 	}
-	if p.graph.Checkpoints != nil && p.graph.Checkpoints.Resume { // its outputs may be published
+	if p.graph.KeepsRecord() && p.config.Resume { // its outputs may be published
 		return nil
 	}
 	others.Nodes = slices.DeleteFunc(others.Nodes, func(n plan.Node) bool { return !n.WritesFiles() })

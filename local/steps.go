@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"fletch/engine/exec"
@@ -23,8 +24,12 @@ import (
 // output is kept in temp.
 func (p *prepared) ownFiles(ctx context.Context, job *steps.Job, temp string) map[int]storage.Output {
 	outputs := map[int]storage.Output{}
+	var mu sync.Mutex // guards the map while the outputs begin, because their leases are renewed meanwhile
 	job.Files = func(id string, n *plan.Node) steps.Sink {
-		return &ownOutput{outputs: outputs, sink: n.ID, open: func() (storage.Output, error) {
+		if id != storage.OutputID(p.id, n.ID) { // an earlier try has staged it
+			return steps.Shared{ID: id, Location: *n.Sink}
+		}
+		return &ownOutput{mu: &mu, outputs: outputs, sink: n.ID, open: func() (storage.Output, error) {
 			if n.WritesStdout() {
 				return newStdoutOutput(ctx, p.config, n.Sink.Suffix, temp)
 			}
@@ -36,31 +41,63 @@ func (p *prepared) ownFiles(ctx context.Context, job *steps.Job, temp string) ma
 
 // ownOutput is an output that only this process writes. Unlike steps.Shared it has a lock, by which later jobs know whether it was abandoned.
 type ownOutput struct {
+	mu      *sync.Mutex
 	outputs map[int]storage.Output
 	sink    int
 	open    func() (storage.Output, error)
 }
 
+// get returns nil if the output has not begun.
+func (o *ownOutput) get() storage.Output {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.outputs[o.sink]
+}
+
 func (o *ownOutput) Begin(context.Context) error {
-	if o.outputs[o.sink] != nil { // the step is repeated for a connector
+	if o.get() != nil { // the step is repeated for a connector
 		return nil
 	}
 	output, err := o.open()
 	if err == nil {
+		o.mu.Lock()
+		defer o.mu.Unlock()
 		o.outputs[o.sink] = output
 	}
 	return err
 }
 
+func (o *ownOutput) Renew(_ context.Context, decided bool) error {
+	return steps.RenewOutput(o.get(), decided)
+}
+
 func (o *ownOutput) Commit(_ context.Context, parts, quarantine []plan.Part) error {
-	return o.outputs[o.sink].Publish(parts, quarantine...)
+	return o.get().Publish(parts, quarantine...)
 }
 
 func (o *ownOutput) Cleanup(context.Context) error {
-	if output := o.outputs[o.sink]; output != nil {
+	if output := o.get(); output != nil {
 		return output.Abort()
 	}
 	return nil
+}
+
+// renewLeases renews the job's leases until stop is called. If that fails, the job goes on, and only its commit may fail.
+func (p *prepared) renewLeases(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // a cancelled job may still be committing
+	var renewing sync.WaitGroup
+	renewing.Go(func() {
+		for backoff.Sleep(ctx, p.graph.Run.RenewEvery()) == nil {
+			// A call that is left behind could create a lease after the clean-up, so stop waits for it.
+			if err := p.steps.Renew(context.WithoutCancel(ctx)); err != nil {
+				p.config.Log.Debug("could not renew a lease", "error", mask.Own().Text(err.Error()))
+			}
+		}
+	})
+	return func() {
+		cancel()
+		renewing.Wait()
+	}
 }
 
 // How long the steps of connectors are tried. Files on this machine get one try, and the clients of stores retry by themselves.

@@ -77,19 +77,8 @@ func (f localFolder) Open(_ context.Context, name string) (File, error) {
 	return &openFile{File: file, opened: info}, nil
 }
 
-func (f localFolder) Remove(ctx context.Context, _ string) error {
-	entries, err := os.ReadDir(string(f))
-	if isGone(err) {
-		return nil
-	} else if err != nil {
-		return f.explain(err)
-	}
-	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), unfinishedPrefix) {
-			err = errors.Join(err, f.Delete(ctx, e.Name()))
-		}
-	}
-	if err != nil {
+func (f localFolder) Remove(context.Context, string) error {
+	if err := f.removeUnfinished(unfinishedPrefix, ""); err != nil && !isGone(err) {
 		return err
 	}
 	if err := unix.Rmdir(string(f)); err != nil && !isGone(err) && !errors.Is(err, fs.ErrExist) && !errors.Is(err, unix.EBUSY) && !errors.Is(err, unix.ENOTDIR) {

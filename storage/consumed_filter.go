@@ -3,14 +3,16 @@ package storage
 import (
 	"cmp"
 	"encoding/binary"
+	"slices"
 
 	"fletch/storage/internal/consumed"
 )
 
-// consumedFilter lets a listing drop the files that an output has consumed as it finds them, so that they take no memory. Files that have
+// consumedFilter lets a listing drop the files that all outputs have consumed as it finds them, so that they take no memory. Files that have
 // changed since are kept.
 type consumedFilter struct {
-	list *consumed.List
+	list   *consumed.List // of the first output
+	others []*consumed.List
 	// adoptAll drops all files, and keeps only their entries.
 	adoptAll bool
 	adopted  []consumed.Entry
@@ -19,8 +21,8 @@ type consumedFilter struct {
 	err      error   // from reading the list; the listing's result is void then
 }
 
-func newConsumedFilter(list *consumed.List, adoptAll bool) *consumedFilter {
-	return &consumedFilter{list: list, adoptAll: adoptAll, seen: make([]uint8, list.Len()/8+1)}
+func newConsumedFilter(lists []*consumed.List, adoptAll bool) *consumedFilter {
+	return &consumedFilter{list: lists[0], others: lists[1:], adoptAll: adoptAll, seen: make([]uint8, lists[0].Len()/8+1)}
 }
 
 // drops reports whether the listing leaves out a file of the input. A nil filter drops none.
@@ -42,6 +44,16 @@ func (c *consumedFilter) has(f *file) bool {
 // findAll answers queries, and counts the files that are consumed.
 func (c *consumedFilter) findAll(queries []consumed.Query) {
 	c.err = cmp.Or(c.err, c.list.FindAll(queries))
+	for _, list := range c.others {
+		again := slices.Clone(queries)
+		for i := range again {
+			again[i].Index, again[i].Same = i, false
+		}
+		c.err = cmp.Or(c.err, list.FindAll(again))
+		for _, q := range again {
+			queries[q.Index].Same = queries[q.Index].Same && q.Same
+		}
+	}
 	for _, q := range queries {
 		if q.Same && c.seen[q.Position/8]&(1<<(q.Position%8)) == 0 {
 			c.seen[q.Position/8] |= 1 << (q.Position % 8)

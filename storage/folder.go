@@ -165,25 +165,46 @@ func (f localFolder) Put(_ context.Context, name string, content []byte) error {
 	return f.put(unfinishedPrefix+rand.Text(), name, content, func() error { return nil })
 }
 
-// PutIf is Put with a condition. It writes nothing if check fails, or if another PutIf has written the file since check was called.
+// PutIf is Put with a condition, or Delete if the content is nil. It changes nothing if check fails, or if another PutIf has changed the file
+// since check was called.
 //
-// A rename has no condition, but it needs its source. So each call writes its unfinished file, removes those of all other calls, and only then
-// checks. Of two calls, either one sees what the other has written, or one has lost its file. Calls that overlap may both fail.
-func (f localFolder) PutIf(ctx context.Context, name string, content []byte, check func() error) error {
+// A rename has no condition, but it needs its source and the directory of its target. So each call makes its unfinished file, removes those of
+// all other calls, and only then checks. Of two calls, either one sees what the other has done, or one has lost its file. Calls that overlap
+// may both fail, with an error that matches fs.ErrNotExist.
+func (f localFolder) PutIf(_ context.Context, name string, content []byte, check func() error) error {
 	prefix := unfinishedPrefix + name + "."
 	own := prefix + rand.Text()
-	return f.put(own, name, content, func() error {
-		entries, err := os.ReadDir(string(f))
-		for _, e := range entries {
-			if strings.HasPrefix(e.Name(), prefix) && e.Name() != own {
-				err = errors.Join(err, f.Delete(ctx, e.Name()))
-			}
-		}
-		if err != nil {
+	ready := func() error {
+		if err := f.removeUnfinished(prefix, own); err != nil {
 			return err
 		}
 		return check()
-	})
+	}
+	if content != nil {
+		return f.put(own, name, content, ready)
+	}
+	if err := os.Mkdir(f.path(own), 0o777); err != nil { // a directory, into which the file is moved
+		return f.explain(err)
+	}
+	err := ready()
+	if err == nil {
+		if err = os.Rename(f.path(name), filepath.Join(f.path(own), name)); err == nil {
+			err = durable.SyncDir(string(f))
+		}
+		err = f.explain(err)
+	}
+	return errors.Join(err, f.explain(os.RemoveAll(f.path(own))))
+}
+
+// removeUnfinished removes what is unfinished and has a prefix, except the one with a name.
+func (f localFolder) removeUnfinished(prefix, except string) error {
+	entries, err := os.ReadDir(string(f))
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), prefix) && e.Name() != except {
+			err = errors.Join(err, os.RemoveAll(f.path(e.Name())))
+		}
+	}
+	return f.explain(err)
 }
 
 // put writes a file under the name unfinished, and renames it unless ready fails.

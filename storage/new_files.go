@@ -3,58 +3,50 @@ package storage
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/storage/internal/consumed"
 )
 
-// newFiles lists the sources of a job that read only the files that its output has not consumed. It writes nothing there: what the commit
+// newFiles lists the sources of a job that read only the files that its outputs have not consumed. It writes nothing there: what the commit
 // has to record travels with the job, as plan.Found.Consumes.
 type newFiles struct {
-	output   string
-	list     *consumed.List
-	adopt    bool // consumed files that have changed are recorded again
-	adoptAll bool // there is no list: all files are recorded, and none is read
+	*Scope
+	job      string
+	lists    []*consumed.List // of the outputs
+	adopt    bool             // files that would be refused are recorded
+	adoptAll bool             // there is no list: all files are recorded, and none is read
 	// recorded has the files that the job reads or records again. With adoptAll, all files are in adopted instead, which takes less memory.
 	recorded map[consumed.Key]consumed.Entry
 	adopted  []consumed.Entry
+	limit    fileLimit
 }
 
 // findNew is findAs for all such sources of a graph.
-func findNew(ctx context.Context, g *plan.Graph, sources []*plan.Node, splits map[int][]plan.Split) (err error) {
-	i := slices.IndexFunc(g.Nodes, func(n plan.Node) bool { return n.WritesFiles() })
-	if i < 0 || strings.HasPrefix(g.Nodes[i].Sink.Path, memScheme) {
+func findNew(ctx context.Context, g *plan.Graph, sources []*plan.Node, scope *Scope, splits map[int][]plan.Split) (err error) {
+	if len(scope.Outputs) == 0 {
 		return permanentf("%v: OnlyNewFiles needs an output that appends to a directory, which records the consumed files", sources[0])
 	}
-	sink := &g.Nodes[i]
-	output, err := openConsumed(ctx, *sink.Sink)
-	if err != nil {
-		return fmt.Errorf("%v: %w", sink, err)
+	n := newFiles{Scope: scope, job: g.Job, adopt: g.Adopt, adoptAll: g.Adopt, recorded: map[consumed.Key]consumed.Entry{}}
+	if g.Run != nil {
+		n.limit = fileLimit{maxFiles: g.Run.MaxFiles, maxBytes: g.Run.MaxBytes}
 	}
-	if output.File != nil {
-		defer func() { err = errors.Join(err, output.File.Close()) }()
-	}
-	list, err := output.List(g.Adopt)
-	if err != nil {
-		return fmt.Errorf("%v: output %s: %w", sink, sink.Sink.Path, err)
-	}
-	change := consumed.Change{Base: consumed.BaseOf(output.Manifest), Extends: list != nil}
-	n := newFiles{output: sink.Sink.Path, list: list, adopt: g.Adopt, adoptAll: g.Adopt && list == nil, recorded: map[consumed.Key]consumed.Entry{}}
-	if list == nil {
-		n.list = new(consumed.List)
+	for _, h := range scope.Outputs {
+		if h.list, err = h.output.List(g.Adopt); err != nil {
+			return fmt.Errorf("output %s: %w", h.name, err)
+		}
+		n.lists, n.adoptAll = append(n.lists, cmp.Or(h.list, new(consumed.List))), n.adoptAll && h.list == nil
 	}
 	all, err := n.listAll(ctx, sources)
 	if err != nil {
 		return err
 	}
-	if len(n.recorded) > 0 || n.adoptAll {
-		change.Entries = slices.AppendSeq(n.adopted, maps.Values(n.recorded))
+	if first := scope.Outputs[0]; len(n.recorded) > 0 || n.adoptAll {
+		change := consumed.Change{Base: consumed.BaseOf(first.output.Manifest), Extends: first.list != nil, Entries: slices.AppendSeq(n.adopted, maps.Values(n.recorded))}
 		all[0].found.Consumes = change.Encode()
 	}
 	for i, source := range sources {
@@ -93,7 +85,7 @@ func (n *newFiles) listAll(ctx context.Context, sources []*plan.Node) (all []sel
 
 // listSource returns the files that a source reads, and records them and those that it adopts. again leaves out files that are not recorded yet.
 func (n *newFiles) listSource(ctx context.Context, source *plan.Node, again bool) (selection, error) {
-	filter := newConsumedFilter(n.list, n.adoptAll)
+	filter := newConsumedFilter(n.lists, n.adoptAll)
 	s, err := selectFiles(ctx, source.Source, source.Op, filter)
 	if err = cmp.Or(filter.err, err); err != nil {
 		return s, err
@@ -101,21 +93,23 @@ func (n *newFiles) listSource(ctx context.Context, source *plan.Node, again bool
 	adopted := consumed.Sorted(filter.adopted)
 	n.adopted = append(n.adopted, adopted...)
 	s.found.Consumed, s.found.Adopted = filter.count, len(adopted)
-	var changed []string
+	moves := n.noteRoots(source.Source, s.files, filter.count > 0)
+	var refused []refusal
 	unread := s.files[:0]
 	for _, f := range s.files {
 		e := f.entry()
-		position, _, err := n.list.Find(e)
+		why, err := n.whyRefused(&f, moves)
 		if err != nil {
 			return s, err
 		}
 		switch was, recorded := n.recorded[e.Key()]; {
-		case position >= 0 && !n.adopt:
-			changed = append(changed, f.Name)
-		case again && !recorded: // it is left for the next job
+		case why != nil && !n.adopt:
+			refused = append(refused, *why)
 		case recorded && was != e:
 			return s, changedDuringJob(f.Name)
-		case position >= 0:
+		case !recorded && (again || why == nil && !(n.keeps(source, f.Name) && n.limit.takes(f.Size))):
+			s.found.Waiting++
+		case why != nil:
 			n.recorded[e.Key()] = e
 			s.found.Adopted++
 		default:
@@ -123,21 +117,55 @@ func (n *newFiles) listSource(ctx context.Context, source *plan.Node, again bool
 			unread = append(unread, f)
 		}
 	}
-	if len(changed) > 0 {
-		return s, n.changedError(changed)
+	if len(refused) > 1 {
+		refused[0].what += fmt.Sprintf(" (so have %d more, such as %s)", len(refused)-1, refused[1].file)
+	}
+	if len(refused) > 0 {
+		return s, permanentf("input %s %s: %s", refused[0].file, refused[0].what, refused[0].advice)
 	}
 	s.files = unread
 	return s, nil
 }
 
-func (n *newFiles) changedError(names []string) error {
-	others := ""
-	if len(names) > 1 {
-		others = fmt.Sprintf(" (so have %d more, such as %s)", len(names)-1, names[1])
+// refusal says why a file may be neither read nor left out.
+type refusal struct{ file, what, advice string }
+
+// whyRefused returns nil if a file is new to all outputs. It is not consumed by all of them as it is now.
+func (n *newFiles) whyRefused(f *file, moves []move) (*refusal, error) {
+	var has, lacks string
+	for i, list := range n.lists {
+		switch position, same, err := list.Find(f.entry()); {
+		case err != nil:
+			return nil, err
+		case position < 0:
+			lacks = n.Outputs[i].name
+		case same:
+			has = n.Outputs[i].name
+		default:
+			return &refusal{f.Name, "has changed since output " + n.Outputs[i].name + " consumed it", "restore it, with its modification time or version; " +
+				"or rename it, to have all of it read as a new file; or run the job once with --adopt, which records it as it is now without reading it, " +
+				"and reads new files as usual"}, nil
+		}
 	}
-	return permanentf("input %s has changed since output %s consumed it%s: restore it, with its modification time or version; or rename it, to have "+
-		"all of it read as a new file; or run the job once with --adopt, which records it as it is now without reading it, and reads new files as usual",
-		names[0], n.output, others)
+	if has != "" {
+		return &refusal{f.Name, "has been consumed by " + has + ", but not by " + lacks, "write the missing records in a job that has only that output; " +
+			"or run this one once with --adopt, which records such files as consumed by all outputs without reading them"}, nil
+	}
+	return whyMoved(f, moves)
+}
+
+// fileLimit limits the new files that a job reads. Zero is no limit.
+type fileLimit struct {
+	maxFiles, maxBytes int64
+	files, bytes       int64
+	reached            bool // no later file is taken, even a small one
+}
+
+// takes reports whether the job reads the next file. It always reads the first, or a large one would stop all runs.
+func (l *fileLimit) takes(size int64) bool {
+	l.files, l.bytes = l.files+1, addSizes(l.bytes, size)
+	l.reached = l.reached || l.files > 1 && (l.maxFiles > 0 && l.files > l.maxFiles || l.maxBytes > 0 && l.bytes > l.maxBytes)
+	return !l.reached
 }
 
 func changedDuringJob(name string) error {

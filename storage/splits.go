@@ -37,52 +37,6 @@ const (
 	compressedRatio = 4
 )
 
-// Inputs splits the files of the sources that stages read, and returns the splits by node. It records in the graph what
-// was found. Sources with plan.Input.OnlyNew leave out the files that the graph's output has consumed.
-func Inputs(ctx context.Context, g *plan.Graph, stages []plan.Stage) (map[int][]plan.Split, error) {
-	splits := map[int][]plan.Split{}
-	var onlyNew, others []*plan.Node
-	for i := range stages {
-		n := &g.Nodes[stages[i].Root]
-		if n.Kind != plan.Source || len(n.Source.Patterns) == 0 || slices.Contains(others, n) {
-			continue
-		}
-		if n.Source.OnlyNew {
-			if !slices.Contains(onlyNew, n) {
-				onlyNew = append(onlyNew, n)
-			}
-			continue
-		}
-		others = append(others, n)
-	}
-	cuts, err := listEach(others, maxListings, func(n *plan.Node) ([]plan.Split, error) {
-		cut, found, err := findAs(ctx, n.Source, n.Op, sizingOf(g))
-		if err != nil {
-			return nil, fmt.Errorf("%v: %w", n, err)
-		}
-		setFound(n, found)
-		return cut, nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	for i, n := range others {
-		splits[n.ID] = cuts[i]
-	}
-	if len(onlyNew) > 0 {
-		if err := findNew(ctx, g, onlyNew, splits); err != nil {
-			return nil, err
-		}
-	}
-	return splits, checkReplaced(g, splits)
-}
-
-func setFound(n *plan.Node, found plan.Found) {
-	source := *n.Source // the original belongs to the job
-	source.Found = &found
-	n.Source = &source
-}
-
 // Splits is like Find, but returns only the splits.
 func Splits(ctx context.Context, patterns []string) ([]plan.Split, error) {
 	splits, _, err := Find(ctx, patterns)

@@ -101,19 +101,14 @@ func (g *Graph) TakesTurns() bool {
 	return g.Run != nil && (g.Run.ID != "" || g.Run.Finishes || g.OnlyNew() && (len(g.Sinks()) > 1 || g.HasConnectors()))
 }
 
-// KeepsRecord reports whether the job records its decision to commit. A job that does not take turns has a record only during its commit, and
-// only if a repetition could double records or is meant to resume it.
+// KeepsRecord reports whether the job has a record, with its decision to commit. One that does not take turns has it only if it can be resumed,
+// or if a repetition could append to one output what it could not commit to the next.
 func (g *Graph) KeepsRecord() bool {
-	sinks := g.Sinks()
-	switch {
-	case g.TakesTurns():
-		return true
-	case g.Run == nil || len(sinks) == 0 || slices.ContainsFunc(sinks, func(n *Node) bool { return !n.Lasts() }):
-		return false
-	case g.Run.Dir == "" && !slices.ContainsFunc(sinks, (*Node).StoresState):
+	sinks := slices.DeleteFunc(g.Sinks(), func(n *Node) bool { return !n.Lasts() })
+	if g.Run == nil || len(sinks) == 0 || g.Run.Dir == "" && !slices.ContainsFunc(sinks, (*Node).StoresState) {
 		return false
 	}
-	return slices.ContainsFunc(sinks[:len(sinks)-1], (*Node).Appends) || g.Resumable() && (len(sinks) > 1 || g.HasConnector(Sink))
+	return g.TakesTurns() || g.Resumable() || slices.ContainsFunc(sinks[:len(sinks)-1], (*Node).Appends)
 }
 
 // Published returns the sinks that the job need not write.

@@ -1,6 +1,7 @@
 package object
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -61,7 +62,7 @@ func (f folder) Put(ctx context.Context, name string, content []byte) error {
 	return err
 }
 
-// PutIf is Put with a condition. It writes nothing if check fails, or if the file has changed since check was last called.
+// PutIf is Put with a condition, or Delete if the content is nil. It changes nothing if check fails, or if the file has changed since check was last called.
 func (f folder) PutIf(ctx context.Context, name string, content []byte, check func() error) error {
 	for tries := 0; ; tries++ { // the change may be that of an earlier try whose answer was lost
 		was, err := f.client.Stat(ctx, f.key+name)
@@ -71,6 +72,9 @@ func (f folder) PutIf(ctx context.Context, name string, content []byte, check fu
 		when := Condition{Absent: err != nil, Version: was.Version}
 		if err := check(); err != nil {
 			return err
+		}
+		if content == nil {
+			return f.client.DeleteVersion(ctx, f.key+name, cmp.Or(was.Version, "1"))
 		}
 		if _, err = f.client.Put(ctx, f.key+name, content, when); !errors.Is(err, ErrChanged) || tries == maxReads {
 			return err
@@ -120,7 +124,7 @@ func (*folderObject) Close() error { return nil }
 
 func (o *folderObject) ReadAt(p []byte, offset int64) (int, error) {
 	text, err := readBytes(o.ctx, o.folder.client, o.folder.name, o.is, offset, max(min(int64(len(p)), o.is.Size-offset), 0))
-	if errors.Is(err, ErrNotFound) || err == nil && len(text) < len(p) {
+	if errors.Is(err, ErrNotFound) || errors.Is(err, ErrChanged) || err == nil && len(text) < len(p) {
 		return copy(p, text), io.EOF
 	}
 	return copy(p, text), Failed(err)

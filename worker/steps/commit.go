@@ -9,16 +9,18 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/failpoint"
 	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/worker/internal/checkpoint"
+	"fletch/worker/internal/runs"
 )
 
 // Each sink commits atomically, but a job's sinks do not commit together, and a commit is never undone. Invariants:
 //
 //  1. Every try commits the sinks in the same order, and passes a sink only when that is published. So after any crash, the published sinks
 //     are a prefix of that order.
-//  2. Committing a published sink again changes nothing. So a try always begins with the first sink, and needs no record of earlier progress.
+//  2. Committing a published sink again changes nothing. So a try always begins with the first sink. The record of the run is for later jobs.
 //  3. A sink is reported as unpublished only with proof, because the user will then write its records again. For files, the manifest is the
 //     proof. A connector can only vouch for one call, so its refusal counts only if no earlier try may have committed: see Tries.
 
@@ -41,14 +43,29 @@ func TriesAfter(err error) Tries {
 // or may be published, the error begins with the state of each, and wraps storage.ErrPublished or storage.ErrMaybePublished. It wraps
 // storage.ErrLeftovers only if all outputs are complete.
 func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part, earlier Tries) error {
-	if j.Graph.OnlyNew() && !j.Graph.NothingNew() && j.Graph.Consumes() == "" {
-		return fault.WithClass(fault.Permanent, errors.New("the commit lacks the list of the files that the job has read"))
+	r, err := j.open(ctx)
+	if err != nil {
+		return err
 	}
-	all := j.commitOrder()
+	if err := r.checkListed(); err != nil {
+		return err
+	}
+	all := r.commitOrder()
+	var decided map[int]runs.Output
+	if r.record != nil {
+		if decided, err = r.decide(ctx, parts, quarantine); err != nil {
+			return r.undecided(all, earlier, err)
+		}
+	}
 	var failures, leftovers []error
 	for i, n := range all {
-		repeated := earlier.Repeated && i < len(all)-earlier.Uncommitted
-		err := j.commit(ctx, n, parts[n.ID], quarantine[n.ID], repeated)
+		o, recorded := decided[n.ID]
+		repeated := earlier.Repeated && i < len(all)-earlier.Uncommitted || slices.Contains(r.InDoubt, o.ID)
+		if recorded {
+			err = r.commitDecided(ctx, n, o, repeated)
+		} else {
+			err = r.commit(ctx, n, parts[n.ID], quarantine[n.ID], repeated)
+		}
 		switch {
 		case err == nil:
 		case errors.Is(err, storage.ErrLeftovers):
@@ -57,52 +74,108 @@ func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part,
 			failures = append(failures, err)
 		default:
 			// Every process stops here. So the other outputs are unpublished if this one is, and in doubt if this one is.
-			refused := fault.ClassOf(err) == fault.Permanent || exec.IsRolledBack(err)
-			inDoubt := errors.Is(err, storage.ErrMaybePublished) || n.Connector != nil && (repeated || !refused)
+			doubt := inDoubt(n, err, repeated)
 			rest, cause := all[i:], errors.Join(append([]error{err}, failures...)...)
-			if inDoubt && n.Connector != nil && !repeated { // no other process commits
+			if doubt && n.Connector != nil && !repeated { // no other process commits
 				rest = rest[:1]
 			}
-			v := verdict{error: j.commitError(all[:i], rest, inDoubt, cause), cause: cause}
-			if !inDoubt && exec.IsRolledBack(err) {
+			v := verdict{error: r.commitError(all[:i], rest, doubt, decided != nil, cause), cause: cause}
+			if !doubt && exec.IsRolledBack(err) {
 				v.uncommitted = len(rest)
 			}
 			return v
 		}
+		failpoint.Pass(failpoint.SinkCommitted)
 	}
 	if len(failures) > 0 {
-		return j.commitError(all, nil, false, errors.Join(failures...))
+		return r.commitError(all, nil, false, decided != nil, errors.Join(failures...))
 	}
 	return errors.Join(leftovers...)
 }
 
+// checkListed returns an error if a master has dropped what the commit has to record.
+func (r *run) checkListed() error {
+	for i := range r.Graph.Nodes {
+		n := &r.Graph.Nodes[i]
+		if in := n.Source; in != nil && in.OnlyNew && len(r.sinks()) > 0 && (in.Found == nil || in.Found.Files > 0 && r.Graph.Consumes() == "") {
+			return permanentf("the commit lacks the list of the files that the job has read")
+		}
+	}
+	return nil
+}
+
+// undecided returns the error of a try that has stopped before its first commit.
+func (r *run) undecided(all []*plan.Node, earlier Tries, cause error) error {
+	if earlier.Repeated && earlier.Uncommitted < len(all) {
+		return verdict{r.commitError(nil, all, true, true, cause), cause, earlier.Uncommitted}
+	}
+	return verdict{cause, cause, len(all)}
+}
+
+// inDoubt reports whether a sink may be committed although its commit has returned an error.
+func inDoubt(n *plan.Node, err error, repeated bool) bool {
+	refused := fault.ClassOf(err) == fault.Permanent || exec.IsRolledBack(err)
+	return errors.Is(err, storage.ErrMaybePublished) || n.Connector != nil && (repeated || !refused) && !errors.As(err, new(certain))
+}
+
+// commitDecided commits an output of the record, and marks it before and after.
+func (r *run) commitDecided(ctx context.Context, n *plan.Node, o runs.Output, repeated bool) error {
+	if o.State == runs.Published {
+		return nil
+	}
+	if err := r.record.Mark(ctx, o.ID, runs.Committing); err != nil && (repeated || errors.Is(err, runs.ErrNotHeld)) {
+		return fmt.Errorf("%s %w: %w", n.Sink.Path, storage.ErrMaybePublished, err)
+	} else if err != nil {
+		return certain{err}
+	}
+	to := *n.Sink
+	to.Consumes, to.Update = string(o.Consumes), o.Update
+	err := named(n, r.sinkAs(n, o.ID, to).Commit(ctx, o.Parts, o.Quarantine))
+	state := runs.Committing
+	switch {
+	case errors.Is(err, storage.ErrDuplicate):
+		state, err = runs.Published, nil
+	case err == nil || errors.Is(err, storage.ErrLeftovers):
+		state = runs.Published
+	case errors.Is(err, storage.ErrPublished) || fault.IsOfMachine(err) && r.Process == "": // another worker may see more
+	case errors.Is(err, storage.ErrNotStaged) || errors.Is(err, exec.ErrNotStaged) || errors.Is(err, storage.ErrConflict):
+		state = runs.Lost
+	case fault.ClassOf(err) == fault.Permanent && !inDoubt(n, err, repeated):
+		state = runs.Refused
+	}
+	if state != runs.Committing {
+		r.record.Mark(ctx, o.ID, state) //nolint:errcheck // without it, the next try asks the sink again
+	}
+	return err
+}
+
 // commitOrder returns the sinks in the order of their commits. Standard output is last, so that nothing is printed if another output fails,
 // and a closed pipe does not affect the others.
-func (j *Job) commitOrder() []*plan.Node {
-	all := j.sinks()
+func (r *run) commitOrder() []*plan.Node {
+	all := slices.DeleteFunc(r.Graph.Sinks(), func(n *plan.Node) bool { return !r.Graph.Commits(n.ID) && !slices.Contains(r.Inherited, n.ID) })
 	if i := slices.IndexFunc(all, (*plan.Node).WritesStdout); i >= 0 {
 		return slices.Concat(all[:i], all[i+1:], all[i:i+1])
 	}
 	return all
 }
 
-// commit commits one sink.
-func (j *Job) commit(ctx context.Context, n *plan.Node, parts, quarantine []plan.Part, repeated bool) error {
-	commit := func() error { return named(n, j.sink(n).Commit(ctx, parts, quarantine)) }
-	if n.Connector == nil || j.Graph.Earlier == nil {
+// commit commits a sink that is not in a record of runs. A job whose submitter or masters are older than 1.9 has marks among its checkpoints instead.
+func (r *run) commit(ctx context.Context, n *plan.Node, parts, quarantine []plan.Part, repeated bool) error {
+	commit := func() error { return named(n, r.sink(n).Commit(ctx, parts, quarantine)) }
+	if n.Connector == nil || !r.usesCheckpoints() || r.record != nil {
 		return commit()
 	}
 	refused := func(err error) bool { return !repeated && fault.ClassOf(err) == fault.Permanent }
-	return checkpoint.Commit(ctx, j.Graph, j.ID, n.ID, commit, refused)
+	return checkpoint.Commit(ctx, r.Graph, r.ID, n.ID, commit, refused)
 }
 
 // unmark tells a resumed job that the commit of some sinks, from the last one back, has not happened. A try that has rolled back can't do
 // that itself: it may have waited for another try, which commits.
-func (j *Job) unmark(ctx context.Context, uncommitted int) (err error) {
-	all := j.commitOrder()
+func (r *run) unmark(ctx context.Context, uncommitted int) (err error) {
+	all := r.commitOrder()
 	for i, n := range all {
 		if n.Connector != nil && i >= len(all)-uncommitted {
-			err = errors.Join(err, checkpoint.Unmark(ctx, j.Graph, j.ID, n.ID))
+			err = errors.Join(err, checkpoint.Unmark(ctx, r.Graph, r.ID, n.ID))
 		}
 	}
 	return err
@@ -126,12 +199,16 @@ func Cause(err error) error {
 }
 
 // commitError puts the states before the cause, because the end of a long message is cut off.
-func (j *Job) commitError(published, rest []*plan.Node, inDoubt bool, cause error) error {
-	rerunAdvice := "running the job again would write the published records a second time"
-	if j.Graph.Resumable() {
+func (r *run) commitError(published, rest []*plan.Node, inDoubt, recorded bool, cause error) error {
+	rerunAdvice, checkAdvice := "running the job again would write the published records a second time", r.Graph.CheckAdvice(r.ID)
+	switch {
+	case r.Graph.TakesTurns():
+		rerunAdvice, checkAdvice = "repeat the command to complete the commit", "repeat the command to find out, and to complete the commit"
+	case recorded:
+		rerunAdvice, checkAdvice = "repeat the command with --resume to complete the commit", "repeat the command with --resume to find out, and to complete the commit"
+	case r.Graph.Resumable():
 		rerunAdvice += ", unless it is resumed"
 	}
-	checkAdvice := j.Graph.CheckAdvice(j.ID)
 	switch {
 	case len(published) == 0 && !inDoubt:
 		return cause

@@ -34,11 +34,27 @@ const releaseTimeout = 5 * time.Second
 
 // Plan returns the splits of a connector's source, at least one. The plan lasts until the next one of the source, EndPlan or Close.
 func (j *Job) Plan(ctx context.Context, source int) ([]plan.Split, error) {
+	return j.plan(ctx, source, j.Graph.Nodes[source].Source.Found)
+}
+
+// plan is Plan with the range of a source that has a position.
+func (j *Job) plan(ctx context.Context, source int, found *plan.Found) ([]plan.Split, error) {
+	steps := j.Program[source].Steps
+	planSplits := steps.Plan
+	switch {
+	case steps.Advance == nil:
+	case found == nil:
+		return nil, permanentf("%v: a source with a position needs version 1.9 of fletch and of all masters", &j.Graph.Nodes[source])
+	case found.From == found.To:
+		return make([]plan.Split, 1), nil
+	default:
+		planSplits = func(ctx context.Context) ([]plan.Split, error) { return steps.PlanRange(ctx, found.From, found.To) }
+	}
 	j.swap(source, nil).release(ctx, releaseTimeout) //nolint:errcheck // it is lost, so there may be nothing to release
 	lasting, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, end)()
 	p := &planned{op: j.Program[source], end: end}
-	if err := call(ctx, p.op, func() (err error) { p.splits, err = p.op.Steps.Plan(lasting); return err }); err != nil {
+	if err := call(ctx, p.op, func() (err error) { p.splits, err = planSplits(lasting); return err }); err != nil {
 		end()
 		return nil, named(&p.op.Node, err)
 	}
@@ -104,13 +120,36 @@ func call(ctx context.Context, op *exec.Operator, f func() error) error {
 	}
 }
 
-// connectorSink is a sink of package connector.
-type connectorSink struct {
-	id string
-	op *exec.Operator
+// result is call for a function with a result.
+func result[T any](ctx context.Context, op *exec.Operator, f func() (T, error)) (zero T, _ error) {
+	var value T // a call that is left behind may still set it
+	if err := call(ctx, op, func() (err error) { value, err = f(); return err }); err != nil {
+		return zero, err
+	}
+	return value, nil
 }
 
-func (s connectorSink) Begin(ctx context.Context) error { return s.optional(ctx, s.op.Steps.Begin) }
+// connectorSink is a sink of package connector.
+type connectorSink struct {
+	id      string
+	op      *exec.Operator
+	to      plan.Location
+	process string
+}
+
+func (s connectorSink) Begin(ctx context.Context) error {
+	if err := s.optional(ctx, s.op.Steps.Begin); err != nil {
+		return err
+	}
+	return s.Renew(ctx, false)
+}
+
+func (s connectorSink) Renew(ctx context.Context, decided bool) error {
+	if s.op.Steps.Renew == nil || s.to.Lease == 0 {
+		return nil
+	}
+	return call(ctx, s.op, func() error { return s.op.Steps.Renew(ctx, s.id, s.to.Lease, s.process, decided) })
+}
 
 func (s connectorSink) Cleanup(ctx context.Context) error {
 	if err := s.optional(ctx, s.op.Steps.Cleanup); err != nil {
@@ -132,6 +171,9 @@ func (s connectorSink) Commit(ctx context.Context, parts, _ []plan.Part) error {
 		if p.Receipt != "" {
 			receipts = append(receipts, p.Receipt)
 		}
+	}
+	if s.to.Update != nil {
+		return s.commitWith(ctx, receipts)
 	}
 	return call(ctx, s.op, func() error { return s.op.Steps.Commit(ctx, s.id, receipts) })
 }

@@ -40,6 +40,15 @@ func (s Shared) Commit(_ context.Context, parts, quarantine []plan.Part) error {
 	return o.Publish(parts, quarantine...)
 }
 
+// Renew implements Sink.
+func (s Shared) Renew(_ context.Context, decided bool) error {
+	o, err := storage.AdoptOutput(s.ID, s.Location)
+	if err != nil {
+		return err
+	}
+	return RenewOutput(o, decided)
+}
+
 // Cleanup removes the staged files and the reservation.
 func (s Shared) Cleanup(context.Context) error {
 	o, err := storage.AdoptOutput(s.ID, s.Location)

@@ -2,6 +2,7 @@ package steps
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -22,29 +23,59 @@ func (j *Job) List(ctx context.Context, partitions int) (l plan.Listing, warning
 	}
 	g := *j.Graph
 	g.Nodes = slices.Clone(g.Nodes)
-	var search *checkpoint.Search
-	if g.Checkpoints != nil { // first, because the inputs of a resumed job may depend on its time
-		if search, err = checkpoint.Load(ctx, j.ID, &g); err != nil {
-			return l, nil, err
-		}
-	}
-	if l.Splits, err = storage.Inputs(ctx, &g, stages); err != nil {
+	ls := lister{Job: j, graph: &g}
+	search, err := ls.load(ctx) // first, because the inputs of a resumed job may depend on its time
+	defer func() { err = errors.Join(err, ls.histories.close()) }()
+	if err != nil {
 		return l, nil, err
 	}
-	l.Found = map[int]plan.Found{}
+	ls.noteAge(search)
+	if len(ls.written()) == 0 {
+		l = unread(&g, stages, search)
+		l.Progress, err = ls.progress()
+		return l, ls.warnings, err
+	}
+	if l.Splits, err = ls.inputs(ctx, stages); err != nil {
+		return l, nil, err
+	}
+	if l.Progress, err = ls.progress(); err != nil {
+		return l, nil, err
+	}
+	l.Found, warnings = map[int]plan.Found{}, append(ls.warnings, storage.Warnings(&g)...)
 	for i := range g.Nodes {
 		if source := g.Nodes[i].Source; source != nil && source.Found != nil {
 			l.Found[i] = *source.Found
 		}
 	}
 	if search == nil {
-		return l, storage.Warnings(&g), j.planRest(ctx, stages, l.Splits)
+		return l, warnings, j.planRest(ctx, &g, stages, l.Splits)
 	}
 	if l.Earlier, err = search.Find(ctx, l.Splits, partitions); err != nil {
 		return l, nil, err
 	}
-	g.Earlier = l.Earlier
-	return l, storage.Warnings(&g), j.planNeeded(ctx, &g, stages, plan.Facts{Splits: l.Splits, Partitions: partitions}, search)
+	return l, warnings, j.planNeeded(ctx, l.Graph(&g), stages, plan.Facts{Splits: l.Splits, Partitions: partitions}, search)
+}
+
+// load reads what earlier tries have left. The search is nil if the job has no checkpoint directory.
+func (l *lister) load(ctx context.Context) (*checkpoint.Search, error) {
+	if err := l.choose(ctx); err != nil || l.graph.Checkpoints == nil {
+		return nil, err
+	}
+	return checkpoint.Load(ctx, l.ID, l.graph, l.terms())
+}
+
+// unread returns the listing of a job that computes nothing. Its inputs may be gone.
+func unread(g *plan.Graph, stages []plan.Stage, search *checkpoint.Search) plan.Listing {
+	l := plan.Listing{Splits: map[int][]plan.Split{}}
+	for _, s := range stages {
+		if g.Nodes[s.Root].Listed() {
+			l.Splits[s.Root] = make([]plan.Split, 1)
+		}
+	}
+	if search != nil {
+		l.Earlier = search.Skip()
+	}
+	return l
 }
 
 // Stages returns the stages before they are settled. Their roots include the sources that the job reads.
@@ -54,10 +85,10 @@ func (j *Job) Stages() ([]plan.Stage, error) {
 }
 
 // planRest plans the connectors' sources that have no splits.
-func (j *Job) planRest(ctx context.Context, stages []plan.Stage, splits map[int][]plan.Split) (err error) {
+func (j *Job) planRest(ctx context.Context, g *plan.Graph, stages []plan.Stage, splits map[int][]plan.Split) (err error) {
 	for _, s := range stages {
-		if n := &j.Graph.Nodes[s.Root]; n.Connector != nil && splits[n.ID] == nil {
-			if splits[n.ID], err = j.Plan(ctx, n.ID); err != nil {
+		if n := &g.Nodes[s.Root]; n.Connector != nil && splits[n.ID] == nil {
+			if splits[n.ID], err = j.plan(ctx, n.ID, n.Source.Found); err != nil {
 				return err
 			}
 		}
@@ -76,7 +107,7 @@ func (j *Job) planNeeded(ctx context.Context, g *plan.Graph, stages []plan.Stage
 		}
 	}
 	for rules := current.For(g, current.Rules()); ; {
-		if err := j.planRest(ctx, stages, facts.Splits); err != nil {
+		if err := j.planRest(ctx, g, stages, facts.Splits); err != nil {
 			return err
 		}
 		settled, err := rules.Settle(g, stages, facts)
@@ -107,8 +138,9 @@ func assumeFit(g *plan.Graph, stages []plan.Stage) *plan.Graph {
 	return &out
 }
 
-// CheckTime returns the plan.ResumeError that List would return, if any. The job must have a checkpoint directory.
-func (j *Job) CheckTime(ctx context.Context) error {
-	_, err := checkpoint.Load(ctx, j.ID, j.Graph)
-	return err
+// CheckTurn returns the error of List, if any, that makes the submitter try again in another way: see package rerun.
+func (j *Job) CheckTurn(ctx context.Context) error {
+	l := lister{Job: j, graph: j.Graph}
+	_, err := l.load(ctx)
+	return errors.Join(err, l.histories.close())
 }

@@ -1,6 +1,6 @@
 // Package steps does what a job needs from its sources and sinks besides its tasks: it lists the sources, and begins, commits and cleans up the
 // sinks. Executors perform these steps for a cluster, and package local for a job in one process. Files and the connectors of jobs take the
-// same path. The protocol: docs/format/steps.md.
+// same path. The steps also keep the record of the job's runs. The protocols: docs/format/steps.md and runs.md.
 //
 // A step may be repeated, overlap with itself, or run after its job has ended, because a worker that is cut off can't be stopped. Callers
 // guarantee this order, and each sink has to cope with the rest:
@@ -16,13 +16,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"sync/atomic"
 
 	"fletch/engine/exec"
+	"fletch/internal/failpoint"
 	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/worker/internal/checkpoint"
+	"fletch/worker/internal/runs"
 )
 
 // Job performs the steps of one job. Its methods may be called concurrently.
@@ -33,13 +36,17 @@ type Job struct {
 	Program exec.Program
 	// Files returns the sink of a node that writes files, with its ID: Shared, or one of this process.
 	Files func(id string, n *plan.Node) Sink
+	// Process is that of lease.Lease.
+	Process string
+	// Waiting is told from another goroutine why a step takes long. It may be nil.
+	Waiting func(reason string)
 
 	plans atomic.Pointer[plans]
 }
 
 // Listed returns the job with the graph that its list step has completed. The two share the plans of connectors.
 func (j *Job) Listed(g *plan.Graph) *Job {
-	listed := &Job{ID: j.ID, Graph: g, Program: j.Program, Files: j.Files}
+	listed := &Job{ID: j.ID, Graph: g, Program: j.Program, Files: j.Files, Process: j.Process, Waiting: j.Waiting}
 	listed.plans.Store(j.shared())
 	return listed
 }
@@ -50,17 +57,40 @@ type Sink interface {
 	Begin(ctx context.Context) error
 	// Commit makes the winners' parts visible. Its errors are like those of storage.Output.Publish.
 	Commit(ctx context.Context, parts, quarantine []plan.Part) error
+	// Renew renews the lease of what is staged. With decided, it makes that durable instead, and protects it until Cleanup.
+	Renew(ctx context.Context, decided bool) error
 	// Cleanup removes what is staged.
 	Cleanup(ctx context.Context) error
 }
 
-func (j *Job) sink(n *plan.Node) Sink {
+func (r *run) sink(n *plan.Node) Sink { return r.sinkAs(n, r.outputID(n), r.location(n)) }
+
+// sinkAs returns a sink with the ID and the location of any try.
+func (r *run) sinkAs(n *plan.Node, id string, to plan.Location) Sink {
 	if n.Connector != nil {
-		return connectorSink{j.SinkID(n.ID), j.Program[n.ID]}
+		return connectorSink{id, r.Program[n.ID], to, r.Process}
 	}
-	consuming, to := *n, *n.Sink
-	to.Consumes, consuming.Sink = j.Graph.Consumes(), &to
-	return j.Files(storage.OutputID(j.ID, n.ID), &consuming)
+	located := *n
+	located.Sink = &to
+	return r.Files(id, &located)
+}
+
+// location returns a sink's location with what the job stores there besides its parts.
+func (r *run) location(n *plan.Node) plan.Location {
+	to := *n.Sink
+	to.Consumes, to.Update = storage.Rebase(r.Graph.Consumes(), r.Bases[n.ID]), r.Updates[n.ID]
+	if r.Graph.Run != nil {
+		to.Lease = r.Graph.Run.Lease
+	}
+	return to
+}
+
+// outputID returns the ID under which the job stages a sink's records.
+func (j *Job) outputID(n *plan.Node) string {
+	if n.Connector != nil {
+		return j.SinkID(n.ID)
+	}
+	return storage.OutputID(j.ID, n.ID)
 }
 
 // SinkID returns the ID that a connector's sink gets. A client may use a job's ID again, on another cluster or once the job is forgotten, so
@@ -79,45 +109,80 @@ func (j *Job) sinks() (nodes []*plan.Node) {
 	return nodes
 }
 
-// Begin begins all sinks, up to the first that fails.
+// usesCheckpoints reports whether the job writes the record in its checkpoint directory.
+func (j *Job) usesCheckpoints() bool { return j.Graph.Earlier != nil && j.Graph.Earlier.Record != "" }
+
+// Begin claims the job's run, and begins all sinks, up to the first that fails.
 //
-// The previous run is released first: its reservations are in the way, and the next run releases only the latest one in the record. The
-// checkpoint directory comes last, so that a job that can't have its outputs leaves it alone. The price is that a crash in between leaves
-// reservations that no record names. If their cluster is lost too, the user has to remove them.
+// Earlier tries are released first, because their reservations are in the way. The checkpoint directory comes last, so that a job that can't have its
+// outputs leaves it alone.
 func (j *Job) Begin(ctx context.Context) error {
-	if j.Graph.Earlier != nil {
-		if err := checkpoint.Release(ctx, j.Graph); err != nil {
-			return err
-		}
+	r, err := j.open(ctx)
+	if err == nil && r.record != nil {
+		err = r.claim(ctx)
+	}
+	if err == nil && j.usesCheckpoints() {
+		err = checkpoint.Release(ctx, j.Graph)
+	}
+	if err != nil {
+		return err
 	}
 	for _, n := range j.sinks() {
-		if err := j.sink(n).Begin(ctx); err != nil {
+		if err := r.begin(ctx, n); err != nil {
 			return named(n, err)
 		}
 	}
-	if j.Graph.Earlier != nil {
-		return checkpoint.Begin(ctx, j.Graph)
-	}
-	return nil
-}
-
-// Renew renews the job's leases. The caller repeats it every plan.RunSpec.RenewEvery from the start of Begin until the job has ended.
-func (j *Job) Renew(context.Context) error { return nil }
-
-// Cleanup removes what the job has staged in any sink, and what it does not keep in its checkpoint directory. uncommitted is
-// Tries.Uncommitted after the last try of the commit.
-func (j *Job) Cleanup(ctx context.Context, succeeded bool, uncommitted int) error {
-	var errs []error
-	if j.Graph.Earlier != nil && !succeeded {
-		errs = append(errs, j.unmark(ctx, uncommitted))
-	}
-	for _, n := range j.sinks() {
-		if n.WritesFiles() || j.Program != nil {
-			errs = append(errs, named(n, j.sink(n).Cleanup(ctx)))
+	if j.usesCheckpoints() {
+		if err := checkpoint.Begin(ctx, j.Graph); err != nil {
+			return err
 		}
 	}
-	if j.Graph.Earlier != nil {
+	return failpoint.Check(failpoint.RunBegun)
+}
+
+// Cleanup removes what the job has staged in any sink, unless a later try has to commit it, and what the job does not keep in its checkpoint
+// directory. uncommitted is Tries.Uncommitted after the last try of the commit.
+func (j *Job) Cleanup(ctx context.Context, succeeded bool, uncommitted int) error {
+	r, err := j.open(ctx)
+	if err != nil {
+		return err
+	}
+	failpoint.Pass(failpoint.RunEnding)
+	removable := r.own()
+	if r.record != nil {
+		err := r.settle(ctx, succeeded, uncommitted)
+		if err == nil || errors.Is(err, runs.ErrNotHeld) {
+			removable, err = r.record.Removable(ctx, removable)
+		}
+		if r.unlessOptional(err) != nil {
+			return err
+		} else if err != nil {
+			r.record, removable = nil, r.own()
+		}
+	}
+	var errs []error
+	if j.usesCheckpoints() && r.record == nil && !succeeded {
+		errs = append(errs, r.unmark(ctx, uncommitted))
+	}
+	for _, n := range j.sinks() {
+		if !n.Lasts() {
+			errs = append(errs, r.discard(ctx, n, r.outputID(n)))
+		}
+	}
+	cleaned := slices.DeleteFunc(removable, func(o runs.Output) bool {
+		n := r.sinkOf(o)
+		if n.Connector != nil && j.Program == nil {
+			return true
+		}
+		errs = append(errs, r.discard(ctx, n, o.ID))
+		return errs[len(errs)-1] != nil
+	})
+	if j.usesCheckpoints() {
 		errs = append(errs, checkpoint.Cleanup(ctx, j.Graph, j.ID, succeeded))
+	}
+	if r.record != nil {
+		failpoint.Pass(failpoint.RunCleaned)
+		errs = append(errs, r.unlessOptional(r.record.Release(ctx, succeeded, cleaned, r.Supersedes)))
 	}
 	return errors.Join(errs...)
 }
@@ -125,7 +190,7 @@ func (j *Job) Cleanup(ctx context.Context, succeeded bool, uncommitted int) erro
 // named adds a node's name to an error, which may be nil.
 func named(n *plan.Node, err error) error {
 	switch _, has := errors.AsType[*exec.OperatorError](err); {
-	case has || err == nil:
+	case has || err == nil || OfConnector(err):
 		return err
 	case n.Connector != nil:
 		return connectorError{fmt.Errorf("%v: %s: %w", n, n.Connector.Name, err)}

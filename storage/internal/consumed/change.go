@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"slices"
 
 	"fletch/storage/internal/manifest"
 )
@@ -43,15 +44,33 @@ const (
 // Encode returns the value of plan.Found.Consumes. It sorts the entries.
 func (c *Change) Encode() string {
 	c.Entries = Sorted(c.Entries)
-	text := append(make([]byte, 0, headBytes+len(c.Entries)*entryBytes+sumBytes), format, 0)
-	if c.Extends {
-		text[1] = 1
-	}
-	text = append(text, c.Base[:]...)
+	text := append(make([]byte, 0, headBytes+len(c.Entries)*entryBytes+sumBytes), head(c.Base, c.Extends)...)
 	for _, e := range c.Entries {
 		text = append(text, e[:]...)
 	}
+	return withSum(text)
+}
+
+func head(base Base, extends bool) []byte {
+	if extends {
+		return append([]byte{format, 1}, base[:]...)
+	}
+	return append([]byte{format, 0}, base[:]...)
+}
+
+func withSum(text []byte) string {
 	return string(binary.BigEndian.AppendUint32(text, crc32.Checksum(text, castagnoli)))
+}
+
+// Head returns the beginning of an encoded change for the output with this manifest.
+func Head(m manifest.Manifest, extends bool) []byte { return head(BaseOf(m), extends) }
+
+// Rebase returns an encoded change with another Head. What is not a valid change stays as it is.
+func Rebase(encoded string, head []byte) string {
+	if _, err := decode(encoded); err != nil || len(head) != headBytes {
+		return encoded
+	}
+	return withSum(append(slices.Clip(head), encoded[headBytes:len(encoded)-sumBytes]...))
 }
 
 // decode is the opposite of Encode.
@@ -79,8 +98,8 @@ func ChangeFor(encoded string, m manifest.Manifest) (*Change, error) {
 	case err != nil:
 		return nil, err
 	case BaseOf(m) != c.Base || c.Extends && m.Consumed == nil:
-		return nil, permanentf("another job has changed the output since this one looked for new files, so this one has published nothing: " +
-			"run it again to read the files that are still new")
+		return nil, permanentf("%w since this one looked for new files, so this one has published nothing: "+
+			"run it again to read the files that are still new", manifest.ErrConflict)
 	case c.Extends:
 		return c, Check(m.Consumed)
 	}

@@ -28,6 +28,9 @@ const (
 // ErrDuplicate means that an output already has the records of a run, so the commit has changed nothing.
 var ErrDuplicate = errors.New("another try of the run has published it")
 
+// ErrConflict means that the position of an output is no longer the one from which a job has read.
+var ErrConflict = errors.New("another job has changed the output")
+
 // Has reports whether the commit with an update has happened. The update may be nil.
 func (s State) Has(u *plan.Update) bool { return u != nil && slices.Contains(s.Commits, u.Commit) }
 
@@ -55,8 +58,8 @@ func (s State) Next(u *plan.Update, replace bool) (State, error) {
 	}
 	for _, a := range u.Positions {
 		if s.Positions[a.Source] != a.From {
-			return s, fault.WithClass(fault.Permanent, fmt.Errorf("another job has read from %s since this one began, so this one has published nothing: "+
-				"run it again to read what is still new", a.Source))
+			return s, fault.WithClass(fault.Permanent, fmt.Errorf("%w since this one began to read %s, so this one has published nothing: "+
+				"run it again to read what is still new", ErrConflict, a.Source))
 		}
 		s.Positions[a.Source] = a.To
 	}

@@ -3,7 +3,6 @@ package checkpoint
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -25,19 +24,31 @@ type Search struct {
 	owner     owner  // of the directory's record
 	is        record
 	fresh     string // ends the IDs of checkpoints that begin with this run
+	terms     Terms
+}
+
+// Terms is what the record of a job's runs means for its checkpoints. It is zero if the job keeps no such record.
+type Terms struct {
+	// Recorded says that the record of the runs knows what the job publishes, so this one need not.
+	Recorded bool
+	// Fixed says that it also decides the job's time, and whether the job Resumes a run. The directory may have the checkpoints of another run.
+	Fixed, Resumes bool
+	// Reread forbids the use of checkpoints after sources without versions.
+	Reread bool
 }
 
 // Load reads the record of a job's earlier runs. The error is a plan.ResumeError if the job has another time than the first one.
-func Load(ctx context.Context, job string, g *plan.Graph) (*Search, error) {
+func Load(ctx context.Context, job string, g *plan.Graph, terms Terms) (*Search, error) {
 	d, err := Open(ctx, g)
 	if err != nil {
 		return nil, err
 	}
-	s := &Search{dir: d, job: job, graph: g, earlier: &plan.Earlier{}, fresh: hash(rand.Text())[:12]}
+	s := &Search{dir: d, job: job, graph: g, earlier: &plan.Earlier{}, fresh: hash(rand.Text())[:12], terms: terms}
 	var found record
 	err = d.readRecord(ctx, &found)
 	s.owner = found.owner()
 	switch {
+	case terms.Fixed && errors.Is(err, plan.ErrDamaged): // or missing
 	case errors.Is(err, storage.ErrGone) && g.Checkpoints.Resume:
 		s.note("there is nothing to resume in %s: the job starts from the beginning", d.folder)
 		return s, checkNotMoved(ctx, g)
@@ -49,7 +60,11 @@ func Load(ctx context.Context, job string, g *plan.Graph) (*Search, error) {
 		return nil, err
 	case found.Job != g.Job:
 		return nil, permanentf("%s has the checkpoints of job %s: give this job that name to resume it, choose another directory (--checkpoints), or remove it", d.folder, found.Job)
-	case !g.Checkpoints.Resume:
+	case terms.Fixed && (!terms.Resumes || found.Submitted != g.Submitted):
+		if s.discarded = found.Runs; len(found.Checkpoints) > 0 {
+			s.note("the checkpoints of another run are discarded")
+		}
+	case !g.Checkpoints.Resume && !terms.Fixed:
 		if g.Resumable() {
 			s.discarded = found.Runs
 		}
@@ -64,9 +79,27 @@ func Load(ctx context.Context, job string, g *plan.Graph) (*Search, error) {
 		return nil, &plan.ResumeError{Submitted: found.Submitted}
 	default:
 		s.was = found
-		s.note("resumes the job that was submitted at %s", time.Unix(0, found.Submitted).UTC().Format(time.RFC3339))
 	}
 	return s, nil
+}
+
+// Resumes reports whether the job has the time of an earlier run, and may use its checkpoints.
+func (s *Search) Resumes() bool { return s.was.Job != "" && s.was.Args == s.graph.Args }
+
+// Skip takes the place of Find and Finish for a job that computes nothing. If it resumes a run, it keeps that run's checkpoints until it has succeeded.
+// Otherwise the result has no record, and the job leaves the directory alone.
+func (s *Search) Skip() *plan.Earlier {
+	e := &plan.Earlier{}
+	for i := range s.graph.Nodes {
+		if n := &s.graph.Nodes[i]; n.Checkpoint != nil {
+			e.Stored = append(e.Stored, plan.Stored{Node: i, ID: s.newID(n)})
+		}
+	}
+	if s.is = s.was; s.terms.Resumes && len(s.was.Runs) > 0 {
+		s.is.Runs, s.is.Replaces = append(s.was.Runs[max(len(s.was.Runs)+1-maxRuns, 0):], run{ID: s.job}), nil
+		e.Record = s.is.encode()
+	}
+	return e
 }
 
 // checkNotMoved returns an error if the job's default directory has changed with the order of its outputs, and the old one has its record.
@@ -125,7 +158,9 @@ func (s *Search) Find(ctx context.Context, splits map[int][]plan.Split, partitio
 				s.earlier.Published = append(s.earlier.Published, i)
 				s.note("%s is skipped: an earlier run has published it", n.Sink.Path)
 			}
-			own.Outputs = append(own.Outputs, output{storage.OutputID(s.job, i), hash(n.Sink.Path), in.of(i)})
+			if !s.terms.Recorded {
+				own.Outputs = append(own.Outputs, output{storage.OutputID(s.job, i), hash(n.Sink.Path), in.of(i)})
+			}
 		}
 	}
 	s.is.Runs = append(s.was.Runs[max(len(s.was.Runs)+1-maxRuns, 0):], own)
@@ -146,6 +181,12 @@ func (s *Search) checkpoint(ctx context.Context, in *inputs, n *plan.Node) (plan
 	}
 	if stored.Note = in.changed(n.ID, was.Fingerprint); stored.Note != "" {
 		return stored, nil
+	}
+	for _, source := range in.unversioned {
+		if s.terms.Reread && slices.Contains(s.graph.Ancestors(n.ID), source) {
+			stored.Note = fmt.Sprintf("%v has no versions, so it is read again unless the run has --resume", &s.graph.Nodes[source])
+			return stored, nil
+		}
 	}
 	stored.ID = was.ID
 	switch seal, err := s.dir.readSeal(ctx, was.ID); {
@@ -195,9 +236,5 @@ func (s *Search) Finish(splits map[int][]plan.Split, volatile func(node int) str
 			s.is.Sizes[sizesKey(n)] = sizes
 		}
 	}
-	text, err := json.Marshal(&s.is)
-	if err != nil {
-		panic(err) // a record is plain
-	}
-	s.earlier.Record = string(text)
+	s.earlier.Record = s.is.encode()
 }

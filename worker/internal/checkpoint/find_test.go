@@ -20,7 +20,7 @@ func checkpointed(t *testing.T, dir, job, stamp, firstVersion string) string {
 		{ID: 3, Kind: plan.Sink, Inputs: []int{2}, Sink: &plan.Location{Path: dir + "/out"}},
 	}}
 	splits := map[int][]plan.Split{0: {{Files: []plan.FileRange{{Path: "/in", Length: 8, Size: 8, Stamp: stamp}}}}}
-	s, err := Load(t.Context(), job, g)
+	s, err := Load(t.Context(), job, g, Terms{})
 	must(t, err)
 	g.Earlier, err = s.Find(t.Context(), splits, 0)
 	must(t, err)
@@ -55,7 +55,7 @@ func TestPiecesOfAnEarlierRun(t *testing.T) {
 func TestDamagedRecordIsNotResumed(t *testing.T) {
 	g := begun(t, t.TempDir(), "first")
 	must(t, os.Truncate(filepath.Join(g.Checkpoints.Dir, recordName), 10))
-	_, err := Load(t.Context(), "second", g)
+	_, err := Load(t.Context(), "second", g, Terms{})
 	wantError(t, err, "can't tell which outputs it has published")
 }
 

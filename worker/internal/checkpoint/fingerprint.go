@@ -46,6 +46,10 @@ func inputsOf(g *plan.Graph, splits map[int][]plan.Split, partitions int) *input
 		}
 		h, known := sha256.New(), len(n.Source.Patterns) > 0 || len(n.Given) > 0
 		fmt.Fprintln(h, n.Source.Items, n.Given)
+		if f := n.Source.Found; n.Connector != nil && f != nil { // the range of a source with a position
+			fmt.Fprintf(h, "%q %q\n", f.From, f.To)
+			known = true
+		}
 		for _, split := range splits[i] {
 			fmt.Fprintln(h, "split")
 			for _, f := range split.Files {

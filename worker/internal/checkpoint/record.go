@@ -40,6 +40,14 @@ type owner struct {
 
 func (r *record) owner() owner { return owner{cmp.Or(r.latest(), r.Succeeded), r.Submitted} }
 
+func (r *record) encode() string {
+	text, err := json.Marshal(r)
+	if err != nil {
+		panic(err) // a record is plain
+	}
+	return string(text)
+}
+
 // latest returns the ID of the last run, or "".
 func (r *record) latest() string {
 	if len(r.Runs) == 0 {

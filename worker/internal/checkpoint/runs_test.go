@@ -34,7 +34,7 @@ func listedWith(t *testing.T, dir, job string, resume bool, changes ...func(*pla
 	for _, change := range changes {
 		change(g)
 	}
-	s, err := Load(t.Context(), job, g)
+	s, err := Load(t.Context(), job, g, Terms{})
 	if err == nil {
 		g.Earlier, err = s.Find(t.Context(), nil, 0)
 	}
@@ -138,7 +138,7 @@ func TestRunThatSucceedsMeanwhileIsNotResumed(t *testing.T) {
 }
 
 func TestResumeNeedsANewID(t *testing.T) {
-	if _, err := Load(t.Context(), "first", begun(t, t.TempDir(), "first")); err == nil || !strings.Contains(err.Error(), "choose another ID") {
+	if _, err := Load(t.Context(), "first", begun(t, t.TempDir(), "first"), Terms{}); err == nil || !strings.Contains(err.Error(), "choose another ID") {
 		t.Error(err)
 	}
 }

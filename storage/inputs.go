@@ -1,0 +1,89 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"fletch/internal/plan"
+)
+
+// Scope says which files a job's sources leave out.
+type Scope struct {
+	// Outputs are the histories of the outputs that the job writes. Sources with plan.Input.OnlyNew leave out the files that they have consumed.
+	Outputs []*History
+	// Keep reports whether a source reads a listed file. It may be nil, and is called concurrently.
+	Keep func(source *plan.Node, name string) bool
+
+	// Roots gets the directories in which new files were listed.
+	Roots []plan.Root
+}
+
+func (s *Scope) keeps(source *plan.Node, name string) bool {
+	return s.Keep == nil || s.Keep(source, name)
+}
+
+// Inputs is InputsIn with the histories of the graph's outputs of files.
+func Inputs(ctx context.Context, g *plan.Graph, stages []plan.Stage) (splits map[int][]plan.Split, err error) {
+	var scope Scope
+	for _, n := range g.Sinks() {
+		if !g.OnlyNew() || !n.WritesFiles() || strings.HasPrefix(n.Sink.Path, memScheme) {
+			continue
+		}
+		h, failed := OpenHistory(ctx, *n.Sink)
+		if failed != nil {
+			return nil, fmt.Errorf("%v: %w", n, failed)
+		}
+		defer func() { err = errors.Join(err, h.Close()) }()
+		scope.Outputs = append(scope.Outputs, h)
+	}
+	return InputsIn(ctx, g, stages, &scope)
+}
+
+// InputsIn splits the files of the sources that stages read, and returns the splits by node. It records in the graph what was found.
+func InputsIn(ctx context.Context, g *plan.Graph, stages []plan.Stage, scope *Scope) (map[int][]plan.Split, error) {
+	splits := map[int][]plan.Split{}
+	var onlyNew, others []*plan.Node
+	for i := range stages {
+		switch n := &g.Nodes[stages[i].Root]; {
+		case n.Kind != plan.Source || len(n.Source.Patterns) == 0 || slices.Contains(others, n) || slices.Contains(onlyNew, n):
+		case n.Source.OnlyNew:
+			onlyNew = append(onlyNew, n)
+		default:
+			others = append(others, n)
+		}
+	}
+	cuts, err := listEach(others, maxListings, func(n *plan.Node) ([]plan.Split, error) {
+		s, err := selectFiles(ctx, n.Source, n.Op, nil)
+		if err != nil {
+			return nil, fmt.Errorf("%v: %w", n, err)
+		}
+		s.files = slices.DeleteFunc(s.files, func(f file) bool { return !scope.keeps(n, f.Name) })
+		cut, found, err := s.split(ctx, n.Source, sizingOf(g))
+		if err != nil {
+			return nil, fmt.Errorf("%v: %w", n, err)
+		}
+		setFound(n, found)
+		return cut, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	for i, n := range others {
+		splits[n.ID] = cuts[i]
+	}
+	if len(onlyNew) > 0 {
+		if err := findNew(ctx, g, onlyNew, scope, splits); err != nil {
+			return nil, err
+		}
+	}
+	return splits, checkReplaced(g, splits)
+}
+
+func setFound(n *plan.Node, found plan.Found) {
+	source := *n.Source // the original belongs to the job
+	source.Found = &found
+	n.Source = &source
+}

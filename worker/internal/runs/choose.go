@@ -1,0 +1,231 @@
+package runs
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"fletch/fault"
+	"fletch/internal/plan"
+)
+
+// Try is what the list step has chosen for a job. It travels with the job.
+type Try struct {
+	Run  identity `json:"run"`
+	Dead []string `json:"dead,omitempty"` // the holders that it takes over from
+	Seen string   `json:"seen"`           // see decisions
+	// These have the IDs of decided outputs. Found are those that have turned out to be published, GivesUp those that are removed without a
+	// commit, and InDoubt those that an earlier try may have committed.
+	Found   []string `json:"found,omitempty"`
+	GivesUp []string `json:"gives_up,omitempty"`
+	InDoubt []string `json:"in_doubt,omitempty"`
+	// Fences has the sinks of those that are given up although a frozen process could still append them, by ID.
+	Fences map[string]int `json:"fences,omitempty"`
+}
+
+// Choice is a Try, with what only the list step needs.
+type Choice struct {
+	Try
+	Resumes bool // the record has the run
+	// Published are the sinks that the run has published, and Staged those whose commit the job completes.
+	Published, Staged []int
+	Files             Files // nil unless the job reads the files of an earlier try
+	// Entry is what outputs store of the run, and Before has that of the failed runs that began before it.
+	Entry  string
+	Before []string
+}
+
+// Outputs answers questions about a job's outputs.
+type Outputs struct {
+	// Runs has the entries that each output stores, by sink. It may lack the sinks of a job without a name or a position.
+	Runs map[int][]string
+	// Has reports whether the commit with an ID has happened in an output of files.
+	Has func(sink *plan.Node, id string) (bool, error)
+}
+
+// Choose decides which run a job is a try of, and what is left to do for it. The error may be one that rerun.Command acts on.
+func (s Snapshot) Choose(outputs Outputs) (c Choice, err error) {
+	g, sinks := s.Graph, s.sinks()
+	c.Run, c.Dead = identity{g.Run.ID, g.Args, g.Submitted}, s.dead
+	own, err := s.own()
+	if err != nil {
+		return c, err
+	}
+	if err := s.checkIdle(&s.content, s.dead, own); err != nil {
+		return c, err
+	}
+	if own != nil {
+		c.Run, c.Resumes = own.identity, true
+	} else if g.Run.Finishes { // somebody else has finished it
+		c.Run.Name = ""
+	}
+	c.Entry = c.Run.entry(g.Job)
+	if err := s.chooseOutputs(&c, own, outputs); err != nil {
+		return c, err
+	}
+	computes := len(c.Published)+len(c.Staged) < len(g.Sinks())
+	for _, other := range s.Runs {
+		if other == own || !computes || g.Run.Finishes || !other.pendingIn(sinks) {
+			continue
+		}
+		if err := s.passDecided(&c, other, outputs); err != nil {
+			return c, err
+		}
+	}
+	for _, other := range s.Runs {
+		if other == own {
+			break
+		}
+		if other.Name != "" && !other.has(Decided, Committing, Refused, Lost) {
+			c.Before = append(c.Before, other.entry(g.Job))
+		}
+	}
+	c.Seen = s.decisions(&s.content, c.Try)
+	switch {
+	case own == nil:
+	case computes && own.Args != g.Args:
+		return c, permanentf("%v can't commit what it has staged, and has to be computed again with its own arguments: repeat its command first", own)
+	case own.Submitted != g.Submitted && (computes || !g.Run.Finishes && len(c.Staged) > 0):
+		return c, &plan.ResumeError{Submitted: own.Submitted}
+	case computes && (own.Name != "" || len(c.Published)+len(c.Staged) > 0):
+		c.Files = own.Files
+	}
+	return c, nil
+}
+
+// own returns the run in the record that the job continues, or nil.
+func (s Snapshot) own() (*run, error) {
+	g, sinks := s.Graph, s.sinks()
+	switch {
+	case g.Run.Finishes:
+		return s.find(func(r *run) bool {
+			return r.pendingIn(sinks) && (g.OnlyNew() || g.Run.ID != "" || !r.has(Refused, Lost))
+		}), nil
+	case g.Run.ID != "":
+		own := s.find(func(r *run) bool { return r.Name == g.Run.ID && r.Args == g.Args })
+		if own == nil && s.find(func(r *run) bool { return r.Name == g.Run.ID && r.Sinks == s.sinksHash() }) != nil {
+			return nil, otherArguments(g.Run.ID)
+		}
+		return own, nil
+	case g.Run.Resume && !g.OnlyNew(): // with a position, the job goes on to what is new
+		return s.find(func(r *run) bool {
+			return r.Name == "" && r.Args == g.Args && r.has(Decided, Committing, Refused, Lost, Published)
+		}), nil
+	}
+	return nil, nil
+}
+
+func (r Record) sinksHash() string {
+	return hash(strings.Join(slices.Sorted(maps.Keys(r.sinks())), " "))
+}
+
+// checkIdle returns a plan.BusyError if a holder that is alive is in the job's way. own may be nil.
+func (r Record) checkIdle(c *content, dead []string, own *run) error {
+	g := r.Graph
+	for _, other := range c.Runs {
+		h := other.Holder
+		if h == nil || h.Job == r.Job || slices.Contains(dead, h.Job) {
+			continue
+		}
+		if other == own || h.Turns && g.TakesTurns() || other.pendingIn(r.sinks()) || g.Run.Resume && other.Args == g.Args {
+			return fault.WithClass(fault.Permanent, &plan.BusyError{Job: h.Job, Same: other == own && g.Run.ID != "" && !g.Run.Finishes})
+		}
+	}
+	return nil
+}
+
+// chooseOutputs finds out which outputs the run has published, and which of its staged ones the job commits. own may be nil.
+func (s Snapshot) chooseOutputs(c *Choice, own *run, outputs Outputs) error {
+	g := s.Graph
+	namesakes, redo := 0, false
+	for _, n := range g.Sinks() {
+		o := Output{State: Begun}
+		if own != nil {
+			if i := slices.IndexFunc(own.Outputs, func(o Output) bool { return o.Key == Key(g, n) && o.State != Begun }); i >= 0 {
+				o = own.Outputs[i]
+			}
+		}
+		if c.Entry != "" && hasName(outputs.Runs[n.ID], c.Entry) {
+			namesakes++
+		}
+		named := c.Entry != "" && slices.Contains(outputs.Runs[n.ID], c.Entry)
+		// Another try at a refused commit is futile if the cause was in the code. Nor can a connector without state settle a doubt, if it refuses.
+		stale := o.State == Refused && (o.Code != g.Run.Code || g.Adopt) || o.State == Committing && g.Adopt && !g.TakesTurns()
+		// The outputs after one that is computed again are computed too, so that they agree with it.
+		redo = redo && o.State != Committing || !named && (o.State == Lost || stale && own.Args == g.Args)
+		switch {
+		case o.pending() && named:
+			c.Found, c.Published = append(c.Found, o.ID), append(c.Published, n.ID)
+		case o.pending() && redo:
+			c.GivesUp = append(c.GivesUp, o.ID)
+		case o.pending():
+			if c.Staged = append(c.Staged, n.ID); o.State == Committing {
+				c.InDoubt = append(c.InDoubt, o.ID)
+			}
+		case named || o.State == Published || g.Run.Finishes:
+			c.Published = append(c.Published, n.ID)
+		}
+	}
+	if own == nil && len(c.Published) == 0 && namesakes == len(g.Sinks()) {
+		return otherArguments(c.Run.Name)
+	}
+	return nil
+}
+
+// passDecided returns an error unless the job may begin although another run has not finished its commit to the same outputs.
+func (s Snapshot) passDecided(c *Choice, other *run, outputs Outputs) error {
+	g, sinks := s.Graph, s.sinks()
+	switch {
+	case g.TakesTurns() && (g.OnlyNew() || other.Name != "" || other.Args != g.Args):
+		return fault.WithClass(fault.Permanent, &plan.UnfinishedError{})
+	case other.Args != g.Args && other.has(Refused, Lost): // it would hold up runs that don't depend on it
+		return nil
+	case other.Args != g.Args:
+		return fault.WithClass(fault.Permanent, &plan.UnfinishedError{})
+	case other.Name != "":
+		return permanentf("%v has not finished its commit: repeat its command, with --id", other)
+	}
+	for _, o := range other.Outputs { // the same command without --resume starts again
+		n := sinks[o.Key]
+		appended := n != nil && n.Appends() && (o.State == Published || o.State == Committing)
+		if appended && o.State == Committing && n.WritesFiles() {
+			var err error
+			if appended, err = outputs.Has(n, o.ID); err != nil {
+				return err
+			}
+			c.Fences = map[string]int{o.ID: n.ID}
+		}
+		if appended {
+			return permanentf("the run of %s has not finished, but has already added its records to %s, or may have: finish it with --resume, and no --id; "+
+				"give future runs a name (--id), so that repeating the command is enough", other.age(), n.Sink.Path)
+		}
+		if o.pending() {
+			c.GivesUp = append(c.GivesUp, o.ID)
+		}
+	}
+	return nil
+}
+
+// decisions returns a hash of the decided outputs that a try depends on.
+func (r Record) decisions(c *content, t Try) string {
+	text, sinks := "", r.sinks()
+	for _, run := range c.Runs {
+		for _, o := range run.Outputs {
+			if o.State != Begun && sinks[o.Key] != nil && (run.identity == t.Run || slices.Contains(t.GivesUp, o.ID) || o.pending() && r.Graph.TakesTurns()) {
+				text += fmt.Sprintln(o.ID, o.State)
+			}
+		}
+	}
+	return hash(text)
+}
+
+// age says for people when a run began.
+func (id identity) age() string { return Age(id.Submitted) }
+
+// Age says for people how old the data of a run is that was submitted at a time.
+func Age(submitted int64) string {
+	at := time.Unix(0, submitted)
+	return fmt.Sprintf("%s (%v ago)", at.UTC().Format(time.RFC3339), max(time.Since(at), 0).Round(time.Second))
+}

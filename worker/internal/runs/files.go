@@ -1,0 +1,112 @@
+package runs
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"sort"
+	"strings"
+
+	"fletch/internal/plan"
+	"fletch/storage"
+)
+
+// Files is what the first try of a run has listed, by source. A source whose patterns or conditions have changed with the code has no entry.
+type Files map[string]listed
+
+// listed is what one source reads.
+type listed struct {
+	Names    []byte `json:"names,omitempty"`    // the hashes of the files' names, in ascending order
+	Versions string `json:"versions,omitempty"` // a hash of their names, sizes and versions
+	From     string `json:"from,omitempty"`     // as in plan.Found
+	To       string `json:"to,omitempty"`
+}
+
+// nameBytes is the length of the hash of a name. If a file that arrives later has the hash of an original one, it is only read sooner.
+const nameBytes = 8
+
+func nameHash(name string) string {
+	sum := sha256.Sum256([]byte(name))
+	return string(sum[:nameBytes])
+}
+
+func sourceKey(n *plan.Node) string {
+	if n.Connector != nil {
+		return hash(n.Connector.Name)
+	}
+	text := fmt.Sprintf("%q %v", n.Source.Patterns, n.Source.OnlyNew)
+	for _, c := range n.Source.Where {
+		text += fmt.Sprintf(" %x", c.Encode())
+	}
+	return hash(text)
+}
+
+// FilesOf returns what the sources of a listed graph read.
+func FilesOf(g *plan.Graph, splits map[int][]plan.Split) Files {
+	files := Files{}
+	for i := range g.Nodes {
+		n := &g.Nodes[i]
+		if n.Source == nil || n.Source.Found == nil || n.ReadsStdin() {
+			continue
+		}
+		var names []string
+		versions := sha256.New()
+		for _, split := range splits[i] {
+			for _, f := range split.Files {
+				if f.Offset == 0 {
+					names = append(names, nameHash(f.Path))
+					fmt.Fprintf(versions, "%q %d %q\n", f.Path, f.Size, storage.Version(f))
+				}
+			}
+		}
+		slices.Sort(names)
+		files[sourceKey(n)] = listed{[]byte(strings.Join(names, "")), fmt.Sprintf("%.12x", versions.Sum(nil)), n.Source.Found.From, n.Source.Found.To}
+	}
+	return files
+}
+
+// Keep returns a function for storage.Scope that leaves out the files that have arrived since.
+func (f Files) Keep(g *plan.Graph) func(source *plan.Node, name string) bool {
+	bySource := map[int][]byte{}
+	for i := range g.Nodes {
+		if n := &g.Nodes[i]; n.Source != nil {
+			if l, ok := f[sourceKey(n)]; ok {
+				bySource[i] = l.Names
+			}
+		}
+	}
+	return func(source *plan.Node, name string) bool {
+		names, known := bySource[source.ID]
+		wanted := nameHash(name)
+		_, found := sort.Find(len(names)/nameBytes, func(i int) int { return strings.Compare(wanted, string(names[i*nameBytes:][:nameBytes])) })
+		return found || !known
+	}
+}
+
+// Range returns the position up to which a connector's source reads again, if the outputs are at from. If another run has moved them,
+// nothing is left for this one.
+func (f Files) Range(source *plan.Node, from string) (to string, known bool) {
+	l, known := f[sourceKey(source)]
+	if l.From != from {
+		return from, known
+	}
+	return l.To, known
+}
+
+// Compare returns a source of a graph that reads something else now, or nil. missing is how many of its files are gone, of all that it had.
+func (f Files) Compare(g *plan.Graph, now Files) (changed *plan.Node, missing, all int) {
+	for i := range g.Nodes {
+		n := &g.Nodes[i]
+		if n.Source == nil {
+			continue
+		}
+		was, known := f[sourceKey(n)]
+		if is, listed := now[sourceKey(n)]; known && listed && (was.Versions != is.Versions || was.From != is.From) {
+			if all, missing = len(was.Names)/nameBytes, (len(was.Names)-len(is.Names))/nameBytes; missing > 0 && !n.Source.OnlyNew {
+				return n, missing, all
+			}
+			changed = n
+		}
+	}
+	return changed, 0, 0
+}

@@ -1,0 +1,224 @@
+package runs
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"fletch/fault"
+	"fletch/internal/lease"
+	"fletch/internal/plan"
+)
+
+// ErrNotHeld is wrapped by the error of a job that no longer holds its run.
+var ErrNotHeld = errors.New("another job has taken over the run")
+
+// Claim makes the job the holder of its run, and takes over from the dead holders of all runs. own are the outputs that the job is going to begin.
+// It returns what other tries have left in the job's outputs. The caller removes that, and calls Forget.
+func (r Record) Claim(ctx context.Context, t Try, files Files, own []Output, process string) (left []Output, err error) {
+	for _, job := range t.Dead { // first, because afterwards nothing names them
+		if err := r.endLease(ctx, job); err != nil {
+			return nil, err
+		}
+	}
+	sinks := r.sinks()
+	err = r.update(ctx, func(c *content) error {
+		if c.held(r.Job) == nil {
+			if err := r.claim(c, t, files, own, process); err != nil {
+				return err
+			}
+		}
+		left = nil
+		for _, run := range c.Runs {
+			for _, o := range run.Outputs {
+				isOwn := slices.ContainsFunc(own, func(mine Output) bool { return mine.ID == o.ID })
+				if (run.Holder == nil || run.Holder.Job == r.Job) && !o.protected() && !isOwn && sinks[o.Key] != nil {
+					left = append(left, o)
+				}
+			}
+		}
+		return nil
+	})
+	return left, err
+}
+
+func (r Record) claim(c *content, t Try, files Files, own []Output, process string) error {
+	mine := c.find(func(run *run) bool { return run.identity == t.Run })
+	if err := r.checkIdle(c, t.Dead, mine); err != nil {
+		return err
+	}
+	namesake := c.find(func(run *run) bool { return run.Name != "" && run.Name == t.Run.Name && run.Args == t.Run.Args })
+	if r.decisions(c, t) != t.Seen || namesake != nil && namesake != mine {
+		return fault.WithClass(fault.Permanent, &plan.BusyError{Job: "of another command"})
+	}
+	for _, run := range c.Runs {
+		if run.Holder != nil && slices.Contains(t.Dead, run.Holder.Job) {
+			run.Holder = nil
+		}
+		for i, o := range run.Outputs {
+			switch {
+			case slices.Contains(t.Found, o.ID):
+				run.Outputs[i] = o.bare(Published)
+			case slices.Contains(t.GivesUp, o.ID) && run == mine: // the run owes this output until a later try has decided it
+				run.Outputs[i] = o.bare(Lost)
+			case slices.Contains(t.GivesUp, o.ID):
+				run.Outputs[i] = o.bare(Begun)
+			}
+		}
+	}
+	if mine == nil {
+		mine = &run{identity: t.Run, Sinks: r.sinksHash(), Files: files}
+		c.Runs = append(c.Runs, mine)
+	} else if len(own) > 0 && !mine.has(Published, Decided, Committing, Refused) {
+		mine.Files = files // in their present versions
+	}
+	mine.Holder = &holder{Job: r.Job, Lease: lease.New(r.Graph.Run.Lease, process), Turns: r.Graph.TakesTurns()}
+	mine.Outputs = slices.DeleteFunc(mine.Outputs, func(o Output) bool { return slices.ContainsFunc(own, func(n Output) bool { return n.ID == o.ID }) })
+	mine.Outputs = append(mine.Outputs, own...)
+	return nil
+}
+
+// Forget notes that nothing is staged for some outputs any more.
+func (r Record) Forget(ctx context.Context, cleaned []Output) error {
+	if len(cleaned) == 0 {
+		return nil
+	}
+	return r.update(ctx, func(c *content) error {
+		c.forget(cleaned)
+		return nil
+	})
+}
+
+// forget removes outputs, and the runs of which nothing has to be remembered then.
+func (c *content) forget(cleaned []Output) {
+	idle := 0
+	for i, r := range slices.Backward(slices.Clone(c.Runs)) {
+		// That an output is published matters as long as the run may be continued.
+		unfinished := r.Holder != nil || r.has(Decided, Committing, Refused, Lost)
+		complete := !unfinished && r.has(Published)
+		r.Outputs = slices.DeleteFunc(r.Outputs, func(o Output) bool {
+			return (o.State == Begun || complete) && slices.ContainsFunc(cleaned, func(x Output) bool { return x.ID == o.ID })
+		})
+		if unfinished {
+			continue
+		}
+		if idle++; len(r.Outputs) == 0 && (r.Name == "" || complete) || idle > maxRuns {
+			c.Runs = slices.Delete(c.Runs, i, i+1)
+		}
+	}
+}
+
+// hold changes the run that the job holds.
+func (r Record) hold(ctx context.Context, change func(*content, *run)) error {
+	return r.update(ctx, func(c *content) error {
+		mine := c.held(r.Job)
+		if mine == nil {
+			return permanentf("%w, because this one has not renewed its lease in %s: repeat the command to see the run's result", ErrNotHeld, r.Store)
+		}
+		change(c, mine)
+		return nil
+	})
+}
+
+// Decide records the decision to commit some outputs, unless it is recorded. It returns all decided outputs of the run.
+func (r Record) Decide(ctx context.Context, own []Output) (decided []Output, err error) {
+	err = r.hold(ctx, func(_ *content, mine *run) {
+		for _, o := range own {
+			if i := slices.IndexFunc(mine.Outputs, func(was Output) bool { return was.ID == o.ID && was.State == Begun }); i >= 0 {
+				o.State, o.Code = Decided, r.Graph.Run.Code
+				mine.Outputs[i] = o
+				mine.Outputs = slices.DeleteFunc(mine.Outputs, func(was Output) bool { return was.Key == o.Key && was.State == Lost })
+			}
+		}
+		decided = slices.DeleteFunc(slices.Clone(mine.Outputs), func(o Output) bool { return o.State == Begun })
+	})
+	return decided, err
+}
+
+// Mark changes the state of a decided output. One that is published stays so.
+func (r Record) Mark(ctx context.Context, id string, state State) error {
+	return r.hold(ctx, func(_ *content, mine *run) {
+		for i, o := range mine.Outputs {
+			if o.ID != id || !o.pending() {
+				continue
+			}
+			if mine.Outputs[i].State = state; state == Published {
+				mine.Outputs[i] = o.bare(Published)
+			}
+		}
+	})
+}
+
+// Undecided reports whether the job holds its run, and has begun some outputs without deciding them.
+func (r Record) Undecided(ctx context.Context, own []Output) (undecided, held bool, err error) {
+	c, _, err := r.load(ctx)
+	mine := c.held(r.Job)
+	return mine != nil && len(own) > 0 && slices.ContainsFunc(mine.Outputs, func(o Output) bool { return o.ID == own[0].ID && o.State == Begun }), mine != nil, err
+}
+
+// Decided returns the decided outputs of the run that the job holds, if any.
+func (r Record) Decided(ctx context.Context) ([]Output, error) {
+	c, _, err := r.load(ctx)
+	if mine := c.held(r.Job); mine != nil {
+		return slices.DeleteFunc(mine.Outputs, func(o Output) bool { return o.State == Begun }), err
+	}
+	return nil, err
+}
+
+// Removable returns the outputs for which the job, once it has ended, may remove what is staged. own are those that it has begun.
+func (r Record) Removable(ctx context.Context, own []Output) ([]Output, error) {
+	c, _, err := r.load(ctx)
+	if err != nil {
+		return nil, err
+	}
+	removable, sinks := slices.Clone(own), r.sinks()
+	for _, run := range c.Runs {
+		for _, o := range run.Outputs {
+			i := slices.IndexFunc(removable, func(mine Output) bool { return mine.ID == o.ID })
+			if i >= 0 && o.protected() {
+				removable = slices.Delete(removable, i, i+1)
+			} else if i < 0 && !o.protected() && run == c.held(r.Job) && sinks[o.Key] != nil {
+				removable = append(removable, o)
+			}
+		}
+	}
+	return removable, nil
+}
+
+// Withdraw gives up the decision of the job's run. None of its outputs may have been committed.
+func (r Record) Withdraw(ctx context.Context) error {
+	return r.hold(ctx, func(_ *content, mine *run) {
+		for i, o := range mine.Outputs {
+			mine.Outputs[i] = o.bare(Begun)
+		}
+	})
+}
+
+// Release ends the job's hold on its run. cleaned are the outputs for which nothing is staged any more. superseded has the entries of the failed runs
+// whose outputs the job has replaced.
+func (r Record) Release(ctx context.Context, succeeded bool, cleaned []Output, superseded []string) error {
+	// Before the record, in case of a crash, and after it, in case of a renewal.
+	if err := r.endLease(ctx, r.Job); err != nil {
+		return err
+	}
+	empty := false
+	err := r.update(ctx, func(c *content) error {
+		mine := c.held(r.Job)
+		if mine != nil {
+			mine.Holder = nil
+		}
+		c.forget(cleaned)
+		c.Runs = slices.DeleteFunc(c.Runs, func(run *run) bool {
+			over := run == mine || run.Holder == nil && run.Sinks == r.sinksHash() && slices.Contains(superseded, run.entry(r.Graph.Job))
+			return succeeded && over && len(run.Outputs) == 0
+		})
+		empty = len(c.Runs) == 0
+		return nil
+	})
+	if err = errors.Join(err, r.endLease(ctx, r.Job)); err == nil && empty {
+		if folder, ok := r.Store.(Folder); ok {
+			return folder.Remove(ctx, prefix)
+		}
+	}
+	return err
+}

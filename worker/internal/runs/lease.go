@@ -1,0 +1,118 @@
+package runs
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"fletch/engine/exec"
+	"fletch/internal/lease"
+)
+
+func (r Record) leaseKey(job string) string { return r.key() + "." + hash(job) }
+
+// Renew renews the job's lease, if it holds a run.
+func (r Record) Renew(ctx context.Context) error {
+	key := r.leaseKey(r.Job)
+	old, err := r.Store.Load(ctx, key)
+	if err != nil {
+		return err
+	}
+	if len(old) > 0 {
+		return ignoreConflict(r.Store.Swap(ctx, key, old, []byte(rand.Text())))
+	}
+	// The first renewal creates the key. It looks before and after, because nothing else would remove it once the job has ended.
+	for _, create := range []bool{true, false} {
+		c, _, err := r.load(ctx)
+		switch {
+		case err != nil:
+			return err
+		case c.held(r.Job) == nil:
+			return r.endLease(ctx, r.Job)
+		case create:
+			if err := ignoreConflict(r.Store.Swap(ctx, key, nil, []byte(rand.Text()))); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func ignoreConflict(err error) error {
+	if errors.Is(err, exec.ErrConflict) {
+		return nil
+	}
+	return err
+}
+
+// endLease removes the renewals of a job.
+func (r Record) endLease(ctx context.Context, job string) (err error) {
+	for range maxSwaps {
+		var old []byte
+		if old, err = r.Store.Load(ctx, r.leaseKey(job)); err != nil || len(old) == 0 {
+			return err
+		}
+		if err = r.Store.Swap(ctx, r.leaseKey(job), old, nil); !errors.Is(err, exec.ErrConflict) {
+			break
+		}
+	}
+	return err
+}
+
+// leaseOf returns the present lease of a job, which is zero if it holds no run.
+func (r Record) leaseOf(ctx context.Context, job string) (l lease.Lease, _ error) {
+	c, _, err := r.load(ctx)
+	if err != nil || c.held(job) == nil {
+		return l, err
+	}
+	l = c.held(job).Holder.Lease
+	beat, err := r.Store.Load(ctx, r.leaseKey(job))
+	l.Beat += string(beat)
+	return l, err
+}
+
+// Snapshot is the record after its leases were watched.
+type Snapshot struct {
+	Record
+	content
+	dead []string // the holders whose leases have expired
+}
+
+// Watch reads the record, and finds out which holders are alive. It changes nothing. announce is called for each job that it watches, and
+// its result when that is over.
+func (r Record) Watch(ctx context.Context, announce func(job string) (stop func() bool)) (s Snapshot, err error) {
+	s.Record = r
+	if s.content, _, err = r.load(ctx); err != nil {
+		return s, err
+	}
+	expired := make([]string, len(s.Runs))
+	var watching errgroup.Group
+	for i, run := range s.Runs {
+		h := run.Holder
+		if h == nil || h.Job == r.Job {
+			continue
+		}
+		watching.Go(func() error {
+			defer announce(h.Job)()
+			read := func(ctx context.Context) (lease.Lease, error) { return r.leaseOf(ctx, h.Job) }
+			seen, err := read(ctx)
+			if err != nil || seen == (lease.Lease{}) {
+				return err
+			}
+			gone, err := lease.Expires(ctx, seen, read)
+			if gone {
+				expired[i] = h.Job
+			}
+			return err
+		})
+	}
+	if err := watching.Wait(); err != nil || !slices.ContainsFunc(s.Runs, func(r *run) bool { return r.Holder != nil }) {
+		return s, err
+	}
+	s.dead = slices.DeleteFunc(expired, func(job string) bool { return job == "" })
+	s.content, _, err = r.load(ctx)
+	return s, err
+}

@@ -1,0 +1,65 @@
+package steps
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"fletch/internal/plan"
+	"fletch/storage"
+)
+
+// Renew renews the job's leases. The caller repeats it every plan.RunSpec.RenewEvery from the start of Begin until the job has ended.
+func (j *Job) Renew(ctx context.Context) error {
+	r, err := j.open(ctx)
+	if err != nil || j.Graph.Run == nil {
+		return err
+	}
+	// One system that is down must not let the leases in the others expire.
+	ctx, cancel := context.WithTimeout(ctx, j.Graph.Run.Lease/2)
+	defer cancel()
+	sinks := j.sinks()
+	errs := make([]error, len(sinks)+1)
+	var renewing sync.WaitGroup
+	for i, n := range sinks {
+		if n.WritesFiles() || j.Program != nil {
+			renewing.Go(func() { errs[i] = named(n, r.sink(n).Renew(ctx, false)) })
+		}
+	}
+	if r.record != nil {
+		errs[len(sinks)] = r.unlessOptional(r.record.Renew(ctx))
+	}
+	renewing.Wait()
+	return errors.Join(errs...)
+}
+
+// maxTakeovers bounds how often an output is found free, and then reserved by yet another job.
+const maxTakeovers = 3
+
+// begin begins a sink. If another job has reserved its output, it waits to see whether that job's lease expires.
+func (r *run) begin(ctx context.Context, n *plan.Node) error {
+	for tries := 0; ; tries++ {
+		err := r.sink(n).Begin(ctx)
+		reserved, _ := errors.AsType[*storage.ReservedError](err)
+		if reserved == nil || !n.WritesFiles() || r.Graph.Run == nil || tries == maxTakeovers {
+			return err
+		}
+		stop := r.announce(reserved.Holder)
+		free, failed := storage.TakeOver(ctx, *n.Sink)
+		if stop(); !free {
+			return errors.Join(failed, err)
+		}
+	}
+}
+
+// RenewOutput is Sink.Renew for an output of files.
+func RenewOutput(o storage.Output, decided bool) error {
+	switch leased, ok := o.(storage.Leased); {
+	case !ok:
+		return nil
+	case decided:
+		return leased.Keep()
+	default:
+		return leased.Renew()
+	}
+}

@@ -1,0 +1,190 @@
+package steps
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"fletch/internal/plan"
+	"fletch/internal/units"
+	"fletch/storage"
+	"fletch/worker/internal/checkpoint"
+	"fletch/worker/internal/runs"
+)
+
+// lister is the part of the list step that concerns the job's run.
+type lister struct {
+	*Job
+	graph     *plan.Graph // a copy, which gets what is found
+	choice    runs.Choice
+	histories histories
+	try       try
+	files     runs.Files
+	warnings  []string
+}
+
+// choose finds out what earlier tries have left to do. The caller closes the histories, even after an error.
+func (l *lister) choose(ctx context.Context) (err error) {
+	record, err := l.openRecord(ctx)
+	if err != nil {
+		return err
+	}
+	var snapshot runs.Snapshot
+	if record != nil {
+		if snapshot, err = record.Watch(ctx, l.announce); l.unlessOptional(err) != nil {
+			return err
+		}
+	}
+	// Only now, because a holder may have committed while it was watched.
+	if l.histories, err = l.openHistories(ctx); err != nil || record == nil {
+		return err
+	}
+	outputs := runs.Outputs{Runs: map[int][]string{}, Has: func(n *plan.Node, id string) (bool, error) { return storage.PublishedBy(ctx, n.Sink.Path, id) }}
+	for sink, h := range l.histories {
+		outputs.Runs[sink] = h.Runs
+	}
+	l.choice, err = snapshot.Choose(outputs)
+	l.try.Try, l.try.Inherited = l.choice.Try, l.choice.Staged
+	return err
+}
+
+// announceAfter is how long a lease is watched before the user is told.
+const announceAfter = time.Second
+
+// announce says that the job waits for the lease of another one, unless stop is called soon.
+func (j *Job) announce(holder string) (stop func() bool) {
+	return time.AfterFunc(announceAfter, func() {
+		if j.Waiting != nil {
+			j.Waiting(fmt.Sprintf("to see whether job %s is still running, or its lease expires", holder))
+		}
+	}).Stop
+}
+
+// written returns the sinks for which the job computes records.
+func (l *lister) written() []*plan.Node {
+	return slices.DeleteFunc(l.graph.Sinks(), func(n *plan.Node) bool {
+		return slices.Contains(l.choice.Published, n.ID) || slices.Contains(l.choice.Staged, n.ID)
+	})
+}
+
+// partial reports whether the run has other outputs than those that the job computes.
+func (l *lister) partial() bool { return len(l.choice.Published)+len(l.choice.Staged) > 0 }
+
+// terms says how the job may use the checkpoints of earlier tries.
+func (l *lister) terms() checkpoint.Terms {
+	g := l.graph
+	if !g.KeepsRecord() || l.choice.Seen == "" {
+		return checkpoint.Terms{}
+	}
+	return checkpoint.Terms{
+		Recorded: true, Fixed: g.Run.ID != "" || g.Run.Finishes || l.choice.Resumes, Resumes: l.choice.Resumes,
+		Reread: g.Run.ID != "" && !g.Run.Resume && !l.partial(),
+	}
+}
+
+// inputs lists the sources of files, and finds the ranges of the sources with a position.
+func (l *lister) inputs(ctx context.Context, stages []plan.Stage) (map[int][]plan.Split, error) {
+	g, pinned := l.graph, l.choice.Files
+	if g.Run == nil && g.OnlyNew() && (len(g.Sinks()) > 1 || g.HasConnector(plan.Sink)) {
+		return nil, permanentf("a job with a position and several outputs, or a connector, needs version 1.9 of fletch and of all masters")
+	}
+	scope := storage.Scope{Keep: pinned.Keep(g)}
+	l.try.Updates, l.try.Bases = map[int]*plan.Update{}, map[int][]byte{}
+	for _, n := range l.written() {
+		if h := l.histories[n.ID]; h != nil {
+			scope.Outputs, l.try.Updates[n.ID] = append(scope.Outputs, h), l.update(n)
+		}
+	}
+	adopt := g.Adopt
+	g.Adopt = adopt && !l.partial() // the other outputs have these records, so they have to be read
+	if err := l.advance(ctx, g, l.histories, l.try.Updates, pinned.Range); err != nil {
+		return nil, err
+	}
+	splits, err := storage.InputsIn(ctx, g, stages, &scope)
+	if g.Adopt = adopt; err != nil {
+		return nil, err
+	}
+	for sink, u := range l.try.Updates {
+		u.Roots, l.try.Bases[sink] = append(u.Roots, scope.Roots...), l.histories[sink].Base()
+	}
+	if g.KeepsRecord() {
+		l.files = runs.FilesOf(g, splits)
+	}
+	return splits, l.checkFiles()
+}
+
+// update begins what the commit stores in an output.
+func (l *lister) update(n *plan.Node) *plan.Update {
+	u := &plan.Update{Run: l.choice.Entry}
+	if l.graph.TakesTurns() {
+		u.Commit = l.outputID(n)
+	}
+	if n.Replaces() {
+		u.Supersedes = l.choice.Before
+	}
+	return u
+}
+
+// checkFiles compares what the job reads with what the run's first try has listed.
+func (l *lister) checkFiles() error {
+	changed, missing, all := l.choice.Files.Compare(l.graph, l.files)
+	switch {
+	case changed == nil || l.graph.Adopt:
+	case l.partial():
+		return permanentf("%v: its input has changed since %v published some of its outputs: restore it; or run the job once with --adopt, "+
+			"which computes the other outputs from the input as it is now", changed, l.choice.Run)
+	case missing > 0 && missing == all:
+		return permanentf("%v: none of the files that %v has listed is there any more: restore them, or give the run another name (--id)", changed, l.choice.Run)
+	case missing > 0:
+		l.warnings = append(l.warnings, fmt.Sprintf("%v: %v goes on without %s that it has listed", changed, l.choice.Run, units.Plural(missing, "file")))
+	}
+	return nil
+}
+
+// progress returns what the other steps and the planner need.
+func (l *lister) progress() (*plan.Progress, error) {
+	g, c := l.graph, l.choice
+	if g.Run == nil {
+		return nil, nil
+	}
+	if !slices.ContainsFunc(g.Sinks(), func(n *plan.Node) bool { return !n.Replaces() }) && !l.partial() {
+		l.try.Supersedes = c.Before
+	}
+	state, err := json.Marshal(l.try)
+	if err != nil {
+		return nil, err
+	}
+	p := &plan.Progress{Published: slices.Concat(c.Published, c.Staged), State: string(state)}
+	if l.files != nil {
+		files, err := json.Marshal(l.files)
+		if p.Files = string(files); err != nil {
+			return nil, err
+		}
+	}
+	switch done := len(c.Published) == len(g.Sinks()); {
+	case done && !g.Run.Finishes:
+		p.Notes = []string{fmt.Sprintf("%v has already succeeded, or a later run has replaced its outputs: nothing is written", c.Run)}
+	case !done:
+		for _, sink := range c.Published {
+			p.Notes = append(p.Notes, g.Nodes[sink].Sink.Path+" is skipped: an earlier try has published it")
+		}
+		for _, sink := range c.Staged {
+			p.Notes = append(p.Notes, g.Nodes[sink].Sink.Path+" gets the records that an earlier try has staged")
+		}
+	}
+	return p, nil
+}
+
+// noteAge warns that a job continues an earlier run, because its data is as old as that run.
+func (l *lister) noteAge(search *checkpoint.Search) {
+	switch c := l.choice; {
+	case c.Resumes && len(c.Staged) > 0 && len(l.written()) == 0:
+		l.warnings = append(l.warnings, fmt.Sprintf("this job completes the commit of %v, whose data is from %s", c.Run, runs.Age(c.Run.Submitted)))
+	case c.Resumes && (len(l.written()) > 0 || c.Run.Name == ""):
+		l.warnings = append(l.warnings, fmt.Sprintf("this job resumes %v, whose data is from %s", c.Run, runs.Age(c.Run.Submitted)))
+	case search != nil && search.Resumes():
+		l.warnings = append(l.warnings, "this job resumes an earlier run, whose data is from "+runs.Age(l.graph.Submitted))
+	}
+}

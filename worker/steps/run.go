@@ -1,0 +1,215 @@
+package steps
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"fletch/fault"
+	"fletch/internal/failpoint"
+	"fletch/internal/plan"
+	"fletch/storage"
+	"fletch/worker/internal/runs"
+)
+
+// try is what the list step has chosen for the other steps. It travels as plan.Progress.State.
+type try struct {
+	runs.Try
+	Inherited []int                `json:"inherited,omitempty"` // runs.Choice.Staged
+	Updates   map[int]*plan.Update `json:"updates,omitempty"`   // by sink
+	Bases     map[int][]byte       `json:"bases,omitempty"`     // by sink: see storage.Rebase
+	// Supersedes has the entries of the failed runs of which the job replaces all outputs.
+	Supersedes []string `json:"supersedes,omitempty"`
+}
+
+// run is a job in one of its steps after the listing.
+type run struct {
+	*Job
+	try
+	record *runs.Record // nil if the job keeps none, or if this process lacks the connector that stores it
+}
+
+func (j *Job) open(ctx context.Context) (r *run, err error) {
+	r = &run{Job: j}
+	if j.Graph.Run == nil || j.Graph.Run.Progress == nil {
+		return r, nil
+	}
+	if err := json.Unmarshal([]byte(j.Graph.Run.Progress.State), &r.try); err != nil {
+		return nil, permanentf("what the listing has found of the job's runs can't be read: %w", err)
+	}
+	r.record, err = j.openRecord(ctx)
+	return r, err
+}
+
+// openRecord returns the record of the job's runs, or nil: see run.
+func (j *Job) openRecord(ctx context.Context) (*runs.Record, error) {
+	g := j.Graph
+	if !g.KeepsRecord() || g.Run.Dir == "" && j.Program == nil {
+		return nil, nil
+	}
+	if g.Run.Dir == "" {
+		sinks := g.Sinks()
+		first := sinks[slices.IndexFunc(sinks, (*plan.Node).StoresState)]
+		if first.Connector == nil {
+			return nil, j.unlessOptional(permanentf("the record of the job's runs can't be beside %s: name a directory for it (--checkpoints)", first.Sink.Path))
+		}
+		return &runs.Record{Store: connectorStore{j.Program[first.ID]}, Graph: g, Job: j.ID}, nil
+	}
+	folder, err := runs.OpenFolder(ctx, g.Run.Dir)
+	if err != nil {
+		return nil, j.unlessOptional(err)
+	}
+	return &runs.Record{Store: folder, Graph: g, Job: j.ID}, nil
+}
+
+// optional reports whether the job works without a record. Its user has asked for none, and may not have allowed it to write there.
+func (j *Job) optional() bool { return !j.Graph.TakesTurns() && !j.Graph.Resumable() }
+
+// unlessOptional drops an error which says that the job can't have a record, if it works without one.
+func (j *Job) unlessOptional(err error) error {
+	if j.optional() && fault.ClassOf(err) == fault.Permanent && !errors.Is(err, runs.ErrDamaged) && !errors.As(err, new(*plan.BusyError)) {
+		return nil
+	}
+	return err
+}
+
+// own returns the outputs of the record that the job begins.
+func (r *run) own() (outputs []runs.Output) {
+	for _, n := range r.sinks() {
+		if n.Lasts() {
+			outputs = append(outputs, runs.Output{Key: runs.Key(r.Graph, n), ID: r.outputID(n), State: runs.Begun})
+		}
+	}
+	return outputs
+}
+
+// sinkOf returns the job's sink for an output of the record, or nil.
+func (r *run) sinkOf(o runs.Output) *plan.Node {
+	for _, n := range r.Graph.Sinks() {
+		if runs.Key(r.Graph, n) == o.Key {
+			return n
+		}
+	}
+	return nil
+}
+
+// claim makes the job the holder of its run, and removes what earlier tries have staged in vain.
+func (r *run) claim(ctx context.Context) error {
+	var files runs.Files
+	if text := r.Graph.Run.Progress.Files; text != "" {
+		if err := json.Unmarshal([]byte(text), &files); err != nil {
+			return permanentf("the list of the run's files can't be read: %w", err)
+		}
+	}
+	for id, sink := range r.Fences {
+		n := &r.Graph.Nodes[sink]
+		if published, err := r.fence(ctx, n, id); err != nil {
+			return err
+		} else if published {
+			return permanentf("an earlier run has just appended to %s: finish it with --resume", n.Sink.Path)
+		}
+	}
+	left, err := r.record.Claim(ctx, r.Try, files, r.own(), r.Process)
+	if err != nil {
+		return r.unlessOptional(err)
+	}
+	failpoint.Pass(failpoint.RunClaimed)
+	for _, o := range left {
+		if err := r.discard(ctx, r.sinkOf(o), o.ID); err != nil {
+			return fmt.Errorf("remove what an earlier try has staged: %w", err)
+		}
+	}
+	return r.record.Forget(ctx, left)
+}
+
+// fence removes what is staged in an output of files under an ID, and then reports whether it was published.
+func (r *run) fence(ctx context.Context, n *plan.Node, id string) (published bool, err error) {
+	if err := r.discard(ctx, n, id); err != nil {
+		return false, err
+	}
+	return storage.PublishedBy(ctx, n.Sink.Path, id)
+}
+
+// discard removes what is staged under an ID. That may be of a try that is only frozen.
+func (r *run) discard(ctx context.Context, n *plan.Node, id string) error {
+	if n.WritesFiles() && id != r.outputID(n) {
+		return named(n, storage.Revoke(id, *n.Sink))
+	}
+	return named(n, r.sinkAs(n, id, *n.Sink).Cleanup(ctx))
+}
+
+// decide makes the job's staged outputs durable, and records the decision to commit them. It returns the run's decided outputs by sink, or nil if
+// the job has no record.
+func (r *run) decide(ctx context.Context, parts, quarantine map[int][]plan.Part) (map[int]runs.Output, error) {
+	own := r.own()
+	undecided, held, err := r.record.Undecided(ctx, own)
+	if err != nil || !held && r.optional() {
+		return nil, r.unlessOptional(err)
+	}
+	for i := 0; undecided && i < len(own); i++ {
+		n := r.sinkOf(own[i])
+		to := r.location(n)
+		own[i].Parts, own[i].Quarantine, own[i].Consumes, own[i].Update = parts[n.ID], quarantine[n.ID], []byte(to.Consumes), to.Update
+		if failed := named(n, r.sink(n).Renew(ctx, true)); failed != nil {
+			if undecided, _, err = r.record.Undecided(ctx, own); undecided || err != nil { // or else an overlapping try has gone on to publish it
+				return nil, failed
+			}
+		}
+	}
+	if err := failpoint.Check(failpoint.RunDeciding); err != nil {
+		return nil, err
+	}
+	all, err := r.record.Decide(ctx, own)
+	if err != nil {
+		return nil, err
+	}
+	decided := map[int]runs.Output{}
+	for _, o := range all {
+		if n := r.sinkOf(o); n != nil {
+			decided[n.ID] = o
+		}
+	}
+	return decided, failpoint.Check(failpoint.RunDecided)
+}
+
+// settle brings the record up to date when the job has ended, and withdraws a decision of which nothing can be committed. uncommitted is as in Cleanup.
+func (r *run) settle(ctx context.Context, succeeded bool, uncommitted int) error {
+	order := r.commitOrder()
+	decided, err := r.record.Decided(ctx)
+	if err != nil {
+		return err
+	}
+	refused, abandoned := false, len(decided) > 0
+	for i, o := range decided {
+		n := r.sinkOf(o)
+		at, state := slices.Index(order, n), o.State
+		switch {
+		case at < 0 || state == runs.Published:
+		case succeeded:
+			state = runs.Published
+		case n.WritesFiles() && i == 0 && (state == runs.Refused || r.optional() && o.ID == r.outputID(n)):
+			published, err := r.fence(ctx, n, o.ID) // a try that has not answered may still be at work
+			if state = runs.Lost; err != nil {
+				return err
+			} else if published {
+				state = runs.Published
+			}
+		case state == runs.Committing && at >= len(order)-uncommitted && !slices.Contains(r.InDoubt, o.ID):
+			state = runs.Decided
+			refused = refused || o.ID == r.outputID(n) // it has rolled back until it was cancelled
+		}
+		if state != o.State {
+			if err := r.record.Mark(ctx, o.ID, state); err != nil {
+				return err
+			}
+		}
+		refused = refused || state == runs.Refused || state == runs.Lost
+		abandoned = abandoned && state != runs.Published && state != runs.Committing
+	}
+	if refused && abandoned {
+		return r.record.Withdraw(ctx)
+	}
+	return nil
+}
