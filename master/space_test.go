@@ -65,7 +65,7 @@ func (c *cluster) ship(job string, size int) (string, error) {
 	sum, err := c.upload(job, size)
 	if err == nil {
 		c.submit(&api.SubmitRequest{
-			Id: job, Graph: twoStages(filepath.Join(c.t.TempDir(), "out"), 1), Environment: &api.Environment{Files: sum}, Protocol: api.Protocol,
+			Id: job, Graph: twoStages(filepath.Join(c.t.TempDir(), "out"), 1), Environment: &api.Environment{Files: sum}, Protocol: 2,
 		})
 	}
 	return sum, err

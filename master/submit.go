@@ -90,13 +90,16 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 			MaxFailedRecords: int(settings.GetMaxFailedRecords()), Profile: settings.GetProfile(), Priority: int(settings.GetPriority()),
 		},
 	}
+	if c.Code.Protocol, err = protocolOf(r, graph, version); err != nil {
+		return c, fault.WithClass(fault.Permanent, err)
+	}
 	if version.number < 3 { // an older master derives the plan, and drops what programs say since 1.9
 		if graph.SplitBytes != 0 {
 			return c, version.require(3, "jobs with --split-size")
 		}
-		c.Legacy, c.Lookups, graph.PlanVersion = true, graph.MayLookUp(), 0
+		c.Legacy, c.Lookups, graph.PlanVersion, graph.Run = true, graph.MayLookUp(), 0, nil
 		for i := range graph.Nodes {
-			graph.Nodes[i].Sort = nil
+			graph.Nodes[i].Sort, graph.Nodes[i].Connector = nil, graph.Nodes[i].Connector.Bare()
 		}
 	}
 	if version.number < 2 {
@@ -106,9 +109,6 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 		dropFilters(graph)
 	}
 	if err := graph.CheckQuarantine(c.Settings.MaxFailedRecords); err != nil {
-		return c, fault.WithClass(fault.Permanent, err)
-	}
-	if c.Code.Protocol, err = protocolOf(r, graph, version); err != nil {
 		return c, fault.WithClass(fault.Permanent, err)
 	}
 	if c.Environment, err = l.environmentOf(ctx, r); err == nil {
@@ -129,6 +129,10 @@ func protocolOf(r *api.SubmitRequest, graph *plan.Graph, version clusterVersion)
 	switch {
 	case said > api.Protocol:
 		return 0, errors.New("this fletch is newer than the cluster's masters, which don't support all of the job: upgrade them first")
+	case max(said, needed) == api.RunProtocol && graph.Run == nil:
+		return 0, errors.New("the job keeps a position in a way that this fletch does not support: build and submit it with version 1.9 or later")
+	case needed == api.RunProtocol:
+		return needed, version.require(3, "jobs with --id, with limits of new files, or with a position and connectors or several outputs")
 	case said > needed: // the job's program has asked for it, and the submitter has dropped what it did not know of the graph
 		return 0, errors.New("the job has calls, connectors, checkpoints or loops, which this fletch does not support: submit it with version 1.8 or later")
 	case needed == api.BaseProtocol:

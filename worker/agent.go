@@ -222,6 +222,7 @@ func (a *agent) handle(m *api.MasterMessage) {
 	}
 	switch m := m.GetMessage().(type) {
 	case *api.MasterMessage_Job:
+		a.staged = nil // the leader has named the jobs that go on, and this job may have to publish what another one has left
 		a.order(m.Job)
 	case *api.MasterMessage_Staging:
 		a.stage(m.Staging)

@@ -22,7 +22,7 @@ import (
 // cleanupPatience is how long what a job has staged is tried to be removed.
 const cleanupPatience = 24 * time.Hour
 
-// directoryWait is how long a submission waits for the clean-up of its checkpoint directory, which may hang or find no worker.
+// directoryWait is how long a submission waits for the clean-up of its checkpoint directory or its record, which may hang or find no worker.
 const directoryWait = 25 * time.Second
 
 // stopSteps cancels the steps of a job that has ended. It reports whether the clean-up has to wait, for work that could stage something after it.
@@ -58,17 +58,17 @@ func endsCheckpoints(j *state.Job) bool {
 	return j.Graph.Checkpoints != nil && (j.Status == state.Succeeded || !j.Graph.Resumable())
 }
 
-// awaitsCleanUp reports whether a step is the listing of a job whose checkpoint directory is still being cleaned up for an earlier one. It would
-// take that job's outputs for its own.
+// awaitsCleanUp reports whether a step is the listing of a job whose checkpoint directory or record is still being cleaned up for an earlier
+// one. It would take that job's outputs for its own, or watch its lease.
 func (l *Coordinator) awaitsCleanUp(now time.Time, s *step) bool {
-	c := s.job.state.Graph.Checkpoints
-	if c == nil || s.order.GetKind() != api.Step_LIST || l.Connected() == 0 || now.Sub(s.created) >= directoryWait {
+	g := s.job.state.Graph
+	if s.order.GetKind() != api.Step_LIST || g.Checkpoints == nil && !g.KeepsRecord() || l.Connected() == 0 || now.Sub(s.created) >= directoryWait {
 		return false
 	}
 	var ended []*state.Job
 	l.host.Read(func(m *state.Machine) { ended = m.Leftovers() })
 	return slices.ContainsFunc(ended, func(j *state.Job) bool {
-		return endsCheckpoints(j) && j.Graph.Checkpoints.Dir == c.Dir
+		return sameRecord(g, j.Graph) || g.Checkpoints != nil && endsCheckpoints(j) && j.Graph.Checkpoints.Dir == g.Checkpoints.Dir
 	})
 }
 

@@ -162,6 +162,9 @@ func (l *Coordinator) Advance(now time.Time) time.Time {
 		}
 	}
 	due = earlier(due, l.advanceSteps(now))
+	for _, s := range active {
+		due = earlier(due, l.renew(now, l.jobs[s.ID]))
+	}
 	if l.stale {
 		l.sendEpochs()
 	}

@@ -26,6 +26,7 @@ type job struct {
 	slotWait      slotWait
 	outages       outage.Tracker
 	usage         usage
+	renewal       renewal
 	// addUnlisted adds a draft to the state at once, while its list step continues. It is nil if that is not possible.
 	addUnlisted func(now time.Time, warnings ...string)
 	moved       map[state.AttemptID]int // by output that has moved in this term: state.Job.Moves after that
@@ -50,6 +51,7 @@ func newJob(s *state.Job) *job {
 	return &job{
 		state: s, producers: map[int]*producers{}, machineFaults: map[string]machineFault{}, mayHaveCommitted: s.Decided, endedBefore: s.Status.Ended(),
 		planners: map[*Connection]bool{}, released: map[release]bool{}, usage: usage{byWorker: map[string]state.Usage{}},
+		renewal: renewal{open: map[*Connection]time.Time{}, failures: map[string]int{}},
 	}
 }
 
@@ -89,6 +91,9 @@ func (l *Coordinator) activeJobs(now time.Time) (active []*state.Job) {
 // sendStaging tells all workers where a job has staged its outputs, once it has begun.
 func (l *Coordinator) sendStaging(j *job) {
 	if j.staging != nil || j.state.Status == state.Waiting {
+		return
+	}
+	if s := j.state; s.Status.Ended() && s.Decided && s.Graph.KeepsRecord() { // the next job publishes what is left, perhaps before the clean-up
 		return
 	}
 	j.staging = &api.StagingOrder{Job: j.state.ID, Outputs: map[int32][]byte{}}

@@ -36,7 +36,7 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings [
 		if s.Job(c.ID) != nil {
 			err = errSubmitted
 		} else if err == nil {
-			err = s.CheckDirectory(c.Graph)
+			err = cmp.Or(l.checkTurn(s, c), s.CheckDirectory(c.Graph))
 		}
 	})
 	if err = fault.WithClass(fault.Permanent, err); l.drafts[c.ID] != nil {
@@ -48,8 +48,8 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings [
 	}
 	j := newJob(draft)
 	j.unstaged, l.drafts[c.ID] = true, j
-	listed := c.Graph.Checkpoints != nil || slices.ContainsFunc(c.Graph.Nodes, func(n plan.Node) bool { return n.Listed() })
-	resumes := c.Graph.Checkpoints != nil && c.Graph.Checkpoints.Resume // the submitter may have to make the job again, with another time
+	resumes := c.Graph.KeepsRecord() || c.Graph.Checkpoints != nil && c.Graph.Checkpoints.Resume // the submitter may have to act on the listing
+	listed := resumes || c.Graph.Checkpoints != nil || slices.ContainsFunc(c.Graph.Nodes, func(n plan.Node) bool { return n.Listed() })
 	c.Unlisted = c.Unlisted && !resumes
 	s := &step{job: j, order: &api.Step{Kind: api.Step_LIST}, patience: firstPatience}
 	if listed && !c.Unlisted {
@@ -85,7 +85,7 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings [
 		case err == nil:
 			c.Graph, c.Splits, c.Unlisted = listing.Graph(c.Graph), listing.Splits, false
 		case errors.Is(err, errNoWorker) && resumes:
-			err = errors.New("no worker is there to look for the job's checkpoints: start one, and submit the job again")
+			err = errors.New("no worker is there to look for the job's checkpoints or earlier runs: start one, and submit the job again")
 		case errors.Is(err, errNoWorker) && listed && !c.Unlisted:
 			err = errors.New("no worker is there to list the job's inputs, and the job can't wait for one until all masters run version 1.8")
 		case errors.Is(err, errNoWorker):

@@ -34,7 +34,7 @@ const maxDoubted = 2
 
 func (g *staging) begin(now time.Time) {
 	j := g.job
-	j.unstaged = false
+	j.unstaged, j.renewal.begun = false, true
 	s := &step{job: j, order: &api.Step{Kind: api.Step_BEGIN}, patience: patience, idle: forever, then: g.begun}
 	if j.state.Graph.HasConnector(plan.Sink) {
 		s.patience = firstPatience

@@ -257,7 +257,7 @@ func (t *try) stop(now time.Time, why string) {
 func (s *step) needsCode() bool {
 	switch g := s.job.state.Graph; s.order.GetKind() {
 	case api.Step_LIST, api.Step_PLAN:
-		return g.HasConnector(plan.Source)
+		return g.HasConnector(plan.Source) || g.HasConnector(plan.Sink) && g.KeepsRecord()
 	case api.Step_VERIFY:
 		return false
 	default:
@@ -309,9 +309,10 @@ func (l *Coordinator) order(now time.Time, s *step, w *worker) {
 	j, c := s.job, w.connection
 	// The job's executor is there anyway, or will be needed. But its code may be why a try has failed, or the job itself. And not each
 	// worker that is asked should fetch a job whose input is wrong.
-	why := forFiles
-	if s.needsCode() || j.state.Graph.Steps && c.hello.GetProtocol() > api.BaseProtocol && !j.state.Status.Ended() &&
-		s.crashes+s.cycles == 0 && s.cycle.best.worker == nil && !j.filesOnly && l.incompatibility(j, w) == "" {
+	why, usable := forFiles, j.state.Graph.Steps && c.hello.GetProtocol() > api.BaseProtocol && !j.filesOnly && l.incompatibility(j, w) == ""
+	first := !j.state.Status.Ended() && s.crashes+s.cycles == 0 && s.cycle.best.worker == nil
+	ownIsOld := j.state.Graph.Run != nil && c.hello.GetProtocol() < api.RunProtocol && s.crashes == 0 // it knows neither leases nor records
+	if s.needsCode() || usable && (first || ownIsOld) {
 		why = forCode
 	}
 	if _, err := l.describe(c, j, why); err != nil {
@@ -350,6 +351,9 @@ func (l *Coordinator) watchTry(now time.Time, t *try) {
 	} else if s.order.GetKind() == api.Step_VERIFY {
 		limit = hedgeAfter
 	}
+	if kind := s.order.GetKind(); kind == api.Step_LIST || kind == api.Step_BEGIN {
+		limit += leaseWait(s.job.state.Graph)
+	}
 	if now.Sub(t.ordered) > limit {
 		t.stop(now, fmt.Sprintf("it has not ended within %v: does a file system or a server hang?", limit))
 	}
@@ -361,6 +365,7 @@ func (l *Coordinator) watchTry(now time.Time, t *try) {
 // stepEnded handles the report about something that is not an attempt. It may be a try that this connection knows nothing of.
 func (l *Coordinator) stepEnded(now time.Time, c *Connection, e *api.AttemptEnded) {
 	l.endOldExecutor(c, e.GetAttempt())
+	l.renewalEnded(c, e)
 	c.done(e.GetAttempt(), true)
 	i := slices.IndexFunc(c.worker.tries, func(t *try) bool { return t.name == e.GetAttempt() })
 	if i < 0 {
@@ -396,9 +401,10 @@ func (l *Coordinator) endOldExecutor(c *Connection, name string) {
 }
 
 // stopOrphans stops the steps that a worker has from an earlier connection. A commit goes on, because its repetition can wait for it.
+// So does a renewal.
 func (l *Coordinator) stopOrphans(c *Connection) {
 	for _, name := range c.hello.GetRunning() {
-		if _, err := state.ParseAttemptID(name); err != nil && !strings.Contains(name, "_commit_") {
+		if _, err := state.ParseAttemptID(name); err != nil && !strings.Contains(name, "_commit_") && !strings.Contains(name, "_renew_") {
 			c.send(&api.MasterMessage{Message: &api.MasterMessage_Stop{Stop: &api.StopOrder{Attempt: name, Reason: "it was ordered on another connection"}}})
 			l.endOldExecutor(c, name)
 		}

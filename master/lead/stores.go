@@ -50,5 +50,9 @@ func (l *Coordinator) Submitting(id string) (draft *state.Job, waits string) {
 	case !l.acting(j):
 		return j.state, "no connected worker can list the job's inputs"
 	}
-	return j.state, cmp.Or(j.outages.Waits(), l.whyRolledBack(j), "a worker is listing the job's inputs and checking its outputs")
+	listing := "a worker is listing the job's inputs and checking its outputs"
+	if j.state.Graph.KeepsRecord() {
+		listing += ", and waits for the lease of an earlier run to expire if there is one"
+	}
+	return j.state, cmp.Or(j.outages.Waits(), l.whyRolledBack(j), listing)
 }

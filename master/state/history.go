@@ -82,6 +82,9 @@ func (j *Job) compact() *Job {
 // MadeOf reports whether the job was submitted with this graph. If an ended job kept only an outline, the outlines are
 // compared.
 func (j *Job) MadeOf(g *plan.Graph) bool {
+	if j.Graph.Run != nil && g.Run != nil && j.Graph.Run.ID != g.Run.ID {
+		return false
+	}
 	own, g := plan.Unlisted(j.Graph), plan.Unlisted(g)
 	return reflect.DeepEqual(own, g) || j.summary != nil && reflect.DeepEqual(own, plan.Outline(g))
 }

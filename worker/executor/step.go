@@ -58,6 +58,12 @@ func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepR
 		result.Staged, _ = outputs.Staged()
 		return err
 	case api.Step_RENEW:
+		if job.Graph.Run == nil {
+			return nil
+		}
+		ctx, cancel := context.WithTimeout(ctx, max(job.Graph.Run.Lease, plan.DefaultLease)) // the leader does not stop it
+		defer cancel()
+		_, result.Missing = outputs.Staged()
 		return outputs.Renew(ctx)
 	case api.Step_VERIFY:
 		_, result.Missing = outputs.Staged()
@@ -81,8 +87,12 @@ func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepR
 // list lists the job's sources, and checks its outputs of files.
 func list(ctx context.Context, job *steps.Job, partitions int, result *api.StepResult) error {
 	if !job.Graph.HasConnector(plan.Source) {
+		limit := listTimeout
+		if job.Graph.KeepsRecord() { // it may have to watch a lease
+			limit += plan.MaxLease
+		}
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, listTimeout, fmt.Errorf("the inputs could not be listed within %v", listTimeout))
+		ctx, cancel = context.WithTimeoutCause(ctx, limit, fmt.Errorf("the inputs could not be listed within %v", limit))
 		defer cancel()
 	}
 	listing, warnings, err := job.List(ctx, partitions)
