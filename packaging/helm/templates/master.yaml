@@ -44,7 +44,8 @@ spec:
             - fletch
             - master
             - --dir=/var/lib/fletch/master
-            - --advertise=$(FLETCH_ID){{ include "fletch.master.suffix" . }}
+            - --id=$(POD_NAME)
+            - --advertise=$(POD_NAME){{ include "fletch.master.suffix" . }}
             - --peers={{ include "fletch.peers" . }}
           {{- include "fletch.container" (list $own 7400 .) | nindent 10 }}
           env:
