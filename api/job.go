@@ -13,6 +13,7 @@ func JobOf(j *report.Job) *Job {
 	m := &Job{
 		Id:              j.ID,
 		Name:            Text(j.Name),
+		RunId:           Text(j.RunID),
 		State:           string(j.State),
 		Counters:        countersOf(warning.Join(j.Counters, j.Warnings)),
 		Error:           Text(j.Error),
@@ -57,6 +58,7 @@ func (m *Job) Report() (*report.Job, error) {
 	j := &report.Job{
 		ID:              m.GetId(),
 		Name:            m.GetName(),
+		RunID:           m.GetRunId(),
 		State:           c.state(m.GetState()),
 		Error:           m.GetError(),
 		Seconds:         c.seconds(m.GetSeconds()),

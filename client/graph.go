@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 
@@ -29,7 +29,10 @@ func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 	if s.Overwrite {
 		g.ReplaceOutputs()
 	}
-	if s.Resume && s.Checkpoints == "" && !g.HasCheckpoints() {
+	if g.Run, err = s.run(&g); err != nil {
+		return nil, nil, err
+	}
+	if s.Resume && s.Checkpoints == "" && !g.HasCheckpoints() && !g.KeepsRecord() {
 		warnings = append(warnings, "--resume has no effect, because the job has no Checkpoint")
 	}
 	if s.Checkpoints == "" && !g.HasCheckpoints() && !g.HasLoops() {
@@ -40,7 +43,7 @@ func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 	case dir != "":
 		g.Checkpoints = &plan.Checkpoints{SaveEvery: saveEvery}
 		if g.HasCheckpoints() || s.Checkpoints != "" {
-			g.Checkpoints.Resume, g.Checkpoints.Keep = s.Resume, s.KeepCheckpoints
+			g.Checkpoints.Resume, g.Checkpoints.Keep = s.Resume || s.RunID != "" && g.HasCheckpoints(), s.KeepCheckpoints
 		}
 		g.Checkpoints.Dir, err = storage.AbsoluteDirectory(dir)
 	case g.HasCheckpoints():
@@ -49,4 +52,25 @@ func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 		warnings = append(warnings, "the job has no place to save the state of its loops, so they start again if a worker is lost: "+advice)
 	}
 	return &g, warnings, err
+}
+
+// run returns the settings of the job's run, or nil if its program is too old for them.
+func (s *Submission) run(g *plan.Graph) (r *plan.RunSpec, err error) {
+	if g.PlanVersion == 0 {
+		if s.RunID != "" || s.Lease != 0 || s.MaxNewFiles != 0 || s.MaxNewBytes != 0 {
+			err = errors.New("--id, --lease, --max-new-files and --max-new-bytes need a job that is built with version 1.9 or later: build it again, or leave them out")
+		}
+		return nil, err
+	}
+	if err := plan.CheckRunID(s.RunID); err != nil { // a message would replace what is not UTF-8
+		return nil, fmt.Errorf("--id: %w", err)
+	}
+	r = &plan.RunSpec{
+		ID: s.RunID, Lease: cmp.Or(s.Lease, plan.DefaultLease), Resume: s.Resume, Finishes: g.Run != nil && g.Run.Finishes, Code: s.Plugin,
+		MaxFiles: int64(s.MaxNewFiles), MaxBytes: s.MaxNewBytes,
+	}
+	if dir := cmp.Or(s.Checkpoints, g.DefaultCheckpoints()); dir != "" {
+		r.Dir, err = storage.AbsoluteDirectory(dir)
+	}
+	return r, err
 }

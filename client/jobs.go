@@ -47,7 +47,15 @@ type Submission struct {
 	// These are as in local.Config. The workers must see the directory Checkpoints.
 	Overwrite, Adopt, Resume, KeepCheckpoints bool
 	Checkpoints                               string
-	// Waiting is called from another goroutine if Submit takes more than a few seconds, with each new reason for people. It may be nil.
+	// So are these. RunID names the run, which may take several jobs, whereas ID names one job.
+	RunID       string
+	Lease       time.Duration
+	MaxNewFiles int
+	MaxNewBytes int64
+	// CancelWithContext makes Run cancel the job if its context ends, and wait up to 10 seconds for the job's end.
+	CancelWithContext bool
+	// Waiting is called from another goroutine if Submit takes more than a few seconds, with each new reason for people.
+	// Run also calls it if the job has to wait for another one. It may be nil.
 	Waiting func(reason string)
 }
 
@@ -60,6 +68,7 @@ type Job struct {
 
 // Submit adds a job. It may return warnings for people. It refuses a job that reads standard input or writes to standard output.
 // With Resume, the error is a *plan.ResumeError if the job has to be described again with the time of its first run, as Run does.
+// A job with a RunID or a position may also be refused until another one has ended or was finished, so submit it with Run.
 func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, err error) {
 	if s.Graph, warnings, err = s.graph(); err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,14 +18,36 @@ import (
 // Run submits the job in a file that fletch build has made, and waits for its end. It fills in the Graph, Plugin, Program and Protocol of s,
 // and its ID if that is empty. The error is nil only if the job has succeeded.
 //
-// If ctx ends first, the job continues. The returned Job has its ID, for Watch or Cancel, whenever it may have been submitted.
+// If another job is a try of the run s.RunID, Run joins it, and returns that job. It waits for other runs of the job, and finishes one that has
+// failed during its commit. Such an extra job gets a new ID.
+//
+// If ctx ends first, the job continues, unless s.CancelWithContext is set. The returned Job has its ID, for Watch or Cancel, whenever it may have
+// been submitted.
 func (c *Client) Run(ctx context.Context, file string, s Submission) (Job, error) {
 	id, warnings, err := c.submitFile(ctx, file, s)
 	var j Job
-	if err == nil {
-		j, err = c.Watch(ctx, id, nil)
+	submitted := err == nil
+	if submitted {
+		j, err = c.await(ctx, id)
+	}
+	if s.CancelWithContext && ctx.Err() != nil && id != "" && !Ended(j.State) {
+		ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), upload.CancelWait)
+		defer stop()
+		_, refused := c.Cancel(ctx, id, s.User) // a job whose commit is decided goes on
+		switch last, why := c.await(ctx, id); {
+		case !Ended(last.State):
+			err = errors.Join(err, refused)
+		case submitted: // otherwise it may have finished another run
+			j, err = last, why
+		}
 	}
 	j.ID, j.Warnings = id, append(warnings, j.Warnings...)
+	return j, err
+}
+
+// await waits for a job's end. The error is nil only if the job has succeeded.
+func (c *Client) await(ctx context.Context, id string) (Job, error) {
+	j, err := c.Watch(ctx, id, nil)
 	if err == nil && j.State != report.Succeeded {
 		err = fmt.Errorf("job %s has %s: %s", id, map[bool]string{true: "failed", false: "been cancelled"}[j.State == report.Failed], j.Error)
 	}
@@ -51,12 +72,21 @@ func (c *Client) submitFile(ctx context.Context, file string, s Submission) (id 
 	secrets := api.Strings(env.GetSecrets())
 	config.Env, config.Mask = append(api.Strings(env.GetVariables()), secrets...), mask.New(secrets)
 	known := upload.Known{Final: true, ProgramSum: func() (string, error) { return program, nil }}
-	err = upload.Submit(ctx, c, config, known, func(job upload.Job) (err error) {
-		id = cmp.Or(s.ID, report.NewID(job.Graph.Job))
+	command := upload.Command{Cluster: c, Config: config, Known: known, ID: s.ID, Waiting: s.Waiting}
+	command.Add = func(id string, job upload.Job) (err error) {
 		s.ID, s.Graph, s.Plugin, s.Program, s.Protocol = id, job.Graph, job.Plugin, job.Program, job.Protocol
 		warnings, err = c.Submit(ctx, s)
 		return err
-	})
+	}
+	command.Await = func(id string) error {
+		_, err := c.await(ctx, id)
+		return err
+	}
+	command.Join = func(id string) bool {
+		j, err := c.Job(ctx, id)
+		return err == nil && j.RunID == s.RunID && !Ended(j.State)
+	}
+	id, err = command.Submit(ctx)
 	return id, warnings, err
 }
 

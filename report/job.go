@@ -32,6 +32,7 @@ const (
 type Job struct {
 	ID              string           `json:"id"`
 	Name            string           `json:"name"`
+	RunID           string           `json:"run_id,omitempty"` // the name of the run that it is a try of
 	State           State            `json:"state"`
 	Stages          []Stage          `json:"stages"`
 	Outputs         []Output         `json:"outputs"`

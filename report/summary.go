@@ -26,6 +26,9 @@ const minWait = 100 * time.Millisecond
 // outputs, the advice, and the warnings.
 func Summary(w io.Writer, j Job) {
 	fmt.Fprintf(w, "%s\n", terminal.Line(strings.TrimSpace(j.Name+"  "+j.ID)))
+	if j.RunID != "" {
+		fmt.Fprintf(w, "run %s\n", terminal.Line(j.RunID))
+	}
 	if len(j.Stages) > 0 {
 		fmt.Fprint(w, "\n")
 		writeTable(w, "", stageTable(j.Stages))

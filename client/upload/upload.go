@@ -1,5 +1,5 @@
-// Package upload turns a built job into what a submission needs: it asks the plugin for the job's graph, and sends the plugin and its program to
-// a cluster. The command line and package client share it.
+// Package upload submits a built job: it asks the plugin for the job's graph, sends the plugin and its program to a cluster, and adds the jobs
+// that the command needs. The command line and package client share it.
 //
 // This package is not an API.
 package upload
@@ -13,8 +13,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/api"
-	"fletch/internal/plan"
 	"fletch/plugins"
 	"fletch/plugins/describe"
 )
@@ -47,46 +45,6 @@ type Known struct {
 	PluginSum func(path string) (string, error)
 	// ProgramSum returns the SHA-256 of the program. It runs while the job is described.
 	ProgramSum func() (string, error)
-}
-
-// Submit sends the plugin and the program that config names, and calls submit. If the job resumes one that was submitted at another time, it
-// is described again with that time, and submit is called once more.
-func Submit(ctx context.Context, cluster Cluster, config describe.Config, known Known, submit func(Job) error) (err error) {
-	if !known.Final {
-		if config.Verified, err = plugins.FileVersion(config.Path); err != nil { // send verifies it before the job is described
-			return err
-		}
-		submit = ifUnchanged(config.Path, config.Verified, submit)
-	}
-	job, err := send(ctx, cluster, config, known)
-	if err != nil {
-		return err
-	}
-	err = submit(job)
-	if _, gone := errors.AsType[*api.NotFound](err); gone { // masters that are short of space keep an upload only briefly
-		if job, err = send(ctx, cluster, config, known); err != nil {
-			return err
-		}
-		err = submit(job)
-	}
-	if resume, ok := errors.AsType[*plan.ResumeError](err); ok {
-		config.Submitted = resume.Submitted
-		if job.Description, err = describe.Job(ctx, config); err != nil {
-			return &DescribeError{err}
-		}
-		return submit(job)
-	}
-	return err
-}
-
-// ifUnchanged returns a submit that fails if the plugin's file has another version. So the plugin that is described is the one that is sent.
-func ifUnchanged(path, version string, submit func(Job) error) func(Job) error {
-	return func(job Job) error {
-		if now, err := plugins.FileVersion(path); err != nil || now != version {
-			return fmt.Errorf("%s changed while it was being read: try again when it is complete", path)
-		}
-		return submit(job)
-	}
 }
 
 // send uploads the files while the job is described. If describing fails, the cluster removes them after a while.

@@ -58,13 +58,14 @@ func TestUploadIsRepeated(t *testing.T) {
 		err     error
 	}{{2, nil}, {4, nil}, {4, gone}} {
 		var cluster counter
-		err := Submit(t.Context(), &cluster, describe.Config{Executable: "/proc/self/exe", Path: plugin}, Known{Final: true, ProgramSum: anySum}, func(Job) error {
+		command := Command{Cluster: &cluster, Config: describe.Config{Executable: "/proc/self/exe", Path: plugin}, Known: Known{Final: true, ProgramSum: anySum}}
+		command.Add = func(string, Job) error {
 			if losses--; losses >= 0 {
 				return gone
 			}
 			return nil
-		})
-		if !errors.Is(err, want.err) || cluster.Load() != want.uploads {
+		}
+		if _, err := command.Submit(t.Context()); !errors.Is(err, want.err) || cluster.Load() != want.uploads {
 			t.Errorf("%d uploads and error %v, want %+v", cluster.Load(), err, want)
 		}
 	}
@@ -108,12 +109,15 @@ func TestPackedFile(t *testing.T) {
 	cluster, submitted := &store{plugins: map[string]string{}, asked: func() {}}, 0
 	known := Known{ProgramSum: anySum, PluginSum: func(string) (string, error) { return fmt.Sprintf("%x", sha256.Sum256([]byte("a plugin"))), nil }}
 	submit := func() error {
-		return Submit(t.Context(), cluster, describe.Config{Executable: "/proc/self/exe", Path: file}, known, func(job Job) error {
+		command := Command{Cluster: cluster, Config: describe.Config{Executable: "/proc/self/exe", Path: file}, Known: known}
+		command.Add = func(_ string, job Job) error {
 			if submitted++; job.Plugin != fmt.Sprintf("%x", sha256.Sum256([]byte("a plugin"))) || cluster.plugins[job.Plugin] != "a plugin" {
 				t.Errorf("the job names plugin %s, and the cluster has %q", job.Plugin, cluster.plugins)
 			}
 			return nil
-		})
+		}
+		_, err := command.Submit(t.Context())
+		return err
 	}
 	if err := errors.Join(submit(), submit()); err != nil || cluster.given != 1 {
 		t.Errorf("%d uploads: %v", cluster.given, err)

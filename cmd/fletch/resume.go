@@ -12,8 +12,11 @@ import (
 const commandLine = "command line"
 
 // resumeHint returns the lines with the command that resumes the job of this one, or "" if the job has no checkpoint directory. The command
-// names the directory, because the default one may depend on the time.
-func resumeHint(c *cli.Context, dir string) string {
+// names the directory, because the default one may depend on the time. A run with a name needs no other command.
+func resumeHint(c *cli.Context, runID, dir string) string {
+	if runID != "" {
+		return "\nto continue the run, repeat the command\n"
+	}
 	words, _ := c.App.Metadata[commandLine].([]string)
 	at := slices.Index(words, c.Command.Name) + 1
 	if dir == "" || at == 0 {

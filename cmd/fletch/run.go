@@ -84,7 +84,7 @@ func runJob(c *cli.Context) error {
 		}
 	}
 	hint := ""
-	config.Resumable = func(dir string) { hint = resumeHint(c, dir) }
+	config.Resumable = func(dir string) { hint = resumeHint(c, config.Local.RunID, dir) }
 	code, err := runWithReport(c, config)
 	checkWritten()
 	err = errors.Join(err, remove())

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -37,6 +39,10 @@ func (s *submitSettings) section() config.Section {
 		{Name: "single-attempts", Usage: "turn off speculation: never start a second attempt of a slow task", Value: config.Switch(&s.SingleAttempts)},
 		{Name: "max-failed-records", Usage: "quarantine up to `N` records that fail (default: 0)", Value: config.Count(&s.MaxFailedRecords, 0, plan.MaxFailedRecords)},
 		{Name: "overwrite", Usage: "replace outputs that exist, when the job has succeeded", Value: config.Switch(&s.Overwrite)},
+		{Name: "lease", Usage: "let another run take over if this one has stopped for `DURATION` (default: 30s)", Value: config.Duration(&s.Lease, plan.MinLease)},
+		{Name: "max-new-files", Usage: "with OnlyNewFiles: read at most `N` files (default: all)", Value: config.Count(&s.MaxNewFiles, 1, math.MaxInt32)},
+		{Name: "max-new-bytes", Usage: "with OnlyNewFiles: read at most `SIZE`, but at least one file (default: all)", Value: config.Size(&s.MaxNewBytes, 1, 1<<60)},
+		{Name: "cancel-on-interrupt", Usage: "cancel the job after Ctrl-C or SIGTERM", Value: config.Switch(&s.CancelWithContext)},
 		{Name: "resume", Usage: "skip the work that the checkpoints of a failed run make unnecessary", Value: config.Switch(&s.Resume)},
 		{Name: "checkpoints", Usage: "keep the job's checkpoints in `DIR` (default: beside its first output)", Value: config.Text(&s.Checkpoints)},
 		{Name: "keep-checkpoints", Usage: "keep the checkpoints when the job has succeeded", Value: config.Switch(&s.KeepCheckpoints)},
@@ -54,9 +60,10 @@ built as a plugin first. Flags before JOB are those of Fletch, listed below. Fla
 those of the job. All workers must see the inputs and outputs under the same names.
 On the workers, the job has only the variables, secrets and files that the flags below give it.
 
-Progress and errors go to standard error. After Ctrl-C the job continues, and the command prints
-how to return to it. The exit code is 0 if the job succeeded, 1 if it failed, 2 if the command
-line is wrong, 3 if no leading master was found, 5 if the job was cancelled, and 130 after Ctrl-C.
+Progress and errors go to standard error. After Ctrl-C the job continues, unless
+--cancel-on-interrupt is set, and the command prints how to return to it. The exit code is 0 if
+the job succeeded, 1 if it failed, 2 if the command line is wrong, 3 if no leading master was
+found, 5 if the job was cancelled, and 130 after Ctrl-C.
 
 Example:
   fletch submit ./examples/wordcount --input 'books/*.txt' --output counts`,
@@ -76,7 +83,8 @@ Example:
 			if !v.quiet {
 				s.Waiting = func(reason string) { fmt.Fprintf(c.App.ErrWriter, "waiting: %s\n", terminal.Line(reason)) }
 			}
-			id, err := s.submit(ctx, c, cluster)
+			v.cancels = s.CancelWithContext
+			id, err := s.submit(ctx, c, cluster, v.quiet)
 			switch {
 			case err != nil:
 				return err
@@ -90,13 +98,14 @@ Example:
 			}
 			return v.follow(ctx, c, cluster, id)
 		}, s.section(), v.section(), config.Section{Settings: []config.Setting{
+			{Name: "id", Usage: "give the run a `NAME`, so that repeating the command writes no record twice", Value: config.Checked(&s.RunID, plan.CheckRunID)},
 			{Name: "profile", Usage: "write a CPU profile of the job to `FILE`, which go tool pprof reads", Value: config.Text(&v.profile)},
 			{Name: "detach", Usage: "print the job's ID and do not wait for the job", Value: config.Switch(&detach), FlagOnly: true},
 		}})
 }
 
-// submit builds and submits the job that the arguments name, and returns its ID.
-func (s *submitSettings) submit(ctx context.Context, c *cli.Context, cluster *client.Client) (id string, err error) {
+// submit builds and submits the job that the arguments name, and returns its ID, or that of the job that it joins.
+func (s *submitSettings) submit(ctx context.Context, c *cli.Context, cluster *client.Client, quiet bool) (id string, err error) {
 	env, err := environmentOf(c)
 	if err != nil {
 		return "", err
@@ -107,16 +116,9 @@ func (s *submitSettings) submit(ctx context.Context, c *cli.Context, cluster *cl
 	if err == nil {
 		files := describe.Config{Executable: job.Program, Path: job.Plugin, Args: out.Args, Env: env.process(), Mask: mask.New(env.secrets), Stderr: c.App.ErrWriter}
 		known := upload.Known{Final: job.Final, PluginSum: userdir.PluginSum, ProgramSum: func() (string, error) { return programSum(job) }}
-		err = upload.Submit(ctx, cluster, files, known, func(job upload.Job) error {
-			id = report.NewID(job.Graph.Job)
-			out.ID, out.Graph, out.Plugin, out.Program, out.Protocol = id, job.Graph, job.Plugin, job.Program, job.Protocol
-			warnings, err := cluster.Submit(ctx, out)
-			for _, w := range warnings {
-				fmt.Fprintf(c.App.ErrWriter, "warning: %s\n", terminal.Line(w))
-			}
-			return err
-		})
-		if err != nil && id == "" { // the cluster may have refused a file because its cached sum is wrong
+		command := commandOf(ctx, c, cluster, out, quiet)
+		command.Config, command.Known = files, known
+		if id, err = command.Submit(ctx); err != nil && id == "" { // the cluster may have refused a file because its cached sum is wrong
 			userdir.ForgetSums()
 		}
 	}
@@ -126,6 +128,8 @@ func (s *submitSettings) submit(ctx context.Context, c *cli.Context, cluster *cl
 	case err == nil:
 	case ctx.Err() != nil && id == "":
 		err = fmt.Errorf("%w: nothing was submitted", context.Cause(ctx))
+	case ctx.Err() != nil && s.CancelWithContext && cancelSubmitted(ctx, cluster, id):
+		err = fmt.Errorf("%w: job %s was cancelled", context.Cause(ctx), id)
 	case ctx.Err() != nil:
 		err = fmt.Errorf(check, context.Cause(ctx), id)
 	case undescribed != nil:
@@ -134,6 +138,55 @@ func (s *submitSettings) submit(ctx context.Context, c *cli.Context, cluster *cl
 		err = fmt.Errorf(check, err, id)
 	}
 	return id, errors.Join(err, release())
+}
+
+// commandOf returns the command for a submission, without the job's files.
+func commandOf(ctx context.Context, c *cli.Context, cluster *client.Client, s client.Submission, quiet bool) *upload.Command {
+	say := func(format, id string) {
+		if !quiet {
+			fmt.Fprintf(c.App.ErrWriter, format, terminal.Line(id))
+		}
+	}
+	command, warned := &upload.Command{Cluster: cluster, Waiting: s.Waiting}, map[string]bool{}
+	command.Add = func(id string, job upload.Job) error {
+		s.ID, s.Graph, s.Plugin, s.Program, s.Protocol = id, job.Graph, job.Plugin, job.Program, job.Protocol
+		warnings, err := cluster.Submit(ctx, s)
+		for _, w := range warnings {
+			if !warned[w] {
+				warned[w] = true
+				fmt.Fprintf(c.App.ErrWriter, "warning: %s\n", terminal.Line(w))
+			}
+		}
+		return err
+	}
+	command.Await = func(id string) error {
+		say("job %s finishes the commit of an earlier run\n", id)
+		j, err := cluster.Watch(ctx, id, nil)
+		if err == nil && j.State != report.Succeeded {
+			return fmt.Errorf("job %s: %s", id, cmp.Or(j.Error, string(j.State)))
+		}
+		for _, note := range j.Notes { // they say how old the data is, which matters even with --quiet
+			fmt.Fprintln(c.App.ErrWriter, terminal.Line(note))
+		}
+		return err
+	}
+	command.Join = func(id string) bool {
+		j, err := cluster.Job(ctx, id)
+		joins := err == nil && j.RunID == s.RunID && !client.Ended(j.State)
+		if joins {
+			say("joining job %s, which is a try of the same run\n", id)
+		}
+		return joins
+	}
+	return command
+}
+
+// cancelSubmitted cancels a job after an interrupt, and reports whether that has worked.
+func cancelSubmitted(ctx context.Context, cluster *client.Client, id string) bool {
+	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), upload.CancelWait)
+	defer stop()
+	j, err := cluster.Cancel(ctx, id, userName())
+	return err == nil && j.State == report.Cancelled
 }
 
 // describeError returns the command's error for a job that could not describe itself.

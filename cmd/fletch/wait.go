@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
+	"fletch/client/upload"
 	"fletch/cmd/fletch/config"
 	"fletch/internal/terminal"
 	"fletch/local"
@@ -45,6 +47,7 @@ func jobWaitCommand() *cli.Command {
 // viewer shows a job while it runs and after it has ended.
 type viewer struct {
 	json, quiet bool
+	cancels     bool   // an interrupt cancels the job
 	profile     string // the file for the job's CPU profile; empty if there is none
 }
 
@@ -65,6 +68,15 @@ func (v *viewer) follow(ctx context.Context, c *cli.Context, cluster *client.Cli
 		}
 	})
 	progress.Done()
+	if v.cancels && errors.Is(err, errInterrupted) {
+		var stop context.CancelFunc
+		ctx, stop = context.WithTimeout(context.WithoutCancel(ctx), upload.CancelWait)
+		defer stop()
+		_, refused := cluster.Cancel(ctx, id, userName()) // a job whose commit is decided goes on
+		if j, err = cluster.Watch(ctx, id, nil); err != nil {
+			return fmt.Errorf("%w: the job may continue: %s\n\nfletch job wait %s  returns to it", errInterrupted, cmp.Or(refused, err).Error(), id)
+		}
+	}
 	if errors.Is(err, errInterrupted) {
 		return fmt.Errorf("%w: the job continues\n\nfletch job wait %s    returns to it\nfletch job cancel %s  cancels it", errInterrupted, id, id)
 	}
@@ -83,12 +95,18 @@ func (v *viewer) follow(ctx context.Context, c *cli.Context, cluster *client.Cli
 		}
 	}
 	hint := ""
-	if c.Command.Name == "submit" {
-		hint = resumeHint(c, j.Checkpoints)
-	} else if j.Checkpoints != "" {
+	switch {
+	case c.Command.Name == "submit":
+		hint = resumeHint(c, j.RunID, j.Checkpoints)
+	case j.RunID != "":
+		hint = "\nto continue the run, repeat the command that has submitted it\n"
+	case j.Checkpoints != "":
 		hint = terminal.Lines(fmt.Sprintf("\nto resume the job, submit it again with --resume --checkpoints %s\n", j.Checkpoints))
 	}
 	switch {
+	case j.State == report.Cancelled && j.RunID != "": // an earlier try may have published some
+		fmt.Fprintf(c.App.ErrWriter, "error: job %s was cancelled\n%s", id, hint)
+		return exitCode(exitCancelled)
 	case j.State == report.Cancelled:
 		fmt.Fprintf(c.App.ErrWriter, "error: job %s was cancelled and published no output\n%s", id, hint)
 		return exitCode(exitCancelled)

@@ -37,6 +37,9 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 			out.FailedRecords += j.FailedRecords(s.ID)
 		}
 	}
+	if run := j.Graph.Run; run != nil && !run.Finishes {
+		out.RunID = run.ID
+	}
 	out.Priority = j.Settings.Priority
 	out.CPUSeconds, out.PeakMemoryBytes = j.Usage.CPU.Seconds(), j.Usage.PeakBytes
 	out.NameInputs(j.Graph, j.Executed())

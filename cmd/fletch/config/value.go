@@ -45,6 +45,14 @@ func Text(to *string) Value {
 	})
 }
 
+// Checked is a text that check accepts.
+func Checked(to *string, check func(string) error) Value {
+	return valueFunc(func(text string) error {
+		*to = text
+		return check(text)
+	})
+}
+
 // Choice is one of several words.
 func Choice(to *string, words ...string) Value {
 	return valueFunc(func(text string) error {

@@ -1,0 +1,108 @@
+package upload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"fletch/api"
+	"fletch/internal/plan"
+	"fletch/internal/rerun"
+	"fletch/plugins"
+	"fletch/plugins/describe"
+	"fletch/report"
+)
+
+// CancelWait is how long a submitter that is interrupted waits for the end of the job that it has cancelled.
+const CancelWait = 10 * time.Second
+
+// Command submits the jobs that one command needs: see package rerun.
+type Command struct {
+	Cluster Cluster
+	Config  describe.Config
+	Known   Known
+	// ID is the ID of the command's own job. Default: a new one for each try.
+	ID string
+	// Add submits a job.
+	Add func(id string, job Job) error
+	// Await waits for a job that finishes an earlier run, and returns an error unless it has succeeded.
+	Await func(id string) error
+	// Join reports whether the cluster has a job with this ID that is a try of the command's run and has not ended.
+	Join func(id string) bool
+	// Waiting is told for people which job the command waits for. It may be nil.
+	Waiting func(reason string)
+}
+
+// Submit sends the plugin and the program that Config names, and returns the ID of the job that it has added or joined. With an error, it
+// returns the ID of the latest job that it may have added, if there is one.
+func (c *Command) Submit(ctx context.Context) (id string, err error) {
+	if !c.Known.Final {
+		if c.Config.Verified, err = plugins.FileVersion(c.Config.Path); err != nil { // send verifies it before the job is described
+			return "", err
+		}
+	}
+	sent, err := send(ctx, c.Cluster, c.Config, c.Known)
+	if err != nil {
+		return "", err
+	}
+	err = rerun.Command(ctx, func(t rerun.Try) error {
+		job, err := c.jobOf(ctx, sent, t)
+		if err != nil {
+			return err
+		}
+		if id = c.ID; id == "" || t.Finishes {
+			id = report.NewID(job.Graph.Job)
+		}
+		err = c.add(ctx, id, job)
+		switch busy, is := errors.AsType[*plan.BusyError](err); {
+		case is && busy.Same && !t.Finishes && c.Join(busy.Job):
+			id, err = busy.Job, nil
+		case is:
+			id = ""
+		case err == nil && t.Finishes:
+			err = c.Await(id)
+		}
+		return err
+	}, func(busy *plan.BusyError) {
+		if c.Waiting != nil {
+			c.Waiting(busy.Error())
+		}
+	})
+	return id, err
+}
+
+// jobOf returns the job for a try.
+func (c *Command) jobOf(ctx context.Context, job Job, t rerun.Try) (_ Job, err error) {
+	if t.Submitted != 0 {
+		config := c.Config
+		config.Submitted = t.Submitted
+		if job.Description, err = describe.Job(ctx, config); err != nil {
+			return job, &DescribeError{err}
+		}
+	}
+	if t.Finishes { // the client fills in the rest
+		job.Description = new(*job.Description)
+		job.Graph = new(*job.Graph)
+		job.Graph.Run = &plan.RunSpec{Finishes: true}
+	}
+	return job, nil
+}
+
+// add submits a job, and sends its files again if the cluster has lost them.
+func (c *Command) add(ctx context.Context, id string, job Job) error {
+	for sentAgain := false; ; sentAgain = true {
+		if !c.Known.Final { // so the plugin that is described is the one that is sent
+			if now, err := plugins.FileVersion(c.Config.Path); err != nil || now != c.Config.Verified {
+				return fmt.Errorf("%s changed while it was being read: try again when it is complete", c.Config.Path)
+			}
+		}
+		err := c.Add(id, job)
+		if _, gone := errors.AsType[*api.NotFound](err); !gone || sentAgain { // masters that are short of space keep an upload only briefly
+			return err
+		}
+		if _, err := send(ctx, c.Cluster, c.Config, c.Known); err != nil {
+			return err
+		}
+	}
+}
