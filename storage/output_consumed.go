@@ -104,16 +104,8 @@ func isNamed(dir *os.File, path string) bool {
 }
 
 // writeConsumed writes the next list into the directory that becomes the output. That has links to the files of the present output, whose
-// manifest is m. The list always has the same name, so that keepLateFiles does not bring back the old one. It returns the description of the
-// list that the output has afterwards.
-func (o *dirOutput) writeConsumed(ready string, m manifest.Manifest) (next *manifest.Consumed, err error) {
-	if o.consumes == "" {
-		return m.Consumed, nil
-	}
-	change, err := consumed.ChangeFor(o.consumes, m)
-	if err != nil {
-		return nil, err
-	}
+// manifest is m. The list always has the same name, so that keepLateFiles does not bring back the old one. It returns its description.
+func (o *dirOutput) writeConsumed(ready string, change *consumed.Change, m manifest.Manifest) (next *manifest.Consumed, err error) {
 	var old *os.File
 	if change.Extends {
 		if old, err = regular.Open(filepath.Join(ready, m.Consumed.Name)); isMissing(err) {

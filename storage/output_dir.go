@@ -14,6 +14,7 @@ import (
 	"fletch/internal/failpoint"
 	"fletch/internal/lease"
 	"fletch/internal/plan"
+	"fletch/storage/internal/consumed"
 	"fletch/storage/internal/manifest"
 )
 
@@ -44,15 +45,12 @@ import (
 //
 // If the job ran in the process that has crashed, there is no next call. The next job with this output sweeps the staging directory.
 type dirOutput struct {
-	jobID    string
-	path     string // of the output
-	suffix   string
-	mode     plan.Mode
-	consumes string       // as in plan.Location; only Publish decodes it
-	update   *plan.Update // likewise
-	synced   string       // the closest directory above path that existed before; those made below it need a sync
-	staging  *staging
-	disk     disk
+	jobID   string
+	path    string // of the output
+	loc     plan.Location
+	synced  string // the closest directory above path that existed before; those made below it need a sync
+	staging *staging
+	disk    disk
 }
 
 const (
@@ -84,10 +82,7 @@ func newDirOutput(jobID string, loc plan.Location, d disk) (*dirOutput, error) {
 }
 
 func dirOutputAt(path string, loc plan.Location, s *staging) *dirOutput {
-	return &dirOutput{
-		jobID: s.job, path: path, suffix: loc.Suffix, mode: loc.Mode, consumes: loc.Consumes, update: loc.Update,
-		synced: filepath.Dir(path), staging: s, disk: s.disk,
-	}
+	return &dirOutput{jobID: s.job, path: path, loc: loc, synced: filepath.Dir(path), staging: s, disk: s.disk}
 }
 
 // fillStaging writes what a staging directory has from its beginning. The process is empty for a cluster's job.
@@ -201,7 +196,7 @@ func (o *dirOutput) Create(attempt string, partition int) (*PartWriter, error) {
 }
 
 func (o *dirOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
-	if err := checkParts(parts, quarantine, o.consumes != "" || o.update != nil); err != nil {
+	if err := checkParts(parts, quarantine, o.loc.Consumes != "" || o.loc.Update != nil); err != nil {
 		return err
 	}
 	names := o.names()
@@ -239,7 +234,7 @@ func (o *dirOutput) explain(err error) error {
 		return fmt.Errorf("output %s %w: %w", o.path, ErrMaybePublished, err)
 	case o.isIn(m):
 		return fmt.Errorf("output %s %w: %w", o.path, ErrPublished, err)
-	case m.HasRun(o.update):
+	case m.HasRun(o.loc.Update):
 		err = o.wrap(permanentf("%w", ErrDuplicate))
 	}
 	if lost {
@@ -254,7 +249,7 @@ func (o *dirOutput) ensureVisible(names partNames, parts, quarantine []plan.Part
 	m := newManifest(o.jobID, names, parts, quarantine)
 	there, err := o.holds(m)
 	if err == nil && !there {
-		if err = o.makeVisible(names, m, parts, quarantine); err == nil || errors.Is(err, ErrPublished) || !o.isPublished(m) {
+		if err = o.makeVisible(names, parts, quarantine); err == nil || errors.Is(err, ErrPublished) || !o.isPublished(m) {
 			return err
 		}
 	} else if err != nil {
@@ -271,21 +266,21 @@ func (o *dirOutput) isComplete() bool {
 
 // isIn reports whether a manifest has the parts of this output. There may be none.
 func (o *dirOutput) isIn(m manifest.Manifest) bool {
-	return m.WrittenBy(o.jobID) || m.Has(o.update) || o.mode != plan.Create && o.names().among(m.Parts) // only then the names contain the job
+	return m.WrittenBy(o.jobID) || m.Has(o.loc.Update) || o.loc.Mode != plan.Create && o.names().among(m.Parts) // only then the names contain the job
 }
 
 func (o *dirOutput) names() partNames {
-	if o.mode == plan.Create {
-		return partNames{suffix: o.suffix}
+	if o.loc.Mode == plan.Create {
+		return partNames{suffix: o.loc.Suffix}
 	}
-	return partNames{job: o.jobID, suffix: o.suffix}
+	return partNames{job: o.jobID, suffix: o.loc.Suffix}
 }
 
 // holds reports whether the output exists and was made from the same parts for the same job. An output that was appended is there as
 // soon as one of its parts is.
 func (o *dirOutput) holds(own manifest.Manifest) (bool, error) {
 	m, err := readManifest(o.path)
-	if o.mode == plan.Append || m.Has(o.update) {
+	if o.loc.Mode == plan.Append || m.Has(o.loc.Update) {
 		return o.isIn(m), err
 	}
 	own.State, own.Consumed = m.State, m.Consumed
@@ -299,27 +294,21 @@ func (o *dirOutput) isPublished(own manifest.Manifest) bool {
 }
 
 // makeVisible assembles the output and gives it its name.
-func (o *dirOutput) makeVisible(names partNames, m manifest.Manifest, parts, quarantine []plan.Part) error {
-	if _, err := os.Lstat(o.path); err == nil && o.mode != plan.Create {
+func (o *dirOutput) makeVisible(names partNames, parts, quarantine []plan.Part) error {
+	if _, err := os.Lstat(o.path); err == nil && o.loc.Mode != plan.Create {
 		return o.wrap(o.swap(names, parts, quarantine))
 	}
 	ready := filepath.Join(o.staging.dir, publishName)
 	err := o.disk.mkdir(ready)
 	if err == nil || errors.Is(err, os.ErrExist) {
-		m.Consumed, err = o.writeConsumed(ready, manifest.Manifest{})
-	}
-	if err == nil {
-		m.State, err = manifest.State{}.Next(o.update, false)
-	}
-	if err == nil {
-		err = o.assemble(ready, m, parts, quarantine, m.Encode())
+		err = o.fill(ready, nil, manifest.Manifest{}, names, parts, quarantine)
 	}
 	if err == nil {
 		err = failpoint.Check(failpoint.OutputLinked)
 	}
 	if err == nil {
 		err = o.disk.renameNoReplace(ready, o.path)
-		if errors.Is(err, os.ErrExist) && o.mode == plan.Append { // another job was faster
+		if errors.Is(err, os.ErrExist) && o.loc.Mode == plan.Append { // another job was faster
 			err = o.swap(names, parts, quarantine)
 		} else if errors.Is(err, os.ErrExist) {
 			return manifest.Appeared(o.path)
@@ -333,6 +322,29 @@ func (o *dirOutput) wrap(err error) error {
 		return fmt.Errorf("publish output %s: %w", o.path, err)
 	}
 	return err
+}
+
+// fill makes the directory that follows the output previous, which has the manifest m. For a new output, these are nil and empty.
+func (o *dirOutput) fill(ready string, previous *os.File, m manifest.Manifest, names partNames, parts, quarantine []plan.Part) error {
+	next, change, err := consumed.Next(m, o.loc)
+	if err == nil && previous != nil {
+		err = o.checkSwappable(previous, m.Consumed != nil || change != nil || len(next.Runs)+len(next.Positions) > 0)
+	}
+	if err == nil && previous != nil && o.loc.Mode == plan.Append {
+		names.first, quarantine, err = o.extend(previous, ready, quarantine)
+	}
+	if err == nil && change != nil {
+		next.Consumed, err = o.writeConsumed(ready, change, m)
+	}
+	if err != nil {
+		return err
+	}
+	added := newManifest(o.jobID, names, parts, quarantine)
+	next = next.Extended(added, func(name string) bool {
+		_, err := os.Lstat(filepath.Join(ready, name))
+		return err == nil
+	})
+	return o.assemble(ready, added, parts, quarantine, next.Encode())
 }
 
 // assemble fills the directory that becomes the output, and makes it durable (invariant 2). The content of the parts was synced when they were

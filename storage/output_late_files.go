@@ -35,7 +35,7 @@ func (o *dirOutput) kept() string {
 func (o *dirOutput) resumeAppend() error {
 	swaps, err := o.staging.swaps()
 	maps.DeleteFunc(swaps, func(_ string, swapped bool) bool { return !swapped })
-	if _, none := os.Lstat(o.kept()); o.mode != plan.Append || err == nil && len(swaps) == 0 && isMissing(none) {
+	if _, none := os.Lstat(o.kept()); o.loc.Mode != plan.Append || err == nil && len(swaps) == 0 && isMissing(none) {
 		return nil
 	} else if err != nil {
 		return err

@@ -118,36 +118,13 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 		return err
 	}
 	defer previous.Close()
-	if err := o.checkUnchanged(); err != nil {
-		return err
-	}
 	m, err := readManifest(regular.PathOf(previous))
-	if err != nil || o.mode == plan.Append && o.isIn(m) {
+	if err != nil || o.loc.Mode == plan.Append && o.isIn(m) {
 		return cmp.Or(err, errFaster)
 	}
-	state, err := m.Next(o.update, o.mode == plan.Replace)
-	if err != nil {
-		return err
-	}
-	if o.consumes != "" || m.Consumed != nil || len(state.Runs)+len(state.Positions) > 0 { // an unnoticed race could bring back earlier ones
-		if _, err := o.disk.tryLock(previous); isLockless(err) {
-			return permanentf("this file system has no locks, which an output with consumed files or names of runs needs: choose another output: %w", err)
-		}
-	}
-	added := newManifest(o.jobID, names, parts, quarantine)
-	all := added
-	if o.mode == plan.Append {
-		if added, all, quarantine, err = o.extend(previous, ready, names, parts, quarantine); err == nil {
-			all.Consumed, err = o.writeConsumed(ready, m)
-		}
-		if err != nil && !isNamed(previous, o.path) { // it is being emptied
-			return errLocked
-		} else if err != nil {
-			return err
-		}
-	}
-	all.State = state
-	if err := o.assemble(ready, added, parts, quarantine, all.Encode()); err != nil {
+	if err := o.fill(ready, previous, m, names, parts, quarantine); err != nil && !isNamed(previous, o.path) { // it is being emptied
+		return errLocked
+	} else if err != nil {
 		return err
 	}
 	if err := copyPermissions(o.path, ready); err != nil {
@@ -159,7 +136,7 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	if err := failpoint.Check(failpoint.OutputLinked); err != nil {
 		return err
 	}
-	if o.mode == plan.Replace {
+	if o.loc.Mode == plan.Replace {
 		return o.disk.exchange(ready, o.path)
 	}
 	next, _, err := lockDir(ready) // or another append could swap it out before the late files below are linked
@@ -173,10 +150,13 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	return o.keepLateFiles(ready)
 }
 
-// checkUnchanged returns an error if the output directory was replaced since the job began, or has gained a file that is not part
-// of an output.
-func (o *dirOutput) checkUnchanged() error {
-	if err := checkPrevious(o.path, o.mode); err != nil || o.mode == plan.Append {
+// checkSwappable returns an error if the output directory was replaced since the job began, or has gained a file that is not part
+// of an output. If it has a position or names of runs, it also needs locks, or a race could bring back earlier ones.
+func (o *dirOutput) checkSwappable(previous *os.File, needsLocks bool) error {
+	if _, err := o.disk.tryLock(previous); needsLocks && isLockless(err) {
+		return permanentf("this file system has no locks, which an output with consumed files or names of runs needs: choose another output: %w", err)
+	}
+	if err := checkPrevious(o.path, o.loc.Mode); err != nil || o.loc.Mode == plan.Append {
 		return err
 	}
 	was, err := regular.Read(filepath.Join(o.staging.dir, previousName), maxIdentity)
@@ -190,27 +170,17 @@ func (o *dirOutput) checkUnchanged() error {
 	return err
 }
 
-// extend links everything in the directory old into the new one. It returns the manifest of the new parts alone and of all parts.
-// The new parts continue the numbers of the old ones. The quarantine that it returns begins with that of the old directory.
-func (o *dirOutput) extend(old *os.File, ready string, names partNames, parts, quarantine []plan.Part) (added, all manifest.Manifest, _ []plan.Part, err error) {
+// extend links everything in the directory old into the new one. It returns the number of the first new part, and the quarantine
+// with that of the old directory before it.
+func (o *dirOutput) extend(old *os.File, ready string, quarantine []plan.Part) (first int, _ []plan.Part, err error) {
 	if err := linkAll(regular.PathOf(old), ready, o.disk); err != nil {
-		return added, all, nil, err
+		return 0, nil, err
 	}
-	if names.first, err = nextPart(ready); err != nil {
-		return added, all, nil, err
+	if first, err = nextPart(ready); err != nil {
+		return 0, nil, err
 	}
 	before, err := o.previousQuarantine(ready)
-	if err != nil {
-		return added, all, nil, err
-	}
-	quarantine = append(before, quarantine...)
-	added = newManifest(o.jobID, names, parts, quarantine)
-	all, err = readManifest(ready)
-	all = all.Extended(added, func(name string) bool {
-		_, err := os.Lstat(filepath.Join(ready, name))
-		return err == nil
-	})
-	return added, all, quarantine, err
+	return first, append(before, quarantine...), err
 }
 
 // linkDirectory is linkAll for a directory that a job could replace with a symbolic link to a path outside its sandbox.

@@ -35,7 +35,7 @@ func stage(jobID string, loc plan.Location, d disk) error {
 	}
 	r := o.staging
 	synced := existingAbove(filepath.Dir(o.path))
-	if err := prepare(o.path, o.mode); err != nil {
+	if err := prepare(o.path, o.loc.Mode); err != nil {
 		return err
 	}
 	if err := r.make(o.path, func(dir string) error { return fillStaging(dir, o.path, loc, "", d) }); err != nil {

@@ -106,16 +106,8 @@ func (o *output) download(ctx context.Context, d *manifest.Consumed) (consumed.F
 	return f, nil
 }
 
-// writeConsumed writes the list that follows that of the manifest m. It returns the description of the list that the output has once the job
-// has appended to it.
-func (o *output) writeConsumed(ctx context.Context, m manifest.Manifest) (next *manifest.Consumed, err error) {
-	if o.loc.Consumes == "" {
-		return m.Consumed, nil
-	}
-	change, err := consumed.ChangeFor(o.loc.Consumes, m)
-	if err != nil {
-		return nil, err
-	}
+// writeConsumed writes the list that follows that of the manifest m, and returns its description.
+func (o *output) writeConsumed(ctx context.Context, change *consumed.Change, m manifest.Manifest) (next *manifest.Consumed, err error) {
 	var old io.Reader
 	if change.Extends {
 		f, err := o.download(ctx, m.Consumed)

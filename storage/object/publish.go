@@ -11,6 +11,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/internal/failpoint"
 	"fletch/storage"
+	"fletch/storage/internal/consumed"
 	"fletch/storage/internal/manifest"
 	"fletch/storage/object/retry"
 )
@@ -130,15 +131,14 @@ func (o *output) isPublished(m manifest.Manifest) bool {
 //   - After the manifest: a published output, perhaps with the earlier quarantine and with replaced parts. The reservation is still there,
 //     so whoever cleans up finishes both.
 func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version string, parts, quarantine []plan.Part) (manifest.Manifest, error) {
+	next, change, err := consumed.Next(m, o.loc)
+	if err != nil {
+		return m, err
+	}
 	there, err := o.unchanged(ctx, m, version)
-	if err != nil {
-		return m, err
+	if err == nil && change != nil { // like the parts, before the reservation is checked again: see Abort
+		next.Consumed, err = o.writeConsumed(ctx, change, m)
 	}
-	state, err := m.Next(o.loc.Update, o.loc.Mode != plan.Append)
-	if err != nil {
-		return m, err
-	}
-	list, err := o.writeConsumed(ctx, m) // like the parts, before the reservation is checked again: see Abort
 	if err != nil {
 		return m, err
 	}
@@ -154,17 +154,13 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 	if err != nil {
 		return m, err
 	}
-	next := manifest.New(o.jobID, func(i int) string { return names[i] }, files, append(before, quarantine...))
-	if o.loc.Mode == plan.Append {
-		next = m.Extended(next, func(name string) bool { return there.files[name].Key != "" })
-		next.Consumed = list
-	}
-	next.State = state
+	added := manifest.New(o.jobID, func(i int) string { return names[i] }, files, append(before, quarantine...))
+	next = next.Extended(added, func(name string) bool { return there.files[name].Key != "" })
 	err = o.stageQuarantine(ctx, next, quarantine)
 	if _, exists := there.files[manifest.QuarantineName]; err == nil && (len(quarantine) > 0 || exists && o.loc.Mode == plan.Replace) {
 		err = o.fenceQuarantine(ctx, version)
 	}
-	if err == nil && version != "" && len(files) == 0 && o.loc.Consumes == "" && !there.holder.Empty { // see Abort
+	if err == nil && version != "" && len(files) == 0 && change == nil && !there.holder.Empty { // see Abort
 		there.holder.Empty = true
 		err = o.rewrite(ctx, there.holder, there.version)
 	}

@@ -145,12 +145,24 @@ var table = []file{
 	}},
 	{"storage/output_swap.go", []safeguard{
 		{"another output than when the job began", `if err == nil && «is != string(was)» {`, "false", "TestReplacesWhatWasThere/another_output"},
-		{"parts that another process has added", `o.mode == plan.Append && «o.isIn(m)» {`, "false", "TestAppendAfterAnotherMaster"},
+		{"parts that another process has added", `o.loc.Mode == plan.Append && «o.isIn(m)» {`, "false", "TestAppendAfterAnotherMaster"},
 		{"parts of another format", `if err = «checkCompatible(path, loc)»; err == nil {`, "nil", "TestAppendOtherParts"},
 		{"a file system that can't exchange directories", `err = «probeSwap(staging, path, loc.Mode, d)»`, "nil", "TestSwapOnSimpleFileSystem"},
 	}},
 	{"storage/output_lock.go", []safeguard{
 		{"a job that stalls with the lock", `if «len(rivals) == 0» && `, "true", "TestStalledJobKeepsTheLock"},
+		{"a job that has gone on while another one had the lock", `«!flock.Bypassed(previous)»`, "true", "TestLockHolderNoticesABypass"},
+		{"a frozen publisher of the same job", `if «swapped || dir == ready» {`, "true", "TestFrozenPublisherIsFenced"},
+	}},
+	{"storage/staging_lease.go", []safeguard{
+		{"keeping what is being taken over", `if isMissing(err) && «!s.has(expiredName)» {`, "true", "TestKeepOrEvict"},
+		{"a sweep of what is kept", `return «s.disk.remove(filepath.Join(s.dir, lockName))»`, "nil", "storage/storagetest.TestLocal/keep"},
+	}},
+	{"storage/object/abort.go", []safeguard{
+		{"a takeover of what is kept", `if «holder.Kept && o.evicts» {`, "false", "TestInterleavings/keeper,evictor"},
+	}},
+	{"storage/object/lease.go", []safeguard{
+		{"a renewal after the end of its job", `return o.wrap(«o.client.Delete(ctx, key)»)`, "nil", "TestInterleavings/publisher,renewer,clean-up"},
 	}},
 	{"internal/flock/flock.go", []safeguard{
 		{"a job that has gone on without the lock", `«mark.Type == unix.F_RDLCK»`, "false", "storage.TestAppendBypassesAScriptsLock"},
@@ -180,6 +192,7 @@ var table = []file{
 		{"an output that another master has aborted", `if _, _, held := o.held(ctx); «errors.Is(held, errEnded)» {`, "false", "TestAbortedMeanwhile"},
 	}},
 	{"storage/object/clean.go", []safeguard{
+		{"an abort during a commit without parts", `|| «holder.Empty»)`, "false", "TestInterleavings/owner,evictor,next"},
 		{"an abort during the first commit", `«holder.Decided != nil» && version == ""`, "false", "TestDeathBeforeFirstManifest"},
 		{"the quarantine of a process that died after publishing", `if err := «o.publishQuarantine(ctx, m)»; err != nil {`, "nil", "TestErrorsSayWhatIsPublished"},
 	}},

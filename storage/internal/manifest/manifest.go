@@ -89,7 +89,7 @@ func (m Manifest) Encode() []byte {
 
 // Extended returns the manifest of an output after parts were added. It leaves out earlier parts that are no longer there.
 func (m Manifest) Extended(added Manifest, there func(name string) bool) Manifest {
-	all := Manifest{Job: added.Job, Parts: []Part{}, Quarantine: added.Quarantine}
+	all := Manifest{Job: added.Job, Parts: []Part{}, Quarantine: added.Quarantine, Consumed: m.Consumed, State: m.State}
 	for _, p := range m.Parts {
 		if there(p.Name) {
 			all.add(p)

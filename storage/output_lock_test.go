@@ -1,0 +1,182 @@
+package storage
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"fletch/fault"
+	"fletch/fault/faulttest"
+	"fletch/internal/plan"
+)
+
+const term = time.Minute
+
+// namedRun is the location of a run with a lease, whose name is that of its job.
+func namedRun(path, job string) plan.Location {
+	loc := appending(path)
+	loc.Lease, loc.Update = term, &plan.Update{Commit: job, Run: job}
+	return loc
+}
+
+// beginRun stages a job's name. Its commit calls stall just before the exchange.
+func beginRun(t *testing.T, path, job string, stall func()) (*dirOutput, []plan.Part) {
+	d := systemDisk
+	d.exchange = func(a, b string) error {
+		if b == path && stall != nil {
+			stall()
+		}
+		return exchange(a, b)
+	}
+	o, err := newDirOutput(job, namedRun(path, job), d)
+	must(t, err)
+	return o, []plan.Part{writePart(t, o, "a", 0, job)}
+}
+
+// wantRuns checks that an output has the parts and the names of the same runs, and that nothing is left beside it.
+func wantRuns(t *testing.T, path string, runs ...string) {
+	t.Helper()
+	wantParts(t, kinds[0], path, runs...)
+	if m, err := readManifest(path); err != nil || !slices.Equal(m.Runs, runs) {
+		t.Errorf("the output has the runs %q, want %q: %v", m.Runs, runs, err)
+	}
+	wantAlone(t, path, "out")
+}
+
+// withOutput runs a test with an output that has the run "old".
+func withOutput(t *testing.T, test func(t *testing.T, path string)) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "out")
+		publish(t, "old", namedRun(path, "old"), "old")
+		test(t, path)
+	})
+}
+
+func wantWait(t *testing.T, want time.Duration, do func()) {
+	t.Helper()
+	start := time.Now()
+	if do(); time.Since(start) < want || time.Since(start) > want+3*lockWait {
+		t.Errorf("it has taken %v, want %v", time.Since(start), want)
+	}
+}
+
+// A job is frozen while it has the lock. Two others are staged, which must not wait for each other.
+func TestFrozenJobIsTakenOver(t *testing.T) {
+	for revoked, wait := range map[bool]time.Duration{false: term, true: 0} {
+		withOutput(t, func(t *testing.T, path string) {
+			frozen, parts := beginRun(t, path, "frozen", func() {
+				if revoked {
+					must(t, Revoke("frozen", appending(path)))
+				}
+				wantWait(t, wait, func() {
+					last, parts := beginRun(t, path, "last", nil)
+					publish(t, "next", namedRun(path, "next"), "next")
+					must(t, last.Publish(parts))
+				})
+			})
+			if err := frozen.Publish(parts); !errors.Is(err, ErrNotStaged) || errors.Is(err, ErrMaybePublished) {
+				t.Errorf("the frozen job ends with %v", err)
+			}
+			must(t, frozen.Abort())
+			wantRuns(t, path, "old", "next", "last")
+		})
+	}
+}
+
+// A slow job keeps its turn as long as it renews its lease, or if it is kept.
+func TestSlowJobKeepsItsTurn(t *testing.T) {
+	for _, kept := range []bool{false, true} {
+		withOutput(t, func(t *testing.T, path string) {
+			next, later := beginRun(t, path, "next", nil)
+			slow, parts := beginRun(t, path, "slow", func() {
+				faulttest.Want(t, next.Publish(later), fault.Retryable, "locked", "published nothing")
+			})
+			for i := time.Duration(0); i < lockPatience && !kept; i += term / 2 {
+				time.AfterFunc(i, func() { must(t, slow.Renew()) })
+			}
+			if kept {
+				must(t, slow.Keep())
+			}
+			must(t, errors.Join(slow.Publish(parts), next.Publish(later)))
+			wantRuns(t, path, "old", "slow", "next")
+		})
+	}
+}
+
+// Another process completes the commit of a frozen job, and dies before it removes the staging directory. The frozen one must not bring back
+// the output from before a later job.
+func TestFrozenPublisherIsFenced(t *testing.T) {
+	withOutput(t, func(t *testing.T, path string) {
+		var parts []plan.Part
+		frozen, parts := beginRun(t, path, "kept", func() {
+			dying := systemDisk
+			dying.remove = func(string) error { return errDied }
+			finisher, err := adoptOutput("kept", namedRun(path, "kept"), dying)
+			must(t, errors.Join(err, finisher.Publish(parts)))
+			publish(t, "next", namedRun(path, "next"), "next")
+		})
+		must(t, errors.Join(frozen.Keep(), frozen.Publish(parts)))
+		wantRuns(t, path, "old", "kept", "next")
+	})
+}
+
+// A job is frozen after it has got the lock, and before it is announced. It continues while another one has the turn.
+func TestLockHolderNoticesABypass(t *testing.T) {
+	withOutput(t, func(t *testing.T, path string) {
+		holder, parts := beginRun(t, path, "holder", nil)
+		locked, bypassed, ended := make(chan struct{}), make(chan struct{}), make(chan error)
+		holder.disk.mkdir = func(dir string) error {
+			holder.disk.mkdir = systemDisk.mkdir
+			close(locked)
+			<-bypassed
+			return systemDisk.mkdir(dir)
+		}
+		go func() { ended <- holder.Publish(parts) }()
+		<-locked
+		next, later := beginRun(t, path, "next", func() { close(bypassed); time.Sleep(term / 2) })
+		must(t, errors.Join(next.Publish(later), <-ended))
+		wantRuns(t, path, "old", "next", "holder")
+	})
+}
+
+// This is "flock out fletch run".
+func TestRunBypassesAScriptsLock(t *testing.T) {
+	withOutput(t, func(t *testing.T, path string) {
+		script, _, err := lockDir(path)
+		must(t, err)
+		defer script.Close()
+		wantWait(t, 0, func() { publish(t, "next", namedRun(path, "next"), "next") })
+		wantRuns(t, path, "old", "next")
+	})
+}
+
+// Of Keep and a takeover, exactly one succeeds, wherever the takeover stalls.
+func TestKeepOrEvict(t *testing.T) {
+	for steps := range 3 {
+		path := filepath.Join(t.TempDir(), "out")
+		o, parts := beginRun(t, path, "job", nil)
+		var kept error
+		m := &mortal{steps: steps, stall: func() { kept = o.Keep() }}
+		must(t, processStaging(path, "job", m.disk(systemDisk)).Evict("job"))
+		if err := o.Publish(parts); (kept == nil) != (steps == 0) || (kept == nil) != (err == nil) {
+			t.Errorf("step %d: kept with %v, published with %v", steps, kept, err)
+		}
+		must(t, o.Abort())
+	}
+}
+
+func TestLostPart(t *testing.T) {
+	withOutput(t, func(t *testing.T, path string) {
+		o, parts := beginRun(t, path, "job", nil)
+		must(t, errors.Join(o.Keep(), os.Remove(filepath.Join(o.staging.dir, parts[0].Name))))
+		if err := o.Publish(parts); !errors.Is(err, ErrNotStaged) {
+			t.Errorf("published with %v", err)
+		}
+		must(t, o.Abort())
+		wantRuns(t, path, "old")
+	})
+}
