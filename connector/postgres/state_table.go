@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 )
@@ -144,24 +145,24 @@ func (t table) isEmpty(ctx context.Context, tx session, earlier stateTable) (emp
 
 // settle stores what the search has concluded, so that it still holds when the target has other rows or another name.
 func (s state) settle(ctx context.Context, tx session) error {
-	var statements string
+	var statements []string
 	for _, t := range s.obsolete {
 		if t.orphan {
-			statements += "DROP TABLE " + t.name + "; "
+			statements = append(statements, "DROP TABLE "+t.name)
 		} else {
-			statements += commentOn(t.name, "") + "; "
+			statements = append(statements, commentOn(t.name, ""))
 		}
 	}
 	if s.target != 0 && s.target != s.of.oid {
-		statements += fmt.Sprintf("UPDATE %s SET target = %d::oid; ", s.name, s.of.oid)
+		statements = append(statements, fmt.Sprintf("UPDATE %s SET target = %d::oid", s.name, s.of.oid))
 	}
 	if s.owned && !s.named {
-		statements += commentOn(s.name, stateComment+s.of.name)
+		statements = append(statements, commentOn(s.name, stateComment+s.of.name))
 	}
-	if statements == "" {
+	if len(statements) == 0 {
 		return nil
 	}
-	if _, err := tx.Exec(ctx, statements); err != nil {
+	if _, err := tx.Exec(ctx, strings.Join(statements, "; ")); err != nil {
 		return fmt.Errorf("update the state tables, because %s has been renamed or replaced: %w", s.of.name, err)
 	}
 	return nil
