@@ -120,12 +120,12 @@ func TestPublishedOutputsAreSkipped(t *testing.T) {
 		t.Error(err)
 	}
 	done, err := run(local.Config{Resume: true})
-	if err != nil || first.commits != 1 || last.commits != 2 || len(filesOf(t, dir+"/log")) != 1 || len(done.Outputs) != 1 {
+	if err != nil || first.commits != 1 || last.commits != 2 || len(filesOf(t, dir+"/log")) != 1 || len(done.Outputs) != 0 {
 		t.Errorf("%d and %d commits, %+v: %v", first.commits, last.commits, done.Outputs, err)
 	}
 }
 
-// TestSinksWithOneName also has a loop but no checkpoint, and a source that has changed when the second sink reads it.
+// TestSinksWithOneName also has a loop but no checkpoint, and a source that is not read again for the second sink.
 func TestSinksWithOneName(t *testing.T) {
 	source, first, last, dir := &table{}, &table{}, &table{refuse: connector.Permanent(errBug)}, t.TempDir()
 	run := func(resume bool, sinks ...*table) (report.Job, error) {
@@ -144,7 +144,7 @@ func TestSinksWithOneName(t *testing.T) {
 		t.Error(err)
 	}
 	done, err := run(true, first, last)
-	if err != nil || first.commits != 1 || last.commits != 2 || !strings.Contains(fmt.Sprint(done.Notes), "the other outputs may disagree with table orders") {
+	if err != nil || first.commits != 1 || last.commits != 2 || source.plans != 1 {
 		t.Errorf("%d and %d commits, %q: %v", first.commits, last.commits, done.Notes, err)
 	}
 }
@@ -194,7 +194,7 @@ func TestNoSecondAppendByMistake(t *testing.T) {
 			t.Fatalf("%d parts: %v, want %q", len(filesOf(t, dir+"/log")), err, want)
 		}
 	}
-	run(local.Config{}, "unless it is resumed", "log")
+	run(local.Config{}, "repeat the command with --resume", "log")
 	last.refuse = nil
 	run(local.Config{}, "finish it with --resume", "log")
 	run(local.Config{Resume: true}, "add --checkpoints "+dir+"/.log.checkpoints", "debug", "log")

@@ -37,6 +37,11 @@ func (l *lister) choose(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	if record != nil && len(snapshot.Runs) == 0 {
+		if err := l.checkNotMoved(ctx); err != nil {
+			return err
+		}
+	}
 	// Only now, because a holder may have committed while it was watched.
 	if l.histories, err = l.openHistories(ctx); err != nil || record == nil {
 		return err
@@ -48,6 +53,22 @@ func (l *lister) choose(ctx context.Context) (err error) {
 	l.choice, err = snapshot.Choose(outputs)
 	l.try.Try, l.try.Inherited = l.choice.Try, l.choice.Staged
 	return err
+}
+
+// checkNotMoved returns an error if the default directory has changed with the order of the job's outputs, and the old one has an unfinished commit.
+func (l *lister) checkNotMoved(ctx context.Context) error {
+	g := l.graph
+	if g.Run.Dir == "" || g.Run.Dir != g.DefaultCheckpoints() {
+		return nil
+	}
+	for _, dir := range g.BesideOutputs()[1:] {
+		if folder, err := runs.OpenFolder(ctx, dir); err == nil { // the job need not be allowed to read there
+			if found, err := (runs.Record{Store: folder, Graph: g}).Unfinished(ctx); found && err == nil {
+				return permanentf("an earlier run has not finished its commit, and has its record beside another output: add --checkpoints %s", folder)
+			}
+		}
+	}
+	return nil
 }
 
 // announceAfter is how long a lease is watched before the user is told.

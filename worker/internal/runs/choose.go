@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -54,6 +55,9 @@ func (s Snapshot) Choose(outputs Outputs) (c Choice, err error) {
 		return c, err
 	}
 	if err := s.checkIdle(&s.content, s.dead, own); err != nil {
+		return c, err
+	}
+	if err := s.checkNamesakes(); err != nil {
 		return c, err
 	}
 	if own != nil {
@@ -136,6 +140,21 @@ func (r Record) checkIdle(c *content, dead []string, own *run) error {
 	return nil
 }
 
+// checkNamesakes returns an error if the job can't tell which of its sinks an unfinished commit is for.
+func (s Snapshot) checkNamesakes() error {
+	sinks := s.sinks()
+	for _, r := range s.Runs {
+		for _, o := range r.Outputs {
+			for _, n := range sinks {
+				if o.pending() && sinks[o.Key] == nil && strings.HasPrefix(o.Key, hash(n.Sink.Path)) {
+					return permanentf("%v has not finished its commit to %s, and the number of outputs with this name has changed since: undo that change until it has", r, n.Sink.Path)
+				}
+			}
+		}
+	}
+	return nil
+}
+
 // chooseOutputs finds out which outputs the run has published, and which of its staged ones the job commits. own may be nil.
 func (s Snapshot) chooseOutputs(c *Choice, own *run, outputs Outputs) error {
 	g := s.Graph
@@ -180,6 +199,8 @@ func (s Snapshot) passDecided(c *Choice, other *run, outputs Outputs) error {
 	switch {
 	case g.TakesTurns() && (g.OnlyNew() || other.Name != "" || other.Args != g.Args):
 		return fault.WithClass(fault.Permanent, &plan.UnfinishedError{})
+	case other.Args != g.Args && other.Name == "" && g.Run.Resume:
+		return permanentf("the run of %s has not finished its commit, but the job's arguments have changed since: undo that change to resume it", other.age())
 	case other.Args != g.Args && other.has(Refused, Lost): // it would hold up runs that don't depend on it
 		return nil
 	case other.Args != g.Args:
@@ -206,6 +227,12 @@ func (s Snapshot) passDecided(c *Choice, other *run, outputs Outputs) error {
 		}
 	}
 	return nil
+}
+
+// Unfinished reports whether the record has a run that has not finished its commit to the job's outputs.
+func (r Record) Unfinished(ctx context.Context) (bool, error) {
+	c, _, err := r.load(ctx)
+	return c.find(func(run *run) bool { return run.pendingIn(r.sinks()) }) != nil, err
 }
 
 // decisions returns a hash of the decided outputs that a try depends on.

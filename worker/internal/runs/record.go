@@ -92,10 +92,10 @@ func (o Output) protected() bool { return o.pending() && o.State != Lost }
 // bare returns an output in a state that needs no arguments for a commit.
 func (o Output) bare(state State) Output { return Output{Key: o.Key, ID: o.ID, State: state} }
 
-// Key identifies a sink in all tries. Sinks of connectors that share a name are told apart by their order.
+// Key identifies a sink in all tries: a hash of its path, a dot, and its place among the sinks with that path, which those of connectors may share.
 func Key(g *plan.Graph, sink *plan.Node) string {
-	namesakes := slices.DeleteFunc(g.Sinks(), func(n *plan.Node) bool { return n.Sink.Path != sink.Sink.Path || n.ID >= sink.ID })
-	return hash(fmt.Sprintf("%q %d", sink.Sink.Path, len(namesakes)))
+	namesakes := slices.DeleteFunc(g.Sinks(), func(n *plan.Node) bool { return n.Sink.Path != sink.Sink.Path })
+	return fmt.Sprintf("%s.%d/%d", hash(sink.Sink.Path), slices.IndexFunc(namesakes, func(n *plan.Node) bool { return n.ID == sink.ID })+1, len(namesakes))
 }
 
 // sinks returns the job's sinks that outlive it, by key.
