@@ -19,7 +19,7 @@ func stateRules[T, R any]() []rule[*sinkJob[T, R]] {
 		{"Load without a value", "Load returns no value and no error for a key without a value, also before any Begin or Save. Treat a missing " +
 			"table or file as empty, and give each destination its own keys.", func(j *job) { j.holds("in a new destination", stateKey, ""); j.clean() }},
 		{"Save", "Save creates, replaces and deletes a value, for all processes, and needs no Begin. Store it in the destination, apart from the " +
-			"records and from what is staged. An empty value means none.", (*job).saves},
+			"records and from what is staged, and leave it out of Staged. An empty value means none.", (*job).saves},
 		{"conflict in Save", "If the stored value is not Change.Old, Save changes nothing. Compare it first, also if one of the values is empty or " +
 			"the new value is stored already, and return ErrConflict.", (*job).conflictInSave},
 		{"keys", "Each key has its own value. Keys have up to 200 bytes, and their case matters: store the whole key, or a hash of it.", (*job).keys},

@@ -1,0 +1,90 @@
+// Package main labels the tickets of new JSON Lines files, and writes them to PostgreSQL and to Parquet. It is always safe to run it again.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"net/http"
+	"strings"
+	"time"
+
+	"fletch/connector/postgres"
+	"fletch/engine"
+	"fletch/engine/httpcall"
+	"fletch/format/jsonio"
+	"fletch/format/parquetio"
+	"fletch/format/sink"
+	"fletch/format/source"
+	"fletch/local"
+)
+
+// ticket is one version of a support ticket. The input has the first four fields, and the job adds the others.
+type ticket struct {
+	ID       int64                   `json:"id" fletch:"id"`
+	Updated  time.Time               `json:"updated" fletch:"updated"`
+	Customer int64                   `json:"customer" fletch:"customer"`
+	Text     string                  `json:"text" fletch:"text"`
+	File     string                  `json:"file" fletch:"file"`
+	Plan     engine.Optional[string] `json:"plan" fletch:"plan"`
+	Label    string                  `json:"label" fletch:"label"`
+}
+
+type customer struct {
+	ID   int64
+	Plan string
+}
+
+// request has the URL, so a job with another --service does not reuse the saved results.
+type request struct {
+	URL    string
+	Ticket ticket
+}
+
+func label(ctx context.Context, r request) (ticket, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, r.URL, strings.NewReader(r.Ticket.Text))
+	if err != nil {
+		return ticket{}, engine.Final(err)
+	}
+	req.Header.Set("Idempotency-Key", engine.IdempotencyKey(ctx))
+	body, err := httpcall.Do(req)
+	r.Ticket.Label = strings.TrimSpace(string(body))
+	return r.Ticket, err
+}
+
+// Job declares the work.
+func Job(args []string) (*engine.Job, error) {
+	flags := flag.NewFlagSet("nightly", flag.ContinueOnError)
+	input := flags.String("input", "", "directory in which JSON Lines files with the members id, updated, customer and text arrive")
+	db := flags.String("db", "", "the database with the tables customers and tickets, without a password")
+	service := flags.String("service", "", "the URL that answers a POST of a text with its label")
+	lake := flags.String("lake", "", "directory for the outputs tickets and failed, and for saved results")
+	if err := local.Parse(flags, args); err != nil {
+		return nil, err
+	}
+	if *input == "" || *db == "" || *service == "" || *lake == "" {
+		return nil, errors.New("--input, --db, --service and --lake are required")
+	}
+	job := engine.NewJob("nightly")
+	tickets := jsonio.ReadWith[ticket](job, *input, source.OnlyNewFiles(), source.FileName("file"))
+	customers := postgres.Read[customer](job, *db, postgres.Table("customers"))
+
+	// JoinOn would drop the tickets of unknown customers, and no later run would read them again.
+	requests := engine.LeftJoinOn(tickets, customers,
+		func(t *ticket, c *customer) engine.Match { return engine.Equal(&t.Customer, &c.ID) },
+		func(t ticket, c engine.Optional[customer]) request {
+			t.Plan = engine.Optional[string]{Value: c.Value.Plan, Valid: c.Valid}
+			return request{*service, t}
+		})
+	labelled, failed := engine.Call(requests, label, engine.CallOptions[request]{
+		Name: "label", Saved: *lake + "/saved", MaxAge: 7 * 24 * time.Hour,
+	})
+
+	// The outputs are committed in this order. The failures come first, so that no later try can add to them.
+	jsonio.WriteWith(failed, *lake+"/failed", sink.Append())
+	postgres.Write(labelled, *db, "tickets", postgres.Upsert("id"), postgres.KeepNewer("updated"))
+	parquetio.WriteWith(labelled, *lake+"/tickets", sink.Append())
+	return job, nil
+}
+
+func main() { local.Main(Job) }
