@@ -16,7 +16,7 @@ type failure string
 
 // expectFailure runs a conformance test, which must fail first at a rule, with a message that contains a text. The empty rule means success.
 //
-// All tries but the real job have the clock of package synctest. So calls with a latency always overlap, and a hanging call costs no time.
+// All tries but those with real jobs have the clock of package synctest. So calls with a latency always overlap, and a hanging call costs no time.
 func expectFailure(t *testing.T, rule, text string, test func(runner)) {
 	var failed string
 	var message failure
@@ -33,7 +33,7 @@ func expectFailure(t *testing.T, rule, text string, test func(runner)) {
 			}()
 			try(&check{t: t, fatal: func(args ...any) { panic(failure(fmt.Sprint(args...))) }})
 		}
-		if name == "real job" {
+		if strings.HasPrefix(name, "real ") {
 			body(t)
 		} else {
 			synctest.Test(t, body)

@@ -184,9 +184,13 @@ func (j *sinkJob[T, R]) commitDuringCleanup() {
 }
 
 func (j *sinkJob[T, R]) realJob() {
-	job := engine.NewJob("connectortest")
-	connector.Write(engine.Repartition(engine.FromSlice(job, slices.Concat(j.tasks...)), 3), j.subject.New(job))
-	j.must("the job", j.together("the job", func() error { _, err := local.Run(j.t.Context(), job, local.Config{}); return err })[0])
+	j.runJob(local.Config{})
 	j.expect("after the job", bagOf(j.tasks...))
 	j.clean()
+}
+
+func (j *sinkJob[T, R]) runJob(config local.Config) {
+	job := engine.NewJob("connectortest")
+	connector.Write(engine.Repartition(engine.FromSlice(job, slices.Concat(j.tasks...)), 3), j.subject.New(job))
+	j.must("the job", j.together("the job", func() error { _, err := local.Run(j.t.Context(), job, config); return err })[0])
 }

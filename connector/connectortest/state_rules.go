@@ -8,6 +8,7 @@ import (
 
 	"fletch/connector"
 	"fletch/fault"
+	"fletch/local"
 )
 
 func stateRules[T, R any]() []rule[*sinkJob[T, R]] {
@@ -46,6 +47,8 @@ func stateRules[T, R any]() []rule[*sinkJob[T, R]] {
 			"transaction, or let one atomic write refer to both.", stateful((*job).crashInCommit)},
 		{"CommitWith during Cleanup", "A CommitWith that overlaps with Cleanup commits both the records and the value, or neither. Let both take " +
 			"the same lock, or remove all that is staged in one atomic action.", stateful((*job).commitDuringCleanup)},
+		{"real runs", "A run whose name has succeeded changes nothing. Give the sink the same Name in each process, and let it store any key.",
+			(*job).realRuns},
 	}
 }
 
@@ -201,5 +204,15 @@ func (j *sinkJob[T, R]) missingData() {
 	refused("after Cleanup and a stale Begin")
 	j.call(j.t.Context(), "a stale Write", j.write(j.tasks[0], &j.receipts[0]))
 	refused("with a missing receipt that has no records")
+	j.clean()
+}
+
+func (j *sinkJob[T, R]) realRuns() {
+	monday := local.Config{RunID: "scheduled__2026-05-04T00:00:00+00:00"}
+	j.runJob(monday)
+	j.expect("after a run with a name", bagOf(j.tasks...))
+	j.other().runJob(local.Config{RunID: "tuesday"})
+	j.expect("after a second run", bagOf(j.subject.Records), bagOf(j.spare))
+	j.unchanged("a repetition of the first run", func() { j.runJob(monday) })
 	j.clean()
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"iter"
 	"maps"
@@ -53,6 +54,8 @@ func (d *database) sink(*engine.Job) connector.Sink[int, string] {
 		sink.Effect = connector.Appends
 	case "claims to upsert":
 		sink.Effect = connector.Upserts
+	case "has a random name":
+		sink.Name += rand.Text()
 	case "keeps values in a variable":
 		own := &database{values: map[string][]byte{}}
 		sink.Load, sink.Save = own.load, own.save
@@ -313,6 +316,7 @@ func TestBrokenSinksWithState(t *testing.T) {
 		{"stores the value without staged data", appends, "missing staged data", `returns "new" (3 bytes) after CommitWith after Cleanup`},
 		{"stores the value afterwards", appends, "crash in CommitWith", "which has not stored the new value"},
 		{"checks the receipts early", appends, "CommitWith during Cleanup", "which has stored the new value: 4 missing"},
+		{"has a random name", appends, "real runs", "a repetition of the first run has changed"},
 		{"ignores the term", appends, "Renew", "the staged records are gone"},
 		{"creates a lease", appends, "stale Renew", "a stale Renew has left something staged"},
 		{"ignores Decided", appends, "decided commit", "the staged records are gone"},
