@@ -47,7 +47,7 @@ func stateRules[T, R any]() []rule[*sinkJob[T, R]] {
 			"transaction, or let one atomic write refer to both.", stateful((*job).crashInCommit)},
 		{"CommitWith during Cleanup", "A CommitWith that overlaps with Cleanup commits both the records and the value, or neither. Let both take " +
 			"the same lock, or remove all that is staged in one atomic action.", stateful((*job).commitDuringCleanup)},
-		{"real runs", "A run whose name has succeeded changes nothing. Give the sink the same Name in each process, and let it store any key.",
+		{"real runs", "A run whose name has succeeded changes nothing. Store any key and value as it is. The engine's error says what else to change.",
 			(*job).realRuns},
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"iter"
 	"maps"
@@ -54,8 +53,6 @@ func (d *database) sink(*engine.Job) connector.Sink[int, string] {
 		sink.Effect = connector.Appends
 	case "claims to upsert":
 		sink.Effect = connector.Upserts
-	case "has a random name":
-		sink.Name += rand.Text()
 	case "keeps values in a variable":
 		own := &database{values: map[string][]byte{}}
 		sink.Load, sink.Save = own.load, own.save
@@ -178,7 +175,7 @@ func (d *database) compare(c connector.Change) error {
 func (d *database) put(c connector.Change) {
 	value := bytes.Clone(c.New)
 	switch {
-	case d.bug == "does not delete" && len(value) == 0:
+	case d.bug == "does not delete" && len(value) == 0, d.bug == "keeps no value with a run's name" && bytes.Contains(value, []byte("scheduled")):
 		return
 	case d.bug == "stores text":
 		value = bytes.ToValidUTF8(value, nil)
@@ -316,7 +313,7 @@ func TestBrokenSinksWithState(t *testing.T) {
 		{"stores the value without staged data", appends, "missing staged data", `returns "new" (3 bytes) after CommitWith after Cleanup`},
 		{"stores the value afterwards", appends, "crash in CommitWith", "which has not stored the new value"},
 		{"checks the receipts early", appends, "CommitWith during Cleanup", "which has stored the new value: 4 missing"},
-		{"has a random name", appends, "real runs", "a repetition of the first run has changed"},
+		{"keeps no value with a run's name", appends, "real runs", "the job has failed"},
 		{"ignores the term", appends, "Renew", "the staged records are gone"},
 		{"creates a lease", appends, "stale Renew", "a stale Renew has left something staged"},
 		{"ignores Decided", appends, "decided commit", "the staged records are gone"},
