@@ -43,5 +43,6 @@ type Lease struct {
 // ProcessEnded reports whether Lease.Process has certainly ended. That can be seen only on its own machine.
 func ProcessEnded(process string) bool { return lease.Ended(process) }
 
-// ErrNotStaged is what Commit returns, or wraps, if the staged data of a receipt is missing. A later run then computes the records again.
-var ErrNotStaged = exec.ErrNotStaged
+// ErrNotStaged is what Commit returns, or wraps, if the staged data of a receipt is missing. It is Permanent. A later run then computes the
+// records again.
+var ErrNotStaged = Permanent(exec.ErrNotStaged)

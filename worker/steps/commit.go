@@ -138,6 +138,7 @@ func (r *run) commitDecided(ctx context.Context, n *plan.Node, o runs.Output, re
 	case err == nil || errors.Is(err, storage.ErrLeftovers):
 		state = runs.Published
 	case errors.Is(err, storage.ErrPublished) || fault.IsOfMachine(err) && r.Process == "": // another worker may see more
+	case n.Connector != nil && n.Appends() && inDoubt(n, err, repeated): // its marker may be gone with the staged data
 	case errors.Is(err, storage.ErrNotStaged) || errors.Is(err, exec.ErrNotStaged) || errors.Is(err, storage.ErrConflict):
 		state = runs.Lost
 	case fault.ClassOf(err) == fault.Permanent && !inDoubt(n, err, repeated):
