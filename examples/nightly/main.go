@@ -19,7 +19,7 @@ import (
 	"fletch/local"
 )
 
-// ticket is one version of a support ticket. The input has the first four fields, and the job adds the others.
+// ticket is one version of a support ticket. The input has the first four fields, and the job sets the others.
 type ticket struct {
 	ID       int64                   `json:"id" fletch:"id"`
 	Updated  time.Time               `json:"updated" fletch:"updated"`
@@ -27,7 +27,7 @@ type ticket struct {
 	Text     string                  `json:"text" fletch:"text"`
 	File     string                  `json:"file" fletch:"file"`
 	Plan     engine.Optional[string] `json:"plan" fletch:"plan"`
-	Label    string                  `json:"label" fletch:"label"`
+	Label    engine.Optional[string] `json:"label" fletch:"label"`
 }
 
 type customer struct {
@@ -48,7 +48,7 @@ func label(ctx context.Context, r request) (ticket, error) {
 	}
 	req.Header.Set("Idempotency-Key", engine.IdempotencyKey(ctx))
 	body, err := httpcall.Do(req)
-	r.Ticket.Label = strings.TrimSpace(string(body))
+	r.Ticket.Label = engine.Some(strings.TrimSpace(string(body)))
 	return r.Ticket, err
 }
 
