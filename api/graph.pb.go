@@ -1558,6 +1558,7 @@ type Location struct {
 	By            []string               `protobuf:"bytes,4,rep,name=by,proto3" json:"by,omitempty"`                                 // masters before version 1.3 drop it, and refuse the names of the parts
 	FileBytes     int64                  `protobuf:"varint,5,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"` // the same
 	Consumes      []byte                 `protobuf:"bytes,6,opt,name=consumes,proto3" json:"consumes,omitempty"`
+	CopyOf        []byte                 `protobuf:"bytes,7,opt,name=copy_of,json=copyOf,proto3" json:"copy_of,omitempty"` // needs protocol 3
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1630,6 +1631,13 @@ func (x *Location) GetFileBytes() int64 {
 func (x *Location) GetConsumes() []byte {
 	if x != nil {
 		return x.Consumes
+	}
+	return nil
+}
+
+func (x *Location) GetCopyOf() []byte {
+	if x != nil {
+		return x.CopyOf
 	}
 	return nil
 }
@@ -3737,7 +3745,7 @@ const file_graph_proto_rawDesc = "" +
 	"\acombine\x18\x03 \x01(\bR\acombine\x12\x18\n" +
 	"\aordered\x18\x04 \x01(\bR\aordered\x12\x12\n" +
 	"\x04thin\x18\x05 \x01(\bR\x04thin\x12\x1a\n" +
-	"\boptional\x18\x06 \x01(\bR\boptional\"\x95\x01\n" +
+	"\boptional\x18\x06 \x01(\bR\boptional\"\xae\x01\n" +
 	"\bLocation\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\tR\x06suffix\x12\x12\n" +
@@ -3745,7 +3753,8 @@ const file_graph_proto_rawDesc = "" +
 	"\x02by\x18\x04 \x03(\tR\x02by\x12\x1d\n" +
 	"\n" +
 	"file_bytes\x18\x05 \x01(\x03R\tfileBytes\x12\x1a\n" +
-	"\bconsumes\x18\x06 \x01(\fR\bconsumes\"\xdb\x01\n" +
+	"\bconsumes\x18\x06 \x01(\fR\bconsumes\x12\x17\n" +
+	"\acopy_of\x18\a \x01(\fR\x06copyOf\"\xdb\x01\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x16\n" +

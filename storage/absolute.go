@@ -38,6 +38,14 @@ func AbsoluteOutputs(g *plan.Graph) error {
 		}
 		moved := *sink // the original belongs to the job
 		moved.Path = path
+		if sink.CopyOf != "" {
+			if err := checkName("output", sink.CopyOf); err != nil {
+				return err
+			}
+			if moved.CopyOf, err = Absolute(sink.CopyOf); err != nil {
+				return fmt.Errorf("output %s: %w", sink.CopyOf, err)
+			}
+		}
 		g.Nodes[i].Sink = &moved
 	}
 	return nil

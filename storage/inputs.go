@@ -60,7 +60,9 @@ func InputsIn(ctx context.Context, g *plan.Graph, stages []plan.Stage, scope *Sc
 		if err != nil {
 			return nil, fmt.Errorf("%v: %w", n, err)
 		}
-		s.files = slices.DeleteFunc(s.files, func(f file) bool { return !scope.keeps(n, f.Name) })
+		if g.Copy() == nil { // a copy needs all present parts, also in a later try of its run
+			s.files = slices.DeleteFunc(s.files, func(f file) bool { return !scope.keeps(n, f.Name) })
+		}
 		cut, found, err := s.split(ctx, n.Source, sizingOf(g))
 		if err != nil {
 			return nil, fmt.Errorf("%v: %w", n, err)
@@ -78,6 +80,9 @@ func InputsIn(ctx context.Context, g *plan.Graph, stages []plan.Stage, scope *Sc
 		if err := findNew(ctx, g, onlyNew, scope, splits); err != nil {
 			return nil, err
 		}
+	}
+	if err := findCopied(ctx, g, splits); err != nil {
+		return nil, err
 	}
 	return splits, checkReplaced(g, splits)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // checkReplaced returns an error if a job reads files from a directory that it replaces. If the job were repeated, its input would be
-// gone.
+// gone, unless the job writes a copy of it.
 func checkReplaced(g *plan.Graph, splits map[int][]plan.Split) error {
 	replaced := map[string]*plan.Node{} // by real path, with a slash
 	for i := range g.Nodes {
@@ -18,13 +18,8 @@ func checkReplaced(g *plan.Graph, splits map[int][]plan.Split) error {
 		if n.Sink == nil || n.Sink.Mode != plan.Replace || n.WritesStdout() || strings.HasPrefix(n.Sink.Path, memScheme) {
 			continue
 		}
-		if scheme := schemeOf(n.Sink.Path); scheme != "" && scheme != "file" {
-			name, _, _ := strings.Cut(n.Sink.Path, "?") // options, or a part of the name: then the files of some other directories are refused, too
-			replaced[strings.TrimRight(name, "/")+"/"] = n
-		} else if path, err := localPath(n.Sink.Path); err == nil {
-			if path, err = realPath(path); err == nil { // else it does not exist
-				replaced[path+"/"] = n
-			}
+		if dir := realDirectory(n.Sink.Path); dir != "" && !copiesInPlace(n.Sink) {
+			replaced[dir] = n
 		}
 	}
 	if len(replaced) == 0 {

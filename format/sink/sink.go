@@ -25,6 +25,7 @@ type options struct {
 	mode         plan.Mode
 	by           []string
 	size         int64 // of the files; 0 for any
+	copyOf       string
 	err          error
 }
 
@@ -49,6 +50,18 @@ func exists(mode plan.Mode) Option {
 			o.err = errors.New("the output can't both replace and extend an earlier one: give sink.Replace or sink.Append")
 		}
 		o.mode = mode
+	}
+}
+
+// CopyOf says that the output is a copy of another one, all of which the job reads: for example, in fewer and larger files. The copy takes
+// over the original's consumed files, positions and names of runs, so the jobs that have appended to the original can continue with it. With
+// Replace, original may be the output itself. The job then fails if anything is appended while it runs.
+func CopyOf(original string) Option {
+	return func(o *options) {
+		if original == "" {
+			o.err = errors.New(`sink.CopyOf(""): name the directory that the job reads`)
+		}
+		o.copyOf = original
 	}
 }
 
@@ -157,7 +170,7 @@ func Apply[T any](s engine.Sink[T], set ...Option) engine.Sink[T] {
 			s.Err = errors.Join(s.Err, fmt.Errorf("%s is an option of %s: leave it out", other.name, other.op))
 		}
 	}
-	s.Location.Mode, s.Location.By, s.Location.FileBytes = o.mode, o.by, o.size
+	s.Location.Mode, s.Location.By, s.Location.FileBytes, s.Location.CopyOf = o.mode, o.by, o.size, o.copyOf
 	if o.pack == nil {
 		return s
 	}

@@ -93,7 +93,7 @@ func GraphBytes(g *Graph) int64 {
 			n += TextBytes(node.Source.Patterns)
 		}
 		if node.Sink != nil {
-			n += int64(len(node.Sink.Path) + len(node.Sink.Suffix))
+			n += int64(len(node.Sink.Path) + len(node.Sink.CopyOf) + len(node.Sink.Suffix))
 		}
 	}
 	return n

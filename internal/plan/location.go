@@ -14,6 +14,8 @@ type Location struct {
 	By []string `json:"by,omitempty"`
 	// FileBytes is the size at which a task ends a file and begins another one. Zero is for one file, however large.
 	FileBytes int64 `json:"file_bytes,omitempty"`
+	// CopyOf is an output that the job reads completely, and whose position and names of runs this one takes over. It may be empty, or Path.
+	CopyOf string `json:"copy_of,omitempty"`
 
 	// The other fields are set only in the location that the steps of a job pass to package storage.
 
@@ -54,6 +56,27 @@ const (
 	Replace             // the output takes the directory's place
 	Append              // the parts are added to those in the directory
 )
+
+// Copy returns the sink that has CopyOf, or nil.
+func (g *Graph) Copy() *Node {
+	for _, n := range g.Sinks() {
+		if n.Sink.CopyOf != "" {
+			return n
+		}
+	}
+	return nil
+}
+
+// copies checks a job that copies an output.
+func (p *problems) copies(g *Graph) {
+	n := g.Copy()
+	if n == nil {
+		return
+	}
+	p.text(n.String(), "path of the original", n.Sink.CopyOf, maxPath)
+	p.check(n.WritesFiles() && n.Lasts() && n.Sink.Mode != Append, "%s: sink.CopyOf makes or replaces a directory: name one, and leave out sink.Append", n)
+	p.check(len(g.Sinks()) == 1 && !g.OnlyNew(), "%s: a job with sink.CopyOf has no other output, and does not read only what is new: do that in another job", n)
+}
 
 // ReplaceOutputs makes all sinks of files replace existing outputs, except sinks that append.
 func (g *Graph) ReplaceOutputs() {

@@ -2,6 +2,7 @@ package consumed
 
 import (
 	"bufio"
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
@@ -33,6 +34,8 @@ type Change struct {
 	Extends bool
 	// Entries replace those that have their keys.
 	Entries []Entry
+
+	job string // that the list names instead of the one that applies the change; it may be empty
 }
 
 // An encoded Change is the format, Extends as a byte, the base, the entries in the order of their keys, and the CRC32C of all this.
@@ -111,7 +114,7 @@ func ChangeFor(encoded string, m manifest.Manifest) (*Change, error) {
 func (c *Change) Apply(w io.Writer, name, job string, old io.Reader, m manifest.Manifest) (*manifest.Consumed, error) {
 	sum := crc32.New(castagnoli)
 	out := bufio.NewWriterSize(io.MultiWriter(w, sum), 64<<10)
-	d := &manifest.Consumed{Format: format, Job: job, Part: manifest.Part{Name: name}}
+	d := &manifest.Consumed{Format: format, Job: cmp.Or(c.job, job), Part: manifest.Part{Name: name}}
 	write := func(e Entry) error {
 		d.Rows++
 		_, err := out.Write(append(out.AvailableBuffer(), e[:]...))

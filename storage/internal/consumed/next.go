@@ -1,6 +1,8 @@
 package consumed
 
 import (
+	"strings"
+
 	"fletch/internal/plan"
 	"fletch/storage/internal/manifest"
 )
@@ -14,6 +16,11 @@ func Next(m manifest.Manifest, loc plan.Location) (next manifest.Manifest, chang
 	if next.State, err = m.Next(loc.Update, loc.Mode != plan.Append); err != nil || loc.Consumes == "" {
 		return next, nil, err
 	}
-	change, err = ChangeFor(loc.Consumes, m)
+	encoded, copies := strings.CutPrefix(loc.Consumes, copyMark)
+	if !copies {
+		change, err = ChangeFor(loc.Consumes, m)
+	} else if next.State, change, err = copied(encoded, m); err == nil {
+		next.State, err = next.Next(loc.Update, false)
+	}
 	return next, change, err
 }

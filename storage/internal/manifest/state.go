@@ -66,6 +66,12 @@ func (s State) Next(u *plan.Update, replace bool) (State, error) {
 	return s, nil
 }
 
+// Inherit returns the state of an output that is replaced by a copy of another one. It keeps its own names as far as there is room.
+func (s State) Inherit(original State) State {
+	original.Runs, original.Commits = extended(s.Runs, maxRuns, original.Runs...), extended(s.Commits, maxCommits, original.Commits...)
+	return original
+}
+
 // extended returns a copy of a list that ends with the entries that are not zero, without repetitions, and with at most the given length.
 func extended[T comparable](list []T, most int, entries ...T) []T {
 	list = slices.Clone(list)

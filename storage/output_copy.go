@@ -1,0 +1,124 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"fletch/internal/plan"
+	"fletch/storage/internal/manifest"
+)
+
+// findCopied checks that a job with plan.Location.CopyOf reads exactly the parts of the original, and records in the graph what the copy takes over.
+//
+// Names of appended parts are unique. So a manifest that has the listed parts also has the position that belongs to them, whenever it was read.
+func findCopied(ctx context.Context, g *plan.Graph, splits map[int][]plan.Split) (err error) {
+	sink := g.Copy()
+	if sink == nil {
+		return nil
+	}
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("%v: copy %s: %w", sink, sink.Sink.CopyOf, err)
+		}
+	}()
+	// First, in case both are the same output. The commit fails if this is out of date.
+	replaced, err := manifestAt(ctx, sink.Sink.Path)
+	if err != nil {
+		return err
+	}
+	original, err := openConsumed(ctx, plan.Location{Path: sink.Sink.CopyOf, Mode: plan.Append})
+	if err != nil {
+		return err
+	}
+	if original.File != nil {
+		defer func() { err = errors.Join(err, original.File.Close()) }()
+	}
+	if original.Manifest.Job == "" {
+		return permanentf("it is not the output of a job, because it has no %s of Fletch: give sink.CopyOf the directory that the job reads", manifestName)
+	}
+	source, err := checkReadsAll(g, splits, realDirectory(sink.Sink.CopyOf), original.Manifest)
+	if err == nil && copiesInPlace(sink.Sink) {
+		err = checkNoQuarantine(ctx, sink.Sink)
+	}
+	if err != nil {
+		return err
+	}
+	found := *source.Source.Found
+	found.Consumes, err = original.CopyFor(replaced)
+	setFound(source, found)
+	return err
+}
+
+// checkReadsAll returns an error unless the files that a job reads below a directory are the parts in its manifest. It returns a source of files.
+func checkReadsAll(g *plan.Graph, splits map[int][]plan.Split, dir string, m manifest.Manifest) (source *plan.Node, _ error) {
+	read, targets := map[string]bool{}, map[string]string{}
+	for _, id := range slices.Sorted(maps.Keys(splits)) {
+		source = &g.Nodes[id]
+		for _, s := range splits[id] {
+			for _, f := range s.Files {
+				target, err := realFile(f.Path, targets)
+				if err != nil {
+					return nil, fmt.Errorf("input %s: %w", f.Path, err)
+				}
+				if name, below := strings.CutPrefix(target, dir); below {
+					read[name] = true
+				}
+			}
+		}
+	}
+	for _, p := range m.Parts {
+		if !read[p.Name] && p.Bytes > 0 {
+			return nil, permanentf("the job does not read its part %s, so the copy would lack records: read the whole directory; "+
+				"if that part was just appended, run the job again; if it was deleted, append to the output once", p.Name)
+		}
+		delete(read, p.Name)
+	}
+	if len(read) > 0 {
+		return nil, permanentf("the job reads %s, which its %s does not name: move that file away; if the output was just replaced, run the job again",
+			slices.Min(slices.Collect(maps.Keys(read))), manifestName)
+	}
+	if source == nil {
+		return nil, permanentf("the job reads no files: read the whole directory")
+	}
+	return source, nil
+}
+
+// checkNoQuarantine refuses to replace the only copy of quarantined records, whose input counts as consumed.
+func checkNoQuarantine(ctx context.Context, loc *plan.Location) error {
+	dir, err := FolderAt(ctx, loc.Path)
+	if err != nil {
+		return err
+	}
+	f, err := dir.Open(ctx, quarantineName)
+	if errors.Is(err, ErrGone) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return errors.Join(permanentf("replacing it would remove its %s: move that file away first", quarantineName), f.Close())
+}
+
+// realDirectory returns what the results of realFile begin with for the files of an output. It is empty if the output does not exist.
+func realDirectory(output string) string {
+	if scheme := schemeOf(output); scheme != "" && scheme != "file" {
+		name, _, _ := strings.Cut(output, "?") // options, or a part of the name: then it also covers some other directories
+		return strings.TrimRight(name, "/") + "/"
+	}
+	path, err := localPath(output)
+	if err == nil {
+		path, err = realPath(path)
+	}
+	if err != nil {
+		return ""
+	}
+	return path + "/"
+}
+
+// copiesInPlace reports whether a sink replaces the output that it copies.
+func copiesInPlace(to *plan.Location) bool {
+	return to.CopyOf != "" && realDirectory(to.CopyOf) == realDirectory(to.Path)
+}
