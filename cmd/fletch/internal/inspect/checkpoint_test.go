@@ -151,7 +151,7 @@ func TestDamagedCheckpoint(t *testing.T) {
 
 	rewrite(t, pieces[0], pieces[0], func(index string) string { return strings.Replace(index, "int64", "int128", 1) })
 	wantShown(t, shown(t, pieces[0], "", 10), "error", `unknown type "int128"`)
-	rewrite(t, pieces[0], pieces[0], func(index string) string { return index[:strings.Index(index, `,"columns"`)] + "}" })
+	rewrite(t, pieces[0], pieces[0], func(index string) string { return strings.Split(index, `,"columns"`)[0] + "}" })
 	wantShown(t, shown(t, pieces[0], "", 10), "error", "Fletch 1.8 has written it")
 }
 
