@@ -13,9 +13,10 @@ import (
 
 // StatusEnv names the variable that holds the number of a file descriptor. Main writes to it what the parent process needs to know if this
 // process ends unexpectedly, such as by os.Exit in the job's code. Before the job runs, it writes a line "output" with the quoted path of
-// each output of files, and a line "connector" with the quoted name of each other one. Once it can be resumed, it writes a line
-// "checkpoints" with the quoted directory. Before it publishes the first one, it writes a line "publishing" with the job's ID, and another without an
-// ID if the job is cancelled after its commit has rolled back. If an output is -, it writes a line "printing" before it publishes.
+// each output of files, and a line "connector" with the quoted name of each other one, and a line "position" if it reads
+// only what is new. Once it can be resumed, it writes a line "checkpoints" with the quoted directory. Before it publishes the first one, it
+// writes a line "publishing" with the job's ID, and another without an ID if the job is cancelled after its commit has rolled back.
+// If an output is -, it writes a line "printing" before it publishes.
 // Just before it exits, it writes a line "ended" with the exit code.
 const StatusEnv = "FLETCH_STATUS_FD"
 
@@ -23,6 +24,7 @@ const StatusEnv = "FLETCH_STATUS_FD"
 type Status struct {
 	Outputs     []string // the outputs that the job writes: absolute paths or URLs
 	Connectors  []string // the names of its other sinks
+	Position    bool     // the outputs store what the job has read
 	Checkpoints string   // the directory from which the job can be resumed
 	Publishing  string   // the job's ID, once outputs may be published
 	Printing    bool     // records may have gone to standard output
@@ -48,6 +50,8 @@ func ParseStatus(text string) Status {
 			if name, err := strconv.Unquote(rest); err == nil {
 				s.Connectors = append(s.Connectors, name)
 			}
+		case "position":
+			s.Position = true
 		case "checkpoints":
 			s.Checkpoints, _ = strconv.Unquote(rest) //nolint:errcheck // it stays empty
 		case "publishing":
@@ -91,6 +95,9 @@ func (s status) outputs(job *engine.Job) {
 	graph, err := job.Graph()
 	if s.file == nil || err != nil || storage.AbsoluteOutputs(graph) != nil {
 		return // the error is reported when the job runs
+	}
+	if graph.OnlyNew() {
+		s.printf("position\n")
 	}
 	for _, n := range graph.Nodes {
 		if n.WritesFiles() && !n.WritesStdout() {

@@ -120,15 +120,19 @@ func (c *child) outcome(err error, interrupted bool) (code int, _ error) {
 	if status.Printing {
 		states = append(states, "standard output may be incomplete")
 	}
-	if status.Publishing != "" && len(status.Connectors) > 0 {
+	repeatable := status.Position || c.config.Local.RunID != ""
+	if status.Publishing != "" && repeatable {
+		states = append(states, "the job had begun to commit: repeat the command, which writes no record twice")
+	}
+	if status.Publishing != "" && !repeatable && len(status.Connectors) > 0 {
 		states = append(states, "the job had begun to commit: before you run it again, check whether its records are in "+strings.Join(status.Connectors, ", "))
 	}
-	if status.Publishing != "" && len(status.Outputs) > 0 {
+	if status.Publishing != "" && !repeatable && len(status.Outputs) > 0 {
 		states = append(states, fmt.Sprintf("the job had begun to publish its outputs: before you run it again, check whether _SUCCESS contains %s in %s",
 			status.Publishing, strings.Join(status.Outputs, ", ")))
 	}
 	published := cmp.Or(strings.Join(states, "; "), nothingPublished)
-	if len(status.Connectors) > 0 {
+	if len(status.Connectors) > 0 && !repeatable {
 		published += "; what it has staged for " + strings.Join(status.Connectors, ", ") + " may be left"
 	}
 	// A signal to the process group may reach the child first.

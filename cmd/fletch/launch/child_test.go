@@ -14,10 +14,12 @@ import (
 // TestEndWhilePublishing ends a child that has begun to publish its outputs. The message must not say that there are none.
 func TestEndWhilePublishing(t *testing.T) {
 	for name, test := range map[string]struct {
-		script, last string
-		interrupted  bool
+		script, last, run string
+		interrupted       bool
 	}{
 		"killed":        {script: "kill -KILL $$"},
+		"named":         {script: "exit 2", run: "monday"},
+		"position":      {script: "exit 2", last: "position\n"},
 		"crashed":       {script: "exit 2"},
 		"terminated":    {script: "kill -TERM $$", interrupted: true},
 		"second signal": {script: "exit 130", last: "ended 130\n", interrupted: true},
@@ -28,10 +30,14 @@ func TestEndWhilePublishing(t *testing.T) {
 			t.Fatal(err)
 		}
 		status.WriteString("output " + strconv.Quote(output) + "\npublishing words-1f\n" + test.last)
-		c := &child{cmd: exec.Command("sh", "-c", test.script), status: status, config: Config{Local: local.Config{TempDir: t.TempDir()}}}
+		c := &child{cmd: exec.Command("sh", "-c", test.script), status: status, config: Config{Local: local.Config{TempDir: t.TempDir(), RunID: test.run}}}
 		_, err = c.outcome(c.cmd.Run(), false)
 		status.Close()
-		if err == nil || !strings.HasSuffix(err.Error(), "_SUCCESS contains words-1f in "+output) || errors.Is(err, ErrInterrupted) != test.interrupted {
+		want := "_SUCCESS contains words-1f in " + output
+		if name == "named" || name == "position" {
+			want = "repeat the command, which writes no record twice"
+		}
+		if err == nil || !strings.HasSuffix(err.Error(), want) || errors.Is(err, ErrInterrupted) != test.interrupted {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
