@@ -107,6 +107,9 @@ func fill(t *rapid.T, v reflect.Value, name string) {
 	case plan.Partitioning:
 		v.SetUint(rapid.Uint64Range(1, uint64(plan.ByInput)).Draw(t, name))
 		return
+	case plan.Effect:
+		v.SetUint(rapid.Uint64Range(1, uint64(plan.Replaces)).Draw(t, name))
+		return
 	case plan.Mode:
 		v.SetUint(rapid.Uint64Range(1, uint64(plan.Append)).Draw(t, name))
 		return
@@ -166,6 +169,8 @@ func fill(t *rapid.T, v reflect.Value, name string) {
 // mend makes fields consistent where the receiver checks that.
 func mend(v any) {
 	switch v := v.(type) {
+	case *plan.Location: // only the steps set these, for package storage
+		v.Update, v.Lease = nil, 0
 	case *plan.Stage:
 		v.OutputPartitions = slices.Repeat(v.OutputPartitions[:1], len(v.Outputs))
 	case *report.Job:

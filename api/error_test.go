@@ -71,6 +71,11 @@ var wire = []struct {
 		e, ok := errors.AsType[*NotFound](err)
 		return ok && e.What == "job 7"
 	}},
+	{"busy", fmt.Errorf("list: %w", &plan.BusyError{Job: "a", Same: true}), fault.Retryable, codes.Internal, func(err error) bool {
+		e, ok := errors.AsType[*plan.BusyError](err)
+		return ok && *e == plan.BusyError{Job: "a", Same: true}
+	}},
+	{"unfinished", &plan.UnfinishedError{}, fault.Retryable, codes.Internal, func(err error) bool { return errors.As(err, new(*plan.UnfinishedError)) }},
 	{"not found, with a class", fault.WithClass(fault.Fenced, &NotFound{What: "job 7"}), fault.Fenced, codes.NotFound, nil},
 }
 

@@ -57,6 +57,8 @@ func TestSubmissionByVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	plain, calls := func() *plan.Graph { return &plan.Graph{} }, func() *plan.Graph { return &plan.Graph{Nodes: []plan.Node{{Calls: &plan.Calls{}}}} }
+	run := func(r plan.RunSpec) *plan.Graph { return &plan.Graph{Run: &r} }
+	position := &plan.Graph{Nodes: []plan.Node{{Source: &plan.Input{OnlyNew: true}, Connector: &plan.Connector{}}}}
 	for i, test := range []struct {
 		graph               *plan.Graph
 		env                 *api.Environment
@@ -75,6 +77,11 @@ func TestSubmissionByVersion(t *testing.T) {
 		{graph: &plan.Graph{Nodes: []plan.Node{{Connector: &plan.Connector{}}}}, said: 2, version: 1, refusal: "upgrade and start all masters first"},
 		{graph: plain(), env: &api.Environment{}, said: 1, version: 1, refusal: "upgrade and start all masters first"},
 		{graph: plain(), said: 2, version: 2, refusal: "submit it with version 1.8"},
+		{graph: run(plan.RunSpec{}), said: 1, version: 2, want: 1},
+		{graph: run(plan.RunSpec{ID: "a"}), said: 3, version: 3, want: 3},
+		{graph: run(plan.RunSpec{ID: "a"}), said: 3, version: 2, refusal: "need version 3 of the cluster"},
+		{graph: run(plan.RunSpec{MaxFiles: 1}), said: 3, version: 2, refusal: "need version 3 of the cluster"},
+		{graph: position, said: 2, version: 3, refusal: "submit it with version 1.9"},
 		{graph: calls(), said: api.Protocol + 1, version: 2, refusal: "newer than the cluster's masters"},
 	} {
 		g := test.graph
@@ -88,7 +95,7 @@ func TestSubmissionByVersion(t *testing.T) {
 		if latest := test.version >= 2; err == nil && (have.Code.Protocol != test.want || have.Unlisted != latest || g.Filters() != latest || g.HasOptional() != latest) {
 			t.Errorf("case %d: %+v, with %+v", i, have, g)
 		}
-		if legacy := test.version < 3; err == nil && (have.Legacy != legacy || (g.PlanVersion == 0) != legacy) {
+		if legacy := test.version < 3; err == nil && (have.Legacy != legacy || (g.PlanVersion == 0) != legacy || legacy && g.Run != nil) {
 			t.Errorf("case %d: legacy %t, for plans of version %d", i, have.Legacy, g.PlanVersion)
 		}
 	}

@@ -22,6 +22,7 @@ var packages = map[string]string{
 	"wordcount":     "../../examples/wordcount",
 	"components":    "../../examples/components",
 	"resumed":       "testdata/jobs/resumed",
+	"repeated":      "testdata/jobs/repeated",
 	"careless":      "testdata/jobs/careless",
 	"connected":     "testdata/jobs/connected",
 	"formats":       "testdata/jobs/formats",

@@ -50,7 +50,7 @@ func newJob(w *world, id string) *job {
 		d.graph.Checkpoints = &plan.Checkpoints{Dir: id, SaveEvery: 1 + w.rand.IntN(4)}
 	}
 	if j.legacy = w.chance(1, 4); !j.legacy && w.chance(3, 4) {
-		d.graph.PlanVersion = plan.Version
+		d.graph.PlanVersion, d.graph.Run = plan.Version, &plan.RunSpec{Lease: plan.DefaultLease}
 	}
 	j.settings.MaxLost, j.settings.Priority = mostLost, int(j.salt%5)-2
 	if d.poison {

@@ -104,7 +104,7 @@ func (s *step) do() *api.AttemptEnded {
 			o.stage(w.raft.truth.Job(j.id).Status.Ended())
 			result.Staged = result.GetStaged() || !o.connector
 		}
-	case api.Step_VERIFY:
+	case api.Step_VERIFY, api.Step_RENEW:
 		result.Missing = unmounted
 	case api.Step_COMMIT:
 		if done, err := s.commit(len(j.graph.Nodes)); errors.Is(err, errLocked) {

@@ -58,11 +58,6 @@ func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepR
 		result.Staged, _ = outputs.Staged()
 		return err
 	case api.Step_RENEW:
-		if job.Graph.Run == nil {
-			return nil
-		}
-		ctx, cancel := context.WithTimeout(ctx, max(job.Graph.Run.Lease, plan.DefaultLease)) // the leader does not stop it
-		defer cancel()
 		_, result.Missing = outputs.Staged()
 		return outputs.Renew(ctx)
 	case api.Step_VERIFY:

@@ -1,0 +1,26 @@
+package client
+
+import (
+	"strings"
+	"testing"
+
+	"fletch/internal/plan"
+)
+
+func TestRunOfSubmission(t *testing.T) {
+	g := &plan.Graph{PlanVersion: plan.Version, Nodes: []plan.Node{{Checkpoint: &plan.Checkpoint{}}, {Kind: plan.Sink, Sink: &plan.Location{Path: "/data/out"}}}}
+	s := Submission{Graph: g, Plugin: "sum", RunID: "monday", MaxNewFiles: 3}
+	have, _, err := s.graph()
+	want := plan.RunSpec{ID: "monday", Dir: "/data/.out.checkpoints", Lease: plan.DefaultLease, Code: "sum", MaxFiles: 3}
+	if err != nil || *have.Run != want || !have.Checkpoints.Resume || g.Run != nil {
+		t.Errorf("%+v: %v", have, err)
+	}
+
+	g.PlanVersion = 0
+	if _, _, err := s.graph(); err == nil || !strings.Contains(err.Error(), "built with version 1.9") {
+		t.Errorf("an old program with a name: %v", err)
+	}
+	if have, _, err := (&Submission{Graph: g}).graph(); err != nil || have.Run != nil {
+		t.Errorf("an old program: %+v: %v", have, err)
+	}
+}

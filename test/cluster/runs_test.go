@@ -1,0 +1,182 @@
+//go:build integration
+
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"fletch/client"
+	"fletch/report"
+	"fletch/test/harness"
+)
+
+// nightly is the directory of the job repeated.
+type nightly string
+
+// newNightly returns a directory with the input a, whose gate is closed.
+func newNightly(t *testing.T) nightly {
+	n := nightly(touch(t, t.TempDir(), "gate"))
+	harness.Must(t, os.Mkdir(string(n)+"/in", 0o700))
+	n.add(t, "a")
+	return n
+}
+
+func (n nightly) add(t *testing.T, line string) {
+	harness.Must(t, os.WriteFile(string(n)+"/in/"+line, []byte(line+"\n"), 0o600))
+}
+
+func (n nightly) args(t *testing.T, flags ...string) []string {
+	return append(flags, plugin(t, "repeated"), string(n))
+}
+
+func (n nightly) awaitGate(t *testing.T) {
+	harness.Await(t, func() error { return os.Remove(string(n) + "/gate.reached") })
+}
+
+func (n nightly) open(t *testing.T) { harness.Must(t, os.Remove(string(n)+"/gate")) }
+
+// want checks the lines of both outputs, and that nothing is left beside them.
+func (n nightly) want(t *testing.T, want string) {
+	t.Helper()
+	for _, output := range []string{"/first", "/second"} {
+		var lines []string
+		for _, text := range harness.Parts(t, string(n)+output) {
+			lines = append(lines, strings.Fields(string(text))...)
+		}
+		if slices.Sort(lines); strings.Join(lines, " ") != want {
+			t.Errorf("%s has %q, want %s", output, lines, want)
+		}
+	}
+	harness.Await(t, func() error {
+		if left, _ := filepath.Glob(string(n) + "/.*"); len(left) > 0 {
+			return errors.New(left[0] + " is left")
+		}
+		return nil
+	})
+}
+
+// background starts a command. Its standard error is complete after Wait.
+func background(t *testing.T, c *harness.Cluster, args ...string) (*exec.Cmd, *bytes.Buffer) {
+	cmd, stderr := c.Command(t.Context(), args...), &bytes.Buffer{}
+	cmd.Stderr = stderr
+	harness.Must(t, cmd.Start())
+	return cmd, stderr
+}
+
+func dial(t *testing.T, c *harness.Cluster) *client.Client {
+	cluster, err := client.Dial(t.Context(), strings.Split(c.Addresses(), ","))
+	harness.Must(t, err)
+	t.Cleanup(func() { cluster.Close() })
+	return cluster
+}
+
+// TestJoinRun repeats a command whose submitter was killed. The next run waits meanwhile.
+func TestJoinRun(t *testing.T) {
+	t.Parallel()
+	c, n := sharedCluster(t), newNightly(t)
+	killed, _ := background(t, c, n.args(t, "submit", "--id", "monday")...)
+	n.awaitGate(t)
+	harness.Must(t, killed.Process.Kill())
+	killed.Wait()
+	id := c.Detach(t, n.args(t, "--id", "monday")...)
+	if j := c.Job(t, id); j.RunID != "monday" || j.State != report.Running || c.Detach(t, n.args(t, "--id", "monday")...) != id {
+		t.Fatalf("the command has not joined the run: %+v", j)
+	}
+	n.add(t, "b")
+	next, err := dial(t, c).Run(t.Context(), plugin(t, "repeated"), client.Submission{Args: []string{string(n)}, RunID: "tuesday", Waiting: func(reason string) {
+		if strings.Contains(reason, id) {
+			n.open(t)
+		}
+	}})
+	if err != nil || next.RunID != "tuesday" || next.InputFiles != 1 || c.Job(t, id).State != report.Succeeded {
+		t.Errorf("%+v: %v", next, err)
+	}
+	n.want(t, "a b")
+}
+
+// TestTakeOverRun destroys the cluster of a run.
+func TestTakeOverRun(t *testing.T) {
+	t.Parallel()
+	lost, c, n := ownCluster(t), sharedCluster(t), newNightly(t)
+	id := lost.Detach(t, n.args(t, "--id", "monday", "--lease", "600ms")...)
+	n.awaitGate(t)
+	leases := map[string]bool{}
+	harness.Eventually(t, "the lease is renewed", func() bool {
+		text, err := os.ReadFile(string(n) + "/.second.fletch-.cluster/" + id + "-3/lease")
+		harness.Must(t, err)
+		leases[string(text)] = true
+		return len(leases) > 3
+	})
+	executors := fletch.Executors(lost.Workers...)
+	for _, p := range lost.Processes() {
+		fletch.Kill(t, p.PID)
+	}
+	fletch.Gone(t, executors...)
+	n.open(t)
+	n.add(t, "b")
+	for range 2 { // it has its original files, and then it has succeeded
+		c.Run(t, 0, n.args(t, "submit", "--id", "monday")...)
+		n.want(t, "a")
+	}
+	harness.Must(t, lost.Down())
+	ownCluster(t).Run(t, 0, n.args(t, "submit", "--id", "monday")...)
+	n.want(t, "a")
+}
+
+// TestFinishRun fails the commit of the second output. The next command finishes that before it reads what is new, even with --detach.
+func TestFinishRun(t *testing.T) {
+	t.Parallel()
+	c := sharedCluster(t)
+	for _, next := range []*harness.Cluster{c, ownCluster(t)} {
+		n := newNightly(t)
+		id := c.Detach(t, n.args(t, "--id", "monday")...)
+		n.awaitGate(t)
+		touch(t, string(n), "second")
+		n.open(t)
+		c.Complains(t, 1, "second.*repeat the command", "job", "wait", id)
+		harness.Must(t, os.Remove(string(n)+"/second"))
+		harness.Must(t, os.Remove(string(n)+"/in/a")) // only the staged parts have its line
+		n.add(t, "b")
+		r := next.Run(t, 0, n.args(t, "submit", "--detach", "--id", "tuesday")...)
+		if !strings.Contains(r.Stderr, "finishes the commit of an earlier run") {
+			t.Errorf("the command says %q", r.Stderr)
+		}
+		next.Run(t, 0, "job", "wait", strings.TrimSpace(r.Stdout))
+		n.want(t, "a b")
+	}
+}
+
+func TestCancelOnInterrupt(t *testing.T) {
+	t.Parallel()
+	c, n := sharedCluster(t), newNightly(t)
+	cmd, stderr := background(t, c, n.args(t, "submit", "--cancel-on-interrupt", "--id", "monday")...)
+	n.awaitGate(t)
+	harness.Must(t, cmd.Process.Signal(syscall.SIGTERM))
+	if err := cmd.Wait(); err == nil || !strings.Contains(stderr.String(), "was cancelled") {
+		t.Errorf("%v: %s", err, stderr)
+	}
+
+	n = newNightly(t)
+	cluster, ended := dial(t, c), make(chan error, 1)
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	var j client.Job
+	go func() {
+		var err error
+		j, err = cluster.Run(ctx, plugin(t, "repeated"), client.Submission{Args: []string{string(n)}, CancelWithContext: true})
+		ended <- err
+	}()
+	n.awaitGate(t)
+	if interrupt(); <-ended == nil || c.Job(t, j.ID).State != report.Cancelled {
+		t.Errorf("%+v", j)
+	}
+}
