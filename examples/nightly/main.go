@@ -19,15 +19,24 @@ import (
 	"fletch/local"
 )
 
-// ticket is one version of a support ticket. The input has the first four fields, and the job sets the others.
+// ticket is a line of the input: one version of a support ticket.
 type ticket struct {
-	ID       int64                   `json:"id" fletch:"id"`
-	Updated  time.Time               `json:"updated" fletch:"updated"`
-	Customer int64                   `json:"customer" fletch:"customer"`
-	Text     string                  `json:"text" fletch:"text"`
-	File     string                  `json:"file" fletch:"file"`
-	Plan     engine.Optional[string] `json:"plan" fletch:"plan"`
-	Label    engine.Optional[string] `json:"label" fletch:"label"`
+	ID       int64     `json:"id"`
+	Updated  time.Time `json:"updated"`
+	Customer int64     `json:"customer"`
+	Text     string    `json:"text"`
+	File     string    `fletch:"file"` // set by source.FileName
+}
+
+// row is a record of the outputs.
+type row struct {
+	ID       int64                   `fletch:"id"`
+	Updated  time.Time               `fletch:"updated"`
+	Customer int64                   `fletch:"customer"`
+	Text     string                  `fletch:"text"`
+	File     string                  `fletch:"file"`
+	Plan     engine.Optional[string] `fletch:"plan"`
+	Label    string                  `fletch:"label"`
 }
 
 type customer struct {
@@ -37,19 +46,19 @@ type customer struct {
 
 // request has the URL, so a job with another --service does not reuse the saved results.
 type request struct {
-	URL    string
-	Ticket ticket
+	URL string
+	Row row
 }
 
-func label(ctx context.Context, r request) (ticket, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, r.URL, strings.NewReader(r.Ticket.Text))
+func label(ctx context.Context, r request) (row, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, r.URL, strings.NewReader(r.Row.Text))
 	if err != nil {
-		return ticket{}, engine.Final(err)
+		return row{}, engine.Final(err)
 	}
 	req.Header.Set("Idempotency-Key", engine.IdempotencyKey(ctx))
 	body, err := httpcall.Do(req)
-	r.Ticket.Label = engine.Some(strings.TrimSpace(string(body)))
-	return r.Ticket, err
+	r.Row.Label = strings.TrimSpace(string(body))
+	return r.Row, err
 }
 
 // Job declares the work.
@@ -73,8 +82,8 @@ func Job(args []string) (*engine.Job, error) {
 	requests := engine.LeftJoinOn(tickets, customers,
 		func(t *ticket, c *customer) engine.Match { return engine.Equal(&t.Customer, &c.ID) },
 		func(t ticket, c engine.Optional[customer]) request {
-			t.Plan = engine.Optional[string]{Value: c.Value.Plan, Valid: c.Valid}
-			return request{*service, t}
+			plan := engine.Optional[string]{Value: c.Value.Plan, Valid: c.Valid}
+			return request{*service, row{t.ID, t.Updated, t.Customer, t.Text, t.File, plan, ""}}
 		})
 	labelled, failed := engine.Call(requests, label, engine.CallOptions[request]{
 		Name: "label", Saved: *lake + "/saved", MaxAge: 7 * 24 * time.Hour,

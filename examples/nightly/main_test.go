@@ -87,8 +87,12 @@ func (p *pipeline) run(id, text string) {
 	p.Helper()
 	job, err := Job([]string{"--input", p.dir + "/in", "--lake", p.dir + "/lake", "--db", p.db.URL("postgres"), "--service", p.service})
 	p.must(err)
-	if _, err = local.Run(p.Context(), job, local.Config{RunID: id}); (err == nil) != (text == "") || !strings.Contains(fmt.Sprint(err), text) {
+	done, err := local.Run(p.Context(), job, local.Config{RunID: id})
+	if (err == nil) != (text == "") || !strings.Contains(fmt.Sprint(err), text) {
 		p.Fatalf("run %s: got %v, want %q", id, err, text)
+	}
+	if id == "tuesday" && len(done.Warnings) > 0 { // an ordinary night
+		p.Errorf("run %s warns: %v", id, done.Warnings)
 	}
 }
 
@@ -99,10 +103,10 @@ func (p *pipeline) expect(table, lake, failed string, answers int32) {
 	got := []string{
 		p.sql(rows),
 		p.ids("tickets", func(job *engine.Job, dir string) engine.Dataset[int64] {
-			return engine.Map(parquetio.Read[ticket](job, dir), func(t ticket) int64 { return t.ID })
+			return engine.Map(parquetio.Read[row](job, dir), func(r row) int64 { return r.ID })
 		}),
 		p.ids("failed", func(job *engine.Job, dir string) engine.Dataset[int64] {
-			return engine.Map(jsonio.Read[engine.Failure[request]](job, dir), func(f engine.Failure[request]) int64 { return f.Request.Ticket.ID })
+			return engine.Map(jsonio.Read[engine.Failure[request]](job, dir), func(f engine.Failure[request]) int64 { return f.Request.Row.ID })
 		}),
 		fmt.Sprint(p.answers.Load()),
 	}
