@@ -56,14 +56,6 @@ func (j *Job) List(ctx context.Context, partitions int) (l plan.Listing, warning
 	return l, warnings, j.planNeeded(ctx, l.Graph(&g), stages, plan.Facts{Splits: l.Splits, Partitions: partitions}, search)
 }
 
-// load reads what earlier tries have left. The search is nil if the job has no checkpoint directory.
-func (l *lister) load(ctx context.Context) (*checkpoint.Search, error) {
-	if err := l.choose(ctx); err != nil || l.graph.Checkpoints == nil {
-		return nil, err
-	}
-	return checkpoint.Load(ctx, l.ID, l.graph, l.terms())
-}
-
 // unread returns the listing of a job that computes nothing. Its inputs may be gone.
 func unread(g *plan.Graph, stages []plan.Stage, search *checkpoint.Search) plan.Listing {
 	l := plan.Listing{Splits: map[int][]plan.Split{}}

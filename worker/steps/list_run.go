@@ -3,6 +3,7 @@ package steps
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -25,34 +26,62 @@ type lister struct {
 	warnings  []string
 }
 
-// choose finds out what earlier tries have left to do. The caller closes the histories, even after an error.
-func (l *lister) choose(ctx context.Context) (err error) {
+// load finds out what earlier tries have left to do. The search is nil if the job has no checkpoint directory. The caller closes the histories,
+// even after an error.
+func (l *lister) load(ctx context.Context) (*checkpoint.Search, error) {
 	record, err := l.openRecord(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	var snapshot runs.Snapshot
-	if record != nil {
-		if snapshot, err = record.Watch(ctx, l.announce); l.unlessOptional(err) != nil {
-			return err
-		}
+	if record == nil {
+		return l.choose(ctx, nil)
 	}
-	if record != nil && len(snapshot.Runs) == 0 {
+	snapshot, err := record.Read(ctx)
+	if err == nil && len(snapshot.Runs) == 0 {
 		if err := l.checkNotMoved(ctx); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	// Only now, because a holder may have committed while it was watched.
-	if l.histories, err = l.openHistories(ctx); err != nil || record == nil {
-		return err
+	if err == nil && snapshot.Held() {
+		// If the submitter has to make another job anyway, only that one watches the leases.
+		if _, err := l.choose(ctx, &snapshot); errors.As(err, new(*plan.ResumeError)) || errors.As(err, new(*plan.UnfinishedError)) {
+			return nil, err
+		}
+		snapshot, err = snapshot.Watch(ctx, l.announce)
 	}
-	outputs := runs.Outputs{Runs: map[int][]string{}, Has: func(n *plan.Node, id string) (bool, error) { return storage.PublishedBy(ctx, n.Sink.Path, id) }}
-	for sink, h := range l.histories {
-		outputs.Runs[sink] = h.Runs
+	if l.unlessOptional(err) != nil {
+		return nil, err
 	}
-	l.choice, err = snapshot.Choose(outputs)
-	l.try.Try, l.try.Inherited = l.choice.Try, l.choice.Staged
-	return err
+	return l.choose(ctx, &snapshot)
+}
+
+// choose is load with the record, or nil. It reads the histories after that, because a holder may have committed while it was watched.
+func (l *lister) choose(ctx context.Context, record *runs.Snapshot) (_ *checkpoint.Search, err error) {
+	if err := l.histories.close(); err != nil {
+		return nil, err
+	}
+	if l.histories, err = l.openHistories(ctx); err != nil {
+		return nil, err
+	}
+	var terms checkpoint.Terms
+	if g := l.graph; record != nil {
+		outputs := runs.Outputs{Runs: map[int][]string{}, Has: func(n *plan.Node, id string) (bool, error) { return storage.PublishedBy(ctx, n.Sink.Path, id) }}
+		for sink, h := range l.histories {
+			outputs.Runs[sink] = h.Runs
+		}
+		if l.choice, err = record.Choose(outputs); err != nil {
+			return nil, err
+		}
+		l.try.Try, l.try.Inherited = l.choice.Try, l.choice.Staged
+		terms = checkpoint.Terms{Recorded: true, Fixed: g.Run.ID != "" || g.Run.Finishes || l.choice.Resumes, Reread: g.Run.ID != "" && !g.Run.Resume && !l.partial()}
+		if l.choice.Resumes {
+			terms.Resumes = l.choice.Run.Submitted
+		}
+	}
+	if l.graph.Checkpoints == nil {
+		return nil, nil
+	}
+	return checkpoint.Load(ctx, l.ID, l.graph, terms)
 }
 
 // checkNotMoved returns an error if the default directory has changed with the order of the job's outputs, and the old one has an unfinished commit.
@@ -92,18 +121,6 @@ func (l *lister) written() []*plan.Node {
 
 // partial reports whether the run has other outputs than those that the job computes.
 func (l *lister) partial() bool { return len(l.choice.Published)+len(l.choice.Staged) > 0 }
-
-// terms says how the job may use the checkpoints of earlier tries.
-func (l *lister) terms() checkpoint.Terms {
-	g := l.graph
-	if !g.KeepsRecord() || l.choice.Seen == "" {
-		return checkpoint.Terms{}
-	}
-	return checkpoint.Terms{
-		Recorded: true, Fixed: g.Run.ID != "" || g.Run.Finishes || l.choice.Resumes, Resumes: l.choice.Resumes,
-		Reread: g.Run.ID != "" && !g.Run.Resume && !l.partial(),
-	}
-}
 
 // inputs lists the sources of files, and finds the ranges of the sources with a position.
 func (l *lister) inputs(ctx context.Context, stages []plan.Stage) (map[int][]plan.Split, error) {

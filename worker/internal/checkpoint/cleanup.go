@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"fletch/internal/plan"
+	"fletch/storage"
 )
 
 // Cleanup removes what is not needed any more after a job has ended, unless a later job has begun to use the directory.
@@ -15,9 +16,6 @@ import (
 // After a success it removes the pieces and seals, then the record, and then the marks. A crash before the record is gone leaves a job that
 // skips its published outputs if it is resumed. A crash after that leaves marks that no record refers to. The marks must not go first: a
 // record without them says that nothing was committed (invariant 5).
-//
-// A file system has no conditional removal. So a call that stalls between its last check and the record's removal can remove the record of a
-// later run. That run then can't commit a connector, and resuming it starts from the beginning.
 func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) error {
 	d, err := Open(ctx, g)
 	if err != nil {
@@ -44,18 +42,21 @@ func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) err
 	if latest, _, err := d.latestRun(ctx); latest != job {
 		return err
 	}
+	still := func() error {
+		var found record // it may be the result of this write, if a store's answer was lost
+		if err := d.readRecord(ctx, &found); err != nil || found.owner().Run == job {
+			return err
+		}
+		return permanentf("another run has taken over %s: %w", d.folder, errOtherRun)
+	}
 	if keep {
 		r.Succeeded = job
 		r.Runs = nil // the next run writes all outputs again
-		return putIf(ctx, d, recordName, &r, func() error {
-			var found record // it may be the result of this write, if a store's answer was lost
-			if err := d.readRecord(ctx, &found); err != nil || found.owner().Run == job {
-				return err
-			}
-			return permanentf("another run has taken over %s: %w", d.folder, errOtherRun)
-		})
+		return putIf(ctx, d, recordName, &r, still)
 	}
-	if err := d.folder.Delete(ctx, recordName); err != nil {
+	if err := d.removeIf(ctx, recordName, still); errors.Is(err, errOtherRun) {
+		return nil
+	} else if err != nil && !errors.Is(err, storage.ErrGone) {
 		return err
 	}
 	return d.removeRest(ctx, r.Runs)

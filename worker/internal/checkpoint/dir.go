@@ -167,6 +167,14 @@ func putIf[T any](ctx context.Context, d Dir, name string, value *T, check func(
 	return put(ctx, d, name, value)
 }
 
+// removeIf removes a file with the condition of putIf.
+func (d Dir) removeIf(ctx context.Context, name string, check func() error) error {
+	if f, ok := d.folder.(conditionalFolder); ok {
+		return f.PutIf(ctx, name, nil, check)
+	}
+	return d.folder.Delete(ctx, name)
+}
+
 // list returns the wanted names with a prefix, in order.
 func (d Dir) list(ctx context.Context, prefix string, wanted func(name string) bool) (names []string, _ error) {
 	for info, err := range d.folder.List(ctx, prefix, wanted) {

@@ -14,7 +14,7 @@
 //  6. If a run is resumed before it has ended, the two runs never both add their records to a sink: see checkNotResumed for connectors, and
 //     Release for files.
 //
-// A late or stalled begin step keeps them, but for one case: after a success has removed the record, it restores it without
-// its marks. A run with --resume then commits the connectors again, as it would without a record, but skips the files.
-// For a clean-up that stalls, see Cleanup.
+// Invariants 4 to 6 are for jobs without a record of runs (package runs), whose submitter or masters are older than 1.9. A late or stalled
+// begin step keeps them, but for one case: after a success has removed the record, it restores it without its marks. A run with --resume then
+// commits the connectors again, as it would without a record, but skips the files.
 package checkpoint

@@ -31,8 +31,10 @@ type Search struct {
 type Terms struct {
 	// Recorded says that the record of the runs knows what the job publishes, so this one need not.
 	Recorded bool
-	// Fixed says that it also decides the job's time, and whether the job Resumes a run. The directory may have the checkpoints of another run.
-	Fixed, Resumes bool
+	// Fixed says that it also decides which run the job resumes: the one with the time Resumes, or none if that is zero. The directory may
+	// have the checkpoints of another run.
+	Fixed   bool
+	Resumes int64
 	// Reread forbids the use of checkpoints after sources without versions.
 	Reread bool
 }
@@ -60,7 +62,7 @@ func Load(ctx context.Context, job string, g *plan.Graph, terms Terms) (*Search,
 		return nil, err
 	case found.Job != g.Job:
 		return nil, permanentf("%s has the checkpoints of job %s: give this job that name to resume it, choose another directory (--checkpoints), or remove it", d.folder, found.Job)
-	case terms.Fixed && (!terms.Resumes || found.Submitted != g.Submitted):
+	case terms.Fixed && found.Submitted != terms.Resumes:
 		if s.discarded = found.Runs; len(found.Checkpoints) > 0 {
 			s.note("the checkpoints of another run are discarded")
 		}
@@ -75,7 +77,7 @@ func Load(ctx context.Context, job string, g *plan.Graph, terms Terms) (*Search,
 		return nil, permanentf("job ID %s belongs to a run that this one resumes: choose another ID", job)
 	case found.Args != g.Args: // nothing can be reused, so the job keeps its own time
 		s.was = found
-	case found.Submitted != g.Submitted:
+	case found.Submitted != g.Submitted && !terms.Fixed:
 		return nil, &plan.ResumeError{Submitted: found.Submitted}
 	default:
 		s.was = found
@@ -95,7 +97,7 @@ func (s *Search) Skip() *plan.Earlier {
 			e.Stored = append(e.Stored, plan.Stored{Node: i, ID: s.newID(n)})
 		}
 	}
-	if s.is = s.was; s.terms.Resumes && len(s.was.Runs) > 0 {
+	if s.is = s.was; s.terms.Fixed && len(s.was.Runs) > 0 {
 		s.is.Runs, s.is.Replaces = append(s.was.Runs[max(len(s.was.Runs)+1-maxRuns, 0):], run{ID: s.job}), nil
 		e.Record = s.is.encode()
 	}

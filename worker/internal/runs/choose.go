@@ -10,6 +10,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/plan"
+	"fletch/storage"
 )
 
 // Try is what the list step has chosen for a job. It travels with the job.
@@ -50,6 +51,9 @@ type Outputs struct {
 func (s Snapshot) Choose(outputs Outputs) (c Choice, err error) {
 	g, sinks := s.Graph, s.sinks()
 	c.Run, c.Dead = identity{g.Run.ID, g.Args, g.Submitted}, s.dead
+	if s.held(s.Job) != nil || s.find(func(r *run) bool { return slices.ContainsFunc(r.Outputs, s.isOwn) }) != nil { // it would take that try's staged data for its own
+		return c, permanentf("job ID %s belongs to an earlier try that has not finished: choose another ID", s.Job)
+	}
 	own, err := s.own()
 	if err != nil {
 		return c, err
@@ -97,6 +101,11 @@ func (s Snapshot) Choose(outputs Outputs) (c Choice, err error) {
 		c.Files = own.Files
 	}
 	return c, nil
+}
+
+// isOwn reports whether an output has an ID that this job gives to one of its sinks.
+func (r Record) isOwn(o Output) bool {
+	return slices.ContainsFunc(r.Graph.Sinks(), func(n *plan.Node) bool { return o.ID == storage.OutputID(r.Job, n.ID) })
 }
 
 // own returns the run in the record that the job continues, or nil.

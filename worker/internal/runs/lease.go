@@ -74,42 +74,50 @@ func (r Record) leaseOf(ctx context.Context, job string) (l lease.Lease, _ error
 	return l, err
 }
 
-// Snapshot is the record after its leases were watched.
+// Snapshot is the record at one moment.
 type Snapshot struct {
 	Record
 	content
-	dead []string // the holders whose leases have expired
+	dead []string // the holders that count as gone
 }
 
-// Watch reads the record, and finds out which holders are alive. It changes nothing. announce is called for each job that it watches, and
-// its result when that is over.
-func (r Record) Watch(ctx context.Context, announce func(job string) (stop func() bool)) (s Snapshot, err error) {
+// Read reads the record. In its result, all holders count as gone.
+func (r Record) Read(ctx context.Context) (s Snapshot, err error) {
 	s.Record = r
-	if s.content, _, err = r.load(ctx); err != nil {
-		return s, err
-	}
-	expired := make([]string, len(s.Runs))
-	var watching errgroup.Group
-	for i, run := range s.Runs {
-		h := run.Holder
-		if h == nil || h.Job == r.Job {
-			continue
+	s.content, _, err = r.load(ctx)
+	for _, run := range s.Runs {
+		if run.Holder != nil {
+			s.dead = append(s.dead, run.Holder.Job)
 		}
+	}
+	return s, err
+}
+
+// Held reports whether any run has a holder.
+func (s Snapshot) Held() bool { return len(s.dead) > 0 }
+
+// Watch finds out which of the holders are gone, and returns the record as it is then. announce is called for each job that it watches, and its
+// result when that is over.
+func (s Snapshot) Watch(ctx context.Context, announce func(job string) (stop func() bool)) (_ Snapshot, err error) {
+	r := s.Record
+	expired := make([]string, len(s.dead))
+	var watching errgroup.Group
+	for i, job := range s.dead {
 		watching.Go(func() error {
-			defer announce(h.Job)()
-			read := func(ctx context.Context) (lease.Lease, error) { return r.leaseOf(ctx, h.Job) }
+			defer announce(job)()
+			read := func(ctx context.Context) (lease.Lease, error) { return r.leaseOf(ctx, job) }
 			seen, err := read(ctx)
 			if err != nil || seen == (lease.Lease{}) {
 				return err
 			}
 			gone, err := lease.Expires(ctx, seen, read)
 			if gone {
-				expired[i] = h.Job
+				expired[i] = job
 			}
 			return err
 		})
 	}
-	if err := watching.Wait(); err != nil || !slices.ContainsFunc(s.Runs, func(r *run) bool { return r.Holder != nil }) {
+	if err := watching.Wait(); err != nil {
 		return s, err
 	}
 	s.dead = slices.DeleteFunc(expired, func(job string) bool { return job == "" })
