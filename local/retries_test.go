@@ -378,6 +378,25 @@ func TestCommandWithoutAName(t *testing.T) {
 	}
 	p.expectTidy()
 
+	// If the user removes the output, it is written again.
+	p.outputs[0] = "removed"
+	for _, config := range []local.Config{{}, {Resume: true}} {
+		p.tables["table"] = newDatabase()
+		p.tables["table"].refuse(errBug)
+		p.run(local.Config{}, errBug.Error())
+		p.tables["table"].refuse(nil)
+		if err := os.RemoveAll(p.dir + "/removed"); err != nil {
+			t.Fatal(err)
+		}
+		p.run(config, "")
+		p.expect("a b c")
+		p.expectTidy()
+		if err := os.RemoveAll(p.dir + "/removed"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p.tables["table"].rows = []string{"a", "b"}
+
 	// A run that has appended nothing is no obstacle.
 	p.outputs = []string{"table", "lake"}
 	p.tables["table"].refuse(errBug)

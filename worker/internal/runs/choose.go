@@ -175,6 +175,13 @@ func (s Snapshot) chooseOutputs(c *Choice, own *run, outputs Outputs) error {
 				o = own.Outputs[i]
 			}
 		}
+		if o.State == Published && n.WritesFiles() && !n.Replaces() && !g.TakesTurns() { // the user may have removed the output
+			if there, err := outputs.Has(n, o.ID); err != nil {
+				return err
+			} else if !there {
+				o.State = Begun
+			}
+		}
 		if c.Entry != "" && hasName(outputs.Runs[n.ID], c.Entry) {
 			namesakes++
 		}
@@ -220,12 +227,14 @@ func (s Snapshot) passDecided(c *Choice, other *run, outputs Outputs) error {
 	for _, o := range other.Outputs { // the same command without --resume starts again
 		n := sinks[o.Key]
 		appended := n != nil && n.Appends() && (o.State == Published || o.State == Committing)
-		if appended && o.State == Committing && n.WritesFiles() {
+		if appended && n.WritesFiles() { // it may not have happened, or the user may have removed the output
 			var err error
 			if appended, err = outputs.Has(n, o.ID); err != nil {
 				return err
 			}
-			c.Fences = map[string]int{o.ID: n.ID}
+			if o.pending() {
+				c.Fences = map[string]int{o.ID: n.ID}
+			}
 		}
 		if appended {
 			return permanentf("the run of %s has not finished, but has already added its records to %s, or may have: finish it with --resume, and no --id; "+

@@ -127,7 +127,7 @@ func (r Record) Decide(ctx context.Context, own []Output) (decided []Output, err
 			if i := slices.IndexFunc(mine.Outputs, func(was Output) bool { return was.ID == o.ID && was.State == Begun }); i >= 0 {
 				o.State, o.Code = Decided, r.Graph.Run.Code
 				mine.Outputs[i] = o
-				mine.Outputs = slices.DeleteFunc(mine.Outputs, func(was Output) bool { return was.Key == o.Key && was.State == Lost })
+				mine.Outputs = slices.DeleteFunc(mine.Outputs, func(was Output) bool { return was.Key == o.Key && (was.State == Lost || was.State == Published) })
 			}
 		}
 		decided = slices.DeleteFunc(slices.Clone(mine.Outputs), func(o Output) bool { return o.State == Begun })
