@@ -83,8 +83,28 @@ var table = []file{
 		{"a commit that has failed in doubt", `} else if «refused(err)» {`, "true", "worker/steps.TestResumeAfterAFailedCommit"},
 	}},
 	{"worker/internal/checkpoint/cleanup.go", []safeguard{
-		{"a resumed job that begins during a clean-up", `; «latest != job» {`, "false", "TestBeginDuringCleanup"},
+		{"a resumed job that begins during a clean-up", `err != nil || «found.owner().Run == job» {`, "true", "TestBeginDuringCleanup"},
 		{"outputs count as published after a success", `«r.Runs = nil» //`, skipped, "TestRunAfterASuccessCommits"},
+	}},
+	{"worker/internal/runs/hold.go", []safeguard{
+		{"a decision after the listing", `if «r.decisions(c, t) != t.Seen» ||`, "false", "TestDecisionAfterTheListing"},
+		{"the removal of decided data", `if i >= 0 && «o.protected()» {`, "false", "local.TestLaterRunCompletesTheCommit"},
+	}},
+	{"worker/internal/runs/choose.go", []safeguard{
+		{"a second try beside a live one", `if «other == own || h.Turns && g.TakesTurns() || other.pendingIn(r.sinks())» ||`, "false", "TestTakeoverEndsTheOldHoldersSay"},
+		{"a second append without a name", "if «appended» {\n\t\t\treturn", "false", "local.TestCommandWithoutAName"},
+	}},
+	{"worker/internal/runs/store.go", []safeguard{
+		{"a swap of another value", `if err == nil && «!bytes.Equal(is, old)» {`, "false", "TestSwapsInAFolder"},
+	}},
+	{"worker/steps/history.go", []safeguard{
+		{"a commit whose answer was lost", `case err != nil || «h.Has(s.to.Update)»:`, "false", "local.TestOutageAtEachCall"},
+	}},
+	{"storage/new_files.go", []safeguard{
+		{"outputs that disagree about a file", `if «has != ""» {`, "false", "local.TestAddedOutput"},
+	}},
+	{"storage/new_files_root.go", []safeguard{
+		{"an input that has moved", `if «position >= 0» {`, "false", "local.TestMovedInput"},
 	}},
 	{"shuffle/index.go", []safeguard{
 		{"a damaged index", `if «checksum(b) != f.crc» {`, "false", "TestEveryFlippedByteIsFound"},
@@ -291,7 +311,7 @@ var table = []file{
 	}},
 	{"worker/steps/commit.go", []safeguard{
 		{"a refusal after a try that may have committed", `return «!repeated» && `, "true", "TestResumeAfterAFailedCommit"},
-		{"new records without the list of their files", `&& «j.Graph.Consumes() == ""» {`, "false", "TestCommitNeedsTheConsumedFiles"},
+		{"new records without the list of their files", `&& «r.Graph.Consumes() == ""») {`, "false", "TestCommitNeedsTheConsumedFiles"},
 	}},
 	{"worker/directory.go", []safeguard{
 		{"another process's directory", `case «!locked»:`, "false", "TestDirectory"},

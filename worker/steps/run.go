@@ -135,6 +135,9 @@ func (r *run) fence(ctx context.Context, n *plan.Node, id string) (published boo
 // discard removes what is staged under an ID. That may be of a try that is only frozen.
 func (r *run) discard(ctx context.Context, n *plan.Node, id string) error {
 	if n.WritesFiles() && id != r.outputID(n) {
+		if _, onDisk := storage.Directory(n.Sink.Path); onDisk { // also what a process has left that died while it began the output
+			defer storage.SweepOutput(n.Sink.Path)
+		}
 		return named(n, storage.Revoke(id, *n.Sink))
 	}
 	return named(n, r.sinkAs(n, id, *n.Sink).Cleanup(ctx))

@@ -1,0 +1,205 @@
+package runs
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"fletch/engine/exec"
+	"fletch/internal/plan"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// try is a job of run "monday", with two outputs that append.
+type try struct {
+	Record
+	t      *testing.T
+	choice Choice
+}
+
+// list lists a job that takes all holders for dead.
+func list(t *testing.T, dir, job, code string) *try {
+	t.Helper()
+	folder, err := OpenFolder(t.Context(), dir)
+	must(t, err)
+	g := &plan.Graph{Job: "job", Submitted: 1, Run: &plan.RunSpec{ID: "monday", Dir: dir, Lease: plan.DefaultLease, Code: code}}
+	for i, path := range []string{"/a", "/b"} {
+		g.Nodes = append(g.Nodes, plan.Node{ID: i, Kind: plan.Sink, Sink: &plan.Location{Path: path, Mode: plan.Append}})
+	}
+	j := &try{Record: Record{Store: folder, Graph: g, Job: job}, t: t}
+	snapshot, err := j.Read(t.Context())
+	must(t, err)
+	j.choice, err = snapshot.Choose(Outputs{})
+	must(t, err)
+	return j
+}
+
+func (j *try) own() (own []Output) {
+	for _, n := range j.Graph.Sinks()[len(j.choice.Published)+len(j.choice.Staged):] {
+		own = append(own, Output{Key: Key(j.Graph, n), ID: fmt.Sprint(j.Job, "-", n.ID), State: Begun})
+	}
+	return own
+}
+
+func (j *try) claim() ([]Output, error) {
+	return j.Claim(j.t.Context(), j.choice.Try, nil, j.own(), "")
+}
+
+// decide claims the run, decides it, and marks its outputs.
+func (j *try) decide(states ...State) {
+	j.t.Helper()
+	_, err := j.claim()
+	must(j.t, err)
+	decided, err := j.Decide(j.t.Context(), j.own())
+	must(j.t, err)
+	for i, state := range states {
+		must(j.t, j.Mark(j.t.Context(), decided[i].ID, state))
+	}
+}
+
+func TestTakeoverEndsTheOldHoldersSay(t *testing.T) {
+	dir := t.TempDir()
+	old := list(t, dir, "old", "")
+	_, err := old.claim()
+	must(t, err)
+	if left, err := list(t, dir, "new", "").claim(); err != nil || len(left) != 2 {
+		t.Fatalf("%v are left: %v", left, err)
+	}
+	if _, err := old.Decide(t.Context(), old.own()); !errors.Is(err, ErrNotHeld) {
+		t.Error(err)
+	}
+	if _, err := old.claim(); !errors.As(err, new(*plan.BusyError)) {
+		t.Errorf("a late claim: %v", err)
+	}
+}
+
+func TestDecisionAfterTheListing(t *testing.T) {
+	dir := t.TempDir()
+	old := list(t, dir, "old", "")
+	_, err := old.claim()
+	must(t, err)
+	next := list(t, dir, "new", "")
+	old.decide(Published)
+	if _, err := next.claim(); !errors.As(err, new(*plan.BusyError)) {
+		t.Error(err)
+	}
+}
+
+func TestWhatALaterTryDoes(t *testing.T) {
+	for _, c := range []struct {
+		second     State
+		code, want string
+	}{
+		{Decided, "fixed", "commits [1], gives up [], removes [first-0]"},
+		{Committing, "fixed", "commits [1], gives up [], removes [first-0]"},
+		{Refused, "", "commits [1], gives up [], removes [first-0]"},
+		{Refused, "fixed", "commits [], gives up [first-1], removes [first-0 first-1]"},
+		{Lost, "", "commits [], gives up [first-1], removes [first-0 first-1]"},
+	} {
+		dir := t.TempDir()
+		list(t, dir, "first", "").decide(Published, c.second)
+		next := list(t, dir, "second", c.code)
+		left, err := next.claim()
+		must(t, err)
+		var removed []string
+		for _, o := range left {
+			removed = append(removed, o.ID)
+		}
+		if got := fmt.Sprintf("commits %v, gives up %v, removes %v", next.choice.Staged, next.choice.GivesUp, removed); got != c.want {
+			t.Errorf("%s with code %q: %s", c.second, c.code, got)
+		}
+	}
+}
+
+func TestOnlySoManyFailedRuns(t *testing.T) {
+	c := content{Runs: []*run{{Outputs: []Output{{State: Decided}}}}}
+	for i := range maxRuns + 5 {
+		c.Runs = append(c.Runs, &run{identity: identity{Name: fmt.Sprint(i)}})
+	}
+	if c.forget(nil); len(c.Runs) != maxRuns+1 || !c.Runs[0].has(Decided) || c.Runs[1].Name != "5" {
+		t.Errorf("%d runs are left, the second is %q", len(c.Runs), c.Runs[1].Name)
+	}
+}
+
+// TestSwapsInAFolder counts in a file that is removed at every third step, together with its directory.
+func TestSwapsInAFolder(t *testing.T) {
+	folder, err := OpenFolder(t.Context(), filepath.Join(t.TempDir(), "runs"))
+	must(t, err)
+	var mu sync.Mutex
+	steps := map[string]int{}
+	var counting sync.WaitGroup
+	for range 4 {
+		counting.Go(func() {
+			for done := 0; done < 10; {
+				old, err := folder.Load(t.Context(), "n")
+				next := map[string][]byte{"": []byte("1"), "1": []byte("2")}[string(old)]
+				if err == nil {
+					err = folder.Swap(t.Context(), "n", old, next)
+				}
+				if errors.Is(err, exec.ErrConflict) {
+					continue
+				}
+				if err == nil && next == nil {
+					err = folder.Remove(t.Context(), "")
+				}
+				if err != nil {
+					t.Error(err)
+				}
+				mu.Lock()
+				steps[string(old)]++
+				mu.Unlock()
+				done++
+			}
+		})
+	}
+	if counting.Wait(); steps[""] != 14 || steps["1"] != 13 || steps["2"] != 13 {
+		t.Errorf("the swaps were from %v", steps)
+	}
+}
+
+func TestDamagedRecord(t *testing.T) {
+	for text, want := range map[string]string{
+		`{"format":2}`: "it has format 2",
+		`{"format":1`:  "unexpected end",
+		`{"format":1,"runs":[{"outputs":[{"id":"../x","state":"begun"}]}]}`: "no job has written",
+	} {
+		j := list(t, t.TempDir(), "job", "")
+		must(t, os.WriteFile(filepath.Join(j.Graph.Run.Dir, j.key()), []byte(text), 0o600))
+		if _, err := j.Read(t.Context()); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", text, err)
+		}
+	}
+}
+
+func FuzzRecord(f *testing.F) {
+	text, err := json.Marshal(content{Format: format, Runs: []*run{{
+		identity: identity{Name: "monday"}, Holder: &holder{Job: "old"}, Files: Files{"x": {Names: []byte("123")}}, Outputs: []Output{{ID: "old-0", State: Lost}},
+	}}})
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(text)
+	f.Fuzz(func(t *testing.T, text []byte) {
+		c, err := parse(text)
+		if err != nil {
+			return
+		}
+		j := list(t, t.TempDir(), "job", "")
+		if choice, err := (Snapshot{Record: j.Record, content: c}).Choose(Outputs{Has: func(*plan.Node, string) (bool, error) { return true, nil }}); err == nil &&
+			len(choice.Published)+len(choice.Staged) > 2 {
+			t.Errorf("%+v", choice)
+		}
+		c.forget(nil)
+	})
+}
