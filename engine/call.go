@@ -132,7 +132,7 @@ func (in dataset) call(name string, c *call.Operator, opts CallOptions[struct{}]
 	tally.op().Write, tally.op().Sides = c.WriteTally, []int{count.node}
 	c.Tally, c.Tallies = tally.node, tally.typ
 	results = requests.answers(name+".results", c, c.Result, false, wrongResult)
-	failures = requests.answers(name+".failures", c, c.Failure, true, nil)
+	failures = requests.answers(name+plan.FailuresSuffix, c, c.Failure, true, nil)
 	c.Results, c.Failures = results.node, failures.node
 	in.job.calls = append(in.job.calls, c)
 	return results, failures

@@ -364,6 +364,20 @@ func TestRefusedRecordsAreComputedAgain(t *testing.T) {
 	p.expectTidy()
 }
 
+func TestFailuresAreCommittedFirst(t *testing.T) {
+	results, failures := newDatabase(), newDatabase()
+	results.refuse(errBug)
+	job := engine.NewJob("calls")
+	good, bad := engine.Call(engine.FromSlice(job, []string{"a", "b", "c"}), func(_ context.Context, s string) (string, error) {
+		return s, engine.Final(map[string]error{"b": errors.New("no")}[s])
+	}, engine.CallOptions[string]{})
+	results.write(good, "results")
+	failures.write(engine.Map(bad, func(f engine.Failure[string]) string { return f.Request }), "failures")
+	if _, err := local.Run(t.Context(), job, named(monday)); !errors.Is(err, errBug) || !slices.Equal(failures.rows, []string{"b"}) {
+		t.Errorf("the failures are %q: %v", failures.rows, err)
+	}
+}
+
 func TestCommandWithoutAName(t *testing.T) {
 	p := newPipeline(t, false, "lake", "table")
 	p.tables["table"].refuse(errBug)

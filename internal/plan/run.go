@@ -71,6 +71,28 @@ func (g *Graph) Sinks() (sinks []*Node) {
 	return sinks
 }
 
+// CommitOrder returns the sinks in the order of their commits, which is mostly that of Sinks.
+//
+// Standard output is last, so that nothing is printed if another output fails, and a closed pipe does not affect the others. In a run with a name or
+// a position, the failures of calls are first. If they had to be computed again after the results were published, a request that succeeds only
+// then would be in neither output.
+func (g *Graph) CommitOrder() []*Node {
+	sinks, rank := g.Sinks(), map[*Node]int{}
+	for _, n := range sinks {
+		switch {
+		case n.WritesStdout():
+			rank[n] = 1
+		case g.TakesTurns() && slices.ContainsFunc(g.Ancestors(n.ID), func(id int) bool { return strings.HasSuffix(g.Nodes[id].Op, FailuresSuffix) }):
+			rank[n] = -1
+		}
+	}
+	slices.SortStableFunc(sinks, func(a, b *Node) int { return rank[a] - rank[b] })
+	return sinks
+}
+
+// FailuresSuffix ends the name of the operator that yields the failures of calls.
+const FailuresSuffix = ".failures"
+
 // Lasts reports whether a sink's output outlives the process.
 func (n *Node) Lasts() bool {
 	return n.Connector != nil || !n.WritesStdout() && !strings.HasPrefix(n.Sink.Path, "mem:")

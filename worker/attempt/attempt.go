@@ -163,8 +163,8 @@ func (a *attempt) newRun(search *exec.Search) *run {
 	}
 	r.task.Writers, r.task.Shared, r.task.FiltersJoin = spec.writers, &a.shared.state, spec.Task.FiltersJoin
 	r.task.Job, r.task.Limits, r.task.OpenSaved = spec.job, j.Limits, openSaved
-	if j.Graph != nil {
-		r.task.Published = j.Graph.Published()
+	if j.Graph != nil && j.Graph.Run != nil && j.Graph.Run.Progress != nil {
+		r.task.Published = j.Graph.Run.Progress.Published
 	}
 	return r
 }

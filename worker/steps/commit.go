@@ -150,14 +150,9 @@ func (r *run) commitDecided(ctx context.Context, n *plan.Node, o runs.Output, re
 	return err
 }
 
-// commitOrder returns the sinks in the order of their commits. Standard output is last, so that nothing is printed if another output fails,
-// and a closed pipe does not affect the others.
+// commitOrder returns the sinks that the job commits, with those that an earlier try has staged.
 func (r *run) commitOrder() []*plan.Node {
-	all := slices.DeleteFunc(r.Graph.Sinks(), func(n *plan.Node) bool { return !r.Graph.Commits(n.ID) && !slices.Contains(r.Inherited, n.ID) })
-	if i := slices.IndexFunc(all, (*plan.Node).WritesStdout); i >= 0 {
-		return slices.Concat(all[:i], all[i+1:], all[i:i+1])
-	}
-	return all
+	return slices.DeleteFunc(r.Graph.CommitOrder(), func(n *plan.Node) bool { return !r.Graph.Commits(n.ID) && !slices.Contains(r.Inherited, n.ID) })
 }
 
 // commit commits a sink that is not in a record of runs. A job whose submitter or masters are older than 1.9 has marks among its checkpoints instead.

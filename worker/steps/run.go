@@ -77,8 +77,8 @@ func (j *Job) unlessOptional(err error) error {
 
 // own returns the outputs of the record that the job begins.
 func (r *run) own() (outputs []runs.Output) {
-	for _, n := range r.sinks() {
-		if n.Lasts() {
+	for _, n := range r.Graph.CommitOrder() {
+		if n.Lasts() && r.Graph.Commits(n.ID) {
 			outputs = append(outputs, runs.Output{Key: runs.Key(r.Graph, n), ID: r.outputID(n), State: runs.Begun})
 		}
 	}

@@ -168,7 +168,7 @@ func (s Snapshot) checkNamesakes() error {
 func (s Snapshot) chooseOutputs(c *Choice, own *run, outputs Outputs) error {
 	g := s.Graph
 	namesakes, redo := 0, false
-	for _, n := range g.Sinks() {
+	for _, n := range g.CommitOrder() {
 		o := Output{State: Begun}
 		if own != nil {
 			if i := slices.IndexFunc(own.Outputs, func(o Output) bool { return o.Key == Key(g, n) && o.State != Begun }); i >= 0 {

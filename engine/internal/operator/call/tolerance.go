@@ -9,10 +9,12 @@ import (
 )
 
 // tolerance returns the share of the requests that may fail for good. If the failures reach no output, none may, or records would be lost
-// unnoticed. MaxFailed overrides that unless the job has a position, because no later run would read those records again.
+// unnoticed. MaxFailed overrides that unless the job has a position, because no later run would read those records again. Nor may any fail if
+// an earlier try has already written the failures.
 func (c *Operator) tolerance(t *exec.Task) float64 {
-	switch p := t.Program(); {
-	case hasPosition(p) && !slices.ContainsFunc(sinksOf(p, c.Failures, false), func(sink int) bool { return !slices.Contains(t.Published, sink) }):
+	p := t.Program()
+	switch sinks := sinksOf(p, c.Failures, false); {
+	case (hasPosition(p) || len(sinks) > 0) && !slices.ContainsFunc(sinks, func(sink int) bool { return !slices.Contains(t.Published, sink) }):
 		return 0
 	case len(sinksOf(p, c.Failures, true)) > 0:
 		return cmp.Or(c.MaxFailed, 0.5)
@@ -22,15 +24,15 @@ func (c *Operator) tolerance(t *exec.Task) float64 {
 
 // advice says how a job without tolerance can get past a failed call.
 func (c *Operator) advice(t *exec.Task) string {
-	const why = "the job reads only what is new and would never read this record again, so whatever MaxFailed says, its position does not advance: " +
-		"repeat the command once the service is back, or "
 	switch p := t.Program(); {
-	case !hasPosition(p):
-		return "to go on, write the failures, the operator's second dataset, to an output"
 	case len(sinksOf(p, c.Failures, false)) > 0:
-		return "an earlier try has already written the output of the failures; " + why + "quarantine the record with --max-failed-records"
+		return "an earlier try has already written the output of the failures: repeat the command once the service is back, " +
+			"or quarantine the record with --max-failed-records"
+	case hasPosition(p):
+		return "the job reads only what is new and would never read this record again, so whatever MaxFailed says, its position does not advance: " +
+			"repeat the command once the service is back, or write the failures, the operator's second dataset, to an output that appends"
 	}
-	return why + "write the failures, the operator's second dataset, to an output that appends"
+	return "to go on, write the failures, the operator's second dataset, to an output"
 }
 
 // warnOfSkippedResults warns if an earlier try has published the results of the calls without their failures. Nothing says which calls had failed.
@@ -41,7 +43,7 @@ func (c *Operator) warnOfSkippedResults(t *exec.Task) {
 	}
 	if isPublished(c.Results) && !isPublished(c.Failures) && len(sinksOf(p, c.Failures, false)) > 0 {
 		t.Warnings.Add(c.Node, fmt.Sprintf("%v: an earlier try has written the results but not the failures, so a request that failed then and succeeds now "+
-			"is in neither output: to prevent this, add the output of the failures first", p[c.Node]))
+			"is in neither output: to prevent this, give the run a name (--id)", p[c.Node]))
 	}
 }
 
