@@ -28,7 +28,9 @@ func TestCopyOf(t *testing.T) {
 	}
 	ingest := func(name string) {
 		put(name + ".log")
-		if err := run(name, func(job *engine.Job) engine.Dataset[string] { return textio.ReadWith(job, "*.log", source.OnlyNewFiles()) }, sink.Append()); err != nil {
+		if err := run(name, func(job *engine.Job) engine.Dataset[string] {
+			return textio.ReadWith(job, "*.log", source.OnlyNewFiles())
+		}, sink.Append()); err != nil {
 			t.Fatal(err)
 		}
 	}
