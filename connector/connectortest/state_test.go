@@ -275,6 +275,13 @@ func TestCorrectSinksWithState(t *testing.T) {
 	}
 }
 
+// withoutSlowRules leaves out the rules with large values or real jobs, except the one that a sink is meant to break.
+func withoutSlowRules(run runner, broken string) runner {
+	return func(name string, try func(*check)) bool {
+		return name != broken && (name == "values" || strings.HasPrefix(name, "real ")) || run(name, try)
+	}
+}
+
 func TestBrokenSinksWithState(t *testing.T) {
 	const appends, replaces = connector.Appends, connector.Replaces
 	broken := map[string]bool{}
@@ -322,7 +329,7 @@ func TestBrokenSinksWithState(t *testing.T) {
 	} {
 		broken[c.rule] = true
 		t.Run(c.bug, func(t *testing.T) {
-			expectFailure(t, c.rule, c.text, func(run runner) { testSink(run, databaseWith(c.bug, c.effect)) })
+			expectFailure(t, c.rule, c.text, func(run runner) { testSink(withoutSlowRules(run, c.rule), databaseWith(c.bug, c.effect)) })
 		})
 	}
 	for _, r := range slices.Concat(stateRules[int, string](), leaseRules[int, string]()) {
