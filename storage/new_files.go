@@ -107,7 +107,7 @@ func (n *newFiles) listSource(ctx context.Context, source *plan.Node, again bool
 			refused = append(refused, *why)
 		case recorded && was != e:
 			return s, changedDuringJob(f.Name)
-		case !recorded && (again || why == nil && !(n.keeps(source, f.Name) && n.limit.takes(f.Size))):
+		case !recorded && (again || why == nil && (!n.keeps(source, f.Name) || !n.limit.takes(f.Size))):
 			s.found.Waiting++
 		case why != nil:
 			n.recorded[e.Key()] = e

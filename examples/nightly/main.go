@@ -89,7 +89,6 @@ func Job(args []string) (*engine.Job, error) {
 		Name: "label", Saved: *lake + "/saved", MaxAge: 7 * 24 * time.Hour,
 	})
 
-	// The outputs are committed in this order. The failures come first, so that no later try can add to them.
 	jsonio.WriteWith(failed, *lake+"/failed", sink.Append())
 	postgres.Write(labelled, *db, "tickets", postgres.Upsert("id"), postgres.KeepNewer("updated"))
 	parquetio.WriteWith(labelled, *lake+"/tickets", sink.Append())

@@ -149,6 +149,11 @@ func (l *lister) inputs(ctx context.Context, stages []plan.Stage) (map[int][]pla
 	}
 	if g.KeepsRecord() {
 		l.files = runs.FilesOf(g, splits)
+		for _, n := range l.written() { // the names of appended parts prove a commit only until the output is compacted
+			if n.WritesFiles() && n.Lasts() && n.Appends() && l.try.Updates[n.ID] == nil {
+				l.try.Updates[n.ID] = l.update(n)
+			}
+		}
 	}
 	return splits, l.checkFiles()
 }
@@ -156,7 +161,7 @@ func (l *lister) inputs(ctx context.Context, stages []plan.Stage) (map[int][]pla
 // update begins what the commit stores in an output.
 func (l *lister) update(n *plan.Node) *plan.Update {
 	u := &plan.Update{Run: l.choice.Entry}
-	if l.graph.TakesTurns() {
+	if l.graph.KeepsRecord() {
 		u.Commit = l.outputID(n)
 	}
 	if n.Replaces() {
@@ -187,7 +192,8 @@ func (l *lister) progress() (*plan.Progress, error) {
 	if g.Run == nil {
 		return nil, nil
 	}
-	if !slices.ContainsFunc(g.Sinks(), func(n *plan.Node) bool { return !n.Replaces() }) && !l.partial() {
+	replaces := !slices.ContainsFunc(g.Sinks(), func(n *plan.Node) bool { return !n.Replaces() })
+	if replaces && !l.partial() {
 		l.try.Supersedes = c.Before
 	}
 	state, err := json.Marshal(l.try)
@@ -203,7 +209,11 @@ func (l *lister) progress() (*plan.Progress, error) {
 	}
 	switch done := len(c.Published) == len(g.Sinks()); {
 	case done && !g.Run.Finishes:
-		p.Notes = []string{fmt.Sprintf("%v has already succeeded, or a later run has replaced its outputs: nothing is written", c.Run)}
+		why := "has already succeeded"
+		if replaces {
+			why += ", or a later run has replaced its outputs"
+		}
+		p.Notes = []string{fmt.Sprintf("%v %s: nothing is written", c.Run, why)}
 	case !done:
 		for _, sink := range c.Published {
 			p.Notes = append(p.Notes, g.Nodes[sink].Sink.Path+" is skipped: an earlier try has published it")
