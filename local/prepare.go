@@ -87,7 +87,7 @@ func (p *prepared) listAndPlan(ctx context.Context) (err error) {
 	if err := p.graph.CheckQuarantine(p.config.MaxFailedRecords); err != nil {
 		return fault.WithClass(fault.Permanent, err)
 	}
-	p.steps = &steps.Job{ID: p.id, Graph: p.graph, Program: p.job.Program(), Process: lease.ThisProcess(), Waiting: p.config.wait}
+	p.steps = &steps.Job{ID: p.id, Graph: p.graph, Program: p.job.Program(), Process: lease.ThisProcess(), Waiting: p.config.wait, ReadOnly: p.config.Explain}
 	closeResources := p.job.Program().Begin()
 	p.closers = append(p.closers, func() {
 		if err := p.steps.Close(30 * time.Second); err != nil {

@@ -267,10 +267,39 @@ func TestRetryKeepsTheLaterResult(t *testing.T) {
 		p.each = func(_ *engine.Job, line string) (string, error) { return line + "2", nil }
 		p.run(named(tuesday), "")
 		p.each = nil
+		if err := os.Chtimes(p.in+"/a", time.Time{}, time.Unix(1, 0)); err != nil { // Monday has published nothing from the earlier version
+			t.Fatal(err)
+		}
 		p.run(named(monday), "")
 		p.expect("a2 b2", "a a2 b b2")
 		p.expectTidy()
 	}
+}
+
+func TestRunThatFailsInItsListing(t *testing.T) {
+	p := newPipeline(t, false, "latest")
+	in := p.in
+	p.in += "/missing"
+	p.run(named(monday), "does not exist", "--typo")
+	p.run(named(monday), "does not exist")
+	p.in = in
+	p.each = func(_ *engine.Job, line string) (string, error) { return line + "2", nil }
+	p.run(named(tuesday), "")
+	p.each = nil
+	p.run(named(monday), "")
+	p.expect("a2 b2")
+	p.expectTidy()
+}
+
+func TestSharedRecordWithOtherOutputs(t *testing.T) {
+	p, dir := newPipeline(t, false, "latest"), t.TempDir()
+	p.each = withBug
+	p.run(local.Config{RunID: monday, Checkpoints: dir}, errBug.Error(), "one")
+	p.dir, p.each = t.TempDir(), nil
+	p.run(local.Config{RunID: tuesday, Checkpoints: dir}, "", "other")
+	p.add("c")
+	p.run(local.Config{RunID: monday, Checkpoints: dir}, "", "other")
+	p.expect("a b c")
 }
 
 func TestRetryOfOriginalFilesThatHaveChanged(t *testing.T) {
@@ -348,9 +377,85 @@ func TestLostStagingIsComputedAgain(t *testing.T) {
 	if err := os.Rename(p.in+"/.b", p.in+"/b"); err != nil {
 		t.Fatal(err)
 	}
-	p.run(local.Config{}, "")
+	p.run(local.Config{MaxNewFiles: 1}, "") // the limit is for the run's own files
 	p.expect("a b c")
 	p.expectTidy()
+}
+
+// halfCommit leaves a run whose table has refused its records, and accepts them from now on.
+func (p *pipeline) halfCommit(config local.Config, table string, args ...string) {
+	p.t.Helper()
+	p.tables[table].refuse(errBug)
+	p.run(config, errBug.Error(), args...)
+	p.tables[table].refuse(nil)
+}
+
+func TestAdoptingRunIsComputedAgain(t *testing.T) {
+	p := newPipeline(t, true, "lake", "table")
+	p.run(local.Config{}, "")
+	p.in = t.TempDir()
+	p.add("a", "b", "c")
+	p.halfCommit(local.Config{Adopt: true}, "table")
+	p.run(local.Config{Adopt: true}, "")
+	p.run(local.Config{}, "")
+	p.expect("a b c")
+}
+
+func TestOnlyItsOwnCommandComputesARunAgain(t *testing.T) {
+	p := newPipeline(t, true, "lake", "table")
+	p.halfCommit(named(monday), "table", "monday")
+	clear(p.tables["table"].staged)
+	p.run(named(tuesday), connector.ErrNotStaged.Error(), "tuesday")
+	p.run(named(tuesday), "run "+monday+", of ", "tuesday")
+	p.run(named(monday), "", "monday")
+	p.run(named(tuesday), "", "tuesday")
+	p.expect("a b")
+	p.expectTidy()
+}
+
+func TestStandardInputIsForTheCommandsOwnRun(t *testing.T) {
+	p, was := newPipeline(t, false, "lake", "table"), os.Stdin
+	defer func() { os.Stdin = was }()
+	dir := p.in
+	from := func(name string) {
+		f, err := os.Open(filepath.Join(dir, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = f.Close() })
+		p.in, os.Stdin = "-", f
+	}
+	from("a")
+	p.halfCommit(named(monday), "table")
+	from("b")
+	p.run(named(tuesday), "")
+	p.expect("a b")
+
+	from("a")
+	p.halfCommit(named("wednesday"), "table")
+	clear(p.tables["table"].staged)
+	from("b")
+	p.run(named("thursday"), connector.ErrNotStaged.Error())
+	p.run(named("thursday"), "only its own command")
+}
+
+func TestOutputsChangeWithTheCode(t *testing.T) {
+	p := newPipeline(t, true, "table", "table2")
+	p.halfCommit(named(monday), "table2")
+	p.outputs = []string{"table2", "table"}
+	p.run(named(monday), "has its record in table, which was its first output")
+	p.outputs = []string{"table"}
+	p.run(named(monday), "")
+	if !strings.Contains(p.log.String(), "has staged records that this job does not commit") {
+		t.Error(&p.log)
+	}
+
+	p = newPipeline(t, true, "lake")
+	p.run(named(monday), "")
+	p.add("c")
+	p.outputs = []string{"lake", "table"}
+	p.run(named(monday), "")
+	p.expect("a b", "")
 }
 
 func TestRefusedRecordsAreComputedAgain(t *testing.T) {
@@ -364,17 +469,30 @@ func TestRefusedRecordsAreComputedAgain(t *testing.T) {
 	p.expectTidy()
 }
 
+// TestFailuresAreCommittedFirst then loses the staged results. Only saved results show that the failure of the next try is the same.
 func TestFailuresAreCommittedFirst(t *testing.T) {
-	results, failures := newDatabase(), newDatabase()
-	results.refuse(errBug)
-	job := engine.NewJob("calls")
-	good, bad := engine.Call(engine.FromSlice(job, []string{"a", "b", "c"}), func(_ context.Context, s string) (string, error) {
-		return s, engine.Final(map[string]error{"b": errors.New("no")}[s])
-	}, engine.CallOptions[string]{})
-	results.write(good, "results")
-	failures.write(engine.Map(bad, func(f engine.Failure[string]) string { return f.Request }), "failures")
-	if _, err := local.Run(t.Context(), job, named(monday)); !errors.Is(err, errBug) || !slices.Equal(failures.rows, []string{"b"}) {
-		t.Errorf("the failures are %q: %v", failures.rows, err)
+	for saved, want := range map[string]string{"": "already written the output of the failures", t.TempDir(): "<nil>"} {
+		results, failures := newDatabase(), newDatabase()
+		try := func() string {
+			job := engine.NewJob("calls")
+			good, bad := engine.Call(engine.FromSlice(job, []string{"a", "b", "c"}), func(_ context.Context, s string) (string, error) {
+				return s, engine.Final(map[string]error{"b": errors.New("no")}[s])
+			}, engine.CallOptions[string]{Name: "letters", Saved: saved})
+			results.write(good, "results")
+			failures.write(engine.Map(bad, func(f engine.Failure[string]) string { return f.Request }), "failures")
+			_, err := local.Run(t.Context(), job, named(monday))
+			return fmt.Sprint(err)
+		}
+		results.refuse(errBug)
+		if got := try(); !strings.Contains(got, errBug.Error()) || !slices.Equal(failures.rows, []string{"b"}) {
+			t.Errorf("the failures are %q: %s", failures.rows, got)
+		}
+		results.refuse(nil)
+		clear(results.staged)
+		try()
+		if got := try(); !strings.Contains(got, want) || len(failures.rows) != 1 || len(results.rows) != min(len(saved), 2) {
+			t.Errorf("%q and %q: %s", results.rows, failures.rows, got)
+		}
 	}
 }
 
@@ -453,10 +571,17 @@ func TestMovedInput(t *testing.T) {
 		p.run(local.Config{}, "")
 		p.expect("a b c d")
 
+		moved := p.in
+		p.in = was
+		p.add("d")
+		p.run(local.Config{}, "when the input was "+moved)
+
 		p.in = t.TempDir() // other names can't double anything
 		p.add("e")
 		p.run(local.Config{}, "")
 		p.expect("a b c d e")
+		p.add("a") // the rest of a copy arrives
+		p.run(local.Config{}, "when the input was ")
 	}
 }
 

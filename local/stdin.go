@@ -27,7 +27,7 @@ var stdinUse struct {
 // a pipe is first copied to a temporary file, the spool. Unless openStdin fails, the caller must call release.
 func (p *prepared) openStdin(ctx context.Context) (release func(), err error) {
 	stages, err := p.steps.Stages()
-	if err != nil || !slices.ContainsFunc(stages, func(s plan.Stage) bool { return p.graph.Nodes[s.Root].ReadsStdin() }) {
+	if err != nil || p.finishes || !slices.ContainsFunc(stages, func(s plan.Stage) bool { return p.graph.Nodes[s.Root].ReadsStdin() }) {
 		return func() {}, err
 	}
 	if err := p.checkFiles(ctx, stages); err != nil {

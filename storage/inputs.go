@@ -14,8 +14,10 @@ import (
 type Scope struct {
 	// Outputs are the histories of the outputs that the job writes. Sources with plan.Input.OnlyNew leave out the files that they have consumed.
 	Outputs []*History
-	// Keep reports whether a source reads a listed file. It may be nil, and is called concurrently.
+	// Keep reports whether a source reads a listed file. It is called concurrently. If it is not nil, it takes the place of the limits of new files.
 	Keep func(source *plan.Node, name string) bool
+	// Partial says that the run has other outputs, which have the records of the kept files. So --adopt does not skip all files.
+	Partial bool
 
 	// Roots gets the directories in which new files were listed.
 	Roots []plan.Root

@@ -16,7 +16,7 @@ import (
 // has to record travels with the job, as plan.Found.Consumes.
 type newFiles struct {
 	*Scope
-	job      string
+	graph    *plan.Graph
 	lists    []*consumed.List // of the outputs
 	adopt    bool             // files that would be refused are recorded
 	adoptAll bool             // there is no list: all files are recorded, and none is read
@@ -31,8 +31,8 @@ func findNew(ctx context.Context, g *plan.Graph, sources []*plan.Node, scope *Sc
 	if len(scope.Outputs) == 0 {
 		return permanentf("%v: OnlyNewFiles needs an output that appends to a directory, which records the consumed files", sources[0])
 	}
-	n := newFiles{Scope: scope, job: g.Job, adopt: g.Adopt, adoptAll: g.Adopt, recorded: map[consumed.Key]consumed.Entry{}}
-	if g.Run != nil {
+	n := newFiles{Scope: scope, graph: g, adopt: g.Adopt, adoptAll: g.Adopt && !scope.Partial, recorded: map[consumed.Key]consumed.Entry{}}
+	if g.Run != nil && scope.Keep == nil {
 		n.limit = fileLimit{maxFiles: g.Run.MaxFiles, maxBytes: g.Run.MaxBytes}
 	}
 	for _, h := range scope.Outputs {
@@ -93,7 +93,7 @@ func (n *newFiles) listSource(ctx context.Context, source *plan.Node, again bool
 	adopted := consumed.Sorted(filter.adopted)
 	n.adopted = append(n.adopted, adopted...)
 	s.found.Consumed, s.found.Adopted = filter.count, len(adopted)
-	moves := n.noteRoots(source.Source, s.files, filter.count > 0)
+	moves := n.noteRoots(source.Source, s.files)
 	var refused []refusal
 	unread := s.files[:0]
 	for _, f := range s.files {
@@ -103,6 +103,7 @@ func (n *newFiles) listSource(ctx context.Context, source *plan.Node, again bool
 			return s, err
 		}
 		switch was, recorded := n.recorded[e.Key()]; {
+		case why != nil && !n.adopt && n.Partial && !n.keeps(source, f.Name): // the next run has to decide about it
 		case why != nil && !n.adopt:
 			refused = append(refused, *why)
 		case recorded && was != e:

@@ -13,7 +13,7 @@ import (
 )
 
 // A list identifies files by their absolute names, so all files of an input that has moved would count as new. Outputs therefore record the
-// roots of a job's inputs. Below a new root, a file is refused if its name was consumed below an earlier one.
+// roots of a job's inputs. A new file is refused if its name was consumed below a root that the job no longer reads.
 
 // move is a root that may have been at another place before.
 type move struct {
@@ -21,11 +21,11 @@ type move struct {
 	output   *History
 }
 
-// noteRoots records the roots of a source, and returns their possible moves. known says that some of its files are consumed under their present names.
-func (n *newFiles) noteRoots(in *plan.Input, files []file, known bool) (moves []move) {
+// noteRoots records the roots of a source, and returns their possible moves.
+func (n *newFiles) noteRoots(in *plan.Input, files []file) (moves []move) {
 	var roots []plan.Root
 	for _, pattern := range in.Patterns {
-		if root := (plan.Root{Job: n.job, Path: rootOf(pattern, files)}); root.Path != "" && !slices.Contains(roots, root) {
+		if root := (plan.Root{Job: n.graph.Job, Path: rootOf(pattern, files)}); root.Path != "" && !slices.Contains(roots, root) {
 			roots = append(roots, root)
 		}
 	}
@@ -33,18 +33,25 @@ func (n *newFiles) noteRoots(in *plan.Input, files []file, known bool) (moves []
 		if !slices.Contains(n.Roots, root) {
 			n.Roots = append(n.Roots, root)
 		}
-		for _, h := range n.Outputs {
-			if h.list == nil || slices.Contains(h.Roots, root) || known && len(roots) == 1 {
+	}
+	for _, h := range n.Outputs {
+		for _, was := range h.Roots {
+			if h.list == nil || was.Job != n.graph.Job || slices.Contains(n.Roots, was) || n.reads(was.Path) {
 				continue
 			}
-			for _, was := range h.Roots {
-				if was.Job == n.job && !slices.Contains(roots, was) {
-					moves = append(moves, move{was.Path, root.Path, h})
-				}
+			for _, root := range roots {
+				moves = append(moves, move{was.Path, root.Path, h})
 			}
 		}
 	}
 	return moves
+}
+
+// reads reports whether any source of new files has a root.
+func (n *newFiles) reads(root string) bool {
+	return slices.ContainsFunc(n.graph.Nodes, func(node plan.Node) bool {
+		return node.Source != nil && node.Source.OnlyNew && slices.ContainsFunc(node.Source.Patterns, func(pattern string) bool { return rootOf(pattern, nil) == root })
+	})
 }
 
 // rootOf returns the directory in which a pattern begins, as the names of consumed files have it. It is empty if that is unknown. files are
@@ -90,7 +97,7 @@ func whyMoved(f *file, moves []move) (*refusal, error) {
 		if position >= 0 {
 			return &refusal{f.Name, "has the name of a file that " + m.output.name + " has consumed when the input was " + m.from, "if the input has moved to " + m.to +
 				", run the job once with --adopt, which records such files as consumed and reads the others; if these are other files, " +
-				"name a directory above both as the input"}, nil
+				"name a directory above both as the input, or give the job another name"}, nil
 		}
 	}
 	return nil, nil

@@ -342,7 +342,7 @@ func (j *ingest) watch(before func() error) (selection, error) {
 	list, err := consumed.Open(w, o.Manifest.Consumed)
 	must(j.t, err)
 	w.before = before
-	n := newFiles{Scope: &Scope{Outputs: []*History{{}}}, lists: []*consumed.List{list}, recorded: map[consumed.Key]consumed.Entry{}}
+	n := newFiles{graph: &plan.Graph{}, Scope: &Scope{Outputs: []*History{{}}}, lists: []*consumed.List{list}, recorded: map[consumed.Key]consumed.Entry{}}
 	return n.listSource(j.t.Context(), &plan.Node{Source: &plan.Input{Patterns: []string{j.in}}}, false)
 }
 

@@ -85,7 +85,6 @@ func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part,
 			}
 			return v
 		}
-		failpoint.Pass(failpoint.SinkCommitted)
 	}
 	if len(failures) > 0 {
 		return r.commitError(all, nil, false, decided != nil, errors.Join(failures...))
@@ -131,6 +130,9 @@ func (r *run) commitDecided(ctx context.Context, n *plan.Node, o runs.Output, re
 	to := *n.Sink
 	to.Consumes, to.Update = string(o.Consumes), o.Update
 	err := named(n, r.sinkAs(n, o.ID, to).Commit(ctx, o.Parts, o.Quarantine))
+	if err == nil {
+		failpoint.Pass(failpoint.SinkCommitted)
+	}
 	state := runs.Committing
 	switch {
 	case errors.Is(err, storage.ErrDuplicate):
@@ -159,6 +161,7 @@ func (r *run) commitOrder() []*plan.Node {
 func (r *run) commit(ctx context.Context, n *plan.Node, parts, quarantine []plan.Part, repeated bool) error {
 	commit := func() error { return named(n, r.sink(n).Commit(ctx, parts, quarantine)) }
 	if n.Connector == nil || !r.usesCheckpoints() || r.record != nil {
+		defer failpoint.Pass(failpoint.SinkCommitted)
 		return commit()
 	}
 	refused := func(err error) bool { return !repeated && fault.ClassOf(err) == fault.Permanent }

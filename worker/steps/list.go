@@ -25,11 +25,16 @@ func (j *Job) List(ctx context.Context, partitions int) (l plan.Listing, warning
 	g.Nodes = slices.Clone(g.Nodes)
 	ls := lister{Job: j, graph: &g}
 	search, err := ls.load(ctx) // first, because the inputs of a resumed job may depend on its time
-	defer func() { err = errors.Join(err, ls.histories.close()) }()
+	defer func() {
+		if err != nil {
+			ls.noteFailure(ctx)
+		}
+		err = errors.Join(err, ls.histories.close())
+	}()
 	if err != nil {
 		return l, nil, err
 	}
-	ls.noteAge(search)
+	ls.warn(search)
 	if len(ls.written()) == 0 {
 		l = unread(&g, stages, search)
 		l.Progress, err = ls.progress()

@@ -24,6 +24,7 @@ type lister struct {
 	try       try
 	files     runs.Files
 	warnings  []string
+	refused   bool // the record does not allow the run
 }
 
 // load finds out what earlier tries have left to do. The search is nil if the job has no checkpoint directory. The caller closes the histories,
@@ -37,8 +38,8 @@ func (l *lister) load(ctx context.Context) (*checkpoint.Search, error) {
 		return l.choose(ctx, nil)
 	}
 	snapshot, err := record.Read(ctx)
-	if err == nil && len(snapshot.Runs) == 0 {
-		if err := l.checkNotMoved(ctx); err != nil {
+	if err == nil {
+		if err := l.checkNotMoved(ctx, record); err != nil {
 			return nil, err
 		}
 	}
@@ -69,11 +70,12 @@ func (l *lister) choose(ctx context.Context, record *runs.Snapshot) (_ *checkpoi
 		for sink, h := range l.histories {
 			outputs.Runs[sink] = h.Runs
 		}
-		if l.choice, err = record.Choose(outputs); err != nil {
+		l.choice, err = record.Choose(outputs)
+		if l.refused = err != nil && !errors.As(err, new(*plan.UnfinishedError)); err != nil {
 			return nil, err
 		}
 		l.try.Try, l.try.Inherited = l.choice.Try, l.choice.Staged
-		terms = checkpoint.Terms{Recorded: true, Fixed: g.Run.ID != "" || g.Run.Finishes || l.choice.Resumes, Reread: g.Run.ID != "" && !g.Run.Resume && !l.partial()}
+		terms = checkpoint.Terms{Recorded: true, Fixed: g.Run.ID != "" || g.Run.Finishes || l.choice.Resumes, Reread: g.Run.ID != "" && !g.Run.Resume && !l.choice.Partial}
 		if l.choice.Resumes {
 			terms.Resumes = l.choice.Run.Submitted
 		}
@@ -84,20 +86,43 @@ func (l *lister) choose(ctx context.Context, record *runs.Snapshot) (_ *checkpoi
 	return checkpoint.Load(ctx, l.ID, l.graph, terms)
 }
 
-// checkNotMoved returns an error if the default directory has changed with the order of the job's outputs, and the old one has an unfinished commit.
-func (l *lister) checkNotMoved(ctx context.Context) error {
+// checkNotMoved returns an error if the default place of the record has changed with the job's outputs, and the old one has an unfinished commit.
+func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 	g := l.graph
-	if g.Run.Dir == "" || g.Run.Dir != g.DefaultCheckpoints() {
+	if g.Run.Dir != g.DefaultCheckpoints() {
 		return nil
 	}
-	for _, dir := range g.BesideOutputs()[1:] {
-		if folder, err := runs.OpenFolder(ctx, dir); err == nil { // the job need not be allowed to read there
-			if found, err := (runs.Record{Store: folder, Graph: g}).Unfinished(ctx); found && err == nil {
-				return permanentf("an earlier run has not finished its commit, and has its record beside another output: add --checkpoints %s", folder)
-			}
+	unfinished := func(store runs.Store) bool {
+		found, err := runs.Record{Store: store, Graph: g}.Unfinished(ctx)
+		return found && err == nil // the job need not be allowed to read there
+	}
+	for _, dir := range g.BesideOutputs() {
+		if folder, err := runs.OpenFolder(ctx, dir); err == nil && dir != g.Run.Dir && unfinished(folder) {
+			return permanentf("an earlier run has not finished its commit, and has its record beside another output: add --checkpoints %s", folder)
+		}
+	}
+	for _, n := range g.Sinks() {
+		if n.Connector == nil || !n.StoresState() || !g.TakesTurns() {
+			continue
+		}
+		if store := (connectorStore{l.Program[n.ID]}); record.Store != store && unfinished(store) {
+			return permanentf("an earlier run has not finished its commit, and has its record in %s, which was its first output: "+
+				"undo the change of the job's outputs until it has", store)
 		}
 	}
 	return nil
+}
+
+// noteFailure records a run with a name whose listing has failed.
+func (l *lister) noteFailure(ctx context.Context) {
+	if run := l.graph.Run; run == nil || run.ID == "" || run.Finishes || l.refused || l.ReadOnly {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
+	defer cancel()
+	if record, err := l.openRecord(ctx); err == nil {
+		record.Note(ctx) //nolint:errcheck // the listing's error says more, and the next try can record the run
+	}
 }
 
 // announceAfter is how long a lease is watched before the user is told.
@@ -119,29 +144,24 @@ func (l *lister) written() []*plan.Node {
 	})
 }
 
-// partial reports whether the run has other outputs than those that the job computes.
-func (l *lister) partial() bool { return len(l.choice.Published)+len(l.choice.Staged) > 0 }
-
 // inputs lists the sources of files, and finds the ranges of the sources with a position.
 func (l *lister) inputs(ctx context.Context, stages []plan.Stage) (map[int][]plan.Split, error) {
 	g, pinned := l.graph, l.choice.Files
 	if g.Run == nil && g.OnlyNew() && (len(g.Sinks()) > 1 || g.HasConnector(plan.Sink)) {
 		return nil, permanentf("a job with a position and several outputs, or a connector, needs version 1.9 of fletch and of all masters")
 	}
-	scope := storage.Scope{Keep: pinned.Keep(g)}
+	scope := storage.Scope{Keep: pinned.Keep(g), Partial: l.choice.Partial}
 	l.try.Updates, l.try.Bases = map[int]*plan.Update{}, map[int][]byte{}
 	for _, n := range l.written() {
 		if h := l.histories[n.ID]; h != nil {
 			scope.Outputs, l.try.Updates[n.ID] = append(scope.Outputs, h), l.update(n)
 		}
 	}
-	adopt := g.Adopt
-	g.Adopt = adopt && !l.partial() // the other outputs have these records, so they have to be read
 	if err := l.advance(ctx, g, l.histories, l.try.Updates, pinned.Range); err != nil {
 		return nil, err
 	}
 	splits, err := storage.InputsIn(ctx, g, stages, &scope)
-	if g.Adopt = adopt; err != nil {
+	if err != nil {
 		return nil, err
 	}
 	for sink, u := range l.try.Updates {
@@ -165,17 +185,20 @@ func (l *lister) update(n *plan.Node) *plan.Update {
 		u.Commit = l.outputID(n)
 	}
 	if n.Replaces() {
-		u.Supersedes = l.choice.Before
+		u.Supersedes = l.choice.Before[n.ID]
 	}
 	return u
 }
 
 // checkFiles compares what the job reads with what the run's first try has listed.
 func (l *lister) checkFiles() error {
+	for _, n := range l.choice.Files.Unknown(l.graph) {
+		l.warnings = append(l.warnings, fmt.Sprintf("%v: its patterns or conditions are not those of the run's first try, so it reads what is there now", n))
+	}
 	changed, missing, all := l.choice.Files.Compare(l.graph, l.files)
 	switch {
 	case changed == nil || l.graph.Adopt:
-	case l.partial():
+	case l.choice.Partial:
 		return permanentf("%v: its input has changed since %v published some of its outputs: restore it; or run the job once with --adopt, "+
 			"which computes the other outputs from the input as it is now", changed, l.choice.Run)
 	case missing > 0 && missing == all:
@@ -193,8 +216,8 @@ func (l *lister) progress() (*plan.Progress, error) {
 		return nil, nil
 	}
 	replaces := !slices.ContainsFunc(g.Sinks(), func(n *plan.Node) bool { return !n.Replaces() })
-	if replaces && !l.partial() {
-		l.try.Supersedes = c.Before
+	if replaces && len(c.Published)+len(c.Staged) == 0 {
+		l.try.Supersedes = c.Before[g.Sinks()[0].ID]
 	}
 	state, err := json.Marshal(l.try)
 	if err != nil {
@@ -225,12 +248,13 @@ func (l *lister) progress() (*plan.Progress, error) {
 	return p, nil
 }
 
-// noteAge warns that a job continues an earlier run, because its data is as old as that run.
-func (l *lister) noteAge(search *checkpoint.Search) {
+// warn warns that a job continues an earlier run, because its data is as old as that run. It also warns of commits that stay unfinished.
+func (l *lister) warn(search *checkpoint.Search) {
+	l.warnings = append(l.warnings, l.choice.Stranded...)
 	switch c := l.choice; {
 	case c.Resumes && len(c.Staged) > 0 && len(l.written()) == 0:
 		l.warnings = append(l.warnings, fmt.Sprintf("this job completes the commit of %v, whose data is from %s", c.Run, runs.Age(c.Run.Submitted)))
-	case c.Resumes && (len(l.written()) > 0 || c.Run.Name == ""):
+	case c.Listed && (len(l.written()) > 0 || c.Run.Name == ""):
 		l.warnings = append(l.warnings, fmt.Sprintf("this job resumes %v, whose data is from %s", c.Run, runs.Age(c.Run.Submitted)))
 	case search != nil && search.Resumes():
 		l.warnings = append(l.warnings, "this job resumes an earlier run, whose data is from "+runs.Age(l.graph.Submitted))

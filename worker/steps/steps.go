@@ -36,6 +36,8 @@ type Job struct {
 	Program exec.Program
 	// Files returns the sink of a node that writes files, with its ID: Shared, or one of this process.
 	Files func(id string, n *plan.Node) Sink
+	// ReadOnly keeps List from recording a run that fails there.
+	ReadOnly bool
 	// Process is that of lease.Lease.
 	Process string
 	// Waiting is told from another goroutine why a step takes long. It may be nil.

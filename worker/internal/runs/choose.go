@@ -3,7 +3,6 @@ package runs
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -31,12 +30,16 @@ type Try struct {
 type Choice struct {
 	Try
 	Resumes bool // the record has the run
-	// Published are the sinks that the run has published, and Staged those whose commit the job completes.
+	Listed  bool // and an earlier try has listed its inputs
+	Partial bool // and it has decided outputs that the job does not compute again
+	// Published are the sinks that need no records of the run, and Staged those whose commit the job completes.
 	Published, Staged []int
 	Files             Files // nil unless the job reads the files of an earlier try
-	// Entry is what outputs store of the run, and Before has that of the failed runs that began before it.
+	// Entry is what outputs store of the run. Before has, by sink, that of the failed runs that began before it.
 	Entry  string
-	Before []string
+	Before map[int][]string
+	// Stranded describes the unfinished commits that the job leaves alone.
+	Stranded []string
 }
 
 // Outputs answers questions about a job's outputs.
@@ -65,7 +68,7 @@ func (s Snapshot) Choose(outputs Outputs) (c Choice, err error) {
 		return c, err
 	}
 	if own != nil {
-		c.Run, c.Resumes = own.identity, true
+		c.Run, c.Resumes, c.Listed = own.identity, true, !own.Unlisted
 	} else if g.Run.Finishes { // somebody else has finished it
 		c.Run.Name = ""
 	}
@@ -82,25 +85,39 @@ func (s Snapshot) Choose(outputs Outputs) (c Choice, err error) {
 			return c, err
 		}
 	}
-	for _, other := range s.Runs {
-		if other == own {
-			break
-		}
-		if other.Name != "" && !other.has(Decided, Committing, Refused, Lost) {
-			c.Before = append(c.Before, other.entry(g.Job))
-		}
-	}
+	s.noteOthers(&c, own)
 	c.Seen = s.decisions(&s.content, c.Try)
 	switch {
 	case own == nil:
-	case computes && own.Args != g.Args:
-		return c, permanentf("%v can't commit what it has staged, and has to be computed again with its own arguments: repeat its command first", own)
+	case computes && g.Run.Finishes && (own.Args != g.Args || slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.ReadsStdin() })):
+		return c, permanentf("%v, of %s, has lost what it had staged, and only its own command has the arguments and the input to compute that again: repeat it first",
+			own, own.age())
 	case own.Submitted != g.Submitted && (computes || !g.Run.Finishes && len(c.Staged) > 0):
 		return c, &plan.ResumeError{Submitted: own.Submitted}
-	case computes && (own.Name != "" || len(c.Published)+len(c.Staged) > 0):
+	case computes && (own.Name != "" || c.Partial):
 		c.Files = own.Files
 	}
 	return c, nil
+}
+
+// noteOthers finds the failed runs before the job's own, which may be nil, and the commits that stay unfinished.
+func (s Snapshot) noteOthers(c *Choice, own *run) {
+	sinks, before := s.sinks(), true
+	c.Before = map[int][]string{}
+	for _, other := range s.Runs {
+		before = before && other != own
+		for _, key := range other.Sinks {
+			if n := sinks[key]; n != nil && before && other.Name != "" && !s.isMistake(other) && !other.has(Decided, Committing, Refused, Lost) {
+				c.Before[n.ID] = append(c.Before[n.ID], other.entry(s.Graph.Job))
+			}
+		}
+		if slices.ContainsFunc(other.Outputs, func(o Output) bool {
+			return o.pending() && (sinks[o.Key] == nil || other != own && !s.Graph.TakesTurns() && !slices.Contains(c.GivesUp, o.ID))
+		}) && (other.Holder == nil || slices.Contains(s.dead, other.Holder.Job)) {
+			c.Stranded = append(c.Stranded, fmt.Sprintf("%v, of %s, has staged records that this job does not commit: repeat its command to do that, "+
+				"or remove them and %s in %s", other, other.age(), s.key(), s.Store))
+		}
+	}
 }
 
 // isOwn reports whether an output has an ID that this job gives to one of its sinks.
@@ -118,7 +135,7 @@ func (s Snapshot) own() (*run, error) {
 		}), nil
 	case g.Run.ID != "":
 		own := s.find(func(r *run) bool { return r.Name == g.Run.ID && r.Args == g.Args })
-		if own == nil && s.find(func(r *run) bool { return r.Name == g.Run.ID && r.Sinks == s.sinksHash() }) != nil {
+		if own == nil && s.find(func(r *run) bool { return r.Name == g.Run.ID && slices.Equal(r.Sinks, s.sinkKeys()) && !r.Unlisted }) != nil {
 			return nil, otherArguments(g.Run.ID)
 		}
 		return own, nil
@@ -128,10 +145,6 @@ func (s Snapshot) own() (*run, error) {
 		}), nil
 	}
 	return nil, nil
-}
-
-func (r Record) sinksHash() string {
-	return hash(strings.Join(slices.Sorted(maps.Keys(r.sinks())), " "))
 }
 
 // checkIdle returns a plan.BusyError if a holder that is alive is in the job's way. own may be nil.
@@ -202,9 +215,17 @@ func (s Snapshot) chooseOutputs(c *Choice, own *run, outputs Outputs) error {
 		case named || o.State == Published || g.Run.Finishes:
 			c.Published = append(c.Published, n.ID)
 		}
+		c.Partial = c.Partial || o.State != Begun && !slices.Contains(c.GivesUp, o.ID)
 	}
-	if own == nil && len(c.Published) == 0 && namesakes == len(g.Sinks()) {
+	switch {
+	case c.Listed:
+	case len(c.Published) == 0 && namesakes == len(g.Sinks()):
 		return otherArguments(c.Run.Name)
+	case len(c.Published) > 0 && g.OnlyNew(): // it has succeeded with fewer outputs, and a new one must not get ahead of them
+		c.Published = nil
+		for _, n := range g.Sinks() {
+			c.Published = append(c.Published, n.ID)
+		}
 	}
 	return nil
 }
@@ -213,7 +234,7 @@ func (s Snapshot) chooseOutputs(c *Choice, own *run, outputs Outputs) error {
 func (s Snapshot) passDecided(c *Choice, other *run, outputs Outputs) error {
 	g, sinks := s.Graph, s.sinks()
 	switch {
-	case g.TakesTurns() && (g.OnlyNew() || other.Name != "" || other.Args != g.Args):
+	case g.OnlyNew() || g.TakesTurns() && (other.Name != "" || other.Args != g.Args):
 		return fault.WithClass(fault.Permanent, &plan.UnfinishedError{})
 	case other.Args != g.Args && other.Name == "" && g.Run.Resume:
 		return permanentf("the run of %s has not finished its commit, but the job's arguments have changed since: undo that change to resume it", other.age())

@@ -65,8 +65,11 @@ func FilesOf(g *plan.Graph, splits map[int][]plan.Split) Files {
 	return files
 }
 
-// Keep returns a function for storage.Scope that leaves out the files that have arrived since.
+// Keep returns a function for storage.Scope that leaves out the files that have arrived since, or nil if f is.
 func (f Files) Keep(g *plan.Graph) func(source *plan.Node, name string) bool {
+	if f == nil {
+		return nil
+	}
 	bySource := map[int][]byte{}
 	for i := range g.Nodes {
 		if n := &g.Nodes[i]; n.Source != nil {
@@ -91,6 +94,18 @@ func (f Files) Range(source *plan.Node, from string) (to string, known bool) {
 		return from, known
 	}
 	return l.To, known
+}
+
+// Unknown returns the sources of files in a listed graph that have no entry.
+func (f Files) Unknown(g *plan.Graph) (sources []*plan.Node) {
+	for i := range g.Nodes {
+		if n := &g.Nodes[i]; f != nil && n.Source != nil && n.Source.Found != nil && !n.ReadsStdin() {
+			if _, known := f[sourceKey(n)]; !known {
+				sources = append(sources, n)
+			}
+		}
+	}
+	return sources
 }
 
 // Compare returns a source of a graph that reads something else now, or nil. missing is how many of its files are gone, of all that it had.

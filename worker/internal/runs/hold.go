@@ -42,6 +42,23 @@ func (r Record) Claim(ctx context.Context, t Try, files Files, own []Output, pro
 	return left, err
 }
 
+// Note adds the job's run, which has a name, after its listing has failed. So it keeps its time, and its place before later runs.
+func (r Record) Note(ctx context.Context) error {
+	id := identity{r.Graph.Run.ID, r.Graph.Args, r.Graph.Submitted}
+	return r.update(ctx, func(c *content) error {
+		if c.find(func(run *run) bool { return run.Name == id.Name && run.Args == id.Args }) == nil {
+			c.Runs = append(slices.DeleteFunc(c.Runs, r.isMistake), &run{identity: id, Sinks: r.sinkKeys(), Unlisted: true})
+			c.forget(nil)
+		}
+		return nil
+	})
+}
+
+// isMistake reports whether a run has the job's name and outputs, but has never been listed. The job takes its place.
+func (r Record) isMistake(other *run) bool {
+	return other.Unlisted && other.Name == r.Graph.Run.ID && slices.Equal(other.Sinks, r.sinkKeys())
+}
+
 func (r Record) claim(c *content, t Try, files Files, own []Output, process string) error {
 	mine := c.find(func(run *run) bool { return run.identity == t.Run })
 	if err := r.checkIdle(c, t.Dead, mine); err != nil {
@@ -67,11 +84,13 @@ func (r Record) claim(c *content, t Try, files Files, own []Output, process stri
 		}
 	}
 	if mine == nil {
-		mine = &run{identity: t.Run, Sinks: r.sinksHash(), Files: files}
+		mine = &run{identity: t.Run, Sinks: r.sinkKeys(), Files: files}
 		c.Runs = append(c.Runs, mine)
 	} else if len(own) > 0 && !mine.has(Published, Decided, Committing, Refused) {
 		mine.Files = files // in their present versions
 	}
+	mine.Unlisted = false
+	c.Runs = slices.DeleteFunc(c.Runs, r.isMistake)
 	mine.Holder = &holder{Job: r.Job, Lease: lease.New(r.Graph.Run.Lease, process), Turns: r.Graph.TakesTurns()}
 	mine.Outputs = slices.DeleteFunc(mine.Outputs, func(o Output) bool { return slices.ContainsFunc(own, func(n Output) bool { return n.ID == o.ID }) })
 	mine.Outputs = append(mine.Outputs, own...)
@@ -209,7 +228,7 @@ func (r Record) Release(ctx context.Context, succeeded bool, cleaned []Output, s
 		}
 		c.forget(cleaned)
 		c.Runs = slices.DeleteFunc(c.Runs, func(run *run) bool {
-			over := run == mine || run.Holder == nil && run.Sinks == r.sinksHash() && slices.Contains(superseded, run.entry(r.Graph.Job))
+			over := run == mine || run.Holder == nil && slices.Equal(run.Sinks, r.sinkKeys()) && slices.Contains(superseded, run.entry(r.Graph.Job))
 			return succeeded && over && len(run.Outputs) == 0
 		})
 		empty = len(c.Runs) == 0

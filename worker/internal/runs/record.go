@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"regexp"
 	"slices"
@@ -43,10 +44,12 @@ type identity struct {
 
 type run struct {
 	identity
-	Sinks   string   `json:"sinks"` // a hash of the keys of its outputs
-	Holder  *holder  `json:"holder,omitempty"`
-	Files   Files    `json:"files,omitempty"`
-	Outputs []Output `json:"outputs,omitempty"` // in the order of their commits
+	Sinks []string `json:"sinks"` // the keys of its outputs, in ascending order
+	// Unlisted says that no try has got past the listing, so that its arguments may be a mistake.
+	Unlisted bool     `json:"unlisted,omitempty"`
+	Holder   *holder  `json:"holder,omitempty"`
+	Files    Files    `json:"files,omitempty"`
+	Outputs  []Output `json:"outputs,omitempty"` // in the order of their commits
 }
 
 // holder is the try that runs, or has died.
@@ -108,6 +111,8 @@ func (r Record) sinks() map[string]*plan.Node {
 	}
 	return sinks
 }
+
+func (r Record) sinkKeys() []string { return slices.Sorted(maps.Keys(r.sinks())) }
 
 func hash(text string) string {
 	sum := sha256.Sum256([]byte(text))

@@ -122,6 +122,19 @@ func TestWhatALaterTryDoes(t *testing.T) {
 	}
 }
 
+// TestPositionWithoutTurns has a job that keeps a record only for its checkpoints. Its one output may be published.
+func TestPositionWithoutTurns(t *testing.T) {
+	j := list(t, t.TempDir(), "first", "")
+	j.Graph.Run.ID, j.Graph.Nodes[1], j.choice.Run.Name = "", plan.Node{ID: 1, Source: &plan.Input{OnlyNew: true}}, ""
+	j.decide(Committing)
+	j.Job = "second"
+	snapshot, err := j.Read(t.Context())
+	must(t, err)
+	if _, err := snapshot.Choose(Outputs{Has: func(*plan.Node, string) (bool, error) { return true, nil }}); !errors.As(err, new(*plan.UnfinishedError)) {
+		t.Error(err)
+	}
+}
+
 func TestOnlySoManyFailedRuns(t *testing.T) {
 	c := content{Runs: []*run{{Outputs: []Output{{State: Decided}}}}}
 	for i := range maxRuns + 5 {
