@@ -180,13 +180,24 @@ func (j *Job) Cleanup(ctx context.Context, succeeded bool, uncommitted int) erro
 		return errs[len(errs)-1] != nil
 	})
 	if j.usesCheckpoints() {
-		errs = append(errs, checkpoint.Cleanup(ctx, j.Graph, j.ID, succeeded))
+		errs = append(errs, r.cleanCheckpoints(ctx, succeeded))
 	}
 	if r.record != nil {
 		failpoint.Pass(failpoint.RunCleaned)
 		errs = append(errs, r.unlessOptional(r.record.Release(ctx, succeeded, cleaned, r.Supersedes)))
 	}
 	return errors.Join(errs...)
+}
+
+// cleanCheckpoints cleans up the checkpoint directory. A job that was frozen may have filled it after another try had finished the run. Nothing
+// would resume from that, or remove it.
+func (r *run) cleanCheckpoints(ctx context.Context, succeeded bool) (err error) {
+	if !succeeded && r.record != nil && (r.Graph.TakesTurns() || r.Graph.OnlyNew()) && !r.Graph.Checkpoints.Keep {
+		if succeeded, err = r.record.Finished(ctx, r.Try); err != nil {
+			return err
+		}
+	}
+	return checkpoint.Cleanup(ctx, r.Graph, r.ID, succeeded)
 }
 
 // named adds a node's name to an error, which may be nil.

@@ -26,7 +26,10 @@ func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) err
 		return err
 	}
 	switch latest, missing, err := d.latestRun(ctx); {
-	case missing && succeeded && !g.Checkpoints.Keep: // an earlier call may have been interrupted
+	case missing && succeeded && !g.Checkpoints.Keep: // an earlier call was interrupted, or another try has finished the run
+		if err := d.removeOrphans(ctx); err != nil {
+			return err
+		}
 		return d.removeRest(ctx, r.Runs)
 	case latest != job:
 		return err
@@ -60,6 +63,20 @@ func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) err
 		return err
 	}
 	return d.removeRest(ctx, r.Runs)
+}
+
+// removeOrphans removes what a job has stored after the record was gone. Not all names tell whose they are, so it looks for a later run after the listing.
+func (d Dir) removeOrphans(ctx context.Context) error {
+	names, err := d.list(ctx, prefix, func(name string) bool { return hasPrefix(name, loopPrefix, sealPrefix, piecePrefix, quarantinePrefix) })
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(names) == 0 {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if _, missing, err := d.latestRun(ctx); !missing {
+		return err
+	}
+	return d.folder.Delete(ctx, names...)
 }
 
 // removeRest removes the marks of a job's runs and the directory, once the record is gone.

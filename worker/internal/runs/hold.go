@@ -184,6 +184,12 @@ func (r Record) Decided(ctx context.Context) ([]Output, error) {
 	return nil, err
 }
 
+// Finished reports whether the record no longer has the run of a try, and no other run is going on.
+func (r Record) Finished(ctx context.Context, t Try) (bool, error) {
+	c, _, err := r.load(ctx)
+	return err == nil && c.find(func(run *run) bool { return run.identity == t.Run || run.Holder != nil }) == nil, err
+}
+
 // Removable returns the outputs for which the job, once it has ended, may remove what is staged. own are those that it has begun.
 func (r Record) Removable(ctx context.Context, own []Output) ([]Output, error) {
 	c, _, err := r.load(ctx)
