@@ -165,7 +165,7 @@ fuzz: ## Fuzz each decoder for FUZZTIME=10s
 
 COMMA := ,
 SPACE := $(subst ,, )
-RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing slow restarts divided flips store calls postgres resume ingest schedules history jobs properties upgrade)
+RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing slow restarts divided flips store calls postgres resume ingest retries schedules history jobs properties upgrade)
 STORMS = $(filter-out schedules history jobs properties upgrade,$(RUNS))
 
 soak: NEW_SEED := $(or $(SEED),$(shell date +%s))
@@ -173,8 +173,8 @@ soak: export RAPID_SEED = $(NEW_SEED)
 soak: export FLETCH_TEST_SEED = $(NEW_SEED)
 soak: ## Run the randomized tests for an hour, with a new seed: RUN=kills,failover,schedules,... SEED=1 SCALE=1, or JOBS=1 in place of SCALE
 	@echo 'SEED=$(NEW_SEED) repeats this run'
-	$(if $(filter postgres,$(RUNS)),test/install-tools.sh postgres)
-	$(if $(STORMS),go test -tags=integration ./test/chaos -count=1 -timeout=0 -v -run='^Test(Storms|Divided|Flips|Store|Calls|Postgres|Resume|Ingest)$$/^($(subst $(SPACE),|,$(strip $(STORMS))))$$' \
+	$(if $(filter postgres retries,$(RUNS)),test/install-tools.sh postgres)
+	$(if $(STORMS),go test -tags=integration ./test/chaos -count=1 -timeout=0 -v -run='^Test(Storms|Divided|Flips|Store|Calls|Postgres|Resume|Ingest|Retries)$$/^($(subst $(SPACE),|,$(strip $(STORMS))))$$' \
 		-seed=$(NEW_SEED) -scale=$(SCALE) $(if $(JOBS),-jobs=$(JOBS)))
 	$(if $(filter schedules,$(RUNS)),go test ./test/sim -count=1 -timeout=0 -v -run='^TestSchedules$$' -schedules=10000)
 	$(if $(filter history,$(RUNS)),go test ./test/history -count=1 -timeout=0 -v -duration=10m)

@@ -47,5 +47,8 @@ func checkOut(t *testing.T, repository, commit, dir string) error {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return errors.Join(fmt.Errorf("check out %s, which needs a clone with its history (git fetch --unshallow): %w\n%s", commit, err, out), os.RemoveAll(unfinished))
 	}
-	return os.Rename(unfinished, dir)
+	if err := os.Rename(unfinished, dir); !errors.Is(err, os.ErrExist) {
+		return err
+	}
+	return os.RemoveAll(unfinished) // the tests of another package were faster
 }
