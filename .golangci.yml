@@ -390,9 +390,9 @@ linters:
       - linters: [forbidigo]
         text: the plan describes the stages
         path: ^master/state/legacy\.go$
-      # These are the job's name, its settings, and what was found in its checkpoint directory.
+      # These are the job's name, its settings, and what was found of its earlier runs.
       - linters: [forbidigo]
-        text: "`(j\\.Graph|l\\.job\\.Graph|g)\\.(Job|Checkpoints|Earlier|StoredOf)`"
+        text: "`(j\\.Graph|l\\.job\\.Graph|g)\\.(Job|Checkpoints|Earlier|Run|KeepsRecord|Published|StoredOf)`"
       - linters: [forbidigo]
         path: _test\.go$
       # A test drops what it doesn't look at, and compares errors that nothing wraps.
