@@ -72,7 +72,7 @@ func (r *resumption) args() []string {
 }
 
 func (r *resumption) submission() []string {
-	return append([]string{"--resume", "--partitions", partitions, r.plugin}, r.args()...)
+	return append([]string{"--resume", "--lease", "1s", "--partitions", partitions, r.plugin}, r.args()...)
 }
 
 // storm interrupts the job in each stage, while it publishes, and at random times.
@@ -120,7 +120,7 @@ func (r *resumption) local(life time.Duration) {
 	ctx, cancel := context.WithTimeout(r.t.Context(), life)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, r.program, r.args()...)
-	cmd.Env = []string{"TMPDIR=" + r.t.TempDir(), "HOME=" + r.t.TempDir(), "FLETCH_RESUME=1", "FLETCH_PARTITIONS=" + partitions}
+	cmd.Env = []string{"TMPDIR=" + r.t.TempDir(), "HOME=" + r.t.TempDir(), "FLETCH_RESUME=1", "FLETCH_LEASE=1s", "FLETCH_PARTITIONS=" + partitions}
 	out, _ := cmd.CombinedOutput()
 	if r.t.Logf("one process for %v: %v", life, cmd.ProcessState); cmd.ProcessState.ExitCode() > 0 {
 		r.t.Fatalf("%s", out)
