@@ -153,7 +153,7 @@ func (r *trial) loseCluster(s step) launch {
 func (r *trial) destroyCluster() {
 	pids := r.processesOf(fletch.Alive(r.cluster.Processes()))
 	for _, pid := range pids {
-		syscall.Kill(pid, syscall.SIGKILL) //nolint:errcheck // an executor may have ended with its worker
+		syscall.Kill(pid, syscall.SIGKILL) // an executor may have ended with its worker
 	}
 	fletch.Gone(r.t, pids...)
 	harness.Must(r.t, errors.Join(os.RemoveAll(r.cluster.Dir), r.cluster.Disarm()))
@@ -174,7 +174,7 @@ func (r *trial) freezeCluster(s step) launch {
 	submitter, _ := r.submitUntil(s, failpoint.Stop)
 	pids := r.processesOf(r.cluster.Workers)
 	for _, pid := range pids {
-		syscall.Kill(pid, syscall.SIGSTOP) //nolint:errcheck // an executor may have ended
+		syscall.Kill(pid, syscall.SIGSTOP) // an executor may have ended
 	}
 	r.repeat(r.process, "monday")
 	r.unchanged("a cluster that was taken over", func() {

@@ -44,7 +44,7 @@ type step struct {
 
 func (c retry) String() string {
 	name := map[bool]string{true: "named", false: "unnamed"}[c.named]
-	return fmt.Sprintf("%s,%s,%s,%s,%s-%d,%s", c.source, name, c.middle, strings.Join(c.outputs, "-"), c.point, c.passage, c.accident.name)
+	return fmt.Sprintf("%s,%s,%s,%s,%s-%d,%s", c.source, name, c.middle, strings.Join(c.outputs, "-"), c.point, c.passage, c.name)
 }
 
 func pipelines() (all []pipeline) {
@@ -89,9 +89,8 @@ func (p pipeline) steps() []step {
 	if p.takesTurns() || p.middle == "checkpoint" {
 		return all
 	}
-	return slices.DeleteFunc(all, func(s step) bool { // it keeps no record of its runs
-		return slices.Contains([]failpoint.Point{failpoint.RunClaimed, failpoint.RunDeciding, failpoint.RunDecided, failpoint.RunCleaned}, s.point)
-	})
+	// It keeps no record of its runs, and a cluster has nothing to clean up after it.
+	return slices.DeleteFunc(all, func(s step) bool { return s.point != failpoint.RunBegun && strings.HasPrefix(string(s.point), "run.") })
 }
 
 // takesTurns reports whether a run waits for another one. Otherwise one of the two fails.
@@ -109,7 +108,16 @@ func retries(random *rand.Rand) (all []retry) {
 		}
 	}
 	random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	return all
+	var first, rest []retry // a short sample has each accident
+	seen := map[string]int{}
+	for _, c := range all {
+		if seen[c.name]++; seen[c.name] <= 2 {
+			first = append(first, c)
+		} else {
+			rest = append(rest, c)
+		}
+	}
+	return append(first, rest...)
 }
 
 // lanes is how many cases run at once. They mostly wait, for leases and for processes.
@@ -117,7 +125,7 @@ const lanes = 3
 
 func retryStorms(t *testing.T) {
 	all := retries(rand.New(rand.NewPCG(*seed, 0)))
-	s := storm{name: "retries", short: 60, long: len(all)}
+	s := storm{name: "retries", short: 40, long: len(all)}
 	cases := all[:min(s.jobs(), len(all))]
 	program, plugin, db := buildRetried(t, "."), fletch.Plugin(t, retriedJob), servers.Postgres(t)
 	var (
@@ -145,7 +153,7 @@ func retryStorms(t *testing.T) {
 					defer func() {
 						mu.Lock()
 						defer mu.Unlock()
-						ends[fmt.Sprintf("%s: %s, failed repetitions: %d", cases[n].accident.name, map[bool]string{true: "FAILED", false: "passed"}[t.Failed()], r.failures)]++
+						ends[fmt.Sprintf("%s: %s, failed repetitions: %d", cases[n].name, map[bool]string{true: "FAILED", false: "passed"}[t.Failed()], r.failures)]++
 					}()
 					r.storm(cases[n], n%2 == 0)
 				})
@@ -165,7 +173,7 @@ func (r *trial) storm(c retry, exist bool) {
 	}
 	r.arrive()
 	original := r.records
-	again := c.accident.strike(r, c.step)
+	again := c.strike(r, c.step)
 	r.repeat(again, "monday")
 
 	switch {

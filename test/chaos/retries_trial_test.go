@@ -204,13 +204,13 @@ func (c *command) output() string {
 }
 
 func (c *command) kill() {
-	c.Process.Kill() //nolint:errcheck // it may have ended
-	c.Wait()         //nolint:errcheck // likewise
+	c.Process.Kill() // it may have ended
+	c.Wait()
 }
 
 func (c *command) wait() (code int) {
 	c.t.Helper()
-	late := time.AfterFunc(harness.Timeout, func() { c.Process.Signal(syscall.SIGQUIT) }) //nolint:errcheck // it may have ended
+	late := time.AfterFunc(harness.Timeout, func() { c.Process.Signal(syscall.SIGQUIT) }) // it may have ended
 	if err := c.Wait(); !late.Stop() {
 		c.t.Fatalf("a command hangs: %v", err)
 	}
