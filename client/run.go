@@ -9,6 +9,7 @@ import (
 
 	"fletch/api"
 	"fletch/client/upload"
+	"fletch/fault"
 	"fletch/internal/mask"
 	"fletch/plugins"
 	"fletch/plugins/describe"
@@ -79,7 +80,10 @@ func (c *Client) submitFile(ctx context.Context, file string, s Submission) (id 
 		return err
 	}
 	command.Await = func(id string) error {
-		_, err := c.await(ctx, id)
+		j, err := c.await(ctx, id)
+		if j.State == report.Failed {
+			return fault.WithClass(fault.Permanent, err)
+		}
 		return err
 	}
 	command.Join = func(id string) bool {

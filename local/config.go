@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"fletch/internal/machine"
+	"fletch/internal/mask"
 	"fletch/internal/plan"
 	"fletch/internal/terminal"
 	"fletch/internal/units"
@@ -91,6 +92,15 @@ type Config struct {
 
 	defaultMemory bool   // the user has not set MemoryBytes
 	recordDir     string // see prepared.recordDir
+}
+
+// warn tells the user at once, even with Quiet.
+func (c Config) warn(text string) {
+	if c.progress != nil {
+		fmt.Fprintf(c.progress, "warning: %s\n", terminal.Line(mask.Own().Text(text)))
+	} else {
+		c.Log.Warn(text)
+	}
 }
 
 // wait tells the user why the job does not go on.

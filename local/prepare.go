@@ -38,6 +38,7 @@ type prepared struct {
 	steps      *steps.Job
 	tries      steps.Tries // of the commit
 	storeWatch *storeWatch
+	warnings   []string // of the listing
 	finishes   bool     // as in plan.RunSpec
 	temporary  bool     // its checkpoint directory ends with it
 	closers    []func() // release standard input, the plans of connectors, the job's resources, and that directory
@@ -112,8 +113,9 @@ func (p *prepared) listAndPlan(ctx context.Context) (err error) {
 		return err
 	}
 	for _, warning := range warnings {
-		p.config.Log.Warn(warning)
+		p.config.warn(warning)
 	}
+	p.warnings = warnings
 	p.graph, p.splits = listing.Graph(p.graph), listing.Splits
 	p.steps = p.steps.Listed(p.graph)
 	if p.plan, err = planning.New().ForSlots(p.config.Parallelism).Plan(p.graph, p.splits, p.settings()); err != nil {

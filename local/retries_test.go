@@ -304,23 +304,24 @@ func TestSharedRecordWithOtherOutputs(t *testing.T) {
 
 func TestRetryOfOriginalFilesThatHaveChanged(t *testing.T) {
 	p := newPipeline(t, false, "lake")
-	p.add("c")
 	p.each = withBug
 	p.run(named(monday), errBug.Error())
 	p.run(named(tuesday), errBug.Error())
 	p.each = nil
-	if err := errors.Join(os.Remove(p.in+"/a"), os.WriteFile(p.in+"/b", []byte("repaired\n"), 0o600)); err != nil {
+	p.add("c")
+	if err := os.WriteFile(p.in+"/b", []byte("repaired\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	p.run(named(monday), "")
-	p.expect("c repaired")
-	if !strings.Contains(p.log.String(), "goes on without 1 file") {
-		t.Error(&p.log)
-	}
-	if err := errors.Join(os.Remove(p.in+"/b"), os.Rename(p.in+"/c", p.in+"/d")); err != nil {
+	p.expect("a repaired")
+	if err := os.Rename(p.in+"/a", p.in+"/compacted"); err != nil {
 		t.Fatal(err)
 	}
-	p.run(named(tuesday), "none of the files")
+	p.run(named(tuesday), "")
+	p.expect("a a c repaired repaired")
+	if !strings.Contains(p.log.String(), "reads all that is there now") {
+		t.Error(&p.log)
+	}
 }
 
 func TestOutputWithoutStateIsRefused(t *testing.T) {
@@ -366,14 +367,13 @@ func TestLostStagingIsComputedAgain(t *testing.T) {
 	p.tables["table"].refuse(nil)
 	clear(p.tables["table"].staged)
 	p.add("c")
-	p.run(local.Config{}, connector.ErrNotStaged.Error())
 	p.each = withBug
 	p.run(local.Config{}, errBug.Error())
 	p.each = nil
 	if err := os.Rename(p.in+"/b", p.in+"/.b"); err != nil {
 		t.Fatal(err)
 	}
-	p.run(local.Config{}, "its input has changed since an earlier run published some of its outputs")
+	p.run(local.Config{}, "files have changed or are gone since an earlier run published some of its outputs")
 	if err := os.Rename(p.in+"/.b", p.in+"/b"); err != nil {
 		t.Fatal(err)
 	}
@@ -405,7 +405,6 @@ func TestOnlyItsOwnCommandComputesARunAgain(t *testing.T) {
 	p := newPipeline(t, true, "lake", "table")
 	p.halfCommit(named(monday), "table", "monday")
 	clear(p.tables["table"].staged)
-	p.run(named(tuesday), connector.ErrNotStaged.Error(), "tuesday")
 	p.run(named(tuesday), "run "+monday+", of ", "tuesday")
 	p.run(named(monday), "", "monday")
 	p.run(named(tuesday), "", "tuesday")
@@ -435,7 +434,6 @@ func TestStandardInputIsForTheCommandsOwnRun(t *testing.T) {
 	p.halfCommit(named("wednesday"), "table")
 	clear(p.tables["table"].staged)
 	from("b")
-	p.run(named("thursday"), connector.ErrNotStaged.Error())
 	p.run(named("thursday"), "only its own command")
 }
 
@@ -467,6 +465,32 @@ func TestRefusedRecordsAreComputedAgain(t *testing.T) {
 	p.run(local.Config{RunID: monday, Adopt: true}, "")
 	p.expect("a b", "A B")
 	p.expectTidy()
+}
+
+// TestRefusalAndAChangeOfCode edits the record, because all jobs of a test have the same code.
+func TestRefusalAndAChangeOfCode(t *testing.T) {
+	for refusals, want := range []string{"a b", "A B"} {
+		p := newPipeline(t, false, "lake", "table")
+		p.halfCommit(named(monday), "table")
+		records, _ := filepath.Glob(p.dir + "/.lake.checkpoints/runs.*")
+		text, err := os.ReadFile(records[0])
+		if err = errors.Join(err, os.WriteFile(records[0], bytes.ReplaceAll(text, []byte(`"code":"`), []byte(`"code":"earlier`)), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		p.tables["table"].fault = func(call string, _ bool) error {
+			if call != "commit" || refusals == 0 {
+				return nil
+			}
+			refusals--
+			return connector.Permanent(errBug)
+		}
+		p.each = func(_ *engine.Job, line string) (string, error) { return strings.ToUpper(line), nil }
+		p.run(named(monday), "")
+		p.expect("a b", want)
+		if p.expectTidy(); strings.Contains(p.log.String(), "computes table again") != (want == "A B") {
+			t.Error(&p.log)
+		}
+	}
 }
 
 // TestFailuresAreCommittedFirst then loses the staged results. Only saved results show that the failure of the next try is the same.
@@ -665,7 +689,9 @@ func TestFrozenRun(t *testing.T) {
 			p.add("c")
 			p.run(named(tuesday), "")
 			close(thaw)
-			<-ended
+			if err := <-ended; err != nil && strings.HasPrefix(err.Error(), "connector.Write") && errors.Is(err, connector.ErrNotStaged) {
+				t.Errorf("the error does not mention the takeover: %v", err)
+			}
 			for name, d := range p.tables {
 				d.rows = append(d.rows, frozen.tables[name].rows...)
 			}

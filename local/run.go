@@ -66,13 +66,17 @@ func run(ctx context.Context, job *engine.Job, config Config, onProgress func(re
 	watch, stopWatching := watchStores(ctx, config.Log)
 	defer stopWatching()
 	var out report.Job
+	var warnings []string
 	err = eachTry(ctx, job, config, func(p *prepared) (err error) {
-		p.storeWatch = watch
+		p.storeWatch, warnings = watch, append(warnings, p.warnings...)
 		if out, err = p.run(ctx, onProgress); p.finishes && err == nil {
 			out = report.Job{} // the command's own job follows
 		}
 		return err
 	})
+	if config.JSON { // people have seen them
+		out.Notes = append(warnings, out.Notes...)
+	}
 	return out, err
 }
 
@@ -165,7 +169,10 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		producers: map[int]producers{},
 	}
 	l.record(written)
-	return l.run(ctx)
+	if out, err = l.run(ctx); err != nil && ctx.Err() == nil {
+		err = p.steps.ExplainTakeover(ctx, err)
+	}
+	return out, err
 }
 
 // callTasks returns the number of tasks that wait for services, and so fill no slot.

@@ -47,6 +47,10 @@ func findCopied(ctx context.Context, g *plan.Graph, splits map[int][]plan.Split)
 	if err != nil {
 		return err
 	}
+	if appending := (plan.Location{Mode: plan.Append, Suffix: sink.Sink.Suffix, By: sink.Sink.By}); original.Manifest.CheckCompatible("", appending) != nil {
+		return permanentf("it has parts such as %s, so the job that appends to it could not go on: give the copy the same format, and the same sink.By",
+			original.Manifest.Parts[0].Name)
+	}
 	found := *source.Source.Found
 	found.Consumes, err = original.CopyFor(replaced)
 	setFound(source, found)

@@ -26,7 +26,7 @@ type Command struct {
 	ID string
 	// Add submits a job.
 	Add func(id string, job Job) error
-	// Await waits for a job that finishes an earlier run, and returns an error unless it has succeeded.
+	// Await waits for a job that finishes an earlier run, and returns an error unless it has succeeded: see rerun.Command.
 	Await func(id string) error
 	// Join reports whether the cluster has a job with this ID that is a try of the command's run and has not ended.
 	Join func(id string) bool

@@ -165,9 +165,17 @@ func pluginFor(c *cli.Context, job string) (file string, remove func() error, er
 	return file, remove, errors.Join(err, release())
 }
 
+// checkID refuses an empty --id, which usually comes from a variable that is not set.
+func checkID(c *cli.Context) error {
+	if c.IsSet("id") && c.String("id") == "" {
+		return usagef("--id is empty: give the run a name, or leave out the flag")
+	}
+	return nil
+}
+
 // settings reads each setting from its flag, or else from its variable.
 func settings(c *cli.Context, config *launch.Config) error {
-	var errs []error
+	errs := []error{checkID(c)}
 	for _, s := range local.Settings {
 		value, source := os.Getenv(s.Env), s.Env+"="
 		if c.IsSet(s.Flag) {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -16,6 +15,7 @@ import (
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/launch"
 	"fletch/cmd/fletch/userdir"
+	"fletch/fault"
 	"fletch/internal/mask"
 	"fletch/internal/plan"
 	"fletch/internal/terminal"
@@ -71,6 +71,9 @@ Example:
 		func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
 			if !c.Args().Present() {
 				return usagef("the job is missing: name its directory, as in fletch submit ./examples/wordcount\n\nsee fletch submit --help")
+			}
+			if err := checkID(c); err != nil {
+				return err
 			}
 			if s.Profile = v.profile != ""; s.Profile {
 				if detach {
@@ -162,8 +165,10 @@ func commandOf(ctx context.Context, c *cli.Context, cluster *client.Client, s cl
 	command.Await = func(id string) error {
 		say("job %s finishes the commit of an earlier run\n", id)
 		j, err := cluster.Watch(ctx, id, nil)
-		if err == nil && j.State != report.Succeeded {
-			return fmt.Errorf("job %s: %s", id, cmp.Or(j.Error, string(j.State)))
+		if err == nil && j.State == report.Failed {
+			return fault.WithClass(fault.Permanent, fmt.Errorf("job %s: %s", id, j.Error))
+		} else if err == nil && j.State != report.Succeeded {
+			return fmt.Errorf("job %s was %s", id, j.State)
 		}
 		for _, note := range j.Notes { // they say how old the data is, which matters even with --quiet
 			fmt.Fprintln(c.App.ErrWriter, terminal.Line(note))

@@ -19,11 +19,13 @@ type Try struct {
 	Finishes  bool  // as in plan.RunSpec
 }
 
-// Command calls job until the command's own job has ended, and returns its error. If a Try finishes an earlier run, job must wait for its end.
+// Command calls job until the command's own job has ended, and returns its error. If a Try finishes an earlier run, job must wait for its end,
+// and return an error of the class fault.Permanent if it has failed.
 // waiting is called when there is a new job to wait for.
 func Command(ctx context.Context, job func(Try) error, waiting func(*plan.BusyError)) error {
 	var t Try
 	var awaited string
+	var refused bool // a job has failed to finish an earlier run
 	pauses := backoff.Backoff{First: 100 * time.Millisecond, Max: 5 * time.Second}
 	for {
 		err := job(t)
@@ -44,6 +46,8 @@ func Command(ctx context.Context, job func(Try) error, waiting func(*plan.BusyEr
 			t = Try{Finishes: true}
 		case !t.Finishes:
 			return err
+		case err != nil && !refused && fault.ClassOf(err) == fault.Permanent: // it may have found that an output has to be computed again
+			t, refused = Try{}, true
 		case err != nil:
 			return fmt.Errorf("finish the commit of an earlier run: %w", err)
 		default:

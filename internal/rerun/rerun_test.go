@@ -6,11 +6,13 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"fletch/fault"
 	"fletch/internal/plan"
 )
 
 func TestCommand(t *testing.T) {
 	resume, unfinished, failed := &plan.ResumeError{Submitted: 7}, &plan.UnfinishedError{}, errors.New("failed")
+	refused := fault.WithClass(fault.Permanent, failed)
 	a, b := &plan.BusyError{Job: "a"}, &plan.BusyError{Job: "b"}
 	for _, c := range []struct {
 		results []error
@@ -21,6 +23,8 @@ func TestCommand(t *testing.T) {
 		{[]error{resume, resume}, "{0 false} {7 false} " + resume.Error()},
 		{[]error{unfinished, resume, nil, nil}, "{0 false} {0 true} {7 true} {0 false} <nil>"},
 		{[]error{unfinished, failed}, "{0 false} {0 true} finish the commit of an earlier run: failed"},
+		{[]error{unfinished, refused, nil}, "{0 false} {0 true} {0 false} <nil>"},
+		{[]error{unfinished, refused, unfinished, refused}, "{0 false} {0 true} {0 false} {0 true} finish the commit of an earlier run: failed"},
 		{[]error{resume, a, a, b, nil}, "{0 false} {7 false} a {0 false} {0 false} b {0 false} <nil>"},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -24,6 +24,9 @@ const (
 // unlistedWait is how long a submission waits for a worker if the job can't be stored without its splits.
 const unlistedWait = 30 * time.Second
 
+// scaleUpWait takes its place for a run with a name or a position, which a scheduler may submit to a cluster that an autoscaler has emptied.
+const scaleUpWait = 15 * time.Minute
+
 var errSubmitted = fault.WithClass(fault.Permanent, errors.New("a job with this ID exists"))
 
 // Submit has a worker list the sources of a job and check its outputs, and then adds the job with its splits and its plan. So a job that can't begin leaves
@@ -48,11 +51,14 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings [
 	}
 	j := newJob(draft)
 	j.unstaged, l.drafts[c.ID] = true, j
-	resumes := c.Graph.KeepsRecord() || c.Graph.Checkpoints != nil && c.Graph.Checkpoints.Resume // the submitter may have to act on the listing
-	listed := resumes || c.Graph.Checkpoints != nil || slices.ContainsFunc(c.Graph.Nodes, func(n plan.Node) bool { return n.Listed() })
+	// The submitter may have to act on the listing. Other jobs with a record rarely need that, and fail then.
+	resumes := c.Graph.TakesTurns() || c.Graph.KeepsRecord() && c.Graph.Run.Resume || c.Graph.Checkpoints != nil && c.Graph.Checkpoints.Resume
+	listed := c.Graph.KeepsRecord() || c.Graph.Checkpoints != nil || slices.ContainsFunc(c.Graph.Nodes, func(n plan.Node) bool { return n.Listed() })
 	c.Unlisted = c.Unlisted && !resumes
 	s := &step{job: j, order: &api.Step{Kind: api.Step_LIST}, patience: firstPatience}
-	if listed && !c.Unlisted {
+	if c.Graph.TakesTurns() {
+		s.idle = scaleUpWait
+	} else if listed && !c.Unlisted {
 		s.idle = unlistedWait
 	}
 	withdrawable := true

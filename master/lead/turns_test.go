@@ -56,7 +56,10 @@ func TestTakeTurns(t *testing.T) {
 func TestRunNeedsListing(t *testing.T) {
 	w := newWorld(t)
 	result := w.offer(named(asItIs), true)
-	if w.pass(unlistedWait); !strings.Contains(*result, "no worker is there") {
+	if w.pass(scaleUpWait - time.Second); *result != "waiting" || w.lead.Demand().WorkersWanted != 1 {
+		t.Errorf("while an autoscaler may start a worker, the answer is %q", *result)
+	}
+	if w.pass(time.Second); !strings.Contains(*result, "no worker is there") {
 		t.Errorf("without a worker, the answer is %q", *result)
 	}
 	one := w.workers(hangs)[0]

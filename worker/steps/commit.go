@@ -144,7 +144,9 @@ func (r *run) commitDecided(ctx context.Context, n *plan.Node, o runs.Output, re
 	case errors.Is(err, storage.ErrNotStaged) || errors.Is(err, exec.ErrNotStaged) || errors.Is(err, storage.ErrConflict):
 		state = runs.Lost
 	case fault.ClassOf(err) == fault.Permanent && !inDoubt(n, err, repeated):
-		state = runs.Refused
+		if state = runs.Refused; o.Code != r.Graph.Run.Code && r.Run.Args == r.Graph.Args { // the new code may compute records that it accepts
+			state = runs.Lost
+		}
 	}
 	if state != runs.Committing {
 		r.record.Mark(ctx, o.ID, state) //nolint:errcheck // without it, the next try asks the sink again
@@ -207,6 +209,9 @@ func (r *run) commitError(published, rest []*plan.Node, inDoubt, recorded bool, 
 		rerunAdvice, checkAdvice = "repeat the command with --resume to complete the commit", "repeat the command with --resume to find out, and to complete the commit"
 	case r.Graph.Resumable():
 		rerunAdvice += ", unless it is resumed"
+	}
+	if recorded && fault.ClassOf(cause) == fault.Permanent {
+		rerunAdvice += " (if the records are wrong, first fix the code, or fix the input and add --adopt)"
 	}
 	switch {
 	case len(published) == 0 && !inDoubt:

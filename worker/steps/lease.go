@@ -3,10 +3,12 @@ package steps
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 
 	"fletch/internal/plan"
 	"fletch/storage"
+	"fletch/worker/internal/runs"
 )
 
 // Renew renews the job's leases. The caller repeats it every plan.RunSpec.RenewEvery from the start of Begin until the job has ended.
@@ -31,6 +33,18 @@ func (j *Job) Renew(ctx context.Context) error {
 	}
 	renewing.Wait()
 	return errors.Join(errs...)
+}
+
+// ExplainTakeover adds to the error of a job that has begun that another one has taken over its run, if so. That is usually why it has failed.
+func (j *Job) ExplainTakeover(ctx context.Context, err error) error {
+	ctx, cancel := context.WithTimeout(ctx, releaseTimeout)
+	defer cancel()
+	if r, failed := j.open(ctx); failed == nil && r.record != nil && !j.optional() && !errors.Is(err, runs.ErrNotHeld) {
+		if _, held, failed := r.record.Undecided(ctx, nil); failed == nil && !held {
+			return fmt.Errorf("%w, because this one has not renewed its lease: repeat the command to see the run's result: %w", runs.ErrNotHeld, err)
+		}
+	}
+	return err
 }
 
 // maxTakeovers bounds how often an output is found free, and then reserved by yet another job.

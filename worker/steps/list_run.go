@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"fletch/internal/plan"
-	"fletch/internal/units"
 	"fletch/storage"
 	"fletch/worker/internal/checkpoint"
 	"fletch/worker/internal/runs"
@@ -161,6 +160,10 @@ func (l *lister) inputs(ctx context.Context, stages []plan.Stage) (map[int][]pla
 		return nil, err
 	}
 	splits, err := storage.InputsIn(ctx, g, stages, &scope)
+	if err == nil && pinned != nil && (!l.choice.Partial || g.Adopt) && pinned.ForgetIncomplete(g, runs.FilesOf(g, splits)) {
+		scope.Keep = pinned.Keep(g)
+		splits, err = storage.InputsIn(ctx, g, stages, &scope)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -193,18 +196,11 @@ func (l *lister) update(n *plan.Node) *plan.Update {
 // checkFiles compares what the job reads with what the run's first try has listed.
 func (l *lister) checkFiles() error {
 	for _, n := range l.choice.Files.Unknown(l.graph) {
-		l.warnings = append(l.warnings, fmt.Sprintf("%v: its patterns or conditions are not those of the run's first try, so it reads what is there now", n))
+		l.warnings = append(l.warnings, fmt.Sprintf("%v reads all that is there now: files that the run's first try has listed are gone, or its patterns or conditions have changed", n))
 	}
-	changed, missing, all := l.choice.Files.Compare(l.graph, l.files)
-	switch {
-	case changed == nil || l.graph.Adopt:
-	case l.choice.Partial:
-		return permanentf("%v: its input has changed since %v published some of its outputs: restore it; or run the job once with --adopt, "+
-			"which computes the other outputs from the input as it is now", changed, l.choice.Run)
-	case missing > 0 && missing == all:
-		return permanentf("%v: none of the files that %v has listed is there any more: restore them, or give the run another name (--id)", changed, l.choice.Run)
-	case missing > 0:
-		l.warnings = append(l.warnings, fmt.Sprintf("%v: %v goes on without %s that it has listed", changed, l.choice.Run, units.Plural(missing, "file")))
+	if changed := l.choice.Files.Changed(l.graph, l.files); changed != nil && l.choice.Partial && !l.graph.Adopt {
+		return permanentf("%v: files have changed or are gone since %v published some of its outputs: restore them; or run the job once with --adopt, "+
+			"which computes the other outputs from the files that are there, so that they may lack records", changed, l.choice.Run)
 	}
 	return nil
 }
@@ -254,6 +250,9 @@ func (l *lister) warn(search *checkpoint.Search) {
 	switch c := l.choice; {
 	case c.Resumes && len(c.Staged) > 0 && len(l.written()) == 0:
 		l.warnings = append(l.warnings, fmt.Sprintf("this job completes the commit of %v, whose data is from %s", c.Run, runs.Age(c.Run.Submitted)))
+	case c.Partial && len(l.written()) > 0:
+		l.warnings = append(l.warnings, fmt.Sprintf("this job computes %s again for %v, whose data is from %s: if a source without versions has changed since, "+
+			"the outputs disagree", pathsOf(l.written()), c.Run, runs.Age(c.Run.Submitted)))
 	case c.Listed && (len(l.written()) > 0 || c.Run.Name == ""):
 		l.warnings = append(l.warnings, fmt.Sprintf("this job resumes %v, whose data is from %s", c.Run, runs.Age(c.Run.Submitted)))
 	case search != nil && search.Resumes():

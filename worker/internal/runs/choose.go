@@ -199,8 +199,8 @@ func (s Snapshot) chooseOutputs(c *Choice, own *run, outputs Outputs) error {
 			namesakes++
 		}
 		named := c.Entry != "" && slices.Contains(outputs.Runs[n.ID], c.Entry)
-		// Another try at a refused commit is futile if the cause was in the code. Nor can a connector without state settle a doubt, if it refuses.
-		stale := o.State == Refused && (o.Code != g.Run.Code || g.Adopt) || o.State == Committing && g.Adopt && !g.TakesTurns()
+		// A connector without state can't settle a doubt if it refuses.
+		stale := g.Adopt && (o.State == Refused || o.State == Committing && !g.TakesTurns())
 		// The outputs after one that is computed again are computed too, so that they agree with it.
 		redo = redo && o.State != Committing || !named && (o.State == Lost || stale && own.Args == g.Args)
 		switch {
@@ -208,6 +208,9 @@ func (s Snapshot) chooseOutputs(c *Choice, own *run, outputs Outputs) error {
 			c.Found, c.Published = append(c.Found, o.ID), append(c.Published, n.ID)
 		case o.pending() && redo:
 			c.GivesUp = append(c.GivesUp, o.ID)
+		case o.State == Refused && o.Code != g.Run.Code && g.Run.ID != "" && !g.Run.Finishes:
+			// If the sink refuses again, that job fails, and the command's own one computes the output with the new code.
+			return fault.WithClass(fault.Permanent, &plan.UnfinishedError{})
 		case o.pending():
 			if c.Staged = append(c.Staged, n.ID); o.State == Committing {
 				c.InDoubt = append(c.InDoubt, o.ID)

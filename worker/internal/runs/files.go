@@ -108,20 +108,29 @@ func (f Files) Unknown(g *plan.Graph) (sources []*plan.Node) {
 	return sources
 }
 
-// Compare returns a source of a graph that reads something else now, or nil. missing is how many of its files are gone, of all that it had.
-func (f Files) Compare(g *plan.Graph, now Files) (changed *plan.Node, missing, all int) {
+// Changed returns a source of a graph that reads something else now, or nil.
+func (f Files) Changed(g *plan.Graph, now Files) *plan.Node {
 	for i := range g.Nodes {
-		n := &g.Nodes[i]
-		if n.Source == nil {
-			continue
-		}
-		was, known := f[sourceKey(n)]
-		if is, listed := now[sourceKey(n)]; known && listed && (was.Versions != is.Versions || was.From != is.From) {
-			if all, missing = len(was.Names)/nameBytes, (len(was.Names)-len(is.Names))/nameBytes; missing > 0 && !n.Source.OnlyNew {
-				return n, missing, all
+		if n := &g.Nodes[i]; n.Source != nil {
+			was, known := f[sourceKey(n)]
+			if is, listed := now[sourceKey(n)]; known && listed && (was.Versions != is.Versions || was.From != is.From) {
+				return n
 			}
-			changed = n
 		}
 	}
-	return changed, 0, 0
+	return nil
+}
+
+// ForgetIncomplete removes the entries of the sources that lack files now, and reports whether there were any. Other files may have their records, as
+// after a compaction, so the rest would be a wrong input. That does not apply to new files, which a later run finds.
+func (f Files) ForgetIncomplete(g *plan.Graph, now Files) bool {
+	entries := len(f)
+	for i := range g.Nodes {
+		if n := &g.Nodes[i]; n.Source != nil && !n.Source.OnlyNew {
+			if is, listed := now[sourceKey(n)]; listed && len(is.Names) < len(f[sourceKey(n)].Names) {
+				delete(f, sourceKey(n))
+			}
+		}
+	}
+	return len(f) < entries
 }

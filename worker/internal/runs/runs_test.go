@@ -104,7 +104,6 @@ func TestWhatALaterTryDoes(t *testing.T) {
 		{Decided, "fixed", "commits [1], gives up [], removes [first-0]"},
 		{Committing, "fixed", "commits [1], gives up [], removes [first-0]"},
 		{Refused, "", "commits [1], gives up [], removes [first-0]"},
-		{Refused, "fixed", "commits [], gives up [first-1], removes [first-0 first-1]"},
 		{Lost, "", "commits [], gives up [first-1], removes [first-0 first-1]"},
 	} {
 		dir := t.TempDir()
