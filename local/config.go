@@ -130,7 +130,7 @@ var Settings = []Setting{
 		number(0, plan.MaxFailedRecords, func(c *Config) *int { return &c.MaxFailedRecords })},
 	{"FLETCH_OVERWRITE", "overwrite", true, "replace outputs that exist, when the job has succeeded",
 		on(func(c *Config) *bool { return &c.Overwrite })},
-	{"FLETCH_ID", "id", false, "give the run a `NAME`, so that repeating the command writes no record twice",
+	{"FLETCH_RUN_ID", "id", false, "give the run a `NAME`, so that repeating the command writes no record twice",
 		func(c *Config, value string) error { c.RunID = value; return plan.CheckRunID(value) }},
 	{"FLETCH_LEASE", "lease", false, "let another run take over if this one has stopped for `DURATION` (default: 30s)",
 		func(c *Config, value string) (err error) {

@@ -101,7 +101,8 @@ Example:
 			}
 			return v.follow(ctx, c, cluster, id)
 		}, s.section(), v.section(), config.Section{Settings: []config.Setting{
-			{Name: "id", Usage: "give the run a `NAME`, so that repeating the command writes no record twice", Value: config.Checked(&s.RunID, plan.CheckRunID)},
+			// FLETCH_ID names a master or a worker, and is set in their containers.
+			{Name: "id", Variable: "FLETCH_RUN_ID", Usage: "give the run a `NAME`, so that repeating the command writes no record twice", Value: config.Checked(&s.RunID, plan.CheckRunID)},
 			{Name: "profile", Usage: "write a CPU profile of the job to `FILE`, which go tool pprof reads", Value: config.Text(&v.profile)},
 			{Name: "detach", Usage: "print the job's ID and do not wait for the job", Value: config.Switch(&detach), FlagOnly: true},
 		}})

@@ -45,6 +45,10 @@ func TestCopyOf(t *testing.T) {
 	ingest("b")
 	compact("", sink.Replace(), "")
 	compact("", sink.Append(), "leave out sink.Append")
+	if err := run("", func(job *engine.Job) engine.Dataset[string] { return textio.Read(job, "lake") }, sink.Replace(), sink.CopyOf("lake"), sink.Gzip()); err == nil ||
+		!strings.Contains(err.Error(), "give the copy the same format") {
+		t.Fatal(err)
+	}
 	for _, name := range []string{"lake/_quarantine.jsonl", "lake/part-9.txt"} {
 		put(name)
 		compact("may", sink.Replace(), "move that file away")

@@ -56,7 +56,7 @@ func TestTakeTurns(t *testing.T) {
 func TestRunNeedsListing(t *testing.T) {
 	w := newWorld(t)
 	result := w.offer(named(asItIs), true)
-	if w.pass(scaleUpWait - time.Second); *result != "waiting" || w.lead.Demand().WorkersWanted != 1 {
+	if w.pass(scaleUpWait - time.Second); *result != "waiting" || w.leader.Demand().WorkersWanted != 1 {
 		t.Errorf("while an autoscaler may start a worker, the answer is %q", *result)
 	}
 	if w.pass(time.Second); !strings.Contains(*result, "no worker is there") {

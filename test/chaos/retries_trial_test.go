@@ -152,7 +152,7 @@ func (r *trial) args() []string {
 func (r *trial) settings(run string) []string {
 	settings := []string{"FLETCH_LEASE=" + r.lease.String(), "TMPDIR=" + r.t.TempDir(), "PGPASSWORD=" + r.password}
 	if r.named {
-		settings = append(settings, "FLETCH_ID="+run)
+		settings = append(settings, "FLETCH_RUN_ID="+run)
 	}
 	if r.middle == "checkpoint" && !slices.ContainsFunc(r.outputs, func(kind string) bool { return kind != "table" }) {
 		settings = append(settings, "FLETCH_CHECKPOINTS="+filepath.Join(r.dir, "checkpoints"))

@@ -31,7 +31,8 @@ type Setting struct {
 	Short    string // another name of the flag; empty if there is none
 	Usage    string // with the name of the value in backquotes, and the default
 	Value    Value
-	FlagOnly bool // it has no variable and no key, because it is useful only for a single call
+	Variable string // empty: it follows from Name
+	FlagOnly bool   // it has no variable and no key, because it is useful only for a single call
 
 	noFlag bool // another setting of the command has its flag
 }
@@ -44,7 +45,7 @@ type Section struct {
 
 // variable returns the name of a setting's variable.
 func (s *Setting) variable() string {
-	return "FLETCH_" + strings.ToUpper(strings.ReplaceAll(s.Name, "-", "_"))
+	return cmp.Or(s.Variable, "FLETCH_"+strings.ToUpper(strings.ReplaceAll(s.Name, "-", "_")))
 }
 
 // Flags returns the flags of the settings, for Read.

@@ -83,9 +83,9 @@ securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true,
 terminationMessagePolicy: FallbackToLogsOnError
 {{- end }}
 
-{{/* These settings are variables, so that the commands of kubectl exec have them too. FLETCH_ID is not set, because it would name their runs. */}}
+{{/* These settings are variables, so that the commands of kubectl exec have them too. */}}
 {{- define "fletch.env" -}}
-- {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+- {name: FLETCH_ID, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
 - {name: TMPDIR, value: /var/lib/fletch}
 - {name: FLETCH_SECRET, value: /etc/fletch/secret}
 - {name: FLETCH_MASTER, value: {{ regexReplaceAll "[^,]+=" (include "fletch.peers" .) "" | quote }}}

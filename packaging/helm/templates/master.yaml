@@ -44,8 +44,7 @@ spec:
             - fletch
             - master
             - --dir=/var/lib/fletch/master
-            - --id=$(POD_NAME)
-            - --advertise=$(POD_NAME){{ include "fletch.master.suffix" . }}
+            - --advertise=$(FLETCH_ID){{ include "fletch.master.suffix" . }}
             - --peers={{ include "fletch.peers" . }}
           {{- include "fletch.container" (list $own 7400 .) | nindent 10 }}
           env:

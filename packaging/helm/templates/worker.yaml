@@ -30,7 +30,6 @@ spec:
             - fletch
             - worker
             - --dir=/var/lib/fletch/worker
-            - --id=$(POD_NAME)
             - --advertise=[$(POD_IP)]:7401
             - --ephemeral
             - --leave-within={{ $own.leaveWithinSeconds }}s
