@@ -214,7 +214,7 @@ func (p *prepared) cleanup(ctx context.Context, succeeded bool) (err error) {
 	retrying, stop := context.WithTimeout(ctx, cleanupTimeout) // also if it has rolled back
 	defer stop()
 	p.retry(retrying, "clean up", cleanupTimeout, func() error { //nolint:errcheck // the last try's own error names what is left
-		err = p.steps.Cleanup(trying, succeeded, p.tries.Uncommitted)
+		err = p.steps.Cleanup(trying, succeeded, p.tries)
 		return err
 	})
 	return err

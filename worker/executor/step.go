@@ -72,7 +72,7 @@ func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepR
 		return outputs.Commit(ctx, parts, quarantine, steps.Tries{Repeated: m.GetRepeated(), Uncommitted: int(m.GetUncommitted())})
 	case api.Step_CLEAN_UP:
 		_, missing := outputs.Staged()
-		err := outputs.Cleanup(ctx, m.GetSucceeded(), int(m.GetUncommitted()))
+		err := outputs.Cleanup(ctx, m.GetSucceeded(), steps.Tries{Repeated: m.GetRepeated(), Uncommitted: int(m.GetUncommitted())})
 		result.Missing = missing && err == nil
 		return err
 	}

@@ -63,7 +63,7 @@ func TestResumeAfterAFailedCommit(t *testing.T) {
 			if !errors.Is(err, test.err) || errors.Is(err, storage.ErrMaybePublished) != test.inDoubt {
 				t.Errorf("the commit returns %v", err)
 			}
-			if err := first.Cleanup(t.Context(), false, TriesAfter(err).Uncommitted); err != nil {
+			if err := first.Cleanup(t.Context(), false, TriesAfter(err)); err != nil {
 				t.Fatal(err)
 			}
 			if _, _, err = resumed(t, dir, "second", nil); (err != nil) != test.inDoubt || err != nil && !strings.Contains(err.Error(), "may have committed") {

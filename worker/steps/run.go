@@ -177,7 +177,7 @@ func (r *run) decide(ctx context.Context, parts, quarantine map[int][]plan.Part)
 	return decided, failpoint.Check(failpoint.RunDecided)
 }
 
-// settle brings the record up to date when the job has ended, and withdraws a decision of which nothing can be committed. uncommitted is as in Cleanup.
+// settle brings the record up to date when the job has ended, and withdraws a decision of which nothing can be committed. uncommitted is as in Tries.
 func (r *run) settle(ctx context.Context, succeeded bool, uncommitted int) error {
 	order := r.commitOrder()
 	decided, err := r.record.Decided(ctx)

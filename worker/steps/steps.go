@@ -143,8 +143,8 @@ func (j *Job) Begin(ctx context.Context) error {
 }
 
 // Cleanup removes what the job has staged in any sink, unless a later try has to commit it, and what the job does not keep in its checkpoint
-// directory. uncommitted is Tries.Uncommitted after the last try of the commit.
-func (j *Job) Cleanup(ctx context.Context, succeeded bool, uncommitted int) error {
+// directory. tries is what is known after the last try of the commit.
+func (j *Job) Cleanup(ctx context.Context, succeeded bool, tries Tries) error {
 	r, err := j.open(ctx)
 	if err != nil {
 		return err
@@ -152,9 +152,10 @@ func (j *Job) Cleanup(ctx context.Context, succeeded bool, uncommitted int) erro
 	failpoint.Pass(failpoint.RunEnding)
 	removable := r.own()
 	if r.record != nil {
-		err := r.settle(ctx, succeeded, uncommitted)
+		err := r.settle(ctx, succeeded, tries.Uncommitted)
 		if err == nil || errors.Is(err, runs.ErrNotHeld) {
-			removable, err = r.record.Removable(ctx, removable)
+			// A worker that lacks the file system of the record sees none, and must not take decided outputs for abandoned ones.
+			removable, err = r.record.Removable(ctx, removable, j.Process == "" && tries.Repeated && !succeeded && !j.optional())
 		}
 		if r.unlessOptional(err) != nil {
 			return err
@@ -164,7 +165,7 @@ func (j *Job) Cleanup(ctx context.Context, succeeded bool, uncommitted int) erro
 	}
 	var errs []error
 	if j.usesCheckpoints() && r.record == nil && !succeeded {
-		errs = append(errs, r.unmark(ctx, uncommitted))
+		errs = append(errs, r.unmark(ctx, tries.Uncommitted))
 	}
 	for _, n := range j.sinks() {
 		if !n.Lasts() {

@@ -190,13 +190,17 @@ func (r Record) Finished(ctx context.Context, t Try) (bool, error) {
 	return err == nil && c.find(func(run *run) bool { return run.identity == t.Run || run.Holder != nil }) == nil, err
 }
 
-// Removable returns the outputs for which the job, once it has ended, may remove what is staged. own are those that it has begun.
-func (r Record) Removable(ctx context.Context, own []Output) ([]Output, error) {
+// Removable returns the outputs for which the job, once it has ended, may remove what is staged. own are those that it has begun. With recorded, they
+// count only if the record has them.
+func (r Record) Removable(ctx context.Context, own []Output, recorded bool) ([]Output, error) {
 	c, _, err := r.load(ctx)
 	if err != nil {
 		return nil, err
 	}
-	removable, sinks := slices.Clone(own), r.sinks()
+	sinks := r.sinks()
+	removable := slices.DeleteFunc(slices.Clone(own), func(mine Output) bool {
+		return recorded && c.find(func(run *run) bool { return slices.ContainsFunc(run.Outputs, func(o Output) bool { return o.ID == mine.ID }) }) == nil
+	})
 	for _, run := range c.Runs {
 		for _, o := range run.Outputs {
 			i := slices.IndexFunc(removable, func(mine Output) bool { return mine.ID == o.ID })
