@@ -144,7 +144,9 @@ func (p *pipeline) declare([]string) (*engine.Job, error) {
 		each := p.each
 		lines = engine.Process(lines, func(_ *engine.Task, line string, emit func(string)) error {
 			line, err := each(job, line)
-			emit(line)
+			if err == nil {
+				emit(line)
+			}
 			return err
 		})
 	}
@@ -465,6 +467,20 @@ func TestRefusedRecordsAreComputedAgain(t *testing.T) {
 	p.run(local.Config{RunID: monday, Adopt: true}, "")
 	p.expect("a b", "A B")
 	p.expectTidy()
+}
+
+func TestQuarantineOfAPublishedOutput(t *testing.T) {
+	p, config := newPipeline(t, true, "lake", "table"), local.Config{MaxFailedRecords: 1}
+	p.each = func(_ *engine.Job, line string) (string, error) {
+		return line, map[string]error{"b": errors.New("bad")}[line]
+	}
+	p.halfCommit(config, "table")
+	clear(p.tables["table"].staged)
+	p.run(config, "")
+	p.expect("a")
+	if text, err := os.ReadFile(p.dir + "/lake/_quarantine.jsonl"); err != nil || bytes.Count(text, []byte("\n")) != 1 {
+		t.Errorf("the quarantine is %q: %v", text, err)
+	}
 }
 
 // TestRefusalAndAChangeOfCode edits the record, because all jobs of a test have the same code.
