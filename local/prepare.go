@@ -69,6 +69,8 @@ func eachTry(ctx context.Context, job *engine.Job, config Config, use func(*prep
 			config.recordDir = p.recordDir()
 			return err
 		}
+		config.tookOver = config.tookOver || p.steps.TakesOver(ctx)
+		p.config.tookOver = config.tookOver
 		return use(p)
 	}, func(busy *plan.BusyError) { config.wait("until it has ended: " + busy.Error()) })
 }
@@ -206,7 +208,7 @@ func (p *prepared) checkpointDir() (string, error) {
 // Where it can't lock, such as in a store, the jobs still have correct results, but one of them fails.
 func (p *prepared) lockCheckpoints() (unlock func(), _ error) {
 	c := p.graph.Checkpoints
-	if c == nil || !filepath.IsAbs(c.Dir) || p.graph.TakesTurns() { // then the lease does that
+	if c == nil || !filepath.IsAbs(c.Dir) || p.graph.TakesTurns() || p.config.tookOver { // then the lease does that
 		return func() {}, nil
 	}
 	_, missing := os.Stat(c.Dir)

@@ -469,6 +469,7 @@ func TestRefusedRecordsAreComputedAgain(t *testing.T) {
 	p.expectTidy()
 }
 
+// TestQuarantineOfAPublishedOutput has no output left that could list a record, so the job must not skip one.
 func TestQuarantineOfAPublishedOutput(t *testing.T) {
 	p, config := newPipeline(t, true, "lake", "table"), local.Config{MaxFailedRecords: 1}
 	p.each = func(_ *engine.Job, line string) (string, error) {
@@ -476,11 +477,8 @@ func TestQuarantineOfAPublishedOutput(t *testing.T) {
 	}
 	p.halfCommit(config, "table")
 	clear(p.tables["table"].staged)
-	p.run(config, "")
-	p.expect("a")
-	if text, err := os.ReadFile(p.dir + "/lake/_quarantine.jsonl"); err != nil || bytes.Count(text, []byte("\n")) != 1 {
-		t.Errorf("the quarantine is %q: %v", text, err)
-	}
+	p.run(config, "let the job's code drop them")
+	p.expect("a", "")
 }
 
 // TestRefusalAndAChangeOfCode edits the record, because all jobs of a test have the same code.
@@ -662,7 +660,7 @@ func TestOutageAtEachCall(t *testing.T) {
 						return nil
 					}
 				}
-				p.try(named(c.id)) //nolint:errcheck // it may have succeeded before the outage
+				_ = p.try(named(c.id)) // it may have succeeded before the outage
 				fired = calls >= at
 				for _, d := range p.tables {
 					d.refuse(nil)

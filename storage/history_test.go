@@ -23,7 +23,7 @@ func FuzzHistory(f *testing.F) {
 		if err != nil {
 			return
 		}
-		h.output.List(false) //nolint:errcheck // it may be damaged
+		_, _ = h.output.List(false) // it may be damaged
 		next, err := h.Next("job-2", plan.Location{Update: &plan.Update{Commit: "job-2"}})
 		if err != nil {
 			return

@@ -65,9 +65,6 @@ func (r *trial) arm(s step, a failpoint.Action) {
 
 // freezeProcess stops a process until another one has taken over and finished the run.
 func (r *trial) freezeProcess(s step) launch {
-	if !r.takesTurns() && r.middle == "checkpoint" && r.outputs[0] == "directory" { // it locks its checkpoint directory as long as it lives
-		return r.killPod(s)
-	}
 	r.arm(s, failpoint.Stop)
 	old := r.process("monday").start()
 	r.awaitStop(old.Process.Pid)

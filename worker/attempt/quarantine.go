@@ -45,7 +45,8 @@ func (r *run) writeQuarantine(result *plan.Result) error {
 // commitQuarantine writes the lines of q's records. A job with checkpoints also keeps them there, for a run that skips this stage.
 func (r *run) commitQuarantine(result *plan.Result, q *plan.Quarantine, lines []byte) error {
 	if len(r.job.Outputs) == 0 {
-		return fault.WithClass(fault.Permanent, errors.New("records are quarantined, but an earlier run has published all outputs of files, one of which would list them"))
+		return fault.WithClass(fault.Permanent, errors.New("records are quarantined, but an earlier run has published all outputs of files, one of which would list them: "+
+			"let the job's code drop them"))
 	}
 	sink := slices.Min(slices.Collect(maps.Keys(r.job.Outputs)))
 	file, err := r.job.Outputs[sink].Create(r.spec.Name+"-quarantine", r.spec.Task.Index)

@@ -35,6 +35,12 @@ func (j *Job) Renew(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
+// TakesOver reports whether the listing has found a job whose lease has expired. That one may only be frozen, and still hold its locks.
+func (j *Job) TakesOver(ctx context.Context) bool {
+	r, err := j.open(ctx)
+	return err == nil && len(r.Dead) > 0
+}
+
 // ExplainTakeover adds to the error of a job that has begun that another one has taken over its run, if so. That is usually why it has failed.
 func (j *Job) ExplainTakeover(ctx context.Context, err error) error {
 	ctx, cancel := context.WithTimeout(ctx, releaseTimeout)

@@ -34,11 +34,11 @@ func sourceKey(n *plan.Node) string {
 	if n.Connector != nil {
 		return hash(n.Connector.Name)
 	}
-	text := fmt.Sprintf("%q %v", n.Source.Patterns, n.Source.OnlyNew)
+	text := fmt.Appendf(nil, "%q %v", n.Source.Patterns, n.Source.OnlyNew)
 	for _, c := range n.Source.Where {
-		text += fmt.Sprintf(" %x", c.Encode())
+		text = fmt.Appendf(text, " %x", c.Encode())
 	}
-	return hash(text)
+	return hash(string(text))
 }
 
 // FilesOf returns what the sources of a listed graph read.

@@ -199,7 +199,9 @@ func (r Record) Removable(ctx context.Context, own []Output, recorded bool) ([]O
 	}
 	sinks := r.sinks()
 	removable := slices.DeleteFunc(slices.Clone(own), func(mine Output) bool {
-		return recorded && c.find(func(run *run) bool { return slices.ContainsFunc(run.Outputs, func(o Output) bool { return o.ID == mine.ID }) }) == nil
+		return recorded && c.find(func(run *run) bool {
+			return slices.ContainsFunc(run.Outputs, func(o Output) bool { return o.ID == mine.ID })
+		}) == nil
 	})
 	for _, run := range c.Runs {
 		for _, o := range run.Outputs {
