@@ -2,10 +2,8 @@ package storage
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"fletch/internal/plan"
 )
@@ -25,23 +23,6 @@ type Scope struct {
 
 func (s *Scope) keeps(source *plan.Node, name string) bool {
 	return s.Keep == nil || s.Keep(source, name)
-}
-
-// Inputs is InputsIn with the histories of the graph's outputs of files.
-func Inputs(ctx context.Context, g *plan.Graph, stages []plan.Stage) (splits map[int][]plan.Split, err error) {
-	var scope Scope
-	for _, n := range g.Sinks() {
-		if !g.OnlyNew() || !n.WritesFiles() || strings.HasPrefix(n.Sink.Path, memScheme) {
-			continue
-		}
-		h, failed := OpenHistory(ctx, *n.Sink)
-		if failed != nil {
-			return nil, fmt.Errorf("%v: %w", n, failed)
-		}
-		defer func() { err = errors.Join(err, h.Close()) }()
-		scope.Outputs = append(scope.Outputs, h)
-	}
-	return InputsIn(ctx, g, stages, &scope)
 }
 
 // InputsIn splits the files of the sources that stages read, and returns the splits by node. It records in the graph what was found.
