@@ -1,6 +1,7 @@
 package object
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -15,6 +16,7 @@ import (
 type folder struct {
 	name
 	client Client
+	small  *output // remembers the files of Load and Swap
 }
 
 // Folder implements storage.FolderProvider.
@@ -23,7 +25,7 @@ func (s *store) Folder(ctx context.Context, root, below string) (storage.Folder,
 	if err != nil {
 		return nil, err
 	}
-	return folder{n.with(strings.TrimPrefix(strings.TrimRight(n.key, "/")+"/", "/") + strings.TrimPrefix(below+"/", "/")), client}, nil
+	return folder{n.with(strings.TrimPrefix(strings.TrimRight(n.key, "/")+"/", "/") + strings.TrimPrefix(below+"/", "/")), client, &output{client: client, name: n}}, nil
 }
 
 func (f folder) String() string { return strings.TrimSuffix(f.name.String(), "/") }
@@ -82,6 +84,32 @@ func (f folder) PutIf(ctx context.Context, name string, content []byte, check fu
 	}
 }
 
+// Load returns the content of a small file, or nil. It takes one request if this value has loaded or swapped that content before.
+func (f folder) Load(ctx context.Context, name string) ([]byte, error) {
+	text, _, err := f.small.read(ctx, f.key+name)
+	return text, Failed(Ignore(err, ErrNotFound))
+}
+
+// Swap replaces the content of a file if it is old, which this value has loaded last. Empty content means that there is no file.
+func (f folder) Swap(ctx context.Context, name string, old, next []byte) (swapped bool, err error) {
+	key, when := f.key+name, Condition{Absent: len(old) == 0}
+	if !when.Absent {
+		last, ok := f.small.seen.Load(key)
+		if !ok || !bytes.Equal(last.(content).text, old) {
+			return false, nil
+		}
+		when.Version = last.(content).version
+	}
+	if len(next) > 0 {
+		err = f.small.write(ctx, key, next, when)
+		return err == nil, Ignore(Ignore(err, ErrChanged), ErrNotFound)
+	}
+	if err = f.client.DeleteVersion(ctx, key, when.Version); err == nil {
+		_, err = f.client.Stat(ctx, key) // the removal does not say whether the version has matched
+	}
+	return errors.Is(err, ErrNotFound), Ignore(err, ErrNotFound)
+}
+
 func (f folder) Delete(ctx context.Context, names ...string) error {
 	keys := make([]string, len(names))
 	for i, name := range names {
@@ -124,7 +152,7 @@ func (*folderObject) Close() error { return nil }
 
 func (o *folderObject) ReadAt(p []byte, offset int64) (int, error) {
 	text, err := readBytes(o.ctx, o.folder.client, o.folder.name, o.is, offset, max(min(int64(len(p)), o.is.Size-offset), 0))
-	if errors.Is(err, ErrNotFound) || errors.Is(err, ErrChanged) || err == nil && len(text) < len(p) {
+	if errors.Is(err, ErrNotFound) || err == nil && len(text) < len(p) {
 		return copy(p, text), io.EOF
 	}
 	return copy(p, text), Failed(err)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 
 	"fletch/engine/exec"
@@ -16,7 +15,7 @@ import (
 type Store interface {
 	fmt.Stringer
 	Load(ctx context.Context, key string) ([]byte, error)
-	// Swap replaces a value. It returns exec.ErrConflict if the value is not old, and may return it if calls overlap.
+	// Swap replaces a value. It returns exec.ErrConflict if the value is not old, which must come from Load, and may return it if calls overlap.
 	Swap(ctx context.Context, key string, old, next []byte) error
 }
 
@@ -32,26 +31,36 @@ func OpenFolder(ctx context.Context, path string) (Folder, error) {
 	return Folder{f, path}, err
 }
 
+// versioned is a folder in an object store, which compares versions instead of contents.
+type versioned interface {
+	Load(ctx context.Context, name string) ([]byte, error)
+	Swap(ctx context.Context, name string, old, next []byte) (swapped bool, err error)
+}
+
 // Load implements Store.
-func (f Folder) Load(ctx context.Context, key string) (value []byte, err error) {
-	for range maxSwaps { // in a store, the file may be replaced while it is read
-		var file storage.File
-		if file, err = f.Open(ctx, key); errors.Is(err, storage.ErrGone) {
-			return nil, nil
-		} else if err != nil {
-			return nil, err
-		}
-		value = make([]byte, min(file.Size(), maxBytes+1))
-		_, err = file.ReadAt(value, 0)
-		if err = errors.Join(err, file.Close()); !errors.Is(err, io.EOF) {
-			break
-		}
+func (f Folder) Load(ctx context.Context, key string) ([]byte, error) {
+	if v, ok := f.Folder.(versioned); ok {
+		return v.Load(ctx, key)
 	}
-	return value, err
+	file, err := f.Open(ctx, key)
+	if errors.Is(err, storage.ErrGone) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	value := make([]byte, min(file.Size(), maxBytes+1))
+	_, err = file.ReadAt(value, 0)
+	return value, errors.Join(err, file.Close())
 }
 
 // Swap implements Store.
 func (f Folder) Swap(ctx context.Context, key string, old, next []byte) error {
+	if v, ok := f.Folder.(versioned); ok {
+		if swapped, err := v.Swap(ctx, key, old, next); swapped || err != nil {
+			return err
+		}
+		return exec.ErrConflict
+	}
 	conditional, ok := f.Folder.(interface {
 		PutIf(ctx context.Context, name string, content []byte, check func() error) error
 	})
