@@ -189,7 +189,7 @@ func (f localFolder) PutIf(_ context.Context, name string, content []byte, check
 	err := ready()
 	if err == nil {
 		if err = os.Rename(f.path(name), filepath.Join(f.path(own), name)); err == nil {
-			err = durable.SyncDir(string(f))
+			err = f.sync()
 		}
 		err = f.explain(err)
 	}
@@ -227,7 +227,15 @@ func (f localFolder) put(unfinished, name string, content []byte, ready func() e
 	if err != nil {
 		return f.explain(errors.Join(err, file.Remove()))
 	}
-	return f.explain(durable.SyncDir(string(f)))
+	return f.explain(f.sync())
+}
+
+// sync makes a rename durable. Another process may have emptied and removed the directory since, which does not undo that the rename has happened.
+func (f localFolder) sync() error {
+	if err := durable.SyncDir(string(f)); !isGone(err) {
+		return err
+	}
+	return nil
 }
 
 func (f localFolder) Delete(_ context.Context, names ...string) error {

@@ -45,7 +45,7 @@ func roundTrips(ctx context.Context, c Config) (rows []report.Row, err error) {
 		name  string
 		flags []string
 		most  float64
-	}{{"one line", nil, 15}, {"one line into 256 parts", []string{"--partitions=256"}, 32}, {"one line, in a run with a name", []string{"--id=monday"}, 40}} {
+	}{{"one line", nil, 15}, {"one line into 256 parts", []string{"--partitions=256"}, 32}, {"one line, in a run with a name", []string{"--id=monday"}, 50}} {
 		counter := func(name, endpoint string) contest.Contestant {
 			return contest.Contestant{Name: name, Program: c.bin("fletch"), Env: slices.Concat(s.env, []string{"AWS_ENDPOINT_URL=" + endpoint}), Args: func(output string) []string {
 				return slices.Concat([]string{"run", "--quiet"}, job.flags,

@@ -137,7 +137,7 @@ var table = []file{
 	}},
 	{"storage/folder.go", []safeguard{
 		{"fsync of saved results", `err = «file.Sync()»`, "nil", "worker/internal/saved.TestIsSynced"},
-		{"fsync of their name", `return f.explain(«durable.SyncDir(string(f))»)`, "nil", "worker/internal/saved.TestIsSynced"},
+		{"fsync of their name", `return f.explain(«f.sync()»)`, "nil", "worker/internal/saved.TestIsSynced"},
 		{"fsync of their directories", `if err = «durable.SyncDir(filepath.Dir(dir))»; errors.Is`, "nil", "worker/internal/saved.TestIsSynced"},
 	}},
 	{"worker/internal/saved/decode.go", []safeguard{
