@@ -83,7 +83,7 @@ var table = []file{
 		{"a commit that has failed in doubt", `} else if «refused(err)» {`, "true", "worker/steps.TestResumeAfterAFailedCommit"},
 	}},
 	{"worker/internal/checkpoint/cleanup.go", []safeguard{
-		{"a resumed job that begins during a clean-up", `err != nil || «found.owner().Run == job» {`, "true", "TestBeginDuringCleanup"},
+		{"a resumed job that begins during a clean-up", `err != nil || «found.owner().Run == job» {`, "true", "TestRunDuringRemovalOfTheRecord"},
 		{"outputs count as published after a success", `«r.Runs = nil» //`, skipped, "TestRunAfterASuccessCommits"},
 	}},
 	{"worker/internal/runs/hold.go", []safeguard{

@@ -111,6 +111,20 @@ func TestBeginDuringCleanup(t *testing.T) {
 	}
 }
 
+// The clean-up stalls just before it removes the record, until a later run has begun.
+func TestRunDuringRemovalOfTheRecord(t *testing.T) {
+	for _, before := range []string{"PutIf", "Put"} {
+		dir := t.TempDir()
+		first := begun(t, dir, "first")
+		_ = Cleanup(pausedAt(t, first, before, func() { begun(t, dir, "later") }), first, "first", true) // it may find its unfinished file gone
+		d, err := Open(t.Context(), first)
+		must(t, err)
+		if latest, _, err := d.latestRun(t.Context()); latest != "later" {
+			t.Errorf("stalled before %s: the record is that of %q: %v", before, latest, err)
+		}
+	}
+}
+
 func TestAppendAfterListing(t *testing.T) {
 	dir := t.TempDir()
 	staged, err := storage.NewOutput(storage.OutputID("first", fileSink), *begun(t, dir, "first").Nodes[fileSink].Sink)
