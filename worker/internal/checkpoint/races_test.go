@@ -117,7 +117,7 @@ func TestRunDuringRemovalOfTheRecord(t *testing.T) {
 		dir := t.TempDir()
 		first := begun(t, dir, "first")
 		_ = Cleanup(pausedAt(t, first, before, func() { begun(t, dir, "later") }), first, "first", true) // it may find its unfinished file gone
-		d, err := Open(t.Context(), first)
+		d, err := Open(t.Context(), &plan.Graph{Checkpoints: &plan.Checkpoints{Dir: strings.TrimPrefix(first.Checkpoints.Dir, pausingScheme+"://")}})
 		must(t, err)
 		if latest, _, err := d.latestRun(t.Context()); latest != "later" {
 			t.Errorf("stalled before %s: the record is that of %q: %v", before, latest, err)
