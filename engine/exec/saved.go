@@ -27,7 +27,7 @@ type SavedStore interface {
 	// Mark stores markers of a kind, and Marked returns the digests of those that exist.
 	Mark(ctx context.Context, kind string, digests ...uint64) error
 	Marked(ctx context.Context, kind string) ([]uint64, error)
-	// Close tidies up. Nothing is lost without it.
+	// Close tidies up. Nothing is lost without it, and markers still work after it.
 	Close(ctx context.Context) error
 }
 

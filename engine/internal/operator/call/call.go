@@ -85,7 +85,11 @@ func (c *Operator) Run(t *exec.Task, src exec.Source, to exec.Stream) (err error
 	if err := src.Close(); err != nil { // its buffer is needed no more, and the calls may take hours
 		return err
 	}
-	if err := newDispatcher(x, todo, store).run(); err != nil {
+	d := newDispatcher(x, todo, store)
+	if err := d.run(); err != nil {
+		return err
+	}
+	if err := d.markFailures(); err != nil {
 		return err
 	}
 	finished = true

@@ -63,6 +63,7 @@ type dispatcher struct {
 	room    int64 // the limit of bytes
 	result  *layout.Layout
 
+	sets         requestSets
 	warnedOfKeys bool
 
 	// The goroutines of the calls use the rest.
@@ -251,6 +252,9 @@ func (d *dispatcher) finish(c *call) error {
 func (d *dispatcher) answer(c *call, i int, number int64, first bool) error {
 	t, o := d.task, outcome{number: number, first: first, earlier: c.err != nil && d.earlier.sameInput, request: c.requests.At(i), err: c.err}
 	t.Advance()
+	if first {
+		d.sets.add(c.keys[i], c.err)
+	}
 	switch counts := &t.Progress.Calls; {
 	case c.err != nil:
 		counts.Failed.Add(1)

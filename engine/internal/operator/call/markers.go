@@ -2,9 +2,11 @@ package call
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"fletch/engine/coro"
+	"fletch/engine/exec"
 )
 
 // A rerun calls only for the requests without a saved result, so its own calls say little about the service. Markers beside the saved results
@@ -12,6 +14,7 @@ import (
 const (
 	answeredMarker = "answered" // the service has answered requests of an input
 	refusedMarker  = "refused"  // it has kept refusing a request until that failed
+	failedMarker   = "failed"   // a task of a run has passed on the failures of exactly these requests
 )
 
 // earlierRuns is what a task knows from the markers.
@@ -71,4 +74,40 @@ func (s *saver) markAnswered(ctx context.Context) error {
 	err := s.store.Mark(ctx, answeredMarker, s.numbers.digest)
 	marked.Store(err == nil)
 	return err
+}
+
+// requestSets has the digests of the requests for which a task has called, and of those that have failed. A digest is the sum of their keys.
+type requestSets struct {
+	called, failed uint64
+	err            error // of one that has failed
+}
+
+func (s *requestSets) add(key string, err error) {
+	digest, _ := keyPrefix(key)
+	if s.called += digest; err != nil {
+		s.failed, s.err = s.failed+digest, err
+	}
+}
+
+// markFailures marks the failures that the task has passed on. If an earlier try has written the failures instead, it first checks that none is
+// new: the same requests have failed then, or all for which this task has called.
+func (d *dispatcher) markFailures() error {
+	t, sets := d.task, d.sets
+	if d.saver == nil || sets.err == nil || d.tolerance == 0 || len(sinksOf(d.program, d.Failures, false)) == 0 {
+		return nil
+	}
+	store, run, written := d.saver.store, uint64(d.Submitted().UnixNano()), d.failuresAreWritten(t)
+	kept, err := coro.Await(t.Coroutine, coro.Go(t.Coroutine, func() (bool, error) {
+		if written {
+			marked, err := store.Marked(t.Context, failedMarker)
+			if !slices.Contains(marked, run+sets.failed) && !slices.Contains(marked, run+sets.called) {
+				return false, err
+			}
+		}
+		return true, store.Mark(t.Context, failedMarker, run+sets.failed)
+	}))
+	if err != nil || kept {
+		return t.WithOperator(err)
+	}
+	return d.fatal(t, &exec.OperatorError{Err: fmt.Errorf("other requests have failed than before, one of them with: %w (%s)", sets.err, d.advice(t))})
 }

@@ -11,11 +11,12 @@ import (
 // tolerance returns the share of the requests that may fail for good. If the failures reach no output, none may, or records would be lost
 // unnoticed. MaxFailed overrides that unless the job has a position, because no later run would read those records again.
 //
-// Nor may any fail if an earlier try has already written the failures, unless that try has saved its results. Then only its failures are called again.
+// If an earlier try has already written the failures, a new one would reach no output. So all are quarantined if the job may do that. Otherwise
+// only markers can show that none is new: see markFailures.
 func (c *Operator) tolerance(t *exec.Task) float64 {
 	p := t.Program()
 	switch sinks := sinksOf(p, c.Failures, false); {
-	case hasPosition(p) && len(sinks) == 0, c.failuresAreWritten(t) && p[c.Node].Calls.Saved == "":
+	case hasPosition(p) && len(sinks) == 0, c.failuresAreWritten(t) && (p[c.Node].Calls.Saved == "" || t.MaxFailed > 0):
 		return 0
 	case len(sinksOf(p, c.Failures, true)) > 0:
 		return cmp.Or(c.MaxFailed, 0.5)
@@ -42,15 +43,11 @@ func (c *Operator) advice(t *exec.Task) string {
 	return "to go on, write the failures, the operator's second dataset, to an output"
 }
 
-// warnOfSkippedResults warns if an earlier try has published only the results of the calls, or only their failures. Nothing says which calls had failed.
+// warnOfSkippedResults warns if an earlier try has published only the results of the calls. Nothing says which calls had failed.
 func (c *Operator) warnOfSkippedResults(t *exec.Task) {
 	p := t.Program()
 	isPublished := func(node int) bool {
 		return slices.ContainsFunc(sinksOf(p, node, false), func(sink int) bool { return slices.Contains(t.Published, sink) })
-	}
-	if c.failuresAreWritten(t) && c.tolerance(t) > 0 {
-		t.Warnings.Add(c.Node, fmt.Sprintf("%v: an earlier try has written the failures, so one that only this try has, as after a change of the requests, "+
-			"is in neither output: compare the number of failed calls with that output", p[c.Node]))
 	}
 	if isPublished(c.Results) && !isPublished(c.Failures) && len(sinksOf(p, c.Failures, false)) > 0 {
 		t.Warnings.Add(c.Node, fmt.Sprintf("%v: an earlier try has written the results but not the failures, so a request that failed then and succeeds now "+
