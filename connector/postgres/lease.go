@@ -19,6 +19,8 @@ const (
 	stagingTerms = 10
 	// firstExpiry is how long a staging table lasts if it is never renewed. Its job may be alive, in a cluster that does not renew.
 	firstExpiry = 24 * time.Hour
+	// markerGrace is how long a committed staging table outlives its lease. It exceeds the hour for which a commit is tried.
+	markerGrace = 2 * time.Hour
 
 	committed = "Fletch has committed these rows"
 )
@@ -41,6 +43,9 @@ func parseMarks(comment string) (m marks) {
 }
 
 func (m marks) abandoned(now time.Time) bool {
+	if m.Committed { // a job without a name that was cut off during its commit has no other proof of it
+		now = now.Add(-markerGrace)
+	}
 	return !m.Expires.IsZero() && !m.Decided && (now.After(m.Expires) || connector.ProcessEnded(m.Process))
 }
 

@@ -54,7 +54,8 @@ func TestBeginDropsAbandonedTables(t *testing.T) {
 		{name: "of 1.8", prepare: func(s *staged) { comment(s, "") }},
 		{name: "committed by 1.8", prepare: func(s *staged) { comment(s, committed) }},
 		{name: "expired", dropped: true, prepare: func(s *staged) { s.renew(lasting).renew(expired) }},
-		{name: "committed and expired", dropped: true, prepare: func(s *staged) { must(t, s.renew(expired).commit()) }},
+		{name: "committed and expired", prepare: func(s *staged) { must(t, s.renew(expired).commit()) }},
+		{name: "committed long ago", dropped: true, prepare: func(s *staged) { comment(s, committed+` {"expires":"2020-01-01T00:00:00Z"}`) }},
 		{name: "killed", dropped: true, prepare: func(s *staged) { s.renew(connector.Lease{Term: time.Hour, Process: endedProcess()}) }},
 		{name: "never renewed", dropped: true, prepare: func(s *staged) {
 			comment(s, strings.Replace(d.text("SELECT obj_description('"+stagingName(s.id)+"'::regclass)"), `"expires":"2`, `"expires":"1`, 1))
