@@ -59,7 +59,7 @@ func nodeOf(n *plan.Node) *Node {
 		m.Calls = &Calls{Concurrency: narrow(c.Concurrency), Saved: []byte(c.Saved)}
 	}
 	if c := n.Connector; c != nil {
-		m.Connector = &Connector{Name: []byte(c.Name), Concurrency: narrow(c.Concurrency), Effect: uint32(c.Effect), State: c.State}
+		m.Connector = &Connector{Name: []byte(c.Name), Concurrency: narrow(c.Concurrency), Effect: uint32(c.Effect), State: c.State, Address: c.Address}
 	}
 	if c := n.Checkpoint; c != nil {
 		m.Checkpoint = &Checkpoint{Name: []byte(c.Name), Version: []byte(c.Version)}
@@ -139,7 +139,8 @@ func (c *checker) node(m *Node) plan.Node {
 			c.fail("operator %d has the unknown effect %d", m.GetId(), connector.GetEffect())
 		}
 		n.Connector = &plan.Connector{
-			Name: string(connector.GetName()), Concurrency: int(connector.GetConcurrency()), Effect: plan.Effect(connector.GetEffect()), State: connector.GetState(),
+			Name: string(connector.GetName()), Concurrency: int(connector.GetConcurrency()),
+			Effect: plan.Effect(connector.GetEffect()), State: connector.GetState(), Address: connector.GetAddress(),
 		}
 	}
 	if checkpoint := m.GetCheckpoint(); checkpoint != nil {

@@ -299,6 +299,7 @@ type RunSpec struct {
 	MaxFiles      int64                  `protobuf:"varint,7,opt,name=max_files,json=maxFiles,proto3" json:"max_files,omitempty"`
 	MaxBytes      int64                  `protobuf:"varint,8,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
 	Progress      *RunProgress           `protobuf:"bytes,9,opt,name=progress,proto3" json:"progress,omitempty"`
+	Recompute     bool                   `protobuf:"varint,10,opt,name=recompute,proto3" json:"recompute,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -394,6 +395,13 @@ func (x *RunSpec) GetProgress() *RunProgress {
 		return x.Progress
 	}
 	return nil
+}
+
+func (x *RunSpec) GetRecompute() bool {
+	if x != nil {
+		return x.Recompute
+	}
+	return false
 }
 
 type RunProgress struct {
@@ -1127,6 +1135,7 @@ type Connector struct {
 	// Only with a plan_version:
 	Effect        uint32 `protobuf:"varint,3,opt,name=effect,proto3" json:"effect,omitempty"` // plan.Effect
 	State         bool   `protobuf:"varint,4,opt,name=state,proto3" json:"state,omitempty"`
+	Address       uint64 `protobuf:"fixed64,5,opt,name=address,proto3" json:"address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1187,6 +1196,13 @@ func (x *Connector) GetState() bool {
 		return x.State
 	}
 	return false
+}
+
+func (x *Connector) GetAddress() uint64 {
+	if x != nil {
+		return x.Address
+	}
+	return 0
 }
 
 type Calls struct {
@@ -3628,7 +3644,7 @@ const file_graph_proto_rawDesc = "" +
 	"\fplan_version\x18\f \x01(\rR\vplanVersion\x12\x1f\n" +
 	"\vsplit_bytes\x18\r \x01(\x03R\n" +
 	"splitBytes\x12$\n" +
-	"\x03run\x18\x0e \x01(\v2\x12.fletch.v1.RunSpecR\x03run\"\x82\x02\n" +
+	"\x03run\x18\x0e \x01(\v2\x12.fletch.v1.RunSpecR\x03run\"\xa0\x02\n" +
 	"\aRunSpec\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x10\n" +
 	"\x03dir\x18\x02 \x01(\fR\x03dir\x12\x1f\n" +
@@ -3639,7 +3655,9 @@ const file_graph_proto_rawDesc = "" +
 	"\x04code\x18\x06 \x01(\tR\x04code\x12\x1b\n" +
 	"\tmax_files\x18\a \x01(\x03R\bmaxFiles\x12\x1b\n" +
 	"\tmax_bytes\x18\b \x01(\x03R\bmaxBytes\x122\n" +
-	"\bprogress\x18\t \x01(\v2\x16.fletch.v1.RunProgressR\bprogress\"m\n" +
+	"\bprogress\x18\t \x01(\v2\x16.fletch.v1.RunProgressR\bprogress\x12\x1c\n" +
+	"\trecompute\x18\n" +
+	" \x01(\bR\trecompute\"m\n" +
 	"\vRunProgress\x12\x1c\n" +
 	"\tpublished\x18\x01 \x03(\x05R\tpublished\x12\x14\n" +
 	"\x05notes\x18\x02 \x03(\tR\x05notes\x12\x14\n" +
@@ -3705,12 +3723,13 @@ const file_graph_proto_rawDesc = "" +
 	"\x04Sort\x12\x16\n" +
 	"\x06sample\x18\x01 \x01(\x05R\x06sample\x12\x16\n" +
 	"\x06bounds\x18\x02 \x01(\x05R\x06bounds\x12\x16\n" +
-	"\x06ranges\x18\x03 \x01(\x05R\x06ranges\"o\n" +
+	"\x06ranges\x18\x03 \x01(\x05R\x06ranges\"\x89\x01\n" +
 	"\tConnector\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\fR\x04name\x12 \n" +
 	"\vconcurrency\x18\x02 \x01(\x05R\vconcurrency\x12\x16\n" +
 	"\x06effect\x18\x03 \x01(\rR\x06effect\x12\x14\n" +
-	"\x05state\x18\x04 \x01(\bR\x05state\"?\n" +
+	"\x05state\x18\x04 \x01(\bR\x05state\x12\x18\n" +
+	"\aaddress\x18\x05 \x01(\x06R\aaddress\"?\n" +
 	"\x05Calls\x12 \n" +
 	"\vconcurrency\x18\x01 \x01(\x05R\vconcurrency\x12\x14\n" +
 	"\x05saved\x18\x02 \x01(\fR\x05saved\"\x89\x02\n" +

@@ -11,7 +11,7 @@ func runOf(r *plan.RunSpec) *RunSpec {
 		return nil
 	}
 	return &RunSpec{
-		Id: Text(r.ID), Dir: []byte(r.Dir), LeaseNanos: int64(r.Lease), Resume: r.Resume, Finishes: r.Finishes, Code: Text(r.Code),
+		Id: Text(r.ID), Dir: []byte(r.Dir), LeaseNanos: int64(r.Lease), Resume: r.Resume, Recompute: r.Recompute, Finishes: r.Finishes, Code: Text(r.Code),
 		MaxFiles: r.MaxFiles, MaxBytes: r.MaxBytes, Progress: progressOf(r.Progress),
 	}
 }
@@ -22,7 +22,7 @@ func (c *checker) run(m *RunSpec) *plan.RunSpec {
 	}
 	return &plan.RunSpec{
 		ID: m.GetId(), Dir: string(m.GetDir()), Lease: time.Duration(c.size("the term of leases", m.GetLeaseNanos())),
-		Resume: m.GetResume(), Finishes: m.GetFinishes(), Code: m.GetCode(), Progress: c.progress(m.GetProgress()),
+		Resume: m.GetResume(), Recompute: m.GetRecompute(), Finishes: m.GetFinishes(), Code: m.GetCode(), Progress: c.progress(m.GetProgress()),
 		MaxFiles: c.size("the limit of new files", m.GetMaxFiles()), MaxBytes: c.size("the limit of new bytes", m.GetMaxBytes()),
 	}
 }

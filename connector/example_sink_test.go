@@ -31,7 +31,9 @@ func OrderSink(dir string) connector.Sink[Order, string] {
 			if err = errors.Join(err, syncDir(draft)); err == nil {
 				err = os.Rename(draft, final) // fails if final exists
 			}
-			if _, missing := os.Stat(final); missing != nil {
+			if _, missing := os.Stat(final); errors.Is(missing, os.ErrNotExist) && errors.Is(err, os.ErrNotExist) {
+				return connector.ErrNotStaged
+			} else if missing != nil {
 				return errors.Join(err, missing)
 			}
 			return syncDir(dir) // this call has committed, or an earlier one

@@ -3,6 +3,8 @@ package connector
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -25,6 +27,10 @@ import (
 type Sink[T, R any] struct {
 	// Name says what is written, such as "table orders". Plans, logs and the dashboard show it, so it must contain no secret.
 	Name string
+
+	// Address tells apart destinations that have the same Name, such as the URLs of their databases. A run completes an earlier one's commit only
+	// if both are equal. Only a hash of it is stored. It may be empty.
+	Address string
 
 	// Effect is what a commit does to the records of earlier jobs.
 	Effect Effect
@@ -93,6 +99,9 @@ func Write[T, R any](in engine.Dataset[T], sink Sink[T, R]) {
 	engine.To(in, engine.Sink[T]{Op: "connector.Write", Location: plan.Location{Path: "connector"}, Err: cmp.Or(sink.Err, mistake), Open: noFiles})
 	op := attach(in.Job(), sink.Name, sink.Concurrency)
 	op.Sink.Path, op.Connector.Effect, op.Connector.State = sink.Name, sink.Effect, sink.Load != nil
+	if sum := sha256.Sum256([]byte(sink.Address)); sink.Address != "" {
+		op.Connector.Address = binary.BigEndian.Uint64(sum[:])
+	}
 	codec, _ := batch.CodecOf[T]() //nolint:errcheck // To reports it
 	op.Steps = &exec.Connector{
 		Begin: sink.Begin, Commit: sink.commit, Cleanup: sink.Cleanup, Load: sink.Load, Swap: sink.swap,

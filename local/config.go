@@ -55,6 +55,9 @@ type Config struct {
 	// MaxNewFiles and MaxNewBytes limit what the sources with OnlyNewFiles read together. Default: all new files.
 	MaxNewFiles int
 	MaxNewBytes int64
+	// Recompute discards the staged records of an unfinished run that an output has refused, and computes them again, also from files that have
+	// been repaired since. Default: the staged records are committed.
+	Recompute bool
 	// Resume uses what earlier runs of the job have left in its checkpoint directory. Default: that is discarded.
 	Resume bool
 	// Checkpoints is the job's checkpoint directory: a path or the URL of an object store, which no other job uses. Default: a hidden
@@ -144,6 +147,8 @@ var Settings = []Setting{
 		number(1, math.MaxInt32, func(c *Config) *int { return &c.MaxNewFiles })},
 	{"FLETCH_MAX_NEW_BYTES", "max-new-bytes", false, "with OnlyNewFiles: read at most `SIZE`, but at least one file (default: all)",
 		size(1, 1<<60, func(c *Config, n int64) { c.MaxNewBytes = n })},
+	{"FLETCH_RECOMPUTE", "recompute", true, "discard the staged records that an output has refused, and compute them again",
+		on(func(c *Config) *bool { return &c.Recompute })},
 	{"FLETCH_RESUME", "resume", true, "skip the work that the checkpoints of a failed run make unnecessary",
 		on(func(c *Config) *bool { return &c.Resume })},
 	{"FLETCH_CHECKPOINTS", "checkpoints", false, "keep the job's checkpoints in `DIR` (default: beside its first output)",

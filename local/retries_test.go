@@ -28,10 +28,11 @@ import (
 
 // database is a destination in memory, whose sink stores state.
 type database struct {
-	mu     sync.Mutex
-	rows   []string
-	staged map[string]map[string][]string // by ID and attempt
-	values map[string][]byte
+	address string
+	mu      sync.Mutex
+	rows    []string
+	staged  map[string]map[string][]string // by ID and attempt
+	values  map[string][]byte
 	// fault is called before and after each call of the sink, without the lock. Its error is that of the call.
 	fault func(call string, done bool) error
 }
@@ -69,7 +70,7 @@ func (d *database) commit(id string, attempts []string, c connector.Change) erro
 
 func (d *database) write(in engine.Dataset[string], name string) {
 	connector.Write(in, connector.Sink[string, string]{
-		Name: name,
+		Name: name, Address: d.address,
 		Begin: func(_ context.Context, id string) error {
 			return d.do("begin", func() error { d.staged[id] = map[string][]string{}; return nil })
 		},
@@ -398,7 +399,7 @@ func TestAdoptingRunIsComputedAgain(t *testing.T) {
 	p.in = t.TempDir()
 	p.add("a", "b", "c")
 	p.halfCommit(local.Config{Adopt: true}, "table")
-	p.run(local.Config{Adopt: true}, "")
+	p.run(local.Config{Adopt: true, Recompute: true}, "")
 	p.run(local.Config{}, "")
 	p.expect("a b c")
 }
@@ -464,8 +465,59 @@ func TestRefusedRecordsAreComputedAgain(t *testing.T) {
 	p.run(named(monday), errBug.Error())
 	p.tables["table"].refuse(nil)
 	p.each = func(_ *engine.Job, line string) (string, error) { return strings.ToUpper(line), nil }
-	p.run(local.Config{RunID: monday, Adopt: true}, "")
+	p.run(local.Config{RunID: monday, Recompute: true}, "")
 	p.expect("a b", "A B")
+	p.expectTidy()
+}
+
+// TestRepairedFile follows the advice of a refusal, whether or not another output has the file's records by then.
+func TestRepairedFile(t *testing.T) {
+	for _, c := range []struct{ outputs, want []string }{
+		{[]string{"table"}, []string{"a c repaired"}},
+		{[]string{"lake", "table"}, []string{"a b c", "a c repaired"}},
+	} {
+		for _, names := range [][2]string{{"", ""}, {monday, tuesday}} {
+			p := newPipeline(t, true, c.outputs...)
+			p.halfCommit(named(names[0]), "table")
+			if err := os.WriteFile(p.in+"/b", []byte("repaired\n"), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			p.run(local.Config{RunID: names[0], Recompute: true}, "")
+			p.add("c")
+			p.run(named(names[1]), "")
+			p.expect(c.want...)
+			p.expectTidy()
+			p.add("b")
+			p.run(local.Config{}, "has changed since")
+		}
+	}
+}
+
+func TestOneDestinationUnderTwoNames(t *testing.T) {
+	for _, second := range []string{"table", "table2"} {
+		p := newPipeline(t, false, "table", second)
+		p.tables["table2"] = p.tables["table"]
+		p.run(local.Config{}, "")
+		p.run(named(monday), "are the same destination")
+		p.onlyNew = true
+		p.run(local.Config{}, "are the same destination")
+		p.expect("a a b b")
+	}
+}
+
+func TestTwoDestinationsUnderOneName(t *testing.T) {
+	p, east, west := newPipeline(t, false, "lake", "table"), newDatabase(), newDatabase()
+	east.address, west.address = "east", "west"
+	p.tables["table"] = east
+	p.halfCommit(named(monday), "table", "east")
+	p.add("c")
+	p.tables["table"] = west
+	p.run(named(monday), "its address has changed", "east")
+	p.run(named(monday), "", "west")
+	p.expect("a a b b c", "a b c")
+	p.tables["table"], p.each = east, withBug // so the records can only be the staged ones
+	p.run(named(monday), "", "east")
+	p.expect("a a b b c", "a b")
 	p.expectTidy()
 }
 
@@ -507,29 +559,41 @@ func TestRefusalAndAChangeOfCode(t *testing.T) {
 	}
 }
 
-// TestFailuresAreCommittedFirst then loses the staged results. Only saved results show that the failure of the next try is the same.
+// TestFailuresAreCommittedFirst then computes the results again. A request that fails only then would be in neither output.
 func TestFailuresAreCommittedFirst(t *testing.T) {
-	for saved, want := range map[string]string{"": "already written the output of the failures", t.TempDir(): "<nil>"} {
+	type try struct{ requests, failing, version string }
+	for name, c := range map[string]struct {
+		saved string
+		again try
+		want  string // the results; none if the job has to fail
+	}{
+		"nothing saved":          {"", try{"abcdef", "ab", ""}, ""},
+		"the same failures":      {t.TempDir(), try{"abcdef", "ab", ""}, "cdef"},
+		"fewer failures":         {t.TempDir(), try{"abcdef", "a", ""}, "bcdef"},
+		"a new request succeeds": {t.TempDir(), try{"abcdeg", "ab", ""}, "cdeg"},
+		"a new request fails":    {t.TempDir(), try{"abcdeg", "abg", ""}, ""},
+		"a new version fails":    {t.TempDir(), try{"abcdef", "c", "2"}, ""},
+	} {
 		results, failures := newDatabase(), newDatabase()
-		try := func() string {
+		run := func(this try) string {
 			job := engine.NewJob("calls")
-			good, bad := engine.Call(engine.FromSlice(job, []string{"a", "b", "c"}), func(_ context.Context, s string) (string, error) {
-				return s, engine.Final(map[string]error{"b": errors.New("no")}[s])
-			}, engine.CallOptions[string]{Name: "letters", Saved: saved})
+			good, bad := engine.Call(engine.FromSlice(job, strings.Split(this.requests, "")), func(_ context.Context, s string) (string, error) {
+				return s, engine.Final(map[bool]error{true: errors.New("no")}[strings.Contains(this.failing, s)])
+			}, engine.CallOptions[string]{Name: "letters", Version: this.version, Saved: c.saved, Concurrency: 1})
 			results.write(good, "results")
 			failures.write(engine.Map(bad, func(f engine.Failure[string]) string { return f.Request }), "failures")
-			_, err := local.Run(t.Context(), job, named(monday))
+			_, err := local.Run(t.Context(), job, local.Config{RunID: monday, Recompute: true})
 			return fmt.Sprint(err)
 		}
 		results.refuse(errBug)
-		if got := try(); !strings.Contains(got, errBug.Error()) || !slices.Equal(failures.rows, []string{"b"}) {
-			t.Errorf("the failures are %q: %s", failures.rows, got)
+		if got := run(try{"abcdef", "ab", ""}); !strings.Contains(got, errBug.Error()) {
+			t.Fatalf("%s: %s", name, got)
 		}
 		results.refuse(nil)
-		clear(results.staged)
-		try()
-		if got := try(); !strings.Contains(got, want) || len(failures.rows) != 1 || len(results.rows) != min(len(saved), 2) {
-			t.Errorf("%q and %q: %s", results.rows, failures.rows, got)
+		got := run(c.again)
+		if strings.Contains(got, "already written the output of the failures") != (c.want == "") ||
+			strings.Join(failures.rows, "") != "ab" || strings.Join(results.rows, "") != c.want {
+			t.Errorf("%s: %q and %q: %s", name, results.rows, failures.rows, got)
 		}
 	}
 }
@@ -621,6 +685,54 @@ func TestMovedInput(t *testing.T) {
 		p.add("a") // the rest of a copy arrives
 		p.run(local.Config{}, "when the input was ")
 	}
+}
+
+// TestInputMovesWithItsParent moves inputs whose files don't keep their names below the root.
+func TestInputMovesWithItsParent(t *testing.T) {
+	p, dir := newPipeline(t, true, "lake"), t.TempDir()
+	if err := errors.Join(os.MkdirAll(dir+"/disk1/in", 0o700), os.Rename(p.in, dir+"/disk1/data"), os.Symlink("../data/a", dir+"/disk1/in/a")); err != nil {
+		t.Fatal(err)
+	}
+	p.in = dir + "/disk1/in"
+	p.run(local.Config{}, "")
+	if err := os.Rename(dir+"/disk1", dir+"/disk2"); err != nil {
+		t.Fatal(err)
+	}
+	p.in = dir + "/disk2/in"
+	p.run(local.Config{}, "has the name of a file that")
+	p.in = dir + "/disk2"
+	p.run(local.Config{}, "none of them is recognised")
+	p.expect("a")
+
+	p.in = t.TempDir()
+	p.add("new")
+	p.run(local.Config{}, "none of them is recognised")
+	p.run(local.Config{Adopt: true}, "")
+	p.add("newer")
+	p.run(local.Config{}, "")
+	p.expect("a new newer")
+}
+
+func TestDirectoryForEachDay(t *testing.T) {
+	p, dir := newPipeline(t, true, "lake"), t.TempDir()
+	for i, day := range []string{"2026/12/31/events", "2027/1/1/events", "2027/1/1/late", ""} {
+		p.in = filepath.Join(dir, day)
+		if err := os.MkdirAll(p.in, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		p.add("f" + strconv.Itoa(i))
+		p.run(local.Config{}, "")
+	}
+	p.expect("f0 f1 f2 f3")
+}
+
+func TestLimitOfARetryWithAnotherPattern(t *testing.T) {
+	p, config := newPipeline(t, true, "lake"), local.Config{RunID: monday, MaxNewFiles: 1}
+	p.each = withBug
+	p.run(config, errBug.Error())
+	p.each, p.in = nil, p.in+"/*"
+	p.run(config, "")
+	p.expect("a")
 }
 
 func TestAddedOutput(t *testing.T) {

@@ -12,9 +12,9 @@ import (
 type Scope struct {
 	// Outputs are the histories of the outputs that the job writes. Sources with plan.Input.OnlyNew leave out the files that they have consumed.
 	Outputs []*History
-	// Keep reports whether a source reads a listed file. It is called concurrently. If it is not nil, it takes the place of the limits of new files.
+	// Keep reports whether a source reads a listed file. It is called concurrently. It may be nil.
 	Keep func(source *plan.Node, name string) bool
-	// Partial says that the run has other outputs, which have the records of the kept files. So --adopt does not skip all files.
+	// Partial says that the run has other outputs, which have the records of the kept files. So neither --adopt nor a limit skips them.
 	Partial bool
 
 	// Roots gets the directories in which new files were listed.

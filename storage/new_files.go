@@ -32,7 +32,7 @@ func findNew(ctx context.Context, g *plan.Graph, sources []*plan.Node, scope *Sc
 		return permanentf("%v: OnlyNewFiles needs an output that appends to a directory, which records the consumed files", sources[0])
 	}
 	n := newFiles{Scope: scope, graph: g, adopt: g.Adopt, adoptAll: g.Adopt && !scope.Partial, recorded: map[consumed.Key]consumed.Entry{}}
-	if g.Run != nil && scope.Keep == nil {
+	if g.Run != nil && !scope.Partial {
 		n.limit = fileLimit{maxFiles: g.Run.MaxFiles, maxBytes: g.Run.MaxBytes}
 	}
 	for _, h := range scope.Outputs {
@@ -102,9 +102,10 @@ func (n *newFiles) listSource(ctx context.Context, source *plan.Node, again bool
 		if err != nil {
 			return s, err
 		}
+		stops := why != nil && !why.repaired && !n.adopt
 		switch was, recorded := n.recorded[e.Key()]; {
-		case why != nil && !n.adopt && n.Partial && !n.keeps(source, f.Name): // the next run has to decide about it
-		case why != nil && !n.adopt:
+		case stops && n.Partial && !n.keeps(source, f.Name): // the next run has to decide about it
+		case stops:
 			refused = append(refused, *why)
 		case recorded && was != e:
 			return s, changedDuringJob(f.Name)
@@ -124,16 +125,22 @@ func (n *newFiles) listSource(ctx context.Context, source *plan.Node, again bool
 	if len(refused) > 0 {
 		return s, permanentf("input %s %s: %s", refused[0].file, refused[0].what, refused[0].advice)
 	}
-	s.files = unread
-	return s, nil
+	if s.files = unread; len(unread) == 0 || n.adopt || n.Partial {
+		return s, nil
+	}
+	return s, checkRoots(n.graph.Job, moves)
 }
 
 // refusal says why a file may be neither read nor left out.
-type refusal struct{ file, what, advice string }
+type refusal struct {
+	file, what, advice string
+	repaired           bool // the user has already accepted, with --recompute, that only some outputs have its present version
+}
 
 // whyRefused returns nil if a file is new to all outputs. It is not consumed by all of them as it is now.
 func (n *newFiles) whyRefused(f *file, moves []move) (*refusal, error) {
-	var has, lacks string
+	var has, lacks, differs string // names of outputs
+	repaired := false
 	for i, list := range n.lists {
 		switch position, same, err := list.Find(f.entry()); {
 		case err != nil:
@@ -141,16 +148,24 @@ func (n *newFiles) whyRefused(f *file, moves []move) (*refusal, error) {
 		case position < 0:
 			lacks = n.Outputs[i].name
 		case same:
-			has = n.Outputs[i].name
+			has, repaired = n.Outputs[i].name, repaired || n.Outputs[i].Repaired
 		default:
-			return &refusal{f.Name, "has changed since output " + n.Outputs[i].name + " consumed it", "restore it, with its modification time or version; " +
-				"or rename it, to have all of it read as a new file; or run the job once with --adopt, which records it as it is now without reading it, " +
-				"and reads new files as usual"}, nil
+			differs = cmp.Or(differs, n.Outputs[i].name)
 		}
 	}
-	if has != "" {
-		return &refusal{f.Name, "has been consumed by " + has + ", but not by " + lacks, "write the missing records in a job that has only that output; " +
-			"or run this one once with --adopt, which records such files as consumed by all outputs without reading them"}, nil
+	switch {
+	case differs != "":
+		return &refusal{
+			file: f.Name, what: "has changed since output " + differs + " consumed it", repaired: repaired && lacks == "",
+			advice: "restore it, with its modification time or version; or rename it, to have all of it read as a new file; " +
+				"or run the job once with --adopt, which records it as it is now without reading it, and reads new files as usual",
+		}, nil
+	case has != "":
+		return &refusal{
+			file: f.Name, what: "has been consumed by " + has + ", but not by " + lacks,
+			advice: "write the missing records in a job that has only that output; " +
+				"or run this one once with --adopt, which records such files as consumed by all outputs without reading them",
+		}, nil
 	}
 	return whyMoved(f, moves)
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode"
 
 	"fletch/internal/plan"
 	"fletch/storage/internal/consumed"
@@ -13,7 +14,8 @@ import (
 )
 
 // A list identifies files by their absolute names, so all files of an input that has moved would count as new. Outputs therefore record the
-// roots of a job's inputs. A new file is refused if its name was consumed below a root that the job no longer reads.
+// roots of a job's inputs. A new file is refused if its name was consumed below a root that the job no longer reads. Names can't reveal every
+// move, so a root that is unrelated to all earlier ones is refused too.
 
 // move is a root that may have been at another place before.
 type move struct {
@@ -36,7 +38,7 @@ func (n *newFiles) noteRoots(in *plan.Input, files []file) (moves []move) {
 	}
 	for _, h := range n.Outputs {
 		for _, was := range h.Roots {
-			if h.list == nil || was.Job != n.graph.Job || slices.Contains(n.Roots, was) || n.reads(was.Path) {
+			if h.list == nil || was.Job != n.graph.Job || strings.HasPrefix(was.Path, plan.ConnectorRoot) || slices.Contains(n.Roots, was) || n.reads(was.Path) {
 				continue
 			}
 			for _, root := range roots {
@@ -86,19 +88,55 @@ func rootOf(pattern string, files []file) string {
 // whyMoved returns nil unless a file's name was consumed below an earlier root. Its version proves nothing, because a copy has another one.
 func whyMoved(f *file, moves []move) (*refusal, error) {
 	for _, m := range moves {
-		rest, below := strings.CutPrefix(cmp.Or(f.target, f.Name), m.to)
+		from, to := m.mountPoints()
+		rest, below := strings.CutPrefix(cmp.Or(f.target, f.Name), to)
 		if !below {
 			continue
 		}
-		position, _, err := m.output.list.Find(consumed.EntryOf(m.from+rest, 0, nil))
+		position, _, err := m.output.list.Find(consumed.EntryOf(from+rest, 0, nil))
 		if err != nil {
 			return nil, err
 		}
 		if position >= 0 {
-			return &refusal{f.Name, "has the name of a file that " + m.output.name + " has consumed when the input was " + m.from, "if the input has moved to " + m.to +
-				", run the job once with --adopt, which records such files as consumed and reads the others; if these are other files, " +
-				"name a directory above both as the input, or give the job another name"}, nil
+			return &refusal{
+				file: f.Name, what: "has the name of a file that " + m.output.name + " has consumed when the input was " + m.from,
+				advice: "if these are different files, name a directory above both as the input, or give the job another name; " +
+					"if the input has moved to " + m.to + ", run the job once with --adopt, which records such files as consumed and reads the others",
+			}, nil
 		}
 	}
 	return nil, nil
+}
+
+// mountPoints returns the two roots without the directories in which both end. A link may lead out of a root, to a file that has moved with it.
+func (m move) mountPoints() (from, to string) {
+	from, to = m.from, m.to
+	for parentOf(from) != "" && parentOf(to) != "" && from[len(parentOf(from)):] == to[len(parentOf(to)):] {
+		from, to = parentOf(from), parentOf(to)
+	}
+	return from, to
+}
+
+// parentOf returns the directory above a root, or nothing.
+func parentOf(root string) string {
+	return root[:strings.LastIndexByte(strings.TrimSuffix(root, "/"), '/')+1]
+}
+
+// checkRoots returns an error if a root has taken the place of another one, and is unrelated to all that the job has read.
+func checkRoots(job string, moves []move) error {
+	for _, m := range slices.Backward(moves) { // the latest of the earlier roots says most
+		if !slices.ContainsFunc(m.output.Roots, func(was plan.Root) bool { return was.Job == job && areRelated(was.Path, m.to) }) {
+			return permanentf("the input is in %s, but %s has consumed its files when it was in %s, and none of them is recognised: if these are the same files, "+
+				"read them under the old path, or name the directory that corresponds to it; if they are new, run the job once with --adopt, which reads them",
+				m.to, m.output.name, m.from)
+		}
+	}
+	return nil
+}
+
+// areRelated reports whether two roots are nested, have the same parent, or differ only in digits. Jobs that get a directory for each day or
+// batch go from one such root to the next.
+func areRelated(a, b string) bool {
+	return strings.HasPrefix(a, b) || strings.HasPrefix(b, a) || parentOf(a) == parentOf(b) ||
+		slices.Equal(strings.FieldsFunc(a, unicode.IsDigit), strings.FieldsFunc(b, unicode.IsDigit))
 }

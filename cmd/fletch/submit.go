@@ -42,6 +42,7 @@ func (s *submitSettings) section() config.Section {
 		{Name: "lease", Usage: "let another run take over if this one has stopped for `DURATION` (default: 30s)", Value: config.Duration(&s.Lease, plan.MinLease)},
 		{Name: "max-new-files", Usage: "with OnlyNewFiles: read at most `N` files (default: all)", Value: config.Count(&s.MaxNewFiles, 1, math.MaxInt32)},
 		{Name: "max-new-bytes", Usage: "with OnlyNewFiles: read at most `SIZE`, but at least one file (default: all)", Value: config.Size(&s.MaxNewBytes, 1, 1<<60)},
+		{Name: "recompute", Usage: "discard the staged records that an output has refused, and compute them again", Value: config.Switch(&s.Recompute)},
 		{Name: "cancel-on-interrupt", Usage: "cancel the job after Ctrl-C or SIGTERM", Value: config.Switch(&s.CancelWithContext)},
 		{Name: "resume", Usage: "skip the work that the checkpoints of a failed run make unnecessary", Value: config.Switch(&s.Resume)},
 		{Name: "checkpoints", Usage: "keep the job's checkpoints in `DIR` (default: beside its first output)", Value: config.Text(&s.Checkpoints)},

@@ -83,6 +83,9 @@ func (s *sink) commitIn(ctx context.Context, tx session, id string, receipts []r
 	if err != nil {
 		return err
 	}
+	if i := slices.IndexFunc(receipts, func(r receipt) bool { return r.Schema != to.schema }); i >= 0 {
+		return refuse("the rows were staged for a table in schema %q, but the search path now leads to %s: repeat the command that has staged them", receipts[i].Schema, to.name)
+	}
 	tags, err := staged.verify(ctx, tx, receipts)
 	if err != nil {
 		return err

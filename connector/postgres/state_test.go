@@ -216,3 +216,16 @@ func TestStateIsNotPublishedUnasked(t *testing.T) {
 		must(t, errors.Join(savePosition(t, d.url, "items", "", "a"), savePosition(t, d.url, "items", "a", "")))
 	}
 }
+
+func TestCommitWithAnotherSearchPath(t *testing.T) {
+	t.Parallel()
+	d := newDatabase(t, keyedItems)
+	s := stage(t, d.url, items(1, 2))
+	d.exec("CREATE SCHEMA AUTHORIZATION CURRENT_USER CREATE TABLE items (LIKE public.items)") // it comes first on the default path
+	if err := s.commit(); err == nil || !strings.Contains(err.Error(), `staged for a table in schema "public"`) {
+		t.Fatal(err)
+	}
+	d.exec("DROP TABLE items")
+	must(t, s.commit())
+	d.expect("SELECT id FROM items ORDER BY id", "1 2")
+}

@@ -43,6 +43,8 @@ type receipt struct {
 	// Table is the staging table's OID. A process that was cut off may create the table again after the clean-up, and then commit. If the
 	// job has no rows, their number would not give that away, and Replace would empty the target a second time.
 	Table uint32
+	// Schema is that of the target. The run that commits may have another search path, even with the same URL.
+	Schema string
 }
 
 func newSink[T any](url, table string, options ...WriteOption) connector.Sink[T, receipt] {
@@ -59,7 +61,7 @@ func newSink[T any](url, table string, options ...WriteOption) connector.Sink[T,
 	}
 	return connector.Sink[T, receipt]{
 		Name: "table " + table, Begin: s.begin, Cleanup: s.cleanup, Concurrency: s.connections, Err: cmp.Or(checkURL(url), err),
-		Effect: s.effect(), Load: s.load, Save: s.save, Renew: s.renew,
+		Address: url, Effect: s.effect(), Load: s.load, Save: s.save, Renew: s.renew,
 		Commit: func(ctx context.Context, id string, receipts []receipt) error {
 			return s.commit(ctx, id, receipts, nil)
 		},
@@ -134,7 +136,7 @@ func (s *sink) write(ctx context.Context, id string, record any, records func(fu
 		r.Table = staged.oid
 		to, err := s.findTarget(ctx, tx)
 		if err == nil {
-			err = staged.checkTypes(ctx, tx, to.columns)
+			r.Schema, err = to.schema, staged.checkTypes(ctx, tx, to.columns)
 		}
 		if err == nil {
 			r.Rows, err = staged.copy(ctx, tx, r.Tag, to.columns, record, records)

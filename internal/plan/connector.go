@@ -12,8 +12,9 @@ type Connector struct {
 	// Concurrency is the most attempts that use the connector at once. Zero means no limit.
 	Concurrency int `json:"concurrency,omitempty"`
 	// Of a sink:
-	Effect Effect `json:"effect,omitempty"`
-	State  bool   `json:"state,omitempty"` // it stores values for the engine
+	Effect  Effect `json:"effect,omitempty"`
+	State   bool   `json:"state,omitempty"` // it stores values for the engine
+	Address uint64 `json:"-"`               // a hash that tells apart destinations with one name; may be zero
 }
 
 // Bare returns the connector without the fields that clients and masters before version 1.9 drop. It returns nil for nil.

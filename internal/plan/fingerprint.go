@@ -10,7 +10,7 @@ import (
 
 // Fingerprint identifies what a graph does. Two builds of one job with the same arguments have the same fingerprint. Paths and call sites
 // do not count: a client resolves relative paths, and an executor may have been compiled elsewhere. Neither do Node.Given, Node.Filtered,
-// Node.Options, Node.Reduces, Shuffle.Optional, Connector.Effect and Connector.State, which masters may drop.
+// Node.Options, Node.Reduces, Shuffle.Optional, and what Connector.Bare leaves out, which masters may drop.
 func (g *Graph) Fingerprint() string {
 	bare := Graph{Job: g.Job, Nodes: make([]Node, len(g.Nodes))}
 	for i := range g.Nodes {

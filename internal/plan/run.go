@@ -20,6 +20,8 @@ type RunSpec struct {
 	Lease time.Duration
 	// Resume continues the unfinished run without a name.
 	Resume bool
+	// Recompute discards the staged records that an output has refused, and computes them again even if the run's files have changed.
+	Recompute bool
 	// Finishes makes the job complete the commit that another run has decided: see UnfinishedError.
 	Finishes bool
 	// Code changes whenever the job's code does.
@@ -112,6 +114,20 @@ func (n *Node) Replaces() bool {
 		return n.Connector.Effect == Replaces
 	}
 	return n.Sink.Mode == Replace
+}
+
+// Destination identifies where a sink writes. Sinks of connectors may share one.
+type Destination struct {
+	Path    string
+	Address uint64 // as in Connector
+}
+
+// Destination returns that of a sink.
+func (n *Node) Destination() Destination {
+	if n.Connector == nil {
+		return Destination{Path: n.Sink.Path}
+	}
+	return Destination{n.Sink.Path, n.Connector.Address}
 }
 
 // StoresState reports whether a sink's output can store names of runs and positions of sources.

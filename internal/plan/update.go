@@ -11,6 +11,8 @@ type Update struct {
 	// Roots are the directories in which the job's new files were listed.
 	Roots     []Root    `json:"roots,omitempty"`
 	Positions []Advance `json:"positions,omitempty"`
+	// Repairs says that the records are from later versions of files than those of the run's other outputs, as the user has asked.
+	Repairs bool `json:"repairs,omitempty"`
 }
 
 // Root is a directory, or a prefix in a store, from which a job has consumed files.
@@ -18,6 +20,9 @@ type Root struct {
 	Job  string `json:"job"` // its name
 	Path string `json:"path"`
 }
+
+// ConnectorRoot begins the Path of the Root of a connector's source, whose name follows.
+const ConnectorRoot = "connector "
 
 // Advance moves the position of a connector's source. The commit fails unless the output has the position From.
 type Advance struct {

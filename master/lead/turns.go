@@ -32,11 +32,11 @@ func sameRecord(a, b *plan.Graph) bool {
 	return a.KeepsRecord() && b.KeepsRecord() && a.Job == b.Job && recordPlace(a) == recordPlace(b)
 }
 
-func recordPlace(g *plan.Graph) string {
+func recordPlace(g *plan.Graph) plan.Destination {
 	if sinks := g.Sinks(); g.Run.Dir == "" && len(sinks) > 0 {
-		return sinks[0].Sink.Path
+		return sinks[0].Destination()
 	}
-	return g.Run.Dir
+	return plan.Destination{Path: g.Run.Dir}
 }
 
 // leaseWait returns how long a step may watch the leases of other jobs. Their terms are unknown. A job that keeps a record must outwait any

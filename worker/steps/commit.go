@@ -211,7 +211,7 @@ func (r *run) commitError(published, rest []*plan.Node, inDoubt, recorded bool, 
 		rerunAdvice += ", unless it is resumed"
 	}
 	if recorded && fault.ClassOf(cause) == fault.Permanent {
-		rerunAdvice += " (if the records are wrong, first fix the code, or fix the input and add --adopt)"
+		rerunAdvice += " (if the records are wrong, first fix the code, or fix the input and add --recompute)"
 	}
 	switch {
 	case len(published) == 0 && !inDoubt:

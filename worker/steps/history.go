@@ -11,6 +11,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/storage"
+	"fletch/worker/internal/runs"
 )
 
 // stateKey is the key under which a connector stores the history of its destination.
@@ -47,9 +48,6 @@ func (all histories) close() (err error) {
 	return err
 }
 
-// connectorRoot begins the root of a connector's source, whose name follows.
-const connectorRoot = "connector "
-
 // advance finds the range that each connector's source with a position reads, and records it in the graph and in the updates of some sinks. pinned
 // returns the end of the range that an earlier try has chosen.
 func (j *Job) advance(ctx context.Context, g *plan.Graph, all histories, updates map[int]*plan.Update, pinned func(*plan.Node, string) (string, bool)) error {
@@ -74,7 +72,7 @@ func (j *Job) advance(ctx context.Context, g *plan.Graph, all histories, updates
 		n.Source = new(*n.Source) // the original belongs to the job
 		n.Source.Found = &plan.Found{From: from, To: to}
 		for sink, u := range updates {
-			u.Roots = append(u.Roots, plan.Root{Job: g.Job, Path: connectorRoot + n.Connector.Name})
+			u.Roots = append(u.Roots, plan.Root{Job: g.Job, Path: plan.ConnectorRoot + n.Connector.Name})
 			u.Positions = append(u.Positions, plan.Advance{Source: n.Connector.Name, From: all[sink].Positions[n.Connector.Name], To: to})
 		}
 	}
@@ -110,7 +108,7 @@ func position(g *plan.Graph, source *plan.Node, sources []*plan.Node, all histor
 // formerName returns the name of the latest source with a position that a job has read into an output, and no longer has. It may be empty.
 func formerName(job string, h *storage.History, sources []*plan.Node) string {
 	for _, root := range slices.Backward(h.Roots) {
-		name, ok := strings.CutPrefix(root.Path, connectorRoot)
+		name, ok := strings.CutPrefix(root.Path, plan.ConnectorRoot)
 		if ok && root.Job == job && !slices.ContainsFunc(sources, func(n *plan.Node) bool { return n.Connector.Name == name }) {
 			return name
 		}
@@ -120,6 +118,16 @@ func formerName(job string, h *storage.History, sources []*plan.Node) string {
 
 // connectorStore holds values in the destination of a connector. It implements runs.Store.
 type connectorStore struct{ op *exec.Operator }
+
+// connectorStores returns those of the sinks that the job commits.
+func (j *Job) connectorStores() (stores []runs.Store) {
+	for _, n := range j.sinks() {
+		if n.Connector != nil && n.StoresState() {
+			stores = append(stores, connectorStore{j.Program[n.ID]})
+		}
+	}
+	return stores
+}
 
 func (s connectorStore) String() string { return s.op.Connector.Name }
 

@@ -100,11 +100,8 @@ func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 			return permanentf("an earlier run has not finished its commit, and has its record beside another output: add --checkpoints %s", folder)
 		}
 	}
-	for _, n := range g.Sinks() {
-		if n.Connector == nil || !n.StoresState() || !g.TakesTurns() {
-			continue
-		}
-		if store := (connectorStore{l.Program[n.ID]}); record.Store != store && unfinished(store) {
+	for _, store := range l.connectorStores() {
+		if g.TakesTurns() && store != record.Store && unfinished(store) {
 			return permanentf("an earlier run has not finished its commit, and has its record in %s, which was its first output: "+
 				"undo the change of the job's outputs until it has", store)
 		}
@@ -160,7 +157,7 @@ func (l *lister) inputs(ctx context.Context, stages []plan.Stage) (map[int][]pla
 		return nil, err
 	}
 	splits, err := storage.InputsIn(ctx, g, stages, &scope)
-	if err == nil && pinned != nil && (!l.choice.Partial || g.Adopt) && pinned.ForgetIncomplete(g, runs.FilesOf(g, splits)) {
+	if err == nil && pinned != nil && (!l.choice.Partial || g.Run.Recompute) && pinned.ForgetIncomplete(g, runs.FilesOf(g, splits)) {
 		scope.Keep = pinned.Keep(g)
 		splits, err = storage.InputsIn(ctx, g, stages, &scope)
 	}
@@ -198,9 +195,16 @@ func (l *lister) checkFiles() error {
 	for _, n := range l.choice.Files.Unknown(l.graph) {
 		l.warnings = append(l.warnings, fmt.Sprintf("%v reads all that is there now: files that the run's first try has listed are gone, or its patterns or conditions have changed", n))
 	}
-	if changed := l.choice.Files.Changed(l.graph, l.files); changed != nil && l.choice.Partial && !l.graph.Adopt {
-		return permanentf("%v: files have changed or are gone since %v published some of its outputs: restore them; or run the job once with --adopt, "+
+	changed := l.choice.Files.Changed(l.graph, l.files)
+	if changed == nil || !l.choice.Partial {
+		return nil
+	}
+	if !l.graph.Run.Recompute {
+		return permanentf("%v: files have changed or are gone since %v published some of its outputs: restore them; or run the job once with --recompute, "+
 			"which computes the other outputs from the files that are there, so that they may lack records", changed, l.choice.Run)
+	}
+	for _, u := range l.try.Updates {
+		u.Repairs = true
 	}
 	return nil
 }

@@ -123,6 +123,9 @@ func (j *Job) Begin(ctx context.Context) error {
 	if err == nil && r.record != nil {
 		err = r.claim(ctx)
 	}
+	if err == nil && r.record != nil && j.Graph.TakesTurns() {
+		err = r.record.CheckDistinct(ctx, j.connectorStores())
+	}
 	if err == nil && j.usesCheckpoints() {
 		err = checkpoint.Release(ctx, j.Graph)
 	}

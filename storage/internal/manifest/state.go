@@ -16,6 +16,7 @@ type State struct {
 	Commits   []string          `json:"commits,omitempty"` // likewise
 	Roots     []plan.Root       `json:"roots,omitempty"`
 	Positions map[string]string `json:"positions,omitempty"` // by source
+	Repaired  bool              `json:"repaired,omitempty"`  // plan.Update.Repairs of the latest commit with a position
 }
 
 // How many entries an output keeps.
@@ -51,6 +52,9 @@ func (s State) Next(u *plan.Update, replace bool) (State, error) {
 	}
 	s.Runs = extended(s.Runs, maxRuns, append(slices.Clip(u.Supersedes), u.Run)...)
 	s.Commits, s.Roots = extended(s.Commits, maxCommits, u.Commit), extended(s.Roots, maxRoots, u.Roots...)
+	if len(u.Roots) > 0 {
+		s.Repaired = u.Repairs
+	}
 	if len(u.Positions) > 0 {
 		was := s.Positions
 		s.Positions = map[string]string{}

@@ -168,8 +168,13 @@ func (s Snapshot) checkNamesakes() error {
 	for _, r := range s.Runs {
 		for _, o := range r.Outputs {
 			for _, n := range sinks {
-				if o.pending() && sinks[o.Key] == nil && strings.HasPrefix(o.Key, hash(n.Sink.Path)) {
-					return permanentf("%v has not finished its commit to %s, and the number of outputs with this name has changed since: undo that change until it has", r, n.Sink.Path)
+				const changed = "%v has not finished its commit to %s, and %s has changed since: undo that change until it has"
+				switch {
+				case !o.pending() || sinks[o.Key] != nil:
+				case strings.HasPrefix(o.Key, destinationKey(n)):
+					return permanentf(changed, r, n.Sink.Path, "the number of outputs with this name")
+				case strings.HasPrefix(o.Key, hash(n.Sink.Path)) && r.Args == s.Graph.Args: // with other arguments, it is another command's output
+					return permanentf(changed, r, n.Sink.Path, "its address")
 				}
 			}
 		}
@@ -200,7 +205,7 @@ func (s Snapshot) chooseOutputs(c *Choice, own *run, outputs Outputs) error {
 		}
 		named := c.Entry != "" && slices.Contains(outputs.Runs[n.ID], c.Entry)
 		// A connector without state can't settle a doubt if it refuses.
-		stale := g.Adopt && (o.State == Refused || o.State == Committing && !g.TakesTurns())
+		stale := g.Run.Recompute && (o.State == Refused || o.State == Committing && !g.TakesTurns())
 		// The outputs after one that is computed again are computed too, so that they agree with it.
 		redo = redo && o.State != Committing || !named && (o.State == Lost || stale && own.Args == g.Args)
 		switch {

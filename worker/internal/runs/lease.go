@@ -49,17 +49,14 @@ func ignoreConflict(err error) error {
 }
 
 // endLease removes the renewals of a job.
-func (r Record) endLease(ctx context.Context, job string) (err error) {
-	for range maxSwaps {
-		var old []byte
-		if old, err = r.Store.Load(ctx, r.leaseKey(job)); err != nil || len(old) == 0 {
+func (r Record) endLease(ctx context.Context, job string) error {
+	return retryConflicts(ctx, func() error {
+		old, err := r.Store.Load(ctx, r.leaseKey(job))
+		if err != nil || len(old) == 0 {
 			return err
 		}
-		if err = r.Store.Swap(ctx, r.leaseKey(job), old, nil); !errors.Is(err, exec.ErrConflict) {
-			break
-		}
-	}
-	return err
+		return r.Store.Swap(ctx, r.leaseKey(job), old, nil)
+	})
 }
 
 // leaseOf returns the present lease of a job, which is zero if it holds no run.

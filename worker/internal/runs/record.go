@@ -95,10 +95,15 @@ func (o Output) protected() bool { return o.pending() && o.State != Lost }
 // bare returns an output in a state that needs no arguments for a commit.
 func (o Output) bare(state State) Output { return Output{Key: o.Key, ID: o.ID, State: state} }
 
-// Key identifies a sink in all tries: a hash of its path, a dot, and its place among the sinks with that path, which those of connectors may share.
+// Key identifies a sink in all tries: its destination, and its place among the sinks with that destination.
 func Key(g *plan.Graph, sink *plan.Node) string {
-	namesakes := slices.DeleteFunc(g.Sinks(), func(n *plan.Node) bool { return n.Sink.Path != sink.Sink.Path })
-	return fmt.Sprintf("%s.%d/%d", hash(sink.Sink.Path), slices.IndexFunc(namesakes, func(n *plan.Node) bool { return n.ID == sink.ID })+1, len(namesakes))
+	namesakes := slices.DeleteFunc(g.Sinks(), func(n *plan.Node) bool { return n.Destination() != sink.Destination() })
+	return fmt.Sprintf("%s%d/%d", destinationKey(sink), slices.IndexFunc(namesakes, func(n *plan.Node) bool { return n.ID == sink.ID })+1, len(namesakes))
+}
+
+// destinationKey returns the beginning of a sink's key, which itself begins with the hash of its path.
+func destinationKey(sink *plan.Node) string {
+	return fmt.Sprintf("%s.%x.", hash(sink.Sink.Path), sink.Destination().Address)
 }
 
 // sinks returns the job's sinks that outlive it, by key.
@@ -175,7 +180,7 @@ func (r Record) load(ctx context.Context) (c content, text []byte, err error) {
 
 // update changes the record. change may be called several times, and may find its own result if an answer was lost.
 func (r Record) update(ctx context.Context, change func(*content) error) error {
-	for tries := 1; ; tries++ {
+	return retryConflicts(ctx, func() error {
 		c, old, err := r.load(ctx)
 		if err == nil {
 			err = change(&c)
@@ -190,10 +195,18 @@ func (r Record) update(ctx context.Context, change func(*content) error) error {
 		case len(next) > maxBytes:
 			return permanentf("the record of the job's runs would have more than %d MiB: read fewer files in one run (--max-new-files), or write fewer parts", maxBytes>>20)
 		}
-		if err = r.Store.Swap(ctx, r.key(), old, next); err == nil {
-			return nil
-		} else if !errors.Is(err, exec.ErrConflict) || tries == maxSwaps {
+		if err := r.Store.Swap(ctx, r.key(), old, next); err != nil {
 			return fmt.Errorf("write the record of the job's runs: %w", err)
+		}
+		return nil
+	})
+}
+
+// retryConflicts calls f again while it returns exec.ErrConflict.
+func retryConflicts(ctx context.Context, f func() error) error {
+	for tries := 1; ; tries++ {
+		if err := f(); !errors.Is(err, exec.ErrConflict) || tries == maxSwaps {
+			return err
 		}
 		if err := backoff.Sleep(ctx, rand.N(time.Duration(tries)*5*time.Millisecond)); err != nil {
 			return err
