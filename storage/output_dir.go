@@ -264,7 +264,7 @@ func (o *dirOutput) isComplete() bool {
 	return err == nil && o.isIn(m)
 }
 
-// isIn reports whether a manifest has the parts of this output. There may be none.
+// isIn reports whether a manifest proves the job's commit. A later job may have replaced its parts.
 func (o *dirOutput) isIn(m manifest.Manifest) bool {
 	return m.WrittenBy(o.jobID) || m.Has(o.loc.Update) || o.loc.Mode != plan.Create && o.names().among(m.Parts) // only then the names contain the job
 }

@@ -15,7 +15,7 @@ import (
 // keepLateFiles links the files that others have added to the old directory since it was copied. If that fails, it moves the directory out of
 // the staging directory, where it would be removed.
 func (o *dirOutput) keepLateFiles(old string) error {
-	err := errors.Join(linkDirectory(old, o.path, o.disk), o.disk.syncDir(o.path))
+	err := errors.Join(o.linkLateFiles(old), o.disk.syncDir(o.path))
 	if info, gone := os.Lstat(old); err == nil || isMissing(gone) || gone == nil && !info.IsDir() { // another process may have cleaned up
 		return nil
 	}
@@ -25,6 +25,25 @@ func (o *dirOutput) keepLateFiles(old string) error {
 		}
 	}
 	return fmt.Errorf("output %s %w, but may lack files that others have just added; these are in %s: %w", o.path, ErrPublished, o.kept(), err)
+}
+
+// linkLateFiles leaves out the parts of the old manifest. If the output lacks one of them, a user has deleted it since the swap.
+func (o *dirOutput) linkLateFiles(old string) error {
+	m, err := readManifest(old)
+	if err != nil {
+		return err
+	}
+	d, named := o.disk, map[string]bool{}
+	for _, p := range m.Parts {
+		named[filepath.Join(o.path, p.Name)] = true
+	}
+	d.link = func(from, to string) error {
+		if named[to] {
+			return nil
+		}
+		return o.disk.link(from, to)
+	}
+	return linkDirectory(old, o.path, d)
 }
 
 func (o *dirOutput) kept() string {
@@ -47,7 +66,8 @@ func (o *dirOutput) resumeAppend() error {
 		return err
 	}
 	defer current.Close()
-	if m, err := readManifest(regular.PathOf(current)); err != nil || !o.isIn(m) { // another job may have replaced it before this turn
+	// Another job may have replaced the output before this turn, which isIn does not tell.
+	if m, err := readManifest(regular.PathOf(current)); err != nil || m.Job != o.jobID && !o.names().among(m.Parts) {
 		return err
 	}
 	for _, old := range append(slices.Collect(maps.Keys(swaps)), o.kept()) {

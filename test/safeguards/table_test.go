@@ -191,7 +191,8 @@ var table = []file{
 		{"a list that another job has changed", `case «BaseOf(m) != c.Base» || `, "false", "storage.TestConsumeLosesTheRename"},
 	}},
 	{"storage/output_late_files.go", []safeguard{
-		{"files that others add meanwhile", `err := errors.Join(«linkDirectory(old, o.path, o.disk)», o.disk.syncDir(o.path))`, "nil", "TestAppendKeepsWhatOthersAdd"},
+		{"files that others add meanwhile", `err := errors.Join(«o.linkLateFiles(old)», o.disk.syncDir(o.path))`, "nil", "TestAppendKeepsWhatOthersAdd"},
+		{"files of an output that was replaced since", `«m.Job != o.jobID» && `, "false", "TestResumedAppendRestoresNothing/replaced"},
 	}},
 	{"storage/directory_parts.go", []safeguard{
 		{"the list of an empty result", `if «p.CRC32C == 0» {`, "true", "TestStalePublisherOfNothing"},
