@@ -79,7 +79,7 @@ func (o *dirOutput) rivals() (rivals []*staging, _ error) {
 	parent, prefix := stagingOf(o.path)
 	sweepStaging(parent, prefix)
 	entries, err := os.ReadDir(parent)
-	all := []*staging{reservationOf(o.path, reservationOf(o.path, "", o.disk).holder(), o.disk)}
+	all := []*staging{reservedPath(o.path).staging(o.disk)}
 	for _, e := range entries {
 		if id, ok := strings.CutPrefix(e.Name(), prefix); ok && nameForm.MatchString(id) && !strings.HasSuffix(id, deadSuffix) {
 			all = append(all, processStaging(o.path, id, o.disk))

@@ -4,7 +4,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -179,4 +181,19 @@ func TestLostPart(t *testing.T) {
 		must(t, o.Abort())
 		wantRuns(t, path, "old")
 	})
+}
+
+// The reservation of another user's cluster can't be read, so its job may have the turn.
+func TestUnreadableReservationIsARival(t *testing.T) {
+	t.Chdir(t.TempDir()) // the other user may not enter the directory above
+	o := dirOutputAt("out", appending("out"), processStaging("out", "job", systemDisk))
+	must(t, errors.Join(os.Chmod(".", 0o755), os.Mkdir(reservationOf("out", "", systemDisk).outer, 0)))
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	must(t, syscall.Setfsuid(65534)) // root may read everything; for others this does nothing
+	rivals, err := o.rivals()
+	must(t, errors.Join(err, syscall.Setfsuid(os.Geteuid())))
+	if len(rivals) != 1 {
+		t.Errorf("the rivals are %v", rivals)
+	}
 }

@@ -114,15 +114,19 @@ func (s *staging) Evict(string) error {
 // reservedPath is the leasedPlace of the jobs of clusters that write an output.
 type reservedPath string
 
+// staging returns the present reservation. Its job is empty if there is none, and a placeholder if this process can't read it.
+func (p reservedPath) staging(d disk) *staging {
+	job := ""
+	if entries, err := os.ReadDir(reservationOf(string(p), "", d).outer); len(entries) > 0 {
+		job = entries[0].Name()
+	} else if err != nil && !isMissing(err) {
+		job = "another user's"
+	}
+	return reservationOf(string(p), job, d)
+}
+
 func (p reservedPath) Holder(ctx context.Context) (string, lease.Lease, error) {
-	r := reservationOf(string(p), "", systemDisk)
-	if job := r.holder(); job != "" {
-		return reservationOf(string(p), job, systemDisk).Holder(ctx)
-	}
-	if _, err := os.ReadDir(r.outer); err != nil && !isMissing(err) {
-		return "another user's", lease.Lease{}, nil
-	}
-	return "", lease.Lease{}, nil
+	return p.staging(systemDisk).Holder(ctx)
 }
 
 func (p reservedPath) Evict(job string) error {
