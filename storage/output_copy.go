@@ -103,7 +103,7 @@ func checkNoQuarantine(ctx context.Context, loc *plan.Location) error {
 	} else if err != nil {
 		return err
 	}
-	return errors.Join(permanentf("replacing it would remove its %s: move that file away first", quarantineName), f.Close())
+	return errors.Join(manifest.ErrQuarantined, f.Close())
 }
 
 // realDirectory returns what the results of realFile begin with for the files of an output. It is empty if the output does not exist.

@@ -54,6 +54,13 @@ func (s *store) Output(jobID string, loc plan.Location) (storage.StoreOutput, er
 	return &output{client: client, name: n, jobID: jobID, loc: loc, token: rand.Text(), inline: inlineBytes, together: together}, nil
 }
 
+// copiesInPlace reports whether the job replaces the output that it copies.
+func (o *output) copiesInPlace() bool {
+	options, ok := strings.CutPrefix(o.loc.CopyOf, o.name.String())
+	options = strings.TrimLeft(options, "/")
+	return ok && (options == "" || options[0] == '?')
+}
+
 // key returns the key of a name in the output.
 func (o *output) key(name string) string { return o.name.key + "/" + name }
 

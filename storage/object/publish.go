@@ -247,5 +247,9 @@ func (o *output) unchanged(ctx context.Context, m manifest.Manifest, version str
 	if errors.Is(err, fs.ErrExist) || o.loc.Mode == plan.Replace && version != there.holder.Previous {
 		err = manifest.Appeared(o.name.String())
 	}
+	// The list step may have seen none: the quarantine of a job that dies after its manifest appears only with its clean-up.
+	if _, exists := there.files[manifest.QuarantineName]; exists && o.copiesInPlace() {
+		err = cmp.Or(err, manifest.ErrQuarantined)
+	}
 	return there, cmp.Or(err, m.CheckCompatible(o.name.String(), o.loc)) // Reserve may have seen an earlier manifest
 }

@@ -32,6 +32,9 @@ func (m Manifest) CheckCompatible(path string, loc plan.Location) error {
 		"and in directories of the same columns: choose another output", path, there))
 }
 
+// ErrQuarantined refuses a copy in place that would remove quarantined records.
+var ErrQuarantined = fault.WithClass(fault.Permanent, fmt.Errorf("replacing it would remove its %s: move that file away first", QuarantineName))
+
 // Appeared returns the error for an output that did not exist when the job began, but does now.
 func Appeared(path string) error {
 	return fault.WithClass(fault.Permanent, fmt.Errorf("output directory %s appeared while the job ran; it was left as it is: remove it or choose another", path))
