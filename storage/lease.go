@@ -15,7 +15,7 @@ import (
 // Leased is an Output whose location has a Lease. Those of NewOutput and AdoptOutput are, except outputs in memory.
 type Leased interface {
 	// Renew renews the lease. It may be called at any time from another goroutine. If the job has ended, it does nothing.
-	Renew() error
+	Renew(ctx context.Context) error
 	// Keep makes the committed parts durable, and protects them from sweeps and takeovers. From then on, AdoptOutput can publish or abort them in any
 	// process, also if this one has begun them with NewOutput. If a takeover was faster, the error wraps ErrNotStaged.
 	Keep() error

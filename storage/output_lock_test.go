@@ -98,7 +98,7 @@ func TestSlowJobKeepsItsTurn(t *testing.T) {
 				faulttest.Want(t, next.Publish(later), fault.Retryable, "locked", "published nothing")
 			})
 			for i := time.Duration(0); i < lockPatience && !kept; i += term / 2 {
-				time.AfterFunc(i, func() { must(t, slow.Renew()) })
+				time.AfterFunc(i, func() { must(t, slow.Renew(t.Context())) })
 			}
 			if kept {
 				must(t, slow.Keep())

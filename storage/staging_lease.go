@@ -134,7 +134,7 @@ func (p reservedPath) Evict(job string) error {
 }
 
 // Renew implements Leased.
-func (o *dirOutput) Renew() error {
+func (o *dirOutput) Renew(context.Context) error {
 	if err := o.staging.renew(); err != nil {
 		return fmt.Errorf("output %s: renew its lease: %w", o.path, err)
 	}

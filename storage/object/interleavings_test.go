@@ -216,7 +216,7 @@ func newWorld(t *testing.T, s scenario) *world {
 			case evicts:
 				return object.Evict(w.output(c, nextID, evicts, loc), job)
 			case renews:
-				return errors.Join(o.(storage.Leased).Renew(), o.(storage.Leased).Renew())
+				return errors.Join(o.(storage.Leased).Renew(t.Context()), o.(storage.Leased).Renew(t.Context()))
 			}
 			if !shared {
 				object.Own(o, reserver)

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"fletch/internal/lease"
 	"fletch/storage"
+	"fletch/storage/object/retry"
 )
 
 // The term of a lease is in the reservation. Its beat is the version of another object, because a reservation that changes all the time
@@ -16,11 +18,11 @@ const beatName = "lease"
 // Renew implements storage.Leased.
 //
 // Only the first renewal can leave something behind. It settles that with the clean-up as a part does: see file.Sync.
-func (o *output) Renew() error {
+func (o *output) Renew(ctx context.Context) error {
 	if o.loc.Lease <= 0 || o.surveyed.Load() {
 		return nil
 	}
-	ctx, key := afterReserve(), o.staged(beatName)
+	ctx, key := retry.Reached(ctx), o.staged(beatName)
 	was, err := o.client.Stat(ctx, key)
 	first := errors.Is(err, ErrNotFound)
 	if first {
@@ -33,6 +35,8 @@ func (o *output) Renew() error {
 	_, err = o.client.Put(ctx, key, []byte("after "+was.Version), Condition{Absent: first, Version: was.Version})
 	err = Ignore(Ignore(err, ErrChanged), ErrNotFound) // another process has renewed or removed it
 	if first {
+		ctx, cancel := context.WithTimeout(afterReserve(), max(o.loc.Lease/4, time.Second)) // the job's end may have cancelled the renewal
+		defer cancel()
 		if _, _, held := o.held(ctx); errors.Is(held, errEnded) || o.surveyed.Load() {
 			return o.wrap(o.client.Delete(ctx, key))
 		} else if err == nil {

@@ -90,3 +90,19 @@ func TestOutageOfNewProcess(t *testing.T) {
 		})
 	}
 }
+
+// A job renews all its leases together, so a store that is gone must not hold up the next renewal.
+func TestRenewalEndsWithItsContext(t *testing.T) {
+	a := &absent{Memory: new(objecttest.Memory)}
+	o, err := storage.NewOutput(job, plan.Location{Path: serve(a) + "out", Lease: time.Minute})
+	must(t, err)
+	synctest.Test(t, func(t *testing.T) {
+		start := time.Now()
+		a.back.Store(new(start.Add(time.Hour)))
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := o.(storage.Leased).Renew(ctx); err == nil || time.Since(start) > time.Second {
+			t.Errorf("after %v: %v", time.Since(start), err)
+		}
+	})
+}

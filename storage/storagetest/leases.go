@@ -77,10 +77,10 @@ func testTakeOver(t *testing.T, path string) {
 	must(t, old.Abort())
 
 	stale, parts := begin(t, "stale-1-0", loc, true)
-	must(t, stale.(storage.Leased).Renew())
+	must(t, stale.(storage.Leased).Renew(t.Context()))
 	wantReserved(t, loc, "wait until it ends")
 	wantTakeOver(t, loc, true)
-	must(t, stale.(storage.Leased).Renew())
+	must(t, stale.(storage.Leased).Renew(t.Context()))
 	wantError(t, stale.(storage.Leased).Keep(), storage.ErrNotStaged)
 	wantError(t, stale.Publish(parts), storage.ErrNotStaged)
 
@@ -93,7 +93,7 @@ func testTakeOver(t *testing.T, path string) {
 		}
 	}()
 	for tick := time.Tick(20 * time.Millisecond); watching.Err() == nil; <-tick {
-		if err := live.(storage.Leased).Renew(); err != nil {
+		if err := live.(storage.Leased).Renew(t.Context()); err != nil {
 			t.Error(err)
 		}
 	}

@@ -73,13 +73,13 @@ func (r *run) begin(ctx context.Context, n *plan.Node) error {
 }
 
 // RenewOutput is Sink.Renew for an output of files.
-func RenewOutput(o storage.Output, decided bool) error {
+func RenewOutput(ctx context.Context, o storage.Output, decided bool) error {
 	switch leased, ok := o.(storage.Leased); {
 	case !ok:
 		return nil
 	case decided:
 		return leased.Keep()
 	default:
-		return leased.Renew()
+		return leased.Renew(ctx)
 	}
 }
