@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -178,21 +177,23 @@ func (s *staging) check() error {
 type ReservedError struct {
 	Holder string // the job's id, as given to Stage
 	Output string // the output's path
-	// Owner is what runs the job, such as "process 17 on host a". It is empty for a cluster.
+	// Owner is what runs the job, such as "process 17 on host a". It is empty for a cluster, and once any process may commit the job.
 	Owner string
-	// Remove is what to remove if the owner no longer exists. It is empty if the job has a lease, or is Kept.
+	// Remove is what to remove if the owner no longer exists. It is empty if the job's lease can expire.
 	Remove string
-	// Kept means that the job has decided to commit, so that it is not taken over.
+	// Kept means that the job is about to commit several outputs, so that it is not taken over.
 	Kept bool
 }
 
 func (e *ReservedError) Error() string {
 	switch {
 	case e.Kept:
-		return fmt.Sprintf("job %s has decided to commit to output %s, and has not finished: wait until it ends; if it has failed, repeat its command, which completes the commit",
-			e.Holder, e.Output)
+		return fmt.Sprintf("job %s keeps output %s for a commit to several outputs: wait until it ends; if it has failed, repeat its command; "+
+			"if the record of its run is gone (--checkpoints), check which outputs have its records, and remove %s", e.Holder, e.Output, e.Remove)
+	case e.Remove == "" && e.Owner == "":
+		return fmt.Sprintf("job %s is writing output %s: wait until it ends, or choose another output", e.Holder, e.Output)
 	case e.Remove == "":
-		return fmt.Sprintf("job %s, %s, is writing output %s: wait until it ends, or choose another output", e.Holder, cmp.Or(e.Owner, "of a cluster"), e.Output)
+		return fmt.Sprintf("job %s, %s, is writing output %s: wait until it ends, or choose another output", e.Holder, e.Owner, e.Output)
 	case e.Owner == "":
 		return fmt.Sprintf("job %s of a cluster is writing output %s: wait until it ends, cancel it, or choose another output; if its cluster no longer exists, remove %s",
 			e.Holder, e.Output, e.Remove)
@@ -206,9 +207,9 @@ func (*ReservedError) Is(target error) bool { return target == fs.ErrExist }
 
 func reservedError(path, holder string) error {
 	r := reservationOf(path, holder, systemDisk)
-	err := &ReservedError{Holder: holder, Output: path, Kept: r.has(keptName)}
-	if !err.Kept && !r.has(leaseName) && !r.has(expiredName) {
-		err.Remove = r.outer
+	err := &ReservedError{Holder: holder, Output: path}
+	if !r.has(leaseName) && !r.has(expiredName) {
+		err.Remove, err.Kept = r.outer, r.has(keptName)
 	}
 	return fault.WithClass(fault.Permanent, err)
 }

@@ -151,7 +151,7 @@ func (o *output) rewrite(ctx context.Context, r reserved, version string) error 
 
 func (o *output) reservedError(holder reserved) error {
 	err := &storage.ReservedError{Holder: holder.Job, Output: o.name.String(), Owner: lease.Describe(holder.Process), Kept: holder.Kept}
-	if holder.Term <= 0 && !holder.Kept {
+	if holder.Term <= 0 || holder.Kept {
 		err.Remove = o.name.with(o.key(reservedName)).String()
 	}
 	return fault.WithClass(fault.Permanent, err)

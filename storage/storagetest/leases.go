@@ -63,7 +63,7 @@ func wantError(t *testing.T, err, want error) {
 func wantReserved(t *testing.T, loc plan.Location, says string) {
 	t.Helper()
 	err := storage.Stage("other-1-0", loc)
-	if !errors.As(err, new(*storage.ReservedError)) || !strings.Contains(err.Error(), says) || strings.Contains(err.Error(), "remove") != (says == "remove") {
+	if !errors.As(err, new(*storage.ReservedError)) || !strings.Contains(err.Error(), says) || strings.Contains(err.Error(), "remove") != strings.Contains(says, "remove") {
 		t.Errorf("another job begins with %v, want %q", err, says)
 	}
 }
@@ -112,7 +112,7 @@ func testKeep(t *testing.T, path string) {
 		storage.SweepOutput(path)
 		if shared {
 			wantTakeOver(t, loc, false)
-			wantReserved(t, loc, "repeat its command")
+			wantReserved(t, loc, "check which outputs have its records, and remove "+path[:1])
 		}
 		must(t, adopt(t, job, loc).Publish(parts))
 		must(t, o.Publish(parts))
