@@ -67,8 +67,8 @@ func (o *ownOutput) Begin(context.Context) error {
 	return err
 }
 
-func (o *ownOutput) Renew(ctx context.Context, decided bool) error {
-	return steps.RenewOutput(ctx, o.get(), decided)
+func (o *ownOutput) Renew(ctx context.Context, hold steps.Hold) error {
+	return steps.RenewOutput(ctx, o.get(), hold)
 }
 
 func (o *ownOutput) Commit(_ context.Context, parts, quarantine []plan.Part) error {

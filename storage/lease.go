@@ -16,21 +16,22 @@ import (
 type Leased interface {
 	// Renew renews the lease. It may be called at any time from another goroutine. If the job has ended, it does nothing.
 	Renew(ctx context.Context) error
-	// Keep makes the committed parts durable, and protects them from sweeps and takeovers. From then on, AdoptOutput can publish or abort them in any
-	// process, also if this one has begun them with NewOutput. If a takeover was faster, the error wraps ErrNotStaged.
-	Keep() error
+	// Keep makes the committed parts durable. From then on, AdoptOutput can publish or abort them in any process, also if this one has begun them
+	// with NewOutput, and SweepOutput spares them. With pin, the lease ends, so that no other job can take over. If a takeover was faster, the error
+	// wraps ErrNotStaged.
+	Keep(pin bool) error
 }
 
 // leasedPlace is what one job at a time holds, on a disk or in a store.
 type leasedPlace interface {
 	// Holder returns the job, or an empty string if there is none. The lease is zero unless it can expire.
 	Holder(ctx context.Context) (job string, _ lease.Lease, _ error)
-	// Evict removes what a job has staged, so that its commit fails. It does nothing if that is kept, and Keep fails once it has begun.
+	// Evict removes what a job has staged, so that its commit fails. It does nothing if that is pinned, and pinning fails once it has begun.
 	Evict(job string) error
 }
 
 // TakeOver watches the lease of the job that has reserved an output, and revokes the reservation if the lease expires. It reports whether the
-// output may be free now. A reservation without a lease stays, and so does one that is kept.
+// output may be free now. A reservation without a lease stays, and so does one that is pinned.
 func TakeOver(ctx context.Context, loc plan.Location) (free bool, err error) {
 	if o, err := storeOutput("takeover", loc); o != nil || err != nil {
 		if place, ok := o.(leasedPlace); ok && err == nil {
@@ -69,7 +70,7 @@ func takeOver(ctx context.Context, place leasedPlace) (free bool, err error) {
 	return err == nil && holder != job, err
 }
 
-// Revoke removes what a job has staged, wherever the job runs and even if it is kept. Once it has returned nil, the job's commit has happened
+// Revoke removes what a job has staged, wherever the job runs and even if it is pinned. Once it has returned nil, the job's commit has happened
 // or never will.
 func Revoke(jobID string, loc plan.Location) error {
 	if o, err := sharedInStore(jobID, loc); o != nil || err != nil || strings.HasPrefix(loc.Path, memScheme) {

@@ -200,5 +200,8 @@ func sweepDir(path string) error {
 	if err = errors.Join(err, lock.Close()); err != nil {
 		return err
 	}
+	if dead == path && os.Rename(path, path+deadSuffix) == nil { // another process may be publishing from it
+		dead += deadSuffix
+	}
 	return os.RemoveAll(dead)
 }

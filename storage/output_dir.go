@@ -43,7 +43,7 @@ import (
 //	                             crashed, perhaps publish/ instead
 //	before staging is removed    the output, and leftovers           finds the manifest, and removes them
 //
-// If the job ran in the process that has crashed, there is no next call. The next job with this output sweeps the staging directory.
+// If the job ran in the process that has crashed, there is no next call unless it is kept. The next job with this output sweeps the staging directory.
 type dirOutput struct {
 	jobID   string
 	path    string // of the output
@@ -99,11 +99,10 @@ func prepare(path string, mode plan.Mode) error {
 	if err := checkPrevious(path, mode); err != nil {
 		return err
 	}
-	parent, prefix := stagingOf(path)
-	if err := os.MkdirAll(parent, 0o777); err != nil {
+	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 		return fmt.Errorf("output %s: make its parent directory: %w", path, err)
 	}
-	sweepStaging(parent, prefix)
+	sweepStaging(path, true)
 	return nil
 }
 
@@ -112,10 +111,12 @@ func stagingOf(path string) (parent, prefix string) {
 	return filepath.Dir(path), "." + filepath.Base(path) + stagingMark
 }
 
-func sweepStaging(parent, prefix string) {
+// sweepStaging removes the staging directories of dead processes. Those that are kept wait for their commit until another job begins the output.
+func sweepStaging(path string, begins bool) {
+	parent, prefix := stagingOf(path)
 	sweep(parent, func(name string) bool {
 		id, ok := strings.CutPrefix(name, prefix)
-		return ok && nameForm.MatchString(id)
+		return ok && nameForm.MatchString(id) && (begins || strings.HasSuffix(id, deadSuffix) || !processStaging(path, id, systemDisk).has(keptName))
 	})
 }
 
@@ -131,7 +132,7 @@ func SweepOutput(name string) {
 		return
 	}
 	if path, err := localPath(name); err == nil {
-		sweepStaging(stagingOf(path))
+		sweepStaging(path, false)
 	}
 }
 

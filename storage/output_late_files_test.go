@@ -27,7 +27,7 @@ func TestResumedAppendRestoresNothing(t *testing.T) {
 				o, parts := beginRun(t, path, "killed", func() { must(t, os.WriteFile(late, nil, 0o666)) })
 				swap := o.disk.exchange
 				o.disk.exchange = func(a, b string) error { return errors.Join(swap(a, b), errDied) }
-				must(t, o.Keep())
+				must(t, o.Keep(true))
 				if err := o.swap(o.names(), parts, nil); !errors.Is(err, errDied) {
 					t.Fatal(err)
 				}

@@ -77,7 +77,7 @@ func (o *dirOutput) takeTurn() (previous *os.File, ready string, err error) {
 // rivals returns the staging directories of the other jobs that are announced.
 func (o *dirOutput) rivals() (rivals []*staging, _ error) {
 	parent, prefix := stagingOf(o.path)
-	sweepStaging(parent, prefix)
+	sweepStaging(o.path, false)
 	entries, err := os.ReadDir(parent)
 	all := []*staging{reservedPath(o.path).staging(o.disk)}
 	for _, e := range entries {

@@ -101,7 +101,7 @@ func TestSlowJobKeepsItsTurn(t *testing.T) {
 				time.AfterFunc(i, func() { must(t, slow.Renew(t.Context())) })
 			}
 			if kept {
-				must(t, slow.Keep())
+				must(t, slow.Keep(true))
 			}
 			must(t, errors.Join(slow.Publish(parts), next.Publish(later)))
 			wantRuns(t, path, "old", "slow", "next")
@@ -121,7 +121,7 @@ func TestFrozenPublisherIsFenced(t *testing.T) {
 			must(t, errors.Join(err, finisher.Publish(parts)))
 			publish(t, "next", namedRun(path, "next"), "next")
 		})
-		must(t, errors.Join(frozen.Keep(), frozen.Publish(parts)))
+		must(t, errors.Join(frozen.Keep(true), frozen.Publish(parts)))
 		wantRuns(t, path, "old", "kept", "next")
 	})
 }
@@ -162,7 +162,7 @@ func TestKeepOrEvict(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "out")
 		o, parts := beginRun(t, path, "job", nil)
 		var kept error
-		m := &mortal{steps: steps, stall: func() { kept = o.Keep() }}
+		m := &mortal{steps: steps, stall: func() { kept = o.Keep(true) }}
 		must(t, processStaging(path, "job", m.disk(systemDisk)).Evict("job"))
 		if err := o.Publish(parts); (kept == nil) != (steps == 0) || (kept == nil) != (err == nil) {
 			t.Errorf("step %d: kept with %v, published with %v", steps, kept, err)
@@ -174,7 +174,7 @@ func TestKeepOrEvict(t *testing.T) {
 func TestLostPart(t *testing.T) {
 	withOutput(t, func(t *testing.T, path string) {
 		o, parts := beginRun(t, path, "job", nil)
-		must(t, errors.Join(o.Keep(), os.Remove(filepath.Join(o.staging.dir, parts[0].Name))))
+		must(t, errors.Join(o.Keep(true), os.Remove(filepath.Join(o.staging.dir, parts[0].Name))))
 		if err := o.Publish(parts); !errors.Is(err, ErrNotStaged) {
 			t.Errorf("published with %v", err)
 		}
@@ -195,5 +195,31 @@ func TestUnreadableReservationIsARival(t *testing.T) {
 	must(t, errors.Join(err, syscall.Setfsuid(os.Geteuid())))
 	if len(rivals) != 1 {
 		t.Errorf("the rivals are %v", rivals)
+	}
+}
+
+// What a dead process has kept stays until another job begins the output. If it is pinned, it stays even then.
+func TestKeptByADeadProcess(t *testing.T) {
+	for _, c := range []struct{ pin, next, lost bool }{{}, {next: true, lost: true}, {pin: true, next: true}} {
+		withOutput(t, func(t *testing.T, path string) {
+			o, parts := beginRun(t, path, "dead", nil)
+			lock, runs := o.staging.lock, []string{"old"}
+			must(t, errors.Join(o.Keep(c.pin), lock.unlock()))
+			if SweepOutput(path); c.next {
+				publish(t, "next", namedRun(path, "next"), "next")
+				runs = append(runs, "next")
+			}
+			script, _, err := lockDir(path) // so that the commit looks for rivals, which sweeps
+			must(t, err)
+			defer script.Close()
+			finisher, err := AdoptOutput("dead", namedRun(path, "dead"))
+			must(t, err)
+			if err = finisher.Publish(parts); errors.Is(err, ErrNotStaged) != c.lost {
+				t.Errorf("%+v: published with %v", c, err)
+			} else if !c.lost {
+				runs = append(runs, "dead")
+			}
+			wantRuns(t, path, runs...)
+		})
 	}
 }

@@ -108,7 +108,7 @@ func ReleaseOutput(jobID string, loc plan.Location) error {
 	if err != nil || !onDisk {
 		return err
 	}
-	sweepStaging(stagingOf(path))
+	sweepStaging(path, false)
 	staging := processStaging(path, jobID, systemDisk).dir
 	if _, err = os.Lstat(staging); isMissing(err) {
 		return nil

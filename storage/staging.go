@@ -13,7 +13,7 @@ import (
 	"fletch/fault"
 )
 
-// staging is the directory in which a job's parts wait for its commit. That of a job in one process has a lock, until it is kept: see
+// staging is the directory in which a job's parts wait for its commit. That of a job in one process has a lock, until it is pinned: see
 // lockedDir. That of a cluster's job is a reservation. Many processes write to it, and any of them may publish or remove it. So it has no
 // lock, and sweeps ignore its name:
 //
@@ -127,12 +127,17 @@ func (s *staging) remove() error {
 	return nil
 }
 
-// unlock closes a lock whose file was removed.
-func (s *staging) unlock() error {
+// release gives up the lock of a kept directory, which may never be aborted. Unless that is pinned, the commit still needs the lock, so the
+// garbage collector closes it.
+func (s *staging) release(pinned bool) error {
 	lock := s.lock
-	if s.lock = nil; lock == nil {
+	if lock == nil {
+		return nil
+	} else if !pinned {
+		locks.Delete(lock.lock)
 		return nil
 	}
+	s.lock = nil
 	return lock.unlock()
 }
 
@@ -181,13 +186,13 @@ type ReservedError struct {
 	Owner string
 	// Remove is what to remove if the owner no longer exists. It is empty if the job's lease can expire.
 	Remove string
-	// Kept means that the job is about to commit several outputs, so that it is not taken over.
-	Kept bool
+	// Pinned means that the job is about to commit several outputs, so that it is not taken over.
+	Pinned bool
 }
 
 func (e *ReservedError) Error() string {
 	switch {
-	case e.Kept:
+	case e.Pinned:
 		return fmt.Sprintf("job %s keeps output %s for a commit to several outputs: wait until it ends; if it has failed, repeat its command; "+
 			"if the record of its run is gone (--checkpoints), check which outputs have its records, and remove %s", e.Holder, e.Output, e.Remove)
 	case e.Remove == "" && e.Owner == "":
@@ -209,7 +214,7 @@ func reservedError(path, holder string) error {
 	r := reservationOf(path, holder, systemDisk)
 	err := &ReservedError{Holder: holder, Output: path}
 	if !r.has(leaseName) && !r.has(expiredName) {
-		err.Remove, err.Kept = r.outer, r.has(keptName)
+		err.Remove, err.Pinned = r.outer, r.has(keptName)
 	}
 	return fault.WithClass(fault.Permanent, err)
 }

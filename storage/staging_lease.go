@@ -15,7 +15,7 @@ import (
 	"fletch/internal/regular"
 )
 
-// A lease on a disk is a file in the staging directory. Keep and a takeover both begin by renaming it, so only one of them succeeds.
+// A lease on a disk is a file in the staging directory. Pinning and a takeover both begin by renaming it, so only one of them succeeds.
 const (
 	leaseName   = "lease"
 	keptName    = "kept"
@@ -66,11 +66,13 @@ func (s *staging) renew() error {
 	return errors.Join(err, f.Close())
 }
 
-// keep ends the lease, and takes the directory from its process. No release sweeps a directory that has files but no lock.
-func (s *staging) keep() error {
-	kept := filepath.Join(s.dir, keptName)
-	err := s.disk.rename(filepath.Join(s.dir, leaseName), kept)
-	if isMissing(err) && !s.has(expiredName) { // it is kept already, or has no lease
+// keep marks the directory as kept. With pin, it also ends the lease and removes the lock. No release sweeps a directory that has files but no lock.
+func (s *staging) keep(pin bool) error {
+	kept, err := filepath.Join(s.dir, keptName), os.ErrNotExist
+	if pin {
+		err = s.disk.rename(filepath.Join(s.dir, leaseName), kept)
+	}
+	if isMissing(err) && !s.has(expiredName) { // no lease has become the mark
 		var f PartFile
 		if f, err = s.disk.create(kept); err == nil {
 			err = f.Close()
@@ -83,7 +85,7 @@ func (s *staging) keep() error {
 			return fmt.Errorf("%w: %w", ErrNotStaged, cmp.Or(s.check(), err))
 		}
 		return permanentf("%w: another job has taken over", ErrNotStaged)
-	} else if err != nil {
+	} else if err != nil || !pin {
 		return err
 	}
 	return s.disk.remove(filepath.Join(s.dir, lockName))
@@ -142,10 +144,10 @@ func (o *dirOutput) Renew(context.Context) error {
 }
 
 // Keep implements Leased. The content of the parts was synced when they were committed.
-func (o *dirOutput) Keep() error {
-	err := o.staging.keep()
+func (o *dirOutput) Keep(pin bool) error {
+	err := o.staging.keep(pin)
 	if err == nil {
-		err = errors.Join(o.staging.unlock(), syncUp(o.staging.dir, o.synced, o.disk))
+		err = errors.Join(o.staging.release(pin), syncUp(o.staging.dir, o.synced, o.disk))
 	}
 	if err != nil {
 		return fmt.Errorf("output %s: keep what is staged: %w", o.path, err)

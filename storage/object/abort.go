@@ -29,14 +29,14 @@ func (o *output) Abort() error {
 	if err == nil {
 		err = o.clean(ctx)
 	}
-	if Ignore(err, errKept) != nil {
+	if Ignore(err, errPinned) != nil {
 		return fmt.Errorf("abort output %s: %w", o.name, err)
 	}
 	o.ended.Store(true)
 	return nil
 }
 
-var errKept = errors.New("the reservation is kept")
+var errPinned = errors.New("the reservation is pinned")
 
 // markAborted marks the reservation. If no other process can publish the job, it only withdraws a decision.
 func (o *output) markAborted(ctx context.Context) error {
@@ -45,11 +45,11 @@ func (o *output) markAborted(ctx context.Context) error {
 		if err != nil || holder.Job != o.jobID || holder.Aborted {
 			return err
 		}
-		if holder.Kept && o.evicts {
-			return errKept
+		if holder.Pinned && o.evicts {
+			return errPinned
 		}
 		// The end of a process with a lease proves nothing: it may have kept the reservation since that was read.
-		holder.Aborted, holder.Kept = !o.sole.Load() && (holder.Term > 0 || !lease.Ended(holder.Process)), false
+		holder.Aborted, holder.Pinned = !o.sole.Load() && (holder.Term > 0 || !lease.Ended(holder.Process)), false
 		if !o.withdraw(&holder) && !holder.Aborted {
 			return nil
 		}

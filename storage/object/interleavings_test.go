@@ -41,7 +41,8 @@ const (
 	owner     = "owner"   // runs the whole job in one process, and aborts it in the end
 	unlucky   = "unlucky" // is an owner, or a publisher beside others, whose write of the manifest fails
 	nextJob   = "next"
-	keeper    = "keeper"  // is an owner that keeps the reservation before it publishes
+	keeper    = "keeper"  // is an owner that pins the reservation before it publishes
+	yielder   = "yielder" // keeps it without pinning it
 	evicts    = "evictor" // has seen the lease expire
 	renews    = "renewer"
 )
@@ -132,6 +133,7 @@ func scenarios() (all []scenario) {
 	for _, s := range []scenario{jobs[0], jobs[10]} {
 		add(s, false, true, owner, evicts, nextJob)
 		add(s, false, false, keeper, evicts)
+		add(s, false, true, yielder, evicts, nextJob)
 		add(s, false, true, publishes, renews, cleanUp)
 	}
 	empty := jobs[10]
@@ -221,8 +223,13 @@ func newWorld(t *testing.T, s scenario) *world {
 			if !shared {
 				object.Own(o, reserver)
 			}
+			if role == yielder {
+				if err := o.(storage.Leased).Keep(false); err != nil {
+					return errors.Join(err, o.Abort())
+				}
+			}
 			if role == keeper {
-				if err := o.(storage.Leased).Keep(); err != nil {
+				if err := o.(storage.Leased).Keep(true); err != nil {
 					return errors.Join(err, o.Abort())
 				} else if err := o.Publish(parts, quarantine...); err != nil {
 					return errors.Join(errAbort, err) // nothing may take over any more

@@ -47,7 +47,7 @@ func (o *output) Renew(ctx context.Context) error {
 }
 
 // Keep implements storage.Leased. The reservation no longer names a process, so that no release takes it over when that has ended.
-func (o *output) Keep() error {
+func (o *output) Keep(pin bool) error {
 	o.sole.Store(false)
 	o.unpublished.Store(false)
 	ctx := afterReserve()
@@ -56,10 +56,10 @@ func (o *output) Keep() error {
 		if errors.Is(err, errEnded) {
 			return o.wrap(fmt.Errorf("%w: %w", storage.ErrNotStaged, err))
 		}
-		if err != nil || holder.Kept {
+		if err != nil || holder.Process == "" && (holder.Pinned || !pin) {
 			return o.wrap(err)
 		}
-		holder.Kept, holder.Process = true, ""
+		holder.Pinned, holder.Process = pin, ""
 		if err := o.rewrite(ctx, holder, version); !errors.Is(err, ErrChanged) || tries == maxReads {
 			return o.wrap(err)
 		}
@@ -69,14 +69,14 @@ func (o *output) Keep() error {
 // Holder returns the job that has reserved the output, and its lease if that can expire.
 func (o *output) Holder(ctx context.Context) (string, lease.Lease, error) {
 	holder, _, err := o.holder(ctx)
-	if err != nil || holder.Term <= 0 || holder.Kept {
+	if err != nil || holder.Term <= 0 || holder.Pinned {
 		return holder.Job, lease.Lease{}, o.wrap(err)
 	}
 	beat, err := o.client.Stat(ctx, o.of(holder).staged(beatName))
 	return holder.Job, lease.Lease{Term: holder.Term, Beat: beat.Version, Process: holder.Process}, o.wrap(Ignore(err, ErrNotFound))
 }
 
-// Evict aborts another job, unless its reservation is kept.
+// Evict aborts another job, unless its reservation is pinned.
 func (o *output) Evict(job string) error {
 	holder, _, err := o.holder(context.Background())
 	if err != nil || holder.Job != job {

@@ -26,7 +26,7 @@ type output struct {
 	loc    plan.Location
 	token  string      // tells this value from those of the job's other processes
 	inline int64       // the size of the largest file that needs no upload
-	evicts bool        // it belongs to another job, and so must leave a kept reservation alone
+	evicts bool        // it belongs to another job, and so must leave a pinned reservation alone
 	ended  atomic.Bool // this process has published or aborted it
 	sole   atomic.Bool // it was reserved through this value, and nothing else publishes it
 	seen   sync.Map    // the small objects that it has read or written, by their keys: a content each

@@ -22,7 +22,7 @@ type reserved struct {
 	Aborted  bool          `json:"aborted,omitempty"`  // a process removes what the job has written
 	Decided  *decision     `json:"decided,omitempty"`  // nil unless the job is about to write the first manifest, or has done so
 	Term     time.Duration `json:"term,omitempty"`     // of its lease; zero if it has none
-	Kept     bool          `json:"kept,omitempty"`     // only the job's own commit or abort ends it
+	Pinned   bool          `json:"pinned,omitempty"`   // only the job's own commit or abort ends it
 	Empty    bool          `json:"empty,omitempty"`    // the job is about to write a manifest, although no file of it has appeared
 }
 
@@ -150,8 +150,8 @@ func (o *output) rewrite(ctx context.Context, r reserved, version string) error 
 }
 
 func (o *output) reservedError(holder reserved) error {
-	err := &storage.ReservedError{Holder: holder.Job, Output: o.name.String(), Owner: lease.Describe(holder.Process), Kept: holder.Kept}
-	if holder.Term <= 0 || holder.Kept {
+	err := &storage.ReservedError{Holder: holder.Job, Output: o.name.String(), Owner: lease.Describe(holder.Process), Pinned: holder.Pinned}
+	if holder.Term <= 0 || holder.Pinned {
 		err.Remove = o.name.with(o.key(reservedName)).String()
 	}
 	return fault.WithClass(fault.Permanent, err)

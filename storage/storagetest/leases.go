@@ -81,7 +81,7 @@ func testTakeOver(t *testing.T, path string) {
 	wantReserved(t, loc, "wait until it ends")
 	wantTakeOver(t, loc, true)
 	must(t, stale.(storage.Leased).Renew(t.Context()))
-	wantError(t, stale.(storage.Leased).Keep(), storage.ErrNotStaged)
+	wantError(t, stale.(storage.Leased).Keep(true), storage.ErrNotStaged)
 	wantError(t, stale.Publish(parts), storage.ErrNotStaged)
 
 	live, parts := begin(t, "live-1-0", leased(path, enduring), true)
@@ -107,8 +107,8 @@ func testKeep(t *testing.T, path string) {
 	for i, shared := range []bool{false, true, false} {
 		job := fmt.Sprintf("words-%d-0", i)
 		o, parts := begin(t, job, loc, shared)
-		must(t, o.(storage.Leased).Keep())
-		must(t, adopt(t, job, loc).(storage.Leased).Keep())
+		must(t, o.(storage.Leased).Keep(true))
+		must(t, adopt(t, job, loc).(storage.Leased).Keep(true))
 		storage.SweepOutput(path)
 		if shared {
 			wantTakeOver(t, loc, false)
@@ -119,6 +119,23 @@ func testKeep(t *testing.T, path string) {
 		texts = append(texts, job)
 		want(t, path, texts...)
 	}
+}
+
+// testKeepUnpinned commits what is kept from another process, and then takes over from a job that has not pinned it.
+func testKeepUnpinned(t *testing.T, path string) {
+	loc := leased(path, brief)
+	o, parts := begin(t, "words-1-0", loc, false)
+	must(t, o.(storage.Leased).Keep(false))
+	must(t, adopt(t, "words-1-0", loc).Publish(parts))
+	must(t, o.Publish(parts))
+
+	o, parts = begin(t, "words-2-0", loc, true)
+	must(t, o.(storage.Leased).Keep(false))
+	wantReserved(t, loc, "choose another output")
+	wantTakeOver(t, loc, true)
+	wantError(t, o.(storage.Leased).Keep(false), storage.ErrNotStaged)
+	wantError(t, o.Publish(parts), storage.ErrNotStaged)
+	want(t, path, "words-1-0")
 }
 
 func testRevoke(t *testing.T, path string) {
@@ -132,7 +149,7 @@ func testRevoke(t *testing.T, path string) {
 			job := fmt.Sprintf("words-%d%d-0", round, kind)
 			o, parts := begin(t, job, loc, kind&1 > 0)
 			if kind&2 > 0 {
-				must(t, o.(storage.Leased).Keep())
+				must(t, o.(storage.Leased).Keep(true))
 			}
 			must(t, storage.Revoke(job, loc))
 			wantError(t, o.Publish(parts), storage.ErrNotStaged)

@@ -20,7 +20,7 @@ func Test(t *testing.T, place func(t *testing.T) string) {
 	for name, test := range map[string]func(*testing.T, string){
 		"cluster": testCluster, "process": testProcess, "large": testLarge, "modes": testModes, "reserved": testReserved, "aborted": testAborted,
 		"quarantine": testQuarantine, "consumes": testConsumes, "new files": testNewFiles, "late begin": testLateBegin,
-		"takeover": testTakeOver, "keep": testKeep, "revoke": testRevoke, "updates": testUpdates, "copies": testCopies,
+		"takeover": testTakeOver, "keep": testKeep, "unpinned": testKeepUnpinned, "revoke": testRevoke, "updates": testUpdates, "copies": testCopies,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, place(t)) })
 	}

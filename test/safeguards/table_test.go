@@ -176,10 +176,10 @@ var table = []file{
 	}},
 	{"storage/staging_lease.go", []safeguard{
 		{"keeping what is being taken over", `if isMissing(err) && «!s.has(expiredName)» {`, "true", "TestKeepOrEvict"},
-		{"a sweep of what is kept", `return «s.disk.remove(filepath.Join(s.dir, lockName))»`, "nil", "storage/storagetest.TestLocal/keep"},
+		{"a sweep of what is pinned", `return «s.disk.remove(filepath.Join(s.dir, lockName))»`, "nil", "TestKeptByADeadProcess"},
 	}},
 	{"storage/object/abort.go", []safeguard{
-		{"a takeover of what is kept", `if «holder.Kept && o.evicts» {`, "false", "TestInterleavings/keeper,evictor"},
+		{"a takeover of what is pinned", `if «holder.Pinned && o.evicts» {`, "false", "TestInterleavings/keeper,evictor"},
 	}},
 	{"storage/object/lease.go", []safeguard{
 		{"a renewal after the end of its job", `return o.wrap(«o.client.Delete(ctx, key)»)`, "nil", "TestInterleavings/publisher,renewer,clean-up"},

@@ -141,14 +141,14 @@ func (s connectorSink) Begin(ctx context.Context) error {
 	if err := s.optional(ctx, s.op.Steps.Begin); err != nil {
 		return err
 	}
-	return s.Renew(ctx, false)
+	return s.Renew(ctx, Leased)
 }
 
-func (s connectorSink) Renew(ctx context.Context, decided bool) error {
+func (s connectorSink) Renew(ctx context.Context, hold Hold) error {
 	if s.op.Steps.Renew == nil || s.to.Lease == 0 {
 		return nil
 	}
-	return call(ctx, s.op, func() error { return s.op.Steps.Renew(ctx, s.id, s.to.Lease, s.process, decided) })
+	return call(ctx, s.op, func() error { return s.op.Steps.Renew(ctx, s.id, s.to.Lease, s.process, hold != Leased) })
 }
 
 func (s connectorSink) Cleanup(ctx context.Context) error {

@@ -41,12 +41,12 @@ func (s Shared) Commit(_ context.Context, parts, quarantine []plan.Part) error {
 }
 
 // Renew implements Sink.
-func (s Shared) Renew(ctx context.Context, decided bool) error {
+func (s Shared) Renew(ctx context.Context, hold Hold) error {
 	o, err := storage.AdoptOutput(s.ID, s.Location)
 	if err != nil {
 		return err
 	}
-	return RenewOutput(ctx, o, decided)
+	return RenewOutput(ctx, o, hold)
 }
 
 // Cleanup removes the staged files and the reservation.

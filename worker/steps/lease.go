@@ -11,6 +11,16 @@ import (
 	"fletch/worker/internal/runs"
 )
 
+// Hold is how a job holds what it has staged.
+type Hold int
+
+// The holds. A connector makes no difference between the last two.
+const (
+	Leased Hold = iota // it lasts while the job renews its lease
+	Kept               // it is durable, and any process can commit it, but another job may still take over
+	Pinned             // it is kept, and stays until Cleanup
+)
+
 // Renew renews the job's leases. The caller repeats it every plan.RunSpec.RenewEvery from the start of Begin until the job has ended.
 func (j *Job) Renew(ctx context.Context) error {
 	r, err := j.open(ctx)
@@ -25,7 +35,7 @@ func (j *Job) Renew(ctx context.Context) error {
 	var renewing sync.WaitGroup
 	for i, n := range sinks {
 		if n.WritesFiles() || j.Program != nil {
-			renewing.Go(func() { errs[i] = named(n, r.sink(n).Renew(ctx, false)) })
+			renewing.Go(func() { errs[i] = named(n, r.sink(n).Renew(ctx, Leased)) })
 		}
 	}
 	if r.record != nil {
@@ -73,12 +83,12 @@ func (r *run) begin(ctx context.Context, n *plan.Node) error {
 }
 
 // RenewOutput is Sink.Renew for an output of files.
-func RenewOutput(ctx context.Context, o storage.Output, decided bool) error {
+func RenewOutput(ctx context.Context, o storage.Output, hold Hold) error {
 	switch leased, ok := o.(storage.Leased); {
 	case !ok:
 		return nil
-	case decided:
-		return leased.Keep()
+	case hold != Leased:
+		return leased.Keep(hold == Pinned)
 	default:
 		return leased.Renew(ctx)
 	}

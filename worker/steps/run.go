@@ -143,6 +143,15 @@ func (r *run) discard(ctx context.Context, n *plan.Node, id string) error {
 	return named(n, r.sinkAs(n, id, *n.Sink).Cleanup(ctx))
 }
 
+// hold returns how the job holds its outputs from its decision on. A single output has no other one to agree with, so it can be computed again.
+// Pinning it would block other jobs until the run is repeated, and for good if the record is gone.
+func (r *run) hold() Hold {
+	if len(r.Graph.Sinks()) == 1 {
+		return Kept
+	}
+	return Pinned
+}
+
 // decide makes the job's staged outputs durable, and records the decision to commit them. It returns the run's decided outputs by sink, or nil if
 // the job has no record.
 func (r *run) decide(ctx context.Context, parts, quarantine map[int][]plan.Part) (map[int]runs.Output, error) {
@@ -155,7 +164,7 @@ func (r *run) decide(ctx context.Context, parts, quarantine map[int][]plan.Part)
 		n := r.sinkOf(own[i])
 		to := r.location(n)
 		own[i].Parts, own[i].Quarantine, own[i].Consumes, own[i].Update = parts[n.ID], quarantine[n.ID], []byte(to.Consumes), to.Update
-		if failed := named(n, r.sink(n).Renew(ctx, true)); failed != nil {
+		if failed := named(n, r.sink(n).Renew(ctx, r.hold())); failed != nil {
 			if undecided, _, err = r.record.Undecided(ctx, own); undecided || err != nil { // or else an overlapping try has gone on to publish it
 				return nil, failed
 			}
@@ -192,7 +201,7 @@ func (r *run) settle(ctx context.Context, succeeded bool, uncommitted int) error
 		case at < 0 || state == runs.Published:
 		case succeeded:
 			state = runs.Published
-		case n.WritesFiles() && i == 0 && (state == runs.Refused || r.optional() && o.ID == r.outputID(n)):
+		case n.WritesFiles() && i == 0 && (state == runs.Refused || r.optional() && o.ID == r.outputID(n) || r.mayBeEvicted(n, o)):
 			published, err := r.fence(ctx, n, o.ID) // a try that has not answered may still be at work
 			if state = runs.Lost; err != nil {
 				return err
@@ -215,4 +224,12 @@ func (r *run) settle(ctx context.Context, succeeded bool, uncommitted int) error
 		return r.record.Withdraw(ctx)
 	}
 	return nil
+}
+
+// mayBeEvicted reports whether a cluster gives up an earlier try's output that it has failed to commit. Its commit never finds that lost, because a
+// worker can't tell a takeover from a file system that it lacks. For the same reason, computing the output again must not be able to double records.
+func (r *run) mayBeEvicted(n *plan.Node, o runs.Output) bool {
+	_, onDisk := storage.Directory(n.Sink.Path)
+	return onDisk && r.Process == "" && r.hold() == Kept && o.State == runs.Committing && o.ID != r.outputID(n) &&
+		(r.Graph.TakesTurns() || r.Graph.OnlyNew() || !n.Appends())
 }

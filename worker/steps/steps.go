@@ -59,8 +59,8 @@ type Sink interface {
 	Begin(ctx context.Context) error
 	// Commit makes the winners' parts visible. Its errors are like those of storage.Output.Publish.
 	Commit(ctx context.Context, parts, quarantine []plan.Part) error
-	// Renew renews the lease of what is staged. With decided, it makes that durable instead, and protects it until Cleanup.
-	Renew(ctx context.Context, decided bool) error
+	// Renew renews or strengthens the hold on what is staged.
+	Renew(ctx context.Context, hold Hold) error
 	// Cleanup removes what is staged.
 	Cleanup(ctx context.Context) error
 }
