@@ -141,7 +141,7 @@ func (r *run) commitDecided(ctx context.Context, n *plan.Node, o runs.Output, re
 		state = runs.Published
 	case errors.Is(err, storage.ErrPublished) || fault.IsOfMachine(err) && r.Process == "": // another worker may see more
 	case n.Connector != nil && n.Appends() && inDoubt(n, err, repeated): // its marker may be gone with the staged data
-	case errors.Is(err, storage.ErrNotStaged) || errors.Is(err, exec.ErrNotStaged) || errors.Is(err, storage.ErrConflict):
+	case isLost(err):
 		state = runs.Lost
 	case fault.ClassOf(err) == fault.Permanent && !inDoubt(n, err, repeated):
 		if state = runs.Refused; o.Code != r.Graph.Run.Code && r.Run.Args == r.Graph.Args { // the new code may compute records that it accepts
@@ -152,6 +152,11 @@ func (r *run) commitDecided(ctx context.Context, n *plan.Node, o runs.Output, re
 		r.record.Mark(ctx, o.ID, state) //nolint:errcheck // without it, the next try asks the sink again
 	}
 	return err
+}
+
+// isLost reports whether the error of a commit says that what was staged can never be committed.
+func isLost(err error) bool {
+	return errors.Is(err, storage.ErrNotStaged) || errors.Is(err, exec.ErrNotStaged) || errors.Is(err, storage.ErrConflict)
 }
 
 // commitOrder returns the sinks that the job commits, with those that an earlier try has staged.
@@ -210,10 +215,18 @@ func (r *run) commitError(published, rest []*plan.Node, inDoubt, recorded bool, 
 	case r.Graph.Resumable():
 		rerunAdvice += ", unless it is resumed"
 	}
-	if recorded && fault.ClassOf(cause) == fault.Permanent {
+	refused := recorded && fault.ClassOf(cause) == fault.Permanent
+	switch {
+	case recorded && r.Process == "" && errors.Is(cause, storage.ErrNotVisible):
+		checkAdvice += " (if the staged files were removed, add --recompute)"
+	case refused && isLost(cause):
+		rerunAdvice += " (it computes the lost records again)"
+	case refused:
 		rerunAdvice += " (if the records are wrong, first fix the code, or fix the input and add --recompute)"
 	}
 	switch {
+	case len(published) == 0 && !inDoubt && refused && len(rest) < len(r.Graph.Sinks()):
+		return fmt.Errorf("an earlier try has published the other outputs, but not %s: %s: %w", pathsOf(rest), rerunAdvice, cause)
 	case len(published) == 0 && !inDoubt:
 		return cause
 	case len(published) == 0:

@@ -146,7 +146,7 @@ func (l *lister) inputs(ctx context.Context, stages []plan.Stage) (map[int][]pla
 	if g.Run == nil && g.OnlyNew() && (len(g.Sinks()) > 1 || g.HasConnector(plan.Sink)) {
 		return nil, permanentf("a job with a position and several outputs, or a connector, needs version 1.9 of fletch and of all masters")
 	}
-	scope := storage.Scope{Keep: pinned.Keep(g), Partial: l.choice.Partial}
+	scope := storage.Scope{Keep: pinned.Keep(g, l.choice.Partial), Partial: l.choice.Partial}
 	l.try.Updates, l.try.Bases = map[int]*plan.Update{}, map[int][]byte{}
 	for _, n := range l.written() {
 		if h := l.histories[n.ID]; h != nil {
@@ -158,7 +158,7 @@ func (l *lister) inputs(ctx context.Context, stages []plan.Stage) (map[int][]pla
 	}
 	splits, err := storage.InputsIn(ctx, g, stages, &scope)
 	if err == nil && pinned != nil && (!l.choice.Partial || g.Run.Recompute) && pinned.ForgetIncomplete(g, runs.FilesOf(g, splits)) {
-		scope.Keep = pinned.Keep(g)
+		scope.Keep = pinned.Keep(g, l.choice.Partial)
 		splits, err = storage.InputsIn(ctx, g, stages, &scope)
 	}
 	if err != nil {
@@ -193,6 +193,9 @@ func (l *lister) update(n *plan.Node) *plan.Update {
 // checkFiles compares what the job reads with what the run's first try has listed.
 func (l *lister) checkFiles() error {
 	for _, n := range l.choice.Files.Unknown(l.graph) {
+		if l.choice.Partial && n.Source.OnlyNew { // it is limited to the original files
+			continue
+		}
 		l.warnings = append(l.warnings, fmt.Sprintf("%v reads all that is there now: files that the run's first try has listed are gone, or its patterns or conditions have changed", n))
 	}
 	changed := l.choice.Files.Changed(l.graph, l.files)
@@ -203,6 +206,8 @@ func (l *lister) checkFiles() error {
 		return permanentf("%v: files have changed or are gone since %v published some of its outputs: restore them; or run the job once with --recompute, "+
 			"which computes the other outputs from the files that are there, so that they may lack records", changed, l.choice.Run)
 	}
+	l.warnings = append(l.warnings, fmt.Sprintf("%v: files have changed or are gone, so the outputs that %v has already published keep other records than %s",
+		changed, l.choice.Run, pathsOf(l.written())))
 	for _, u := range l.try.Updates {
 		u.Repairs = true
 	}
@@ -255,8 +260,8 @@ func (l *lister) warn(search *checkpoint.Search) {
 	case c.Resumes && len(c.Staged) > 0 && len(l.written()) == 0:
 		l.warnings = append(l.warnings, fmt.Sprintf("this job completes the commit of %v, whose data is from %s", c.Run, runs.Age(c.Run.Submitted)))
 	case c.Partial && len(l.written()) > 0:
-		l.warnings = append(l.warnings, fmt.Sprintf("this job computes %s again for %v, whose data is from %s: if a source without versions has changed since, "+
-			"the outputs disagree", pathsOf(l.written()), c.Run, runs.Age(c.Run.Submitted)))
+		l.warnings = append(l.warnings, fmt.Sprintf("this job computes %s again for %v, whose data is from %s: if the code or a source has changed since, "+
+			"the published outputs keep other records", pathsOf(l.written()), c.Run, runs.Age(c.Run.Submitted)))
 	case c.Listed && (len(l.written()) > 0 || c.Run.Name == ""):
 		l.warnings = append(l.warnings, fmt.Sprintf("this job resumes %v, whose data is from %s", c.Run, runs.Age(c.Run.Submitted)))
 	case search != nil && search.Resumes():

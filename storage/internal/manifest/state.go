@@ -42,7 +42,7 @@ func (s State) HasRun(u *plan.Update) bool { return u != nil && slices.Contains(
 // The caller must make sure that the output still has the state s when it commits.
 func (s State) Next(u *plan.Update, replace bool) (State, error) {
 	if replace {
-		s.Roots, s.Positions = nil, nil
+		s.Roots, s.Positions, s.Repaired = nil, nil, false
 	}
 	if u == nil {
 		return s, nil

@@ -204,8 +204,8 @@ func (s Snapshot) chooseOutputs(c *Choice, own *run, outputs Outputs) error {
 			namesakes++
 		}
 		named := c.Entry != "" && slices.Contains(outputs.Runs[n.ID], c.Entry)
-		// A connector without state can't settle a doubt if it refuses.
-		stale := g.Run.Recompute && (o.State == Refused || o.State == Committing && !g.TakesTurns())
+		// A connector without state can't settle a doubt if it refuses, and a cluster can't tell lost files from a missing mount.
+		stale := g.Run.Recompute && (o.State == Refused || o.State == Committing && (!g.TakesTurns() || n.WritesFiles()))
 		// The outputs after one that is computed again are computed too, so that they agree with it.
 		redo = redo && o.State != Committing || !named && (o.State == Lost || stale && own.Args == g.Args)
 		switch {
@@ -229,11 +229,10 @@ func (s Snapshot) chooseOutputs(c *Choice, own *run, outputs Outputs) error {
 	case c.Listed:
 	case len(c.Published) == 0 && namesakes == len(g.Sinks()):
 		return otherArguments(c.Run.Name)
-	case len(c.Published) > 0 && g.OnlyNew(): // it has succeeded with fewer outputs, and a new one must not get ahead of them
-		c.Published = nil
-		for _, n := range g.Sinks() {
-			c.Published = append(c.Published, n.ID)
-		}
+	case len(c.Published) > 0 && len(c.Published) < len(g.Sinks()) && g.OnlyNew(): // nothing says which files the others need
+		lacks := slices.DeleteFunc(g.Sinks(), func(n *plan.Node) bool { return slices.Contains(c.Published, n.ID) })
+		return permanentf("%v has published %s but not %s, and has no record in %s: if an earlier try had another --checkpoints, name that; "+
+			"otherwise write the missing records in a job that has only the outputs that lack them", c.Run, g.Nodes[c.Published[0]].Sink.Path, lacks[0].Sink.Path, s.Store)
 	}
 	return nil
 }

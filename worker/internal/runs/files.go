@@ -3,6 +3,7 @@ package runs
 import (
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"slices"
 	"sort"
 	"strings"
@@ -25,8 +26,16 @@ type listed struct {
 // nameBytes is the length of the hash of a name. If a file that arrives later has the hash of an original one, it is only read sooner.
 const nameBytes = 8
 
+// absolute spells a name or a pattern as a cluster's job has it, because tries of one run may be both there and in one process.
+func absolute(name string) string {
+	if abs, err := storage.Absolute(name); err == nil {
+		return abs
+	}
+	return name
+}
+
 func nameHash(name string) string {
-	sum := sha256.Sum256([]byte(name))
+	sum := sha256.Sum256([]byte(absolute(name)))
 	return string(sum[:nameBytes])
 }
 
@@ -34,7 +43,10 @@ func sourceKey(n *plan.Node) string {
 	if n.Connector != nil {
 		return hash(n.Connector.Name)
 	}
-	text := fmt.Appendf(nil, "%q %v", n.Source.Patterns, n.Source.OnlyNew)
+	text := fmt.Append(nil, n.Source.OnlyNew)
+	for _, pattern := range n.Source.Patterns {
+		text = fmt.Appendf(text, " %q", absolute(pattern))
+	}
 	for _, c := range n.Source.Where {
 		text = fmt.Appendf(text, " %x", c.Encode())
 	}
@@ -54,8 +66,9 @@ func FilesOf(g *plan.Graph, splits map[int][]plan.Split) Files {
 		for _, split := range splits[i] {
 			for _, f := range split.Files {
 				if f.Offset == 0 {
-					names = append(names, nameHash(f.Path))
-					fmt.Fprintf(versions, "%q %d %q\n", f.Path, f.Size, storage.Version(f))
+					name := nameHash(f.Path)
+					names = append(names, name)
+					fmt.Fprintf(versions, "%q %d %q\n", name, f.Size, storage.Version(f))
 				}
 			}
 		}
@@ -65,25 +78,31 @@ func FilesOf(g *plan.Graph, splits map[int][]plan.Split) Files {
 	return files
 }
 
-// Keep returns a function for storage.Scope that leaves out the files that have arrived since, or nil if f is.
-func (f Files) Keep(g *plan.Graph) func(source *plan.Node, name string) bool {
+// Keep returns a function for storage.Scope that leaves out the files that have arrived since, or nil if f is. partial is that of Choice.
+func (f Files) Keep(g *plan.Graph, partial bool) func(source *plan.Node, name string) bool {
 	if f == nil {
 		return nil
 	}
-	bySource := map[int][]byte{}
+	bySource := map[int][]listed{}
 	for i := range g.Nodes {
 		if n := &g.Nodes[i]; n.Source != nil {
 			if l, ok := f[sourceKey(n)]; ok {
-				bySource[i] = l.Names
+				bySource[i] = []listed{l}
+			} else if partial && n.Source.OnlyNew { // the remaining outputs must not consume more than the published ones
+				bySource[i] = slices.Collect(maps.Values(f))
 			}
 		}
 	}
 	return func(source *plan.Node, name string) bool {
-		names, known := bySource[source.ID]
-		wanted := nameHash(name)
-		_, found := sort.Find(len(names)/nameBytes, func(i int) int { return strings.Compare(wanted, string(names[i*nameBytes:][:nameBytes])) })
-		return found || !known
+		lists, known := bySource[source.ID]
+		return !known || slices.ContainsFunc(lists, func(l listed) bool { return l.has(name) })
 	}
+}
+
+func (l listed) has(name string) bool {
+	wanted := nameHash(name)
+	_, found := sort.Find(len(l.Names)/nameBytes, func(i int) int { return strings.Compare(wanted, string(l.Names[i*nameBytes:][:nameBytes])) })
+	return found
 }
 
 // Range returns the position up to which a connector's source reads again, if the outputs are at from. If another run has moved them,
@@ -113,7 +132,10 @@ func (f Files) Changed(g *plan.Graph, now Files) *plan.Node {
 	for i := range g.Nodes {
 		if n := &g.Nodes[i]; n.Source != nil {
 			was, known := f[sourceKey(n)]
-			if is, listed := now[sourceKey(n)]; known && listed && (was.Versions != is.Versions || was.From != is.From) {
+			is, found := now[sourceKey(n)]
+			same := func(l listed) bool { return l.Versions == is.Versions && l.From == is.From }
+			// With another pattern or other conditions, a source may still read the same files.
+			if found && (known && !same(was) || !known && f != nil && !slices.ContainsFunc(slices.Collect(maps.Values(f)), same)) {
 				return n
 			}
 		}

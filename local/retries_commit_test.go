@@ -1,0 +1,355 @@
+package local_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"fletch/connector"
+	"fletch/engine"
+	"fletch/local"
+)
+
+// TestLaterRunCompletesTheCommit removes the input, so the records can only come from what is staged.
+func TestLaterRunCompletesTheCommit(t *testing.T) {
+	for _, names := range [][2]string{{"", ""}, {monday, tuesday}, {monday, ""}} {
+		p := newPipeline(t, true, "lake", "table", "copy")
+		p.tables["table"].refuse(errBug)
+		p.run(named(names[0]), "repeat the command to complete the commit")
+		if err := errors.Join(os.Remove(p.in+"/a"), os.Remove(p.in+"/b")); err != nil {
+			t.Fatal(err)
+		}
+		p.add("c")
+		p.run(named(names[1]), "finish the commit of an earlier run")
+		p.expect("a b", "", "")
+		p.tables["table"].refuse(nil)
+		p.run(named(names[1]), "")
+		p.expect("a b c")
+		p.run(named(names[0]), "")
+		p.expect("a b c")
+		p.expectTidy()
+	}
+}
+
+func TestLostStagingIsComputedAgain(t *testing.T) {
+	p := newPipeline(t, true, "lake", "table")
+	p.tables["table"].refuse(errBug)
+	p.run(local.Config{}, errBug.Error())
+	p.tables["table"].refuse(nil)
+	clear(p.tables["table"].staged)
+	p.add("c")
+	p.each = withBug
+	p.run(local.Config{}, errBug.Error())
+	p.each = nil
+	if err := os.Rename(p.in+"/b", p.in+"/.b"); err != nil {
+		t.Fatal(err)
+	}
+	p.run(local.Config{}, "files have changed or are gone since an earlier run published some of its outputs")
+	if err := os.Rename(p.in+"/.b", p.in+"/b"); err != nil {
+		t.Fatal(err)
+	}
+	p.run(local.Config{MaxNewFiles: 1}, "") // the limit is for the run's own files
+	p.expect("a b c")
+	p.expectTidy()
+}
+
+// halfCommit leaves a run whose table has refused its records, and accepts them from now on.
+func (p *pipeline) halfCommit(config local.Config, table string, args ...string) {
+	p.t.Helper()
+	p.tables[table].refuse(errBug)
+	p.run(config, errBug.Error(), args...)
+	p.tables[table].refuse(nil)
+}
+
+func TestAdoptingRunIsComputedAgain(t *testing.T) {
+	p := newPipeline(t, true, "lake", "table")
+	p.run(local.Config{}, "")
+	p.in = t.TempDir()
+	p.add("a", "b", "c")
+	p.halfCommit(local.Config{Adopt: true}, "table")
+	p.run(local.Config{Adopt: true, Recompute: true}, "")
+	p.run(local.Config{}, "")
+	p.expect("a b c")
+}
+
+func TestOnlyItsOwnCommandComputesARunAgain(t *testing.T) {
+	p := newPipeline(t, true, "lake", "table")
+	p.halfCommit(named(monday), "table", "monday")
+	clear(p.tables["table"].staged)
+	p.run(named(tuesday), "run "+monday+", of ", "tuesday")
+	p.run(named(monday), "", "monday")
+	p.run(named(tuesday), "", "tuesday")
+	p.expect("a b")
+	p.expectTidy()
+}
+
+func TestStandardInputIsForTheCommandsOwnRun(t *testing.T) {
+	p, was := newPipeline(t, false, "lake", "table"), os.Stdin
+	defer func() { os.Stdin = was }()
+	dir := p.in
+	from := func(name string) {
+		f, err := os.Open(filepath.Join(dir, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = f.Close() })
+		p.in, os.Stdin = "-", f
+	}
+	from("a")
+	p.halfCommit(named(monday), "table")
+	from("b")
+	p.run(named(tuesday), "")
+	p.expect("a b")
+
+	from("a")
+	p.halfCommit(named("wednesday"), "table")
+	clear(p.tables["table"].staged)
+	from("b")
+	p.run(named("thursday"), "only its own command")
+}
+
+func TestOutputsChangeWithTheCode(t *testing.T) {
+	p := newPipeline(t, true, "table", "table2")
+	p.halfCommit(named(monday), "table2")
+	p.outputs = []string{"table2", "table"}
+	p.run(named(monday), "has its record in table, which was its first output")
+	p.outputs = []string{"table"}
+	p.run(named(monday), "")
+	if !strings.Contains(p.log.String(), "has staged records that this job does not commit") {
+		t.Error(&p.log)
+	}
+
+	p = newPipeline(t, true, "lake")
+	p.run(named(monday), "")
+	p.add("c")
+	p.outputs = []string{"lake", "table"}
+	p.run(named(monday), "but not table, and has no record")
+	p.expect("a b", "")
+}
+
+func TestRetryWithoutTheRecord(t *testing.T) {
+	p, config := newPipeline(t, true, "lake", "table"), local.Config{RunID: monday, Checkpoints: t.TempDir()}
+	p.halfCommit(config, "table")
+	p.run(named(monday), "if an earlier try had another --checkpoints")
+	p.run(config, "")
+	p.expect("a b")
+}
+
+// TestRetryWithAnAbsolutePath stands for a try on a cluster after one in a process.
+func TestRetryWithAnAbsolutePath(t *testing.T) {
+	p := newPipeline(t, false, "lake")
+	in := p.in
+	t.Chdir(filepath.Dir(in))
+	p.in, p.each = filepath.Base(in), withBug
+	p.run(named(monday), errBug.Error())
+	p.in, p.each = in, nil
+	p.add("c")
+	p.run(named(monday), "")
+	p.expect("a b")
+}
+
+func TestPatternChangesDuringACommit(t *testing.T) {
+	p := newPipeline(t, true, "lake", "table")
+	p.halfCommit(named(monday), "table")
+	p.tables["table"].refuse(errBug)
+	p.run(named(monday), "fix the input and add --recompute")
+	p.tables["table"].refuse(nil)
+	clear(p.tables["table"].staged)
+	p.run(named(monday), "it computes the lost records again")
+	p.add("c")
+	in := p.in
+	p.in = in + "/[ac]"
+	p.run(named(monday), "files have changed or are gone")
+	p.in = in + "/*"
+	p.run(named(monday), "")
+	p.expect("a b")
+	p.run(named(tuesday), "")
+	p.expect("a b c")
+}
+
+func TestRefusedRecordsAreComputedAgain(t *testing.T) {
+	p := newPipeline(t, false, "lake", "table")
+	p.tables["table"].refuse(errBug)
+	p.run(named(monday), errBug.Error())
+	p.tables["table"].refuse(nil)
+	p.each = func(_ *engine.Job, line string) (string, error) { return strings.ToUpper(line), nil }
+	p.run(local.Config{RunID: monday, Recompute: true}, "")
+	p.expect("a b", "A B")
+	p.expectTidy()
+}
+
+// TestRepairedFile follows the advice of a refusal, whether or not another output has the file's records by then.
+func TestRepairedFile(t *testing.T) {
+	for _, c := range []struct{ outputs, want []string }{
+		{[]string{"table"}, []string{"a c repaired"}},
+		{[]string{"lake", "table"}, []string{"a b c", "a c repaired"}},
+	} {
+		for _, names := range [][2]string{{"", ""}, {monday, tuesday}} {
+			p := newPipeline(t, true, c.outputs...)
+			p.halfCommit(named(names[0]), "table")
+			if err := os.WriteFile(p.in+"/b", []byte("repaired\n"), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			p.run(local.Config{RunID: names[0], Recompute: true}, "")
+			p.add("c")
+			p.run(named(names[1]), "")
+			p.expect(c.want...)
+			p.expectTidy()
+			p.add("b")
+			p.run(local.Config{}, "has changed since")
+		}
+	}
+}
+
+func TestOneDestinationUnderTwoNames(t *testing.T) {
+	for _, second := range []string{"table", "table2"} {
+		p := newPipeline(t, false, "table", second)
+		p.tables["table2"] = p.tables["table"]
+		p.run(local.Config{}, "")
+		p.run(named(monday), "are the same destination")
+		p.onlyNew = true
+		p.run(local.Config{}, "are the same destination")
+		p.expect("a a b b")
+	}
+}
+
+func TestTwoDestinationsUnderOneName(t *testing.T) {
+	p, east, west := newPipeline(t, false, "lake", "table"), newDatabase(), newDatabase()
+	east.address, west.address = "east", "west"
+	p.tables["table"] = east
+	p.halfCommit(named(monday), "table", "east")
+	p.add("c")
+	p.tables["table"] = west
+	p.run(named(monday), "its address has changed", "east")
+	p.run(named(monday), "", "west")
+	p.expect("a a b b c", "a b c")
+	p.tables["table"], p.each = east, withBug // so the records can only be the staged ones
+	p.run(named(monday), "", "east")
+	p.expect("a a b b c", "a b")
+	p.expectTidy()
+}
+
+// TestQuarantineOfAPublishedOutput has no output left that could list a record, so the job must not skip one.
+func TestQuarantineOfAPublishedOutput(t *testing.T) {
+	p, config := newPipeline(t, true, "lake", "table"), local.Config{MaxFailedRecords: 1}
+	p.each = func(_ *engine.Job, line string) (string, error) {
+		return line, map[string]error{"b": errors.New("bad")}[line]
+	}
+	p.halfCommit(config, "table")
+	clear(p.tables["table"].staged)
+	p.run(config, "let the job's code drop them")
+	p.expect("a", "")
+}
+
+// TestRefusalAndAChangeOfCode edits the record, because all jobs of a test have the same code.
+func TestRefusalAndAChangeOfCode(t *testing.T) {
+	for refusals, want := range []string{"a b", "A B"} {
+		p := newPipeline(t, false, "lake", "table")
+		p.halfCommit(named(monday), "table")
+		records, _ := filepath.Glob(p.dir + "/.lake.checkpoints/runs.*")
+		text, err := os.ReadFile(records[0])
+		if err = errors.Join(err, os.WriteFile(records[0], bytes.ReplaceAll(text, []byte(`"code":"`), []byte(`"code":"earlier`)), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		p.tables["table"].fault = func(call string, _ bool) error {
+			if call != "commit" || refusals == 0 {
+				return nil
+			}
+			refusals--
+			return connector.Permanent(errBug)
+		}
+		p.each = func(_ *engine.Job, line string) (string, error) { return strings.ToUpper(line), nil }
+		p.run(named(monday), "")
+		p.expect("a b", want)
+		if p.expectTidy(); strings.Contains(p.log.String(), "computes table again") != (want == "A B") {
+			t.Error(&p.log)
+		}
+	}
+}
+
+// TestFailuresAreCommittedFirst then computes the results again. A request that fails only then would be in neither output.
+func TestFailuresAreCommittedFirst(t *testing.T) {
+	type try struct{ requests, failing, version string }
+	for name, c := range map[string]struct {
+		saved string
+		again try
+		want  string // the results; none if the job has to fail
+	}{
+		"nothing saved":          {"", try{"abcdef", "ab", ""}, ""},
+		"the same failures":      {t.TempDir(), try{"abcdef", "ab", ""}, "cdef"},
+		"fewer failures":         {t.TempDir(), try{"abcdef", "a", ""}, "bcdef"},
+		"a new request succeeds": {t.TempDir(), try{"abcdeg", "ab", ""}, "cdeg"},
+		"a new request fails":    {t.TempDir(), try{"abcdeg", "abg", ""}, ""},
+		"a new version fails":    {t.TempDir(), try{"abcdef", "c", "2"}, ""},
+	} {
+		results, failures := newDatabase(), newDatabase()
+		run := func(this try) string {
+			job := engine.NewJob("calls")
+			good, bad := engine.Call(engine.FromSlice(job, strings.Split(this.requests, "")), func(_ context.Context, s string) (string, error) {
+				return s, engine.Final(map[bool]error{true: errors.New("no")}[strings.Contains(this.failing, s)])
+			}, engine.CallOptions[string]{Name: "letters", Version: this.version, Saved: c.saved, Concurrency: 1})
+			results.write(good, "results")
+			failures.write(engine.Map(bad, func(f engine.Failure[string]) string { return f.Request }), "failures")
+			_, err := local.Run(t.Context(), job, local.Config{RunID: monday, Recompute: true})
+			return fmt.Sprint(err)
+		}
+		results.refuse(errBug)
+		if got := run(try{"abcdef", "ab", ""}); !strings.Contains(got, errBug.Error()) {
+			t.Fatalf("%s: %s", name, got)
+		}
+		results.refuse(nil)
+		got := run(c.again)
+		if strings.Contains(got, "already written the output of the failures") != (c.want == "") ||
+			strings.Join(failures.rows, "") != "ab" || strings.Join(results.rows, "") != c.want {
+			t.Errorf("%s: %q and %q: %s", name, results.rows, failures.rows, got)
+		}
+	}
+}
+
+func TestCommandWithoutAName(t *testing.T) {
+	p := newPipeline(t, false, "lake", "table")
+	p.tables["table"].refuse(errBug)
+	p.run(local.Config{}, "repeat the command with --resume")
+	p.tables["table"].refuse(nil)
+	p.add("c")
+	p.run(local.Config{}, "has already added its records to "+p.dir+"/lake")
+	p.run(local.Config{Resume: true}, "")
+	p.expect("a b")
+	if !strings.Contains(p.log.String(), "whose data is from") {
+		t.Error(&p.log)
+	}
+	p.expectTidy()
+
+	// If the user removes the output, it is written again.
+	p.outputs[0] = "removed"
+	for _, config := range []local.Config{{}, {Resume: true}} {
+		p.tables["table"] = newDatabase()
+		p.tables["table"].refuse(errBug)
+		p.run(local.Config{}, errBug.Error())
+		p.tables["table"].refuse(nil)
+		if err := os.RemoveAll(p.dir + "/removed"); err != nil {
+			t.Fatal(err)
+		}
+		p.run(config, "")
+		p.expect("a b c")
+		p.expectTidy()
+		if err := os.RemoveAll(p.dir + "/removed"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p.tables["table"].rows = []string{"a", "b"}
+
+	// A run that has appended nothing is no obstacle.
+	p.outputs = []string{"table", "lake"}
+	p.tables["table"].refuse(errBug)
+	p.run(local.Config{}, errBug.Error())
+	p.expectTidy()
+	p.tables["table"].refuse(nil)
+	p.run(local.Config{}, "")
+	p.expect("a a b b c")
+}

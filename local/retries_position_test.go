@@ -1,0 +1,116 @@
+package local_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strconv"
+	"testing"
+
+	"fletch/local"
+)
+
+func TestBacklogInSteps(t *testing.T) {
+	p := newPipeline(t, true, "lake", "table")
+	p.add("c", "dddddddd", "e")
+	for _, step := range []struct {
+		config local.Config
+		want   string
+	}{
+		{local.Config{MaxNewFiles: 2}, "a b"},
+		{local.Config{MaxNewBytes: 5}, "a b c"},
+		{local.Config{MaxNewBytes: 5}, "a b c dddddddd"},
+		{local.Config{MaxNewFiles: 2}, "a b c dddddddd e"},
+	} {
+		p.run(step.config, "")
+		p.expect(step.want)
+	}
+	p.onlyNew = false
+	p.run(local.Config{MaxNewFiles: 2}, "are for jobs that read with the option OnlyNewFiles")
+}
+
+func TestMovedInput(t *testing.T) {
+	for _, output := range []string{"lake", "table"} {
+		p := newPipeline(t, true, output)
+		p.run(local.Config{}, "")
+		was := p.in
+		p.in = t.TempDir()
+		p.add("a", "b", "c")
+		p.run(local.Config{}, "when the input was "+was)
+		p.run(local.Config{Adopt: true}, "")
+		p.add("d")
+		p.run(local.Config{}, "")
+		p.expect("a b c d")
+
+		moved := p.in
+		p.in = was
+		p.add("d")
+		p.run(local.Config{}, "when the input was "+moved)
+
+		p.in = t.TempDir() // other names can't double anything
+		p.add("e")
+		p.run(local.Config{}, "")
+		p.expect("a b c d e")
+		p.add("a") // the rest of a copy arrives
+		p.run(local.Config{}, "when the input was ")
+	}
+}
+
+// TestInputMovesWithItsParent moves inputs whose files don't keep their names below the root.
+func TestInputMovesWithItsParent(t *testing.T) {
+	p, dir := newPipeline(t, true, "lake"), t.TempDir()
+	if err := errors.Join(os.MkdirAll(dir+"/disk1/in", 0o700), os.Rename(p.in, dir+"/disk1/data"), os.Symlink("../data/a", dir+"/disk1/in/a")); err != nil {
+		t.Fatal(err)
+	}
+	p.in = dir + "/disk1/in"
+	p.run(local.Config{}, "")
+	if err := os.Rename(dir+"/disk1", dir+"/disk2"); err != nil {
+		t.Fatal(err)
+	}
+	p.in = dir + "/disk2/in"
+	p.run(local.Config{}, "has the name of a file that")
+	p.in = dir + "/disk2"
+	p.run(local.Config{}, "none of them is recognised")
+	p.expect("a")
+
+	p.in = t.TempDir()
+	p.add("new")
+	p.run(local.Config{}, "none of them is recognised")
+	p.run(local.Config{Adopt: true}, "")
+	p.add("newer")
+	p.run(local.Config{}, "")
+	p.expect("a new newer")
+}
+
+func TestDirectoryForEachDay(t *testing.T) {
+	p, dir := newPipeline(t, true, "lake"), t.TempDir()
+	for i, day := range []string{"2026/12/31/events", "2027/1/1/events", "2027/1/1/late", ""} {
+		p.in = filepath.Join(dir, day)
+		if err := os.MkdirAll(p.in, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		p.add("f" + strconv.Itoa(i))
+		p.run(local.Config{}, "")
+	}
+	p.expect("f0 f1 f2 f3")
+}
+
+func TestLimitOfARetryWithAnotherPattern(t *testing.T) {
+	p, config := newPipeline(t, true, "lake"), local.Config{RunID: monday, MaxNewFiles: 1}
+	p.each = withBug
+	p.run(config, errBug.Error())
+	p.each, p.in = nil, p.in+"/*"
+	p.run(config, "")
+	p.expect("a")
+}
+
+func TestAddedOutput(t *testing.T) {
+	p := newPipeline(t, true, "lake")
+	p.run(local.Config{}, "")
+	p.add("c")
+	p.outputs = []string{"lake", "table"}
+	p.run(local.Config{}, "has been consumed by "+p.dir+"/lake, but not by table")
+	p.run(local.Config{Adopt: true}, "")
+	p.run(local.Config{}, "")
+	p.expect("a b c", "c")
+}
