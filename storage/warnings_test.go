@@ -19,3 +19,16 @@ func TestWarnings(t *testing.T) {
 		}
 	}
 }
+
+func TestWarningOfAnInputWithoutFiles(t *testing.T) {
+	for name, in := range map[string]plan.Input{
+		"empty":     {Patterns: []string{"/in"}, Found: &plan.Found{}},
+		"backlog":   {Patterns: []string{"/in"}, Found: &plan.Found{Waiting: 1}},
+		"connector": {Found: &plan.Found{}},
+	} {
+		in.OnlyNew = true
+		if got := Warnings(&plan.Graph{Nodes: []plan.Node{{Source: &in}}}); len(got) > 0 != (name == "empty") {
+			t.Errorf("%s: %q", name, got)
+		}
+	}
+}
