@@ -140,7 +140,7 @@ func TestSinksWithOneName(t *testing.T) {
 		t.Fatal(err)
 	}
 	last.refuse = nil
-	if _, err := run(true, last); err == nil || !strings.Contains(err.Error(), "the number of outputs with this name has changed") {
+	if _, err := run(true, last); err == nil || !strings.Contains(err.Error(), "the number of outputs named table orders has changed") {
 		t.Error(err)
 	}
 	done, err := run(true, first, last)

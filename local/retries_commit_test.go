@@ -225,8 +225,9 @@ func TestTwoDestinationsUnderOneName(t *testing.T) {
 	p.halfCommit(named(monday), "table", "east")
 	p.add("c")
 	p.tables["table"] = west
-	p.run(named(monday), "its address has changed", "east")
-	p.run(named(monday), "", "west")
+	p.run(named(tuesday), "the address of table has changed", "east")
+	p.run(named(monday), "the address of table has changed", "west")
+	p.run(named(tuesday), "", "west")
 	p.expect("a a b b c", "a b c")
 	p.tables["table"], p.each = east, withBug // so the records can only be the staged ones
 	p.run(named(monday), "", "east")
@@ -352,4 +353,44 @@ func TestCommandWithoutAName(t *testing.T) {
 	p.tables["table"].refuse(nil)
 	p.run(local.Config{}, "")
 	p.expect("a a b b c")
+}
+
+func TestAddressOfAPublishedTableChanges(t *testing.T) {
+	p := newPipeline(t, false, "table", "table2")
+	p.halfCommit(local.Config{}, "table2")
+	p.tables["table"].address = "standby"
+	p.run(local.Config{Resume: true}, "the address of table has changed")
+	p.expect("a b", "")
+}
+
+func TestRetryOfARunThatAnotherCommandHasCompleted(t *testing.T) {
+	p := newPipeline(t, false, "lake", "table")
+	p.halfCommit(local.Config{}, "table", "monday")
+	p.add("c")
+	p.run(named(tuesday), "", "tuesday")
+	p.run(local.Config{}, "has already added its records", "monday")
+	p.run(local.Config{Resume: true}, "", "monday")
+	p.expect("a a b b c")
+	p.expectTidy()
+}
+
+func TestResumeAfterAFailedCleanup(t *testing.T) {
+	p := newPipeline(t, false, "lake", "table")
+	p.tables["table"].fault = func(call string, _ bool) error { return map[string]error{"cleanup": connector.Permanent(errBug)}[call] }
+	p.run(local.Config{Resume: true}, "")
+	p.tables["table"].refuse(nil)
+	p.add("c")
+	p.run(local.Config{Resume: true}, "")
+	p.expect("a a b b c")
+	p.expectTidy()
+}
+
+func TestForgottenResumeKeepsTheRun(t *testing.T) {
+	p, config := newPipeline(t, false, "created", "table"), local.Config{Checkpoints: t.TempDir()}
+	p.halfCommit(config, "table")
+	p.run(config, "finish it with --resume")
+	config.Resume = true
+	p.run(config, "")
+	p.expect("a b")
+	p.expectTidy()
 }

@@ -152,6 +152,8 @@ func (p *pipeline) declare([]string) (*engine.Job, error) {
 		switch {
 		case p.tables[name] != nil:
 			p.tables[name].write(lines, name)
+		case name == "created":
+			textio.Write(lines, filepath.Join(p.dir, name))
 		case name == "latest":
 			textio.WriteWith(lines, filepath.Join(p.dir, name), sink.Replace())
 		default:

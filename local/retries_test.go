@@ -68,6 +68,39 @@ func TestRetryKeepsTheLaterResult(t *testing.T) {
 	}
 }
 
+// TestRetryWithARecordOfItsOwn has a directory for each day as its first output, so Tuesday does not see that Monday has failed.
+func TestRetryWithARecordOfItsOwn(t *testing.T) {
+	for _, fail := range []func(*pipeline){
+		func(p *pipeline) { p.in += "/missing"; p.run(named(monday), "does not exist", "monday") },
+		func(p *pipeline) { p.each = withBug; p.run(named(monday), errBug.Error(), "monday") },
+		func(p *pipeline) { p.halfCommit(named(monday), "table", "monday") },
+	} {
+		p := newPipeline(t, false, "monday", "table", "latest")
+		in := p.in
+		fail(p)
+		p.in, p.outputs[0], p.each = in, "tuesday", func(_ *engine.Job, line string) (string, error) { return line + "2", nil }
+		p.run(named(tuesday), "", "tuesday")
+		p.outputs[0], p.each = "monday", nil
+		for range 3 {
+			p.run(named(monday), "", "monday")
+			p.expect("a b", "a a2 b b2", "a2 b2")
+		}
+	}
+}
+
+func TestFailedRunsAreRepeatedInOrder(t *testing.T) {
+	p := newPipeline(t, false, "latest")
+	p.each = withBug
+	p.run(named(monday), errBug.Error())
+	p.add("c")
+	p.run(named(tuesday), errBug.Error())
+	p.each = nil
+	p.run(named(monday), "")
+	p.run(named(tuesday), "")
+	p.expect("a b c")
+	p.expectTidy()
+}
+
 func TestRunThatFailsInItsListing(t *testing.T) {
 	p := newPipeline(t, false, "latest")
 	in := p.in

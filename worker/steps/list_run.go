@@ -117,7 +117,7 @@ func (l *lister) noteFailure(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 	defer cancel()
 	if record, err := l.openRecord(ctx); err == nil {
-		record.Note(ctx) //nolint:errcheck // the listing's error says more, and the next try can record the run
+		record.Note(ctx, l.try.Try) //nolint:errcheck // the listing's error says more, and the next try can record the run
 	}
 }
 
@@ -244,7 +244,11 @@ func (l *lister) progress() (*plan.Progress, error) {
 		p.Notes = []string{fmt.Sprintf("%v %s: nothing is written", c.Run, why)}
 	case !done:
 		for _, sink := range c.Published {
-			p.Notes = append(p.Notes, g.Nodes[sink].Sink.Path+" is skipped: an earlier try has published it")
+			note := g.Nodes[sink].Sink.Path + " is skipped: an earlier try has published it"
+			if g.Nodes[sink].Replaces() && c.Entry != "" {
+				note += ", or a later run has replaced it"
+			}
+			p.Notes = append(p.Notes, note)
 		}
 		for _, sink := range c.Staged {
 			p.Notes = append(p.Notes, g.Nodes[sink].Sink.Path+" gets the records that an earlier try has staged")
@@ -256,6 +260,9 @@ func (l *lister) progress() (*plan.Progress, error) {
 // warn warns that a job continues an earlier run, because its data is as old as that run. It also warns of commits that stay unfinished.
 func (l *lister) warn(search *checkpoint.Search) {
 	l.warnings = append(l.warnings, l.choice.Stranded...)
+	for _, sink := range l.choice.Overtaken {
+		l.warnings = append(l.warnings, fmt.Sprintf("%s stays as it is, because another run has replaced it since %v began", l.graph.Nodes[sink].Sink.Path, l.choice.Run))
+	}
 	switch c := l.choice; {
 	case c.Resumes && len(c.Staged) > 0 && len(l.written()) == 0:
 		l.warnings = append(l.warnings, fmt.Sprintf("this job completes the commit of %v, whose data is from %s", c.Run, runs.Age(c.Run.Submitted)))

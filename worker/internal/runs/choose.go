@@ -24,6 +24,9 @@ type Try struct {
 	InDoubt []string `json:"in_doubt,omitempty"`
 	// Fences has the sinks of those that are given up although a frozen process could still append them, by ID.
 	Fences map[string]int `json:"fences,omitempty"`
+	// Follows counts only in the run's first try. Overtaken are the sinks that the job skips because of it.
+	Follows   predecessors `json:"follows,omitempty"`
+	Overtaken []int        `json:"overtaken,omitempty"`
 }
 
 // Choice is a Try, with what only the list step needs.
@@ -78,7 +81,7 @@ func (s Snapshot) Choose(outputs Outputs) (c Choice, err error) {
 	}
 	computes := len(c.Published)+len(c.Staged) < len(g.Sinks())
 	for _, other := range s.Runs {
-		if other == own || !computes || g.Run.Finishes || !other.pendingIn(sinks) {
+		if other == own || !computes || g.Run.Finishes || !other.pendingIn(sinks) && !s.isCompletedFor(other) {
 			continue
 		}
 		if err := s.passDecided(&c, other, outputs); err != nil {
@@ -86,6 +89,12 @@ func (s Snapshot) Choose(outputs Outputs) (c Choice, err error) {
 		}
 	}
 	s.noteOthers(&c, own)
+	c.Follows = predecessors{}
+	for key, n := range sinks {
+		if c.Entry != "" && n.Replaces() {
+			c.Follows[key] = append([]string{latestEntry(g.Job, outputs.Runs[n.ID])}, c.Before[n.ID]...)
+		}
+	}
 	c.Seen = s.decisions(&s.content, c.Try)
 	switch {
 	case own == nil:
@@ -118,6 +127,11 @@ func (s Snapshot) noteOthers(c *Choice, own *run) {
 				"or remove them and %s in %s", other, other.age(), s.key(), s.Store))
 		}
 	}
+}
+
+// isCompletedFor reports whether another command has completed a run of the job's command that has no name. The job may be its retry.
+func (r Record) isCompletedFor(other *run) bool {
+	return other.Stays && other.Name == "" && other.Args == r.Graph.Args && !r.Graph.OnlyNew() && !r.Graph.Run.Finishes
 }
 
 // isOwn reports whether an output has an ID that this job gives to one of its sinks.
@@ -164,17 +178,20 @@ func (r Record) checkIdle(c *content, dead []string, own *run) error {
 
 // checkNamesakes returns an error if the job can't tell which of its sinks an unfinished commit is for.
 func (s Snapshot) checkNamesakes() error {
-	sinks := s.sinks()
+	g, sinks := s.Graph, s.sinks()
 	for _, r := range s.Runs {
+		// Another command may write a namesake in another database. But if the address is an argument, a retry looks just like that.
+		mayBeOwn := r.Args == g.Args || r.Name == g.Run.ID && (r.Name != "" || g.Run.Resume)
 		for _, o := range r.Outputs {
+			if o.State == Begun || sinks[o.Key] != nil || !slices.ContainsFunc(r.Outputs, Output.pending) {
+				continue
+			}
 			for _, n := range sinks {
-				const changed = "%v has not finished its commit to %s, and %s has changed since: undo that change until it has"
-				switch {
-				case !o.pending() || sinks[o.Key] != nil:
-				case strings.HasPrefix(o.Key, destinationKey(n)):
-					return permanentf(changed, r, n.Sink.Path, "the number of outputs with this name")
-				case strings.HasPrefix(o.Key, hash(n.Sink.Path)) && r.Args == s.Graph.Args: // with other arguments, it is another command's output
-					return permanentf(changed, r, n.Sink.Path, "its address")
+				const changed = "%v has not finished its commit, and %s %s has changed since: undo that change until it has"
+				if strings.HasPrefix(o.Key, destinationKey(n)) {
+					return permanentf(changed, r, "the number of outputs named", n.Sink.Path)
+				} else if mayBeOwn && strings.HasPrefix(o.Key, hash(n.Sink.Path)) {
+					return permanentf(changed+"; if this is another destination, give this run another name (--id)", r, "the address of", n.Sink.Path)
 				}
 			}
 		}
@@ -204,6 +221,9 @@ func (s Snapshot) chooseOutputs(c *Choice, own *run, outputs Outputs) error {
 			namesakes++
 		}
 		named := c.Entry != "" && slices.Contains(outputs.Runs[n.ID], c.Entry)
+		if !named && n.Replaces() && own.isOvertaken(Key(g, n), latestEntry(g.Job, outputs.Runs[n.ID])) {
+			named, c.Overtaken = true, append(c.Overtaken, n.ID)
+		}
 		// A connector without state can't settle a doubt if it refuses, and a cluster can't tell lost files from a missing mount.
 		stale := g.Run.Recompute && (o.State == Refused || o.State == Committing && (!g.TakesTurns() || n.WritesFiles()))
 		// The outputs after one that is computed again are computed too, so that they agree with it.
@@ -254,7 +274,8 @@ func (s Snapshot) passDecided(c *Choice, other *run, outputs Outputs) error {
 	}
 	for _, o := range other.Outputs { // the same command without --resume starts again
 		n := sinks[o.Key]
-		appended := n != nil && n.Appends() && (o.State == Published || o.State == Committing)
+		// A directory that the job has to create would fail it only after it has given up the run.
+		appended := n != nil && (n.Appends() || n.WritesFiles() && !n.Replaces()) && (o.State == Published || o.State == Committing)
 		if appended && n.WritesFiles() { // it may not have happened, or the user may have removed the output
 			var err error
 			if appended, err = outputs.Has(n, o.ID); err != nil {

@@ -43,11 +43,11 @@ func (r Record) Claim(ctx context.Context, t Try, files Files, own []Output, pro
 }
 
 // Note adds the job's run, which has a name, after its listing has failed. So it keeps its time, and its place before later runs.
-func (r Record) Note(ctx context.Context) error {
+func (r Record) Note(ctx context.Context, t Try) error {
 	id := identity{r.Graph.Run.ID, r.Graph.Args, r.Graph.Submitted}
 	return r.update(ctx, func(c *content) error {
 		if c.find(func(run *run) bool { return run.Name == id.Name && run.Args == id.Args }) == nil {
-			c.Runs = append(slices.DeleteFunc(c.Runs, r.isMistake), &run{identity: id, Sinks: r.sinkKeys(), Unlisted: true})
+			c.Runs = append(slices.DeleteFunc(c.Runs, r.isMistake), &run{identity: id, Sinks: r.sinkKeys(), Unlisted: true, Follows: t.Follows})
 			c.forget(nil)
 		}
 		return nil
@@ -72,6 +72,7 @@ func (r Record) claim(c *content, t Try, files Files, own []Output, process stri
 		if run.Holder != nil && slices.Contains(t.Dead, run.Holder.Job) {
 			run.Holder = nil
 		}
+		run.Stays = run.Stays && !r.isCompletedFor(run)
 		for i, o := range run.Outputs {
 			switch {
 			case slices.Contains(t.Found, o.ID):
@@ -89,7 +90,10 @@ func (r Record) claim(c *content, t Try, files Files, own []Output, process stri
 	} else if len(own) > 0 && !mine.has(Published, Decided, Committing, Refused) {
 		mine.Files = files // in their present versions
 	}
-	mine.Unlisted = false
+	if mine.Unlisted = false; mine.Follows == nil {
+		mine.Follows = t.Follows
+	}
+	mine.Stays = len(t.Overtaken) > 0 || r.Graph.Run.Finishes && mine.Name == "" && !r.Graph.OnlyNew()
 	c.Runs = slices.DeleteFunc(c.Runs, r.isMistake)
 	mine.Holder = &holder{Job: r.Job, Lease: lease.New(r.Graph.Run.Lease, process), Turns: r.Graph.TakesTurns()}
 	mine.Outputs = slices.DeleteFunc(mine.Outputs, func(o Output) bool { return slices.ContainsFunc(own, func(n Output) bool { return n.ID == o.ID }) })
@@ -114,7 +118,7 @@ func (c *content) forget(cleaned []Output) {
 	for i, r := range slices.Backward(slices.Clone(c.Runs)) {
 		// That an output is published matters as long as the run may be continued.
 		unfinished := r.Holder != nil || r.has(Decided, Committing, Refused, Lost)
-		complete := !unfinished && r.has(Published)
+		complete := !unfinished && !r.Stays && r.has(Published)
 		r.Outputs = slices.DeleteFunc(r.Outputs, func(o Output) bool {
 			return (o.State == Begun || complete) && slices.ContainsFunc(cleaned, func(x Output) bool { return x.ID == o.ID })
 		})
@@ -236,11 +240,11 @@ func (r Record) Release(ctx context.Context, succeeded bool, cleaned []Output, s
 	err := r.update(ctx, func(c *content) error {
 		mine := c.held(r.Job)
 		if mine != nil {
-			mine.Holder = nil
+			mine.release()
 		}
 		c.forget(cleaned)
 		c.Runs = slices.DeleteFunc(c.Runs, func(run *run) bool {
-			over := run == mine || run.Holder == nil && slices.Equal(run.Sinks, r.sinkKeys()) && slices.Contains(superseded, run.entry(r.Graph.Job))
+			over := run == mine && !run.Stays || run.Holder == nil && slices.Equal(run.Sinks, r.sinkKeys()) && slices.Contains(superseded, run.entry(r.Graph.Job))
 			return succeeded && over && len(run.Outputs) == 0
 		})
 		empty = len(c.Runs) == 0
@@ -252,4 +256,15 @@ func (r Record) Release(ctx context.Context, succeeded bool, cleaned []Output, s
 		}
 	}
 	return err
+}
+
+// release removes the holder. What the clean-up of a complete run without a name has left is only garbage: the next command is a new run, even
+// with --resume.
+func (r *run) release() {
+	if r.Holder = nil; r.Name != "" || r.Stays || slices.ContainsFunc(r.Outputs, Output.pending) {
+		return
+	}
+	for i, o := range r.Outputs {
+		r.Outputs[i] = o.bare(Begun)
+	}
 }

@@ -25,6 +25,25 @@ func hasName(entries []string, entry string) bool {
 	})
 }
 
+// predecessors has the entries of the runs whose result a run may replace, by the key of the sink: the one that its first try has found there, and
+// the failed ones before it. This orders runs that have different records, as when each is beside a directory with its date.
+type predecessors map[string][]string
+
+// latestEntry returns the last of a job's entries, or nothing.
+func latestEntry(job string, entries []string) string {
+	for _, e := range slices.Backward(entries) {
+		if strings.HasPrefix(e, url.PathEscape(job)+"/") {
+			return e
+		}
+	}
+	return ""
+}
+
+// isOvertaken reports whether a later run has replaced an output, given its latest entry. The run may be nil.
+func (r *run) isOvertaken(key, latest string) bool {
+	return r != nil && latest != "" && r.Follows[key] != nil && !slices.Contains(r.Follows[key], latest)
+}
+
 // String names a run for people.
 func (id identity) String() string {
 	if id.Name == "" {

@@ -46,10 +46,14 @@ type run struct {
 	identity
 	Sinks []string `json:"sinks"` // the keys of its outputs, in ascending order
 	// Unlisted says that no try has got past the listing, so that its arguments may be a mistake.
-	Unlisted bool     `json:"unlisted,omitempty"`
-	Holder   *holder  `json:"holder,omitempty"`
-	Files    Files    `json:"files,omitempty"`
-	Outputs  []Output `json:"outputs,omitempty"` // in the order of their commits
+	Unlisted bool         `json:"unlisted,omitempty"`
+	Holder   *holder      `json:"holder,omitempty"`
+	Files    Files        `json:"files,omitempty"`
+	Outputs  []Output     `json:"outputs,omitempty"` // in the order of their commits
+	Follows  predecessors `json:"follows,omitempty"`
+	// Stays keeps a run that has succeeded, because its outputs would not keep a repetition from writing them: another command has completed a run
+	// without a name, or the run has skipped an output that a later one has replaced.
+	Stays bool `json:"stays,omitempty"`
 }
 
 // holder is the try that runs, or has died.
