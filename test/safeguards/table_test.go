@@ -89,10 +89,23 @@ var table = []file{
 	{"worker/internal/runs/hold.go", []safeguard{
 		{"a decision after the listing", `if «r.decisions(c, t) != t.Seen» ||`, "false", "TestDecisionAfterTheListing"},
 		{"the removal of decided data", `if i >= 0 && «o.protected()» {`, "false", "local.TestLaterRunCompletesTheCommit"},
+		{"a run that another command has completed", `|| «r.Graph.Run.Finishes» && mine.Name`, "false", "local.TestRetryOfARunThatAnotherCommandHasCompleted"},
+		{"a complete run with leftovers", `r.Holder = nil; «r.Name != ""» ||`, "true", "local.TestResumeAfterAFailedCleanup"},
 	}},
 	{"worker/internal/runs/choose.go", []safeguard{
 		{"a second try beside a live one", `if «other == own || h.Turns && g.TakesTurns() || other.pendingIn(r.sinks())» ||`, "false", "TestTakeoverEndsTheOldHoldersSay"},
 		{"a second append without a name", "if «appended» {\n\t\t\treturn", "false", "local.TestCommandWithoutAName"},
+		{"a retry after a later result", `if «!named» && n.Replaces()`, "false", "local.TestRetryWithARecordOfItsOwn"},
+		{"a retry with another address", `if «mayBeOwn» &&`, "false", "local.TestTwoDestinationsUnderOneName"},
+	}},
+	{"worker/internal/runs/files.go", []safeguard{
+		{"new files for only some outputs", `if «partial» &&`, "false", "local.TestPatternChangesDuringACommit"},
+	}},
+	{"worker/internal/runs/probe.go", []safeguard{
+		{"two outputs with one history", `if «len(stores) < 2» {`, "true", "local.TestOneDestinationUnderTwoNames"},
+	}},
+	{"engine/internal/operator/call/markers.go", []safeguard{
+		{"a new failure after the failures are written", `if «written» {`, "false", "local.TestFailuresAreCommittedFirst"},
 	}},
 	{"worker/internal/runs/store.go", []safeguard{
 		{"a swap of another value", `if err == nil && «!bytes.Equal(is, old)» {`, "false", "TestSwapsInAFolder"},
@@ -101,7 +114,8 @@ var table = []file{
 		{"a commit whose answer was lost", `case err != nil || «h.Has(s.to.Update)»:`, "false", "local.TestOutageAtEachCall"},
 	}},
 	{"storage/new_files.go", []safeguard{
-		{"outputs that disagree about a file", `if «has != ""» {`, "false", "local.TestAddedOutput"},
+		{"an unrelated root", `«len(unread) == 0» ||`, "true", "local.TestInputMovesWithItsParent"},
+		{"outputs that disagree about a file", `case «has != ""»:`, "false", "local.TestAddedOutput"},
 	}},
 	{"storage/new_files_root.go", []safeguard{
 		{"an input that has moved", `if «position >= 0» {`, "false", "local.TestMovedInput"},
