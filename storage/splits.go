@@ -48,7 +48,7 @@ func Inputs(ctx context.Context, g *plan.Graph, stages []plan.Stage) (map[int][]
 		if err != nil {
 			return nil, fmt.Errorf("%v: %w", n, err)
 		}
-		defer h.Close() //nolint:errcheck // it is only read
+		defer h.Close()
 		scope.Outputs = append(scope.Outputs, h)
 	}
 	return InputsIn(ctx, g, stages, &scope)
