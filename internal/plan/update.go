@@ -6,6 +6,8 @@ type Update struct {
 	Commit string `json:"commit,omitempty"`
 	// Run is the entry of the run that commits, and empty if that has no name. The commit does nothing if the output has it.
 	Run string `json:"run,omitempty"`
+	// Replaces says that the run's result takes the place of the earlier ones. A compacted copy is no new result.
+	Replaces bool `json:"replaces,omitempty"`
 	// Supersedes are the entries of earlier runs that have failed, and that must not replace the output after this one.
 	Supersedes []string `json:"supersedes,omitempty"`
 	// Roots are the directories in which the job's new files were listed.

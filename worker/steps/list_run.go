@@ -65,9 +65,12 @@ func (l *lister) choose(ctx context.Context, record *runs.Snapshot) (_ *checkpoi
 	}
 	var terms checkpoint.Terms
 	if g := l.graph; record != nil {
-		outputs := runs.Outputs{Runs: map[int][]string{}, Has: func(n *plan.Node, id string) (bool, error) { return storage.PublishedBy(ctx, n.Sink.Path, id) }}
+		outputs := runs.Outputs{
+			Runs: map[int][]string{}, Replacers: map[int]string{},
+			Has: func(n *plan.Node, id string) (bool, error) { return storage.PublishedBy(ctx, n.Sink.Path, id) },
+		}
 		for sink, h := range l.histories {
-			outputs.Runs[sink] = h.Runs
+			outputs.Runs[sink], outputs.Replacers[sink] = h.Runs, h.Replacer
 		}
 		l.choice, err = record.Choose(outputs)
 		if l.refused = err != nil && !errors.As(err, new(*plan.UnfinishedError)); err != nil {
@@ -185,7 +188,7 @@ func (l *lister) update(n *plan.Node) *plan.Update {
 		u.Commit = l.outputID(n)
 	}
 	if n.Replaces() {
-		u.Supersedes = l.choice.Before[n.ID]
+		u.Replaces, u.Supersedes = n.Sink.CopyOf == "", l.choice.Before[n.ID]
 	}
 	return u
 }

@@ -12,8 +12,9 @@ import (
 
 // State is what an output knows of the runs that have written it, besides their consumed files. Each list has its latest entry last.
 type State struct {
-	Runs      []string          `json:"runs,omitempty"`    // as in plan.Update
-	Commits   []string          `json:"commits,omitempty"` // likewise
+	Runs      []string          `json:"runs,omitempty"`     // as in plan.Update
+	Commits   []string          `json:"commits,omitempty"`  // likewise
+	Replacer  string            `json:"replacer,omitempty"` // the latest of Runs with plan.Update.Replaces
 	Roots     []plan.Root       `json:"roots,omitempty"`
 	Positions map[string]string `json:"positions,omitempty"` // by source
 	Repaired  bool              `json:"repaired,omitempty"`  // plan.Update.Repairs of the latest commit with a position
@@ -52,6 +53,9 @@ func (s State) Next(u *plan.Update, replace bool) (State, error) {
 	}
 	s.Runs = extended(s.Runs, maxRuns, append(slices.Clip(u.Supersedes), u.Run)...)
 	s.Commits, s.Roots = extended(s.Commits, maxCommits, u.Commit), extended(s.Roots, maxRoots, u.Roots...)
+	if u.Replaces && u.Run != "" {
+		s.Replacer = u.Run
+	}
 	if len(u.Roots) > 0 {
 		s.Repaired = u.Repairs
 	}

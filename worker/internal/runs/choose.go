@@ -49,6 +49,8 @@ type Choice struct {
 type Outputs struct {
 	// Runs has the entries that each output stores, by sink. It may lack the sinks of a job without a name or a position.
 	Runs map[int][]string
+	// Replacers has the latest of them that has replaced the output.
+	Replacers map[int]string
 	// Has reports whether the commit with an ID has happened in an output of files.
 	Has func(sink *plan.Node, id string) (bool, error)
 }
@@ -92,7 +94,7 @@ func (s Snapshot) Choose(outputs Outputs) (c Choice, err error) {
 	c.Follows = predecessors{}
 	for key, n := range sinks {
 		if c.Entry != "" && n.Replaces() {
-			c.Follows[key] = append([]string{latestEntry(g.Job, outputs.Runs[n.ID])}, c.Before[n.ID]...)
+			c.Follows[key] = append([]string{outputs.Replacers[n.ID]}, c.Before[n.ID]...)
 		}
 	}
 	c.Seen = s.decisions(&s.content, c.Try)
@@ -221,7 +223,7 @@ func (s Snapshot) chooseOutputs(c *Choice, own *run, outputs Outputs) error {
 			namesakes++
 		}
 		named := c.Entry != "" && slices.Contains(outputs.Runs[n.ID], c.Entry)
-		if !named && n.Replaces() && own.isOvertaken(Key(g, n), latestEntry(g.Job, outputs.Runs[n.ID])) {
+		if !named && n.Replaces() && own.isOvertaken(g.Job, Key(g, n), outputs.Replacers[n.ID]) {
 			named, c.Overtaken = true, append(c.Overtaken, n.ID)
 		}
 		// A connector without state can't settle a doubt if it refuses, and a cluster can't tell lost files from a missing mount.

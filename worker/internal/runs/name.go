@@ -29,19 +29,9 @@ func hasName(entries []string, entry string) bool {
 // the failed ones before it. This orders runs that have different records, as when each is beside a directory with its date.
 type predecessors map[string][]string
 
-// latestEntry returns the last of a job's entries, or nothing.
-func latestEntry(job string, entries []string) string {
-	for _, e := range slices.Backward(entries) {
-		if strings.HasPrefix(e, url.PathEscape(job)+"/") {
-			return e
-		}
-	}
-	return ""
-}
-
-// isOvertaken reports whether a later run has replaced an output, given its latest entry. The run may be nil.
-func (r *run) isOvertaken(key, latest string) bool {
-	return r != nil && latest != "" && r.Follows[key] != nil && !slices.Contains(r.Follows[key], latest)
+// isOvertaken reports whether the run that has last replaced an output is a later one of the same job. r may be nil.
+func (r *run) isOvertaken(job, key, replacer string) bool {
+	return r != nil && strings.HasPrefix(replacer, url.PathEscape(job)+"/") && r.Follows[key] != nil && !slices.Contains(r.Follows[key], replacer)
 }
 
 // String names a run for people.
