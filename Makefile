@@ -171,7 +171,7 @@ STORMS = $(filter-out schedules history jobs properties upgrade,$(RUNS))
 soak: NEW_SEED := $(or $(SEED),$(shell date +%s))
 soak: export RAPID_SEED = $(NEW_SEED)
 soak: export FLETCH_TEST_SEED = $(NEW_SEED)
-soak: ## Run the randomized tests for an hour, with a new seed: RUN=kills,failover,schedules,... SEED=1 SCALE=1, or JOBS=1 in place of SCALE
+soak: ## Run the randomized tests for several hours, with a new seed: RUN=kills,failover,schedules,... SEED=1 SCALE=1, or JOBS=1 in place of SCALE
 	@echo 'SEED=$(NEW_SEED) repeats this run'
 	$(if $(filter postgres retries,$(RUNS)),test/install-tools.sh postgres)
 	$(if $(STORMS),go test -tags=integration ./test/chaos -count=1 -timeout=0 -v -run='^Test(Storms|Divided|Flips|Store|Calls|Postgres|Resume|Ingest|Retries)$$/^($(subst $(SPACE),|,$(strip $(STORMS))))$$' \
