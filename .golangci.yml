@@ -1,7 +1,7 @@
 version: "2"
 
 run:
-  timeout: 30m # .ci/run gives the linters what the tests leave of the processor
+  timeout: 90m # in .ci/run, the linters get processor time only when the tests leave some
   build-tags: [machines, integration, libraries]
 
 linters:
