@@ -394,3 +394,17 @@ func TestForgottenResumeKeepsTheRun(t *testing.T) {
 	p.expect("a b")
 	p.expectTidy()
 }
+
+// TestRecomputeAfterACommitInDoubt edits the record, as if the process had died between the directory's commit and its mark.
+func TestRecomputeAfterACommitInDoubt(t *testing.T) {
+	p := newPipeline(t, false, "lake", "table")
+	p.halfCommit(local.Config{}, "table")
+	records, _ := filepath.Glob(p.dir + "/.lake.checkpoints/runs.*")
+	text, err := os.ReadFile(records[0])
+	if err = errors.Join(err, os.WriteFile(records[0], bytes.ReplaceAll(text, []byte(`"published"`), []byte(`"committing"`)), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	p.run(local.Config{Resume: true, Recompute: true}, "")
+	p.expect("a b")
+	p.expectTidy()
+}

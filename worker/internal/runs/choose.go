@@ -228,6 +228,13 @@ func (s Snapshot) chooseOutputs(c *Choice, own *run, outputs Outputs) error {
 		}
 		// A connector without state can't settle a doubt if it refuses, and a cluster can't tell lost files from a missing mount.
 		stale := g.Run.Recompute && (o.State == Refused || o.State == Committing && (!g.TakesTurns() || n.WritesFiles()))
+		if stale && o.State == Committing && n.WritesFiles() { // without a name, only the manifest tells whether it has happened
+			there, err := outputs.Has(n, o.ID)
+			if err != nil {
+				return err
+			}
+			named = named || there
+		}
 		// The outputs after one that is computed again are computed too, so that they agree with it.
 		redo = redo && o.State != Committing || !named && (o.State == Lost || stale && own.Args == g.Args)
 		switch {
