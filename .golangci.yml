@@ -172,7 +172,7 @@ linters:
         storage:
           list-mode: lax
           files: ["${config-path}/storage/**", "!$test"]
-          allow: [fletch/internal/lease, fletch/internal/plan$, fletch/internal/outage, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/regular, fletch/internal/durable, fletch/internal/stamps, fletch/fault, fletch/engine/plan, fletch/storage]
+          allow: [fletch/internal/lease, fletch/internal/plan$, fletch/internal/outage, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/regular, fletch/internal/durable, fletch/internal/stamps, fletch/internal/vended, fletch/fault, fletch/engine/plan, fletch/storage]
           deny:
             - { pkg: fletch, desc: "storage moves bytes: it knows no records and nothing that is built on it" }
         storage-small:
@@ -183,7 +183,7 @@ linters:
         format:
           list-mode: lax
           files: ["${config-path}/format/**", "!$test"]
-          allow: [fletch/internal/convert, fletch/internal/keyset, fletch/internal/stamps, fletch/internal/timetext, fletch/internal/units, fletch/fault, fletch/engine, fletch/storage, fletch/format]
+          allow: [fletch/internal/convert, fletch/internal/keyset, fletch/internal/mask, fletch/internal/vended, fletch/internal/stamps, fletch/internal/timetext, fletch/internal/units, fletch/fault, fletch/engine, fletch/storage, fletch/format]
           deny:
             - { pkg: fletch, desc: "a format is built on engine and storage" }
         connector:

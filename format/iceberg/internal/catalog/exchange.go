@@ -1,0 +1,251 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+
+	"fletch/fault"
+	"fletch/internal/mask"
+	"fletch/internal/vended"
+	"fletch/storage/object/retry"
+	"fletch/storage/object/transport"
+)
+
+const (
+	maxTableBytes = 64 << 20 // of an answer with a table's metadata
+	maxOtherBytes = 1 << 20
+
+	// statusExpired is the protocol's status for an expired token.
+	statusExpired = 419
+
+	checkURL = "check that the URL is that of an Iceberg REST catalog, up to but without /v1, and that warehouse= names one of its warehouses"
+)
+
+// web is used without an http.Client, so no redirect takes a secret elsewhere.
+var web = transport.New("catalog", nil)
+
+// exchange is one try to load a table: log in, get the configuration, get the table. A process does that about once an hour, so nothing is kept
+// for the next one, and no token is held until it expires.
+type exchange struct {
+	*Table
+	token, clientSecret string
+}
+
+// load gets the table. query is appended to its route.
+func (t *Table) load(ctx context.Context, query string) (r *result, err error) {
+	err = retry.Do(ctx, t.base, func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, retry.MaxElapsed)
+		defer cancel()
+		r, err = (&exchange{Table: t}).run(ctx, query)
+		return err
+	})
+	if err != nil {
+		return nil, t.fail(err)
+	}
+	return r, nil
+}
+
+func (e *exchange) run(ctx context.Context, query string) (*result, error) {
+	if err := e.logIn(ctx); err != nil {
+		return nil, err
+	}
+	config, err := e.config(ctx)
+	if err != nil {
+		return nil, err
+	}
+	route, err := e.route(config)
+	if err != nil {
+		return nil, err
+	}
+	body, err := e.get(ctx, route+query, maxTableBytes, "check the names of the table, its namespace and the warehouse")
+	if err != nil {
+		return nil, err
+	}
+	return parseResult(body, config)
+}
+
+// variable returns the name of the variable with the TOKEN or the CREDENTIAL. Its fixed prefix keeps a URL from choosing an unrelated secret.
+func (e *exchange) variable(kind string) string {
+	if env := e.options.Get("env"); env != "" {
+		kind = strings.ToUpper(strings.ReplaceAll(env, "-", "_")) + "_" + kind
+	}
+	return "ICEBERG_" + kind
+}
+
+// logIn sets the token, if there is to be one.
+func (e *exchange) logIn(ctx context.Context) error {
+	if e.options.Has("sigv4") {
+		return nil
+	}
+	e.token = strings.TrimSpace(os.Getenv(e.variable("TOKEN")))
+	credential := strings.TrimSpace(os.Getenv(e.variable("CREDENTIAL")))
+	id, secret, ok := strings.Cut(credential, ":")
+	switch {
+	case credential == "":
+		return nil
+	case e.token != "":
+		return retry.Permanentf("both %s and %s are set: unset one", e.variable("TOKEN"), e.variable("CREDENTIAL"))
+	case !ok:
+		return retry.Permanentf("%s has no colon: set it to CLIENT_ID:CLIENT_SECRET", e.variable("CREDENTIAL"))
+	}
+	e.clientSecret = secret
+	form := url.Values{"grant_type": {"client_credentials"}, "client_id": {id}, "client_secret": {secret}, "scope": {cmp.Or(e.options.Get("scope"), "catalog")}}
+	server := cmp.Or(e.options.Get("oauth2_server"), e.base+"/v1/oauth/tokens")
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, server, strings.NewReader(form.Encode()))
+	if err != nil {
+		return err
+	}
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	advice := "check " + e.variable("CREDENTIAL") + " and the options scope and oauth2_server"
+	body, err := e.send(r, maxOtherBytes, advice)
+	if err != nil {
+		return fmt.Errorf("get a token from %s: %w", server, err)
+	}
+	var answer struct {
+		Token string `json:"access_token"`
+	}
+	if json.Unmarshal(body, &answer) != nil || answer.Token == "" {
+		return retry.Permanentf("%s answers without a token: %s", server, advice)
+	}
+	e.token = answer.Token
+	return nil
+}
+
+// config returns the catalog's defaults with its overrides.
+func (e *exchange) config(ctx context.Context) (properties, error) {
+	route := e.base + "/v1/config"
+	if warehouse := e.options.Get("warehouse"); warehouse != "" {
+		route += "?warehouse=" + escape(warehouse)
+	}
+	body, err := e.get(ctx, route, maxOtherBytes, checkURL)
+	if err != nil {
+		return nil, err
+	}
+	var answer struct{ Defaults, Overrides properties }
+	if json.Unmarshal(body, &answer) != nil || answer.Defaults == nil && answer.Overrides == nil {
+		return nil, retry.Permanentf("the answer is not a catalog's configuration: %s", checkURL)
+	}
+	delete(answer.Defaults, "uri") // the client's own takes precedence
+	return answer.Defaults.with(answer.Overrides), nil
+}
+
+// properties configure a catalog or a table. Any of them may be secret.
+type properties map[string]string
+
+func (p properties) with(overrides properties) properties {
+	all := properties{}
+	maps.Copy(all, p)
+	maps.Copy(all, overrides)
+	return all
+}
+
+// route returns the URL of the table. The prefix and the separator arrive escaped.
+func (t *Table) route(config properties) (string, error) {
+	base := strings.TrimRight(cmp.Or(config["uri"], t.base), "/")
+	if origin(base) != origin(t.base) {
+		return "", retry.Permanentf("it refers to another server, %.200q, which would get your credentials: name that one if you trust it", origin(base))
+	}
+	var levels []string
+	for _, level := range t.levels {
+		levels = append(levels, escape(level))
+	}
+	last := len(levels) - 1
+	return strings.TrimRight(base+"/v1/"+strings.TrimLeft(config["prefix"], "/"), "/") +
+		"/namespaces/" + strings.Join(levels[:last], cmp.Or(config["namespace-separator"], "%1F")) + "/tables/" + levels[last], nil
+}
+
+// get is send for a route of the catalog, with authentication.
+func (e *exchange) get(ctx context.Context, route string, maxBytes int64, advice string) ([]byte, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, route, nil)
+	if err != nil {
+		return nil, retry.Permanentf("its prefix or its namespace separator can't be part of a URL: %s", checkURL)
+	}
+	if e.wantsVending() {
+		r.Header.Set("X-Iceberg-Access-Delegation", "vended-credentials")
+	}
+	switch service := e.options.Get("sigv4"); {
+	case service != "" && vended.SignV4 == nil:
+		return nil, retry.Permanentf(`sigv4 needs the package for S3: add import _ "fletch/storage/s3" to the job`)
+	case service != "":
+		if err := vended.SignV4(r, service, e.options.Get("region")); err != nil {
+			return nil, err
+		}
+	case strings.ContainsFunc(e.token, func(c rune) bool { return c <= ' ' || c > '~' }):
+		return nil, retry.Permanentf("the token has spaces or special characters: set %s to the token alone, without Bearer", e.variable("TOKEN"))
+	case e.token != "":
+		r.Header.Set("Authorization", "Bearer "+e.token)
+	}
+	return e.send(r, maxBytes, advice)
+}
+
+// send sends a request once, and returns the body of the answer. advice is for refusals whose status suggests nothing better.
+func (e *exchange) send(r *http.Request, maxBytes int64, advice string) ([]byte, error) {
+	r.Header.Set("Accept", "application/json")
+	answer, err := web.RoundTrip(r)
+	if err != nil {
+		return nil, retry.Connection(fmt.Errorf("no answer: check the URL, the network and the proxies: %w", err))
+	}
+	defer answer.Body.Close()
+	if answer.StatusCode != http.StatusOK {
+		return nil, e.explain(r, answer, advice)
+	}
+	body, err := io.ReadAll(io.LimitReader(answer.Body, maxBytes+1))
+	switch {
+	case err != nil:
+		return nil, retry.Connection(fmt.Errorf("read the answer: %w", err))
+	case len(body) > maxTableBytes:
+		return nil, retry.Permanentf("the table's metadata has more than %d MiB: expire old snapshots", maxBytes>>20)
+	case int64(len(body)) > maxBytes:
+		return nil, retry.Permanentf("the answer has more than %d MiB: %s", maxBytes>>20, advice)
+	}
+	return body, nil
+}
+
+// explain returns the error for an answer that is no success.
+func (e *exchange) explain(r *http.Request, answer *http.Response, advice string) error {
+	status := answer.StatusCode
+	text := strings.TrimSpace(fmt.Sprint("it answers ", status, " ", http.StatusText(status)))
+	if message := messageOf(answer.Body); message != "" { // it may quote the request
+		_, signature, _ := strings.Cut(r.Header.Get("Authorization"), "Signature=")
+		secrets := mask.New([]string{"=" + e.token, "=" + e.clientSecret, "=" + signature, "=" + r.Header.Get("X-Amz-Security-Token")})
+		text += fmt.Sprintf(" (%.500q)", secrets.Text(message))
+	}
+	switch {
+	case retry.IsTransientStatus(status):
+		return retry.Transient(errors.New(text), retry.After(answer.Header))
+	case status/100 == 3:
+		advice = "redirects are not followed, because requests carry credentials: name the final URL"
+	case r.Method == http.MethodPost, status != http.StatusUnauthorized && status != http.StatusForbidden && status != statusExpired:
+	case e.options.Has("sigv4"): // another machine may have other credentials
+		return fault.OfMachine(retry.Permanentf("%s: check the options sigv4 and region, and that this machine's AWS credentials may read the table", text))
+	case e.token == "":
+		advice = fmt.Sprintf("set %s or %s, and pass it to a cluster with --secret-env; for AWS, add the option sigv4", e.variable("TOKEN"), e.variable("CREDENTIAL"))
+	case status == http.StatusForbidden:
+		advice = "ask for the right to read the table and its data, or " + vended.OwnAdvice
+	case e.clientSecret != "":
+		advice = "check the options scope and oauth2_server"
+	default:
+		advice = "the token in " + e.variable("TOKEN") + " is wrong or has expired: get a new one"
+	}
+	return retry.Permanentf("%s: %s", text, advice)
+}
+
+// messageOf returns the message of an error of a catalog, of OAuth2 or of AWS, or "".
+func messageOf(body io.Reader) string {
+	var answer struct {
+		Error       struct{ Message string }
+		Description string `json:"error_description"`
+		Message     string
+	}
+	json.NewDecoder(io.LimitReader(body, maxOtherBytes)).Decode(&answer) //nolint:errcheck // it fills the fields that fit
+	return cmp.Or(answer.Error.Message, answer.Description, answer.Message)
+}
