@@ -19,9 +19,10 @@ import (
 
 // account is a storage account and its credentials: its key, a SAS token, or if it has neither, an identity that azidentity finds.
 type account struct {
-	name     string
-	endpoint string // the URL of its blob service
-	key, sas string
+	name      string
+	endpoint  string // the URL of its blob service
+	key, sas  string
+	vendedKey string // if set, a catalog's SAS tokens replace all other credentials
 }
 
 const development = "UseDevelopmentStorage=true"
@@ -116,6 +117,9 @@ func isAzure(u *url.URL) bool {
 func (a account) open(name string, options *container.ClientOptions) (*container.Client, error) {
 	address := a.endpoint + "/" + url.PathEscape(name)
 	switch {
+	case a.vendedKey != "":
+		options.PerCallPolicies = append(options.PerCallPolicies, vendedSAS{})
+		return container.NewClientWithNoCredential(address, options)
 	case a.key != "":
 		if _, err := base64.StdEncoding.DecodeString(a.key); err != nil {
 			return nil, fault.OfMachine(fault.WithClass(fault.User, fmt.Errorf("the key of the storage account %s is damaged: "+

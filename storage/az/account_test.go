@@ -14,16 +14,16 @@ func TestAccount(t *testing.T) {
 		want                 account
 		err                  string
 	}{
-		{"ACCOUNT=a KEY=k", "", account{"a", fmt.Sprintf(azure, "a"), "k", ""}, ""},
-		{"ACCOUNT=a SAS_TOKEN=?sig=s", "account=a", account{"a", fmt.Sprintf(azure, "a"), "", "sig=s"}, ""},
-		{"ACCOUNT=a KEY=k", "account=b", account{"b", fmt.Sprintf(azure, "b"), "", ""}, ""}, // the key is that of a
-		{"KEY=k", "account=b", account{"b", fmt.Sprintf(azure, "b"), "k", ""}, ""},
-		{"ACCOUNT=a KEY=k", "endpoint=http://127.0.0.1:1/a/", account{"a", "http://127.0.0.1:1/a", "k", ""}, ""},
+		{"ACCOUNT=a KEY=k", "", account{"a", fmt.Sprintf(azure, "a"), "k", "", ""}, ""},
+		{"ACCOUNT=a SAS_TOKEN=?sig=s", "account=a", account{"a", fmt.Sprintf(azure, "a"), "", "sig=s", ""}, ""},
+		{"ACCOUNT=a KEY=k", "account=b", account{"b", fmt.Sprintf(azure, "b"), "", "", ""}, ""}, // the key is that of a
+		{"KEY=k", "account=b", account{"b", fmt.Sprintf(azure, "b"), "k", "", ""}, ""},
+		{"ACCOUNT=a KEY=k", "endpoint=http://127.0.0.1:1/a/", account{"a", "http://127.0.0.1:1/a", "k", "", ""}, ""},
 		{"CONNECTION_STRING=DefaultEndpointsProtocol=https;AccountName=c;AccountKey=k==;EndpointSuffix=core.chinacloudapi.cn", "",
-			account{"c", "https://c.blob.core.chinacloudapi.cn", "k==", ""}, ""},
-		{"CONNECTION_STRING=BlobEndpoint=https://d.blob.core.windows.net/;SharedAccessSignature=sig=s", "", account{"d", fmt.Sprintf(azure, "d"), "", "sig=s"}, ""},
-		{"CONNECTION_STRING=UseDevelopmentStorage=true", "", account{"devstoreaccount1", "http://127.0.0.1:10000/devstoreaccount1", emulator[len(emulator)-88:], ""}, ""},
-		{"", "endpoint=https://e.blob.core.windows.net", account{"e", fmt.Sprintf(azure, "e"), "", ""}, ""},
+			account{"c", "https://c.blob.core.chinacloudapi.cn", "k==", "", ""}, ""},
+		{"CONNECTION_STRING=BlobEndpoint=https://d.blob.core.windows.net/;SharedAccessSignature=sig=s", "", account{"d", fmt.Sprintf(azure, "d"), "", "sig=s", ""}, ""},
+		{"CONNECTION_STRING=UseDevelopmentStorage=true", "", account{"devstoreaccount1", "http://127.0.0.1:10000/devstoreaccount1", emulator[len(emulator)-88:], "", ""}, ""},
+		{"", "endpoint=https://e.blob.core.windows.net", account{"e", fmt.Sprintf(azure, "e"), "", "", ""}, ""},
 		{"", "", account{}, "set AZURE_STORAGE_ACCOUNT"},
 		{"CONNECTION_STRING=AccountName=c", "", account{}, "is not complete"},
 		{"ACCOUNT=a SAS_TOKEN=sig=s", "endpoint=https://example.com", account{}, "tokens are sent only to Azure's own hosts"},

@@ -75,6 +75,12 @@ func (e *apiError) isTransient() bool {
 	return retry.IsTransientStatus(e.status) || slices.Contains([]string{"rateLimitExceeded", "userRateLimitExceeded"}, e.code)
 }
 
+// isRefusal reports whether new credentials may help.
+func isRefusal(err error) bool {
+	e, ok := errors.AsType[*apiError](err)
+	return ok && !e.isTransient() && (e.status == http.StatusUnauthorized || e.status == http.StatusForbidden)
+}
+
 // explain adds advice to the error of a request.
 func (c *client) explain(r request, err error) error {
 	if err == nil {

@@ -21,19 +21,21 @@ import (
 	"strconv"
 	"strings"
 
+	"fletch/internal/vended"
 	"fletch/storage/object"
 	"fletch/storage/object/retry"
 	"fletch/storage/object/transport"
 )
 
-func init() { object.Register("gs", open, "anonymous", "billing_project") }
+func init() { object.Register("gs", open, "anonymous", "billing_project", vended.Option) }
 
 // client is an object.Client for one bucket.
 type client struct {
 	bucket      string
 	endpoint    string // without a slash at the end
 	http        *http.Client
-	credentials *credentials // nil: none are sent
+	credentials *credentials // nil: none of this process are sent
+	vendedKey   string       // if set, a catalog's credentials are sent
 	// billingProject pays for the requests. Empty: the project of the credentials, or the bucket's owner.
 	billingProject string
 }
@@ -46,7 +48,7 @@ var projectForm = regexp.MustCompile(`^[A-Za-z0-9.:_-]*$`)
 
 func open(_ context.Context, bucket string, options url.Values) (object.Client, error) {
 	c := &client{bucket: bucket, endpoint: defaultEndpoint, http: &http.Client{Transport: transport.New("gs", nil)}}
-	c.billingProject = options.Get("billing_project")
+	c.billingProject, c.vendedKey = options.Get("billing_project"), options.Get(vended.Option)
 	if !projectForm.MatchString(c.billingProject) {
 		return nil, retry.Permanentf("billing_project=%q: give the ID or the number of a project", c.billingProject)
 	}
@@ -59,7 +61,7 @@ func open(_ context.Context, bucket string, options url.Values) (object.Client, 
 			host = "http://" + host
 		}
 		c.endpoint = strings.TrimRight(host, "/")
-	} else if !anonymous {
+	} else if !anonymous && c.vendedKey == "" {
 		c.credentials = new(credentials)
 	}
 	return c, nil

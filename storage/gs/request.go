@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"fletch/internal/vended"
 	"fletch/storage/object/retry"
 )
 
@@ -82,8 +83,17 @@ func (c *client) get(ctx context.Context, r request, unmarshal func([]byte, any)
 	return nil
 }
 
-// send sends a request once. An error response becomes an apiError.
-func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
+// send is sendOnce, but renews a catalog's credentials if the store refuses them.
+func (c *client) send(ctx context.Context, r request) (answer *http.Response, err error) {
+	err = vended.Use(ctx, c.vendedKey, "gs://"+c.bucket+"/"+r.key, func(ctx context.Context) error {
+		answer, err = c.sendOnce(ctx, r) //nolint:bodyclose // the caller closes it
+		return err
+	}, isRefusal)
+	return answer, err
+}
+
+// sendOnce sends a request. An error response becomes an apiError.
+func (c *client) sendOnce(ctx context.Context, r request) (*http.Response, error) {
 	address, query := c.endpoint+r.path, url.Values{}
 	maps.Copy(query, r.query)
 	if c.billingProject != "" { // the JSON API documents the parameter, and the XML API the header
@@ -99,7 +109,9 @@ func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	for name, value := range r.header {
 		h.Header.Set(name, value)
 	}
-	if c.credentials != nil {
+	if c.vendedKey != "" {
+		h.Header.Set("Authorization", "Bearer "+vended.In(ctx).Token)
+	} else if c.credentials != nil {
 		if err := c.credentials.sign(h); err != nil {
 			return nil, err
 		}

@@ -28,6 +28,7 @@ type client struct {
 	s3               *s3.Client
 	http             http.RoundTripper
 	credentials      *aws.CredentialsCache
+	vendedKey        string       // if set, a catalog's credentials are used instead
 	region           atomic.Value // a string: where the bucket is, as far as is known
 	noBatches        atomic.Bool  // the store can't delete several objects at once
 	needsMD5         atomic.Bool  // the bucket has refused an upload without a checksum

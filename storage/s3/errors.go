@@ -117,6 +117,9 @@ func (c *client) storeMessage(ctx context.Context, err error) string {
 	if !ok {
 		return ""
 	}
+	if c.vendedKey != "" { // which credentials the message may quote is no longer known
+		return fmt.Sprintf(" (the store says: %s)", e.ErrorCode())
+	}
 	text := signature.ReplaceAllLiteralString(e.ErrorMessage(), "...")
 	if used, err := c.credentials.Retrieve(ctx); err == nil {
 		for _, secret := range []string{used.AccessKeyID, used.SecretAccessKey, used.SessionToken} {

@@ -31,6 +31,7 @@ import (
 	"github.com/aws/smithy-go/logging"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"fletch/internal/vended"
 	"fletch/storage/object"
 	"fletch/storage/object/retry"
 	"fletch/storage/object/transport"
@@ -39,7 +40,8 @@ import (
 func init() {
 	object.Register("s3", func(ctx context.Context, bucket string, options url.Values) (object.Client, error) {
 		return open(ctx, bucket, options)
-	}, "endpoint", "region", "path_style", "profile", "anonymous", "requester_pays", "piece_mib")
+	}, "endpoint", "region", "path_style", "profile", "anonymous", "requester_pays", "piece_mib", vended.Option)
+	vended.SignV4 = signV4
 }
 
 // defaultRegion answers requests for buckets of all regions: it says where they are.
@@ -55,17 +57,13 @@ func open(ctx context.Context, bucket string, options url.Values) (*client, erro
 	if anonymous && pays {
 		return nil, retry.Permanentf("requester_pays=true needs credentials, whose account pays: leave out anonymous=true")
 	}
-	load := func(ctx context.Context) (aws.Config, error) {
-		settings, err := config.LoadDefaultConfig(ctx, config.WithSharedConfigProfile(options.Get("profile")),
-			config.WithDefaultRegion(defaultRegion), config.WithLogger(logging.Nop{}))
-		return settings, missing(err)
-	}
+	load := func(ctx context.Context) (aws.Config, error) { return loadSettings(ctx, options.Get("profile")) }
 	settings, err := load(ctx)
 	if err != nil {
 		return nil, err
 	}
 	c := &client{
-		bucket: bucket, directory: isDirectoryBucket(bucket), anonymous: anonymous, pays: pays,
+		bucket: bucket, directory: isDirectoryBucket(bucket), anonymous: anonymous, pays: pays, vendedKey: options.Get(vended.Option),
 		credentials: aws.NewCredentialsCache(&credentials{load: load}), http: transport.New("s3", trusted(settings)),
 	}
 	if anonymous {
@@ -75,6 +73,9 @@ func open(ctx context.Context, bucket string, options url.Values) (*client, erro
 	endpoint := ""
 	c.s3 = s3.NewFromConfig(settings, func(o *s3.Options) {
 		o.Credentials = c.credentials
+		if c.vendedKey != "" {
+			o.Credentials = aws.CredentialsProviderFunc(vendedCredentials)
+		}
 		o.HTTPClient = c
 		o.Retryer, o.RetryMaxAttempts = aws.NopRetryer{}, 0 // package retry does that for all stores
 		o.ContinueHeaderThresholdBytes = -1                 // asking before each chunk would cost a round trip
@@ -102,6 +103,13 @@ func open(ctx context.Context, bucket string, options url.Values) (*client, erro
 		return nil, err
 	}
 	return c, nil
+}
+
+// loadSettings reads the environment and the files of AWS's tools.
+func loadSettings(ctx context.Context, profile string) (aws.Config, error) {
+	settings, err := config.LoadDefaultConfig(ctx, config.WithSharedConfigProfile(profile),
+		config.WithDefaultRegion(defaultRegion), config.WithLogger(logging.Nop{}))
+	return settings, missing(err)
 }
 
 // flag returns an option that is true or false.

@@ -159,7 +159,8 @@ func (t *Table) route(config properties) (string, error) {
 		levels = append(levels, escape(level))
 	}
 	last := len(levels) - 1
-	return strings.TrimRight(base+"/v1/"+strings.TrimLeft(config["prefix"], "/"), "/") +
+	prefix := strings.ReplaceAll(strings.TrimLeft(config["prefix"], "/"), "|", "%7C") // a bare one makes package url drop the other escapes
+	return strings.TrimRight(base+"/v1/"+prefix, "/") +
 		"/namespaces/" + strings.Join(levels[:last], cmp.Or(config["namespace-separator"], "%1F")) + "/tables/" + levels[last], nil
 }
 

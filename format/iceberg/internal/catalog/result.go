@@ -51,7 +51,7 @@ func parseResult(body []byte, config properties) (*result, error) {
 			"ask for direct access to the table's files", mode)
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Restrictions)) {
-		if !slices.Contains([]string{"null", "[]", "{}"}, string(r.Restrictions[name])) {
+		if !slices.Contains([]string{"null", "[]", "{}"}, strings.Join(strings.Fields(string(r.Restrictions[name])), "")) {
 			return nil, retry.Permanentf("it demands the read restriction %.100q, which Fletch does not support: ask for access to the whole table", name)
 		}
 	}

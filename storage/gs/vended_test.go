@@ -1,0 +1,51 @@
+package gs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"testing"
+
+	"fletch/fault"
+	"fletch/fault/faulttest"
+	"fletch/internal/vended"
+	"fletch/storage/object"
+)
+
+// TestVendedCredentials has an empty store that accepts only the second token of a catalog, and only for one object.
+func TestVendedCredentials(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if token := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "); token != "sig=2" || !strings.HasSuffix(r.URL.Path, "allowed") {
+			http.Error(w, `{"error": {"message": "`+token+`"}}`, http.StatusUnauthorized)
+			return
+		}
+		w.WriteHeader(http.StatusNotFound)
+	}))
+	defer server.Close()
+	t.Setenv("STORAGE_EMULATOR_HOST", server.URL)
+	fetches := 0
+	vended.Register(t.Name(), func(context.Context) ([]*vended.Credentials, error) {
+		fetches++
+		return []*vended.Credentials{{Prefix: "gs://bucket/table/", Token: fmt.Sprint("sig=", fetches)}}, nil
+	})
+	c, err := open(t.Context(), "bucket", url.Values{vended.Option: {t.Name()}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		if _, err := c.Stat(t.Context(), "table/allowed"); !errors.Is(err, object.ErrNotFound) || fetches != 2 {
+			t.Fatalf("after %d fetches: %v", fetches, err)
+		}
+	}
+	_, err = c.Stat(t.Context(), "table/denied")
+	faulttest.Want(t, err, fault.User, "bucket/table/denied", "refuses the credentials that the catalog vends")
+	if strings.Contains(err.Error(), "sig=") {
+		t.Errorf("the error has a token: %v", err)
+	}
+	_, err = c.Stat(t.Context(), "elsewhere")
+	faulttest.Want(t, err, fault.Permanent, "bucket/elsewhere", "vends no credentials")
+}

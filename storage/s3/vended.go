@@ -1,0 +1,42 @@
+package s3
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+
+	"fletch/internal/vended"
+)
+
+// vendedCredentials gives the SDK the credentials that call has chosen. They depend on the object, so the SDK must not cache them.
+func vendedCredentials(ctx context.Context) (aws.Credentials, error) {
+	c := vended.In(ctx)
+	return aws.Credentials{AccessKeyID: c.KeyID, SecretAccessKey: c.Secret, SessionToken: c.Token}, nil
+}
+
+// isRefusal reports whether new credentials may help.
+func isRefusal(err error) bool {
+	code := code(err)
+	return expired[code] || refused[code] || code == "AccessDenied"
+}
+
+// signV4 is vended.SignV4.
+func signV4(r *http.Request, service, region string) error {
+	settings, err := loadSettings(r.Context(), "")
+	if err != nil {
+		return err
+	}
+	own, err := settings.Credentials.Retrieve(r.Context())
+	if err != nil {
+		return missing(err)
+	}
+	hash := fmt.Sprintf("%x", sha256.Sum256(nil))
+	r.Header.Set("X-Amz-Content-Sha256", hash)
+	return v4.NewSigner().SignHTTP(r.Context(), own, r, hash, service, cmp.Or(region, settings.Region), time.Now())
+}
