@@ -38,7 +38,7 @@ func nodeOf(n *plan.Node) *Node {
 	}
 	if s := n.Source; s != nil {
 		m.Source = &Input{Items: s.Items, ItemBytes: s.ItemBytes, Cut: uint32(s.Cut), Multiline: s.Multiline, TablesAsFiles: s.TablesAsFiles, OnlyNew: s.OnlyNew}
-		m.Source.Patterns = BytesOf(s.Patterns)
+		m.Source.Patterns, m.Source.Table = BytesOf(s.Patterns), []byte(s.Table)
 		for _, condition := range s.Where {
 			m.Source.Where = append(m.Source.Where, condition.Encode())
 		}
@@ -107,7 +107,7 @@ func (c *checker) node(m *Node) plan.Node {
 			c.keep(err)
 			n.Source.Where = append(n.Source.Where, condition)
 		}
-		n.Source.Patterns = Strings(s.GetPatterns())
+		n.Source.Patterns, n.Source.Table = Strings(s.GetPatterns()), string(s.GetTable())
 		if f := s.GetFound(); f != nil {
 			n.Source.Found = new(c.found(f))
 		}

@@ -1268,6 +1268,7 @@ type Input struct {
 	Multiline     bool                   `protobuf:"varint,7,opt,name=multiline,proto3" json:"multiline,omitempty"`
 	TablesAsFiles bool                   `protobuf:"varint,8,opt,name=tables_as_files,json=tablesAsFiles,proto3" json:"tables_as_files,omitempty"`
 	OnlyNew       bool                   `protobuf:"varint,9,opt,name=only_new,json=onlyNew,proto3" json:"only_new,omitempty"` // since protocol 2
+	Table         []byte                 `protobuf:"bytes,10,opt,name=table,proto3" json:"table,omitempty"`                    // since protocol 3
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1365,6 +1366,13 @@ func (x *Input) GetOnlyNew() bool {
 	return false
 }
 
+func (x *Input) GetTable() []byte {
+	if x != nil {
+		return x.Table
+	}
+	return nil
+}
+
 type Found struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Files    int64                  `protobuf:"varint,1,opt,name=files,proto3" json:"files,omitempty"`
@@ -1378,6 +1386,7 @@ type Found struct {
 	Waiting       int64  `protobuf:"varint,8,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	From          []byte `protobuf:"bytes,9,opt,name=from,proto3" json:"from,omitempty"`
 	To            []byte `protobuf:"bytes,10,opt,name=to,proto3" json:"to,omitempty"`
+	Layout        []byte `protobuf:"bytes,11,opt,name=layout,proto3" json:"layout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1478,6 +1487,13 @@ func (x *Found) GetFrom() []byte {
 func (x *Found) GetTo() []byte {
 	if x != nil {
 		return x.To
+	}
+	return nil
+}
+
+func (x *Found) GetLayout() []byte {
+	if x != nil {
+		return x.Layout
 	}
 	return nil
 }
@@ -1669,6 +1685,7 @@ type FileRange struct {
 	Stamp         string                 `protobuf:"bytes,7,opt,name=stamp,proto3" json:"stamp,omitempty"`
 	Blocks        bool                   `protobuf:"varint,8,opt,name=blocks,proto3" json:"blocks,omitempty"`
 	Divisible     bool                   `protobuf:"varint,9,opt,name=divisible,proto3" json:"divisible,omitempty"`
+	Detail        []byte                 `protobuf:"bytes,10,opt,name=detail,proto3" json:"detail,omitempty"` // since protocol 3
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1764,6 +1781,13 @@ func (x *FileRange) GetDivisible() bool {
 		return x.Divisible
 	}
 	return false
+}
+
+func (x *FileRange) GetDetail() []byte {
+	if x != nil {
+		return x.Detail
+	}
+	return nil
 }
 
 type Split struct {
@@ -3732,7 +3756,7 @@ const file_graph_proto_rawDesc = "" +
 	"\aaddress\x18\x05 \x01(\x06R\aaddress\"?\n" +
 	"\x05Calls\x12 \n" +
 	"\vconcurrency\x18\x01 \x01(\x05R\vconcurrency\x12\x14\n" +
-	"\x05saved\x18\x02 \x01(\fR\x05saved\"\x89\x02\n" +
+	"\x05saved\x18\x02 \x01(\fR\x05saved\"\x9f\x02\n" +
 	"\x05Input\x12\x1a\n" +
 	"\bpatterns\x18\x01 \x03(\fR\bpatterns\x12\x14\n" +
 	"\x05items\x18\x02 \x01(\x03R\x05items\x12\x1d\n" +
@@ -3743,7 +3767,9 @@ const file_graph_proto_rawDesc = "" +
 	"\x05where\x18\x06 \x03(\fR\x05where\x12\x1c\n" +
 	"\tmultiline\x18\a \x01(\bR\tmultiline\x12&\n" +
 	"\x0ftables_as_files\x18\b \x01(\bR\rtablesAsFiles\x12\x19\n" +
-	"\bonly_new\x18\t \x01(\bR\aonlyNew\"\xf8\x01\n" +
+	"\bonly_new\x18\t \x01(\bR\aonlyNew\x12\x14\n" +
+	"\x05table\x18\n" +
+	" \x01(\fR\x05table\"\x90\x02\n" +
 	"\x05Found\x12\x14\n" +
 	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x19\n" +
@@ -3755,7 +3781,8 @@ const file_graph_proto_rawDesc = "" +
 	"\awaiting\x18\b \x01(\x03R\awaiting\x12\x12\n" +
 	"\x04from\x18\t \x01(\fR\x04from\x12\x0e\n" +
 	"\x02to\x18\n" +
-	" \x01(\fR\x02to\"\xb1\x01\n" +
+	" \x01(\fR\x02to\x12\x16\n" +
+	"\x06layout\x18\v \x01(\fR\x06layout\"\xb1\x01\n" +
 	"\aShuffle\x12\"\n" +
 	"\fpartitioning\x18\x01 \x01(\rR\fpartitioning\x12\x1e\n" +
 	"\n" +
@@ -3773,7 +3800,7 @@ const file_graph_proto_rawDesc = "" +
 	"\n" +
 	"file_bytes\x18\x05 \x01(\x03R\tfileBytes\x12\x1a\n" +
 	"\bconsumes\x18\x06 \x01(\fR\bconsumes\x12\x17\n" +
-	"\acopy_of\x18\a \x01(\fR\x06copyOf\"\xdb\x01\n" +
+	"\acopy_of\x18\a \x01(\fR\x06copyOf\"\xf3\x01\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x16\n" +
@@ -3783,7 +3810,9 @@ const file_graph_proto_rawDesc = "" +
 	"\x05plain\x18\x06 \x01(\bR\x05plain\x12\x14\n" +
 	"\x05stamp\x18\a \x01(\tR\x05stamp\x12\x16\n" +
 	"\x06blocks\x18\b \x01(\bR\x06blocks\x12\x1c\n" +
-	"\tdivisible\x18\t \x01(\bR\tdivisible\"\xa4\x01\n" +
+	"\tdivisible\x18\t \x01(\bR\tdivisible\x12\x16\n" +
+	"\x06detail\x18\n" +
+	" \x01(\fR\x06detail\"\xa4\x01\n" +
 	"\x05Split\x12*\n" +
 	"\x05files\x18\x01 \x03(\v2\x14.fletch.v1.FileRangeR\x05files\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x03R\x05first\x12\x14\n" +

@@ -32,7 +32,7 @@ func foundOf(f plan.Found) *Found {
 	return &Found{
 		Files: int64(f.Files), Bytes: f.Bytes, LeftOut: int64(f.LeftOut), Example: []byte(f.Example),
 		Consumed: int64(f.Consumed), Adopted: int64(f.Adopted), Consumes: []byte(f.Consumes),
-		Waiting: int64(f.Waiting), From: []byte(f.From), To: []byte(f.To),
+		Waiting: int64(f.Waiting), From: []byte(f.From), To: []byte(f.To), Layout: []byte(f.Layout),
 	}
 }
 
@@ -41,7 +41,7 @@ func (c *checker) found(m *Found) plan.Found {
 		Files: int(c.size("a number of files", m.GetFiles())), Bytes: c.size("the files' size", m.GetBytes()),
 		LeftOut: int(c.size("a number of names", m.GetLeftOut())), Example: string(m.GetExample()),
 		Consumed: int(c.size("a number of files", m.GetConsumed())), Adopted: int(c.size("a number of files", m.GetAdopted())), Consumes: string(m.GetConsumes()),
-		Waiting: int(c.size("a number of files", m.GetWaiting())), From: string(m.GetFrom()), To: string(m.GetTo()),
+		Waiting: int(c.size("a number of files", m.GetWaiting())), From: string(m.GetFrom()), To: string(m.GetTo()), Layout: string(m.GetLayout()),
 	}
 }
 

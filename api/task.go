@@ -174,6 +174,7 @@ func SplitOf(s *plan.Split) *Split {
 	for _, f := range s.Files {
 		m.Files = append(m.Files, &FileRange{
 			Path: []byte(f.Path), Offset: f.Offset, Length: f.Length, Size: f.Size, Whole: f.Whole, Plain: f.Plain, Blocks: f.Blocks, Stamp: f.Stamp, Divisible: f.Divisible,
+			Detail: []byte(f.Detail),
 		})
 	}
 	return m
@@ -213,6 +214,7 @@ func (c *checker) fileRange(m *FileRange) plan.FileRange {
 		Stamp:  m.GetStamp(),
 
 		Divisible: m.GetDivisible(),
+		Detail:    string(m.GetDetail()),
 	}
 	if r.Offset > r.Size || r.Length > r.Size-r.Offset {
 		c.fail("%d bytes at offset %d are beyond the end of %.200q, which has %d bytes", r.Length, r.Offset, r.Path, r.Size)

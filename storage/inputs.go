@@ -16,6 +16,8 @@ type Scope struct {
 	Keep func(source *plan.Node, name string) bool
 	// Partial says that the run has other outputs, which have the records of the kept files. So neither --adopt nor a limit skips them.
 	Partial bool
+	// Tables has the files of the sources with plan.Input.Table, by node. A table without an entry gets no splits.
+	Tables map[int][]plan.FileRange
 
 	// Roots gets the directories in which new files were listed.
 	Roots []plan.Root
@@ -32,6 +34,13 @@ func InputsIn(ctx context.Context, g *plan.Graph, stages []plan.Stage, scope *Sc
 	for i := range stages {
 		switch n := &g.Nodes[stages[i].Root]; {
 		case n.Kind != plan.Source || len(n.Source.Patterns) == 0 || slices.Contains(others, n) || slices.Contains(onlyNew, n):
+		case n.ReadsTable():
+			if files, listed := scope.Tables[n.ID]; listed && splits[n.ID] == nil {
+				var err error
+				if splits[n.ID], err = splitTable(ctx, g, n, files); err != nil {
+					return nil, fmt.Errorf("%v: %w", n, err)
+				}
+			}
 		case n.Source.OnlyNew:
 			onlyNew = append(onlyNew, n)
 		default:
@@ -68,6 +77,18 @@ func InputsIn(ctx context.Context, g *plan.Graph, stages []plan.Stage, scope *Sc
 		return nil, err
 	}
 	return splits, checkReplaced(g, splits)
+}
+
+// splitTable splits the files of a table like any others.
+func splitTable(ctx context.Context, g *plan.Graph, n *plan.Node, files []plan.FileRange) ([]plan.Split, error) {
+	s := selection{files: make([]file, len(files)), found: *n.Source.Found}
+	for i, f := range files {
+		s.files[i] = file{Info: Info{Name: f.Path, Size: f.Size}, version: f.Stamp, detail: f.Detail}
+	}
+	s.found.Bytes = 0
+	cut, found, err := s.split(ctx, n.Source, sizingOf(g))
+	setFound(n, found)
+	return cut, err
 }
 
 func setFound(n *plan.Node, found plan.Found) {

@@ -35,6 +35,7 @@ type file struct {
 	whole   bool   // as in Object
 	// multiline says that the records may span several lines; once the file was inspected, that they do.
 	multiline bool
+	detail    string // see plan.FileRange
 }
 
 func localFile(path string, info fs.FileInfo, target string, linked bool) file {

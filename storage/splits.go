@@ -290,7 +290,10 @@ func cut(files []file, target int64, limit int) ([]plan.Split, error) {
 
 // all returns the range of the whole file.
 func (f *file) all() plan.FileRange {
-	return plan.FileRange{Path: f.Name, Length: f.Size, Size: f.Size, Plain: f.plain, Blocks: f.cut == plan.CutBlocks, Stamp: cmp.Or(f.version, f.stamp.String()), Divisible: f.divisible}
+	return plan.FileRange{
+		Path: f.Name, Length: f.Size, Size: f.Size, Plain: f.plain, Blocks: f.cut == plan.CutBlocks, Stamp: cmp.Or(f.version, f.stamp.String()),
+		Divisible: f.divisible, Detail: f.detail,
+	}
 }
 
 func (f *file) cuttable() bool {

@@ -74,7 +74,7 @@ type browser interface {
 	Resolve(pattern string) (bare, options string, err error)
 	FindObserved(ctx context.Context, pattern string, skip func(directory string) bool, observe func(name string), drop func(Object) bool) (
 		found []Object, left []string, err error)
-	Browse(ctx context.Context, pattern, prefix string, enough int) (found []Object, more bool, err error)
+	Browse(ctx context.Context, pattern, prefix, after string, enough int) (found []Object, more bool, err error)
 }
 
 // providedTree is the table.Tree of a provider.
@@ -86,7 +86,7 @@ type providedTree struct {
 func (t providedTree) List(ctx context.Context, prefix string, enough int) (files []table.File, more bool, err error) {
 	var found []Object
 	if b, ok := t.provider.(browser); ok {
-		found, more, err = b.Browse(ctx, t.pattern, prefix, enough)
+		found, more, err = b.Browse(ctx, t.pattern, prefix, "", enough)
 	} else {
 		var infos []Info
 		infos, err = t.provider.List(ctx, prefix[:strings.LastIndexByte(prefix, '/')])

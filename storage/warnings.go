@@ -15,7 +15,7 @@ import (
 // read it the next time, or an input of new files may match nothing.
 func Warnings(g *plan.Graph) (warnings []string) {
 	for i := range g.Nodes {
-		if in := g.Nodes[i].Source; in != nil && in.OnlyNew && len(in.Patterns) > 0 && in.Found != nil && in.Found.Files+in.Found.Waiting+in.Found.Consumed+in.Found.Adopted == 0 {
+		if in := g.Nodes[i].Source; in != nil && in.OnlyNew && in.Table == "" && len(in.Patterns) > 0 && in.Found != nil && in.Found.Files+in.Found.Waiting+in.Found.Consumed+in.Found.Adopted == 0 {
 			warnings = append(warnings, fmt.Sprintf("the input %s has no files at all, neither new nor consumed ones: check its name", in.Name()))
 		}
 		sink := g.Nodes[i].Sink
@@ -24,7 +24,7 @@ func Warnings(g *plan.Graph) (warnings []string) {
 		}
 		for k := range g.Nodes {
 			source := g.Nodes[k].Source
-			if source == nil {
+			if source == nil || source.Table != "" {
 				continue
 			}
 			for _, pattern := range source.Patterns {

@@ -26,6 +26,8 @@ type Operator struct {
 	Encode func(t *Task, w io.Writer) (Writer, error)
 	// Steps are the functions of a source or sink that is a connector.
 	Steps *Connector
+	// ListTable is set for a source with plan.Input.Table. The split that Open gets then has the listing's Layout as its only Opaque.
+	ListTable ListTable
 
 	// Moved is the schema of the records that an exchange moves.
 	Moved *arrow.Schema

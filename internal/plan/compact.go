@@ -16,16 +16,18 @@ func Compact(g *Graph, bytes int64) *Graph {
 	return withoutLists(g)
 }
 
-// withoutLists returns a graph without the lists of pieces and of consumed files, or the graph itself if it has none.
+// withoutLists returns a graph without the lists of pieces, of consumed files and of delete files, or the graph itself if it has none.
 func withoutLists(g *Graph) *Graph {
-	if g.Earlier == nil && g.Consumes() == "" && (g.Run == nil || g.Run.Progress == nil) {
+	if g.Earlier == nil && g.Consumes() == "" && !g.HasTables() && (g.Run == nil || g.Run.Progress == nil) {
 		return g
 	}
 	l := Listing{Found: map[int]Found{}}
 	for i := range g.Nodes {
-		if in := g.Nodes[i].Source; in != nil && in.Found != nil && in.Found.Consumes != "" {
+		if in := g.Nodes[i].Source; in != nil && in.Found != nil {
 			found := *in.Found
-			found.Consumes = "-" // the clean-up has to know that there was one
+			if found.Layout = ""; found.Consumes != "" {
+				found.Consumes = "-" // the clean-up has to know that there was one
+			}
 			l.Found[i] = found
 		}
 	}

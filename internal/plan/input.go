@@ -25,6 +25,8 @@ type Input struct {
 	TablesAsFiles bool `json:"tables_as_files,omitempty"`
 	// OnlyNew says that the source has a position, and reads only what the job's outputs have not consumed in earlier jobs.
 	OnlyNew bool `json:"only_new,omitempty"`
+	// Table is set if the only pattern names a table, whose files the job's own code lists. It says which snapshot is read, such as "latest".
+	Table string `json:"table,omitempty"`
 	// Found is what the patterns matched when the job was submitted. It is nil before.
 	Found *Found `json:"found,omitempty"`
 }
@@ -54,12 +56,14 @@ type Found struct {
 	Consumed int `json:"consumed,omitempty"` // files that earlier jobs have consumed
 	Adopted  int `json:"adopted,omitempty"`  // files that this job records as consumed, without reading them
 	Waiting  int `json:"waiting,omitempty"`  // new files that a limit leaves for later runs
-	// From and To are the positions between which a connector's source reads.
+	// From and To are the positions between which a connector's source or a table is read. A table always has To, which identifies its snapshot.
 	From string `json:"from,omitempty"`
 	To   string `json:"to,omitempty"`
 	// Consumes is what the job's commit adds to the output's list of consumed files, in an encoding of package storage. It covers all such
 	// sources of the job, and one of them has it. It is empty if there is nothing to add.
 	Consumes string `json:"-"`
+	// Layout is what all tasks of a table need, such as its schema, in the encoding of its reader.
+	Layout string `json:"-"`
 }
 
 // Name says what a source reads: its first pattern and how many more it has, or its number of items. It leaves out the parts of a URL that

@@ -41,6 +41,10 @@ func ListingNotes(g *Graph) (notes []string) {
 	for i := range g.Nodes {
 		switch n, in := &g.Nodes[i], g.Nodes[i].Source; {
 		case in == nil || !in.OnlyNew || in.Found == nil:
+		case n.ReadsTable() && in.Found.From == in.Found.To:
+			notes = append(notes, in.Name()+" has nothing new")
+		case n.ReadsTable():
+			notes = append(notes, fmt.Sprintf("%s has %s up to %.100s", in.Name(), units.Plural(in.Found.Files, "new file"), in.Found.To))
 		case n.Connector != nil && in.Found.From == in.Found.To:
 			notes = append(notes, n.Connector.Name+" has nothing new")
 		case n.Connector != nil:

@@ -136,7 +136,7 @@ func (n *Node) StoresState() bool { return n.Lasts() && (n.Connector == nil || n
 // TakesTurns reports whether the job holds the record of its runs from its begin to its end, so that the job's other runs wait. One that reads new
 // files into one directory needs no record, because its one commit decides.
 func (g *Graph) TakesTurns() bool {
-	return g.Run != nil && (g.Run.ID != "" || g.Run.Finishes || g.OnlyNew() && (len(g.Sinks()) > 1 || g.HasConnectors()))
+	return g.Run != nil && (g.Run.ID != "" || g.Run.Finishes || g.OnlyNew() && (len(g.Sinks()) > 1 || g.HasConnectors() || g.HasTables()))
 }
 
 // KeepsRecord reports whether the job has a record, with its decision to commit. One that does not take turns has it only if it can be resumed,
@@ -191,7 +191,7 @@ func (p *problems) run(g *Graph) {
 	p.check(r.Lease >= MinLease && r.Lease <= MaxLease, "--lease is %v: use %v to %v", r.Lease, MinLease, MaxLease)
 	p.check(r.MaxFiles >= 0 && r.MaxBytes >= 0, "the limits of new files are %d files and %d bytes: use positive numbers", r.MaxFiles, r.MaxBytes)
 	p.text("run", "directory", r.Dir+"/", maxPath)
-	p.check(r.MaxFiles == 0 && r.MaxBytes == 0 || slices.ContainsFunc(g.Nodes, func(n Node) bool { return n.Source != nil && n.Source.OnlyNew && n.Connector == nil }),
+	p.check(r.MaxFiles == 0 && r.MaxBytes == 0 || slices.ContainsFunc(g.Nodes, func(n Node) bool { return n.Source != nil && n.Source.OnlyNew && !n.HasPosition() }),
 		"--max-new-files and --max-new-bytes are for jobs that read with the option OnlyNewFiles, and job %s does not: leave them out", g.Job)
 	for _, n := range g.Sinks() {
 		p.check(r.ID == "" || n.StoresState(), "%s can't record the name of a run: leave out --id, or %s", n, stateAdvice(n))

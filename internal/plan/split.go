@@ -16,6 +16,8 @@ type FileRange struct {
 	Stamp  string `json:"stamp,omitempty"` // changes when the file is replaced; opaque outside its storage
 	// Divisible is set if the range may be divided further, at any byte.
 	Divisible bool `json:"divisible,omitempty"`
+	// Detail is what a table says about the file, such as its deleted rows, in the encoding of its reader.
+	Detail string `json:"detail,omitempty"`
 }
 
 // Split is a part of a source, or a slice of such a part: ranges of files, a range of items, or splits of a connector.

@@ -136,6 +136,7 @@ func (p *problems) descriptions(name string, n *Node) {
 	if s := n.Source; s != nil {
 		p.check(s.Items >= 0 && s.ItemBytes >= 0, "%s: %d items of %d bytes: neither may be negative", name, s.Items, s.ItemBytes)
 		p.check(len(s.Patterns) == 0 || s.Items == 0, "%s: it reads files and items at once", name)
+		p.check(s.Table == "" || len(s.Patterns) == 1 && !n.ReadsStdin(), "%s: name one table", name)
 		for _, pattern := range s.Patterns {
 			p.text(name, "path to read", pattern, maxPath)
 		}

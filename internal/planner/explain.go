@@ -234,6 +234,9 @@ func (e *explainer) describe(s *plan.Spec, n *plan.Node) []string {
 		return notes
 	case n.Kind == plan.Source && len(n.Source.Patterns) > 0:
 		note := "read " + n.Source.Name()
+		if n.ReadsTable() && n.Source.Found != nil {
+			note += " at " + n.Source.Found.To
+		}
 		if cut := e.cut(n); cut != "" {
 			return []string{note, cut}
 		}

@@ -6,6 +6,9 @@ import "strings"
 // Unknown ends a version that is only a hint, because the content may change while it stays the same.
 const Unknown = " ?"
 
+// Immutable begins the version of a file that is never replaced, such as one of a table. A store is not asked to check it.
+const Immutable = "immutable-"
+
 // OfObject returns the stamp of an object: the options of its store, which a listed name does not have, and its version. Both may be empty.
 func OfObject(options, version string) string { return options + " " + version }
 

@@ -81,7 +81,7 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings [
 			add(now, warnings, nil)
 			s.then, s.idle = l.listed(j), forever
 		}
-		if c.Graph.HasConnector(plan.Source) {
+		if c.Graph.HasConnector(plan.Source) || c.Graph.HasTables() {
 			s.slow = func(now time.Time) { j.addUnlisted(now) }
 		}
 	}

@@ -253,11 +253,11 @@ func (t *try) stop(now time.Time, why string) {
 	}
 }
 
-// needsCode reports whether the step calls a connector.
+// needsCode reports whether the step calls a connector, or lists a table.
 func (s *step) needsCode() bool {
 	switch g := s.job.state.Graph; s.order.GetKind() {
 	case api.Step_LIST, api.Step_PLAN:
-		return g.HasConnector(plan.Source) || g.HasConnector(plan.Sink) && g.KeepsRecord()
+		return g.HasConnector(plan.Source) || g.HasTables() || g.HasConnector(plan.Sink) && g.KeepsRecord()
 	case api.Step_VERIFY:
 		return false
 	default:

@@ -123,7 +123,7 @@ func splitsBytes(splits map[int][]plan.Split) (n int64) {
 		n += entryBytes * int64(1+len(list))
 		for i := range list {
 			for k := range list[i].Files {
-				n += entryBytes + int64(len(list[i].Files[k].Path))
+				n += entryBytes + int64(len(list[i].Files[k].Path)+len(list[i].Files[k].Detail))
 			}
 			n += plan.TextBytes(list[i].Opaque)
 		}

@@ -52,13 +52,13 @@ func (o observer) List(ctx context.Context, prefix string, from Cursor) (Page, e
 }
 
 // Browse returns the objects whose names begin with a prefix, in the bucket and with the options of a pattern. It stops after the page that
-// gives it enough objects, and sets more if that is not the last one.
-func (s *store) Browse(ctx context.Context, pattern, prefix string, enough int) (found []storage.Object, more bool, err error) {
+// gives it enough objects, and sets more if that is not the last one. It may leave out the names up to after, which is empty or has the prefix.
+func (s *store) Browse(ctx context.Context, pattern, prefix, after string, enough int) (found []storage.Object, more bool, err error) {
 	n, c, err := s.locate(ctx, pattern)
 	if err != nil {
 		return nil, false, err
 	}
-	for from := (Cursor{Enough: enough}); ; {
+	for from := (Cursor{Enough: enough, After: strings.TrimPrefix(after, n.with("").String())}); ; {
 		page, err := c.List(ctx, prefix[len(n.with("").String()):], from)
 		if err != nil {
 			return nil, false, err

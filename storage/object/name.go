@@ -91,6 +91,8 @@ func (n name) with(key string) name {
 // listed takes apart what Find has returned.
 func listed(path, stamp string) (n name, version string, err error) {
 	n, err = parse(path, nil)
-	n.options, version = stamps.ParseObject(stamp)
+	if n.options, version = stamps.ParseObject(stamp); strings.HasPrefix(version, stamps.Immutable) {
+		version = ""
+	}
 	return n, version, err
 }

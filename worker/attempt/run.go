@@ -144,10 +144,14 @@ func (r *run) work() error {
 		if root.Connector != nil && t.Split.Recorded() {
 			return fmt.Errorf("%v: it is needed after all: %w", root, plan.ErrLost)
 		}
+		split := *t.Split
+		if n := &r.job.Graph.Nodes[root.ID]; n.ReadsTable() && n.Source.Found != nil {
+			split.Opaque = []string{n.Source.Found.Layout}
+		}
 		r.current, r.last = plan.Runs(&t)[0], true
 		return r.runStage(t.Index, func() (srcs []exec.Source, err error) {
 			err = r.job.Program.Guard(r.task, root.ID, func() error {
-				src, err := root.Open(r.task, *t.Split)
+				src, err := root.Open(r.task, split)
 				srcs = []exec.Source{src}
 				return err
 			})

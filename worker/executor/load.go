@@ -57,7 +57,7 @@ func (x *executor) load(m *api.Load) error {
 			l.code = &code{steps: &steps.Job{ID: d.id, Graph: d.graph}}
 		}
 		l.code = &code{steps: l.code.steps.Listed(d.graph), job: l.code.job, closeResources: l.code.closeResources}
-		if l.code.job == nil && d.plugin != "" && (len(d.stages) > 0 || m.GetPreload() || d.graph.HasConnectors()) {
+		if l.code.job == nil && d.plugin != "" && (len(d.stages) > 0 || m.GetPreload() || d.graph.HasConnectors() || d.graph.HasTables()) {
 			l.code, l.err = d.open(x.config.Open)
 		}
 		if l.err == nil && len(d.stages) > 0 {

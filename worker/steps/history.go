@@ -48,40 +48,60 @@ func (all histories) close() (err error) {
 	return err
 }
 
-// advance finds the range that each connector's source with a position reads, and records it in the graph and in the updates of some sinks. pinned
-// returns the end of the range that an earlier try has chosen.
-func (j *Job) advance(ctx context.Context, g *plan.Graph, all histories, updates map[int]*plan.Update, pinned func(*plan.Node, string) (string, bool)) error {
+// advance finds the range that each source with a position reads, and records it in the graph and in the updates of some sinks. It returns
+// the files of the tables, by source.
+func (l *lister) advance(ctx context.Context, stages []plan.Stage) (map[int][]plan.FileRange, error) {
+	g, updates := l.graph, l.try.Updates
 	var sources []*plan.Node
 	for i := range g.Nodes {
-		if n := &g.Nodes[i]; n.Source != nil && n.Source.OnlyNew && n.Connector != nil {
+		if n := &g.Nodes[i]; n.HasPosition() {
+			if k := slices.IndexFunc(sources, func(o *plan.Node) bool { return positionName(o) == positionName(n) }); k >= 0 {
+				return nil, permanentf("%v and %v both read what is new in %s, and would share a position: read it once, and use the dataset twice", sources[k], n, positionName(n))
+			}
 			sources = append(sources, n)
 		}
 	}
 	for _, n := range sources {
-		from, err := position(g, n, sources, all, updates)
+		from, err := position(g, n, sources, l.histories, updates)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		op := j.Program[n.ID]
-		to, known := pinned(n, from)
-		if !known {
+		op := l.Program[n.ID]
+		to, known := l.choice.Files.Range(n, from)
+		if !known && n.Connector != nil {
 			if to, err = result(ctx, op, func() (string, error) { return op.Steps.Advance(ctx, from) }); err != nil {
-				return named(n, err)
+				return nil, named(n, err)
 			}
 		}
-		n.Source = new(*n.Source) // the original belongs to the job
-		n.Source.Found = &plan.Found{From: from, To: to}
+		setFound(n, plan.Found{From: from, To: to})
+	}
+	files, err := l.listTables(ctx, stages)
+	for _, n := range sources {
+		name := positionName(n)
 		for sink, u := range updates {
-			u.Roots = append(u.Roots, plan.Root{Job: g.Job, Path: plan.ConnectorRoot + n.Connector.Name})
-			u.Positions = append(u.Positions, plan.Advance{Source: n.Connector.Name, From: all[sink].Positions[n.Connector.Name], To: to})
+			u.Roots = append(u.Roots, plan.Root{Job: g.Job, Path: plan.ConnectorRoot + name})
+			u.Positions = append(u.Positions, plan.Advance{Source: name, From: l.histories[sink].Positions[name], To: n.Source.Found.To})
 		}
 	}
-	return nil
+	return files, err
+}
+
+func setFound(n *plan.Node, found plan.Found) {
+	n.Source = new(*n.Source) // the original belongs to the job
+	n.Source.Found = &found
+}
+
+// positionName returns the name under which outputs store the position of a source.
+func positionName(n *plan.Node) string {
+	if n.Connector != nil {
+		return n.Connector.Name
+	}
+	return tableName(n)
 }
 
 // position returns the position of a source that the sinks of the updates agree on. With --adopt, that is the one of the first which has any.
 func position(g *plan.Graph, source *plan.Node, sources []*plan.Node, all histories, updates map[int]*plan.Update) (from string, _ error) {
-	name := source.Connector.Name
+	name := positionName(source)
 	var first *plan.Node
 	for _, n := range g.Sinks() {
 		if updates[n.ID] == nil {
@@ -109,7 +129,7 @@ func position(g *plan.Graph, source *plan.Node, sources []*plan.Node, all histor
 func formerName(job string, h *storage.History, sources []*plan.Node) string {
 	for _, root := range slices.Backward(h.Roots) {
 		name, ok := strings.CutPrefix(root.Path, plan.ConnectorRoot)
-		if ok && root.Job == job && !slices.ContainsFunc(sources, func(n *plan.Node) bool { return n.Connector.Name == name }) {
+		if ok && root.Job == job && !slices.ContainsFunc(sources, func(n *plan.Node) bool { return positionName(n) == name }) {
 			return name
 		}
 	}

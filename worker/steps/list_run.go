@@ -156,7 +156,8 @@ func (l *lister) inputs(ctx context.Context, stages []plan.Stage) (map[int][]pla
 			scope.Outputs, l.try.Updates[n.ID] = append(scope.Outputs, h), l.update(n)
 		}
 	}
-	if err := l.advance(ctx, g, l.histories, l.try.Updates, pinned.Range); err != nil {
+	var err error
+	if scope.Tables, err = l.advance(ctx, stages); err != nil {
 		return nil, err
 	}
 	splits, err := storage.InputsIn(ctx, g, stages, &scope)
@@ -196,7 +197,7 @@ func (l *lister) update(n *plan.Node) *plan.Update {
 // checkFiles compares what the job reads with what the run's first try has listed.
 func (l *lister) checkFiles() error {
 	for _, n := range l.choice.Files.Unknown(l.graph) {
-		if l.choice.Partial && n.Source.OnlyNew { // it is limited to the original files
+		if l.choice.Partial && n.Source.OnlyNew && !n.ReadsTable() { // it is limited to the original files
 			continue
 		}
 		l.warnings = append(l.warnings, fmt.Sprintf("%v reads all that is there now: files that the run's first try has listed are gone, or its patterns or conditions have changed", n))

@@ -49,6 +49,8 @@ func inputsOf(g *plan.Graph, splits map[int][]plan.Split, partitions int) *input
 		if f := n.Source.Found; n.Connector != nil && f != nil { // the range of a source with a position
 			fmt.Fprintf(h, "%q %q\n", f.From, f.To)
 			known = true
+		} else if n.ReadsTable() && f != nil {
+			fmt.Fprintf(h, "%q %q %q\n", f.From, f.To, f.Layout)
 		}
 		for _, split := range splits[i] {
 			fmt.Fprintln(h, "split")

@@ -43,7 +43,7 @@ func sourceKey(n *plan.Node) string {
 	if n.Connector != nil {
 		return hash(n.Connector.Name)
 	}
-	text := fmt.Append(nil, n.Source.OnlyNew)
+	text := append(fmt.Append(nil, n.Source.OnlyNew), n.Source.Table...)
 	for _, pattern := range n.Source.Patterns {
 		text = fmt.Appendf(text, " %q", absolute(pattern))
 	}
@@ -59,6 +59,10 @@ func FilesOf(g *plan.Graph, splits map[int][]plan.Split) Files {
 	for i := range g.Nodes {
 		n := &g.Nodes[i]
 		if n.Source == nil || n.Source.Found == nil || n.ReadsStdin() {
+			continue
+		}
+		if found := n.Source.Found; n.ReadsTable() { // the snapshot stands for its files
+			files[sourceKey(n)] = listed{Versions: hash(found.To), From: found.From, To: found.To}
 			continue
 		}
 		var names []string
@@ -105,7 +109,7 @@ func (l listed) has(name string) bool {
 	return found
 }
 
-// Range returns the position up to which a connector's source reads again, if the outputs are at from. If another run has moved them,
+// Range returns the position up to which a connector's source or a table is read again, if the outputs are at from. If another run has moved them,
 // nothing is left for this one.
 func (f Files) Range(source *plan.Node, from string) (to string, known bool) {
 	l, known := f[sourceKey(source)]
@@ -114,6 +118,9 @@ func (f Files) Range(source *plan.Node, from string) (to string, known bool) {
 	}
 	return l.To, known
 }
+
+// Forget removes the entry of a source.
+func (f Files) Forget(source *plan.Node) { delete(f, sourceKey(source)) }
 
 // Unknown returns the sources of files in a listed graph that have no entry.
 func (f Files) Unknown(g *plan.Graph) (sources []*plan.Node) {

@@ -1,0 +1,55 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+)
+
+// Resolve checks the name of an input, and returns it as an absolute path or as a URL without the options of its store, and these options.
+func Resolve(name string) (bare, options string, err error) {
+	if err := checkName("input", name); err != nil {
+		return "", "", err
+	}
+	p, err := providerOf("input", name)
+	if err != nil {
+		return "", "", err
+	}
+	if b, ok := p.(browser); ok {
+		return b.Resolve(name)
+	}
+	bare, err = Absolute(name)
+	return bare, "", err
+}
+
+// Browse returns the files of one directory whose names begin with a prefix and come after a name, in order. Unlike the listing of an input, it
+// has hidden files too, and may be empty. prefix and options are as Resolve returns them. More than about most files are an error.
+func Browse(ctx context.Context, prefix, options, after string, most int) (found []Object, err error) {
+	p, err := providerOf("input", prefix)
+	if err != nil {
+		return nil, err
+	}
+	var more bool
+	if b, ok := p.(browser); ok {
+		scheme, rest, _ := strings.Cut(prefix, "://")
+		bucket, _, _ := strings.Cut(rest, "/")
+		found, more, err = b.Browse(ctx, strings.TrimSuffix(scheme+"://"+bucket+"/?"+options, "?"), prefix, after, most)
+	} else {
+		list := providedTree{provider: p}.List
+		if _, isLocal := p.(local); isLocal {
+			list = diskTree{}.List
+		}
+		files, cut, failed := list(ctx, prefix, most)
+		for _, f := range files {
+			found = append(found, Object{Info: Info{Name: f.Name, Size: f.Size}})
+		}
+		more, err = cut, failed
+	}
+	if more && err == nil {
+		return nil, permanentf("%s has more than %d files: remove the outdated ones", prefix, most)
+	}
+	found = slices.DeleteFunc(found, func(o Object) bool { return o.Name <= after || strings.Contains(o.Name[len(prefix):], "/") })
+	slices.SortFunc(found, func(a, b Object) int { return cmp.Compare(a.Name, b.Name) })
+	return found, err
+}
