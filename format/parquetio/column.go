@@ -15,6 +15,9 @@ import (
 type column struct {
 	*leaf
 	pages
+	// constant is set if the file lacks the column. If it has a host, leaf is that of the host, of which only the levels are read.
+	constant *constantColumn
+
 	rows int64 // of the row group
 	row  int64 // the next one to begin
 	left int64 // entries after those that were read or skipped; unknown after a jump
@@ -34,7 +37,13 @@ func newColumn(s *leaf, d *parquet.Decompressor, used bool) *column {
 	if s.codec.Width == 0 && s.codec.Convert != nil { // text of a decimal or a UUID
 		size = 3*size + int(max(s.node.Logical.Scale, 0))
 	}
-	return &column{leaf: s, pages: pages{decompressor: d}, valueBytes: size, used: used, rowBytes: cmp.Or(size, 16)}
+	c := &column{leaf: s, pages: pages{decompressor: d}, valueBytes: size, used: used, rowBytes: cmp.Or(size, 16)}
+	if k := s.node.Constant; k != nil {
+		if c.constant, c.rowBytes = newConstantColumn(s.node), c.rowBytes+len(k.Value); k.Host != nil {
+			c.leaf = &leaf{node: k.Host, path: s.path}
+		}
+	}
+	return c
 }
 
 // open begins a row group, which is read up to a row.
@@ -51,7 +60,11 @@ func (c *column) open(f *file, chunk *parquet.Chunk, rows, to int64, readBytes i
 
 // newColumnBatch returns an empty columnBatch for the next n rows.
 func (c *column) newColumnBatch(n int) *columnBatch {
-	return &columnBatch{Values: flat.NewValues(c.node.Width()), first: c.row, room: n, most: c.node.MaxDef}
+	node := c.node
+	if c.constant != nil {
+		node = c.constant.node
+	}
+	return &columnBatch{Values: flat.NewValues(node.Width()), first: c.row, room: n, most: node.MaxDef}
 }
 
 // read adds up to n rows to p. It stops earlier, but after a row, if there are more than most bytes of strings, or elements of lists that
@@ -158,11 +171,16 @@ func (c *column) take(p *columnBatch, n, most int) (int, error) {
 			def = def[:n]
 		}
 	}
-	p.addLevels(def, n)
+	var rep []uint8
 	if c.rep != nil {
-		p.rep = append(p.rep, c.rep[c.at:c.at+n]...)
+		rep = c.rep[c.at : c.at+n]
 	}
-	p.entries += n
+	if c.constant != nil {
+		c.constant.add(p, n, def, rep)
+	} else {
+		p.addLevels(def, n)
+		p.rep, p.entries = append(p.rep, rep...), p.entries+n
+	}
 	c.at += n
 	c.left -= int64(n)
 	return n, nil

@@ -72,8 +72,10 @@ func (b *binder) bindMissing(c where.Tree, name string, nearest *parquet.Node) (
 	if nearest != b.root && nearest.IsGroup() {
 		columns = fmt.Sprintf("the columns in %q are %s", nearest.Name, columnNames(nearest))
 	}
-	err := fmt.Errorf("the condition on column %q: there is no such column (%s): correct its name; if only some files have it, "+
-		"give Read the option parquetio.Partial()", name, columns)
+	err := fmt.Errorf("the condition on column %q: there is no such column (%s): correct its name", name, columns)
+	if b.root.Declared == nil {
+		err = fmt.Errorf("%w; if only some files have it, give Read the option parquetio.Partial()", err)
+	}
 	if nearest.IsGroup() || isField {
 		return nil, err
 	}

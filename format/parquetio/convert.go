@@ -13,7 +13,9 @@ import (
 func conversionOf(n *parquet.Node, to arrow.DataType, hasArrowSchema bool) (cast.Conversion, bool) {
 	from := storedType(n)
 	_, toArray := cast.ByteArray(to)
-	switch {
+	switch d := n.Declared; {
+	case d != nil && d.Logical.Kind == parquet.Decimal && to.ID() == arrow.STRING && (n.Logical.Kind != parquet.Decimal || n.Logical.Scale != d.Logical.Scale):
+		return widenedText(from, d.Logical.Scale)
 	case from.Kind == cast.Time:
 		c, ok := cast.Find(from, to)
 		return cast.Each(cast.InstantBytes, int96).Then(c), ok
@@ -24,6 +26,15 @@ func conversionOf(n *parquet.Node, to arrow.DataType, hasArrowSchema bool) (cast
 		from.Kind, from.Nanos = cast.Duration, 1
 	}
 	return cast.Find(from, to)
+}
+
+// widenedText converts numbers to text with the places that their table has now, so that equal values have equal texts in all its files.
+func widenedText(from cast.Type, scale int32) (cast.Conversion, bool) {
+	widen, ok := cast.Find(from, &arrow.Decimal128Type{Precision: exact.Digits, Scale: scale})
+	text, _ := cast.Find(cast.Type{Kind: cast.Decimal, Width: 16, Scale: scale}, arrow.BinaryTypes.String)
+	return cast.Conversion{Convert: func(dst, src *flat.Values, bad func(int, string)) {
+		text.Convert(dst, convertValues(widen, src, bad), bad)
+	}}, ok
 }
 
 func int96(v [12]byte) cast.Instant { return cast.InstantOf(parquet.Int96Time(v)) }

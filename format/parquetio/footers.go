@@ -15,7 +15,7 @@ import (
 // One task reads and decodes it, and the others wait. Each counts the footer towards its memory, and it is garbage once none uses it.
 type footers struct {
 	mu     sync.Mutex
-	byFile map[plan.FileRange]*sharedFooter // by the file's path, size and stamp
+	byFile map[plan.FileRange]*sharedFooter // by the file's path, size, stamp and detail
 }
 
 type sharedFooter struct {
@@ -29,7 +29,7 @@ func newFooters() *footers { return &footers{byFile: map[plan.FileRange]*sharedF
 func (s *footers) of(in plan.FileRange) *sharedFooter {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	key := plan.FileRange{Path: in.Path, Size: in.Size, Stamp: in.Stamp}
+	key := plan.FileRange{Path: in.Path, Size: in.Size, Stamp: in.Stamp, Detail: in.Detail}
 	if s.byFile[key] == nil {
 		s.byFile[key] = &sharedFooter{lock: make(chan struct{}, 1)}
 	}

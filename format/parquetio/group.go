@@ -35,7 +35,7 @@ func (g *group) tests(column int) bool {
 // spans returns the bytes that are needed of the columns of the conditions, or of the other columns of the records.
 func (g *group) spans(tested bool) (out [][]input.Span) {
 	for i := range g.Columns {
-		if g.tests(i) == tested && (tested || i < g.scan.table.needed) {
+		if g.tests(i) == tested && (tested || i < g.scan.table.needed) && hasPages(g.scan.table.columns[i].node) {
 			out = append(out, g.pages(i))
 		}
 	}

@@ -113,6 +113,7 @@ func childOf(group *parquet.Node, name string) (found *parquet.Node) {
 func missing(group *parquet.Node, f arrow.Field, path string, partial bool) error {
 	advice := fmt.Sprintf("name it with the tag `fletch:\"...\"`, or with `fletch:\"-\"` leave the field %s out", f.Name)
 	switch {
+	case group.Declared != nil: // all files of a table have its columns
 	case partial:
 		advice = "make the field an Optional, or " + advice
 	case f.Nullable:
@@ -252,20 +253,13 @@ func (t *table) listGroup(out *field) (*field, error) {
 	}
 	repeated := node.Children[0]
 	element := repeated
-	if node.Logical.Kind == parquet.Map || !isElement(node, repeated) {
+	if node.Logical.Kind == parquet.Map || !parquet.IsElement(node, repeated) {
 		element = repeated.Children[0]
 	}
 	if node.Logical.Kind == parquet.Map {
 		return t.entries(out, repeated)
 	}
 	return t.list(out, repeated, element)
-}
-
-// isElement distinguishes legacy lists, whose elements are the repeated field itself, from those that have a group around each element. It
-// follows the backward-compatibility rules of the Parquet specification.
-func isElement(list, repeated *parquet.Node) bool {
-	return !repeated.IsGroup() || len(repeated.Children) != 1 || repeated.Children[0].Repetition == parquet.Repeated ||
-		repeated.Name == "array" || repeated.Name == list.Name+"_tuple"
 }
 
 // list matches the elements of a list. element is repeated itself or its only child.

@@ -56,7 +56,8 @@ func orderingOf(n *parquet.Node, field arrow.Type, raw bool) *ordering {
 	case s.Kind == cast.Timestamp:
 		o.kind, o.unit = where.Time, big.NewRat(s.Nanos, 1e9)
 	case s.Kind == cast.Float && field != arrow.BINARY:
-		o.float, o.single, o.unit, o.keys = true, s.Bits <= 32 && field != arrow.FLOAT64, nil, floatKeys(s)
+		widened := field == arrow.FLOAT64 || n.Declared != nil && n.Declared.Type == parquet.Double
+		o.float, o.single, o.unit, o.keys = true, s.Bits <= 32 && !widened, nil, floatKeys(s)
 	case s.Kind == cast.Uint && s.Width == 4:
 		o.keys = cast.Each(8, func(v uint32) int64 { return int64(v) })
 	case s.Kind == cast.Uint:

@@ -10,7 +10,6 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/plan"
-	"fletch/engine/plan/where"
 	"fletch/format/internal/filename"
 	"fletch/format/internal/form"
 	"fletch/format/internal/input"
@@ -28,7 +27,7 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 	o := newOptions(set)
 	in := form.Source{Op: "parquetio.Read", Input: plan.Input{Patterns: []string{pattern}, Cut: plan.CutBlocks}, Err: o.err}
-	in.Conditions, in.Options = len(o.conditions.Parts), fmt.Sprint(o.partial, signature(o.conditions))
+	in.Conditions, in.Options = len(o.conditions.Parts), fmt.Sprint(o.partial, o.conditions.Signature())
 	codec, err := form.Read(typ, &in, source.IsNatural(set...))
 	if err == nil && codec.Schema().NumFields() == 0 { // From says why T is not supported
 		in.Err = cmp.Or(in.Err, errNoColumns)
@@ -49,15 +48,6 @@ func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 		}, columns, o, split), nil
 	}
 	return source.Apply(in, set...)
-}
-
-// signature returns a text that differs for different conditions.
-func signature(t where.Tree) string {
-	parts := make([]string, len(t.Parts))
-	for i := range parts {
-		parts[i] = signature(t.Parts[i])
-	}
-	return fmt.Sprintf("%s %q %t %v", t.Encode(), t.Other, t.Any, parts)
 }
 
 // Write makes dir a directory of Parquet files, part-00000.parquet and so on.

@@ -74,7 +74,7 @@ func (d *describer) element(n *parquet.Node) *probe.Column {
 	case kind != parquet.List && kind != parquet.Map:
 		c.Type, c.Inner = probe.Struct, d.columns(n)
 	case len(n.Children) != 1 || n.Children[0].Repetition != parquet.Repeated: // neither a list nor a map
-	case kind == parquet.List && isElement(n, n.Children[0]):
+	case kind == parquet.List && parquet.IsElement(n, n.Children[0]):
 		c.Type, c.Inner = probe.List, []*probe.Column{d.element(n.Children[0])}
 	case kind == parquet.List:
 		c.Type, c.Inner = probe.List, d.columns(n.Children[0])

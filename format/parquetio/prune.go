@@ -27,6 +27,8 @@ func (m *member) prune(f *file, g *parquet.Group) (spans[int64], filter, error) 
 		return everything, nil, nil
 	} else if !some {
 		return spans[int64]{}, m, nil
+	} else if m.node.Constant != nil { // the indexes would be those of its host
+		return everything, m, nil
 	}
 	wanted := m.wanted()
 	hasBloom := wanted != nil && chunk.Bloom.Start > 0

@@ -10,6 +10,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/format/internal/parquet"
+	"fletch/format/internal/tablescan"
 )
 
 const (
@@ -35,6 +36,10 @@ type reader struct {
 	options *options
 	sample  *sampler
 	names   *seenNames // nil without the option Partial
+
+	// These are nil unless the files are those of a table: see package tablescan.
+	project   func(plan.FileRange, *parquet.Footer) (*parquet.Node, error)
+	deletedIn func(plan.FileRange) tablescan.Deleted
 
 	restrictions []restriction
 	lookahead
@@ -133,6 +138,9 @@ func (r *reader) beginGroup(g *group) error {
 	r.open, r.runs, g.begun = g.open, g.runs, true
 	readBytes := min(max(aheadBytes/len(r.columns)/2, minReadBytes), maxReadBytes, max(r.memory.share()/8/len(r.columns)/2, tinyReadBytes))
 	for i, c := range r.columns {
+		if !hasPages(c.node) {
+			continue
+		}
 		likely := len(r.open) == 0 || c.used // to be needed
 		if err := c.in(c.open(r.file, &g.Columns[i], g.Rows, g.runs[len(g.runs)-1].to, readBytes)); err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
+	"fletch/format/internal/tablescan"
 )
 
 // scan is an open file, in which the columns of the records and of the conditions were found.
@@ -18,7 +19,8 @@ type scan struct {
 	schema     *arrow.Schema // of the records' columns, those that the file has
 	dirColumns *dirs.Columns // the others; nil if there are none
 	table      *table
-	filter     *combination // of all conditions and restrictions
+	filter     *combination      // of all conditions and restrictions
+	deleted    tablescan.Deleted // may be nil
 
 	next    int              // the first row group that is not planned
 	first   int64            // its first row in the file
@@ -30,13 +32,16 @@ type scan struct {
 // openScan opens a file. The columns of a file without rows do not matter.
 func (r *reader) openScan(in plan.FileRange) (s *scan, err error) {
 	s = new(scan)
+	if r.deletedIn != nil {
+		s.deleted = r.deletedIn(in)
+	}
 	var mismatch error
 	s.file, err = openFile(r.taskEnv, in, func(f *parquet.Footer) (want []int) {
-		if mismatch = s.match(r, f, in.Path); mismatch != nil {
+		if mismatch = s.match(r, f, in); mismatch != nil {
 			return nil
 		}
 		for _, c := range s.table.columns {
-			want = append(want, c.node.Column)
+			want = append(want, chunkOf(c.node))
 		}
 		return want
 	})
@@ -52,7 +57,15 @@ func (r *reader) openScan(in plan.FileRange) (s *scan, err error) {
 }
 
 // match finds the columns of the records and of the conditions in a file, or in the names of its directories.
-func (s *scan) match(r *reader, f *parquet.Footer, path string) (err error) {
+func (s *scan) match(r *reader, f *parquet.Footer, in plan.FileRange) (err error) {
+	path := in.Path
+	if r.project != nil {
+		projected := &parquet.Footer{ArrowSchema: f.ArrowSchema}
+		if projected.Root, err = r.project(in, f); err != nil {
+			return err
+		}
+		f, path = projected, "" // the directories of a table mean nothing
+	}
 	s.dirColumns, err = dirs.For(path, r.records, func(column string) bool { return childOf(f.Root, column) != nil })
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@ package parquetio
 import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
+	"fletch/format/internal/tablescan"
 )
 
 // statistics interprets what a file says about the values of one column, which is not in a list.
@@ -23,6 +24,9 @@ type extent struct {
 
 // extentOf returns the extent of a row group.
 func (s *statistics) extentOf(f *file, g *parquet.Group) extent {
+	if c := s.node.Constant; c != nil {
+		return s.extentWithin(tablescan.Bounds{Min: c.Value, Max: c.Value, NoNulls: c.Value != nil, AllNull: c.Value == nil})
+	}
 	if !s.reviewed {
 		s.review(f.footer)
 	}

@@ -40,17 +40,20 @@ func (r *reader) batch() (rec arrow.Record, err error) {
 	if len(r.all) < w.n {
 		r.all, r.selection = ascending(make([]uint32, w.n)), make([]uint32, w.n)
 	}
-	if w.rows = r.all[:w.n]; len(r.open) > 0 {
+	if w.rows = r.all[:w.n]; r.deleted != nil {
+		w.rows = r.deleted.Live(r.selection[:0], r.groups[0].first+run.from, w.n)
+	} else if len(r.open) > 0 {
 		w.rows = append(r.selection[:0], w.rows...)
 	}
 	for _, f := range r.open {
+		if len(w.rows) == 0 {
+			break
+		}
 		if err := r.fill(w, f.reads()...); err != nil {
 			return nil, err
 		}
 		if w.rows, err = f.match(w.batches, w.rows); err != nil {
 			return nil, err
-		} else if len(w.rows) == 0 {
-			break
 		}
 	}
 	r.matched(len(w.rows))
@@ -109,9 +112,9 @@ func (r *reader) finish(w *window) error {
 		if p == nil {
 			continue
 		}
-		c := r.columns[i]
-		if c.ahead = p.from(w.first + int64(w.n)); i < r.table.needed && len(w.rows) > 0 {
-			w.batches[i] = p.finish(w.rows, c.leaf, c.text && r.dictionaries)
+		c := r.table.columns[i]
+		if r.columns[i].ahead = p.from(w.first + int64(w.n)); i < r.table.needed && len(w.rows) > 0 {
+			w.batches[i] = p.finish(w.rows, c, c.text && r.dictionaries)
 		}
 		p.release()
 	}
@@ -120,6 +123,12 @@ func (r *reader) finish(w *window) error {
 
 // readColumn reads n rows of a column from the given one on, or fewer if they are long. There may be more if they were read earlier.
 func (r *reader) readColumn(c *column, row int64, n int) (*columnBatch, error) {
+	if !hasPages(c.node) {
+		p := c.newColumnBatch(n)
+		p.first, p.rows = row, n
+		c.constant.add(p, n, nil, nil)
+		return p, nil
+	}
 	if c.ahead != nil && c.ahead.first < row {
 		c.ahead = c.ahead.from(row)
 	}

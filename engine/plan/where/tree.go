@@ -83,3 +83,12 @@ func (t Tree) Leaves() (leaves []Tree) {
 	}
 	return leaves
 }
+
+// Signature returns a text that differs for different conditions.
+func (t Tree) Signature() string {
+	parts := make([]string, len(t.Parts))
+	for i := range parts {
+		parts[i] = t.Parts[i].Signature()
+	}
+	return fmt.Sprintf("%s %q %t %v", t.Encode(), t.Other, t.Any, parts)
+}

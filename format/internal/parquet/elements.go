@@ -38,6 +38,8 @@ func (d *decoder) schemaElement() (e element) {
 			e.node.Logical.Scale = d.int32()
 		case 8:
 			e.node.Logical.Precision = d.int32()
+		case 9:
+			e.node.ID, e.node.HasID = d.int32(), true
 		case 10:
 			scale, precision := e.node.Logical.Scale, e.node.Logical.Precision
 			e.node.Logical = d.logical()

@@ -84,6 +84,22 @@ type Node struct {
 	Calendar *HybridCalendar
 	// MaxDef is how many fields on the way to this one, which is included, are optional or repeated. MaxRep counts the repeated ones.
 	MaxDef, MaxRep uint8
+	// ID is the field ID, by which a table finds its columns.
+	ID    int32
+	HasID bool
+
+	// These are set only in a schema that a table has put in the place of the file's:
+	Declared *Node     // has the type that the table gives the field, which may be wider than the stored one
+	Constant *Constant // of a column that the file lacks; its Column is beyond those of the file
+}
+
+// Constant describes a column that has the same entry wherever the group around it is present.
+type Constant struct {
+	Value []byte // encoded as in Statistics; nil if it is null
+	Def   uint8  // the definition level of that entry
+	// Within is the innermost stored group around the column, and Host a stored column in it, whose levels say where the group is present. Host is
+	// nil if it is present once in each row.
+	Within, Host *Node
 }
 
 // Width returns the bytes of a decoded value. It is zero for a ByteArray.
@@ -151,4 +167,11 @@ func (l Logical) String() string {
 		return fmt.Sprintf("%sINT(%d)", sign, l.Bits)
 	}
 	return names[l.Kind]
+}
+
+// IsElement distinguishes legacy lists, whose elements are the repeated field itself, from those that have a group around each element. It
+// follows the backward-compatibility rules of the Parquet specification.
+func IsElement(list, repeated *Node) bool {
+	return !repeated.IsGroup() || len(repeated.Children) != 1 || repeated.Children[0].Repetition == Repeated ||
+		repeated.Name == "array" || repeated.Name == list.Name+"_tuple"
 }
