@@ -42,6 +42,22 @@ type Columnar interface {
 	Describe(r *Request, batches int) (Description, error)
 }
 
+// Table is a format of tables, such as Iceberg.
+type Table interface {
+	// OpenTable reads the metadata of the snapshot that the format's options select. name is what its function Read takes.
+	OpenTable(ctx context.Context, name string) (*Snapshot, error)
+}
+
+// Snapshot is a version of a table.
+type Snapshot struct {
+	Description // Rows is estimated if there are delete files
+	ID          string
+	Files       int
+	Bytes       int64
+	// Format reads all rows that match the options' conditions. It ignores Request.File.
+	Format
+}
+
 // Description is what a file says about itself.
 type Description struct {
 	Columns   []*Column // optional unless the file proves that they have no nulls

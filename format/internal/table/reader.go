@@ -1,0 +1,171 @@
+package table
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/plan"
+	"fletch/format/internal/input"
+	"fletch/format/internal/tablescan"
+	"fletch/storage"
+)
+
+// reader returns the rows of a split. It finds the deleted rows of all its files before the first batch, so that it reads a delete file once,
+// however many small files that applies to. What stays in memory is at most a bit for each row of the split.
+type reader struct {
+	tablescan.Reader
+	env    tablescan.Env
+	layout *layout
+	files  []plan.FileRange
+
+	targets map[plan.FileRange]*target // nil before the first batch
+	hold    *input.Hold                // for their bitmaps
+	read    int64                      // bytes that were read for deletes
+}
+
+// target is a range of a data file that may have deleted rows.
+type target struct {
+	in plan.FileRange
+	detail
+	deleted bitmap
+}
+
+func newReader(env tablescan.Env, l *layout, scanner tablescan.Scanner, split plan.Split) *reader {
+	r := &reader{env: env, layout: l, files: split.Files, hold: input.NewHold(env.Task)}
+	r.Reader = scanner.Open(env, split, func(in plan.FileRange) tablescan.Deleted {
+		if t := r.targets[in]; t != nil && !t.deleted.IsEmpty() {
+			return &t.deleted
+		}
+		return nil
+	})
+	return r
+}
+
+func (r *reader) Next() (arrow.Record, error) {
+	if r.targets == nil {
+		if err := r.findDeleted(); err != nil {
+			return nil, err
+		}
+	}
+	return r.Reader.Next()
+}
+
+func (r *reader) findDeleted() error {
+	var targets []*target
+	byRange := map[plan.FileRange]*target{}
+	for _, in := range r.files {
+		d, err := detailOf(in)
+		if err != nil {
+			return err
+		}
+		if (d.Vector != nil || d.Positions != nil || d.Shared != nil) && byRange[in] == nil {
+			byRange[in] = &target{in: in, detail: d}
+			targets = append(targets, byRange[in])
+		}
+	}
+	for _, apply := range []func([]*target) error{r.applyVectors, r.applyPositions, r.applyEquality} {
+		if err := apply(targets); err != nil {
+			return err
+		}
+		size := 0
+		for _, t := range targets {
+			size += int(t.deleted.GetSizeInBytes())
+		}
+		if err := r.reserve(size); err != nil {
+			return err
+		}
+	}
+	r.targets = byRange
+	return nil
+}
+
+func (r *reader) reserve(bytes int) error {
+	return r.hold.Await(r.hold.Grow(bytes), "to mark the deleted rows")
+}
+
+// each calls visit for the batches of some files, which are not the job's records. So a row that can't be read is never quarantined.
+func (r *reader) each(spec tablescan.Spec, files []plan.FileRange, visit func(tablescan.Reader, arrow.Record) error) (err error) {
+	ctx, cancel := context.WithCancel(r.env.Context)
+	defer cancel()
+	env := r.env
+	env.Context, env.Dictionaries = storage.Expect(ctx, files), false
+	env.Share = func() int64 { return r.env.Share() / 2 } // two may be open
+	env.Reject = func(_ string, row int64, _ []byte, why error) (bool, error) {
+		return false, Errorf("find the deleted rows: row %d does not have the types of the table: %w", row+1, why)
+	}
+	in := newScanner(spec).Open(env, plan.Split{Files: files}, nil)
+	defer func() {
+		r.read += in.BytesRead()
+		err = errors.Join(err, in.Close())
+	}()
+	for {
+		rec, err := in.Next()
+		if err == io.EOF { //nolint:errorlint // see engine.Reader
+			return nil
+		} else if err != nil {
+			return err
+		}
+		r.env.Task.Alive()
+		err = errors.Join(visit(in, rec), context.Cause(ctx))
+		if rec.Release(); err != nil {
+			return err
+		}
+	}
+}
+
+// deleteFiles collects the delete files that a task reads, each once.
+type deleteFiles struct {
+	ranges    []plan.FileRange
+	sequences map[string]int64 // by path
+}
+
+// add adds the files that have at least a sequence number.
+func (d *deleteFiles) add(s Store, files []DeleteFile, least int64) error {
+	if d.sequences == nil {
+		d.sequences = map[string]int64{}
+	}
+	for _, f := range files {
+		if f.Sequence < least {
+			continue
+		}
+		in, err := s.File(f.Location, f.Size)
+		if err != nil {
+			return err
+		}
+		if _, known := d.sequences[in.Path]; !known {
+			d.ranges = append(d.ranges, in)
+		}
+		d.sequences[in.Path] = max(d.sequences[in.Path], f.Sequence)
+	}
+	return nil
+}
+
+// sharing returns the targets to which each of the layout's deletes applies.
+func sharing(targets []*target) map[int][]*target {
+	byDeletes := map[int][]*target{}
+	for _, t := range targets {
+		for _, number := range t.Shared {
+			byDeletes[number] = append(byDeletes[number], t)
+		}
+	}
+	return byDeletes
+}
+
+// oldest returns the least sequence number of one or more targets.
+func oldest(targets []*target) int64 {
+	least := targets[0].Sequence
+	for _, t := range targets {
+		least = min(least, t.Sequence)
+	}
+	return least
+}
+
+func (r *reader) BytesRead() int64 { return r.read + r.Reader.BytesRead() }
+
+func (r *reader) Close() error {
+	r.hold.Release()
+	return r.Reader.Close()
+}

@@ -1,0 +1,124 @@
+package table
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"fletch/format/internal/tablescan"
+)
+
+// Bounds is what metadata says about the values of a field. Min and Max are of the type Value.
+type Bounds = tablescan.Bounds
+
+// Exactly returns the bounds of rows that all have one value, which may be null.
+func Exactly(v Value) Bounds { return Bounds{Min: v, Max: v, NoNulls: v != nil, AllNull: v == nil} }
+
+// maxFiles limits the memory of a listing.
+const maxFiles = 5_000_000
+
+// Scan collects the files that a job reads of a snapshot. Its methods are safe for concurrent use.
+type Scan struct {
+	// Since is the ID of another snapshot, or empty. If it is set, the format adds only the files that later commits have appended, as they
+	// were then. It fails if it can't prove that the snapshot descends from that one.
+	Since string
+	// Tested has the fields whose bounds MayMatch asks for. They are neither nested types, nor in a list or a map.
+	Tested []*Field
+
+	options *Options
+	columns []*Field // by their numbers in binding
+	used    []*Field // those of the schema that are read, in whole or in part
+
+	mu           sync.Mutex
+	binding      tablescan.Binding
+	files        []File
+	skipped      int // commits
+	firstSkipped string
+}
+
+// bind checks the records and the conditions against the schema.
+func (s *Scan) bind(schema Schema, scanner tablescan.Scanner) (err error) {
+	root, columns := declared(schema.Fields)
+	s.columns = columns
+	s.binding, err = scanner.Bind(root)
+	read := map[*Field]bool{}
+	for _, column := range s.binding.Used {
+		f := columns[column]
+		if read[f] = true; f.Unsupported != "" {
+			return Errorf("column %q %s, so Fletch can't read it: leave it out of the job", f.Name, f.Unsupported)
+		}
+	}
+	if err != nil {
+		return Errorf("%w", err)
+	}
+	for _, column := range s.binding.Tested {
+		if f := columns[column]; f.Kind != Null {
+			s.Tested = append(s.Tested, f)
+		}
+	}
+	s.used = slices.DeleteFunc(slices.Clone(schema.Fields), func(top *Field) bool {
+		used := false
+		walk([]*Field{top}, func(f *Field) { used = used || read[f] })
+		return !used
+	})
+	return nil
+}
+
+// run returns the files of a snapshot.
+func (s *Scan) run(ctx context.Context, snapshot *Snapshot) ([]File, error) {
+	if s.Since == snapshot.ID {
+		return nil, nil
+	}
+	err := snapshot.Scan(ctx, s)
+	return s.files, err
+}
+
+// MayMatch reports whether some rows may match the job's conditions. A format may ask once for each kind of bounds that it has, and leave out
+// the rows if any answer is false. Bounds of the wrong length, or that contradict each other, are ignored.
+func (s *Scan) MayMatch(bounds func(*Field) Bounds) bool {
+	if len(s.Tested) == 0 {
+		return true
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.binding.MayMatch(func(column int) Bounds { return bounds(s.columns[column]) })
+}
+
+// Add adds a file, in any order.
+func (s *Scan) Add(f File) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.files) == maxFiles {
+		return Errorf("the job would read more than %d files: select fewer with Where, or compact the table", maxFiles)
+	}
+	s.files = append(s.files, f)
+	return nil
+}
+
+// Changed is called for each commit after Since that has changed or deleted rows, such as "version 7 (MERGE)", from the oldest on. If it returns
+// nil, the format skips all of that commit.
+func (s *Scan) Changed(commit string) error {
+	if !s.options.SkipChanges {
+		return Errorf("%.100s has changed or deleted rows since the last run, which has read up to %s, so the new rows are not all that is new: "+
+			"write the whole table to new outputs; or, to ignore such commits with the rows that they add, give Read the option SkipChanges()", commit, s.Since)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.skipped++; s.skipped == 1 {
+		s.firstSkipped = commit
+	}
+	return nil
+}
+
+// Lost returns the error for a position from which the commits can't be followed. why is a clause, such as "that snapshot has expired".
+func (s *Scan) Lost(why string) error {
+	return Errorf("the last run has read up to %s, but %s, so it is unknown which rows are new: write the whole table to new outputs", s.Since, why)
+}
+
+func (s *Scan) warnings(name string) []string {
+	if s.skipped == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s: SkipChanges ignores %d of the new commits, because they change or delete rows; the first is %.100s", name, s.skipped, s.firstSkipped)}
+}

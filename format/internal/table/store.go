@@ -1,0 +1,174 @@
+package table
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"net/url"
+	"strings"
+
+	"fletch/engine/plan"
+	"fletch/internal/stamps"
+	"fletch/internal/units"
+	"fletch/storage"
+)
+
+// Store reaches the files of one table. Its methods take locations as metadata has them, without escapes: file:/a, s3a://bucket/a.
+type Store struct {
+	Root    string `json:"root"`             // an absolute path or a URL as Fletch spells it, without a slash at its end
+	Options string `json:"options,omitzero"` // of the object store that has Root
+	// Moved is the former location of a table that was copied to Root. Locations below it are then read below Root.
+	Moved string `json:"moved,omitzero"`
+	// Version tells apart the files of tables that have had the same place, in the caches of a process. If it is empty, nothing is cached.
+	Version string `json:"version,omitzero"`
+}
+
+// OpenStore returns the store for a name that a user has given.
+func OpenStore(name string) (s Store, err error) {
+	if local, ok := localPath(name); ok {
+		name = local
+	}
+	if s.Root, s.Options, err = storage.Resolve(name); err == nil {
+		return StoreAt(s.Root, s.Options)
+	}
+	return s, err
+}
+
+// StoreAt returns the store for a location that a catalog has given.
+func StoreAt(location, options string) (Store, error) {
+	root, _ := normalize(location)
+	s := Store{Root: strings.TrimRight(root, "/"), Options: options}
+	var err error
+	_, s.Options, err = s.resolve(location)
+	return s, err
+}
+
+// localPath returns the path in file:/a, file:///a or file://localhost/a.
+func localPath(location string) (string, bool) {
+	path, ok := strings.CutPrefix(location, "file:")
+	return "/" + strings.TrimLeft(strings.TrimPrefix(path, "//localhost/"), "/"), ok
+}
+
+var schemes = map[string]string{"s3a": "s3", "s3n": "s3", "gcs": "gs", "abfs": "az", "abfss": "az", "wasb": "az", "wasbs": "az"}
+
+// normalize spells a location as Fletch does. account is set for Hadoop's form of Azure's names, container@account.dfs.core.windows.net.
+func normalize(location string) (name, account string) {
+	if path, ok := localPath(location); ok {
+		return path, ""
+	}
+	scheme, rest, _ := strings.Cut(location, "://")
+	if scheme = schemes[scheme]; scheme == "" {
+		return location, ""
+	}
+	bucket, key, _ := strings.Cut(rest, "/")
+	if scheme == "az" {
+		bucket, account, _ = strings.Cut(bucket, "@")
+		account, _, _ = strings.Cut(account, ".")
+	}
+	return scheme + "://" + bucket + "/" + key, account
+}
+
+func schemeOf(name string) string {
+	if scheme, _, ok := strings.Cut(name, "://"); ok && !strings.Contains(scheme, "/") {
+		return scheme
+	}
+	return ""
+}
+
+// resolve returns the name and the options for a location. Metadata in a store must not make a worker read its own disk or ask a web server.
+func (s Store) resolve(location string) (name, options string, err error) {
+	name, account := normalize(location)
+	if s.Moved != "" {
+		was, _ := normalize(s.Moved)
+		if rest, ok := strings.CutPrefix(name, strings.TrimRight(was, "/")+"/"); ok {
+			name, account = s.Root+"/"+rest, ""
+		}
+	}
+	switch scheme := schemeOf(name); {
+	case scheme == "http" || scheme == "https":
+		return "", "", Errorf("a table can't be read from a web server: name it by a path, or by the URL of an object store")
+	case scheme == "" && !strings.HasPrefix(name, "/"):
+		return "", "", Errorf("the metadata names the file %.200q, which is neither an absolute path nor a URL", location)
+	case scheme == schemeOf(s.Root):
+		options = s.Options
+	case scheme != "s3" && scheme != "gs" && scheme != "az":
+		return "", "", Errorf("the metadata names the file %.200q, which is not in an object store that Fletch knows", location)
+	}
+	if account == "" {
+		return name, options, nil
+	}
+	values, err := url.ParseQuery(options)
+	if err != nil || values.Has("account") && values.Get("account") != account || strings.Trim(account, "abcdefghijklmnopqrstuvwxyz0123456789") != "" {
+		return "", "", Errorf("the metadata names the file %.200q, which is in another storage account than the table", location)
+	}
+	values.Set("account", account)
+	return name, values.Encode(), nil
+}
+
+// File returns the range of all of a Parquet file whose size the metadata has.
+func (s Store) File(location string, size int64) (plan.FileRange, error) {
+	name, options, err := s.resolve(location)
+	if err == nil && size < 0 {
+		err = Errorf("the metadata gives the file %.200q a negative size", location)
+	}
+	return plan.FileRange{Path: name, Length: size, Size: size, Blocks: true, Stamp: stamps.OfObject(options, s.Version)}, err
+}
+
+// at returns the store for the data of a snapshot.
+func (s Store) at(snapshot string) Store {
+	s.Version = fmt.Sprintf("%s%x", stamps.Immutable, crc32.ChecksumIEEE([]byte(snapshot)))
+	return s
+}
+
+// maxListed limits a listing of metadata.
+const maxListed = 1_000_000
+
+// List returns the files of one directory whose names begin with a prefix, in order. If after is not empty, it has only those whose names
+// continue with something greater. A missing directory has no files.
+func (s Store) List(ctx context.Context, prefix, after string) ([]storage.Object, error) {
+	name, options, err := s.resolve(prefix)
+	if err != nil {
+		return nil, err
+	}
+	if after != "" {
+		after = name + after
+	}
+	return storage.Browse(ctx, name, options, after, maxListed)
+}
+
+// Open opens a file of metadata, to be read from front to back. A size of zero is unknown, which costs a request.
+func (s Store) Open(ctx context.Context, location string, size int64) (storage.File, error) {
+	r, err := s.File(location, size)
+	switch options, _ := stamps.ParseObject(r.Stamp); {
+	case err != nil:
+		return nil, err
+	case schemeOf(r.Path) == "":
+		return storage.Open(ctx, r.Path)
+	case size > 0:
+		r.Blocks = false
+		return storage.OpenRange(ctx, r)
+	case strings.Contains(r.Path, "?"): // what follows could pass for options, and choose another endpoint
+		return nil, Errorf("the metadata names the file %.200q, which has a question mark", location)
+	default:
+		return storage.Open(ctx, strings.TrimSuffix(r.Path+"?"+options, "?"))
+	}
+}
+
+// ReadAll returns the content of a file that has at most limit bytes. size is that of Open.
+func (s Store) ReadAll(ctx context.Context, location string, size, limit int64) (_ []byte, err error) {
+	f, err := s.Open(ctx, location, size)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	if f.Size() > limit {
+		return nil, Errorf("%s has %s, and Fletch reads at most %s of such a file", location, units.Memory(f.Size()), units.Memory(limit))
+	}
+	data := make([]byte, f.Size())
+	if _, err := io.ReadFull(io.NewSectionReader(f, 0, f.Size()), data); err != nil {
+		return nil, fmt.Errorf("read %s: %w", location, err)
+	}
+	return data, nil
+}

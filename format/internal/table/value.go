@@ -1,0 +1,97 @@
+package table
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"math"
+	"math/big"
+	"strconv"
+	"strings"
+	"time"
+
+	"fletch/format/internal/exact"
+	"fletch/internal/timetext"
+)
+
+// Value is a value of a field, encoded as its Kind says. That is also how Parquet encodes statistics. nil is null; an empty string is not nil.
+type Value = []byte
+
+// Int returns the value of a field whose kind is encoded as an integer of 4 or 8 bytes.
+func (f *Field) Int(v int64) Value {
+	return binary.LittleEndian.AppendUint64(nil, uint64(v))[:parquetTypes[f.Kind].Width()]
+}
+
+// Float returns the value of a Float32 or a Float64.
+func (f *Field) Float(v float64) Value {
+	if f.Kind == Float32 {
+		return binary.LittleEndian.AppendUint32(nil, math.Float32bits(float32(v)))
+	}
+	return binary.LittleEndian.AppendUint64(nil, math.Float64bits(v))
+}
+
+// Unscaled returns the value of a Decimal, or nil if the number is too large.
+func Unscaled(v *big.Int) Value {
+	if v.BitLen() > 127 {
+		return nil
+	}
+	return new(big.Int).Mod(v, new(big.Int).Lsh(big.NewInt(1), 128)).FillBytes(make([]byte, 16))
+}
+
+// Parse returns the value that a text stands for. Dates and times are those of ISO 8601, and bytes stand for themselves.
+func (f *Field) Parse(text string) (Value, error) {
+	v, ok := f.parse(text)
+	if !ok || v == nil || !f.Fits(v) {
+		return nil, Errorf("%.100q is no value of column %q, which has the type %s", text, f.Name, f.Type)
+	}
+	return v, nil
+}
+
+func (f *Field) parse(text string) (v Value, ok bool) {
+	switch f.Kind {
+	case Bool:
+		if strings.EqualFold(text, "true") {
+			return Value{1}, true
+		}
+		return Value{0}, strings.EqualFold(text, "false")
+	case Int8, Int16, Int32, Int64:
+		n, err := strconv.ParseInt(text, 10, 8<<(f.Kind-Int8))
+		return f.Int(n), err == nil
+	case Float32, Float64:
+		n, err := strconv.ParseFloat(text, 32<<(f.Kind-Float32))
+		return f.Float(n), err == nil
+	case Decimal:
+		return parseDecimal(text, f.Scale), true
+	case Date:
+		days, err := timetext.ParseDate([]byte(text))
+		return f.Int(int64(days)), err == nil
+	case Time:
+		text = "1970-01-01T" + text
+		fallthrough
+	case Timestamp:
+		t, err := timetext.Parse([]byte(text))
+		return f.Int(t.UnixMicro()), err == nil
+	case TimestampNanos:
+		t, err := timetext.Parse([]byte(text))
+		return f.Int(t.UnixNano()), err == nil && time.Unix(0, t.UnixNano()).Equal(t)
+	case UUID:
+		id, err := hex.DecodeString(strings.ReplaceAll(text, "-", ""))
+		return id, err == nil
+	case String, Binary, Fixed:
+		return append(Value{}, text...), true
+	default:
+		return nil, false
+	}
+}
+
+// parseDecimal returns nil unless a text is a number that has at most so many places.
+func parseDecimal(text string, scale int32) Value {
+	_, exponent, _ := strings.Cut(strings.ToLower(text), "e")
+	if len(text) > 100 || len(exponent) > 3 || strings.Trim(text, "0123456789+-.eE") != "" || scale < 0 || scale > exact.Digits {
+		return nil
+	}
+	number, ok := new(big.Rat).SetString(text)
+	if !ok || !number.Mul(number, exact.Power(scale)).IsInt() {
+		return nil
+	}
+	return Unscaled(number.Num())
+}
