@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs the programs that make test-integration needs and this machine lacks. The tests themselves install Azurite and the Python
-# packages, in pinned versions. With the argument postgres or kubernetes, it installs only what those tests need.
+# Installs the programs that make test-integration needs and this machine lacks. The tests themselves install Azurite, an Iceberg catalog
+# and the Python packages, in pinned versions. With the argument postgres or kubernetes, it installs only what those tests need.
 set -euo pipefail
 
 missing=()
@@ -18,6 +18,8 @@ if (($# == 0)); then
 	command -v chromium >/dev/null || missing+=(chromium)
 	command -v node >/dev/null || missing+=(nodejs)
 	command -v npm >/dev/null || missing+=(npm)
+	command -v javac >/dev/null || missing+=(default-jdk-headless)
+	command -v mvn >/dev/null || missing+=(maven)
 	command -v g++ >/dev/null || missing+=(g++) # DuckDB links libstdc++
 	python3 -c 'import ensurepip, venv' 2>/dev/null || missing+=(python3-venv)
 fi
@@ -38,4 +40,5 @@ fi
 
 # Installing another version beside the system's is the user's decision.
 python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' || { echo 'put Python 3.11 or later first in PATH' >&2; exit 1; }
+javac --release 17 --version >/dev/null 2>&1 || { echo 'put a JDK 17 or later first in PATH' >&2; exit 1; }
 node -e 'process.exit(+(parseInt(process.versions.node) < 18))' || { echo 'put Node.js 18 or later first in PATH' >&2; exit 1; }

@@ -12,6 +12,12 @@ import (
 	"fletch/test/loopback"
 )
 
+// The access key of every S3Server.
+const (
+	s3KeyID  = "tester"
+	S3Secret = "secret-of-the-tests"
+)
+
 // S3Server is a running S3 server with one bucket.
 type S3Server struct {
 	Endpoint string // such as http://127.0.0.1:40123
@@ -47,13 +53,12 @@ func S3At(t testing.TB, address string) S3Server {
 	if err := os.Mkdir(s.Dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	const access, secret = "tester", "secret-of-the-tests"
 	//nolint:noctx // it ends with the test
-	server := exec.Command(program, "--access", access, "--secret", secret, "--port", address, "--quiet", "--keep-alive", "posix", dir)
+	server := exec.Command(program, "--access", s3KeyID, "--secret", S3Secret, "--port", address, "--quiet", "--keep-alive", "posix", dir)
 	server.Env = []string{} // it reads many variables
 	start(t, server, address)
 	s.Environment = []string{
-		"AWS_ENDPOINT_URL=" + s.Endpoint, "AWS_ACCESS_KEY_ID=" + access, "AWS_SECRET_ACCESS_KEY=" + secret, "AWS_REGION=us-east-1",
+		"AWS_ENDPOINT_URL=" + s.Endpoint, "AWS_ACCESS_KEY_ID=" + s3KeyID, "AWS_SECRET_ACCESS_KEY=" + S3Secret, "AWS_REGION=us-east-1",
 		"AWS_EC2_METADATA_DISABLED=true", "AWS_CONFIG_FILE=/dev/null", "AWS_SHARED_CREDENTIALS_FILE=/dev/null",
 	}
 	return s
