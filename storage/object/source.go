@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"slices"
 	"sync"
 
@@ -247,6 +248,8 @@ func (f *source) explain(err error) error {
 	switch {
 	case errors.Is(err, ErrChanged):
 		return storage.Replaced(f.in.Path)
+	case errors.Is(err, ErrNotFound) && f.version == "": // it was never listed: the metadata of a table names it
+		return fault.WithClass(fault.User, fmt.Errorf("input %s: %w", f.in.Path, fs.ErrNotExist))
 	case errors.Is(err, ErrNotFound):
 		return fault.WithClass(fault.User, fmt.Errorf("input %s was removed while the job ran: run the job again", f.in.Path))
 	}

@@ -3,7 +3,9 @@ package table
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"io/fs"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -44,13 +46,17 @@ func newReader(env tablescan.Env, l *layout, scanner tablescan.Scanner, split pl
 	return r
 }
 
-func (r *reader) Next() (arrow.Record, error) {
+func (r *reader) Next() (rec arrow.Record, err error) {
 	if r.targets == nil {
-		if err := r.findDeleted(); err != nil {
-			return nil, err
-		}
+		err = r.findDeleted()
 	}
-	return r.Reader.Next()
+	if err == nil {
+		rec, err = r.Reader.Next()
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("%w; the snapshot needs this file: if the table's maintenance has removed it, read a later snapshot in a new run", err)
+	}
+	return rec, err
 }
 
 func (r *reader) findDeleted() error {

@@ -1,0 +1,124 @@
+package table
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"fletch/engine"
+	"fletch/fault"
+	"fletch/fault/faulttest"
+	"fletch/format/parquetio"
+	"fletch/format/sink"
+	"fletch/local"
+)
+
+// growing is a table whose version n has the IDs below n.
+type growing struct {
+	files   []File
+	latest  atomic.Int64
+	oldest  int64 // that has not expired
+	commits int64 // that a writer makes before each look at the table
+}
+
+func newGrowing(t *testing.T, latest int64) *growing {
+	t.Helper()
+	g := new(growing)
+	for _, r := range idRows(0, 4) {
+		g.files = append(g.files, write(t, r))
+	}
+	g.latest.Store(latest)
+	return g
+}
+
+func (g *growing) open(_ context.Context, _, at string) (*Snapshot, error) {
+	version, err := strconv.ParseInt(at, 10, 64)
+	if err != nil {
+		version = g.latest.Add(g.commits)
+	}
+	if version < g.oldest {
+		return nil, Errorf("version %d has expired", version)
+	}
+	return &Snapshot{ID: strconv.FormatInt(version, 10), Schema: Schema{Fields: []*Field{field(1, "id", Int64)}}, Scan: func(_ context.Context, s *Scan) error {
+		from, err := strconv.ParseInt("0"+s.Since, 10, 64)
+		for ; from < version && err == nil; from++ {
+			err = s.Add(g.files[from])
+		}
+		return err
+	}}, nil
+}
+
+// copyTo appends the table to a directory, or fails after a checkpoint.
+func (g *growing) copyTo(t *testing.T, dir string, o Options, config local.Config, fail bool) (warnings string) {
+	t.Helper()
+	job := engine.NewJob("copy")
+	parquetio.WriteWith(engine.Map(engine.Checkpoint(read[idRow](job, g.open, o), "rows", "1"), func(r idRow) idRow {
+		if fail {
+			panic("on purpose")
+		}
+		return r
+	}), dir, sink.Append())
+	config.Quiet = true
+	report, err := local.Run(t.Context(), job, config)
+	if fail {
+		faulttest.Want(t, err, fault.User, "on purpose")
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Join(report.Notes, "\n")
+}
+
+func wantCopied(t *testing.T, dir string, version int64) {
+	t.Helper()
+	got, err := local.Collect(t.Context(), parquetio.Read[idRow](engine.NewJob("check"), dir))
+	if err != nil {
+		t.Fatal(err)
+	}
+	slices.SortFunc(got, func(a, b idRow) int { return int(a.ID - b.ID) })
+	same(t, got, idRows(0, version))
+}
+
+func TestOnlyNewRows(t *testing.T) {
+	g, dir := newGrowing(t, 0), filepath.Join(t.TempDir(), "out")
+	for _, version := range []int64{0, 2, 2, 3} {
+		g.latest.Store(version)
+		g.copyTo(t, dir, Options{OnlyNew: true}, local.Config{}, false)
+		wantCopied(t, dir, version)
+	}
+	job := engine.NewJob("copy")
+	parquetio.WriteWith(engine.Union(read[idRow](job, g.open, Options{OnlyNew: true}), read[idRow](job, g.open, Options{OnlyNew: true})), dir, sink.Append())
+	_, err := local.Run(t.Context(), job, local.Config{Quiet: true})
+	faulttest.Want(t, err, fault.Permanent, "share a position")
+}
+
+func TestRetryReadsTheSameSnapshot(t *testing.T) {
+	for _, onlyNew := range []bool{false, true} {
+		for oldest, want := range []int64{1, 1, 3} {
+			g, dir, o := newGrowing(t, 1), filepath.Join(t.TempDir(), "out"), Options{OnlyNew: onlyNew}
+			g.copyTo(t, dir, o, local.Config{RunID: "monday"}, true)
+			g.latest.Store(3)
+			g.oldest = int64(oldest)
+			if warnings := g.copyTo(t, dir, o, local.Config{RunID: "monday"}, false); strings.Contains(warnings, "all that is there now") != (want == 3) {
+				t.Errorf("the retry has read version %d, and warns: %s", want, warnings)
+			}
+			if wantCopied(t, dir, want); onlyNew {
+				g.latest.Store(4)
+				g.copyTo(t, dir, o, local.Config{RunID: "tuesday"}, false)
+				wantCopied(t, dir, 4)
+			}
+		}
+	}
+}
+
+func TestSourcesShareASnapshot(t *testing.T) {
+	g, job := newGrowing(t, 0), engine.NewJob("twice")
+	g.commits = 1
+	counts, err := local.Collect(t.Context(), engine.Count(engine.Union(read[idRow](job, g.open, Options{}), read[idRow](job, g.open, Options{}))))
+	if err != nil || len(counts) == 0 || slices.ContainsFunc(counts, func(c engine.KV[idRow, int64]) bool { return c.Value != 2 }) {
+		t.Errorf("got %v, %v; want each row twice", counts, err)
+	}
+}
