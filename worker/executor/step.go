@@ -81,7 +81,7 @@ func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepR
 
 // list lists the job's sources, and checks its outputs of files.
 func list(ctx context.Context, job *steps.Job, partitions int, result *api.StepResult) error {
-	if !job.Graph.HasConnector(plan.Source) {
+	if !job.Graph.HasConnector(plan.Source) && !job.Graph.HasTables() { // the leader limits the job's own code
 		limit := listTimeout
 		if job.Graph.KeepsRecord() { // it may have to watch a lease
 			limit += plan.MaxLease

@@ -62,7 +62,7 @@ func (g *growing) copyTo(t *testing.T, dir string, o Options, config local.Confi
 		}
 		return r
 	}), dir, sink.Append())
-	config.Quiet = true
+	config.JSON = true // for the warnings of the listing
 	report, err := local.Run(t.Context(), job, config)
 	if fail {
 		faulttest.Want(t, err, fault.User, "on purpose")
