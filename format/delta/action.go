@@ -1,0 +1,87 @@
+package delta
+
+import (
+	"encoding/json"
+	"net/url"
+	"path"
+	"regexp"
+	"strings"
+
+	"fletch/format/internal/table"
+)
+
+// action is a line of a commit. The types of its fields also read checkpoints. The decoders of JSON and Parquet both ignore the case of names.
+type action struct {
+	header
+	Add, Remove *fileAction
+	CommitInfo  *commitInfo
+}
+
+// header has the actions that describe the table as a whole.
+type header struct {
+	Protocol *protocol
+	Metadata *metadata
+}
+
+type metadata struct {
+	ID               string
+	Format           struct{ Provider string }
+	SchemaString     string
+	PartitionColumns []string
+	Configuration    map[string]*string
+}
+
+// fileAction adds or removes a data file.
+type fileAction struct {
+	Path            string
+	Size            int64
+	PartitionValues map[string]*string
+	Stats           *string
+	DeletionVector  *vector
+	DataChange      *bool `fletch:"-"`
+}
+
+func (a *fileAction) changesData() bool { return a.DataChange == nil || *a.DataChange }
+
+type commitInfo struct {
+	Operation                    string
+	Timestamp, InCommitTimestamp int64 // in milliseconds; zero if unknown
+}
+
+// UnmarshalJSON ignores values of other types, because a writer may put any JSON here.
+func (c *commitInfo) UnmarshalJSON(text []byte) error {
+	type plain commitInfo
+	_ = json.Unmarshal(text, (*plain)(c)) //nolint:errcheck // the caller has checked the syntax
+	return nil
+}
+
+var (
+	absoluteURI = regexp.MustCompile(`^[a-zA-Z][a-zA-Z0-9+.-]*:/`)
+	bucketURL   = regexp.MustCompile(`^[^/]+://[^/]*`)
+)
+
+// locate resolves a URI of the log against a directory. The result shares no memory with the URI, which may be a view of a large batch.
+func locate(dir, uri string) (string, error) {
+	name, err := url.PathUnescape(uri)
+	switch {
+	case err != nil || name == "":
+		return "", damaged("the path %.200q is not a URI", uri)
+	case strings.Contains(uri, ":/") && absoluteURI.MatchString(uri):
+		return strings.Clone(name), nil
+	case name[0] == '/':
+		return bucketURL.FindString(dir) + strings.Clone(name), nil
+	}
+	return dir + "/" + path.Clean(name), nil
+}
+
+func damaged(format string, args ...any) error {
+	return table.Errorf(format+": the log is damaged; restore it, or read an earlier version", args...)
+}
+
+// orZero returns the value of an optional field.
+func orZero[T any](p *T) (v T) {
+	if p != nil {
+		v = *p
+	}
+	return v
+}

@@ -1,0 +1,133 @@
+package delta
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"fletch/format/internal/table"
+	"fletch/internal/units"
+)
+
+const (
+	maxLineBytes = 16 << 20
+	// Commits are fetched in parallel, in groups of at most this number and size. A larger commit is streamed.
+	maxFetches    = 32
+	maxFetchBytes = 16 << 20
+)
+
+// errFound ends a search of the log early.
+var errFound = errors.New("found")
+
+// eachCommit visits commits in the given order, with their content unless they are large.
+func eachCommit(ctx context.Context, store table.Store, commits []logFile, visit func(logFile) error) error {
+	for len(commits) > 0 {
+		group, err := fetchGroup(ctx, store, commits)
+		if err != nil {
+			return err
+		}
+		for _, f := range group {
+			if err := visit(f); err != nil {
+				return err
+			}
+		}
+		commits = commits[len(group):]
+	}
+	return nil
+}
+
+// fetchGroup returns one or more of the first commits.
+func fetchGroup(ctx context.Context, store table.Store, commits []logFile) ([]logFile, error) {
+	fetches, ctx := errgroup.WithContext(ctx)
+	group := make([]logFile, min(len(commits), maxFetches))
+	copy(group, commits)
+	var size int64
+	for i, f := range group {
+		if size += f.size; size > maxFetchBytes {
+			return group[:max(i, 1)], fetches.Wait()
+		}
+		if f.content == nil {
+			fetches.Go(func() (err error) {
+				group[i].content, err = store.ReadAll(ctx, f.location, f.size, maxFetchBytes)
+				return err
+			})
+		}
+	}
+	return group, fetches.Wait()
+}
+
+// readJSON visits the actions of a JSON file. If there are any words, it decodes only the lines that contain one.
+func readJSON[T any](ctx context.Context, store table.Store, f logFile, visit func(*T) error, words ...string) error {
+	var in io.Reader = bytes.NewReader(f.content)
+	if f.content == nil {
+		file, err := store.Open(ctx, f.location, f.size)
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		in = io.NewSectionReader(file, 0, file.Size())
+	}
+	lines, empty := bufio.NewScanner(in), true
+	lines.Buffer(make([]byte, min(f.size+1, 1<<20)), maxLineBytes)
+	for n := 1; lines.Scan() && lines.Err() == nil; n++ { // a failed read leaves half a line, which is no damage
+		line := bytes.TrimSpace(lines.Bytes())
+		if empty = empty && len(line) == 0; len(line) == 0 || !mentions(line, words) {
+			continue
+		}
+		var a T
+		if err := json.Unmarshal(line, &a); err != nil {
+			return f.explain(damaged("line %d: %w", n, err))
+		}
+		if err := cmp.Or(visit(&a), ctx.Err()); err != nil {
+			return f.explain(err)
+		}
+	}
+	err := lines.Err()
+	if errors.Is(err, bufio.ErrTooLong) {
+		err = damaged("a line has more than %s", units.Memory(maxLineBytes))
+	} else if err == nil && empty {
+		err = damaged("the file is empty")
+	}
+	return f.explain(err)
+}
+
+func mentions(line []byte, words []string) bool {
+	for _, word := range words {
+		if bytes.Contains(line, []byte(word)) {
+			return true
+		}
+	}
+	return len(words) == 0
+}
+
+// explain adds the file's name to an error, which may be nil.
+func (f logFile) explain(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", path.Base(f.location), err)
+}
+
+func commitTime(ctx context.Context, store table.Store, f logFile) (time.Time, error) {
+	var millis int64
+	err := readJSON(ctx, store, f, func(a *action) error {
+		info := orZero(a.CommitInfo)
+		if millis = cmp.Or(info.InCommitTimestamp, info.Timestamp); millis != 0 {
+			return errFound
+		}
+		return nil
+	}, "commitInfo")
+	if errors.Is(err, errFound) {
+		return time.UnixMilli(millis), nil
+	}
+	return time.Time{}, cmp.Or(err, table.Errorf("commit %d does not record its time: select a version by its number", f.version))
+}

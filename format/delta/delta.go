@@ -1,0 +1,87 @@
+// Package delta reads Delta Lake tables, on disks and in object stores.
+//
+// A job reads one version of a table. The table's log says which Parquet files that version has, and which of their rows are deleted. The
+// package supports all kinds of checkpoint, column mapping, deletion vectors and type widening. It refuses a table that needs a feature that it
+// does not know, and names the feature. See docs/guide/tables.md, and PROTOCOL.md in github.com/delta-io/delta for the format.
+package delta
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"fletch/engine"
+	"fletch/engine/plan/where"
+	"fletch/format/internal/table"
+	"fletch/format/probe"
+	"fletch/format/source"
+)
+
+// Read returns the rows of the latest version of a table. name is the path or the URL of the directory that contains _delta_log. The fields
+// of T select columns by their names in that version, as in parquetio.Read.
+func Read[T any](job *engine.Job, name string, options ...Option) engine.Dataset[T] {
+	o := probe.With(options...)
+	return table.Read[T](job, "delta.Read", name, o.open, &o.Options, options)
+}
+
+// Option is an option of this package, or of package source.
+type Option = source.OptionOf[options]
+
+type options struct {
+	table.Options
+	version *int64
+	asOf    *time.Time
+}
+
+// OpenTable implements probe.Table.
+func (o *options) OpenTable(ctx context.Context, name string) (*probe.Snapshot, error) {
+	return table.Probe(ctx, name, o.open, &o.Options)
+}
+
+// Where reads only the rows that satisfy a comparison, like parquetio.Where. Files that can't match, by their partition values or their
+// statistics in the log, are not opened. Strings compare by their bytes, whatever the column's collation.
+func Where(column, comparison string, values ...any) Option {
+	return source.Own(func(o *options) { o.Where(column, comparison, values) })
+}
+
+// Column is a value for Where that names another column: see parquetio.Column.
+type Column = where.Column
+
+// AnyOf reads only the rows that match at least one of the conditions, like parquetio.AnyOf.
+func AnyOf(conditions ...Option) Option { return combined(true, conditions) }
+
+// AllOf reads only the rows that match all of the conditions, like parquetio.AllOf.
+func AllOf(conditions ...Option) Option { return combined(false, conditions) }
+
+func combined(either bool, conditions []Option) Option {
+	return source.Own(func(o *options) { o.Combine(either, &probe.With(conditions...).Options, len(conditions)) })
+}
+
+// Version reads a version of the table, with the schema that it had then. The first one is 0.
+func Version(n int64) Option {
+	return source.Own(func(o *options) {
+		o.Select(fmt.Sprint("version ", n))
+		if o.version = &n; n < 0 {
+			o.Err = errors.Join(o.Err, fmt.Errorf("there is no version %d: versions count from 0", n))
+		}
+	})
+}
+
+// AsOf reads the last version that was committed at or before a time. The time of a commit is its in-commit timestamp, or else the time that
+// its writer has recorded in it. The modification times of files don't matter.
+func AsOf(t time.Time) Option {
+	return source.Own(func(o *options) {
+		o.Select("the version as of " + t.UTC().Format(time.RFC3339Nano))
+		o.asOf = &t
+	})
+}
+
+// OnlyNewRows reads only the rows that were appended since the job's last run, up to the selected version. The first run reads all rows. The
+// job's outputs store the position, as for source.OnlyNewFiles.
+//
+// The job fails if a commit in between has changed or deleted rows, or is no longer in the log. A compaction is no change.
+func OnlyNewRows() Option { return source.Own(func(o *options) { o.OnlyNew = true }) }
+
+// SkipChanges makes OnlyNewRows ignore the commits that change or delete rows, including the rows that these add, with a warning.
+func SkipChanges() Option { return source.Own(func(o *options) { o.SkipChanges = true }) }

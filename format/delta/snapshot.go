@@ -1,0 +1,121 @@
+package delta
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"strings"
+
+	"fletch/format/internal/table"
+)
+
+// snapshot is one version of a table.
+type snapshot struct {
+	position
+	log     *log
+	segment *segment
+	schema  *schema
+}
+
+// position is a parsed table.Snapshot.ID.
+type position struct {
+	version int64
+	tableID string
+}
+
+func (p position) String() string { return fmt.Sprintf("version %d of %s", p.version, p.tableID) }
+
+func parsePosition(text string) (p position, ok bool) {
+	version, id, _ := strings.Cut(strings.TrimPrefix(text, "version "), " of ")
+	p = position{numberOr(version, -1), id}
+	return p, p.version >= 0 && p.String() == text
+}
+
+// open is a table.Format.
+func (o *options) open(ctx context.Context, name, at string) (*table.Snapshot, error) {
+	store, err := table.OpenStore(name)
+	if err != nil {
+		return nil, err
+	}
+	if p, ok := parsePosition(at); ok {
+		o = &options{version: &p.version}
+	}
+	s := new(snapshot)
+	if s.log, s.version, err = o.find(ctx, store); err != nil {
+		return nil, err
+	}
+	if s.segment, err = s.log.segment(s.version); err != nil {
+		return nil, err
+	}
+	h, err := s.segment.header(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if s.schema, err = newSchema(h); err != nil {
+		return nil, err
+	}
+	if s.tableID = h.Metadata.ID; at != "" && at != s.String() {
+		return nil, table.Errorf("the job has begun with %s, but the table was replaced since: start a new run", at)
+	}
+	return &table.Snapshot{ID: s.String(), Schema: s.schema.Schema, Store: store, Scan: s.scan}, nil
+}
+
+// find returns the version that the options select.
+func (o *options) find(ctx context.Context, store table.Store) (l *log, version int64, err error) {
+	if version = math.MaxInt64; o.version != nil {
+		version = *o.version
+	}
+	if o.asOf != nil {
+		l, err = listLog(ctx, store, "")
+	} else {
+		l, err = openLog(ctx, store, version)
+	}
+	switch {
+	case err != nil:
+	case l.latest < 0:
+		err = table.Errorf("there is no Delta Lake table, as _delta_log has no commits: name the directory that contains _delta_log")
+	case o.asOf != nil:
+		version, err = l.versionAt(ctx, *o.asOf)
+	case o.version == nil:
+		version = l.latest
+	}
+	return l, version, err
+}
+
+func (s *snapshot) scan(ctx context.Context, scan *table.Scan) error {
+	if scan.Since != "" {
+		return s.scanAppended(ctx, scan)
+	}
+	stats, err := s.schema.statsType(scan.Tested)
+	if err != nil {
+		return err
+	}
+	return s.segment.replay(ctx, stats, func(a *fileAction) error { return s.offer(a, scan, scan.Add) })
+}
+
+// offer calls add with the file of an action, unless none of its rows can match.
+func (s *snapshot) offer(a *fileAction, scan *table.Scan, add func(table.File) error) (err error) {
+	stats := newStatistics(orZero(a.Stats))
+	f := table.File{Size: a.Size, Rows: stats.rows, Constants: s.schema.constants(a.PartitionValues)}
+	if !scan.MayMatch(func(field *table.Field) table.Bounds {
+		for _, c := range f.Constants {
+			if c.ID == field.ID {
+				return table.Exactly(c.Value)
+			}
+		}
+		return stats.bounds(field, s.schema.statsPaths[field])
+	}) {
+		return nil
+	}
+	if a.Size <= 0 {
+		return damaged("the file %.200q has no size", a.Path)
+	}
+	root := s.log.store.Root
+	if f.Location, err = locate(root, a.Path); err == nil && a.DeletionVector != nil {
+		f.Vector, err = a.DeletionVector.resolve(root)
+	}
+	if err != nil {
+		return err
+	}
+	return add(f)
+}

@@ -1,0 +1,184 @@
+package delta
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"math"
+	"math/big"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/batch"
+	"fletch/format/internal/exact"
+	"fletch/format/internal/jsontext"
+	"fletch/format/internal/table"
+)
+
+// statistics are those of one file. Only the values that a job tests are decoded. What is missing or invalid counts as unknown.
+type statistics struct {
+	text jsontext.Text
+	rows int64 // with the deleted ones; negative if unknown
+}
+
+func newStatistics(text string) *statistics {
+	s := &statistics{text: jsontext.Text{Bytes: []byte(text + "\n")}}
+	s.rows = numberOr(string(s.find("numRecords", nil)), -1)
+	return s
+}
+
+// find returns the JSON of one statistic of a column, or nil.
+func (s *statistics) find(statistic string, path []string) []byte {
+	at := s.member(s.text.Space(0), statistic)
+	for _, name := range path {
+		at = s.member(at, name)
+	}
+	if at < 0 {
+		return nil
+	}
+	end, err := s.text.Skip(at)
+	if err != nil || !strings.ContainsRune(",}", rune(s.text.Bytes[s.text.Space(end)])) { // a number may be cut off
+		return nil
+	}
+	return s.text.Bytes[at:end]
+}
+
+// member returns the offset of a value in the object at an offset. Both are -1 if there is none.
+func (s *statistics) member(at int, name string) int {
+	t := &s.text
+	for before := byte('{'); at >= 0 && t.Bytes[at] == before; before = ',' {
+		key, value, err := t.Key(t.Space(at + 1))
+		if err != nil {
+			break
+		}
+		if string(key) == name {
+			return value
+		}
+		if at, err = t.Skip(value); err != nil {
+			break
+		}
+		at = t.Space(at)
+	}
+	return -1
+}
+
+// The directions in which a bound is widened.
+const down, up = -1, 1
+
+// bounds uses only what also holds for statistics that were collected before rows were deleted.
+func (s *statistics) bounds(f *table.Field, path []string) table.Bounds {
+	if path == nil {
+		return table.Bounds{}
+	}
+	nulls := numberOr(string(s.find("nullCount", path)), -1)
+	return table.Bounds{
+		Min: bound(f, s.find("minValues", path), down), Max: bound(f, s.find("maxValues", path), up),
+		NoNulls: nulls == 0, AllNull: nulls > 0 && nulls == s.rows,
+	}
+}
+
+// bound returns a value that is widened by what its writer may have cut off or rounded, or nil.
+func bound(f *table.Field, value []byte, direction int) table.Value {
+	text := string(value)
+	quoted := strings.HasPrefix(text, `"`)
+	switch {
+	case text == "" || f.Kind == table.Binary || f.Kind == table.String && !quoted || quoted && json.Unmarshal(value, &text) != nil:
+		return nil
+	case f.Kind == table.String:
+		return stringBound(text, direction)
+	case f.Kind == table.Decimal:
+		return decimalBound(text, f.Scale, direction)
+	}
+	v, err := f.Parse(text)
+	switch {
+	case err != nil:
+		return nil
+	case f.Kind == table.Timestamp:
+		t, slack := time.UnixMicro(int64(binary.LittleEndian.Uint64(v))), time.Millisecond-time.Microsecond
+		if t.Year() < 1973 { // until then, the offsets of some zones had seconds, which the text omits
+			slack = time.Minute
+		} else if direction == down {
+			slack = 0
+		}
+		return f.Int(t.UnixMicro() + int64(direction)*slack.Microseconds())
+	case f.Kind == table.Float64: // the text may stand for a float, from before the column was widened
+		narrow, err := strconv.ParseFloat(text, 32)
+		if err == nil && (narrow-math.Float64frombits(binary.LittleEndian.Uint64(v)))*float64(direction) > 0 {
+			return f.Float(narrow)
+		}
+	}
+	return v
+}
+
+// stringBound treats every bound as a prefix. U+FFFD stands for invalid bytes, or marks a truncated maximum, as DEL does. Neither is the
+// greatest character. A question mark may be half of a surrogate pair.
+func stringBound(text string, direction int) table.Value {
+	prefix, _, replaced := strings.Cut(text, "\ufffd")
+	if direction == down {
+		return append(table.Value{}, prefix...)
+	}
+	v := table.Value(strings.TrimRight(prefix, "?\x7f"))
+	switch {
+	case !replaced:
+		return append(v, 0xff)
+	case len(v) == 0:
+		return nil
+	}
+	v[len(v)-1]++ // UTF-8 has no byte 0xff
+	return v
+}
+
+// decimalBound allows for writers that convert decimals to doubles, or clamp them to 64 bits.
+func decimalBound(text string, scale int32, direction int) table.Value {
+	const relativeError = 1e-14
+	v, err := strconv.ParseFloat(text, 64)
+	unscaled := v * math.Pow10(int(scale))
+	if err != nil || math.IsNaN(v) || math.Abs(unscaled) > 1e38 || math.Abs(v) == 1<<63 {
+		return nil
+	}
+	n, _ := big.NewFloat(math.Round(unscaled + float64(direction)*math.Abs(unscaled)*relativeError)).Int(nil)
+	return table.Unscaled(n)
+}
+
+// statsType returns the type that reads the statistics of some fields from a checkpoint that has them as columns.
+func (s *schema) statsType(tested []*table.Field) (arrow.DataType, error) {
+	times, err := batch.CodecOf[struct{ At time.Time }]()
+	if err != nil {
+		return nil, err
+	}
+	count := arrow.PrimitiveTypes.Int64
+	values := mirror(s.Fields, tested, func(f *table.Field) arrow.DataType {
+		return map[table.Kind]arrow.DataType{
+			table.Int8: count, table.Int16: count, table.Int32: count, table.Int64: count, table.Bool: arrow.FixedWidthTypes.Boolean,
+			table.Float32: arrow.PrimitiveTypes.Float32, table.Float64: arrow.PrimitiveTypes.Float64, table.String: arrow.BinaryTypes.String,
+			table.Date: arrow.FixedWidthTypes.Date32, table.Timestamp: times.Schema().Field(0).Type,
+			table.Decimal: &arrow.Decimal128Type{Precision: exact.Digits, Scale: f.Scale},
+		}[f.Kind]
+	})
+	counts := mirror(s.Fields, tested, func(*table.Field) arrow.DataType { return count })
+	return structOf(nullable("numRecords", count), nullable("minValues", values), nullable("maxValues", values), nullable("nullCount", counts)), nil
+}
+
+// mirror returns a struct that has the tested fields under their physical names, nested as in the table.
+func mirror(fields, tested []*table.Field, typeOf func(*table.Field) arrow.DataType) arrow.DataType {
+	var columns []arrow.Field
+	for _, f := range fields {
+		if f.Kind == table.Struct {
+			columns = append(columns, nullable(f.Stored[0], mirror(f.Fields, tested, typeOf)))
+		} else if slices.Contains(tested, f) {
+			columns = append(columns, nullable(f.Stored[0], typeOf(f)))
+		}
+	}
+	return structOf(columns...)
+}
+
+// structOf returns a struct of the columns that have a type, or nil if none has.
+func structOf(columns ...arrow.Field) arrow.DataType {
+	if columns = slices.DeleteFunc(columns, func(c arrow.Field) bool { return c.Type == nil }); len(columns) == 0 {
+		return nil
+	}
+	return arrow.StructOf(columns...)
+}
