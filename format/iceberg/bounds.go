@@ -1,0 +1,69 @@
+package iceberg
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+
+	"fletch/format/internal/table"
+)
+
+const secondsPerDay = 24 * 60 * 60
+
+// ticksPerSecond has the kinds of timestamps.
+var ticksPerSecond = map[table.Kind]int64{table.Timestamp: 1e6, table.TimestampNanos: 1e9}
+
+// bounds returns a file's statistics of a column.
+func (f *contentFile) bounds(field *table.Field) (b table.Bounds) {
+	if nulls, ok := f.Nulls.get(field.ID); ok && f.Rows > 0 {
+		b.NoNulls, b.AllNull = nulls == 0, nulls == f.Rows
+	}
+	lower, _ := f.Lower.get(field.ID)
+	upper, _ := f.Upper.get(field.ID)
+	b.Min, b.Max = promoteBounds(field, lower, upper)
+	return b
+}
+
+// promoteBounds returns nil for bounds that are not in the order of the values. Those of shapes are corners, and Java compares UUIDs as signed.
+func promoteBounds(f *table.Field, lower, upper []byte) (_, _ table.Value) {
+	if isSpatial(f) || f.Kind == table.Variant || f.Kind == table.UUID && !bytes.Equal(lower, upper) {
+		return nil, nil
+	}
+	return promote(f, lower), promote(f, upper)
+}
+
+// promote converts Iceberg's binary form of a value, whose length tells which type the field had then. A value that can't be converted stays
+// as it is, and so does not fit the field.
+func promote(f *table.Field, v []byte) table.Value {
+	switch n, _ := integer(v); {
+	case f.Kind == table.Decimal && len(v) > 0 && len(v) < 16:
+		return append(bytes.Repeat([]byte{byte(int8(v[0]) >> 7)}, 16-len(v)), v...)
+	case len(v) != 4:
+	case f.Kind == table.Int64:
+		return f.Int(n)
+	case f.Kind == table.Float64:
+		return f.Float(float64(math.Float32frombits(uint32(n))))
+	default:
+		if ticks, ok := ticksOf(f, n*secondsPerDay); ok {
+			return f.Int(ticks)
+		}
+	}
+	return v
+}
+
+// ticksOf converts seconds since 1970. It returns false unless the field has timestamps that reach so far.
+func ticksOf(f *table.Field, seconds int64) (int64, bool) {
+	per := ticksPerSecond[f.Kind]
+	return seconds * per, per > 0 && max(seconds, -seconds) <= math.MaxInt64/per
+}
+
+// integer decodes an int or a long.
+func integer(v []byte) (int64, bool) {
+	switch len(v) {
+	case 4:
+		return int64(int32(binary.LittleEndian.Uint32(v))), true
+	case 8:
+		return int64(binary.LittleEndian.Uint64(v)), true
+	}
+	return 0, false
+}

@@ -1,0 +1,103 @@
+package iceberg
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"fletch/format/internal/table"
+)
+
+// selection says which snapshot to read. At most one field is set.
+type selection struct {
+	id   *snapshotID
+	ref  *string
+	time *time.Time
+}
+
+// view is a snapshot with the schema by which it is read.
+type view struct {
+	*metadata
+	snapshot *snapshot
+	schema   *schema
+	store    table.Store
+}
+
+// view parses a metadata file, and selects the snapshot. at is that of table.Format. The caller sets the store.
+func (s selection) view(data []byte, at string) (*view, error) {
+	m, err := parseMetadata(data)
+	if err != nil {
+		return nil, err
+	}
+	id, err := s.find(m, at)
+	if err != nil {
+		return nil, err
+	}
+	v := &view{metadata: m, snapshot: m.byID[id]}
+	if id == noSnapshot && s.id == nil {
+		v.snapshot = &snapshot{ID: id, Manifests: array[string]{}}
+	} else if v.snapshot == nil {
+		return nil, table.Errorf("it has no snapshot %d, which may have expired: read another one", id)
+	}
+	schemaID := m.SchemaID
+	if past := s.id != nil || s.time != nil || s.ref != nil && m.Refs[*s.ref].Type == "tag"; past && v.snapshot.SchemaID != nil {
+		schemaID = *v.snapshot.SchemaID
+	}
+	v.schema, err = newSchema(m, schemaID)
+	return v, err
+}
+
+// find returns the ID of the snapshot.
+func (s selection) find(m *metadata, at string) (snapshotID, error) {
+	id := m.Current
+	if s.ref != nil && *s.ref != "main" { // even with at, because its type selects the schema
+		r, ok := m.Refs[*s.ref]
+		if id = r.ID; !ok {
+			return 0, table.Errorf("it has no branch or tag %q: name one that exists, such as main", *s.ref)
+		}
+	}
+	switch {
+	case at != "":
+		if id, ok := m.parsePosition(at); ok {
+			return id, nil
+		}
+		return 0, table.Errorf("the job has begun with %s, but another table has taken its place: start a new run", at)
+	case s.id != nil:
+		return *s.id, nil
+	case s.time != nil:
+		return m.asOf(*s.time)
+	}
+	return id, nil
+}
+
+// asOf uses the log, because the times of the snapshots say nothing of branches and rollbacks.
+func (m *metadata) asOf(t time.Time) (snapshotID, error) {
+	if len(m.Log) == 0 {
+		return 0, table.Errorf("it has no log of its snapshots: leave out AsOf")
+	}
+	for _, e := range slices.Backward(m.Log) {
+		if !time.UnixMilli(e.Millis).After(t) {
+			return e.ID, nil
+		}
+	}
+	return 0, table.Errorf("it has no snapshot as of %s: name a time from %s on",
+		t.UTC().Format(time.RFC3339Nano), time.UnixMilli(m.Log[0].Millis).UTC().Format(time.RFC3339Nano))
+}
+
+// position returns a table.Snapshot.ID.
+func (m *metadata) position(id snapshotID) string {
+	return fmt.Sprintf("snapshot %d of %s", id, m.UUID)
+}
+
+// parsePosition returns false for a position in another table.
+func (m *metadata) parsePosition(position string) (id snapshotID, ok bool) {
+	number, _, _ := strings.Cut(strings.TrimPrefix(position, "snapshot "), " ")
+	n, err := strconv.ParseInt(number, 10, 64)
+	return snapshotID(n), err == nil && position == m.position(snapshotID(n))
+}
+
+func (v *view) describe() *table.Snapshot {
+	return &table.Snapshot{ID: v.position(v.snapshot.ID), Schema: v.schema.Schema, Store: v.store, Scan: v.scan}
+}
