@@ -18,12 +18,20 @@ func (g *Graph) NothingNew() bool {
 	listed := false
 	for i := range g.Nodes {
 		if in := g.Nodes[i].Source; in != nil && in.OnlyNew && in.Found != nil {
-			if listed = true; in.Found.Files > 0 || in.Found.From != in.Found.To {
+			if listed = true; in.Found.Files > 0 || in.Found.From != in.Found.To && in.Table == "" {
 				return false
 			}
 		}
 	}
 	return listed
+}
+
+// advances reports whether the job moves a position. That of a table may move without new rows, as after a compaction. It is stored
+// all the same, because the old snapshot will expire.
+func (g *Graph) advances() bool {
+	return g.Consumes() != "" || slices.ContainsFunc(g.Nodes, func(n Node) bool {
+		return n.HasPosition() && n.Source.Found != nil && n.Source.Found.From != n.Source.Found.To
+	})
 }
 
 // Consumes returns Found.Consumes of the source that has it.

@@ -17,7 +17,7 @@ import (
 	"fletch/local"
 )
 
-// growing is a table whose version n has the IDs below n.
+// growing is a table whose version n has the IDs below n. Versions after the fourth add no rows.
 type growing struct {
 	files   []File
 	latest  atomic.Int64
@@ -45,7 +45,10 @@ func (g *growing) open(_ context.Context, _, at string) (*Snapshot, error) {
 	}
 	return &Snapshot{ID: strconv.FormatInt(version, 10), Schema: Schema{Fields: []*Field{field(1, "id", Int64)}}, Scan: func(_ context.Context, s *Scan) error {
 		from, err := strconv.ParseInt("0"+s.Since, 10, 64)
-		for ; from < version && err == nil; from++ {
+		if s.Since != "" && from < g.oldest {
+			return s.Lost("it has expired")
+		}
+		for ; from < min(version, 4) && err == nil; from++ {
 			err = s.Add(g.files[from])
 		}
 		return err
@@ -93,6 +96,18 @@ func TestOnlyNewRows(t *testing.T) {
 	parquetio.WriteWith(engine.Union(read[idRow](job, g.open, Options{OnlyNew: true}), read[idRow](job, g.open, Options{OnlyNew: true})), dir, sink.Append())
 	_, err := local.Run(t.Context(), job, local.Config{Quiet: true})
 	faulttest.Want(t, err, fault.Permanent, "share a position")
+}
+
+func TestPositionMovesWithoutNewRows(t *testing.T) {
+	g, dir := newGrowing(t, 3), filepath.Join(t.TempDir(), "out")
+	for range 3 {
+		g.oldest = g.latest.Add(1) - 1
+		g.copyTo(t, dir, Options{OnlyNew: true}, local.Config{}, false)
+	}
+	if parts, err := filepath.Glob(filepath.Join(dir, "*.parquet")); err != nil || len(parts) != 1 {
+		t.Errorf("got the parts %v, %v; want only that of the first run", parts, err)
+	}
+	wantCopied(t, dir, 4)
 }
 
 func TestRetryReadsTheSameSnapshot(t *testing.T) {
