@@ -131,6 +131,15 @@ func TestEqualityKeys(t *testing.T) {
 	faulttest.Want(t, err, fault.Permanent, "lacks a column of their key")
 }
 
+func TestRewrittenFile(t *testing.T) {
+	table := fixed{fields: []*Field{field(1, "id", Int64)}, files: []File{write(t, idRows(0, 3)...)}}
+	table.files[0].Size++
+	wantRows(t, table, Options{}, idRows(0, 3))
+	table.files[0].Vector = &Vector{Inline: encodeVector(t, 1), Rows: 1}
+	_, err := collect[idRow](t, table, Options{}, local.Config{})
+	faulttest.Want(t, err, fault.Permanent, "restore the file")
+}
+
 func TestDamagedVector(t *testing.T) {
 	f, path, good := write(t, idRows(0, 3)...), filepath.Join(t.TempDir(), "vector"), frame(encodeVector(t, 1))
 	flipped := slices.Clone(good)

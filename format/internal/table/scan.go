@@ -1,8 +1,10 @@
 package table
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"sync"
 
@@ -35,6 +37,7 @@ type Scan struct {
 	files        []File
 	skipped      int // commits
 	firstSkipped string
+	resized      string // one of the files whose size was corrected
 }
 
 // bind checks the records and the conditions against the schema.
@@ -70,8 +73,31 @@ func (s *Scan) run(ctx context.Context, snapshot *Snapshot) ([]File, error) {
 	if s.Since == snapshot.ID {
 		return nil, nil
 	}
-	err := snapshot.Scan(ctx, s)
-	return s.files, err
+	if err := snapshot.Scan(ctx, s); err != nil {
+		return nil, err
+	}
+	for i := range s.files {
+		if err := cmp.Or(s.checkSize(snapshot.Store, &s.files[i]), ctx.Err()); err != nil {
+			return nil, err
+		}
+	}
+	return s.files, nil
+}
+
+// checkSize corrects the size of a file on a disk that was rewritten behind the table's back, because other engines read such files. In a
+// store that would cost a request for each file.
+func (s *Scan) checkSize(store Store, f *File) error {
+	name, _, err := store.resolve(f.Location)
+	if err != nil || schemeOf(name) != "" {
+		return err
+	}
+	if info, err := os.Stat(name); err == nil && info.Size() != f.Size { // a task reports a missing file
+		if f.Vector != nil || len(f.Positions) > 0 || slices.ContainsFunc(f.Shared, func(d *Deletes) bool { return d.Keys == nil }) {
+			return Errorf("%s has %d bytes, but %d were committed, so it is unknown which of its rows are deleted: restore the file", name, info.Size(), f.Size)
+		}
+		f.Size, s.resized = info.Size(), max(s.resized, name)
+	}
+	return nil
 }
 
 // MayMatch reports whether some rows may match the job's conditions. A format may ask once for each kind of bounds that it has, and leave out
@@ -116,9 +142,12 @@ func (s *Scan) Lost(why string) error {
 	return Errorf("the last run has read up to %s, but %s, so it is unknown which rows are new: write the whole table to new outputs", s.Since, why)
 }
 
-func (s *Scan) warnings(name string) []string {
-	if s.skipped == 0 {
-		return nil
+func (s *Scan) warnings(name string) (all []string) {
+	if s.skipped > 0 {
+		all = append(all, fmt.Sprintf("%s: SkipChanges ignores %d of the new commits, because they change or delete rows; the first is %.100s", name, s.skipped, s.firstSkipped))
 	}
-	return []string{fmt.Sprintf("%s: SkipChanges ignores %d of the new commits, because they change or delete rows; the first is %.100s", name, s.skipped, s.firstSkipped)}
+	if s.resized != "" {
+		all = append(all, fmt.Sprintf("%s: files such as %s do not have the size with which they were committed, and are read as they are now", name, s.resized))
+	}
+	return all
 }

@@ -84,6 +84,8 @@ func (s Store) resolve(location string) (name, options string, err error) {
 		was, _ := normalize(s.Moved)
 		if rest, ok := strings.CutPrefix(name, strings.TrimRight(was, "/")+"/"); ok {
 			name, account = s.Root+"/"+rest, ""
+		} else if base, ok := strings.CutSuffix(s.Root, "/"+was); ok && schemeOf(name) == "" && !strings.HasPrefix(name, "/") {
+			name = base + "/" + name // relative to the same directory as the table's former location
 		}
 	}
 	switch scheme := schemeOf(name); {

@@ -16,6 +16,7 @@ func TestResolve(t *testing.T) {
 		{disk, "s3://lake/t/a", "/copy/a|"},
 		{disk, "s3://lake/t2/a", "s3://lake/t2/a|"},
 		{disk, "a", "neither an absolute path nor a URL"},
+		{Store{Root: "/x/db/t", Moved: "db/t"}, "db/a", "/x/db/a|"},
 		{disk, "hdfs://node/a", "not in an object store"},
 		{s3, "s3a://other/a?endpoint=y", "s3://other/a?endpoint=y|region=x"},
 		{s3, "gs://lake/a", "gs://lake/a|"},
