@@ -15,6 +15,24 @@ import (
 	"fletch/storage/internal/table"
 )
 
+// TableFormat returns "delta" or "iceberg" if a name is that of the directory of such a table, and otherwise an empty string.
+func TableFormat(ctx context.Context, name string) (string, error) {
+	root, _, err := Resolve(name)
+	if err != nil {
+		return "", err
+	}
+	p, err := providerOf("input", name)
+	c := table.Checker{Tree: providedTree{p, name}}
+	switch p.(type) {
+	case local:
+		c.Tree, root = diskTree{}, strings.TrimPrefix(root, "file://")
+	case browser:
+	default: // such as a web server, which has no directories
+		return "", err
+	}
+	return c.PackageAt(ctx, strings.TrimRight(root, "/")+"/")
+}
+
 // tables checks the patterns of one source for tables, such as those of Delta Lake.
 type tables struct {
 	in *plan.Input
@@ -139,9 +157,16 @@ func (t *tables) checker(key string, tree table.Tree) *table.Checker {
 func (t *tables) check(ctx context.Context, c *table.Checker, pattern string, in *table.Input) (notData map[string]bool, err error) {
 	in.Where, in.Columnar, in.OnlyNew = t.in.Where, t.in.Cut == plan.CutBlocks, t.in.OnlyNew
 	notData, err = c.Check(ctx, in)
-	if _, refused := errors.AsType[*table.Error](err); refused {
-		return nil, permanentf("input %s: %w. Export the rows with a program that reads the format, such as Spark, and read the export. To read the "+
-			"files as they are, with any deleted, outdated or uncommitted rows, %s and build the job again", pattern, err, t.option())
+	if refusal, ok := errors.AsType[*table.Error](err); ok {
+		advice := "Export the rows with a program that reads the format, such as Spark, and read the export"
+		if refusal.Package != "" {
+			advice = fmt.Sprintf("Read the table with %s.Read of package fletch/format/%[1]s", refusal.Package)
+			if in.OnlyNew {
+				advice += ", which has the option OnlyNewRows()"
+			}
+		}
+		return nil, permanentf("input %s: %w. %s. To read the files as they are, with any deleted, outdated or uncommitted rows, %s and build the job again",
+			pattern, err, advice, t.option())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("input %s: %w", pattern, err)

@@ -15,7 +15,7 @@ const deltaDir = "_delta_log/"
 
 // delta follows PROTOCOL.md of github.com/delta-io/delta. The proof is a replay of all commits from version 0.
 var delta = &format{
-	name: "a Delta Lake table", dir: deltaDir, prefix: "0",
+	name: "a Delta Lake table", pkg: "delta", dir: deltaDir, prefix: "0",
 	marks: func(name string) bool {
 		_, _, ok := deltaVersion(name)
 		return ok
@@ -51,7 +51,7 @@ func readDelta(ctx context.Context, tree Tree, root string) (snapshot, error) {
 	for version := range latest + 1 {
 		f, ok := commits[version]
 		if !ok {
-			return nil, unprovenf("its log lacks version %d, and Fletch does not read checkpoints", version)
+			return nil, unprovenf("its log lacks version %d", version)
 		}
 		log = append(log, f)
 	}

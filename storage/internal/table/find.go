@@ -40,9 +40,8 @@ func above(name string) iter.Seq[string] {
 	}
 }
 
-// find returns the tables that contain files of an input, by their roots.
-func (c *Checker) find(ctx context.Context, in *Input) (map[string]*table, error) {
-	probes := c.probes(in)
+// find returns the tables that some probes discover, by their roots.
+func (c *Checker) find(ctx context.Context, probes map[probe]bool) (map[string]*table, error) {
 	open := slices.DeleteFunc(slices.Collect(maps.Keys(probes)), func(p probe) bool {
 		_, done := c.probed[p]
 		return done
@@ -81,6 +80,15 @@ func (c *Checker) find(ctx context.Context, in *Input) (map[string]*table, error
 		}
 	}
 	return tables, nil
+}
+
+// PackageAt returns the name of the package that reads the table with this root, or an empty string.
+func (c *Checker) PackageAt(ctx context.Context, root string) (string, error) {
+	tables, err := c.find(ctx, map[probe]bool{{root, hudi}: false, {root, delta}: false, {root, iceberg}: false})
+	if tables[root] == nil {
+		return "", err
+	}
+	return tables[root].formats[0].pkg, nil
 }
 
 // probes returns the questions that are worth asking, each with whether the directory of the metadata is known to exist.

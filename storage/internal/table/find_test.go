@@ -197,3 +197,22 @@ func TestMarkers(t *testing.T) {
 		map[string]outcome{"t": reads(1), "t/**": reads(1), "t/p=*/**": reads(1), "t/p=2": reads(1), "data": reads(4)},
 	}})
 }
+
+func TestTableFormat(t *testing.T) {
+	const commit = "/_delta_log/00000000000000000007.json"
+	all := files{
+		"d" + commit: "{}", "d/p=1/a.parquet": "a", "i/metadata/v1.metadata.json": `{"format-version":2}`, "plain/metadata/1.metadata.json": "{}",
+		"both" + commit: "{}", "both/metadata/v1.metadata.json": `{"format-version":2}`, "hudi" + commit: "{}", "hudi/.hoodie/hoodie.properties": "a",
+	}
+	store, _ := all.inStore(t)
+	disk := all.onDisk(t)
+	for root, options := range map[string]string{disk: "", "file://" + disk: "", store: account} {
+		for name, want := range map[string]string{
+			"d": "delta", "d/": "delta", "i": "iceberg", "both": "delta", "hudi": "", "plain": "", "none": "", "": "", "d/*": "", "d/p=1": "", "d/p=1/a.parquet": "",
+		} {
+			if got, err := storage.TableFormat(t.Context(), root+name+options); got != want || err != nil {
+				t.Errorf("%s: %q, %v; want %q", root+name, got, err, want)
+			}
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 // format is a way to keep a table in a directory.
 type format struct {
 	name string // with its article
+	pkg  string // that reads such tables, below fletch/format; empty if there is none
 	dir  string // of the metadata, relative to the table's root
 	// prefix is what the names of some files in dir begin with. It keeps the first listing short.
 	prefix string

@@ -19,7 +19,7 @@ const icebergDir = "metadata/"
 // iceberg follows iceberg.apache.org/spec. The live files are listed only in Avro. But the summary of a snapshot has their number and their
 // size, and if the files in the table's directory have the same, they are the live ones.
 var iceberg = &format{
-	name: "an Iceberg table", dir: icebergDir,
+	name: "an Iceberg table", pkg: "iceberg", dir: icebergDir,
 	marks: func(name string) bool {
 		_, ok := icebergVersion(name)
 		return ok || isManifest(name)

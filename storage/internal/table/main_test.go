@@ -113,6 +113,11 @@ func (want outcome) check(t *testing.T, format string, n int, err error) {
 	t.Helper()
 	if want.refused != "" {
 		faulttest.Want(t, err, fault.Permanent, format, want.refused, "TablesAsFiles()")
+		for name, advice := range map[string]string{"is a Delta": "with delta.Read", "is an Iceberg": "with iceberg.Read", "is a Hudi": "Export the rows"} {
+			if strings.Contains(err.Error(), name) {
+				faulttest.Want(t, err, fault.Permanent, advice)
+			}
+		}
 	} else if err != nil || n != want.files {
 		t.Errorf("%d files, %v; want %d", n, err, want.files)
 	}

@@ -2,8 +2,8 @@
 // files are live, that is, hold the table's current rows. Other files hold deleted, outdated or uncommitted rows. A Checker accepts an input in a
 // table only if the table's JSON metadata proves that the input's files are exactly the live ones that its pattern names.
 //
-// The package reads no Parquet or Avro, and never chooses rows. It runs on files that anybody may have written, so it limits all that it
-// lists and parses. It reaches files through a Tree.
+// The package reads no Parquet or Avro, and never chooses rows: format/delta and format/iceberg do. It runs on files that anybody may have
+// written, so it limits all that it lists and parses. It reaches files through a Tree.
 package table
 
 import (
@@ -43,9 +43,10 @@ func (in *Input) covers(dir string) bool {
 
 // Error says why the files of a table may not give its rows.
 type Error struct {
-	Format string // such as "a Delta Lake table"
-	Root   string
-	Why    error
+	Format  string // such as "a Delta Lake table"
+	Package string // that reads it, such as "delta"; may be empty
+	Root    string
+	Why     error
 }
 
 func (e *Error) Error() string {
@@ -81,7 +82,7 @@ type Checker struct {
 // Check returns an *Error if an input is in a table and may not give its rows. Otherwise it returns the names of the input's files that are
 // not data because a table keeps them for itself, like Iceberg's metadata/. An input that asks only for such files keeps them.
 func (c *Checker) Check(ctx context.Context, in *Input) (notData map[string]bool, err error) {
-	tables, err := c.find(ctx, in)
+	tables, err := c.find(ctx, c.probes(in))
 	if err != nil || len(tables) == 0 {
 		return nil, err
 	}
@@ -100,7 +101,7 @@ func (c *Checker) Check(ctx context.Context, in *Input) (notData map[string]bool
 			continue
 		}
 		if err := c.prove(ctx, in, t, data); isFinal(err) {
-			return nil, &Error{Format: t.formats[0].name, Root: root, Why: err}
+			return nil, &Error{Format: t.formats[0].name, Package: t.formats[0].pkg, Root: root, Why: err}
 		} else if err != nil {
 			return nil, fmt.Errorf("read the metadata of the table %s: %w", root, err)
 		}
