@@ -9,6 +9,8 @@ import (
 	_ "fletch/engine/agg/sketch"
 	_ "fletch/format/arrowio"
 	_ "fletch/format/csvio"
+	_ "fletch/format/delta"
+	_ "fletch/format/iceberg"
 	_ "fletch/format/jsonio"
 	_ "fletch/format/parquetio"
 	_ "fletch/format/textio"
