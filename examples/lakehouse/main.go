@@ -1,0 +1,40 @@
+// Package main appends the new rows of a Delta Lake table to a directory of Parquet files.
+package main
+
+import (
+	"flag"
+
+	"fletch/engine"
+	"fletch/format/delta"
+	"fletch/format/parquetio"
+	"fletch/format/sink"
+	"fletch/local"
+)
+
+// order is a row of the table, and of the output.
+type order struct {
+	ID    int64                          `fletch:"id"`
+	Day   engine.Date                    `fletch:"day"`
+	Item  string                         `fletch:"item"`
+	Price engine.Decimal[engine.Places2] `fletch:"price"`
+}
+
+// Job declares the work.
+func Job(args []string) (*engine.Job, error) {
+	flags := flag.NewFlagSet("lakehouse", flag.ContinueOnError)
+	input := flags.String("input", "", "directory of a Delta Lake table with the columns id, day, item and price")
+	output := flags.String("output", "", "directory to which its new rows are appended")
+	upTo := flags.Int64("up-to", -1, "last `version` of the table to read; -1 is the latest")
+	if err := local.Parse(flags, args); err != nil {
+		return nil, err
+	}
+	options := []delta.Option{delta.OnlyNewRows()}
+	if *upTo != -1 {
+		options = append(options, delta.Version(*upTo))
+	}
+	job := engine.NewJob("lakehouse")
+	parquetio.WriteWith(delta.Read[order](job, *input, options...), *output, sink.Append())
+	return job, nil
+}
+
+func main() { local.Main(Job) }
