@@ -146,6 +146,19 @@ linters:
           deny:
             - { pkg: fletch/connector/postgres, desc: "only jobs that use PostgreSQL link its driver" }
             - { pkg: github.com/jackc, desc: "only jobs that use PostgreSQL link its driver" }
+        tables:
+          list-mode: lax
+          files: ["!${config-path}/format/iceberg/**", "!${config-path}/format/delta/**", "!${config-path}/format/internal/table/**", "!${config-path}/cmd/fletch/internal/inspect/**", "!${config-path}/examples/**", "!${config-path}/bench/**", "!$test"]
+          deny:
+            - { pkg: fletch/format/iceberg, desc: "only jobs that use tables link their code" }
+            - { pkg: fletch/format/delta, desc: "only jobs that use tables link their code" }
+            - { pkg: fletch/format/internal/table$, desc: "only jobs that use tables link their code" }
+            - { pkg: github.com/RoaringBitmap, desc: "only jobs that use tables link their libraries" }
+        avro:
+          list-mode: lax
+          files: ["!${config-path}/format/iceberg/**", "!${config-path}/bench/**", "!$test"]
+          deny:
+            - { pkg: github.com/twmb/avro, desc: "only jobs that use Iceberg link Avro" }
         postgres:
           list-mode: lax
           files: ["${config-path}/connector/postgres/**", "!$test"]

@@ -54,6 +54,25 @@ func TestSources(t *testing.T) {
 	}
 }
 
+// TestTablesAreOptional checks that only the jobs that use a format of tables link its code.
+func TestTablesAreOptional(t *testing.T) {
+	const avro, roaring, table = "github.com/twmb/avro", "github.com/RoaringBitmap/roaring/v2", "fletch/format/internal/table"
+	for packages, want := range map[string][]string{
+		"./cmd/executor ./local ./client ./engine/... ./connector/... ./format/...io ./format/sink ./format/source": nil,
+		"./examples/lakehouse": {roaring, table},
+		"./format/iceberg":     {avro, roaring, table},
+	} {
+		out, err := exec.Command("go", strings.Fields("list -deps "+packages)...).Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		all := strings.Fields(string(out))
+		if got := slices.DeleteFunc([]string{avro, roaring, table}, func(p string) bool { return !slices.Contains(all, p) }); !slices.Equal(got, want) {
+			t.Errorf("%s: linked are %q, want %q", packages, got, want)
+		}
+	}
+}
+
 func TestDir(t *testing.T) {
 	out, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}").Output()
 	if err != nil {
