@@ -29,7 +29,7 @@ Examples:
   fletch init orders --from 's3://shop/orders/*.parquet'`,
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "module", Usage: "name the module `NAME` (default: the directory's name)"},
-			&cli.StringFlag{Name: "from", Usage: "make a job that reads the file, directory or glob `PATH`"},
+			&cli.StringFlag{Name: "from", Usage: "make a job that reads the file, directory, glob or table `PATH`"},
 		}, how.section().Flags()...),
 		Action: func(c *cli.Context) error { return initJob(c, &how) },
 	})

@@ -16,7 +16,8 @@ import (
 	"fletch/internal/terminal"
 )
 
-const pathHelp = `PATH is a file, a directory or a glob in quotes, on a disk or in a store. The format and its
+const pathHelp = `PATH is a file, a directory or a glob in quotes, on a disk or in a store. It may be a table:
+a Delta Lake or Iceberg directory, a metadata file, or a name in --catalog. The format and its
 options are detected from the content and the name. A note states each guess that drops or
 changes data, and the flag that overrides it.`
 
@@ -53,7 +54,7 @@ Example:
 		case out.json:
 			err = printJSON(c.App.Writer, schemaJSON{
 				Format: in.Format, Files: in.Files, Bytes: in.Bytes, Rows: in.Rows, Estimated: in.Estimated, Columns: source.Fields,
-				Go: source.Types, Read: read, Notes: in.Notes(),
+				Go: source.Types, Read: read, Notes: in.Notes(), Snapshot: in.Snapshot,
 			})
 		default:
 			_, err = io.WriteString(c.App.Writer, source.Summary(read))
@@ -75,6 +76,7 @@ type schemaJSON struct {
 	Go        string          `json:"go"`
 	Read      string          `json:"read"`
 	Notes     []string        `json:"notes"`
+	Snapshot  string          `json:"snapshot,omitempty"`
 }
 
 func headCommand() *cli.Command {
@@ -82,7 +84,7 @@ func headCommand() *cli.Command {
 	var out output
 	return command(&cli.Command{Name: "head", Usage: "show the first records of an input", ArgsUsage: "PATH",
 		Description: pathHelp + ` The records are those that a job gets with
-the type of fletch schema --go. A table cuts long values off; --json prints each record in full,
+the type of fletch schema --go. Long values are cut off; --json prints each record in full,
 in one line.
 
 Example:

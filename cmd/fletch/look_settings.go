@@ -9,18 +9,22 @@ import (
 
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/internal/inspect"
+	"fletch/internal/timetext"
 )
 
 // lookSettings override what is detected about an input.
 type lookSettings struct {
 	inspect.Config
-	delimiter, comment, escape, null, recordsAt string
-	skipLines                                   int
+	delimiter, comment, escape, null, recordsAt, asOf string
+	skipLines                                         int
 }
 
 func (s *lookSettings) section() config.Section {
 	settings := []config.Setting{
 		{Name: "format", Usage: "read the input as `FORMAT`: " + strings.Join(inspect.Formats, ", "), Value: config.Choice(&s.Format, inspect.Formats...)},
+		{Name: "catalog", Usage: "Iceberg: the input is a table, such as sales.orders, of the REST catalog at `URL`", Value: config.Text(&s.Catalog)},
+		{Name: "snapshot", Usage: "tables: read `SNAPSHOT`, which is an ID, a version, a branch or a tag", Value: config.Text(&s.Snapshot)},
+		{Name: "as-of", Usage: "tables: read the snapshot of `TIME`, such as '2026-05-01 18:00', by default in UTC", Value: config.Text(&s.asOf)},
 		{Name: "strings", Usage: "CSV, JSON: keep the text of the `COLUMNS`, such as zip,phone; * is all", Value: config.Text(&s.Strings)},
 		{Name: "delimiter", Usage: "CSV: fields are separated by `CHARACTER`; \\t is a tab", Value: config.Text(&s.delimiter)},
 		{Name: "quotes", Usage: "CSV: whether quotes enclose fields, `yes|no`", Value: config.Choice(&s.Quotes, "yes", "no")},
@@ -86,6 +90,13 @@ func (s *lookSettings) complete(c *cli.Context) (err error) {
 	}
 	if s.recordsAt != "" {
 		s.RecordsAt = strings.FieldsFunc(s.recordsAt, func(r rune) bool { return r == '.' })
+	}
+	if c.IsSet("as-of") {
+		at, err := timetext.Parse([]byte(s.asOf))
+		if err != nil {
+			return usagef("--as-of is %q: give a time such as 2026-05-01, '2026-05-01 18:00' or 2026-05-01T18:00:00+02:00", s.asOf)
+		}
+		s.AsOf = new(at.UTC())
 	}
 	if err := s.Validate(); err != nil {
 		return usagef("%v", err)

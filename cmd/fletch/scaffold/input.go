@@ -1,6 +1,7 @@
 package scaffold
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 // input is what the templates of a job for an input need, as Go code.
 type input struct {
 	*inspect.Source
+	Call    string // of Read
 	Default string // of --input
 	Flag    string // see InputFlag
 	Charmap bool   // an option needs that package
@@ -23,7 +25,7 @@ func newInput(from *inspect.Input) (*input, error) {
 	if err != nil {
 		return nil, err
 	}
-	in := &input{Source: source, Flag: InputFlag(from), KeyType: "string", Low: `"a"`, High: `"b"`}
+	in := &input{Source: source, Call: source.Read("*input"), Flag: InputFlag(from), KeyType: "string", Low: `"a"`, High: `"b"`}
 	in.Charmap = slices.ContainsFunc(from.Options, func(option string) bool { return strings.HasPrefix(option, "csvio.Encoding(charmap.") })
 	for _, f := range source.Fields {
 		if f.GoName != "" && (f.Type == "string" || f.Type == "Optional[string]") {
@@ -33,17 +35,23 @@ func newInput(from *inspect.Input) (*input, error) {
 			break
 		}
 	}
-	if !from.Remote() {
+	if from.Catalog() != "" {
+		in.Default = from.Pattern
+		in.Call = strings.Replace(in.Call, fmt.Sprintf("Catalog(%q)", from.Catalog()), "Catalog(*catalog)", 1)
+	} else if !from.Remote() {
 		in.Default, err = from.Absolute()
 	}
 	return in, err
 }
 
 // InputFlag returns what a command line needs to run the job on its input, with a space before it. A local input is the job's default. A URL
-// can't be, because fletch run provides the client of a store only if an argument names one.
+// can't be, because fletch run provides the clients of stores only if an argument has a URL.
 func InputFlag(from *inspect.Input) string {
-	if !from.Remote() {
+	flag, url := "input", from.Pattern
+	if from.Catalog() != "" {
+		flag, url = "catalog", from.Catalog()
+	} else if !from.Remote() {
 		return ""
 	}
-	return " --input '" + strings.ReplaceAll(terminal.Line(from.Pattern), "'", `'\''`) + "'"
+	return " --" + flag + " '" + strings.ReplaceAll(terminal.Line(url), "'", `'\''`) + "'"
 }

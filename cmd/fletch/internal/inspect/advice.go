@@ -35,6 +35,9 @@ var rewrites = []struct {
 	{regexp.MustCompile(`read it with (parquet|arrow)io\.Read`), "give --format $1"},
 	{regexp.MustCompile(`read (its members|it as a whole) with fileio\.Read( and the option fileio\.Members\(\))?, (or )?`), ""},
 	{regexp.MustCompile(`\. To read the files as they are, .*`), ""},
+	{regexp.MustCompile(`as in iceberg\.Read\(.*?\)\)`), "as in sales.orders --catalog URL"},
+	{regexp.MustCompile(`leave out AsOf`), "leave out --as-of"},
+	{regexp.MustCompile(`Read the table with (\w+)\.Read of package .*`), "Name the whole table, with --format $1"},
 }
 
 var (

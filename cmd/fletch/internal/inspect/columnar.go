@@ -44,12 +44,8 @@ func (in *Input) describe(ctx context.Context) error {
 		}
 		in.Rows, in.Estimated, in.partial = in.Rows+d.Rows, in.Estimated || d.Estimated, in.partial || d.Partial
 	}
-	if in.Record.Unreadable != "" {
-		var why strings.Builder
-		for _, c := range in.Record.Inner[:min(len(in.Record.Inner), 5)] {
-			fmt.Fprintf(&why, "; column %q: %s", c.Name, c.Unreadable)
-		}
-		return fmt.Errorf("input %s has no column that Fletch can read%s", in.Pattern, why.String())
+	if err := in.checkReadable(); err != nil {
+		return err
 	}
 	if len(files) < in.Files {
 		in.estimate(float64(sizeOf(files)))
@@ -57,6 +53,18 @@ func (in *Input) describe(ctx context.Context) error {
 	in.addDirectories()
 	if in.reader = format; in.Format == Parquet && in.partial {
 		in.Options = append(in.Options, "parquetio.Partial()")
+	}
+	return nil
+}
+
+// checkReadable refuses a record without a readable column.
+func (in *Input) checkReadable() error {
+	if in.Record.Unreadable != "" {
+		var why strings.Builder
+		for _, c := range in.Record.Inner[:min(len(in.Record.Inner), 5)] {
+			fmt.Fprintf(&why, "; column %q: %s", c.Name, c.Unreadable)
+		}
+		return fmt.Errorf("input %s has no column that Fletch can read%s", in.Pattern, why.String())
 	}
 	return nil
 }
@@ -81,7 +89,7 @@ func (in *Input) settle(c *probe.Column, unseen bool) {
 	}
 	switch {
 	case c.Type == "":
-		c.Unreadable = "Fletch can't read the type " + c.Stored
+		c.Unreadable = cmp.Or(c.Unreadable, "Fletch can't read the type "+c.Stored)
 	case c.Type == probe.Struct && len(c.Inner) == 0:
 		c.Unreadable = "it has no fields"
 	case c.Type == probe.Struct && len(c.Readable()) == 0:

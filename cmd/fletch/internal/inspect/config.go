@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/text/encoding/charmap"
 
@@ -20,6 +21,11 @@ type Config struct {
 	Checkpoint string
 	// Strings names the columns whose types are not inferred, with commas between them, or is * for all.
 	Strings string
+
+	// Of tables:
+	Catalog  string
+	Snapshot string     // an ID, a version, a branch or a tag
+	AsOf     *time.Time // in UTC
 
 	// Of CSV:
 	Delimiter       byte
@@ -48,8 +54,19 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("--time-layout is %q: write how the files would have January 2, 2006, such as 02/01/2006 if the day comes first", c.TimeLayout)
 	case c.Quotes == "no" && c.Escape != nil && *c.Escape != 0:
 		return errors.New("--escape applies only within quotes: leave out either it or --quotes no")
+	case c.Snapshot != "" && c.AsOf != nil:
+		return errors.New("--snapshot and --as-of both select a snapshot: leave out one of them")
+	case c.Catalog != "" && c.Format == Delta:
+		return errors.New("--catalog is for Iceberg: name a Delta Lake table by its directory")
+	case c.impliesTable() && (c.impliesCSV() || c.RecordsAt != nil || c.Checkpoint != "" || !slices.Contains([]string{"", Iceberg, Delta}, c.Format)):
+		return errors.New("the flags describe both a table and plain files: a table takes only --catalog, --snapshot, --as-of, and --format iceberg or delta")
 	}
 	return nil
+}
+
+// impliesTable reports whether a setting is given that only tables have.
+func (c *Config) impliesTable() bool {
+	return c.Format == Iceberg || c.Format == Delta || c.Catalog+c.Snapshot != "" || c.AsOf != nil
 }
 
 // impliesCSV reports whether a setting is given that only CSV has.

@@ -18,7 +18,7 @@ import (
 	"fletch/storage/content"
 )
 
-// The formats. The package of each has its name, followed by "io".
+// The formats of files. The package of each has its name, followed by "io".
 const (
 	Text    = "text"
 	CSV     = "csv"
@@ -27,14 +27,22 @@ const (
 	Arrow   = "arrow"
 )
 
+// The formats of tables. The package of each has its name.
+const (
+	Iceberg = "iceberg"
+	Delta   = "delta"
+)
+
 // Checkpoint is the format of a checkpoint directory and of its pieces. No package reads it for jobs.
 const Checkpoint = "checkpoint"
 
 // Formats are those that jobs read.
-var Formats = []string{Text, CSV, JSON, Parquet, Arrow}
+var Formats = []string{Text, CSV, JSON, Parquet, Arrow, Iceberg, Delta}
 
 var (
-	titles   = map[string]string{Text: "text", CSV: "CSV", JSON: "JSON", Parquet: "Parquet", Arrow: "Arrow", Checkpoint: "checkpoint"}
+	titles = map[string]string{
+		Text: "text", CSV: "CSV", JSON: "JSON", Parquet: "Parquet", Arrow: "Arrow", Iceberg: "Iceberg", Delta: "Delta Lake", Checkpoint: "checkpoint",
+	}
 	suffixes = map[string]string{
 		".log": Text, ".csv": CSV, ".tsv": CSV, ".tab": CSV, ".psv": CSV, ".json": JSON, ".jsonl": JSON, ".ndjson": JSON, ".geojson": JSON,
 		".parquet": Parquet, ".arrow": Arrow, ".arrows": Arrow, ".feather": Arrow,

@@ -34,7 +34,7 @@ func (in *Input) Head(ctx context.Context, n int) (records []Value, skipped stri
 	}
 	for i := 0; i < len(in.files) && len(records) < n && err == nil; i++ {
 		f := in.files[i]
-		f.Blocks = in.Format == Parquet || in.Format == Arrow
+		f.Blocks = in.Format == Parquet || in.Format == Arrow || in.IsTable()
 		p := in.read(ctx, in.reader, in.Record, head{file: f}, n-len(records), 0)
 		records = in.appendRecords(records, p.batches, n)
 		skipped, err = cmp.Or(skipped, skippedNote(p.rejected)), p.err

@@ -20,11 +20,12 @@ import (
 	"fletch/worker/checkpoints"
 )
 
-// Input is what is known about the files of a pattern.
+// Input is what is known about a table, or about the files of a pattern.
 type Input struct {
-	Pattern string
-	Format  string // one of Formats, or Checkpoint
-	Record  *probe.Column
+	Pattern  string
+	Format   string // one of Formats, or Checkpoint
+	Snapshot string // the version of a table
+	Record   *probe.Column
 	// Options are the Go expressions that the format's Read needs.
 	Options   []string
 	Files     int
@@ -48,7 +49,7 @@ type Input struct {
 	checkpoint *checkpoints.Checkpoint // nil unless that is the format
 }
 
-// Open examines the files that a pattern names.
+// Open examines the table or the files that a pattern names.
 func Open(ctx context.Context, pattern string, config Config) (*Input, error) {
 	in := &Input{Pattern: pattern, config: config}
 	if err := in.examine(ctx); err != nil {
@@ -57,7 +58,17 @@ func Open(ctx context.Context, pattern string, config Config) (*Input, error) {
 	return in, in.checkStrings()
 }
 
-func (in *Input) examine(ctx context.Context) error {
+func (in *Input) examine(ctx context.Context) (err error) {
+	if in.Format, err = in.tableFormat(ctx); err != nil {
+		return err
+	}
+	if in.IsTable() {
+		return in.examineTable(ctx)
+	}
+	return in.examineFiles(ctx)
+}
+
+func (in *Input) examineFiles(ctx context.Context) error {
 	if err := in.list(ctx); err != nil {
 		return err
 	}

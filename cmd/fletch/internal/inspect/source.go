@@ -19,7 +19,7 @@ type Source struct {
 	Fields []Field
 	// Types declares the type Record, and those that it needs.
 	Types    string
-	UsesTime bool // Types does
+	UsesTime bool // Types or an option does
 
 	names uniqueNames // of types
 	decls []string
@@ -36,7 +36,7 @@ type Field struct {
 
 // Source returns the code for an input.
 func (in *Input) Source() (*Source, error) {
-	s := &Source{Input: in, names: uniqueNames{}}
+	s := &Source{Input: in, UsesTime: in.config.AsOf != nil, names: uniqueNames{}}
 	if in.Record.Scalar() {
 		s.decls = []string{""}
 		record := s.addField(in.Record, "", "RecordValue", "")
@@ -130,12 +130,20 @@ func (s *Source) declarePlaces(places int) string {
 	return name
 }
 
+// Package returns the name of the package that reads the input.
+func (s *Source) Package() string {
+	if s.IsTable() {
+		return s.Format
+	}
+	return s.Format + "io"
+}
+
 // Read returns the call that reads the input. pattern is a Go expression. There is none for a checkpoint.
 func (s *Source) Read(pattern string) string {
 	if s.Format == Checkpoint {
 		return ""
 	}
-	function := s.Format + "io.Read"
+	function := s.Package() + ".Read"
 	if s.Format == JSON && len(s.Options) > 0 {
 		function += "With"
 	}
@@ -162,6 +170,8 @@ func (in *Input) Basis() string {
 		return "Each line is a record."
 	case in.Format == Parquet || in.Format == Arrow:
 		return "The types are those of the files. A column is Optional unless their metadata proves that it has no nulls."
+	case in.IsTable():
+		return "The types are those of the table's schema, at " + escape(in.Snapshot) + "."
 	case in.Format == Checkpoint:
 		return "The types are those of the job's records, as they are stored."
 	case in.Estimated:
