@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -84,7 +83,7 @@ func readJSON[T any](ctx context.Context, store table.Store, f logFile, visit fu
 			continue
 		}
 		var a T
-		if err := json.Unmarshal(line, &a); err != nil {
+		if err := decodeLine(line, &a); err != nil {
 			return f.explain(damaged("line %d: %w", n, err))
 		}
 		if err := cmp.Or(visit(&a), ctx.Err()); err != nil {

@@ -11,6 +11,9 @@ var integerDigits = map[table.Kind]int32{table.Int8: 10, table.Int16: 10, table.
 
 // widens reports whether type widening allows a change.
 func widens(from, to *table.Field) bool {
+	if from.Type == "void" { // no file has such a column
+		return true
+	}
 	digits, integer := integerDigits[from.Kind]
 	switch to.Kind {
 	case table.Int16, table.Int32, table.Int64:
@@ -39,7 +42,7 @@ func (s *schema) readsFilesOf(old *schema, removes bool) bool {
 			if i < 0 {
 				return removes || !s.mapped
 			}
-			return was.Type != after[i].Type && was.Type != "void" && !widens(was, after[i]) || !keeps(was.Fields, after[i].Fields)
+			return was.Type != after[i].Type && !widens(was, after[i]) || !keeps(was.Fields, after[i].Fields)
 		})
 	}
 	return s.ByID == old.ByID && slices.EqualFunc(old.partitions, s.partitions, same) && keeps(old.Fields, s.Fields)

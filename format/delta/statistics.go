@@ -14,55 +14,30 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/format/internal/exact"
-	"fletch/format/internal/jsontext"
 	"fletch/format/internal/table"
 )
 
 // statistics are those of one file. Only the values that a job tests are decoded. What is missing or invalid counts as unknown.
 type statistics struct {
-	text jsontext.Text
+	text []byte
 	rows int64 // with the deleted ones; negative if unknown
+	// These are the text from a member's value on. They are set on first use.
+	minValues, maxValues, nullCount []byte
 }
 
 func newStatistics(text string) *statistics {
-	s := &statistics{text: jsontext.Text{Bytes: []byte(text + "\n")}}
-	s.rows = numberOr(string(s.find("numRecords", nil)), -1)
+	s := &statistics{text: []byte(text)}
+	s.rows = numberOr(string(valueAt(s.text, "numRecords")), -1)
 	return s
 }
 
-// find returns the JSON of one statistic of a column, or nil.
-func (s *statistics) find(statistic string, path []string) []byte {
-	at := s.member(s.text.Space(0), statistic)
+// valueAt returns the JSON at a path within an object, or nil.
+func valueAt(text []byte, path ...string) []byte {
 	for _, name := range path {
-		at = s.member(at, name)
+		text = member(text, name)
 	}
-	if at < 0 {
-		return nil
-	}
-	end, err := s.text.Skip(at)
-	if err != nil || !strings.ContainsRune(",}", rune(s.text.Bytes[s.text.Space(end)])) { // a number may be cut off
-		return nil
-	}
-	return s.text.Bytes[at:end]
-}
-
-// member returns the offset of a value in the object at an offset. Both are -1 if there is none.
-func (s *statistics) member(at int, name string) int {
-	t := &s.text
-	for before := byte('{'); at >= 0 && t.Bytes[at] == before; before = ',' {
-		key, value, err := t.Key(t.Space(at + 1))
-		if err != nil {
-			break
-		}
-		if string(key) == name {
-			return value
-		}
-		if at, err = t.Skip(value); err != nil {
-			break
-		}
-		at = t.Space(at)
-	}
-	return -1
+	value, _ := cutValue(text)
+	return value
 }
 
 // The directions in which a bound is widened.
@@ -73,9 +48,12 @@ func (s *statistics) bounds(f *table.Field, path []string) table.Bounds {
 	if path == nil {
 		return table.Bounds{}
 	}
-	nulls := numberOr(string(s.find("nullCount", path)), -1)
+	if s.minValues == nil {
+		s.minValues, s.maxValues, s.nullCount = member(s.text, "minValues"), member(s.text, "maxValues"), member(s.text, "nullCount")
+	}
+	nulls := numberOr(string(valueAt(s.nullCount, path...)), -1)
 	return table.Bounds{
-		Min: bound(f, s.find("minValues", path), down), Max: bound(f, s.find("maxValues", path), up),
+		Min: bound(f, valueAt(s.minValues, path...), down), Max: bound(f, valueAt(s.maxValues, path...), up),
 		NoNulls: nulls == 0, AllNull: nulls > 0 && nulls == s.rows,
 	}
 }
