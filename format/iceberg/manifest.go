@@ -51,7 +51,7 @@ type contentFile struct {
 	Length      int64            `iceberg:"145 content_size_in_bytes"`
 
 	sequence  int64
-	partition partition
+	partition *partition
 }
 
 // The contents of files.
@@ -102,19 +102,21 @@ func (s *scan) parseManifest(ctx context.Context, m *manifest, data []byte, visi
 	if err != nil {
 		return err
 	}
-	var e entry
-	if e.File.partition, err = s.partitionOf(m, c, schema); err != nil {
+	p, err := s.partitionOf(m, c, schema)
+	if err != nil {
 		return err
 	}
+	var e entry
 	var entries int64
 	err = c.each(ctx, schema.Schema, maxManifestContentBytes, &e, func() error {
 		entries++
 		if wanted, err := s.admit(m, &e); !wanted || err != nil {
 			return err
 		}
-		if err := e.File.partition.set(e.File.Tuple); err != nil || !e.File.partition.mayMatch(s.Scan) {
+		if err := p.set(e.File.Tuple); err != nil || !p.mayMatch(s.Scan) {
 			return err
 		}
+		e.File.partition = &p
 		return visit(&e.File)
 	})
 	return cmp.Or(err, m.checkComplete(entries, int64(len(data))))

@@ -116,11 +116,11 @@ type partition struct {
 }
 
 // newPartition takes the field IDs of a manifest's tuples.
-func newPartition(s *spec, ids []*int32) (partition, error) {
+func newPartition(s *spec, ids []string) (partition, error) {
 	p := partition{spec: s, values: make([]table.Value, len(s.fields))}
 	for i, f := range s.fields {
-		place := slices.IndexFunc(ids, func(id *int32) bool { return id != nil && *id == f.id })
-		if place < 0 && len(ids) == len(s.fields) && ids[i] == nil {
+		place := slices.Index(ids, fmt.Sprint(f.id))
+		if place < 0 && len(ids) == len(s.fields) && ids[i] == "" {
 			place = i
 		}
 		if p.places = append(p.places, place); place < 0 && f.kind != void {

@@ -135,7 +135,7 @@ func (s *scan) addData(f *contentFile) error {
 		return err
 	}
 	file := table.File{Location: strings.Clone(f.Location), Size: f.Size, Rows: f.Rows, Constants: constants, Sequence: f.sequence}
-	s.deletes.attach(&file, &f.partition)
+	s.deletes.attach(&file, f.partition)
 	if err := s.Add(file); err != nil {
 		return refusal{err}
 	}
