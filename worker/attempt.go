@@ -57,7 +57,7 @@ func (a *agent) start(m *api.StartOrder) {
 	if step == nil {
 		j.noteExtra(m.GetExtra())
 	}
-	if c := j.child; step != nil && step.GetKind() != api.Step_RENEW && c != nil && c.unused && !c.loaded && !c.stages && !j.hasConnectors() {
+	if c := j.child; step != nil && step.GetKind() != api.Step_RENEW && c != nil && c.unused && !c.loaded && !c.stages && !j.stepsNeedPlugin() {
 		c.discard() // the step needs no plugin, so it must neither wait for the preload nor fail with it
 	}
 	a.expire(j, m.GetTask().GetOrders())

@@ -108,7 +108,7 @@ func (a *agent) checkMemory(now time.Time) {
 // They have no share, but a preload may have taken much memory. One that has performed a step may hold a connector's plan, and stays.
 func (a *agent) evictIdle(total int64) int64 {
 	for c := range a.children {
-		if j := c.job; total > a.config.MemoryBytes && j != nil && !c.stages && c.dumping.IsZero() && len(j.attempts) == 0 && (c.unused || !j.hasConnectors()) {
+		if j := c.job; total > a.config.MemoryBytes && j != nil && !c.stages && c.dumping.IsZero() && len(j.attempts) == 0 && (c.unused || !j.stepsNeedPlugin()) {
 			c.discard()
 			total -= c.resident
 		}

@@ -56,14 +56,14 @@ func (a *agent) has(f file) bool {
 	return here || a.isThisProgram(f.sha256)
 }
 
-// needs reports whether a job's waiting attempts need one of its files. Steps don't open the plugin unless the job has connectors, so a wrong
+// needs reports whether a job's waiting attempts need one of its files. Steps don't open the plugin unless the job has connectors or tables, so a wrong
 // input is reported while the plugin is still on its way.
 func (j *job) needs(f file) bool {
-	return f.sha256 != j.order.GetPlugin() || j.hasWaitingTasks() || j.preload || j.hasConnectors()
+	return f.sha256 != j.order.GetPlugin() || j.hasWaitingTasks() || j.preload || j.stepsNeedPlugin()
 }
 
-func (j *job) hasConnectors() bool {
-	return slices.ContainsFunc(j.order.GetGraph().GetNodes(), func(n *api.Node) bool { return n.GetConnector() != nil })
+func (j *job) stepsNeedPlugin() bool {
+	return slices.ContainsFunc(j.order.GetGraph().GetNodes(), func(n *api.Node) bool { return n.GetConnector() != nil || len(n.GetSource().GetTable()) > 0 })
 }
 
 // hasFiles reports whether the files that a job's waiting attempts need are here and checked.
