@@ -74,7 +74,7 @@ func open(ctx context.Context, bucket string, options url.Values) (*client, erro
 	c.s3 = s3.NewFromConfig(settings, func(o *s3.Options) {
 		o.Credentials = c.credentials
 		if c.vendedKey != "" {
-			o.Credentials = aws.CredentialsProviderFunc(vendedCredentials)
+			o.Credentials, o.HTTPSignerV4 = aws.CredentialsProviderFunc(vendedCredentials), uncachedSigner{}
 		}
 		o.HTTPClient = c
 		o.Retryer, o.RetryMaxAttempts = aws.NopRetryer{}, 0 // package retry does that for all stores

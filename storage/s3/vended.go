@@ -20,6 +20,14 @@ func vendedCredentials(ctx context.Context) (aws.Credentials, error) {
 	return aws.Credentials{AccessKeyID: c.KeyID, SecretAccessKey: c.Secret, SessionToken: c.Token}, nil
 }
 
+// uncachedSigner notices a new secret for the same key ID. The SDK's signer would use the old one until midnight.
+type uncachedSigner struct{}
+
+// SignHTTP implements s3.HTTPSignerV4.
+func (uncachedSigner) SignHTTP(ctx context.Context, key aws.Credentials, r *http.Request, hash, service, region string, at time.Time, options ...func(*v4.SignerOptions)) error {
+	return v4.NewSigner(func(o *v4.SignerOptions) { o.DisableURIPathEscaping = true }).SignHTTP(ctx, key, r, hash, service, region, at, options...)
+}
+
 // isRefusal reports whether new credentials may help.
 func isRefusal(err error) bool {
 	code := code(err)
