@@ -12,7 +12,7 @@ type ListTable func(ctx context.Context, name, from, at string) (TableListing, e
 
 // TableListing is what a source reads of a table.
 type TableListing struct {
-	Snapshot string           // identifies the table and its snapshot, in words that people can read
+	Snapshot string           // names the snapshot for people; its last word identifies the table
 	Files    []plan.FileRange // whole ones, in the order in which they are read
 	Layout   string           // see plan.Found
 	Warnings []string

@@ -72,7 +72,7 @@ func Outline(g *Graph) *Graph {
 	for i := range out.Nodes {
 		n := &out.Nodes[i]
 		n.Type, n.Site = "", ""
-		if n.Source != nil {
+		if n.Source != nil && !n.ReadsTable() { // a table decides whether the job has a record
 			n.Source = &Input{Items: n.Source.Items, ItemBytes: n.Source.ItemBytes, OnlyNew: n.Source.OnlyNew, Found: n.Source.Found}
 		}
 	}

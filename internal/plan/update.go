@@ -23,10 +23,11 @@ type Root struct {
 	Path string `json:"path"`
 }
 
-// ConnectorRoot begins the Path of the Root of a connector's source, whose name follows.
+// ConnectorRoot begins the Path of the Root of a connector's source or a table, whose name follows.
 const ConnectorRoot = "connector "
 
-// Advance moves the position of a connector's source. The commit fails unless the output has the position From.
+// Advance moves the position of a connector's source or a table. The commit fails unless the output has the position From. If only To is empty, the
+// output forgets the source.
 type Advance struct {
 	Source string `json:"source"`
 	From   string `json:"from"`

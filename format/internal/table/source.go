@@ -64,6 +64,9 @@ type tableSource struct {
 }
 
 func (s *tableSource) declare(typ reflect.Type, op, name string, natural bool, fileName string) form.Source {
+	if path, ok := localPath(name); ok {
+		name = path
+	}
 	o := s.options
 	in := form.Source{
 		Op: op, Input: plan.Input{Patterns: []string{name}, Cut: plan.CutBlocks, Table: cmp.Or(o.selected, "latest")}, Open: s.open,

@@ -14,11 +14,13 @@ import (
 	"fletch/fault/faulttest"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
+	"fletch/format/source"
 	"fletch/local"
 )
 
 // growing is a table whose version n has the IDs below n. Versions after the fourth add no rows.
 type growing struct {
+	id      string
 	files   []File
 	latest  atomic.Int64
 	oldest  int64 // that has not expired
@@ -27,7 +29,7 @@ type growing struct {
 
 func newGrowing(t *testing.T, latest int64) *growing {
 	t.Helper()
-	g := new(growing)
+	g := &growing{id: " of g"}
 	for _, r := range idRows(0, 4) {
 		g.files = append(g.files, write(t, r))
 	}
@@ -36,15 +38,15 @@ func newGrowing(t *testing.T, latest int64) *growing {
 }
 
 func (g *growing) open(_ context.Context, _, at string) (*Snapshot, error) {
-	version, err := strconv.ParseInt(at, 10, 64)
+	version, err := strconv.ParseInt(strings.TrimSuffix(at, g.id), 10, 64)
 	if err != nil {
 		version = g.latest.Add(g.commits)
 	}
 	if version < g.oldest {
 		return nil, Errorf("version %d has expired", version)
 	}
-	return &Snapshot{ID: strconv.FormatInt(version, 10), Schema: Schema{Fields: []*Field{field(1, "id", Int64)}}, Scan: func(_ context.Context, s *Scan) error {
-		from, err := strconv.ParseInt("0"+s.Since, 10, 64)
+	return &Snapshot{ID: strconv.FormatInt(version, 10) + g.id, Schema: Schema{Fields: []*Field{field(1, "id", Int64)}}, Scan: func(_ context.Context, s *Scan) error {
+		from, err := strconv.ParseInt("0"+strings.TrimSuffix(s.Since, g.id), 10, 64)
 		if s.Since != "" && from < g.oldest {
 			return s.Lost("it has expired")
 		}
@@ -75,14 +77,18 @@ func (g *growing) copyTo(t *testing.T, dir string, o Options, config local.Confi
 	return strings.Join(report.Notes, "\n")
 }
 
-func wantCopied(t *testing.T, dir string, version int64) {
+func wantCopied(t *testing.T, dir string, versions ...int64) {
 	t.Helper()
 	got, err := local.Collect(t.Context(), parquetio.Read[idRow](engine.NewJob("check"), dir))
 	if err != nil {
 		t.Fatal(err)
 	}
-	slices.SortFunc(got, func(a, b idRow) int { return int(a.ID - b.ID) })
-	same(t, got, idRows(0, version))
+	var want []idRow
+	for _, version := range versions {
+		want = append(want, idRows(0, version)...)
+	}
+	byID := func(a, b idRow) int { return int(a.ID - b.ID) }
+	same(t, slices.SortedFunc(slices.Values(got), byID), slices.SortedFunc(slices.Values(want), byID))
 }
 
 func TestOnlyNewRows(t *testing.T) {
@@ -136,4 +142,65 @@ func TestSourcesShareASnapshot(t *testing.T) {
 	if err != nil || len(counts) == 0 || slices.ContainsFunc(counts, func(c engine.KV[idRow, int64]) bool { return c.Value != 2 }) {
 		t.Errorf("got %v, %v; want each row twice", counts, err)
 	}
+}
+
+func TestRecomputeReadsTheLatestSnapshot(t *testing.T) {
+	g, dir := newGrowing(t, 1), filepath.Join(t.TempDir(), "out")
+	g.copyTo(t, dir, Options{}, local.Config{RunID: "monday"}, true)
+	g.latest.Store(3)
+	g.copyTo(t, dir, Options{}, local.Config{RunID: "monday", Recompute: true}, false)
+	wantCopied(t, dir, 3)
+}
+
+func (g *growing) newRows(job *engine.Job, name string) engine.Dataset[idRow] {
+	return Read[idRow, source.Option](job, "test.Read", name, g.open, &Options{OnlyNew: true}, nil)
+}
+
+// appendTo runs a job. If it is to adopt, it must be refused without that.
+func appendTo(t *testing.T, dir string, adopt bool, rows func(*engine.Job) engine.Dataset[idRow]) {
+	t.Helper()
+	job := engine.NewJob("copy")
+	parquetio.WriteWith(rows(job), dir, sink.Append())
+	_, err := local.Run(t.Context(), job, local.Config{})
+	if adopt {
+		faulttest.Want(t, err, fault.Permanent, "--adopt")
+		_, err = local.Run(t.Context(), job, local.Config{Adopt: true})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestTablesMoveAndComeBack(t *testing.T) {
+	g, h, dir := newGrowing(t, 0), newGrowing(t, 1), filepath.Join(t.TempDir(), "out")
+	h.id = " of h"
+	for i, place := range []string{"/old", "/new", "file:/old"} {
+		versions := []int64{g.latest.Add(1), h.latest.Add(1)}
+		appendTo(t, dir, i > 0, func(job *engine.Job) engine.Dataset[idRow] {
+			return engine.Union(g.newRows(job, place+"/g"), h.newRows(job, place+"/h"))
+		})
+		wantCopied(t, dir, versions...)
+	}
+}
+
+func TestFromNewFilesToNewRows(t *testing.T) {
+	g, dir := newGrowing(t, 1), filepath.Join(t.TempDir(), "out")
+	appendTo(t, dir, false, func(job *engine.Job) engine.Dataset[idRow] {
+		return parquetio.Read[idRow](job, strings.TrimPrefix(g.files[0].Location, "file:"), source.OnlyNewFiles())
+	})
+	for _, version := range []int64{1, 2} {
+		g.latest.Store(version)
+		appendTo(t, dir, version == 1, func(job *engine.Job) engine.Dataset[idRow] { return g.newRows(job, "/g") })
+		wantCopied(t, dir, version)
+	}
+}
+
+func TestUnusedSourceKeepsItsPosition(t *testing.T) {
+	g, dir := newGrowing(t, 3), filepath.Join(t.TempDir(), "out")
+	appendTo(t, dir, false, func(job *engine.Job) engine.Dataset[idRow] {
+		g.newRows(job, "/g")
+		return engine.FromSlice(job, idRows(0, 1))
+	})
+	appendTo(t, dir, false, func(job *engine.Job) engine.Dataset[idRow] { return g.newRows(job, "/g") })
+	wantCopied(t, dir, 1, 3)
 }

@@ -69,7 +69,10 @@ func (s State) Next(u *plan.Update, replace bool) (State, error) {
 			return s, fault.WithClass(fault.Permanent, fmt.Errorf("%w since this one began to read %s, so this one has published nothing: "+
 				"run it again to read what is still new", ErrConflict, a.Source))
 		}
-		s.Positions[a.Source] = a.To
+		if s.Positions[a.Source] = a.To; a.To == "" && a.From != "" {
+			delete(s.Positions, a.Source)
+			s.Roots = slices.DeleteFunc(s.Roots, func(r plan.Root) bool { return r.Path == plan.ConnectorRoot+a.Source })
+		}
 	}
 	return s, nil
 }
