@@ -45,7 +45,7 @@ func (local) Open(_ context.Context, name string) (File, error) {
 	switch {
 	case isMissing(err):
 		return nil, fault.OfMachine(fault.WithClass(fault.User,
-			fmt.Errorf("input %s does not exist on this machine: all machines need it under this name until the job has ended", path)))
+			fmt.Errorf("input %s does not exist on this machine: all machines need it under this name until the job has ended%.0w", path, fs.ErrNotExist)))
 	case errors.Is(err, fs.ErrPermission):
 		return nil, fault.OfMachine(fault.WithClass(fault.User, fmt.Errorf("this user may not read the input %s: grant the permission: %w", path, err)))
 	case err != nil:

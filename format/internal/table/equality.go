@@ -1,9 +1,9 @@
 package table
 
 import (
-	"hash/maphash"
+	"encoding/binary"
+	"fmt"
 	"maps"
-	"math/bits"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -15,12 +15,12 @@ import (
 )
 
 const (
-	// keyOverhead is about what an entry of a Go map takes besides the bytes of its key.
-	keyOverhead = 80
 	// minKeyBytes is the memory for deleted keys if the task's share is tiny.
 	minKeyBytes = 1 << 20
 	// maxFilterBytes suffices for the rows of a large split.
 	maxFilterBytes = 8 << 20
+	// manyPasses is the number of passes that is worth a warning.
+	manyPasses = 16
 )
 
 // antiJoin marks the rows of some targets whose keys are in equality deletes. It holds as many deleted keys as fit into a quarter of the task's
@@ -28,56 +28,84 @@ const (
 //
 // Many deletes mostly concern other tasks. So the first pass that is not the last one also makes a Bloom filter of the targets' keys, and only
 // keys that pass it are held afterwards.
+//
+// One join serves all Deletes that have the same key columns, so that the files of many small partitions are prefetched together. Each key
+// begins with the number of its Deletes in the layout.
 type antiJoin struct {
 	*reader
-	spec    tablescan.Spec
+	columns []*Field
+	deletes deleteFiles
 	ranges  []plan.FileRange
-	byRange map[plan.FileRange]*target
+	probes  map[plan.FileRange]*keyProbe
 
-	keys   map[string]int64 // the greatest sequence number that deletes each
-	bytes  int              // of keys
-	memory *input.Hold
+	spec   tablescan.Spec
+	keys   keySet
 	filter keyFilter
+	memory *input.Hold
+	passes int
 	key    []byte
+}
+
+// keyProbe is a target with the numbers of those of its Deletes that a join serves.
+type keyProbe struct {
+	*target
+	numbers []int
 }
 
 // applyEquality reads the targets' equality deletes.
 func (r *reader) applyEquality(targets []*target) error {
-	shared := sharing(targets)
+	shared, joins := sharing(targets), map[string]*antiJoin{}
 	for _, number := range slices.Sorted(maps.Keys(shared)) {
-		if d := r.layout.Deletes[number]; d.Keys != nil {
-			if err := r.antiJoin(d, shared[number]); err != nil {
-				return err
-			}
+		d, ids := r.layout.Deletes[number], ""
+		if walk(d.Keys, func(f *Field) { ids += fmt.Sprintln(f.ID) }); ids == "" {
+			continue
 		}
+		if joins[ids] == nil {
+			joins[ids] = &antiJoin{reader: r, columns: d.Keys, probes: map[plan.FileRange]*keyProbe{}, memory: input.NewHold(r.env.Task)}
+		}
+		if err := joins[ids].serve(number, shared[number]); err != nil {
+			return err
+		}
+	}
+	for _, ids := range slices.Sorted(maps.Keys(joins)) {
+		if err := joins[ids].run(); err != nil {
+			return err
+		}
+		delete(joins, ids) // with its keys
 	}
 	return nil
 }
 
-func (r *reader) antiJoin(d *Deletes, targets []*target) error {
-	var files deleteFiles
-	if err := files.add(r.layout.Store, d.Files, oldest(targets)+1); err != nil {
-		return err
-	}
-	keys, columns, err := keyColumns(d.Keys)
-	if err != nil {
-		return err
-	}
-	schema := r.layout.Schema
-	schema.Fields = keys
-	j := &antiJoin{
-		reader: r, spec: tablescan.Spec{Records: arrow.NewSchema(columns, nil), Project: schema.project},
-		byRange: map[plan.FileRange]*target{}, keys: map[string]int64{}, memory: input.NewHold(r.env.Task),
-	}
-	defer j.memory.Release()
+// serve adds one of the layout's Deletes.
+func (j *antiJoin) serve(number int, targets []*target) error {
 	for _, t := range targets {
 		in := t.in
 		in.Plain = true // so it is not the range that the task has announced, whose prefetched bytes are for the records
-		j.ranges, j.byRange[in] = append(j.ranges, in), t
+		if j.probes[in] == nil {
+			j.ranges, j.probes[in] = append(j.ranges, in), &keyProbe{target: t}
+		}
+		j.probes[in].numbers = append(j.probes[in].numbers, number)
 	}
-	if err := r.each(tablescan.Spec{Records: j.spec.Records, Project: schema.projectKeys}, files.ranges, func(in tablescan.Reader, rec arrow.Record) error {
-		return j.add(rec, files.sequences[in.Range().Path])
-	}); err != nil || len(j.keys) == 0 {
+	return j.deletes.add(j.layout.Store, number, j.layout.Deletes[number].Files, oldest(targets)+1)
+}
+
+func (j *antiJoin) run() error {
+	defer j.memory.Release()
+	keys, columns, err := keyColumns(j.columns)
+	if err != nil {
+		return err
+	}
+	schema := j.layout.Schema
+	schema.Fields = keys
+	j.spec = tablescan.Spec{Records: arrow.NewSchema(columns, nil), Project: schema.project}
+	if err := j.each(tablescan.Spec{Records: j.spec.Records, Project: schema.projectKeys}, j.deletes.ranges, func(in tablescan.Reader, rec arrow.Record) error {
+		for number, sequence := range j.deletes.sequences[in.Range().Path] {
+			if err := j.add(rec, number, sequence); err != nil {
+				return err
+			}
+		}
+		return nil
+	}); err != nil || j.keys.len == 0 {
 		return err
 	}
 	return j.pass(false)
@@ -97,25 +125,16 @@ func hasConstant(n *parquet.Node) bool {
 }
 
 // add adds a batch of deleted keys.
-func (j *antiJoin) add(rec arrow.Record, sequence int64) error {
+func (j *antiJoin) add(rec arrow.Record, number int, sequence int64) error {
 	appendKey := keysOf(rec.Columns()...)
-	most := max(int(j.env.Share()/4), minKeyBytes)
-	if j.filter.words == nil { // a pass costs less than a large map
-		most = min(most, maxFilterBytes)
-	}
+	most := min(max(int(j.env.Share()/4), minKeyBytes), maxKeySetBytes)
 	for row := range int(rec.NumRows()) {
-		if j.key = appendKey(j.key[:0], row); !j.filter.mayHave(j.key) {
-			continue
+		j.key = appendKey(binary.AppendUvarint(j.key[:0], uint64(number)), row)
+		if hash := hashOf(j.key); j.filter.mayHave(hash) {
+			j.keys.add(j.key, hash, sequence)
 		}
-		was, known := j.keys[string(j.key)]
-		if !known {
-			j.bytes += len(j.key) + keyOverhead
-		}
-		if !known || was < sequence {
-			j.keys[string(j.key)] = sequence
-		}
-		if j.bytes >= most {
-			if err := j.pass(j.filter.words == nil); err != nil {
+		if size := j.keys.bytes(); size >= most || size >= maxFilterBytes && j.filter == nil { // a pass costs less than a large set
+			if err := j.pass(j.filter == nil); err != nil {
 				return err
 			}
 		}
@@ -124,58 +143,40 @@ func (j *antiJoin) add(rec arrow.Record, sequence int64) error {
 }
 
 func (j *antiJoin) account() error {
-	return j.memory.Await(j.memory.Grow(j.bytes+8*len(j.filter.words)), "to apply equality deletes")
+	return j.memory.Await(j.memory.Grow(j.keys.bytes()+8*len(j.filter)), "to apply equality deletes")
 }
 
 // pass marks the rows that have one of the keys, and forgets these.
 func (j *antiJoin) pass(makeFilter bool) error {
 	if makeFilter {
-		j.filter = keyFilter{make([]uint64, min(max(j.env.Share()/16, minKeyBytes/4), maxFilterBytes)/8), maphash.MakeSeed()}
+		j.filter = make(keyFilter, min(max(j.env.Share()/16, minKeyBytes/4), maxFilterBytes)/8)
+	}
+	if j.passes++; j.passes == manyPasses {
+		j.env.Warn("the table's equality deletes take many passes, because they don't fit into a task's memory: " +
+			"if that is slow, give more with --memory, or compact the table")
 	}
 	if err := j.account(); err != nil {
 		return err
 	}
-	err := j.each(j.spec, j.ranges, func(in tablescan.Reader, rec arrow.Record) error {
-		t, appendKey := j.byRange[in.Range()], keysOf(rec.Columns()...)
-		for row := range int(rec.NumRows()) {
-			if j.key = appendKey(j.key[:0], row); makeFilter {
-				j.filter.add(j.key)
-			}
-			if sequence, deleted := j.keys[string(j.key)]; deleted && sequence > t.Sequence {
+	defer func() { j.keys = keySet{} }()
+	return j.each(j.spec, j.ranges, func(in tablescan.Reader, rec arrow.Record) error {
+		p, appendKey := j.probes[in.Range()], keysOf(rec.Columns()...)
+		for _, number := range p.numbers {
+			for row := range int(rec.NumRows()) {
+				j.key = appendKey(binary.AppendUvarint(j.key[:0], uint64(number)), row)
+				hash := hashOf(j.key)
+				if makeFilter {
+					j.filter.add(hash)
+				}
+				if !j.keys.deletes(j.key, hash, p.Sequence) {
+					continue
+				}
 				_, position := in.Place(row)
-				if err := t.deleted.add(position); err != nil {
+				if err := p.deleted.add(position); err != nil {
 					return err
 				}
 			}
 		}
 		return nil
 	})
-	clear(j.keys)
-	j.bytes = 0
-	return err
-}
-
-// keyFilter is a Bloom filter that has all bits of a key in one word. The zero value may have any key.
-type keyFilter struct {
-	words []uint64
-	seed  maphash.Seed
-}
-
-func (f *keyFilter) place(key []byte) (word, mask uint64) {
-	h := maphash.Bytes(f.seed, key)
-	word, _ = bits.Mul64(h, uint64(len(f.words)))
-	return word, 1<<(h&63) | 1<<(h>>6&63) | 1<<(h>>12&63)
-}
-
-func (f *keyFilter) add(key []byte) {
-	word, mask := f.place(key)
-	f.words[word] |= mask
-}
-
-func (f *keyFilter) mayHave(key []byte) bool {
-	if f.words == nil {
-		return true
-	}
-	word, mask := f.place(key)
-	return f.words[word]&mask == mask
 }

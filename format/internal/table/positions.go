@@ -27,14 +27,14 @@ func (r *reader) applyPositions(targets []*target) error {
 		if t.Vector == nil { // a vector replaces them
 			byLocation[t.Location] = append(byLocation[t.Location], t)
 		}
-		if err := files.add(r.layout.Store, t.Positions, t.Sequence); err != nil {
+		if err := files.add(r.layout.Store, 0, t.Positions, t.Sequence); err != nil {
 			return err
 		}
 	}
 	shared := sharing(targets)
 	for _, number := range slices.Sorted(maps.Keys(shared)) {
 		if d := r.layout.Deletes[number]; d.Keys == nil {
-			if err := files.add(r.layout.Store, d.Files, oldest(shared[number])); err != nil {
+			if err := files.add(r.layout.Store, 0, d.Files, oldest(shared[number])); err != nil {
 				return err
 			}
 		}
@@ -49,7 +49,7 @@ func (r *reader) applyPositions(targets []*target) error {
 	}
 	spec := tablescan.Spec{Records: positionColumns, Conditions: ours, Project: projectPositions}
 	return r.each(spec, files.ranges, func(in tablescan.Reader, rec arrow.Record) error {
-		if err := markPositions(rec, files.sequences[in.Range().Path], byLocation); err != nil {
+		if err := markPositions(rec, files.sequences[in.Range().Path][0], byLocation); err != nil {
 			return fmt.Errorf("%s: %w", in.Range().Path, err)
 		}
 		return nil

@@ -1,6 +1,7 @@
 package table
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -103,7 +104,7 @@ func (p *projection) children(fields []*Field, group *parquet.Node) []*parquet.N
 		}
 		c := parquet.Constant{Within: group, Def: group.MaxDef}
 		if group.MaxDef > 0 {
-			c.Host = firstColumn(group)
+			c.Host = cheapestColumn(group)
 		}
 		nodes[i] = p.absent(f, group, c)
 	}
@@ -121,17 +122,19 @@ func (p *projection) byName(f *Field, group *parquet.Node) int {
 	})
 }
 
-// firstColumn returns nil if a group has no column.
-func firstColumn(n *parquet.Node) *parquet.Node {
+// cheapestColumn returns a column that is probably small, or nil if a group has none.
+func cheapestColumn(n *parquet.Node) (best *parquet.Node) {
 	if !n.IsGroup() {
 		return n
 	}
+	const stringBytes = 64
+	cost := func(n *parquet.Node) int { return cmp.Or(n.Width(), stringBytes) * (1 + stringBytes*int(n.MaxRep)) }
 	for _, child := range n.Children {
-		if column := firstColumn(child); column != nil {
-			return column
+		if column := cheapestColumn(child); column != nil && (best == nil || cost(column) < cost(best)) {
+			best = column
 		}
 	}
-	return nil
+	return best
 }
 
 // value returns the file's constant for a field, or else the field's default.

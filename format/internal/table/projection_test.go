@@ -15,7 +15,7 @@ import (
 	"fletch/local"
 )
 
-// The first column of the stored struct is a list, so the constants beside it have to leave out some of its levels.
+// The only column of the stored struct is a list, so the constants beside it have to leave out some of its levels.
 func TestNestedDefaults(t *testing.T) {
 	type oldItem struct{ Tags []string }
 	type old struct {

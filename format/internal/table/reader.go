@@ -54,7 +54,7 @@ func (r *reader) Next() (rec arrow.Record, err error) {
 		rec, err = r.Reader.Next()
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("%w; the snapshot needs this file: if the table's maintenance has removed it, read a later snapshot in a new run", err)
+		err = fmt.Errorf("%w; the snapshot needs this file: if the table's maintenance has removed it, read a later snapshot, in a new run or with --recompute", err)
 	}
 	return rec, err
 }
@@ -125,13 +125,13 @@ func (r *reader) each(spec tablescan.Spec, files []plan.FileRange, visit func(ta
 // deleteFiles collects the delete files that a task reads, each once.
 type deleteFiles struct {
 	ranges    []plan.FileRange
-	sequences map[string]int64 // by path
+	sequences map[string]map[int]int64 // by path, and by the group with which it was added
 }
 
 // add adds the files that have at least a sequence number.
-func (d *deleteFiles) add(s Store, files []DeleteFile, least int64) error {
+func (d *deleteFiles) add(s Store, group int, files []DeleteFile, least int64) error {
 	if d.sequences == nil {
-		d.sequences = map[string]int64{}
+		d.sequences = map[string]map[int]int64{}
 	}
 	for _, f := range files {
 		if f.Sequence < least {
@@ -142,9 +142,9 @@ func (d *deleteFiles) add(s Store, files []DeleteFile, least int64) error {
 			return err
 		}
 		if _, known := d.sequences[in.Path]; !known {
-			d.ranges = append(d.ranges, in)
+			d.ranges, d.sequences[in.Path] = append(d.ranges, in), map[int]int64{}
 		}
-		d.sequences[in.Path] = max(d.sequences[in.Path], f.Sequence)
+		d.sequences[in.Path][group] = max(d.sequences[in.Path][group], f.Sequence)
 	}
 	return nil
 }

@@ -138,6 +138,9 @@ func TestRewrittenFile(t *testing.T) {
 	table.files[0].Vector = &Vector{Inline: encodeVector(t, 1), Rows: 1}
 	_, err := collect[idRow](t, table, Options{}, local.Config{})
 	faulttest.Want(t, err, fault.Permanent, "restore the file")
+	table.files[0].Location += "-vacuumed"
+	_, err = collect[idRow](t, table, Options{}, local.Config{})
+	faulttest.Want(t, err, fault.User, "has ended; the snapshot needs this file")
 }
 
 func TestDamagedVector(t *testing.T) {
@@ -157,7 +160,7 @@ func TestDamagedVector(t *testing.T) {
 	}
 }
 
-// The deletes of many small files take a few round trips in all, not some for each file.
+// The deletes of many small partitions take a few round trips in all, not some for each.
 func TestDeletesInDistantStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := objecttest.NewDistant(t)
@@ -170,13 +173,13 @@ func TestDeletesInDistantStore(t *testing.T) {
 			return store.Root + key
 		}
 		table := fixed{root: store.Root, fields: []*Field{field(1, "id", Int64), withDefault(t, field(2, "day", Int32), "1")}}
-		data, vector, keys := write(t, idRows(0, 3)...), frame(encodeVector(t, 0)), writeDeletes(t, 1, idRow{1})
-		keys.Location = upload(keys.Location, "keys")
-		data.Shared = []*Deletes{{Keys: table.fields[:1], Files: []DeleteFile{keys}}}
+		data, vector, keys := write(t, idRows(0, 3)...), frame(encodeVector(t, 0)), []DeleteFile{writeDeletes(t, 1, idRow{1}), writeDeletes(t, 1, idRow{2})}
 		store.Add(t, "vectors", slices.Repeat(vector, 32))
 		for i := range 32 {
-			f := data
-			if f.Location = upload(data.Location, fmt.Sprint("data", i)); i%2 == 0 {
+			f, own := data, keys[i%2]
+			own.Location = upload(own.Location, fmt.Sprint("keys", i))
+			f.Shared = []*Deletes{{Keys: table.fields[:1], Files: []DeleteFile{own}}}
+			if f.Location = upload(data.Location, fmt.Sprintf("data%02d", i)); i%2 == 0 {
 				f.Vector = &Vector{Location: store.Root + "vectors", Offset: int64(i * len(vector)), Length: int64(len(vector)), Rows: 1}
 			} else {
 				f.Positions = []DeleteFile{writeDeletes(t, 0, position{f.Location, 0})}
@@ -190,12 +193,12 @@ func TestDeletesInDistantStore(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		same(t, got, slices.Repeat([]row{{2, 1}}, 32))
-		store.Check(t, "32 files", objecttest.Cost{Requests: 100, RoundTrips: 6, Bytes: 100 << 10})
+		same(t, got, slices.Repeat([]row{{2, 1}, {1, 1}}, 16))
+		store.Check(t, "32 files", objecttest.Cost{Requests: 113, RoundTrips: 6, Bytes: 100 << 10})
 
 		table.files[0].Location += "-vacuumed"
 		_, err = collect[row](t, table, Options{}, local.Config{})
-		faulttest.Want(t, err, fault.User, "data0-vacuumed", "maintenance")
+		faulttest.Want(t, err, fault.User, "data00-vacuumed", "maintenance")
 	})
 }
 

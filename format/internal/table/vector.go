@@ -1,7 +1,6 @@
 package table
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/binary"
@@ -9,70 +8,40 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
-	"math"
+	"slices"
 
-	"github.com/RoaringBitmap/roaring/v2"
 	"golang.org/x/sync/errgroup"
 
 	"fletch/storage"
 )
 
-// bitmap has the deleted rows of a file. No writer puts 2^32 rows into one, and 32 bits are much faster.
-type bitmap struct{ roaring.Bitmap }
-
-var errManyRows = errors.New("it deletes a row beyond the first 2^32 of a file, which Fletch can't do")
-
-func (b *bitmap) add(row int64) error {
-	if row < 0 || row > math.MaxUint32 {
-		return Errorf("position %d: %w", row, errManyRows)
-	}
-	b.Add(uint32(row))
-	return nil
-}
-
-// Live implements tablescan.Deleted.
-func (b *bitmap) Live(dst []uint32, first int64, n int) []uint32 {
-	deleted := b.Iterator()
-	deleted.AdvanceIfNeeded(uint32(first))
-	for row := int64(0); row < int64(n); row++ {
-		end := int64(n)
-		if first <= math.MaxUint32 && deleted.HasNext() {
-			end = min(end, int64(deleted.Next())-first)
-		}
-		for ; row < end; row++ {
-			dst = append(dst, uint32(row))
-		}
-	}
-	return dst
-}
-
 const (
-	// maxVectorBytes is more than a bitmap of 2^32 rows takes.
-	maxVectorBytes = 1 << 30
-	// maxVectorReads is how many vectors a task requests at once.
-	maxVectorReads = 16
+	// maxVectorBytes is more than a bitmap of 2^32 rows takes, and maxVectorOffset more than a file has.
+	maxVectorBytes  = 1 << 30
+	maxVectorOffset = 1 << 50
+	// A task makes maxVectorReads requests at once. One has all vectors that end within vectorSpanBytes of its beginning.
+	maxVectorReads  = 16
+	vectorSpanBytes = 256 << 10
 )
 
 // applyVectors reads the targets' deletion vectors.
 func (r *reader) applyVectors(targets []*target) error {
+	targets = slices.DeleteFunc(slices.Clone(targets), func(t *target) bool { return t.Vector == nil })
 	var size int64
 	for _, t := range targets {
-		if v := t.Vector; v != nil && (v.Length < 0 || v.Length > maxVectorBytes || v.Offset < 0) {
+		v := t.Vector
+		if size += v.Length + int64(len(v.Inline)); v.Length < 0 || v.Length > maxVectorBytes || v.Offset < 0 || v.Offset > maxVectorOffset {
 			return Errorf("%s: its deletion vector would have %d bytes at offset %d: the metadata is damaged", t.in.Path, v.Length, v.Offset)
-		} else if v != nil {
-			size += v.Length + int64(len(v.Inline)) + 1
 		}
 	}
-	if err := r.reserve(int(size)); err != nil || size == 0 {
+	if err := r.reserve(int(size)); err != nil || len(targets) == 0 {
 		return err
 	}
 	await, join := r.env.Start(func() ([]byte, error) {
 		reads, ctx := errgroup.WithContext(r.env.Context)
 		reads.SetLimit(maxVectorReads)
-		for _, t := range targets {
-			if t.Vector != nil {
-				reads.Go(func() error { return r.applyVector(ctx, t) })
-			}
+		for _, span := range spansOf(targets) {
+			reads.Go(func() error { return r.applySpan(ctx, span) })
 		}
 		return nil, reads.Wait()
 	})
@@ -82,22 +51,50 @@ func (r *reader) applyVectors(targets []*target) error {
 	return cmp.Or(cancelled, err)
 }
 
-func (r *reader) applyVector(ctx context.Context, t *target) (err error) {
-	v, data := t.Vector, t.Vector.Inline
-	if r.env.Task.Alive(); v.Location != "" {
-		if data, err = r.layout.Store.readRange(ctx, v.Location, v.Offset, v.Length); err != nil {
-			return fmt.Errorf("%s: read its deletion vector: %w", t.in.Path, err)
+// vectorSpan is a part of a file that has the vectors of some targets. The span of inline vectors has no location.
+type vectorSpan struct {
+	location string
+	from, to int64
+	targets  []*target
+}
+
+func spansOf(targets []*target) (spans []*vectorSpan) {
+	slices.SortFunc(targets, func(a, b *target) int {
+		return cmp.Or(cmp.Compare(a.Vector.Location, b.Vector.Location), cmp.Compare(a.Vector.Offset, b.Vector.Offset))
+	})
+	var last *vectorSpan
+	for _, t := range targets {
+		v := t.Vector
+		if last == nil || last.location != v.Location || v.Offset+v.Length-last.from > vectorSpanBytes {
+			last = &vectorSpan{location: v.Location, from: v.Offset}
+			spans = append(spans, last)
 		}
-		data, err = unframe(data)
+		last.to, last.targets = max(last.to, v.Offset+v.Length), append(last.targets, t)
 	}
-	if err == nil {
-		err = t.deleted.decode(data)
+	return spans
+}
+
+func (r *reader) applySpan(ctx context.Context, s *vectorSpan) (err error) {
+	var stored []byte
+	if r.env.Task.Alive(); s.location != "" {
+		if stored, err = r.layout.Store.readRange(ctx, s.location, s.from, s.to-s.from); err != nil {
+			return fmt.Errorf("%s: read its deletion vector: %w", s.targets[0].in.Path, err)
+		}
 	}
-	if rows := int64(t.deleted.GetCardinality()); err == nil && rows != v.Rows {
-		err = fmt.Errorf("it has %d rows instead of %d", rows, v.Rows)
-	}
-	if err != nil {
-		return Errorf("%s: its deletion vector in %s is damaged: %w", t.in.Path, cmp.Or(v.Location, "the log"), err)
+	for _, t := range s.targets {
+		v, data := t.Vector, t.Vector.Inline
+		if s.location != "" {
+			data, err = unframe(stored[v.Offset-s.from:][:v.Length])
+		}
+		if err == nil {
+			err = t.deleted.decode(data)
+		}
+		if rows := int64(t.deleted.GetCardinality()); err == nil && rows != v.Rows {
+			err = fmt.Errorf("it has %d rows instead of %d", rows, v.Rows)
+		}
+		if err != nil {
+			return Errorf("%s: its deletion vector in %s is damaged: %w", t.in.Path, cmp.Or(s.location, "the log"), err)
+		}
 	}
 	return nil
 }
@@ -128,42 +125,4 @@ func unframe(data []byte) ([]byte, error) {
 		return nil, errors.New("its checksum is wrong")
 	}
 	return vector, nil
-}
-
-// Both encodings are a list of 32-bit bitmaps, each after four bytes. In the portable one, these are the high bits of its rows. In the one that
-// early versions of Delta Lake wrote, they are its size, and its index gives the high bits.
-var (
-	portableMagic = []byte{0xd1, 0xd3, 0x39, 0x64}
-	nativeMagic   = []byte{0xd0, 0xd3, 0x39, 0x64}
-)
-
-// decode sets an empty bitmap.
-func (b *bitmap) decode(data []byte) error {
-	var bitmaps uint64
-	portable := len(data) >= 12 && bytes.HasPrefix(data, portableMagic)
-	switch {
-	case portable:
-		bitmaps, data = binary.LittleEndian.Uint64(data[4:]), data[12:]
-	case len(data) >= 8 && bytes.HasPrefix(data, nativeMagic):
-		bitmaps, data = uint64(binary.LittleEndian.Uint32(data[4:])), data[8:]
-	default:
-		return errors.New("it begins with no known magic number")
-	}
-	switch {
-	case bitmaps == 0:
-		return nil
-	case len(data) < 4:
-		return io.ErrUnexpectedEOF
-	case bitmaps > 1 || portable && binary.LittleEndian.Uint32(data) != 0:
-		return errManyRows
-	}
-	var decoded roaring.Bitmap
-	if _, err := decoded.ReadFrom(bytes.NewReader(data[4:])); err != nil {
-		return err
-	}
-	if err := decoded.Validate(); err != nil {
-		return err
-	}
-	b.Bitmap = decoded
-	return nil
 }
