@@ -43,8 +43,13 @@ func TestExecutorsOfSteps(t *testing.T) {
 	}
 }
 
-// TestStepsAndThePlugin holds the plugin back. A step with files ends meanwhile, while tasks and the steps of connectors wait.
+// TestStepsAndThePlugin holds the plugin back. A step with files ends meanwhile, while tasks and the steps of connectors and tables wait.
 func TestStepsAndThePlugin(t *testing.T) {
+	t.Run("connector", func(t *testing.T) { stepWaitsForPlugin(t, &api.Node{Connector: &api.Connector{}}) })
+	t.Run("table", func(t *testing.T) { stepWaitsForPlugin(t, &api.Node{Source: &api.Input{Table: []byte("latest")}}) })
+}
+
+func stepWaitsForPlugin(t *testing.T, source *api.Node) {
 	arrived := make(chan struct{})
 	b := newBench(t, func(c *Config) { c.check = func(string, string, bool) error { <-arrived; return nil } })
 	arrive := sync.OnceFunc(func() { close(arrived) })
@@ -59,7 +64,7 @@ func TestStepsAndThePlugin(t *testing.T) {
 
 	s.start("files", "files_0", 0)
 	s.send(&api.MasterMessage{Message: &api.MasterMessage_Job{Job: &api.JobOrder{
-		Job: "table", Plugin: b.plugin, Args: []string{"ok", "ok"}, Graph: &api.Graph{Nodes: []*api.Node{{Connector: &api.Connector{}}}},
+		Job: "table", Plugin: b.plugin, Args: []string{"ok", "ok"}, Graph: &api.Graph{Nodes: []*api.Node{source}},
 	}}})
 	list("table")
 	b.until("the orders", func(a *agent) bool { return a.attempts["table_list"] != nil || a.outcomes.has("table_list") })
