@@ -32,6 +32,7 @@ var packages = map[string]string{
 	"service":       "testdata/jobs/service",
 	"sides":         "testdata/jobs/sides",
 	"spoiled":       "testdata/jobs/spoiled",
+	"tables":        "testdata/jobs/tables",
 	"unruly":        "testdata/jobs/unruly",
 }
 
