@@ -66,9 +66,16 @@ func (u *carelessUser) wantResult(t *testing.T, output string) {
 	}
 }
 
+var keyParts = []string{apiKey[:8], apiKey[len(apiKey)-8:]}
+
 func wantNoKey(t *testing.T, where, text string) {
 	t.Helper()
-	for _, part := range []string{apiKey[:8], apiKey[len(apiKey)-8:]} {
+	wantNone(t, keyParts, where, text)
+}
+
+func wantNone(t *testing.T, secrets []string, where, text string) {
+	t.Helper()
+	for _, part := range secrets {
 		if at := strings.Index(text, part); at >= 0 {
 			t.Errorf("the secret is in %s: %q", where, text[max(0, at-100):min(len(text), at+50)])
 		}
@@ -77,12 +84,17 @@ func wantNoKey(t *testing.T, where, text string) {
 
 func wantNoKeyBelow(t *testing.T, dirs ...string) {
 	t.Helper()
+	wantNoneBelow(t, keyParts, dirs...)
+}
+
+func wantNoneBelow(t *testing.T, secrets []string, dirs ...string) {
+	t.Helper()
 	for _, dir := range dirs {
 		harness.Must(t, filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 			if err == nil && d.Type().IsRegular() {
 				var text []byte
 				text, err = os.ReadFile(path)
-				wantNoKey(t, path, string(text))
+				wantNone(t, secrets, path, string(text))
 			}
 			if errors.Is(err, fs.ErrNotExist) { // the cluster is running
 				return nil

@@ -24,6 +24,7 @@ var packages = map[string]string{
 	"resumed":       "testdata/jobs/resumed",
 	"repeated":      "testdata/jobs/repeated",
 	"careless":      "testdata/jobs/careless",
+	"catalog":       "testdata/jobs/catalog",
 	"connected":     "testdata/jobs/connected",
 	"formats":       "testdata/jobs/formats",
 	"pipeline":      "testdata/jobs/pipeline",

@@ -15,7 +15,7 @@ import (
 // The access key of every S3Server.
 const (
 	s3KeyID  = "tester"
-	S3Secret = "secret-of-the-tests"
+	S3Secret = "St8cV2eKr7Wa4Px1" // tests search for it, so no embedded source may have it
 )
 
 // S3Server is a running S3 server with one bucket.

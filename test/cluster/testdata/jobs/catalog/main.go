@@ -1,0 +1,32 @@
+// Package main copies a table of a catalog to CSV.
+package main
+
+import (
+	"flag"
+
+	"fletch/engine"
+	"fletch/format/csvio"
+	"fletch/format/iceberg"
+	"fletch/local"
+)
+
+type order struct {
+	ID   int64
+	Shop string
+}
+
+// Job declares the work.
+func Job(args []string) (*engine.Job, error) {
+	flags := flag.NewFlagSet("catalog", flag.ContinueOnError)
+	catalog := flags.String("catalog", "", "URL of the catalog")
+	table := flags.String("table", "", "name of the table")
+	output := flags.String("output", "", "directory for the rows")
+	if err := local.Parse(flags, args); err != nil {
+		return nil, err
+	}
+	job := engine.NewJob("catalog")
+	csvio.Write(iceberg.Read[order](job, *table, iceberg.Catalog(*catalog)), *output)
+	return job, nil
+}
+
+func main() { local.Main(Job) }
