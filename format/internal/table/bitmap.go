@@ -55,6 +55,8 @@ func (b *bitmap) decode(data []byte) error {
 		bitmaps, data = binary.LittleEndian.Uint64(data[4:]), data[12:]
 	case len(data) >= 8 && bytes.HasPrefix(data, nativeMagic):
 		bitmaps, data = uint64(binary.LittleEndian.Uint32(data[4:])), data[8:]
+	case len(data) >= 8 && binary.BigEndian.Uint32(data) == binary.LittleEndian.Uint32(nativeMagic): // as in the protocol's own example
+		bitmaps, data = uint64(binary.BigEndian.Uint32(data[4:])), data[8:]
 	default:
 		return errors.New("it begins with no known magic number")
 	}

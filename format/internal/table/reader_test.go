@@ -219,6 +219,20 @@ func TestLive(t *testing.T) {
 	})
 }
 
+func TestNativeVector(t *testing.T) {
+	rows := encodeVector(t, 3, 4)[16:]
+	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
+		var b bitmap
+		header, err := binary.Append(nil, order, []uint32{1681511376, 1, uint32(len(rows))})
+		if err == nil {
+			err = b.decode(append(header, rows...))
+		}
+		if err != nil || !slices.Equal(b.ToArray(), []uint32{3, 4}) {
+			t.Errorf("%v: got %v, %v", order, b.ToArray(), err)
+		}
+	}
+}
+
 func FuzzVector(f *testing.F) {
 	f.Add(encodeVector(f, 1, 2, 70_000))
 	f.Fuzz(func(t *testing.T, data []byte) {
