@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the programs that make test-integration needs and this machine lacks. The tests themselves install Azurite, an Iceberg catalog
-# and the Python packages, in pinned versions. With the argument postgres or kubernetes, it installs only what those tests need.
+# and the Python packages, in pinned versions. With the argument postgres, kubernetes or spark, it installs only what those tests need.
 set -euo pipefail
 
 missing=()
@@ -10,6 +10,10 @@ if [[ ${1:-} == kubernetes ]]; then
 	done
 	command -v ip >/dev/null || missing+=(iproute2)
 	[[ -d /usr/lib/cni ]] || missing+=(containernetworking-plugins)
+elif [[ ${1:-} == spark ]]; then
+	command -v java >/dev/null || missing+=(default-jre-headless)
+	command -v mvn >/dev/null || missing+=(maven)
+	python3 -c 'import ensurepip, venv' 2>/dev/null || missing+=(python3-venv)
 else
 	compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || command -v initdb >/dev/null || missing+=(postgresql)
 fi
