@@ -1,5 +1,5 @@
 // Package python installs the Python packages that take part in the benchmarks: Polars, DataFusion, Spark and Daft, for
-// which run.py does the work, and the program tpchgen-cli.
+// which run.py does the work, the program tpchgen-cli, and PyIceberg and delta-rs.
 package python
 
 import (
@@ -22,6 +22,9 @@ var requirements []byte
 //go:embed rivals.txt
 var rivalRequirements []byte
 
+//go:embed tables.txt
+var tableRequirements []byte
+
 // Install makes a Python environment with the required packages in a directory, and returns its interpreter. If the
 // directory has one with the same requirements, Install keeps it. Processes that install the same environment wait for
 // each other.
@@ -32,6 +35,11 @@ func Install(ctx context.Context, dir string) (interpreter string, err error) {
 // InstallRivals is Install for an environment with Spark and Daft.
 func InstallRivals(ctx context.Context, dir string) (interpreter string, err error) {
 	return install(ctx, dir, rivalRequirements)
+}
+
+// InstallTables is Install for an environment with PyIceberg and delta-rs.
+func InstallTables(ctx context.Context, dir string) (interpreter string, err error) {
+	return install(ctx, dir, tableRequirements)
 }
 
 func install(ctx context.Context, dir string, requirements []byte) (interpreter string, err error) {

@@ -24,6 +24,8 @@ const (
 	datafusion = "datafusion"
 	spark      = "spark"
 	daft       = "daft"
+	pyIceberg  = "pyiceberg"
+	deltaRS    = "delta-rs"
 	gnuSort    = "sort"
 	fletch     = "fletch"
 	// withWords is the word count of the README, which splits lines with engine.Words.
@@ -88,6 +90,8 @@ var benchmarks = map[string]benchmark{
 	"rivals":           {"word count, sort and TPC-H at scale 3 against Spark and Daft; needs Java; slow", rivals},
 	"tpch-large":       {"TPC-H at scale 10 in 512 MiB, against scale 1; slow", tpchLarge},
 	"tpch-cluster":     {"TPC-H at scale 1 on a local cluster against one process", tpchCluster},
+	"tables":           {"TPC-H from Iceberg and Delta Lake against the same files as plain Parquet; a query with each kind of deletes", lakeTables},
+	"table-planning":   {"planning a table of 100,000 files in each format, against PyIceberg and delta-rs", tablePlanning},
 	"groupby":          {"db-benchmark's ten group-bys of 10 million rows, from CSV to CSV", fromCSV.groupBy},
 	"parquet":          {"these group-bys from Parquet, and copying six columns from Parquet to Parquet", parquet},
 	"join":             {"db-benchmark's five joins of 10 million rows, from CSV to CSV", fromCSV.join},

@@ -6,7 +6,6 @@ import (
 	"fletch/engine"
 	"fletch/engine/agg"
 	"fletch/format/csvio"
-	"fletch/format/parquetio"
 )
 
 // q1 is the pricing summary report.
@@ -121,7 +120,7 @@ func q4(db database, output string) {
 	type item struct {
 		Order int64 `fletch:"l_orderkey"`
 	}
-	late := read[item](db, "lineitem", where("l_commitdate", "<", parquetio.Column("l_receiptdate")))
+	late := read[item](db, "lineitem", where("l_commitdate", "<", column("l_receiptdate")))
 	delayed := engine.SemiJoinOn(read[prioritized](db, "orders", during("o_orderdate", date(1993, 7, 1), 3)), late,
 		func(o *prioritized, l *item) match { return engine.Equal(&o.Key, &l.Order) })
 	counts := engine.Count(engine.Map(delayed, func(o prioritized) string { return o.Priority }))

@@ -6,7 +6,6 @@ import (
 	"fletch/engine"
 	"fletch/engine/agg"
 	"fletch/format/csvio"
-	"fletch/format/parquetio"
 )
 
 // q8 is a nation's share of a market, by year.
@@ -131,7 +130,7 @@ func q12(db database, output string) {
 		High, Low int64
 	}
 	late := read[item](db, "lineitem", where("l_shipmode", "=", "MAIL", "SHIP"), during("l_receiptdate", date(1994, 1, 1), 12),
-		where("l_commitdate", "<", parquetio.Column("l_receiptdate")), where("l_shipdate", "<", parquetio.Column("l_commitdate")))
+		where("l_commitdate", "<", column("l_receiptdate")), where("l_shipdate", "<", column("l_commitdate")))
 	items := engine.JoinOn(read[prioritized](db, "orders"), late, func(o *prioritized, l *item) match { return engine.Equal(&o.Key, &l.Order) },
 		func(o prioritized, l item) result {
 			if o.Priority == "1-URGENT" || o.Priority == "2-HIGH" {

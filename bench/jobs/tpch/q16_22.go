@@ -6,7 +6,6 @@ import (
 	"fletch/engine"
 	"fletch/engine/agg"
 	"fletch/format/csvio"
-	"fletch/format/parquetio"
 )
 
 // q16 counts the suppliers without complaints, by kind of part.
@@ -104,10 +103,10 @@ func q19(db database, output string) {
 		Key   int64  `fletch:"p_partkey"`
 		Brand string `fletch:"p_brand"`
 	}
-	kind := func(brand string, size int, containers ...any) parquetio.Option {
-		return parquetio.AllOf(where("p_brand", "=", brand), where("p_size", "between", 1, size), where("p_container", "=", containers...))
+	kind := func(brand string, size int, containers ...any) option {
+		return allOf(where("p_brand", "=", brand), where("p_size", "between", 1, size), where("p_container", "=", containers...))
 	}
-	parts := read[branded](db, "part", parquetio.AnyOf(kind("Brand#12", 5, "SM CASE", "SM BOX", "SM PACK", "SM PKG"),
+	parts := read[branded](db, "part", anyOf(kind("Brand#12", 5, "SM CASE", "SM BOX", "SM PACK", "SM PKG"),
 		kind("Brand#23", 10, "MED BAG", "MED BOX", "MED PKG", "MED PACK"), kind("Brand#34", 15, "LG CASE", "LG BOX", "LG PACK", "LG PKG")))
 	least := map[string]int64{"Brand#12": 1, "Brand#23": 10, "Brand#34": 20}
 	items := read[item](db, "lineitem", where("l_shipmode", "=", "AIR", "AIR REG"), where("l_shipinstruct", "=", "DELIVER IN PERSON"))
@@ -157,14 +156,14 @@ func q21(db database, output string) {
 	}
 	type spread struct{ Order, Lowest, Highest int64 } // of the suppliers
 	type delay = engine.KV[int64, string]              // an order, and the name of its supplier
-	late := where("l_receiptdate", ">", parquetio.Column("l_commitdate"))
+	late := where("l_receiptdate", ">", column("l_commitdate"))
 	suppliers := engine.SemiJoinOn(read[supplier](db, "supplier"), read[nation](db, "nation", where("n_name", "=", "SAUDI ARABIA")),
 		func(s *supplier, n *nation) match { return engine.Equal(&s.Nation, &n.Key) })
 	delays := engine.JoinOn(read[item](db, "lineitem", late), suppliers, func(l *item, s *supplier) match { return engine.Equal(&l.Supplier, &s.Key) },
 		func(l item, s supplier) delay { return engine.Pair(l.Order, s.Name) })
 	delays = engine.SemiJoinOn(delays, read[prioritized](db, "orders", where("o_orderstatus", "=", "F")),
 		func(d *delay, o *prioritized) match { return engine.Equal(&d.Key, &o.Key) })
-	shared := func(options ...parquetio.Option) engine.Dataset[spread] { // the delayed orders whose items have several suppliers
+	shared := func(options ...option) engine.Dataset[spread] { // the delayed orders whose items have several suppliers
 		items := engine.SemiJoinOn(read[item](db, "lineitem", options...), delays, func(l *item, d *delay) match { return engine.Equal(&l.Order, &d.Key) })
 		return engine.Filter(engine.Summarize(items, func(l *item, s *spread) agg.Columns {
 			return agg.Columns{agg.Key(&s.Order, &l.Order), agg.Min(&s.Lowest, &l.Supplier), agg.Max(&s.Highest, &l.Supplier)}

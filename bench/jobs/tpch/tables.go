@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"fletch/engine"
-	"fletch/format/parquetio"
 )
 
 type (
@@ -13,21 +12,16 @@ type (
 	match  = engine.Match
 )
 
-var one, date, where = engine.DecimalOf[money](1), engine.NewDate, parquetio.Where
+var one, date = engine.DecimalOf[money](1), engine.NewDate
 
-// database is a directory with a Parquet file for each table.
+// database is a directory with a Parquet file for each table. With the build tag iceberg or delta, it has tables of that format.
 type database struct {
 	job *engine.Job
 	dir string
 }
 
-func read[T any](db database, table string, options ...parquetio.Option) engine.Dataset[T] {
-	engine.Helper()
-	return parquetio.Read[T](db.job, db.dir+"/"+table+".parquet", options...)
-}
-
 // during selects the rows of some months.
-func during(column string, first engine.Date, months int) parquetio.Option {
+func during(column string, first engine.Date, months int) option {
 	return where(column, "between", first, first.AddDate(0, months, -1))
 }
 
@@ -95,7 +89,7 @@ func (db database) suppliersIn(nations engine.Dataset[nation]) engine.Dataset[lo
 		func(s supplier, n nation) located { return engine.Pair(s.Key, n.Name) })
 }
 
-func (db database) ordersFrom(nations engine.Dataset[nation], options ...parquetio.Option) engine.Dataset[located] {
+func (db database) ordersFrom(nations engine.Dataset[nation], options ...option) engine.Dataset[located] {
 	customers := engine.JoinOn(read[customer](db, "customer"), nations, func(c *customer, n *nation) match { return engine.Equal(&c.Nation, &n.Key) },
 		func(c customer, n nation) located { return engine.Pair(c.Key, n.Name) })
 	return engine.JoinOn(read[order](db, "orders", options...), customers, func(o *order, c *located) match { return engine.Equal(&o.Customer, &c.Key) },
