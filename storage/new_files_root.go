@@ -38,7 +38,7 @@ func (n *newFiles) noteRoots(in *plan.Input, files []file) (moves []move) {
 	}
 	for _, h := range n.Outputs {
 		for _, was := range h.Roots {
-			if h.list == nil || was.Job != n.graph.Job || strings.HasPrefix(was.Path, plan.ConnectorRoot) || slices.Contains(n.Roots, was) || n.reads(was.Path) {
+			if h.list == nil || was.Job != n.graph.Job || strings.HasPrefix(was.Path, plan.ConnectorRoot) || slices.Contains(n.Roots, was) || ReadsRoot(n.graph, was.Path) {
 				continue
 			}
 			for _, root := range roots {
@@ -49,10 +49,11 @@ func (n *newFiles) noteRoots(in *plan.Input, files []file) (moves []move) {
 	return moves
 }
 
-// reads reports whether any source of new files has a root.
-func (n *newFiles) reads(root string) bool {
-	return slices.ContainsFunc(n.graph.Nodes, func(node plan.Node) bool {
-		return node.Source != nil && node.Source.OnlyNew && slices.ContainsFunc(node.Source.Patterns, func(pattern string) bool { return rootOf(pattern, nil) == root })
+// ReadsRoot reports whether any source of new files has a root.
+func ReadsRoot(g *plan.Graph, root string) bool {
+	return slices.ContainsFunc(g.Nodes, func(node plan.Node) bool {
+		return node.Source != nil && node.Source.OnlyNew && !node.ReadsTable() &&
+			slices.ContainsFunc(node.Source.Patterns, func(pattern string) bool { return rootOf(pattern, nil) == root })
 	})
 }
 

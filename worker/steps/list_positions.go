@@ -70,10 +70,13 @@ func (l *lister) position(ctx context.Context, source *plan.Node) (from string, 
 			continue
 		}
 		at, known := l.histories[n.ID].Positions[name]
-		if !known {
-			if at, err = l.adopt(ctx, source, n); err != nil {
-				return "", err
-			}
+		if known {
+			err = l.checkOwn(source, n)
+		} else {
+			at, err = l.adopt(ctx, source, n)
+		}
+		if err != nil {
+			return "", err
 		}
 		switch {
 		case first == nil || g.Adopt && from == "":
@@ -84,6 +87,17 @@ func (l *lister) position(ctx context.Context, source *plan.Node) (from string, 
 		}
 	}
 	return from, nil
+}
+
+// checkOwn refuses the position that another job has for a table. With other conditions, that job has skipped the rows that this one wants.
+func (l *lister) checkOwn(source, sink *plan.Node) error {
+	own, roots := plan.Root{Job: l.graph.Job, Path: plan.ConnectorRoot + positionName(source)}, l.histories[sink.ID].Roots
+	other := slices.IndexFunc(roots, func(r plan.Root) bool { return r.Path == own.Path })
+	if other < 0 || !source.ReadsTable() || l.graph.Adopt || slices.Contains(roots, own) {
+		return nil
+	}
+	return permanentf("%v: %s has the position of job %s for this table, and can have only one: write to another output; or, if the job was renamed, "+
+		"run it once with --adopt", source, sink.Sink.Path, roots[other].Job)
 }
 
 // adopt returns the position for a sink that has none under the source's name. It is empty unless the job may have read the source before,
@@ -101,15 +115,21 @@ func (l *lister) adopt(ctx context.Context, source, sink *plan.Node) (string, er
 		return "", permanentf("%v: %s has a position for %s, which the job no longer reads, and none for %s: if the source was renamed or has moved, run the job "+
 			"once with --adopt, which continues at that position; if it is another source, give the job another name", source, sink.Sink.Path, former[0], name)
 	}
-	which := 0
 	if t := (&tableSource{Node: source}); source.ReadsTable() {
 		if err := l.listTable(ctx, t, ""); err != nil || len(former) == 0 {
 			return t.Snapshot, named(source, err)
 		}
 		id := t.Snapshot[strings.LastIndexByte(t.Snapshot, ' ')+1:]
-		which = max(slices.IndexFunc(former, func(was string) bool { return strings.HasSuffix(h.Positions[was], " "+id) }), 0)
+		if same := slices.DeleteFunc(slices.Clone(former), func(was string) bool { return !strings.HasSuffix(h.Positions[was], " "+id) }); len(same) > 0 {
+			former = same
+		}
 	}
-	was := former[which]
+	if len(former) > 1 && slices.ContainsFunc(l.graph.Nodes, func(n plan.Node) bool {
+		return n.HasPosition() && n.ID != source.ID && h.Positions[positionName(&n)] == ""
+	}) {
+		return "", permanentf("%v: %s may have been %s or %s: rename one source at a time", source, name, former[0], former[1])
+	}
+	was := former[0]
 	if !slices.ContainsFunc(h.Roots, func(r plan.Root) bool { return r.Path == plan.ConnectorRoot+was && r.Job != l.graph.Job }) {
 		u.Positions = append(u.Positions, plan.Advance{Source: was, From: h.Positions[was]})
 	}
@@ -129,11 +149,10 @@ func (l *lister) formerNames(h *storage.History, u *plan.Update) (names []string
 	return names
 }
 
-// formerFiles returns a directory whose new files the job has read into an output, if a table may have taken its place.
-func (l *lister) formerFiles(h *storage.History, table *plan.Node) string {
-	replaced := len(h.Positions) == 0 && !slices.ContainsFunc(l.graph.Nodes, func(n plan.Node) bool { return n.Source != nil && n.Source.OnlyNew && !n.HasPosition() })
-	for _, root := range h.Roots {
-		if table.ReadsTable() && root.Job == l.graph.Job && !strings.HasPrefix(root.Path, plan.ConnectorRoot) && (replaced || strings.HasPrefix(root.Path, tableName(table)+"/")) {
+// formerFiles returns a directory whose new files the job has read into an output and no longer reads, if the source is a table.
+func (l *lister) formerFiles(h *storage.History, source *plan.Node) string {
+	for _, root := range slices.Backward(h.Roots) {
+		if source.ReadsTable() && root.Job == l.graph.Job && !strings.HasPrefix(root.Path, plan.ConnectorRoot) && !storage.ReadsRoot(l.graph, root.Path) {
 			return root.Path
 		}
 	}

@@ -204,3 +204,24 @@ func TestUnusedSourceKeepsItsPosition(t *testing.T) {
 	appendTo(t, dir, false, func(job *engine.Job) engine.Dataset[idRow] { return g.newRows(job, "/g") })
 	wantCopied(t, dir, 1, 3)
 }
+
+func TestAmbiguousPositions(t *testing.T) {
+	g, dir := newGrowing(t, 1), filepath.Join(t.TempDir(), "out")
+	run := func(name, place string, adopt bool) error {
+		job := engine.NewJob(name)
+		parquetio.WriteWith(engine.Union(g.newRows(job, place+"/g"), g.newRows(job, place+"/copy")), dir, sink.Append())
+		_, err := local.Run(t.Context(), job, local.Config{Adopt: adopt})
+		return err
+	}
+	if err := run("europe", "/old", false); err != nil {
+		t.Fatal(err)
+	}
+	faulttest.Want(t, run("europe", "/new", true), fault.Permanent, "one source at a time")
+	faulttest.Want(t, run("asia", "/old", false), fault.Permanent, "the position of job europe")
+	for _, adopt := range []bool{true, false} {
+		if err := run("emea", "/old", adopt); err != nil {
+			t.Fatal(err)
+		}
+	}
+	wantCopied(t, dir, 1, 1)
+}
