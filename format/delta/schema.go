@@ -79,7 +79,11 @@ func (m *metadata) check() error {
 
 func (s *schema) setMapping(h header) error {
 	switch mode := strings.ToLower(orZero(h.Metadata.Configuration["delta.columnMapping.mode"])); {
-	case mode == "" || mode == "none" || !h.Protocol.mapsColumns():
+	case mode == "" || mode == "none":
+	case !h.Protocol.mapsColumns():
+		if strings.Contains(h.Metadata.SchemaString, "delta.columnMapping.physicalName") { // the files may have either name
+			return table.Errorf("it maps its columns, but its protocol lacks the feature columnMapping: add that feature")
+		}
 	case mode == "name":
 		s.mapped = true
 	case mode == "id":
