@@ -104,12 +104,13 @@ func (s *source) get(ctx context.Context, object string, refused *Credentials) (
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-	if len(s.current) == 0 || slices.Contains(s.current, refused) || slices.ContainsFunc(s.current, s.isDueLocked) {
-		fresh, err := s.fetch(ctx)
-		if err != nil {
+	if needed := len(s.current) == 0 || slices.Contains(s.current, refused); needed || slices.ContainsFunc(s.current, s.isDueLocked) {
+		if fresh, err := s.fetch(ctx); err == nil {
+			s.current = fresh
+		} else if needed { // otherwise the old ones serve until the store refuses them
 			return nil, fmt.Errorf("get credentials: %w", err)
 		}
-		s.current, s.fetched = fresh, time.Now()
+		s.fetched = time.Now()
 	}
 	var best *Credentials
 	for _, c := range s.current {

@@ -52,6 +52,20 @@ func TestRenewsBeforeExpiry(t *testing.T) {
 	}
 }
 
+func TestEarlyRenewalMayFail(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		down := errors.New("the catalog is down")
+		Register("key", func(context.Context) ([]*Credentials, error) { return nil, down }, &Credentials{Token: "1", Expires: time.Now().Add(time.Hour)})
+		<-time.After(time.Hour - margin)
+		if token, err := use(t.Context(), "key", "", ""); token != "1" || err != nil {
+			t.Errorf("got the token %q, %v", token, err)
+		}
+		if _, err := use(t.Context(), "key", "", "1"); !errors.Is(err, down) {
+			t.Errorf("after a refusal: %v", err)
+		}
+	})
+}
+
 func TestManyRefusalsRenewOnce(t *testing.T) {
 	Register("key", numbered(time.Hour))
 	var sent, done sync.WaitGroup
