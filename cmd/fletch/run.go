@@ -72,7 +72,7 @@ func runJob(c *cli.Context) error {
 	}
 	remove := func() error { return nil }
 	names := append(slices.Clip(config.Args), config.Local.Checkpoints)
-	if isPlugin, err := launch.IsPlugin(config.Job); err == nil && !isPlugin && slices.ContainsFunc(names, remoteURL.MatchString) {
+	if isPlugin, err := launch.IsPlugin(config.Job); err == nil && !isPlugin && (slices.ContainsFunc(names, remoteURL.MatchString) || namesRemoteTable(config.Job)) {
 		var file string
 		file, remove, err = pluginFor(c, config.Job)
 		switch {
@@ -146,6 +146,20 @@ var (
 	storeURL  = regexp.MustCompile(`(^|[^a-z0-9+.-])(s3|gs|az)://`)
 	remoteURL = regexp.MustCompile(`(^|[^a-z0-9+.-])(s3|gs|az|https?)://`)
 )
+
+var remoteTable = regexp.MustCompile(`(?s)"fletch/format/(iceberg|delta)".*(\.Catalog\(|"(s3|gs|az)://)`)
+
+// namesRemoteTable reports whether the code in a job's directory reads a table in a catalog or a store, which no argument need reveal.
+func namesRemoteTable(dir string) bool {
+	files, err := os.ReadDir(dir)
+	return err == nil && slices.ContainsFunc(files, func(f os.DirEntry) bool {
+		if !strings.HasSuffix(f.Name(), ".go") {
+			return false
+		}
+		code, err := os.ReadFile(filepath.Join(dir, f.Name()))
+		return err == nil && remoteTable.Match(code)
+	})
+}
 
 // pluginFor builds a job as a plugin in a temporary directory, which remove deletes. Call remove even after an error.
 func pluginFor(c *cli.Context, job string) (file string, remove func() error, err error) {
