@@ -75,12 +75,12 @@ func (s *scan) inspect(ctx context.Context, c *commit) error {
 	}
 	data, deletes := tallyOf(c.written, ofData), tallyOf(c.written, ofDeletes)
 	switch {
-	case c.Summary.Deleted > 0 || deletes.added > 0:
+	case c.Summary.Deleted > 0 || data.deleted > 0 || deletes.added > 0:
 		c.changes = true
 	case !data.incomplete && data.added < c.Summary.Added:
 		return damaged(c.List, fmt.Errorf("it has %d of the snapshot's %d new data files", data.added, c.Summary.Added))
 	case c.Summary.Operation == "append":
-	case data.incomplete || deletes.incomplete || data.deleted > 0 || deletes.deleted > 0:
+	case data.incomplete || deletes.incomplete || deletes.deleted > 0:
 		c.changes = true
 	default:
 		c.changes, err = s.dropsFiles(ctx, c, list, data.added)

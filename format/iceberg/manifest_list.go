@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,7 +49,32 @@ type fieldSummary struct {
 func (m *manifest) counted() bool { return m.Added != nil && m.Existing != nil && m.Deleted != nil }
 
 // manifests returns the manifests of a snapshot.
-func (s *scan) manifests(ctx context.Context, of *snapshot) (list []*manifest, _ error) {
+func (s *scan) manifests(ctx context.Context, of *snapshot) ([]*manifest, error) {
+	list, err := s.readList(ctx, of)
+	if short := checkTotals(list, of); err == nil && short != nil {
+		if !s.mayHaveMiscounted(ctx, of) {
+			return nil, damaged(of.List, short)
+		}
+		s.Warn(fmt.Sprintf("%.300s is incomplete, or its writer has miscounted: %v", of.List, short))
+	}
+	return list, err
+}
+
+// mayHaveMiscounted reports whether a snapshot's totals may be too high. A writer derives them from the parent's, and can go wrong when it
+// removes files, as Spark does with a file that was added twice.
+func (s *scan) mayHaveMiscounted(ctx context.Context, of *snapshot) bool {
+	if of.Parent == nil || *of.Parent == noSnapshot {
+		return false
+	}
+	parent := s.byID[*of.Parent]
+	if parent == nil || cmp.Or(of.Summary.Operation, "append") != "append" {
+		return true
+	}
+	list, err := s.readList(ctx, parent)
+	return err == nil && checkTotals(list, parent) != nil
+}
+
+func (s *scan) readList(ctx context.Context, of *snapshot) (list []*manifest, _ error) {
 	switch {
 	case of.KeyID != "":
 		return nil, encrypted(of.List)
@@ -61,10 +87,8 @@ func (s *scan) manifests(ctx context.Context, of *snapshot) (list []*manifest, _
 		return list, nil
 	}
 	err := s.readAvro(ctx, of.List, 0, maxListBytes, func(data []byte) (err error) {
-		if list, err = s.parseList(ctx, data); err != nil {
-			return err
-		}
-		return checkTotals(list, of)
+		list, err = s.parseList(ctx, data)
+		return err
 	})
 	return list, err
 }
@@ -127,8 +151,7 @@ func tallyOf(list []*manifest, content int32) (t tally) {
 	return t
 }
 
-// checkTotals detects a list that was cut between two blocks, which is a valid Avro file. Writers compute totals incrementally and not always
-// exactly, so only a shortfall is an error, and not if the number of rows is right.
+// checkTotals detects a list that was cut between two blocks, which is a valid Avro file.
 func checkTotals(list []*manifest, of *snapshot) error {
 	data, deletes, want := tallyOf(list, ofData), tallyOf(list, ofDeletes), of.Summary
 	if !data.incomplete && data.live < want.Total && (data.rows != want.TotalRows || data.rows == 0) {

@@ -72,6 +72,19 @@ func TestTruncation(t *testing.T) {
 	cut(s["manifest-list"].(string))
 }
 
+func TestMiscountedTotals(t *testing.T) {
+	l := newLake(t.TempDir())
+	m := l.manifest(0, object{"path": "/a"})
+	l.commit("append", m)
+	for _, operation := range []string{"overwrite", "append"} {
+		l.commit(operation, m)["summary"] = object{"operation": operation, "total-data-files": "2"}
+		got, err := listing(l.save(), "", "")
+		if expect(t, planned(got, err), "/a"); len(got.Warnings) != 1 {
+			t.Errorf("%s: the warnings are %q", operation, got.Warnings)
+		}
+	}
+}
+
 func TestVersion1WithEachCodec(t *testing.T) {
 	for _, codec := range []ocf.Codec{ocf.DeflateCodec(1), ocf.SnappyCodec(), ocf.MustZstdCodec(nil, nil)} {
 		l := newLake(t.TempDir())

@@ -37,7 +37,7 @@ type Scan struct {
 	files        []File
 	skipped      int // commits
 	firstSkipped string
-	resized      string // one of the files whose size was corrected
+	warning      string
 }
 
 // bind checks the records and the conditions against the schema.
@@ -95,7 +95,8 @@ func (s *Scan) checkSize(store Store, f *File) error {
 		if f.Vector != nil || len(f.Positions) > 0 || slices.ContainsFunc(f.Shared, func(d *Deletes) bool { return d.Keys == nil }) {
 			return Errorf("%s has %d bytes, but %d were committed, so it is unknown which of its rows are deleted: restore the file", name, info.Size(), f.Size)
 		}
-		f.Size, s.resized = info.Size(), max(s.resized, name)
+		f.Size = info.Size()
+		s.Warn("files such as " + name + " do not have the size with which they were committed, and are read as they are now")
 	}
 	return nil
 }
@@ -142,12 +143,19 @@ func (s *Scan) Lost(why string) error {
 	return Errorf("the last run has read up to %s, but %s, so it is unknown which rows are new: write the whole table to new outputs", s.Since, why)
 }
 
+// Warn tells the user of something suspicious. Only one such text is shown.
+func (s *Scan) Warn(text string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.warning = max(s.warning, text)
+}
+
 func (s *Scan) warnings(name string) (all []string) {
 	if s.skipped > 0 {
 		all = append(all, fmt.Sprintf("%s: SkipChanges ignores %d of the new commits, because they change or delete rows; the first is %.100s", name, s.skipped, s.firstSkipped))
 	}
-	if s.resized != "" {
-		all = append(all, fmt.Sprintf("%s: files such as %s do not have the size with which they were committed, and are read as they are now", name, s.resized))
+	if s.warning != "" {
+		all = append(all, name+": "+s.warning)
 	}
 	return all
 }

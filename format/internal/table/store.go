@@ -53,8 +53,8 @@ func localPath(location string) (string, bool) {
 
 var schemes = map[string]string{"s3a": "s3", "s3n": "s3", "gcs": "gs", "abfs": "az", "abfss": "az", "wasb": "az", "wasbs": "az"}
 
-// normalize spells a location as Fletch does. account is set for Hadoop's form of Azure's names, container@account.dfs.core.windows.net.
-func normalize(location string) (name, account string) {
+// normalize spells a location as Fletch does. host is set for Hadoop's form of Azure's names, container@account.dfs.core.windows.net.
+func normalize(location string) (name, host string) {
 	if path, ok := localPath(location); ok {
 		return path, ""
 	}
@@ -64,10 +64,9 @@ func normalize(location string) (name, account string) {
 	}
 	bucket, key, _ := strings.Cut(rest, "/")
 	if scheme == "az" {
-		bucket, account, _ = strings.Cut(bucket, "@")
-		account, _, _ = strings.Cut(account, ".")
+		bucket, host, _ = strings.Cut(bucket, "@")
 	}
-	return scheme + "://" + bucket + "/" + key, account
+	return scheme + "://" + bucket + "/" + key, host
 }
 
 func schemeOf(name string) string {
@@ -79,11 +78,11 @@ func schemeOf(name string) string {
 
 // resolve returns the name and the options for a location. Metadata in a store must not make a worker read its own disk or ask a web server.
 func (s Store) resolve(location string) (name, options string, err error) {
-	name, account := normalize(location)
+	name, host := normalize(location)
 	if s.Moved != "" {
 		was, _ := normalize(s.Moved)
 		if rest, ok := strings.CutPrefix(name, strings.TrimRight(was, "/")+"/"); ok {
-			name, account = s.Root+"/"+rest, ""
+			name, host = s.Root+"/"+rest, ""
 		} else if base, ok := strings.CutSuffix(s.Root, "/"+was); ok && schemeOf(name) == "" && !strings.HasPrefix(name, "/") {
 			name = base + "/" + name // relative to the same directory as the table's former location
 		}
@@ -98,15 +97,24 @@ func (s Store) resolve(location string) (name, options string, err error) {
 	case scheme != "s3" && scheme != "gs" && scheme != "az":
 		return "", "", Errorf("the metadata names the file %.200q, which is not in an object store that Fletch knows", location)
 	}
-	if account == "" {
-		return name, options, nil
+	if host != "" {
+		options, err = withAccount(options, host, location)
 	}
+	return name, options, err
+}
+
+// withAccount adds the Azure account of a host to some options. In another cloud, the same name may be a stranger's account.
+func withAccount(options, host, location string) (string, error) {
+	account, _, _ := strings.Cut(host, ".")
 	values, err := url.ParseQuery(options)
+	if !strings.HasSuffix(host, ".core.windows.net") && !values.Has("endpoint") {
+		return "", Errorf("the metadata names the file %.200q, which is not in Azure's public cloud: name the table by its az:// URL, with the option endpoint", location)
+	}
 	if err != nil || values.Has("account") && values.Get("account") != account || strings.Trim(account, "abcdefghijklmnopqrstuvwxyz0123456789") != "" {
-		return "", "", Errorf("the metadata names the file %.200q, which is in another storage account than the table", location)
+		return "", Errorf("the metadata names the file %.200q, which is in another storage account than the table", location)
 	}
 	values.Set("account", account)
-	return name, values.Encode(), nil
+	return values.Encode(), nil
 }
 
 // File returns the range of all of a Parquet file whose size the metadata has.

@@ -23,6 +23,7 @@ func TestResolve(t *testing.T) {
 		{s3, "file:///a", "not in an object store"},
 		{s3, "https://example.com/a", "web server"},
 		{s3, "abfss://c@a.dfs.core.windows.net/k", "az://c/k|account=a"},
+		{azure, "abfss://c@a.dfs.example.com/k", "public cloud"},
 		{azure, "abfss://c@b.dfs.core.windows.net/k", "another storage account"},
 	} {
 		name, options, err := test.store.resolve(test.location)

@@ -143,6 +143,8 @@ func TestRequests(t *testing.T) {
 		{"vending=false&env=lab", "ICEBERG_LAB_TOKEN=abc", "", []string{"/v1/config Bearer abc", route + " Bearer abc"}},
 		{"vending=false&env=lab", "ICEBERG_TOKEN=abc", "", []string{"/v1/config", route}},
 		{"vending=false&sigv4=glue&region=eu", "ICEBERG_CREDENTIAL=a:b", "", []string{"/v1/config glue/eu", route + " glue/eu"}},
+		{"vending=false&oauth2_server=URL/idp/tokens", "ICEBERG_CREDENTIAL=a", "", []string{
+			"/idp/tokens client_secret=a&grant_type=client_credentials&scope=catalog", "/v1/config Bearer token1", route + " Bearer token1"}},
 		{"vending=false&scope=all&oauth2_server=URL/idp/tokens", "ICEBERG_CREDENTIAL=me:a:b", "", []string{
 			"/idp/tokens client_id=me&client_secret=a%3Ab&grant_type=client_credentials&scope=all", "/v1/config Bearer token1", route + " Bearer token1"}},
 		{"vending=false&warehouse=a:b", "", `{"defaults": {"prefix": "no"}, "overrides": {"prefix": "w/a%2Fb", "namespace-separator": "%2E", "uri": "http://HOST/new/"}}`,
@@ -177,7 +179,6 @@ func TestLoadRefuses(t *testing.T) {
 		{"check the options scope", credential, "", routes{"config": answer(401, "")}},
 		{"without a token", credential, "", routes{"tokens": answer(200, "{}")}},
 		{"unset one", token + "," + credential, "", nil},
-		{"no colon", "ICEBERG_CREDENTIAL=" + secret, "", nil},
 		{"without Bearer", "ICEBERG_TOKEN=Bearer " + secret, "", nil},
 		{"fletch/storage/s3", "", "sigv4=glue", nil},
 		{"ask for the right", token, "", routes{"orders": answer(403, "")}},

@@ -94,11 +94,14 @@ func (e *exchange) logIn(ctx context.Context) error {
 		return nil
 	case e.token != "":
 		return retry.Permanentf("both %s and %s are set: unset one", e.variable("TOKEN"), e.variable("CREDENTIAL"))
-	case !ok:
-		return retry.Permanentf("%s has no colon: set it to CLIENT_ID:CLIENT_SECRET", e.variable("CREDENTIAL"))
+	case !ok: // some servers take a secret alone
+		id, secret = "", credential
 	}
 	e.clientSecret = secret
 	form := url.Values{"grant_type": {"client_credentials"}, "client_id": {id}, "client_secret": {secret}, "scope": {cmp.Or(e.options.Get("scope"), "catalog")}}
+	if id == "" {
+		form.Del("client_id")
+	}
 	server := cmp.Or(e.options.Get("oauth2_server"), e.base+"/v1/oauth/tokens")
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, server, strings.NewReader(form.Encode()))
 	if err != nil {
