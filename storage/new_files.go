@@ -45,7 +45,9 @@ func findNew(ctx context.Context, g *plan.Graph, sources []*plan.Node, scope *Sc
 	if err != nil {
 		return err
 	}
-	if first := scope.Outputs[0]; len(n.recorded) > 0 || n.adoptAll {
+	// Records of a connector or a table may come before the first file. Without an empty list, the next run would take them for those of files.
+	others := slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.HasPosition() })
+	if first := scope.Outputs[0]; len(n.recorded) > 0 || n.adoptAll || first.list == nil && others {
 		change := consumed.Change{Base: consumed.BaseOf(first.output.Manifest), Extends: first.list != nil, Entries: slices.AppendSeq(n.adopted, maps.Values(n.recorded))}
 		all[0].found.Consumes = change.Encode()
 	}
