@@ -155,7 +155,7 @@ var Settings = []Setting{
 		func(c *Config, value string) error { c.Checkpoints = value; return nil }},
 	{"FLETCH_KEEP_CHECKPOINTS", "keep-checkpoints", true, "keep the checkpoints when the job has succeeded",
 		on(func(c *Config) *bool { return &c.KeepCheckpoints })},
-	{"FLETCH_ADOPT", "adopt", true, "with OnlyNewFiles: record files that the job would refuse as consumed, without reading them",
+	{"FLETCH_ADOPT", "adopt", true, "with OnlyNewFiles or OnlyNewRows: count what the job would refuse as read, and skip it",
 		on(func(c *Config) *bool { return &c.Adopt })},
 	{"FLETCH_CHECK", "check", true, "fail if a function changes what others read, or returns something else when it is called again; slow",
 		on(func(c *Config) *bool { return &c.Check })},

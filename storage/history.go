@@ -49,6 +49,9 @@ type heldList struct{ *bytes.Reader }
 
 func (heldList) Close() error { return nil }
 
+// HasFiles reports whether the output is a directory that has data.
+func (h *History) HasFiles() bool { return h.output.Occupied || len(h.output.Manifest.Parts) > 0 }
+
 // Close releases the history.
 func (h *History) Close() error {
 	if h.output.File == nil {

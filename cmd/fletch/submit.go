@@ -47,7 +47,7 @@ func (s *submitSettings) section() config.Section {
 		{Name: "resume", Usage: "skip the work that the checkpoints of a failed run make unnecessary", Value: config.Switch(&s.Resume)},
 		{Name: "checkpoints", Usage: "keep the job's checkpoints in `DIR` (default: beside its first output)", Value: config.Text(&s.Checkpoints)},
 		{Name: "keep-checkpoints", Usage: "keep the checkpoints when the job has succeeded", Value: config.Switch(&s.KeepCheckpoints)},
-		{Name: "adopt", Usage: "with OnlyNewFiles: record files that the job would refuse as consumed, without reading them", Value: config.Switch(&s.Adopt)},
+		{Name: "adopt", Usage: "with OnlyNewFiles or OnlyNewRows: count what the job would refuse as read, and skip it", Value: config.Switch(&s.Adopt)},
 	}}
 }
 

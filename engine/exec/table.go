@@ -6,9 +6,17 @@ import (
 	"fletch/engine/plan"
 )
 
-// ListTable returns the files of a snapshot, or those that were appended after the snapshot from, unless that is empty. name is the submitted
-// pattern. at is the Snapshot of an earlier listing, or empty for the one that the job has asked for.
-type ListTable func(ctx context.Context, name, from, at string) (TableListing, error)
+// ListTable returns the files that a source reads of a table.
+type ListTable func(context.Context, TableRequest) (TableListing, error)
+
+// TableRequest says what to list.
+type TableRequest struct {
+	Name string // the submitted pattern
+	At   string // the Snapshot of an earlier listing; empty for the one that the job has asked for
+	From string // likewise; if it is not empty, only the files that were appended since are listed
+	// Adopt skips what can't be read after From, with a warning.
+	Adopt bool
+}
 
 // TableListing is what a source reads of a table.
 type TableListing struct {

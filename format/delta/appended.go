@@ -14,7 +14,7 @@ func (s *snapshot) scanAppended(ctx context.Context, scan *table.Scan) (err erro
 	case !ok || since.tableID != s.tableID:
 		return scan.Lost("this is another table, with the ID " + s.tableID)
 	case since.version > s.version:
-		return scan.Lost(fmt.Sprint("this run reads the earlier version ", s.version))
+		return scan.Behind(fmt.Sprint("version ", s.version))
 	}
 	l := s.log
 	if _, expired := l.segment(since.version); expired != nil { // or the listing begins after it

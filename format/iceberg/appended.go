@@ -18,7 +18,7 @@ type commit struct {
 
 // appended returns the manifests that have the files which were appended after Since.
 func (s *scan) appended(ctx context.Context) (list []*manifest, _ error) {
-	commits, err := s.commits()
+	commits, err := s.commits(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -43,23 +43,37 @@ func (s *scan) appended(ctx context.Context) (list []*manifest, _ error) {
 }
 
 // commits returns the snapshot and its ancestors after Since, from the newest on. The snapshot of Since itself may have expired.
-func (s *scan) commits() (commits []*commit, _ error) {
+func (s *scan) commits(ctx context.Context) (commits []*commit, _ error) {
 	since, ok := s.parsePosition(s.Since)
 	if !ok {
 		return nil, s.Lost("another table has taken its place")
 	}
-	for at := s.snapshot; at.Parent != nil && *at.Parent != noSnapshot && len(commits) < len(s.Snapshots); at = s.byID[*at.Parent] {
+	at := s.snapshot
+	for ; at.Parent != nil && *at.Parent != noSnapshot && len(commits) < len(s.Snapshots); at = s.byID[*at.Parent] {
 		if commits = append(commits, &commit{snapshot: at}); *at.Parent == since {
 			return commits, nil
 		}
 		if s.byID[*at.Parent] == nil {
-			return nil, s.Lost(fmt.Sprintf("the history before snapshot %d has expired", at.ID))
+			break
 		}
 	}
-	if s.byID[since] == nil {
-		return nil, s.Lost("that snapshot has expired, or is newer than this metadata file")
+	switch last := s.byID[since]; {
+	case last != nil && s.selected && last.Millis >= s.snapshot.Millis:
+		return nil, s.Behind(fmt.Sprint("snapshot ", s.snapshot.ID))
+	case at.Parent != nil && *at.Parent != noSnapshot && s.byID[*at.Parent] == nil:
+		return nil, s.Lost(fmt.Sprintf("the history before snapshot %d has expired", at.ID))
+	case last != nil:
+		return nil, s.Lost(fmt.Sprintf("snapshot %d does not descend from it, as after a rollback", s.snapshot.ID))
 	}
-	return nil, s.Lost(fmt.Sprintf("snapshot %d does not descend from it, as after a rollback", s.snapshot.ID))
+	// PyIceberg clears the ID of a parent that expires. A manifest from the directly preceding commit still proves it.
+	list, err := s.manifests(ctx, at)
+	if slices.ContainsFunc(list, func(m *manifest) bool {
+		return m.Snapshot != nil && *m.Snapshot == since && m.Sequence > 0 && m.Sequence+1 == at.Sequence
+	}) {
+		at.Parent = &since
+		return append(commits, &commit{snapshot: at}), err
+	}
+	return nil, cmp.Or(err, s.Lost("that snapshot has expired, or is newer than this metadata file (then name the current one)"))
 }
 
 // inspect finds out what a commit has done.

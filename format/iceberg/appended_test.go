@@ -23,9 +23,12 @@ func TestAppended(t *testing.T) {
 		expect(t, l.since(id), want)
 	}
 	expect(t, l.since(1, Snapshot(3)), "/b")
-	expect(t, l.since(4, Snapshot(3)), "error: does not descend")
+	expect(t, l.since(4, Snapshot(3)), "error: select a later one")
+	l.meta["current-snapshot-id"] = 3
+	expect(t, l.since(4), "error: does not descend")
 	l.snapshots[0]["parent-snapshot-id"] = 3
-	expect(t, l.since(4, Snapshot(3)), "error: does not descend")
+	expect(t, l.since(4), "error: does not descend")
+	l.meta["current-snapshot-id"] = 5
 	l.snapshots = l.snapshots[1:]
 	expect(t, l.since(1), "/b /c")
 	l.snapshots = l.snapshots[1:]
@@ -59,4 +62,17 @@ func TestChanged(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestParentIsCleared(t *testing.T) {
+	l := newLake(t.TempDir())
+	var list []object
+	for i, path := range []string{"/a", "/b", "/c"} {
+		list = append(list, l.manifest(0, object{"path": path}))
+		l.commit("append", list...)["sequence-number"] = i + 1
+	}
+	l.snapshots = l.snapshots[2:]
+	delete(l.snapshots[0], "parent-snapshot-id")
+	expect(t, l.since(2), "/c")
+	expect(t, l.since(1), "error: has expired")
 }

@@ -156,7 +156,7 @@ type idRow struct{ ID int64 }
 func listing(name, from, at string, options ...Option) (exec.TableListing, error) {
 	job := engine.NewJob("list")
 	Read[idRow](job, name, options...)
-	return job.Program()[0].ListTable(context.Background(), name, from, at)
+	return job.Program()[0].ListTable(context.Background(), exec.TableRequest{Name: name, From: from, At: at})
 }
 
 // planned returns the paths of a listing, or its error.

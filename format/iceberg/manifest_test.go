@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"os"
@@ -122,7 +123,9 @@ func FuzzMetadata(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if v, err := (selection{}).view(data, ""); err == nil {
 			s := newScan(v, &table.Scan{Since: v.position(1), Tested: v.schema.Fields})
-			s.commits()
+			ended, end := context.WithCancel(t.Context()) // so that no file is opened
+			end()
+			s.commits(ended)
 			for _, p := range v.Specs {
 				s.spec(p.SpecID)
 			}

@@ -68,6 +68,8 @@ type snapshot struct {
 	ID        snapshotID    `json:"snapshot-id"`
 	Parent    *snapshotID   `json:"parent-snapshot-id"`
 	SchemaID  *int32        `json:"schema-id"`
+	Sequence  int64         `json:"sequence-number"`
+	Millis    int64         `json:"timestamp-ms"`
 	KeyID     string        `json:"key-id"`
 	List      string        `json:"manifest-list"`
 	Manifests array[string] // version 1 may have these in place of a list

@@ -21,6 +21,7 @@ type selection struct {
 type view struct {
 	*metadata
 	snapshot *snapshot
+	selected bool // by its ID, a tag or a time; otherwise it is the head of a branch
 	schema   *schema
 	store    table.Store
 }
@@ -42,7 +43,7 @@ func (s selection) view(data []byte, at string) (*view, error) {
 		return nil, table.Errorf("it has no snapshot %d, which may have expired: read another one", id)
 	}
 	schemaID := m.SchemaID
-	if past := s.id != nil || s.time != nil || s.ref != nil && m.Refs[*s.ref].Type == "tag"; past && v.snapshot.SchemaID != nil {
+	if v.selected = s.id != nil || s.time != nil || s.ref != nil && m.Refs[*s.ref].Type == "tag"; v.selected && v.snapshot.SchemaID != nil {
 		schemaID = *v.snapshot.SchemaID
 	}
 	v.schema, err = newSchema(m, schemaID)

@@ -352,6 +352,13 @@ var table = []file{
 	{"master/replica/preamble.go", []safeguard{
 		{"another cluster's master", `if «theirs != cluster» {`, "false", "TestForeignConnections"},
 	}},
+	{"format/internal/table/vector.go", []safeguard{
+		{"a damaged deletion vector", `if «crc32.ChecksumIEEE(vector) != binary.BigEndian.Uint32(data[len(data)-4:])» {`, "crc32.Size == 0", "TestDamagedVector"},
+		{"the vector of another file", `err == nil && «rows != v.Rows» {`, "false", "TestDamagedVector"},
+	}},
+	{"format/internal/table/equality.go", []safeguard{
+		{"equality deletes that lack a key", `err == nil && «hasConstant(root)» {`, "false", "TestEqualityKeys"},
+	}},
 	{"worker/agent.go", []safeguard{
 		{"a leader of an older term", `if «m.GetTerm() < a.term» {`, "false", "TestOlderTerm"},
 		{"what was held in an epoch that is over", `if «a.epoch != 0 && a.epoch != m.GetEpoch()» {`, "false", "TestEpoch"},

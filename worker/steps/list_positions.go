@@ -101,16 +101,16 @@ func (l *lister) checkOwn(source, sink *plan.Node) error {
 }
 
 // adopt returns the position for a sink that has none under the source's name. It is empty unless the job may have read the source before,
-// under another name or as files. The commit removes the former name, whose outdated position would double records if the job went back to it.
+// under another name, as files or in full. The commit removes the former name, whose outdated position would double records if the job went back to it.
 func (l *lister) adopt(ctx context.Context, source, sink *plan.Node) (string, error) {
 	h, u, name := l.histories[sink.ID], l.try.Updates[sink.ID], positionName(source)
-	former, files := l.formerNames(h, u), l.formerFiles(h, source)
+	former, loaded := l.formerNames(h, u), l.whyLoaded(h, source)
 	switch {
-	case len(former) == 0 && files == "":
+	case len(former) == 0 && loaded == "":
 		return "", nil
 	case !l.graph.Adopt && len(former) == 0:
-		return "", permanentf("%v: %s has consumed the files in %s, and has no position for %s: if it has all present rows of the table, run the job once with "+
-			"--adopt, which reads none of them; if these are other rows, give the job another name", source, sink.Sink.Path, files, name)
+		return "", permanentf("%v: %s has %s, but no position for %s: if it has all present rows of the table, run the job once with "+
+			"--adopt, which reads none of them; if these are other rows, choose another output", source, sink.Sink.Path, loaded, name)
 	case !l.graph.Adopt:
 		return "", permanentf("%v: %s has a position for %s, which the job no longer reads, and none for %s: if the source was renamed or has moved, run the job "+
 			"once with --adopt, which continues at that position; if it is another source, give the job another name", source, sink.Sink.Path, former[0], name)
@@ -149,11 +149,20 @@ func (l *lister) formerNames(h *storage.History, u *plan.Update) (names []string
 	return names
 }
 
-// formerFiles returns a directory whose new files the job has read into an output and no longer reads, if the source is a table.
-func (l *lister) formerFiles(h *storage.History, source *plan.Node) string {
+// whyLoaded says why an output without a position may have rows of a table. It is empty if there is no sign of that, or if another output
+// has the position.
+func (l *lister) whyLoaded(h *storage.History, source *plan.Node) string {
+	for sink := range l.try.Updates {
+		if o := l.histories[sink]; !source.ReadsTable() || o.Positions[tableName(source)] != "" || len(l.formerNames(o, &plan.Update{})) > 0 {
+			return ""
+		}
+	}
+	if len(h.Roots) == 0 && h.HasFiles() {
+		return "records"
+	}
 	for _, root := range slices.Backward(h.Roots) {
-		if source.ReadsTable() && root.Job == l.graph.Job && !strings.HasPrefix(root.Path, plan.ConnectorRoot) && !storage.ReadsRoot(l.graph, root.Path) {
-			return root.Path
+		if root.Job == l.graph.Job && !strings.HasPrefix(root.Path, plan.ConnectorRoot) && !storage.ReadsRoot(l.graph, root.Path) {
+			return "consumed the files in " + root.Path
 		}
 	}
 	return ""

@@ -13,6 +13,8 @@ type layout struct {
 	Store   Store      `json:"store"`
 	Schema  Schema     `json:"schema"` // only the columns that are read
 	Deletes []*Deletes `json:"deletes,omitzero"`
+	// Appended says that the files are those of the commits after a position.
+	Appended bool `json:"appended,omitzero"`
 }
 
 // detail is what a task needs of a File. It is plan.FileRange.Detail, as JSON, which is empty for the zero value.

@@ -53,7 +53,9 @@ func (r *reader) Next() (rec arrow.Record, err error) {
 	if err == nil {
 		rec, err = r.Reader.Next()
 	}
-	if errors.Is(err, fs.ErrNotExist) {
+	if missing := errors.Is(err, fs.ErrNotExist); missing && r.layout.Appended {
+		err = fmt.Errorf("%w; if the table's maintenance has removed this file of new rows, %s", err, gapAdvice)
+	} else if missing {
 		err = fmt.Errorf("%w; the snapshot needs this file: if the table's maintenance has removed it, read a later snapshot, in a new run or with --recompute", err)
 	}
 	return rec, err

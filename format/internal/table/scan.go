@@ -29,6 +29,7 @@ type Scan struct {
 	Tested []*Field
 
 	options *Options
+	adopt   bool     // see exec.TableRequest
 	columns []*Field // by their numbers in binding
 	used    []*Field // those of the schema that are read, in whole or in part
 
@@ -38,6 +39,7 @@ type Scan struct {
 	skipped      int // commits
 	firstSkipped string
 	warning      string
+	gap          string // what --adopt has skipped
 }
 
 // bind checks the records and the conditions against the schema.
@@ -73,7 +75,11 @@ func (s *Scan) run(ctx context.Context, snapshot *Snapshot) ([]File, error) {
 	if s.Since == snapshot.ID {
 		return nil, nil
 	}
-	if err := snapshot.Scan(ctx, s); err != nil {
+	err := snapshot.Scan(ctx, s)
+	if s.adopt && s.Since != "" {
+		err = s.skipGaps(ctx, snapshot, err)
+	}
+	if err != nil {
 		return nil, err
 	}
 	for i := range s.files {
@@ -123,26 +129,6 @@ func (s *Scan) Add(f File) error {
 	return nil
 }
 
-// Changed is called for each commit after Since that has changed or deleted rows, such as "version 7 (MERGE)", from the oldest on. If it returns
-// nil, the format skips all of that commit.
-func (s *Scan) Changed(commit string) error {
-	if !s.options.SkipChanges {
-		return Errorf("%.100s has changed or deleted rows since the last run, which has read up to %s, so the new rows are not all that is new: "+
-			"write the whole table to new outputs; or, to ignore such commits with the rows that they add, give Read the option SkipChanges()", commit, s.Since)
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.skipped++; s.skipped == 1 {
-		s.firstSkipped = commit
-	}
-	return nil
-}
-
-// Lost returns the error for a position from which the commits can't be followed. why is a clause, such as "that snapshot has expired".
-func (s *Scan) Lost(why string) error {
-	return Errorf("the last run has read up to %s, but %s, so it is unknown which rows are new: write the whole table to new outputs", s.Since, why)
-}
-
 // Warn tells the user of something suspicious. Only one such text is shown.
 func (s *Scan) Warn(text string) {
 	s.mu.Lock()
@@ -152,10 +138,12 @@ func (s *Scan) Warn(text string) {
 
 func (s *Scan) warnings(name string) (all []string) {
 	if s.skipped > 0 {
-		all = append(all, fmt.Sprintf("%s: SkipChanges ignores %d of the new commits, because they change or delete rows; the first is %.100s", name, s.skipped, s.firstSkipped))
+		all = append(all, fmt.Sprintf("%s: the run skips %d of the new commits, because they change or delete rows; the first is %.100s", name, s.skipped, s.firstSkipped))
 	}
-	if s.warning != "" {
-		all = append(all, name+": "+s.warning)
+	for _, text := range []string{s.gap, s.warning} {
+		if text != "" {
+			all = append(all, name+": "+text)
+		}
 	}
 	return all
 }

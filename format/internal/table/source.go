@@ -14,6 +14,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/engine/plan"
+	"fletch/fault"
 	"fletch/format/internal/filename"
 	"fletch/format/internal/form"
 	"fletch/format/internal/input"
@@ -21,13 +22,14 @@ import (
 	"fletch/format/parquetio"
 	"fletch/format/probe"
 	"fletch/format/source"
+	"fletch/storage"
 )
 
 // Read returns the rows of a table. op is the name of the format's function, such as "delta.Read". set has all its options, of which o are the
 // result. The format gets name, which on a cluster is made absolute unless it is a URL.
 func Read[T any, O ~source.Option](job *engine.Job, op, name string, format Format, o *Options, set []O) engine.Dataset[T] {
-	s := &tableSource{format: format, options: o}
-	in := source.Apply(s.declare(reflect.TypeFor[T](), op, name, source.IsNatural(set...), source.FileNameField(set...)), set...)
+	s := &tableSource{op: op, format: format, options: o}
+	in := source.Apply(s.declare(reflect.TypeFor[T](), name, source.IsNatural(set...), source.FileNameField(set...)), set...)
 	in.Err, in.Input.OnlyNew = errors.Join(in.Err, checkShared(in.Input)), o.OnlyNew
 	out := engine.From(job, engine.Source[T](in))
 	program := job.Program()
@@ -52,6 +54,7 @@ func checkShared(in plan.Input) error {
 
 // tableSource is a source in one process.
 type tableSource struct {
+	op      string
 	format  Format
 	options *Options
 	records *arrow.Schema
@@ -63,13 +66,13 @@ type tableSource struct {
 	scanner tablescan.Scanner
 }
 
-func (s *tableSource) declare(typ reflect.Type, op, name string, natural bool, fileName string) form.Source {
+func (s *tableSource) declare(typ reflect.Type, name string, natural bool, fileName string) form.Source {
 	if path, ok := localPath(name); ok {
 		name = path
 	}
 	o := s.options
 	in := form.Source{
-		Op: op, Input: plan.Input{Patterns: []string{name}, Cut: plan.CutBlocks, Table: cmp.Or(o.selected, "latest")}, Open: s.open,
+		Op: s.op, Input: plan.Input{Patterns: []string{name}, Cut: plan.CutBlocks, Table: cmp.Or(o.selected, "latest")}, Open: s.open,
 		Conditions: len(o.conditions.Parts), Options: fmt.Sprint(o.SkipChanges, o.conditions.Signature()), Err: o.Err,
 	}
 	if o.SkipChanges && !o.OnlyNew {
@@ -92,19 +95,24 @@ func (s *tableSource) scannerFor(schema Schema) tablescan.Scanner {
 }
 
 // list is exec.ListTable.
-func (s *tableSource) list(ctx context.Context, name, from, at string) (out exec.TableListing, err error) {
-	defer func() { err = named(name, err) }()
-	snapshot, err := s.format.open(ctx, name, at)
+func (s *tableSource) list(ctx context.Context, r exec.TableRequest) (out exec.TableListing, err error) {
+	defer func() { err = named(r.Name, err) }()
+	snapshot, err := s.format.open(ctx, r.Name, r.At)
+	if fault.ClassOf(err) == fault.Permanent {
+		if is, unknown := storage.TableFormat(ctx, r.Name); unknown == nil && is != "" && is+".Read" != s.op {
+			err = fmt.Errorf("%w; the directory has a table for %s.Read", err, is)
+		}
+	}
 	if err != nil {
 		return out, err
 	}
-	scan := &Scan{Since: from, options: s.options}
+	scan := &Scan{Since: r.From, adopt: r.Adopt, options: s.options}
 	l, files, err := s.plan(ctx, snapshot, scan)
 	if err != nil {
 		return out, err
 	}
 	encoded, err := json.Marshal(l)
-	return exec.TableListing{Snapshot: snapshot.ID, Files: files, Layout: string(encoded), Warnings: scan.warnings(shown(name))}, err
+	return exec.TableListing{Snapshot: snapshot.ID, Files: files, Layout: string(encoded), Warnings: scan.warnings(shown(r.Name))}, err
 }
 
 func (f Format) open(ctx context.Context, name, at string) (*Snapshot, error) {
@@ -133,7 +141,7 @@ func (s *tableSource) plan(ctx context.Context, snapshot *Snapshot, scan *Scan) 
 	if err != nil {
 		return nil, nil, err
 	}
-	l := &layout{Store: snapshot.Store.at(snapshot.ID), Schema: snapshot.Schema}
+	l := &layout{Store: snapshot.Store.at(snapshot.ID), Schema: snapshot.Schema, Appended: scan.Since != ""}
 	l.Schema.Fields = scan.used
 	ranges, err := l.add(files)
 	return l, ranges, err

@@ -163,7 +163,9 @@ func appendTo(t *testing.T, dir string, adopt bool, rows func(*engine.Job) engin
 	parquetio.WriteWith(rows(job), dir, sink.Append())
 	_, err := local.Run(t.Context(), job, local.Config{})
 	if adopt {
-		faulttest.Want(t, err, fault.Permanent, "--adopt")
+		if err == nil || !strings.Contains(err.Error(), "--adopt") {
+			t.Fatalf("got %v, want the advice to adopt", err)
+		}
 		_, err = local.Run(t.Context(), job, local.Config{Adopt: true})
 	}
 	if err != nil {
@@ -183,25 +185,47 @@ func TestTablesMoveAndComeBack(t *testing.T) {
 	}
 }
 
-func TestFromNewFilesToNewRows(t *testing.T) {
-	g, dir := newGrowing(t, 1), filepath.Join(t.TempDir(), "out")
-	appendTo(t, dir, false, func(job *engine.Job) engine.Dataset[idRow] {
-		return parquetio.Read[idRow](job, strings.TrimPrefix(g.files[0].Location, "file:"), source.OnlyNewFiles())
-	})
-	for _, version := range []int64{1, 2} {
-		g.latest.Store(version)
-		appendTo(t, dir, version == 1, func(job *engine.Job) engine.Dataset[idRow] { return g.newRows(job, "/g") })
-		wantCopied(t, dir, version)
+func TestOutputHasRowsButNoPosition(t *testing.T) {
+	for _, options := range [][]parquetio.Option{nil, {source.OnlyNewFiles()}} {
+		g, dir := newGrowing(t, 1), filepath.Join(t.TempDir(), "out")
+		appendTo(t, dir, false, func(job *engine.Job) engine.Dataset[idRow] {
+			return parquetio.Read[idRow](job, strings.TrimPrefix(g.files[0].Location, "file:"), options...)
+		})
+		for _, version := range []int64{1, 2} {
+			g.latest.Store(version)
+			appendTo(t, dir, version == 1, func(job *engine.Job) engine.Dataset[idRow] { return g.newRows(job, "/g") })
+			wantCopied(t, dir, version)
+		}
 	}
 }
 
+func TestAdoptSkipsAGap(t *testing.T) {
+	g, dir := newGrowing(t, 1), filepath.Join(t.TempDir(), "out")
+	rows := func(job *engine.Job) engine.Dataset[idRow] { return g.newRows(job, "/g") }
+	appendTo(t, dir, false, rows)
+	g.oldest = g.latest.Add(1)
+
+	moved := engine.NewJob("copy")
+	parquetio.WriteWith(g.newRows(moved, "/moved"), dir, sink.Append())
+	_, err := local.Run(t.Context(), moved, local.Config{Adopt: true})
+	faulttest.Want(t, err, fault.Permanent, "it has expired")
+
+	appendTo(t, dir, true, rows)
+	g.latest.Store(4)
+	g.files[2].Location, g.files[3] = "/vacuumed", g.files[0]
+	appendTo(t, dir, true, rows)
+	wantCopied(t, dir, 1, 1)
+}
+
 func TestUnusedSourceKeepsItsPosition(t *testing.T) {
-	g, dir := newGrowing(t, 3), filepath.Join(t.TempDir(), "out")
+	g, h, dir := newGrowing(t, 3), newGrowing(t, 1), filepath.Join(t.TempDir(), "out")
 	appendTo(t, dir, false, func(job *engine.Job) engine.Dataset[idRow] {
 		g.newRows(job, "/g")
-		return engine.FromSlice(job, idRows(0, 1))
+		return h.newRows(job, "/h")
 	})
-	appendTo(t, dir, false, func(job *engine.Job) engine.Dataset[idRow] { return g.newRows(job, "/g") })
+	appendTo(t, dir, false, func(job *engine.Job) engine.Dataset[idRow] {
+		return engine.Union(g.newRows(job, "/g"), h.newRows(job, "/h"))
+	})
 	wantCopied(t, dir, 1, 3)
 }
 
@@ -224,4 +248,15 @@ func TestAmbiguousPositions(t *testing.T) {
 		}
 	}
 	wantCopied(t, dir, 1, 1)
+}
+
+func TestNewRowsBeforeTheFirstNewFile(t *testing.T) {
+	g, in, dir := newGrowing(t, 0), t.TempDir(), filepath.Join(t.TempDir(), "out")
+	for range 2 {
+		g.latest.Add(1)
+		appendTo(t, dir, false, func(job *engine.Job) engine.Dataset[idRow] {
+			return engine.Union(g.newRows(job, "/g"), parquetio.Read[idRow](job, in, source.OnlyNewFiles()))
+		})
+	}
+	wantCopied(t, dir, 2)
 }
