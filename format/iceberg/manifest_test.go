@@ -73,6 +73,13 @@ func TestTruncation(t *testing.T) {
 	cut(s["manifest-list"].(string))
 }
 
+func TestUnsignedSnapshotID(t *testing.T) {
+	l, id := newLake(t.TempDir()), uint64(1<<63+1)
+	l.commit("append", l.manifest(0, object{"path": "/a"}))["snapshot-id"] = id
+	l.meta["current-snapshot-id"] = id
+	expect(t, l.plan(), "/a")
+}
+
 func TestMiscountedTotals(t *testing.T) {
 	l := newLake(t.TempDir())
 	m := l.manifest(0, object{"path": "/a"})

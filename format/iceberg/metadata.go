@@ -83,7 +83,16 @@ type snapshot struct {
 	}
 }
 
+// snapshotID is a long. A writer that takes it for unsigned gets the long with the same bits.
 type snapshotID int64
+
+func (id *snapshotID) UnmarshalJSON(text []byte) error {
+	if n, err := strconv.ParseUint(string(text), 10, 64); err == nil {
+		*id = snapshotID(n)
+		return nil
+	}
+	return json.Unmarshal(text, (*int64)(id))
+}
 
 // metric is a number in a snapshot's summary. It is zero if the writer has left it out.
 type metric int64

@@ -23,7 +23,8 @@ import (
 const (
 	CatalogToken = "Tk4mQ9zXw2Lp7Rv8"
 	// CatalogClient and CatalogSecret are a client of OAuth2, and also an access key for the service glue in eu-west-1.
-	CatalogClient, CatalogSecret = s3KeyID, "Sc6hN3bYd5Jf1Gu0"
+	CatalogClient = s3KeyID
+	CatalogSecret = "Sc6hN3bYd5Jf1Gu0"
 )
 
 // Guard starts a proxy for the catalog, and returns its URL. It demands a token or a signature, issues tokens, and vends the store's credentials.

@@ -53,8 +53,8 @@ func Parse(catalogURL, table string) (*Table, error) {
 }
 
 func checkOption(name string, values []string) error {
-	want, value := "", values[0]
-	switch {
+	var want string
+	switch value := values[0]; {
 	case !slices.Contains(knownOptions, name):
 		return retry.Permanentf("a catalog has no option %.20q: its options are %s. Put credentials into ICEBERG_TOKEN or ICEBERG_CREDENTIAL",
 			name, strings.Join(knownOptions, ", "))
