@@ -46,8 +46,9 @@ func findNew(ctx context.Context, g *plan.Graph, sources []*plan.Node, scope *Sc
 		return err
 	}
 	// Records of a connector or a table may come before the first file. Without an empty list, the next run would take them for those of files.
-	others := slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.HasPosition() })
-	if first := scope.Outputs[0]; len(n.recorded) > 0 || n.adoptAll || first.list == nil && others {
+	begin := slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.HasPosition() }) &&
+		slices.ContainsFunc(scope.Outputs, func(h *History) bool { return h.list == nil })
+	if first := scope.Outputs[0]; len(n.recorded) > 0 || n.adoptAll || begin {
 		change := consumed.Change{Base: consumed.BaseOf(first.output.Manifest), Extends: first.list != nil, Entries: slices.AppendSeq(n.adopted, maps.Values(n.recorded))}
 		all[0].found.Consumes = change.Encode()
 	}

@@ -13,6 +13,8 @@ func (s *snapshot) scanAppended(ctx context.Context, scan *table.Scan) (err erro
 	switch {
 	case !ok || since.tableID != s.tableID:
 		return scan.Lost("this is another table, with the ID " + s.tableID)
+	case since.version > s.log.latest:
+		return scan.Lost(fmt.Sprint("the log now ends with version ", s.log.latest))
 	case since.version > s.version:
 		return scan.Behind(fmt.Sprint("version ", s.version))
 	}
@@ -76,14 +78,12 @@ func (f *follower) follow(ctx context.Context, commit logFile) error {
 	if e.operation != "" {
 		name += fmt.Sprintf(" (%.50s)", e.operation)
 	}
-	// Rows that replace a file, or that RESTORE brings back, may have been read before.
-	if e.changes = e.changes || e.adds && (e.removes || e.operation == "RESTORE"); e.changes {
-		if err := f.scan.Changed(name); err != nil {
-			return err
-		}
-	}
-	if err := f.evolve(&e, name); err != nil || e.changes {
+	if err := f.evolve(&e, name); err != nil {
 		return err
+	}
+	// Rows that replace a file, or that RESTORE brings back, may have been read before.
+	if e.changes || e.adds && (e.removes || e.operation == "RESTORE") {
+		return f.scan.Changed(name)
 	}
 	f.appended = f.appended || e.adds
 	for _, file := range e.files {

@@ -44,7 +44,7 @@ func (s *scan) appended(ctx context.Context) (list []*manifest, _ error) {
 
 // commits returns the snapshot and its ancestors after Since, from the newest on. The snapshot of Since itself may have expired.
 func (s *scan) commits(ctx context.Context) (commits []*commit, _ error) {
-	since, ok := s.parsePosition(s.Since)
+	since, when, ok := s.parsePosition(s.Since)
 	if !ok {
 		return nil, s.Lost("another table has taken its place")
 	}
@@ -58,7 +58,8 @@ func (s *scan) commits(ctx context.Context) (commits []*commit, _ error) {
 		}
 	}
 	switch last := s.byID[since]; {
-	case last != nil && s.selected && last.Millis >= s.snapshot.Millis:
+	case last == nil && when.UnixMilli() > s.Updated, // an outdated metadata file
+		last != nil && s.selected && s.snapshot.ID != s.Current && last.Millis >= s.snapshot.Millis:
 		return nil, s.Behind(fmt.Sprint("snapshot ", s.snapshot.ID))
 	case at.Parent != nil && *at.Parent != noSnapshot && s.byID[*at.Parent] == nil:
 		return nil, s.Lost(fmt.Sprintf("the history before snapshot %d has expired", at.ID))
@@ -73,7 +74,7 @@ func (s *scan) commits(ctx context.Context) (commits []*commit, _ error) {
 		at.Parent = &since
 		return append(commits, &commit{snapshot: at}), err
 	}
-	return nil, cmp.Or(err, s.Lost("that snapshot has expired, or is newer than this metadata file (then name the current one)"))
+	return nil, cmp.Or(err, s.Lost("that snapshot has expired"))
 }
 
 // inspect finds out what a commit has done.

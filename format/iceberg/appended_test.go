@@ -76,3 +76,15 @@ func TestParentIsCleared(t *testing.T) {
 	expect(t, l.since(2), "/c")
 	expect(t, l.since(1), "error: has expired")
 }
+
+func TestOutdatedMetadataFile(t *testing.T) {
+	l := newLake(t.TempDir())
+	a := l.manifest(0, object{"path": "/a"})
+	l.commit("append", a)
+	l.meta["last-updated-ms"] = 1000
+	outdated := l.put("v1.metadata.json", l.text())
+	l.commit("append", a)["timestamp-ms"] = 1001
+	position := must(listing(l.save(), "", "")).Snapshot
+	expect(t, position, "snapshot 2 (1970-01-01T00:00:01.001Z) of u")
+	expect(t, planned(listing(outdated, position, "", OnlyNewRows())), "error: select a later one")
+}

@@ -28,6 +28,7 @@ const (
 type metadata struct {
 	Version    int    `json:"format-version"`
 	UUID       string `json:"table-uuid"`
+	Updated    int64  `json:"last-updated-ms"`
 	Location   string
 	Properties struct {
 		NameMapping string `json:"schema.name-mapping.default"`

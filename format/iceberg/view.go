@@ -61,7 +61,7 @@ func (s selection) find(m *metadata, at string) (snapshotID, error) {
 	}
 	switch {
 	case at != "":
-		if id, ok := m.parsePosition(at); ok {
+		if id, _, ok := m.parsePosition(at); ok {
 			return id, nil
 		}
 		return 0, table.Errorf("the job has begun with %s, but another table has taken its place: start a new run", at)
@@ -87,16 +87,21 @@ func (m *metadata) asOf(t time.Time) (snapshotID, error) {
 		t.UTC().Format(time.RFC3339Nano), time.UnixMilli(m.Log[0].Millis).UTC().Format(time.RFC3339Nano))
 }
 
-// position returns a table.Snapshot.ID.
+// position returns a table.Snapshot.ID. Its time tells a snapshot that has expired from one that is newer than a metadata file.
 func (m *metadata) position(id snapshotID) string {
+	if s := m.byID[id]; s != nil && s.Millis != 0 {
+		return fmt.Sprintf("snapshot %d (%s) of %s", id, time.UnixMilli(s.Millis).UTC().Format(time.RFC3339Nano), m.UUID)
+	}
 	return fmt.Sprintf("snapshot %d of %s", id, m.UUID)
 }
 
 // parsePosition returns false for a position in another table.
-func (m *metadata) parsePosition(position string) (id snapshotID, ok bool) {
-	number, _, _ := strings.Cut(strings.TrimPrefix(position, "snapshot "), " ")
+func (m *metadata) parsePosition(position string) (id snapshotID, at time.Time, ok bool) {
+	snapshot, uuid, _ := strings.Cut(strings.TrimPrefix(position, "snapshot "), " of ")
+	number, when, _ := strings.Cut(snapshot, " ")
 	n, err := strconv.ParseInt(number, 10, 64)
-	return snapshotID(n), err == nil && position == m.position(snapshotID(n))
+	at, _ = time.Parse(time.RFC3339Nano, strings.Trim(when, "()")) //nolint:errcheck // the time may be unknown
+	return snapshotID(n), at, err == nil && uuid == m.UUID
 }
 
 func (v *view) describe() *table.Snapshot {

@@ -78,6 +78,7 @@ func (l *lister) position(ctx context.Context, source *plan.Node) (from string, 
 		if err != nil {
 			return "", err
 		}
+		l.adopted = l.adopted || at != "" && ownerOf(l.histories[n.ID], name) != g.Job || first != nil && at != from
 		switch {
 		case first == nil || g.Adopt && from == "":
 			first, from = n, at
@@ -91,13 +92,22 @@ func (l *lister) position(ctx context.Context, source *plan.Node) (from string, 
 
 // checkOwn refuses the position that another job has for a table. With other conditions, that job has skipped the rows that this one wants.
 func (l *lister) checkOwn(source, sink *plan.Node) error {
-	own, roots := plan.Root{Job: l.graph.Job, Path: plan.ConnectorRoot + positionName(source)}, l.histories[sink.ID].Roots
-	other := slices.IndexFunc(roots, func(r plan.Root) bool { return r.Path == own.Path })
-	if other < 0 || !source.ReadsTable() || l.graph.Adopt || slices.Contains(roots, own) {
+	owner := ownerOf(l.histories[sink.ID], positionName(source))
+	if owner == "" || owner == l.graph.Job || !source.ReadsTable() || l.graph.Adopt {
 		return nil
 	}
 	return permanentf("%v: %s has the position of job %s for this table, and can have only one: write to another output; or, if the job was renamed, "+
-		"run it once with --adopt", source, sink.Sink.Path, roots[other].Job)
+		"run it once with --adopt", source, sink.Sink.Path, owner)
+}
+
+// ownerOf returns the job that has last moved a position, if that is known.
+func ownerOf(h *storage.History, name string) string {
+	for _, root := range slices.Backward(h.Roots) {
+		if root.Path == plan.ConnectorRoot+name {
+			return root.Job
+		}
+	}
+	return ""
 }
 
 // adopt returns the position for a sink that has none under the source's name. It is empty unless the job may have read the source before,
@@ -115,22 +125,24 @@ func (l *lister) adopt(ctx context.Context, source, sink *plan.Node) (string, er
 		return "", permanentf("%v: %s has a position for %s, which the job no longer reads, and none for %s: if the source was renamed or has moved, run the job "+
 			"once with --adopt, which continues at that position; if it is another source, give the job another name", source, sink.Sink.Path, former[0], name)
 	}
+	identified := false
 	if t := (&tableSource{Node: source}); source.ReadsTable() {
 		if err := l.listTable(ctx, t, ""); err != nil || len(former) == 0 {
 			return t.Snapshot, named(source, err)
 		}
 		id := t.Snapshot[strings.LastIndexByte(t.Snapshot, ' ')+1:]
 		if same := slices.DeleteFunc(slices.Clone(former), func(was string) bool { return !strings.HasSuffix(h.Positions[was], " "+id) }); len(same) > 0 {
-			former = same
+			former, identified = same, len(same) == 1
 		}
 	}
-	if len(former) > 1 && slices.ContainsFunc(l.graph.Nodes, func(n plan.Node) bool {
+	if !identified && slices.ContainsFunc(l.graph.Nodes, func(n plan.Node) bool {
 		return n.HasPosition() && n.ID != source.ID && h.Positions[positionName(&n)] == ""
 	}) {
-		return "", permanentf("%v: %s may have been %s or %s: rename one source at a time", source, name, former[0], former[1])
+		return "", permanentf("%v: it is unclear which source has been %s: rename or add one source at a time", source, former[0])
 	}
 	was := former[0]
-	if !slices.ContainsFunc(h.Roots, func(r plan.Root) bool { return r.Path == plan.ConnectorRoot+was && r.Job != l.graph.Job }) {
+	shared := slices.ContainsFunc(h.Roots, func(r plan.Root) bool { return r.Path == plan.ConnectorRoot+was && r.Job != l.graph.Job })
+	if !shared || source.ReadsTable() && ownerOf(h, was) == l.graph.Job { // jobs may share the position of a connector
 		u.Positions = append(u.Positions, plan.Advance{Source: was, From: h.Positions[was]})
 	}
 	return h.Positions[was], nil
@@ -161,7 +173,8 @@ func (l *lister) whyLoaded(h *storage.History, source *plan.Node) string {
 		return "records"
 	}
 	for _, root := range slices.Backward(h.Roots) {
-		if root.Job == l.graph.Job && !strings.HasPrefix(root.Path, plan.ConnectorRoot) && !storage.ReadsRoot(l.graph, root.Path) {
+		dropped := root.Job == l.graph.Job && !strings.HasPrefix(root.Path, plan.ConnectorRoot) && !storage.ReadsRoot(l.graph, root.Path)
+		if dropped || strings.HasPrefix(root.Path, tableName(source)+"/") {
 			return "consumed the files in " + root.Path
 		}
 	}

@@ -24,6 +24,7 @@ type lister struct {
 	files     runs.Files
 	warnings  []string
 	refused   bool // the record does not allow the run
+	adopted   bool // --adopt has settled a position, so the user has not asked to skip a gap in a table as well
 }
 
 // load finds out what earlier tries have left to do. The search is nil if the job has no checkpoint directory. The caller closes the histories,

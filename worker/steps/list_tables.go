@@ -68,11 +68,7 @@ func (l *lister) pinned(t *tableSource) string {
 }
 
 func (l *lister) listTable(ctx context.Context, t *tableSource, at string) error {
-	op, request := l.Program[t.ID], exec.TableRequest{Name: t.Source.Patterns[0], At: at, From: t.from, Adopt: l.graph.Adopt}
-	for sink := range l.try.Updates { // an --adopt that answers another refusal must not skip rows as well
-		h, name := l.histories[sink], tableName(t.Node)
-		request.Adopt = request.Adopt && h != nil && h.Positions[name] == t.from && slices.Contains(h.Roots, plan.Root{Job: l.graph.Job, Path: plan.ConnectorRoot + name})
-	}
+	op, request := l.Program[t.ID], exec.TableRequest{Name: t.Source.Patterns[0], At: at, From: t.from, Adopt: l.graph.Adopt && !l.adopted}
 	t.TableListing, t.err = result(ctx, op, func() (exec.TableListing, error) { return op.ListTable(ctx, request) })
 	return t.err
 }

@@ -247,6 +247,7 @@ func TestAmbiguousPositions(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	faulttest.Want(t, run("europe", "/old", false), fault.Permanent, "the position of job emea")
 	wantCopied(t, dir, 1, 1)
 }
 
