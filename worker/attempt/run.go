@@ -145,8 +145,10 @@ func (r *run) work() error {
 			return fmt.Errorf("%v: it is needed after all: %w", root, plan.ErrLost)
 		}
 		split := *t.Split
-		if n := &r.job.Graph.Nodes[root.ID]; n.ReadsTable() && n.Source.Found != nil {
-			split.Opaque = []string{n.Source.Found.Layout}
+		if root.ReadsTable() {
+			if found := r.job.Graph.Nodes[root.ID].Source.Found; found != nil {
+				split.Opaque = []string{found.Layout}
+			}
 		}
 		r.current, r.last = plan.Runs(&t)[0], true
 		return r.runStage(t.Index, func() (srcs []exec.Source, err error) {
