@@ -148,7 +148,7 @@ linters:
             - { pkg: github.com/jackc, desc: "only jobs that use PostgreSQL link its driver" }
         tables:
           list-mode: lax
-          files: ["!${config-path}/format/iceberg/**", "!${config-path}/format/delta/**", "!${config-path}/format/internal/table/**", "!${config-path}/cmd/fletch/internal/inspect/**", "!${config-path}/examples/**", "!${config-path}/bench/**", "!$test"]
+          files: ["!${config-path}/format/iceberg/**", "!${config-path}/format/delta/**", "!${config-path}/format/internal/table/**", "!${config-path}/cmd/fletch/internal/inspect/**", "!${config-path}/examples/**", "!${config-path}/bench/**", "!${config-path}/test/tables/**", "!$test"]
           deny:
             - { pkg: fletch/format/iceberg, desc: "only jobs that use tables link their code" }
             - { pkg: fletch/format/delta, desc: "only jobs that use tables link their code" }
