@@ -24,7 +24,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const (
-	secret = "Zq7xW2kp9Rv4"
+	secret = "Lm3dK8sy5Ta1"
 	inS3   = `"metadata": {"location": "s3://b/t"}`
 	keys   = `"s3.access-key-id": "id", "s3.secret-access-key": "` + secret + `"`
 )
