@@ -353,7 +353,7 @@ var table = []file{
 		{"another cluster's master", `if «theirs != cluster» {`, "false", "TestForeignConnections"},
 	}},
 	{"format/internal/table/vector.go", []safeguard{
-		{"a damaged deletion vector", `if «crc32.ChecksumIEEE(vector) != binary.BigEndian.Uint32(data[len(data)-4:])» {`, "crc32.Size == 0", "TestDamagedVector"},
+		{"a damaged deletion vector", `if «crc32.ChecksumIEEE(vector) != binary.BigEndian.Uint32(data[len(data)-4:])» {`, "false", "TestDamagedVector"},
 		{"the vector of another file", `err == nil && «rows != v.Rows» {`, "false", "TestDamagedVector"},
 	}},
 	{"format/internal/table/equality.go", []safeguard{
