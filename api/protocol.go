@@ -23,7 +23,8 @@ func ProtocolFor(g *plan.Graph, env *Environment) uint32 {
 	positioned := func(n plan.Node) bool {
 		return n.Connector != nil && (n.Sink != nil || n.Source != nil && n.Source.OnlyNew)
 	}
-	if g.TakesTurns() || g.HasTables() || g.Copy() != nil || g.Run != nil && (g.Run.MaxFiles > 0 || g.Run.MaxBytes > 0) ||
+	if g.TakesTurns() || g.HasTables() || slices.ContainsFunc(g.Sinks(), (*plan.Node).WritesTable) ||
+		g.Copy() != nil || g.Run != nil && (g.Run.MaxFiles > 0 || g.Run.MaxBytes > 0) ||
 		g.OnlyNew() && (len(g.Sinks()) > 1 || slices.ContainsFunc(g.Nodes, positioned)) {
 		return RunProtocol
 	}

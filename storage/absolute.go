@@ -26,7 +26,7 @@ func AbsoluteOutputs(g *plan.Graph) error {
 			return err
 		}
 		sink := g.Nodes[i].Sink
-		if !g.Nodes[i].WritesFiles() || sink.Path == plan.Stdio || strings.HasPrefix(sink.Path, memScheme) {
+		if !g.Nodes[i].WritesFiles() && !g.Nodes[i].WritesTable() || sink.Path == plan.Stdio || strings.HasPrefix(sink.Path, memScheme) {
 			continue
 		}
 		if err := checkName("output", sink.Path); err != nil {

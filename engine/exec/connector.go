@@ -29,6 +29,29 @@ type Connector struct {
 	Load  func(ctx context.Context, key string) ([]byte, error)
 	// Swap replaces a value, and commits the receipts in the same action if there are any.
 	Swap func(ctx context.Context, output string, receipts []string, key string, old, next []byte) error
+
+	// In returns the functions of a sink that writes a table. They depend on the submitted graph, which has absolute paths and the snapshots
+	// that the job reads.
+	In func(g *plan.Graph) *Connector
+	// Route returns the port of the exchange before such a sink. Its Finish has no receipt.
+	Route func(t *Task, output string, to Shuffled) (Transfer, error)
+}
+
+// Shuffled is where a task writes an exchange.
+type Shuffled struct {
+	Port
+	Partitions int
+	Task       int // its index in the stage
+}
+
+// In returns a sink with its steps for a submitted graph.
+func (op *Operator) In(g *plan.Graph) *Operator {
+	if op.Steps.In == nil {
+		return op
+	}
+	bound := *op
+	bound.Steps = op.Steps.In(g)
+	return &bound
 }
 
 // These are the errors of package connector with the same names.
@@ -60,6 +83,24 @@ func (op *Operator) CheckInSearch(open func(context.Context) (func(record unsafe
 		}
 		return op.checkRecords(t, open)
 	}
+}
+
+// WriteOrCheck is Sink for a port that may refuse records. In a search, each batch has one record, which fails if the port does.
+func (op *Operator) WriteOrCheck(t *Task, port Port, typ *Type) Stream {
+	if t.Search == nil {
+		return Sink(t, op.ID, port, typ)
+	}
+	check := func(record unsafe.Pointer) error {
+		builder := typ.codec.NewBuilder(t.Memory)
+		defer builder.Release()
+		if err := builder.Append(record, 1); err != nil {
+			return err
+		}
+		rec := builder.Record()
+		defer rec.Release()
+		return port.Write(rec, nil)
+	}
+	return op.checkRecords(t, func(context.Context) (func(unsafe.Pointer) error, error) { return check, nil })
 }
 
 func (op *Operator) checkRecords(t *Task, open func(context.Context) (func(unsafe.Pointer) error, error)) Stream {

@@ -29,7 +29,7 @@ func (sc *scaler) addWork(w work, s *plan.Stage, shownTasks map[int]bool) work {
 		switch n := &g.Nodes[id]; {
 		case n.Kind == plan.Narrow:
 			w.calls, w.showsCuts = true, w.showsCuts || n.Order != plan.KeepsOrder
-		case n.WritesFiles() && len(n.Sink.By) > 0:
+		case n.WritesFiles() && len(n.Sink.By) > 0, n.WritesTable():
 			w.directories = true
 		case n.WritesFiles():
 			if w.stores, w.files = true, true; n.Sink.FileBytes > 0 {

@@ -51,6 +51,15 @@ func (f folder) List(ctx context.Context, prefix string, wanted func(string) boo
 	}
 }
 
+// Some returns the first names in the folder and below it.
+func (f folder) Some(ctx context.Context) (names []string, _ error) {
+	page, err := f.client.List(ctx, f.key, Cursor{Enough: 100})
+	for _, o := range page.Objects {
+		names = append(names, strings.TrimPrefix(o.Key, f.key))
+	}
+	return names, err
+}
+
 func (f folder) Get(ctx context.Context, file storage.Info) ([]byte, error) {
 	content, err := readBytes(ctx, f.client, f.name, Object{Key: f.key + file.Name}, 0, file.Size)
 	if errors.Is(err, ErrNotFound) {
@@ -119,7 +128,7 @@ func (f folder) Delete(ctx context.Context, names ...string) error {
 }
 
 func (f folder) Create(name string) (storage.FolderFile, error) {
-	return folderFile{&file{output: &output{client: f.client, name: f.name}, key: f.key + name, listed: true}}, nil
+	return folderFile{&file{output: &output{client: f.client, name: f.name, inline: MinChunk}, key: f.key + name, listed: true}}, nil
 }
 
 // folderFile is a file that becomes an object when it is committed.

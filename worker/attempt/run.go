@@ -37,6 +37,7 @@ type run struct {
 	spill     *spill.File         // nil until there is a share
 	blocks    *shuffle.Writer     // nil if the stage writes no blocks
 	parts     []sinkPart          // all that were created
+	routers   []router            // among the ports
 	failed    []exec.FailedRecord // records that this run skips, found by earlier runs of the attempt
 	since     time.Time           // when the run began to wait
 	waited    time.Duration       // for memory and a core
@@ -62,6 +63,9 @@ func (r *run) execute() (plan.Result, error) {
 		return plan.Result{}, err
 	}
 	if err := r.work(); err != nil || r.task.Search != nil {
+		return plan.Result{}, err
+	}
+	if err := r.finishRouters(); err != nil {
 		return plan.Result{}, err
 	}
 	failpoint.Pass(failpoint.ExecutorCommitting)
@@ -120,7 +124,7 @@ func (r *run) openBlocks() error {
 		}
 		r.ports[node] = timedPort{port, &r.wrote}
 	}
-	return nil
+	return r.openRouters()
 }
 
 // partitions returns the number of partitions of an exchange that some stage writes.
@@ -338,6 +342,9 @@ func (r *run) commitBlocks(result *plan.Result) error {
 // committed last.
 func (r *run) discard() error {
 	r.stopStoring()
+	for _, to := range r.routers {
+		to.Stop()
+	}
 	var errs []error
 	if r.spill != nil {
 		errs = append(errs, r.spill.Close())

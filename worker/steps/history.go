@@ -28,7 +28,7 @@ func (j *Job) openHistories(ctx context.Context) (all histories, err error) {
 		case n.WritesFiles():
 			h, err = storage.OpenHistory(ctx, *n.Sink)
 		default:
-			_, h, err = connectorStore{j.Program[n.ID]}.history(ctx)
+			_, h, err = connectorStore{j.Program[n.ID].In(j.Graph)}.history(ctx)
 		}
 		if err != nil {
 			return all, named(n, err)
@@ -52,7 +52,7 @@ type connectorStore struct{ op *exec.Operator }
 func (j *Job) connectorStores() (stores []runs.Store) {
 	for _, n := range j.sinks() {
 		if n.Connector != nil && n.StoresState() {
-			stores = append(stores, connectorStore{j.Program[n.ID]})
+			stores = append(stores, connectorStore{j.Program[n.ID].In(j.Graph)})
 		}
 	}
 	return stores

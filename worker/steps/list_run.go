@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"fletch/internal/dirstore"
 	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/worker/internal/checkpoint"
@@ -100,7 +101,7 @@ func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 		return found && err == nil // the job need not be allowed to read there
 	}
 	for _, dir := range g.BesideOutputs() {
-		if folder, err := runs.OpenFolder(ctx, dir); err == nil && dir != g.Run.Dir && unfinished(folder) {
+		if folder, err := dirstore.Open(ctx, dir); err == nil && dir != g.Run.Dir && unfinished(folder) {
 			return permanentf("an earlier run has not finished its commit, and has its record beside another output: add --checkpoints %s", folder)
 		}
 	}

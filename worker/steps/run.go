@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"fletch/fault"
+	"fletch/internal/dirstore"
 	"fletch/internal/failpoint"
 	"fletch/internal/plan"
 	"fletch/storage"
@@ -55,9 +56,9 @@ func (j *Job) openRecord(ctx context.Context) (*runs.Record, error) {
 		if first.Connector == nil {
 			return nil, j.unlessOptional(permanentf("the record of the job's runs can't be beside %s: name a directory for it (--checkpoints)", first.Sink.Path))
 		}
-		return &runs.Record{Store: connectorStore{j.Program[first.ID]}, Graph: g, Job: j.ID}, nil
+		return &runs.Record{Store: connectorStore{j.Program[first.ID].In(g)}, Graph: g, Job: j.ID}, nil
 	}
-	folder, err := runs.OpenFolder(ctx, g.Run.Dir)
+	folder, err := dirstore.Open(ctx, g.Run.Dir)
 	if err != nil {
 		return nil, j.unlessOptional(err)
 	}

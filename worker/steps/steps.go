@@ -70,7 +70,7 @@ func (r *run) sink(n *plan.Node) Sink { return r.sinkAs(n, r.outputID(n), r.loca
 // sinkAs returns a sink with the ID and the location of any try.
 func (r *run) sinkAs(n *plan.Node, id string, to plan.Location) Sink {
 	if n.Connector != nil {
-		return connectorSink{id, r.Program[n.ID], to, r.Process}
+		return connectorSink{id, r.Program[n.ID].In(r.Graph), to, r.Process}
 	}
 	located := *n
 	located.Sink = &to

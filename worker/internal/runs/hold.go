@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"fletch/fault"
+	"fletch/internal/dirstore"
 	"fletch/internal/lease"
 	"fletch/internal/plan"
 )
@@ -251,7 +252,7 @@ func (r Record) Release(ctx context.Context, succeeded bool, cleaned []Output, s
 		return nil
 	})
 	if err = errors.Join(err, r.endLease(ctx, r.Job)); err == nil && empty {
-		if folder, ok := r.Store.(Folder); ok {
+		if folder, ok := r.Store.(dirstore.Folder); ok {
 			return folder.Remove(ctx, prefix)
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/backoff"
+	"fletch/internal/dirstore"
 	"fletch/internal/lease"
 	"fletch/internal/plan"
 )
@@ -130,7 +131,7 @@ func hash(text string) string {
 
 const (
 	format   = 1
-	maxBytes = 128 << 20
+	maxBytes = dirstore.MaxBytes
 	// maxRuns is how many runs without a holder or a decision the record keeps.
 	maxRuns = 100
 	// maxSwaps is how often a change is tried while others change the record.

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/engine/exec"
+	"fletch/internal/dirstore"
 	"fletch/internal/plan"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"
@@ -44,7 +45,7 @@ type try struct {
 // list lists a job that takes all holders for dead.
 func list(t *testing.T, dir, job, code string) *try {
 	t.Helper()
-	folder, err := OpenFolder(t.Context(), dir)
+	folder, err := dirstore.Open(t.Context(), dir)
 	must(t, err)
 	g := &plan.Graph{Job: "job", Submitted: 1, Run: &plan.RunSpec{ID: "monday", Dir: dir, Lease: plan.DefaultLease, Code: code}}
 	for i, path := range []string{"/a", "/b"} {
@@ -169,7 +170,7 @@ func countIn(t *testing.T, path string) {
 	steps := map[string]int{}
 	var counting sync.WaitGroup
 	for range 4 {
-		folder, err := OpenFolder(t.Context(), path)
+		folder, err := dirstore.Open(t.Context(), path)
 		must(t, err)
 		counting.Go(func() {
 			for done := 0; done < 30; {

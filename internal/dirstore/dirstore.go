@@ -1,0 +1,85 @@
+// Package dirstore adds conditional and durable writes to a storage.Folder, alike on a disk and in an object store.
+package dirstore
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+
+	"fletch/engine/exec"
+	"fletch/fault"
+	"fletch/storage"
+)
+
+// MaxBytes is the size of the largest value. Load may cut off a longer one after one more byte.
+const MaxBytes = 128 << 20
+
+// Folder is a directory, or a prefix in a store.
+type Folder struct {
+	storage.Folder
+	path string
+}
+
+// Open returns the folder at a path. It does not make it.
+func Open(ctx context.Context, path string) (Folder, error) {
+	f, err := storage.FolderAt(ctx, path)
+	return Folder{f, path}, err
+}
+
+// versioned is a folder in an object store, which compares versions instead of contents.
+type versioned interface {
+	Load(ctx context.Context, name string) ([]byte, error)
+	Swap(ctx context.Context, name string, old, next []byte) (swapped bool, err error)
+	Some(ctx context.Context) ([]string, error)
+}
+
+// Load returns the content of a file, which is empty if there is none.
+func (f Folder) Load(ctx context.Context, key string) ([]byte, error) {
+	if v, ok := f.Folder.(versioned); ok {
+		return v.Load(ctx, key)
+	}
+	file, err := f.Open(ctx, key)
+	if errors.Is(err, storage.ErrGone) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	value := make([]byte, min(file.Size(), MaxBytes+1))
+	_, err = file.ReadAt(value, 0)
+	return value, errors.Join(err, file.Close())
+}
+
+// Swap replaces the content of a file. It returns exec.ErrConflict if that is not old, which must come from Load, and may return it if calls
+// overlap. Empty content means that there is no file.
+func (f Folder) Swap(ctx context.Context, key string, old, next []byte) error {
+	if v, ok := f.Folder.(versioned); ok {
+		if swapped, err := v.Swap(ctx, key, old, next); swapped || err != nil {
+			return err
+		}
+		return exec.ErrConflict
+	}
+	conditional, ok := f.Folder.(interface {
+		PutIf(ctx context.Context, name string, content []byte, check func() error) error
+	})
+	if !ok {
+		return fault.WithClass(fault.Permanent, fmt.Errorf("%s has no conditional writes: choose another directory (--checkpoints)", f))
+	}
+	if len(old) == 0 {
+		if _, err := storage.OpenFolder(ctx, f.path, ""); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	err := conditional.PutIf(ctx, key, next, func() error {
+		is, err := f.Load(ctx, key)
+		if err == nil && !bytes.Equal(is, old) {
+			return exec.ErrConflict
+		}
+		return err
+	})
+	if errors.Is(err, fs.ErrNotExist) { // another call has removed the unfinished file, or the empty directory
+		return errors.Join(exec.ErrConflict, err)
+	}
+	return err
+}
