@@ -17,8 +17,10 @@ const maxBoundBytes = 64
 func boundsOf(n *parquet.Node, v *flat.Values, used []bool) (lo, hi []byte) {
 	unsigned := n.Logical.Kind == parquet.Integer && !n.Logical.Signed
 	switch {
-	case n.Logical.Kind == parquet.Decimal || v.Len() == 0:
+	case v.Len() == 0:
 		return nil, nil
+	case n.Logical.Kind == parquet.Decimal && n.Type == parquet.FixedLenByteArray:
+		return decimalBounds(v, used)
 	case n.Type == parquet.ByteArray || n.Type == parquet.FixedLenByteArray:
 		lo, hi = textBounds(v, used)
 		if n.Logical.Kind == parquet.String && (!utf8.Valid(lo) || !utf8.Valid(hi)) { // readers would refuse the other columns, too
@@ -72,6 +74,22 @@ func storedNumber[E exact.Number](v E, least bool) []byte {
 		v = -v
 	}
 	return flat.Bytes([]E{v})
+}
+
+func decimalBounds(v *flat.Values, used []bool) (lo, hi []byte) {
+	less := func(a, b []byte) bool { return int8(a[0]) < int8(b[0]) || a[0] == b[0] && string(a) < string(b) }
+	for i := range v.Len() {
+		switch s := v.At(i); {
+		case used != nil && !used[i]:
+		case lo == nil:
+			lo, hi = s, s
+		case less(s, lo):
+			lo = s
+		case less(hi, s):
+			hi = s
+		}
+	}
+	return bytes.Clone(lo), bytes.Clone(hi)
 }
 
 func textBounds(v *flat.Values, used []bool) (lo, hi []byte) {

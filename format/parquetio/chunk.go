@@ -164,17 +164,17 @@ func (c *chunkWriter) write(out io.Writer, at int64) (parquet.ChunkPages, error)
 			return c.done, err
 		}
 	}
-	c.done.Stats = c.total()
+	c.done.Stats = total(c.node, c.stats)
 	return c.done, nil
 }
 
-// total returns the statistics of all pages.
-func (c *chunkWriter) total() parquet.Statistics {
-	all := parquet.Statistics{}
-	bounds := flat.NewValues(c.node.Width())
+// total combines the statistics of a column's pages or row groups.
+func total(n *parquet.Node, parts []parquet.Statistics) parquet.Statistics {
+	all := parquet.Statistics{AllNull: true}
+	bounds := flat.NewValues(n.Width())
 	known := true
-	for _, s := range c.stats {
-		all.Nulls += s.Nulls
+	for _, s := range parts {
+		all.Nulls, all.AllNull = all.Nulls+s.Nulls, all.AllNull && s.AllNull
 		if s.Min == nil || s.Max == nil {
 			known = known && s.AllNull
 			continue
@@ -188,7 +188,7 @@ func (c *chunkWriter) total() parquet.Statistics {
 		}
 	}
 	if known {
-		all.Min, all.Max = boundsOf(c.node, bounds, nil)
+		all.Min, all.Max = boundsOf(n, bounds, nil)
 	}
 	return all
 }

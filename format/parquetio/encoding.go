@@ -14,10 +14,10 @@ import (
 	"fletch/format/internal/exact"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
+	"fletch/format/internal/tablescan"
 )
 
-// encode adds the values in some rows of an array to those of a column. If rows is nil, it adds all of them.
-type encode func(dst *flat.Values, a arrow.Array, rows []int32) error
+type encode = tablescan.Encode
 
 // encodingOf returns how the values of a type become those of a column.
 func encodingOf(n *parquet.Node, t arrow.DataType) encode {
@@ -148,7 +148,7 @@ func encodeTimes(nanos int64) encode {
 			}
 			sec, nano := int64(secs[row]), int64(rest[row])
 			if out[i] = sec*perSecond + nano/nanos; nano%nanos != 0 {
-				return wrongTime(sec, nano, "is more exact than a microsecond, and most programs read no such column: give WriteWith the option parquetio.Nanoseconds(), or round it in the job with Truncate(time.Microsecond)")
+				return wrongTime(sec, nano, "is more exact than a microsecond, and most programs read no such column: round it in the job with Truncate(time.Microsecond), or for plain files, give WriteWith the option parquetio.Nanoseconds()")
 			}
 			if sec >= math.MaxInt64/perSecond || sec <= math.MinInt64/perSecond {
 				return wrongTime(sec, nano, "is too far from 1970 for the column")

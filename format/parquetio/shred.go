@@ -1,11 +1,14 @@
 package parquetio
 
 import (
+	"fmt"
+
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/format/internal/cast"
+	"fletch/format/internal/flat"
 	"fletch/format/internal/jsontext"
+	"fletch/format/internal/parquet"
 )
 
 // entries are what a column stores for the rows of an array: a value, a null or an empty list each, with their levels.
@@ -25,51 +28,66 @@ func (e *entries) row(i int) int {
 
 // shredder divides the columns of batches into the columns of a file.
 type shredder struct {
+	root    *parquet.Node
 	columns []*chunkWriter
-	next    int // column
+}
+
+func newShredder(root *parquet.Node, encodings []encode) *shredder {
+	s := &shredder{root: root}
+	for i, n := range leavesOf(nil, root) {
+		s.columns = append(s.columns, &chunkWriter{node: n, encode: encodings[i], values: flat.NewValues(n.Width())})
+	}
+	return s
 }
 
 // record adds the rows of a batch.
 func (s *shredder) record(rec arrow.Record) error {
-	s.next = 0
 	all := entries{n: int(rec.NumRows())}
 	for i, f := range rec.Schema().Fields() {
-		if err := s.field(f, rec.Column(i), all); err != nil {
+		if err := s.field(s.root.Children[i], f, rec.Column(i), all); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *shredder) field(f arrow.Field, a arrow.Array, e entries) error {
+// field adds an array to the columns of its node. A table's node may be required although the field is nullable, or the reverse.
+func (s *shredder) field(n *parquet.Node, f arrow.Field, a arrow.Array, e entries) error {
+	if n.Repetition == parquet.Required && f.Nullable && hasNull(a, e) {
+		return fmt.Errorf("column %q has no value, but the table requires one", f.Name)
+	}
 	if inner, ok := jsontext.Boxed(f); ok {
 		box := a.(*array.Struct)
-		return s.field(inner, box.Field(0), without(box, e))
+		return s.field(n, inner, box.Field(0), without(box, e))
 	}
-	if f.Nullable {
+	if n.Repetition == parquet.Optional {
 		e = present(a, e)
 	}
-	if _, ok := cast.ByteArray(f.Type); !ok {
-		switch a := a.(type) {
-		case *array.List:
-			return s.list(f, a.ListValues(), a.ValueOffsets, e)
-		case *array.FixedSizeList:
-			return s.list(f, a.ListValues(), a.ValueOffsets, e)
-		case *array.Struct:
-			if jsontext.IsTime(f.Type.(*arrow.StructType)) {
-				break
-			}
-			for i, inner := range f.Type.(*arrow.StructType).Fields() {
-				if err := s.field(inner, a.Field(i), e); err != nil {
-					return err
-				}
-			}
-			return nil
+	if !n.IsGroup() {
+		return s.columns[n.Column].add(a, e)
+	}
+	if lists, ok := a.(array.ListLike); ok {
+		return s.list(n, f, lists.ListValues(), lists.ValueOffsets, e)
+	}
+	for i, inner := range f.Type.(*arrow.StructType).Fields() {
+		if err := s.field(n.Children[i], inner, a.(*array.Struct).Field(i), e); err != nil {
+			return err
 		}
 	}
-	c := s.columns[s.next]
-	s.next++
-	return c.add(a, e)
+	return nil
+}
+
+// hasNull reports whether an entry is null. A nil slice or map counts as an empty one.
+func hasNull(a arrow.Array, e entries) bool {
+	if id := a.DataType().ID(); a.NullN() == 0 || id == arrow.LIST || id == arrow.BINARY {
+		return false
+	}
+	for i := range e.n {
+		if row := e.row(i); row >= 0 && a.IsNull(row) {
+			return true
+		}
+	}
+	return false
 }
 
 // without drops the rows where the box of an Optional has no value. The column in it then has none either.
@@ -110,7 +128,7 @@ func present(a arrow.Array, e entries) entries {
 }
 
 // list adds the entries for the elements of lists. An empty list has one entry, too.
-func (s *shredder) list(f arrow.Field, values arrow.Array, offsets func(i int) (start, end int64), e entries) error {
+func (s *shredder) list(n *parquet.Node, f arrow.Field, values arrow.Array, offsets func(i int) (start, end int64), e entries) error {
 	element, _ := elementOf(f.Type)
 	out := entries{lists: e.lists + 1}
 	add := func(i int, rep, def uint8, row int64) {
@@ -139,5 +157,9 @@ func (s *shredder) list(f arrow.Field, values arrow.Array, offsets func(i int) (
 			rep = out.lists
 		}
 	}
-	return s.field(element, values, out)
+	inner := n.Children[0] // the entries of a map
+	if n.Logical.Kind == parquet.List {
+		inner = inner.Children[0]
+	}
+	return s.field(inner, element, values, out)
 }

@@ -13,6 +13,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/parquet"
+	"fletch/format/internal/tablescan"
 )
 
 const (
@@ -29,20 +30,13 @@ const (
 // createdBy identifies the writer in the footer's created_by field.
 const createdBy = "Fletch"
 
-// tryHolder is the part of input.Memory that does not wait.
-type tryHolder interface {
-	TryHold(n int64) bool
-	Drop(n int64)
-}
-
 // writer writes the records of one part.
 type writer struct {
 	out       *counter
-	memory    tryHolder
+	memory    tablescan.Memory
 	held      int64
-	root      *parquet.Node
 	check     func(arrow.Record) // warns of values that other programs refuse
-	shred     shredder
+	shred     *shredder
 	rows      int64 // of the row group
 	written   int64 // in earlier ones
 	groups    []parquet.GroupPages
@@ -59,33 +53,46 @@ type pageIndex struct {
 	stats         []parquet.Statistics // nil if a page has values but no bounds
 }
 
-func newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer, m tryHolder) (*writer, error) {
+func newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer, m tablescan.Memory) (*writer, error) {
 	root, err := schemaOf(schema, timeNanos)
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	w := &writer{out: &counter{out: out}, memory: m, root: root, pageBytes: pageBytes, check: func(arrow.Record) {}}
+	return newShredder(root, encodingsOf(root, schema)).writeTo(out, m)
+}
+
+// writeTo begins a file with the shredder's columns.
+func (s *shredder) writeTo(out io.Writer, m tablescan.Memory) (_ *writer, err error) {
+	w := &writer{out: &counter{out: out}, memory: m, shred: s, pageBytes: pageBytes, check: func(arrow.Record) {}}
 	w.zstd, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(pageBytes), zstd.WithEncoderCRC(false))
 	if err != nil {
 		return nil, err
 	}
-	w.addColumns(root)
-	types := leafTypes(nil, schema.Fields())
-	for i, c := range w.shred.columns {
-		c.encode = encodingOf(c.node, types[i])
+	for _, c := range s.columns {
+		c.zstd, c.buffer = w.zstd, &w.buffer
+		c.reset()
 	}
 	return w, w.write([]byte(parquet.Magic))
 }
 
-func (w *writer) addColumns(n *parquet.Node) {
+// encodingsOf returns the encoding of each column of a result of schemaOf.
+func encodingsOf(root *parquet.Node, records *arrow.Schema) (all []encode) {
+	types := leafTypes(nil, records.Fields())
+	for i, n := range leavesOf(nil, root) {
+		all = append(all, encodingOf(n, types[i]))
+	}
+	return all
+}
+
+// leavesOf adds the columns within a node.
+func leavesOf(leaves []*parquet.Node, n *parquet.Node) []*parquet.Node {
 	if !n.IsGroup() {
-		c := &chunkWriter{node: n, zstd: w.zstd, buffer: &w.buffer, values: flat.NewValues(n.Width())}
-		c.reset()
-		w.shred.columns = append(w.shred.columns, c)
+		return append(leaves, n)
 	}
 	for _, child := range n.Children {
-		w.addColumns(child)
+		leaves = leavesOf(leaves, child)
 	}
+	return leaves
 }
 
 // leafTypes adds the types of the values that the fields hold, in the order of the file's columns.
@@ -223,5 +230,5 @@ func (w *writer) Close() error {
 			return err
 		}
 	}
-	return errors.Join(w.write(parquet.AppendFooter(nil, w.root, w.groups, createdBy)), w.zstd.Close())
+	return errors.Join(w.write(parquet.AppendFooter(nil, w.shred.root, w.groups, createdBy)), w.zstd.Close())
 }

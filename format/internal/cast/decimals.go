@@ -135,7 +135,7 @@ func rescale(from Type, to *arrow.Decimal128Type) Conversion {
 		for i, v := range out {
 			if high := v.HighBits(); high >= limit || high <= -limit {
 				if out[i], ok = exact.Rescale(from.unscaled(&digits, v, src, i), from.Scale, to.Scale); !ok {
-					bad(i, from.unfit(decimalText(&digits, from.Scale), to))
+					bad(i, from.unfit(DecimalText(&digits, from.Scale), to))
 				}
 			} else if more > 0 {
 				out[i] = v.Mul(factor)
@@ -169,7 +169,7 @@ func decimalsToNumbers[D exact.Number](from Type, to arrow.FixedWidthDataType) C
 					out[i], ok = exact.FromDecimal[D](from.unscaled(&digits, v, src, first+i), scale)
 				}
 				if !ok {
-					bad(first+i, from.unfit(decimalText(from.unscaled(&digits, v, src, first+i), scale), to))
+					bad(first+i, from.unfit(DecimalText(from.unscaled(&digits, v, src, first+i), scale), to))
 				}
 			}
 		}
@@ -189,7 +189,8 @@ func decimalsToStrings(from Type) Conversion {
 	}}
 }
 
-func decimalText(unscaled *big.Int, scale int32) string {
+// DecimalText returns a decimal with all its places.
+func DecimalText(unscaled *big.Int, scale int32) string {
 	return string(appendDecimal(nil, unscaled, scale))
 }
 

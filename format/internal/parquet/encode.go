@@ -74,13 +74,19 @@ func (e *encoder) schemaElement(n *Node, isRoot bool) {
 			e.i32(5, int32(len(n.Children)))
 		}
 		if n.Logical.Kind != Plain {
+			e.convertedType(n.Logical)
+		}
+		if n.HasID {
+			e.i32(9, n.ID)
+		}
+		if n.Logical.Kind != Plain {
 			e.logicalType(n.Logical)
 		}
 	})
 }
 
-// logicalType writes a logical type, and the equivalent converted type if there is one.
-func (e *encoder) logicalType(l Logical) {
+// convertedType writes the older equivalent of a logical type, if there is one.
+func (e *encoder) convertedType(l Logical) {
 	older := map[LogicalKind]int32{String: 0, Map: 1, List: 3, Decimal: 5, Date: 6}
 	converted, ok := older[l.Kind]
 	switch l.Kind {
@@ -99,14 +105,17 @@ func (e *encoder) logicalType(l Logical) {
 		e.i32(7, l.Scale)
 		e.i32(8, l.Precision)
 	}
-	numbers := map[LogicalKind]int{String: 1, Map: 2, List: 3, Decimal: 5, Date: 6, Timestamp: 8, Integer: 10}
+}
+
+func (e *encoder) logicalType(l Logical) {
+	numbers := map[LogicalKind]int{String: 1, Map: 2, List: 3, Decimal: 5, Date: 6, Time: 7, Timestamp: 8, Integer: 10, UUID: 14}
 	e.structure(10, func() {
 		e.structure(numbers[l.Kind], func() {
 			switch l.Kind {
 			case Decimal:
 				e.i32(1, l.Scale)
 				e.i32(2, l.Precision)
-			case Timestamp:
+			case Time, Timestamp:
 				e.bool(1, l.UTC)
 				unit := map[int64]int{1e6: 1, 1e3: 2, 1: 3}
 				e.structure(2, func() { e.structure(unit[l.Nanos], nil) })

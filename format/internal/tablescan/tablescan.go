@@ -1,5 +1,5 @@
-// Package tablescan is the interface through which package table uses the reader of package parquetio. It is separate from both, so that
-// parquetio exports nothing for tables, and a job that reads only Parquet files does not link them.
+// Package tablescan is the interface through which packages table and tablesink use the reader and the writer of package parquetio.
+// It is separate, so that parquetio exports nothing for tables, and a job that reads only Parquet files does not link them.
 package tablescan
 
 import (

@@ -1,0 +1,49 @@
+package tablescan
+
+import (
+	"io"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/exec"
+	"fletch/format/internal/cast"
+	"fletch/format/internal/flat"
+	"fletch/format/internal/parquet"
+)
+
+// Encoding says how records become a Parquet file. It begins as that of parquetio.Write. A table may then change all but the shape of Root.
+type Encoding struct {
+	Root   *parquet.Node
+	Types  []cast.Type // of the values that each column has at first
+	Encode []Encode    // by column
+
+	NewWriter   func(out io.Writer, m Memory) (Writer, error)
+	NewShredder func() Shredder
+}
+
+// Encode adds the values in some rows of an array to those of a column. If rows is nil, it adds all of them.
+type Encode func(dst *flat.Values, a arrow.Array, rows []int32) error
+
+// Memory is where a writer reserves memory for a row group.
+type Memory interface {
+	TryHold(n int64) bool
+	Drop(n int64)
+}
+
+// Writer writes one file. An error of the class fault.User is about a record.
+type Writer interface {
+	exec.Writer
+	exec.Buffered
+	// Size returns how many bytes it has written.
+	Size() int64
+	// Statistics returns those of a column, after Close.
+	Statistics(column int) parquet.Statistics
+}
+
+// Shredder encodes batches without writing them.
+type Shredder interface {
+	// Shred replaces the values of the columns within one field of the records.
+	Shred(rec arrow.Record, field int) error
+	// Column returns the values of a column, and its definition levels if it has any.
+	Column(column int) (values *flat.Values, def []uint8)
+}
