@@ -148,7 +148,7 @@ linters:
             - { pkg: github.com/jackc, desc: "only jobs that use PostgreSQL link its driver" }
         tables:
           list-mode: lax
-          files: ["!${config-path}/format/iceberg/**", "!${config-path}/format/delta/**", "!${config-path}/format/internal/table/**", "!${config-path}/cmd/fletch/internal/inspect/**", "!${config-path}/examples/**", "!${config-path}/bench/**", "!${config-path}/test/tables/**", "!$test"]
+          files: ["!${config-path}/format/iceberg/**", "!${config-path}/format/delta/**", "!${config-path}/format/internal/table/**", "!${config-path}/format/internal/tablesink/**", "!${config-path}/cmd/fletch/internal/inspect/**", "!${config-path}/examples/**", "!${config-path}/bench/**", "!${config-path}/test/tables/**", "!$test"]
           deny:
             - { pkg: fletch/format/iceberg, desc: "only jobs that use tables link their code" }
             - { pkg: fletch/format/delta, desc: "only jobs that use tables link their code" }
@@ -196,7 +196,7 @@ linters:
         format:
           list-mode: lax
           files: ["${config-path}/format/**", "!$test"]
-          allow: [fletch/internal/convert, fletch/internal/keyset, fletch/internal/mask, fletch/internal/vended, fletch/internal/stamps, fletch/internal/timetext, fletch/internal/units, fletch/fault, fletch/engine, fletch/storage, fletch/format]
+          allow: [fletch/connector$, fletch/internal/backoff, fletch/internal/dirstore, fletch/internal/plan$, fletch/internal/convert, fletch/internal/keyset, fletch/internal/mask, fletch/internal/vended, fletch/internal/stamps, fletch/internal/timetext, fletch/internal/units, fletch/fault, fletch/engine, fletch/storage, fletch/format]
           deny:
             - { pkg: fletch, desc: "a format is built on engine and storage" }
         connector:

@@ -23,7 +23,7 @@ import (
 //go:embed format/iceberg/*.go format/iceberg/internal/catalog/*.go internal/vended/*.go
 //go:embed engine/httpcall/*.go engine/protobuf/*.go
 //go:embed format/fileio/*.go format/delta/*.go
-//go:embed format/internal/table/*.go format/internal/tablescan/*.go
+//go:embed format/internal/table/*.go format/internal/tablescan/*.go format/internal/tablesink/*.go internal/dirstore/*.go
 //go:embed connector/*.go connector/postgres/*.go connector/connectortest/*.go worker/steps/*.go
 //go:embed format/probe/*.go worker/internal/saved/*.go worker/internal/checkpoint/*.go worker/internal/runs/*.go plugins/describe/*.go client/upload/*.go
 //go:embed master/advice/*.go internal/credentials/*.go internal/mask/*.go internal/outage/*.go internal/shipped/*.go internal/lease/*.go internal/rerun/*.go

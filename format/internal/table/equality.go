@@ -57,7 +57,7 @@ func (r *reader) applyEquality(targets []*target) error {
 	shared, joins := sharing(targets), map[string]*antiJoin{}
 	for _, number := range slices.Sorted(maps.Keys(shared)) {
 		d, ids := r.layout.Deletes[number], ""
-		if walk(d.Keys, func(f *Field) { ids += fmt.Sprintln(f.ID) }); ids == "" {
+		if Walk(d.Keys, func(f *Field) { ids += fmt.Sprintln(f.ID) }); ids == "" {
 			continue
 		}
 		if joins[ids] == nil {

@@ -98,7 +98,7 @@ func (e *encoder) number(d *Deletes) (int, error) {
 	}
 	e.numbers[d], e.Deletes = len(e.Deletes), append(e.Deletes, &Deletes{d.Keys, sorted(d.Files)})
 	e.need(d.Keys)
-	if err := checkFields(d.Keys, 1); err != nil {
+	if err := CheckFields(d.Keys, 1); err != nil {
 		return 0, err
 	}
 	_, _, err := keyColumns(d.Keys)

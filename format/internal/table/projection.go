@@ -46,7 +46,7 @@ func hasIDs(group *parquet.Node) bool {
 // present returns the node for a field that the file has. One of another shape stays as it is, and the reader reports it if it is needed.
 func (p *projection) present(f *Field, stored *parquet.Node) *parquet.Node {
 	n := *stored
-	n.Name, n.Declared = f.Name, f.node()
+	n.Name, n.Declared = f.Name, f.Node()
 	wraps := len(n.Children) == 1 && n.Children[0].Repetition == parquet.Repeated
 	switch {
 	case f.Kind == List && n.Repetition == parquet.Repeated: // without a group around it
@@ -147,7 +147,7 @@ func (p *projection) value(f *Field) (v Value, constant bool) {
 
 // absent returns the node for a field that is not read from the file. c.Def says how far the fields around it are present.
 func (p *projection) absent(f *Field, parent *parquet.Node, c parquet.Constant) *parquet.Node {
-	n := f.node()
+	n := f.Node()
 	n.MaxDef, n.MaxRep = parent.MaxDef+1, parent.MaxRep
 	if c.Value, _ = p.value(f); c.Value != nil && c.Def == parent.MaxDef {
 		c.Def++

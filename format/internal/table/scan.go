@@ -64,7 +64,7 @@ func (s *Scan) bind(schema Schema, scanner tablescan.Scanner) (err error) {
 	}
 	s.used = slices.DeleteFunc(slices.Clone(schema.Fields), func(top *Field) bool {
 		used := false
-		walk([]*Field{top}, func(f *Field) { used = used || read[f] })
+		Walk([]*Field{top}, func(f *Field) { used = used || read[f] })
 		return !used
 	})
 	return nil

@@ -33,8 +33,12 @@ type Field struct {
 	// a Map empty.
 	Default Value `json:"default,omitzero"`
 
-	Type     string `json:"-"` // as the format spells it, for people
-	Required bool   `json:"-"`
+	Type     string `json:"type,omitzero"` // as the format spells it, for people
+	Required bool   `json:"required,omitzero"`
+	// These matter only to writers.
+	Local      bool `json:"local,omitzero"`       // a Timestamp has no zone
+	MaxChars   int  `json:"max_chars,omitzero"`   // of a String; zero if there is no limit
+	HasDefault bool `json:"has_default,omitzero"` // rows without the field would get a value that Fletch can't compute
 	// Unsupported says why the field can't be read, as in "has the unknown type x". Its Kind is then Null.
 	Unsupported string `json:"-"`
 }
@@ -42,7 +46,7 @@ type Field struct {
 // Kind is the type of a field, without its parameters.
 type Kind uint8
 
-// The kinds, each with the encoding of its Value. Numbers are little-endian unless noted.
+// The kinds, each with the encoding of its Value. Numbers are little-endian unless noted. Staged writes store the kinds' numbers.
 const (
 	Null           Kind = iota // it has no values
 	Bool                       // a byte
@@ -92,8 +96,8 @@ var parquetTypes = [...]parquet.Node{
 	Map:            {Column: -1, Logical: parquet.Logical{Kind: parquet.Map}},
 }
 
-// node returns the field's type, without children and levels.
-func (f *Field) node() *parquet.Node {
+// Node returns the field's type, without children and levels.
+func (f *Field) Node() *parquet.Node {
 	n := parquetTypes[f.Kind]
 	n.Name, n.Repetition, n.Length = f.Name, parquet.Optional, cmp.Or(n.Length, f.Length)
 	n.Logical.Precision, n.Logical.Scale, n.Declared = f.Precision, f.Scale, &n
@@ -113,8 +117,8 @@ const (
 	maxFixedBytes = 1 << 20
 )
 
-// checkFields returns an error unless the projection can rely on the fields.
-func checkFields(fields []*Field, depth int) error {
+// CheckFields returns an error unless the projection can rely on the fields.
+func CheckFields(fields []*Field, depth int) error {
 	for _, f := range fields {
 		switch {
 		case depth > MaxDepth:
@@ -123,17 +127,17 @@ func checkFields(fields []*Field, depth int) error {
 			f.Kind == Fixed && (f.Length < 1 || f.Length > maxFixedBytes), !f.Fits(f.Default):
 			*f = Field{Name: f.Name, ID: f.ID, Type: f.Type, Unsupported: "has an invalid type or default (" + f.Type + ")"}
 		}
-		if err := checkFields(f.Fields, depth+1); err != nil {
+		if err := CheckFields(f.Fields, depth+1); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// walk calls visit for some fields and all within them.
-func walk(fields []*Field, visit func(*Field)) {
+// Walk calls visit for some fields and all within them.
+func Walk(fields []*Field, visit func(*Field)) {
 	for _, f := range fields {
 		visit(f)
-		walk(f.Fields, visit)
+		Walk(f.Fields, visit)
 	}
 }

@@ -37,6 +37,9 @@ func Read[T any, O ~source.Option](job *engine.Job, op, name string, format Form
 	return out
 }
 
+// Latest is the plan.Input.Table of a source that selects no snapshot.
+const Latest = "latest"
+
 // checkShared refuses the options of package source that select files.
 func checkShared(in plan.Input) error {
 	switch {
@@ -72,7 +75,7 @@ func (s *tableSource) declare(typ reflect.Type, name string, natural bool, fileN
 	}
 	o := s.options
 	in := form.Source{
-		Op: s.op, Input: plan.Input{Patterns: []string{name}, Cut: plan.CutBlocks, Table: cmp.Or(o.selected, "latest")}, Open: s.open,
+		Op: s.op, Input: plan.Input{Patterns: []string{name}, Cut: plan.CutBlocks, Table: cmp.Or(o.selected, Latest)}, Open: s.open,
 		Conditions: len(o.conditions.Parts), Options: fmt.Sprint(o.SkipChanges, o.conditions.Signature()), Err: o.Err,
 	}
 	if o.SkipChanges && !o.OnlyNew {
@@ -120,7 +123,7 @@ func (f Format) open(ctx context.Context, name, at string) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	return snapshot, checkFields(snapshot.Schema.Fields, 1)
+	return snapshot, CheckFields(snapshot.Schema.Fields, 1)
 }
 
 func shown(name string) string { return (&plan.Input{Patterns: []string{name}}).Name() }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
+	"fletch/internal/dirstore"
 	"fletch/internal/stamps"
 	"fletch/internal/units"
 	"fletch/storage"
@@ -130,6 +131,18 @@ func (s Store) File(location string, size int64) (plan.FileRange, error) {
 func (s Store) at(snapshot string) Store {
 	s.Version = fmt.Sprintf("%s%x", stamps.Immutable, crc32.ChecksumIEEE([]byte(snapshot)))
 	return s
+}
+
+// Folder returns a directory, to write there.
+func (s Store) Folder(ctx context.Context, location string) (dirstore.Folder, error) {
+	name, options, err := s.resolve(location)
+	if err == nil && schemeOf(name) != "" && strings.Contains(name, "?") { // see Open
+		err = Errorf("the metadata names the directory %.200q, which has a question mark", location)
+	}
+	if err != nil {
+		return dirstore.Folder{}, err
+	}
+	return dirstore.Open(ctx, strings.TrimSuffix(name+"?"+options, "?"))
 }
 
 // maxListed limits a listing of metadata.

@@ -95,3 +95,73 @@ func parseDecimal(text string, scale int32) Value {
 	}
 	return Unscaled(number.Num())
 }
+
+// Key returns a text that is the same only for equal values.
+func Key(values []Value) string { return string(AppendKey(nil, values)) }
+
+// AppendKey appends a Key.
+func AppendKey(dst []byte, values []Value) []byte {
+	for _, v := range values {
+		if v == nil {
+			dst = append(dst, 0)
+		} else {
+			dst = append(binary.AppendUvarint(dst, uint64(len(v))+1), v...)
+		}
+	}
+	return dst
+}
+
+// SplitKey is the reverse of Key.
+func SplitKey(key string) (values []Value) {
+	for rest := []byte(key); len(rest) > 0; {
+		length, n := binary.Uvarint(rest)
+		if values, rest = append(values, nil), rest[n:]; length > 0 {
+			values[len(values)-1], rest = rest[:length-1], rest[length-1:]
+		}
+	}
+	return values
+}
+
+// Integer decodes a value of 4 or 8 bytes.
+func Integer(v Value) (int64, bool) {
+	switch len(v) {
+	case 4:
+		return int64(int32(binary.LittleEndian.Uint32(v))), true
+	case 8:
+		return int64(binary.LittleEndian.Uint64(v)), true
+	}
+	return 0, false
+}
+
+// DecimalBytes returns the least number of bytes that holds all values of a Decimal.
+func (f *Field) DecimalBytes() int { return int(float64(f.Precision)*math.Log2(10)+1)/8 + 1 }
+
+// FloatOf decodes a Float32 or a Float64.
+func FloatOf(v Value) float64 {
+	if len(v) == 4 {
+		return float64(math.Float32frombits(binary.LittleEndian.Uint32(v)))
+	}
+	return math.Float64frombits(binary.LittleEndian.Uint64(v))
+}
+
+// IsNaN reports whether a value, which is not null, is a NaN.
+func (f *Field) IsNaN(v Value) bool {
+	return (f.Kind == Float32 || f.Kind == Float64) && math.IsNaN(FloatOf(v))
+}
+
+// Canonical returns the same value for all NaNs.
+func (f *Field) Canonical(v Value) Value {
+	if f.IsNaN(v) {
+		return f.Float(math.NaN())
+	}
+	return v
+}
+
+// Time decodes a Date or a Timestamp.
+func (f *Field) Time(v Value) time.Time {
+	n, _ := Integer(v)
+	if f.Kind == Date {
+		return time.Unix(n*24*60*60, 0).UTC()
+	}
+	return time.UnixMicro(n).UTC()
+}

@@ -1,0 +1,150 @@
+// Package tablesink writes tables for the formats iceberg and delta. It makes the data files, and sees to it that they are committed once. A
+// Format only reads and writes metadata. docs/format/tables.md has the files and the protocol.
+//
+// Begin stores the table's Definition in a staging record. Each task binds the records to it (binding), and either writes a partition's rows
+// itself or shuffles them (router). The tasks after the shuffle list all files in their receipts (transfer). Then the commit tries to add
+// them to the table's Head, until no other writer is faster.
+package tablesink
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"fletch/format/internal/table"
+	"fletch/storage"
+)
+
+// Format reaches one table. Errors need not name it.
+type Format interface {
+	// Open returns the latest version, or ErrNoTable.
+	Open(ctx context.Context) (Head, error)
+	// Store is called often, so it should be cheaper than Open. It may return ErrNoTable.
+	Store(ctx context.Context) (table.Store, error)
+	// Create makes an empty table with Fields and Partitions, unless one exists.
+	Create(ctx context.Context, d *Definition) error
+	// Transform returns the function for a Partition.Transform.
+	Transform(name string, source *table.Field) (Transform, error)
+}
+
+// ErrNoTable means that the table does not exist.
+var ErrNoTable = table.Errorf("the table does not exist")
+
+// Transform appends the partition value for a value that is not null.
+type Transform func(dst, v table.Value) (table.Value, error)
+
+// Head is the latest version of a table.
+type Head interface {
+	// Version is as table.Snapshot.ID.
+	Version() string
+	// Define returns an error if the table has rules that Fletch can't keep.
+	Define(mode Mode) (*Definition, error)
+	// State returns what the last commit with a key has stored.
+	State(ctx context.Context, key string) (State, error)
+	// Outcome says what has become of a try on this table, whose base is not later than the head.
+	Outcome(ctx context.Context, t Try) (Outcome, error)
+	// Prepare writes what the next version needs.
+	Prepare(ctx context.Context, c *Commit) (Publish, error)
+}
+
+// Publish commits, and returns false if the table has another head by now. After an error that is not permanent, it may still take effect.
+type Publish func(ctx context.Context) (bool, error)
+
+// Mode says which rows a commit removes.
+type Mode uint8
+
+// The modes. Staging records store their numbers.
+const (
+	Append Mode = iota
+	Replace
+	ReplacePartitions
+)
+
+// Try is one try to commit. It can take effect only while its base is the head.
+type Try struct {
+	ID   int64  `json:"id"`   // random and positive
+	Base string `json:"base"` // a Head.Version
+	// Supersedes is the State.File that is no longer needed if it has landed.
+	Supersedes int64 `json:"supersedes,omitzero"`
+}
+
+// Prefix begins the names of the files that Prepare makes in Definition.MetadataDir.
+func (t Try) Prefix() string { return fmt.Sprintf("fletch-%d-", t.ID) }
+
+// Outcome is what has become of a Try.
+type Outcome uint8
+
+// The outcomes.
+const (
+	Unknown Outcome = iota // the history after its base has expired
+	Pending                // its base is still the head
+	Landed
+	Lost
+)
+
+// Commit is the content of a new version.
+type Commit struct {
+	Try
+	Mode    Mode
+	DataDir string
+	Files   []File
+	// Since is the version after which a change of the rows that Mode removes is a Conflict. If Blind is set, the job has not read the table,
+	// so it may supersede another Commit that has replaced them.
+	Since string
+	Blind bool
+	// If Key is not empty, it gets the State.
+	Key   string
+	State State
+}
+
+// Written returns the table.Key of each partition that has new files.
+func (c *Commit) Written() map[string]bool {
+	keys := map[string]bool{}
+	for _, f := range c.Files {
+		keys[table.Key(f.Partition)] = true
+	}
+	return keys
+}
+
+// File is a new data file.
+type File struct {
+	Name      string        `json:"name"`
+	Size      int64         `json:"size"`
+	Rows      int64         `json:"rows"`
+	Partition []table.Value `json:"partition,omitzero"`
+	// Columns has the first columns that are in no list or map, by Definition.Key.
+	Columns map[string]Statistics `json:"columns"`
+}
+
+// Statistics describe the values of a column. The bounds are nil if there is a NaN. Those of long strings are shortened.
+type Statistics struct {
+	Nulls int64       `json:"nulls,omitzero"`
+	Min   table.Value `json:"min,omitzero"`
+	Max   table.Value `json:"max,omitzero"`
+}
+
+// conflict makes a later run compute the records again.
+type conflict struct{ error }
+
+func (c conflict) Unwrap() []error { return []error{c.error, storage.ErrConflict} }
+
+// Conflict returns the error of a commit that another writer's change has made impossible.
+func Conflict(format string, args ...any) error {
+	return conflict{table.Errorf("nothing is committed, because "+format+": run the job again", args...)}
+}
+
+// Overtaken returns the Conflict with a version that has changed rows which the commit would remove.
+func (c *Commit) Overtaken(version string) error {
+	err := Conflict("rows that the job replaces have changed while it ran, in %s", version)
+	if !c.Blind {
+		return fmt.Errorf("%w (with --id, add --recompute, so that it reads these changes)", err)
+	}
+	return err
+}
+
+func ignore(err, harmless error) error {
+	if errors.Is(err, harmless) {
+		return nil
+	}
+	return err
+}

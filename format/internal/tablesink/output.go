@@ -1,0 +1,178 @@
+package tablesink
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/coro"
+	"fletch/engine/exec"
+	"fletch/format/internal/table"
+	"fletch/format/internal/tablescan"
+	"fletch/internal/dirstore"
+	"fletch/storage"
+)
+
+const (
+	// maxStoring is how many files of a task may be syncing or uploading while it writes the next one.
+	maxStoring = 16
+	// maxDescribed is how many columns have statistics in the table's metadata.
+	maxDescribed = 100
+)
+
+// output makes the data files of one attempt. They have their final names, but no reader knows these before the commit.
+type output struct {
+	*declaration
+	staging     *staging
+	dir         dirstore.Folder
+	binding     *binding
+	partitioner *partitioner
+
+	task   *exec.Task
+	memory exec.Buffers
+	ctx    context.Context //nolint:containedctx // it lasts as long as the uploads
+	cancel context.CancelFunc
+
+	writers []*fileWriter
+	storing []*coro.Future[struct{}]
+	files   []File // that were closed
+}
+
+// loaded has the staging records that the tasks of a stage share in one process, by their IDs.
+type loaded struct {
+	mu   sync.Mutex
+	byID map[string]*staging
+}
+
+func (l *loaded) get(ctx context.Context, s *sink, id string) (_ *staging, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.byID == nil {
+		l.byID = map[string]*staging{}
+	}
+	if l.byID[id] == nil {
+		l.byID[id], err = s.load(ctx, id)
+	}
+	return l.byID[id], err
+}
+
+func (s *sink) newOutput(t *exec.Task, id string) (_ *output, err error) {
+	o, shared := &output{declaration: s.declaration, task: t, memory: t.Buffers(true)}, exec.StateOf[loaded](t.Shared)
+	if err := t.Do(func() (err error) {
+		if o.staging, err = shared.get(t.Context, s, id); err == nil {
+			o.dir, err = o.staging.store.Folder(t.Context, o.staging.DataDir)
+		}
+		return err
+	}); errors.Is(err, errNotStaged) {
+		return nil, errInvisible
+	} else if err != nil {
+		return nil, err
+	}
+	if o.binding, o.partitioner, err = s.bind(o.staging.Definition); err != nil {
+		return nil, err
+	}
+	o.ctx, o.cancel = context.WithCancel(t.Context)
+	return o, nil
+}
+
+func (o *output) writerOf(key string) *fileWriter {
+	o.writers = append(o.writers, &fileWriter{out: o, key: key})
+	return o.writers[len(o.writers)-1]
+}
+
+func (o *output) closeAll() error {
+	for ; len(o.writers) > 0; o.writers = o.writers[1:] {
+		if err := o.writers[0].close(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// await waits until at most some files are not yet durable.
+func (o *output) await(most int) (err error) {
+	for ; len(o.storing) > most; o.storing = o.storing[1:] {
+		_, failed := coro.Join(o.task.Coroutine, o.storing[0])
+		err = cmp.Or(err, failed)
+	}
+	return err
+}
+
+// finish makes all files durable.
+func (o *output) finish() error { return cmp.Or(o.closeAll(), o.await(0)) }
+
+// Stop leaves the complete files to the clean-up.
+func (o *output) Stop() {
+	o.cancel()
+	for _, w := range o.writers {
+		if w.file != nil {
+			o.background(w.file.Discard)
+		}
+	}
+	o.writers = nil
+	o.await(0) //nolint:errcheck // the attempt has its own error
+}
+
+func (o *output) background(f func() error) {
+	done := new(coro.Future[struct{}])
+	o.storing = append(o.storing, done)
+	o.exchange.Go(f, func(err error) { done.Complete(struct{}{}, err) })
+}
+
+// fileWriter writes the files of one partition, one after the other.
+type fileWriter struct {
+	out *output
+	key string
+
+	// Of the open file:
+	File
+	file    storage.FolderFile // nil if there is none
+	buffer  *bufio.Writer
+	encoder tablescan.Writer
+}
+
+func (w *fileWriter) write(rec arrow.Record) (err error) {
+	if o := w.out; w.file == nil {
+		w.File = File{Name: o.staging.newName(".parquet"), Partition: table.SplitKey(w.key), Columns: map[string]Statistics{}}
+		if w.file, err = o.dir.CreateDurable(o.ctx, w.Name); err != nil {
+			return err
+		}
+		w.buffer = bufio.NewWriterSize(w.file, 64<<10)
+		if w.encoder, err = o.binding.NewWriter(w.buffer, o.memory); err != nil {
+			return err
+		}
+	}
+	w.Rows += rec.NumRows()
+	if err := w.encoder.Write(rec); err != nil || w.encoder.Size()+w.encoder.Buffered() < w.out.fileBytes {
+		return err
+	}
+	return w.close()
+}
+
+// close ends the open file, and begins to make it durable.
+func (w *fileWriter) close() error {
+	if w.file == nil {
+		return nil
+	}
+	if err := cmp.Or(w.encoder.Close(), w.buffer.Flush()); err != nil {
+		return err
+	}
+	o := w.out
+	for _, c := range o.staging.Columns() {
+		if l, written := o.binding.leaves[c.Field]; written && len(w.Columns) < maxDescribed {
+			s := w.encoder.Statistics(l.Column)
+			if s.Min == nil || s.Max == nil {
+				s.Min, s.Max = nil, nil
+			}
+			w.Columns[c.Key] = Statistics{Nulls: s.Nulls, Min: l.value(s.Min), Max: l.value(s.Max)}
+		}
+	}
+	w.Size = w.encoder.Size()
+	o.background(w.file.Commit)
+	o.files, w.file, w.buffer, w.encoder = append(o.files, w.File), nil, nil, nil
+	return o.await(maxStoring)
+}

@@ -1,0 +1,168 @@
+package tablesink
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine"
+	"fletch/engine/exec"
+	"fletch/format/internal/form"
+	"fletch/format/internal/table"
+	options "fletch/format/sink"
+	"fletch/internal/plan"
+)
+
+// The names of the options that both formats have, for sink.Own.
+const CreateOption, PartitionsOption = "Create()", "ReplacePartitions()"
+
+const defaultFileBytes = 256 << 20
+
+// Target is the table of a sink.
+type Target struct {
+	Op   string // such as "delta.Write"
+	Name string
+	// Format gets the name, which is made absolute unless it is a URL.
+	Format func(name string) Format
+	Err    error
+}
+
+// Write writes a dataset to a table.
+func Write[T any](in engine.Dataset[T], to Target, set []options.Option) {
+	d := new(declaration)
+	engine.To(in, engine.Sink[T](d.declare(reflect.TypeFor[T](), to, set)))
+	d.attach(in.Job().Program(), to)
+}
+
+// declaration is what a job says about a sink.
+type declaration struct {
+	records   *arrow.Schema
+	mode      Mode
+	create    bool
+	by        []string
+	fileBytes int64
+	exchange  *exec.Operator
+}
+
+func (d *declaration) declare(typ reflect.Type, to Target, set []options.Option) form.Sink {
+	out := options.ApplyPacked(form.Sink{Op: to.Op, Err: to.Err}, set...)
+	given := out.Location
+	out.Location = plan.Location{Path: to.Name, Suffix: plan.TableSuffix}
+	d.create, d.by, d.fileBytes = options.Has(to.Op, CreateOption, set...), given.By, cmp.Or(given.FileBytes, defaultFileBytes)
+	var mistake error
+	switch partitions := options.Has(to.Op, PartitionsOption, set...); {
+	case to.Name == plan.Stdio:
+		mistake = errors.New("a table can't be written to standard output: name its directory")
+	case given.CopyOf != "":
+		mistake = errors.New("a table keeps its positions when it is replaced: leave out sink.CopyOf")
+	case partitions && given.Mode != plan.Create:
+		mistake = errors.New("give only one of sink.Append, sink.Replace and ReplacePartitions")
+	case partitions:
+		d.mode = ReplacePartitions
+	case given.Mode == plan.Replace:
+		d.mode = Replace
+	}
+	if codec, err := form.Write(typ, &out, set); err == nil && mistake == nil { // otherwise To says why the type is not supported
+		d.records = codec.Schema()
+		_, mistake = EncodingOf(d.records)
+	}
+	out.Err = errors.Join(out.Err, mistake)
+	return out
+}
+
+// attach makes the job's latest operator a connector.
+func (d *declaration) attach(program exec.Program, to Target) {
+	op := program[len(program)-1]
+	d.exchange = program[op.ID-1]
+	// With Replaces, the retry of one day's run would be skipped once the next day's has succeeded.
+	effects := [...]plan.Effect{Append: plan.Appends, Replace: plan.Replaces, ReplacePartitions: plan.Upserts}
+	op.Connector = &plan.Connector{Name: (&plan.Input{Patterns: []string{to.Name}}).Name(), Effect: effects[d.mode], State: true}
+	op.Steps = &exec.Connector{In: func(g *plan.Graph) *exec.Connector {
+		return (&sink{d, to.Format(g.Nodes[op.ID].Sink.Path), g}).steps()
+	}}
+}
+
+// sink is a declaration in a submitted job.
+type sink struct {
+	*declaration
+	format Format
+	graph  *plan.Graph
+}
+
+func (s *sink) steps() *exec.Connector {
+	return &exec.Connector{
+		Begin: s.begin, Cleanup: s.cleanup, Load: s.loadValue, Swap: s.swapValue,
+		Commit: func(ctx context.Context, id string, receipts []string) error {
+			return s.commit(ctx, id, receipts, change{})
+		},
+		Open: func(t *exec.Task, id, _ string) exec.Transfer {
+			o, err := s.newOutput(t, id)
+			return &transfer{output: o, err: err}
+		},
+		Route: func(t *exec.Task, id string, to exec.Shuffled) (exec.Transfer, error) {
+			o, err := s.newOutput(t, id)
+			if err != nil {
+				return nil, err
+			}
+			return newRouter(o, to)
+		},
+	}
+}
+
+// open returns the head of the table, which it creates if the job asks for that.
+func (s *sink) open(ctx context.Context) (Head, error) {
+	if s.mode == ReplacePartitions && s.graph.OnlyNew() {
+		return nil, table.Errorf("the job reads only what is new, so %s would remove the rows of earlier runs: append instead", PartitionsOption)
+	}
+	head, err := s.format.Open(ctx)
+	switch {
+	case !errors.Is(err, ErrNoTable):
+		return head, err
+	case !s.create:
+		return nil, fmt.Errorf("%w: check its name, or add the option %s", err, CreateOption)
+	}
+	e, err := EncodingOf(s.records)
+	if err != nil {
+		return nil, err
+	}
+	d, err := definitionOf(e, s.by)
+	if err == nil {
+		err = s.check(d)
+	}
+	if err == nil {
+		err = s.format.Create(ctx, d)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("create the table: %w", err)
+	}
+	return s.format.Open(ctx)
+}
+
+// check returns an error unless the job can write a table.
+func (s *sink) check(d *Definition) error {
+	given, err := d.parse(s.by)
+	switch has := d.by(d.Partitions); {
+	case err != nil:
+		return err
+	case len(given) > 0 && !slices.Equal(d.by(given), has):
+		return table.Errorf("the table is partitioned by %q, not by %q: correct sink.By, or leave it out", has, s.by)
+	case s.mode == ReplacePartitions && len(has) == 0:
+		return table.Errorf("the table has no partitions, so %s would remove all its rows: if you want that, use sink.Replace()", PartitionsOption)
+	}
+	_, _, err = s.bind(d)
+	return err
+}
+
+func (s *sink) bind(d *Definition) (*binding, *partitioner, error) {
+	b, err := bind(s.records, d)
+	if err != nil {
+		return nil, nil, err
+	}
+	p, err := newPartitioner(s.format, d, b)
+	return b, p, err
+}

@@ -1,0 +1,69 @@
+package tablesink
+
+import (
+	"encoding/json"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+)
+
+// transfer takes what the routers have shuffled, in batches whose rows have the same label. Its receipt names a file that lists the data
+// files: its own, and those of the routers.
+type transfer struct {
+	*output
+	err     error // of opening the output, which is then nil
+	current *fileWriter
+}
+
+func (x *transfer) Write(rec arrow.Record, _ []uint32) error {
+	if x.err != nil {
+		return x.err
+	}
+	label := rec.Column(0).(*array.String).Value(0)
+	if list, ok := strings.CutPrefix(label, filesIn); ok {
+		var files []File
+		err := json.Unmarshal([]byte(list), &files)
+		x.files = append(x.files, files...)
+		return err
+	}
+	if key := label[len(rowOf):]; x.current == nil || x.current.key != key {
+		if err := x.closeAll(); err != nil {
+			return err
+		}
+		x.current = x.writerOf(strings.Clone(key))
+	}
+	rows := array.NewRecord(x.records, rec.Columns()[1:], rec.NumRows())
+	defer rows.Release()
+	return x.current.write(rows)
+}
+
+func (x *transfer) Finish(needed bool) (receipt string, err error) {
+	if x.err != nil {
+		return "", x.err
+	}
+	defer x.Stop()
+	if err := x.finish(); err != nil || len(x.files) == 0 && !needed {
+		return "", err
+	}
+	list, err := json.Marshal(x.files)
+	if err != nil {
+		return "", err
+	}
+	name := x.staging.newName(".json")
+	return name, x.task.Do(func() error { return x.staging.side.Put(x.ctx, name, list) })
+}
+
+// Staged returns the totals for the job's summary.
+func (x *transfer) Staged() (rows, bytes int64) {
+	for _, f := range x.files {
+		rows, bytes = rows+f.Rows, bytes+f.Size
+	}
+	return rows, bytes
+}
+
+func (x *transfer) Stop() {
+	if x.err == nil {
+		x.output.Stop()
+	}
+}
