@@ -1,4 +1,4 @@
-// Package main appends the new rows of a Delta Lake table to a directory of Parquet files.
+// Package main appends the new rows of a Delta Lake table to another table.
 package main
 
 import (
@@ -6,12 +6,11 @@ import (
 
 	"fletch/engine"
 	"fletch/format/delta"
-	"fletch/format/parquetio"
 	"fletch/format/sink"
 	"fletch/local"
 )
 
-// order is a row of the table, and of the output.
+// order is a row of both tables.
 type order struct {
 	ID    int64                          `fletch:"id"`
 	Day   engine.Date                    `fletch:"day"`
@@ -23,7 +22,7 @@ type order struct {
 func Job(args []string) (*engine.Job, error) {
 	flags := flag.NewFlagSet("lakehouse", flag.ContinueOnError)
 	input := flags.String("input", "", "directory of a Delta Lake table with the columns id, day, item and price")
-	output := flags.String("output", "", "directory to which its new rows are appended")
+	output := flags.String("output", "", "directory of the table to which its new rows are appended")
 	upTo := flags.Int64("up-to", -1, "last `version` of the table to read; -1 is the latest")
 	if err := local.Parse(flags, args); err != nil {
 		return nil, err
@@ -33,7 +32,8 @@ func Job(args []string) (*engine.Job, error) {
 		options = append(options, delta.Version(*upTo))
 	}
 	job := engine.NewJob("lakehouse")
-	parquetio.WriteWith(delta.Read[order](job, *input, options...), *output, sink.Append())
+	orders := delta.Read[order](job, *input, options...)
+	delta.Write(orders, *output, delta.Create(), sink.By("day"))
 	return job, nil
 }
 

@@ -11,7 +11,7 @@ import (
 
 	"fletch/engine"
 	"fletch/examples/internal/exampletest"
-	"fletch/format/parquetio"
+	"fletch/format/delta"
 	"fletch/local"
 )
 
@@ -31,7 +31,7 @@ func run(t *testing.T, output, version string) (rows []string) {
 	must(t, err)
 	_, err = local.Run(t.Context(), job, local.Config{})
 	must(t, err)
-	orders, err := local.Collect(t.Context(), parquetio.Read[order](engine.NewJob("read"), output))
+	orders, err := local.Collect(t.Context(), delta.Read[order](engine.NewJob("read"), output))
 	must(t, err)
 	for _, o := range orders {
 		rows = append(rows, fmt.Sprintf("%d %v %s %v", o.ID, o.Day, o.Item, o.Price))

@@ -24,28 +24,48 @@ type header struct {
 }
 
 type metadata struct {
-	ID               string
-	Format           struct{ Provider string }
-	SchemaString     string
-	PartitionColumns []string
-	Configuration    map[string]*string
+	ID               string             `json:"id"`
+	Name             *string            `json:"name,omitzero"`
+	Description      *string            `json:"description,omitzero"`
+	Format           fileFormat         `json:"format"`
+	SchemaString     string             `json:"schemaString"`
+	PartitionColumns []string           `json:"partitionColumns"`
+	Configuration    map[string]*string `json:"configuration"`
+	CreatedTime      *int64             `json:"createdTime,omitzero"`
+}
+
+// property returns a setting of the table, in lower case.
+func (m *metadata) property(name string) string {
+	return strings.ToLower(orZero(m.Configuration[name]))
+}
+
+type fileFormat struct {
+	Provider string             `json:"provider"`
+	Options  map[string]*string `json:"options"`
 }
 
 // fileAction adds or removes a data file.
 type fileAction struct {
-	Path            string
-	Size            int64
-	PartitionValues map[string]*string
-	Stats           *string
-	DeletionVector  *vector
-	DataChange      *bool `fletch:"-"`
+	Path                               string
+	Size                               int64
+	PartitionValues                    map[string]*string
+	Stats                              *string
+	DeletionVector                     *vector
+	BaseRowID, DefaultRowCommitVersion *int64
+	DataChange                         *bool `fletch:"-"`
 }
 
 func (a *fileAction) changesData() bool { return a.DataChange == nil || *a.DataChange }
 
 type commitInfo struct {
-	Operation                    string
-	Timestamp, InCommitTimestamp int64 // in milliseconds; zero if unknown
+	InCommitTimestamp   int64             `json:"inCommitTimestamp,omitzero"`
+	Timestamp           int64             `json:"timestamp"` // in milliseconds; zero if unknown
+	Operation           string            `json:"operation"`
+	OperationParameters map[string]string `json:"operationParameters"`
+	OperationMetrics    map[string]string `json:"operationMetrics,omitzero"`
+	IsBlindAppend       bool              `json:"isBlindAppend"`
+	EngineInfo          string            `json:"engineInfo"`
+	TxnID               string            `json:"txnId,omitzero"`
 }
 
 // UnmarshalJSON ignores values of other types, because a writer may put any JSON here.

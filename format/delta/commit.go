@@ -116,17 +116,27 @@ func (f logFile) explain(err error) error {
 	return fmt.Errorf("%s: %w", path.Base(f.location), err)
 }
 
-func commitTime(ctx context.Context, store table.Store, f logFile) (time.Time, error) {
-	var millis int64
+func infoOf(ctx context.Context, store table.Store, f logFile) (info commitInfo, _ error) {
 	err := readJSON(ctx, store, f, func(a *action) error {
-		info := orZero(a.CommitInfo)
-		if millis = cmp.Or(info.InCommitTimestamp, info.Timestamp); millis != 0 {
+		if info = orZero(a.CommitInfo); a.CommitInfo != nil {
 			return errFound
 		}
 		return nil
 	}, "commitInfo")
+	return info, ignoreFound(err)
+}
+
+func ignoreFound(err error) error {
 	if errors.Is(err, errFound) {
-		return time.UnixMilli(millis), nil
+		return nil
 	}
-	return time.Time{}, cmp.Or(err, table.Errorf("commit %d does not record its time: select a version by its number", f.version))
+	return err
+}
+
+func commitTime(ctx context.Context, store table.Store, f logFile) (time.Time, error) {
+	info, err := infoOf(ctx, store, f)
+	if millis := cmp.Or(info.InCommitTimestamp, info.Timestamp); err != nil || millis != 0 {
+		return time.UnixMilli(millis), err
+	}
+	return time.Time{}, table.Errorf("commit %d does not record its time: select a version by its number", f.version)
 }

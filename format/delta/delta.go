@@ -1,4 +1,4 @@
-// Package delta reads Delta Lake tables, on disks and in object stores.
+// Package delta reads and writes Delta Lake tables, on disks and in object stores.
 //
 // A job reads one version of a table. The table's log says which Parquet files that version has, and which of their rows are deleted. The
 // package supports all kinds of checkpoint, column mapping, deletion vectors and type widening. It refuses a table that needs a feature that it
@@ -25,7 +25,7 @@ func Read[T any](job *engine.Job, name string, options ...Option) engine.Dataset
 	return table.Read[T](job, "delta.Read", name, o.open, &o.Options, options)
 }
 
-// Option is an option of this package, or of package source.
+// Option is an option of Read, from this package or from package source.
 type Option = source.OptionOf[options]
 
 type options struct {

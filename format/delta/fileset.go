@@ -45,16 +45,17 @@ func (s *fileSet) add(a *fileAction, version int64) (live bool, err error) {
 	return !hidden && s.removed[file] <= version, nil
 }
 
-func (s *fileSet) remove(a *fileAction, version int64) error {
+// remove reports whether this is the newest action of the file with its vector.
+func (s *fileSet) remove(a *fileAction, version int64) (newest bool, err error) {
 	path, file, err := s.keys(a)
-	if err != nil || s.removed[file] > version {
-		return err
+	if _, again := s.removed[file]; err != nil || again {
+		return false, err
 	}
 	if s.added[path] == (addition{file, version}) { // the protocol forbids it, and gives the actions of a commit no order
-		return damaged("the file %.200q is both added and removed", a.Path)
+		return false, damaged("the file %.200q is both added and removed", a.Path)
 	}
 	s.removed[file] = version
-	return nil
+	return s.added[path].file != file, nil
 }
 
 // keys returns the same digests for all spellings of a path.

@@ -196,5 +196,5 @@ func without(rows ...uint32) string {
 }
 
 func vectorAt(storage, place string, rows ...uint32) string {
-	return `,"deletionVector":` + toJSON(vector{storage, place, nil, int64(len(bitmapOf(rows...))), int64(len(rows))})
+	return `,"deletionVector":` + toJSON(vector{storage, place, nil, int32(len(bitmapOf(rows...))), int64(len(rows))})
 }

@@ -19,6 +19,7 @@ type schema struct {
 	partitions []*table.Field
 	statsPaths map[*table.Field][]string // of the fields whose statistics can be used
 	ids        map[int32]bool
+	writing    bool // files get the IDs of mapped columns, even if readers go by their names
 }
 
 // typeJSON is a type that is not just a name.
@@ -38,12 +39,16 @@ type fieldJSON struct {
 		PhysicalName string                              `json:"delta.columnMapping.physicalName"`
 		TypeChanges  []struct{ FromType, ToType string } `json:"delta.typeChanges"`
 		Collations   json.RawMessage                     `json:"__COLLATIONS"`
+		columnRules
 	}
 }
 
 // newSchema returns an error unless Fletch can read a table with this header.
-func newSchema(h header) (*schema, error) {
-	m, s := h.Metadata, &schema{statsPaths: map[*table.Field][]string{}, ids: map[int32]bool{}}
+func newSchema(h header) (*schema, error) { return new(schema).parse(h) }
+
+func (s *schema) parse(h header) (*schema, error) {
+	m := h.Metadata
+	s.statsPaths, s.ids = map[*table.Field][]string{}, map[int32]bool{}
 	if err := cmp.Or(h.Protocol.check(), m.check(), s.setMapping(h)); err != nil {
 		return nil, err
 	}
@@ -78,14 +83,14 @@ func (m *metadata) check() error {
 }
 
 func (s *schema) setMapping(h header) error {
-	switch mode := strings.ToLower(orZero(h.Metadata.Configuration["delta.columnMapping.mode"])); {
+	switch mode := h.Metadata.property("delta.columnMapping.mode"); {
 	case mode == "" || mode == "none":
 	case !h.Protocol.mapsColumns():
 		if strings.Contains(h.Metadata.SchemaString, "delta.columnMapping.physicalName") { // the files may have either name
 			return table.Errorf("it maps its columns, but its protocol lacks the feature columnMapping: add that feature")
 		}
 	case mode == "name":
-		s.mapped = true
+		s.mapped, s.ByID = true, s.writing
 	case mode == "id":
 		s.mapped, s.ByID, s.WithoutIDs = true, true, "which the column mapping mode id requires: rewrite the file"
 	default:
@@ -124,7 +129,7 @@ func (s *schema) parseType(f *table.Field, text []byte, path []string) error {
 		return s.parseType(f, t.SQLType, append(slices.Clip(path), ""))
 	}
 	p := primitive(t.Type)
-	f.Kind, f.Precision, f.Scale, f.Unsupported = p.Kind, p.Precision, p.Scale, p.Unsupported
+	f.Kind, f.Precision, f.Scale, f.Unsupported, f.Local = p.Kind, p.Precision, p.Scale, p.Unsupported, t.Type == "timestamp_ntz"
 	return nil
 }
 
@@ -145,6 +150,11 @@ func (s *schema) parseFields(parent *table.Field, fields []fieldJSON, outer []st
 		f, path := &table.Field{Name: in.Name, ID: *id, Stored: []string{name}, Required: !in.Nullable}, append(slices.Clip(outer), name)
 		if err := s.parseType(f, in.Type, path); err != nil {
 			return err
+		}
+		if s.writing {
+			if err := in.Metadata.applyTo(f); err != nil {
+				return err
+			}
 		}
 		for _, c := range in.Metadata.TypeChanges {
 			if !widens(primitive(c.FromType), primitive(c.ToType)) {

@@ -71,7 +71,7 @@ func (s *segment) replay(ctx context.Context, stats arrow.DataType, visit func(*
 	err := eachCommit(ctx, s.store, s.commits, func(f logFile) error {
 		return readJSON(ctx, s.store, f, func(a *action) (err error) {
 			if a.Remove != nil {
-				err = seen.remove(a.Remove, f.version)
+				_, err = seen.remove(a.Remove, f.version)
 			}
 			if a.Add != nil && err == nil {
 				err = add(a.Add, f.version)

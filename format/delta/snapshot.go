@@ -12,6 +12,7 @@ import (
 // snapshot is one version of a table.
 type snapshot struct {
 	position
+	header
 	log     *log
 	segment *segment
 	schema  *schema
@@ -40,24 +41,31 @@ func (o *options) open(ctx context.Context, name, at string) (*table.Snapshot, e
 	if p, ok := parsePosition(at); ok {
 		o = &options{version: &p.version}
 	}
-	s := new(snapshot)
-	if s.log, s.version, err = o.find(ctx, store); err != nil {
-		return nil, err
-	}
-	if s.segment, err = s.log.segment(s.version); err != nil {
-		return nil, err
-	}
-	h, err := s.segment.header(ctx)
+	l, version, err := o.find(ctx, store)
 	if err != nil {
 		return nil, err
 	}
-	if s.schema, err = newSchema(h); err != nil {
+	s, err := l.snapshot(ctx, version)
+	if err != nil {
 		return nil, err
 	}
-	if s.tableID = h.Metadata.ID; at != "" && at != s.String() {
+	if at != "" && at != s.String() {
 		return nil, table.Errorf("the job has begun with %s, but the table was replaced since: start a new run", at)
 	}
 	return &table.Snapshot{ID: s.String(), Schema: s.schema.Schema, Store: store, Scan: s.scan}, nil
+}
+
+func (l *log) snapshot(ctx context.Context, version int64) (_ *snapshot, err error) {
+	s := &snapshot{log: l}
+	if s.segment, err = l.segment(version); err != nil {
+		return nil, err
+	}
+	if s.header, err = s.segment.header(ctx); err != nil {
+		return nil, err
+	}
+	s.position = position{version, s.Metadata.ID}
+	s.schema, err = newSchema(s.header)
+	return s, err
 }
 
 // find returns the version that the options select.

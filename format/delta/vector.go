@@ -12,11 +12,11 @@ import (
 
 // vector says where a deletion vector is.
 type vector struct {
-	StorageType    string
-	PathOrInlineDv string
-	Offset         *int64
-	SizeInBytes    int64
-	Cardinality    int64
+	StorageType    string `json:"storageType"`
+	PathOrInlineDv string `json:"pathOrInlineDv"`
+	Offset         *int32 `json:"offset,omitzero"`
+	SizeInBytes    int32  `json:"sizeInBytes"`
+	Cardinality    int64  `json:"cardinality"`
 }
 
 // id tells apart the vectors of one file. v may be nil.
@@ -32,16 +32,16 @@ func (v *vector) offset() int64 {
 	if v.Offset == nil {
 		return 1
 	}
-	return *v.Offset
+	return int64(*v.Offset)
 }
 
 func (v *vector) resolve(root string) (_ *table.Vector, err error) {
 	const frameBytes, uuidChars = 8, 20
 	text := v.PathOrInlineDv
-	out := &table.Vector{Offset: v.offset(), Length: v.SizeInBytes + frameBytes, Rows: v.Cardinality}
+	out := &table.Vector{Offset: v.offset(), Length: int64(v.SizeInBytes) + frameBytes, Rows: v.Cardinality}
 	switch v.StorageType {
 	case "i":
-		if data := decodeZ85(text); 0 < v.SizeInBytes && v.SizeInBytes <= int64(len(data)) {
+		if data := decodeZ85(text); 0 < v.SizeInBytes && int(v.SizeInBytes) <= len(data) {
 			return &table.Vector{Inline: data[:v.SizeInBytes], Rows: v.Cardinality}, nil
 		}
 	case "u":

@@ -1,0 +1,120 @@
+package delta
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"fletch/format/internal/cast"
+	"fletch/format/internal/table"
+	"fletch/format/internal/tablesink"
+)
+
+// engineName is in the commits of Write.
+const engineName = "Fletch"
+
+// destination is the name of a table, as a tablesink.Format.
+type destination string
+
+func (d destination) Store(context.Context) (table.Store, error) { return table.OpenStore(string(d)) }
+
+func (d destination) Open(ctx context.Context) (tablesink.Head, error) {
+	store, err := d.Store(ctx)
+	if err != nil {
+		return nil, err
+	}
+	l, err := openLog(ctx, store, math.MaxInt64)
+	if err != nil || l.latest < 0 {
+		return nil, cmp.Or(err, tablesink.ErrNoTable)
+	}
+	s, err := l.snapshot(ctx, l.latest)
+	return head{s}, err
+}
+
+func (d destination) Create(ctx context.Context, def *tablesink.Definition) error {
+	m, err := metadataOf(def)
+	if err != nil {
+		return err
+	}
+	store, err := d.Store(ctx)
+	if err != nil {
+		return err
+	}
+	dir, err := store.Folder(ctx, store.Root)
+	if err != nil {
+		return err
+	}
+	others, err := dir.Some(ctx)
+	if err != nil {
+		return err
+	}
+	if others = slices.DeleteFunc(others, func(name string) bool { return name == "" || name[0] == '_' || name[0] == '.' }); len(others) > 0 {
+		if _, missing := d.Open(ctx); missing != nil { // otherwise another job was faster
+			return table.Errorf("the directory has files such as %s, which the table would hide and VACUUM would delete: name an empty one", others[0])
+		}
+		return nil
+	}
+	var first draft
+	first.add(record{CommitInfo: &commitInfo{Timestamp: *m.CreatedTime, Operation: "CREATE TABLE", OperationParameters: map[string]string{}, EngineInfo: engineName}})
+	first.add(record{Protocol: &protocol{MinReaderVersion: 1, MinWriterVersion: new(int32(2))}})
+	first.add(record{Metadata: m})
+	_, err = first.put(ctx, store)
+	return err
+}
+
+func metadataOf(def *tablesink.Definition) (_ *metadata, err error) {
+	id := make([]byte, 16)
+	rand.Read(id)
+	id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80 // a UUID of version 4
+	m := &metadata{
+		ID: string(cast.AppendUUID(nil, id)), Format: fileFormat{"parquet", map[string]*string{}}, CreatedTime: new(time.Now().UnixMilli()),
+		SchemaString: typeText(&table.Field{Kind: table.Struct, Fields: def.Fields}), PartitionColumns: []string{}, Configuration: map[string]*string{},
+	}
+	for _, p := range def.Partitions {
+		c := def.Source(p)
+		if m.PartitionColumns = append(m.PartitionColumns, c.Name); !slices.Contains(def.Fields, c.Field) || len(def.Partitions) == len(def.Fields) {
+			return nil, table.Errorf("Delta Lake partitions neither by the fields of structs nor by all columns: leave %q out of sink.By", c.Path)
+		}
+	}
+	table.Walk(def.Fields, func(f *table.Field) {
+		if strings.ContainsAny(f.Name, " ,;{}()\n\t=") {
+			err = table.Errorf("the column name %q has a space or one of ,;{}()=, which Delta Lake does not allow: rename it with a tag", f.Name)
+		}
+	})
+	return m, err
+}
+
+// typeText returns a type as JSON.
+func typeText(f *table.Field) string {
+	switch f.Kind {
+	case table.Struct:
+		var fields []string
+		for _, inner := range f.Fields {
+			fields = append(fields, fmt.Sprintf(`{"name":%s,"type":%s,"nullable":%t,"metadata":{}}`, quote(inner.Name), typeText(inner), !inner.Required))
+		}
+		return `{"type":"struct","fields":[` + strings.Join(fields, ",") + "]}"
+	case table.List:
+		return fmt.Sprintf(`{"type":"array","elementType":%s,"containsNull":%t}`, typeText(f.Fields[0]), !f.Fields[0].Required)
+	case table.Map:
+		return fmt.Sprintf(`{"type":"map","keyType":%s,"valueType":%s,"valueContainsNull":%t}`, typeText(f.Fields[0]), typeText(f.Fields[1]), !f.Fields[1].Required)
+	case table.Decimal:
+		return fmt.Sprintf(`"decimal(%d,%d)"`, f.Precision, f.Scale)
+	}
+	for name, kind := range kinds {
+		if kind == f.Kind && name != "timestamp_ntz" {
+			return quote(name)
+		}
+	}
+	return `"binary"` // of a fixed length
+}
+
+func quote(text string) string {
+	quoted, _ := json.Marshal(text) //nolint:errcheck // a string has no errors
+	return string(quoted)
+}

@@ -1,0 +1,198 @@
+package delta
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"fletch/format/internal/table"
+	"fletch/format/internal/tablesink"
+)
+
+// forever is the last millisecond of the year 9999. As the time of a txn action, it outlasts delta.setTransactionRetentionDuration.
+const forever = 253402300799999
+
+// overwrite is the mode of a commit that replaces rows.
+const overwrite = "Overwrite"
+
+// successor is the commit that follows a head.
+type successor struct {
+	head
+	*tablesink.Commit
+	draft   draft
+	now     int64
+	written map[string]bool
+}
+
+func (h head) Prepare(ctx context.Context, c *tablesink.Commit) (tablesink.Publish, error) {
+	s := &successor{head: h, Commit: c, draft: draft{version: h.version + 1}, now: time.Now().UnixMilli(), written: c.Written()}
+	steps := []func(context.Context) error{s.describe, s.addFiles}
+	if c.Mode != tablesink.Append {
+		steps = append(steps, s.checkUnchanged, s.removeFiles)
+	}
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if c.Key != "" {
+		s.draft.add(record{Txn: &transaction{AppID: appID(c.Key), Version: c.State.File, LastUpdated: new(int64(forever))}})
+	}
+	return s.publish, nil
+}
+
+func (s *successor) publish(ctx context.Context) (bool, error) {
+	won, err := s.draft.put(ctx, s.log.store)
+	if won && err == nil {
+		if err := s.checkpointIfDue(ctx, &s.draft); err != nil {
+			slog.Warn("the rows are committed, but the table's checkpoint is left to a later commit", "table", s.log.store.Root, "error", err)
+		}
+	}
+	return won, err
+}
+
+// describe adds the commit's first action.
+func (s *successor) describe(ctx context.Context) error {
+	var rows, size int64
+	for _, f := range s.Files {
+		rows, size = rows+f.Rows, size+f.Size
+	}
+	info := &commitInfo{
+		Timestamp: s.now, Operation: "WRITE", EngineInfo: engineName, TxnID: txnID(s.Try),
+		OperationParameters: map[string]string{"mode": "Append"}, IsBlindAppend: s.Mode == tablesink.Append && s.Blind,
+		OperationMetrics: map[string]string{"numFiles": fmt.Sprint(len(s.Files)), "numOutputRows": fmt.Sprint(rows), "numOutputBytes": fmt.Sprint(size)},
+	}
+	if s.Mode != tablesink.Append {
+		info.OperationParameters["mode"] = overwrite
+	}
+	const enabled = "delta.enableInCommitTimestamps"
+	if s.Protocol.has("inCommitTimestamp") && cmp.Or(s.Metadata.property(enabled), s.Metadata.property(enabled+"-preview")) == "true" {
+		last, err := commitTime(ctx, s.log.store, logFile{location: s.log.store.Root + logDir + commitName(s.version), version: s.version})
+		if err != nil {
+			return err
+		}
+		info.InCommitTimestamp = max(s.now, last.UnixMilli()+1)
+	}
+	s.draft.add(record{CommitInfo: info})
+	return nil
+}
+
+const rowTracking = "delta.rowTracking"
+
+func (s *successor) addFiles(ctx context.Context) error {
+	d, err := s.Define(s.Mode)
+	if err != nil {
+		return err
+	}
+	indexed := s.indexed(d)
+	rowID, err := s.nextRowID(ctx)
+	if err != nil {
+		return err
+	}
+	for _, f := range s.Files {
+		add := &addRecord{
+			Path: f.Name, Size: f.Size, ModificationTime: s.now, DataChange: true, PartitionValues: map[string]*string{}, Stats: new(statsText(d.Fields, indexed, f)),
+		}
+		for i, column := range s.schema.partitions {
+			if add.PartitionValues[column.Stored[0]] = nil; f.Partition[i] != nil {
+				add.PartitionValues[column.Stored[0]] = new(textOf(column, f.Partition[i]))
+			}
+		}
+		if rowID != nil {
+			add.BaseRowID, add.DefaultRowCommitVersion, rowID = rowID, &s.draft.version, new(*rowID+f.Rows)
+		}
+		s.draft.add(record{Add: add})
+	}
+	if rowID != nil {
+		s.draft.add(record{DomainMetadata: &domainMetadata{Domain: rowTracking, Configuration: fmt.Sprintf(`{"rowIdHighWaterMark":%d}`, *rowID-1)}})
+	}
+	return nil
+}
+
+// indexed returns the keys of the columns that get statistics. If the table asks for particular ones, all do.
+func (h head) indexed(d *tablesink.Definition) map[*table.Field]string {
+	most, keys := numberOr(h.Metadata.property("delta.dataSkippingNumIndexedCols"), 32), map[*table.Field]string{}
+	all := most < 0 || h.Protocol.has("clustering") || h.Metadata.property("delta.dataSkippingStatsColumns") != ""
+	for _, c := range d.Columns() {
+		if (all || int64(len(keys)) < most) && !slices.ContainsFunc(d.Partitions, func(p tablesink.Partition) bool { return p.Source == c.ID }) {
+			keys[c.Field] = c.Key
+		}
+	}
+	return keys
+}
+
+// nextRowID returns nil unless the commit has to assign row IDs.
+func (s *successor) nextRowID(ctx context.Context) (*int64, error) {
+	if !s.Protocol.has("rowTracking") || s.Metadata.property("delta.rowTrackingSuspended") == "true" || len(s.Files) == 0 {
+		return nil, nil
+	}
+	m, err := s.newest(ctx, "domainMetadata", func(m *marker) bool { return m.DomainMetadata != nil && m.DomainMetadata.Domain == rowTracking })
+	last := struct{ RowIDHighWaterMark int64 }{-1}
+	if d := m.DomainMetadata; d != nil && !d.Removed && json.Unmarshal([]byte(d.Configuration), &last) != nil {
+		return nil, damaged("the domain %s is not valid JSON", rowTracking)
+	}
+	return new(last.RowIDHighWaterMark + 1), err
+}
+
+// replaces reports whether the commit removes the rows of a file.
+func (s *successor) replaces(a *fileAction) (bool, error) {
+	if s.Mode == tablesink.Replace {
+		return true, nil
+	}
+	var values []table.Value
+	for _, c := range s.schema.constants(a.PartitionValues) {
+		if values = append(values, c.Value); c.Value != nil && len(c.Value) == 0 {
+			return false, damaged("the file %.200q has an invalid partition value", a.Path)
+		}
+	}
+	return s.written[table.Key(values)], nil
+}
+
+// checkUnchanged returns a conflict if other writers have changed the rows that the commit removes. A compaction is no change.
+func (s *successor) checkUnchanged(ctx context.Context) error {
+	since, _ := parsePosition(s.Since)
+	commits, err := s.commitsAfter(ctx, since.version, s.version)
+	if err != nil || commits == nil && since.version != s.version {
+		return cmp.Or(err, s.Overtaken("or around versions that have expired"))
+	}
+	return eachCommit(ctx, s.log.store, commits, func(f logFile) error {
+		changed, superseded := false, false
+		err := readJSON(ctx, s.log.store, f, func(a *action) (err error) {
+			if info := a.CommitInfo; info != nil {
+				superseded = s.Blind && info.EngineInfo == engineName && info.OperationParameters["mode"] == overwrite
+			} else if file := cmp.Or(a.Add, a.Remove); file != nil && file.changesData() && !changed {
+				changed, err = s.replaces(file)
+				changed = changed || len(file.PartitionValues) == 0 // a remove action need not have them
+			}
+			return err
+		})
+		if err == nil && changed && !superseded {
+			return s.Overtaken(fmt.Sprint("version ", f.version))
+		}
+		return err
+	})
+}
+
+func (s *successor) removeFiles(ctx context.Context) error {
+	return s.segment.replay(ctx, nil, func(a *fileAction) error {
+		replaced, err := s.replaces(a)
+		if replaced {
+			s.draft.add(record{Remove: &removeRecord{
+				Path: a.Path, DeletionTimestamp: &s.now, DataChange: true, ExtendedFileMetadata: new(true), PartitionValues: orEmpty(a.PartitionValues),
+				Size: &a.Size, DeletionVector: a.DeletionVector, BaseRowID: a.BaseRowID, DefaultRowCommitVersion: a.DefaultRowCommitVersion,
+			}})
+		}
+		return err
+	})
+}
+
+func orEmpty(m map[string]*string) map[string]*string {
+	if m == nil {
+		return map[string]*string{}
+	}
+	return m
+}
