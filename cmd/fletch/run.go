@@ -147,7 +147,7 @@ var (
 	remoteURL = regexp.MustCompile(`(^|[^a-z0-9+.-])(s3|gs|az|https?)://`)
 )
 
-var remoteTable = regexp.MustCompile(`(?s)"fletch/format/(iceberg|delta)".*(\.Catalog\(|"(s3|gs|az)://)`)
+var remoteTable = regexp.MustCompile(`(?s)"fletch/format/(iceberg|delta)".*(\.Catalog\(|iceberg\.Write\(|"(s3|gs|az)://)`)
 
 // namesRemoteTable reports whether the code in a job's directory reads a table in a catalog or a store, which no argument need reveal.
 func namesRemoteTable(dir string) bool {

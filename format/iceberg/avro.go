@@ -37,6 +37,7 @@ type container struct {
 	Meta map[string][]byte
 	Sync [16]byte
 
+	lasting  bool // decoded strings and bytes stay valid
 	blocks   []byte
 	inflater io.ReadCloser
 	inflated bytes.Buffer
@@ -119,7 +120,9 @@ func (c *container) inflate(block []byte) ([]byte, error) {
 	} else if err := c.inflater.(flate.Resetter).Reset(bytes.NewReader(block), nil); err != nil {
 		return nil, err
 	}
-	c.inflated.Reset()
+	if c.inflated.Reset(); c.lasting {
+		c.inflated = bytes.Buffer{}
+	}
 	n, err := c.inflated.ReadFrom(io.LimitReader(c.inflater, maxBlockBytes))
 	if n == maxBlockBytes {
 		return nil, tooLarge("a block", maxBlockBytes)

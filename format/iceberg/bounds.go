@@ -2,7 +2,6 @@ package iceberg
 
 import (
 	"bytes"
-	"encoding/binary"
 	"math"
 
 	"fletch/format/internal/table"
@@ -35,7 +34,7 @@ func promoteBounds(f *table.Field, lower, upper []byte) (_, _ table.Value) {
 // promote converts Iceberg's binary form of a value, whose length tells which type the field had then. A value that can't be converted stays
 // as it is, and so does not fit the field.
 func promote(f *table.Field, v []byte) table.Value {
-	switch n, _ := integer(v); {
+	switch n, _ := table.Integer(v); {
 	case f.Kind == table.Decimal && len(v) > 0 && len(v) < 16:
 		return append(bytes.Repeat([]byte{byte(int8(v[0]) >> 7)}, 16-len(v)), v...)
 	case len(v) != 4:
@@ -55,15 +54,4 @@ func promote(f *table.Field, v []byte) table.Value {
 func ticksOf(f *table.Field, seconds int64) (int64, bool) {
 	per := ticksPerSecond[f.Kind]
 	return seconds * per, per > 0 && max(seconds, -seconds) <= math.MaxInt64/per
-}
-
-// integer decodes an int or a long.
-func integer(v []byte) (int64, bool) {
-	switch len(v) {
-	case 4:
-		return int64(int32(binary.LittleEndian.Uint32(v))), true
-	case 8:
-		return int64(binary.LittleEndian.Uint64(v)), true
-	}
-	return 0, false
 }

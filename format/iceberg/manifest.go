@@ -62,7 +62,9 @@ const (
 )
 
 // byField is a map from field IDs.
-type byField[V any] []struct {
+type byField[V any] []fieldValue[V]
+
+type fieldValue[V any] struct {
 	Key   int32 `iceberg:"- key required"`
 	Value V     `iceberg:"- value required"`
 }

@@ -20,12 +20,14 @@ type manifest struct {
 	SpecID       *int32         `iceberg:"502 partition_spec_id required"` // nil if the snapshot has no list
 	Content      int32          `iceberg:"517 content"`
 	Sequence     int64          `iceberg:"515 sequence_number"`
+	MinSequence  int64          `iceberg:"516 min_sequence_number"`
 	Snapshot     *snapshotID    `iceberg:"503 added_snapshot_id"`
 	Added        *int64         `iceberg:"504 added_files_count"`
 	Existing     *int64         `iceberg:"505 existing_files_count"`
 	Deleted      *int64         `iceberg:"506 deleted_files_count"`
 	AddedRows    int64          `iceberg:"512 added_rows_count"`
 	ExistingRows int64          `iceberg:"513 existing_rows_count"`
+	DeletedRows  int64          `iceberg:"514 deleted_rows_count"`
 	Partitions   []fieldSummary `iceberg:"507 partitions"`
 	Key          []byte         `iceberg:"519 key_metadata"`
 
@@ -42,6 +44,7 @@ const (
 // fieldSummary describes the values of one partition field in a manifest.
 type fieldSummary struct {
 	Nulls *bool   `iceberg:"509 contains_null"`
+	NaNs  *bool   `iceberg:"518 contains_nan"`
 	Lower *[]byte `iceberg:"510 lower_bound"`
 	Upper *[]byte `iceberg:"511 upper_bound"`
 }
@@ -103,6 +106,7 @@ func (s *scan) parseList(ctx context.Context, data []byte) (list []*manifest, _ 
 		return nil, err
 	}
 	var m manifest
+	c.lasting = s.writing
 	err = c.each(ctx, schema.Schema, maxListContentBytes, &m, func() error {
 		switch {
 		case len(m.Key) > 0:
@@ -121,7 +125,9 @@ func (s *scan) parseList(ctx context.Context, data []byte) (list []*manifest, _ 
 			}
 			m.pruned = !spec.summariesMayMatch(s.Scan, m.Partitions)
 		}
-		m.Location, m.Partitions, m.Key = strings.Clone(m.Location), nil, nil
+		if m.Location, m.Key = strings.Clone(m.Location), nil; !s.writing {
+			m.Partitions = nil
+		}
 		list = append(list, new(m))
 		m = manifest{}
 		return nil

@@ -56,8 +56,11 @@ type part struct {
 }
 
 type ref struct {
-	ID   snapshotID `json:"snapshot-id"`
-	Type string
+	ID             snapshotID `json:"snapshot-id"`
+	Type           string     `json:"type"`
+	MinSnapshots   *int64     `json:"min-snapshots-to-keep,omitzero"`
+	MaxSnapshotAge *int64     `json:"max-snapshot-age-ms,omitzero"`
+	MaxAge         *int64     `json:"max-ref-age-ms,omitzero"`
 }
 
 type logEntry struct {
@@ -75,12 +78,16 @@ type snapshot struct {
 	List      string        `json:"manifest-list"`
 	Manifests array[string] // version 1 may have these in place of a list
 	Summary   struct {
-		Operation    string
-		Added        metric `json:"added-data-files"`
-		Deleted      metric `json:"deleted-data-files"`
-		Total        metric `json:"total-data-files"`
-		TotalRows    metric `json:"total-records"`
-		TotalDeletes metric `json:"total-delete-files"`
+		Operation      string
+		Added          metric  `json:"added-data-files"`
+		Deleted        metric  `json:"deleted-data-files"`
+		Total          metric  `json:"total-data-files"`
+		TotalRows      metric  `json:"total-records"`
+		TotalDeletes   metric  `json:"total-delete-files"`
+		TotalBytes     *metric `json:"total-files-size"`
+		TotalPositions *metric `json:"total-position-deletes"`
+		TotalKeys      *metric `json:"total-equality-deletes"`
+		Replaces       string  `json:"fletch.replaces"`
 	}
 }
 

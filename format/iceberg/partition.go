@@ -18,12 +18,14 @@ const firstPartitionID = 1000
 type spec struct {
 	id     int32
 	fields []partitionField
+	text   []byte // the fields as JSON
 	// tests maps the tested columns to indices in fields. A column that has several transforms is in as many maps.
 	tests []map[int32]int
 }
 
 type partitionField struct {
-	id int32
+	id            int32
+	name, spelled string // its own, and that of its transform
 	transform
 }
 
@@ -43,15 +45,15 @@ func (s *scan) spec(id int32) (_ *spec, err error) {
 
 func (s *scan) parseSpec(p part) (*spec, error) {
 	var declared array[struct {
-		ID        *int32  `json:"field-id"`
-		Source    *int32  `json:"source-id"`
-		Sources   []int32 `json:"source-ids"`
-		Transform string
+		ID              *int32  `json:"field-id"`
+		Source          *int32  `json:"source-id"`
+		Sources         []int32 `json:"source-ids"`
+		Name, Transform string
 	}]
 	if err := parsePart(p.Fields, &declared); err != nil || len(declared) > maxAvroTypes {
 		return nil, refusal{damaged(fmt.Sprint("partition spec ", p.SpecID), cmp.Or(err, errors.New("it has too many fields")))}
 	}
-	out := &spec{id: p.SpecID}
+	out := &spec{id: p.SpecID, text: p.Fields}
 	for i, d := range declared {
 		if len(d.Sources) == 0 && d.Source != nil {
 			d.Sources = []int32{*d.Source}
@@ -64,7 +66,7 @@ func (s *scan) parseSpec(p part) (*spec, error) {
 				source = path[len(path)-1]
 			}
 		}
-		out.fields = append(out.fields, partitionField{*cmp.Or(d.ID, new(int32(firstPartitionID+i))), parseTransform(d.Transform, source)})
+		out.fields = append(out.fields, partitionField{*cmp.Or(d.ID, new(int32(firstPartitionID+i))), d.Name, d.Transform, parseTransform(d.Transform, source)})
 		if slices.Contains(s.Tested, source) && out.fields[i].kind >= identity {
 			out.addTest(source.ID, i)
 		}
@@ -198,13 +200,5 @@ func (p *partition) constants() (constants []table.Constant) {
 
 // key returns a text that is the same for equal partitions of one spec. It is not empty.
 func (p *partition) key() string {
-	key := binary.AppendVarint(nil, int64(p.id))
-	for _, v := range p.values {
-		if v == nil {
-			key = append(key, 0)
-		} else {
-			key = append(binary.AppendUvarint(key, uint64(len(v))+1), v...)
-		}
-	}
-	return string(key)
+	return string(table.AppendKey(binary.AppendVarint(nil, int64(p.id)), p.values))
 }

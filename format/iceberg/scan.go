@@ -24,6 +24,7 @@ type scan struct {
 	*view
 	*table.Scan
 	deletes deleteIndex
+	writing bool // manifest lists keep their summaries
 
 	buffer, decoders *semaphore.Weighted
 	listSchemas      avroSchemas[manifest]

@@ -158,7 +158,7 @@ func setType(f *table.Field, text json.RawMessage) (inner []fieldJSON, _ error) 
 	f.Type = strings.ToLower(t.Type)
 	switch kind, ok := primitives[f.Type]; {
 	case ok:
-		f.Kind = kind
+		f.Kind, f.Local = kind, f.Type == "timestamp"
 	case f.Type == "struct":
 		f.Kind, inner = table.Struct, t.Fields
 	case f.Type == "list":

@@ -51,11 +51,14 @@ func parseTransform(name string, source *table.Field) transform {
 	return t
 }
 
+// prunedByBucket has the kinds whose values table.Bounds.MayHave gets.
+var prunedByBucket = []table.Kind{table.Int32, table.Int64, table.String, table.Binary, table.Fixed, table.UUID}
+
 // invert returns the bounds of the source, given those of the partition field. The kind is neither unknown nor void, so only null becomes null.
 func (t transform) invert(of table.Bounds) table.Bounds {
 	b := table.Bounds{NoNulls: of.NoNulls, AllNull: of.AllNull}
-	first, hasFirst := integer(of.Min)
-	last, hasLast := integer(of.Max)
+	first, hasFirst := table.Integer(of.Min)
+	last, hasLast := table.Integer(of.Max)
 	switch {
 	case of.Min == nil || of.Max == nil:
 	case t.kind == identity:
@@ -67,8 +70,8 @@ func (t transform) invert(of table.Bounds) table.Bounds {
 		b.Min, b.Max = t.truncatedIntegers(first, last)
 	case t.kind == bucket:
 		b.MayHave = func(v []byte) bool {
-			n, ok := t.bucketOf(v)
-			return !ok || first <= n && n <= last
+			n := t.bucketOf(v)
+			return !slices.Contains(prunedByBucket, t.source.Kind) || first <= n && n <= last
 		}
 	default:
 		b.Min, b.Max = t.period(first, last)
@@ -143,19 +146,6 @@ func (t transform) start(n int64) int64 {
 	default:
 		return n * 60 * 60
 	}
-}
-
-// bucketOf returns false for the types that table.Bounds.MayHave does not get.
-func (t transform) bucketOf(v table.Value) (int64, bool) {
-	switch t.source.Kind {
-	case table.Int32, table.Int64:
-		n, _ := integer(v)
-		v = binary.LittleEndian.AppendUint64(nil, uint64(n))
-	case table.String, table.Binary, table.Fixed, table.UUID:
-	default:
-		return 0, false
-	}
-	return int64(murmur3(v)&math.MaxInt32) % int64(t.n), true
 }
 
 // murmur3 is Austin Appleby's MurmurHash3 in its 32-bit variant for x86, with the seed 0.

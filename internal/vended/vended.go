@@ -26,9 +26,9 @@ const (
 	minAge = 10 * time.Second
 )
 
-// SignV4 signs a request without a body for a service of AWS, with this process's own credentials. An empty region means that of the
+// SignV4 signs a request and its body for a service of AWS, with this process's own credentials. An empty region means that of the
 // environment. Package s3 sets it when it is linked.
-var SignV4 func(r *http.Request, service, region string) error
+var SignV4 func(r *http.Request, body []byte, service, region string) error
 
 // Credentials give access to the objects whose names begin with Prefix, such as s3://bucket/table.
 type Credentials struct {

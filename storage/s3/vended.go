@@ -35,7 +35,7 @@ func isRefusal(err error) bool {
 }
 
 // signV4 is vended.SignV4.
-func signV4(r *http.Request, service, region string) error {
+func signV4(r *http.Request, body []byte, service, region string) error {
 	settings, err := loadSettings(r.Context(), "")
 	if err != nil {
 		return err
@@ -44,7 +44,7 @@ func signV4(r *http.Request, service, region string) error {
 	if err != nil {
 		return missing(err)
 	}
-	hash := fmt.Sprintf("%x", sha256.Sum256(nil))
+	hash := fmt.Sprintf("%x", sha256.Sum256(body))
 	r.Header.Set("X-Amz-Content-Sha256", hash)
 	return v4.NewSigner().SignHTTP(r.Context(), own, r, hash, service, cmp.Or(region, settings.Region), time.Now())
 }

@@ -128,7 +128,7 @@ func TestParseRefuses(t *testing.T) {
 }
 
 func TestRequests(t *testing.T) {
-	vended.SignV4 = func(r *http.Request, service, region string) error {
+	vended.SignV4 = func(r *http.Request, _ []byte, service, region string) error {
 		r.Header.Set("Authorization", service+"/"+region)
 		return nil
 	}

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -33,44 +34,67 @@ const (
 // web is used without an http.Client, so no redirect takes a secret elsewhere.
 var web = transport.New("catalog", nil)
 
-// exchange is one try to load a table: log in, get the configuration, get the table. A process does that about once an hour, so nothing is kept
-// for the next one, and no token is held until it expires.
+// exchange is one try at a request: log in, get the configuration, send the request. A process makes few, so nothing is kept for the next
+// one, and no token is held until it expires.
 type exchange struct {
 	*Table
 	token, clientSecret string
+	settings            properties
+	route               string // of the table
+}
+
+// do calls request with a new exchange until that has no transient error.
+func (t *Table) do(ctx context.Context, request func(context.Context, *exchange) error) error {
+	return retry.Do(ctx, t.base, func(ctx context.Context) (err error) {
+		ctx, cancel := context.WithTimeout(ctx, retry.MaxElapsed)
+		defer cancel()
+		e := &exchange{Table: t}
+		if err := e.logIn(ctx); err != nil {
+			return err
+		}
+		if e.settings, err = e.config(ctx); err != nil {
+			return err
+		}
+		if e.route, err = t.route(e.settings); err != nil {
+			return err
+		}
+		return request(ctx, e)
+	})
 }
 
 // load gets the table. query is appended to its route.
-func (t *Table) load(ctx context.Context, query string) (r *result, err error) {
-	err = retry.Do(ctx, t.base, func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, retry.MaxElapsed)
-		defer cancel()
-		r, err = (&exchange{Table: t}).run(ctx, query)
+func (t *Table) load(ctx context.Context, query string) (r *result, _ error) {
+	if err := t.do(ctx, func(ctx context.Context, e *exchange) error {
+		body, err := e.call(ctx, e.route+query, nil, maxTableBytes, "check the names of the table, its namespace and the warehouse")
+		if statusOf(err) == http.StatusNotFound {
+			return NotFoundError{err}
+		} else if err == nil {
+			r, err = parseResult(body, e.settings)
+		}
 		return err
-	})
-	if err != nil {
+	}); err != nil {
 		return nil, t.fail(err)
 	}
 	return r, nil
 }
 
-func (e *exchange) run(ctx context.Context, query string) (*result, error) {
-	if err := e.logIn(ctx); err != nil {
-		return nil, err
-	}
-	config, err := e.config(ctx)
-	if err != nil {
-		return nil, err
-	}
-	route, err := e.route(config)
-	if err != nil {
-		return nil, err
-	}
-	body, err := e.get(ctx, route+query, maxTableBytes, "check the names of the table, its namespace and the warehouse")
-	if err != nil {
-		return nil, err
-	}
-	return parseResult(body, config)
+// NotFoundError says that the catalog does not have the table.
+type NotFoundError struct{ error }
+
+func (e NotFoundError) Unwrap() error { return e.error }
+
+// statusError is the error for an answer.
+type statusError struct {
+	error
+	status int
+}
+
+func (e statusError) Unwrap() error { return e.error }
+
+// statusOf returns zero unless an error is that for an answer.
+func statusOf(err error) int {
+	e, _ := errors.AsType[statusError](err)
+	return e.status
 }
 
 // variable returns the name of the variable with the TOKEN or the CREDENTIAL. Its fixed prefix keeps a URL from choosing an unrelated secret.
@@ -129,7 +153,7 @@ func (e *exchange) config(ctx context.Context) (properties, error) {
 	if warehouse := e.options.Get("warehouse"); warehouse != "" {
 		route += "?warehouse=" + escape(warehouse)
 	}
-	body, err := e.get(ctx, route, maxOtherBytes, checkURL)
+	body, err := e.call(ctx, route, nil, maxOtherBytes, checkURL)
 	if err != nil {
 		return nil, err
 	}
@@ -167,11 +191,15 @@ func (t *Table) route(config properties) (string, error) {
 		"/namespaces/" + strings.Join(levels[:last], cmp.Or(config["namespace-separator"], "%1F")) + "/tables/" + levels[last], nil
 }
 
-// get is send for a route of the catalog, with authentication.
-func (e *exchange) get(ctx context.Context, route string, maxBytes int64, advice string) ([]byte, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, route, nil)
+// call is send for a route of the catalog, with authentication. It posts the body, if there is one.
+func (e *exchange) call(ctx context.Context, route string, body []byte, maxBytes int64, advice string) ([]byte, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, route, bytes.NewReader(body))
 	if err != nil {
 		return nil, retry.Permanentf("its prefix or its namespace separator can't be part of a URL: %s", checkURL)
+	}
+	if body != nil {
+		r.Method = http.MethodPost
+		r.Header.Set("Content-Type", "application/json")
 	}
 	if e.wantsVending() {
 		r.Header.Set("X-Iceberg-Access-Delegation", "vended-credentials")
@@ -180,7 +208,7 @@ func (e *exchange) get(ctx context.Context, route string, maxBytes int64, advice
 	case service != "" && vended.SignV4 == nil:
 		return nil, retry.Permanentf(`sigv4 needs the package for S3: add import _ "fletch/storage/s3" to the job`)
 	case service != "":
-		if err := vended.SignV4(r, service, e.options.Get("region")); err != nil {
+		if err := vended.SignV4(r, body, service, e.options.Get("region")); err != nil {
 			return nil, err
 		}
 	case strings.ContainsFunc(e.token, func(c rune) bool { return c <= ' ' || c > '~' }):
@@ -200,7 +228,7 @@ func (e *exchange) send(r *http.Request, maxBytes int64, advice string) ([]byte,
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
-		return nil, e.explain(r, answer, advice)
+		return nil, statusError{e.explain(r, answer, advice), answer.StatusCode}
 	}
 	body, err := io.ReadAll(io.LimitReader(answer.Body, maxBytes+1))
 	switch {

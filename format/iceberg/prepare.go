@@ -1,0 +1,227 @@
+package iceberg
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"fletch/fault"
+	"fletch/format/iceberg/internal/catalog"
+	"fletch/format/internal/table"
+	"fletch/format/internal/tablesink"
+	"fletch/internal/dirstore"
+)
+
+// entriesPerManifest lets readers skip parts of a large commit.
+const entriesPerManifest = 5000
+
+// successor is the snapshot that follows a head.
+type successor struct {
+	*head
+	commit     *tablesink.Commit
+	definition *tablesink.Definition
+	id         snapshotID
+	sequence   int64
+	written    map[string]bool
+
+	dir           dirstore.Folder
+	files         atomic.Int64 // in dir
+	removedBytes  atomic.Int64
+	storedSchemas avroSchemas[storedEntry]
+}
+
+func (h *head) Prepare(ctx context.Context, c *tablesink.Commit) (_ tablesink.Publish, err error) {
+	s := &successor{head: h, commit: c, id: snapshotID(c.ID), sequence: h.settings.Sequence + 1, written: c.Written()}
+	if s.definition, err = h.Define(c.Mode); err != nil {
+		return nil, err
+	}
+	if s.dir, err = h.store.Folder(ctx, s.definition.MetadataDir); err == nil {
+		err = s.dir.Make(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	kept, err := s.inherit(ctx)
+	if err != nil {
+		return nil, err
+	}
+	list, err := s.addFiles(ctx)
+	if err != nil {
+		return nil, err
+	}
+	list = append(list, kept...)
+	location, err := s.writeList(ctx, list)
+	if err != nil {
+		return nil, err
+	}
+	request, err := s.request(location, s.summary(list))
+	return func(ctx context.Context) (bool, error) { return s.publish(ctx, request) }, err
+}
+
+func (s *successor) publish(ctx context.Context, request []byte) (bool, error) {
+	won, err := s.destination.table.Commit(ctx, request)
+	if fault.ClassOf(err) == fault.Permanent { // some catalogs call it a bad request if another branch has taken the sequence number
+		if now, failed := s.destination.load(ctx); failed == nil && now.settings.Sequence != s.settings.Sequence && now.Current == s.Current {
+			return false, nil
+		}
+	}
+	return won, err
+}
+
+// inherit returns the manifests that the snapshot takes from its parent.
+func (s *successor) inherit(ctx context.Context) ([]*manifest, error) {
+	list, err := s.manifests(ctx, s.snapshot)
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(list, func(m *manifest) bool { return !m.counted() || m.Snapshot == nil }) {
+		return nil, table.Errorf("the table has manifests of format version 1 without counts: rewrite its manifests")
+	}
+	if list = slices.DeleteFunc(list, func(m *manifest) bool { return m.pruned }); s.commit.Mode == tablesink.Append {
+		return list, nil
+	}
+	if err := s.checkUnchanged(ctx); err != nil {
+		return nil, err
+	}
+	return s.removeFiles(ctx, list)
+}
+
+// addFiles writes the manifests of the new files.
+func (s *successor) addFiles(ctx context.Context) (list []*manifest, _ error) {
+	spec, err := s.spec(s.settings.SpecID)
+	if err != nil {
+		return nil, err
+	}
+	columns := s.definition.Columns()
+	sorted := slices.SortedStableFunc(slices.Values(s.commit.Files), func(a, b tablesink.File) int { return spec.compare(a.Partition, b.Partition) })
+	for files := range slices.Chunk(sorted, entriesPerManifest) {
+		entries := make([]*storedEntry, len(files))
+		for i, f := range files {
+			entries[i] = &storedEntry{Status: added, Snapshot: &s.id, File: s.describe(f, columns), partition: f.Partition}
+		}
+		m, err := s.writeManifest(ctx, spec, entries)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, m)
+	}
+	return list, nil
+}
+
+func (s *successor) describe(f tablesink.File, columns []tablesink.Column) storedFile {
+	out, p := storedFile{Location: s.commit.DataDir + "/" + f.Name, Format: "PARQUET", Rows: f.Rows, Size: f.Size}, s.settings.Properties
+	for _, c := range columns {
+		stats, known := f.Columns[c.Key]
+		mode := strings.ToLower(cmp.Or(p["write.metadata.metrics.column."+c.Path], p["write.metadata.metrics.default"]))
+		if !known || mode == "none" {
+			continue
+		}
+		out.Values.add(c.ID, f.Rows)
+		if out.Nulls.add(c.ID, stats.Nulls); mode == "counts" || !ordered(c.Field, stats.Min, stats.Max) {
+			continue
+		}
+		out.Lower.add(c.ID, serialized(c.Field, stats.Min))
+		out.Upper.add(c.ID, serialized(c.Field, stats.Max))
+		if c.Kind == table.Float32 || c.Kind == table.Float64 {
+			out.NaNs.add(c.ID, 0)
+		}
+	}
+	return out
+}
+
+// ordered reports whether there are bounds on whose order all readers agree.
+func ordered(f *table.Field, lower, upper table.Value) bool {
+	lower, _ = promoteBounds(f, lower, upper)
+	return lower != nil
+}
+
+func (s *successor) summary(list []*manifest) map[string]string {
+	data, parent := tallyOf(list, ofData), s.snapshot.Summary
+	counts := map[string]metric{
+		"total-data-files": data.live, "total-records": data.rows, "total-delete-files": tallyOf(list, ofDeletes).live,
+		"added-data-files": metric(len(s.commit.Files)),
+	}
+	for _, f := range s.commit.Files {
+		counts["added-records"] += metric(f.Rows)
+		counts["added-files-size"] += metric(f.Size)
+	}
+	for _, m := range list {
+		if *m.Snapshot == s.id && *m.Deleted > 0 {
+			counts["deleted-data-files"] += metric(*m.Deleted)
+			counts["deleted-records"] += metric(m.DeletedRows)
+			counts["removed-files-size"] = metric(s.removedBytes.Load())
+		}
+	}
+	total := func(name string, before *metric, added, removed metric) {
+		if s.commit.Mode == tablesink.Replace || s.snapshot.ID == noSnapshot {
+			counts[name] = added
+		} else if before != nil {
+			counts[name] = *before + added - removed
+		}
+	}
+	total("total-files-size", parent.TotalBytes, counts["added-files-size"], counts["removed-files-size"])
+	total("total-position-deletes", parent.TotalPositions, 0, 0)
+	total("total-equality-deletes", parent.TotalKeys, 0, 0)
+	summary := map[string]string{"operation": "append", "engine-name": "fletch"}
+	if s.commit.Mode != tablesink.Append {
+		summary["operation"], summary["fletch.replaces"] = "overwrite", "true"
+	}
+	for name, n := range counts {
+		summary[name] = fmt.Sprint(n)
+	}
+	return summary
+}
+
+// update is one of the protocol's TableUpdates.
+type update struct {
+	Action   string            `json:"action"`
+	Snapshot *newSnapshot      `json:"snapshot,omitzero"`
+	Updates  map[string]string `json:"updates,omitzero"`
+	RefName  string            `json:"ref-name,omitzero"`
+	*ref
+}
+
+type newSnapshot struct {
+	ID       snapshotID        `json:"snapshot-id"`
+	Parent   *snapshotID       `json:"parent-snapshot-id,omitzero"`
+	SchemaID int32             `json:"schema-id"`
+	Sequence int64             `json:"sequence-number"`
+	Millis   int64             `json:"timestamp-ms"`
+	List     string            `json:"manifest-list"`
+	Summary  map[string]string `json:"summary"`
+}
+
+// parentText returns the ID of the head as JSON.
+func (s *successor) parentText() string {
+	if s.snapshot.ID == noSnapshot {
+		return "null"
+	}
+	return fmt.Sprint(s.snapshot.ID)
+}
+
+// request returns the CommitTableRequest. The protocol has no condition on a property, but a state changes only together with main.
+func (s *successor) request(list string, summary map[string]string) ([]byte, error) {
+	next := &newSnapshot{ID: s.id, SchemaID: s.SchemaID, Sequence: s.sequence, Millis: max(time.Now().UnixMilli(), s.Updated+1), List: list, Summary: summary}
+	if s.snapshot.ID != noSnapshot {
+		next.Parent = &s.snapshot.ID
+	}
+	main := s.Refs["main"]
+	main.ID, main.Type = s.id, "branch"
+	updates := []update{{Action: "add-snapshot", Snapshot: next}, {Action: "set-snapshot-ref", RefName: "main", ref: &main}}
+	if key := s.commit.Key; key != "" {
+		updates = append(updates, update{Action: "set-properties", Updates: map[string]string{s.stateProperty(key): stateText(s.commit.State)}})
+	}
+	requirements := fmt.Appendf(nil, `[{"type":"assert-table-uuid","uuid":%s},{"type":"assert-ref-snapshot-id","ref":"main","snapshot-id":%s},`+
+		`{"type":"assert-current-schema-id","current-schema-id":%d},{"type":"assert-default-spec-id","default-spec-id":%d}]`,
+		quote(s.UUID), s.parentText(), s.SchemaID, s.settings.SpecID)
+	return json.Marshal(struct {
+		Identifier   catalog.Identifier `json:"identifier"`
+		Requirements json.RawMessage    `json:"requirements"`
+		Updates      []update           `json:"updates"`
+	}{s.destination.table.Identifier(), requirements, updates})
+}

@@ -1,0 +1,33 @@
+package iceberg
+
+import (
+	"fletch/engine"
+	"fletch/format/iceberg/internal/catalog"
+	"fletch/format/internal/tablesink"
+	"fletch/format/sink"
+)
+
+const writeOp = "iceberg.Write"
+
+// Write appends the records to a table of format version 2, such as sales.orders, in one commit. catalogURL is as for Catalog. Fields find their
+// columns by name, and the rows are partitioned as the table says. The options are Create, ReplacePartitions, and from package sink, Replace,
+// By, FileSize and Natural. See docs/guide/table-writes.md.
+func Write[T any](in engine.Dataset[T], catalogURL, name string, options ...sink.Option) {
+	tablesink.Write(in, target(catalogURL, name), options)
+}
+
+func target(catalogURL, name string) tablesink.Target {
+	t, err := catalog.Parse(catalogURL, name)
+	if err != nil {
+		return tablesink.Target{Op: writeOp, Name: "a table", Err: err}
+	}
+	d := &destination{table: t}
+	return tablesink.Target{Op: writeOp, Name: t.Name(), Format: func(string) tablesink.Format { return d }}
+}
+
+// Create makes the table if it does not exist, with a column for each field. sink.By names its partition fields: columns, or transforms such
+// as "year(at)", "month(at)", "day(at)", "hour(at)", "bucket(16, id)" and "truncate(4, name)".
+func Create() sink.Option { return sink.Own(writeOp, tablesink.CreateOption) }
+
+// ReplacePartitions removes the earlier rows of each partition for which the job has a record.
+func ReplacePartitions() sink.Option { return sink.Own(writeOp, tablesink.PartitionsOption) }
