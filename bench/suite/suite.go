@@ -91,6 +91,7 @@ var benchmarks = map[string]benchmark{
 	"tpch-large":       {"TPC-H at scale 10 in 512 MiB, against scale 1; slow", tpchLarge},
 	"tpch-cluster":     {"TPC-H at scale 1 on a local cluster against one process", tpchCluster},
 	"tables":           {"TPC-H from Iceberg and Delta Lake against the same files as plain Parquet; a query with each kind of deletes", lakeTables},
+	"table-writes":     {"copying lineitem to a Delta Lake table, against plain Parquet and delta-rs", tableWrites},
 	"table-planning":   {"planning a table of 100,000 files in each format, against PyIceberg and delta-rs", tablePlanning},
 	"groupby":          {"db-benchmark's ten group-bys of 10 million rows, from CSV to CSV", fromCSV.groupBy},
 	"parquet":          {"these group-bys from Parquet, and copying six columns from Parquet to Parquet", parquet},

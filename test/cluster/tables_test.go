@@ -4,6 +4,7 @@ package cluster
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -54,4 +55,24 @@ func TestTablesNewRows(t *testing.T) {
 	} {
 		wantFromTables(t, step.want, step.command, "append", output, "examples/lakehouse/orders", step.version)
 	}
+}
+
+// TestTablesWritten names its output by a relative path, which means something else to the workers.
+func TestTablesWritten(t *testing.T) {
+	t.Parallel()
+	job, c, dir := plugin(t, "tables"), sharedCluster(t), t.TempDir()
+	orders, err := filepath.Abs("../../examples/lakehouse/orders")
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), harness.Timeout)
+	defer cancel()
+	for _, step := range [][2]string{{"submit", "1"}, {"run", "2"}, {"submit", "4"}} {
+		cmd := c.Command(ctx, step[0], job, "copy", "copy", orders, step[1])
+		cmd.Dir = dir
+		if text, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%q: %v\n%s", step, err, text)
+		}
+	}
+	wantFromTables(t, "kettle mug saucer strainer teapot tray", "submit", "append", dir+"/out", dir+"/copy", "3")
 }

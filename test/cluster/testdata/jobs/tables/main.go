@@ -1,4 +1,4 @@
-// Package main is a job that reads tables. Its arguments are join OUTPUT ORDERS CUSTOMERS, or append OUTPUT ORDERS VERSION.
+// Package main is a job that uses tables. Its arguments are join OUTPUT ORDERS CUSTOMERS, or append or copy, and OUTPUT ORDERS VERSION.
 package main
 
 import (
@@ -33,6 +33,10 @@ func Job(args []string) (*engine.Job, error) {
 	}
 	version, err := strconv.ParseInt(args[3], 10, 64)
 	items := delta.Read[item](job, orders, delta.OnlyNewRows(), delta.Version(version))
+	if args[0] == "copy" {
+		delta.Write(items, output, delta.Create())
+		return job, err
+	}
 	textio.WriteWith(engine.Map(items, func(i item) string { return i.Item }), output, sink.Append())
 	return job, err
 }
