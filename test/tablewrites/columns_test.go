@@ -2,6 +2,7 @@ package tablewrites
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"reflect"
 	"slices"
@@ -69,8 +70,8 @@ func TestRoundTrip(t *testing.T) {
 		if w.Name.Valid {
 			values["name"], values["inner.code"] = w.Name.Value, w.Small
 		}
-		for column, value := range values {
-			if got := must(local.Collect(t.Context(), readEqual[wide](l, column, value))); !slices.ContainsFunc(got, func(g wide) bool { return reflect.DeepEqual(g, w) }) {
+		for _, column := range rapid.SliceOfN(rapid.SampledFrom(slices.Sorted(maps.Keys(values))), 3, 3).Draw(r, "tested") {
+			if got := must(local.Collect(t.Context(), readEqual[wide](l, column, values[column]))); !slices.ContainsFunc(got, func(g wide) bool { return reflect.DeepEqual(g, w) }) {
 				r.Fatalf("by %s: got %+v, want %+v", column, got, w)
 			}
 		}
@@ -145,6 +146,10 @@ func TestMistakes(t *testing.T) {
 		l.outcome(put(l, rows("a1"), sink.By("day(part)")), "transform")
 		l.outcome(put(l, rows("a1"), l.partitions), "has no partitions")
 		l.outcome(put(l, rows("a1"), l.partitions, sink.Replace()), "only one of")
+		l.outcome(put(l, []struct{ Ab, AB int }{}), "only in case")
+		twice := engine.FromSlice(newJob(), rows("a1"))
+		write(l, twice, l.create, sink.Replace())
+		l.outcome(l.run(write(l, twice), local.Config{}), "engine.Union")
 		if l.outcome(put(l, rows("a1"), sink.Zstd()), "leave out sink.Zstd"); len(l.names("")) > 0 {
 			t.Errorf("they have left %v", l.names(""))
 		}

@@ -1,16 +1,20 @@
 package tablewrites
 
 import (
+	"context"
 	"errors"
+	"os"
 	"slices"
 	"sync"
 	"testing"
 
 	"fletch/connector"
 	"fletch/engine"
+	"fletch/engine/exec"
 	"fletch/format/delta"
 	"fletch/format/sink"
 	"fletch/local"
+	"fletch/storage/object"
 )
 
 func TestModes(t *testing.T) {
@@ -71,7 +75,7 @@ func TestAnotherWriterWinsTheRace(t *testing.T) {
 	}
 }
 
-func TestRetryOfARewriteKeepsRowsThatItHasNotRead(t *testing.T) {
+func TestRetryOfARewriteReadsTheNewRows(t *testing.T) {
 	inBoth(t, func(t *testing.T, l *lake) {
 		l.add("a1")
 		rewrite := func(config local.Config) error {
@@ -80,8 +84,7 @@ func TestRetryOfARewriteKeepsRowsThatItHasNotRead(t *testing.T) {
 		l.aroundCommit(func(func() error) error { return errForbidden })
 		l.outcome(rewrite(local.Config{RunID: "monday"}), "orbidden")
 		l.add("b1")
-		l.outcome(rewrite(local.Config{RunID: "monday"}), "--recompute")
-		l.outcome(rewrite(local.Config{RunID: "monday", Recompute: true}), "")
+		l.outcome(rewrite(local.Config{RunID: "monday"}), "")
 		l.expect("a2 b2")
 	})
 }
@@ -133,29 +136,69 @@ func stage(l *lake) (commit, cleanup func() error) {
 }
 
 func TestRequestArrivesAfterTheCleanup(t *testing.T) {
-	inBoth(t, func(t *testing.T, l *lake) {
-		commit, cleanup := stage(l)
-		delayed := make(chan func() error, 1)
-		l.aroundCommit(func(commit func() error) error { delayed <- commit; return errLost })
-		if commit() == nil || cleanup() != nil || (<-delayed)() == nil || len(l.staged()) > 0 {
-			t.Errorf("the clean-up has not fenced off the request, or has left %v", l.staged())
-		}
-		l.expect("a1")
-	})
+	for _, answer := range []error{errLost, errForbidden} {
+		inBoth(t, func(t *testing.T, l *lake) {
+			commit, cleanup := stage(l)
+			delayed := make(chan func() error, 1)
+			l.aroundCommit(func(commit func() error) error { delayed <- commit; return answer })
+			if commit() == nil || cleanup() != nil || (<-delayed)() == nil || len(l.staged()) > 0 {
+				t.Errorf("%v: the clean-up has not fenced off the request, or has left %v", answer, l.staged())
+			}
+			l.expect("a1")
+		})
+	}
 }
 
 func TestOutcomeHasExpired(t *testing.T) {
+	for _, answer := range []error{errLost, errors.Join(errRequirement, object.ErrChanged)} {
+		inBoth(t, func(t *testing.T, l *lake) {
+			commit, cleanup := stage(l)
+			l.aroundCommit(func(commit func() error) error { must(0, commit()); l.expire(); return answer })
+			l.outcome(errors.Join(commit(), commit()), "may be published")
+			l.outcome(cleanup(), "")
+			l.expect("a1 a2 z0")
+		})
+	}
+}
+
+func TestLaterRunCompletesTheCommit(t *testing.T) {
 	inBoth(t, func(t *testing.T, l *lake) {
-		commit, cleanup := stage(l)
-		l.aroundCommit(func(commit func() error) error { return errors.Join(commit(), errLost) })
-		if commit() == nil {
-			t.Fatal("the answer was not lost")
+		second := newLake(t, "delta")
+		run := func(text string) error {
+			in := engine.FromSlice(newJob(), rows(text))
+			write(l, in, l.create)
+			return l.run(write(second, in), local.Config{RunID: "monday"})
 		}
-		l.expire()
-		l.outcome(commit(), "may be published")
-		l.outcome(cleanup(), "")
-		l.expect("a1 a2 z0")
+		second.add("")
+		second.aroundCommit(func(func() error) error { return errForbidden })
+		l.outcome(run("a1"), "repeat the command")
+		l.outcome(run("a2"), "")
+		l.expect("a1")
+		second.expect("a1")
 	})
+}
+
+func TestRewriteBeginsAtTheVersionThatItReads(t *testing.T) {
+	inBoth(t, func(t *testing.T, l *lake) {
+		l.add("a1")
+		job := write(l, read[row](l, newJob()), sink.Replace())
+		list := job.Program()[0].ListTable
+		job.Program()[0].ListTable = func(ctx context.Context, r exec.TableRequest) (exec.TableListing, error) {
+			defer l.add("b1")
+			return list(ctx, r)
+		}
+		l.outcome(l.run(job, local.Config{}), "have changed while it ran")
+		l.expect("a1 b1")
+	})
+}
+
+func TestRestoreFromACopy(t *testing.T) {
+	l, backup := newLake(t, "disk"), newLake(t, "disk")
+	l.add("a1")
+	must(0, os.CopyFS(backup.root, os.DirFS(l.root)))
+	l.add("a2")
+	l.outcome(l.run(write(l, read[row](backup, newJob()), sink.Replace()), local.Config{}), "")
+	l.expect("a1")
 }
 
 func TestStagedFileIsVacuumed(t *testing.T) {

@@ -105,8 +105,9 @@ func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 			return permanentf("an earlier run has not finished its commit, and has its record beside another output: add --checkpoints %s", folder)
 		}
 	}
+	own, inConnector := record.Store.(connectorStore)
 	for _, store := range l.connectorStores() {
-		if g.TakesTurns() && store != record.Store && unfinished(store) {
+		if g.TakesTurns() && (!inConnector || store.(connectorStore).op.ID != own.op.ID) && unfinished(store) {
 			return permanentf("an earlier run has not finished its commit, and has its record in %s, which was its first output: "+
 				"undo the change of the job's outputs until it has", store)
 		}

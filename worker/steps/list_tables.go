@@ -59,8 +59,13 @@ func (l *lister) listTables(ctx context.Context, read []*plan.Node) (map[int][]p
 }
 
 // pinned returns the snapshot of an earlier try, or nothing. --recompute gives it up, because a table is repaired by a new snapshot. But all
-// outputs of a run should get the same position.
+// outputs of a run should get the same position. A job that replaces rows of the table gives it up too, or one conflict would fail all its tries.
 func (l *lister) pinned(t *tableSource) string {
+	if !l.choice.Partial && slices.ContainsFunc(l.graph.Sinks(), func(n *plan.Node) bool {
+		return n.WritesTable() && !n.Appends() && tableAt(n.Sink.Path) == tableName(t.Node)
+	}) {
+		return ""
+	}
 	if to, known := l.choice.Files.Range(t.Node, t.from); known && (!l.graph.Run.Recompute || l.choice.Partial && t.HasPosition()) {
 		return to
 	}
@@ -107,8 +112,9 @@ func (l *lister) agree(ctx context.Context, t *tableSource, earlier []*tableSour
 }
 
 // tableName returns the name of a source's table, whatever the working directory and the options of its store are.
-func tableName(n *plan.Node) string {
-	name := n.Source.Patterns[0]
+func tableName(n *plan.Node) string { return tableAt(n.Source.Patterns[0]) }
+
+func tableAt(name string) string {
 	if strings.Contains(name, "://") {
 		name, _, _ = strings.Cut(name, "?")
 	} else if absolute, err := storage.Absolute(name); err == nil {

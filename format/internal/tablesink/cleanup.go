@@ -38,7 +38,7 @@ func (s *sink) cleanup(ctx context.Context, id string) error {
 	return st.side.Delete(ctx, st.name)
 }
 
-// settle returns the final outcomes of a closed record. The request of a pending try may still be on its way, so an empty commit takes its place.
+// settle returns the outcomes of a closed record. The request of a pending try may still be on its way, so an empty commit takes its place.
 func (s *sink) settle(ctx context.Context, st *staging) (outcomes []Outcome, err error) {
 	if len(st.Tries) == 0 {
 		return nil, nil
@@ -51,6 +51,9 @@ func (s *sink) settle(ctx context.Context, st *staging) (outcomes []Outcome, err
 		publish, err := head.Prepare(ctx, &Commit{Try: newTry(head)})
 		if err == nil {
 			_, err = publish(ctx)
+		}
+		if fault.ClassOf(err) == fault.Permanent { // the try stays pending, and keeps its files
+			return nil
 		}
 		return cmp.Or(err, errRaced)
 	})

@@ -47,10 +47,10 @@ func (c *committer) try(ctx context.Context) error {
 	switch {
 	case err != nil || slices.Contains(outcomes, Landed):
 		return err
+	case slices.Contains(outcomes, Unknown) && c.change.key == "": // otherwise the state tells
+		return table.Errorf("the table %w: its history since the last try is gone", storage.ErrMaybePublished)
 	case head == nil:
 		return Conflict("the table was dropped while the job ran")
-	case slices.Contains(outcomes, Unknown) && c.change.key == "": // otherwise the state tells
-		return table.Errorf("the table %w: its history since the last try has expired", storage.ErrMaybePublished)
 	case st.Closed || missing != nil:
 		return cmp.Or(missing, errNotStaged)
 	case len(c.files) == 0 && st.Mode != Replace && c.change.key == "":
@@ -154,8 +154,10 @@ func (c *committer) publish(ctx context.Context, st *staging, head Head, next *C
 		return fault.WithClass(fault.Retryable, errors.Join(refusal, err))
 	case own == Landed:
 		return nil
-	case own == Pending && refusal == nil: // the table may show an outdated head
+	case own == Unknown:
 		return errRaced
+	case own == Pending: // the first request may still be on its way
+		return cmp.Or(refusal, errRaced)
 	}
 	return cmp.Or(refusal, c.withdraw(ctx, st, next.Try), errRaced)
 }

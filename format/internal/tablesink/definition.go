@@ -152,6 +152,16 @@ func (d *Definition) extends(fields, old []*table.Field) bool {
 func definitionOf(e *tablescan.Encoding, by []string) (_ *Definition, err error) {
 	d, id := &Definition{Fields: fieldOf(e, e.Root).Fields}, int32(0)
 	table.Walk(d.Fields, func(f *table.Field) { id++; f.ID = id })
+	table.Walk([]*table.Field{{Fields: d.Fields}}, func(outer *table.Field) {
+		for i, f := range outer.Fields {
+			if slices.ContainsFunc(outer.Fields[:i], func(other *table.Field) bool { return strings.EqualFold(other.Name, f.Name) }) {
+				err = table.Errorf("the name %q differs from another only in case, which most engines ignore: rename it with a tag", f.Name)
+			}
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
 	d.Partitions, err = d.parse(by)
 	return d, cmp.Or(err, table.CheckFields(d.Fields, 1))
 }

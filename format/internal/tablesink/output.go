@@ -86,6 +86,7 @@ func (o *output) writerOf(key string) *fileWriter {
 
 func (o *output) closeAll() error {
 	for ; len(o.writers) > 0; o.writers = o.writers[1:] {
+		o.task.MaybeYield()
 		if err := o.writers[0].close(); err != nil {
 			return err
 		}
@@ -147,6 +148,7 @@ func (w *fileWriter) write(rec arrow.Record) (err error) {
 		}
 	}
 	w.Rows += rec.NumRows()
+	w.out.task.MaybeYield()
 	if err := w.encoder.Write(rec); err != nil || w.encoder.Size()+w.encoder.Buffered() < w.out.fileBytes {
 		return err
 	}

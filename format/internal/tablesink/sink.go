@@ -83,7 +83,7 @@ func (d *declaration) attach(program exec.Program, to Target) {
 	effects := [...]plan.Effect{Append: plan.Appends, Replace: plan.Replaces, ReplacePartitions: plan.Upserts}
 	op.Connector = &plan.Connector{Name: (&plan.Input{Patterns: []string{to.Name}}).Name(), Effect: effects[d.mode], State: true}
 	op.Steps = &exec.Connector{In: func(g *plan.Graph) *exec.Connector {
-		return (&sink{d, to.Format(g.Nodes[op.ID].Sink.Path), g}).steps()
+		return (&sink{d, to.Format(g.Nodes[op.ID].Sink.Path), g, &g.Nodes[op.ID]}).steps()
 	}}
 }
 
@@ -92,6 +92,7 @@ type sink struct {
 	*declaration
 	format Format
 	graph  *plan.Graph
+	node   *plan.Node
 }
 
 func (s *sink) steps() *exec.Connector {
@@ -118,6 +119,11 @@ func (s *sink) steps() *exec.Connector {
 func (s *sink) open(ctx context.Context) (Head, error) {
 	if s.mode == ReplacePartitions && s.graph.OnlyNew() {
 		return nil, table.Errorf("the job reads only what is new, so %s would remove the rows of earlier runs: append instead", PartitionsOption)
+	}
+	for _, other := range s.graph.Sinks() {
+		if other.ID != s.node.ID && other.WritesTable() && other.Sink.Path == s.node.Sink.Path && s.mode != Append {
+			return nil, table.Errorf("%v writes the same table, and could lose its rows: combine the records with engine.Union", other)
+		}
 	}
 	head, err := s.format.Open(ctx)
 	switch {

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -35,7 +36,7 @@ var (
 //
 //  1. A try is recorded before it can take effect, and only while the record is not closed.
 //  2. A try is recorded only if none has landed up to its base. All pending tries have the same base, so at most one lands.
-//  3. The clean-up closes the record, and waits until no try is pending. It removes Files only if all tries are lost.
+//  3. The clean-up closes the record first, and removes Files only if all tries are lost.
 type staging struct {
 	Format int `json:"format"`
 	// Token is in the names of all data files and receipts. A late Begin chooses another one, so its clean-up can't find committed files.
@@ -165,20 +166,31 @@ func (s *sink) begin(ctx context.Context, id string) error {
 			return err
 		}
 		st.Format, st.Token, st.Definition, st.Mode = stagingFormat, newToken(), d, s.mode
-		st.Since, st.Blind = s.versionRead(head)
+		st.Since, st.Blind = s.versionRead(head, st.store)
 		return raced(st.save(ctx))
 	})
 }
 
 // versionRead returns Commit.Since and Commit.Blind. A job that selects an old version means to discard the later ones.
-func (s *sink) versionRead(head Head) (version string, blind bool) {
+func (s *sink) versionRead(head Head, store table.Store) (version string, blind bool) {
 	for _, n := range s.graph.Nodes {
 		in := n.Source
-		if in != nil && (in.Table == table.Latest || in.Table == `ref "main"`) && in.Found != nil && sameTable(in.Found.To, head.Version()) {
+		if in != nil && (in.Table == table.Latest || in.Table == `ref "main"`) && in.Found != nil &&
+			sameTable(in.Found.To, head.Version()) && !isElsewhere(in.Patterns[0], store) {
 			return in.Found.To, false
 		}
 	}
 	return head.Version(), true
+}
+
+// isElsewhere recognises the path of a table's copy, which has the same ID but a history of its own.
+func isElsewhere(name string, store table.Store) bool {
+	resolved := func(root string) string {
+		target, _ := filepath.EvalSymlinks(root) //nolint:errcheck // it may be a URL
+		return cmp.Or(target, root) + "/"
+	}
+	other, err := table.OpenStore(name)
+	return err == nil && !strings.HasPrefix(resolved(other.Root), resolved(store.Root))
 }
 
 func sameTable(a, b string) bool {
