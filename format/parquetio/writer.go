@@ -1,9 +1,9 @@
 package parquetio
 
 import (
-	"errors"
 	"fmt"
 	"io"
+	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/klauspost/compress/zstd"
@@ -64,8 +64,7 @@ func newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer, m tablescan
 // writeTo begins a file with the shredder's columns.
 func (s *shredder) writeTo(out io.Writer, m tablescan.Memory) (_ *writer, err error) {
 	w := &writer{out: &counter{out: out}, memory: m, shred: s, pageBytes: pageBytes, check: func(arrow.Record) {}}
-	w.zstd, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(pageBytes), zstd.WithEncoderCRC(false))
-	if err != nil {
+	if w.zstd, err = takeEncoder(); err != nil {
 		return nil, err
 	}
 	for _, c := range s.columns {
@@ -73,6 +72,16 @@ func (s *shredder) writeTo(out io.Writer, m tablescan.Memory) (_ *writer, err er
 		c.reset()
 	}
 	return w, w.write([]byte(parquet.Magic))
+}
+
+// idleEncoders are those of closed files. A new one takes longer to allocate than a small file takes to compress.
+var idleEncoders sync.Pool
+
+func takeEncoder() (*zstd.Encoder, error) {
+	if e, ok := idleEncoders.Get().(*zstd.Encoder); ok {
+		return e, nil
+	}
+	return zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(pageBytes), zstd.WithEncoderCRC(false))
 }
 
 // encodingsOf returns the encoding of each column of a result of schemaOf.
@@ -230,5 +239,6 @@ func (w *writer) Close() error {
 			return err
 		}
 	}
-	return errors.Join(w.write(parquet.AppendFooter(nil, w.shred.root, w.groups, createdBy)), w.zstd.Close())
+	idleEncoders.Put(w.zstd)
+	return w.write(parquet.AppendFooter(nil, w.shred.root, w.groups, createdBy))
 }

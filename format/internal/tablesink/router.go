@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -95,19 +96,24 @@ func (r *router) blame(err error) error {
 }
 
 func (r *router) add(rec arrow.Record) (err error) {
-	w, size, settled := waiting{rec: rec}, batch.SizeOf(rec), len(r.window) == 0
+	w, size := waiting{rec: rec}, batch.SizeOf(rec)
 	rowBytes := size/rec.NumRows() + 1
 	if err := r.partitioner.each(rec, func(key []byte, rows int) {
 		if len(w.runs) == 0 || w.runs[len(w.runs)-1].label[len(rowOf):] != string(key) {
 			w.runs = append(w.runs, run{route: r.routeOf(key)})
 		}
 		last := &w.runs[len(w.runs)-1]
-		last.n, last.bytes, settled = last.n+rows, last.bytes+int64(rows)*rowBytes, settled && last.files != nil
+		last.n, last.bytes = last.n+rows, last.bytes+int64(rows)*rowBytes
 	}); err != nil {
 		return fault.WithClass(fault.User, err)
 	}
 	const runBytes = 32
 	r.seen, size = r.seen+size, size+runBytes*int64(len(w.runs))
+	// The batch waits only for a partition that is on its way to a file.
+	settled := len(r.window) == 0 && !slices.ContainsFunc(w.runs, func(x run) bool {
+		const share = 2 * windowBytes / minOwnBytes
+		return x.files == nil && (x.bytes*share >= r.seen || int64(x.n)*share >= rec.NumRows())
+	})
 	switch {
 	case r.seen >= windowBytes, !settled && len(r.routes) == 1 && r.seen >= minOwnBytes, !settled && !r.hold(size):
 		r.window = append(r.window, w)
