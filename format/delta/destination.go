@@ -74,7 +74,7 @@ func metadataOf(def *tablesink.Definition) (_ *metadata, err error) {
 	id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80 // a UUID of version 4
 	m := &metadata{
 		ID: string(cast.AppendUUID(nil, id)), Format: fileFormat{"parquet", map[string]*string{}}, CreatedTime: new(time.Now().UnixMilli()),
-		SchemaString: typeText(&table.Field{Kind: table.Struct, Fields: def.Fields}), PartitionColumns: []string{}, Configuration: map[string]*string{},
+		SchemaString: typeText(&table.Field{Kind: table.Struct, Fields: def.Fields}, true), PartitionColumns: []string{}, Configuration: map[string]*string{},
 	}
 	for _, p := range def.Partitions {
 		c := def.Source(p)
@@ -90,19 +90,21 @@ func metadataOf(def *tablesink.Definition) (_ *metadata, err error) {
 	return m, err
 }
 
-// typeText returns a type as JSON.
-func typeText(f *table.Field) string {
+// typeText returns a type as JSON. Its fields can be required only if every row has it. Otherwise Spark would refuse to rewrite a null struct,
+// and to alter a table with such a list or map.
+func typeText(f *table.Field, inEveryRow bool) string {
 	switch f.Kind {
 	case table.Struct:
 		var fields []string
 		for _, inner := range f.Fields {
-			fields = append(fields, fmt.Sprintf(`{"name":%s,"type":%s,"nullable":%t,"metadata":{}}`, quote(inner.Name), typeText(inner), !inner.Required))
+			required := inEveryRow && inner.Required
+			fields = append(fields, fmt.Sprintf(`{"name":%s,"type":%s,"nullable":%t,"metadata":{}}`, quote(inner.Name), typeText(inner, required), !required))
 		}
 		return `{"type":"struct","fields":[` + strings.Join(fields, ",") + "]}"
 	case table.List:
-		return fmt.Sprintf(`{"type":"array","elementType":%s,"containsNull":%t}`, typeText(f.Fields[0]), !f.Fields[0].Required)
+		return fmt.Sprintf(`{"type":"array","elementType":%s,"containsNull":true}`, typeText(f.Fields[0], false))
 	case table.Map:
-		return fmt.Sprintf(`{"type":"map","keyType":%s,"valueType":%s,"valueContainsNull":%t}`, typeText(f.Fields[0]), typeText(f.Fields[1]), !f.Fields[1].Required)
+		return fmt.Sprintf(`{"type":"map","keyType":%s,"valueType":%s,"valueContainsNull":true}`, typeText(f.Fields[0], false), typeText(f.Fields[1], false))
 	case table.Decimal:
 		return fmt.Sprintf(`"decimal(%d,%d)"`, f.Precision, f.Scale)
 	}

@@ -64,6 +64,8 @@ func (d *destination) Create(ctx context.Context, def *tablesink.Definition) err
 			for name += "_" + kind; slices.ContainsFunc(def.Fields, func(f *table.Field) bool { return f.Name == name }); {
 				name += "_"
 			}
+		} else if def.Source(p).Kind == table.Fixed { // Iceberg 1.12 for Java decodes it as if it had a length
+			return table.Errorf("Spark can't read a table that is partitioned by an array of bytes: make %q a []byte, or partition by a bucket of it", name)
 		}
 		fields = append(fields, fmt.Sprintf(`{"field-id":%d,"source-id":%d,"name":%s,"transform":%q}`, firstPartitionID+i, p.Source, quote(name), p.Transform))
 	}
