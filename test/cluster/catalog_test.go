@@ -22,8 +22,13 @@ for namespace in "sales", "sales.north east":
     table.delete("id < 7")
 `
 
-// TestCatalog reads tables of PyIceberg through a REST catalog, with each kind of login, in one process and on a cluster. Only the catalog has
-// credentials for the store.
+const checkCopy = `
+rows = catalog.load_table("sales.north east.copy").scan().to_arrow().to_pylist()
+assert sorted(tuple(row.values()) for row in rows) == [(i, f"shop{i % 3}") for i in range(7, 40)], rows
+`
+
+// TestCatalog reads tables of PyIceberg through a REST catalog, with each kind of login, in one process and on a cluster. It then writes a
+// table for PyIceberg. Only the catalog has credentials for the store.
 func TestCatalog(t *testing.T) {
 	t.Parallel()
 	catalog := servers.Iceberg(t)
@@ -71,5 +76,14 @@ func TestCatalog(t *testing.T) {
 			}
 		}
 	}
+	cmd := c.Command(t.Context(), "submit", "--id", "monday", "--env", "AWS_ACCESS_KEY_ID", "--secret-env", "AWS_SECRET_ACCESS_KEY", "--split-size", "1KiB", job,
+		"--catalog", catalog.Guard(t)+"?sigv4=glue&region=eu-west-1", "--table", "sales.orders", "--copy", "sales.north east.copy")
+	cmd.Env = append(cmd.Env, "AWS_SECRET_ACCESS_KEY="+servers.CatalogSecret)
+	shown, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, shown)
+	}
+	catalog.PyIceberg(t, checkCopy)
+	wantNone(t, secrets, "the output of "+cmd.String(), string(shown))
 	wantNoneBelow(t, secrets, c.Dir, dir)
 }

@@ -25,15 +25,29 @@ type Catalog struct {
 // Iceberg starts an empty catalog and its store. It leaves the test's environment alone.
 func Iceberg(t testing.TB) *Catalog {
 	t.Helper()
+	store := S3At(t, loopback.Address())
+	c := startCatalog(t, "s3://"+store.Bucket)
+	c.Store = store
+	return c
+}
+
+// IcebergOnDisk starts an empty catalog that has all files of its tables below a directory, and returns its URL.
+func IcebergOnDisk(t testing.TB, warehouse string) string {
+	t.Helper()
+	return startCatalog(t, warehouse).URL.String()
+}
+
+func startCatalog(t testing.TB, warehouse string) *Catalog {
+	t.Helper()
 	dir := install(t, icebergFiles, "iceberg",
 		"mvn --batch-mode --quiet org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies -DoutputDirectory=jars",
 		"javac --release 17 -cp jars/* Catalog.java",
 		"python3 -m venv python",
 		"python/bin/python -m pip install --quiet --no-compile --disable-pip-version-check -r requirements.txt")
-	c := &Catalog{URL: &url.URL{Scheme: "http", Host: loopback.Address()}, Store: S3At(t, loopback.Address()), python: filepath.Join(dir, "python", "bin", "python")}
+	c := &Catalog{URL: &url.URL{Scheme: "http", Host: loopback.Address()}, python: filepath.Join(dir, "python", "bin", "python")}
 	//nolint:noctx // it ends with the test
 	start(t, exec.Command("java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", dir+":"+dir+"/jars/*",
-		"Catalog", c.URL.Hostname(), c.URL.Port(), "s3://"+c.Store.Bucket), c.URL.Host)
+		"Catalog", c.URL.Hostname(), c.URL.Port(), warehouse), c.URL.Host)
 	return c
 }
 

@@ -78,6 +78,11 @@ func isSigned(r *http.Request) bool {
 	if err != nil {
 		return false
 	}
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		return false
+	}
+	r.Body = io.NopCloser(bytes.NewReader(body))
 	_, names, _ := strings.Cut(r.Header.Get("Authorization"), "SignedHeaders=")
 	names, _, _ = strings.Cut(names, ",")
 	again := r.Clone(r.Context())
@@ -88,6 +93,6 @@ func isSigned(r *http.Request) bool {
 		}
 	}
 	key := aws.Credentials{AccessKeyID: CatalogClient, SecretAccessKey: CatalogSecret}
-	err = v4.NewSigner().SignHTTP(r.Context(), key, again, fmt.Sprintf("%x", sha256.Sum256(nil)), "glue", "eu-west-1", at)
+	err = v4.NewSigner().SignHTTP(r.Context(), key, again, fmt.Sprintf("%x", sha256.Sum256(body)), "glue", "eu-west-1", at)
 	return err == nil && again.Header.Get("Authorization") == r.Header.Get("Authorization")
 }

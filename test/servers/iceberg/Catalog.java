@@ -1,5 +1,6 @@
 import java.net.InetSocketAddress;
 import java.util.Map;
+import org.apache.iceberg.TestTables;
 import org.apache.iceberg.inmemory.InMemoryCatalog;
 import org.apache.iceberg.rest.RESTCatalogAdapter;
 import org.apache.iceberg.rest.RESTCatalogServlet;
@@ -14,6 +15,11 @@ public class Catalog {
   public static void main(String[] args) throws Exception {
     var tables = new InMemoryCatalog();
     tables.initialize("tests", Map.of("warehouse", args[2]));
+    if (args[2].startsWith("/")) { // Spark's maintenance reads the metadata files, and no setting moves them out of memory
+      var io = InMemoryCatalog.class.getDeclaredField("io");
+      io.setAccessible(true);
+      io.set(tables, new TestTables.LocalFileIO());
+    }
     var routes = new ServletContextHandler();
     routes.addServlet(new ServletHolder(new RESTCatalogServlet(new RESTCatalogAdapter(tables))), "/*");
     var server = new Server(new InetSocketAddress(args[0], Integer.parseInt(args[1])));

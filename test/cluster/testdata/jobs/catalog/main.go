@@ -1,4 +1,4 @@
-// Package main copies a table of a catalog to CSV.
+// Package main copies a table of a catalog to CSV, or to another table.
 package main
 
 import (
@@ -7,6 +7,7 @@ import (
 	"fletch/engine"
 	"fletch/format/csvio"
 	"fletch/format/iceberg"
+	"fletch/format/sink"
 	"fletch/local"
 )
 
@@ -21,11 +22,17 @@ func Job(args []string) (*engine.Job, error) {
 	catalog := flags.String("catalog", "", "URL of the catalog")
 	table := flags.String("table", "", "name of the table")
 	output := flags.String("output", "", "directory for the rows")
+	copyTo := flags.String("copy", "", "name of a table for the rows, instead of a directory")
 	if err := local.Parse(flags, args); err != nil {
 		return nil, err
 	}
 	job := engine.NewJob("catalog")
-	csvio.Write(iceberg.Read[order](job, *table, iceberg.Catalog(*catalog)), *output)
+	orders := iceberg.Read[order](job, *table, iceberg.Catalog(*catalog))
+	if *copyTo != "" {
+		iceberg.Write(orders, *catalog, *copyTo, iceberg.Create(), sink.By("shop"))
+	} else {
+		csvio.Write(orders, *output)
+	}
 	return job, nil
 }
 
