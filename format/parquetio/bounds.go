@@ -127,8 +127,8 @@ func above(s []byte) []byte {
 	}
 	short := bytes.Clone(s[:maxBoundBytes])
 	for i := len(short) - 1; i >= 0; i-- {
-		// An ASCII character stays ASCII, so that the bound is still valid UTF-8.
-		if short[i] < 0x7f {
+		// The last byte of a character stays in its range, so that the bound is still valid UTF-8.
+		if short[i] < 0x7f || short[i] >= 0x80 && short[i] < 0xbf && utf8.RuneStart(s[i+1]) {
 			short[i]++
 			return short[:i+1]
 		}

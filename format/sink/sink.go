@@ -67,7 +67,7 @@ func CopyOf(original string) Option {
 
 // By partitions the output by columns, in the Hive layout that Spark, DuckDB and Polars also use: dir/country=DE/year=2026/part-00000.csv.
 // The values are stored in the directory names, not in the files. The columns must be strings, integers, bools or dates, or Optionals of these, or
-// pointers to them.
+// pointers to them. For a table, see iceberg.Create and delta.Create.
 func By(columns ...string) Option {
 	return func(o *options) { o.by = append(o.by, columns...) }
 }

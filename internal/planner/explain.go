@@ -228,6 +228,9 @@ func (e *explainer) describe(s *plan.Spec, n *plan.Node) []string {
 		if n.Kind == plan.Source {
 			notes[0] = "read " + n.Connector.Name
 		}
+		if n.WritesTable() {
+			notes = append(notes, map[plan.Effect]string{plan.Appends: "appends", plan.Upserts: "replaces partitions", plan.Replaces: "replaces all rows"}[n.Connector.Effect])
+		}
 		if n.Connector.Concurrency > 0 {
 			notes = append(notes, units.Plural(n.Connector.Concurrency, "task")+" at a time")
 		}

@@ -125,6 +125,7 @@ func TestConversions(t *testing.T) {
 		{store(t, "delta", "long", engine.NewDate(2026, 1, 1)), "its field does not fit"},
 		{store(t, "delta", "long", engine.Optional[int]{}), "has no value"},
 		{store(t, "delta", "binary", []byte(nil)), "[{[]}]"},
+		{store(t, "delta", "binary", [2]byte{1, 2}), "[{[1 2]}]"},
 		{store(t, "delta", "timestamp", time.Unix(0, 1)), "Truncate(time.Microsecond)"},
 		{store(t, "iceberg", "uuid", uuid), "[{" + uuid + "}]"},
 		{store(t, "iceberg", "uuid", "x"), `can't hold the value "x"`},

@@ -43,7 +43,7 @@ func TestFilesOfPartitions(t *testing.T) {
 				}
 			})
 			done := must(local.Run(t.Context(), write(l, in, l.create, sink.By("part"), sink.FileSize(c.fileBytes)), c.config))
-			if files := len(l.names(".parquet")); files < c.least || files > c.most || done.Outputs[0].Rows != tasks*each {
+			if files := len(l.names(".parquet")); files < c.least || files > c.most || done.Outputs[0].Parts != files || done.Outputs[0].Rows != tasks*each {
 				t.Errorf("%d files, want %d to %d; the summary has %+v", files, c.least, c.most, done.Outputs)
 			}
 			seen := map[int64]bool{}

@@ -19,7 +19,9 @@ type connectorPart struct {
 }
 
 // counting is a transfer whose batches don't show how much its receipt stands for.
-type counting interface{ Staged() (rows, bytes int64) }
+type counting interface {
+	Staged() (files int, rows, bytes int64)
+}
 
 func (r *run) openConnector(sink, partition int) sinkPart {
 	p := &connectorPart{run: r, part: plan.Part{Sink: sink, Partition: partition}}
@@ -31,6 +33,9 @@ func (r *run) openConnector(sink, partition int) sinkPart {
 	if p.transfer == nil {
 		name := fmt.Sprintf("%s-%d-%d", r.spec.Name, sink, r.number)
 		p.transfer = r.job.Program[sink].In(r.job.Graph).Steps.Open(r.task, r.job.SinkID(sink), name)
+	}
+	if _, counts := p.transfer.(counting); counts {
+		p.part.Name = plan.ListMark
 	}
 	r.parts = append(r.parts, p)
 	return p
@@ -52,7 +57,7 @@ func (p *connectorPart) close() error {
 		// With a receipt to check, even the commit of a job without records can tell that it comes after the clean-up.
 		p.part.Receipt, err = p.transfer.Finish(p.run.spec.Task.Index == 0)
 		if c, counts := p.transfer.(counting); counts && err == nil {
-			p.part.Rows, p.part.Bytes = c.Staged()
+			p.part.Files, p.part.Rows, p.part.Bytes = c.Staged()
 		}
 		return err
 	})

@@ -2,6 +2,7 @@ package cast
 
 import (
 	"encoding/hex"
+	"fmt"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -20,7 +21,9 @@ type Conversion struct {
 // Find returns how the values of a column become those of a field. It returns false if none of them can. A time becomes an Instant.
 func Find(from Type, to arrow.DataType) (Conversion, bool) {
 	same := Conversion{Width: from.Width}
-	if size, ok := ByteArray(to); ok {
+	if size, ok := ByteArray(to); ok && size > 0 && from.Kind == Binary && from.Width == 0 {
+		return Conversion{Width: size, Convert: joinFixed}, true
+	} else if ok {
 		return same, (from.Kind == Opaque || from.Kind == UUID) && from.Width == size
 	}
 	switch to := to.(type) {
@@ -83,6 +86,14 @@ func (c Conversion) Then(next Conversion) Conversion {
 func cutFixed(dst, src *flat.Values, _ func(int, string)) {
 	for at := 0; at < len(src.Fixed); at += src.Width {
 		dst.Append(src.Fixed[at : at+src.Width])
+	}
+}
+
+func joinFixed(dst, src *flat.Values, bad func(int, string)) {
+	for i := range src.Len() {
+		if copy(dst.Extend(1), src.At(i)); len(src.At(i)) != dst.Width {
+			bad(i, fmt.Sprintf("has %d bytes, which do not fit into [%d]byte: make the field a []byte", len(src.At(i)), dst.Width))
+		}
 	}
 }
 

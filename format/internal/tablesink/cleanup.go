@@ -13,8 +13,11 @@ import (
 
 func (s *sink) cleanup(ctx context.Context, id string) error {
 	st, err := s.update(ctx, id, func(st *staging) { st.Closed = true })
+	if st == nil && fault.ClassOf(err) == fault.Permanent { // there is no record, or Begin has reported why it can't be read
+		return nil
+	}
 	if err != nil {
-		return ignore(err, errNotStaged)
+		return err
 	}
 	outcomes, err := s.settle(ctx, st)
 	if err != nil {
@@ -30,7 +33,7 @@ func (s *sink) cleanup(ctx context.Context, id string) error {
 		}
 	}
 	removals.Go(func() error { return st.remove(ctx, st.DataDir, st.prefix(), keep) })
-	removals.Go(func() error { return st.remove(ctx, st.store.Root+sideDir, st.prefix(), nil) })
+	removals.Go(func() error { return st.remove(ctx, s.sideDir(st.store), st.prefix(), nil) })
 	removals.Go(func() error { return st.abandonUploads(ctx) })
 	if err := removals.Wait(); err != nil {
 		return err

@@ -8,9 +8,11 @@ package tablesink
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 
+	"fletch/format/internal/cast"
 	"fletch/format/internal/table"
 	"fletch/storage"
 )
@@ -68,8 +70,11 @@ type Try struct {
 	Supersedes int64 `json:"supersedes,omitzero"`
 }
 
-// Prefix begins the names of the files that Prepare makes in Definition.MetadataDir.
-func (t Try) Prefix() string { return fmt.Sprintf("fletch-%d-", t.ID) }
+// Prefix begins the names of the files that Prepare makes in Definition.MetadataDir. It is a UUID, because table buckets demand that.
+func (t Try) Prefix() string {
+	sum := sha256.Sum256(fmt.Append(nil, t.ID))
+	return string(cast.AppendUUID(nil, sum[:]))
+}
 
 // Outcome is what has become of a Try.
 type Outcome uint8

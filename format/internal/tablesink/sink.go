@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -29,12 +30,14 @@ type Target struct {
 	Name string
 	// Format gets the name, which is made absolute unless it is a URL.
 	Format func(name string) Format
+	// Within is where the directory _fletch is, such as "/data". By default, that is the table's root.
+	Within string
 	Err    error
 }
 
 // Write writes a dataset to a table.
 func Write[T any](in engine.Dataset[T], to Target, set []options.Option) {
-	d := new(declaration)
+	d := &declaration{within: to.Within}
 	engine.To(in, engine.Sink[T](d.declare(reflect.TypeFor[T](), to, set)))
 	d.attach(in.Job().Program(), to)
 }
@@ -47,6 +50,10 @@ type declaration struct {
 	by        []string
 	fileBytes int64
 	exchange  *exec.Operator
+	within    string // see Target
+
+	// runFolders has the side directory for each table.Store. It remembers the versions of the run records, which saves requests.
+	runFolders sync.Map
 }
 
 func (d *declaration) declare(typ reflect.Type, to Target, set []options.Option) form.Sink {
@@ -58,6 +65,8 @@ func (d *declaration) declare(typ reflect.Type, to Target, set []options.Option)
 	switch partitions := options.Has(to.Op, PartitionsOption, set...); {
 	case to.Name == plan.Stdio:
 		mistake = errors.New("a table can't be written to standard output: name its directory")
+	case typ.Kind() == reflect.Map || typ.Kind() == reflect.Interface:
+		mistake = errors.New("the columns of a table need a struct as the type of the records")
 	case given.CopyOf != "":
 		mistake = errors.New("a table keeps its positions when it is replaced: leave out sink.CopyOf")
 	case partitions && given.Mode != plan.Create:
@@ -156,7 +165,7 @@ func (s *sink) check(d *Definition) error {
 	case err != nil:
 		return err
 	case len(given) > 0 && !slices.Equal(d.by(given), has):
-		return table.Errorf("the table is partitioned by %q, not by %q: correct sink.By, or leave it out", has, s.by)
+		return table.Errorf("the table is partitioned by %q, not by %q: leave out sink.By, correct it, or write to a new table", has, s.by)
 	case s.mode == ReplacePartitions && len(has) == 0:
 		return table.Errorf("the table has no partitions, so %s would remove all its rows: if you want that, use sink.Replace()", PartitionsOption)
 	}

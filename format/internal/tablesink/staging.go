@@ -21,8 +21,9 @@ import (
 	"fletch/internal/dirstore"
 )
 
-// sideDir has Fletch's own files. VACUUM and Spark's removal of orphan files skip names that begin with an underscore.
-const sideDir = "/_fletch"
+// sideDir has Fletch's own files. VACUUM and Spark's removal of orphan files skip names that begin with an underscore. The files' names have no
+// dots, because table buckets allow only the suffixes of data files.
+func (s *sink) sideDir(store table.Store) string { return store.Root + s.within + "/_fletch" }
 
 const stagingFormat = 1
 
@@ -66,7 +67,7 @@ const tokenBytes = 16
 
 func (s *sink) sideFolder(ctx context.Context) (store table.Store, side dirstore.Folder, err error) {
 	if store, err = s.format.Store(ctx); err == nil {
-		side, err = store.Folder(ctx, store.Root+sideDir)
+		side, err = store.Folder(ctx, s.sideDir(store))
 	}
 	return store, side, err
 }

@@ -32,12 +32,12 @@ func stateName(id int64) string { return fmt.Sprint("state-", id) }
 func isRunRecord(key string) bool { return strings.HasPrefix(key, "runs.") }
 
 func (s *sink) loadValue(ctx context.Context, key string) (value []byte, _ error) {
-	_, side, err := s.sideFolder(ctx)
+	store, side, err := s.sideFolder(ctx)
 	switch {
 	case err != nil:
 		return nil, ignore(err, ErrNoTable)
 	case isRunRecord(key):
-		return side.Load(ctx, key)
+		return s.runFolder(store, side).Load(ctx, runFile(key))
 	}
 	for last := int64(0); ; {
 		head, err := s.format.Open(ctx)
@@ -113,15 +113,19 @@ func (s *sink) swapFile(ctx context.Context, ch change) error {
 			return err
 		}
 	}
-	_, side, err := s.sideFolder(ctx)
-	if err == nil && len(ch.old) > 0 {
-		_, err = side.Load(ctx, ch.key) // for the file's version
-	}
+	store, side, err := s.sideFolder(ctx)
 	if err != nil {
 		return err
 	}
-	return side.Swap(ctx, ch.key, ch.old, ch.next)
+	return s.runFolder(store, side).Swap(ctx, runFile(ch.key), ch.old, ch.next)
 }
+
+func (s *sink) runFolder(store table.Store, side dirstore.Folder) dirstore.Folder {
+	known, _ := s.runFolders.LoadOrStore(store, side)
+	return known.(dirstore.Folder)
+}
+
+func runFile(key string) string { return strings.ReplaceAll(key, ".", "-") }
 
 // addTo makes the change a part of a commit, or returns exec.ErrConflict.
 func (ch change) addTo(ctx context.Context, c *Commit, side dirstore.Folder, head Head, inline bool) error {

@@ -50,16 +50,16 @@ func (x *transfer) Finish(needed bool) (receipt string, err error) {
 	if err != nil {
 		return "", err
 	}
-	name := x.staging.newName(".json")
+	name := x.staging.newName("")
 	return name, x.task.Do(func() error { return x.staging.side.Put(x.ctx, name, list) })
 }
 
 // Staged returns the totals for the job's summary.
-func (x *transfer) Staged() (rows, bytes int64) {
+func (x *transfer) Staged() (files int, rows, bytes int64) {
 	for _, f := range x.files {
 		rows, bytes = rows+f.Rows, bytes+f.Size
 	}
-	return rows, bytes
+	return len(x.files), rows, bytes
 }
 
 func (x *transfer) Stop() {
