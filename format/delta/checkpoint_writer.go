@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -38,6 +39,7 @@ func (h head) checkpointIfDue(ctx context.Context, committed *draft) error {
 	store, commits := h.log.store, slices.Concat([]logFile{{version: committed.version, content: committed.text.Bytes()}}, h.segment.commits)
 	if err := cmp.Or(
 		eachCommit(ctx, store, commits, func(f logFile) error { return readJSON(ctx, store, f, w.from(f.version)) }),
+		readCheckpoint(ctx, store, h.segment.checkpoint, nil, refuseSidecar),
 		readCheckpoint(ctx, store, h.segment.checkpoint, nil, w.from(last)),
 		w.flush(), w.file.Close(),
 	); err != nil {
@@ -53,6 +55,13 @@ func (h head) checkpointIfDue(ctx context.Context, committed *draft) error {
 	// On a disk, Hadoop would verify the new file by the checksum of its own.
 	return cmp.Or(log.DeleteOnDisk(ctx, "._last_checkpoint.crc"),
 		log.Put(ctx, "_last_checkpoint", fmt.Appendf(nil, `{"version":%d,"size":%d,"sizeInBytes":%d}`, committed.version, w.rows, w.content.Len())))
+}
+
+func refuseSidecar(row *struct{ Sidecar *struct{ Path string } }) error {
+	if row.Sidecar != nil {
+		return errors.New("the last checkpoint has sidecars, although the table no longer has the feature v2Checkpoint")
+	}
+	return nil
 }
 
 // checkpointWriter gets actions from the newest to the oldest, and writes those that still count.

@@ -154,6 +154,7 @@ func FuzzManifests(f *testing.F) {
 		s.parseList(t.Context(), data)
 		s.parseManifest(t.Context(), &manifest{SpecID: new(int32(spec)), Content: ofDeletes}, data, s.addDeletes)
 		s.parseManifest(t.Context(), &manifest{SpecID: new(int32(spec))}, data, s.addData)
+		(&successor{head: &head{scan: s}}).parseEntries(t.Context(), &manifest{SpecID: new(int32(spec))}, data)
 	})
 }
 

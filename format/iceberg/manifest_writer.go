@@ -72,8 +72,11 @@ func (s *successor) writeManifest(ctx context.Context, spec *spec, entries []*st
 		}
 		m.Partitions = append(m.Partitions, summaryOf(f, values))
 	}
+	if slices.ContainsFunc(spec.fields, func(f partitionField) bool { return f.result().Kind == table.UUID }) { // readers disagree on their order
+		m.Partitions = nil
+	}
 	fields := s.Schemas[slices.IndexFunc(s.Schemas, func(p part) bool { return p.SchemaID == s.SchemaID })].Fields
-	m.Location, m.Size, err = writeAvro(ctx, s, &s.storedSchemas, entrySchemaText(spec), entries, map[string][]byte{
+	m.Location, m.Size, err = writeAvro(ctx, s, fmt.Sprint("-m", s.files.Add(1)), &s.storedSchemas, entrySchemaText(spec), entries, map[string][]byte{
 		"schema": fmt.Appendf(nil, `{"type":"struct","schema-id":%d,"fields":%s}`, s.SchemaID, fields), "schema-id": fmt.Append(nil, s.SchemaID),
 		"partition-spec": spec.text, "partition-spec-id": fmt.Append(nil, spec.id), "content": []byte("data"),
 	})
@@ -81,14 +84,14 @@ func (s *successor) writeManifest(ctx context.Context, spec *spec, entries []*st
 }
 
 func (s *successor) writeList(ctx context.Context, list []*manifest) (string, error) {
-	location, _, err := writeAvro(ctx, s, &s.listSchemas, listSchemaText(), list, map[string][]byte{
+	location, _, err := writeAvro(ctx, s, "", &s.listSchemas, listSchemaText(), list, map[string][]byte{
 		"snapshot-id": fmt.Append(nil, s.id), "parent-snapshot-id": []byte(s.parentText()), "sequence-number": fmt.Append(nil, s.sequence),
 	})
 	return location, err
 }
 
 // writeAvro encodes with the schema by which the file would be read. That has the same binary form as the one in its header.
-func writeAvro[T any](ctx context.Context, s *successor, schemas *avroSchemas[T], text string, records []*T, meta map[string][]byte) (string, int64, error) {
+func writeAvro[T any](ctx context.Context, s *successor, suffix string, schemas *avroSchemas[T], text string, records []*T, meta map[string][]byte) (string, int64, error) {
 	schema, err := schemas.of(&container{Meta: map[string][]byte{"avro.schema": []byte(text)}})
 	if err != nil {
 		return "", 0, err
@@ -105,7 +108,7 @@ func writeAvro[T any](ctx context.Context, s *successor, schemas *avroSchemas[T]
 	if err != nil {
 		return "", 0, table.Errorf("encode a manifest: %w", err)
 	}
-	name := fmt.Sprintf("%s%d.avro", s.commit.Prefix(), s.files.Add(1))
+	name := s.commit.Prefix() + suffix + ".avro"
 	return s.definition.MetadataDir + "/" + name, int64(out.Len()), s.dir.Put(ctx, name, out.Bytes())
 }
 

@@ -30,7 +30,7 @@ type successor struct {
 	written    map[string]bool
 
 	dir           dirstore.Folder
-	files         atomic.Int64 // in dir
+	files         atomic.Int64 // manifests in dir
 	removedBytes  atomic.Int64
 	storedSchemas avroSchemas[storedEntry]
 }

@@ -128,30 +128,36 @@ func (s *successor) rewrite(ctx context.Context, m *manifest) (*manifest, error)
 }
 
 // readEntries returns all entries of a manifest that has a snapshot ID.
-func (s *successor) readEntries(ctx context.Context, m *manifest) (_ *spec, entries []*storedEntry, _ error) {
-	var p partition
-	err := s.readAvro(ctx, m.Location, m.Size, maxManifestBytes, func(data []byte) error {
-		c, err := parseContainer(data)
-		if err != nil {
-			return err
-		}
-		schema, err := s.storedSchemas.of(c)
-		if err == nil {
-			p, err = s.partitionOf(m, c, schema)
-		}
-		if c.lasting = true; err != nil {
-			return err
-		}
-		var e storedEntry
-		err = c.each(ctx, schema.Schema, maxManifestBytes, &e, func() error {
-			if err := p.set(e.File.Tuple); err != nil || e.Status < existing || e.Status > deleted || len(entries) == maxElements {
-				return cmp.Or(err, fmt.Errorf("entry %d has an unknown status, or is one too many", len(entries)+1))
-			}
-			e.Snapshot, e.partition = cmp.Or(e.Snapshot, m.Snapshot), slices.Clone(p.values)
-			entries, e = append(entries, new(e)), storedEntry{}
-			return nil
-		})
-		return cmp.Or(err, m.checkComplete(int64(len(entries)), int64(len(data))))
+func (s *successor) readEntries(ctx context.Context, m *manifest) (of *spec, entries []*storedEntry, err error) {
+	err = s.readAvro(ctx, m.Location, m.Size, maxManifestBytes, func(data []byte) (err error) {
+		of, entries, err = s.parseEntries(ctx, m, data)
+		return err
 	})
-	return p.spec, entries, err
+	return of, entries, err
+}
+
+func (s *successor) parseEntries(ctx context.Context, m *manifest, data []byte) (_ *spec, entries []*storedEntry, _ error) {
+	c, err := parseContainer(data)
+	if err != nil {
+		return nil, nil, err
+	}
+	schema, err := s.storedSchemas.of(c)
+	if err != nil {
+		return nil, nil, err
+	}
+	p, err := s.partitionOf(m, c, schema)
+	if err != nil {
+		return nil, nil, err
+	}
+	var e storedEntry
+	c.lasting = true
+	err = c.each(ctx, schema.Schema, maxManifestBytes, &e, func() error {
+		if err := p.set(e.File.Tuple); err != nil || e.Status < existing || e.Status > deleted || len(entries) == maxElements {
+			return cmp.Or(err, fmt.Errorf("entry %d has an unknown status, or is one too many", len(entries)+1))
+		}
+		e.Snapshot, e.partition = cmp.Or(e.Snapshot, m.Snapshot), slices.Clone(p.values)
+		entries, e = append(entries, new(e)), storedEntry{}
+		return nil
+	})
+	return p.spec, entries, cmp.Or(err, m.checkComplete(int64(len(entries)), int64(len(data))))
 }

@@ -22,10 +22,10 @@ func target(catalogURL, name string) tablesink.Target {
 		return tablesink.Target{Op: writeOp, Name: "a table", Err: err}
 	}
 	d := &destination{table: t}
-	return tablesink.Target{Op: writeOp, Name: t.Name(), Format: func(string) tablesink.Format { return d }}
+	return tablesink.Target{Op: writeOp, Name: t.Name(), Within: "/data", Format: func(string) tablesink.Format { return d }}
 }
 
-// Create makes the table if it does not exist, with a column for each field. sink.By names its partition fields: columns, or transforms such
+// Create makes the table and its namespace if they don't exist, with a column for each field. sink.By names its partition fields: columns, or transforms such
 // as "year(at)", "month(at)", "day(at)", "hour(at)", "bucket(16, id)" and "truncate(4, name)".
 func Create() sink.Option { return sink.Own(writeOp, tablesink.CreateOption) }
 

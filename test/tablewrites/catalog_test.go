@@ -8,13 +8,16 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 )
 
 type jsonObject = map[string]any
 
 // catalog is a REST catalog with one table.
 type catalog struct {
-	lake *lake
+	lake         *lake
+	hasNamespace atomic.Bool
+
 	mu   sync.Mutex
 	meta jsonObject // nil until the table is created
 }
@@ -34,7 +37,10 @@ func (c *catalog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.URL.Path == "/v1/config":
 		fmt.Fprint(w, `{"defaults": {}}`)
 		return
-	case r.Method == http.MethodGet:
+	case r.URL.Path == "/v1/namespaces":
+		c.hasNamespace.Store(true)
+		return
+	case r.Method == http.MethodGet, !c.hasNamespace.Load():
 	case body.Decode(&request) != nil:
 		err = errors.ErrUnsupported
 	case strings.HasSuffix(r.URL.Path, "/tables"):

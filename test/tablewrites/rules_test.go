@@ -11,6 +11,7 @@ import (
 	"fletch/format/parquetio"
 	"fletch/format/sink"
 	"fletch/local"
+	"fletch/storage/object"
 )
 
 // foreign returns a Delta Lake table with writer features, properties, and metadata of the column n. Its columns have physical names.
@@ -97,4 +98,20 @@ func TestCheckpointKeepsWhatOthersNeed(t *testing.T) {
 	if slices.Sort(got); strings.Join(got, ",") != ",,2,gone,kept,map[],map[],map[k:v]" {
 		t.Errorf("the checkpoint has %q", got)
 	}
+}
+
+func TestCheckpointDoesNotDropSidecars(t *testing.T) {
+	l := foreign(t, "", `"delta.checkpointInterval":"1",`, "")
+	l.add("a1")
+	classic := l.names("checkpoint.parquet")[0]
+	content := l.text(classic)
+	for key, text := range map[string]string{
+		"t/_delta_log/_sidecars/s.parquet":                 content,
+		strings.TrimSuffix(classic, "parquet") + "v2.json": l.text(l.names("00.json")[0]) + fmt.Sprintf("\n"+`{"sidecar":{"path":"s.parquet","sizeInBytes":%d}}`, len(content)),
+	} {
+		must(l.Memory.Put(t.Context(), key, []byte(text), object.Condition{}))
+	}
+	must(0, l.Delete(t.Context(), classic))
+	l.add("a2")
+	l.expect("a1 a2")
 }

@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
@@ -22,14 +23,27 @@ func (t *Table) Identifier() Identifier {
 	return Identifier{t.levels[:last], t.levels[last]}
 }
 
-// Create sends a CreateTableRequest. It succeeds if the table exists already.
+// Create makes the namespace if that is missing, and sends a CreateTableRequest. It succeeds if the table exists already.
 func (t *Table) Create(ctx context.Context, request []byte) error {
+	namespace, err := json.Marshal(map[string][]string{"namespace": t.Identifier().Namespace})
+	if err != nil {
+		return err
+	}
+	up := func(route string) string { return route[:strings.LastIndexByte(route, '/')] }
 	return t.do(ctx, func(ctx context.Context, e *exchange) error {
-		const advice = "check that the namespace exists, and that you may create tables in it"
-		if _, err := e.call(ctx, e.route[:strings.LastIndexByte(e.route, '/')], request, maxTableBytes, advice); statusOf(err) != http.StatusConflict {
-			return err
+		post := func(route string, body []byte) error {
+			if _, err := e.call(ctx, route, body, maxTableBytes, "check that you may create the table and its namespace"); statusOf(err) != http.StatusConflict {
+				return err
+			}
+			return nil
 		}
-		return nil
+		tables := up(e.route)
+		if _, err := e.call(ctx, up(tables), nil, maxOtherBytes, ""); statusOf(err) == http.StatusNotFound {
+			if err := post(up(up(tables)), namespace); err != nil {
+				return err
+			}
+		}
+		return post(tables, request)
 	})
 }
 
