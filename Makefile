@@ -165,8 +165,8 @@ fuzz: ## Fuzz each decoder for FUZZTIME=10s
 
 COMMA := ,
 SPACE := $(subst ,, )
-RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing slow restarts divided flips store calls postgres resume ingest retries schedules history jobs properties upgrade tables)
-STORMS = $(filter-out schedules history jobs properties upgrade tables,$(RUNS))
+RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing slow restarts divided flips store calls postgres resume ingest retries schedules history jobs properties upgrade tables table-writes)
+STORMS = $(filter-out schedules history jobs properties upgrade tables table-writes,$(RUNS))
 
 soak: NEW_SEED := $(or $(SEED),$(shell date +%s))
 soak: export RAPID_SEED = $(NEW_SEED)
@@ -180,7 +180,8 @@ soak: ## Run the randomized tests for several hours, with a new seed: RUN=kills,
 	$(if $(filter history,$(RUNS)),go test ./test/history -count=1 -timeout=0 -v -duration=10m)
 	$(if $(filter jobs,$(RUNS)),go test ./local -count=1 -timeout=0 -v -run='^TestRandom(Jobs|JobsWithAnySlots|JobsQuarantine|Resume)$$' -jobs=200)
 	$(if $(filter upgrade,$(RUNS)),go test -tags=integration ./test/cluster -count=1 -timeout=0 -v -run='^Test(Upgrade|Rollback|EnvironmentAndLastRelease)$$' -release=e85ef1ec)
-	$(if $(filter tables,$(RUNS)),test/install-tools.sh spark && go test -tags=spark ./test/tables -count=1 -vet=off -timeout=0 -v -scale=$(SCALE))
+	$(if $(filter tables,$(RUNS)),test/install-tools.sh spark && go test -tags=spark ./test/tables -count=1 -vet=off -timeout=0 -v -run='^TestHistories$$' -scale=$(SCALE))
+	$(if $(filter table-writes,$(RUNS)),test/install-tools.sh spark && go test -tags=spark ./test/tables -count=1 -vet=off -timeout=0 -v -run='^TestWrites$$' -scale=$(SCALE))
 	$(if $(filter properties,$(RUNS)),RAPID_CHECKS=1000 go test -count=1 -vet=off -timeout=0 \
 		$$(git grep -lE 'pgregory.net/rapid|fletch/test/seed' -- '*_test.go' ':!test' ':!bench' ':!local' | xargs dirname | sort -u | sed 's|^|./|'))
 

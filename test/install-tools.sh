@@ -11,7 +11,7 @@ if [[ ${1:-} == kubernetes ]]; then
 	command -v ip >/dev/null || missing+=(iproute2)
 	[[ -d /usr/lib/cni ]] || missing+=(containernetworking-plugins)
 elif [[ ${1:-} == spark ]]; then
-	command -v java >/dev/null || missing+=(default-jre-headless)
+	command -v javac >/dev/null || missing+=(default-jdk-headless)
 	command -v mvn >/dev/null || missing+=(maven)
 	python3 -c 'import ensurepip, venv' 2>/dev/null || missing+=(python3-venv)
 else

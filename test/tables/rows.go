@@ -26,6 +26,8 @@ func canonical(v reflect.Value) any {
 	switch x := v.Interface().(type) {
 	case []byte:
 		return hex.EncodeToString(x)
+	case [2]byte:
+		return hex.EncodeToString(x[:])
 	case time.Time:
 		return x.Format("2006-01-02T15:04:05.000000")
 	case fmt.Stringer:

@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	scale = flag.Float64("scale", 1, "multiplies the number of histories")
+	scale = flag.Float64("scale", 1, "multiplies the number of histories, and the length of races")
 	keep  = flag.String("keep", "", "absolute path of a directory that keeps the tables; those that it has are not written again")
 )
 
@@ -38,7 +38,7 @@ func TestHistories(t *testing.T) {
 		}
 	}
 	if len(missing) > 0 {
-		run(t, "spark/run.sh", append([]string{dir}, missing...)...)
+		run(t, "spark/run.sh", append([]string{"main.py", dir}, missing...)...)
 	}
 	for _, name := range names {
 		t.Run(name, func(t *testing.T) {

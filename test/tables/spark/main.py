@@ -25,7 +25,7 @@ CHANGES = 30
 FAILURES = (Py4JJavaError, PySparkException)
 
 
-def start(jars, directory):
+def start(jars, directory, settings):
     os.environ.update(SPARK_LOCAL_IP="127.0.0.1", PYSPARK_PYTHON=sys.executable, TZ="UTC", LC_ALL="C.UTF-8")
     time.tzset()
     return SparkSession.builder.master("local[1]").config(map={
@@ -48,7 +48,7 @@ def start(jars, directory):
         "spark.sql.codegen.cache.maxEntries": "2000",
         "spark.sql.shuffle.partitions": "1",
         "spark.databricks.delta.snapshotPartitions": "1",
-    }).getOrCreate()
+    } | settings).getOrCreate()
 
 
 def observe(table, change):
@@ -85,7 +85,7 @@ def write_history(table):
 def main():
     jars, directory, *names = sys.argv[1:]
     directory = pathlib.Path(directory)
-    spark = start(jars, directory)
+    spark = start(jars, directory, {})
     for name in names:
         began = time.monotonic()
         kind, seed = name.split("_")

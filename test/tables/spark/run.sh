@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs main.py. The first run installs the pinned versions of Spark and its libraries in the user's directory for caches.
+# Runs a script of this directory: run.sh SCRIPT ARGUMENT... The first run installs the pinned versions of the engines in the user's cache.
 set -euo pipefail
 cd "$(dirname "$0")"
 
@@ -16,4 +16,4 @@ mkdir -p "$tools"
 	touch "$tools/installed"
 ) 9>"$tools/lock"
 
-exec "$tools/python/bin/python" main.py "$tools/jars" "$@"
+exec "$tools/python/bin/python" "$1" "$tools/jars" "${@:2}"
