@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -62,7 +63,7 @@ func (l *lister) listTables(ctx context.Context, read []*plan.Node) (map[int][]p
 // outputs of a run should get the same position. A job that replaces rows of the table gives it up too, or one conflict would fail all its tries.
 func (l *lister) pinned(t *tableSource) string {
 	if !l.choice.Partial && slices.ContainsFunc(l.graph.Sinks(), func(n *plan.Node) bool {
-		return n.WritesTable() && !n.Appends() && tableAt(n.Sink.Path) == tableName(t.Node)
+		return n.WritesTable() && !n.Appends() && withoutLinks(tableAt(n.Sink.Path)) == withoutLinks(tableName(t.Node))
 	}) {
 		return ""
 	}
@@ -124,4 +125,11 @@ func tableAt(name string) string {
 		name = name[:i]
 	}
 	return strings.TrimRight(name, "/")
+}
+
+func withoutLinks(name string) string {
+	if target, err := filepath.EvalSymlinks(name); err == nil {
+		return target
+	}
+	return name
 }

@@ -142,7 +142,7 @@ func Conflict(format string, args ...any) error {
 func (c *Commit) Overtaken(version string) error {
 	err := Conflict("rows that the job replaces have changed while it ran, in %s", version)
 	if !c.Blind {
-		return fmt.Errorf("%w (if the run has published other outputs, add --recompute, so that it reads these changes)", err)
+		return fmt.Errorf("%w (if that fails in the same way, add --recompute, so that it reads these changes)", err)
 	}
 	return err
 }
