@@ -5,7 +5,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"fletch/engine"
+	"fletch/engine/exec"
+	"fletch/engine/plan"
 	"fletch/format/sink"
 	"fletch/local"
 )
@@ -57,5 +61,40 @@ func TestFilesOfPartitions(t *testing.T) {
 				t.Errorf("the table has %d rows", len(seen))
 			}
 		})
+	}
+}
+
+// places is a port that notes where rows go.
+type places struct {
+	exec.Port
+	parts *[]uint32
+}
+
+func (p places) Write(rec arrow.Record, parts []uint32) error {
+	*p.parts = append(*p.parts, parts...)
+	return p.Port.Write(rec, parts)
+}
+
+// One attempt of a task may write a file where another shuffles the rows. The readers of the shuffle may use different attempts.
+func TestFilesGoWhereTheirRowsWould(t *testing.T) {
+	shuffled := func(part int64, rowBytes int) (parts []uint32) {
+		l := newLake(t, "delta")
+		in := engine.Map(engine.Repartition(engine.Range(newJob(), 0, 2), 1), func(n int64) padded { return padded{part, n, strings.Repeat("x", rowBytes)} })
+		job := write(l, in, l.create, sink.By("part"))
+		declared := job.Program()[len(job.Program())-1].Steps
+		steps := declared.In(must(job.Graph()))
+		route := steps.Route
+		steps.Route = func(t *exec.Task, id string, to exec.Shuffled) (exec.Transfer, error) {
+			to.Port = places{to.Port, &parts}
+			return route(t, id, to)
+		}
+		declared.In = func(*plan.Graph) *exec.Connector { return steps }
+		must(0, l.run(job, local.Config{Partitions: 16}))
+		return parts
+	}
+	for part := range int64(3) {
+		if rows, file := shuffled(part, 1), shuffled(part, 3<<20); len(rows) != 2 || len(file) != 1 || rows[0] != file[0] {
+			t.Errorf("the rows go to %v, and their file to %v", rows, file)
+		}
 	}
 }

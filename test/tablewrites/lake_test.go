@@ -190,7 +190,7 @@ func (l *lake) text(key string) string {
 
 // planned returns the names of the files that a source reads.
 func planned[T any](l *lake, in engine.Dataset[T]) (names []string) {
-	listing, _ := in.Job().Program()[0].ListTable(l.t.Context(), exec.TableRequest{Name: l.root}) //nolint:errcheck // a missing table has no files
+	listing, _ := in.Job().Program()[0].ListTable(l.t.Context(), exec.TableRequest{Name: l.root}) // a missing table has no files
 	for _, f := range listing.Files {
 		names = append(names, path.Base(f.Path))
 	}

@@ -33,8 +33,11 @@ type Partition struct {
 	Transform string `json:"transform"` // as Iceberg spells it
 }
 
-// Identity is the transform that changes nothing, and Void the one that makes every value null.
-const Identity, Void = "identity", "void"
+// The transforms that this package knows.
+const (
+	Identity = "identity"
+	Void     = "void" // it makes every value null
+)
 
 // Key identifies a field in all versions of the table, given the key of the field around it.
 func (d *Definition) Key(outer string, f *table.Field) string {

@@ -47,7 +47,7 @@ func newPartitioner(format Format, d *Definition, b *binding) (*partitioner, err
 }
 
 // each calls visit with the table.Key of the next rows, until it has had all.
-func (p *partitioner) each(rec arrow.Record, visit func(key []byte, rows int)) error {
+func (p *partitioner) each(rec arrow.Record, visit func(key []byte, rows int)) (err error) {
 	if len(p.sources) == 0 {
 		visit(table.AppendKey(nil, p.values), int(rec.NumRows()))
 		return nil
@@ -62,7 +62,7 @@ func (p *partitioner) each(rec arrow.Record, visit func(key []byte, rows int)) e
 	}
 	for row := range int(rec.NumRows()) {
 		for i := range p.sources {
-			s, err := &p.sources[i], error(nil)
+			s := &p.sources[i]
 			if p.values[s.field] = nil; s.MaxDef > 0 && s.def[row] < s.MaxDef {
 				continue
 			}

@@ -20,7 +20,10 @@ import (
 )
 
 // The names of the options that both formats have, for sink.Own.
-const CreateOption, PartitionsOption = "Create()", "ReplacePartitions()"
+const (
+	CreateOption     = "Create()"
+	PartitionsOption = "ReplacePartitions()"
+)
 
 const defaultFileBytes = 256 << 20
 
