@@ -3,6 +3,7 @@
 import argparse
 import os
 import time
+import urllib.parse
 
 import deltalake
 import pyarrow.compute
@@ -24,7 +25,9 @@ def totals(dataset):
 start = time.monotonic()
 rows = pyarrow.dataset.dataset(args.input)
 if args.check:
-    files = deltalake.DeltaTable(args.output).file_uris() if os.path.exists(args.output + "/_delta_log") else args.output
+    files = args.output
+    if os.path.exists(args.output + "/_delta_log"):
+        files = [urllib.parse.unquote(uri) for uri in deltalake.DeltaTable(args.output).file_uris()]
     got, want = totals(pyarrow.dataset.dataset(files)), totals(rows)
     assert got == want, f"the copy has {got}, and the original {want}"
 else:
