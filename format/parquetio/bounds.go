@@ -2,7 +2,10 @@ package parquetio
 
 import (
 	"bytes"
+	"encoding/binary"
 	"unicode/utf8"
+
+	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"fletch/format/internal/exact"
 	"fletch/format/internal/flat"
@@ -76,17 +79,20 @@ func storedNumber[E exact.Number](v E, least bool) []byte {
 	return flat.Bytes([]E{v})
 }
 
+// decimalBounds compares decimals of 8 to 16 bytes by their first and their last word, which may overlap.
 func decimalBounds(v *flat.Values, used []bool) (lo, hi []byte) {
-	less := func(a, b []byte) bool { return int8(a[0]) < int8(b[0]) || a[0] == b[0] && string(a) < string(b) }
+	var least, most decimal128.Num
 	for i := range v.Len() {
-		switch s := v.At(i); {
-		case used != nil && !used[i]:
-		case lo == nil:
-			lo, hi = s, s
-		case less(s, lo):
-			lo = s
-		case less(hi, s):
-			hi = s
+		if used != nil && !used[i] {
+			continue
+		}
+		s := v.Fixed[i*v.Width:][:v.Width]
+		key := decimal128.New(int64(binary.BigEndian.Uint64(s)), binary.BigEndian.Uint64(s[len(s)-8:]))
+		if lo == nil || key.Less(least) {
+			lo, least = s, key
+		}
+		if hi == nil || most.Less(key) {
+			hi, most = s, key
 		}
 	}
 	return bytes.Clone(lo), bytes.Clone(hi)
