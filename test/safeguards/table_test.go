@@ -107,8 +107,8 @@ var table = []file{
 	{"engine/internal/operator/call/markers.go", []safeguard{
 		{"a new failure after the failures are written", `if «written» {`, "false", "local.TestFailuresAreCommittedFirst"},
 	}},
-	{"worker/internal/runs/store.go", []safeguard{
-		{"a swap of another value", `if err == nil && «!bytes.Equal(is, old)» {`, "false", "TestSwapsInAFolder"},
+	{"internal/dirstore/dirstore.go", []safeguard{
+		{"a swap of another value", `if err == nil && «!bytes.Equal(is, old)» {`, "false", "worker/internal/runs.TestSwapsInAFolder"},
 	}},
 	{"worker/steps/history.go", []safeguard{
 		{"a commit whose answer was lost", `case err != nil || «h.Has(s.to.Update)»:`, "false", "local.TestOutageAtEachCall"},
