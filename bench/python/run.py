@@ -30,9 +30,10 @@ SMALL = {"id1": int, "id4": str, "v2": float}
 MEDIUM = {"id1": int, "id2": int, "id4": str, "id5": str, "v2": float}
 Y = {1: SMALL, 2: MEDIUM, 3: MEDIUM, 4: MEDIUM, 5: KEYS | {"v2": float}}  # by question
 
-TPCH_TABLES = ["customer", "lineitem", "nation", "orders", "part", "partsupp", "region", "supplier"]
-
 BENCH = pathlib.Path(__file__).parents[1]
+
+# The tables of each set of queries: see package queries.
+TABLES = {path.parent.name: (path.parent / "tables.txt").read_text().split() for path in BENCH.glob("*/queries")}
 
 
 def main():
@@ -53,10 +54,10 @@ def work(flags):
             engine.answer(question(f"groupby-{flags.question}"), {"x": (flags.input, TO_GROUP)}, flags.output)
         case "join":
             engine.answer(question(f"join-{flags.question}"), {"x": (flags.input, X), "y": (flags.other, Y[flags.question])}, flags.output)
-        case "tpch":
-            query = tpch_query(flags.query, flags.engine)
+        case _ if flags.work in TABLES:
+            query = numbered_query(flags.work, flags.query, flags.engine)
             words = re.findall(r"\w+", query)  # opening the other tables would cost time
-            tables = {name: (f"{flags.input}/{name}.parquet", None) for name in TPCH_TABLES if name in words}
+            tables = {name: (f"{flags.input}/{name}.parquet", None) for name in TABLES[flags.work] if name in words}
             engine.answer(query, tables, flags.output, in_order=True)
         case "sort":
             engine.sort_lines(flags.input, flags.output)
@@ -69,9 +70,9 @@ def work(flags):
 def parse(arguments):
     parser = argparse.ArgumentParser()
     parser.add_argument("--engine", choices=["polars", "datafusion", "duckdb", "spark", "daft"], required=True)
-    parser.add_argument("--work", choices=["wordcount", "groupby", "join", "tpch", "sort", "columns"], required=True)
+    parser.add_argument("--work", choices=["wordcount", "groupby", "join", "sort", "columns", *TABLES], required=True)
     parser.add_argument("--question", type=int, help="number of the group-by or join question")
-    parser.add_argument("--query", type=int, help="number of the query of TPC-H")
+    parser.add_argument("--query", type=int, help="number of the query in its set")
     parser.add_argument("--input", required=True, help="file to read")
     parser.add_argument("--with", dest="other", help="file to join the input with")
     parser.add_argument("--output", required=True, help="path for the result")
@@ -83,10 +84,10 @@ def question(name):
     return (BENCH / "dbbench" / "questions" / f"{name}.sql").read_text()
 
 
-def tpch_query(number, engine):
-    """Returns a query of package tpch, or the engine's own version if it can't run that one."""
-    own = BENCH / "python" / f"{engine}_queries" / f"{number:02}.sql"
-    return (own if own.exists() else BENCH / "tpch" / "queries" / own.name).read_text()
+def numbered_query(name, number, engine):
+    """Returns a query of a set, or the engine's own version if it can't run that one."""
+    own = BENCH / "python" / f"{engine}_queries" / name / f"{number:02}.sql"
+    return (own if own.exists() else BENCH / name / "queries" / own.name).read_text()
 
 
 def sync(output):

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"fletch/bench/tpch"
 	"fletch/internal/machine"
 )
 
@@ -92,17 +91,21 @@ func TestSmallContests(t *testing.T) {
 	}
 }
 
-// Every contestant has to give DuckDB's answers. At scale 0.01, query 17 would find no rows.
-func TestTPCH(t *testing.T) {
+// At scale 0.01, query 17 would find no rows.
+func TestTPCH(t *testing.T) { testWorkload(t, tpchWorkload, 20e6) }
+
+// testWorkload checks that every contestant gives DuckDB's answers.
+func testWorkload(t *testing.T, w workload, bytes int64) {
+	t.Helper()
 	c := newConfig(t)
-	c.Bytes = 20e6
-	rows, err := tpchPeers(t.Context(), c)
-	contestants := len(peers(c, "", "")) + len(tpchJobs)
-	if want := (tpch.Queries + 1) * contestants; err != nil || len(rows) != want {
+	c.Bytes = bytes
+	rows, err := w.againstPeers(t.Context(), c)
+	peers := len(peers(c, "", ""))
+	if want := (len(w.queries.Numbers()) + 1) * (peers + len(w.jobs)); err != nil || len(rows) != want {
 		t.Fatalf("%d rows, want %d; error %v", len(rows), want, err)
 	}
-	for i, mean := range rows[len(rows)-len(tpchJobs):] {
-		if mean.Contestant != tpchJobs[i].name || len(mean.Targets) != 1 || mean.Targets[0].Value <= 0 {
+	for i, mean := range rows[len(rows)-len(w.jobs):] {
+		if job := w.jobs[i]; mean.Contestant != job.name || len(mean.Targets) != len(job.mean)+peers || mean.Targets[0].Value <= 0 {
 			t.Errorf("%+v", mean)
 		}
 	}

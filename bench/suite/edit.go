@@ -30,7 +30,7 @@ func edit(ctx context.Context, c Config) (rows []report.Row, err error) {
 		return nil, err
 	}
 	c.Bytes = 1 // the smallest tables
-	db, err := newDatabase(ctx, c, 1)
+	db, err := newDatabase(ctx, c, tpchWorkload, 1)
 	if err != nil {
 		return nil, err
 	}

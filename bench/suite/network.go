@@ -24,7 +24,7 @@ var largeJoins = []int64{9, 10, 18, 21}
 // With 250 Mbit/s, a worker of one core has as much bandwidth for each core as one of four has with 1 Gbit/s.
 // The clusters that it compares differ only in their links, which may hide that a reader accepts compression.
 func network(ctx context.Context, c Config) (rows []report.Row, err error) {
-	db, err := newDatabase(ctx, c, 3)
+	db, err := newDatabase(ctx, c, tpchWorkload, 3)
 	if err != nil {
 		return nil, err
 	}
@@ -64,11 +64,11 @@ func joinsThroughLinks(ctx context.Context, c Config, db database, speed string,
 		}
 	}
 	builder := localCluster{program: clusters[0].program, dir: clusters[0].dir}
-	plugin, err := builder.benchPlugin(ctx, c, path.Base(tpchJobs[0].command))
+	plugin, err := builder.benchPlugin(ctx, c, path.Base(tpchWorkload.jobs[0].command))
 	if err != nil {
 		return nil, err
 	}
-	judge := contest.Answer{Want: path.Join(clusters[0].dir, "answer.csv"), Floats: tpchFloats}
+	judge := contest.Answer{Want: path.Join(clusters[0].dir, "answer.csv"), Floats: db.floats}
 	for i, n := range largeJoins {
 		query := []string{"--query", number(n)}
 		if err := duck(ctx, c, "tpch", db.dir, judge.Want, query...); err != nil {

@@ -65,7 +65,7 @@ func rivalsSort(ctx context.Context, c Config) ([]report.Row, error) {
 // rivalsTPCH has only one round after the warm-up, because Spark takes minutes for it. The mean of 22 queries is steady enough.
 func rivalsTPCH(ctx context.Context, c Config) ([]report.Row, error) {
 	c.Rounds = 1
-	db, err := newDatabase(ctx, c, 3)
+	db, err := newDatabase(ctx, c, tpchWorkload, 3)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func rivalsTPCH(ctx context.Context, c Config) ([]report.Row, error) {
 		return nil, err
 	}
 	db.name += withRivals
-	own := entrant{name: fletch, module: c.Module, command: tpchJobs[0].command, args: inputOutput(db.dir)}
+	own := entrant{name: fletch, module: c.Module, command: tpchWorkload.jobs[0].command, args: inputOutput(db.dir)}
 	return againstRivals(ctx, c, "tpch", db.dir, own, func(all ...contest.Contestant) ([]report.Row, error) {
 		rows, err := db.ask(ctx, c, all...)
 		if err != nil {

@@ -59,7 +59,7 @@ func simulateFile(ctx context.Context, c Config, name, job, file string) ([]repo
 }
 
 func simulatedTPCH(ctx context.Context, c Config) (rows []report.Row, err error) {
-	db, err := newDatabase(ctx, c, 10)
+	db, err := newDatabase(ctx, c, tpchWorkload, 10)
 	if err != nil {
 		return nil, err
 	}

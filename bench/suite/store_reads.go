@@ -75,14 +75,14 @@ func (l *links) both(near contest.Contestant) []contest.Contestant {
 func tpchFromStore(ctx context.Context, c Config, dir string, flags ...string) (contest.Contestant, error) {
 	program, err := filepath.Abs(c.bin("tpch-s3"))
 	if err == nil {
-		_, err = goRun(ctx, c.Module, "build", "-tags", "s3", "-o", program, tpchJobs[0].command)
+		_, err = goRun(ctx, c.Module, "build", "-tags", "s3", "-o", program, tpchWorkload.jobs[0].command)
 	}
 	return contest.Contestant{Name: fletch, Program: program, Args: inputOutput("s3://"+bucket+"/"+dir, flags...)}, err
 }
 
 // tpch compares how much time the latency adds to the queries, for Fletch and for its peers.
 func (l *links) tpch(ctx context.Context, c Config) ([]report.Row, error) {
-	db, err := newDatabase(ctx, c, 1)
+	db, err := newDatabase(ctx, c, tpchWorkload, 1)
 	if err != nil {
 		return nil, err
 	}

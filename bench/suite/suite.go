@@ -72,7 +72,7 @@ func inTurn(ctx context.Context, c Config, all ...measurement) (rows []report.Ro
 
 // headline measures what the README shows. The join from Parquet is the worst of the ten, compared with the fastest peer.
 func headline(ctx context.Context, c Config) ([]report.Row, error) {
-	return inTurn(ctx, c, tpchPeers, wordCount, sortInMemory,
+	return inTurn(ctx, c, tpchWorkload.againstPeers, wordCount, sortInMemory,
 		fromCSV.groupByNumber(5), fromParquet.groupByNumber(5), fromCSV.joinNumber(5), fromParquet.joinNumber(5))
 }
 
@@ -86,10 +86,11 @@ var benchmarks = map[string]benchmark{
 	"linear":           {"sorting 0.5 to 8 GB in little memory; slow", linear},
 	"spill":            {"100 million rows grouped by 20 million keys in little memory and in 4 GiB; slow", spill},
 	"sweep":            {"each operator that holds data, by memory, number of keys, skew, key order, key width and size; slow", sweep},
-	"tpch":             {"the 22 queries of TPC-H at scale 1, from Parquet to CSV", tpchPeers},
+	"tpch":             {"the 22 queries of TPC-H at scale 1, from Parquet to CSV", tpchWorkload.againstPeers},
 	"rivals":           {"word count, sort and TPC-H at scale 3 against Spark and Daft; needs Java; slow", rivals},
 	"tpch-large":       {"TPC-H at scale 10 in 512 MiB, against scale 1; slow", tpchLarge},
 	"tpch-cluster":     {"TPC-H at scale 1 on a local cluster against one process", tpchCluster},
+	"queries-memory":   {"TPC-H, ClickBench and TPC-DS in 128 and 256 MiB: answers and peak memory; slow", queriesInLittleMemory},
 	"tables":           {"TPC-H from Iceberg and Delta Lake against the same files as plain Parquet; a query with each kind of deletes", lakeTables},
 	"table-writes":     {"copying lineitem to a Delta Lake table, against plain Parquet and delta-rs", tableWrites},
 	"table-planning":   {"planning a table of 100,000 files in each format, against PyIceberg and delta-rs", tablePlanning},

@@ -14,7 +14,7 @@ import (
 // tableWrites copies lineitem with no partitions, with 3 and with about 2,500. The rows of the partitions are mixed in the input. Iceberg's
 // data files come from the same code.
 func tableWrites(ctx context.Context, c Config) (rows []report.Row, _ error) {
-	db, err := newDatabase(ctx, c, 1)
+	db, err := newDatabase(ctx, c, tpchWorkload, 1)
 	if err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@ import (
 // lakeTables compares TPC-H from tables with the same files as plain Parquet. Then it shows what deletes cost in query 6, which does little
 // but read. There, the plain file lacks the deleted rows.
 func lakeTables(ctx context.Context, c Config) ([]report.Row, error) {
-	db, err := newDatabase(ctx, c, 1)
+	db, err := newDatabase(ctx, c, tpchWorkload, 1)
 	if err != nil {
 		return nil, err
 	}

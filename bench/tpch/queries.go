@@ -4,23 +4,15 @@ package tpch
 
 import (
 	"embed"
-	"fmt"
+
+	"fletch/bench/queries"
 )
 
 // Queries is the number of the last query. The first is 1.
 const Queries = 22
 
-// Tables are the names of the tables. Each is a file NAME.parquet, as tpchgen-cli writes it.
-var Tables = []string{"customer", "lineitem", "nation", "orders", "part", "partsupp", "region", "supplier"}
+//go:embed tables.txt queries
+var files embed.FS
 
-//go:embed queries
-var queries embed.FS
-
-// Query returns a query in SQL.
-func Query(number int) (string, error) {
-	text, err := queries.ReadFile(fmt.Sprintf("queries/%02d.sql", number))
-	if err != nil {
-		return "", fmt.Errorf("there is no query %d: choose 1 to %d", number, Queries)
-	}
-	return string(text), nil
-}
+// Set has the queries. They read the tables as tpchgen-cli writes them.
+var Set = queries.Set{Name: "tpch", Files: files}

@@ -14,19 +14,25 @@ package main
 import (
 	"context"
 	"flag"
-	"fmt"
 	"log"
 	"runtime"
 
 	"fletch/bench/duck"
+	"fletch/bench/queries"
+	"fletch/bench/tpch"
 )
 
+// sets are the benchmarks that take --query, by name.
+var sets = map[string]queries.Set{
+	tpch.Set.Name: tpch.Set,
+}
+
 func main() {
-	work := flag.String("work", "wordcount", "benchmark to run: wordcount, groupby, join, tpch, sort, sums or columns; or convert or summary")
+	work := flag.String("work", "wordcount", "benchmark to run: wordcount, groupby, join, sort, sums, columns or a set of queries, such as tpch; or convert or summary")
 	input := flag.String("input", "", "file to read")
 	with := flag.String("with", "", "file to join the input with")
 	question := flag.Int("question", 1, "number of the group-by or join question")
-	number := flag.Int("query", 1, "number of the query of TPC-H")
+	number := flag.Int("query", 1, "number of the query in its set")
 	rows := flag.Int64("rows", 1e8, "number of rows to sum up")
 	keys := flag.Int64("keys", 2e7, "number of distinct keys")
 	var c duck.Config
@@ -42,9 +48,6 @@ func main() {
 		query, err = duck.GroupBy(*question, *input)
 	case "join":
 		query, err = duck.Join(*question, *input, *with)
-	case "tpch":
-		write = duck.CopyInOrder
-		query, err = duck.TPCH(*number, *input)
 	case "sort":
 		query, write = duck.Sort(*input), duck.CopyLines
 	case "sums":
@@ -56,7 +59,12 @@ func main() {
 	case "summary":
 		query, write = *input, duck.Summary
 	default:
-		err = fmt.Errorf("there is no benchmark %q: choose wordcount, groupby, join, tpch, sort, sums or columns", *work)
+		set, ok := sets[*work]
+		if !ok {
+			log.Fatalf("there is no benchmark %q: see --help", *work)
+		}
+		write = duck.CopyInOrder
+		query, err = duck.Query(set, *number, *input)
 	}
 	if err == nil {
 		err = write(context.Background(), query, c)

@@ -6,14 +6,18 @@ import (
 	"path/filepath"
 	"strings"
 
-	"fletch/bench/tpch"
+	"fletch/bench/queries"
 )
 
-// TPCH returns a query of TPC-H, given by its number. dir has the tables.
-func TPCH(number int, dir string) (string, error) {
-	query, err := tpch.Query(number)
+// Query returns a query of a set, given by its number. dir has the tables.
+func Query(set queries.Set, number int, dir string) (string, error) {
+	names, err := set.Tables()
+	if err != nil {
+		return "", err
+	}
+	query, err := set.SQL(number)
 	var tables []string
-	for _, name := range tpch.Tables {
+	for _, name := range names {
 		// Without "not materialized", a table that the query names twice is copied into memory first.
 		tables = append(tables, fmt.Sprintf("%s as not materialized (%s)", name, readParquet(filepath.Join(dir, name+".parquet"))))
 	}
