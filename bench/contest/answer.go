@@ -9,13 +9,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // Answer is a Judge for small tables that must have the rows of a given one, in the same order. Columns may have other names. A table is a CSV file, or
 // the .csv files of a directory, each with a header. A directory without such files has no rows.
 type Answer struct {
 	Want string // path of the correct table
-	// Floats are the columns whose values may differ in their last digits. All others must have the same text.
+	// Floats are the columns whose values may differ in their last digits. All others must have the same text, or be the same time.
 	Floats []string
 }
 
@@ -34,7 +35,7 @@ func (a Answer) Check(result string) error {
 	}
 	for i, row := range got {
 		for j, field := range row {
-			if field != want[i][j] && (!slices.Contains(a.Floats, header[j]) || !isNear(field, want[i][j])) {
+			if field != want[i][j] && !isSameTime(field, want[i][j]) && (!slices.Contains(a.Floats, header[j]) || !isNear(field, want[i][j])) {
 				return fmt.Errorf("row %d of %s has the %s %q, not %q", i+1, result, header[j], field, want[i][j])
 			}
 		}
@@ -73,6 +74,13 @@ func readTable(path string, header []string) (_ []string, rows [][]string, err e
 		header, rows = lines[0], append(rows, lines[1:]...)
 	}
 	return header, rows, nil
+}
+
+// isSameTime reports whether got is RFC 3339, with or without the Z, for a time that want has in SQL's form.
+func isSameTime(got, want string) bool {
+	g, gotErr := time.Parse(time.RFC3339, strings.TrimSuffix(got, "Z")+"Z")
+	w, wantErr := time.Parse(time.DateTime, want)
+	return gotErr == nil && wantErr == nil && g.Equal(w)
 }
 
 // leastPlaces is the number of places at which DataFusion cuts off a quotient of decimals.

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"fletch/bench/contest"
 	"fletch/internal/machine"
 )
 
@@ -93,6 +94,25 @@ func TestSmallContests(t *testing.T) {
 
 // At scale 0.01, query 17 would find no rows.
 func TestTPCH(t *testing.T) { testWorkload(t, tpchWorkload, 20e6) }
+
+// Starting Python would take most of the time, so only Fletch's jobs are checked here. TestSmallContests checks the peers.
+func TestClickBench(t *testing.T) {
+	c := newConfig(t)
+	db, err := newDatabase(t.Context(), c, clickBenchWorkload, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	contestants := make([]contest.Contestant, len(db.jobs))
+	for i, job := range db.jobs {
+		e := entrant{name: job.name, module: c.Module, command: job.command, args: inputOutput(db.dir)}
+		if contestants[i], err = e.prepare(t.Context(), c); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if rows, err := db.ask(t.Context(), c, contestants...); err != nil || len(rows) != 43*len(db.jobs) {
+		t.Fatalf("%d rows; error %v", len(rows), err)
+	}
+}
 
 // testWorkload checks that every contestant gives DuckDB's answers.
 func testWorkload(t *testing.T, w workload, bytes int64) {

@@ -90,6 +90,7 @@ var benchmarks = map[string]benchmark{
 	"rivals":           {"word count, sort and TPC-H at scale 3 against Spark and Daft; needs Java; slow", rivals},
 	"tpch-large":       {"TPC-H at scale 10 in 512 MiB, against scale 1; slow", tpchLarge},
 	"tpch-cluster":     {"TPC-H at scale 1 on a local cluster against one process", tpchCluster},
+	"clickbench":       {"the 43 queries of ClickBench on 5 million generated rows, from Parquet to CSV", clickBenchWorkload.againstPeers},
 	"queries-memory":   {"TPC-H, ClickBench and TPC-DS in 128 and 256 MiB: answers and peak memory; slow", queriesInLittleMemory},
 	"tables":           {"TPC-H from Iceberg and Delta Lake against the same files as plain Parquet; a query with each kind of deletes", lakeTables},
 	"table-writes":     {"copying lineitem to a Delta Lake table, against plain Parquet and delta-rs", tableWrites},

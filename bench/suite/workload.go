@@ -102,6 +102,7 @@ func addTimeRatio(r *report.Row, peer string, ratio, bound float64) {
 // queriesInLittleMemory checks the answers and memory peaks of all workloads under small budgets.
 func queriesInLittleMemory(ctx context.Context, c Config) ([]report.Row, error) {
 	return inTurn(ctx, c,
+		clickBenchWorkload.inLittleMemory,
 		tpchWorkload.inLittleMemory,
 	)
 }

@@ -6,6 +6,7 @@
 //	data x          db-benchmark's large table for joining
 //	data small      the three tables to join it with; also medium and big
 //	data orders     the JSON of a Go service
+//	data hits       page views like those of ClickBench
 package main
 
 import (
@@ -16,6 +17,7 @@ import (
 	"os"
 
 	"fletch/bench/chunks"
+	"fletch/bench/clickbench"
 	"fletch/bench/dbbench"
 	"fletch/bench/orders"
 	"fletch/bench/tera"
@@ -25,7 +27,7 @@ import (
 func main() {
 	log.SetFlags(0)
 	if len(os.Args) < 2 {
-		log.Fatal("data: the kind is missing: text, lines, groupby, x, small, medium, big or orders")
+		log.Fatal("data: the kind is missing: text, lines, groupby, x, small, medium, big, orders or hits")
 	}
 	path, err := makeFile(os.Args[1], os.Args[2:])
 	if errors.Is(err, flag.ErrHelp) {
@@ -77,6 +79,9 @@ func describe(kind string, flags *flag.FlagSet, seed *uint64) (func() (chunks.Fi
 	case "orders":
 		rows := flags.Int64("rows", 1e6, "number of orders")
 		return func() (chunks.File, error) { return orders.File(*rows, *seed), nil }, nil
+	case "hits":
+		rows := flags.Int64("rows", clickbench.Rows, "number of page views")
+		return func() (chunks.File, error) { return clickbench.File(*rows, *seed), nil }, nil
 	case "x", "small", "medium", "big":
 		rows := flags.Int64("rows", 10e6, "number of rows of the large table")
 		medium := flags.Int64("medium", 10e3, "number of rows of the medium table")
@@ -85,6 +90,6 @@ func describe(kind string, flags *flag.FlagSet, seed *uint64) (func() (chunks.Fi
 			return map[string]func() (chunks.File, error){"x": j.X, "small": j.Small, "medium": j.Medium, "big": j.Big}[kind]()
 		}, nil
 	default:
-		return nil, fmt.Errorf("data: there is no kind %q: choose text, lines, groupby, x, small, medium, big or orders", kind)
+		return nil, fmt.Errorf("data: there is no kind %q: choose text, lines, groupby, x, small, medium, big, orders or hits", kind)
 	}
 }

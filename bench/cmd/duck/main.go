@@ -8,6 +8,7 @@
 //	duck --work sums --rows N --keys N --output DIR
 //	duck --work columns --input FILE --output DIR
 //	duck --work convert --input FILE --output FILE
+//	duck --work hits --input FILE --output FILE
 //	duck --work summary --input PATH --output FILE
 package main
 
@@ -17,6 +18,7 @@ import (
 	"log"
 	"runtime"
 
+	"fletch/bench/clickbench"
 	"fletch/bench/duck"
 	"fletch/bench/queries"
 	"fletch/bench/tpch"
@@ -24,11 +26,12 @@ import (
 
 // sets are the benchmarks that take --query, by name.
 var sets = map[string]queries.Set{
-	tpch.Set.Name: tpch.Set,
+	clickbench.Set.Name: clickbench.Set,
+	tpch.Set.Name:       tpch.Set,
 }
 
 func main() {
-	work := flag.String("work", "wordcount", "benchmark to run: wordcount, groupby, join, sort, sums, columns or a set of queries, such as tpch; or convert or summary")
+	work := flag.String("work", "wordcount", "benchmark to run: wordcount, groupby, join, sort, sums, columns or a set of queries, such as tpch; or convert, hits or summary")
 	input := flag.String("input", "", "file to read")
 	with := flag.String("with", "", "file to join the input with")
 	question := flag.Int("question", 1, "number of the group-by or join question")
@@ -56,6 +59,8 @@ func main() {
 		query, write = *input, duck.Columns
 	case "convert":
 		query, write = *input, duck.Convert
+	case "hits":
+		query, write = *input, duck.Hits
 	case "summary":
 		query, write = *input, duck.Summary
 	default:

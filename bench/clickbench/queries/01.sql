@@ -1,0 +1,3 @@
+select count(*) as n
+from hits
+where "AdvEngineID" <> 0

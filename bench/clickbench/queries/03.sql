@@ -1,0 +1,2 @@
+select avg("UserID") as mean
+from hits

@@ -1,0 +1,2 @@
+select count(distinct "SearchPhrase") as phrases
+from hits

@@ -1,0 +1,2 @@
+select min("EventDate") as earliest, max("EventDate") as latest
+from hits

@@ -1,0 +1,3 @@
+select count(*) as n
+from hits
+where "URL" like '%google%'

@@ -1,0 +1,5 @@
+select "WatchID", "ClientIP", count(*) as n, sum("IsRefresh") as refreshes, avg("ResolutionWidth") as mean
+from hits
+group by "WatchID", "ClientIP"
+order by n desc, "WatchID", "ClientIP"
+limit 10
