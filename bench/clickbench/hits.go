@@ -36,10 +36,10 @@ const (
 // File describes the table as unsorted lines of fields that are separated by tabs. With the standard number of rows, it has about:
 //
 //	              distinct   empty   mean bytes if not empty
-//	URL           1.3 M      0.07%   84
-//	Title         0.75 M     15%     95
-//	Referer       1.8 M      19%     91
-//	SearchPhrase  0.33 M     87%     57
+//	URL           1.3 M      0.07%   92
+//	Title         0.8 M      15%     95
+//	Referer       1.8 M      19%     98
+//	SearchPhrase  0.32 M     87%     56
 func File(rows int64, seed uint64) chunks.File {
 	g := generator{rows: float64(rows), texts: newTexts(seed)}
 	return chunks.File{

@@ -27,3 +27,12 @@ func TestAnswer(t *testing.T) {
 		}
 	}
 }
+
+func TestAnswerComparesTimes(t *testing.T) {
+	judge := Answer{Want: result(t, ".csv", "at\n2013-07-14 10:00:00\n")}
+	for text, same := range map[string]bool{"2013-07-14T10:00:00Z": true, "2013-07-14T10:00:00.000000": true, "2013-07-14T10:00:00.5Z": false, "soon": false} {
+		if err := judge.Check(result(t, ".csv", "at\n"+text+"\n")); (err == nil) != same {
+			t.Errorf("%s: error %v", text, err)
+		}
+	}
+}

@@ -57,6 +57,10 @@ func TestWordCount(t *testing.T) {
 
 // The benchmarks that compare Fletch with others run with very small inputs, to check that all results are the same.
 func TestSmallContests(t *testing.T) {
+	clickBench := []string{duckdb, polars, datafusion}
+	for _, job := range clickBenchWorkload.jobs {
+		clickBench = append(clickBench, job.name)
+	}
 	c := newConfig(t)
 	for name, contestants := range map[string][]string{
 		"spill":           {duckdb, "fletch 4 GiB", "fletch 64 MiB"},
@@ -70,6 +74,7 @@ func TestSmallContests(t *testing.T) {
 		"calls":           {byHand, fletch, byHand, fletch, byHand, fletch, "fletch, all reused", onCluster},
 		"postgres":        slices.Repeat([]string{psql, fletch}, 3*len(tableShapes)),
 		"terasort":        {gnuSort, fletch},
+		"clickbench":      slices.Repeat(clickBench, 43+1),
 		"linear":          slices.Repeat([]string{fletch}, 5),
 	} {
 		rows, err := Run(t.Context(), c, []string{name})
