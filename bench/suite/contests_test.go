@@ -100,6 +100,9 @@ func TestSmallContests(t *testing.T) {
 // At scale 0.01, query 17 would find no rows.
 func TestTPCH(t *testing.T) { testWorkload(t, tpchWorkload, 20e6) }
 
+// At this scale, queries 3, 19 and 65 find no rows.
+func TestTPCDS(t *testing.T) { testWorkload(t, tpcdsWorkload, 10e6) }
+
 // Starting Python would take most of the time, so only Fletch's jobs are checked here. TestSmallContests checks the peers.
 func TestClickBench(t *testing.T) {
 	c := newConfig(t)

@@ -104,6 +104,7 @@ func queriesInLittleMemory(ctx context.Context, c Config) ([]report.Row, error) 
 	return inTurn(ctx, c,
 		clickBenchWorkload.inLittleMemory,
 		tpchWorkload.inLittleMemory,
+		tpcdsWorkload.inLittleMemory,
 	)
 }
 

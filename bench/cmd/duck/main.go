@@ -21,12 +21,14 @@ import (
 	"fletch/bench/clickbench"
 	"fletch/bench/duck"
 	"fletch/bench/queries"
+	"fletch/bench/tpcds"
 	"fletch/bench/tpch"
 )
 
 // sets are the benchmarks that take --query, by name.
 var sets = map[string]queries.Set{
 	clickbench.Set.Name: clickbench.Set,
+	tpcds.Set.Name:      tpcds.Set,
 	tpch.Set.Name:       tpch.Set,
 }
 

@@ -96,7 +96,8 @@ func (m *meanFigures) of(f *figures) agg.Columns {
 }
 
 func (db database) singleCollegeMen() engine.Dataset[key] {
-	return keys[profileKey](db, "customer_demographics", where("cd_education_status", "=", "College"), where("cd_marital_status", "=", "S"), where("cd_gender", "=", "M"))
+	return keys[profileKey](db, "customer_demographics", where("cd_education_status", "=", "College"), where("cd_marital_status", "=", "S"),
+		where("cd_gender", "=", "M"))
 }
 
 // q7 averages the promoted sales of each item to one kind of customer.

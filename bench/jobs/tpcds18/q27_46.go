@@ -35,7 +35,8 @@ func q27(db database, output string) {
 	}
 	sales := among(read[sale](db, "store_sales"), db.singleCollegeMen(), func(s *sale) *integer { return &s.Profile })
 	sales = among(sales, db.days(where("d_year", "=", 2002)), func(s *sale) *integer { return &s.Day })
-	all := engine.JoinOn(sales, read[store](db, "store", where("s_state", "=", "TN")), func(s *sale, t *store) match { return engine.Equal(&s.Store.Value, &t.Key) },
+	all := engine.JoinOn(sales, read[store](db, "store", where("s_state", "=", "TN")),
+		func(s *sale, t *store) match { return engine.Equal(&s.Store.Value, &t.Key) },
 		func(s sale, t store) placed {
 			return placed{figures: figures{s.Quantity, s.List, s.Coupon, s.Price}, Item: s.Item, State: t.State}
 		})
@@ -179,7 +180,8 @@ func q42(db database, output string) {
 	}
 	const year = 2000
 	sales := among(read[storeSale](db, "store_sales"), db.days(where("d_year", "=", year), where("d_moy", "=", 11)), func(s *storeSale) *integer { return &s.Day })
-	managed := engine.JoinOn(sales, read[item](db, "item", where("i_manager_id", "=", 1)), func(s *storeSale, i *item) match { return engine.Equal(&s.Item, &i.Key) },
+	managed := engine.JoinOn(sales, read[item](db, "item", where("i_manager_id", "=", 1)),
+		func(s *storeSale, i *item) match { return engine.Equal(&s.Item, &i.Key) },
 		func(s storeSale, i item) result { return result{year, i.CategoryID, i.Category, s.Price} })
 	results := engine.Summarize(managed, func(s, r *result) agg.Columns {
 		return agg.Columns{agg.Key(&r.Year, &s.Year), agg.Key(&r.CategoryID, &s.CategoryID), agg.Key(&r.Category, &s.Category),
@@ -269,7 +271,8 @@ func q46(db database, output string) {
 		Last, First, City text
 	}
 	households := keys[householdKey](db, "household_demographics", anyOf(where("hd_dep_count", "=", 4), where("hd_vehicle_count", "=", 3)))
-	sales := among(read[sale](db, "store_sales"), db.days(where("d_year", "=", 1999, 2000, 2001), where("d_dow", "=", 6, 0)), func(s *sale) *integer { return &s.Day })
+	sales := among(read[sale](db, "store_sales"), db.days(where("d_year", "=", 1999, 2000, 2001), where("d_dow", "=", 6, 0)),
+		func(s *sale) *integer { return &s.Day })
 	sales = among(sales, households, func(s *sale) *integer { return &s.Household })
 	sales = among(sales, keys[storeKey](db, "store", where("s_city", "=", "Fairview", "Midway")), func(s *sale) *integer { return &s.Store })
 	tickets := engine.Summarize(sales, func(s *sale, r *ticket) agg.Columns {

@@ -41,7 +41,8 @@ func q48(db database, output string) {
 	}
 	fits := func(c checked) bool { return c.Fits }
 	profiles := read[profile](db, "customer_demographics", anyOf(kind("M", "4 yr Degree"), kind("D", "2 yr Degree"), kind("S", "College")))
-	addresses := read[address](db, "customer_address", where("ca_state", "=", "CO", "OH", "TX", "OR", "MN", "KY", "VA", "CA", "MS"), where("ca_country", "=", "United States"))
+	addresses := read[address](db, "customer_address", where("ca_state", "=", "CO", "OH", "TX", "OR", "MN", "KY", "VA", "CA", "MS"),
+		where("ca_country", "=", "United States"))
 	sales := read[sale](db, "store_sales", where("ss_sales_price", "between", 50, 200), where("ss_net_profit", "between", 0, 25000))
 	sales = among(sales, db.days(where("d_year", "=", 2000)), func(s *sale) *integer { return &s.Day })
 	sales = among(sales, keys[storeKey](db, "store"), func(s *sale) *integer { return &s.Store })
@@ -209,7 +210,8 @@ func q67(db database, output string) {
 		total
 		Rank int64
 	}
-	lines := engine.JoinOn(read[sale](db, "store_sales"), read[day](db, "date_dim", months2000), func(s *sale, d *day) match { return engine.Equal(&s.Day.Value, &d.Key) },
+	lines := engine.JoinOn(read[sale](db, "store_sales"), read[day](db, "date_dim", months2000),
+		func(s *sale, d *day) match { return engine.Equal(&s.Day.Value, &d.Key) },
 		func(s sale, d day) line {
 			return line{period{d.Year, d.Quarter, d.Month}, s.Item, s.Store, text{}, orZero(s.Price).Times(orZero(s.Quantity))}
 		})
