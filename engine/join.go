@@ -113,6 +113,9 @@ type inputs struct {
 	sides [2]input
 	keyed bool  // the records are KVs, and so are the results
 	wrong error // why there are no keys
+
+	residual  func(left, right unsafe.Pointer) bool // see join.Operator
+	signature string                                // of its fields
 }
 
 func pairsOf(left, right dataset, leftKV, rightKV reflect.Type) inputs {
@@ -130,8 +133,8 @@ func (in inputs) join(name string, kind joinKind, typ reflect.Type, result func(
 		return out // the job has an error
 	}
 	j := &join.Operator{Node: out.node, In: sides, Out: out.typ, Result: result, Keyed: in.keyed, Pairs: kind.pairs, Matched: kind.matched, Alone: kind.alone}
-	j.RightFromSource = in.sides[1].fromSource()
-	op := out.withOptions(field.Signature(in.sides[0].key...) + field.Signature(in.sides[1].key...)).op()
+	j.RightFromSource, j.Residual = in.sides[1].fromSource(), in.residual
+	op := out.withOptions(field.Signature(in.sides[0].key...) + field.Signature(in.sides[1].key...) + in.signature).op()
 	op.Join, op.Probe, op.Lookup, op.Filtered = j.Run, j.Probe, j.Lookups(), j.Filtered()
 	for side, exchange := range op.Inputs {
 		out.job.ops[exchange].Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {

@@ -138,6 +138,23 @@ func (in dataset) limit(typ reflect.Type, n int) dataset {
 	return out
 }
 
+// Skip returns all records but the first n, in the order of the input. With TopN or Limit it is SQL's OFFSET: Skip(TopN(in, 30, order), 20) and
+// Skip(Limit(in, 30), 20) are the third page of ten records. Use it after these, because one task reads all of its input.
+func Skip[T any](in Dataset[T], n int) Dataset[T] {
+	return Dataset[T]{d: in.d.skip(reflect.TypeFor[T](), n)}
+}
+
+func (in dataset) skip(typ reflect.Type, n int) dataset {
+	out := in.gather("Skip", typ, plan.UsesOrder)
+	op := out.op()
+	op.Given = []uint64{uint64(n)}
+	out.require(n >= 0, "the number of records, %d, is negative", n)
+	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
+		return exec.Pull(t, src, out.typ, exec.Skip(out.typ, int64(op.Given[0]), to))
+	}
+	return out
+}
+
 // Repartition distributes the records over n partitions, round-robin. Each partition is a separate task downstream, however small it is.
 // Use this if single records take long to process. An output written from these partitions has n parts.
 func Repartition[T any](in Dataset[T], n int) Dataset[T] {

@@ -44,11 +44,38 @@ func (in dataset) summarize(records, result reflect.Type, isGiven bool, describe
 	if err != nil || in.typ == nil {
 		return in.aggregate(aggregation{op: "Summarize", wrong: err, acc: noValue.Type, out: result}, new(aggregate.Keyed), nil)
 	}
+	if s.Conditions != nil {
+		if in = in.flagged(s.Conditions); in.typ == nil {
+			return in
+		}
+	}
+	if s.Sets != nil {
+		return in.groupingSets(s, result, opts)
+	}
+	return in.summary(s, result, opts)
+}
+
+// flagged returns the records, each followed by the results of the conditions.
+func (in dataset) flagged(conditions []fold.Condition) dataset {
+	types := append([]reflect.Type{in.typ.Type}, slices.Repeat([]reflect.Type{reflect.TypeFor[bool]()}, len(conditions))...)
+	typ := fold.StructOf(types...)
+	return in.mapTo("Summarize.if", typ, exec.MappingRows(in.typ, typ.Size(), func(out, rec unsafe.Pointer) {
+		in.typ.Copy(out, rec)
+		flags := unsafe.Slice((*bool)(unsafe.Add(out, in.typ.Size)), len(conditions))
+		for i := range conditions {
+			c := &conditions[i]
+			flags[i] = keyed.Present(out, c.Valid) && c.Test(unsafe.Add(rec, c.Offset))
+		}
+	}), true)
+}
+
+// summary adds the operators of a summary without grouping sets.
+func (in dataset) summary(s *fold.Summary, result reflect.Type, opts []Option) dataset {
 	a := aggregation{op: "Summarize", exact: s.Exact(), fold: s.Fold(), acc: s.Acc, out: result}
 	if a.fold.Custom = s.Custom(); a.fold.Custom != nil {
 		a.must = mergeMust
 	}
-	x := &aggregate.Keyed{Key: s.Key, Value: batch.KeyField{Type: records}, OutKey: s.OutKey, Finish: s.Finish, Total: len(s.Key) == 0}
+	x := &aggregate.Keyed{Key: s.Key, Value: batch.KeyField{Type: in.typ.Type}, OutKey: s.OutKey, Finish: s.Finish, Total: len(s.Key) == 0}
 	if slices.ContainsFunc(s.States, func(p fold.Placed) bool { return p.Add == nil }) {
 		p := newPartials(in, s)
 		in, x.Key, x.Value = p.all(a), p.key, p.acc
@@ -88,15 +115,19 @@ func newPartials(in dataset, s *fold.Summary) *partials {
 	return p
 }
 
+// keepAcc returns the aggregate.Keyed.Finish that leaves an accumulator unfinished.
+func (p *partials) keepAcc() func(result, acc unsafe.Pointer) {
+	acc := layout.Of(p.Acc)
+	return func(result, from unsafe.Pointer) { acc.Copy(unsafe.Add(result, p.acc.Offset), from) }
+}
+
 // all returns the records of all states. The aggregation is that of the states that have accumulators.
 func (p *partials) all(a aggregation) dataset {
 	var parts []dataset
 	if slices.ContainsFunc(p.States, func(s fold.Placed) bool { return s.Add != nil }) {
 		a.op, a.out = "Summarize.folds", p.typ
-		acc := layout.Of(p.Acc)
 		parts = append(parts, p.in.aggregate(a, &aggregate.Keyed{
-			Key: p.Key, Value: batch.KeyField{Type: p.in.typ.Type}, OutKey: p.key,
-			Finish: func(result, from unsafe.Pointer) { acc.Copy(unsafe.Add(result, p.acc.Offset), from) },
+			Key: p.Key, Value: batch.KeyField{Type: p.in.typ.Type}, OutKey: p.key, Finish: p.keepAcc(),
 		}, []Option{Unordered()}))
 	}
 	spare := 2 // the next field of p.typ for a distinct count

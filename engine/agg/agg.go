@@ -61,6 +61,21 @@ func Key[K any](into, of *K) Column {
 	return Column{Name: "Key", Into: field.To(into), Of: []field.Pointer{field.To(of)}, Key: true}
 }
 
+// If restricts aggregates to the records for which a function of a field returns true, as SQL's FILTER does:
+//
+//	agg.If(&s.Status, func(status int) bool { return status >= 500 }, agg.Count(&r.Errors), agg.Mean(&r.ErrorMillis, &s.Millis))
+//
+// To test whole records, pass the input itself instead of a field. The condition is false for the value inside an empty Optional.
+func If[V any](of *V, test func(V) bool, aggregates ...Column) Column {
+	c := Column{Name: "If", Of: []field.Pointer{field.To(of)}, Then: aggregates, If: func(v unsafe.Pointer) bool { return test(*(*V)(v)) }}
+	if test == nil || len(aggregates) == 0 {
+		c.Err = errIncompleteIf
+	}
+	return c
+}
+
+var errIncompleteIf = errors.New("it needs a function and at least one aggregate")
+
 // Count is the number of records.
 func Count(into *int64) Column { return simple("Count", field.To(into), fold.Count) }
 

@@ -1,6 +1,7 @@
 package agg
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -21,13 +22,22 @@ func MaxBy[V any, B Ordered](into, of *V, by *B) Column { return best("MaxBy", i
 
 // Bottom is MinBy for the n smallest, in increasing order.
 func Bottom[V any, B Ordered](into *[]V, of *V, by *B, n int) Column {
-	return first("Bottom", into, of, by, n, false)
+	return first("Bottom", into, of, by, n, false, false)
 }
 
 // Top is MaxBy for the n greatest, in decreasing order: agg.Top(&r.Films, &f.Title, &f.Stars, 3). Ties keep the order of the input. To order by
 // several fields, use engine.GroupSorted.
 func Top[V any, B Ordered](into *[]V, of *V, by *B, n int) Column {
-	return first("Top", into, of, by, n, true)
+	return first("Top", into, of, by, n, true, false)
+}
+
+// WithTies makes a Top or a Bottom also keep all values that are tied with its last one: those whose SQL RANK is at most n. They have to fit
+// into memory.
+func WithTies(top Column) Column {
+	if top.WithTies == nil {
+		return Column{Name: "WithTies", Err: errors.New("it takes an agg.Top or an agg.Bottom")}
+	}
+	return top.WithTies()
 }
 
 // ranked is a value with what it is ordered by.
@@ -70,7 +80,7 @@ func best[V, B any](name string, into, of *V, by *B, greatest bool) Column {
 const maxFirst = 10_000
 
 //go:noinline
-func first[V, B any](name string, into *[]V, of *V, by *B, n int, greatest bool) Column {
+func first[V, B any](name string, into *[]V, of *V, by *B, n int, greatest, ties bool) Column {
 	type list struct {
 		Best []ranked[V, B]
 		// Last is the By of the last one if there are n. Most values don't beat it, and then the slice is not read, which is a cache miss.
@@ -78,14 +88,20 @@ func first[V, B any](name string, into *[]V, of *V, by *B, n int, greatest bool)
 	}
 	beats := better(reflect.TypeFor[B](), greatest)
 	insert := func(l *list, value *V, by *B) {
-		if len(l.Best) == n && !beats(unsafe.Pointer(by), unsafe.Pointer(&l.Last)) {
+		if len(l.Best) >= n && !beats(unsafe.Pointer(by), unsafe.Pointer(&l.Last)) {
+			if ties && !beats(unsafe.Pointer(&l.Last), unsafe.Pointer(by)) {
+				l.Best = append(l.Best, ranked[V, B]{*value, *by})
+			}
 			return
 		}
 		if l.Best == nil {
 			l.Best = make([]ranked[V, B], 0, min(n, 2))
 		}
 		at := sort.Search(len(l.Best), func(i int) bool { return beats(unsafe.Pointer(by), unsafe.Pointer(&l.Best[i].By)) })
-		l.Best = slices.Insert(l.Best[:min(len(l.Best), n-1)], at, ranked[V, B]{*value, *by})
+		if len(l.Best) >= n && (!ties || at == n-1 || beats(unsafe.Pointer(&l.Best[n-2].By), unsafe.Pointer(&l.Last))) {
+			l.Best = l.Best[:n-1]
+		}
+		l.Best = slices.Insert(l.Best, at, ranked[V, B]{*value, *by})
 		l.Last = l.Best[len(l.Best)-1].By
 	}
 	state := fold.State{Type: reflect.TypeFor[list](), Grows: 2 * int64(unsafe.Sizeof(ranked[V, B]{})), Add: func(f aggregate.Folding, of []uintptr) {
@@ -109,6 +125,7 @@ func first[V, B any](name string, into *[]V, of *V, by *B, n int, greatest bool)
 		*(*[]V)(into) = values
 		return true
 	}
+	c.WithTies = func() Column { return first(name+" with ties", into, of, by, n, greatest, true) }
 	if n < 1 || n > maxFirst {
 		c.Err = fmt.Errorf("the number of values is %d: it must be from 1 to %d; for more, use engine.GroupSorted", n, maxFirst)
 	}

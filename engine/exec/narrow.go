@@ -30,6 +30,24 @@ func Mapping[T, U any](f func(T) U) Mapper {
 	}
 }
 
+// MappingRows is Mapping without types, for results of a size.
+//
+//go:noinline
+func MappingRows(from *Type, size uintptr, f func(result, rec unsafe.Pointer)) Mapper {
+	return func(t *Task, in Vector, out unsafe.Pointer, texts []uintptr) (n, bytes int) {
+		for i, row := range in.Rows {
+			t.Advance()
+			t.row = int(row)
+			result := unsafe.Add(out, uintptr(i)*size)
+			f(result, from.Values(in.First).At(i))
+			if bytes += textBytes(result, texts); bytes >= VectorBytes {
+				return i + 1, bytes
+			}
+		}
+		return len(in.Rows), bytes
+	}
+}
+
 // Keying returns the Mapper that pairs each record with its key.
 //
 //go:noinline
@@ -110,6 +128,15 @@ func Limit(t *Task, n int64, to Stream) Stream {
 		v.Rows = v.Rows[:min(int64(len(v.Rows)), n)]
 		n -= int64(len(v.Rows))
 		return len(v.Rows) > 0 && to.Consume(v) && n > 0
+	}}
+}
+
+// Skip returns the stream that feeds all but its first n records to another stream.
+func Skip(typ *Type, n int64, to Stream) Stream {
+	return Stream{Consume: func(v Vector) bool {
+		skipped := min(int64(len(v.Rows)), n)
+		n -= skipped
+		return int(skipped) == len(v.Rows) || to.Consume(v.cut(typ, int(skipped), len(v.Rows)))
 	}}
 }
 

@@ -29,7 +29,7 @@ func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Data
 
 func newSource(typ reflect.Type, patterns []string, set []Option) form.Source {
 	in := form.Source{Op: "arrowio.Read", Input: input.Of(patterns, plan.CutBlocks)}
-	codec, err := form.Read(typ, &in, source.IsNatural(set...))
+	codec, err := form.Read(typ, &in, set)
 	in.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 		if err != nil {
 			return nil, err

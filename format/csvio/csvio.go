@@ -29,7 +29,7 @@ func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 	in := form.Source{Op: "csvio.Read", Input: plan.Input{Patterns: []string{pattern}}, Options: o.signature(), Err: o.Err}
 	var columns *arrow.Schema
 	var l *layout
-	codec, err := form.Read(typ, &in, source.IsNatural(set...))
+	codec, err := form.Read(typ, &in, set)
 	if err == nil { // else From says why T is not supported
 		columns = filename.Without(codec.Schema(), source.FileNameField(set...))
 		l, err = layoutOf(columns)

@@ -37,6 +37,8 @@ func newSource(typ reflect.Type, patterns []string, set []Option) forms.Source {
 	source.Configure(o, set...)
 	from := input.Of(patterns, plan.CutText)
 	codec, err := forms.ReadJSON(typ, natural) // From says what is wrong with T
+	advice := forms.AdviceForJSON(codec)
+	codec, wrong := source.Codec(codec, set...)
 	var members []arrow.Field
 	var arrays bool
 	if err == nil {
@@ -51,7 +53,8 @@ func newSource(typ reflect.Type, patterns []string, set []Option) forms.Source {
 		Input:   from,
 		Codec:   codec,
 		Options: fmt.Sprintf("%q %t", o.path, natural),
-		Advice:  forms.AdviceForJSON(codec),
+		Advice:  advice,
+		Err:     wrong,
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 			if err != nil {
 				return nil, err

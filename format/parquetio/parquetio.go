@@ -28,7 +28,7 @@ func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 	o := newOptions(set)
 	in := form.Source{Op: "parquetio.Read", Input: plan.Input{Patterns: []string{pattern}, Cut: plan.CutBlocks}, Err: o.err}
 	in.Conditions, in.Options = len(o.conditions.Parts), fmt.Sprint(o.partial, o.conditions.Signature())
-	codec, err := form.Read(typ, &in, source.IsNatural(set...))
+	codec, err := form.Read(typ, &in, set)
 	if err == nil && codec.Schema().NumFields() == 0 { // From says why T is not supported
 		in.Err = cmp.Or(in.Err, errNoColumns)
 	}

@@ -67,7 +67,7 @@ func Configure[F any](settings *F, set ...OptionOf[F]) {
 	}
 }
 
-// IsNatural reports whether Natural is among the options. It is the only shared option that Apply leaves to the format.
+// IsNatural reports whether Natural is among the options. Apply leaves it to the format, as it does Column: see Codec.
 func IsNatural[O ~Option](set ...O) bool { return newOptions(set).natural }
 
 // FileNameField returns the argument of FileName, or "" if that is not among the options. The format should not read this field from its files.
@@ -96,6 +96,9 @@ func (o *options) apply(s engine.Source[struct{}], typ reflect.Type, format owne
 		if format == nil || !format.owns(own.set) {
 			s.Err = errors.Join(s.Err, fmt.Errorf("%s has an option of another format: leave out %s", s.Op, own.name()))
 		}
+	}
+	if s.Err == nil && o.ignoresColumns(s.Codec) {
+		s.Err = fmt.Errorf("%s has no columns to choose from: leave out source.Column", s.Op)
 	}
 	if o.fileName != "" && s.Err == nil && s.Open != nil {
 		s.Err = filename.Add(&s, typ, o.fileName)

@@ -24,6 +24,7 @@ type options struct {
 	onlyNew       bool
 	natural       bool
 	fileName      string // the field
+	columns       []renaming
 	own           []ownOption
 	err           error
 }

@@ -5,13 +5,13 @@ package fold
 import (
 	"errors"
 	"fmt"
+	"math/bits"
 	"reflect"
 	"unsafe"
 
 	"fletch/engine/batch"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/operator/aggregate"
-	"fletch/engine/internal/operator/keyed"
 )
 
 // Column says how one field of a result is computed.
@@ -30,6 +30,15 @@ type Column struct {
 	// Finish stores the result of the states, whose offsets in the accumulator it gets. It returns false if there is none.
 	Finish func(into, acc unsafe.Pointer, states []uintptr) bool
 	Err    error
+	// WithTies returns the same column with ties. It is nil unless the column is a list of the first values.
+	WithTies func() Column
+	// Grouping is set if the field says which keys a grouping set leaves out.
+	Grouping bool
+
+	// A column with one of these sets no field itself. If is a condition on the field Of for the columns Then. Sets are grouping sets.
+	If   func(of unsafe.Pointer) bool
+	Then []Column
+	Sets [][]Column
 }
 
 // State is a part of an accumulator. Its zero value is that of no records.
@@ -79,19 +88,25 @@ func MergeQuantiles(f aggregate.Folding) {
 	}
 }
 
-// Present calls fold with each run of values whose flags at the offsets valid are all set.
+// Present calls fold with runs of the values whose flags at the offsets valid are all set. There is at least one offset.
 func Present(f aggregate.Folding, valid []uintptr, fold func(aggregate.Folding)) {
-	from := 0
-	for i := range f.Fresh {
-		if !keyed.Present(f.Value(i), valid) {
-			if from < i {
-				fold(f.Cut(from, i))
+	_, _, values := f.Parts()
+	for base := 0; base < len(f.Fresh); base += 64 { // a branch for each value would be unpredictable
+		n := min(64, len(f.Fresh)-base)
+		present := ^uint64(0)
+		for _, offset := range valid {
+			flags, set := values.Field(offset), uint64(0)
+			for i := base + n - 1; i >= base; i-- {
+				set = set<<1 | uint64(*(*uint8)(flags.At(i)))
 			}
-			from = i + 1
+			present &= set
 		}
-	}
-	if from < len(f.Fresh) {
-		fold(f.Cut(from, len(f.Fresh)))
+		for present != 0 {
+			from := bits.TrailingZeros64(present)
+			to := from + bits.TrailingZeros64(^(present >> from))
+			fold(f.Cut(base+from, base+to))
+			present = present >> to << to
+		}
 	}
 }
 

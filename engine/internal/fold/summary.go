@@ -21,7 +21,20 @@ type Summary struct {
 	States      []Placed
 	// Signature says which aggregate of which fields each column is.
 	Signature string
-	columns   []placedColumn
+	// Conditions are those of agg.If. The states expect the result of each in a bool after the record, which they treat as the flag of an Optional.
+	Conditions []Condition
+	// Sets are the grouping sets; nil if there are none.
+	Sets []KeySet
+
+	columns []placedColumn
+	set     []field.Place // the fields of the result that have a column
+	grouping
+}
+
+// Condition is a function of a field. It counts as false unless the field's Valid flags are set.
+type Condition struct {
+	field.Place
+	Test func(field unsafe.Pointer) bool
 }
 
 // Placed is a state with its place in the accumulator and the places of its input.
@@ -46,20 +59,10 @@ func NewSummary(in, out field.Record, columns []Column) (*Summary, error) {
 		return nil, errors.New("there are no columns: return some, such as agg.Count")
 	}
 	s := new(Summary)
-	var set []field.Place
-	for i, c := range columns {
-		into, err := s.add(in, out, c)
-		if err == nil && slices.ContainsFunc(set, func(p field.Place) bool {
-			return p.Offset-into.Offset < into.Type.Size() || into.Offset-p.Offset < p.Type.Size()
-		}) {
-			err = errors.New("an earlier column sets the same field of the result")
-		}
-		if err != nil {
-			return nil, fmt.Errorf("column %d (%s): %w", i+1, cmp.Or(c.Name, "empty"), err)
-		}
-		set = append(set, into)
+	if err := cmp.Or(s.addAll(in, out, columns, nil), s.checkSets()); err != nil {
+		return nil, err
 	}
-	if name := out.Unset(set); name != "" {
+	if name := out.Unset(s.set); name != "" {
 		return nil, fmt.Errorf("no column sets the field %s of %v: add one, or remove the field", name, out.Type)
 	}
 	types := make([]reflect.Type, len(s.States))
@@ -87,39 +90,89 @@ func StructOf(types ...reflect.Type) reflect.Type {
 	return reflect.StructOf(fields)
 }
 
-// add adds a column, and returns the field that it sets.
-func (s *Summary) add(in, out field.Record, c Column) (into field.Place, err error) {
+// addAll adds columns that take only the records in which the flags at some offsets are set.
+func (s *Summary) addAll(in, out field.Record, columns []Column, flags []uintptr) error {
+	for i, c := range columns {
+		var err error
+		switch {
+		case c.Err != nil:
+			err = c.Err
+		case flags != nil && (c.Key || c.Grouping || c.Sets != nil):
+			err = errors.New("only an aggregate can have a condition: move the column out of agg.If")
+		case c.If != nil:
+			err = s.addIf(in, out, c, flags)
+		case c.Sets != nil:
+			err = s.addSets(in, out, c.Sets)
+		default:
+			err = s.add(in, out, c, flags)
+		}
+		if err != nil {
+			return fmt.Errorf("column %d (%s): %w", i+1, cmp.Or(c.Name, "empty"), err)
+		}
+	}
+	return nil
+}
+
+func (s *Summary) addIf(in, out field.Record, c Column, flags []uintptr) error {
+	of, err := in.Find(c.Of[0])
+	if err != nil {
+		return err
+	}
+	of.Valid = append(of.Valid, flags...)
+	own := in.Type.Size() + uintptr(len(s.Conditions))
+	s.Conditions = append(s.Conditions, Condition{of, c.If})
+	s.Signature += fmt.Sprintln(c.Name, len(c.Then), field.Signature(of.KeyField))
+	return s.addAll(in, out, c.Then, []uintptr{own})
+}
+
+// place finds the fields of a column, and reserves that of the result.
+func (s *Summary) place(in, out field.Record, c Column) (into field.Place, of []batch.KeyField, valid []uintptr, err error) {
 	switch {
-	case c.Err != nil:
-		return into, c.Err
 	case c.Into.Type == nil:
-		return into, errors.New("it is the zero value: use the functions of package agg")
+		return into, nil, nil, errors.New("it is the zero value: use the functions of package agg")
 	case in.Has(c.Into):
-		return into, errors.New("its first argument is a field of the input, but has to be one of the result")
+		return into, nil, nil, errors.New("its first argument is a field of the input, but has to be one of the result")
 	}
 	if into, err = out.Find(c.Into); err != nil {
-		return into, err
+		return into, nil, nil, err
 	}
-	var of []batch.KeyField
-	var valid []uintptr
 	for _, p := range c.Of {
 		place, err := in.Find(p)
 		if err != nil {
-			return into, err
+			return into, nil, nil, err
 		}
 		of, valid = append(of, place.KeyField), append(valid, place.Valid...)
 	}
+	if slices.ContainsFunc(s.set, func(p field.Place) bool {
+		return p.Offset-into.Offset < into.Type.Size() || into.Offset-p.Offset < p.Type.Size()
+	}) {
+		return into, nil, nil, errors.New("an earlier column sets the same field of the result")
+	}
+	s.set = append(s.set, into)
 	s.Signature += fmt.Sprintln(c.Name, c.Parameter, field.Signature(into.KeyField), field.Signature(of...))
-	if c.Key {
-		if valid != nil || into.Valid != nil {
-			return into, errors.New("a key can't be the value inside an Optional: name the Optional itself, in both records")
-		}
+	return into, of, valid, nil
+}
+
+var errOptionalKey = errors.New("a key can't be the value inside an Optional: name the Optional itself, in both records")
+
+// add adds a column that sets a field.
+func (s *Summary) add(in, out field.Record, c Column, flags []uintptr) error {
+	into, of, valid, err := s.place(in, out, c)
+	switch {
+	case err != nil:
+		return err
+	case c.Key && (valid != nil || into.Valid != nil):
+		return errOptionalKey
+	case c.Key:
 		s.Key, s.OutKey = append(s.Key, of...), append(s.OutKey, into.KeyField)
-		return into, nil
+		return nil
+	case c.Grouping:
+		s.groupings, s.flags = append(s.groupings, into.Offset), append(s.flags, into.Valid...)
+		return nil
+	case c.NeedsOptional && valid == nil:
+		return errors.New("it would count every record: name the value inside an Optional, such as &rec.Field.Value")
 	}
-	if c.NeedsOptional && valid == nil {
-		return into, errors.New("it would count every record: name the value inside an Optional, such as &rec.Field.Value")
-	}
+	valid = append(valid, flags...)
 	states := c.States
 	placed := placedColumn{finish: c.Finish, into: into, counted: into.Valid != nil && (states[0].Add != nil || states[0].Distinct)}
 	if placed.counted {
@@ -129,7 +182,7 @@ func (s *Summary) add(in, out field.Record, c Column) (into field.Place, err err
 		placed.states = append(placed.states, s.share(Placed{State: state, Of: of, Valid: valid}))
 	}
 	s.columns = append(s.columns, placed)
-	return into, nil
+	return nil
 }
 
 // share returns the number of a state, which it adds unless there is an equal one.
@@ -199,6 +252,7 @@ func (s *Summary) Merge(f aggregate.Folding) {
 
 // Finish stores the results of an accumulator.
 func (s *Summary) Finish(result, acc unsafe.Pointer) {
+	s.grouping.finish(result)
 	for i := range s.columns {
 		c := &s.columns[i]
 		if c.counted && *(*int64)(unsafe.Add(acc, c.states[len(c.states)-1])) == 0 {

@@ -4,6 +4,7 @@ package form
 
 import (
 	"encoding/json"
+	"errors"
 	"reflect"
 	"time"
 	"unsafe"
@@ -12,6 +13,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/format/internal/jsontext"
 	"fletch/format/sink"
+	"fletch/format/source"
 	"fletch/internal/convert"
 )
 
@@ -22,7 +24,8 @@ type Source = engine.Source[struct{}]
 type Sink = engine.Sink[struct{}]
 
 // Read sets and returns the codec of a source in a format with columns. The error is one that From reports.
-func Read(t reflect.Type, in *Source, natural bool) (_ *batch.RowCodec, err error) {
+func Read[O ~source.Option](t reflect.Type, in *Source, set []O) (_ *batch.RowCodec, err error) {
+	natural := source.IsNatural(set...)
 	if natural {
 		in.Options += " natural"
 	}
@@ -38,6 +41,8 @@ func Read(t reflect.Type, in *Source, natural bool) (_ *batch.RowCodec, err erro
 	default:
 		in.Advice = "if the files have json names, text for enums and UUIDs, or nulls for sql.Null, read them with source.Natural()"
 	}
+	in.Codec, err = source.Codec(in.Codec, set...)
+	in.Err = errors.Join(in.Err, err)
 	return in.Codec, nil
 }
 

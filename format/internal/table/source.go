@@ -29,7 +29,11 @@ import (
 // result. The format gets name, which on a cluster is made absolute unless it is a URL.
 func Read[T any, O ~source.Option](job *engine.Job, op, name string, format Format, o *Options, set []O) engine.Dataset[T] {
 	s := &tableSource{op: op, format: format, options: o}
-	in := source.Apply(s.declare(reflect.TypeFor[T](), name, source.IsNatural(set...), source.FileNameField(set...)), set...)
+	in := s.declare(name)
+	if codec, err := form.Read(reflect.TypeFor[T](), &in, set); err == nil { // otherwise From says why the type is not supported
+		s.records = filename.Without(codec.Schema(), source.FileNameField(set...))
+	}
+	in = source.Apply(in, set...)
 	in.Err, in.Input.OnlyNew = errors.Join(in.Err, checkShared(in.Input)), o.OnlyNew
 	out := engine.From(job, engine.Source[T](in))
 	program := job.Program()
@@ -69,7 +73,7 @@ type tableSource struct {
 	scanner tablescan.Scanner
 }
 
-func (s *tableSource) declare(typ reflect.Type, name string, natural bool, fileName string) form.Source {
+func (s *tableSource) declare(name string) form.Source {
 	if path, ok := localPath(name); ok {
 		name = path
 	}
@@ -80,11 +84,6 @@ func (s *tableSource) declare(typ reflect.Type, name string, natural bool, fileN
 	}
 	if o.SkipChanges && !o.OnlyNew {
 		in.Err = errors.Join(in.Err, errors.New("SkipChanges() needs OnlyNewRows(): add that option, or leave out this one"))
-	}
-	if codec, err := form.Read(typ, &in, natural); err == nil { // otherwise From says why the type is not supported
-		if s.records = filename.Without(codec.Schema(), fileName); s.records.NumFields() == 0 {
-			in.Err = errors.Join(in.Err, errors.New("the records have no fields, so there is nothing to read: give their type an exported field"))
-		}
 	}
 	return in
 }

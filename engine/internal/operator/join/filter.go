@@ -52,7 +52,7 @@ func (j *Operator) Scatter(t *exec.Task, side int, port exec.Port, partitions in
 	exchanges := t.Program()[j.Node].Inputs
 	to := keyed.Scatter(t, exchanges[side], port, partitions, j.In[side])
 	filters := t.FiltersJoin && slices.Contains(t.Stage().Sides, exchanges[1-side])
-	keysOnly := side == rightSide && !j.Pairs && j.RightFromSource
+	keysOnly := side == rightSide && !j.Pairs && j.Residual == nil && j.RightFromSource
 	if j.Alone[side] || !filters && j.In[side].Valid == nil && !keysOnly {
 		return to
 	}

@@ -22,6 +22,8 @@ type Operator struct {
 	// Result stores the result of two records at out, which may hold an earlier one. A record without a match is paired with nil. If Result
 	// is nil, the results are the left records.
 	Result func(out, left, right unsafe.Pointer)
+	// Residual is a further condition without which two records with equal keys don't match. It may be nil.
+	Residual func(left, right unsafe.Pointer) bool
 	// Keyed is set if results begin with their key. Equal keys may differ, such as 0 and -0, so that of a pair is normalised.
 	Keyed bool
 	// RightFromSource is set if each task gets the same right records in every run, in the same order.

@@ -21,8 +21,8 @@ type prober struct {
 	keyNode int // which is to blame if a key can't be encoded
 	out     *exec.Output
 	hashed  hashtable.Table // a copy of table
-	matched []bool          // by group; nil if no result depends on it
-	pending int             // groups without a match so far
+	matched []bool          // by group, or with a residual condition by row; nil if no result depends on it
+	pending int             // how many of these have no match so far
 
 	unfiltered int // how many more vectors skip the sets, because these have dropped few records
 
@@ -49,8 +49,11 @@ func (j *Operator) newProber(t *exec.Task, table *joinTable, out *exec.Output) (
 	if table.table != nil {
 		p.hashed = *table.table
 	}
+	if j.Residual != nil {
+		p.pending = len(table.group)
+	}
 	if j.marks(table.side) {
-		p.matched = make([]bool, table.groups)
+		p.matched = make([]bool, p.pending)
 	}
 	if j.Keyed && !in.RowKeyer.Exact() {
 		p.outKey = layout.Of(in.Fields[0].Type)
@@ -71,6 +74,9 @@ func (p *prober) probe(v exec.Vector) bool {
 	p.task.Enter(p.keyNode)
 	n := p.find(v)
 	p.task.Enter(j.Node)
+	if j.Residual != nil {
+		return p.probeResidual(v, n)
+	}
 	for i := 0; i < n && p.matched != nil; i++ {
 		if group := p.hits[i]; !p.matched[group] {
 			p.matched[group] = true
@@ -286,6 +292,9 @@ func (p *prober) finish() {
 	p.task.Enter(p.join.Node)
 	for row, group := range p.group {
 		p.task.MaybeYield()
+		if p.join.Residual != nil {
+			group = uint32(row)
+		}
 		matched := group != noGroup && p.matched[group]
 		if matched != p.join.Alone[p.side] && !p.emit(nil, p.record(uint32(row)), -1) {
 			return

@@ -47,7 +47,7 @@ const slotBytes = 24
 
 // keeps says in which form the table of an input keeps its records.
 func (j *Operator) keeps(side int) (decoded, batches bool) {
-	needed, listed := j.Pairs || j.marks(side), batch.RowListed(j.In[side].Type.Type) != nil
+	needed, listed := j.Pairs || j.marks(side) || j.Residual != nil, batch.RowListed(j.In[side].Type.Type) != nil
 	return needed && !listed, needed && listed
 }
 
