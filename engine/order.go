@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"reflect"
+	"sync"
 	"unsafe"
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/engine/internal/getter"
 	"fletch/engine/internal/operator/sorting"
 	"fletch/engine/plan"
 )
@@ -26,15 +28,15 @@ func Desc[T, K any](key func(T) K) Order[T] { return Order[T]{c: criterionOf(key
 
 // criterion is an Order of any type.
 type criterion struct {
-	key   reflect.Type // nil for the zero value
-	get   func(key, rec unsafe.Pointer)
-	given bool
-	flip  byte // changes each byte of the encoded key
+	key      reflect.Type // nil for the zero value
+	get      func(key, rec unsafe.Pointer)
+	function reflect.Value // that get calls
+	flip     byte          // changes each byte of the encoded key
 }
 
 //go:noinline
 func criterionOf[T, K any](key func(T) K, flip byte) criterion {
-	return criterion{reflect.TypeFor[K](), func(k, rec unsafe.Pointer) { *(*K)(k) = key(*(*T)(rec)) }, key != nil, flip}
+	return criterion{reflect.TypeFor[K](), func(k, rec unsafe.Pointer) { *(*K)(k) = key(*(*T)(rec)) }, reflect.ValueOf(key), flip}
 }
 
 type criteria []criterion
@@ -64,8 +66,8 @@ func (all criteria) check() error {
 		if c.key == nil {
 			return errors.New("an order is the zero value; use Asc or Desc")
 		}
-		if _, err := batch.RowKeyerOf(c.key); err != nil || !c.given {
-			return cmp.Or(given(c.given), err)
+		if _, err := batch.RowKeyerOf(c.key); err != nil || c.function.IsNil() {
+			return cmp.Or(given(!c.function.IsNil()), err)
 		}
 	}
 	return nil
@@ -99,6 +101,9 @@ func (all criteria) key(t *exec.Task, node int) exec.SortKey {
 
 // TopN returns the first n records in the given order, in that order: TopN(counts, 10, Desc(count), Asc(word)). Equal records are taken in
 // the order of the input.
+//
+// If the first order just returns a field, and there are only filters between a Parquet file or a table and TopN, the reader skips the rows
+// that can't be among the first n. The filters and the orders' functions may then not see them.
 func TopN[T any](in Dataset[T], n int, orders ...Order[T]) Dataset[T] {
 	return Dataset[T]{d: in.d.topN(reflect.TypeFor[T](), n, criteriaOf(orders))}
 }
@@ -108,11 +113,20 @@ func (in dataset) topN(typ reflect.Type, n int, by criteria) dataset {
 	op := out.op()
 	op.Moved, op.Given = out.typ.Schema(), []uint64{uint64(n), by.directions()} // the number that was submitted takes its place
 	out.require(n >= 0, "the number of records, %d, is negative", n)
+	first := sync.OnceValues(func() (batch.KeyField, bool) { return getter.Field(by[0].function, by[0].get) })
+	order := func(t *exec.Task) *exec.Top {
+		top := &exec.Top{N: int(op.Given[0]), Descending: by[0].flip != 0}
+		top.Field, _ = first()
+		for i := range by {
+			top.Keys = append(top.Keys, by[i:i+1].key(t, out.node))
+		}
+		return top
+	}
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
-		return sorting.WriteTop(t, out.node, port, out.typ, int(op.Given[0]), by.key(t, out.node))
+		return sorting.WriteTop(t, out.node, port, out.typ, order(t))
 	}
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return sorting.PullTop(t, out.node, src, out.typ, int(op.Given[0]), by.key(t, out.node), to)
+		return sorting.PullTop(t, out.node, src, out.typ, order(t), to)
 	}
 	return out
 }

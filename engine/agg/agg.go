@@ -77,7 +77,11 @@ func If[V any](of *V, test func(V) bool, aggregates ...Column) Column {
 var errIncompleteIf = errors.New("it needs a function and at least one aggregate")
 
 // Count is the number of records.
-func Count(into *int64) Column { return simple("Count", field.To(into), fold.Count) }
+func Count(into *int64) Column {
+	c := simple("Count", field.To(into), fold.Count)
+	c.Bounded = true
+	return c
+}
 
 // CountPresent is the number of records in which an Optional has a value: agg.CountPresent(&r.Rated, &film.Stars.Value).
 func CountPresent[V any](into *int64, of *V) Column {
@@ -130,7 +134,9 @@ func extreme(name string, into, of field.Pointer, keep aggregate.Folder) Column 
 		keep(f)
 	}
 	merge := func(f aggregate.Folding) { fold.Present(f, seen, add) }
-	return simple(name, into, fold.State{Name: name, Type: typ, Add: ofField(add), Merge: merge, Exact: true}, of)
+	c := simple(name, into, fold.State{Name: name, Type: typ, Add: ofField(add), Merge: merge, Exact: true}, of)
+	c.Bounded = of.Type.Kind() != reflect.String && !fold.Of(of.Type).Inexact // bounds may cut strings off, and leave out NaN
+	return c
 }
 
 // anyUnseen reports whether the flag at an offset of one of the accumulators is not set.

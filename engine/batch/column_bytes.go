@@ -123,7 +123,8 @@ type entryReader struct {
 	stringReader
 	indices    []int32         // nil unless the array is a dictionary array
 	dictionary arrow.ArrayData // the last one
-	entries    []string        // of that
+	entries    []string        // of that; nil until more rows than it has entries were read
+	rows       int             // that have had it
 }
 
 func (r *entryReader) reset(arr arrow.Array) {
@@ -134,15 +135,28 @@ func (r *entryReader) reset(arr arrow.Array) {
 	}
 	data := arr.Data()
 	if r.indices = valuesOf[int32](data, 1)[data.Offset():][:data.Len()]; data.Dictionary() != r.dictionary {
-		r.dictionary, r.entries = data.Dictionary(), make([]string, data.Dictionary().Len()+1) // nulls may have the index 0 in an empty dictionary
-		r.stringReader.reset(coded.Dictionary())
+		r.dictionary, r.entries, r.rows = data.Dictionary(), nil, 0
+	}
+	r.stringReader.reset(coded.Dictionary())
+	if r.rows += data.Len(); r.entries == nil && r.dictionary.Len() <= min(r.rows, maxEntries) {
+		r.entries = make([]string, r.dictionary.Len()+1) // nulls may have the index 0 in an empty dictionary
 		r.stringReader.read(unsafe.Pointer(unsafe.SliceData(r.entries)), unsafe.Sizeof(""), 0, len(r.entries)-1)
 	}
 }
 
+// maxEntries limits entryReader.entries, which no budget counts.
+const maxEntries = 64 << 10
+
 func (r *entryReader) read(base unsafe.Pointer, stride uintptr, from, n int) {
 	if r.indices == nil {
 		r.stringReader.read(base, stride, from, n)
+		return
+	}
+	if r.entries == nil {
+		offsets, text := r.offsets, unsafe.String(unsafe.SliceData(r.data), len(r.data))
+		for i, index := range r.indices[from:][:n] {
+			*(*string)(unsafe.Add(base, uintptr(i)*stride)) = text[offsets[index]:offsets[index+1]]
+		}
 		return
 	}
 	entries := r.entries

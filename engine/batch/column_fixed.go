@@ -14,6 +14,7 @@ import (
 type fixedColumn[E any] struct{ typ arrow.DataType }
 
 func (c fixedColumn[E]) dataType() arrow.DataType { return c.typ }
+func (c fixedColumn[E]) fixed()                   {}
 func (c fixedColumn[E]) nullable() bool           { return false }
 func (c fixedColumn[E]) reader() reader           { return &fixedReader[E]{} }
 func (c fixedColumn[E]) appender(mem memory.Allocator) appender {

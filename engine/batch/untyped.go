@@ -72,15 +72,10 @@ func (c *RowCodec) ColumnAt(offset uintptr) (column int, ok bool) {
 // IntegerColumn returns the number of the column that holds the field at an offset of the records, if that is a column of signed integers
 // or dates.
 func (c *RowCodec) IntegerColumn(offset uintptr) (column int, ok bool) {
-	if c.whole != nil {
-		return 0, false
-	}
-	for i, f := range c.fields {
-		switch f.column.(type) {
+	if column, ok = c.ColumnAt(offset); ok {
+		switch c.fields[column].column.(type) {
 		case fixedColumn[int64], fixedColumn[int32], fixedColumn[int16], fixedColumn[int8]:
-			if f.offset == offset {
-				return i, true
-			}
+			return column, true
 		}
 	}
 	return 0, false

@@ -27,20 +27,6 @@ func Pull(t *Task, src Source, typ *Type, to Stream) error {
 	})
 }
 
-// restrict lets the source skip the records that a stream does not want. These may be damaged, or make a function fail. Whether they are
-// skipped depends on the memory, so a job that lists such records reads them all.
-func (t *Task) restrict(typ *Type, to Stream) {
-	src, ok := t.source.(Restricted)
-	if !ok || to.Wants == nil || t.MaxFailed > 0 {
-		return
-	}
-	for _, w := range to.Wants() {
-		if column, ok := typ.codec.IntegerColumn(w.Offset); ok {
-			src.Restrict(column, w.Keys)
-		}
-	}
-}
-
 // PullBatches calls out with each batch of src, without decoding it. The batch is released after the call.
 func PullBatches(t *Task, src Source, out func(arrow.Record) error) error {
 	return t.EachBatch(src, func(rec arrow.Record) error {

@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
-
-	"fletch/internal/keyset"
 )
 
 // Source yields the batches of one split or one partition.
@@ -29,13 +27,6 @@ type Measured interface{ BytesRead() int64 }
 type Placed interface {
 	// Place returns the file that has a row of the last batch, and the row's offset in it.
 	Place(row int) (file string, offset int64)
-}
-
-// Restricted is a Source that can skip rows before it decodes all their columns.
-type Restricted interface {
-	// Restrict allows the source to leave out rows whose value in a column is null or not in keys. The column is one of the batches, and has
-	// signed integers or dates. Restrict may be called several times, before the first Next. The source must not change keys.
-	Restrict(column int, keys *keyset.Set)
 }
 
 // Printer is a Source whose columns don't show what a record looks like in its file.

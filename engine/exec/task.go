@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"sync/atomic"
 
-	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/budget"
@@ -110,15 +109,15 @@ type Task struct {
 	metrics                plan.Metrics
 	frequent               []plan.Frequent
 	folded                 []*internalplan.Folded
-	ticks                  int64                   // finished so far
-	published              int64                   // those of them that Progress.Ticks has
-	views                  Views                   // bytes of which records may be views
-	dropped                int64                   // views.made at the last dropViews
-	dictionaries           map[int]arrow.ArrayData // the last of each column that views has
-	unreadable             []FailedRecord          // quarantined by sources
-	sideCache              map[int]any             // what operators have built from side inputs, cached until the attempt ends, by node
-	sideBytes              int64                   // taken from the share for sideCache
-	sourceBytes, sinkBytes atomic.Int64            // see Buffers
+	ticks                  int64          // finished so far
+	published              int64          // those of them that Progress.Ticks has
+	views                  Views          // bytes of which records may be views
+	dropped                int64          // views.made at the last dropViews
+	dictionaries           []dictionary   // by column; views has counted them
+	unreadable             []FailedRecord // quarantined by sources
+	sideCache              map[int]any    // what operators have built from side inputs, cached until the attempt ends, by node
+	sideBytes              int64          // taken from the share for sideCache
+	sourceBytes, sinkBytes atomic.Int64   // see Buffers
 }
 
 // run is the state of one run of a stage. Program.Run begins and ends it.

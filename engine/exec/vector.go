@@ -6,7 +6,6 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/internal/layout"
-	"fletch/internal/keyset"
 )
 
 const (
@@ -81,12 +80,10 @@ type Stream struct {
 	Finish func() error
 	// Wants returns conditions without which a record has no effect on the result, so that a source need not decode it. It may be nil.
 	Wants func() []Wanted
-}
-
-// Wanted is the condition that the signed integer at an offset of a record is one of some keys.
-type Wanted struct {
-	Offset uintptr
-	Keys   *keyset.Set
+	// Top is set if the consumer keeps only the first records of an order.
+	Top *Top
+	// Summarized is set if the consumer needs only the number of records and the extremes of their fields: see Pushdown.
+	Summarized func(rows int64)
 }
 
 // Each returns the consumer that calls f with one record at a time. If it were inlined, nothing would be inlined in its result.

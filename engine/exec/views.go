@@ -26,20 +26,43 @@ func (v Views) Since(earlier Views) int64 { return max(v.Read-earlier.Read, v.ma
 // Views returns the task's current counts.
 func (t *Task) Views() Views { return t.views }
 
-// Dictionaries returns the last dictionary of each column that has one. The caller must not change the map.
-func (t *Task) Dictionaries() map[int]arrow.ArrayData { return t.dictionaries }
+// dictionary is that of a column in the last batch that had one.
+type dictionary struct {
+	data arrow.ArrayData
+	rows int // that have referred to it
+}
+
+// DictionaryOf returns the bytes of the source's dictionary of which a string is a view. It returns none unless the entries are likely to repeat.
+func (t *Task) DictionaryOf(s string) string {
+	for _, d := range t.dictionaries {
+		if d.data == nil || 2*d.rows <= d.data.Len() {
+			continue
+		}
+		if buffers := d.data.Buffers(); len(buffers) == 3 && buffers[2] != nil { // it has none after its release
+			first, size := unsafe.SliceData(buffers[2].Bytes()), buffers[2].Len()
+			if uintptr(unsafe.Pointer(unsafe.StringData(s)))-uintptr(unsafe.Pointer(first)) < uintptr(size) {
+				return unsafe.String(first, size)
+			}
+		}
+	}
+	return ""
+}
 
 // countDecoded counts the bytes of a batch. A dictionary counts with the first batch that has it.
 func (t *Task) countDecoded(rec arrow.Record) {
 	t.views.Read += batch.SizeOf(rec)
 	for i, column := range rec.Columns() {
-		if coded, ok := column.(*array.Dictionary); ok && t.dictionaries[i] != coded.Data().Dictionary() {
-			if t.dictionaries == nil {
-				t.dictionaries = map[int]arrow.ArrayData{}
-			}
-			t.dictionaries[i] = coded.Data().Dictionary()
-			t.views.Read += batch.SizeOfArray(t.dictionaries[i])
+		coded, ok := column.(*array.Dictionary)
+		if !ok {
+			continue
 		}
+		t.dictionaries = append(t.dictionaries, make([]dictionary, max(i+1-len(t.dictionaries), 0))...)
+		d := &t.dictionaries[i]
+		if d.data != coded.Data().Dictionary() {
+			*d = dictionary{data: coded.Data().Dictionary()}
+			t.views.Read += batch.SizeOfArray(d.data)
+		}
+		d.rows += coded.Len() - coded.NullN()
 	}
 }
 

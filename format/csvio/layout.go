@@ -1,7 +1,6 @@
 package csvio
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -47,9 +46,6 @@ func layoutOf(schema *arrow.Schema) (*layout, error) {
 			return nil, fmt.Errorf("two columns of the file would have the name %q: rename a field with the tag `fletch:\"name\"`", c.name)
 		}
 		seen[c.name] = true
-	}
-	if len(l.cells) == 0 {
-		return nil, errors.New("the records have no fields, so the file would have no columns: give their type an exported field")
 	}
 	return l, nil
 }

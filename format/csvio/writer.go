@@ -1,6 +1,7 @@
 package csvio
 
 import (
+	"errors"
 	"io"
 	"slices"
 
@@ -56,6 +57,9 @@ func newRowEncoder(schema *arrow.Schema) (*rowEncoder, error) {
 	l, err := layoutOf(schema)
 	if err != nil {
 		return nil, err
+	}
+	if len(l.cells) == 0 {
+		return nil, errors.New("the records have no fields, so the file would have no columns: give their type an exported field")
 	}
 	t := &rowEncoder{}
 	for _, n := range l.columns {

@@ -365,7 +365,7 @@ func dataOf(t arrow.DataType, v *flat.Values, n int, valid *memory.Buffer, nulls
 }
 
 // firstPerRow returns the first error of each bad row, in row order.
-func (a *assembler) firstPerRow() []badRow {
-	slices.SortStableFunc(a.wrong, func(x, y badRow) int { return cmp.Or(cmp.Compare(x.row, y.row), cmp.Compare(x.path, y.path)) })
-	return slices.CompactFunc(a.wrong, func(x, y badRow) bool { return x.row == y.row })
+func firstPerRow(wrong []badRow) []badRow {
+	slices.SortStableFunc(wrong, func(x, y badRow) int { return cmp.Or(cmp.Compare(x.row, y.row), cmp.Compare(x.path, y.path)) })
+	return slices.CompactFunc(wrong, func(x, y badRow) bool { return x.row == y.row })
 }

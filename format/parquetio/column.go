@@ -93,7 +93,7 @@ func (c *column) read(p *columnBatch, n, most int) error {
 		}
 		c.row += int64(rows)
 		p.rows += rows
-		if n -= rows; got < want || len(p.Bytes) > most || c.rep != nil && p.entries >= mostEntries {
+		if n -= rows; got < want || len(p.Bytes) > most || p.viewed() || c.rep != nil && p.entries >= mostEntries {
 			n = 0 // what is left of the last row belongs to it
 			if most, err = c.more(p); err != nil {
 				return err
@@ -204,8 +204,11 @@ func (c *column) valuesOf(p *columnBatch, n, most int) (done int, err error) {
 	if c.as == nil || n == 0 {
 		return n, nil
 	}
+	if page, ok := c.values.(*parquet.Views); ok && p.Len() == 0 {
+		return p.view(page, n, most)
+	}
 	indices, coded := c.values.(*parquet.Entries)
-	coded = coded && c.rep == nil && c.dict.longest <= maxEntryBytes
+	coded = coded && c.rep == nil
 	switch {
 	case p.Len() == 0 && coded:
 		p.Values, p.dict = borrowValues(4, p.room), c.dict
@@ -217,9 +220,15 @@ func (c *column) valuesOf(p *columnBatch, n, most int) (done int, err error) {
 	if p.dict == nil {
 		return c.values.Decode(p.Values, n, most)
 	}
+	if p.dict.longest > shortEntryBytes {
+		done, bytes, err := indices.IndicesWithin(flat.Extend[uint32](p.Values, n), most-p.textBytes)
+		p.Fixed, p.textBytes = p.Fixed[:len(p.Fixed)-4*(n-done)], p.textBytes+bytes
+		return done, err
+	}
 	if p.dict.longest > 0 {
 		n = min(n, max(most/p.dict.longest+1-p.Len(), 0))
 	}
+	p.textBytes += n * p.dict.longest
 	return n, indices.Indices(flat.Extend[uint32](p.Values, n))
 }
 
@@ -251,7 +260,7 @@ func (c *column) skipTo(row int64, most int) error {
 			return err
 		}
 		c.stream.file.memory.drop(p.held)
-		p.release()
+		p.release(true)
 	}
 	return nil
 }

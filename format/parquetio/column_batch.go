@@ -11,16 +11,17 @@ import (
 // stores them, or indices of its dictionary, until it is known which rows are needed.
 type columnBatch struct {
 	*flat.Values
-	dict    *chunkDictionary // if set, the values are indices of it
-	def     []uint8          // by entry; nil: each has a value
-	rep     []uint8          // by entry; nil: each is a row
-	most    uint8            // the definition level of a value
-	entries int
-	rows    int
-	first   int64 // its first row in the row group
-	room    int   // how many rows are expected
-	held    int   // memory that was taken for it
-	bad     []badValue
+	dict      *chunkDictionary // if set, the values are indices of it
+	textBytes int              // of the entries that these stand for, at most
+	def       []uint8          // by entry; nil: each has a value
+	rep       []uint8          // by entry; nil: each is a row
+	most      uint8            // the definition level of a value
+	entries   int
+	rows      int
+	first     int64 // its first row in the row group
+	room      int   // how many rows are expected
+	held      int   // memory that was taken for it
+	bad       []badValue
 
 	// While the reader makes a batch:
 	offset uint32   // the number of the first row in the batch
@@ -60,7 +61,7 @@ func (p *columnBatch) addLevels(def []uint8, n int) {
 // expand replaces indices by their values, so that the dictionary can go.
 func (p *columnBatch) expand() {
 	if p != nil && p.dict != nil {
-		p.Values, p.dict = picked(p.dict.stored, flat.View[uint32](p.Fixed)), nil
+		p.Values, p.dict, p.textBytes = picked(p.dict.stored, flat.View[uint32](p.Fixed)), nil, 0
 	}
 }
 
@@ -96,7 +97,9 @@ func (p *columnBatch) from(row int64) *columnBatch {
 		def: slices.Clone(p.def[min(entries, len(p.def)):]), rep: slices.Clone(p.rep[min(entries, len(p.rep)):]),
 	}
 	if p.Width > 0 {
-		tail.Fixed = slices.Clone(p.Fixed[values*p.Width:])
+		if tail.Fixed = slices.Clone(p.Fixed[values*p.Width:]); p.textBytes > 0 {
+			tail.textBytes = p.dict.stored.TextBytes(flat.View[uint32](tail.Fixed))
+		}
 		return tail
 	}
 	at := p.Offsets[values]
@@ -107,8 +110,11 @@ func (p *columnBatch) from(row int64) *columnBatch {
 	return tail
 }
 
-// release recycles the memory.
-func (p *columnBatch) release() {
+// release recycles the memory. Last says that none of its rows are left for another batch.
+func (p *columnBatch) release(last bool) {
+	if last && p.viewed() && p.dict.page != nil {
+		recycleValues(p.dict.stored)
+	}
 	if p.Values != nil {
 		recycleValues(p.Values)
 	}

@@ -1,16 +1,19 @@
 package parquetio
 
 import (
+	"bytes"
+
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
+	"fletch/format/internal/parquet"
 )
 
-// maxEntryBytes is how long the strings of a dictionary may be if batches keep their indices. The size of a batch follows from the longest.
-const maxEntryBytes = 256
+// shortEntryBytes is the length of a dictionary's strings up to which the size of a batch follows from the longest. Longer ones are added up.
+const shortEntryBytes = 32
 
 // chunkDictionary is the dictionary of a column chunk. Work that is the same for equal values is done once for each entry, as soon as more rows
 // than there are entries have needed it. So a large dictionary of which few entries are used costs little.
@@ -18,11 +21,14 @@ type chunkDictionary struct {
 	stored  *flat.Values
 	longest int // of the strings
 
+	viewed bool           // it is a part of a page without a dictionary: see columnBatch.view
+	page   *parquet.Views // which still owns the bytes; nil after keep
+
 	sharing  int          // rows for which shares was called
 	used     int          // rows that were converted
 	fields   *flat.Values // the entries as the records have them; nil before that, or if some can't be converted
 	strings  *array.Data  // the entries for dictionary arrays; nil until one is made
-	verdicts map[*member]*verdicts
+	verdicts map[filter]*verdicts
 }
 
 // verdicts has 1 for each entry that a filter matches.
@@ -32,7 +38,7 @@ type verdicts struct {
 }
 
 func newChunkDictionary(stored *flat.Values) *chunkDictionary {
-	d := &chunkDictionary{stored: stored, verdicts: map[*member]*verdicts{}}
+	d := &chunkDictionary{stored: stored, verdicts: map[filter]*verdicts{}}
 	for i := 1; i < len(stored.Offsets); i++ {
 		d.longest = max(d.longest, int(stored.Offsets[i]-stored.Offsets[i-1]))
 	}
@@ -55,6 +61,20 @@ func (d *chunkDictionary) verdictsOf(m *member, n int) []uint8 {
 	return v.of
 }
 
+// untested is a verdict that no row has needed yet.
+const untested = 2
+
+// memoOf returns verdicts that the caller fills in as rows need them, or nil if no entry repeats.
+func (d *chunkDictionary) memoOf(f filter) []uint8 {
+	if d == nil || d.viewed {
+		return nil
+	}
+	if d.verdicts[f] == nil {
+		d.verdicts[f] = &verdicts{of: bytes.Repeat([]byte{untested}, d.stored.Len())}
+	}
+	return d.verdicts[f].of
+}
+
 // fieldsOf returns the converted entries for n more rows, or nil if the rows have to be converted. The conversion is always the same.
 func (d *chunkDictionary) fieldsOf(c cast.Conversion, n int) *flat.Values {
 	worth := 2 * d.stored.Len()
@@ -67,17 +87,17 @@ func (d *chunkDictionary) fieldsOf(c cast.Conversion, n int) *flat.Values {
 	return d.fields
 }
 
-// The limits of a dictionary that batches refer to, unless it is smaller than their indices. Any string of a record keeps all of it in memory,
-// and a task makes a Go string of each entry.
-const (
-	maxSharedBytes   = 1280 << 10
-	maxSharedEntries = 64 << 10
-)
+// sharedBytes is the size of a dictionary that batches may refer to however small the memory is. Any string of a record keeps all of it.
+const sharedBytes = 1280 << 10
 
-// shares reports whether n more rows should refer to the dictionary's strings, instead of getting copies.
-func (d *chunkDictionary) shares(n int) bool {
+// shares reports whether n more values should refer to the dictionary's strings, instead of getting copies. Room is a larger size that the memory
+// allows.
+func (d *chunkDictionary) shares(n, room int) bool {
+	if d.viewed { // it has two entries for each string
+		return 4*n > d.stored.Len()
+	}
 	d.sharing += n
-	return d.stored.Size() <= 4*n || d.stored.Size() <= maxSharedBytes && d.stored.Len() <= maxSharedEntries && 2*d.sharing > d.stored.Len()
+	return d.stored.Size() <= 4*n || d.stored.Size() <= max(sharedBytes, room) && 2*d.sharing > d.stored.Len()
 }
 
 var codedStrings = &arrow.DictionaryType{IndexType: arrow.PrimitiveTypes.Int32, ValueType: arrow.BinaryTypes.String}

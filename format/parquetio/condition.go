@@ -26,10 +26,10 @@ type filter interface {
 // binder finds the columns of conditions in a file, and adds them to its table.
 type binder struct {
 	*table
-	root    *parquet.Node
-	path    string
-	records *arrow.Schema
-	unfit   int // how many conditions were of that type
+	root     *parquet.Node
+	path     string
+	records  *arrow.Schema
+	fallible int // how many conditions may fail for a row
 }
 
 // bind returns the filter for a condition. A column that the file lacks may be in the names of its directories.
@@ -41,7 +41,7 @@ func (b *binder) bind(c where.Tree) (filter, error) {
 	for _, name := range columnsOf(c) {
 		node, found := lookUp(b.root, name)
 		switch inDirectories := dirs.Has(b.path, name) && childOf(b.root, name) == nil; {
-		case inDirectories && c.Other != "":
+		case inDirectories && (c.Other != "" || c.ReadsValues()):
 			return nil, fmt.Errorf("the condition on column %q can't be checked, because %q is in the names of directories: filter its records in the job", c.Column, name)
 		case inDirectories:
 			return constant(dirs.Matches(b.path, c.Condition, b.records)), nil
@@ -87,7 +87,7 @@ func (b *binder) newUnfit(c where.Tree, why error, nodes ...*parquet.Node) filte
 	for _, n := range nodes {
 		u.columns = append(u.columns, b.levelsOf(n))
 	}
-	b.unfit++
+	b.fallible++
 	return u
 }
 
@@ -116,7 +116,11 @@ func shapeOf(n *parquet.Node) string {
 
 // compare returns the filter for a condition without parts, or an error if its values can't be compared.
 func (b *binder) compare(nodes []*parquet.Node, c where.Tree) (filter, error) {
-	raw := !c.Prefix && slices.ContainsFunc(c.Values, func(v where.Value) bool { return len(v.Text) == 16 })
+	if c.Is == where.If {
+		b.fallible++
+		return newFunction(b.table, nodes[0], c)
+	}
+	raw := !c.Prefix && !c.ReadsValues() && slices.ContainsFunc(c.Values, func(v where.Value) bool { return len(v.Text) == 16 })
 	var sides []*statistics
 	for i, n := range nodes {
 		as := arrow.NULL
@@ -147,6 +151,9 @@ func (b *binder) compare(nodes []*parquet.Node, c where.Tree) (filter, error) {
 	if c.Other != "" {
 		return newPair(sides[0], sides[1], c.Is), nil
 	}
+	if c.ReadsValues() {
+		return &substring{sides[0], c.Values[0].Text, c.Is == where.Suffix}, nil
+	}
 	return newMember(sides[0], c.Condition), nil
 }
 
@@ -164,12 +171,12 @@ func (b *binder) combine(c where.Tree) (filter, error) {
 	all := &combination{any: c.Any}
 	var last []filter // so that they fail only for rows that no other part decides
 	for _, part := range c.Parts {
-		before := b.unfit
+		before := b.fallible
 		f, err := b.bind(part)
 		if err != nil {
 			return nil, err
 		}
-		if b.unfit > before {
+		if b.fallible > before {
 			last = append(last, f)
 		} else {
 			all.add(f)

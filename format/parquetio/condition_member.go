@@ -7,6 +7,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"fletch/engine/exec"
 	"fletch/engine/plan/where"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
@@ -20,7 +21,7 @@ type member struct {
 	texts   spans[string] // if they are strings
 	nulls   bool          // match, too
 
-	joined *keyset.Set // of a restriction: the keys have to be in it as well
+	joined *keyset.Set // of a restriction: the keys, or the hashes of strings, have to be in it as well
 	pause  int         // for how many batches a restriction is not checked
 }
 
@@ -100,11 +101,14 @@ func (m *member) reads() []int { return []int{m.column} }
 // restrictionPause is for how many batches a restriction is not checked after one of which it has kept nearly all rows.
 const restrictionPause = 15
 
+// idle reports whether a restriction skips the next batch.
+func (m *member) idle() bool {
+	paused := m.pause > 0
+	m.pause -= one(paused)
+	return paused
+}
+
 func (m *member) match(batches []*columnBatch, rows []uint32) (kept []uint32, err error) {
-	if m.pause > 0 {
-		m.pause--
-		return rows, nil
-	}
 	if p := batches[m.column]; p.def == nil || !m.nulls {
 		kept = m.matchValues(p, rows)
 	} else {
@@ -124,8 +128,11 @@ func (m *member) match(batches []*columnBatch, rows []uint32) (kept []uint32, er
 // matchValues is match without the nulls.
 func (m *member) matchValues(p *columnBatch, rows []uint32) []uint32 {
 	rows = p.having(rows, true)
+	if m.keys.Width == 0 && m.keys.Convert == nil {
+		return matchTexts(m, p, rows, m.textTest())
+	}
 	at := p.positions(rows)
-	if p.dict != nil {
+	if p.dict != nil && !p.viewed() {
 		if verdicts := p.dict.verdictsOf(m, len(rows)); verdicts != nil {
 			return matchEntries(verdicts, flat.View[uint32](p.Fixed), at, rows)
 		}
@@ -133,6 +140,18 @@ func (m *member) matchValues(p *columnBatch, rows []uint32) []uint32 {
 	keys := p.converted(at, m.keys, nil)
 	defer p.recycle(keys)
 	return m.matchKeys(keys, rows)
+}
+
+// textTest returns the function that tests a key which is a string.
+func (m *member) textTest() func(string) bool {
+	switch edges := m.texts.edges; {
+	case m.joined != nil:
+		return func(s string) bool { return m.joined.Has(exec.TextKey(s)) == 1 }
+	case len(edges) == 2 && edges[1] == edges[0]+"\x00": // most strings differ from one value by their length
+		value, unequal := edges[0], m.texts.first
+		return func(s string) bool { return s == value != unequal }
+	}
+	return m.texts.has
 }
 
 // matchEntries keeps the rows whose dictionary entries have the verdict 1. at has the position of each row in entries.

@@ -13,11 +13,12 @@ import (
 type group struct {
 	*parquet.Group
 	scan   *scan
-	index  int      // in the file
-	number int      // among the groups that the reader has planned
-	first  int64    // its first row in the file
-	runs   []rows   // that may match
-	open   []filter // those parts of the filter that the statistics do not decide
+	index  int            // in the file
+	number int            // among the groups that the reader has planned
+	first  int64          // its first row in the file
+	runs   []rows         // that may match
+	open   []filter       // those parts of the filter that the statistics do not decide
+	bounds []*columnBatch // stand for the rows, so that no page is read; usually nil
 	// places has the index of each column's pages, if the file is remote and only some rows are read. A column may have none.
 	places [][]parquet.PagePlace
 

@@ -123,7 +123,7 @@ func (r *reader) planGroup(s *scan) error {
 	}
 	g.number = r.number
 	r.groups, r.number, s.planned = append(r.groups, g), r.number+1, s.planned+1
-	if s.file.ahead == nil {
+	if g.whole = g.bounds != nil; g.whole || s.file.ahead == nil {
 		return nil
 	}
 	columns, others := g.spans(true), g.spans(false)

@@ -46,6 +46,8 @@ type table struct {
 	partial bool
 	arrow   bool // see parquet.Footer.ArrowSchema
 	needed  int  // the first so many columns are those of the fields; only conditions need the others
+
+	failed []badRow // of the current window: see reader.rejectFailed
 }
 
 // leaf is a column of a file that is read.
@@ -355,5 +357,3 @@ func (t *table) advice(n *parquet.Node) string {
 	}
 	return storedType(n).Advice()
 }
-
-var errNoColumns = errors.New("the records have no fields, so there is nothing to read: give their type an exported field")

@@ -36,6 +36,12 @@ func newOptions(set []Option) *options {
 //	< <= > >=    with one value
 //	between      with the least and the greatest value, which both match
 //	prefix       with one or more strings: the column begins with any of them
+//	suffix       likewise: it ends with any of them
+//	contains     likewise: it has any of them as a substring
+//	if           with a function of the column's value, such as a func(string) bool: that returns true
+//
+// The function's parameter is a string, a number, a bool, a decimal, a date or a time. It gets only the rows that match the other conditions,
+// and may be called once for many equal values. If it panics, the row fails as in engine.Filter.
 //
 // A null matches only Where(column, "=", nil). A row must match all Where options; AnyOf has alternatives. T need not have the column. If a
 // file lacks it, its value comes from the file's directory names.
@@ -117,7 +123,7 @@ func checkFileName(records *arrow.Schema, field string, conditions where.Tree) e
 // checkTextOrder refuses to compare the order of texts that stand for other values, because "10" is less than "9".
 func checkTextOrder(records *arrow.Schema, conditions where.Tree) error {
 	for _, c := range conditions.Leaves() {
-		if c.Is == where.Equal || c.Is == where.NotEqual || c.Prefix || c.Other == "" && (len(c.Values) == 0 || c.Values[0].Kind != where.Text) {
+		if c.Is == where.Equal || c.Is == where.NotEqual || c.Prefix || c.ReadsValues() || c.Other == "" && (len(c.Values) == 0 || c.Values[0].Kind != where.Text) {
 			continue
 		}
 		for _, column := range columnsOf(c) {

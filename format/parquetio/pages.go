@@ -8,7 +8,6 @@ import (
 	"math"
 
 	"fletch/format/internal/flat"
-	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
 )
 
@@ -31,6 +30,7 @@ type pages struct {
 	held    int
 	// unpacked is the memory for decompressed pages. Nothing refers to a page once the next one begins.
 	unpacked []byte
+	window   parquet.Window // takes its place for a large page of strings
 }
 
 // close ends the chunk.
@@ -50,7 +50,7 @@ func (p *pages) close() {
 func (p *pages) suspend() {
 	p.dropDictionary()
 	p.stream.file.memory.drop(p.held)
-	p.held, p.values, p.def, p.rep, p.unpacked = 0, nil, nil, nil, nil
+	p.held, p.values, p.def, p.rep, p.unpacked, p.window = 0, nil, nil, nil, nil, parquet.Window{}
 	p.stream.suspend()
 }
 
@@ -167,25 +167,33 @@ func (p *pages) leading(c *leaf, first, skip int64) error {
 	return nil
 }
 
+// stored reads a page as the file has it. It first takes memory of a size, which is added to held.
+func (p *pages) stored(h *parquet.PageHeader, size int, held *int) ([]byte, error) {
+	if err := p.hold(size, held); err != nil {
+		return nil, err
+	}
+	data, err := p.stream.take(h.Compressed)
+	if err == nil && h.HasCRC && crc32.ChecksumIEEE(data) != h.CRC {
+		return nil, errors.New("the checksum of a page is wrong: the file is damaged")
+	}
+	return data, err
+}
+
+func (p *pages) hold(size int, held *int) error {
+	err := p.stream.file.memory.take(size, "to read a page")
+	*held += size * one(err == nil)
+	return err
+}
+
 // body reads a page, whose first bytes may not be compressed. The memory that it takes is added to held.
 func (p *pages) body(h *parquet.PageHeader, plain int, held *int) ([]byte, error) {
 	isPacked, size := p.chunk.Codec != parquet.Uncompressed && h.IsCompressed, h.Compressed
 	if isPacked {
 		size += h.Size
 	}
-	if err := p.stream.file.memory.take(size, "to read a page"); err != nil {
-		return nil, err
-	}
-	*held += size
-	packed, err := p.stream.take(h.Compressed)
-	if err != nil {
-		return nil, err
-	}
-	if h.HasCRC && crc32.ChecksumIEEE(packed) != h.CRC {
-		return nil, errors.New("the checksum of a page is wrong: the file is damaged")
-	}
-	if !isPacked {
-		return packed, nil
+	packed, err := p.stored(h, size, held)
+	if err != nil || !isPacked {
+		return packed, err
 	}
 	if plain > h.Size {
 		return nil, errCut
@@ -229,10 +237,9 @@ func (p *pages) dictionary(c *leaf, h *parquet.PageHeader, at, skip int64) error
 		return cmp.Or(err, errCut)
 	}
 	if size := h.Values * c.codec.Width; c.codec.Convert != nil && p.chunk.Values > 2*int64(h.Values) { // see fieldsOf
-		if err := p.stream.file.memory.take(size, "to read a page"); err != nil {
+		if err := p.hold(size, &p.dictHeld); err != nil {
 			return err
 		}
-		p.dictHeld += size
 	}
 	p.dict = newChunkDictionary(stored)
 	return nil
@@ -270,25 +277,21 @@ func (p *pages) data(c *leaf, h *parquet.PageHeader) error {
 			return err
 		}
 	}
+	views := c.takesViews(h)
+	if views && h.IsCompressed && h.DefEncoding != parquet.BitPacked && parquet.Windowed(p.chunk.Codec, h.Size) {
+		return p.windowed(c, h)
+	}
+	p.window = parquet.Window{}
 	data, err := p.body(h, h.DefBytes+h.RepBytes, &p.held)
 	if err != nil {
 		return err
 	}
-	if p.rep, data, err = p.levels(c.node.MaxRep, h, h.RepEncoding, h.RepBytes, data); err != nil {
+	data, present, err := p.allLevels(c, h, data)
+	if err != nil || c.as == nil {
 		return err
 	}
-	present := h.Values
-	if rest, all := p.noNulls(c.node.MaxDef, h, data); all {
-		data = rest
-	} else if p.def, data, err = p.levels(c.node.MaxDef, h, h.DefEncoding, h.DefBytes, data); err != nil {
-		return err
-	} else if p.def != nil {
-		if present = count(p.def, c.node.MaxDef); present == h.Values {
-			p.def = nil
-		}
-	}
-	p.len = h.Values
-	if c.as == nil {
+	if views {
+		p.values = parquet.NewViewsOf(data, present)
 		return nil
 	}
 	var dict *flat.Values
@@ -297,40 +300,4 @@ func (p *pages) data(c *leaf, h *parquet.PageHeader) error {
 	}
 	p.values, err = parquet.NewDecoder(c.node, h.Encoding, data, present, dict)
 	return err
-}
-
-// noNulls reports whether the definition levels say in one run that each entry has a value. Most pages without nulls do. It returns the data
-// after them.
-func (p *pages) noNulls(most uint8, h *parquet.PageHeader, data []byte) (rest []byte, all bool) {
-	switch {
-	case most == 0 || h.DefEncoding == parquet.BitPacked:
-		return nil, false
-	case h.Kind != parquet.DataPageV2:
-		return parquet.AllAre(most, h.Values, data, true)
-	case h.DefBytes > len(data):
-		return nil, false
-	}
-	_, all = parquet.AllAre(most, h.Values, data[:h.DefBytes], false)
-	return data[h.DefBytes:], all
-}
-
-// levels reads the levels that a page begins with, and returns the rest. There are none if the highest one is zero.
-func (p *pages) levels(most uint8, h *parquet.PageHeader, encoding parquet.Encoding, size int, data []byte) (levels []uint8, rest []byte, err error) {
-	if most == 0 {
-		return nil, data[min(size, len(data)):], nil
-	}
-	if err := p.stream.file.memory.take(h.Values, "to read a page"); err != nil {
-		return nil, nil, err
-	}
-	p.held += h.Values
-	levels = input.Unzeroed(h.Values)
-	if h.Kind != parquet.DataPageV2 {
-		rest, err = parquet.Levels(levels, most, encoding, data, true)
-		return levels, rest, err
-	}
-	if size > len(data) {
-		return nil, nil, errCut
-	}
-	_, err = parquet.Levels(levels, most, parquet.RLE, data[:size], false)
-	return levels, data[size:], err
 }

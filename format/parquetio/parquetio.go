@@ -19,7 +19,7 @@ import (
 )
 
 // Read returns the records of the Parquet files that a pattern names: a path, a directory (all files below it) or a glob, in which ** matches
-// any directories. Records come in the order of the files' names. Only the columns that T names are read.
+// any directories. Records come in the order of the files' names. Only the columns that T names are read; to count rows, read struct{}.
 func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Dataset[T] {
 	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), pattern, options)))
 }
@@ -29,9 +29,6 @@ func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 	in := form.Source{Op: "parquetio.Read", Input: plan.Input{Patterns: []string{pattern}, Cut: plan.CutBlocks}, Err: o.err}
 	in.Conditions, in.Options = len(o.conditions.Parts), fmt.Sprint(o.partial, o.conditions.Signature())
 	codec, err := form.Read(typ, &in, set)
-	if err == nil && codec.Schema().NumFields() == 0 { // From says why T is not supported
-		in.Err = cmp.Or(in.Err, errNoColumns)
-	}
 	var columns *arrow.Schema
 	if field := source.FileNameField(set...); err == nil {
 		columns = filename.Without(codec.Schema(), field)

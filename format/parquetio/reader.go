@@ -8,6 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/tablescan"
@@ -41,7 +42,7 @@ type reader struct {
 	project   func(plan.FileRange, *parquet.Footer) (*parquet.Node, error)
 	deletedIn func(plan.FileRange) tablescan.Deleted
 
-	restrictions []restriction
+	pushdown exec.Pushdown
 	lookahead
 
 	*scan                 // of the current row group; nil before the first one
@@ -87,6 +88,10 @@ func (r *reader) Next() (arrow.Record, error) {
 		more, err := r.advance()
 		if err != nil || !more {
 			return nil, cmp.Or(err, io.EOF)
+		}
+		if r.cutoff.excludes(r.file, r.groups[0].Group) {
+			r.runs = nil
+			continue
 		}
 		rec, err := r.batch()
 		if err != nil {
@@ -136,6 +141,9 @@ func (r *reader) beginGroup(g *group) error {
 		}
 	}
 	r.open, r.runs, g.begun = g.open, g.runs, true
+	if g.bounds != nil {
+		return nil
+	}
 	readBytes := min(max(aheadBytes/len(r.columns)/2, minReadBytes), maxReadBytes, max(r.memory.share()/8/len(r.columns)/2, tinyReadBytes))
 	for i, c := range r.columns {
 		if !hasPages(c.node) {

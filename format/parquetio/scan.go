@@ -6,6 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/input"
@@ -21,6 +22,9 @@ type scan struct {
 	table      *table
 	filter     *combination      // of all conditions and restrictions
 	deleted    tablescan.Deleted // may be nil
+	pushdown   *exec.Pushdown
+	cutoff     *cutoff       // a part of filter; may be nil
+	fieldStats []*statistics // of the first fields, for boundsOf
 
 	next    int              // the first row group that is not planned
 	first   int64            // its first row in the file
@@ -31,7 +35,7 @@ type scan struct {
 
 // openScan opens a file. The columns of a file without rows do not matter.
 func (r *reader) openScan(in plan.FileRange) (s *scan, err error) {
-	s = new(scan)
+	s = &scan{pushdown: &r.pushdown}
 	if r.deletedIn != nil {
 		s.deleted = r.deletedIn(in)
 	}
@@ -52,6 +56,8 @@ func (r *reader) openScan(in plan.FileRange) (s *scan, err error) {
 		s.next = len(s.file.footer.Groups)
 	case mismatch != nil:
 		return nil, errors.Join(s.file.wrong(mismatch), s.file.wrong(s.file.close()))
+	case s.cutoff != nil && r.pushdown.Top > 0:
+		s.cutoff.seed(s, int64(r.pushdown.Top))
 	}
 	return s, nil
 }
@@ -84,8 +90,8 @@ func (s *scan) match(r *reader, f *parquet.Footer, in plan.FileRange) (err error
 	if all, ok := conditions.(*combination); ok && !all.any {
 		s.filter = all
 	}
-	for _, restriction := range r.restrictions {
-		s.filter.parts = append(s.filter.parts, s.table.restrict(restriction))
+	for _, restriction := range r.pushdown.Restrictions {
+		s.restrict(r.records.Field(restriction.Column).Name, restriction)
 	}
 	return nil
 }
@@ -97,7 +103,7 @@ func (s *scan) unplanned() bool { return s.next < len(s.file.footer.Groups) }
 func (s *scan) plan(sample *sampler) (*group, error) {
 	g := &group{Group: &s.file.footer.Groups[s.next], scan: s, index: s.next, first: s.first}
 	s.next, s.first = s.next+1, s.first+g.Rows
-	within := rowsIn(g.Group, s.file.in)
+	within := s.rowsOf(g.Group)
 	if within.from == within.to {
 		return g, nil
 	}
@@ -112,7 +118,10 @@ func (s *scan) plan(sample *sampler) (*group, error) {
 	if open != nil { // of the same type, since some rows may match
 		g.open = open.(*combination).parts
 	}
-	if s.file.ahead == nil || g.runs[0] == (rows{0, g.Rows}) {
+	if s.pushdown.Summarized != nil && open == nil && s.deleted == nil && g.runs[0] == within && within.to-within.from >= 2 {
+		g.bounds = s.boundsOf(g.Group)
+	}
+	if s.file.ahead == nil || g.bounds != nil || g.runs[0] == (rows{0, g.Rows}) {
 		return g, nil
 	}
 	if within != (rows{0, g.Rows}) { // all its tasks need the dictionaries and, without an index, the pages before their rows
@@ -136,7 +145,7 @@ func (s *scan) prefetchIndexes(most int64, sampled bool) {
 	s.indexed = s.next
 	for n := 0; s.indexed < len(groups) && n < mostGroups && bytes < most; s.indexed++ {
 		g, before := &groups[s.indexed], len(spans)
-		within := rowsIn(g, s.file.in)
+		within := s.rowsOf(g)
 		if within.from == within.to {
 			continue
 		}

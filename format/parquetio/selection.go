@@ -100,7 +100,7 @@ func (p *columnBatch) converted(at []uint32, c cast.Conversion, bad func(i int, 
 	v := p.pick(at)
 	if p.dict != nil {
 		defer p.recycle(v)
-		if bad != nil && c.Convert != nil { // for the records, which always have the same conversion
+		if bad != nil && c.Convert != nil && !p.viewed() { // for the records, which always have the same conversion
 			if fields := p.dict.fieldsOf(c, v.Len()); fields != nil {
 				return picked(fields, flat.View[uint32](v.Fixed))
 			}
@@ -121,6 +121,19 @@ func (p *columnBatch) pick(at []uint32) *flat.Values {
 	return picked(p.Values, at)
 }
 
+// stored returns values as the file has them, and the numbers of those of some rows, all of which have one. It copies no value. The caller
+// recycles the numbers.
+func (p *columnBatch) stored(rows []uint32) (values *flat.Values, at []uint32) {
+	if at = append(borrowRows(len(rows))[:0], p.positions(rows)...); p.dict == nil {
+		return p.Values, at
+	}
+	indices := flat.View[uint32](p.Fixed)
+	for i, position := range at {
+		at[i] = indices[position]
+	}
+	return p.dict.stored, at
+}
+
 // recycle takes back what converted has returned.
 func (p *columnBatch) recycle(v *flat.Values) {
 	if v != p.Values {
@@ -128,13 +141,15 @@ func (p *columnBatch) recycle(v *flat.Values) {
 	}
 }
 
-// finish returns some rows as the records need them. p may lose its values. If coded is set, indices stay if that is worth it.
-func (p *columnBatch) finish(rows []uint32, c *leaf, coded bool) *columnBatch {
+// finish returns some rows as the records need them. p may lose its values. If coded is set, indices stay if that is worth it: see
+// chunkDictionary.shares.
+func (p *columnBatch) finish(rows []uint32, c *leaf, coded bool, room int) *columnBatch {
 	out, at := p.only(rows)
 	switch {
 	case c.as == nil:
 		out.Values = flat.NewValues(0)
-	case coded && p.dict != nil && p.dict.shares(len(rows)):
+	case coded && p.dict != nil && p.dict.shares(len(rows), room):
+		p.dict.keep()
 		out.Values, out.dict = p.pick(at), p.dict
 	default:
 		out.Values = p.converted(at, c.codec, func(i int, why string) { out.bad = append(out.bad, badValue{i, why}) })

@@ -9,10 +9,22 @@ import (
 // row group have equal parts of it. A smaller one is a block.
 const blockBytes = 4 << 20
 
+// A file with manyGroups keeps many cores busy even if those of up to wholeGroupBytes are not divided.
+const manyGroups, wholeGroupBytes = 16, 64 << 20
+
+// rowsOf returns the rows of a group that belong to the scan. The tasks that share a group each decompress its dictionaries and the pages at
+// their boundaries, which for some writers is all of it.
+func (s *scan) rowsOf(g *parquet.Group) rows {
+	if s.pushdown.Realign && len(s.file.footer.Groups) >= manyGroups && g.Bytes <= wholeGroupBytes {
+		return rowsIn(g, s.file.in, wholeGroupBytes)
+	}
+	return rowsIn(g, s.file.in, blockBytes)
+}
+
 // rowsIn returns the rows of a group whose blocks belong to a range of the file: those whose middle byte is in the range. Ranges that cover
 // the file contain each row exactly once, even if the metadata is wrong.
-func rowsIn(g *parquet.Group, in plan.FileRange) rows {
-	blocks := max(min(g.Bytes/blockBytes, g.Rows), 1)
+func rowsIn(g *parquet.Group, in plan.FileRange, size int64) rows {
+	blocks := max(min(g.Bytes/size, g.Rows), 1)
 	middle := func(block int64) int64 {
 		return min(g.Start+g.Bytes/blocks*block+g.Bytes/blocks/2, in.Size-1)
 	}

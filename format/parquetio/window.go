@@ -27,14 +27,18 @@ func (r *reader) batchRows() int {
 	if r.crowded { // each batch has to read pages again, so there should be few
 		r.limit *= 2
 	}
+	widest := 1
 	for _, c := range r.columns {
-		r.rowBytes += c.rowBytes
+		r.rowBytes, widest = r.rowBytes+c.rowBytes, max(widest, c.rowBytes)
 	}
-	return min(r.limit/r.rowBytes+1, batchRows)
+	return min(r.limit/r.rowBytes+1, batchBytes/2/widest+1, batchRows)
 }
 
 // batch reads the next rows. It returns nil if none of them matches.
 func (r *reader) batch() (rec arrow.Record, err error) {
+	if r.groups[0].bounds != nil {
+		return r.summary()
+	}
 	run := &r.runs[0]
 	w := &window{first: run.from, n: int(min(run.to-run.from, int64(r.batchRows()))), batches: make([]*columnBatch, len(r.columns))}
 	if len(r.all) < w.n {
@@ -49,6 +53,9 @@ func (r *reader) batch() (rec arrow.Record, err error) {
 		if len(w.rows) == 0 {
 			break
 		}
+		if optional, ok := f.(interface{ idle() bool }); ok && optional.idle() {
+			continue
+		}
 		if err := r.fill(w, f.reads()...); err != nil {
 			return nil, err
 		}
@@ -61,6 +68,9 @@ func (r *reader) batch() (rec arrow.Record, err error) {
 		if err := r.fill(w, i); err != nil {
 			return nil, err
 		}
+	}
+	if err := r.rejectFailed(w); err != nil {
+		return nil, err
 	}
 	r.last = batchPlace{path: r.file.in.Path, row: r.groups[0].first + run.from, kept: w.rows}
 	if run.from += int64(w.n); run.from == run.to {
@@ -114,9 +124,9 @@ func (r *reader) finish(w *window) error {
 		}
 		c := r.table.columns[i]
 		if r.columns[i].ahead = p.from(w.first + int64(w.n)); i < r.table.needed && len(w.rows) > 0 {
-			w.batches[i] = p.finish(w.rows, c, c.text && r.dictionaries)
+			w.batches[i] = p.finish(w.rows, c, c.text && r.dictionaries, r.limit/4/len(r.columns))
 		}
-		p.release()
+		p.release(r.columns[i].ahead == nil)
 	}
 	return nil
 }
@@ -133,7 +143,7 @@ func (r *reader) readColumn(c *column, row int64, n int) (*columnBatch, error) {
 		c.ahead = c.ahead.from(row)
 	}
 	p := c.ahead
-	if c.used = true; p != nil && p.rows >= n {
+	if c.used = true; p != nil && (p.rows >= n || p.viewed()) {
 		return p, nil
 	}
 	if c.stream.held == 0 {
@@ -157,11 +167,7 @@ func (r *reader) readColumn(c *column, row int64, n int) (*columnBatch, error) {
 	if p.rows == 0 {
 		return nil, c.in(errCut)
 	}
-	valueBytes := c.valueBytes
-	if p.dict != nil {
-		valueBytes += p.dict.longest
-	}
-	c.ahead, c.rowBytes = p, max(p.size(), p.Len()*valueBytes, p.entries*elementBytes*int(min(c.node.MaxRep, 1)))/p.rows+1
+	c.ahead, c.rowBytes = p, max(p.size(), p.Len()*c.valueBytes+p.textBytes, p.entries*elementBytes*int(min(c.node.MaxRep, 1)))/p.rows+1
 	return p, nil
 }
 
@@ -207,11 +213,11 @@ func (r *reader) assemble(batches []*columnBatch, n int) (arrow.Record, error) {
 		return rec, nil
 	}
 	var good, kept []uint32
-	bad := a.firstPerRow()
+	bad := firstPerRow(a.wrong)
 	for i, row := range r.last.kept {
 		if len(bad) == 0 || bad[0].row != i {
 			good, kept = append(good, uint32(i)), append(kept, row)
-		} else if err := r.quarantine(bad[0]); err != nil {
+		} else if err := r.quarantine(r.last.row+int64(row), bad[0].why); err != nil {
 			return nil, err
 		} else {
 			bad = bad[1:]
@@ -223,11 +229,28 @@ func (r *reader) assemble(batches []*columnBatch, n int) (arrow.Record, error) {
 
 var errUneven = errors.New("the columns of a list differ in its length: the file is damaged")
 
-// quarantine returns an error if a row can't be quarantined.
-func (r *reader) quarantine(w badRow) error {
-	_, row := r.Place(w.row)
-	why := errors.New(w.why)
-	quarantined, err := r.reject(r.last.path, row, nil, why)
+// rejectFailed quarantines the rows on which the function of a condition has failed. Those beyond the window's end are tested again.
+func (r *reader) rejectFailed(w *window) error {
+	failed := firstPerRow(r.table.failed)
+	r.table.failed = nil
+	for _, f := range failed {
+		if f.row >= w.n {
+			break
+		}
+		if i, matches := slices.BinarySearch(w.rows, uint32(f.row)); matches { // by another alternative
+			w.rows = slices.Delete(w.rows, i, i+1)
+		}
+		if err := r.quarantine(r.groups[0].first+w.first+int64(f.row), f.why); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// quarantine returns an error if a row of the file can't be quarantined.
+func (r *reader) quarantine(row int64, reason string) error {
+	why := errors.New(reason)
+	quarantined, err := r.reject(r.file.in.Path, row, nil, why)
 	if quarantined || err != nil {
 		return err
 	}

@@ -58,6 +58,9 @@ func InDirectories(column, comparison string, values ...any) Option {
 		t, err := where.Parse(column, comparison, values)
 		for _, c := range t.Leaves() {
 			o.directories = append(o.directories, c.Condition)
+			if err == nil && c.ReadsValues() {
+				err = fmt.Errorf("the condition on column %q: InDirectories does not take %q: use a pattern, or engine.Filter", column, comparison)
+			}
 			if err == nil && (t.Any || c.Other != "") { // a plan has only conditions that all have to match
 				err = fmt.Errorf("the condition on column %q: InDirectories takes neither several prefixes nor another column", column)
 			}

@@ -158,6 +158,9 @@ func (t *Table) Slots() int { return t.slots.n }
 // Moves returns a number that changes whenever Reserve, Locate, Clear or Release take a key from its place.
 func (t *Table) Moves() int { return t.moves }
 
+// Clustered reports whether the next Locate moves the keys.
+func (t *Table) Clustered() bool { return t.clustered }
+
 // Accs returns the accumulators by their places. They are valid until the next Reserve, Locate, Sort or Clear.
 func (t *Table) Accs() layout.Values { return t.slots.accs() }
 

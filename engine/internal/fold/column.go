@@ -32,6 +32,8 @@ type Column struct {
 	Err    error
 	// WithTies returns the same column with ties. It is nil unless the column is a list of the first values.
 	WithTies func() Column
+	// Bounded is set if the number of records, or the bounds that a file has of the field, give the result.
+	Bounded bool
 	// Grouping is set if the field says which keys a grouping set leaves out.
 	Grouping bool
 

@@ -26,8 +26,9 @@ type Summary struct {
 	// Sets are the grouping sets; nil if there are none.
 	Sets []KeySet
 
-	columns []placedColumn
-	set     []field.Place // the fields of the result that have a column
+	columns     []placedColumn
+	set         []field.Place // the fields of the result that have a column
+	needsValues bool          // see Column.Bounded
 	grouping
 }
 
@@ -172,7 +173,7 @@ func (s *Summary) add(in, out field.Record, c Column, flags []uintptr) error {
 	case c.NeedsOptional && valid == nil:
 		return errors.New("it would count every record: name the value inside an Optional, such as &rec.Field.Value")
 	}
-	valid = append(valid, flags...)
+	valid, s.needsValues = append(valid, flags...), s.needsValues || !c.Bounded
 	states := c.States
 	placed := placedColumn{finish: c.Finish, into: into, counted: into.Valid != nil && (states[0].Add != nil || states[0].Distinct)}
 	if placed.counted {
@@ -225,11 +226,25 @@ func (s *Summary) Fold() aggregate.Fold {
 		}
 	}
 	counts := len(s.States) == 1 && s.States[0].Name == Count.Name && s.States[0].Valid == nil
-	return aggregate.Fold{Merge: s.Merge, Counts: counts, Grows: grows, Add: func(f aggregate.Folding) {
+	return aggregate.Fold{Merge: s.Merge, Counts: counts, Grows: grows, AddCount: s.addCount(), Add: func(f aggregate.Folding) {
 		for _, add := range all {
 			add(f)
 		}
 	}}
+}
+
+// addCount returns aggregate.Fold.AddCount, or nil if a column needs more than the number of records and the bounds of exact values.
+func (s *Summary) addCount() func(acc unsafe.Pointer, records int64) {
+	if s.needsValues {
+		return nil
+	}
+	return func(acc unsafe.Pointer, records int64) {
+		for _, p := range s.States {
+			if p.Name == Count.Name && p.Valid == nil { // other counts only tell whether there is a value
+				*(*int64)(unsafe.Add(acc, p.At)) += records
+			}
+		}
+	}
 }
 
 // Custom returns the fold of the states that the job supplies, or nil if there are none. The rounding errors of the others could be taken

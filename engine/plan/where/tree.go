@@ -3,7 +3,9 @@ package where
 import (
 	"bytes"
 	"fmt"
+	"reflect"
 	"slices"
+	"strings"
 )
 
 // The comparisons that Parse expresses by others. They are in no Condition, so masters need not know them.
@@ -12,22 +14,33 @@ const (
 	prefix  = "prefix"
 )
 
+// The comparisons that only a Tree has. A leaf has one string for Contains and Suffix, and a Func for If.
+const (
+	Contains Comparison = "contains"
+	Suffix   Comparison = "suffix"
+	If       Comparison = "if"
+)
+
 // Column is a value for Parse that stands for another column of the row.
 type Column string
 
 // Tree is a Condition, a comparison of two columns, or a combination of trees.
 type Tree struct {
-	Condition        // zero if there are Parts; without Values if there is an Other
-	Other     Column // with which the column is compared
-	Prefix    bool   // the condition is a bound of the strings that have a prefix
+	Condition               // zero if there are Parts; without Values if there is an Other
+	Other     Column        // with which the column is compared
+	Prefix    bool          // the condition is a bound of the strings that have a prefix
+	Func      reflect.Value // takes a value of the column, and returns a bool
 	Parts     []Tree
 	Any       bool // one of the parts has to match; otherwise all
 }
 
-// Parse is New with the further comparisons "between" and "prefix", and with values of the type Column.
+// Parse is New with the further comparisons "between", "prefix", "suffix", "contains" and "if", and with values of the type Column.
 func Parse(column, comparison string, values []any) (t Tree, err error) {
 	isColumn := func(v any) bool { _, is := v.(Column); return is }
+	ofStrings := comparison == prefix || comparison == string(Suffix) || comparison == string(Contains)
 	switch {
+	case comparison == string(If):
+		return function(column, values)
 	case comparison == between && len(values) != 2:
 		return t, fmt.Errorf("the condition on column %q has %d values: between takes the least and the greatest one", column, len(values))
 	case comparison == between:
@@ -35,11 +48,11 @@ func Parse(column, comparison string, values []any) (t Tree, err error) {
 		if t.Parts[0], err = Parse(column, string(GreaterEqual), values[:1]); err == nil {
 			t.Parts[1], err = Parse(column, string(LessEqual), values[1:])
 		}
-	case !slices.ContainsFunc(values, isColumn) && comparison == prefix:
-		return prefixes(column, values)
+	case !slices.ContainsFunc(values, isColumn) && ofStrings:
+		return substrings(column, comparison, values)
 	case !slices.ContainsFunc(values, isColumn):
 		t.Condition, err = New(column, comparison, values)
-	case len(values) > 1 || comparison == prefix || values[0] == Column(""):
+	case len(values) > 1 || ofStrings || values[0] == Column(""):
 		return t, fmt.Errorf("the condition on column %q can compare it with one named column, by = != < <= > >=, or with two by between", column)
 	default:
 		t.Condition, err = New(column, comparison, []any{0})
@@ -48,16 +61,30 @@ func Parse(column, comparison string, values []any) (t Tree, err error) {
 	return t, err
 }
 
-// prefixes returns a range of strings for each prefix.
-func prefixes(column string, values []any) (Tree, error) {
+func function(column string, values []any) (Tree, error) {
+	if len(values) == 1 {
+		f := reflect.ValueOf(values[0])
+		if f.Kind() == reflect.Func && !f.IsNil() && f.Type().NumIn() == 1 && f.Type().NumOut() == 1 && f.Type().Out(0).Kind() == reflect.Bool {
+			return Tree{Condition: Condition{Column: column, Is: If}, Func: f}, nil
+		}
+	}
+	return Tree{}, fmt.Errorf("the condition on column %q: if takes one function of the column's value, such as a func(string) bool", column)
+}
+
+// substrings returns an alternative for each string. That of a prefix is a range.
+func substrings(column, comparison string, values []any) (Tree, error) {
 	t := Tree{Any: len(values) > 1}
 	if len(values) == 0 {
-		return t, fmt.Errorf("the condition on column %q has no values: prefix takes one or more strings", column)
+		return t, fmt.Errorf("the condition on column %q has no values: %s takes one or more strings", column, comparison)
 	}
 	for _, v := range values {
 		from, ok := valueOf(v)
 		if !ok || from.Kind != Text {
-			return t, fmt.Errorf("the condition on column %q has the prefix %v of type %T: use a string or a []byte", column, v, v)
+			return t, fmt.Errorf("the condition on column %q has the %s %v of type %T: use a string or a []byte", column, strings.Replace(comparison, "contains", "substring", 1), v, v)
+		}
+		if comparison != prefix {
+			t.Parts = append(t.Parts, Tree{Condition: Condition{column, Comparison(comparison), []Value{from}}})
+			continue
 		}
 		bounds := []Tree{{Condition: Condition{column, GreaterEqual, []Value{from}}, Prefix: true}}
 		to := bytes.Clone(from.Text)
@@ -73,6 +100,9 @@ func prefixes(column string, values []any) (Tree, error) {
 	return t, nil
 }
 
+// ReadsValues reports whether a leaf is no set of ranges, so that neither bounds nor a listing can decide it.
+func (t Tree) ReadsValues() bool { return t.Is == Contains || t.Is == Suffix || t.Is == If }
+
 // Leaves returns the trees without parts that a tree consists of.
 func (t Tree) Leaves() (leaves []Tree) {
 	if t.Is != "" {
@@ -84,11 +114,14 @@ func (t Tree) Leaves() (leaves []Tree) {
 	return leaves
 }
 
-// Signature returns a text that differs for different conditions.
+// Signature returns a text that differs for different conditions. Of a function it has only the type.
 func (t Tree) Signature() string {
 	parts := make([]string, len(t.Parts))
 	for i := range parts {
 		parts[i] = t.Parts[i].Signature()
+	}
+	if t.Is == If {
+		parts = append(parts, t.Func.Type().String())
 	}
 	return fmt.Sprintf("%s %q %t %v", t.Encode(), t.Other, t.Any, parts)
 }

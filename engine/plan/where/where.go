@@ -73,11 +73,11 @@ func New(column, comparison string, values []any) (Condition, error) {
 		return c, fmt.Errorf("the condition on column %q %s", column, fmt.Sprintf(format, args...))
 	}
 	if !slices.Contains(comparisons, c.Is) {
-		return fail("compares with %q: use one of %s %s %s (= with several values is SQL's IN)", comparison, strings.Join(words(comparisons), " "), between, prefix)
+		return fail("compares with %q: use one of %s %s %s suffix contains if (= with several values is SQL's IN)", comparison, strings.Join(words(comparisons), " "), between, prefix)
 	}
 	many := c.Is == Equal || c.Is == NotEqual
 	if len(values) == 0 || len(values) > 1 && !many {
-		return fail("has %d values: only =, !=, between and prefix take more than one", len(values))
+		return fail("has %d values: only =, !=, between, prefix, suffix and contains take more than one", len(values))
 	}
 	for _, v := range values {
 		value, ok := valueOf(v)
@@ -155,7 +155,28 @@ func valueOf(v any) (Value, bool) {
 		}
 		return Value{Kind: Float, Float: v.Float64(), Text: []byte(v.String())}, true
 	}
-	switch r := reflect.ValueOf(v); {
+	if value, ok := basic(reflect.ValueOf(v)); value.Kind != Null {
+		return value, ok
+	}
+	if m, ok := v.(encoding.TextMarshaler); ok && (reflect.TypeOf(v).Kind() != reflect.Pointer || !reflect.ValueOf(v).IsNil()) {
+		text, err := m.MarshalText()
+		return Value{Kind: Text, Text: text}, err == nil
+	}
+	return Value{}, false
+}
+
+// Underlying returns the value of a number, a string, a decimal, a date or a time, whatever other methods its type has.
+func Underlying(r reflect.Value) (Value, bool) {
+	if r.Kind() != reflect.Struct {
+		return basic(r)
+	}
+	value, ok := valueOf(r.Interface())
+	return value, ok && value.Kind != Text
+}
+
+// basic returns Null unless the value is of one of Go's basic kinds.
+func basic(r reflect.Value) (Value, bool) {
+	switch {
 	case isDate(r.Type()): // as in SQL, a date is compared as the midnight at which it begins
 		return Value{Kind: Time, Int: r.Int() * 24 * 60 * 60}, true
 	case r.CanInt():
@@ -172,10 +193,6 @@ func valueOf(v any) (Value, bool) {
 		return Value{Kind: Text, Text: []byte(r.String())}, true
 	case r.Kind() == reflect.Bool:
 		return BoolValue(r.Bool()), true
-	}
-	if m, ok := v.(encoding.TextMarshaler); ok && (reflect.TypeOf(v).Kind() != reflect.Pointer || !reflect.ValueOf(v).IsNil()) {
-		text, err := m.MarshalText()
-		return Value{Kind: Text, Text: text}, err == nil
 	}
 	return Value{}, false
 }

@@ -13,7 +13,6 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/keyset"
 	"fletch/storage"
 )
 
@@ -49,12 +48,15 @@ func newReader(r engine.Reader, records *arrow.Schema, at int) (engine.Reader, e
 }
 
 // Restrict implements exec.Restricted. The formats that take restrictions read the columns of Without.
-func (r *reader) Restrict(column int, keys *keyset.Set) {
-	if column > r.at {
-		column--
+func (r *reader) Restrict(p exec.Pushdown) {
+	p.Restrictions = slices.DeleteFunc(slices.Clone(p.Restrictions), func(x exec.Restriction) bool { return x.Column == r.at })
+	for i, x := range p.Restrictions {
+		if x.Column > r.at {
+			p.Restrictions[i].Column--
+		}
 	}
 	if inner, ok := r.placed.(exec.Restricted); ok {
-		inner.Restrict(column, keys)
+		inner.Restrict(p)
 	}
 }
 

@@ -46,6 +46,15 @@ func (v *Values) Reset() {
 // String returns a string of the values. It is valid until Reset.
 func (v *Values) String(i int) []byte { return v.Bytes[v.Offsets[i]:v.Offsets[i+1]] }
 
+// TextBytes returns the length of the strings with the given numbers.
+func (v *Values) TextBytes(at []uint32) (bytes int) {
+	offsets := v.Offsets
+	for _, i := range at {
+		bytes += int(offsets[i+1] - offsets[i])
+	}
+	return bytes
+}
+
 // At returns the bytes of a value of any width.
 func (v *Values) At(i int) []byte {
 	if v.Width == 0 {

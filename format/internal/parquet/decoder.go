@@ -106,6 +106,20 @@ func (d *Entries) Indices(dst []uint32) error {
 	return checkEntries(dst, d.dict)
 }
 
+// IndicesWithin is Indices for strings. It stops once they have more than most bytes, and returns their number and size.
+func (d *Entries) IndicesWithin(dst []uint32, most int) (n, bytes int, err error) {
+	if err := d.Indices(dst); err != nil {
+		return 0, 0, err
+	}
+	for offsets := d.dict.Offsets; n < len(dst) && bytes <= most; n++ {
+		bytes += int(offsets[dst[n]+1] - offsets[dst[n]])
+	}
+	if n < len(dst) {
+		d.ahead = slices.Concat(dst[n:], d.ahead)
+	}
+	return n, bytes, nil
+}
+
 type plainFixed struct{ data []byte }
 
 func (d *plainFixed) Decode(dst *flat.Values, n, _ int) (int, error) {

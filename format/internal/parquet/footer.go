@@ -74,6 +74,7 @@ type Statistics struct {
 	Min, Max []byte
 	// Old says that the bounds are those of older files, which compare all values as signed.
 	Old     bool
+	Loose   bool  // the writer says that a bound need not be one of the values
 	Nulls   int64 // -1 if that is unknown
 	AllNull bool  // there is no other value; only known of pages
 }
@@ -272,6 +273,8 @@ func (d *decoder) statistics() Statistics {
 			hi = d.binary()
 		case 6:
 			lo = d.binary()
+		case 7, 8:
+			s.Loose = !d.bool() || s.Loose
 		}
 	})
 	s.Min, s.Max = lo, hi

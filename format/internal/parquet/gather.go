@@ -39,7 +39,9 @@ func copySpare(to, from unsafe.Pointer) {
 
 // Pick adds to v the values of src that have the given numbers, all of which exist.
 func Pick(v, src *flat.Values, at []uint32) {
-	reserve(v, len(at), len(src.Bytes)/max(src.Len(), 1))
+	if v.Width == 0 && v.Bytes == nil {
+		v.Bytes = input.Unzeroed(src.TextBytes(at) + spareBytes)[:0]
+	}
 	if _, err := gather(v, src, at, math.MaxInt32); err != nil {
 		panic(err)
 	}

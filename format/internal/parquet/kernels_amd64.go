@@ -53,6 +53,14 @@ func greatest(values []uint32) uint32 {
 	return greatestAVX2(&values[0], len(values))
 }
 
+// skipToPair returns an offset before which no byte a has the byte b at a distance after it. It is that of such a pair, or near the end.
+func skipToPair(text []byte, distance int, a, b byte) int {
+	if !vectors {
+		return 0
+	}
+	return skipToPairAVX2(text, distance, a, b)
+}
+
 // unsnappyShort decodes elements from src[s:] to dst[d:] until one is long or wrong, or either end is near. It returns the new positions.
 func unsnappyShort(dst, src []byte, d, s int) (int, int) {
 	return unsnappyAVX2(dst, src, d, s, &elements)
@@ -84,3 +92,6 @@ func greatestAVX2(values *uint32, n int) uint32
 
 //go:noescape
 func unsnappyAVX2(dst, src []byte, d, s int, elements *[256][4]uint16) (dEnd, sEnd int)
+
+//go:noescape
+func skipToPairAVX2(text []byte, distance int, a, b byte) int

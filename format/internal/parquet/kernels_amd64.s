@@ -146,3 +146,33 @@ done:
 	MOVQ SI, sEnd+80(FP)
 	VZEROUPPER
 	RET
+
+// func skipToPairAVX2(text []byte, distance int, a, b byte) int
+TEXT ·skipToPairAVX2(SB), NOSPLIT, $0-48
+	MOVQ         text_base+0(FP), SI
+	MOVQ         text_len+8(FP), CX
+	MOVQ         distance+24(FP), DX
+	VPBROADCASTB a+32(FP), Y0
+	VPBROADCASTB b+33(FP), Y1
+	LEAQ         (SI)(DX*1), DI
+	SUBQ         DX, CX
+	SUBQ         $32, CX
+	MOVQ         $-32, AX
+
+block:
+	ADDQ      $32, AX
+	CMPQ      AX, CX
+	JGE       done
+	VPCMPEQB  (SI)(AX*1), Y0, Y2
+	VPCMPEQB  (DI)(AX*1), Y1, Y3
+	VPAND     Y2, Y3, Y2
+	VPMOVMSKB Y2, BX
+	TESTL     BX, BX
+	JZ        block
+	BSFL      BX, BX
+	ADDQ      BX, AX
+
+done:
+	MOVQ AX, ret+40(FP)
+	VZEROUPPER
+	RET

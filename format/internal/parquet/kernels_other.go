@@ -12,3 +12,5 @@ func unpackGroups([]uint32, []byte, int) int { return 0 }
 func greatest(values []uint32) uint32 { return slices.Max(values) }
 
 func unsnappyShort(_, _ []byte, d, s int) (int, int) { return d, s }
+
+func skipToPair([]byte, int, byte, byte) int { return 0 }

@@ -3,6 +3,7 @@ package parquet
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 
 	"github.com/klauspost/compress/snappy"
 )
@@ -19,14 +20,45 @@ func unsnappy(dst, src []byte) error {
 		_, err := snappy.Decode(dst, src)
 		return err
 	}
-	d := 0
-	for s < len(src) {
-		d, s = unsnappyShort(dst, src, d, s) // it leaves at least one element
+	_, err := (&snappyBlock{src: src, s: s}).decode(dst, 0, true)
+	return err
+}
+
+// snappyBlock is the position in the elements of a block.
+type snappyBlock struct {
+	src     []byte
+	s       int
+	literal int // bytes of the last element that did not fit
+}
+
+// elementBytes is the most that is written for one element, unless that is a long literal.
+const elementBytes = 72
+
+// errFar means that a copy begins before dst.
+var errFar = fmt.Errorf("%w: a copy begins before the page", errSnappy)
+
+// decode continues at dst[d:], and returns the new position. If last is set, the block must end with dst. Otherwise it stops within elementBytes of
+// the end of dst.
+func (b *snappyBlock) decode(dst []byte, d int, last bool) (int, error) {
+	src, s := b.src, b.s
+	for {
+		n := copy(dst[d:], src[s:s+b.literal])
+		if d, s, b.literal = d+n, s+n, b.literal-n; b.literal == 0 {
+			d, s = unsnappyShort(dst, src, d, s)
+		}
+		switch b.s = s; {
+		case last && s == len(src) && d == len(dst), !last && d >= len(dst)-elementBytes:
+			return d, nil
+		case b.literal > 0:
+			return d, errSnappy
+		case s == len(src):
+			return d, errSize
+		}
 		tag := int(src[s])
 		kind, length := tag&3, tag>>2+1
 		extra := [4]int{max(length-60, 0), 1, 2, 4}[kind] // bytes of the length or of the offset
 		if s += 1 + extra; s > len(src) {
-			return errSnappy
+			return d, errSnappy
 		}
 		var number [4]byte
 		copy(number[:], src[s-extra:s])
@@ -37,19 +69,16 @@ func unsnappy(dst, src []byte) error {
 			length, offset = tag>>2&7+4, tag>>5<<8|offset
 		}
 		switch {
-		case length > len(dst)-d, kind == 0 && length > len(src)-s, kind != 0 && (offset == 0 || offset > d):
-			return errSnappy
-		case kind == 0:
-			s += copy(dst[d:], src[s:s+length])
+		case kind == 0 && length <= len(src)-s:
+			b.literal = length
+		case kind == 0, offset == 0, length > len(dst)-d:
+			return d, errSnappy
+		case offset > d:
+			return d, errFar
 		default:
-			for done := 0; done < length; {
-				done += copy(dst[d+done:d+length], dst[d-offset:d+done])
+			for from, end := d-offset, d+length; d < end; {
+				d += copy(dst[d:end], dst[from:d])
 			}
 		}
-		d += length
 	}
-	if d != len(dst) {
-		return errSize
-	}
-	return nil
 }

@@ -27,7 +27,7 @@ func Pull(t *exec.Task, src exec.Source, x *Keyed, ordered bool, to exec.Stream)
 	if x.Total && g.table.Len() == 0 && len(g.runs.All) == 0 {
 		out.add([]string{""}, g.acc.Make(1))
 	}
-	if err := g.feed(out); err != nil {
+	if err := g.feed(out, to.Top); err != nil {
 		return err
 	}
 	out.Flush()
@@ -122,11 +122,13 @@ func (g *aggregator) sorted() hashtable.Entries {
 	return g.table.Sort(!g.ordered, g.task.MaybeYield)
 }
 
-// feed passes each key and its accumulator to out, until that wants no more.
-func (g *aggregator) feed(out *results) error {
+// feed passes each key and its accumulator to out, until that wants no more. Top may be nil.
+func (g *aggregator) feed(out *results, top *exec.Top) error {
 	switch {
 	case len(g.runs.All) > 0:
 		return g.feedMerged(out)
+	case g.selects(top):
+		g.feedTop(top, out)
 	case g.task.AnyOrder():
 		g.feedEntries(g.table.Compact(), out)
 	default:

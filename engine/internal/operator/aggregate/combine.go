@@ -34,6 +34,7 @@ type combiner struct {
 	frequent   keyed.Frequent
 	folded     *plan.Folded
 	codes      *keyCodes               // nil if they are of no use, or not yet
+	entries    *entryPlaces            // likewise
 	places     [exec.VectorRows]uint32 // that are being written
 
 	// Of the current vector:
@@ -60,10 +61,26 @@ func newCombiner(t *exec.Task, port exec.Port, partitions int, x *Keyed) *combin
 
 func (c *combiner) stream() exec.Stream {
 	x := c.keyed
-	return exec.Collect(c.task, x.Node, x.In, c.consume, func() error {
+	s := exec.Collect(c.task, x.Node, x.In, c.consume, func() error {
 		keyed.ReportFrequent(c.task, x.Node, &c.frequent, x.Key)
 		return c.finish()
 	})
+	if x.Fold.AddCount != nil && len(x.Key) == 0 {
+		s.Summarized = c.addCount
+	}
+	return s
+}
+
+// addCount writes an accumulator for records that the source has only counted.
+func (c *combiner) addCount(records int64) {
+	rec := c.out.Next()
+	c.keyed.Moved.Clear(rec, 1)
+	c.keyed.Fold.AddCount(unsafe.Add(rec, accOffset), records)
+	c.assign(batch.HashBytes(nil), "")
+	c.out.Added()
+	c.task.AbortOn(c.out.Flush())
+	c.task.CountRows(int(records))
+	c.folded.Records += records
 }
 
 // consume takes n records. It decides about the table after the same records however they arrive, because that affects sums of floats.
@@ -71,7 +88,7 @@ func (c *combiner) consume(first unsafe.Pointer, n int) {
 	row := c.task.EnterMany(c.keyed.Node)
 	recs := c.keyed.In.Values(first)
 	if before := c.benefit.all; before < codedAfter && before+int64(n) >= codedAfter {
-		c.codes = newKeyCodes(c.task, c.keyed.Key)
+		c.codes, c.entries = newKeyCodes(c.task, c.keyed.Key), newEntryPlaces(c.task, c.keyed.Key)
 	}
 	head := c.benefit.before(n, c.table.Len())
 	c.take(recs, head)
@@ -97,10 +114,11 @@ func (c *combiner) take(recs layout.Values, n int) {
 		c.codes = nil
 	}
 	if coding == coded && c.table.Slots() > 0 && c.table.Reserve(&batch.Vector{}) && c.codes.find(c.table, c.at[:n]) {
-		c.keyer.Normalise(&c.keys, recs.At(c.frequent.Next(n)), recs.Stride, 1)
-		c.frequent.Count(&c.keys, 0)
-		c.fold(values, noneFresh[:n])
-		c.added(n)
+		c.addLocated(recs, noneFresh[:n])
+		return
+	}
+	if coding != coded && c.entries != nil && c.benefit.bypassing <= 0 && c.locateEntries(recs, n) {
+		c.addLocated(recs, c.fresh[:n])
 		return
 	}
 	c.keyer.Normalise(&c.keys, recs.First, recs.Stride, n)
@@ -119,6 +137,14 @@ func (c *combiner) take(recs layout.Values, n int) {
 		}
 	}
 	c.bypass(values, n)
+}
+
+// addLocated folds records whose places a cache has stored in c.at.
+func (c *combiner) addLocated(recs layout.Values, fresh []bool) {
+	c.keyer.Normalise(&c.keys, recs.At(c.frequent.Next(len(fresh))), recs.Stride, 1)
+	c.frequent.Count(&c.keys, 0)
+	c.fold(recs.Field(c.keyed.Value.Offset), fresh)
+	c.added(len(fresh))
 }
 
 // add folds n records into the table. If they have codes, it remembers their places.

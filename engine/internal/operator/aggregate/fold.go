@@ -23,6 +23,8 @@ type Fold struct {
 
 	// Sends is set if Add calls Folding.Send.
 	Sends bool
+	// AddCount is set if the fold needs only what exec.Pushdown.Summarized leaves. It counts the other records.
+	AddCount func(acc unsafe.Pointer, records int64)
 }
 
 // Folder folds each value of a vector into its accumulator, in their order. It knows the types of both.

@@ -184,23 +184,17 @@ func (f *codedField) strings(t *exec.Task, values layout.Values, codes []uint32,
 
 // learn notes the number of a string, if it is in one of the source's current dictionaries.
 func (f *codedField) learn(t *exec.Task, s string) coding {
-	offsetIn := func(dictionary string) (offset uintptr, ok bool) {
-		offset = uintptr(unsafe.Pointer(unsafe.StringData(s))) - uintptr(unsafe.Pointer(unsafe.StringData(dictionary)))
-		return offset, offset < uintptr(len(dictionary)) && len(dictionary) <= maxCodedDictionary && len(s) < 256
-	}
-	offset, ok := offsetIn(f.dictionary)
-	for _, d := range t.Dictionaries() {
-		if buffers := d.Buffers(); !ok && len(buffers) == 3 && buffers[2] != nil { // it has none after its release
-			bytes := buffers[2].Bytes()
-			dictionary := unsafe.String(unsafe.SliceData(bytes), len(bytes))
-			if offset, ok = offsetIn(dictionary); ok {
-				f.dictionary, f.byOffset = dictionary, append(f.byOffset[:0], make([]uint32, len(dictionary))...)
-			}
-		}
-	}
-	if !ok {
+	if len(s) >= 256 {
 		return uncoded
 	}
+	if offsetIn(f.dictionary, s) >= uintptr(len(f.dictionary)) {
+		dictionary := t.DictionaryOf(s)
+		if dictionary == "" || len(dictionary) > maxCodedDictionary {
+			return uncoded
+		}
+		f.dictionary, f.byOffset = dictionary, append(f.byOffset[:0], make([]uint32, len(dictionary))...)
+	}
+	offset := offsetIn(f.dictionary, s)
 	number, known := f.numbers[s]
 	if !known {
 		if number = uint32(len(f.numbers) + 1); number == maxCodedStrings {

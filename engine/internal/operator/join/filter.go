@@ -22,13 +22,14 @@ const partLog = 23
 // filterSets are the keys of the other input of a join.
 type filterSets struct {
 	whole *keyset.Set
-	// part has their first integers, if they are hashed. A source can test these. It is nil if there are none.
+	// part has their first parts, unless those are the whole keys. A source can test these. It is nil if there are none.
 	part *keyset.Set
 }
 
 // filtersByPart reports whether filterSets.part is used.
 func filtersByPart(s *keyed.Side) bool {
-	return s.IntegerKind == reflect.Invalid && len(s.Parts) > 0
+	onlyText := len(s.Fields) == 1 && s.Fields[0].Type.Kind() == reflect.String // filterSets.whole has its hashes
+	return s.IntegerKind == reflect.Invalid && len(s.Parts) > 0 && !onlyText
 }
 
 // newPartSets returns an empty set for each part of a lookup table's keys, as far as there is memory.
@@ -161,7 +162,7 @@ func (f *joinFilter) wants() []exec.Wanted {
 	if !f.filters || len(f.in.Parts) == 0 {
 		return nil
 	}
-	return []exec.Wanted{{Offset: f.in.Parts[0].Offset, Keys: cmp.Or(f.load().part, f.load().whole)}}
+	return []exec.Wanted{f.in.Wanted(f.in.Parts[0], cmp.Or(f.load().part, f.load().whole))}
 }
 
 // load returns the other input's keys. The attempts of a process share them if there is common memory.

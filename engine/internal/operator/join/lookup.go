@@ -52,7 +52,7 @@ func (l *lookupJoin) wants() (all []exec.Wanted) {
 	if in := l.join.In[1-l.side]; len(in.Parts) > 0 && !l.join.Alone[1-l.side] {
 		l.begin()
 		for i := 0; l.prober != nil && i < len(l.prober.sets); i++ {
-			all = append(all, exec.Wanted{Offset: in.Parts[i].Offset, Keys: l.prober.sets[i]})
+			all = append(all, in.Wanted(in.Parts[i], l.prober.sets[i]))
 		}
 	}
 	return all

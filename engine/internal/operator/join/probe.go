@@ -128,6 +128,9 @@ func (p *prober) preselect(recs layout.Values, n int) ([]int32, bool) {
 		numbers[i] = int32(i)
 	}
 	for part, set := range p.sets {
+		if p.in.Parts[part].IsText() { // hashing it takes as long as the search
+			break
+		}
 		p.in.IntegersOf(p.in.Parts[part], keys, recs.First)
 		kept := 0
 		for _, number := range numbers {

@@ -2,6 +2,7 @@ package keyed
 
 import (
 	"reflect"
+	"slices"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -18,8 +19,8 @@ type Side struct {
 	Valid []uintptr
 	// IntegerKind is the kind of the key if that is one integer, and otherwise reflect.Invalid.
 	IntegerKind reflect.Kind
-	// Parts are the first signed integers in the key. Records whose parts are not among those of the other input are dropped early.
-	Parts []batch.KeyField
+	// Parts are the first signed integers in the key, and then its strings. Records whose parts are not among those of the other input are dropped early.
+	Parts []Part
 }
 
 // NewSide returns records with a key. For valid, see Side.Valid. The error says why the key is not supported.
@@ -33,31 +34,11 @@ func NewSide(typ *exec.Type, key []batch.KeyField, valid []uintptr) (*Side, erro
 		s.IntegerKind = kind
 	}
 	for _, f := range key {
-		if own, err := batch.RowKeyerOf(f.Type); err == nil && own.Exact() {
-			s.addParts(f)
-		}
+		s.addParts(Part{KeyField: f})
 	}
+	s.Parts = slices.Concat(slices.DeleteFunc(slices.Clone(s.Parts), Part.IsText), slices.DeleteFunc(s.Parts, func(p Part) bool { return !p.IsText() }))
+	s.Parts = s.Parts[:min(len(s.Parts), maxParts)]
 	return s, nil
-}
-
-const maxParts = 2
-
-func (s *Side) addParts(f batch.KeyField) {
-	switch kind := f.Type.Kind(); {
-	case len(s.Parts) == maxParts:
-	case kind >= reflect.Int && kind <= reflect.Int64:
-		s.Parts = append(s.Parts, f)
-	case kind == reflect.Array:
-		for i := range uintptr(min(f.Type.Len(), maxParts)) {
-			s.addParts(batch.KeyField{Offset: f.Offset + i*f.Type.Elem().Size(), Type: f.Type.Elem()})
-		}
-	case kind == reflect.Struct:
-		for inner := range f.Type.Fields() {
-			if inner.IsExported() {
-				s.addParts(batch.KeyField{Offset: f.Offset + inner.Offset, Type: inner.Type})
-			}
-		}
-	}
 }
 
 // HasKey reports whether all fields of a record's key have values.
@@ -74,11 +55,8 @@ func Present(rec unsafe.Pointer, valid []uintptr) bool {
 }
 
 // Integers stores the keys of as many records as dst has room for. The key is an integer.
-func (s *Side) Integers(dst []int64, first unsafe.Pointer) { s.IntegersOf(s.Fields[0], dst, first) }
-
-// IntegersOf is Integers for one field of the key.
-func (s *Side) IntegersOf(f batch.KeyField, dst []int64, first unsafe.Pointer) {
-	Widen(f.Type.Kind(), dst, s.Type.Values(first).Field(f.Offset))
+func (s *Side) Integers(dst []int64, first unsafe.Pointer) {
+	Widen(s.IntegerKind, dst, s.Type.Values(first).Field(s.Fields[0].Offset))
 }
 
 // Widen converts as many integers or bools of a kind as dst has room for.

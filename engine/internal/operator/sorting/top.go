@@ -10,10 +10,10 @@ import (
 )
 
 // WriteTop returns the stream that writes the first n of its records, in their order, to the only partition.
-func WriteTop(t *exec.Task, node int, port exec.Port, typ *exec.Type, n int, key exec.SortKey) exec.Stream {
-	top := newTop(t, node, typ, n, key)
+func WriteTop(t *exec.Task, node int, port exec.Port, typ *exec.Type, order *exec.Top) exec.Stream {
+	top := newTop(t, node, typ, order)
 	e := exec.NewEncoder(t, node, port, typ)
-	return exec.Stream{Consume: top.consume, Finish: func() error {
+	return exec.Stream{Consume: top.consume, Wants: top.wants, Top: order, Finish: func() error {
 		err := top.feed(func(rec unsafe.Pointer) bool {
 			e.Assign(0)
 			e.Add(rec)
@@ -27,8 +27,8 @@ func WriteTop(t *exec.Task, node int, port exec.Port, typ *exec.Type, n int, key
 }
 
 // PullTop feeds the first n records of src to a stream in their order.
-func PullTop(t *exec.Task, node int, src exec.Source, typ *exec.Type, n int, key exec.SortKey, to exec.Stream) error {
-	top := newTop(t, node, typ, n, key)
+func PullTop(t *exec.Task, node int, src exec.Source, typ *exec.Type, order *exec.Top, to exec.Stream) error {
+	top := newTop(t, node, typ, order)
 	if err := exec.Pull(t, src, typ, exec.Stream{Consume: top.consume}); err != nil {
 		return err
 	}
@@ -41,11 +41,15 @@ func PullTop(t *exec.Task, node int, src exec.Source, typ *exec.Type, n int, key
 // is the cutoff: only records that come before it are candidates from then on. So most records cost one comparison, and the others
 // are sorted twice on average, whatever their order.
 type top struct {
-	task *exec.Task
-	node int
-	typ  *exec.Type
-	n    int
-	key  exec.SortKey
+	task  *exec.Task
+	node  int
+	typ   *exec.Type
+	n     int
+	key   exec.SortKey
+	order *exec.Top
+
+	pushed *cutoff // for the source; may be nil
+	offers int     // how many more candidates it gets
 
 	candidates *sorter
 	out        *exec.Encoder // to candidates
@@ -61,8 +65,8 @@ const (
 	trimBytes = 256 << 10
 )
 
-func newTop(t *exec.Task, node int, typ *exec.Type, n int, key exec.SortKey) *top {
-	p := &top{task: t, node: node, typ: typ, n: n, key: key}
+func newTop(t *exec.Task, node int, typ *exec.Type, order *exec.Top) *top {
+	p := &top{task: t, node: node, typ: typ, n: order.N, key: order.Key, order: order}
 	p.candidates = p.newSorter()
 	p.out = exec.NewInnerEncoder(t, node, typ, exec.BatchBytes, func(rec arrow.Record) error {
 		rec.Retain()
@@ -89,9 +93,18 @@ func (p *top) consume(v exec.Vector) bool {
 
 // add adds a record. It unwinds the run if that fails.
 func (p *top) add(rec unsafe.Pointer) {
-	p.scratch = p.key(p.scratch[:0], rec) // also without a cutoff: a key that fails must do so at its record
-	if p.n == 0 || p.trimmed && bytes.Compare(p.scratch, p.cutoff) >= 0 {
+	within := true
+	if p.trimmed && p.task.MaxFailed == 0 {
+		p.scratch, within = p.order.KeyUpTo(p.scratch[:0], rec, p.cutoff)
+	} else { // a key that fails must do so at its record
+		p.scratch = p.key(p.scratch[:0], rec)
+	}
+	if !within || p.n == 0 || p.trimmed && bytes.Compare(p.scratch, p.cutoff) >= 0 {
 		return
+	}
+	if p.offers > 0 {
+		p.offers--
+		p.pushed.offer(p.order, rec)
 	}
 	p.out.Add(rec)
 	if p.count++; p.count/2 >= p.n && (p.count >= trimRows || p.candidates.bytes >= trimBytes) {
@@ -114,6 +127,7 @@ func (p *top) trim() error {
 		p.task.AbortOn(p.first(all, func(rec unsafe.Pointer) bool {
 			if p.count++; p.count == p.n {
 				p.cutoff, p.trimmed = p.key(p.cutoff[:0], rec), true
+				p.pushed.tighten(p.order, rec)
 			}
 			add(rec)
 			return true

@@ -1,0 +1,147 @@
+package parquetio
+
+import (
+	"fmt"
+	"reflect"
+	"time"
+	"unsafe"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/decimal128"
+
+	"fletch/engine/batch"
+	"fletch/engine/plan/where"
+	"fletch/format/internal/cast"
+	"fletch/format/internal/flat"
+	"fletch/format/internal/parquet"
+)
+
+// function matches the rows for whose value in a column a function of the job returns true.
+type function struct {
+	table      *table
+	column     int
+	name       string
+	conversion cast.Conversion // to the function's parameter
+	call       func(values *flat.Values, i int) bool
+}
+
+// newFunction returns an error if the column's values can't be passed to the condition's function.
+func newFunction(t *table, n *parquet.Node, c where.Tree) (filter, error) {
+	parameter := c.Func.Type().In(0)
+	codec, err := batch.RowCodecOf(parameter)
+	if err == nil && codec.Scalar() && !codec.Converts() {
+		as := codec.Schema().Field(0)
+		conversion, ok := conversionOf(n, as.Type, t.arrow)
+		if call := callerOf(c.Func, as.Type); ok && call != nil && !as.Nullable {
+			return &function{table: t, column: t.columnOf(n), name: c.Column, conversion: conversion, call: call}, nil
+		}
+	}
+	return nil, fmt.Errorf("the condition on column %q has a function of %v, but the column is %v: use the type that a field would have, without Optional",
+		c.Column, parameter, n)
+}
+
+// callerOf returns nil unless the parameter is a single value. A defined type is passed like its underlying one.
+func callerOf(f reflect.Value, as arrow.DataType) func(*flat.Values, int) bool {
+	variable := reflect.New(f.Type())
+	variable.Elem().Set(f)
+	switch p := variable.UnsafePointer(); as.ID() {
+	case arrow.STRING:
+		return func(v *flat.Values, i int) bool { return (*(*func(string) bool)(p))(textAt(v, i)) }
+	case arrow.STRUCT:
+		return func(v *flat.Values, i int) bool {
+			t := flat.View[cast.Instant](v.Fixed)[i]
+			return (*(*func(time.Time) bool)(p))(time.Unix(t.Sec, int64(t.Nano)).UTC())
+		}
+	case arrow.BOOL, arrow.INT8, arrow.UINT8:
+		return fixedCaller[uint8](p)
+	case arrow.INT16, arrow.UINT16:
+		return fixedCaller[uint16](p)
+	case arrow.INT32, arrow.UINT32, arrow.DATE32:
+		return fixedCaller[uint32](p)
+	case arrow.INT64, arrow.UINT64, arrow.DURATION:
+		return fixedCaller[uint64](p)
+	case arrow.FLOAT32:
+		return fixedCaller[float32](p)
+	case arrow.FLOAT64:
+		return fixedCaller[float64](p)
+	case arrow.DECIMAL128:
+		return fixedCaller[decimal128.Num](p)
+	default:
+		return nil
+	}
+}
+
+func fixedCaller[E any](variable unsafe.Pointer) func(*flat.Values, int) bool {
+	f := *(*func(E) bool)(variable)
+	return func(v *flat.Values, i int) bool { return f(flat.View[E](v.Fixed)[i]) }
+}
+
+func (f *function) reads() []int { return []int{f.column} }
+
+func (f *function) prune(*file, *parquet.Group) (spans[int64], filter, error) {
+	return everything, f, nil
+}
+
+func (f *function) match(batches []*columnBatch, rows []uint32) ([]uint32, error) {
+	p := batches[f.column]
+	if rows = p.having(rows, true); len(rows) == 0 {
+		return rows, nil
+	}
+	p.dict.keep() // the function may keep its strings
+	c := calls{function: f, rows: rows, memo: p.dict.memoOf(f)}
+	c.values, c.entries = p.stored(rows)
+	defer recycleRows(c.entries)
+	if c.at = c.entries; f.conversion.Convert != nil {
+		stored := picked(c.values, c.entries)
+		c.values = convertValues(f.conversion, stored, func(i int, why string) { c.unfit = append(c.unfit, badValue{i, why}) })
+		c.at = ascending(borrowRows(len(rows)))
+		recycleValues(stored)
+		defer recycleValues(c.values)
+		defer recycleRows(c.at)
+	}
+	for ; c.next < len(rows); c.next++ {
+		if why := c.run(); why != "" {
+			f.table.failed = append(f.table.failed, badRow{int(rows[c.next]), f.name, fmt.Sprintf("column %q %s", f.name, why)})
+		}
+	}
+	return rows[:c.kept], nil
+}
+
+// calls is the progress of a function through the rows of a batch.
+type calls struct {
+	*function
+	rows       []uint32
+	values     *flat.Values
+	at         []uint32 // by row: its number in values
+	entries    []uint32 // by row: its number in memo
+	memo       []uint8  // may be nil
+	unfit      []badValue
+	next, kept int
+}
+
+// run tests rows up to one that fails, and returns the reason. That is empty at the end.
+func (c *calls) run() (why string) {
+	defer func() {
+		if v := recover(); v != nil {
+			why = fmt.Sprintf("has a value on which the function of Where has panicked: %v", v)
+		}
+	}()
+	for ; c.next < len(c.rows); c.next++ {
+		for len(c.unfit) > 0 && c.unfit[0].value <= c.next {
+			why, c.unfit = c.unfit[0].why, c.unfit[1:]
+		}
+		if why != "" {
+			return why
+		}
+		verdict := new(uint8(untested))
+		if c.memo != nil {
+			verdict = &c.memo[c.entries[c.next]]
+		}
+		if *verdict == untested {
+			*verdict = uint8(one(c.call(c.values, int(c.at[c.next]))))
+		}
+		c.rows[c.kept] = c.rows[c.next]
+		c.kept += int(*verdict)
+	}
+	return ""
+}
