@@ -73,6 +73,18 @@ func (all criteria) check() error {
 	return nil
 }
 
+// fields returns exec.Top.Fields.
+func (all criteria) fields() (known []exec.OrderField) {
+	for _, c := range all {
+		field, ok := getter.Field(c.function, c.get)
+		if !ok {
+			break
+		}
+		known = append(known, exec.OrderField{KeyField: field, Descending: c.flip != 0})
+	}
+	return known
+}
+
 // key returns the sort key of one task. Comparing its bytes compares the records.
 func (all criteria) key(t *exec.Task, node int) exec.SortKey {
 	type column struct {
@@ -113,10 +125,9 @@ func (in dataset) topN(typ reflect.Type, n int, by criteria) dataset {
 	op := out.op()
 	op.Moved, op.Given = out.typ.Schema(), []uint64{uint64(n), by.directions()} // the number that was submitted takes its place
 	out.require(n >= 0, "the number of records, %d, is negative", n)
-	first := sync.OnceValues(func() (batch.KeyField, bool) { return getter.Field(by[0].function, by[0].get) })
+	fields := sync.OnceValue(by.fields)
 	order := func(t *exec.Task) *exec.Top {
-		top := &exec.Top{N: int(op.Given[0]), Descending: by[0].flip != 0}
-		top.Field, _ = first()
+		top := &exec.Top{N: int(op.Given[0]), Fields: fields()}
 		for i := range by {
 			top.Keys = append(top.Keys, by[i:i+1].key(t, out.node))
 		}

@@ -1,10 +1,13 @@
 package batch
 
 import (
+	"math/bits"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow/bitutil"
 	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"fletch/engine/internal/layout"
 )
 
 // buffer is a growing array of E in memory of an Arrow allocator. The method take hands its bytes to an Arrow buffer. It then starts again,
@@ -78,6 +81,23 @@ func (b *bitmap) append(v bool) {
 		b.set++
 	}
 	b.n++
+}
+
+// appendAll appends n bools.
+func (b *bitmap) appendAll(flags layout.Values, n int) {
+	i := 0
+	for ; i < n && b.n%8 != 0; i++ {
+		b.append(*(*bool)(flags.At(i)))
+	}
+	whole := b.buf.extend((n - i) / 8)
+	for k := range whole {
+		at := func(bit int) uint8 { return *(*uint8)(flags.At(i + bit)) << bit }
+		whole[k] = at(0) | at(1) | at(2) | at(3) | at(4) | at(5) | at(6) | at(7)
+		i, b.n, b.set = i+8, b.n+8, b.set+bits.OnesCount8(whole[k])
+	}
+	for ; i < n; i++ {
+		b.append(*(*bool)(flags.At(i)))
+	}
 }
 
 func (b *bitmap) release() {

@@ -63,6 +63,10 @@ type stringAppender struct {
 	typ arrow.DataType
 }
 
+// append loads short strings as Vector.strings does.
+//
+//go:norace
+//go:nocheckptr
 func (a *stringAppender) append(base unsafe.Pointer, stride uintptr, n int) error {
 	size := 0
 	for i := range n {
@@ -74,7 +78,13 @@ func (a *stringAppender) append(base unsafe.Pointer, stride uintptr, n int) erro
 	}
 	at := 0
 	for i := range ends {
-		at += copy(data[at:], *(*string)(unsafe.Add(base, uintptr(i)*stride)))
+		s := *(*string)(unsafe.Add(base, uintptr(i)*stride))
+		if from := unsafe.Pointer(unsafe.StringData(s)); uint(len(s)-1) < 16 && at+16 <= len(data) && uintptr(from)%page <= page-16 {
+			*(*[2]uint64)(unsafe.Pointer(&data[at])) = [2]uint64{load64(from), load64(unsafe.Add(from, 8))} // the next string overwrites the surplus
+		} else {
+			copy(data[at:], s)
+		}
+		at += len(s)
 		ends[i] = int32(start + at)
 	}
 	return nil

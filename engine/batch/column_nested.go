@@ -2,6 +2,7 @@ package batch
 
 import (
 	"math"
+	"math/bits"
 	"reflect"
 	"unsafe"
 
@@ -146,8 +147,8 @@ type optionalAppender struct {
 }
 
 func (a *optionalAppender) append(base unsafe.Pointer, stride uintptr, n int) error {
-	for i := range n {
-		a.valid.append(*(*bool)(unsafe.Add(base, uintptr(i)*stride+a.column.validOffset)))
+	if n > 0 {
+		a.valid.appendAll(layout.Values{First: unsafe.Add(base, a.column.validOffset), Stride: stride}, n)
 	}
 	return a.value.append(base, stride, n)
 }
@@ -182,13 +183,24 @@ func (r *optionalReader) reset(arr arrow.Array) {
 }
 
 func (r *optionalReader) read(base unsafe.Pointer, stride uintptr, from, n int) {
+	if n == 0 {
+		return
+	}
 	r.value.read(base, stride, from, n)
+	flags := layout.Values{First: unsafe.Add(base, r.column.validOffset), Stride: stride}
 	for i := range n {
-		p := unsafe.Add(base, uintptr(i)*stride)
-		valid := r.valid.at(from + i)
-		*(*bool)(unsafe.Add(p, r.column.validOffset)) = valid
-		if !valid {
-			r.layout.Clear(p, 1)
+		*(*bool)(flags.At(i)) = true
+	}
+	if r.valid.mask == nil {
+		return
+	}
+	first := r.valid.offset + from
+	for at := first &^ 7; at < first+n; at += 8 {
+		for nulls := ^r.valid.mask[at>>3]; nulls != 0; nulls &= nulls - 1 {
+			if i := at + bits.TrailingZeros8(nulls) - first; i >= 0 && i < n {
+				*(*bool)(flags.At(i)) = false
+				r.layout.Clear(unsafe.Add(base, uintptr(i)*stride), 1)
+			}
 		}
 	}
 }

@@ -31,17 +31,15 @@ func hashWords(lo, hi uint64) uint64 {
 
 // hashLong hashes a key of more than 15 bytes.
 func hashLong(s string) uint64 {
-	b := unsafe.Slice(unsafe.StringData(s), len(s))
-	seed := uint64(len(s)) ^ secret2
-	for len(b) > 16 {
-		x, y := binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:])
+	p, left, seed := unsafe.Pointer(unsafe.StringData(s)), len(s), uint64(len(s))^secret2
+	for ; left > 16; p, left = unsafe.Add(p, 16), left-16 {
+		x, y := load64(p), load64(unsafe.Add(p, 8))
 		seed = fold(x^secret0^seed, y^secret1) ^ (seed + x + bits.RotateLeft64(y, 23))
-		b = b[16:]
 	}
 	// The rest has 1 to 16 bytes. They are the end of the key's last two words, and become words as a short key does.
 	last := unsafe.Add(unsafe.Pointer(unsafe.StringData(s)), len(s)-16)
-	x, y, surplus := load64(last), load64(unsafe.Add(last, 8)), uint(16-len(b))*8
-	lo, hi := x>>surplus|y<<(64-surplus)|y>>(surplus-64), y>>surplus^uint64(min(len(b), 15)+1)<<56
+	x, y, surplus := load64(last), load64(unsafe.Add(last, 8)), uint(16-left)*8
+	lo, hi := x>>surplus|y<<(64-surplus)|y>>(surplus-64), y>>surplus^uint64(min(left, 15)+1)<<56
 	return hashLast(seed, lo, hi)
 }
 

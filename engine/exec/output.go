@@ -1,6 +1,9 @@
 package exec
 
-import "unsafe"
+import (
+	"slices"
+	"unsafe"
+)
 
 // Output collects the records that an operator makes, and passes them on as vectors. Its owner calls Flush before it returns to the operator
 // upstream, because the rows refer to the current batch.
@@ -52,6 +55,28 @@ func (o *Output) Added(row int32) bool {
 func (o *Output) Add(rec unsafe.Pointer, row int32) bool {
 	o.typ.Copy(o.Next(), rec)
 	return o.Added(row)
+}
+
+// Select passes on the records of a vector that have the given numbers, which increase. They were counted by the operator that made them.
+// There must be no other records in the output.
+func (o *Output) Select(v Vector, numbers []int32) bool {
+	t := o.task
+	if t.Advance(); len(numbers) == len(v.Rows) && len(numbers) <= o.most && o.more {
+		row := t.row
+		o.more = o.to(v)
+		t.op, t.row = o.node, row
+		return o.more
+	}
+	for some := range slices.Chunk(numbers, o.most) {
+		o.typ.Gather(o.recs.First, o.typ.Values(v.First), some)
+		for i, number := range some {
+			o.rows[i] = v.Rows[number]
+		}
+		if o.n = len(some); !o.Flush() {
+			return false
+		}
+	}
+	return o.more
 }
 
 // Flush passes on the records. It returns false if no more are wanted.

@@ -24,9 +24,10 @@ type columnBatch struct {
 	bad       []badValue
 
 	// While the reader makes a batch:
-	offset uint32   // the number of the first row in the batch
-	before []uint32 // by row: how many values are before it; nil until it is needed
-	at     []uint32 // the memory for positions
+	offset uint32 // the number of the first row in the batch
+	// present has a word for 32 rows: a bit for each that has a value, and above them the number of earlier values. It is nil until it is needed.
+	present []uint64
+	at      []uint32 // the memory for positions
 }
 
 // badValue is a value that does not fit the records. Nulls are not counted in its number.
@@ -49,7 +50,7 @@ func (p *columnBatch) addLevels(def []uint8, n int) {
 		}
 	}
 	if p.def == nil {
-		p.def = make([]uint8, 0, max(p.entries+n, p.room))
+		p.def = borrow(max(p.entries+n, p.room))[:0]
 		full(p.entries)
 	}
 	if def == nil {
@@ -118,6 +119,7 @@ func (p *columnBatch) release(last bool) {
 	if p.Values != nil {
 		recycleValues(p.Values)
 	}
-	recycleRows(p.before)
+	recycle(p.def)
+	recycle(flat.Bytes(p.present))
 	recycleRows(p.at)
 }

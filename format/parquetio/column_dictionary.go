@@ -33,8 +33,9 @@ type chunkDictionary struct {
 
 // verdicts has 1 for each entry that a filter matches.
 type verdicts struct {
-	asked int // for rows
-	of    []uint8
+	asked    int // for rows
+	of       []uint8
+	complete bool // none is untested
 }
 
 func newChunkDictionary(stored *flat.Values) *chunkDictionary {
@@ -47,16 +48,17 @@ func newChunkDictionary(stored *flat.Values) *chunkDictionary {
 
 // verdictsOf returns the verdicts of a filter for n more rows, or nil if it is cheaper to look at the rows.
 func (d *chunkDictionary) verdictsOf(m *member, n int) []uint8 {
-	v := d.verdicts[m]
-	if v == nil {
-		v = &verdicts{}
-		d.verdicts[m] = v
-	}
-	if v.asked += n; v.of == nil && v.asked > 2*d.stored.Len() {
-		v.of = make([]uint8, d.stored.Len())
-		for _, entry := range m.matchKeys(convertValues(m.keys, d.stored, nil), ascending(make([]uint32, len(v.of)))) {
+	v := d.verdictsFor(m)
+	if v.asked += n; !v.complete && v.asked > d.stored.Len()*(2-one(m.isText())) {
+		v.of, v.complete = make([]uint8, d.stored.Len()), true
+		entries := ascending(borrowRows(len(v.of)))
+		defer recycleRows(entries)
+		for _, entry := range m.matchKeys(convertValues(m.keys, d.stored, nil), entries) {
 			v.of[entry] = 1
 		}
+	}
+	if !v.complete {
+		return nil
 	}
 	return v.of
 }
@@ -69,10 +71,18 @@ func (d *chunkDictionary) memoOf(f filter) []uint8 {
 	if d == nil || d.viewed {
 		return nil
 	}
-	if d.verdicts[f] == nil {
-		d.verdicts[f] = &verdicts{of: bytes.Repeat([]byte{untested}, d.stored.Len())}
+	v := d.verdictsFor(f)
+	if v.of == nil {
+		v.of = bytes.Repeat([]byte{untested}, d.stored.Len())
 	}
-	return d.verdicts[f].of
+	return v.of
+}
+
+func (d *chunkDictionary) verdictsFor(f filter) *verdicts {
+	if d.verdicts[f] == nil {
+		d.verdicts[f] = new(verdicts)
+	}
+	return d.verdicts[f]
 }
 
 // fieldsOf returns the converted entries for n more rows, or nil if the rows have to be converted. The conversion is always the same.

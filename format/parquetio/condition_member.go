@@ -127,20 +127,31 @@ func (m *member) match(batches []*columnBatch, rows []uint32) (kept []uint32, er
 
 // matchValues is match without the nulls.
 func (m *member) matchValues(p *columnBatch, rows []uint32) []uint32 {
+	var verdicts []uint8
+	if p.dict != nil && !p.viewed() {
+		verdicts = p.dict.verdictsOf(m, len(rows))
+	}
+	if verdicts != nil && len(rows) == p.rows {
+		return p.rowsOf(matchAllEntries(verdicts, flat.View[uint32](p.Fixed), rows))
+	}
 	rows = p.having(rows, true)
-	if m.keys.Width == 0 && m.keys.Convert == nil {
+	switch {
+	case verdicts != nil:
+		return matchEntries(verdicts, flat.View[uint32](p.Fixed), p.positions(rows), rows)
+	case m.isText():
 		return matchTexts(m, p, rows, m.textTest())
 	}
-	at := p.positions(rows)
-	if p.dict != nil && !p.viewed() {
-		if verdicts := p.dict.verdictsOf(m, len(rows)); verdicts != nil {
-			return matchEntries(verdicts, flat.View[uint32](p.Fixed), at, rows)
-		}
+	var at []uint32
+	if len(rows) < p.Len() {
+		at = p.positions(rows)
 	}
 	keys := p.converted(at, m.keys, nil)
 	defer p.recycle(keys)
 	return m.matchKeys(keys, rows)
 }
+
+// isText reports whether the keys are the strings of the file.
+func (m *member) isText() bool { return m.keys.Width == 0 && m.keys.Convert == nil }
 
 // textTest returns the function that tests a key which is a string.
 func (m *member) textTest() func(string) bool {
@@ -155,6 +166,8 @@ func (m *member) textTest() func(string) bool {
 }
 
 // matchEntries keeps the rows whose dictionary entries have the verdict 1. at has the position of each row in entries.
+//
+//go:noinline
 func matchEntries(verdicts []uint8, entries, at, rows []uint32) []uint32 {
 	kept := 0
 	at = at[:len(rows)]
@@ -166,6 +179,18 @@ func matchEntries(verdicts []uint8, entries, at, rows []uint32) []uint32 {
 	return rows[:kept]
 }
 
+// matchAllEntries stores the positions of the entries that have the verdict 1 in a buffer. Inlined, its loop would lack registers.
+//
+//go:noinline
+func matchAllEntries(verdicts []uint8, entries, buffer []uint32) []uint32 {
+	i, kept := parquet.SelectEntries(buffer, entries, verdicts)
+	for ; i < len(entries); i++ {
+		buffer[kept] = uint32(i)
+		kept += int(verdicts[entries[i]])
+	}
+	return buffer[:kept]
+}
+
 // matchKeys keeps the rows whose keys are in the set. There is a key for each row.
 func (m *member) matchKeys(keys *flat.Values, rows []uint32) []uint32 {
 	switch keys.Width {
@@ -174,10 +199,10 @@ func (m *member) matchKeys(keys *flat.Values, rows []uint32) []uint32 {
 	case 8:
 		return matchNumbers(m, flat.View[int64](keys.Fixed), rows)
 	}
-	kept := 0
+	kept, test := 0, m.textTest()
 	for i, row := range rows {
 		rows[kept] = row
-		kept += one(m.texts.has(textAt(keys, i)))
+		kept += one(test(textAt(keys, i)))
 	}
 	return rows[:kept]
 }
@@ -213,10 +238,7 @@ func matchNumbers[K int32 | int64](m *member, keys []K, rows []uint32) []uint32 
 			kept += (at + one(edges[at] <= key) + first) & 1
 		}
 	case joined != nil:
-		for i, row := range rows {
-			rows[kept] = row
-			kept += one(uint64(int64(keys[i])-begin) < length) & int(joined.Has(int64(keys[i])))
-		}
+		return keyset.Select(joined, keys, rows)
 	default:
 		for i, row := range rows {
 			rows[kept] = row

@@ -115,9 +115,10 @@ func (f *file) hold(n int64) error {
 }
 
 // fetch returns a part of the file, in borrowed memory. It may run on any goroutine.
-func (f *file) fetch(at int64, n int) ([]byte, error) {
-	data := borrow(n)
-	if got, err := f.stored.ReadAt(data, at); got < n {
+func (f *file) fetch(at int64, n int) ([]byte, error) { return f.fetchInto(borrow(n), at) }
+
+func (f *file) fetchInto(data []byte, at int64) ([]byte, error) {
+	if got, err := f.stored.ReadAt(data, at); got < len(data) {
 		if err == nil || errors.Is(err, io.EOF) {
 			return nil, fault.WithClass(fault.User, errors.New("the file was truncated while the job ran: run the job again once nothing writes to it"))
 		}

@@ -28,6 +28,7 @@ func (p *pages) windowed(c *leaf, h *parquet.PageHeader) error {
 	if err != nil {
 		return err
 	}
+	p.window.Allocate = borrow
 	levels := packed[:h.DefBytes+h.RepBytes]
 	if err := p.window.Reset(packed[len(levels):], h.Size-len(levels), func(n int) error { return p.hold(n, &p.held) }); err != nil {
 		return err

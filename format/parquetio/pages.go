@@ -8,6 +8,7 @@ import (
 	"math"
 
 	"fletch/format/internal/flat"
+	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
 )
 
@@ -40,6 +41,8 @@ func (p *pages) close() {
 	}
 	p.stream.file.memory.drop(p.held + p.dictHeld)
 	p.stream.close()
+	recycle(p.def)
+	recycle(p.window.Spare())
 	if recycle(p.unpacked); p.dict != nil {
 		recycle(p.dict.stored.Fixed)
 	}
@@ -229,6 +232,9 @@ func (p *pages) dictionary(c *leaf, h *parquet.PageHeader, at, skip int64) error
 		return err
 	}
 	stored := flat.NewValues(c.node.Width())
+	if stored.Width == 0 {
+		stored.Bytes = input.Unzeroed(len(data))[:0]
+	}
 	if size := h.Values * stored.Width; p.unpacked != nil && size > 0 && size <= len(data) && c.node.Type != parquet.Boolean && c.node.Calendar == nil {
 		stored.Fixed, p.unpacked = data[:size], nil // the page has the values as they are needed
 	} else if decoder, err := parquet.NewDecoder(c.node, parquet.PlainEncoding, data, h.Values, nil); err != nil {
@@ -265,6 +271,7 @@ func (p *pages) dictionaryAgain(c *leaf) error {
 // data begins a data page.
 func (p *pages) data(c *leaf, h *parquet.PageHeader) error {
 	p.stream.file.memory.drop(p.held)
+	recycle(p.def)
 	p.held, p.def, p.rep, p.at, p.len = 0, nil, nil, 0, 0
 	if h.Values == 0 {
 		return p.stream.seek(p.stream.pos + int64(h.Compressed))

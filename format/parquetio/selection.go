@@ -1,6 +1,8 @@
 package parquetio
 
 import (
+	"math/bits"
+
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/input"
@@ -30,28 +32,60 @@ func (p *columnBatch) positions(rows []uint32) []uint32 {
 	if p.at == nil {
 		p.at = borrowRows(p.rows)
 	}
-	at, offset, most := p.at[:len(rows)], p.offset, p.most
+	at, offset := p.at[:len(rows)], p.offset
 	if p.def == nil {
 		for i, row := range rows {
 			at[i] = row - offset
 		}
 		return at
 	}
-	if p.before == nil {
-		p.before = borrowRows(len(p.def))
-		values, before := 0, p.before[:len(p.def)]
-		for i, level := range p.def {
-			before[i] = uint32(values)
-			values += one(level == most)
-		}
+	if p.present == nil {
+		p.countValues()
 	}
-	n, def, before := 0, p.def, p.before[:len(p.def)]
+	n, words := 0, p.present
 	for _, row := range rows {
-		present := one(def[row-offset] == most)
-		at[n] = before[row-offset]
-		n += present
+		word, bit := words[(row-offset)/32], (row-offset)%32
+		at[n] = uint32(word>>32) + uint32(bits.OnesCount32(uint32(word)&(1<<bit-1)))
+		n += int(word >> bit & 1)
 	}
 	return at[:n]
+}
+
+// rowsOf replaces the ascending positions of values by their rows. It is the reverse of positions.
+func (p *columnBatch) rowsOf(at []uint32) []uint32 {
+	if p.def == nil && p.offset == 0 || len(at) == 0 {
+		return at
+	}
+	if p.def != nil && p.present == nil {
+		p.countValues()
+	}
+	done, nulls := 0, uint32(0)
+	for w, word := range p.present {
+		for absent := ^uint32(word); absent != 0; absent &= absent - 1 {
+			for before := uint32(32*w+bits.TrailingZeros32(absent)) - nulls; done < len(at) && at[done] < before; done++ {
+				at[done] += nulls + p.offset
+			}
+			nulls++
+		}
+	}
+	for ; done < len(at); done++ {
+		at[done] += nulls + p.offset
+	}
+	return at
+}
+
+// countValues fills p.present.
+func (p *columnBatch) countValues() {
+	words := (len(p.def) + 31) / 32
+	bitmap := borrowRows(words)
+	defer recycleRows(bitmap)
+	atLeast(flat.Bytes(bitmap), p.def, p.most)
+	p.present = flat.View[uint64](borrow(8 * words))
+	before := 0
+	for i, word := range bitmap {
+		p.present[i] = uint64(before)<<32 | uint64(word)
+		before += bits.OnesCount32(word)
+	}
 }
 
 // only returns the levels of some rows, and the numbers of their values.
@@ -59,6 +93,7 @@ func (p *columnBatch) only(rows []uint32) (out *columnBatch, at []uint32) {
 	out = &columnBatch{most: p.most, rows: len(rows), entries: len(rows)}
 	if len(rows) == p.rows {
 		out.def, out.rep, out.entries = p.def, p.rep, p.entries
+		p.def = nil // so that it is not recycled
 		return out, nil
 	}
 	if p.rep == nil {

@@ -15,6 +15,7 @@ type stream struct {
 	pos       int64  // of data in the file
 	end       int64  // of the chunk
 	until     int64  // about where the rows that are needed end
+	taken     bool   // some bytes were
 	held      int    // zero while the stream is suspended
 
 	ahead       int // the length of the read in progress; zero if there is none
@@ -54,6 +55,9 @@ func (s *stream) suspend() {
 func (s *stream) readAhead(n int) {
 	at := s.pos + int64(len(s.data))
 	usual := min(max(s.until-at, at-s.until, minReadBytes), int64(s.readBytes))
+	if s.file.ahead == nil && !s.taken { // the header tells whether the first page is large
+		usual = min(usual, 2*minReadBytes)
+	}
 	if s.file.ahead != nil {
 		end, started := s.file.ahead.Reach(s.file.stored, at)
 		if n == 0 && (started || end == at) { // the bytes are on their way, or not needed
@@ -73,6 +77,9 @@ func (s *stream) readAhead(n int) {
 // peek returns at least n bytes, or all that are left.
 func (s *stream) peek(n int) ([]byte, error) {
 	for len(s.data) < n {
+		if s.ahead == 0 && s.file.ahead == nil && n-len(s.data) > minReadBytes {
+			return s.complete(n)
+		}
 		if s.ahead == 0 {
 			s.readAhead(n - len(s.data))
 		}
@@ -94,11 +101,26 @@ func (s *stream) peek(n int) ([]byte, error) {
 			s.data = append(s.data, next...)
 			recycle(next)
 		}
-		if len(s.data) >= n {
+		if len(s.data) >= n && (s.file.ahead != nil || s.taken) {
 			s.readAhead(0)
 		}
 	}
 	return s.data, nil
+}
+
+// complete is peek for a large page of a local file. It reads the rest of the page to its place.
+func (s *stream) complete(n int) ([]byte, error) {
+	have, n := len(s.data), int(min(int64(n+headerBytes), s.end-s.pos))
+	if cap(s.data) < n {
+		s.use(append(borrow(n)[:0], s.data...))
+	}
+	f, at, data, whole := s.file, s.pos+int64(have), s.data[:n], s.whole
+	s.whole = nil // a cancelled read may go on
+	if _, err := f.do(func() ([]byte, error) { return f.fetchInto(data[have:], at) }); err != nil {
+		return nil, err
+	}
+	s.data, s.whole, f.read = data, whole, f.read+int64(n-have)
+	return data, nil
 }
 
 // use replaces the buffer.
@@ -116,7 +138,7 @@ func (s *stream) take(n int) ([]byte, error) {
 	if len(data) < n {
 		return nil, errCut
 	}
-	if s.data, s.pos = data[n:], s.pos+int64(n); len(s.data) == 0 && n > s.readBytes {
+	if s.data, s.pos, s.taken = data[n:], s.pos+int64(n), true; len(s.data) == 0 && n > s.readBytes {
 		s.data, s.whole = nil, nil // a large page would stay in memory after it is decompressed
 	}
 	return data[:n:n], nil

@@ -4,6 +4,7 @@ package keyset
 
 import (
 	"math"
+	"math/bits"
 	"sync/atomic"
 )
 
@@ -53,4 +54,29 @@ func (s *Set) Add(keys ...int64) {
 func (s *Set) Has(key int64) uint8 {
 	word, bit := s.bit(key)
 	return uint8(s.words[word] >> bit & 1)
+}
+
+// Select moves the rows whose keys are within the bounds, and may have been added, to the front, and returns them. There is a key for each row.
+func Select[K int32 | int64](s *Set, keys []K, rows []uint32) []uint32 {
+	kept, lowest, span := 0, s.Min, uint64(s.Max-s.Min)
+	if s.Min>>(s.log&63) != s.Max>>(s.log&63) {
+		for i, key := range keys[:len(rows)] {
+			rows[kept] = rows[i]
+			if int64(key) >= s.Min && int64(key) <= s.Max {
+				kept += int(s.Has(int64(key)))
+			}
+		}
+		return rows[:kept]
+	}
+	word, bit := s.bit(lowest) // all keys are rotated by the same amount
+	words, first := s.words, uint64(word)<<6|bit
+	for i, key := range keys[:len(rows)] {
+		distance := uint64(int64(key) - lowest)
+		at := first + distance
+		has := words[at>>6&uint64(len(words)-1)] >> (at & 63) & 1
+		_, beyond := bits.Sub64(span, distance, 0)
+		rows[kept] = rows[i]
+		kept += int(has &^ beyond)
+	}
+	return rows[:kept]
 }

@@ -2,8 +2,11 @@ package machine
 
 import (
 	"os"
+	"runtime"
 	"runtime/debug"
 	"sync"
+
+	"golang.org/x/sys/unix"
 )
 
 // LeastMemory is the smallest memory budget of a process that runs tasks.
@@ -44,6 +47,10 @@ func LimitHeap(bytes int64) {
 		debug.SetGCPercent(50)
 		if heap.ballast == nil {
 			heap.ballast = make([]byte, ballastBytes)
+			if os.Getenv("THP") != "" {
+				unix.Madvise(make([]byte, 256<<20), unix.MADV_HUGEPAGE)
+				runtime.GC()
+			}
 		}
 	}
 	debug.SetMemoryLimit(bytes + int64(len(heap.ballast)))

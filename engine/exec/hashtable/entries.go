@@ -46,7 +46,7 @@ func (e *Entries) Take(keys []string) []string {
 	for i := range keys {
 		s := first.at(i)
 		if s.hi >= batch.LongTag {
-			keys[i] = e.long.begin(s.hi)
+			keys[i] = e.long.at(s.hi)
 			continue
 		}
 		if short == nil {
@@ -55,15 +55,9 @@ func (e *Entries) Take(keys []string) []string {
 		short[i] = [2]uint64{s.lo, s.hi}
 		keys[i] = unsafe.String((*byte)(unsafe.Pointer(&short[i])), int(s.hi>>56)-1)
 	}
-	// Long keys lie in the order of their arrival, so each is a cache miss: see Table.warm.
-	for i := range keys {
-		if i%warmKeys == 0 {
-			ahead := toWarm(keys, i)
-			prefetchTexts(unsafe.SliceData(ahead), len(ahead))
-		}
-		if first.at(i).hi >= batch.LongTag {
-			keys[i] = keyIn(keys[i])
-		}
-	}
+	Warm(keys)
 	return keys
 }
+
+// Warm loads long keys into the processor's cache. They lie in the order of their arrival, so each is a cache miss: see Table.warm.
+func Warm(keys []string) { prefetchTexts(unsafe.SliceData(keys), len(keys)) }

@@ -1,7 +1,6 @@
 package hashtable
 
 import (
-	"encoding/binary"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -9,16 +8,18 @@ import (
 
 // longKeys holds the bytes of long keys. It has no pointers into its chunks, so the garbage collector does not scan them.
 //
-// A slot refers to a long key by a mark in slot.hi. It consists of batch.LongTag, the number of the chunk, counted from 1, and the
-// offset in the chunk. For example, the key at byte 300 of the first chunk has the mark
+// A slot refers to a long key by a mark in slot.hi. It consists of batch.LongTag, the number of the chunk, counted from 1, the offset in the
+// chunk and the length. So a view of the key is made without a cache miss. For example, 20 bytes at byte 300 of the first chunk have the mark
 //
-//	bits   63-56  55-16   15-0
-//	value  0xff   1       300
+//	bits   63-56  55-32  31-16  15-0
+//	value  0xff   1      300    20
+//
+// The length is zero for a key that has a chunk of its own.
 //
 // All long keys arrive with the bare LongTag, which is no mark. So the words of a long key never match a slot, and its bytes
 // are always compared: two long keys may have the same hash.
 type longKeys struct {
-	chunks [][]byte // each key follows its length; a chunk never moves, so views of it stay valid
+	chunks [][]byte // a chunk never moves, so views of it stay valid
 }
 
 const (
@@ -30,7 +31,7 @@ const (
 // add copies a key. It returns the key's mark, and how many bytes the chunks have grown by.
 func (l *longKeys) add(key string) (mark uint64, bytes int64) {
 	last := len(l.chunks) - 1
-	need := len(key) + binary.MaxVarintLen64
+	need := len(key)
 	if last < 0 || need > cap(l.chunks[last])-len(l.chunks[last]) {
 		size := firstChunk
 		if last >= 0 {
@@ -41,26 +42,17 @@ func (l *longKeys) add(key string) (mark uint64, bytes int64) {
 		bytes = int64(cap(l.chunks[last]))
 	}
 	chunk := l.chunks[last]
-	mark = batch.LongTag | uint64(last+1)<<chunkShift | uint64(len(chunk))
-	chunk = binary.AppendUvarint(chunk, uint64(len(key)))
-	l.chunks[last] = append(chunk, key...)
+	mark = batch.LongTag | uint64(last+1)<<(2*chunkShift) | uint64(len(chunk))<<chunkShift | uint64(min(need, maxChunk)%maxChunk)
+	l.chunks[last] = append(l.chunks[last], key...)
 	return mark, bytes
 }
 
 // at returns the key with this mark.
-func (l *longKeys) at(mark uint64) string { return keyIn(l.begin(mark)) }
-
-// begin returns the rest of a chunk from the key with this mark on. It reads none of these bytes.
-func (l *longKeys) begin(mark uint64) string {
-	rest := l.chunks[mark&^batch.LongTag>>chunkShift-1][mark%maxChunk:]
-	return unsafe.String(unsafe.SliceData(rest), len(rest))
-}
-
-// keyIn returns the key that the rest of a chunk begins with.
-func keyIn(rest string) string {
-	n, start := uint64(rest[0]), 1
-	if n >= 0x80 {
-		n, start = binary.Uvarint(unsafe.Slice(unsafe.StringData(rest), len(rest)))
+func (l *longKeys) at(mark uint64) string {
+	chunk := l.chunks[mark&^batch.LongTag>>(2*chunkShift)-1]
+	n := int(mark % maxChunk)
+	if n == 0 {
+		n = len(chunk)
 	}
-	return rest[start:][:n]
+	return unsafe.String(&chunk[mark>>chunkShift%maxChunk], n)
 }

@@ -34,8 +34,11 @@ TEXT ·prefetchTexts(SB), NOSPLIT, $0-16
 
 next:
 	MOVQ       (SI), AX
+	MOVQ       8(SI), CX
 	PREFETCHT0 (AX)
-	PREFETCHT0 63(AX)
+	PREFETCHT0 -1(AX)(CX*1)
+	SHRQ       $1, CX
+	PREFETCHT0 (AX)(CX*1)
 	ADDQ       $16, SI // the size of a string
 	DECQ       BX
 

@@ -109,7 +109,7 @@ func (t *Table) warmLong(words []batch.Words) {
 				break
 			}
 			if s.lo == w.Lo && s.hi > batch.LongTag {
-				texts[n] = t.long.begin(s.hi)
+				texts[n] = t.long.at(s.hi)
 				n++
 				break
 			}

@@ -270,6 +270,17 @@ func (t *Table) Used(buffer []uint32, from int) (places []uint32, next int) {
 // Key returns the normalised key at a place. It is a view of the table, which must not change while the key is in use.
 func (t *Table) Key(place uint32) string { return t.slots.at(int(place)).key(&t.long) }
 
+// Describe stores the keys at some places, as Key does, and their hashes.
+func (t *Table) Describe(places []uint32, keys []string, hashes []uint64) {
+	for i, place := range places {
+		s := t.slots.at(int(place))
+		keys[i], hashes[i] = s.key(&t.long), s.hash()
+	}
+	if t.long.chunks != nil {
+		Warm(keys[:len(places)])
+	}
+}
+
 // Hash returns the hash of the key at a place.
 func (t *Table) Hash(place uint32) uint64 { return t.slots.at(int(place)).hash() }
 

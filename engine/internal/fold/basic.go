@@ -193,15 +193,24 @@ func lowerBits[E number](a, b E) bool {
 // The sum of a new key is zero. So only floats have to look at fresh: the sum of -0 alone is -0, and not 0.
 
 func addSigned[E int8 | int16 | int32 | int64](f aggregate.Folding) {
-	at, accs, values := f.Parts()
+	if i := addUntilOverflow[E](f.Parts()); i >= 0 {
+		tooLarge(*(*E)(f.Acc(i)), *(*E)(f.Value(i)))
+	}
+}
+
+// addUntilOverflow returns the number of the value that it could not add, or -1. Without calls, the loop keeps everything in registers.
+//
+//go:noinline
+func addUntilOverflow[E int8 | int16 | int32 | int64](at []uint32, accs, values layout.Values) int {
 	for i, place := range at {
 		sum, v := (*E)(accs.At(int(place))), *(*E)(values.At(i))
 		s := *sum + v
 		if (s^*sum)&(s^v) < 0 { // both have the other sign
-			tooLarge(*sum, v)
+			return i
 		}
 		*sum = s
 	}
+	return -1
 }
 
 func addUnsigned[E uint8 | uint16 | uint32 | uint64](f aggregate.Folding) {

@@ -37,7 +37,18 @@ func toTimes(from Type) (Conversion, bool) {
 		return Conversion{Width: InstantBytes, Convert: func(dst, src *flat.Values, _ func(int, string)) {
 			out := flat.Extend[Instant](dst, src.Len())
 			for i, v := range flat.View[int64](src.Fixed) {
-				sec, rest := v/units, v%units
+				var sec int64
+				switch units { // a constant divisor becomes a multiplication
+				case 1e3:
+					sec = v / 1e3
+				case 1e6:
+					sec = v / 1e6
+				case 1e9:
+					sec = v / 1e9
+				default:
+					sec = v / units
+				}
+				rest := v - sec*units
 				if rest < 0 {
 					sec, rest = sec-1, rest+units
 				}

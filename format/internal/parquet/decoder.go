@@ -163,7 +163,7 @@ func (d *plainStrings) Decode(dst *flat.Values, n, most int) (int, error) {
 	if n > d.left || n > len(d.data)/4 { // each string has its length before it
 		return 0, errPage
 	}
-	reserve(dst, n, len(d.data)/max(d.left, 1))
+	reserve(dst, n, len(d.data)/max(d.left, 1)-4)
 	data, out := d.data, dst.Bytes
 	i := 0
 	for ; i < n && len(out) <= most; i++ {

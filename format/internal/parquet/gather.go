@@ -18,7 +18,7 @@ const maxReserved = 1 << 20
 func reserve(v *flat.Values, n, length int) {
 	if v.Width == 0 && n <= maxReserved/4 {
 		v.Offsets = slices.Grow(v.Offsets, n)
-		if size := min(n*(length+1)+spareBytes, maxReserved); v.Bytes == nil {
+		if size := min(n*max(length+1, 1)+spareBytes, maxReserved); v.Bytes == nil {
 			v.Bytes = input.Unzeroed(size)[:0]
 		} else {
 			v.Bytes = slices.Grow(v.Bytes, size)

@@ -45,9 +45,10 @@ func (h *hybrid) next() error {
 	h.left, h.run, h.bit = int(head), h.data[:size], 0
 	h.data = h.data[size:]
 	if h.equal {
-		var whole [4]byte
-		copy(whole[:], h.run)
-		h.value = binary.LittleEndian.Uint32(whole[:])
+		h.value = 0
+		for i, b := range h.run {
+			h.value |= uint32(b) << (8 * i)
+		}
 	}
 	return nil
 }
@@ -56,6 +57,9 @@ func (h *hybrid) next() error {
 func unpack[E uint8 | uint32](h *hybrid, dst []E) error {
 	for len(dst) > 0 {
 		if h.left == 0 {
+			if dst = dst[shortRuns(h, dst):]; len(dst) == 0 {
+				break
+			}
 			if err := h.next(); err != nil {
 				return err
 			}
@@ -63,8 +67,9 @@ func unpack[E uint8 | uint32](h *hybrid, dst []E) error {
 		n := min(h.left, len(dst))
 		some := dst[:n]
 		if h.equal {
-			for i := range some {
-				some[i] = E(h.value)
+			some[0] = E(h.value)
+			for done := 1; done < n; done *= 2 {
+				copy(some[done:], some[:done])
 			}
 		} else {
 			if h.bit+n*h.width > 8*len(h.run) {
@@ -77,6 +82,24 @@ func unpack[E uint8 | uint32](h *hybrid, dst []E) error {
 		dst = dst[n:]
 	}
 	return nil
+}
+
+// shortRuns decodes whole runs of up to 63 equal integers, of which columns with nulls or in clusters have many, and returns the number of
+// integers. It may overwrite the rest of dst.
+func shortRuns[E uint8 | uint32](h *hybrid, dst []E) (done int) {
+	const size, block = unsafe.Sizeof(uint64(0)), 64
+	data, bytes, each := h.data, (h.width+7)/8, int(unsafe.Sizeof(E(0)))
+	for len(data) > 4 && data[0]&0x81 == 0 && data[0] != 0 && len(dst)-done >= block {
+		value := E(uint64(binary.LittleEndian.Uint32(data[1:])) & (1<<(8*bytes&63) - 1))
+		word, end := uint64(value)*(math.MaxUint64/uint64(^E(0))), done+int(data[0]>>1)
+		for ; done < end; done += block / each {
+			to := (*[block / size]uint64)(unsafe.Pointer(&dst[done]))
+			to[0], to[1], to[2], to[3], to[4], to[5], to[6], to[7] = word, word, word, word, word, word, word, word
+		}
+		done, data = end, data[1+bytes:]
+	}
+	h.data = data
+	return done
 }
 
 // unpackRun is unpackBits with faster loops for groups of eight integers, which begin at a byte.

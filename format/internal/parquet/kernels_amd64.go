@@ -1,6 +1,7 @@
 package parquet
 
 import (
+	"math/bits"
 	"slices"
 
 	"golang.org/x/sys/cpu"
@@ -53,6 +54,25 @@ func greatest(values []uint32) uint32 {
 	return greatestAVX2(&values[0], len(values))
 }
 
+// setBits has the numbers of the bits that are set in each byte.
+var setBits = func() (byMask [256][8]uint8) {
+	for mask := range byMask {
+		for n, rest := 0, uint8(mask); rest != 0; n, rest = n+1, rest&(rest-1) {
+			byMask[mask][n] = uint8(bits.TrailingZeros8(rest))
+		}
+	}
+	return byMask
+}()
+
+// SelectEntries stores the positions of the entries whose verdict is 1, for as long as that is fast. It returns how many entries it has
+// tested, and how many it has stored. Each entry has a verdict, and room in dst.
+func SelectEntries(dst, entries []uint32, verdicts []uint8) (tested, kept int) {
+	if tested = len(entries) &^ 7; !vectors || tested == 0 {
+		return 0, 0
+	}
+	return tested, selectAVX2(&dst[:tested][0], &entries[0], tested, &verdicts[0], &setBits)
+}
+
 // skipToPair returns an offset before which no byte a has the byte b at a distance after it. It is that of such a pair, or near the end.
 func skipToPair(text []byte, distance int, a, b byte) int {
 	if !vectors {
@@ -62,8 +82,12 @@ func skipToPair(text []byte, distance int, a, b byte) int {
 }
 
 // unsnappyShort decodes elements from src[s:] to dst[d:] until one is long or wrong, or either end is near. It returns the new positions.
-func unsnappyShort(dst, src []byte, d, s int) (int, int) {
-	return unsnappyAVX2(dst, src, d, s, &elements)
+// In a repetitive block, long elements are so common that copying 64 bytes for each costs less than a branch on the length.
+func unsnappyShort(dst, src []byte, d, s int, repetitive bool) (int, int) {
+	if repetitive {
+		return unsnappyAVX2(dst, src, d, s, &elements, 0)
+	}
+	return unsnappyAVX2(dst, src, d, s, &elements, 16)
 }
 
 // elements has, by the tag of a Snappy element: its length, the high bits of its offset, and the mask of the others. The offset of an element
@@ -91,7 +115,10 @@ func unpackAVX2(dst *uint32, src *byte, groups, width int, l *layout)
 func greatestAVX2(values *uint32, n int) uint32
 
 //go:noescape
-func unsnappyAVX2(dst, src []byte, d, s int, elements *[256][4]uint16) (dEnd, sEnd int)
+func unsnappyAVX2(dst, src []byte, d, s int, elements *[256][4]uint16, short int) (dEnd, sEnd int)
 
 //go:noescape
 func skipToPairAVX2(text []byte, distance int, a, b byte) int
+
+//go:noescape
+func selectAVX2(dst, entries *uint32, n int, verdicts *uint8, setBits *[256][8]uint8) int

@@ -50,10 +50,10 @@ eight:
 	VZEROUPPER
 	RET
 
-// func unsnappyAVX2(dst, src []byte, d, s int, elements *[256][4]uint16) (dEnd, sEnd int)
+// func unsnappyAVX2(dst, src []byte, d, s int, elements *[256][4]uint16, short int) (dEnd, sEnd int)
 //
 // Literals and copies take the same path, because the processor can't predict which comes next.
-TEXT ·unsnappyAVX2(SB), NOSPLIT, $0-88
+TEXT ·unsnappyAVX2(SB), NOSPLIT, $0-96
 	MOVQ    dst_base+0(FP), R8
 	MOVQ    dst_len+8(FP), R9
 	LEAQ    -72(R8)(R9*1), R9    // an element writes at most 72 bytes
@@ -98,7 +98,7 @@ element:
 	CMOVQEQ DX, BX
 	VMOVDQU (BX), X0
 	VMOVDQU X0, (DI)
-	CMPQ    CX, $16
+	CMPQ    CX, short+72(FP)
 	JA      long
 	ADDQ    CX, DI
 	JMP     element
@@ -142,8 +142,8 @@ repeated:
 done:
 	SUBQ R8, DI
 	SUBQ src_base+24(FP), SI
-	MOVQ DI, dEnd+72(FP)
-	MOVQ SI, sEnd+80(FP)
+	MOVQ DI, dEnd+80(FP)
+	MOVQ SI, sEnd+88(FP)
 	VZEROUPPER
 	RET
 
@@ -174,5 +174,48 @@ block:
 
 done:
 	MOVQ AX, ret+40(FP)
+	VZEROUPPER
+	RET
+
+#define VERDICT(at) \
+	MOVL    at(SI), R8       \
+	MOVBLZX (DX)(R8*1), R8   \
+	LEAL    (R8)(BX*2), BX
+
+// func selectAVX2(dst, entries *uint32, n int, verdicts *uint8, setBits *[256][8]uint8) int
+//
+// It has no gather instruction, which microcode updates have made slower than eight loads on many processors.
+TEXT ·selectAVX2(SB), NOSPLIT, $0-48
+	MOVQ         dst+0(FP), DI
+	MOVQ         entries+8(FP), SI
+	MOVQ         n+16(FP), CX
+	MOVQ         verdicts+24(FP), DX
+	MOVQ         setBits+32(FP), R9
+	MOVL         $8, AX
+	VMOVD        AX, X1
+	VPBROADCASTD X1, Y1
+	VPXOR        Y0, Y0, Y0         // the position of the first of eight entries
+	XORL         AX, AX
+
+eight:
+	XORL      BX, BX
+	VERDICT(28)
+	VERDICT(24)
+	VERDICT(20)
+	VERDICT(16)
+	VERDICT(12)
+	VERDICT(8)
+	VERDICT(4)
+	VERDICT(0)
+	VPMOVZXBD (R9)(BX*8), Y2
+	VPADDD    Y0, Y2, Y2
+	VMOVDQU   Y2, (DI)(AX*4)
+	POPCNTL   BX, BX
+	ADDQ      BX, AX
+	VPADDD    Y1, Y0, Y0
+	ADDQ      $32, SI
+	SUBQ      $8, CX
+	JNZ       eight
+	MOVQ      AX, ret+40(FP)
 	VZEROUPPER
 	RET

@@ -20,7 +20,7 @@ func unsnappy(dst, src []byte) error {
 		_, err := snappy.Decode(dst, src)
 		return err
 	}
-	_, err := (&snappyBlock{src: src, s: s}).decode(dst, 0, true)
+	_, err := (&snappyBlock{src: src, s: s, size: len(dst)}).decode(dst, 0, true)
 	return err
 }
 
@@ -28,6 +28,7 @@ func unsnappy(dst, src []byte) error {
 type snappyBlock struct {
 	src     []byte
 	s       int
+	size    int // when it is decoded
 	literal int // bytes of the last element that did not fit
 }
 
@@ -44,7 +45,7 @@ func (b *snappyBlock) decode(dst []byte, d int, last bool) (int, error) {
 	for {
 		n := copy(dst[d:], src[s:s+b.literal])
 		if d, s, b.literal = d+n, s+n, b.literal-n; b.literal == 0 {
-			d, s = unsnappyShort(dst, src, d, s)
+			d, s = unsnappyShort(dst, src, d, s, 3*b.size > 8*len(src))
 		}
 		switch b.s = s; {
 		case last && s == len(src) && d == len(dst), !last && d >= len(dst)-elementBytes:

@@ -11,6 +11,9 @@ import (
 // Window decompresses a page of Snappy as it is read. Some writers put a whole column chunk into a page. In pieces, that stays in the processor's
 // cache, takes little memory, and is not decompressed beyond the last row that is needed.
 type Window struct {
+	// Allocate returns bytes with any content. It may be nil.
+	Allocate func(n int) []byte
+
 	block      snappyBlock
 	size, done int    // of the page, and how much of it was decompressed
 	buf        []byte // the last bytes of these
@@ -32,7 +35,7 @@ func (w *Window) Reset(src []byte, size int, hold func(bytes int) error) error {
 	if s <= 0 || declared != uint64(size) {
 		return decompressError(errSize)
 	}
-	*w = Window{block: snappyBlock{src: src, s: s}, size: size, buf: w.buf[:0], kept: w.kept, hold: hold, held: cap(w.buf)}
+	*w = Window{Allocate: w.Allocate, block: snappyBlock{src: src, s: s, size: size}, size: size, buf: w.buf[:0], kept: w.kept, hold: hold, held: cap(w.buf)}
 	return hold(w.held)
 }
 
@@ -75,7 +78,7 @@ func (w *Window) makeRoom(n int) (err error) {
 	}
 	from, buf := min(w.at, max(len(w.buf)-history, 0)), w.buf[:0]
 	if size := len(w.buf) - from + min(max(n, history), w.size-w.done) + spareBytes; w.kept || cap(buf) < size {
-		if buf, err = w.allocate(size + n/8); err != nil {
+		if buf, err = w.allocate(size + n/32); err != nil {
 			return err
 		}
 	}
@@ -88,8 +91,19 @@ func (w *Window) allocate(size int) ([]byte, error) {
 		return nil, err
 	}
 	w.held = max(w.held, size)
+	if w.Allocate != nil {
+		return w.Allocate(size)[:0], nil
+	}
 	return input.Unzeroed(size)[:0], nil
 }
 
 // Discard skips bytes that Peek has returned.
 func (w *Window) Discard(n int) { w.at += n }
+
+// Spare returns the memory to which nothing refers once the window is no longer used.
+func (w *Window) Spare() []byte {
+	if w.kept {
+		return nil
+	}
+	return w.buf
+}

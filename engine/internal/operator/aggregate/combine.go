@@ -46,7 +46,7 @@ type combiner struct {
 func newCombiner(t *exec.Task, port exec.Port, partitions int, x *Keyed) *combiner {
 	c := &combiner{
 		task: t, keyed: x, keyer: x.Keyer.Clone(), out: exec.NewEncoder(t, x.Node, port, x.Moved), partitions: partitions, rowBytes: 5 + int(x.Acc.Size()),
-		benefit: benefit{judgeAt: trialKeys}, pointed: newPointedBytes(t, x), acc: layout.Of(x.Acc),
+		benefit: benefit{judgeAt: firstKeys}, pointed: newPointedBytes(t, x), acc: layout.Of(x.Acc),
 		table: hashtable.Reuse(x.Acc, &x.combining, t.Share, hashtable.Combining),
 	}
 	c.folded = t.Folded(x.Node)
@@ -101,8 +101,8 @@ func (c *combiner) consume(first unsafe.Pointer, n int) {
 // take folds n records into the table, or lets them bypass it.
 func (c *combiner) take(recs layout.Values, n int) {
 	values, fold := recs.Field(c.keyed.Value.Offset), &c.keyed.Fold
-	if len(c.keyed.Key) == 0 && c.table.Len() == 1 && c.pointed.acc == nil && !fold.Counts && !fold.Sends { // c.at has the place of the only key
-		fold.Add(Folding{Fresh: noneFresh[:n], at: c.at[:n], accs: c.table.Accs(), values: values})
+	if len(c.keyed.Key) == 0 && c.table.Len() == 1 && c.pointed.acc == nil && !fold.Sends { // c.at has the place of the only key
+		fold.Add(Folding{Fresh: noneFresh[:n], at: c.at[:n], accs: layout.Values{First: c.table.Accs().At(int(c.at[0]))}, values: values})
 		return
 	}
 	coding := uncoded
@@ -149,7 +149,7 @@ func (c *combiner) addLocated(recs layout.Values, fresh []bool) {
 
 // add folds n records into the table. If they have codes, it remembers their places.
 func (c *combiner) add(values layout.Values, n int, hasCodes bool) {
-	if c.keyed.Fold.Counts && !hasCodes {
+	if c.keyed.Fold.Counts && !hasCodes && len(c.keyed.Key) > 0 {
 		c.table.Count(&c.keys)
 	} else {
 		c.table.Locate(&c.keys, c.at[:], c.fresh[:])
@@ -188,18 +188,19 @@ func (c *combiner) added(n int) {
 
 // send implements Folding.Send. The encoder has room for a vector.
 func (c *combiner) send(place uint32) {
-	c.stage(place)
+	c.stage(place, c.table.Key(place), c.table.Hash(place))
 	c.out.Filled(1)
 	c.acc.Clear(c.table.Accs().At(int(place)), 1)
 }
 
-// stage makes the key and the accumulator at a place the encoder's next record, and returns the key's length.
-func (c *combiner) stage(place uint32) int {
-	rec, key := c.out.Next(), c.table.Key(place)
+// stage makes the key and the accumulator at a place the encoder's next record.
+func (c *combiner) stage(place uint32, key string, hash uint64) {
+	rec := c.out.Next()
 	*(*string)(rec) = key
-	c.acc.Copy(unsafe.Add(rec, accOffset), c.table.Accs().At(int(place)))
-	c.assign(c.table.Hash(place), key)
-	return len(key)
+	if c.acc.Size > 0 {
+		c.acc.Copy(unsafe.Add(rec, accOffset), c.table.Accs().At(int(place)))
+	}
+	c.assign(hash, key)
 }
 
 // assign notes the key of the encoder's next record.
@@ -269,12 +270,16 @@ func (c *combiner) Empty(others bool) error {
 
 // write sends the table's accumulators to their partitions.
 func (c *combiner) write() error {
+	var keys [exec.VectorRows]string
+	var hashes [exec.VectorRows]uint64
 	for from := 0; from < c.table.Slots(); {
 		var places []uint32
 		places, from = c.table.Used(c.places[:], from)
 		longBytes := 0
-		for _, place := range places {
-			if longBytes += c.stage(place); c.pointed.acc != nil || longBytes >= exec.VectorBytes || c.out.Len() == exec.VectorRows-1 {
+		c.table.Describe(places, keys[:], hashes[:])
+		for i, place := range places {
+			c.stage(place, keys[i], hashes[i])
+			if longBytes += len(keys[i]); c.pointed.acc != nil || longBytes >= exec.VectorBytes || c.out.Len() == exec.VectorRows-1 {
 				c.out.Added()
 			} else {
 				c.out.Filled(1)

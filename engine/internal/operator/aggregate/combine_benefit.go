@@ -8,15 +8,20 @@ import "fletch/engine/exec"
 //
 // For example, a table has 64Ki keys after 80,000 records. That is more than 60,000, three quarters of the records. So the table
 // is emptied, the next 640,000 records bypass it, and then the combiner tries again.
+//
+// A table is also emptied, and not bypassed, if new keys are common and have not become rarer while their number has doubled. Then equal keys come
+// close together, and a table that stays in the processor's cache finds as many as a larger one.
 type benefit struct {
-	seen      int64 // records that were folded since the table was empty
-	all       int64 // records, folded or not
-	judgeAt   int   // the number of keys at which the table is judged next
-	bypassing int64 // records that still bypass the table
+	judged, step int64 // seen at the last judgement, and by how much it had grown since the one before
+	seen         int64 // records that were folded since the table was empty
+	all          int64 // records, folded or not
+	judgeAt      int   // the number of keys at which the table is judged next
+	bypassing    int64 // records that still bypass the table
 }
 
 const (
-	// trialKeys is the number of keys at which a table is first judged.
+	// firstKeys is the number of keys at which a table is first judged, and trialKeys that from which it may be bypassed.
+	firstKeys = trialKeys / 16
 	trialKeys = 64 << 10
 	// bypassFactor is how many records bypass the table for each record of a table that was not worth its cost.
 	bypassFactor = 8
@@ -49,8 +54,12 @@ func (b *benefit) tooSmall(n, keys int) bool {
 	if keys < b.judgeAt || b.seen%exec.VectorRows != 0 {
 		return false
 	}
-	b.judgeAt = 2 * keys
-	return !b.worth(keys)
+	step, earlier := b.seen-b.judged, b.step
+	b.judgeAt, b.judged, b.step = 2*b.judgeAt, b.seen, step
+	if !b.worth(keys) {
+		return keys >= trialKeys
+	}
+	return keys >= trialKeys/4 && step <= 2*earlier+earlier/8 && b.seen < 8*int64(keys)
 }
 
 func (b *benefit) worth(keys int) bool { return int64(keys) <= b.seen/4*3 }
@@ -61,6 +70,6 @@ func (b *benefit) emptied(keys int) bool {
 	if !worth {
 		b.bypassing = bypassFactor * b.seen
 	}
-	b.seen, b.judgeAt = 0, trialKeys
+	b.seen, b.judged, b.step, b.judgeAt = 0, 0, 0, firstKeys
 	return worth
 }

@@ -9,17 +9,20 @@ import (
 	"fletch/engine/internal/layout"
 )
 
-// entryPlaces remembers the places in a combiner's table of the long strings in a large dictionary, if the key is one string. So each entry
+// entryPlaces remembers the places in a combiner's table of the long strings in a large dictionary, if the key is one string, which may be in an
+// Optional or a struct. So each entry
 // is hashed and compared once. It knows the strings by their addresses, and is only a cache, as keyCodes is for small dictionaries.
 type entryPlaces struct {
 	task       *exec.Task
+	keyer      batch.RowKeyer // of missed
+	optional   bool
 	dictionary string       // its bytes
 	places     []entryPlace // by offset in it, divided by minEntryBytes
 	moves      int          // of the table, when places were found
 	taken      int64        // from the task's share
 
 	// Of the current vector, the keys whose places are not known:
-	missed  [exec.VectorRows]string
+	missed  [exec.VectorRows]batch.Optional[string]
 	numbers [exec.VectorRows]int32
 	at      [exec.VectorRows]uint32
 	fresh   [exec.VectorRows]bool
@@ -35,10 +38,18 @@ const minEntryBytes = 16
 
 // newEntryPlaces returns nil for other keys.
 func newEntryPlaces(t *exec.Task, key []batch.KeyField) *entryPlaces {
-	if len(key) != 1 || key[0].Type != reflect.TypeFor[string]() {
+	if len(key) != 1 {
 		return nil
 	}
-	e := &entryPlaces{task: t}
+	inner := key[0].Type
+	for inner.Kind() == reflect.Struct && inner.NumField() == 1 {
+		inner = inner.Field(0).Type
+	}
+	keyer, err := batch.RowKeyerOf(key[0].Type)
+	e := &entryPlaces{task: t, keyer: keyer, optional: inner == reflect.TypeFor[batch.Optional[string]]()}
+	if err != nil || !e.optional && inner.Kind() != reflect.String {
+		return nil
+	}
 	t.AtEnd(func() { t.Share.Give(e.taken) })
 	return e
 }
@@ -79,8 +90,8 @@ func (c *combiner) locateEntries(recs layout.Values, n int) bool {
 	}
 	missed := 0
 	for i := range n {
-		s := *(*string)(keys.At(i))
-		if p, mark := e.of(s); p != nil && p.mark == mark {
+		s := batch.Optional[string]{Value: *(*string)(keys.At(i)), Valid: !e.optional || (*batch.Optional[string])(keys.At(i)).Valid}
+		if p, mark := e.of(s.Value); p != nil && p.mark == mark && s.Valid {
 			c.at[i], c.fresh[i] = p.place, false
 		} else {
 			e.missed[missed], e.numbers[missed] = s, int32(i)
@@ -88,22 +99,19 @@ func (c *combiner) locateEntries(recs layout.Values, n int) bool {
 		}
 	}
 	defer clear(e.missed[:missed])
-	textKeyer.Normalise(&c.keys, unsafe.Pointer(&e.missed), unsafe.Sizeof(""), missed)
+	e.keyer.Normalise(&c.keys, unsafe.Pointer(&e.missed), unsafe.Sizeof(e.missed[0]), missed)
 	if !c.table.Reserve(&c.keys) || c.table.Clustered() || e.moves != c.table.Moves() {
 		return false
 	}
 	c.table.Locate(&c.keys, e.at[:], e.fresh[:])
 	for k, i := range e.numbers[:missed] {
 		c.at[i], c.fresh[i] = e.at[k], e.fresh[k]
-		if p, mark := e.of(e.missed[k]); p != nil {
+		if p, mark := e.of(e.missed[k].Value); p != nil && e.missed[k].Valid {
 			*p = entryPlace{mark, e.at[k]}
 		}
 	}
 	return true
 }
-
-// textKeyer needs no memory of its own.
-var textKeyer, _ = batch.RowKeyerOf(reflect.TypeFor[string]()) //nolint:errcheck // strings have an order
 
 // offsetIn returns where a string begins in a text. That is beyond the text unless it is a view of it.
 func offsetIn(text, s string) uintptr {

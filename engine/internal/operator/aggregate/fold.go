@@ -143,8 +143,13 @@ type None struct{}
 // CountFold counts records.
 var CountFold = Fold{
 	Add: func(f Folding) {
-		for i := range f.Fresh {
-			*(*int64)(f.Acc(i))++
+		at, accs, _ := f.Parts()
+		if f.accs.Stride == 0 {
+			*(*int64)(accs.First) += int64(len(at))
+			return
+		}
+		for _, place := range at {
+			*(*int64)(accs.At(int(place)))++
 		}
 	},
 	Merge: func(f Folding) {

@@ -38,7 +38,7 @@ type codedField struct {
 
 const (
 	maxCodes           = 1 << 16
-	maxCodedFields     = 4
+	maxCodedFields     = 8       // an Optional is two
 	maxCodedStrings    = 1 << 10 // of a field
 	maxCodedDictionary = 16 << 10
 	// codedAfter is the number of records from which the cache may be worth its memory.

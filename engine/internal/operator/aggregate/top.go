@@ -30,6 +30,10 @@ type selection struct {
 	candidates []candidate
 	cutoff     []byte // the key of the n-th candidate at the last trim
 	scratch    []byte
+
+	aggregates    int // how many of the first Fields are known before the key is decoded
+	recs          layout.Values
+	entries, open [exec.VectorRows]int32
 }
 
 // candidate is an entry. Its key is that of the order, followed by that of the table, which breaks ties as the order of the input would.
@@ -45,20 +49,14 @@ func (s *selection) trim() {
 
 // feedTop feeds the results that a TopN keeps, in its order.
 func (g *aggregator) feedTop(top *exec.Top, out *results) {
-	x, entries, s := g.keyed, g.table.Compact(), &selection{Top: top}
-	recs := x.Out.Make(exec.VectorRows)
-	var numbers [exec.VectorRows]int
+	entries := g.table.Compact()
+	s := &selection{Top: top, recs: g.keyed.Out.Make(exec.VectorRows)}
+	for s.aggregates < len(top.Fields) && !overlaps(g.keyed.OutKey, top.Fields[s.aggregates].KeyField) {
+		s.aggregates++
+	}
 	for from := 0; from < entries.Len(); from += exec.VectorRows {
-		g.task.EnterMany(x.Node)
-		g.task.MaybeYield()
-		open := g.finishOpen(s, &entries, from, recs, numbers[:0])
-		for i, entry := range open {
-			g.keys[i] = entries.Key(entry)
-		}
-		out.keyer.DecodeAll(g.keys[:len(open)], recs.First, recs.Stride)
-		for i, entry := range open {
-			g.consider(s, recs.At(i), g.keys[i], entry)
-		}
+		g.task.EnterMany(g.keyed.Node)
+		g.considerVector(s, &entries, from, out.keyer)
 	}
 	s.trim()
 	for _, c := range s.candidates {
@@ -68,32 +66,39 @@ func (g *aggregator) feedTop(top *exec.Top, out *results) {
 	}
 }
 
-// finishOpen makes the results of a vector of entries, without their keys, and adds their numbers to open. If the order begins with an aggregate,
-// it leaves out those that this rules out.
-func (g *aggregator) finishOpen(s *selection, entries *hashtable.Entries, from int, recs layout.Values, open []int) []int {
-	x, accs, first := g.keyed, entries.Accs(), &exec.Top{Keys: s.Keys[:1]}
-	early := s.cutoff != nil && s.Field.Type != nil && !slices.ContainsFunc(x.OutKey, func(f batch.KeyField) bool {
-		return s.Field.Offset-f.Offset < f.Type.Size() || f.Offset-s.Field.Offset < s.Field.Type.Size()
+func overlaps(fields []batch.KeyField, f batch.KeyField) bool {
+	return slices.ContainsFunc(fields, func(o batch.KeyField) bool {
+		return f.Offset-o.Offset < o.Type.Size() || o.Offset-f.Offset < f.Type.Size()
 	})
-	n := min(exec.VectorRows, entries.Len()-from)
-	x.Out.Clear(recs.First, n)
-	for i := range n {
+}
+
+// considerVector considers the entries from one on. It decodes only the keys of those that their aggregates don't rule out.
+func (g *aggregator) considerVector(s *selection, entries *hashtable.Entries, from int, keyer *batch.RowKeyer) {
+	x, accs := g.keyed, entries.Accs()
+	numbers := exec.Numbers(s.entries[:min(exec.VectorRows, entries.Len()-from)])
+	x.Out.Clear(s.recs.First, len(numbers))
+	for i := range numbers {
 		g.task.Advance()
-		x.Finish(recs.At(i), accs.At(from+i))
+		x.Finish(s.recs.At(i), accs.At(from+i))
 	}
-	for i := range n {
-		within := true
-		if early {
-			s.scratch, within = first.KeyUpTo(s.scratch[:0], recs.At(i), s.cutoff)
-		}
-		if within && len(open) < i {
-			x.Out.Copy(recs.At(len(open)), recs.At(i))
-		}
-		if within {
-			open = append(open, from+i)
+	if s.cutoff != nil {
+		numbers = exec.Narrow(s.Fields[:s.aggregates], s.recs, numbers, s.cutoff)
+	}
+	keys := g.keys[:len(numbers)]
+	for i, number := range numbers {
+		if keys[i] = entries.Key(from + int(number)); i < int(number) {
+			x.Out.Copy(s.recs.At(i), s.recs.At(int(number)))
 		}
 	}
-	return open
+	hashtable.Warm(keys)
+	keyer.DecodeAll(keys, s.recs.First, s.recs.Stride)
+	open := exec.Numbers(s.open[:len(keys)])
+	if s.cutoff != nil {
+		open = exec.Narrow(s.Fields, s.recs, open, s.cutoff)
+	}
+	for _, i := range open {
+		g.consider(s, s.recs.At(int(i)), keys[i], from+int(numbers[i]))
+	}
 }
 
 // consider makes a result a candidate unless it comes after the cutoff.

@@ -118,9 +118,7 @@ func (f *joinFilter) matching(v exec.Vector) []int32 {
 	if f.filters {
 		numbers = f.inSet(v)
 	} else {
-		for i := range numbers {
-			numbers[i] = int32(i)
-		}
+		exec.Numbers(numbers)
 	}
 	if f.in.Valid != nil {
 		numbers = slices.DeleteFunc(numbers, func(i int32) bool { return !f.in.HasKey(f.in.Type.Values(v.First).At(int(i))) })

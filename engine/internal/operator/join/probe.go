@@ -100,19 +100,30 @@ func (p *prober) find(v exec.Vector) (n int) {
 	if p.ranks != nil {
 		p.in.Integers(keys, v.First)
 		n = p.ranks.find(keys, p.numbers[:])
-		p.ranks.ranks(keys[:n], p.hits[:])
+		if p.join.Pairs || p.join.Residual != nil || p.matched != nil {
+			p.ranks.ranks(keys[:n], p.hits[:])
+		}
 	} else {
 		n = p.findHashed(recs, len(keys))
 	}
-	if p.in.Valid == nil {
+	for _, offset := range p.in.Valid {
+		n = p.dropKeyless(recs.Field(offset), n)
+	}
+	return n
+}
+
+// dropKeyless keeps those of n matches whose records have a flag set, and returns their number.
+func (p *prober) dropKeyless(flags layout.Values, n int) (kept int) {
+	all := uint8(1)
+	for _, number := range p.numbers[:n] {
+		all &= *(*uint8)(flags.At(int(number)))
+	}
+	if all == 1 {
 		return n
 	}
-	kept := 0
 	for i, number := range p.numbers[:n] {
-		if p.in.HasKey(recs.At(int(number))) {
-			p.numbers[kept], p.hits[kept] = number, p.hits[i]
-			kept++
-		}
+		p.numbers[kept], p.hits[kept] = number, p.hits[i]
+		kept += int(*(*uint8)(flags.At(int(number))))
 	}
 	return kept
 }
@@ -123,10 +134,7 @@ func (p *prober) preselect(recs layout.Values, n int) ([]int32, bool) {
 	if p.unfiltered = max(p.unfiltered-1, 0); p.unfiltered > 0 || len(p.sets) == 0 {
 		return nil, false
 	}
-	numbers, keys := p.candidates[:n], p.integers[:n]
-	for i := range numbers {
-		numbers[i] = int32(i)
-	}
+	numbers, keys := exec.Numbers(p.candidates[:n]), p.integers[:n]
 	for part, set := range p.sets {
 		if p.in.Parts[part].IsText() { // hashing it takes as long as the search
 			break
@@ -194,12 +202,7 @@ func (p *prober) search(recs layout.Values, rows int) (n int) {
 func (p *prober) emitStreamed(v exec.Vector, n int) bool {
 	side, recs, numbers := 1-p.side, p.in.Type.Values(v.First), p.numbers[:n]
 	if !p.join.Alone[side] {
-		for _, number := range numbers {
-			if !p.emit(recs.At(int(number)), nil, v.Rows[number]) {
-				return false
-			}
-		}
-		return true
+		return p.out.Select(v, numbers)
 	}
 	for i, row := range v.Rows {
 		if len(numbers) > 0 && int(numbers[0]) == i {

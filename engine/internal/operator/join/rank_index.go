@@ -59,6 +59,8 @@ func (x *rankIndex) ranks(keys []int64, ranks []uint32) {
 }
 
 // find stores the numbers of the keys that are in the index, and moves these keys to the beginning. It returns how many there are.
+//
+//go:noinline
 func (x *rankIndex) find(keys []int64, numbers []int32) (n int) {
 	words, lowest := x.words, x.lowest
 	for i, k := range keys {

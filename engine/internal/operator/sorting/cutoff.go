@@ -40,18 +40,18 @@ const (
 
 // wants returns the restriction by the cutoff. A stage has one such TopN at most, as it must be the only consumer of the source.
 func (p *top) wants() []exec.Wanted {
-	t, field := p.task, p.order.Field
-	if field.Type == nil || p.n == 0 {
+	if len(p.order.Fields) == 0 || p.n == 0 {
 		return nil
 	}
+	t, field := p.task, p.order.Fields[0]
 	if p.pushed = new(cutoff); t.Shared != nil && len(t.Stage().Sides) == 0 { // side inputs may differ between attempts
 		p.pushed = exec.StateOf[cutoff](t.Shared)
 	}
 	if p.n <= maxOffers && p.pushed.claim(t.Ordinal) {
 		p.offers = maxOffers
 	}
-	nullsLast := p.order.Descending && convert.IsOptional(field.Type)
-	return []exec.Wanted{{Offset: field.Offset, Restriction: exec.Restriction{Cutoff: p.pushed.value.Load, Descending: p.order.Descending, Nulls: !nullsLast}}}
+	nullsLast := field.Descending && convert.IsOptional(field.Type)
+	return []exec.Wanted{{Offset: field.Offset, Restriction: exec.Restriction{Cutoff: p.pushed.value.Load, Descending: field.Descending, Nulls: !nullsLast}}}
 }
 
 // claim reports whether the caller is the first to offer the records of a split.
@@ -100,7 +100,7 @@ func (c *cutoff) tightenLocked(last candidate) {
 
 // candidateOf returns false if the field is absent, long, or no value for a condition, such as NaN.
 func candidateOf(order *exec.Top, rec unsafe.Pointer) (candidate, bool) {
-	v, key := reflect.NewAt(order.Field.Type, unsafe.Add(rec, order.Field.Offset)).Elem(), order.Keys[0](nil, rec)
+	v, key := reflect.NewAt(order.Fields[0].Type, unsafe.Add(rec, order.Fields[0].Offset)).Elem(), order.Keys[0](nil, rec)
 	if convert.IsOptional(v.Type()) && v.Field(1).Bool() {
 		v = v.Field(0)
 	}

@@ -57,6 +57,7 @@ type top struct {
 	cutoff     []byte        // a key; valid if trimmed
 	trimmed    bool
 	scratch    []byte // a key
+	numbers    [exec.VectorRows]int32
 }
 
 // A trim is not worth its fixed costs before the candidates have this number or size.
@@ -83,10 +84,14 @@ func (p *top) newSorter() *sorter {
 }
 
 func (p *top) consume(v exec.Vector) bool {
-	for i, row := range v.Rows {
+	recs, numbers := p.typ.Values(v.First), exec.Numbers(p.numbers[:len(v.Rows)])
+	if p.trimmed && p.task.MaxFailed == 0 && len(numbers) > 1 {
+		numbers = exec.Narrow(p.order.Fields, recs, numbers, p.cutoff)
+	}
+	for _, i := range numbers {
 		p.task.Advance()
-		p.task.SetRow(int(row))
-		p.add(p.typ.Values(v.First).At(i))
+		p.task.SetRow(int(v.Rows[i]))
+		p.add(recs.At(int(i)))
 	}
 	return p.n > 0
 }
