@@ -13,7 +13,7 @@ import (
 var clickBenchWorkload = workload{
 	title: "ClickBench", queries: clickbench.Set, generate: generateHits,
 	floats: []string{"mean"},
-	jobs:   []queryJob{release18Job("./jobs/clickbench18")},
+	jobs:   withAndWithoutNewOperators("./jobs/clickbench"),
 }
 
 // generateHits lets DuckDB write the table, so that its encodings are not chosen by Fletch.

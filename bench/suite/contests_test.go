@@ -112,7 +112,7 @@ func TestClickBench(t *testing.T) {
 	}
 	contestants := make([]contest.Contestant, len(db.jobs))
 	for i, job := range db.jobs {
-		e := entrant{name: job.name, module: c.Module, command: job.command, args: inputOutput(db.dir)}
+		e := entrant{name: job.name, module: c.Module, command: job.command, args: inputOutput(db.dir, job.flags...)}
 		if contestants[i], err = e.prepare(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}

@@ -12,7 +12,7 @@ import (
 var tpcdsWorkload = workload{
 	title: "TPC-DS", queries: tpcds.Set, generate: generateTPCDS,
 	floats: []string{"avg_quantity", "avg_list_price", "avg_coupon", "avg_price", "margin", "class_share"},
-	jobs:   []queryJob{release18Job("./jobs/tpcds18")},
+	jobs:   withAndWithoutNewOperators("./jobs/tpcds"),
 }
 
 // generateTPCDS makes the tables with DuckDB's extension tpcds.

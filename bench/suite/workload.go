@@ -24,18 +24,17 @@ type workload struct {
 // queryJob is a job that answers the queries of a workload. It has the flags --query, --input and --output.
 type queryJob struct {
 	name, command string
+	flags         []string
 	mean          map[string]float64 // by peer: target for the geometric mean of the job's time divided by the peer's
 	worst         float64            // target for each query's time divided by DuckDB's; 0 for none
 }
 
-// latestJob returns a job that may use all operators, with the targets for ClickBench and TPC-DS.
-func latestJob(command string) queryJob {
-	return queryJob{name: fletch, command: command, mean: map[string]float64{duckdb: 0.8, polars: 1.25}, worst: 1.5}
-}
-
-// release18Job is latestJob for a job that uses only the operators of release 1.8.
-func release18Job(command string) queryJob {
-	return queryJob{name: fletch + " 1.8 operators", command: command, mean: map[string]float64{duckdb: 1}, worst: 2.5}
+// withAndWithoutNewOperators returns a job that has the flag --released twice, with the targets for ClickBench and TPC-DS.
+func withAndWithoutNewOperators(command string) []queryJob {
+	return []queryJob{
+		{name: fletch, command: command, mean: map[string]float64{duckdb: 0.8, polars: 1.25}, worst: 1.5},
+		{name: fletch + " 1.8 operators", command: command, flags: []string{"--released"}, mean: map[string]float64{duckdb: 1}, worst: 2.5},
+	}
 }
 
 // againstPeers lets the peers and Fletch's jobs answer the queries. Starting Python takes longer than most queries, so Polars and
@@ -48,7 +47,7 @@ func (w workload) againstPeers(ctx context.Context, c Config) ([]report.Row, err
 	entrants := peers(c, w.queries.Name, db.dir)
 	peers := len(entrants)
 	for _, job := range w.jobs {
-		entrants = append(entrants, entrant{name: job.name, module: c.Module, command: job.command, args: inputOutput(db.dir)})
+		entrants = append(entrants, entrant{name: job.name, module: c.Module, command: job.command, args: inputOutput(db.dir, job.flags...)})
 	}
 	var contestants []contest.Contestant
 	for _, e := range entrants {

@@ -47,30 +47,20 @@ func (e *RowKeyer) integers(v *Vector, base unsafe.Pointer, stride uintptr) {
 
 // integerLoops has the loops for integers by their number of bytes.
 var integerLoops = [...]struct {
-	put         func(c keyColumn, spans []span, flip uint64)
-	set         func(c keyColumn, n int, outStride uintptr, flip uint64)
-	get         func(c keyColumn, encoded []string, from int, flip uint64)
-	putOptional func(c keyColumn, spans []span, flip uint64, valid uintptr)
+	put func(c keyColumn, spans []span, flip uint64)
+	set func(c keyColumn, n int, outStride uintptr, flip uint64)
+	get func(c keyColumn, encoded []string, from int, flip uint64)
 }{
-	1: {putIntegers[uint8], setIntegers[uint8], getIntegers[uint8], putOptionals[uint8]},
-	2: {putIntegers[uint16], setIntegers[uint16], getIntegers[uint16], putOptionals[uint16]},
-	4: {putIntegers[uint32], setIntegers[uint32], getIntegers[uint32], putOptionals[uint32]},
-	8: {putIntegers[uint64], setIntegers[uint64], getIntegers[uint64], putOptionals[uint64]},
+	1: {putIntegers[uint8], setIntegers[uint8], getIntegers[uint8]},
+	2: {putIntegers[uint16], setIntegers[uint16], getIntegers[uint16]},
+	4: {putIntegers[uint32], setIntegers[uint32], getIntegers[uint32]},
+	8: {putIntegers[uint64], setIntegers[uint64], getIntegers[uint64]},
 }
 
 func putIntegers[T uint8 | uint16 | uint32 | uint64](c keyColumn, spans []span, flip uint64) {
 	size := int(unsafe.Sizeof(T(0)))
 	for i := range spans {
 		c.word(&spans[i], (uint64(*(*T)(c.at(i)))^flip)<<(64-8*size), size)
-	}
-}
-
-func putOptionals[T uint8 | uint16 | uint32 | uint64](c keyColumn, spans []span, flip uint64, valid uintptr) {
-	size := int(unsafe.Sizeof(T(0)))
-	for i := range spans {
-		present := *(*uint8)(unsafe.Add(c.at(i), valid))
-		c.word(&spans[i], uint64(present)<<56, 1)
-		c.word(&spans[i], (uint64(*(*T)(c.at(i)))^flip)<<(64-8*size), size*int(present))
 	}
 }
 

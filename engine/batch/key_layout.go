@@ -123,12 +123,6 @@ func (c keyColumn) word(s *span, v uint64, bytes int) {
 
 // put appends a field that is not a string to each key.
 func (c keyColumn) put(f *fieldCode, buf []byte, spans []span) {
-	if o, ok := f.code.(optionalCode); ok {
-		if inner := (structCode(nil).with(o.value, 0)); len(inner) == 1 && (inner[0].kind == field4 || inner[0].kind == field8) && inner[0].offset == 0 {
-			integerLoops[o.value.size()].putOptional(c, spans, inner[0].flip, o.validOffset)
-			return
-		}
-	}
 	switch code := f.code.(type) {
 	case intCode:
 		integerLoops[code.bytes].put(c, spans, f.flip)

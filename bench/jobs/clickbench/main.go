@@ -1,4 +1,4 @@
-// Package main answers a query of ClickBench with the operators of release 1.8. Package clickbench has the queries in SQL.
+// Package main answers a query of ClickBench. Package clickbench has the queries in SQL.
 package main
 
 import (
@@ -18,6 +18,7 @@ var queries = []func(t table, output string){
 func Job(args []string) (*engine.Job, error) {
 	flags := flag.NewFlagSet("clickbench", flag.ContinueOnError)
 	query := flags.Int("query", 0, "number of the query: 0 to 42")
+	released := flags.Bool("released", false, "use only the operators of release 1.8")
 	input := flags.String("input", "", "directory with the file hits.parquet")
 	output := flags.String("output", "", "directory for the answer")
 	if err := flags.Parse(args); err != nil {
@@ -27,7 +28,7 @@ func Job(args []string) (*engine.Job, error) {
 		return nil, fmt.Errorf("there is no query %d: choose 0 to %d", *query, len(queries)-1)
 	}
 	job := engine.NewJob("clickbench")
-	queries[*query](table{job, *input}, *output)
+	queries[*query](table{job, *input, *released}, *output)
 	return job, nil
 }
 

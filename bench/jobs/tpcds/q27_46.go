@@ -42,6 +42,13 @@ func q27(db database, output string) {
 		})
 	all = engine.JoinOn(all, read[itemID](db, "item"), func(p *placed, i *itemID) match { return engine.Equal(&p.Item, &i.Key) },
 		func(p placed, i itemID) placed { p.ID = engine.Some(i.ID); return p })
+	if !db.released {
+		results := engine.Summarize(all, func(s *placed, r *result) agg.Columns {
+			return append(r.of(&s.figures), agg.Rollup(agg.Key(&r.ID, &s.ID), agg.Key(&r.State, &s.State)), agg.Grouping(&r.Subtotal))
+		})
+		writeFirst(engine.Map(results, func(r result) result { r.Subtotal &= 1; return r }), output)
+		return
+	}
 	all = rollup(all, 2, func(p placed, i int) placed {
 		*[]*text{&p.ID, &p.State}[i], p.Subtotal = text{}, 1
 		return p
@@ -222,6 +229,17 @@ func q43(db database, output string) {
 	sales = engine.Summarize(sales, func(s, r *daily) agg.Columns {
 		return agg.Columns{agg.Key(&r.Store, &s.Store), agg.Key(&r.Day, &s.Day), agg.Sum(&r.Price.Value, &s.Price.Value)}
 	})
+	if !db.released {
+		named := engine.JoinOn(sales, stores, func(d *daily, s *store) match { return engine.Equal(&d.Store.Value, &s.Key) }, engine.Pair)
+		writeFirst(engine.Summarize(named, func(s *engine.KV[daily, store], r *result) agg.Columns {
+			on := func(sum *money, name string) agg.Column {
+				return agg.If(&s.Key.Day, func(day string) bool { return day == name }, agg.Sum(&sum.Value, &s.Key.Price.Value))
+			}
+			return agg.Columns{agg.Key(&r.Name, &s.Value.Name), agg.Key(&r.ID, &s.Value.ID), on(&r.Sun, "Sunday"), on(&r.Mon, "Monday"), on(&r.Tue, "Tuesday"),
+				on(&r.Wed, "Wednesday"), on(&r.Thu, "Thursday"), on(&r.Fri, "Friday"), on(&r.Sat, "Saturday")}
+		}), output)
+		return
+	}
 	weeks := engine.JoinOn(sales, stores, func(d *daily, s *store) match { return engine.Equal(&d.Store.Value, &s.Key) }, func(d daily, s store) result {
 		on := func(name string) money { return money{Value: d.Price.Value, Valid: d.Price.Valid && d.Day == name} }
 		return result{s.Name, s.ID, on("Sunday"), on("Monday"), on("Tuesday"), on("Wednesday"), on("Thursday"), on("Friday"), on("Saturday")}

@@ -2,10 +2,12 @@ package main
 
 import (
 	"iter"
+	"slices"
 
 	"fletch/engine"
 	"fletch/engine/agg"
 	"fletch/format/csvio"
+	"fletch/format/source"
 )
 
 // q48 sums the quantities of sales whose price and profit are in ranges that depend on the customer.
@@ -46,6 +48,21 @@ func q48(db database, output string) {
 	sales := read[sale](db, "store_sales", where("ss_sales_price", "between", 50, 200), where("ss_net_profit", "between", 0, 25000))
 	sales = among(sales, db.days(where("d_year", "=", 2000)), func(s *sale) *integer { return &s.Day })
 	sales = among(sales, keys[storeKey](db, "store"), func(s *sale) *integer { return &s.Store })
+	if !db.released {
+		within := func(ranges map[string][2]int64) func(money, string) bool {
+			return func(m money, name string) bool { return between(m, ranges[name][0], ranges[name][1]) }
+		}
+		sales = engine.SemiJoinOn(sales, profiles, func(s *sale, p *profile) match {
+			return engine.Equal(&s.Profile.Value, &p.Key).And(engine.If(&s.Price, &p.Status, within(prices)))
+		})
+		sales = engine.SemiJoinOn(sales, addresses, func(s *sale, a *address) match {
+			return engine.Equal(&s.Address.Value, &a.Key).And(engine.If(&s.Profit, &a.State, within(profits)))
+		})
+		csvio.Write(engine.Summarize(sales, func(s *sale, r *result) agg.Columns {
+			return agg.Columns{agg.Sum(&r.Quantity.Value, &s.Quantity.Value)}
+		}), output)
+		return
+	}
 	all := engine.JoinOn(sales, profiles, func(s *sale, p *profile) match { return engine.Equal(&s.Profile.Value, &p.Key) },
 		func(s sale, p profile) checked {
 			return checked{s.Address, s.Quantity, s.Profit, between(s.Price, prices[p.Status][0], prices[p.Status][1])}
@@ -92,10 +109,20 @@ func q56(db database, output string) {
 	days := db.days(where("d_year", "=", 2001), where("d_moy", "=", 2))
 	items := engine.SemiJoinOn(read[itemID](db, "item"), read[itemID](db, "item", where("i_color", "=", "slate", "blanched", "burnished")),
 		func(i, colored *itemID) match { return engine.Equal(&i.ID, &colored.ID) })
-	sales := engine.Union(
-		engine.Map(among(read[inStore](db, "store_sales"), days, func(s *inStore) *integer { return &s.Day }), func(s inStore) sale { return sale(s) }),
-		engine.Map(among(read[byCatalog](db, "catalog_sales"), days, func(s *byCatalog) *integer { return &s.Day }), func(s byCatalog) sale { return sale(s) }),
-		engine.Map(among(read[onWeb](db, "web_sales"), days, func(s *onWeb) *integer { return &s.Day }), func(s onWeb) sale { return sale(s) }))
+	channel := func(table, prefix, address string) engine.Dataset[sale] {
+		return read[sale](db, table, source.Column("Day", prefix+"sold_date_sk"), source.Column("Address", prefix+address),
+			source.Column("Item", prefix+"item_sk"), source.Column("Price", prefix+"ext_sales_price"))
+	}
+	var sales engine.Dataset[sale]
+	if db.released {
+		sales = engine.Union(
+			engine.Map(among(read[inStore](db, "store_sales"), days, func(s *inStore) *integer { return &s.Day }), func(s inStore) sale { return sale(s) }),
+			engine.Map(among(read[byCatalog](db, "catalog_sales"), days, func(s *byCatalog) *integer { return &s.Day }), func(s byCatalog) sale { return sale(s) }),
+			engine.Map(among(read[onWeb](db, "web_sales"), days, func(s *onWeb) *integer { return &s.Day }), func(s onWeb) sale { return sale(s) }))
+	} else {
+		sales = engine.Union(channel("store_sales", "ss_", "addr_sk"), channel("catalog_sales", "cs_", "bill_addr_sk"), channel("web_sales", "ws_", "bill_addr_sk"))
+		sales = among(sales, days, func(s *sale) *integer { return &s.Day })
+	}
 	sales = among(sales, keys[addressKey](db, "customer_address", where("ca_gmt_offset", "=", -5)), func(s *sale) *integer { return &s.Address })
 	named := engine.JoinOn(sales, items, func(s *sale, i *itemID) match { return engine.Equal(&s.Item, &i.Key) },
 		func(s sale, i itemID) result { return result{i.ID, s.Price} })
@@ -221,6 +248,19 @@ func q67(db database, output string) {
 		func(l line, i item) leveled {
 			return leveled{total{product{i.Category, i.Class, i.Brand, i.Name}, l.period, l.StoreID, l.Sales}, 0}
 		})
+	if !db.released {
+		levels := engine.Summarize(totals, func(s *leveled, r *total) agg.Columns {
+			return agg.Columns{agg.Sum(&r.Sales, &s.Sales), agg.Rollup(agg.Key(&r.Category, &s.Category), agg.Key(&r.Class, &s.Class), agg.Key(&r.Brand, &s.Brand),
+				agg.Key(&r.Name, &s.Name), agg.Key(&r.Year, &s.Year), agg.Key(&r.Quarter, &s.Quarter), agg.Key(&r.Month, &s.Month), agg.Key(&r.StoreID, &s.StoreID))}
+		})
+		best := engine.Summarize(levels, func(t *total, r *engine.KV[text, []total]) agg.Columns {
+			return agg.Columns{agg.Key(&r.Key, &t.Category), agg.WithTies(agg.Top(&r.Value, t, &t.Sales, 100))}
+		})
+		writeFirst(engine.FlatMap(engine.Values(best), func(all []total) iter.Seq[result] {
+			return ranked(slices.Values(all), 100, func(t total) decimal { return t.Sales }, func(t total, rank int64) result { return result{t, rank} })
+		}), output)
+		return
+	}
 	totals = rollup(totals, 8, func(t leveled, i int) leveled {
 		*[]*bool{&t.Category.Valid, &t.Class.Valid, &t.Brand.Valid, &t.Name.Valid, &t.Year.Valid, &t.Quarter.Valid, &t.Month.Valid, &t.StoreID.Valid}[i] = false
 		t.Level++

@@ -8,8 +8,14 @@ import (
 	"fletch/format/csvio"
 )
 
-// q0 counts the hits. A record needs a column, so it reads a small one.
-func q0(t table, output string) { csvio.Write(count(read[advert](t)), output) }
+// q0 counts the hits.
+func q0(t table, output string) {
+	if t.released { // a record needed a column
+		csvio.Write(count(read[advert](t)), output)
+		return
+	}
+	csvio.Write(count(read[struct{}](t)), output)
+}
 
 // q1 counts the hits that came from adverts.
 func q1(t table, output string) {
