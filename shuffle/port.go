@@ -64,6 +64,9 @@ func (p *Port) Write(rec arrow.Record, parts []uint32) error {
 	return nil
 }
 
+// Copies says that the caller of Write may use the memory of a batch again.
+func (*Port) Copies() bool { return true }
+
 func (p *Port) scatter(rec arrow.Record, parts []uint32) error {
 	if err := p.source.Reset(rec); err != nil {
 		return err

@@ -80,7 +80,7 @@ func (a *stringAppender) append(base unsafe.Pointer, stride uintptr, n int) erro
 	for i := range ends {
 		s := *(*string)(unsafe.Add(base, uintptr(i)*stride))
 		if from := unsafe.Pointer(unsafe.StringData(s)); uint(len(s)-1) < 16 && at+16 <= len(data) && uintptr(from)%page <= page-16 {
-			*(*[2]uint64)(unsafe.Pointer(&data[at])) = [2]uint64{load64(from), load64(unsafe.Add(from, 8))} // the next string overwrites the surplus
+			*(*[16]byte)(unsafe.Pointer(&data[at])) = *(*[16]byte)(from) // the next string overwrites the surplus
 		} else {
 			copy(data[at:], s)
 		}

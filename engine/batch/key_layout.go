@@ -56,6 +56,8 @@ func isOptionalText(code keyCode) bool {
 // mostBytes returns the greatest size of a value, or zero if there is none.
 func mostBytes(code keyCode) int {
 	switch c := code.(type) {
+	case varintCode:
+		return maxVarintBytes
 	case decimalCode:
 		return 17
 	case optionalCode:
@@ -126,6 +128,8 @@ func (c keyColumn) put(f *fieldCode, buf []byte, spans []span) {
 	switch code := f.code.(type) {
 	case intCode:
 		integerLoops[code.bytes].put(c, spans, f.flip)
+	case varintCode:
+		code.put(c, spans)
 	case floatCode:
 		for i := range spans {
 			c.word(&spans[i], orderedBits(code.load(c.at(i))), 8)
@@ -177,8 +181,15 @@ func (c keyColumn) putTexts(spans []span, valid uintptr) bool {
 			if zeroBytes(lo)&keep[0]|zeroBytes(hi)&keep[1] != 0 {
 				return false
 			}
-			*(*[2]uint64)(to) = [2]uint64{lo, hi}
-		} else {
+			*(*uint64)(to), *(*uint64)(unsafe.Add(to, 8)) = lo, hi
+		} else if n >= 16 && n <= 32 {
+			last := unsafe.Add(p, n-16)
+			head, tail := [2]uint64{load64(p), load64(unsafe.Add(p, 8))}, [2]uint64{load64(last), load64(unsafe.Add(last, 8))}
+			if zeroBytes(head[0])|zeroBytes(head[1])|zeroBytes(tail[0])|zeroBytes(tail[1]) != 0 {
+				return false
+			}
+			*(*[16]byte)(to), *(*[16]byte)(unsafe.Add(to, n-16)) = *(*[16]byte)(p), *(*[16]byte)(last)
+		} else if n > 0 {
 			if strings.IndexByte(s, 0) >= 0 {
 				return false
 			}

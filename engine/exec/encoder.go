@@ -95,8 +95,12 @@ type Batcher struct {
 
 // NewBatcher returns the batcher for the port of a node.
 func NewBatcher(t *Task, node int, port Port, codec *batch.RowCodec) *Batcher {
-	b := &Batcher{task: t, node: node, port: port, builder: codec.NewBuilder(t.Memory), limit: BatchBytes}
-	t.atEnd = append(t.atEnd, b.builder.Release)
+	allocator, recycled := t.Memory, &recycler{Allocator: t.Memory}
+	if Copies(port) {
+		allocator = recycled
+	}
+	b := &Batcher{task: t, node: node, port: port, builder: codec.NewBuilder(allocator), limit: BatchBytes}
+	t.atEnd = append(t.atEnd, b.builder.Release, recycled.release)
 	return b
 }
 

@@ -32,6 +32,9 @@ func (w *writer) Write(rec arrow.Record) error {
 	return w.Batch(int(rec.NumRows()), w.encoder.appendRow)
 }
 
+// Copies makes the writer an exec.Copier.
+func (*writer) Copies() bool { return true }
+
 // rowEncoder writes the columns of a batch as a flat row of cells.
 type rowEncoder struct {
 	columns []branch // of the batch

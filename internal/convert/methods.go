@@ -8,6 +8,7 @@ import (
 	"math/big"
 	"reflect"
 	"runtime"
+	"sync"
 	"unsafe"
 )
 
@@ -121,6 +122,22 @@ func byMethods(t reflect.Type, use Use) *Conversion {
 	if reflect.PointerTo(t).NumMethod() == 0 {
 		return nil
 	}
+	c, ok := methodConversions.Load(methodUse{t, use})
+	if !ok {
+		c, _ = methodConversions.LoadOrStore(methodUse{t, use}, findMethods(t, use))
+	}
+	return c.(*Conversion)
+}
+
+// methodConversions caches byMethods by methodUse. A job asks for its decimals and times hundreds of times, and they have many methods.
+var methodConversions sync.Map
+
+type methodUse struct {
+	typ reflect.Type
+	use Use
+}
+
+func findMethods(t reflect.Type, use Use) *Conversion {
 	if t == reflect.TypeFor[big.Float]() && use == Key {
 		return exactFloat.ordered(t)
 	}

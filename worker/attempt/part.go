@@ -68,6 +68,8 @@ func (p *part) Write(rec arrow.Record, _ []uint32) error {
 	return nil
 }
 
+func (p *part) Copies() bool { return exec.Copies(p.writer) }
+
 // close also begins the commit, so that the part is stored while the task writes the next one.
 func (p *part) close() error {
 	writer := p.writer

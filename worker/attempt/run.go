@@ -375,3 +375,5 @@ func (p timedPort) Write(rec arrow.Record, parts []uint32) error {
 	*p.spent += time.Since(began)
 	return err
 }
+
+func (p timedPort) Copies() bool { return exec.Copies(p.Port) }

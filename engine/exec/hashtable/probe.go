@@ -78,7 +78,8 @@ func (t *Table) prepare(words []batch.Words) {
 
 const (
 	// cachedBytes is the size of a table that stays in the processor's cache by itself.
-	cachedBytes = 128 << 10
+	cachedBytes  = 128 << 10
+	cachedChunks = 10 // of long keys, likewise
 	// warmKeys is how many slots are loaded at a time. A processor that is asked for many more drops some, or has to wait.
 	warmKeys = 32
 )
@@ -92,7 +93,7 @@ func (t *Table) warm(keys *batch.Vector, from int) {
 	}
 	words := toWarm(keys.Words, from)
 	prefetch(unsafe.SliceData(words), len(words), (*byte)(t.slots.First), size, t.factor, t.shift)
-	if keys.LongBytes > 4*int64(len(keys.Words)) { // a few long keys are not worth it
+	if keys.LongBytes > 4*int64(len(keys.Words)) && len(t.long.chunks) > cachedChunks { // a few long keys are not worth it
 		t.warmLong(keys.Words[from:min(from+warmKeys, len(keys.Words))])
 	}
 }

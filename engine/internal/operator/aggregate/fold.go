@@ -183,8 +183,18 @@ type Keyed struct {
 	// Compile sets these: the keyers of Key and OutKey, and a struct of a normalised key and an accumulator.
 	Keyer, OutKeyer batch.RowKeyer
 	Moved           *exec.Type
+	// Compact says that keys are normalised by the Compact forms of these keyers. It must not change once a task runs.
+	Compact bool
 	// These let the exchange's tasks in this process reuse the memory of earlier tables, before and after the shuffle.
 	combining, aggregating hashtable.Spare
+}
+
+// Form returns a keyer for one goroutine that normalises keys as the exchange does.
+func (x *Keyed) Form(keyer *batch.RowKeyer) *batch.RowKeyer {
+	if x.Compact {
+		return new(keyer.Compact())
+	}
+	return keyer.Clone()
 }
 
 // accOffset is where a record of Keyed.Moved has its accumulator.

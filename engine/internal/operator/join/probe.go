@@ -45,7 +45,7 @@ type prober struct {
 
 func (j *Operator) newProber(t *exec.Task, table *joinTable, out *exec.Output) (*prober, error) {
 	in, build := j.In[1-table.side], j.In[table.side].Type
-	p := &prober{joinTable: table, task: t, join: j, in: in, keyer: in.NewKeyer(), keyNode: j.Node, out: out, decoded: build.Make(1).First, pending: table.groups}
+	p := &prober{joinTable: table, task: t, join: j, in: in, keyer: in.NewCompactKeyer(), keyNode: j.Node, out: out, decoded: build.Make(1).First, pending: table.groups}
 	if table.table != nil {
 		p.hashed = *table.table
 	}

@@ -48,7 +48,7 @@ type tablePart struct {
 // even if there is an error.
 func (j *Operator) newTable(t *exec.Task, c *crew, side int, inputs ...*joinInput) (*joinTable, error) {
 	in := j.In[side]
-	b := &tableBuilder{joinTable: &joinTable{side: side}, task: t, in: in, integer: in.IntegerKind != reflect.Invalid, keyer: in.NewKeyer()}
+	b := &tableBuilder{joinTable: &joinTable{side: side}, task: t, in: in, integer: in.IntegerKind != reflect.Invalid, keyer: in.NewCompactKeyer()}
 	b.divide(inputs)
 	decoded, batches := j.keeps(side)
 	if decoded {

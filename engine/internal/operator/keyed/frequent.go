@@ -76,8 +76,8 @@ func (f *Frequent) top() (key string, share float64) {
 	return most.key, share
 }
 
-// ReportFrequent reports the most frequent key that the task has sent to an exchange.
-func ReportFrequent(t *exec.Task, exchange int, f *Frequent, fields []batch.KeyField) {
+// ReportFrequent reports the most frequent key that the task has sent to an exchange. Form returns the keyer that has normalised it.
+func ReportFrequent(t *exec.Task, exchange int, f *Frequent, fields []batch.KeyField, form func(*batch.RowKeyer) *batch.RowKeyer) {
 	key, share := f.top()
 	if share == 0 || len(fields) == 0 || t.Sampled || t.Search != nil {
 		return
@@ -86,7 +86,7 @@ func ReportFrequent(t *exec.Task, exchange int, f *Frequent, fields []batch.KeyF
 	if key == "" {
 		text = "an empty or absent key"
 	} else if len(key) <= frequentBytes {
-		value := decodeKey(fields, key)
+		value := decodeKey(fields, key, form)
 		if value.Kind() == reflect.Pointer && !value.IsNil() && value.NumMethod() == 0 { // not its address
 			value = value.Elem()
 		}
@@ -99,7 +99,7 @@ func ReportFrequent(t *exec.Task, exchange int, f *Frequent, fields []batch.KeyF
 }
 
 // decodeKey returns the value of a normalised key. Several fields make a struct.
-func decodeKey(fields []batch.KeyField, key string) reflect.Value {
+func decodeKey(fields []batch.KeyField, key string, form func(*batch.RowKeyer) *batch.RowKeyer) reflect.Value {
 	typ := fields[0].Type
 	if len(fields) > 1 {
 		all := make([]reflect.StructField, len(fields))
@@ -110,7 +110,7 @@ func decodeKey(fields []batch.KeyField, key string) reflect.Value {
 	}
 	value := reflect.New(typ)
 	if keyer, err := batch.RowKeyerOf(typ); err == nil { // it had a keyer when it was normalised
-		keyer.DecodeAll([]string{key}, value.UnsafePointer(), 0)
+		form(&keyer).DecodeAll([]string{key}, value.UnsafePointer(), 0)
 	}
 	return value.Elem()
 }

@@ -18,6 +18,9 @@ type Keyer struct {
 // NewKeyer returns a keyer for one goroutine.
 func (s *Side) NewKeyer() *Keyer { return &Keyer{Side: s, RowKeyer: s.RowKeyer.Clone()} }
 
+// NewCompactKeyer is NewKeyer for keys that decide no partition.
+func (s *Side) NewCompactKeyer() *Keyer { return &Keyer{Side: s, RowKeyer: new(s.RowKeyer.Compact())} }
+
 // Normalise fills v with the keys of n adjacent records. Those without a key get the empty one: what their Optionals hold is not a value, and
 // its type may refuse to encode it.
 func (k *Keyer) Normalise(v *batch.Vector, first unsafe.Pointer, n int) {

@@ -18,7 +18,7 @@ func Scatter(t *exec.Task, node int, port exec.Port, partitions int, in *Side) e
 		out.Partition(&keys, partitions)
 		t.AbortOn(out.AddRows(first, n))
 	}, func() error {
-		ReportFrequent(t, node, &seen, in.Fields)
+		ReportFrequent(t, node, &seen, in.Fields, (*batch.RowKeyer).Clone)
 		return out.Write()
 	})
 }

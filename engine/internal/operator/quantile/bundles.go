@@ -41,6 +41,7 @@ func Bundling(floats func(dst []float64, values layout.Values), of uintptr, vali
 // Pull reads one partition of an exchange whose fold is Bundling, and feeds a result for each key to a stream. The function store
 // gets the quantiles of each key that has values.
 func Pull(t *exec.Task, src exec.Source, x *aggregate.Keyed, probabilities []float64, store func(result unsafe.Pointer, quantiles []float64), to exec.Stream) error {
+	keyer := x.Form(&x.OutKeyer)
 	in, err := keyed.NewSide(x.Moved, []batch.KeyField{{Type: reflect.TypeFor[string]()}}, nil)
 	if err != nil {
 		return err
@@ -49,7 +50,7 @@ func Pull(t *exec.Task, src exec.Source, x *aggregate.Keyed, probabilities []flo
 		q, result := newQuantiles(t, x.Node, probabilities), x.Out.Make(1).First
 		return func(key unsafe.Pointer, bundles, _ group.Values) {
 			x.Out.Clear(result, 1)
-			x.OutKeyer.DecodeAll(unsafe.Slice((*string)(key), 1), result, 0)
+			keyer.DecodeAll(unsafe.Slice((*string)(key), 1), result, 0)
 			if found := q.of(bundles); len(found) > 0 {
 				store(result, found)
 			}
