@@ -23,7 +23,6 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
 	"fletch/engine/plan"
-	"fletch/internal/keyset"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -36,10 +35,10 @@ type jobRunner struct {
 	stages       []plan.Stage
 	shareBytes   int64 // of a task's share
 	partitions   int
-	ports        map[int]*port // by node
-	metrics      plan.Metrics  // of the last run
-	read         int           // calls of Next in the last run
-	restrictions []restriction // of its source
+	ports        map[int]*port      // by node
+	metrics      plan.Metrics       // of the last run
+	read         int                // calls of Next in the last run
+	restrictions []exec.Restriction // of its source
 }
 
 func newJobRunner(t *testing.T, job *engine.Job) *jobRunner {
@@ -195,16 +194,11 @@ func (r *replay) Close() error {
 type counted struct {
 	exec.Source
 	calls        int
-	restrictions []restriction
+	restrictions []exec.Restriction
 }
 
-type restriction struct {
-	column int
-	keys   *keyset.Set
-}
-
-func (c *counted) Restrict(column int, keys *keyset.Set) {
-	c.restrictions = append(c.restrictions, restriction{column, keys})
+func (c *counted) Restrict(p exec.Pushdown) {
+	c.restrictions = append(c.restrictions, p.Restrictions...)
 }
 
 func (c *counted) Next() (arrow.Record, error) {

@@ -62,8 +62,8 @@ func TestWantsReachTheSource(t *testing.T) {
 		shared.Close()
 		var got []int
 		for _, r := range b.restrictions {
-			if got = append(got, r.column); r.keys.Has(3) == 0 || r.keys.Has(4) == 1 || r.keys.Has(5) == 0 {
-				t.Errorf("%s: the keys of column %d are not 3 and 5", name, r.column)
+			if got = append(got, r.Column); r.Keys.Has(3) == 0 || r.Keys.Has(4) == 1 || r.Keys.Has(5) == 0 {
+				t.Errorf("%s: the keys of column %d are not 3 and 5", name, r.Column)
 			}
 		}
 		if slices.Sort(got); err != nil || !slices.Equal(got, test.want) {

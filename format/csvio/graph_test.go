@@ -21,7 +21,6 @@ func TestGraphErrors(t *testing.T) {
 		},
 		"csvio.Write the records have no fields":                        func(job *engine.Job) { Write(engine.FromSlice(job, []struct{}{}), "out") },
 		`csvio.Read two columns of the file would have the name "At.X"`: func(job *engine.Job) { Read[clash](job, "in.csv") },
-		"csvio.Read the records have no fields":                         func(job *engine.Job) { Read[struct{}](job, "in.csv") },
 		"csvio.Read type chan int is not supported":                     func(job *engine.Job) { Read[chan int](job, "in.csv") },
 		`csvio.Read the delimiter is '"': it must be`:                   func(job *engine.Job) { Read[point](job, "in.csv", Delimiter('"')) },
 		"csvio.Read the delimiter is '§'":                               func(job *engine.Job) { Read[point](job, "in.csv", Delimiter('§')) },

@@ -165,7 +165,7 @@ func TestRemoteCostOfKeys(t *testing.T) {
 				}
 			}
 			r := eventReader(t, nil, plan.Split{Files: remoteFiles(t, d, content)})
-			r.Restrict(0, keys)
+			r.Restrict(onlyKeys(0, keys))
 			if rows, err := readEvents(r); err != nil || int64(len(rows)) != c.rows {
 				t.Errorf("%d rows, want %d; error %v", len(rows), c.rows, err)
 			}

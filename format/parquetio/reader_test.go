@@ -208,7 +208,7 @@ func TestBlocksOfLargeGroups(t *testing.T) {
 		if i == splits-1 {
 			in.Length = size - in.Offset
 		}
-		got := rowsIn(g, in)
+		got := rowsIn(g, in, blockBytes)
 		if n := got.to - got.from; got.from != next || n < rowCount/splits/2 || n > rowCount/splits*2 {
 			t.Errorf("split %d has the rows %v", i, got)
 		}

@@ -22,6 +22,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/batch"
+	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/format/internal/cast"
 	"fletch/format/internal/exact"
@@ -152,6 +153,10 @@ func (o *oracle) comparison(kind []string) drawn {
 	}, fmt.Sprintf("%s %s %.40v", column, is, values)}
 }
 
+func onlyKeys(column int, keys *keyset.Set) exec.Pushdown {
+	return exec.Pushdown{Restrictions: []exec.Restriction{{Column: column, Keys: keys}}}
+}
+
 // checkSelection reads a file of records with random conditions, restrictions of the first field, and memory.
 func checkSelection[T any](t *testing.T, random *rand.Rand, in plan.FileRange, all []T, trials int, kinds ...[]string) {
 	o := &oracle{Rand: random, cells: map[string][]cell{}, kinds: kinds, rows: len(all)}
@@ -184,7 +189,7 @@ func checkSelection[T any](t *testing.T, random *rand.Rand, in plan.FileRange, a
 					added[c.value] = true
 				}
 			}
-			r.Restrict(0, keys)
+			r.Restrict(onlyKeys(0, keys))
 			needed = func(row int) bool { return added[key[row].value] }
 		}
 		got := readRows(t, r, all, suspend)
@@ -371,7 +376,7 @@ func TestRestrict(t *testing.T) {
 				return true, nil
 			},
 		}, schema, newOptions([]Option{Where("Row", ">", 2)}), plan.Split{Files: []plan.FileRange{storagetest.Put(name, content)}})
-		r.Restrict(1, set)
+		r.Restrict(onlyKeys(1, set))
 		rec, err := r.Next()
 		for ; err == nil; rec, err = r.Next() {
 			rows = append(rows, rec.Column(0).(*array.Int64).Int64Values()...)
@@ -425,7 +430,7 @@ func TestDictionaryArrays(t *testing.T) {
 		t.Errorf("%d rows", len(rows))
 	}
 	r := open()
-	r.Restrict(1, keyset.New(6)) // has no effect on a column of directories
+	r.Restrict(onlyKeys(1, keyset.New(6))) // has no effect on a column of directories
 	rec, err := r.Next()
 	if err = errors.Join(err, r.Close()); err != nil || rec.Column(0).DataType() != codedStrings {
 		t.Fatal(rec, err)

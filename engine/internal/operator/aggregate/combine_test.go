@@ -190,7 +190,8 @@ func anotherHoldsAll(t *testing.T, whole bool) {
 	spill := &optest.MemorySpill{}
 	err := optest.AttemptOf(t, spill, 4<<20, new(int), func(task *exec.Task) error {
 		counts := Combine(task, port, 7, KeyedFor[string, None, int64](CountFold))
-		tops := sorting.WriteTop(task, 0, top, optest.TypeOf(top.Codec), wanted, optest.SortKey(func(dst []byte, s *string) []byte { return append(append(dst, *s...), 0, 1) }))
+		key := optest.SortKey(func(dst []byte, s *string) []byte { return append(append(dst, *s...), 0, 1) })
+		tops := sorting.WriteTop(task, 0, top, optest.TypeOf(top.Codec), &exec.Top{N: wanted, Keys: []exec.SortKey{key}})
 		held := int64(0)
 		hold := func() {
 			for n := int64(4 << 20); n > 0; n /= 2 {

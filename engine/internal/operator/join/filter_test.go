@@ -11,7 +11,6 @@ import (
 	"fletch/engine/budget"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/keyset"
 )
 
 // restricting is a source of items that leaves out all the rows that it may.
@@ -20,14 +19,22 @@ type restricting struct {
 	calls *int
 }
 
-func (s restricting) Restrict(column int, keys *keyset.Set) {
-	*s.calls++
+func (s restricting) Restrict(p exec.Pushdown) {
 	src := s.Source.(*optest.RecordsSource[item])
-	name := src.Codec.Schema().Field(column).Name
-	src.Rows = slices.DeleteFunc(src.Rows, func(it item) bool {
-		k := map[string]int64{"Dense": int64(it.Dense), "Sparse": it.Sparse, "Low": int64(it.Low)}[name]
-		return k < keys.Min || k > keys.Max || keys.Has(k) == 0
-	})
+	for _, r := range p.Restrictions {
+		*s.calls++
+		name := src.Codec.Schema().Field(r.Column).Name
+		src.Rows = slices.DeleteFunc(src.Rows, func(it item) bool {
+			if map[string]bool{"Maybe": !it.Maybe.Valid, "MaybeSparse": !it.MaybeSparse.Valid, "MaybeText": !it.MaybeText.Valid}[name] {
+				return !r.Nulls
+			}
+			k := map[string]int64{
+				"Dense": int64(it.Dense), "Sparse": it.Sparse, "Low": int64(it.Low), "Maybe": it.Maybe.Value, "MaybeSparse": it.MaybeSparse.Value,
+				"Text": exec.TextKey(it.Text), "MaybeText": exec.TextKey(it.MaybeText.Value),
+			}[name]
+			return k < r.Keys.Min || k > r.Keys.Max || r.Keys.Has(k) == 0
+		})
+	}
 }
 
 // filterRun is a task that writes one input of a join.

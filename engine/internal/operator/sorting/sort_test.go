@@ -233,7 +233,7 @@ func sortWork(every int) optest.WorkOperator {
 		if every == 1 {
 			err = Sort(t, 0, optest.WorkSource(t, rows), optest.TypeOf(optest.NormalisedCodec[string, int64]()), key, count)
 		} else {
-			err = PullTop(t, 0, optest.WorkSource(t, rows), optest.TypeOf(optest.NormalisedCodec[string, int64]()), len(rows)/every, key, count)
+			err = PullTop(t, 0, optest.WorkSource(t, rows), optest.TypeOf(optest.NormalisedCodec[string, int64]()), topOf(len(rows)/every, key), count)
 		}
 		return len(rows), out, err
 	}

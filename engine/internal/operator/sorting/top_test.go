@@ -16,6 +16,8 @@ import (
 	"fletch/engine/internal/operator/optest"
 )
 
+func topOf(n int, key exec.SortKey) *exec.Top { return &exec.Top{N: n, Keys: []exec.SortKey{key}} }
+
 // TestTop compares with the beginning of a stable sort, with shares that have room for the wanted records and with others.
 func TestTop(t *testing.T) {
 	codec, err := batch.CodecOf[word]()
@@ -32,7 +34,7 @@ func TestTop(t *testing.T) {
 		mem := memory.NewCheckedAllocator(memory.NewGoAllocator())
 		spill := &optest.MemorySpill{}
 		err := optest.RunOnCoroutine(t, &exec.Task{Spill: spill, Memory: mem}, share, func(task *exec.Task) error {
-			return PullTop(task, 0, optest.NewSource(mem, codec, in, 300), optest.TypeOf(codec), n, wordOrder, optest.Consuming(func(w word) bool {
+			return PullTop(task, 0, optest.NewSource(mem, codec, in, 300), optest.TypeOf(codec), topOf(n, wordOrder), optest.Consuming(func(w word) bool {
 				got = append(got, word{strings.Clone(w.Text), w.Seq})
 				return true
 			}))
@@ -69,7 +71,7 @@ func TestTopKeepsNoBatchAlive(t *testing.T) {
 		in[i] = word{fmt.Sprintf("%09d %s", len(in)-i, strings.Repeat("x", 100)), int64(i)}
 	}
 	err = optest.RunOnCoroutine(t, &exec.Task{}, 1<<30, func(task *exec.Task) error {
-		err := PullTop(task, 0, optest.NewSource(optest.Arriving(task), codec, in, 1000), optest.TypeOf(codec), 100, wordOrder, optest.Consuming(func(word) bool { return true }))
+		err := PullTop(task, 0, optest.NewSource(optest.Arriving(task), codec, in, 1000), optest.TypeOf(codec), topOf(100, wordOrder), optest.Consuming(func(word) bool { return true }))
 		if peak := task.Share.Peak(); peak > 2<<20 {
 			t.Errorf("100 records took %d bytes from the share", peak)
 		}
