@@ -9,6 +9,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/format/internal/tablescan"
@@ -44,6 +45,17 @@ func newReader(env tablescan.Env, l *layout, scanner tablescan.Scanner, split pl
 		return nil
 	})
 	return r
+}
+
+// Restrict implements exec.Restricted. A task finds equality deletes only among the rows of its own ranges. So it must read exactly these, and
+// can't rely on statistics that also cover the rows of other tasks.
+func (r *reader) Restrict(p exec.Pushdown) {
+	for _, d := range r.layout.Deletes {
+		if d.Keys != nil {
+			p = exec.Pushdown{Restrictions: p.Restrictions}
+		}
+	}
+	r.Reader.Restrict(p)
 }
 
 func (r *reader) Next() (rec arrow.Record, err error) {
