@@ -1,0 +1,5 @@
+//go:build race
+
+package getter
+
+const raceDetector = true
