@@ -8,6 +8,7 @@ import (
 
 	"fletch/engine"
 	"fletch/format/parquetio"
+	"fletch/format/source"
 	"fletch/local"
 )
 
@@ -60,6 +61,23 @@ func ExampleWhere() {
 	defer os.RemoveAll(dir)
 	show(parquetio.Read[order](engine.NewJob("large"), filepath.Join(dir, "orders"), parquetio.Where("total", ">", 5)))
 	// Output: {Customer:Bob Total:{Value:7 Valid:true}}
+}
+
+func ExampleWhere_function() {
+	dir := write()
+	defer os.RemoveAll(dir)
+	whole := parquetio.Where("total", "if", func(total float64) bool { return total == float64(int(total)) })
+	show(parquetio.Read[order](engine.NewJob("whole"), filepath.Join(dir, "orders"), parquetio.Where("customer", "contains", "n", "o"), whole))
+	// Output: {Customer:Bob Total:{Value:7 Valid:true}}
+}
+
+// The job chooses the column of a field.
+func ExampleRead_column() {
+	dir := write()
+	defer os.RemoveAll(dir)
+	type person struct{ Name string }
+	show(engine.Limit(parquetio.Read[person](engine.NewJob("names"), filepath.Join(dir, "orders"), source.Column("Name", "customer")), 1))
+	// Output: {Name:Ann}
 }
 
 func ExamplePartial() {
