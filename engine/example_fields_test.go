@@ -131,3 +131,65 @@ func ExampleGroupSorted() {
 	// home 2: user 1
 	// shop 1: user 1
 }
+
+func ExampleIf() {
+	visits, _ := visitsAndUsers()
+	showSorted(engine.AntiJoinOn(visits, visits, func(v, other *visit) engine.Match { // each user's longest visit
+		return engine.Equal(&v.User, &other.User).And(engine.If(&v.Seconds, &other.Seconds, func(a, b float64) bool { return a < b }))
+	}))
+	// Output:
+	// {1 shop 60}
+	// {3 home 30}
+}
+
+func ExampleSkip() {
+	visits, _ := visitsAndUsers()
+	show(engine.Skip(engine.TopN(visits, 2, engine.Desc(func(v visit) float64 { return v.Seconds })), 1))
+	// Output: {3 home 30}
+}
+
+func ExampleSummarize_if() {
+	type counts struct{ All, Long int64 }
+	visits, _ := visitsAndUsers()
+	show(engine.Summarize(visits, func(v *visit, c *counts) agg.Columns {
+		return agg.Columns{agg.Count(&c.All), agg.If(&v.Seconds, func(s float64) bool { return s > 20 }, agg.Count(&c.Long))}
+	}))
+	// Output: {3 2}
+}
+
+func ExampleSummarize_rollup() {
+	type total struct {
+		Level  int64
+		Page   string
+		Visits int64
+	}
+	visits, _ := visitsAndUsers()
+	showSorted(engine.Summarize(visits, func(v *visit, t *total) agg.Columns {
+		return agg.Columns{agg.Rollup(agg.Key(&t.Page, &v.Page)), agg.Grouping(&t.Level), agg.Count(&t.Visits)}
+	}))
+	// Output:
+	// {0 home 2}
+	// {0 shop 1}
+	// {1  3}
+}
+
+func ExampleSummarize_groupingSets() {
+	visits, _ := visitsAndUsers()
+	showSorted(engine.Summarize(visits, func(v, sum *visit) agg.Columns {
+		byUser, byPage := agg.Columns{agg.Key(&sum.User, &v.User)}, agg.Columns{agg.Key(&sum.Page, &v.Page)}
+		return agg.Columns{agg.GroupingSets(byUser, byPage), agg.Sum(&sum.Seconds, &v.Seconds)}
+	}))
+	// Output:
+	// {0 home 40}
+	// {0 shop 60}
+	// {1  70}
+	// {3  30}
+}
+
+func ExampleSummarize_withTies() {
+	visits, _ := visitsAndUsers()
+	show(engine.Summarize(visits, func(v *visit, pages *[]string) agg.Columns {
+		return agg.Columns{agg.WithTies(agg.Bottom(pages, &v.Page, &v.User, 1))}
+	}))
+	// Output: [home shop]
+}

@@ -192,6 +192,11 @@ func TestMistakesOfJoinOn(t *testing.T) {
 	joinMistake(t, "the function is nil", nil, ok)
 	joinMistake(t, "the function is nil", func(l *cached, r *person) match { return engine.Equal(&l.ID, &r.ID) }, nil)
 	joinMistake(t, "the condition is empty", func(*cached, *person) match { return match{} }, ok)
+	less := func(a, b int64) bool { return a < b }
+	joinMistake(t, "has no engine.Equal", func(l *cached, r *person) match { return engine.If(&l.ID, &r.ID, less) }, ok)
+	joinMistake(t, "engine.If 1 of the condition: the function is nil", func(l *cached, r *person) match { return engine.If(l, r, nil) }, ok)
+	joinMistake(t, "engine.If 1 of the condition needs a field of each", func(l *cached, _ *person) match { return engine.If(&l.ID, &id, less) }, ok)
+	joinMistake(t, "field Cache of", func(l *cached, r *person) match { return engine.If(&l.Cache, &r.ID, less) }, ok)
 	joinMistake(t, "has none of the right one", func(l *cached, _ *person) match { return engine.Equal(&l.ID, &l.ID) }, ok)
 	joinMistake(t, "has none of the right one", func(l *cached, _ *person) match { return engine.Equal(&id, &l.ID) }, ok)
 	joinMistake(t, "needs a field of each record", func(_ *cached, r *person) match { return engine.Equal(&r.ID, &r.ID) }, ok)

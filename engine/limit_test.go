@@ -35,3 +35,17 @@ func TestLimitBesideAnotherReader(t *testing.T) {
 		t.Errorf("%d records", len(got))
 	}
 }
+
+func TestSkip(t *testing.T) {
+	job := engine.NewJob("skip")
+	sorted := engine.SortBy(engine.Range(job, 0, 5000), engine.Desc(func(n int64) int64 { return n }))
+	all := collect(t, sorted)
+	for _, n := range []int{0, 256, 4999, 5001} {
+		if got := collect(t, engine.Skip(sorted, n)); !slices.Equal(got, all[min(n, len(all)):]) {
+			t.Errorf("after %d records come %d wrong ones", n, len(got))
+		}
+	}
+	if engine.Skip(sorted, -1); job.Err() == nil {
+		t.Error("a negative number is accepted")
+	}
+}

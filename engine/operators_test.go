@@ -36,7 +36,7 @@ func TestOrderOfOperators(t *testing.T) {
 		MapWith(ints, ints, func(a, _ pair) pair { return a }).d.node:       plan.KeepsOrder,
 		FilterWith(ints, ints, func(_, _ pair) bool { return true }).d.node: plan.KeepsOrder,
 
-		Limit(ints, 2).d.node: plan.UsesOrder, Pipe(FromSlice(job, []string{"a"}), "cat").d.node: plan.Varies,
+		Skip(ints, 2).d.node: plan.UsesOrder, Limit(ints, 2).d.node: plan.UsesOrder, Pipe(FromSlice(job, []string{"a"}), "cat").d.node: plan.Varies,
 		GroupSorted(ints, values, Asc(func(v int64) int64 { return v })).d.node: plan.UsesOrder,
 
 		JoinOn(ints, ints, on, func(pair, pair) int { return 0 }).d.node:               plan.LosesOrder,

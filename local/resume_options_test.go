@@ -1,9 +1,11 @@
 package local_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"strings"
 	"testing"
@@ -93,12 +95,46 @@ func TestStaleReaderOptions(t *testing.T) {
 	wantToldApart(t, reading(parquetio.Read[point], dir+"/p", parquetio.AnyOf(x, y), parquetio.AllOf(x, y), parquetio.AnyOf(x, parquetio.Where("y", ">", 2)))[1:]...)
 }
 
+func TestStaleConditionsAndColumns(t *testing.T) {
+	type words struct{ A, B string }
+	dir, job := t.TempDir(), engine.NewJob("words")
+	parquetio.Write(engine.FromSlice(job, []words{{"a", "b"}}), dir+"/p")
+	jsonio.Write(engine.FromSlice(job, []words{{"a", "b"}}), dir+"/j")
+	must(local.Run(t.Context(), job, local.Config{}))
+	where, short := parquetio.Where, func(s string) bool { return len(s) < 2 }
+	wantToldApart(t, reading(parquetio.Read[words], dir+"/p", where("A", "contains", "a"), where("A", "contains", "b"), where("A", "suffix", "a"))[1:]...)
+	wantToldApart(t, reading(parquetio.Read[words], dir+"/p", where("A", "if", short), where("B", "if", short))[1:]...)
+	wantToldApart(t, reading(parquetio.Read[struct{ A string }], dir+"/p", sourceopt.Column("A", "B"))...)
+	wantToldApart(t, reading(jsonio.ReadWith[struct{ A string }], dir+"/j", sourceopt.Column("A", "B"))...)
+}
+
 func TestStaleOperatorOptions(t *testing.T) {
 	wantToldApart(t,
 		summarized(func(p *point, r *float64) agg.Column { return agg.Min(r, &p.X) }),
 		summarized(func(p *point, r *float64) agg.Column { return agg.Max(r, &p.X) }),
 		summarized(func(p *point, r *float64) agg.Column { return agg.Min(r, &p.Y) }))
+	wantToldApart(t,
+		summarized(func(p *point, r *[]float64) agg.Column { return agg.Top(r, &p.X, &p.Y, 1) }),
+		summarized(func(p *point, r *[]float64) agg.Column { return agg.WithTies(agg.Top(r, &p.X, &p.Y, 1)) }))
 	for _, with := range []func(n int) variant{
+		func(n int) variant {
+			return summarized(func(p *point, r *int64) agg.Column {
+				return agg.If([]*float64{&p.X, &p.Y}[n], math.IsNaN, agg.Count(r))
+			})
+		},
+		func(n int) variant {
+			return summarized(func(p, r *point) agg.Column {
+				keys := agg.Columns{agg.Key(&r.X, &p.X), agg.Key(&r.Y, &p.Y)}
+				return agg.GroupingSets(keys, keys[n:n+1])
+			})
+		},
+		func(n int) variant {
+			return func(job *engine.Job) engine.Dataset[string] {
+				return printed(engine.SemiJoinOn(points(job), points(job), func(l, r *point) engine.Match {
+					return engine.Equal(&l.X, &r.X).And(engine.If(&l.X, []*float64{&r.X, &r.Y}[n], cmp.Less))
+				}))
+			}
+		},
 		func(n int) variant {
 			return summarized(func(p *point, r *float64) agg.Column { return agg.Quantile(r, &p.X, float64(n)) })
 		},

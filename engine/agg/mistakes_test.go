@@ -82,6 +82,33 @@ func TestMistakes(t *testing.T) {
 	})
 }
 
+func TestMistakesOfConditionsAndSets(t *testing.T) {
+	type all = agg.Columns
+	odd := func(n int64) bool { return n%2 == 1 }
+	mistake(t, "it needs a function", func(s, r *int64) all { return all{agg.If(s, nil, agg.Count(r))} })
+	mistake(t, "at least one aggregate", func(s, r *int64) all { return all{agg.If(s, odd)} })
+	mistake(t, "*int64 is not a field", func(_, r *int64) all { return all{agg.If(r, odd, agg.Count(r))} })
+	mistake(t, "only an aggregate can have a condition", func(s, r *int64) all { return all{agg.If(s, odd, agg.Key(r, s))} })
+	mistake(t, "it takes an agg.Top", func(_, r *int64) all { return all{agg.WithTies(agg.Count(r))} })
+	mistake(t, "the number of values is 0", func(s *int64, r *[]int64) all { return all{agg.WithTies(agg.Top(r, s, s, 0))} })
+	mistake(t, "it takes only agg.Key", func(_, r *int64) all { return all{agg.Rollup(agg.Count(r))} })
+	mistake(t, "there are no sets", func(_, _ *int64) all { return all{agg.GroupingSets()} })
+	mistake(t, "sets 1 and 2 have the same keys", func(s, r *int64) all { return all{agg.Rollup(agg.Key(r, s), agg.Key(r, s))} })
+	mistake(t, "an earlier column sets", func(s, r *int64) all { return all{agg.Key(r, s), agg.Rollup(agg.Key(r, s))} })
+	mistake(t, "agg.Grouping needs agg.Rollup", func(_, r *int64) all { return all{agg.Grouping(r)} })
+	mistake(t, "a key can't be the value inside", func(s *engine.Optional[int64], r *int64) all { return all{agg.Rollup(agg.Key(r, &s.Value))} })
+	mistake(t, "there are 128 grouping sets", func(s, r *[7]int64) (cube all) {
+		for i := range s {
+			cube = append(cube, agg.Rollup(agg.Key(&r[i], &s[i])))
+		}
+		return cube
+	})
+	mistake(t, "chan int", func(s, r *chan int) all { return all{agg.Rollup(agg.Key(r, s))} })
+	mistake(t, "chan int", func(s *int64, r *engine.KV[int64, chan int]) all {
+		return all{agg.Rollup(agg.Key(&r.Key, s)), agg.Fold(&r.Value, s, channels{})}
+	})
+}
+
 type channels struct{}
 
 func (channels) Add(*int64, int64)     {}

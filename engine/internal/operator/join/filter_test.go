@@ -20,9 +20,9 @@ type restricting struct {
 }
 
 func (s restricting) Restrict(p exec.Pushdown) {
-	src := s.Source.(*optest.RecordsSource[item])
 	for _, r := range p.Restrictions {
 		*s.calls++
+		src := s.Source.(*optest.RecordsSource[item])
 		name := src.Codec.Schema().Field(r.Column).Name
 		src.Rows = slices.DeleteFunc(src.Rows, func(it item) bool {
 			if map[string]bool{"Maybe": !it.Maybe.Valid, "MaybeSparse": !it.MaybeSparse.Valid, "MaybeText": !it.MaybeText.Valid}[name] {

@@ -60,6 +60,8 @@ type items struct {
 	all    []item
 	key    []string
 	listed bool
+
+	residual func(left, right int64) bool // of the left input: a further condition on the IDs; may be nil
 }
 
 // drawItems returns n items whose numbers are between -n and n. These are different and in order, different, or any.
@@ -198,6 +200,9 @@ func joinItems(kind string, in [2]*items, got *[]idPair) (*Operator, exec.Stream
 		In: [2]*keyed.Side{l.Side, r.Side}, Out: l.Type, Pairs: kind != "semi" && kind != "anti", Matched: kind == "semi",
 		Alone: [2]bool{kind == "left" || kind == "full" || kind == "anti", kind == "right" || kind == "full"},
 	}
+	if l.residual != nil {
+		j.Residual = func(left, right unsafe.Pointer) bool { return l.residual(l.id(left), r.id(right)) }
+	}
 	if !j.Pairs {
 		return j, exec.Stream{Consume: func(v exec.Vector) bool {
 			for i := range v.Rows {
@@ -215,11 +220,12 @@ func nestedLoops(in [2]*items) map[string][]idPair {
 	known := map[[2]any]int{}
 	left, right := in[leftSide].keys(known), in[rightSide].keys(known)
 	var pairs, matched, leftAlone, rightAlone []idPair
+	residual, paired := in[leftSide].residual, make([]bool, len(right))
 	for l, key := range left {
 		before := len(pairs)
 		for r, other := range right {
-			if key != 0 && key == other {
-				pairs = append(pairs, idPair{int64(l), int64(r)})
+			if key != 0 && key == other && (residual == nil || residual(int64(l), int64(r))) {
+				pairs, paired[r] = append(pairs, idPair{int64(l), int64(r)}), true
 			}
 		}
 		if len(pairs) > before {
@@ -228,8 +234,8 @@ func nestedLoops(in [2]*items) map[string][]idPair {
 			leftAlone = append(leftAlone, idPair{int64(l), -1})
 		}
 	}
-	for r, key := range right {
-		if key == 0 || !slices.Contains(left, key) {
+	for r := range right {
+		if !paired[r] {
 			rightAlone = append(rightAlone, idPair{-1, int64(r)})
 		}
 	}
@@ -299,13 +305,16 @@ func TestJoinKeys(t *testing.T) {
 		t.Run(way.name, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(1, uint64(len(way.name))))
 			for _, key := range itemKeys {
-				way.check(t, r, key)
+				way.check(t, r, key, nil)
+			}
+			for _, key := range [][]string{{"Dense"}, {"Maybe"}, {"MaybeText"}} {
+				way.check(t, r, key, func(left, right int64) bool { return left%5 < right%4 })
 			}
 		})
 	}
 }
 
-func (w joinWay) check(t *testing.T, r *rand.Rand, key []string) {
+func (w joinWay) check(t *testing.T, r *rand.Rand, key []string, residual func(left, right int64) bool) {
 	var in [2]*items
 	share, padding := int64(1<<30), strings.Repeat("-", w.padding)
 	if w.padding > 0 {
@@ -317,6 +326,7 @@ func (w joinWay) check(t *testing.T, r *rand.Rand, key []string) {
 			in[side].all[i] = newItem(r, i, 0, padding)
 		}
 	}
+	in[leftSide].residual = residual
 	want := nestedLoops(in)
 	for _, kind := range joinKinds {
 		var got []idPair
