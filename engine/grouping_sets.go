@@ -20,6 +20,9 @@ func (in dataset) groupingSets(s *fold.Summary, result reflect.Type, opts []Opti
 	p := newPartials(in, s)
 	var levels, results []dataset
 	for i, set := range sets {
+		if i > 0 && results[0].typ == nil { // each set would repeat the error
+			return results[0]
+		}
 		one := s.For(set)
 		if !s.Regroups() {
 			results = append(results, in.summary(one, result, opts))
