@@ -35,7 +35,7 @@ func (in dataset) groupingSets(s *fold.Summary, result reflect.Type, opts []Opti
 				from, a.fold, x.Key, x.Value = levels[k], aggregate.Fold{Add: s.Merge, Merge: s.Merge}, x.OutKey, p.acc
 			}
 		}
-		levels = append(levels, from.aggregate(a, x, []Option{Unordered()}).withOptions(one.Signature))
+		levels = append(levels, from.aggregate(a, x, opts).withOptions(one.Signature))
 		results = append(results, p.finished(levels[i], x.OutKey, one, result))
 	}
 	return union("Summarize.sets", result, results)
