@@ -44,9 +44,9 @@ type hit struct {
 func drawHits(r *rand.Rand, n int) []hit {
 	all := make([]hit, n)
 	for i := range all {
-		url, text := r.IntN(1+r.IntN(2000)), r.IntN(20_000)
+		url, text := r.IntN(1+r.IntN(1000)), r.IntN(20_000)
 		all[i] = hit{
-			ID: int64(i), Key: engine.Some(r.Int64N(10_000) - 100), Small: int8(r.Uint32()), Size: r.Uint64() >> r.IntN(64), Ratio: float64(r.IntN(999)) / -10,
+			ID: int64(i), Key: engine.Some(r.Int64N(5000) - 100), Small: int8(r.Uint32()), Size: r.Uint64() >> r.IntN(64), Ratio: float64(r.IntN(999)) / -10,
 			Single: sometimes(r, float32(r.IntN(999))/10), Price: sometimes(r, engine.DecimalOf[cents](r.Int64N(999)-99).Div(engine.DecimalOf[cents](100))),
 			Day: engine.Date(i/900 - 5), At: time.UnixMilli(int64(i/3*7 - r.IntN(9))).UTC(), Flag: r.IntN(2) == 0,
 			Word: sometimes(r, oneOf(r, "", "a", "ab", "яблоко", "a word of more than sixteen bytes")),

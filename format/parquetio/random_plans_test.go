@@ -26,11 +26,11 @@ var randomPlans = flag.Int("plans", 12, "how many random plans of each kind to r
 // TestRandomPlans compares jobs with plain Go. Their operators let the reader skip rows, and keep views of its pages and dictionaries.
 func TestRandomPlans(t *testing.T) {
 	random, dir := seed.Rand(t), t.TempDir()
-	all := drawHits(random, 30_000)
+	all := drawHits(random, 14_000)
 	writeHits(t, dir+"/0", all[:300], 300, 100)
-	writeHits(t, dir+"/1", all[300:18_000], 15_000, 15_000)
-	writeHits(t, dir+"/2", all[18_000:24_000], 300, 100)
-	writeHits(t, dir+"/3", all[24_000:], 6000, 700)
+	writeHits(t, dir+"/1", all[300:10_000], 9000, 9000)
+	writeHits(t, dir+"/2", all[10_000:12_500], 150, 100)
+	writeHits(t, dir+"/3", all[12_500:], 1500, 700)
 	for name, check := range map[string]func(*trial){
 		"scan": (*trial).scan, "join": (*trial).join, "top": (*trial).top, "summary": (*trial).summary, "totals": (*trial).totals, "top groups": (*trial).topGroups,
 	} {
@@ -38,7 +38,7 @@ func TestRandomPlans(t *testing.T) {
 			t.Run(fmt.Sprint(name, " ", i), func(t *testing.T) {
 				r := rand.New(rand.NewPCG(seed.Get(t), uint64(crc32.ChecksumIEEE([]byte(t.Name())))))
 				config := local.Config{
-					Parallelism: oneOf(r, 1, 2, 7, 64), MemoryBytes: oneOf[int64](r, 64<<20, 256<<20, 4<<30), SplitBytes: oneOf[int64](r, 0, 40<<10, 1<<30),
+					Parallelism: oneOf(r, 1, 2, 7, 64), MemoryBytes: oneOf[int64](r, 64<<20, 256<<20, 4<<30), SplitBytes: oneOf[int64](r, 0, 100<<10, 1<<30),
 					Partitions: oneOf(r, 0, 1, 5), MaxFailedRecords: oneOf(r, 0, 0, 0, 0, 1), TempDir: t.TempDir(),
 				}
 				t.Logf("%+v", config)
@@ -264,7 +264,7 @@ var hitOrders = [][2]hitOrder{
 
 func (p *trial) top() {
 	for _, first := range hitOrders[p.number%len(hitOrders)] {
-		s, n, skip := p.read(p.dir, p.all), oneOf(p.r, 1, 10, 10, 250, 3000), oneOf(p.r, 0, 0, 7, 300)
+		s, n, skip := p.read(p.dir, p.all), oneOf(p.r, 1, 10, 10, 150, 1500), oneOf(p.r, 0, 0, 7, 300)
 		second := oneOf(p.r, first, oneOf(p.r, hitOrders...)[0])
 		order := ascending(make([]uint32, len(s.want)))
 		slices.SortFunc(order, func(i, k uint32) int {

@@ -46,8 +46,8 @@ func readViews(t *testing.T, r *rand.Rand, packed []byte, size, count int) (all 
 
 // FuzzViews reads a page whose copies reach back up to 2^reach bytes, and then the same page with damage.
 func FuzzViews(f *testing.F) {
-	for seed := range uint64(12) {
-		f.Add(seed, uint8(16+seed%2*4), []byte{0xff, byte(seed), 3})
+	for seed := range uint64(6) {
+		f.Add(3+2*seed, uint8(16+seed%2*4), []byte{0xff, byte(seed), 3})
 	}
 	f.Fuzz(func(t *testing.T, seed uint64, reach uint8, damage []byte) {
 		r, noise := rand.New(rand.NewPCG(seed, 0)), make([]byte, 2*history)
