@@ -160,7 +160,7 @@ func aggregateWork(ordered bool) optest.WorkOperator {
 		}
 		w.Probes = float64(g.table.Probes())
 		results := newResults(t, x, optest.Consuming(func(r optest.WorkRow) bool { out += int(r.Value); return true }))
-		err = g.feed(results)
+		err = g.feed(results, nil)
 		results.Flush()
 		return len(rows), out, err
 	}
