@@ -43,6 +43,10 @@ func TestJobsReadLess(t *testing.T) {
 			t.Errorf("a join by key %d decodes %d rows", i, rows)
 		}
 	}
+	job, nulls := engine.NewJob("nulls"), those(all, func(h hit) bool { return !h.Key.Valid })
+	if got, err := local.Collect(t.Context(), engine.SemiJoinOn(Read[hit](job, path), engine.FromSlice(job, nulls[:1]), hitKeys[1].on)); len(got) != len(nulls) {
+		t.Errorf("an empty Optional matches %d of %d nulls: %v", len(got), len(nulls), err)
+	}
 	type sized struct{ Size uint64 }
 	total := func(of func(into, of *uint64) agg.Column) (rows, bytes int64) {
 		return mostRead(t, engine.Summarize(Read[sized](engine.NewJob("total"), path), func(h, r *sized) agg.Columns { return agg.Columns{of(&r.Size, &h.Size)} }))
