@@ -47,13 +47,22 @@ func LimitHeap(bytes int64) {
 		debug.SetGCPercent(50)
 		if heap.ballast == nil {
 			heap.ballast = make([]byte, ballastBytes)
-			if os.Getenv("THP") != "" {
-				unix.Madvise(make([]byte, 256<<20), unix.MADV_HUGEPAGE)
-				runtime.GC()
-			}
+			adviseHugePages()
+			runtime.GC()
 		}
 	}
 	debug.SetMemoryLimit(bytes + int64(len(heap.ballast)))
+}
+
+// hugeBytes is how much of the heap is backed by huge pages if the kernel gives them only on request, as most do.
+const hugeBytes = 128 << 20
+
+// adviseHugePages marks the memory that the heap will use after the next collection. Page faults are otherwise a tenth of a short job. The runtime maps
+// its heap as that grows, which would reset earlier advice. So the heap is grown by an object that nothing touches.
+//
+//go:noinline
+func adviseHugePages() {
+	unix.Madvise(make([]byte, hugeBytes), unix.MADV_HUGEPAGE) //nolint:errcheck // without them, the job is only slower
 }
 
 // ExpectPointers says that the heap will consist of goroutines and their objects, as when a job has thousands of connections. Collecting

@@ -252,7 +252,7 @@ func q67(db database, output string) {
 		levels := engine.Summarize(totals, func(s *leveled, r *total) agg.Columns {
 			return agg.Columns{agg.Sum(&r.Sales, &s.Sales), agg.Rollup(agg.Key(&r.Category, &s.Category), agg.Key(&r.Class, &s.Class), agg.Key(&r.Brand, &s.Brand),
 				agg.Key(&r.Name, &s.Name), agg.Key(&r.Year, &s.Year), agg.Key(&r.Quarter, &s.Quarter), agg.Key(&r.Month, &s.Month), agg.Key(&r.StoreID, &s.StoreID))}
-		})
+		}, engine.Unordered())
 		best := engine.Summarize(levels, func(t *total, r *engine.KV[text, []total]) agg.Columns {
 			return agg.Columns{agg.Key(&r.Key, &t.Category), agg.WithTies(agg.Top(&r.Value, t, &t.Sales, 100))}
 		})

@@ -189,7 +189,7 @@ func (t *Table) scatter() {
 	used.layout.CopyAll(keys.First, used.First, used.n)
 	used.clear()
 	t.moves++
-	t.factor, t.clustered = mix(t.factor), false
+	t.factor, t.clustered, t.compacted = mix(t.factor), false, false
 	t.place(keys)
 }
 

@@ -34,6 +34,10 @@ func (t *Table) Sort(byHash bool, pause func()) Entries {
 // pass the same slots may have changed places.
 func (t *Table) Compact() Entries {
 	all, n := &t.slots, 0
+	if t.compacted {
+		return Entries{slots: all.cut(0, t.used), long: &t.long, use: t.use}
+	}
+	t.compacted = true
 	var wrapped []int32
 	for i := 0; i < all.n/2 && all.at(i).hi != 0; i++ { // these searches began at the end of the table
 		if t.begin(all.at(i).hash()) > uint64(all.n/2) {

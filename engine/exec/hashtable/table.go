@@ -45,6 +45,7 @@ type Table struct {
 
 	moves     int   // see Moves
 	probes    int64 // see Probes
+	compacted bool  // the keys are no longer where searches find them
 	clustered bool  // a search has passed more than maxProbes slots
 }
 
@@ -146,6 +147,7 @@ func (t *Table) resize(n int) {
 
 func (t *Table) setSlots(s slots) {
 	t.moves++
+	t.compacted = false
 	t.slots, t.shift = s, uint(64-bits.TrailingZeros(uint(s.n)))
 }
 

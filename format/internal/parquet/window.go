@@ -92,7 +92,10 @@ func (w *Window) allocate(size int) ([]byte, error) {
 	}
 	w.held = max(w.held, size)
 	if w.Allocate != nil {
-		return w.Allocate(size)[:0], nil
+		buf := w.Allocate(size)[:0]
+		more := max(cap(buf)-w.held, 0)
+		w.held += more
+		return buf, w.hold(more)
 	}
 	return input.Unzeroed(size)[:0], nil
 }

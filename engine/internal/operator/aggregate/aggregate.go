@@ -127,8 +127,7 @@ func (g *aggregator) feed(out *results, top *exec.Top) error {
 	switch {
 	case len(g.runs.All) > 0:
 		return g.feedMerged(out)
-	case g.selects(top):
-		g.feedTop(top, out)
+	case g.selects(top) && g.feedTop(top, out):
 	case g.task.AnyOrder():
 		g.feedEntries(g.table.Compact(), out)
 	default:

@@ -15,8 +15,8 @@ import (
 
 // If a TopN takes the results, the keys are not sorted. One pass finds those that it would keep, and only these are fed to it.
 
-// maxTop limits the candidates, which no budget counts.
-const maxTop = 2048
+// maxTop is the most results for which that is done. There are twice as many candidates, each with a copy of its keys.
+const maxTop = 16 << 10
 
 // selects reports whether feedTop applies. That finishes an accumulator twice, so one that the job's Finish could change is ruled out.
 func (g *aggregator) selects(top *exec.Top) bool {
@@ -27,9 +27,10 @@ func (g *aggregator) selects(top *exec.Top) bool {
 // selection has the entries of a table that may be among the first n results.
 type selection struct {
 	*exec.Top
-	candidates []candidate
-	cutoff     []byte // the key of the n-th candidate at the last trim
-	scratch    []byte
+	candidates   []candidate
+	cutoff       []byte // the key of the n-th candidate at the last trim
+	scratch      []byte
+	bytes, taken int64 // of the candidates, and from the share
 
 	aggregates    int // how many of the first Fields are known before the key is decoded
 	recs          layout.Values
@@ -42,28 +43,40 @@ type candidate struct {
 	entry int
 }
 
+func (c candidate) size() int64 { return int64(cap(c.key)) + 2*int64(unsafe.Sizeof(c)) }
+
 func (s *selection) trim() {
 	slices.SortFunc(s.candidates, func(a, b candidate) int { return bytes.Compare(a.key, b.key) })
+	for _, c := range s.candidates[s.N:] {
+		s.bytes -= c.size()
+	}
+	clear(s.candidates[s.N:])
 	s.candidates, s.cutoff = s.candidates[:s.N], s.candidates[s.N-1].key
 }
 
-// feedTop feeds the results that a TopN keeps, in its order.
-func (g *aggregator) feedTop(top *exec.Top, out *results) {
+// feedTop feeds the results that a TopN keeps, in its order. It returns false, and feeds none, if it is refused memory.
+func (g *aggregator) feedTop(top *exec.Top, out *results) bool {
 	entries := g.table.Compact()
 	s := &selection{Top: top, recs: g.keyed.Out.Make(exec.VectorRows)}
+	defer func() { g.task.Share.Give(s.taken) }()
 	for s.aggregates < len(top.Fields) && !overlaps(g.keyed.OutKey, top.Fields[s.aggregates].KeyField) {
 		s.aggregates++
 	}
 	for from := 0; from < entries.Len(); from += exec.VectorRows {
 		g.task.EnterMany(g.keyed.Node)
 		g.considerVector(s, &entries, from, out.keyer)
+		if s.bytes > s.taken && !g.task.Share.Take(s.bytes-s.taken) {
+			return false
+		}
+		s.taken = max(s.taken, s.bytes)
 	}
 	s.trim()
 	for _, c := range s.candidates {
 		if !out.add([]string{strings.Clone(entries.Key(c.entry))}, layout.Values{First: entries.Accs().At(c.entry)}) {
-			return
+			break
 		}
 	}
+	return true
 }
 
 func overlaps(fields []batch.KeyField, f batch.KeyField) bool {
@@ -111,7 +124,8 @@ func (g *aggregator) consider(s *selection, result unsafe.Pointer, key string, e
 		s.scratch = binary.BigEndian.AppendUint64(s.scratch, hashtable.Of(g.keyed.Node).Rank(uint64(exec.TextKey(key))))
 	}
 	if s.scratch = append(s.scratch, key...); s.cutoff == nil || bytes.Compare(s.scratch, s.cutoff) < 0 {
-		if s.candidates = append(s.candidates, candidate{bytes.Clone(s.scratch), entry}); len(s.candidates) == 2*s.N {
+		c := candidate{bytes.Clone(s.scratch), entry}
+		if s.candidates, s.bytes = append(s.candidates, c), s.bytes+c.size(); len(s.candidates) == 2*s.N {
 			s.trim()
 		}
 	}

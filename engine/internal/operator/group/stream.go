@@ -73,6 +73,9 @@ func (s *groupStream) begin() {
 func (s *groupStream) next() error {
 	for s.at {
 		s.task.Advance()
+		if sorted, ok := s.records.(interface{ Skip(prefix []byte) }); ok && s.prefix != nil {
+			sorted.Skip(s.encoded)
+		}
 		if err := s.advance(); err != nil {
 			return err
 		}

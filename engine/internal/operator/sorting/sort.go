@@ -1,6 +1,7 @@
 package sorting
 
 import (
+	"bytes"
 	"unsafe"
 
 	"fletch/engine/exec"
@@ -115,6 +116,22 @@ func (c *sorterCursor) Next() (bool, error) {
 	}
 	c.buf = c.key(c.buf[:0], c.Record())
 	return true, nil
+}
+
+// Skip leaves out some of the next records whose keys begin with a prefix. Of a vector that has no others, it decodes only the last one. The
+// current record is invalid afterwards.
+func (c *sorterCursor) Skip(prefix []byte) {
+	for s := c.sorter; c.at == c.n-1; s.task.MaybeYield() {
+		n := s.readSome(c.rows)
+		if n == 0 {
+			return
+		}
+		last := s.some[n-1].At
+		s.held[last>>32].decoder.Read(s.vector.First, int(uint32(last)), 1)
+		if c.buf = c.key(c.buf[:0], s.vector.First); !bytes.HasPrefix(c.buf, prefix) {
+			c.n, c.at = s.decodeSome(n), -1
+		}
+	}
 }
 
 func (c *sorterCursor) Key() []byte            { return c.buf }

@@ -170,8 +170,14 @@ func (s *sorter) sorted() *mergesort.Lists {
 }
 
 // decode decodes the next rows to vector and returns their number; zero after the last row.
-func (s *sorter) decode(rows *mergesort.Lists) int {
-	n := rows.Read(s.some[:exec.CopiedRows(s.copied)])
+func (s *sorter) decode(rows *mergesort.Lists) int { return s.decodeSome(s.readSome(rows)) }
+
+// readSome stores the next rows in s.some, and returns their number.
+func (s *sorter) readSome(rows *mergesort.Lists) int {
+	return rows.Read(s.some[:exec.CopiedRows(s.copied)])
+}
+
+func (s *sorter) decodeSome(n int) int {
 	s.task.CountRun(int64(n) * s.copied)
 	if typ := s.runs.Type; typ.Small() {
 		sum := byte(0)
