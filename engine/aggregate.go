@@ -55,7 +55,7 @@ func (in dataset) aggregate(a aggregation, x *aggregate.Keyed, opts []Option) da
 	op := out.op()
 	x.Node, x.Out, x.Compact = out.node, out.typ, true
 	in.job.aggregations = append(in.job.aggregations, x)
-	op.Moved, op.Reduces = moved.Schema(), 1
+	op.Moved, op.Reduces, op.Repeats = moved.Schema(), 1, true
 	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
 		s := aggregate.Combine(t, port, partitions, x)
 		if t.Check && a.must != "" {

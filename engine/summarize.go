@@ -181,6 +181,7 @@ func (p *partials) quantiles(states []fold.Placed) dataset {
 	a.fold = quantile.Bundling(fold.Of(of.Type).Floats, of.Offset, states[0].Valid)
 	x := &aggregate.Keyed{Key: p.Key, Value: batch.KeyField{Type: p.in.typ.Type}, OutKey: p.key}
 	out := p.in.aggregate(a, x, []Option{Unordered()})
+	out.op().Repeats = false
 	out.op().Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
 		return quantile.Pull(t, src, x, probabilities, store, to)
 	}

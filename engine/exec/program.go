@@ -33,6 +33,8 @@ type Operator struct {
 	Moved *arrow.Schema
 	// Pull drives the records of src into the consumer out. Sources have it, and exchanges for their reading side.
 	Pull func(t *Task, src Source, out Stream) error
+	// Repeats is set if Pull holds no memory once it has returned, so that one run of a stage may call it many times.
+	Repeats bool
 	// Join drives the results of joining one partition of two exchanges into the consumer out. Joins have it.
 	Join func(t *Task, left, right Source, out Stream) error
 	// Probe returns the consumer of one input of a join. It looks up each record in the other input, which is a side input of the
@@ -72,6 +74,8 @@ func (p Program) Run(t *Task, stage *plan.Stage, ports map[int]Port, srcs ...Sou
 	t.label(stage.Root)
 	if root.Kind == plan.Join {
 		err = root.Join(t, &input{Source: srcs[0], task: t}, &input{Source: srcs[1], task: t}, out)
+	} else if runs, ok := srcs[0].(Runs); ok {
+		err = root.pullRuns(t, runs, out)
 	} else {
 		err = root.Pull(t, &input{Source: srcs[0], task: t, distant: t.SteppedAside != nil}, out)
 	}

@@ -15,17 +15,26 @@ import (
 // Pull decodes the batches of src and feeds their rows to a stream, until the end of src or until the stream wants no more.
 func Pull(t *Task, src Source, typ *Type, to Stream) error {
 	var current Vector
-	var rows [VectorRows]int32
+	var later [VectorRows]int32
+	rows := firstRows
 	t.restrict(typ, to)
 	t.record = func() any { return typ.shown(typ.Values(current.First).At(t.row - int(rows[0]))) }
 	return Vectors(t, src, typ, func(first unsafe.Pointer, from, n int) bool {
-		for i := range rows {
-			rows[i] = int32(from + i)
+		if from+n <= len(firstRows) {
+			rows = firstRows[from:]
+		} else {
+			rows = later[:]
+			for i := range later {
+				later[i] = int32(from + i)
+			}
 		}
 		current, t.row = Vector{first, rows[:n]}, -1 // t.record must not get a row of the vector before
 		return to.Consume(current)
 	})
 }
+
+// firstRows are the numbers of the rows of most batches.
+var firstRows = Numbers(make([]int32, 16<<10))
 
 // PullBatches calls out with each batch of src, without decoding it. The batch is released after the call.
 func PullBatches(t *Task, src Source, out func(arrow.Record) error) error {

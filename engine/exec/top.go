@@ -17,6 +17,8 @@ type Top struct {
 	Keys []SortKey
 	// Fields has the first criteria, as far as they are known to return a field.
 	Fields []OrderField
+	// Cutoff is the key of the N-th of some records that the TopN has got, or nil. It changes with further ones.
+	Cutoff []byte
 }
 
 // OrderField is a field by which records are ordered.

@@ -164,6 +164,9 @@ func (r *run) work() error {
 			return srcs, err
 		})
 	}
+	if runs := plan.Runs(&t); len(runs) > 1 && r.task.MaxFailed == 0 && r.task.Search == nil && r.job.Program.SpansRuns(r.stage) {
+		return r.runStage(t.Lo, func() ([]exec.Source, error) { return []exec.Source{r.newRunsSource(runs)}, nil })
+	}
 	inputs := []int{root.ID}
 	if root.Kind == plan.Join {
 		inputs = root.Inputs
@@ -194,7 +197,7 @@ func (r *run) work() error {
 }
 
 // read opens the partitions lo to hi-1 that some producers have written to an exchange.
-func (r *run) read(exchange int, producers []shuffle.Producer, lo, hi int) exec.Source {
+func (r *run) read(exchange int, producers []shuffle.Producer, lo, hi int) *blockSource {
 	op, written := r.job.Program[exchange], exchange
 	if op.Loop != nil && r.orders.Round > 0 {
 		written = op.Loop.Next

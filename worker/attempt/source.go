@@ -7,6 +7,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/budget"
+	"fletch/internal/plan"
 	"fletch/shuffle"
 )
 
@@ -55,4 +56,32 @@ func (s *blockSource) BytesRead() int64 { return s.bytes }
 
 func (s *blockSource) Position(row int) string {
 	return fmt.Sprintf("%d of partition %d", s.rows+int64(row), s.partition)
+}
+
+// runsSource is the exec.Runs of a task that reads an exchange.
+type runsSource struct {
+	*blockSource // of the current run
+	run          *run
+	left         []plan.Run
+}
+
+func (r *run) newRunsSource(runs []plan.Run) *runsSource {
+	s := &runsSource{run: r, left: runs}
+	s.open()
+	return s
+}
+
+func (s *runsSource) open() {
+	r, next := s.run, s.left[0]
+	s.left, r.task.Ordinal, r.task.Origin = s.left[1:], next.Lo, next.Lo
+	s.blockSource = r.read(r.stage.Root, r.spec.Producers[r.stage.Root], next.Lo, next.Hi)
+}
+
+func (s *runsSource) NextRun() (bool, error) {
+	if len(s.left) == 0 {
+		return false, nil
+	}
+	err := s.Close()
+	s.open()
+	return true, err
 }

@@ -103,6 +103,15 @@ func numbers[E number](sum aggregate.Folder, inexact bool) Basic {
 	}
 	all.Mean = func(f aggregate.Folding) {
 		at, accs, values := f.Parts()
+		if accs.Stride == 0 { // one accumulator, which can stay in a register
+			acc := (*MeanSum)(accs.First)
+			sum := acc.Sum
+			for i := range at {
+				sum += float64(*(*E)(values.At(i)))
+			}
+			*acc = MeanSum{sum, acc.Count + int64(len(at))}
+			return
+		}
 		for i, place := range at {
 			acc := (*MeanSum)(accs.At(int(place)))
 			acc.Sum += float64(*(*E)(values.At(i)))

@@ -98,6 +98,9 @@ func (g *aggregator) collect(src exec.Source) error {
 
 // makeRoom spills the table, or waits for memory if the table is too small to spill.
 func (g *aggregator) makeRoom(keys *batch.Vector) error {
+	if g.task.EmptyLargest(nil) { // a combiner downstream had the results of earlier runs
+		return nil
+	}
 	if g.table.Len() == 0 || g.task.SmallRun(g.table.Bytes()+g.table.Missing(keys)) {
 		return keyed.AwaitReserve(g.task, g.table, keys)
 	}

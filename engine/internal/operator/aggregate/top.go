@@ -21,7 +21,7 @@ const maxTop = 16 << 10
 // selects reports whether feedTop applies. That finishes an accumulator twice, so one that the job's Finish could change is ruled out.
 func (g *aggregator) selects(top *exec.Top) bool {
 	_, immutable := batch.Texts(g.keyed.Acc)
-	return top != nil && top.N > 0 && top.N <= min(maxTop, g.table.Len()/8) && immutable && g.task.MaxFailed == 0 && !g.task.Check
+	return top != nil && top.N > 0 && top.N <= maxTop && (top.Cutoff != nil || top.N <= g.table.Len()/4) && immutable && g.task.MaxFailed == 0 && !g.task.Check
 }
 
 // selection has the entries of a table that may be among the first n results.
@@ -47,6 +47,9 @@ func (c candidate) size() int64 { return int64(cap(c.key)) + 2*int64(unsafe.Size
 
 func (s *selection) trim() {
 	slices.SortFunc(s.candidates, func(a, b candidate) int { return bytes.Compare(a.key, b.key) })
+	if len(s.candidates) < s.N {
+		return
+	}
 	for _, c := range s.candidates[s.N:] {
 		s.bytes -= c.size()
 	}
@@ -57,7 +60,7 @@ func (s *selection) trim() {
 // feedTop feeds the results that a TopN keeps, in its order. It returns false, and feeds none, if it is refused memory.
 func (g *aggregator) feedTop(top *exec.Top, out *results) bool {
 	entries := g.table.Compact()
-	s := &selection{Top: top, recs: g.keyed.Out.Make(exec.VectorRows)}
+	s := &selection{Top: top, cutoff: top.Cutoff, recs: g.keyed.Out.Make(exec.VectorRows)}
 	defer func() { g.task.Share.Give(s.taken) }()
 	for s.aggregates < len(top.Fields) && !overlaps(g.keyed.OutKey, top.Fields[s.aggregates].KeyField) {
 		s.aggregates++

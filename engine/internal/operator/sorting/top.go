@@ -132,6 +132,7 @@ func (p *top) trim() error {
 		p.task.AbortOn(p.first(all, func(rec unsafe.Pointer) bool {
 			if p.count++; p.count == p.n {
 				p.cutoff, p.trimmed = p.key(p.cutoff[:0], rec), true
+				p.order.Cutoff = p.cutoff
 				p.pushed.tighten(p.order, rec)
 			}
 			add(rec)
