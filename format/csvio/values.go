@@ -86,10 +86,6 @@ func (v *values) appendText(dst []byte, row int) []byte {
 		}
 		return appendField(dst, v.data[from:to])
 	}
-	const short = 16
-	if end := len(dst) + to - from; to-from <= short && from+short <= len(v.data) {
-		return append(dst, v.data[from:from+short]...)[:end] // a copy of a known size takes no call
-	}
 	return append(dst, v.data[from:to]...)
 }
 

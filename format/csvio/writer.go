@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -39,19 +40,26 @@ func (*writer) Copies() bool { return true }
 type rowEncoder struct {
 	columns []branch // of the batch
 	cells   []*cell
+	digits  *[1e4]uint32 // fourDigits
 }
 
 // cell is one column of the file.
 type cell struct {
 	name string
 	values
-	above []*nulls // of its column and the enclosing ones
+	above  []*nulls // of its column and the enclosing ones
+	sparse bool     // one of these has nulls
 }
 
 // nulls says where a column of the current batch has no values.
-type nulls struct{ column arrow.Array } // nil: every row has a value
+type nulls struct {
+	valid  []byte // nil: every row has a value
+	offset int
+}
 
-func (n *nulls) at(row int) bool { return n.column != nil && n.column.IsNull(row) }
+func (n *nulls) at(row int) bool {
+	return n.valid != nil && n.valid[(n.offset+row)>>3]>>((n.offset+row)&7)&1 == 0
+}
 
 // branch binds the cells of one column, or of one field of a struct, to a new batch.
 type branch func(column arrow.Array)
@@ -64,7 +72,7 @@ func newRowEncoder(schema *arrow.Schema) (*rowEncoder, error) {
 	if len(l.cells) == 0 {
 		return nil, errors.New("the records have no fields, so the file would have no columns: give their type an exported field")
 	}
-	t := &rowEncoder{}
+	t := &rowEncoder{digits: fourDigits()}
 	for _, n := range l.columns {
 		t.columns = append(t.columns, t.branch(n, nil))
 	}
@@ -80,11 +88,12 @@ func (t *rowEncoder) branch(n *node, above []*nulls) branch {
 	if !n.group {
 		f := n.field
 		f.Name = n.name
-		added := &cell{f.Name, values{encoder: newEncoder(f)}, above}
+		added := &cell{name: f.Name, values: values{encoder: newEncoder(f)}, above: above}
 		t.cells = append(t.cells, added)
 		return func(c arrow.Array) {
 			own.reset(c)
 			added.reset(c)
+			added.sparse = slices.ContainsFunc(above, func(n *nulls) bool { return n.valid != nil })
 		}
 	}
 	var within []branch
@@ -107,9 +116,9 @@ func (t *rowEncoder) escapeFormulas() {
 }
 
 func (n *nulls) reset(c arrow.Array) {
-	n.column = nil
+	n.valid, n.offset = nil, c.Data().Offset()
 	if c.NullN() > 0 {
-		n.column = c
+		n.valid = c.NullBitmapBytes()
 	}
 }
 
@@ -130,32 +139,37 @@ func (t *rowEncoder) appendHeader(dst []byte) []byte {
 	return endRow(dst, start)
 }
 
-func (t *rowEncoder) appendRow(dst []byte, row int) ([]byte, error) {
+func (t *rowEncoder) appendRow(dst []byte, row int) (_ []byte, err error) {
 	start := len(dst)
-	for i, c := range t.cells {
-		if i > 0 {
-			dst = append(dst, ',')
+	for cells := t.cells; len(cells) > 0; cells = cells[1:] {
+		var end int
+		dst = slices.Grow(dst, len(cells)*shortCellBytes)
+		end, cells = shortCells(unsafe.Pointer(unsafe.SliceData(dst)), len(dst), cells, row, t.digits)
+		if dst = dst[:end]; len(cells) == 0 {
+			break
 		}
-		if len(c.above) > 0 && c.isAbsent(row) {
-			continue
+		if dst, err = cells[0].append(dst, row); err != nil {
+			return dst, err
 		}
-		switch c.kind {
-		case text:
-			dst = c.appendText(dst, row)
-		case int32s:
-			dst = appendInt(dst, int64(c.ints32[row]))
-		case int64s:
-			dst = appendInt(dst, c.ints64[row])
-		case float64s:
-			dst = appendFloat(dst, c.floats[row])
-		default:
-			var err error
-			if dst, err = c.encoder.Append(dst, row); err != nil {
-				return dst, err
-			}
-		}
+		dst = append(dst, ',')
 	}
-	return endRow(dst, start), nil
+	return endRow(dst[:len(dst)-1], start), nil
+}
+
+// append appends a value that is not absent.
+func (c *cell) append(dst []byte, row int) ([]byte, error) {
+	switch c.kind {
+	case text:
+		return c.appendText(dst, row), nil
+	case int32s:
+		return appendInt(dst, int64(c.ints32[row])), nil
+	case int64s:
+		return appendInt(dst, c.ints64[row]), nil
+	case float64s:
+		return appendFloat(dst, c.floats[row]), nil
+	default:
+		return c.encoder.Append(dst, row)
+	}
 }
 
 // endRow ends the row that begins at start. A single empty cell is quoted, because an empty line is not a row.
