@@ -58,6 +58,9 @@ func (r *Type) Schema() *arrow.Schema {
 	return r.codec.Schema()
 }
 
+// Texts returns the offsets of the strings, if the records point to nothing else.
+func (r *Type) Texts() []uintptr { return r.texts }
+
 // Small reports whether an operator that holds batches may as well keep their records decoded.
 func (r *Type) Small() bool {
 	return r.plain && r.Size > 0 && r.Size <= SmallBytes && !r.codec.Converts()

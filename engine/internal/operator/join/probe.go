@@ -248,6 +248,24 @@ func (p *prober) load(hits []uint32) {
 			sum += *(*byte)(recs.At(int(row))) + *(*byte)(unsafe.Add(recs.At(int(row)), recs.Stride-1))
 		}
 		p.loaded = sum
+		p.loadTexts(hits)
+	}
+}
+
+// cachedRows is the size of a table whose strings stay in the processor's cache by themselves.
+const cachedRows = 16 << 10
+
+// loadTexts is load for the strings of the records, which later operators are likely to read.
+func (p *prober) loadTexts(rows []uint32) {
+	if p.groups < cachedRows {
+		return
+	}
+	var texts [exec.VectorRows]string
+	for _, offset := range p.join.In[p.side].Type.Texts() {
+		for i, row := range rows {
+			texts[i] = *(*string)(unsafe.Add(p.recs.At(int(row)), offset))
+		}
+		hashtable.Warm(texts[:len(rows)])
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"math"
 	"math/bits"
 	"sync/atomic"
+
+	"fletch/engine/exec"
 )
 
 // rankIndex finds the groups of integer keys without hashing. Such keys are often a good part of all numbers between the lowest and the
@@ -63,10 +65,18 @@ func (x *rankIndex) ranks(keys []int64, ranks []uint32) {
 //go:noinline
 func (x *rankIndex) find(keys []int64, numbers []int32) (n int) {
 	words, lowest := x.words, x.lowest
-	for i, k := range keys {
+	numbers, all := numbers[:len(keys)], int32(1)
+	for i, k := range keys { // no address depends on an earlier load, so the cache misses overlap
 		at := uint64(k) - lowest
-		keys[n], numbers[n] = k, int32(i)
-		n += int(words[min(at/32, uint64(len(words)-1))] >> (at % 32) & 1) // a branch would be unpredictable
+		has := int32(words[min(at/32, uint64(len(words)-1))] >> (at % 32) & 1)
+		numbers[i], all = has, all&has
+	}
+	if all == 1 {
+		return len(exec.Numbers(numbers))
+	}
+	for i, has := range numbers {
+		keys[n], numbers[n] = keys[i], int32(i)
+		n += int(has) // a branch would be unpredictable
 	}
 	return n
 }
