@@ -108,7 +108,7 @@ test-browser:
 	cd test/browser && $(TEST) -tags=integration ./...
 
 # These check that the benchmarks run. TestTPCH is not among them, because it checks the engine's answers against DuckDB's.
-CONTESTS = '^Test(SmallContests|Iterate|Sweep|WordCount)$$'
+CONTESTS = '^Test(SmallContests|Iterate|Sweep|WordCount|TPCDS)$$'
 
 test-bench: ## Run the contests of the benchmarks on tiny inputs; needs what test-integration needs
 	cd bench && $(TEST) -tags=integration -run=$(CONTESTS) ./...

@@ -143,5 +143,8 @@ func query(ctx context.Context, c Config, name string, judge contest.Judge, job,
 	}
 	last := &rows[len(rows)-1]
 	last.Targets = []report.Target{report.AtMost("time of "+duckdb, 1/last.Speed[duckdb], 1, "times"), memoryTarget(*last, rows[:len(rows)-1])}
+	if job == "join" {
+		last.Targets = peerTargets(rows)
+	}
 	return rows, nil
 }

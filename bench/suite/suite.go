@@ -135,7 +135,7 @@ var benchmarks = map[string]benchmark{
 
 // Default lists the benchmarks that run if none are named.
 var Default = []string{
-	"wordcount", "small", "terasort", "sort", "tpch", "groupby", "parquet", "join", "join-parquet", "types", "micro",
+	"wordcount", "small", "terasort", "sort", "tpch", "clickbench", "tpcds", "groupby", "parquet", "join", "join-parquet", "types", "micro",
 	"cluster", "terasort-cluster", "groupby-cluster", "latency", "edit", "control", "shuffle",
 }
 
