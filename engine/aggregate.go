@@ -53,8 +53,7 @@ func (in dataset) aggregate(a aggregation, x *aggregate.Keyed, opts []Option) da
 	}
 	out := in.exchange(a.op, a.out, a.order(), shuffle, opts, a.wrong, err)
 	op := out.op()
-	x.Node, x.Out, x.Compact = out.node, out.typ, true
-	in.job.aggregations = append(in.job.aggregations, x)
+	x.Node, x.Out = out.node, out.typ
 	op.Moved, op.Reduces, op.Repeats = moved.Schema(), 1, true
 	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
 		s := aggregate.Combine(t, port, partitions, x)

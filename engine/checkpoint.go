@@ -20,16 +20,9 @@ import (
 // job's inputs and arguments, and version are unchanged. The engine can't see what a function does, so change version when you change one before
 // the checkpoint.
 func Checkpoint[T any](in Dataset[T], name, version string) Dataset[T] {
-	return Dataset[T]{d: in.d.checkpoint(reflect.TypeFor[T](), name, version)}
-}
-
-func (in dataset) checkpoint(typ reflect.Type, name, version string) dataset {
-	out := in.forward("Checkpoint", typ)
+	out := in.d.forward("Checkpoint", reflect.TypeFor[T]())
 	out.op().Checkpoint = &plan.Checkpoint{Name: name, Version: version}
-	for _, x := range in.job.aggregations { // a run may complete the partitions that an earlier release has stored
-		x.Compact = false
-	}
-	return out
+	return Dataset[T]{d: out}
 }
 
 // withOptions adds a text to plan.Node.Options, so that a change of it outdates the checkpoints after the operator. Stored checkpoints have its

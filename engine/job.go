@@ -15,7 +15,6 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/engine/internal/operator/aggregate"
 	"fletch/engine/internal/operator/call"
 	"fletch/engine/internal/operator/check"
 	"fletch/engine/plan"
@@ -37,11 +36,10 @@ type Job struct {
 	readTime atomic.Bool // Submitted was called
 	loop     *loop       // nil unless the body of an Iterate is running
 
-	aggregations []*aggregate.Keyed
-	calls        []*call.Operator
-	callSites    map[[2]string]string // of the operators that make calls, by name and version
-	untyped      map[int]bool         // the nodes whose type is wrong
-	sums         []func()             // each stores the hashes of the records that a source generates
+	calls     []*call.Operator
+	callSites map[[2]string]string // of the operators that make calls, by name and version
+	untyped   map[int]bool         // the nodes whose type is wrong
+	sums      []func()             // each stores the hashes of the records that a source generates
 }
 
 // NewJob returns a job without datasets.

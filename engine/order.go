@@ -10,6 +10,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/getter"
+	"fletch/engine/internal/operator/aggregate"
 	"fletch/engine/internal/operator/sorting"
 	"fletch/engine/plan"
 )
@@ -125,6 +126,7 @@ func (in dataset) topN(typ reflect.Type, n int, by criteria) dataset {
 	op := out.op()
 	op.Moved, op.Given = out.typ.Schema(), []uint64{uint64(n), by.directions()} // the number that was submitted takes its place
 	out.require(n >= 0, "the number of records, %d, is negative", n)
+	op.Holds = n > aggregate.MaxTop
 	fields := sync.OnceValue(by.fields)
 	order := func(t *exec.Task) *exec.Top {
 		top := &exec.Top{N: int(op.Given[0]), Fields: fields()}

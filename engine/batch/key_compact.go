@@ -14,8 +14,8 @@ func (e *RowKeyer) Compact() RowKeyer {
 	if p.kind != kindCoded || len(fields) == 0 || p.layout.integerBytes > 0 && p.layout.integerBytes < 16 {
 		return RowKeyer{keyPlan: p}
 	}
-	if len(fields) == 1 && fields[0].kind == fieldText && fields[0].offset == 0 {
-		p.kind, p.code = kindString, textCode{whole: true}
+	if len(fields) == 1 && fields[0].kind == fieldText {
+		p.kind, p.offset, p.code, p.part = kindString, p.offset+fields[0].offset, textCode{whole: true}, textCode{}
 	} else if size := p.code.size(); size == 0 || size > 15 {
 		var code structCode
 		for _, f := range fields {

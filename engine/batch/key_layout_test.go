@@ -1,6 +1,7 @@
 package batch_test
 
 import (
+	"cmp"
 	"math"
 	"math/rand/v2"
 	"reflect"
@@ -24,7 +25,7 @@ var keyFieldTypes = []reflect.Type{
 	reflect.TypeFor[float32](), reflect.TypeFor[float64](), reflect.TypeFor[time.Time](), reflect.TypeFor[cents](),
 	reflect.TypeFor[string](), reflect.TypeFor[[2]string](), reflect.TypeFor[[3]int16](), reflect.TypeFor[[17]int32](), reflect.TypeFor[[5]byte](),
 	reflect.TypeFor[batch.Optional[cents]](), reflect.TypeFor[batch.Optional[string]](), reflect.TypeFor[[]byte](),
-	reflect.TypeFor[batch.KV[string, int32]](),
+	reflect.TypeFor[batch.KV[string, int32]](), reflect.TypeFor[batch.Optional[int64]](), reflect.TypeFor[batch.Optional[int32]](), reflect.TypeFor[struct{ S string }](),
 }
 
 // randomKey sets v to a value of any size. Its strings have zero bytes only if zeroes is set, but some are followed by one.
@@ -89,6 +90,28 @@ func TestVectorsOfKeys(t *testing.T) {
 			rows := reflect.New(reflect.ArrayOf(1+r.IntN(20), record))
 			randomKey(r, rows.Elem(), zeroes)
 			checkVector(t, &k, &v, fields, rows)
+			checkCompact(t, &k, rows.Elem())
+		}
+	}
+}
+
+// checkCompact sees that compact keys have the order of the usual ones, and stand for the same values.
+func checkCompact(t *testing.T, k *batch.RowKeyer, rows reflect.Value) {
+	t.Helper()
+	compact, record := k.Compact(), rows.Type().Elem()
+	var usual, short batch.Vector
+	k.Normalise(&usual, rows.Addr().UnsafePointer(), record.Size(), rows.Len())
+	compact.Normalise(&short, rows.Addr().UnsafePointer(), record.Size(), rows.Len())
+	for i := range rows.Len() {
+		decoded := reflect.New(record).UnsafePointer()
+		compact.DecodeAll([]string{short.Key(i)}, decoded, 0)
+		if string(k.Append(nil, decoded)) != usual.Key(i) || string(compact.Append(nil, decoded)) != short.Key(i) {
+			t.Fatalf("%v has the compact key %q", rows.Index(i), short.Key(i))
+		}
+		for other := range i {
+			if cmp.Compare(usual.Key(i), usual.Key(other)) != cmp.Compare(short.Key(i), short.Key(other)) {
+				t.Fatalf("compact keys change the order of %v and %v", rows.Index(i), rows.Index(other))
+			}
 		}
 	}
 }

@@ -35,6 +35,8 @@ type Operator struct {
 	Pull func(t *Task, src Source, out Stream) error
 	// Repeats is set if Pull holds no memory once it has returned, so that one run of a stage may call it many times.
 	Repeats bool
+	// Holds is set if Write may keep much memory that it does not release for other operators.
+	Holds bool
 	// Join drives the results of joining one partition of two exchanges into the consumer out. Joins have it.
 	Join func(t *Task, left, right Source, out Stream) error
 	// Probe returns the consumer of one input of a join. It looks up each record in the other input, which is a side input of the
@@ -103,6 +105,14 @@ func (p Program) showsOrder(stage *plan.Stage) bool {
 		default:
 			return op.Kind != plan.Exchange || op.Order != plan.MakesOrder || !slices.Contains(stage.Outputs, id)
 		}
+	})
+}
+
+// PinsPlacement reports whether each record has to be in the same split or partition in all builds and releases. A later run completes the pieces
+// of a checkpoint, and a seeded sample chooses records by their places.
+func (p Program) PinsPlacement() bool {
+	return slices.ContainsFunc(p, func(op *Operator) bool {
+		return op.Checkpoint != nil || op.Kind == plan.Narrow && op.Order == plan.UsesOrder
 	})
 }
 

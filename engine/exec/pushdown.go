@@ -1,13 +1,11 @@
 package exec
 
 import (
-	"slices"
 	"unsafe"
 
 	"fletch/engine/batch"
 	"fletch/engine/plan/where"
 	"fletch/internal/keyset"
-	"fletch/internal/plan"
 )
 
 // Restricted is a Source that can read less if it knows what its consumers need.
@@ -57,10 +55,7 @@ func (t *Task) restrict(typ *Type, to Stream) {
 	if !ok {
 		return
 	}
-	// Stored checkpoints and seeded samples refer to the splits of earlier releases.
-	p := Pushdown{Realign: !slices.ContainsFunc(t.program, func(op *Operator) bool {
-		return op.Checkpoint != nil || op.Kind == plan.Narrow && op.Order == plan.UsesOrder
-	})}
+	p := Pushdown{Realign: !t.ExactSplits && !t.program.PinsPlacement()}
 	if t.MaxFailed == 0 && !t.Sampled && !typ.codec.Converts() { // a conversion might refuse a bound that is not exact
 		p.Summarized = to.Summarized
 	}

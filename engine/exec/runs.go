@@ -18,7 +18,7 @@ type Runs interface {
 func (p Program) SpansRuns(stage *plan.Stage) bool {
 	return p[stage.Root].Repeats && !slices.ContainsFunc(stage.Nodes, func(id int) bool {
 		op := p[id]
-		return (op.Kind != plan.Narrow || op.Order != plan.KeepsOrder) && (op.Kind != plan.Exchange || !op.Exchange.Combine)
+		return (op.Kind != plan.Narrow || op.Order != plan.KeepsOrder) && (op.Kind != plan.Exchange || !op.Exchange.Combine || op.Holds)
 	})
 }
 

@@ -2,6 +2,7 @@ package csvio
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"strconv"
 	"strings"
@@ -13,16 +14,25 @@ import (
 	"fletch/test/seed"
 )
 
+// cellText writes a row that has one value.
+func cellText(t *testing.T, v values, row int) string {
+	line, err := (&rowEncoder{cells: []*cell{{values: v}}, digits: fourDigits()}).appendRow([]byte("x"), row)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(line[1 : len(line)-1])
+}
+
 // TestNumbers compares the short ways with package strconv.
 func TestNumbers(t *testing.T) {
 	r := seed.Rand(t)
 	float := func(v float64) {
-		if have, want := string(appendFloat(nil, v)), strconv.FormatFloat(v, 'g', -1, 64); have != want {
+		if have, want := cellText(t, values{kind: float64s, floats: []float64{v}}, 0), strconv.FormatFloat(v, 'g', -1, 64); have != want {
 			t.Fatalf("%s is written as %s", want, have)
 		}
 	}
 	integer := func(v int64) {
-		if have, want := string(appendInt(nil, v)), strconv.FormatInt(v, 10); have != want {
+		if have, want := cellText(t, values{kind: int64s, ints64: []int64{v}}, 0), strconv.FormatInt(v, 10); have != want {
 			t.Fatalf("%s is written as %s", want, have)
 		}
 	}
@@ -63,7 +73,7 @@ func TestTexts(t *testing.T) {
 		var v values
 		v.reset(column)
 		for row := range column.Len() {
-			if have, want := v.appendText([]byte("x"), row), appendField([]byte("x"), []byte(column.Value(row))); !bytes.Equal(have, want) {
+			if have, want := cellText(t, v, row), string(appendField(nil, []byte(column.Value(row)))); have != cmp.Or(want, `""`) {
 				t.Fatalf("%q is written as %q, not as %q", column.Value(row), have, want)
 			}
 		}

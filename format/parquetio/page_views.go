@@ -24,8 +24,9 @@ func (c *leaf) takesViews(h *parquet.PageHeader) bool {
 func (p *pages) windowed(c *leaf, h *parquet.PageHeader) error {
 	recycle(p.unpacked)
 	p.unpacked = nil
+	p.stream.counted = true
 	packed, err := p.stored(h, h.Compressed, &p.held)
-	if err != nil {
+	if p.stream.counted = false; err != nil {
 		return err
 	}
 	p.window.Allocate = borrow

@@ -1,6 +1,7 @@
 package parquetio
 
 import (
+	"bytes"
 	"errors"
 
 	"fletch/format/internal/parquet"
@@ -16,6 +17,7 @@ type stream struct {
 	end       int64  // of the chunk
 	until     int64  // about where the rows that are needed end
 	taken     bool   // some bytes were
+	counted   bool   // the caller of take counts the bytes until the next call, so a large buffer may stay for reuse
 	held      int    // zero while the stream is suspended
 
 	ahead       int // the length of the read in progress; zero if there is none
@@ -138,8 +140,8 @@ func (s *stream) take(n int) ([]byte, error) {
 	if len(data) < n {
 		return nil, errCut
 	}
-	if s.data, s.pos, s.taken = data[n:], s.pos+int64(n), true; len(s.data) == 0 && n > s.readBytes {
-		s.data, s.whole = nil, nil // a large page would stay in memory after it is decompressed
+	if s.data, s.pos, s.taken = data[n:], s.pos+int64(n), true; len(s.data) <= headerBytes && n > s.readBytes && !s.counted {
+		s.data, s.whole = bytes.Clone(s.data), nil // a large page would stay in memory after it is decompressed
 	}
 	return data[:n:n], nil
 }

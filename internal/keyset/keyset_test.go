@@ -1,6 +1,7 @@
 package keyset
 
 import (
+	"math"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -54,5 +55,23 @@ func TestAddConcurrently(t *testing.T) {
 	}
 	if all.Wait(); got.Min != want.Min || got.Max != want.Max || !slices.Equal(got.words, want.words) {
 		t.Errorf("the set from %d to %d differs from the one that one goroutine makes", got.Min, got.Max)
+	}
+}
+
+func TestSelect(t *testing.T) {
+	for _, added := range [][]int64{nil, {3, 60}, {-5, 7}, {130, 131, 190}, {1, 200}, {math.MinInt64, 9, math.MaxInt64}} {
+		s := New(6)
+		s.Add(added...)
+		var keys []int64
+		var rows, want []uint32
+		for key := int64(-300); key < 300; key++ {
+			if key >= s.Min && key <= s.Max && s.Has(key) == 1 {
+				want = append(want, uint32(len(rows)))
+			}
+			keys, rows = append(keys, key), append(rows, uint32(len(rows)))
+		}
+		if got := Select(s, keys, rows); !slices.Equal(got, want) {
+			t.Errorf("the set of %v selects %v, not %v", added, got, want)
+		}
 	}
 }

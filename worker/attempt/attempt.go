@@ -144,7 +144,8 @@ func (a *attempt) newRun(search *exec.Search) *run {
 	r := &run{job: j, spec: a.spec, number: a.runs, coroutine: a.coroutine, stage: stage, orders: orders, failed: a.failed, since: a.since, task: &exec.Task{
 		Context: ctx, Coroutine: a.coroutine, Log: spec.Log, MaxLineBytes: j.MaxLineBytes, Sampled: stage.Sampled,
 		Ordinal: spec.Task.Index, Partitions: j.partitions, Progress: spec.Progress, Weight: cmp.Or(spec.Task.Weight, 1),
-		Search: search, Quarantined: a.quarantined(), MaxFailed: a.maxFailed, Check: j.Check, FewParts: j.FewParts, Rounds: orders.Round, Converged: orders.Done,
+		ExactSplits: j.Graph != nil && j.Graph.SplitBytes > 0,
+		Search:      search, Quarantined: a.quarantined(), MaxFailed: a.maxFailed, Check: j.Check, FewParts: j.FewParts, Rounds: orders.Round, Converged: orders.Done,
 	}}
 	if r.task.Origin = spec.Task.Index; spec.Task.Hi > 0 {
 		r.task.Origin = spec.Task.Lo

@@ -19,7 +19,9 @@ func TestUnpack(t *testing.T) {
 		width := round%32 + 1
 		want := make([]uint32, 1+random.IntN(600))
 		for i := range want {
-			want[i] = random.Uint32() >> (32 - width)
+			if want[i] = random.Uint32() >> (32 - width); i > 0 && round%3 == 0 && random.IntN(30) > 0 {
+				want[i] = want[i-1]
+			}
 		}
 		data := slices.Clip(AppendHybrid(nil, want, width))
 		for _, vectors = range []bool{false, available} {

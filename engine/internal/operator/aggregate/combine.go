@@ -45,7 +45,7 @@ type combiner struct {
 
 func newCombiner(t *exec.Task, port exec.Port, partitions int, x *Keyed) *combiner {
 	c := &combiner{
-		task: t, keyed: x, keyer: x.Form(&x.Keyer), out: exec.NewEncoder(t, x.Node, port, x.Moved), partitions: partitions, rowBytes: 5 + int(x.Acc.Size()),
+		task: t, keyed: x, keyer: Form(t, &x.Keyer), out: exec.NewEncoder(t, x.Node, port, x.Moved), partitions: partitions, rowBytes: 5 + int(x.Acc.Size()),
 		benefit: benefit{judgeAt: firstKeys}, pointed: newPointedBytes(t, x), acc: layout.Of(x.Acc),
 		table: hashtable.Reuse(x.Acc, &x.combining, t.Share, hashtable.Combining),
 	}
@@ -62,7 +62,7 @@ func newCombiner(t *exec.Task, port exec.Port, partitions int, x *Keyed) *combin
 func (c *combiner) stream() exec.Stream {
 	x := c.keyed
 	s := exec.Collect(c.task, x.Node, x.In, c.consume, func() error {
-		keyed.ReportFrequent(c.task, x.Node, &c.frequent, x.Key, x.Form)
+		keyed.ReportFrequent(c.task, x.Node, &c.frequent, x.Key, func(k *batch.RowKeyer) *batch.RowKeyer { return Form(c.task, k) })
 		return c.finish()
 	})
 	if x.Fold.AddCount != nil && len(x.Key) == 0 {
@@ -88,7 +88,7 @@ func (c *combiner) consume(first unsafe.Pointer, n int) {
 	row := c.task.EnterMany(c.keyed.Node)
 	recs := c.keyed.In.Values(first)
 	if before := c.benefit.all; before < codedAfter && before+int64(n) >= codedAfter {
-		c.codes, c.entries = newKeyCodes(c.task, c.keyed.Key), newEntryPlaces(c.task, c.keyed)
+		c.codes, c.entries = newKeyCodes(c.task, c.keyed.Key), newEntryPlaces(c.task, c.keyed.Key)
 	}
 	head := c.benefit.before(n, c.table.Len())
 	c.take(recs, head)

@@ -37,8 +37,7 @@ type entryPlace struct {
 const minEntryBytes = 16
 
 // newEntryPlaces returns nil for other keys.
-func newEntryPlaces(t *exec.Task, x *Keyed) *entryPlaces {
-	key := x.Key
+func newEntryPlaces(t *exec.Task, key []batch.KeyField) *entryPlaces {
 	if len(key) != 1 {
 		return nil
 	}
@@ -47,7 +46,7 @@ func newEntryPlaces(t *exec.Task, x *Keyed) *entryPlaces {
 		inner = inner.Field(0).Type
 	}
 	keyer, err := batch.RowKeyerOf(key[0].Type)
-	e := &entryPlaces{task: t, keyer: *x.Form(&keyer), optional: inner == reflect.TypeFor[batch.Optional[string]]()}
+	e := &entryPlaces{task: t, keyer: *Form(t, &keyer), optional: inner == reflect.TypeFor[batch.Optional[string]]()}
 	if err != nil || !e.optional && inner.Kind() != reflect.String {
 		return nil
 	}

@@ -183,15 +183,14 @@ type Keyed struct {
 	// Compile sets these: the keyers of Key and OutKey, and a struct of a normalised key and an accumulator.
 	Keyer, OutKeyer batch.RowKeyer
 	Moved           *exec.Type
-	// Compact says that keys are normalised by the Compact forms of these keyers. It must not change once a task runs.
-	Compact bool
 	// These let the exchange's tasks in this process reuse the memory of earlier tables, before and after the shuffle.
 	combining, aggregating hashtable.Spare
 }
 
-// Form returns a keyer for one goroutine that normalises keys as the exchange does.
-func (x *Keyed) Form(keyer *batch.RowKeyer) *batch.RowKeyer {
-	if x.Compact {
+// Form returns a copy of a keyer that normalises keys as the aggregations of a task's job do. Compact keys go to other partitions, so they
+// are not used if the user has asked for a number of these, and may expect a key in the same part as ever.
+func Form(t *exec.Task, keyer *batch.RowKeyer) *batch.RowKeyer {
+	if t.FewParts && !t.Program().PinsPlacement() {
 		return new(keyer.Compact())
 	}
 	return keyer.Clone()

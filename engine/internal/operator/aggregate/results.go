@@ -15,7 +15,7 @@ type results struct {
 }
 
 func newResults(t *exec.Task, x *Keyed, to exec.Stream) *results {
-	return &results{exec.NewOutput(t, x.Node, x.Out, to), t, x, x.Form(&x.OutKeyer)}
+	return &results{exec.NewOutput(t, x.Node, x.Out, to), t, x, Form(t, &x.OutKeyer)}
 }
 
 // add adds the results of normalised keys, which may be kept. It returns false if no more are wanted.

@@ -15,13 +15,13 @@ import (
 
 // If a TopN takes the results, the keys are not sorted. One pass finds those that it would keep, and only these are fed to it.
 
-// maxTop is the most results for which that is done. There are twice as many candidates, each with a copy of its keys.
-const maxTop = 16 << 10
+// MaxTop is the most results for which that is done. There are twice as many candidates, each with a copy of its keys.
+const MaxTop = 16 << 10
 
 // selects reports whether feedTop applies. That finishes an accumulator twice, so one that the job's Finish could change is ruled out.
 func (g *aggregator) selects(top *exec.Top) bool {
 	_, immutable := batch.Texts(g.keyed.Acc)
-	return top != nil && top.N > 0 && top.N <= maxTop && (top.Cutoff != nil || top.N <= g.table.Len()/4) && immutable && g.task.MaxFailed == 0 && !g.task.Check
+	return top != nil && top.N > 0 && top.N <= MaxTop && (top.Cutoff != nil || top.N <= g.table.Len()/4) && immutable && g.task.MaxFailed == 0 && !g.task.Check
 }
 
 // selection has the entries of a table that may be among the first n results.

@@ -41,7 +41,7 @@ func Bundling(floats func(dst []float64, values layout.Values), of uintptr, vali
 // Pull reads one partition of an exchange whose fold is Bundling, and feeds a result for each key to a stream. The function store
 // gets the quantiles of each key that has values.
 func Pull(t *exec.Task, src exec.Source, x *aggregate.Keyed, probabilities []float64, store func(result unsafe.Pointer, quantiles []float64), to exec.Stream) error {
-	keyer := x.Form(&x.OutKeyer)
+	keyer := aggregate.Form(t, &x.OutKeyer)
 	in, err := keyed.NewSide(x.Moved, []batch.KeyField{{Type: reflect.TypeFor[string]()}}, nil)
 	if err != nil {
 		return err
