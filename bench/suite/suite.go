@@ -88,6 +88,7 @@ var benchmarks = map[string]benchmark{
 	"sweep":            {"each operator that holds data, by memory, number of keys, skew, key order, key width and size; slow", sweep},
 	"tpch":             {"the 22 queries of TPC-H at scale 1, from Parquet to CSV", tpchWorkload.againstPeers},
 	"tpcds":            {"22 queries of TPC-DS at scale 1, from Parquet to CSV", tpcdsWorkload.againstPeers},
+	"analyses":         {"ten untuned analyses of 4 million rows of CI logs, from Parquet to CSV", analysesWorkload.againstPeers},
 	"rivals":           {"word count, sort and TPC-H at scale 3 against Spark and Daft; needs Java; slow", rivals},
 	"tpch-large":       {"TPC-H at scale 10 in 512 MiB, against scale 1; slow", tpchLarge},
 	"tpch-cluster":     {"TPC-H at scale 1 on a local cluster against one process", tpchCluster},

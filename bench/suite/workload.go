@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"os/exec"
 	"path"
+	"path/filepath"
 
 	"fletch/bench/contest"
 	"fletch/bench/queries"
@@ -19,6 +21,21 @@ type workload struct {
 	jobs    []queryJob // benchmarks that need only one take the first
 	// generate writes the tables into an empty directory. scale is a decimal number; 1 is the standard size.
 	generate func(ctx context.Context, c Config, scale, dir string) error
+}
+
+// generateWithPython returns a generator that runs a script of the directory python, with the scale and the directory as its arguments.
+func generateWithPython(script string) func(ctx context.Context, c Config, scale, dir string) error {
+	return func(ctx context.Context, c Config, scale, dir string) error {
+		interpreter, err := installPython(ctx, c.Module)
+		if err != nil {
+			return err
+		}
+		cmd := exec.CommandContext(ctx, interpreter, filepath.Join(c.Module, "python", script), scale, dir)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("%s: %w\n%s", cmd, err, out)
+		}
+		return nil
+	}
 }
 
 // queryJob is a job that answers the queries of a workload. It has the flags --query, --input and --output.
@@ -68,7 +85,9 @@ func (w workload) againstPeers(ctx context.Context, c Config) ([]report.Row, err
 		own := &means[peers+i]
 		for j, peer := range means[:peers] {
 			addTimeRatio(own, peer.Contestant, own.Seconds/peer.Seconds, job.mean[peer.Contestant])
-			own.Targets = append(own.Targets, report.AtMost("mean peak of "+peer.Contestant, peaks[peers+i]/peaks[j], 1, "times"))
+			if job.mean != nil { // a job without targets for its time has none for its memory
+				own.Targets = append(own.Targets, report.AtMost("mean peak of "+peer.Contestant, peaks[peers+i]/peaks[j], 1, "times"))
+			}
 		}
 		for j := peers + i; j < len(rows); j += len(contestants) {
 			addTimeRatio(&rows[j], duckdb, 1/rows[j].Speed[duckdb], job.worst)

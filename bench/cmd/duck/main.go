@@ -18,6 +18,7 @@ import (
 	"log"
 	"runtime"
 
+	"fletch/bench/analyses"
 	"fletch/bench/clickbench"
 	"fletch/bench/duck"
 	"fletch/bench/queries"
@@ -27,6 +28,7 @@ import (
 
 // sets are the benchmarks that take --query, by name.
 var sets = map[string]queries.Set{
+	analyses.Set.Name:   analyses.Set,
 	clickbench.Set.Name: clickbench.Set,
 	tpcds.Set.Name:      tpcds.Set,
 	tpch.Set.Name:       tpch.Set,
