@@ -139,6 +139,9 @@ func (b *binder) compare(nodes []*parquet.Node, c where.Tree) (filter, error) {
 		return nil, fmt.Errorf("the condition on column %q compares it with column %q, but one is %v and the other %v: compare numbers with numbers, "+
 			"times with times and strings with strings", c.Column, c.Other, nodes[0], nodes[1])
 	}
+	if c.ReadsValues() && sides[0].kind != where.Text {
+		return nil, fmt.Errorf(`the condition on column %q looks for a string, but it is %v: use "if" with a function of that type`, c.Column, nodes[0])
+	}
 	for _, v := range c.Values {
 		if v.Kind != where.Null && !v.Comparable(where.Value{Kind: sides[0].kind}) {
 			return nil, fmt.Errorf("the condition on column %q compares it with %v, but it is %v: give Where a value of the column's type, "+

@@ -16,9 +16,10 @@ type stream struct {
 	pos       int64  // of data in the file
 	end       int64  // of the chunk
 	until     int64  // about where the rows that are needed end
-	taken     bool   // some bytes were
-	counted   bool   // the caller of take counts the bytes until the next call, so a large buffer may stay for reuse
-	held      int    // zero while the stream is suspended
+	// sparse is the size of reads from a local file while the next page may be skipped or large; zero once pages are read one after another.
+	sparse  int64
+	counted bool // the caller of take counts the bytes until the next call, so a large buffer may stay for reuse
+	held    int  // zero while the stream is suspended
 
 	ahead       int // the length of the read in progress; zero if there is none
 	await, join func() ([]byte, error)
@@ -28,6 +29,7 @@ var errCut = errors.New("the pages of a column end too early: the file is damage
 
 // open begins a chunk, of whose rows the first fraction is needed. The stream is suspended at first.
 func (s *stream) open(f *file, c *parquet.Chunk, needed float64, readBytes int) {
+	s.sparse = 2 * minReadBytes
 	s.until = c.Start + int64(needed*float64(c.Bytes)) + maxUnderstatedBytes
 	s.file, s.pos, s.end, s.readBytes = f, c.Start, min(c.Start+c.Bytes+maxUnderstatedBytes, f.in.Size-parquet.TailBytes), readBytes
 }
@@ -57,8 +59,8 @@ func (s *stream) suspend() {
 func (s *stream) readAhead(n int) {
 	at := s.pos + int64(len(s.data))
 	usual := min(max(s.until-at, at-s.until, minReadBytes), int64(s.readBytes))
-	if s.file.ahead == nil && !s.taken { // the header tells whether the first page is large
-		usual = min(usual, 2*minReadBytes)
+	if s.file.ahead == nil && s.sparse > 0 {
+		usual = min(usual, s.sparse)
 	}
 	if s.file.ahead != nil {
 		end, started := s.file.ahead.Reach(s.file.stored, at)
@@ -79,7 +81,7 @@ func (s *stream) readAhead(n int) {
 // peek returns at least n bytes, or all that are left.
 func (s *stream) peek(n int) ([]byte, error) {
 	for len(s.data) < n {
-		if s.ahead == 0 && s.file.ahead == nil && n-len(s.data) > minReadBytes {
+		if s.ahead == 0 && s.file.ahead == nil && n-len(s.data) > minReadBytes && len(s.data) > 0 {
 			return s.complete(n)
 		}
 		if s.ahead == 0 {
@@ -103,7 +105,7 @@ func (s *stream) peek(n int) ([]byte, error) {
 			s.data = append(s.data, next...)
 			recycle(next)
 		}
-		if len(s.data) >= n && (s.file.ahead != nil || s.taken) {
+		if len(s.data) >= n && (s.file.ahead != nil || s.sparse == 0) {
 			s.readAhead(0)
 		}
 	}
@@ -122,6 +124,9 @@ func (s *stream) complete(n int) ([]byte, error) {
 		return nil, err
 	}
 	s.data, s.whole, f.read = data, whole, f.read+int64(n-have)
+	if n <= s.readBytes {
+		s.readAhead(0)
+	}
 	return data, nil
 }
 
@@ -140,7 +145,7 @@ func (s *stream) take(n int) ([]byte, error) {
 	if len(data) < n {
 		return nil, errCut
 	}
-	if s.data, s.pos, s.taken = data[n:], s.pos+int64(n), true; len(s.data) <= headerBytes && n > s.readBytes && !s.counted {
+	if s.data, s.pos, s.sparse = data[n:], s.pos+int64(n), 0; len(s.data) <= headerBytes && n > s.readBytes && !s.counted {
 		s.data, s.whole = bytes.Clone(s.data), nil // a large page would stay in memory after it is decompressed
 	}
 	return data[:n:n], nil
@@ -149,7 +154,7 @@ func (s *stream) take(n int) ([]byte, error) {
 // seek continues at another place.
 func (s *stream) seek(pos int64) error {
 	if skip := pos - s.pos; skip >= 0 && skip <= int64(len(s.data)) {
-		s.data, s.pos = s.data[skip:], pos
+		s.data, s.pos, s.sparse = s.data[skip:], pos, minReadBytes
 		return nil
 	}
 	if err := s.drop(); err != nil {
@@ -159,6 +164,9 @@ func (s *stream) seek(pos int64) error {
 		return errCut
 	}
 	s.use(nil)
+	if s.sparse = minReadBytes; pos-s.pos > minReadBytes/2 {
+		s.sparse = tinyReadBytes
+	}
 	s.pos = pos
 	return nil
 }

@@ -38,7 +38,7 @@ func (o *options) rename(codec *batch.RowCodec) (*batch.RowCodec, error) {
 	for _, r := range o.columns {
 		switch at := filename.Index(codec.Schema(), r.field); {
 		case at < 0:
-			return codec, fmt.Errorf("source.Column(%q, %q): %v has no such field, only %s: name the field first, and then its column",
+			return codec, fmt.Errorf("source.Column(%q, %q): %v has no such field, only %s: name the field first, by its tag if it has one, and then its column",
 				r.field, r.column, codec.Type(), missingfield.List(usual))
 		case r.column == "" || names[at] != usual[at]:
 			return codec, fmt.Errorf("source.Column(%q, %q): give the field exactly one column", r.field, r.column)

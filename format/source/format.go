@@ -97,6 +97,9 @@ func (o *options) apply(s engine.Source[struct{}], typ reflect.Type, format owne
 			s.Err = errors.Join(s.Err, fmt.Errorf("%s has an option of another format: leave out %s", s.Op, own.name()))
 		}
 	}
+	if len(o.columns) > 0 && s.Advice == "" {
+		s.Advice = "source.Column has chosen some of the columns, so check its arguments too"
+	}
 	if s.Err == nil && o.ignoresColumns(s.Codec) {
 		s.Err = fmt.Errorf("%s has no columns to choose from: leave out source.Column", s.Op)
 	}
