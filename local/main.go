@@ -91,7 +91,7 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 			return ExitUsage
 		}
 	}
-	machine.LimitHeap(config.MemoryBytes)
+	machine.LimitProcess(config.MemoryBytes)
 	status.outputs(job)
 	config.status = status
 	ctx := interruptible(status)

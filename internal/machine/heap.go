@@ -54,6 +54,15 @@ func LimitHeap(bytes int64) {
 	debug.SetMemoryLimit(bytes + int64(len(heap.ballast)))
 }
 
+// codeBytes is about how much of a job's program is resident. The collector does not count it.
+const codeBytes = 20 << 20
+
+// LimitProcess is LimitHeap for a limit that includes the program. Near LeastMemory, the heap can't spare that much.
+func LimitProcess(bytes int64) {
+	LimitHeap(bytes)
+	debug.SetMemoryLimit(debug.SetMemoryLimit(-1) - min(codeBytes, max(bytes-LeastMemory, 0)/3))
+}
+
 // hugeBytes is how much of the heap is backed by huge pages if the kernel gives them only on request, as most do.
 const hugeBytes = 128 << 20
 
