@@ -18,27 +18,58 @@ import (
 func (in dataset) groupingSets(s *fold.Summary, result reflect.Type, opts []Option) dataset {
 	sets := slices.SortedStableFunc(slices.Values(s.Sets), func(a, b fold.KeySet) int { return bits.OnesCount64(uint64(a)) - bits.OnesCount64(uint64(b)) })
 	p := newPartials(in, s)
-	var levels, results []dataset
+	levels, results := make([]level, len(sets)), make([]dataset, len(sets))
 	for i, set := range sets {
 		if i > 0 && results[0].typ == nil { // each set would repeat the error
 			return results[0]
 		}
-		one := s.For(set)
 		if !s.Regroups() {
-			results = append(results, in.summary(one, result, opts))
+			results[i] = in.summary(s.For(set), result, opts)
 			continue
 		}
-		from, a := in, aggregation{op: "Summarize.set", exact: s.Exact(), fold: s.Fold(), acc: s.Acc, out: p.typ}
-		x := &aggregate.Keyed{Key: one.Key, Value: batch.KeyField{Type: in.typ.Type}, OutKey: s.Select(set, p.key), Finish: p.keepAcc(), Total: len(one.Key) == 0}
-		for k, finer := range sets[:i] {
-			if finer&^set == 0 {
-				from, a.fold, x.Key, x.Value = levels[k], aggregate.Fold{Add: s.Merge, Merge: s.Merge}, x.OutKey, p.acc
+		var finer *level
+		for k := range sets[:i] {
+			if sets[k]&^set == 0 {
+				finer = &levels[k]
 			}
 		}
-		levels = append(levels, from.aggregate(a, x, opts).withOptions(one.Signature))
-		results = append(results, p.finished(levels[i], x.OutKey, one, result))
+		levels[i], results[i] = p.level(set, finer, result, opts)
 	}
 	return union("Summarize.sets", result, results)
+}
+
+// level has the partial results of a grouping set, from which coarser sets are computed.
+type level struct {
+	folds    dataset
+	distinct []dataset // by distinct count
+}
+
+// level computes a grouping set from a finer one, or from the input if that is nil.
+func (p *partials) level(set fold.KeySet, finer *level, result reflect.Type, opts []Option) (l level, results dataset) {
+	one, key, merge := p.For(set), p.Select(set, p.key), aggregate.Fold{Add: p.Merge, Merge: p.Merge}
+	for i, s := range p.States {
+		if s.Distinct && finer == nil {
+			l.distinct = append(l.distinct, p.distinct(i, p.in, slices.Concat(one.Key, distinctFields(s)), key))
+		} else if s.Distinct {
+			l.distinct = append(l.distinct, p.distinct(i, finer.distinct[len(l.distinct)], slices.Concat(key, distinctFields(p.kept(i))), key))
+		}
+	}
+	parts := slices.Clip(l.distinct)
+	if len(parts) == 0 || len(parts) < len(p.States) {
+		from, a := p.in, aggregation{op: "Summarize.set", exact: p.Exact(), fold: p.Fold(), acc: p.Acc, out: p.typ}
+		x := &aggregate.Keyed{Key: one.Key, Value: batch.KeyField{Type: p.in.typ.Type}, OutKey: key, Finish: p.keepAcc(), Total: len(key) == 0}
+		if finer != nil {
+			from, a.fold, x.Key, x.Value = finer.folds, merge, key, p.acc
+		}
+		l.folds = from.aggregate(a, x, opts).withOptions(one.Signature)
+		parts = append(parts, l.folds)
+	}
+	if l.distinct == nil {
+		return l, p.finished(l.folds, key, one, result)
+	}
+	a := aggregation{op: "Summarize", exact: p.Exact(), fold: merge, acc: p.Acc, out: result}
+	x := &aggregate.Keyed{Key: key, Value: p.acc, OutKey: one.OutKey, Finish: one.Finish, Total: len(key) == 0}
+	return l, union("Summarize.union", p.typ, parts).aggregate(a, x, opts).withOptions(one.Signature)
 }
 
 // finished returns the results of a grouping set. Its records have accumulators, and the given key.

@@ -34,6 +34,7 @@ func Equal[K any](left, right *K) Match {
 //
 // As in SQL's ON, it decides what counts as a match, so an outer join keeps a record for which it is never true. It is false if a field is the
 // value inside an empty Optional. The function may be called for each pair of records with equal keys.
+// The function must use only its parameters: the pointers around it are placeholders.
 func If[L, R any](left *L, right *R, test func(L, R) bool) Match {
 	untyped := func(l, r unsafe.Pointer) bool { return test(*(*L)(l), *(*R)(r)) }
 	return Match{[]term{{[2]field.Pointer{field.To(left), field.To(right)}, untyped, given(test != nil)}}}
@@ -101,6 +102,10 @@ func (in *inputs) addTerm(recs [2]field.Record, n int, t term) error {
 func (in *inputs) addResidual(left, right field.Place, test func(a, b unsafe.Pointer) bool, swapped bool) {
 	earlier := in.residual
 	in.signature += fmt.Sprint(" if", field.Signature(left.KeyField, right.KeyField), swapped)
+	if earlier == nil && !swapped && left.Offset+right.Offset == 0 && len(left.Valid)+len(right.Valid) == 0 {
+		in.residual = test
+		return
+	}
 	in.residual = func(l, r unsafe.Pointer) bool {
 		a, b := unsafe.Add(l, left.Offset), unsafe.Add(r, right.Offset)
 		if swapped {

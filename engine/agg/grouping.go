@@ -25,7 +25,7 @@ func Rollup(keys ...Column) Column {
 // A key that a set leaves out is zero in its results. To make it absent instead, name the value inside an Optional of the result:
 // agg.Key(&r.City.Value, &s.City). Grouping tells the sets apart in any case.
 //
-// The input is read once, and each set is folded from the results of a finer one. But with CountDistinct, quantiles, MinBy, MaxBy, Top, Bottom
+// The input is read once, and each set is folded from the results of a finer one. But with quantiles, MinBy, MaxBy, Top, Bottom
 // or Fold, each set aggregates all records.
 func GroupingSets(sets ...Columns) Column {
 	c := Column{Name: "GroupingSets", Sets: sets}

@@ -110,10 +110,10 @@ func (s *Summary) Select(set KeySet, fields []batch.KeyField) []batch.KeyField {
 	return fields
 }
 
-// Regroups reports whether the accumulators of several keys may be merged, in any order, into that of a coarser key. States without a name
+// Regroups reports whether the accumulators and distinct values of several keys may be merged, in any order, into that of a coarser key. States without a name
 // depend on the order of the input, or are the job's own, which may change what they merge.
 func (s *Summary) Regroups() bool {
-	return !slices.ContainsFunc(s.States, func(p Placed) bool { return p.Add == nil || p.Name == "" || p.Custom })
+	return !slices.ContainsFunc(s.States, func(p Placed) bool { return p.Add == nil && !p.Distinct || p.Name == "" || p.Custom })
 }
 
 func (g *grouping) finish(result unsafe.Pointer) {

@@ -84,6 +84,9 @@ func New(column, comparison string, values []any) (Condition, error) {
 		if !ok && reflect.ValueOf(v).Kind() == reflect.Slice {
 			return fail("compares with a %T: pass each value as an argument, or a []any followed by three dots", v)
 		}
+		if reflect.ValueOf(v).Kind() == reflect.Func && !ok {
+			return fail(`compares with a function: use the comparison "if"`)
+		}
 		if !ok || value.Kind == Null && !many {
 			return fail("compares with %v of type %T: use numbers, engine.Decimals, strings, []byte, bools, dates, times and types with MarshalText, and nil for = and !=", v, v)
 		}

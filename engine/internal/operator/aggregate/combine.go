@@ -34,8 +34,9 @@ type combiner struct {
 	frequent   keyed.Frequent
 	folded     *plan.Folded
 	codes      *keyCodes               // nil if they are of no use, or not yet
-	entries    *entryPlaces            // likewise
-	places     [exec.VectorRows]uint32 // that are being written
+	entries    *keyed.EntryCache       // of places; likewise
+	moves      int                     // of the table, when these were found
+	places     [exec.VectorRows]uint32 // that are being written or located
 
 	// Of the current vector:
 	keys  batch.Vector
@@ -59,10 +60,12 @@ func newCombiner(t *exec.Task, port exec.Port, partitions int, x *Keyed) *combin
 	return c
 }
 
+func (c *combiner) form(k *batch.RowKeyer) *batch.RowKeyer { return Form(c.task, k) }
+
 func (c *combiner) stream() exec.Stream {
 	x := c.keyed
 	s := exec.Collect(c.task, x.Node, x.In, c.consume, func() error {
-		keyed.ReportFrequent(c.task, x.Node, &c.frequent, x.Key, func(k *batch.RowKeyer) *batch.RowKeyer { return Form(c.task, k) })
+		keyed.ReportFrequent(c.task, x.Node, &c.frequent, x.Key, c.form)
 		return c.finish()
 	})
 	if x.Fold.AddCount != nil && len(x.Key) == 0 {
@@ -88,7 +91,7 @@ func (c *combiner) consume(first unsafe.Pointer, n int) {
 	row := c.task.EnterMany(c.keyed.Node)
 	recs := c.keyed.In.Values(first)
 	if before := c.benefit.all; before < codedAfter && before+int64(n) >= codedAfter {
-		c.codes, c.entries = newKeyCodes(c.task, c.keyed.Key), newEntryPlaces(c.task, c.keyed.Key)
+		c.codes, c.entries = newKeyCodes(c.task, c.keyed.Key), keyed.NewEntryCache(c.task, c.keyed.Key, c.form)
 	}
 	head := c.benefit.before(n, c.table.Len())
 	c.take(recs, head)
@@ -105,20 +108,8 @@ func (c *combiner) take(recs layout.Values, n int) {
 		fold.Add(Folding{Fresh: noneFresh[:n], at: c.at[:n], accs: layout.Values{First: c.table.Accs().At(int(c.at[0]))}, values: values})
 		return
 	}
-	coding := uncoded
-	if c.codes != nil && c.benefit.bypassing <= 0 {
-		coding = c.codes.code(recs, n)
-	}
-	if coding == hopeless {
-		c.codes.release()
-		c.codes = nil
-	}
-	if coding == coded && c.table.Slots() > 0 && c.table.Reserve(&batch.Vector{}) && c.codes.find(c.table, c.at[:n]) {
-		c.addLocated(recs, noneFresh[:n])
-		return
-	}
-	if coding != coded && c.entries != nil && c.benefit.bypassing <= 0 && c.locateEntries(recs, n) {
-		c.addLocated(recs, c.fresh[:n])
+	coding, done := c.takeCached(recs, n)
+	if done {
 		return
 	}
 	c.keyer.Normalise(&c.keys, recs.First, recs.Stride, n)
@@ -137,14 +128,6 @@ func (c *combiner) take(recs layout.Values, n int) {
 		}
 	}
 	c.bypass(values, n)
-}
-
-// addLocated folds records whose places a cache has stored in c.at.
-func (c *combiner) addLocated(recs layout.Values, fresh []bool) {
-	c.keyer.Normalise(&c.keys, recs.At(c.frequent.Next(len(fresh))), recs.Stride, 1)
-	c.frequent.Count(&c.keys, 0)
-	c.fold(recs.Field(c.keyed.Value.Offset), fresh)
-	c.added(len(fresh))
 }
 
 // add folds n records into the table. If they have codes, it remembers their places.

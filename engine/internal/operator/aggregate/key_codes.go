@@ -187,14 +187,14 @@ func (f *codedField) learn(t *exec.Task, s string) coding {
 	if len(s) >= 256 {
 		return uncoded
 	}
-	if offsetIn(f.dictionary, s) >= uintptr(len(f.dictionary)) {
+	if keyed.OffsetIn(f.dictionary, s) >= uintptr(len(f.dictionary)) {
 		dictionary := t.DictionaryOf(s)
 		if dictionary == "" || len(dictionary) > maxCodedDictionary {
 			return uncoded
 		}
 		f.dictionary, f.byOffset = dictionary, append(f.byOffset[:0], make([]uint32, len(dictionary))...)
 	}
-	offset := offsetIn(f.dictionary, s)
+	offset := keyed.OffsetIn(f.dictionary, s)
 	number, known := f.numbers[s]
 	if !known {
 		if number = uint32(len(f.numbers) + 1); number == maxCodedStrings {

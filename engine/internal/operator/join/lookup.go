@@ -5,7 +5,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/spill"
 )
 
@@ -74,6 +76,7 @@ func (l *lookupJoin) begin() {
 	if table != nil {
 		p, err := l.join.newProber(t, table, l.out)
 		t.AbortOn(t.WithOperator(err))
+		p.entries = keyed.NewEntryCache(t, p.in.Fields, func(k *batch.RowKeyer) *batch.RowKeyer { return new(k.Compact()) })
 		l.prober, p.keyNode = p, t.Program()[node].Inputs[1-l.side] // as if the records were shuffled
 		return
 	}

@@ -1,7 +1,6 @@
 package join
 
 import (
-	"reflect"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -18,7 +17,8 @@ type prober struct {
 	join    *Operator
 	in      *keyed.Side // of the records that stream
 	keyer   *keyed.Keyer
-	keyNode int // which is to blame if a key can't be encoded
+	entries *keyed.EntryCache // of groups; may be nil
+	keyNode int               // which is to blame if a key can't be encoded
 	out     *exec.Output
 	hashed  hashtable.Table // a copy of table
 	matched []bool          // by group, or with a residual condition by row; nil if no result depends on it
@@ -92,110 +92,6 @@ func (p *prober) probe(v exec.Vector) bool {
 // settled reports whether further records can't change the results.
 func (p *prober) settled() bool {
 	return !p.join.marks(1-p.side) && (p.groups == 0 || !p.join.Pairs && p.matched != nil && p.pending == 0)
-}
-
-// find fills numbers and hits, and returns how many records have a match.
-func (p *prober) find(v exec.Vector) (n int) {
-	recs, keys := p.in.Type.Values(v.First), p.integers[:len(v.Rows)]
-	if p.ranks != nil {
-		p.in.Integers(keys, v.First)
-		n = p.ranks.find(keys, p.numbers[:])
-		if p.join.Pairs || p.join.Residual != nil || p.matched != nil {
-			p.ranks.ranks(keys[:n], p.hits[:])
-		}
-	} else {
-		n = p.findHashed(recs, len(keys))
-	}
-	for _, offset := range p.in.Valid {
-		n = p.dropKeyless(recs.Field(offset), n)
-	}
-	return n
-}
-
-// dropKeyless keeps those of n matches whose records have a flag set, and returns their number.
-func (p *prober) dropKeyless(flags layout.Values, n int) (kept int) {
-	all := uint8(1)
-	for _, number := range p.numbers[:n] {
-		all &= *(*uint8)(flags.At(int(number)))
-	}
-	if all == 1 {
-		return n
-	}
-	for i, number := range p.numbers[:n] {
-		p.numbers[kept], p.hits[kept] = number, p.hits[i]
-		kept += int(*(*uint8)(flags.At(int(number))))
-	}
-	return kept
-}
-
-// preselect returns the numbers of the first n records whose parts are in the table's sets. Testing a bit takes much less time than a search in
-// a hash table. It returns false if that has not been done, or has dropped too few records.
-func (p *prober) preselect(recs layout.Values, n int) ([]int32, bool) {
-	if p.unfiltered = max(p.unfiltered-1, 0); p.unfiltered > 0 || len(p.sets) == 0 {
-		return nil, false
-	}
-	numbers, keys := exec.Numbers(p.candidates[:n]), p.integers[:n]
-	for part, set := range p.sets {
-		if p.in.Parts[part].IsText() { // hashing it takes as long as the search
-			break
-		}
-		p.in.IntegersOf(p.in.Parts[part], keys, recs.First)
-		kept := 0
-		for _, number := range numbers {
-			numbers[kept] = number
-			kept += int(set.Has(keys[number]))
-		}
-		numbers = numbers[:kept]
-	}
-	if len(numbers) > n/2 {
-		p.unfiltered = 32
-	}
-	return numbers, p.unfiltered == 0
-}
-
-// findHashed is find for a hash table.
-func (p *prober) findHashed(recs layout.Values, rows int) (n int) {
-	numbers, ok := p.preselect(recs, rows)
-	if !ok {
-		return p.search(recs, rows)
-	}
-	if len(numbers) == 0 {
-		return 0
-	}
-	if p.gathered == nil {
-		p.gathered = p.in.Type.Make(exec.VectorRows).First
-	}
-	p.in.Type.Gather(p.gathered, recs, numbers)
-	n = p.search(p.in.Type.Values(p.gathered), len(numbers))
-	for i, number := range p.numbers[:n] {
-		p.numbers[i] = numbers[number]
-	}
-	p.in.Type.Clear(p.gathered, len(numbers))
-	return n
-}
-
-// search looks for records in the hash table.
-func (p *prober) search(recs layout.Values, rows int) (n int) {
-	keys := p.integers[:rows]
-	if p.in.IntegerKind != reflect.Invalid {
-		p.in.Integers(keys, recs.First)
-		normaliseIntegers(&p.vector, keys)
-	} else {
-		p.keyer.Normalise(&p.vector, recs.First, rows)
-	}
-	p.hashed.Find(&p.vector, p.at[:], p.found[:])
-	accs := p.hashed.Accs()
-	for i, found := range p.found[:len(keys)] {
-		if !found {
-			continue
-		}
-		// A key that only rows without a value have is in the table, but its group is empty.
-		if group := *(*uint32)(accs.At(int(p.at[i]))); p.present == nil || p.present[group] {
-			p.numbers[n], p.hits[n] = int32(i), group
-			n++
-		}
-	}
-	return n
 }
 
 // emitStreamed emits the results that records of the vector make by themselves. The given number of them have a match.

@@ -1,4 +1,4 @@
-package aggregate
+package keyed
 
 import (
 	"reflect"
@@ -7,113 +7,110 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/layout"
+	"fletch/internal/convert"
 )
 
-// entryPlaces remembers the places in a combiner's table of the long strings in a large dictionary, if the key is one string, which may be in an
-// Optional or a struct. So each entry
-// is hashed and compared once. It knows the strings by their addresses, and is only a cache, as keyCodes is for small dictionaries.
-type entryPlaces struct {
+// EntryCache remembers a number for each long string of the source's dictionary, such as its place in a table, so that it is hashed and compared
+// once. It knows the strings by their addresses. The key is one string, which may be in an Optional or a struct.
+type EntryCache struct {
 	task       *exec.Task
-	keyer      batch.RowKeyer // of missed
+	offset     uintptr
 	optional   bool
-	dictionary string       // its bytes
-	places     []entryPlace // by offset in it, divided by minEntryBytes
-	moves      int          // of the table, when places were found
-	taken      int64        // from the task's share
+	keyer      *batch.RowKeyer // of missed
+	dictionary string          // its bytes
+	entries    []cachedEntry   // by offset in it, divided by minEntryBytes
+	taken      int64           // from the task's share
 
-	// Of the current vector, the keys whose places are not known:
+	// Of the current vector, the keys that are not known:
 	missed  [exec.VectorRows]batch.Optional[string]
-	numbers [exec.VectorRows]int32
-	at      [exec.VectorRows]uint32
-	fresh   [exec.VectorRows]bool
+	numbers []int32
 }
 
-type entryPlace struct {
+type cachedEntry struct {
 	mark  uint32 // the rest of the offset, and the length: a function may have cut the string
-	place uint32
+	value uint32
 }
 
 // minEntryBytes is the length from which a key is outside of its slot.
 const minEntryBytes = 16
 
-// newEntryPlaces returns nil for other keys.
-func newEntryPlaces(t *exec.Task, key []batch.KeyField) *entryPlaces {
+// NewEntryCache returns nil for other keys. Form returns the keyer that the table uses in place of the usual one.
+func NewEntryCache(t *exec.Task, key []batch.KeyField, form func(*batch.RowKeyer) *batch.RowKeyer) *EntryCache {
 	if len(key) != 1 {
 		return nil
 	}
 	inner := key[0].Type
-	for inner.Kind() == reflect.Struct && inner.NumField() == 1 {
+	for inner.Kind() == reflect.Struct && inner.NumField() == 1 && convert.Of(inner, convert.Key) == nil {
 		inner = inner.Field(0).Type
 	}
 	keyer, err := batch.RowKeyerOf(key[0].Type)
-	e := &entryPlaces{task: t, keyer: *Form(t, &keyer), optional: inner == reflect.TypeFor[batch.Optional[string]]()}
-	if err != nil || !e.optional && inner.Kind() != reflect.String {
+	optional := inner == reflect.TypeFor[batch.Optional[string]]()
+	if err != nil || !optional && inner.Kind() != reflect.String || convert.Of(inner, convert.Key) != nil {
 		return nil
 	}
+	e := &EntryCache{task: t, offset: key[0].Offset, optional: optional, keyer: form(&keyer)}
 	t.AtEnd(func() { t.Share.Give(e.taken) })
 	return e
 }
 
-// of returns nil unless a string is long, and in the dictionary.
-func (e *entryPlaces) of(s string) (_ *entryPlace, mark uint32) {
-	offset := offsetIn(e.dictionary, s)
+// Covers reports whether the key of a record is a long string of a dictionary for which there is memory. The cache may be nil.
+func (e *EntryCache) Covers(rec unsafe.Pointer) bool {
+	if e == nil {
+		return false
+	}
+	s := *(*string)(unsafe.Add(rec, e.offset))
+	if entry, _ := e.entryOf(s); entry != nil || len(s) < minEntryBytes {
+		return entry != nil
+	}
+	dictionary := e.task.DictionaryOf(s)
+	size := 2 * int64(len(dictionary)) // the cache keeps it in memory
+	if size == 0 || size > min(e.task.Share.Sure()/8, 1<<28) || size > e.taken && !e.task.Share.Take(size-e.taken) {
+		return false
+	}
+	e.dictionary, e.taken = dictionary, max(e.taken, size)
+	e.entries = append(e.entries[:0], make([]cachedEntry, len(dictionary)/minEntryBytes+1)...)
+	return true
+}
+
+// entryOf returns nil unless a string is long, and in the dictionary.
+func (e *EntryCache) entryOf(s string) (_ *cachedEntry, mark uint32) {
+	offset := OffsetIn(e.dictionary, s)
 	if offset >= uintptr(len(e.dictionary)) || len(s) < minEntryBytes {
 		return nil, 0
 	}
-	return &e.places[offset/minEntryBytes], uint32(len(s))*minEntryBytes + uint32(offset%minEntryBytes)
+	return &e.entries[offset/minEntryBytes], uint32(len(s))*minEntryBytes + uint32(offset%minEntryBytes)
 }
 
-// covers reports whether a string has an entry, if necessary in another of the source's dictionaries.
-func (e *entryPlaces) covers(s string) bool {
-	if p, _ := e.of(s); p != nil || len(s) < minEntryBytes {
-		return p != nil
-	}
-	dictionary := e.task.DictionaryOf(s)
-	bytes := 2 * int64(len(dictionary)) // the cache keeps it in memory
-	if bytes == 0 || bytes > min(e.task.Share.Sure()/8, 1<<28) || bytes > e.taken && !e.task.Share.Take(bytes-e.taken) {
-		return false
-	}
-	e.dictionary, e.taken = dictionary, max(e.taken, bytes)
-	e.places = append(e.places[:0], make([]entryPlace, len(dictionary)/minEntryBytes+1)...)
-	return true
-}
-
-// locateEntries fills c.at and c.fresh for n records, as Table.Locate would. It returns false, and adds no key, if the cache does not apply.
-func (c *combiner) locateEntries(recs layout.Values, n int) bool {
-	e, keys := c.entries, recs.Field(c.keyed.Key[0].Offset)
-	if c.table.Slots() == 0 || !e.covers(*(*string)(keys.First)) {
-		return false
-	}
-	if e.moves != c.table.Moves() {
-		e.moves = c.table.Moves()
-		clear(e.places)
-	}
-	missed := 0
-	for i := range n {
+// Find stores the known values of as many records as there is room for. It returns the numbers of the other records, and fills unknown with their keys.
+func (e *EntryCache) Find(recs layout.Values, values []uint32, unknown *batch.Vector) []int32 {
+	clear(e.missed[:len(e.numbers)])
+	keys, numbers := recs.Field(e.offset), e.numbers[:0]
+	for i := range values {
 		s := batch.Optional[string]{Value: *(*string)(keys.At(i)), Valid: !e.optional || (*batch.Optional[string])(keys.At(i)).Valid}
-		if p, mark := e.of(s.Value); p != nil && p.mark == mark && s.Valid {
-			c.at[i], c.fresh[i] = p.place, false
+		if entry, mark := e.entryOf(s.Value); entry != nil && entry.mark == mark && s.Valid {
+			values[i] = entry.value
 		} else {
-			e.missed[missed], e.numbers[missed] = s, int32(i)
-			missed++
+			e.missed[len(numbers)], numbers = s, append(numbers, int32(i))
 		}
 	}
-	defer clear(e.missed[:missed])
-	e.keyer.Normalise(&c.keys, unsafe.Pointer(&e.missed), unsafe.Sizeof(e.missed[0]), missed)
-	if !c.table.Reserve(&c.keys) || c.table.Clustered() || e.moves != c.table.Moves() {
-		return false
-	}
-	c.table.Locate(&c.keys, e.at[:], e.fresh[:])
-	for k, i := range e.numbers[:missed] {
-		c.at[i], c.fresh[i] = e.at[k], e.fresh[k]
-		if p, mark := e.of(e.missed[k].Value); p != nil && e.missed[k].Valid {
-			*p = entryPlace{mark, e.at[k]}
-		}
-	}
-	return true
+	e.numbers = numbers
+	e.keyer.Normalise(unknown, unsafe.Pointer(&e.missed), unsafe.Sizeof(e.missed[0]), len(numbers))
+	return numbers
 }
 
-// offsetIn returns where a string begins in a text. That is beyond the text unless it is a view of it.
-func offsetIn(text, s string) uintptr {
+// Learn follows Find, once the caller has stored the other values too.
+func (e *EntryCache) Learn(values []uint32) {
+	for k, i := range e.numbers {
+		if entry, mark := e.entryOf(e.missed[k].Value); entry != nil && e.missed[k].Valid {
+			*entry = cachedEntry{mark, values[i]}
+		}
+	}
+}
+
+// Clear forgets all values.
+func (e *EntryCache) Clear() { clear(e.entries) }
+
+// OffsetIn returns where a string begins in a text. That is beyond the text unless it is a view of it.
+func OffsetIn(text, s string) uintptr {
 	return uintptr(unsafe.Pointer(unsafe.StringData(s))) - uintptr(unsafe.Pointer(unsafe.StringData(text)))
 }
