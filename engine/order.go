@@ -13,6 +13,7 @@ import (
 	"fletch/engine/internal/operator/aggregate"
 	"fletch/engine/internal/operator/sorting"
 	"fletch/engine/plan"
+	"fletch/internal/convert"
 )
 
 // Order is one of the criteria by which records are sorted: see Asc and Desc.
@@ -81,7 +82,7 @@ func (all criteria) fields() (known []exec.OrderField) {
 		if !ok {
 			break
 		}
-		known = append(known, exec.OrderField{KeyField: field, Descending: c.flip != 0})
+		known = append(known, exec.OrderField{KeyField: field, Descending: c.flip != 0, Optional: convert.IsOptional(field.Type)})
 	}
 	return known
 }

@@ -24,7 +24,7 @@ type Top struct {
 // OrderField is a field by which records are ordered.
 type OrderField struct {
 	batch.KeyField
-	Descending bool
+	Descending, Optional bool
 }
 
 // Narrow returns those of some numbered records that are not after a cutoff, as far as the first fields of the order tell that are signed

@@ -116,7 +116,7 @@ func (s *Summary) Regroups() bool {
 	return !slices.ContainsFunc(s.States, func(p Placed) bool { return p.Add == nil && !p.Distinct || p.Name == "" || p.Custom })
 }
 
-func (g *grouping) finish(result unsafe.Pointer) {
+func (g *grouping) finishSet(result unsafe.Pointer) {
 	for _, offset := range g.groupings {
 		*(*int64)(unsafe.Add(result, offset)) = g.id
 	}

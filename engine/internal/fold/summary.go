@@ -267,7 +267,7 @@ func (s *Summary) Merge(f aggregate.Folding) {
 
 // Finish stores the results of an accumulator.
 func (s *Summary) Finish(result, acc unsafe.Pointer) {
-	s.grouping.finish(result)
+	s.finishSet(result)
 	for i := range s.columns {
 		c := &s.columns[i]
 		if c.counted && *(*int64)(unsafe.Add(acc, c.states[len(c.states)-1])) == 0 {

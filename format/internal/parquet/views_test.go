@@ -31,7 +31,8 @@ func viewsOf(t *testing.T, packed []byte, size, count int) (*Views, error) {
 func readViews(t *testing.T, r *rand.Rand, packed []byte, size, count int) (all [][]byte, err error) {
 	d, err := viewsOf(t, packed, size, count)
 	for err == nil && len(all) < count {
-		v, n := flat.NewValues(0), 0
+		var n int
+		v := flat.NewValues(0)
 		if n, err = d.Next(v, 1+r.IntN(count-len(all)), 1<<r.IntN(18)); err == nil && r.IntN(2) == 0 {
 			d.Keep(v)
 		} else {

@@ -1,13 +1,11 @@
 package keyed
 
 import (
-	"reflect"
 	"unsafe"
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/layout"
-	"fletch/internal/convert"
 )
 
 // EntryCache remembers a number for each long string of the source's dictionary, such as its place in a table, so that it is hashed and compared
@@ -36,16 +34,16 @@ const minEntryBytes = 16
 
 // NewEntryCache returns nil for other keys. Form returns the keyer that the table uses in place of the usual one.
 func NewEntryCache(t *exec.Task, key []batch.KeyField, form func(*batch.RowKeyer) *batch.RowKeyer) *EntryCache {
-	if len(key) != 1 {
+	parts := partsOf(key)
+	if len(key) != 1 || len(parts) != 1 || !parts[0].IsText() {
 		return nil
 	}
-	inner := key[0].Type
-	for inner.Kind() == reflect.Struct && inner.NumField() == 1 && convert.Of(inner, convert.Key) == nil {
-		inner = inner.Field(0).Type
+	optional, size := parts[0].valid != nil, unsafe.Sizeof("")
+	if optional {
+		size = unsafe.Sizeof(batch.Optional[string]{})
 	}
 	keyer, err := batch.RowKeyerOf(key[0].Type)
-	optional := inner == reflect.TypeFor[batch.Optional[string]]()
-	if err != nil || !optional && inner.Kind() != reflect.String || convert.Of(inner, convert.Key) != nil {
+	if err != nil || key[0].Type.Size() != size { // the key has other fields
 		return nil
 	}
 	e := &EntryCache{task: t, offset: key[0].Offset, optional: optional, keyer: form(&keyer)}

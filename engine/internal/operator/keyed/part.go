@@ -7,7 +7,6 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/internal/convert"
 	"fletch/internal/keyset"
 )
 
@@ -22,29 +21,19 @@ const maxParts = 2
 // IsText reports whether the part is a string.
 func (p Part) IsText() bool { return p.Type.Kind() == reflect.String }
 
-// addParts adds those in a field.
-func (s *Side) addParts(p Part) {
-	inner := func(offset uintptr, t reflect.Type) {
-		s.addParts(Part{batch.KeyField{Offset: p.Offset + offset, Type: t}, p.valid})
-	}
-	switch kind := p.Type.Kind(); {
-	case convert.Of(p.Type, convert.Key) != nil || convert.Of(p.Type, convert.Shuffle) != nil:
-	case kind >= reflect.Int && kind <= reflect.Int64, p.IsText():
-		s.Parts = append(s.Parts, p)
-	case convert.IsOptional(p.Type):
-		p.valid = append(slices.Clip(p.valid), p.Offset+p.Type.Field(1).Offset)
-		inner(0, p.Type.Field(0).Type)
-	case kind == reflect.Array:
-		for i := range uintptr(min(p.Type.Len(), maxParts)) {
-			inner(i*p.Type.Elem().Size(), p.Type.Elem())
-		}
-	case kind == reflect.Struct:
-		for f := range p.Type.Fields() {
-			if _, skipped := convert.ColumnName(f); f.IsExported() && !skipped {
-				inner(f.Offset, f.Type)
+// partsOf returns Side.Parts.
+func partsOf(key []batch.KeyField) []Part {
+	var integers, texts []Part
+	for _, f := range key {
+		f.Leaves(func(leaf batch.KeyField, valid []uintptr) {
+			if kind := leaf.Type.Kind(); kind >= reflect.Int && kind <= reflect.Int64 {
+				integers = append(integers, Part{leaf, valid})
+			} else if kind == reflect.String {
+				texts = append(texts, Part{leaf, valid})
 			}
-		}
+		})
 	}
+	return slices.Concat(integers, texts)[:min(len(integers)+len(texts), maxParts)]
 }
 
 // zero returns the integer of a part without a value.

@@ -2,7 +2,6 @@ package keyed
 
 import (
 	"reflect"
-	"slices"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -29,15 +28,10 @@ func NewSide(typ *exec.Type, key []batch.KeyField, valid []uintptr) (*Side, erro
 	if err != nil {
 		return nil, err
 	}
-	s := &Side{Type: typ, Fields: key, RowKeyer: keyer, Valid: valid}
+	s := &Side{Type: typ, Fields: key, RowKeyer: keyer, Valid: valid, Parts: partsOf(key)}
 	if kind := key[0].Type.Kind(); len(key) == 1 && keyer.Exact() && kind >= reflect.Int && kind <= reflect.Uint64 {
 		s.IntegerKind = kind
 	}
-	for _, f := range key {
-		s.addParts(Part{KeyField: f})
-	}
-	s.Parts = slices.Concat(slices.DeleteFunc(slices.Clone(s.Parts), Part.IsText), slices.DeleteFunc(s.Parts, func(p Part) bool { return !p.IsText() }))
-	s.Parts = s.Parts[:min(len(s.Parts), maxParts)]
 	return s, nil
 }
 

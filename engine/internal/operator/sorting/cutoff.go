@@ -10,7 +10,6 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/plan/where"
-	"fletch/internal/convert"
 )
 
 // cutoff is a value of the first field of an order that n records reach. No record beyond it is among the first n, so a source may skip it.
@@ -50,7 +49,7 @@ func (p *top) wants() []exec.Wanted {
 	if p.n <= maxOffers && p.pushed.claim(t.Ordinal) {
 		p.offers = maxOffers
 	}
-	nullsLast := field.Descending && convert.IsOptional(field.Type)
+	nullsLast := field.Descending && field.Optional
 	return []exec.Wanted{{Offset: field.Offset, Restriction: exec.Restriction{Cutoff: p.pushed.value.Load, Descending: field.Descending, Nulls: !nullsLast}}}
 }
 
@@ -101,7 +100,7 @@ func (c *cutoff) tightenLocked(last candidate) {
 // candidateOf returns false if the field is absent, long, or no value for a condition, such as NaN.
 func candidateOf(order *exec.Top, rec unsafe.Pointer) (candidate, bool) {
 	v, key := reflect.NewAt(order.Fields[0].Type, unsafe.Add(rec, order.Fields[0].Offset)).Elem(), order.Keys[0](nil, rec)
-	if convert.IsOptional(v.Type()) && v.Field(1).Bool() {
+	if order.Fields[0].Optional && v.Field(1).Bool() {
 		v = v.Field(0)
 	}
 	value, ok := where.Underlying(v)
