@@ -47,7 +47,9 @@ func main() {
 	flag.IntVar(&c.Cores, "cores", runtime.GOMAXPROCS(0), "cores to use")
 	flag.StringVar(&c.Memory, "memory", "", "memory limit, such as 512MB")
 	flag.Parse()
-	query, write, err := "", duck.Copy, error(nil)
+	var query string
+	var err error
+	write := duck.Copy
 	switch *work {
 	case "wordcount":
 		query = duck.Count(*input)
