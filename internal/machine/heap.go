@@ -4,7 +4,9 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"strings"
 	"sync"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -71,7 +73,9 @@ const hugeBytes = 128 << 20
 //
 //go:noinline
 func adviseHugePages() {
-	unix.Madvise(make([]byte, hugeBytes), unix.MADV_HUGEPAGE) //nolint:errcheck // without them, the job is only slower
+	var untouched strings.Builder // make would clear it all if any of its pages may have been used
+	untouched.Grow(hugeBytes)
+	unix.Madvise(unsafe.Slice(unsafe.StringData(untouched.String()), hugeBytes), unix.MADV_HUGEPAGE) //nolint:errcheck // without them, the job is only slower
 }
 
 // ExpectPointers says that the heap will consist of goroutines and their objects, as when a job has thousands of connections. Collecting

@@ -69,3 +69,15 @@ func TestBallast(t *testing.T) {
 }
 
 var passing []byte // on the heap
+
+// The second call gets the pages of the first one, which the runtime takes for used.
+func TestAdviceTouchesNoMemory(t *testing.T) {
+	before := PeakMemory()
+	for range 2 {
+		adviseHugePages()
+		runtime.GC()
+	}
+	if grown := PeakMemory() - before; grown > hugeBytes/2 {
+		t.Errorf("the peak has grown by %d bytes", grown)
+	}
+}
