@@ -60,6 +60,18 @@ func (t *Tracker) Tick(now time.Time) (events []Event) {
 	return events
 }
 
+// Succeed ends the outages that the job still seems to wait for when it succeeds. The result of its last step can overtake the report that
+// the store answers again, and an ended job gets no events.
+func (t *Tracker) Succeed(now time.Time) (events []Event) {
+	for _, o := range t.outages {
+		for process := range o.waiting {
+			o.observe(now, process, Status{})
+		}
+		events = append(events, o.end(now)...)
+	}
+	return events
+}
+
 // Waits names the stores that the job waits for, with their answers. It returns "" if there are none.
 func (t *Tracker) Waits() string {
 	var all []string

@@ -179,6 +179,7 @@ func (l *Coordinator) commit(now time.Time, j *job, then func(time.Time, state.C
 			then(now, abort(now, snapshot, commitError(j, o, known)))
 			return
 		}
+		l.announce(now, j, j.outages.Succeed(now))
 		then(now, state.Published{Job: snapshot.ID, At: now, Usage: j.usage.total})
 	}
 	l.perform(now, s)
