@@ -61,7 +61,9 @@ func (p *partials) all(a aggregation) dataset {
 		}, []Option{Unordered()}))
 	}
 	for i, s := range p.States {
-		sameValues := func(o fold.Placed) bool { return o.Add == nil && !o.Distinct && o.Of[0] == s.Of[0] }
+		sameValues := func(o fold.Placed) bool {
+			return o.Add == nil && !o.Distinct && o.Of[0] == s.Of[0] && slices.Equal(o.Valid, s.Valid)
+		}
 		switch {
 		case s.Add != nil:
 		case s.Distinct:
@@ -111,7 +113,7 @@ func (p *partials) distinct(state int, in dataset, pair, outKey []batch.KeyField
 	}}, []Option{Unordered()})
 }
 
-// quantiles returns a record for each key with the quantiles of one field.
+// quantiles returns a record for each key with the quantiles of one field under one condition.
 func (p *partials) quantiles(states []fold.Placed) dataset {
 	of := states[0].Of[0]
 	var probabilities []float64

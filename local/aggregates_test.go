@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/format/csvio"
 	"fletch/local"
 )
@@ -73,5 +74,19 @@ func TestGroupSortedStopsEarly(t *testing.T) {
 	}
 	if slices.Sort(got); err != nil || !slices.Equal(got, want) {
 		t.Error(got, err)
+	}
+}
+
+func TestQuantilesHaveTheirOwnConditions(t *testing.T) {
+	type medians struct{ Low, All, High float64 }
+	got, err := local.Collect(t.Context(), engine.Summarize(engine.Range(engine.NewJob("medians"), 0, 101), func(n *int64, m *medians) agg.Columns {
+		return agg.Columns{
+			agg.If(n, func(n int64) bool { return n <= 10 }, agg.Median(&m.Low, n)),
+			agg.Median(&m.All, n),
+			agg.If(n, func(n int64) bool { return n >= 90 }, agg.Median(&m.High, n)),
+		}
+	}))
+	if want := []medians{{5, 50, 95}}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("%v, %v; want %v", got, err, want)
 	}
 }
