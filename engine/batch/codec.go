@@ -33,9 +33,10 @@ type RowCodec struct {
 	fields []field
 	size   uintptr // of a record in memory
 	// whole converts a record to the struct that has the fields. It is nil if the record has them itself.
-	whole    *conversion
-	scalar   bool
-	converts bool
+	whole       *conversion
+	scalar      bool
+	converts    bool
+	zeroesNulls bool
 }
 
 // column compiles to the two sides of one Go type. Both see values at base, base+stride, ...
@@ -121,6 +122,9 @@ func (c *RowCodec) Scalar() bool { return c.scalar }
 
 // Converts reports whether decoding may fail with a ValueError.
 func (c *RowCodec) Converts() bool { return c.converts }
+
+// ZeroesNulls reports whether a null may become a zero that is in no Optional, as in a sql.Null. Operators take that for a value.
+func (c *RowCodec) ZeroesNulls() bool { return c.zeroesNulls }
 
 // Size returns the bytes of a record in memory, without what it points to.
 func (c *RowCodec) Size() int64 { return int64(c.size) }

@@ -54,6 +54,7 @@ type compiler struct {
 	path        []string
 	inside      map[reflect.Type]bool
 	conversions int // so far
+	zeroesNulls bool
 }
 
 func (c *compiler) unsupported(format string, args ...any) error {
@@ -88,7 +89,7 @@ func compileRecord(t reflect.Type, form convert.Form) (codec *RowCodec, err erro
 	if err != nil {
 		return nil, err
 	}
-	codec.converts, codec.schema = c.conversions > 0, arrow.NewSchema(describe(codec.fields), nil)
+	codec.converts, codec.zeroesNulls, codec.schema = c.conversions > 0, c.zeroesNulls, arrow.NewSchema(describe(codec.fields), nil)
 	return codec, nil
 }
 
@@ -116,6 +117,7 @@ func (c *compiler) column(t reflect.Type, form convert.Form) (column, error) {
 	case t == reflect.TypeFor[convert.JSON]():
 		return stringColumn{raw: true}, nil
 	case isOptional(t), form.Nullable(t):
+		c.zeroesNulls = c.zeroesNulls || !isOptional(t)
 		return c.optional(t, form)
 	case decimal.Is(t):
 		return c.decimal(t)

@@ -56,7 +56,8 @@ func (t *Task) restrict(typ *Type, to Stream) {
 		return
 	}
 	p := Pushdown{Realign: !t.ExactSplits && !t.program.PinsPlacement()}
-	if t.MaxFailed == 0 && !t.Sampled && !typ.codec.Converts() { // a conversion might refuse a bound that is not exact
+	// A conversion might refuse a bound that is not exact, and bounds leave out nulls.
+	if t.MaxFailed == 0 && !t.Sampled && !typ.codec.Converts() && !typ.codec.ZeroesNulls() {
 		p.Summarized = to.Summarized
 	}
 	if to.Top != nil && !t.Sampled {

@@ -1,6 +1,7 @@
 package parquetio
 
 import (
+	"database/sql"
 	"fmt"
 	"os"
 	"slices"
@@ -57,6 +58,20 @@ func TestJobsReadLess(t *testing.T) {
 	}
 	if _, bytes := mostRead(t, countOf(Read[struct{}](engine.NewJob("count"), path))); bytes > tailBytes {
 		t.Errorf("a count reads %d bytes", bytes)
+	}
+}
+
+// TestMinimumOfSQLNull has a null that is a zero in its record, but not in the statistics.
+func TestMinimumOfSQLNull(t *testing.T) {
+	type row struct{ Key sql.NullInt64 }
+	all, path := drawHits(seed.Rand(t), 3), t.TempDir()+"/hits"
+	all[0].Key, all[1].Key, all[2].Key = engine.Some[int64](5), engine.Optional[int64]{}, engine.Some[int64](7)
+	writeHits(t, path, all, 3, 3)
+	got, err := local.Collect(t.Context(), engine.Summarize(Read[row](engine.NewJob("least"), path, source.Natural()), func(r *row, least *int64) agg.Columns {
+		return agg.Columns{agg.Min(least, &r.Key.Int64)}
+	}))
+	if !slices.Equal(got, []int64{0}) {
+		t.Errorf("the minimum is %v, want 0: %v", got, err)
 	}
 }
 
