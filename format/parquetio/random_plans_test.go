@@ -42,9 +42,18 @@ func TestRandomPlans(t *testing.T) {
 					Partitions: oneOf(r, 0, 1, 5), MaxFailedRecords: oneOf(r, 0, 0, 0, 0, 1), TempDir: t.TempDir(),
 				}
 				t.Logf("%+v", config)
-				check(&trial{t, r, i, config, engine.NewJob("random"), dir, all})
+				check(&trial{T: t, r: r, number: i, config: config, job: engine.NewJob("random"), dir: dir, all: all})
 			})
 		}
+	}
+	for name, c := range map[string]struct {
+		check  func(*trial)
+		number int
+	}{"join": {(*trial).join, len(hitKeys)}, "top": {(*trial).top, random.IntN(len(hitOrders))}, "summary": {(*trial).summary, 1}} {
+		t.Run(name+" that spills", func(t *testing.T) {
+			config := local.Config{Parallelism: 2, MemoryBytes: 64 << 20, Partitions: 1, TempDir: t.TempDir()}
+			c.check(&trial{T: t, r: seed.Rand(t), number: c.number, config: config, job: engine.NewJob("spill"), dir: dir, all: all, spills: true})
+		})
 	}
 }
 
@@ -57,6 +66,7 @@ type trial struct {
 	job    *engine.Job
 	dir    string
 	all    []hit
+	spills bool // the inputs are padded so that an operator of each job spills
 }
 
 // hits is a dataset with the records that it should have.
@@ -67,11 +77,31 @@ type hits struct {
 
 func resultOf[T any](p *trial, in engine.Dataset[T]) []T {
 	p.Helper()
+	if p.spills {
+		in = spilled(p, in)
+	}
 	got, err := local.CollectWith(p.Context(), in, p.config)
 	if err != nil {
 		p.Fatal(err)
 	}
 	return got
+}
+
+// spilled computes a dataset, checks that an operator has spilled for it, and returns a copy.
+func spilled[T any](p *trial, in engine.Dataset[T]) engine.Dataset[T] {
+	p.Helper()
+	path := p.TempDir() + "/out"
+	done, err := local.Run(p.Context(), engine.Only(in, engine.Sink[T](newSink(reflect.TypeFor[T](), path, nil))), p.config)
+	if err != nil {
+		p.Fatal(err)
+	}
+	for _, s := range done.Stages {
+		if s.Metrics.SpilledBytes > s.Metrics.ShuffleBytes+1<<20 { // blocks that go to disk count too, with their headers
+			return Read[T](engine.NewJob("copy"), path)
+		}
+	}
+	p.Fatal("no operator has spilled")
+	return in
 }
 
 func wantSame[T any](p *trial, got, want []T) {
@@ -149,6 +179,9 @@ func (p *trial) conditions(all []hit) (options []Option, want []hit) {
 }
 
 func (p *trial) read(path string, all []hit) hits {
+	if p.spills {
+		return hits{Read[hit](p.job, path), all}.every(7).padded()
+	}
 	options, want := p.conditions(all)
 	s := hits{Read[hit](p.job, path, options...), want}
 	if p.r.IntN(3) == 0 {
@@ -160,6 +193,20 @@ func (p *trial) read(path string, all []hit) hits {
 func (s hits) every(n int64) hits {
 	keep := func(h hit) bool { return h.ID%n == 0 }
 	return hits{engine.Filter(s.in, keep), those(s.want, keep)}
+}
+
+// padded makes the texts of all records more than an operator may hold in 64 MiB. The other strings remain views.
+func (s hits) padded() hits {
+	padding := strings.Repeat(".", 24<<20/len(s.want))
+	pad := func(h hit) hit {
+		h.Text = engine.Some(h.Text.Value + padding)
+		return h
+	}
+	out := hits{in: engine.Map(s.in, pad)}
+	for _, h := range s.want {
+		out.want = append(out.want, pad(h))
+	}
+	return out
 }
 
 func (p *trial) scan() {
@@ -185,7 +232,9 @@ var hitKeys = []struct {
 // join checks each kind of join. A missing side is the zero value.
 func (p *trial) join() {
 	l, r := p.read(p.dir, p.all), p.read(p.dir+"/0", p.all[:300])
-	if p.r.IntN(2) == 0 {
+	if p.spills {
+		r = l
+	} else if p.r.IntN(2) == 0 {
 		r = p.read(p.dir, p.all).every(31)
 	}
 	if p.r.IntN(3) == 0 {
@@ -265,6 +314,9 @@ var hitOrders = [][2]hitOrder{
 func (p *trial) top() {
 	for _, first := range hitOrders[p.number%len(hitOrders)] {
 		s, n, skip := p.read(p.dir, p.all), oneOf(p.r, 1, 10, 10, 150, 1500), oneOf(p.r, 0, 0, 7, 300)
+		if p.spills {
+			n, skip = 10, len(s.want)-100
+		}
 		second := oneOf(p.r, first, oneOf(p.r, hitOrders...)[0])
 		order := ascending(make([]uint32, len(s.want)))
 		slices.SortFunc(order, func(i, k uint32) int {
