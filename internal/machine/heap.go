@@ -75,6 +75,8 @@ const hugeBytes = 128 << 20
 func adviseHugePages() {
 	var untouched strings.Builder // make would clear it all if any of its pages may have been used
 	untouched.Grow(hugeBytes)
+	untouched.WriteByte(0) // an empty string need not have an address
+
 	unix.Madvise(unsafe.Slice(unsafe.StringData(untouched.String()), hugeBytes), unix.MADV_HUGEPAGE) //nolint:errcheck // without them, the job is only slower
 }
 
