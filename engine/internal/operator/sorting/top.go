@@ -54,9 +54,8 @@ type top struct {
 	candidates *sorter
 	out        *exec.Encoder // to candidates
 	count      int           // of candidates, including those that out still has
-	cutoff     []byte        // a key; valid if trimmed
-	trimmed    bool
-	scratch    []byte // a key
+	trimmed    bool          // order.Cutoff is valid
+	scratch    []byte        // a key
 	numbers    [exec.VectorRows]int32
 }
 
@@ -86,7 +85,7 @@ func (p *top) newSorter() *sorter {
 func (p *top) consume(v exec.Vector) bool {
 	recs, numbers := p.typ.Values(v.First), exec.Numbers(p.numbers[:len(v.Rows)])
 	if p.trimmed && p.task.MaxFailed == 0 && len(numbers) > 1 {
-		numbers = exec.Narrow(p.order.Fields, recs, numbers, p.cutoff)
+		numbers = exec.Narrow(p.order.Fields, recs, numbers, p.order.Cutoff)
 	}
 	for _, i := range numbers {
 		p.task.Advance()
@@ -100,11 +99,11 @@ func (p *top) consume(v exec.Vector) bool {
 func (p *top) add(rec unsafe.Pointer) {
 	within := true
 	if p.trimmed && p.task.MaxFailed == 0 {
-		p.scratch, within = p.order.KeyUpTo(p.scratch[:0], rec, p.cutoff)
+		p.scratch, within = p.order.KeyUpTo(p.scratch[:0], rec, p.order.Cutoff)
 	} else { // a key that fails must do so at its record
 		p.scratch = p.key(p.scratch[:0], rec)
 	}
-	if !within || p.n == 0 || p.trimmed && bytes.Compare(p.scratch, p.cutoff) >= 0 {
+	if !within || p.n == 0 || p.trimmed && bytes.Compare(p.scratch, p.order.Cutoff) >= 0 {
 		return
 	}
 	if p.offers > 0 {
@@ -131,8 +130,7 @@ func (p *top) trim() error {
 	keep := func(add func(rec unsafe.Pointer)) {
 		p.task.AbortOn(p.first(all, func(rec unsafe.Pointer) bool {
 			if p.count++; p.count == p.n {
-				p.cutoff, p.trimmed = p.key(p.cutoff[:0], rec), true
-				p.order.Cutoff = p.cutoff
+				p.order.Cutoff, p.trimmed = p.key(p.order.Cutoff[:0], rec), true
 				p.pushed.tighten(p.order, rec)
 			}
 			add(rec)
