@@ -2267,6 +2267,7 @@ type Task struct {
 	Step          *Step                  `protobuf:"bytes,8,opt,name=step,proto3" json:"step,omitempty"` // in place of the other fields; an agent of version 1.7 passes it on unread
 	Orders        *Orders                `protobuf:"bytes,9,opt,name=orders,proto3" json:"orders,omitempty"`
 	Coalesced     *Coalesced             `protobuf:"bytes,10,opt,name=coalesced,proto3" json:"coalesced,omitempty"`
+	SliceBytes    int64                  `protobuf:"varint,11,opt,name=slice_bytes,json=sliceBytes,proto3" json:"slice_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2369,6 +2370,13 @@ func (x *Task) GetCoalesced() *Coalesced {
 		return x.Coalesced
 	}
 	return nil
+}
+
+func (x *Task) GetSliceBytes() int64 {
+	if x != nil {
+		return x.SliceBytes
+	}
+	return 0
 }
 
 type Coalesced struct {
@@ -3856,7 +3864,7 @@ const file_graph_proto_rawDesc = "" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"mean_bytes\x18\x03 \x01(\x03R\tmeanBytes\"\xb9\x02\n" +
+	"mean_bytes\x18\x03 \x01(\x03R\tmeanBytes\"\xda\x02\n" +
 	"\x04Task\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x05R\x05stage\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x05R\x05index\x12&\n" +
@@ -3868,7 +3876,9 @@ const file_graph_proto_rawDesc = "" +
 	"\x04step\x18\b \x01(\v2\x0f.fletch.v1.StepR\x04step\x12)\n" +
 	"\x06orders\x18\t \x01(\v2\x11.fletch.v1.OrdersR\x06orders\x122\n" +
 	"\tcoalesced\x18\n" +
-	" \x01(\v2\x14.fletch.v1.CoalescedR\tcoalesced\"v\n" +
+	" \x01(\v2\x14.fletch.v1.CoalescedR\tcoalesced\x12\x1f\n" +
+	"\vslice_bytes\x18\v \x01(\x03R\n" +
+	"sliceBytes\"v\n" +
 	"\tCoalesced\x12\x12\n" +
 	"\x04cuts\x18\x01 \x03(\x05R\x04cuts\x12#\n" +
 	"\rstriped_input\x18\x02 \x01(\x05R\fstripedInput\x12\x16\n" +

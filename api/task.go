@@ -109,7 +109,7 @@ func (m *Skew) Plan() (*plan.Skew, error) {
 func TaskOf(t *plan.Task) *Task {
 	m := &Task{Stage: narrow(t.Stage), Index: narrow(t.Index), Lo: narrow(t.Lo), Hi: narrow(t.Hi), Weight: t.Weight, FiltersJoin: t.FiltersJoin, Orders: ordersOf(t.Orders)}
 	if t.Split != nil {
-		m.Split = SplitOf(t.Split)
+		m.Split, m.SliceBytes = SplitOf(t.Split), t.SliceBytes
 	}
 	if x := t.Coalesced; x != nil {
 		m.Coalesced = &Coalesced{Cuts: narrowAll(x.Cuts), StripedInput: narrow(x.Stripe.Input), Stripe: narrow(x.Stripe.Number), Stripes: narrow(x.Stripe.Of)}
@@ -146,7 +146,7 @@ func (m *Task) Plan() (*plan.Task, error) {
 	if m.GetSplit() != nil {
 		split, err := m.GetSplit().Plan()
 		c.keep(err)
-		t.Split = split
+		t.Split, t.SliceBytes = split, c.size("the length of its stage's slices", m.GetSliceBytes())
 	}
 	if c.err != nil {
 		return nil, c.err

@@ -22,8 +22,9 @@ type Pushdown struct {
 	// Summarized, if not nil, lets the source replace many rows by two. These have the least and the greatest value of each column of integers,
 	// decimals, dates or times, and any values in the others. The source passes the number of rows that are thereby left out.
 	Summarized func(rows int64)
-	// Realign lets the source move the boundaries between splits, in the same way for all. It is the same for all tasks of a job.
-	Realign bool
+	// RealignBytes lets the source move the boundaries between splits by up to so much, in the same way for all. It is the same for all tasks
+	// of a stage.
+	RealignBytes int64
 }
 
 // Restriction is a condition on a column of the batches, without which a row has no effect. It has Keys or a Cutoff.
@@ -55,7 +56,10 @@ func (t *Task) restrict(typ *Type, to Stream) {
 	if !ok {
 		return
 	}
-	p := Pushdown{Realign: !t.ExactSplits && !t.program.PinsPlacement()}
+	var p Pushdown
+	if !t.program.PinsPlacement() {
+		p.RealignBytes = t.RealignBytes
+	}
 	// A conversion might refuse a bound that is not exact, and bounds leave out nulls.
 	if t.MaxFailed == 0 && !t.Sampled && !typ.codec.Converts() && !typ.codec.ZeroesNulls() {
 		p.Summarized = to.Summarized

@@ -55,8 +55,8 @@ type Task struct {
 	Partitions func(exchange int) int
 	// FewParts is set unless the user has asked for a number of partitions. A sort of few records then leaves partitions empty.
 	FewParts bool
-	// ExactSplits is set if the user has asked for a size of splits.
-	ExactSplits bool
+	// RealignBytes is Pushdown.RealignBytes, as far as the plan decides it.
+	RealignBytes int64
 	// FiltersJoin is set if the stage writes one input of a join, and drops the records whose keys are not in the other one. That is
 	// among its side inputs.
 	FiltersJoin bool

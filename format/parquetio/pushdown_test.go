@@ -119,12 +119,12 @@ func TestCutoff(t *testing.T) {
 // TestWholeGroups cuts a row group in the middle.
 func TestWholeGroups(t *testing.T) {
 	g := &parquet.Group{Rows: 100, Bytes: 2 * blockBytes}
-	for realign, want := range map[bool][2]int64{false: {50, 50}, true: {0, 100}} {
+	for realign, want := range map[int64][2]int64{0: {50, 50}, g.Bytes - 1: {50, 50}, g.Bytes: {0, 100}} {
 		for i, n := range want {
 			in := plan.FileRange{Offset: int64(i) * blockBytes, Length: blockBytes, Size: g.Bytes}
-			s := &scan{pushdown: &exec.Pushdown{Realign: realign}, file: &file{in: in, footer: &parquet.Footer{Groups: make([]parquet.Group, manyGroups)}}}
+			s := &scan{pushdown: &exec.Pushdown{RealignBytes: realign}, file: &file{in: in, footer: &parquet.Footer{Groups: make([]parquet.Group, manyGroups)}}}
 			if got := s.rowsOf(g); got.to-got.from != n {
-				t.Errorf("realigned: %t: half %d has the rows %v, want %d", realign, i, got, n)
+				t.Errorf("realigned by %d: half %d has the rows %v, want %d", realign, i, got, n)
 			}
 		}
 	}

@@ -9,13 +9,13 @@ import (
 // row group have equal parts of it. A smaller one is a block.
 const blockBytes = 4 << 20
 
-// A file with manyGroups keeps many cores busy even if those of up to wholeGroupBytes are not divided.
+// A file with manyGroups has work for each of its splits even if groups of up to wholeGroupBytes are not divided.
 const manyGroups, wholeGroupBytes = 16, 64 << 20
 
 // rowsOf returns the rows of a group that belong to the scan. The tasks that share a group each decompress its dictionaries and the pages at
 // their boundaries, which for some writers is all of it.
 func (s *scan) rowsOf(g *parquet.Group) rows {
-	if s.pushdown.Realign && len(s.file.footer.Groups) >= manyGroups && g.Bytes <= wholeGroupBytes {
+	if len(s.file.footer.Groups) >= manyGroups && g.Bytes <= min(s.pushdown.RealignBytes, wholeGroupBytes) {
 		return rowsIn(g, s.file.in, wholeGroupBytes)
 	}
 	return rowsIn(g, s.file.in, blockBytes)

@@ -73,14 +73,15 @@ func (d *Division) Tasks(s *Spec, splits []Split) ([]Task, error) {
 	} else if s.Rule.Kind.ReadsSource() {
 		total = int64(len(splits))
 	}
-	tasks, next := make([]Task, 0, len(d.Shares)), int64(0)
+	tasks, next, sliceBytes := make([]Task, 0, len(d.Shares)), int64(0), d.sliceBytes(s.Rule.Kind, splits)
 	for i := range d.Shares {
 		share := &d.Shares[i]
 		if share.Lo < next || share.Lo > next && !gaps || share.Hi > total || share.Hi < share.Lo || share.Hi == share.Lo && (total > 0 || i > 0) {
 			return nil, fmt.Errorf("stage %d, task %d reads [%d, %d) of %d, after %d", s.ID, i, share.Lo, share.Hi, total, next)
 		}
 		var err error
-		if tasks, err = share.appendTasks(tasks, Task{Stage: s.ID, Index: len(tasks), Weight: share.Weight, FiltersJoin: d.FiltersJoin}, s, splits); err != nil {
+		like := Task{Stage: s.ID, Index: len(tasks), Weight: share.Weight, FiltersJoin: d.FiltersJoin, SliceBytes: sliceBytes}
+		if tasks, err = share.appendTasks(tasks, like, s, splits); err != nil {
 			return nil, fmt.Errorf("stage %d, task %d %w", s.ID, i, err)
 		}
 		next = share.Hi
@@ -89,6 +90,17 @@ func (d *Division) Tasks(s *Spec, splits []Split) ([]Task, error) {
 		return nil, fmt.Errorf("the %d tasks of stage %d read %d of %d splits, items or partitions", len(tasks), s.ID, next, total)
 	}
 	return tasks, nil
+}
+
+// sliceBytes returns Task.SliceBytes. The formula must not change: tasks whose masters disagreed about it could read a row twice.
+func (d *Division) sliceBytes(rule RuleKind, splits []Split) (length int64) {
+	if rule != SlicedSplits {
+		return 0
+	}
+	for i := range splits {
+		length = AddCapped(length, splits[i].Length())
+	}
+	return length / int64(max(d.Len(rule), 1))
 }
 
 // Len returns the number of tasks.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -144,11 +145,13 @@ func (a *attempt) newRun(search *exec.Search) *run {
 	r := &run{job: j, spec: a.spec, number: a.runs, coroutine: a.coroutine, stage: stage, orders: orders, failed: a.failed, since: a.since, task: &exec.Task{
 		Context: ctx, Coroutine: a.coroutine, Log: spec.Log, MaxLineBytes: j.MaxLineBytes, Sampled: stage.Sampled,
 		Ordinal: spec.Task.Index, Partitions: j.partitions, Progress: spec.Progress, Weight: cmp.Or(spec.Task.Weight, 1),
-		ExactSplits: j.Graph != nil && j.Graph.SplitBytes > 0,
-		Search:      search, Quarantined: a.quarantined(), MaxFailed: a.maxFailed, Check: j.Check, FewParts: j.FewParts, Rounds: orders.Round, Converged: orders.Done,
+		Search: search, Quarantined: a.quarantined(), MaxFailed: a.maxFailed, Check: j.Check, FewParts: j.FewParts, Rounds: orders.Round, Converged: orders.Done,
 	}}
 	if r.task.Origin = spec.Task.Index; spec.Task.Hi > 0 {
 		r.task.Origin = spec.Task.Lo
+	}
+	if j.Graph == nil || j.Graph.SplitBytes == 0 { // moving a boundary by more than a slice would leave tasks without work
+		r.task.RealignBytes = cmp.Or(spec.Task.SliceBytes, math.MaxInt64)
 	}
 	r.storing, r.stopStoring = context.WithCancel(a.ctx)
 	if plan.IsRemote(spec.Task.Split) {

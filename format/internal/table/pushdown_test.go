@@ -71,8 +71,8 @@ func TestEqualityDeletesKeepTheirRanges(t *testing.T) {
 	for _, keys := range [][]*Field{nil, {field(1, "id", Int64)}} {
 		inner := new(restricted)
 		r := &reader{Reader: inner, layout: &layout{Deletes: []*Deletes{{Keys: keys}}}}
-		r.Restrict(exec.Pushdown{Restrictions: make([]exec.Restriction, 1), Top: 1, Realign: true})
-		if p := inner.got; len(p.Restrictions) != 1 || p.Realign != (keys == nil) || (p.Top == 1) != (keys == nil) {
+		r.Restrict(exec.Pushdown{Restrictions: make([]exec.Restriction, 1), Top: 1, RealignBytes: 1})
+		if p := inner.got; len(p.Restrictions) != 1 || (p.RealignBytes == 1) != (keys == nil) || (p.Top == 1) != (keys == nil) {
 			t.Errorf("with the keys %v, the reader gets %+v", keys, p)
 		}
 	}

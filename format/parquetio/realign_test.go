@@ -1,0 +1,57 @@
+package parquetio
+
+import (
+	"math"
+	"os"
+	"reflect"
+	"testing"
+
+	"fletch/engine"
+	"fletch/engine/exec"
+	"fletch/engine/plan"
+	"fletch/local"
+	"fletch/test/seed"
+)
+
+// realigned reports how far a reader may move its boundaries.
+type realigned struct {
+	engine.Reader
+	bytes chan<- int64
+}
+
+func (r realigned) Restrict(p exec.Pushdown) { r.bytes <- p.RealignBytes }
+
+// TestRealignmentFollowsSlots checks that whole row groups leave no task without work, and that all tasks agree on the boundaries.
+func TestRealignmentFollowsSlots(t *testing.T) {
+	path := t.TempDir() + "/hits"
+	writeHits(t, path, drawHits(seed.Rand(t), 150_000), 10_000, 2000)
+	file, err := os.Stat(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		config local.Config
+		want   func(tasks int64) int64
+	}{
+		{local.Config{Parallelism: 1}, func(int64) int64 { return math.MaxInt64 }},
+		{local.Config{Parallelism: 64, MemoryBytes: 4 << 30}, func(tasks int64) int64 { return file.Size() / tasks }},
+		{local.Config{SplitBytes: 1 << 20}, func(int64) int64 { return 0 }},
+	} {
+		src, got := newSource(reflect.TypeFor[struct{}](), path, nil), make(chan int64, 1000)
+		open := src.Open
+		src.Open = func(task *engine.Task, split plan.Split) (engine.Reader, error) {
+			r, err := open(task, split)
+			return realigned{r, got}, err
+		}
+		if _, err := local.CollectWith(t.Context(), countOf(engine.From(engine.NewJob("count"), src)), c.config); err != nil || len(got) == 0 {
+			t.Fatal(len(got), err)
+		}
+		close(got)
+		want := c.want(int64(len(got)))
+		for bytes := range got {
+			if bytes != want {
+				t.Errorf("%d slots: a boundary may move by %d of %d bytes, want %d", c.config.Parallelism, bytes, file.Size(), want)
+			}
+		}
+	}
+}
