@@ -60,13 +60,14 @@ func (t *Tracker) Tick(now time.Time) (events []Event) {
 	return events
 }
 
-// Succeed ends the outages that the job still seems to wait for when it succeeds. The result of its last step can overtake the report that
+// Succeed ends the open outages of a job that succeeds. The result of its last step can overtake the report that
 // the store answers again, and an ended job gets no events.
 func (t *Tracker) Succeed(now time.Time) (events []Event) {
 	for _, o := range t.outages {
-		for process := range o.waiting {
-			o.observe(now, process, Status{})
+		if o.answered = now; len(o.waiting) > 0 {
+			o.last = now
 		}
+		clear(o.waiting)
 		events = append(events, o.end(now)...)
 	}
 	return events

@@ -43,15 +43,17 @@ func TestOutageInTasks(t *testing.T) {
 
 // TestOutageInCommit has the result of the commit arrive before the heartbeat that would report the recovery.
 func TestOutageInCommit(t *testing.T) {
-	w := newWorld(t)
-	one := w.workers(at(api.Step_COMMIT, hangs))[0]
-	w.submit("a", 1, state.Settings{})
-	w.finishAll(one)
-	one.store("502")
-	w.pass(time.Second)
-	one.end(performed)
-	w.wantSucceeded("a")
-	w.wantOutage("", "waiting for store s3://b: 502", "store s3://b answers again after 5s")
+	for silence, lasted := range map[time.Duration]string{time.Second: "5s", 9 * time.Second: "4s"} { // the longer one makes the leader forget the wait
+		w := newWorld(t)
+		one := w.workers(at(api.Step_COMMIT, hangs))[0]
+		w.submit("a", 1, state.Settings{})
+		w.finishAll(one)
+		one.store("502")
+		w.pass(silence)
+		one.end(performed)
+		w.wantSucceeded("a")
+		w.wantOutage("", "waiting for store s3://b: 502", "store s3://b answers again after "+lasted)
+	}
 }
 
 // TestOutageAtSubmission checks that the job is added, so that it can be seen and cancelled.
