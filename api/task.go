@@ -107,9 +107,12 @@ func (m *Skew) Plan() (*plan.Skew, error) {
 
 // TaskOf returns the message for a task.
 func TaskOf(t *plan.Task) *Task {
-	m := &Task{Stage: narrow(t.Stage), Index: narrow(t.Index), Lo: narrow(t.Lo), Hi: narrow(t.Hi), Weight: t.Weight, FiltersJoin: t.FiltersJoin, Orders: ordersOf(t.Orders)}
+	m := &Task{
+		Stage: narrow(t.Stage), Index: narrow(t.Index), Lo: narrow(t.Lo), Hi: narrow(t.Hi), Weight: t.Weight,
+		FiltersJoin: t.FiltersJoin, SliceBytes: t.SliceBytes, Orders: ordersOf(t.Orders),
+	}
 	if t.Split != nil {
-		m.Split, m.SliceBytes = SplitOf(t.Split), t.SliceBytes
+		m.Split = SplitOf(t.Split)
 	}
 	if x := t.Coalesced; x != nil {
 		m.Coalesced = &Coalesced{Cuts: narrowAll(x.Cuts), StripedInput: narrow(x.Stripe.Input), Stripe: narrow(x.Stripe.Number), Stripes: narrow(x.Stripe.Of)}
@@ -135,6 +138,7 @@ func (m *Task) Plan() (*plan.Task, error) {
 		Weight: c.weight(m.GetWeight()),
 
 		FiltersJoin: m.GetFiltersJoin(),
+		SliceBytes:  c.size("the length of its stage's slices", m.GetSliceBytes()),
 		Orders:      c.orders(m.GetOrders()),
 	}
 	if t.Lo > t.Hi {
@@ -146,7 +150,7 @@ func (m *Task) Plan() (*plan.Task, error) {
 	if m.GetSplit() != nil {
 		split, err := m.GetSplit().Plan()
 		c.keep(err)
-		t.Split, t.SliceBytes = split, c.size("the length of its stage's slices", m.GetSliceBytes())
+		t.Split = split
 	}
 	if c.err != nil {
 		return nil, c.err

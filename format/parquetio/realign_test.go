@@ -21,7 +21,7 @@ type realigned struct {
 
 func (r realigned) Restrict(p exec.Pushdown) { r.bytes <- p.RealignBytes }
 
-// TestRealignmentFollowsSlots checks that whole row groups leave no task without work, and that all tasks agree on the boundaries.
+// TestRealignmentFollowsSlots checks that whole row groups leave no task of a function without work, and that all tasks agree on the boundaries.
 func TestRealignmentFollowsSlots(t *testing.T) {
 	path := t.TempDir() + "/hits"
 	writeHits(t, path, drawHits(seed.Rand(t), 150_000), 10_000, 2000)
@@ -31,11 +31,13 @@ func TestRealignmentFollowsSlots(t *testing.T) {
 	}
 	for _, c := range []struct {
 		config local.Config
+		filter bool
 		want   func(tasks int64) int64
 	}{
-		{local.Config{Parallelism: 1}, func(int64) int64 { return math.MaxInt64 }},
-		{local.Config{Parallelism: 64, MemoryBytes: 4 << 30}, func(tasks int64) int64 { return file.Size() / tasks }},
-		{local.Config{SplitBytes: 1 << 20}, func(int64) int64 { return 0 }},
+		{local.Config{Parallelism: 1}, true, func(int64) int64 { return math.MaxInt64 }},
+		{local.Config{Parallelism: 64, MemoryBytes: 4 << 30}, true, func(tasks int64) int64 { return file.Size() / tasks }},
+		{local.Config{Parallelism: 64, MemoryBytes: 4 << 30}, false, func(tasks int64) int64 { return file.Size() / tasks * 4 }},
+		{local.Config{SplitBytes: 1 << 20}, false, func(int64) int64 { return 0 }},
 	} {
 		src, got := newSource(reflect.TypeFor[struct{}](), path, nil), make(chan int64, 1000)
 		open := src.Open
@@ -43,7 +45,11 @@ func TestRealignmentFollowsSlots(t *testing.T) {
 			r, err := open(task, split)
 			return realigned{r, got}, err
 		}
-		if _, err := local.CollectWith(t.Context(), countOf(engine.From(engine.NewJob("count"), src)), c.config); err != nil || len(got) == 0 {
+		rows := engine.From(engine.NewJob("count"), src)
+		if c.filter {
+			rows = engine.Filter(rows, func(struct{}) bool { return true })
+		}
+		if _, err := local.CollectWith(t.Context(), countOf(rows), c.config); err != nil || len(got) == 0 {
 			t.Fatal(len(got), err)
 		}
 		close(got)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"math"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -150,9 +149,7 @@ func (a *attempt) newRun(search *exec.Search) *run {
 	if r.task.Origin = spec.Task.Index; spec.Task.Hi > 0 {
 		r.task.Origin = spec.Task.Lo
 	}
-	if j.Graph == nil || j.Graph.SplitBytes == 0 { // moving a boundary by more than a slice would leave tasks without work
-		r.task.RealignBytes = cmp.Or(spec.Task.SliceBytes, math.MaxInt64)
-	}
+	r.task.RealignBytes = j.realignBytes(stage.Root, spec.Task.SliceBytes)
 	r.storing, r.stopStoring = context.WithCancel(a.ctx)
 	if plan.IsRemote(spec.Task.Split) {
 		r.task.SteppedAside = spec.SteppedAside
