@@ -217,6 +217,9 @@ func textAt(keys *flat.Values, i int) string {
 func matchNumbers[K int32 | int64](m *member, keys []K, rows []uint32) []uint32 {
 	kept, edges, first := 0, m.numbers.edges, one(m.numbers.first)
 	keys = keys[:len(rows)]
+	if len(edges) > 0 && edges[0] == math.MinInt64 { // the length of a range from there may not fit into 64 bits
+		edges, first = edges[1:], 1-first
+	}
 	if len(edges) == 0 {
 		return rows[:len(rows)*first]
 	}

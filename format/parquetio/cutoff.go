@@ -33,10 +33,9 @@ func (c *cutoff) seed(s *scan, n int64) {
 		if c.seeded == nil {
 			c.seeded = &member{statistics: c.statistics, numbers: everything, nulls: c.Nulls}
 		}
-		c.current = c.seeded
-		if least := keyAt(e.keys, 0); c.Descending && least > math.MinInt64 { // matchNumbers would take all integers for none
-			c.seeded.numbers = c.seeded.numbers.and(from(least))
-		} else if last := keyAt(e.keys, 1); !c.Descending && last < math.MaxInt64 {
+		if c.current = c.seeded; c.Descending {
+			c.seeded.numbers = c.seeded.numbers.and(from(keyAt(e.keys, 0)))
+		} else if last := keyAt(e.keys, 1); last < math.MaxInt64 {
 			c.seeded.numbers = c.seeded.numbers.and(from(last + 1).not())
 		}
 	}
