@@ -159,7 +159,8 @@ func (in dataset) distinct(typ reflect.Type, opts []Option) dataset {
 	a := aggregation{op: "Distinct", exact: true, fold: aggregate.DistinctFold, acc: noValue.Type, out: typ}
 	x := &aggregate.Keyed{Key: key, Value: noValue, OutKey: key, Finish: func(_, _ unsafe.Pointer) {}}
 	if nils := fold.NilsOf(typ); nils != nil {
-		a.fold, a.acc, x.Value, x.Finish = nils.Fold(), reflect.TypeFor[string](), key[0], nils.Restore
+		a.fold, a.acc = nils.Fold(), reflect.TypeFor[string]()
+		x.Value, x.Finish, x.FinishNeedsKey = key[0], nils.Restore, true
 	}
 	return in.aggregate(a, x, opts)
 }

@@ -106,11 +106,13 @@ func (p *partials) kept(state int) fold.Placed {
 func (p *partials) distinct(state int, in dataset, pair, outKey []batch.KeyField) dataset {
 	s := p.kept(state)
 	a := aggregation{op: "Summarize.distinct", exact: true, fold: aggregate.DistinctFold, acc: noValue.Type, out: p.typ}
-	return in.aggregate(a, &aggregate.Keyed{Key: pair, Value: noValue, OutKey: slices.Concat(outKey, distinctFields(s)), Finish: func(result, _ unsafe.Pointer) {
+	x := &aggregate.Keyed{Key: pair, Value: noValue, OutKey: slices.Concat(outKey, distinctFields(s)), FinishNeedsKey: true}
+	x.Finish = func(result, _ unsafe.Pointer) {
 		if keyed.Present(result, s.Valid) {
 			*(*int64)(unsafe.Add(result, p.acc.Offset+s.At)) = 1
 		}
-	}}, []Option{Unordered()})
+	}
+	return in.aggregate(a, x, []Option{Unordered()})
 }
 
 // quantiles returns a record for each key with the quantiles of one field under one condition.

@@ -42,9 +42,25 @@ func (e *Entries) SortKey(i int, buf *[]byte) []byte {
 func (e *Entries) Take(keys []string) []string {
 	first := e.slots.cut(0, min(len(keys), e.slots.n))
 	e.slots, keys = e.slots.cut(first.n, e.slots.n), keys[:first.n]
+	e.detach(keys, first, nil)
+	return keys
+}
+
+// Pick is Take for some entries, whose numbers are relative to from. It does not remove them.
+func (e *Entries) Pick(keys []string, from int, numbers []int32) []string {
+	keys = keys[:len(numbers)]
+	e.detach(keys, e.slots.cut(from, e.slots.n), numbers)
+	return keys
+}
+
+// detach fills keys from the numbered slots, or from the first ones if numbers is nil. It copies the keys that are stored in a slot.
+func (e *Entries) detach(keys []string, from slots, numbers []int32) {
 	var short [][2]uint64
 	for i := range keys {
-		s := first.at(i)
+		s := from.at(i)
+		if numbers != nil {
+			s = from.at(int(numbers[i]))
+		}
 		if s.hi >= batch.LongTag {
 			keys[i] = e.long.at(s.hi)
 			continue
@@ -56,7 +72,6 @@ func (e *Entries) Take(keys []string) []string {
 		keys[i] = unsafe.String((*byte)(unsafe.Pointer(&short[i])), int(s.hi>>56)-1)
 	}
 	Warm(keys)
-	return keys
 }
 
 // Warm loads long keys into the processor's cache. They lie in the order of their arrival, so each is a cache miss: see Table.warm.

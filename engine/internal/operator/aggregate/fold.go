@@ -177,6 +177,8 @@ type Keyed struct {
 	Out    *exec.Type
 	OutKey []batch.KeyField
 	Finish func(result, acc unsafe.Pointer)
+	// FinishNeedsKey is set if Finish reads or changes the fields of OutKey.
+	FinishNeedsKey bool
 	// Total makes a result of the zero accumulator if there are no records. There is no key then.
 	Total bool
 

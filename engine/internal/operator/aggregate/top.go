@@ -19,9 +19,12 @@ import (
 const MaxTop = 16 << 10
 
 // selects reports whether feedTop applies. That finishes an accumulator twice, so one that the job's Finish could change is ruled out.
+// The first time, the result has no key yet.
 func (g *aggregator) selects(top *exec.Top) bool {
-	_, immutable := batch.Texts(g.keyed.Acc)
-	return top != nil && top.N > 0 && top.N <= MaxTop && (top.Cutoff != nil || top.N <= g.table.Len()/4) && immutable && g.task.MaxFailed == 0 && !g.task.Check
+	if _, immutable := batch.Texts(g.keyed.Acc); !immutable || g.keyed.FinishNeedsKey || g.task.MaxFailed != 0 || g.task.Check {
+		return false
+	}
+	return top != nil && top.N > 0 && top.N <= MaxTop && (top.Cutoff != nil || top.N <= g.table.Len()/4)
 }
 
 // selection has the entries of a table that may be among the first n results.
@@ -100,13 +103,12 @@ func (g *aggregator) considerVector(s *selection, entries *hashtable.Entries, fr
 	if s.cutoff != nil {
 		numbers = exec.Narrow(s.Fields[:s.aggregates], s.recs, numbers, s.cutoff)
 	}
-	keys := g.keys[:len(numbers)]
+	keys := entries.Pick(g.keys[:], from, numbers) // an order's function may keep them
 	for i, number := range numbers {
-		if keys[i] = entries.Key(from + int(number)); i < int(number) {
+		if i < int(number) {
 			x.Out.Copy(s.recs.At(i), s.recs.At(int(number)))
 		}
 	}
-	hashtable.Warm(keys)
 	keyer.DecodeAll(keys, s.recs.First, s.recs.Stride)
 	open := exec.Numbers(s.open[:len(keys)])
 	if s.cutoff != nil {
