@@ -152,11 +152,10 @@ func valueOf(v any) (Value, bool) {
 	case []byte:
 		return Value{Kind: Text, Text: v}, true
 	case decimal:
-		whole, fraction, _ := strings.Cut(v.String(), ".")
-		if n, err := strconv.ParseInt(whole, 10, 64); err == nil && strings.Trim(fraction, "0") == "" {
-			return Value{Kind: Int, Int: n}, true // a float would be equal to its neighbours
+		if value, ok := DecimalValue(v.String()); ok {
+			return value, true
 		}
-		return Value{Kind: Float, Float: v.Float64(), Text: []byte(v.String())}, true
+		return basic(reflect.ValueOf(v.Float64())) // the job's own type, whose text may have a currency
 	}
 	if value, ok := basic(reflect.ValueOf(v)); value.Kind != Null {
 		return value, ok
@@ -168,13 +167,22 @@ func valueOf(v any) (Value, bool) {
 	return Value{}, false
 }
 
-// Underlying returns the value of a number, a string, a decimal, a date or a time, whatever other methods its type has.
-func Underlying(r reflect.Value) (Value, bool) {
-	if r.Kind() != reflect.Struct {
-		return basic(r)
+// DecimalValue returns the exact value of a text such as 12.50, or false if that is no number.
+func DecimalValue(text string) (Value, bool) {
+	whole, fraction, _ := strings.Cut(text, ".")
+	if n, err := strconv.ParseInt(whole, 10, 64); err == nil && strings.Trim(fraction, "0") == "" {
+		return Value{Kind: Int, Int: n}, true // a float would be equal to its neighbours
 	}
-	value, ok := valueOf(r.Interface())
-	return value, ok && value.Kind != Text
+	nearest, err := strconv.ParseFloat(text, 64)
+	return Value{Kind: Float, Float: nearest, Text: []byte(text)}, err == nil
+}
+
+// Underlying returns the value of a number, a string, a date or a time, whatever other methods its type has.
+func Underlying(r reflect.Value) (Value, bool) {
+	if r.Type() == reflect.TypeFor[time.Time]() {
+		return valueOf(r.Interface())
+	}
+	return basic(r)
 }
 
 // basic returns Null unless the value is of one of Go's basic kinds.

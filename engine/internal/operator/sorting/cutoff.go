@@ -8,6 +8,9 @@ import (
 	"sync/atomic"
 	"unsafe"
 
+	"github.com/apache/arrow/go/v15/arrow/decimal128"
+
+	"fletch/engine/batch/decimal"
 	"fletch/engine/exec"
 	"fletch/engine/plan/where"
 )
@@ -103,6 +106,18 @@ func candidateOf(order *exec.Top, rec unsafe.Pointer) (candidate, bool) {
 	if order.Fields[0].Optional && v.Field(1).Bool() {
 		v = v.Field(0)
 	}
-	value, ok := where.Underlying(v)
+	value, ok := valueOf(v)
 	return candidate{string(key), &value}, ok && len(key) <= maxCandidateBytes
+}
+
+// valueOf calls no method of a field: a type that the job has defined from a decimal may have any.
+func valueOf(v reflect.Value) (where.Value, bool) {
+	if !decimal.Is(v.Type()) {
+		return where.Underlying(v)
+	}
+	places, err := decimal.PlacesOf(v.Type())
+	if err != nil {
+		return where.Value{}, false
+	}
+	return where.DecimalValue(decimal.String(*(*decimal128.Num)(v.Addr().UnsafePointer()), places))
 }
