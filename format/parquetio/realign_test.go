@@ -29,15 +29,24 @@ func TestRealignmentFollowsSlots(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	type records = engine.Dataset[struct{}]
+	plain := func(in records) records { return in }
+	filter := func(in records) records { return engine.Filter(in, func(struct{}) bool { return true }) }
+	sort := func(in records) records {
+		return engine.SortBy(filter(in), engine.Asc(func(struct{}) int { return 0 }))
+	}
+	sortLater := func(in records) records { return sort(engine.Distinct(in)) }
 	for _, c := range []struct {
 		config local.Config
-		filter bool
+		then   func(records) records
 		want   func(tasks int64) int64
 	}{
-		{local.Config{Parallelism: 1}, true, func(int64) int64 { return math.MaxInt64 }},
-		{local.Config{Parallelism: 64, MemoryBytes: 4 << 30}, true, func(tasks int64) int64 { return file.Size() / tasks }},
-		{local.Config{Parallelism: 64, MemoryBytes: 4 << 30}, false, func(tasks int64) int64 { return file.Size() / tasks * 4 }},
-		{local.Config{SplitBytes: 1 << 20}, false, func(int64) int64 { return 0 }},
+		{local.Config{Parallelism: 1}, filter, func(int64) int64 { return math.MaxInt64 }},
+		{local.Config{Parallelism: 64, MemoryBytes: 4 << 30}, filter, func(tasks int64) int64 { return file.Size() / tasks }},
+		{local.Config{Parallelism: 64, MemoryBytes: 4 << 30}, plain, func(tasks int64) int64 { return file.Size() / tasks * 4 }},
+		{local.Config{SplitBytes: 1 << 20}, plain, func(int64) int64 { return 0 }},
+		{local.Config{Parallelism: 64, MemoryBytes: 4 << 30}, sort, func(int64) int64 { return 0 }},
+		{local.Config{Parallelism: 1}, sortLater, func(int64) int64 { return math.MaxInt64 }},
 	} {
 		src, got := newSource(reflect.TypeFor[struct{}](), path, nil), make(chan int64, 1000)
 		open := src.Open
@@ -45,10 +54,7 @@ func TestRealignmentFollowsSlots(t *testing.T) {
 			r, err := open(task, split)
 			return realigned{r, got}, err
 		}
-		rows := engine.From(engine.NewJob("count"), src)
-		if c.filter {
-			rows = engine.Filter(rows, func(struct{}) bool { return true })
-		}
+		rows := c.then(engine.From(engine.NewJob("count"), src))
 		if _, err := local.CollectWith(t.Context(), countOf(rows), c.config); err != nil || len(got) == 0 {
 			t.Fatal(len(got), err)
 		}

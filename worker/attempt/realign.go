@@ -16,7 +16,7 @@ const readSlices = 4
 func (j *Job) realignBytes(source int, sliceBytes int64) int64 {
 	isFunction := func(op *exec.Operator) bool { return op.Kind == plan.Narrow && slices.Contains(op.Inputs, source) }
 	switch {
-	case j.Graph != nil && j.Graph.SplitBytes > 0:
+	case j.Graph != nil && j.Graph.SplitBytes > 0, j.feedsSort(source):
 		return 0
 	case sliceBytes == 0:
 		return math.MaxInt64
@@ -24,4 +24,25 @@ func (j *Job) realignBytes(source int, sliceBytes int64) int64 {
 		return sliceBytes
 	}
 	return plan.MulCapped(readSlices, sliceBytes)
+}
+
+// feedsSort reports whether the tasks of a source may write the exchange of a sort. That spreads equal keys by their split, so the parts
+// of its output would depend on the slots.
+func (j *Job) feedsSort(source int) bool {
+	inStage := make([]bool, len(j.Program))
+	inStage[source] = true
+	fed := func(node int) bool {
+		return slices.ContainsFunc(j.Program[node].Inputs, func(input int) bool { return inStage[input] })
+	}
+	for node := source + 1; node < len(j.Program); node++ {
+		switch op := j.Program[node]; {
+		case op.Kind == plan.Join: // a lookup bypasses the exchanges before it
+			inStage[node] = slices.ContainsFunc(op.Inputs, fed)
+		case op.Exchange == nil:
+			inStage[node] = fed(node)
+		case op.Exchange.Partitioning == plan.ByRange && fed(node):
+			return true
+		}
+	}
+	return false
 }
