@@ -33,6 +33,7 @@ func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 	if field := source.FileNameField(set...); err == nil {
 		columns = filename.Without(codec.Schema(), field)
 		in.Err = cmp.Or(in.Err, checkTextOrder(columns, o.conditions), checkFileName(codec.Schema(), field, o.conditions))
+		in.Err = cmp.Or(in.Err, form.CheckConditions(o.conditions, source.IsNatural(set...)))
 	}
 	footers := newFooters()
 	in.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {

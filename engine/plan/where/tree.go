@@ -30,6 +30,7 @@ type Tree struct {
 	Other     Column        // with which the column is compared
 	Prefix    bool          // the condition is a bound of the strings that have a prefix
 	Func      reflect.Value // takes a value of the column, and returns a bool
+	Given     []any         // the Values with their Go types
 	Parts     []Tree
 	Any       bool // one of the parts has to match; otherwise all
 }
@@ -52,6 +53,7 @@ func Parse(column, comparison string, values []any) (t Tree, err error) {
 		return substrings(column, comparison, values)
 	case !slices.ContainsFunc(values, isColumn):
 		t.Condition, err = New(column, comparison, values)
+		t.Given = slices.Clone(values)
 	case len(values) > 1 || ofStrings || values[0] == Column(""):
 		return t, fmt.Errorf("the condition on column %q can compare it with one named column, by = != < <= > >=, or with two by between", column)
 	default:

@@ -32,6 +32,7 @@ func Read[T any, O ~source.Option](job *engine.Job, op, name string, format Form
 	in := s.declare(name)
 	if codec, err := form.Read(reflect.TypeFor[T](), &in, set); err == nil { // otherwise From says why the type is not supported
 		s.records = filename.Without(codec.Schema(), source.FileNameField(set...))
+		in.Err = errors.Join(in.Err, form.CheckConditions(o.conditions, source.IsNatural(set...)))
 	}
 	in = source.Apply(in, set...)
 	in.Err, in.Input.OnlyNew = errors.Join(in.Err, checkShared(in.Input)), o.OnlyNew
