@@ -24,8 +24,9 @@ func (*options) Encoding(records *arrow.Schema) (*tablescan.Encoding, error) {
 		}
 	}
 	e.NewShredder = func() tablescan.Shredder { return newShredder(root, e.Encode) }
+	idle := new(compressors)
 	e.NewWriter = func(out io.Writer, m tablescan.Memory) (tablescan.Writer, error) {
-		return newShredder(root, e.Encode).writeTo(out, m)
+		return newShredder(root, e.Encode).writeTo(out, m, idle)
 	}
 	return e, nil
 }

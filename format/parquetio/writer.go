@@ -42,6 +42,7 @@ type writer struct {
 	groups    []parquet.GroupPages
 	indexes   []pageIndex
 	zstd      *zstd.Encoder
+	idle      *compressors
 	buffer    []byte // see chunkWriter
 	pageBytes int    // at which a page ends
 }
@@ -53,18 +54,18 @@ type pageIndex struct {
 	stats         []parquet.Statistics // nil if a page has values but no bounds
 }
 
-func newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer, m tablescan.Memory) (*writer, error) {
+func (idle *compressors) newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer, m tablescan.Memory) (*writer, error) {
 	root, err := schemaOf(schema, timeNanos)
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	return newShredder(root, encodingsOf(root, schema)).writeTo(out, m)
+	return newShredder(root, encodingsOf(root, schema)).writeTo(out, m, idle)
 }
 
 // writeTo begins a file with the shredder's columns.
-func (s *shredder) writeTo(out io.Writer, m tablescan.Memory) (_ *writer, err error) {
-	w := &writer{out: &counter{out: out}, memory: m, shred: s, pageBytes: pageBytes, check: func(arrow.Record) {}}
-	if w.zstd, err = takeEncoder(); err != nil {
+func (s *shredder) writeTo(out io.Writer, m tablescan.Memory, idle *compressors) (_ *writer, err error) {
+	w := &writer{out: &counter{out: out}, memory: m, shred: s, idle: idle, pageBytes: pageBytes, check: func(arrow.Record) {}}
+	if w.zstd, err = idle.take(); err != nil {
 		return nil, err
 	}
 	for _, c := range s.columns {
@@ -74,11 +75,12 @@ func (s *shredder) writeTo(out io.Writer, m tablescan.Memory) (_ *writer, err er
 	return w, w.write([]byte(parquet.Magic))
 }
 
-// idleEncoders are those of closed files. A new one takes longer to allocate than a small file takes to compress.
-var idleEncoders sync.Pool
+// compressors are those of a sink's closed files. A new one takes longer to allocate than a small file takes to compress. Jobs share none,
+// because each has a channel, which must not leave the synctest bubble of a job's test.
+type compressors struct{ pool sync.Pool }
 
-func takeEncoder() (*zstd.Encoder, error) {
-	if e, ok := idleEncoders.Get().(*zstd.Encoder); ok {
+func (idle *compressors) take() (*zstd.Encoder, error) {
+	if e, ok := idle.pool.Get().(*zstd.Encoder); ok {
 		return e, nil
 	}
 	return zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(pageBytes), zstd.WithEncoderCRC(false))
@@ -239,6 +241,6 @@ func (w *writer) Close() error {
 			return err
 		}
 	}
-	idleEncoders.Put(w.zstd)
+	w.idle.pool.Put(w.zstd)
 	return w.write(parquet.AppendFooter(nil, w.shred.root, w.groups, createdBy))
 }

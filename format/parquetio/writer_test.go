@@ -26,7 +26,7 @@ func TestWriterInLittleMemory(t *testing.T) {
 		in[i] = row{r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64()}
 	}
 	var out buffer
-	w, err := newWriter(codec.Schema(), 1000, &out, &inputtest.Memory{Slow: true})
+	w, err := new(compressors).newWriter(codec.Schema(), 1000, &out, &inputtest.Memory{Slow: true})
 	if err != nil {
 		t.Fatal(err)
 	}
