@@ -35,6 +35,11 @@ func TestRealignmentFollowsSlots(t *testing.T) {
 	sort := func(in records) records {
 		return engine.SortBy(filter(in), engine.Asc(func(struct{}) int { return 0 }))
 	}
+	sortJoined := func(in records) records {
+		keys := engine.Map(in, func(struct{}) int64 { return 0 })
+		joined := engine.SemiJoinOn(keys, engine.Distinct(keys), func(a, b *int64) engine.Match { return engine.Equal(a, b) })
+		return sort(engine.Map(joined, func(int64) struct{} { return struct{}{} }))
+	}
 	sortLater := func(in records) records { return sort(engine.Distinct(in)) }
 	for _, c := range []struct {
 		config local.Config
@@ -46,6 +51,7 @@ func TestRealignmentFollowsSlots(t *testing.T) {
 		{local.Config{Parallelism: 64, MemoryBytes: 4 << 30}, plain, func(tasks int64) int64 { return file.Size() / tasks * 4 }},
 		{local.Config{SplitBytes: 1 << 20}, plain, func(int64) int64 { return 0 }},
 		{local.Config{Parallelism: 64, MemoryBytes: 4 << 30}, sort, func(int64) int64 { return 0 }},
+		{local.Config{Parallelism: 1}, sortJoined, func(int64) int64 { return 0 }},
 		{local.Config{Parallelism: 1}, sortLater, func(int64) int64 { return math.MaxInt64 }},
 	} {
 		src, got := newSource(reflect.TypeFor[struct{}](), path, nil), make(chan int64, 1000)
