@@ -42,6 +42,8 @@ func TestConditionsSeeStoredValues(t *testing.T) {
 		{Where("State", "=", "PAID"), "[{paid 1}]"},
 		{Where("State", "=", shouted("PAID")), "[{paid 1}]"},
 		{Where("State", "=", shouted("paid")), `is stored as "PAID"`},
+		{Where("State", "prefix", shouted("pa")), `is stored as "PA"`},
+		{Where("State", "contains", shouted("ai")), `is stored as "AI"`},
 		{Where("Due", "=", -1), "[{paid 1}]"},
 		{Where("Due", "=", negated(1)), "is stored as -1"},
 		{Where("State", "if", func(s string) bool { return s == "PAID" }), "[{paid 1}]"},

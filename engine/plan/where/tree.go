@@ -85,10 +85,10 @@ func substrings(column, comparison string, values []any) (Tree, error) {
 			return t, fmt.Errorf("the condition on column %q has the %s %v of type %T: use a string or a []byte", column, strings.Replace(comparison, "contains", "substring", 1), v, v)
 		}
 		if comparison != prefix {
-			t.Parts = append(t.Parts, Tree{Condition: Condition{column, Comparison(comparison), []Value{from}}})
+			t.Parts = append(t.Parts, Tree{Condition: Condition{column, Comparison(comparison), []Value{from}}, Given: []any{v}})
 			continue
 		}
-		bounds := []Tree{{Condition: Condition{column, GreaterEqual, []Value{from}}, Prefix: true}}
+		bounds := []Tree{{Condition: Condition{column, GreaterEqual, []Value{from}}, Prefix: true, Given: []any{v}}}
 		to := bytes.Clone(from.Text)
 		for len(to) > 0 && to[len(to)-1] == 0xff {
 			to = to[:len(to)-1]
