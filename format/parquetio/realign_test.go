@@ -37,7 +37,7 @@ func TestRealignmentFollowsSlots(t *testing.T) {
 	}
 	sortJoined := func(in records) records {
 		keys := engine.Map(in, func(struct{}) int64 { return 0 })
-		joined := engine.SemiJoinOn(keys, engine.Distinct(keys), func(a, b *int64) engine.Match { return engine.Equal(a, b) })
+		joined := engine.SemiJoinOn(keys, engine.Distinct(keys), engine.Equal[int64])
 		return sort(engine.Map(joined, func(int64) struct{} { return struct{}{} }))
 	}
 	sortLater := func(in records) records { return sort(engine.Distinct(in)) }
