@@ -130,7 +130,7 @@ func repairTail(dir string, list types.PersistentState) (types.PersistentState, 
 		return list, err
 	}
 	defer f.Close() // its writes are synced
-	content, err := io.ReadAll(f)
+	content, size, err := readWritten(f)
 	if err != nil {
 		return list, err
 	}
@@ -138,7 +138,7 @@ func repairTail(dir string, list types.PersistentState) (types.PersistentState, 
 	if isFollowed(content[t.end:]) {
 		return list, fmt.Errorf("%s, after byte %d: %w", f.Name(), t.end, errDamaged)
 	}
-	if t.end == 0 && len(content) < int(info.SizeLimit) {
+	if t.end == 0 && size < int64(info.SizeLimit) {
 		return list, os.Remove(f.Name()) // there was no room for it: raft-wal creates it again, and reserves the space at once
 	}
 	err = clearRest(f, content, t.end)
@@ -152,6 +152,31 @@ func repairTail(dir string, list types.PersistentState) (types.PersistentState, 
 		return list, err
 	}
 	return withNext(list, t), nil
+}
+
+// readWritten returns the content of a file of the log without the blocks of zeros at its end, and the file's size. The file is preallocated,
+// so it may be mostly zeros. A block ends at a multiple of frameBytes, so no frame's header is cut.
+func readWritten(f *os.File) (content []byte, size int64, err error) {
+	const blockBytes = 64 << 10
+	if size, err = f.Seek(0, io.SeekEnd); err != nil {
+		return nil, 0, err
+	}
+	block, zeros := make([]byte, blockBytes), make([]byte, blockBytes)
+	end := size
+	for end > 0 {
+		start := (end - 1) / blockBytes * blockBytes
+		n, err := f.ReadAt(block[:end-start], start)
+		if err != nil {
+			return nil, 0, err
+		}
+		if !bytes.Equal(block[:n], zeros[:n]) {
+			break
+		}
+		end = start
+	}
+	content = make([]byte, end)
+	_, err = f.ReadAt(content, 0)
+	return content, size, err
 }
 
 // clearRest overwrites the remains of an interrupted write with zeros. raft-wal might take them for a seal.

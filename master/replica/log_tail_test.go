@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -256,4 +257,31 @@ func FuzzReadTail(f *testing.F) {
 			t.Errorf("%+v of %d bytes", found, len(content))
 		}
 	})
+}
+
+func TestReadWritten(t *testing.T) {
+	const block = 64 << 10
+	for _, test := range []struct{ size, nonzero, want int }{ // nonzero counts from 1
+		{0, 0, 0},
+		{3 * block, 0, 0},
+		{3 * block, 1, block},
+		{3 * block, block, block},
+		{3 * block, block + 1, 2 * block},
+		{2*block + 5, 2*block + 1, 2*block + 5},
+		{2*block + 5, 2 * block, 2 * block},
+	} {
+		data := make([]byte, test.size)
+		if test.nonzero > 0 {
+			data[test.nonzero-1] = 1
+		}
+		f, err := os.CreateTemp(t.TempDir(), "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, written := f.Write(data)
+		content, size, err := readWritten(f)
+		if err := errors.Join(written, err, f.Close()); err != nil || size != int64(test.size) || !bytes.Equal(content, data[:test.want]) {
+			t.Errorf("%+v: %d of %d bytes: %v", test, len(content), size, err)
+		}
+	}
 }
