@@ -127,7 +127,7 @@ func (r *Replica) Term() uint64 {
 func (r *Replica) Transfer(ctx context.Context) error {
 	others := slices.DeleteFunc(r.Servers(), func(s Server) bool { return !s.Voter || s.ID == r.config.ID })
 	short, cancel := context.WithTimeout(ctx, r.config.ElectionTimeout/2)
-	reachable := r.reachable(short, others)
+	reachable := r.reachable(short, others, len(others))
 	cancel()
 	if len(reachable) == 0 {
 		return errors.New("no other master that could lead answers")

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -14,7 +15,8 @@ import (
 )
 
 const (
-	dialTimeout   = 2 * time.Second  // for a member to answer
+	dialTimeout   = 2 * time.Second  // for a member that will be asked again
+	checkTimeout  = 10 * time.Second // for a member whose silence fails a user's command; it may only be busy
 	changeTimeout = 10 * time.Second // for an earlier change of the members
 )
 
@@ -119,7 +121,7 @@ func (r *Replica) change(ctx context.Context, question func(*raft.Raft) raft.Fut
 
 // checkReachable returns why a member can't be reached at its address, or nil.
 func (r *Replica) checkReachable(ctx context.Context, s Server) error {
-	conn, id, err := r.stream.dial(ctx, s.Address, dialTimeout)
+	conn, id, err := r.stream.dial(ctx, s.Address, checkTimeout)
 	if err != nil {
 		return err
 	}
@@ -132,18 +134,27 @@ func (r *Replica) checkReachable(ctx context.Context, s Server) error {
 // checkQuorum returns an error if too few of the members answer. A quorum of them has to agree to the change itself.
 func (r *Replica) checkQuorum(ctx context.Context, members []Server) error {
 	voters := slices.DeleteFunc(slices.Clone(members), func(s Server) bool { return !s.Voter })
-	if have, need := len(r.reachable(ctx, voters)), len(voters)/2+1; have < need {
+	need := len(voters)/2 + 1
+	if have := len(r.reachable(ctx, voters, need)); have < need {
 		return fmt.Errorf("the cluster could not continue: %d of its %d masters would answer, and %d are needed", have, len(voters), need)
 	}
 	return nil
 }
 
-// reachable returns the members that this master can reach at their addresses.
-func (r *Replica) reachable(ctx context.Context, members []Server) (reachable []Server) {
+// reachable returns the members that this master can reach at their addresses. Once enough have answered, it does not wait for the others.
+func (r *Replica) reachable(ctx context.Context, members []Server, enough int) (reachable []Server) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	answer := make([]bool, len(members))
+	var answers atomic.Int64
 	var checks sync.WaitGroup
 	for i, s := range members {
-		checks.Go(func() { answer[i] = s.ID == r.config.ID || r.checkReachable(ctx, s) == nil })
+		checks.Go(func() {
+			answer[i] = s.ID == r.config.ID || r.checkReachable(ctx, s) == nil
+			if answer[i] && answers.Add(1) == int64(enough) {
+				cancel()
+			}
+		})
 	}
 	checks.Wait()
 	for i, s := range members {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"fletch/fault"
 	"fletch/master/state"
@@ -120,5 +121,45 @@ func TestMovedMember(t *testing.T) {
 			t.Fatal(err)
 		}
 		eventually(t, moved.replica, "has the job", jobs(1))
+	})
+}
+
+// A busy master may take seconds to answer. That must not fail its joining, and silence is reported as such.
+func TestAddSlowMaster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 1)
+		m := c.join("m2")
+		c.stop("m2")
+		r := c.open("m2", Config{}) // it listens, but does not answer yet
+		add := func(leader *master) error { return leader.replica.Add(c.context(), m.Server) }
+		m.replica, m.stop = r, start(func(ctx context.Context) error {
+			<-time.After(5 * time.Second)
+			return r.Run(ctx)
+		})
+		if err := c.ask(add); err != nil {
+			t.Errorf("a master that answers after 5 s: %v", err)
+		}
+
+		silent := Server{ID: "m3", Address: loopback.Address(), Voter: true}
+		listener := listenInMemory(silent.Address)
+		defer listener.Close()
+		go listener.Accept()
+		if err := c.leader().replica.Add(c.context(), silent); err == nil || !strings.Contains(err.Error(), "no answer within 10s") {
+			t.Errorf("a silent master: %v", err)
+		}
+	})
+}
+
+func TestQuorumDoesNotWaitForSilentMaster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		silent := c.followers()[0]
+		c.stop(silent.ID)
+		defer listenInMemory(silent.Address).Close()
+		leader := c.leader()
+		began := time.Now()
+		if err := leader.replica.checkQuorum(c.context(), c.servers); err != nil || time.Since(began) > 0 {
+			t.Errorf("after %v: %v", time.Since(began), err)
+		}
 	})
 }

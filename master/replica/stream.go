@@ -89,6 +89,9 @@ func (s *stream) dial(ctx context.Context, to string, timeout time.Duration) (*p
 	defer interrupt()
 	id, last, err := sendPreamble(conn, s.config.Cluster, s.generation.number.Load(), deadline)
 	if err != nil {
+		if !time.Now().Before(deadline) { // the interrupted read reports only EOF
+			err = fmt.Errorf("no answer within %v", timeout)
+		}
 		return nil, "", errors.Join(fmt.Errorf("connect to master %s: %w", to, err), conn.Close())
 	}
 	conn.last = last
