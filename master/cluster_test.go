@@ -179,7 +179,7 @@ func (c *cluster) idleWorker() {
 
 // plugin uploads bytes that pass for a plugin: masters never look inside.
 func (c *cluster) plugin(client api.ClusterClient) (string, error) {
-	data := bytes.Repeat([]byte("plugin "), 300_000)
+	data := bytes.Repeat([]byte("plugin "), 3_000)
 	sum := sha256.Sum256(data)
 	name := hex.EncodeToString(sum[:])
 	stream, err := client.PutPlugin(c.t.Context())

@@ -33,8 +33,10 @@ type reserve struct {
 }
 
 const (
+	// overshoot is room for the writes that cross a limit: the size of a file of the log, or the growth at which a snapshot is due.
+	overshoot = 4 << 20
 	// minReserve has room for the next file of the log, and for the write that fills the current one.
-	minReserve = segmentBytes + 4<<20
+	minReserve = segmentBytes + overshoot
 	// smallWrite is the least that is released for a write. fill leaves as much free.
 	smallWrite = 256 << 10
 	// fullWaits and fullPause are how long a write waits when there is nothing left to free. The masters and workers of one machine have links
@@ -84,14 +86,16 @@ type usage struct {
 // growth returns how much the log grows between two snapshots.
 func (u usage) growth() int64 { return max(defaultLimits.bytes, u.state) }
 
+// longestLog returns the most that the log needs. Its first file may be obsolete but for one entry, and its last one empty.
+func (u usage) longestLog() int64 { return u.growth() + 2*segmentBytes + overshoot }
+
 // tight reports whether the log depends on its reserve, which has no space for entries that a snapshot has replaced.
-func (u usage) tight() bool { return u.Room() < u.growth()+2*segmentBytes }
+func (u usage) tight() bool { return u.Room() < u.longestLog() }
 
 // wanted returns the size of a full reserve. It shrinks as the log grows, so that the sum stays the same.
 func (u usage) wanted() int64 {
-	log := u.growth() + 2*segmentBytes         // the first file is partly obsolete, and the last one partly empty
 	snapshots := (snapshotsKept + 2) * u.state // the next one may be twice as large
-	return max(log+snapshots-u.log-u.snapshots, minReserve+2*u.state)
+	return max(u.longestLog()+snapshots-u.log-u.snapshots, minReserve+2*u.state)
 }
 
 func (r *reserve) path() string { return filepath.Join(r.dir, reserveName) }

@@ -14,7 +14,7 @@ type limits struct {
 	retry time.Duration // the pause after a snapshot that could not be written
 }
 
-var defaultLimits = limits{bytes: 32 << 20, entries: 16 << 10, trailing: 2 << 10, retry: 10 * time.Second}
+var defaultLimits = limits{bytes: 28 << 20, entries: 16 << 10, trailing: 2 << 10, retry: 10 * time.Second}
 
 // growth measures how much the log has grown since the last snapshot.
 type growth struct {
