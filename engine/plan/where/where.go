@@ -152,10 +152,11 @@ func valueOf(v any) (Value, bool) {
 	case []byte:
 		return Value{Kind: Text, Text: v}, true
 	case decimal:
-		if value, ok := DecimalValue(v.String()); ok {
-			return value, true
+		const floatError = 1e-15 // relative
+		if printed, err := strconv.ParseFloat(v.String(), 64); err == nil && math.Abs(printed-v.Float64()) <= floatError*math.Abs(printed) {
+			return DecimalValue(v.String())
 		}
-		return basic(reflect.ValueOf(v.Float64())) // the job's own type, whose text may have a currency
+		return basic(reflect.ValueOf(v.Float64())) // the job's own type, whose text may be rounded or have a currency
 	}
 	if value, ok := basic(reflect.ValueOf(v)); value.Kind != Null {
 		return value, ok

@@ -26,3 +26,24 @@ func TestCompareIsExact(t *testing.T) {
 		}
 	}
 }
+
+// price is a job's own decimal type.
+type price struct {
+	amount float64
+	text   string
+}
+
+func (p price) Float64() float64             { return p.amount }
+func (p price) String() string               { return p.text }
+func (p price) MarshalJSON() ([]byte, error) { return []byte(p.text), nil }
+
+func TestDecimalWithItsOwnText(t *testing.T) {
+	for _, text := range []string{"12.25", "12.2", "12", "1225", "$12.25"} {
+		if v, ok := valueOf(price{12.25, text}); !ok || v.Kind != Float || v.Float != 12.25 {
+			t.Errorf("12.25, printed as %s, is compared as %v", text, v)
+		}
+	}
+	if v, _ := valueOf(price{1 << 60, "1152921504606846977.00"}); v.Int != 1<<60+1 {
+		t.Errorf("an exact text is compared as %v", v)
+	}
+}
