@@ -48,14 +48,19 @@ func (f *Future[T]) call(fn func() (T, error)) {
 // scheduler ends before. The future then fails with ErrStopped.
 func Go[T any](c *Coroutine, fn func() (T, error)) *Future[T] {
 	f := new(Future[T])
-	c.scheduler.submit(&call{name: c.name, labels: c.labels, run: func(refused error) {
+	made := &call{name: c.name, labels: c.labels}
+	made.run = func(refused error) {
 		if refused != nil {
 			var none T
 			f.Complete(none, refused)
 			return
 		}
-		f.call(fn)
-	}})
+		f.call(func() (T, error) {
+			defer made.returned.Store(true)
+			return fn()
+		})
+	}
+	c.scheduler.submit(made)
 	return f
 }
 

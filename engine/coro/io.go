@@ -3,6 +3,7 @@ package coro
 import (
 	"context"
 	"runtime/pprof"
+	"sync/atomic"
 )
 
 // call is a function that runs concurrently with the coroutine that made it.
@@ -12,6 +13,8 @@ type call struct {
 	// labels are those of Spec. A call that starts at once inherits the current ones of its coroutine instead, which may say more.
 	labels context.Context //nolint:containedctx // only its values are used
 	waited bool            // submit has returned; guarded by the scheduler's lock
+	// returned is set before the result is delivered. From then on the call is not stuck, even if its thread is descheduled for the whole grace period.
+	returned atomic.Bool
 }
 
 // callQueue holds the calls that have not returned. Each runs on a new goroutine, so a call that ends its goroutine does no harm to others.

@@ -66,3 +66,18 @@ func TestMonitorSleepsWhileNothingRuns(t *testing.T) {
 		}
 	})
 }
+
+// The thread of a call may be descheduled after it has delivered the result, for longer than the rest of the job and the grace period.
+func TestReturnedCallIsNotStuck(t *testing.T) {
+	s, err := New(Config{Runners: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	Go(&Coroutine{scheduler: s, name: "read"}, func() (int, error) { return 1, nil })
+	c := s.mu.calls.waiting.pop(nil)
+	s.mu.calls.running[c] = struct{}{}
+	c.run(nil)
+	if stuck := s.end(); len(stuck) > 0 {
+		t.Errorf("%q is stuck", stuck)
+	}
+}

@@ -148,7 +148,9 @@ func (s *Scheduler) end() (stuck []string) {
 		stuck = append(stuck, fmt.Sprintf("%s (%s)", c.name, c.state))
 	}
 	for call := range s.mu.calls.running {
-		stuck = append(stuck, call.name+" (call)")
+		if !call.returned.Load() {
+			stuck = append(stuck, call.name+" (call)")
+		}
 	}
 	var refused []*call
 	for s.mu.calls.waiting.count > 0 {
