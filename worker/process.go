@@ -145,10 +145,11 @@ func (ps *process) kill() {
 	ps.signalLocked(-1, unix.SIGKILL)
 }
 
-// quit makes the process print its stacks and end.
+// quit makes the process print its stacks and end. One that has not started has none, and is killed when it does.
 func (ps *process) quit() {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
+	ps.mu.killed = ps.mu.killed || !ps.mu.running
 	ps.signalLocked(1, unix.SIGQUIT)
 }
 

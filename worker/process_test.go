@@ -186,3 +186,22 @@ func TestSilentExecutor(t *testing.T) {
 	s.start("words", "words_0", 0)
 	want(t, s.end("words_0"), 0, "the executor did not connect within 100ms")
 }
+
+// The time for loading may end while the executor is still being started.
+func TestQuitBeforeStart(t *testing.T) {
+	ps := process{cmd: exec.CommandContext(t.Context(), "cat")}
+	ps.cmd.SysProcAttr = &unix.SysProcAttr{Setpgid: true}
+	stdin, err := ps.cmd.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	ps.quit()
+	if err := ps.cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	ps.begin()
+	stdin.Close()
+	if err := ps.cmd.Wait(); err == nil || err.Error() != "signal: killed" {
+		t.Errorf("it has ended with %v", err)
+	}
+}
