@@ -87,6 +87,17 @@ func TestNoLeader(t *testing.T) {
 	}
 }
 
+func TestRemoveMasterAcrossFailover(t *testing.T) {
+	c := start(t, 3)
+	cl, id := c.client(t, testTimeout, 0, 1), c.masters[2].address
+	if status, err := cl.RemoveMaster(t.Context(), id, ""); err != nil || len(status.Masters) != 2 {
+		t.Errorf("%+v, %v", status, err)
+	}
+	if _, err := cl.RemoveMaster(t.Context(), id, ""); err == nil || !strings.Contains(err.Error(), "no such master") {
+		t.Errorf("a second command: %v", err)
+	}
+}
+
 // TestForeignMaster knows an address that another cluster has taken over. Only if all masters are foreign, nothing helps.
 func TestForeignMaster(t *testing.T) {
 	t.Setenv("XDG_STATE_HOME", t.TempDir())

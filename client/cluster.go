@@ -3,9 +3,11 @@ package client
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"fletch/api"
+	"fletch/fault"
 )
 
 // Status describes a cluster as one of its masters sees it. Only the leader knows workers and jobs.
@@ -119,7 +121,21 @@ func (c *Client) AddMaster(ctx context.Context, id, address, user string) (Statu
 
 // RemoveMaster removes a master from the cluster.
 func (c *Client) RemoveMaster(ctx context.Context, id, user string) (Status, error) {
-	reply, err := unary(ctx, c, api.ClusterClient.RemoveMaster, &api.RemoveMasterRequest{Id: id, User: api.Text(user)})
+	var reply *api.StatusReply
+	wasMember := false
+	err := c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
+		before, err := master.Status(ctx, &api.StatusRequest{})
+		if err != nil {
+			return err
+		}
+		isMember := slices.ContainsFunc(before.GetMasters(), func(m *api.Master) bool { return m.GetId() == id })
+		wasMember = wasMember || isMember
+		reply, err = master.RemoveMaster(ctx, &api.RemoveMasterRequest{Id: id, User: api.Text(user)})
+		if err != nil && wasMember && !isMember && !isLeaderError(err) && fault.ClassOf(err) == fault.Permanent {
+			reply, err = before, nil // an earlier leader has made the change, but could not answer
+		}
+		return err
+	})
 	if err != nil {
 		return Status{}, err
 	}

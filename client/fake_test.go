@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
+	"fletch/fault"
 	"fletch/test/loopback"
 )
 
@@ -31,6 +32,7 @@ type fakeCluster struct {
 		states    []string // of the only job, one for each change
 		logs      []*api.LogLine
 		plugins   map[string][]byte
+		removed   string // the ID of a master, which is its address
 		place     string // where a plugin may be left; empty: nowhere
 		breakAt   int    // a stream breaks once after this many messages, and another master leads; zero: never
 	}
@@ -168,13 +170,30 @@ func (m *fakeMaster) Status(context.Context, *api.StatusRequest) (*api.StatusRep
 		reply.Leader = c.mu.leader.address
 	}
 	for _, other := range c.masters {
-		reply.Masters = append(reply.Masters, &api.Master{Address: other.address, Leader: other == c.mu.leader})
+		if other.address != c.mu.removed {
+			reply.Masters = append(reply.Masters, &api.Master{Id: other.address, Address: other.address, Leader: other == c.mu.leader})
+		}
 	}
 	if c.mu.leader == m {
 		reply.Workers = []*api.Worker{{Id: "w1", Address: "127.0.0.1:9", Pid: 42}}
 		reply.Jobs = []*api.Job{{Id: "a-1", State: "running"}}
 	}
 	return reply, nil
+}
+
+// RemoveMaster makes the change, and then loses the leadership to the second master.
+func (m *fakeMaster) RemoveMaster(_ context.Context, r *api.RemoveMasterRequest) (*api.StatusReply, error) {
+	if err := m.enter(); err != nil {
+		return nil, err
+	}
+	c := m.cluster
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.mu.removed == r.GetId() {
+		return nil, fault.WithClass(fault.Permanent, errors.New("the cluster has no such master"))
+	}
+	c.mu.removed, c.mu.leader = r.GetId(), c.masters[1]
+	return nil, &api.NotLeader{}
 }
 
 func (m *fakeMaster) Submit(_ context.Context, r *api.SubmitRequest) (*api.SubmitReply, error) {

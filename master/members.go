@@ -152,7 +152,7 @@ func (s *clusterServer) changeMembers(ctx context.Context, audit state.Audit, ch
 		return nil, err
 	}
 	if err := change(); undecided(err) {
-		return nil, s.notLeader() // the client asks the next leader, and repeating a change does no harm
+		return nil, s.notLeader() // the client asks the next leader, and expects that the change may have been made
 	} else if err != nil {
 		return nil, err
 	}
