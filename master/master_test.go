@@ -220,7 +220,8 @@ func TestFollowerNamesTheLeader(t *testing.T) {
 		}
 		eventually(t, "the follower knows the leader", func() bool {
 			_, err = peer.GetJob(t.Context(), &api.GetJobRequest{Id: "job-1"})
-			return err != nil && strings.Contains(err.Error(), leader.config.Listen)
+			now := c.leader() // a stall may have caused an election
+			return m == now || err != nil && strings.Contains(err.Error(), now.config.Listen)
 		})
 	}
 }

@@ -190,8 +190,10 @@ func TestEndsAreRepeated(t *testing.T) {
 	output := filepath.Join(t.TempDir(), "out")
 	c.submit(&api.SubmitRequest{Id: "job-1", Graph: twoStages(output, 10)})
 	eventually(t, "the reduce tasks run", func() bool { return reduces.Load() > 0 })
-	l := c.leader().master.leading.Load()
-	onLoop(t, l, func() {}) // after this call the loop has started all attempts
+	eventually(t, "the leader's loop has started all attempts", func() bool {
+		l := c.leader().master.leading.Load()
+		return l != nil && l.do(t.Context(), func() {}) == nil
+	})
 	ordered := reduces.Load()
 	for _, m := range c.masters {
 		m.stop()

@@ -103,18 +103,20 @@ func TestForeignConnections(t *testing.T) {
 
 // Many connections do not fill the log.
 func TestRefusalsAreCounted(t *testing.T) {
-	log := &lines{}
-	s := newStream(Config{Log: slog.New(log)})
-	defer s.cancel()
-	for range 100 {
+	synctest.Test(t, func(t *testing.T) {
+		log := &lines{}
+		s := newStream(Config{Log: slog.New(log)})
+		defer s.cancel()
+		for range 100 {
+			s.refuse(address("10.0.0.1:1"), io.EOF)
+		}
+		s.mu.refused = time.Time{}
 		s.refuse(address("10.0.0.1:1"), io.EOF)
-	}
-	s.mu.refused = time.Time{}
-	s.refuse(address("10.0.0.1:1"), io.EOF)
-	found := log.with("refused")
-	if len(found) != 2 || !strings.Contains(found[1], "times=100") {
-		t.Errorf("logged %q", found)
-	}
+		found := log.with("refused")
+		if len(found) != 2 || !strings.Contains(found[1], "times=100") {
+			t.Errorf("logged %q", found)
+		}
+	})
 }
 
 // After the preamble come bytes that raft never sends.

@@ -56,7 +56,7 @@ func (j *job) kill(m moment) {
 		fletch.Kill(j.t, j.worker().PID)
 		j.figures.faults["workers killed"]++
 	case 2:
-		fletch.Kill(j.t, fletch.Executors(j.worker())...)
+		fletch.KillExecutors(j.t, j.worker())
 		j.figures.faults["executors killed"]++
 	case 3:
 		j.revive(0)

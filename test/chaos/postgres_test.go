@@ -153,7 +153,7 @@ func (c *copier) end(id string, code int, want string) {
 	}
 }
 
-func (c *copier) killExecutors() { fletch.Kill(c.t, fletch.Executors(c.Workers...)...) }
+func (c *copier) killExecutors() { fletch.KillExecutors(c.t, c.Workers...) }
 func (c *copier) killWorkers()   { fletch.Kill(c.t, c.Workers[0].PID, c.Workers[1].PID) }
 
 func (c *copier) killLeaderAndWorker() {

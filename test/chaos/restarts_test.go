@@ -18,9 +18,8 @@ func (j *job) restarts() {
 	j.begin(m)
 	j.next()
 	for _, w := range j.Workers {
-		for _, pid := range append(fletch.Executors(w), w.PID) {
-			harness.Must(j.t, syscall.Kill(pid, syscall.SIGTERM))
-		}
+		fletch.SignalExecutors(j.t, syscall.SIGTERM, w)
+		harness.Must(j.t, syscall.Kill(w.PID, syscall.SIGTERM))
 		fletch.Gone(j.t, w.PID)
 		harness.Must(j.t, j.Up())
 		j.figures.faults["workers started again"]++

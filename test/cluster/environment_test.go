@@ -189,7 +189,7 @@ func TestEnvironmentOfOneJob(t *testing.T) {
 		t.Error("no worker has an archive")
 	}
 
-	fletch.Kill(t, fletch.Executors(u.Workers...)...) // the next ones get everything again
+	fletch.KillExecutors(t, u.Workers...) // the next ones get everything again
 	harness.Must(t, os.WriteFile(u.dir+"/free", nil, 0o600))
 	u.Run(t, 0, "job", "wait", "--quiet", id)
 	u.wantResult(t, "out")

@@ -34,7 +34,7 @@ func TestKills(t *testing.T) {
 		return repeated(c.Job(t, id))
 	}
 	if again := disturb("executor", func(string) {
-		fletch.Kill(t, fletch.Executors(c.Workers...)...)
+		fletch.KillExecutors(t, c.Workers...)
 	}); again < 4 || again > 8 { // a task may move to the other worker before the executors there have ended, too
 		t.Errorf("%d attempts were made again after the executors were gone, 4 ran", again)
 	}

@@ -72,7 +72,7 @@ func TestDirectories(t *testing.T) {
 	dir := t.TempDir()
 	id := c.Detach(t, "--single-attempts", plugin(t, "unruly"), "--directories", "--wait", dir+"/free", "--output", dir+"/out")
 	harness.Eventually(t, "the job is half done", func() bool { return halfDone(c.Job(t, id)) })
-	fletch.Kill(t, fletch.Executors(c.Workers...)...)
+	fletch.KillExecutors(t, c.Workers...)
 	harness.Must(t, os.WriteFile(dir+"/free", nil, 0o600))
 	c.Run(t, 0, "job", "wait", "--quiet", id)
 	for digit := range 10 {

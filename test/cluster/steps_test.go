@@ -43,7 +43,7 @@ func TestConnectors(t *testing.T) {
 	id := c.Detach(t, plugin(t, "connected"), dir)
 	reading()
 	harness.Eventually(t, "a task of the first plan has won", func() bool { return c.Job(t, id).Stages[0].Completed > 0 })
-	fletch.Kill(t, fletch.Executors(c.Workers...)...)
+	fletch.KillExecutors(t, c.Workers...)
 	read()
 	committing()
 	fletch.Kill(t, c.Leader(t).PID, c.Workers[0].PID, c.Workers[1].PID)

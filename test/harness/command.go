@@ -12,7 +12,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"fletch/client"
 	"fletch/report"
@@ -31,7 +30,7 @@ func (p *Program) command(ctx context.Context, c *Cluster, args ...string) *exec
 	if c != nil {
 		cmd.Env = append(append(cmd.Env, c.environment...), "FLETCH_MASTER="+c.Addresses())
 	}
-	cmd.WaitDelay = time.Second
+	cmd.WaitDelay = Timeout
 	return cmd
 }
 

@@ -88,6 +88,24 @@ func (p *Program) Kill(t *testing.T, pids ...int) {
 	p.Gone(t, pids...)
 }
 
+// SignalExecutors sends a signal to the executors of workers, and returns them. That of a finished job may end by itself at any time.
+func (p *Program) SignalExecutors(t *testing.T, signal syscall.Signal, workers ...Process) (pids []int) {
+	t.Helper()
+	pids = p.Executors(workers...)
+	for _, pid := range pids {
+		if err := syscall.Kill(pid, signal); !errors.Is(err, syscall.ESRCH) {
+			Must(t, err)
+		}
+	}
+	return pids
+}
+
+// KillExecutors is Kill for the executors of workers.
+func (p *Program) KillExecutors(t *testing.T, workers ...Process) {
+	t.Helper()
+	p.Gone(t, p.SignalExecutors(t, syscall.SIGKILL, workers...)...)
+}
+
 // Gone waits until processes have ended.
 func (p *Program) Gone(t *testing.T, pids ...int) {
 	t.Helper()
