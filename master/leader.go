@@ -122,7 +122,7 @@ func (l *leader) drain() {
 	}
 }
 
-// do runs f on the loop and waits for it. If it returns an error, the term or ctx has ended, and f may not have run.
+// do runs f, which must not block, on the loop and waits for it. If it returns an error, the term or ctx has ended, and f has not run.
 func (l *leader) do(ctx context.Context, f func()) error {
 	done := make(chan struct{})
 	call := func() {
@@ -136,12 +136,8 @@ func (l *leader) do(ctx context.Context, f func()) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	select {
-	case <-done:
-		return nil
-	case <-l.ctx.Done():
-		return l.notLeader()
-	}
+	<-done // even if the term ends: the loop is running f, which writes the caller's variables
+	return nil
 }
 
 // post is do for the loop's own background work: it does not wait for f.
