@@ -67,12 +67,9 @@ func (w *Worker) StateText() string {
 // Status describes the cluster. If the error is a NoLeaderError, Status may still return the answer of another master.
 func (c *Client) Status(ctx context.Context) (s Status, err error) {
 	err = c.callAt(ctx, func(ctx context.Context, address string, master api.ClusterClient) error {
-		reply, err := master.Status(ctx, &api.StatusRequest{})
+		reply, err := leaderStatus(ctx, address, master, &api.StatusRequest{})
 		if err != nil {
 			return err
-		}
-		if !reply.GetLeads() && reply.GetLeader() != address { // any master answers, but only the leader knows the workers and jobs
-			return &api.NotLeader{}
 		}
 		s, err = statusOf(reply)
 		return err
@@ -81,6 +78,15 @@ func (c *Client) Status(ctx context.Context) (s Status, err error) {
 		s = c.statusOfAny(ctx, noLeader.Tried)
 	}
 	return s, err
+}
+
+// leaderStatus accepts only the leader's answer. Any master answers, but only the leader knows the workers, the jobs and the current members.
+func leaderStatus(ctx context.Context, address string, master api.ClusterClient, r *api.StatusRequest) (*api.StatusReply, error) {
+	reply, err := master.Status(ctx, r)
+	if err == nil && !reply.GetLeads() && reply.GetLeader() != address {
+		return nil, &api.NotLeader{}
+	}
+	return reply, err
 }
 
 // statusOfAny returns the first answer of any master, or an empty Status if none answers.
@@ -123,8 +129,8 @@ func (c *Client) AddMaster(ctx context.Context, id, address, user string) (Statu
 func (c *Client) RemoveMaster(ctx context.Context, id, user string) (Status, error) {
 	var reply *api.StatusReply
 	wasMember := false
-	err := c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
-		before, err := master.Status(ctx, &api.StatusRequest{})
+	err := c.callAt(ctx, func(ctx context.Context, address string, master api.ClusterClient) error {
+		before, err := leaderStatus(ctx, address, master, &api.StatusRequest{Masters: true})
 		if err != nil {
 			return err
 		}
@@ -132,7 +138,7 @@ func (c *Client) RemoveMaster(ctx context.Context, id, user string) (Status, err
 		wasMember = wasMember || isMember
 		reply, err = master.RemoveMaster(ctx, &api.RemoveMasterRequest{Id: id, User: api.Text(user)})
 		if err != nil && wasMember && !isMember && !isLeaderError(err) && fault.ClassOf(err) == fault.Permanent {
-			reply, err = before, nil // an earlier leader has made the change, but could not answer
+			reply, err = leaderStatus(ctx, address, master, &api.StatusRequest{}) // an earlier leader has made the change, but could not answer
 		}
 		return err
 	})
