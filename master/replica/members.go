@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	dialTimeout   = 2 * time.Second  // for a member that will be asked again
+	dialTimeout   = 2 * time.Second  // for a member that is not needed, or will be asked again
 	checkTimeout  = 10 * time.Second // for a member whose silence fails a user's command; it may only be busy
 	changeTimeout = 10 * time.Second // for an earlier change of the members
 )
@@ -141,7 +141,7 @@ func (r *Replica) checkQuorum(ctx context.Context, members []Server) error {
 	return nil
 }
 
-// reachable returns the members that this master can reach at their addresses. Once enough have answered, it does not wait for the others.
+// reachable returns the members that this master can reach at their addresses. Once enough have answered, it waits only briefly for the others.
 func (r *Replica) reachable(ctx context.Context, members []Server, enough int) (reachable []Server) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -152,7 +152,7 @@ func (r *Replica) reachable(ctx context.Context, members []Server, enough int) (
 		checks.Go(func() {
 			answer[i] = s.ID == r.config.ID || r.checkReachable(ctx, s) == nil
 			if answer[i] && answers.Add(1) == int64(enough) {
-				cancel()
+				time.AfterFunc(dialTimeout, cancel) // a healthy master would log a connection that ends at once
 			}
 		})
 	}

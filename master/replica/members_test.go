@@ -150,7 +150,7 @@ func TestAddSlowMaster(t *testing.T) {
 	})
 }
 
-func TestQuorumDoesNotWaitForSilentMaster(t *testing.T) {
+func TestQuorumWaitsBrieflyForSilentMaster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
 		silent := c.followers()[0]
@@ -158,7 +158,7 @@ func TestQuorumDoesNotWaitForSilentMaster(t *testing.T) {
 		defer listenInMemory(silent.Address).Close()
 		leader := c.leader()
 		began := time.Now()
-		if err := leader.replica.checkQuorum(c.context(), c.servers); err != nil || time.Since(began) > 0 {
+		if err := leader.replica.checkQuorum(c.context(), c.servers); err != nil || time.Since(began) > dialTimeout {
 			t.Errorf("after %v: %v", time.Since(began), err)
 		}
 	})

@@ -86,7 +86,7 @@ type usage struct {
 // growth returns how much the log grows between two snapshots.
 func (u usage) growth() int64 { return max(defaultLimits.bytes, u.state) }
 
-// longestLog returns the most that the log needs. Its first file may be obsolete but for one entry, and its last one empty.
+// longestLog returns what the log needs unless its writes exceed overshoot. Its first file may be obsolete but for one entry, and its last one empty.
 func (u usage) longestLog() int64 { return u.growth() + 2*segmentBytes + overshoot }
 
 // tight reports whether the log depends on its reserve, which has no space for entries that a snapshot has replaced.
