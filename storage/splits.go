@@ -323,7 +323,7 @@ func tooManySplits(total int64, limit int) error {
 
 // plainBytes estimates the size of the text. Only text is compressed as a whole.
 func (f *file) plainBytes() int64 {
-	if f.cut != plan.CutText || !content.NamedCompressed(f.Name) {
+	if f.cut != plan.CutText && !f.multiline || !content.NamedCompressed(f.Name) {
 		return f.Size
 	}
 	if f.Size > math.MaxInt64/compressedRatio {

@@ -17,7 +17,8 @@ type Input struct {
 	ItemBytes int64 `json:"item_bytes,omitempty"`
 	// Cut is how the files may be split. The format sets it, because the planner does not open files.
 	Cut Cut `json:"cut,omitempty"`
-	// Multiline is set if records may span several lines, as in a JSON array. A file with such records is not split.
+	// Multiline is set if records may span several lines, as in a JSON array. A file with such records is not split. With CutNever, it only
+	// says that the files are text, so that the size of compressed ones is estimated.
 	Multiline bool `json:"multiline,omitempty"`
 	// Where are conditions on columns. Directories whose names exclude all records are not listed. The reader checks the others.
 	Where []where.Condition `json:"where,omitempty"`

@@ -32,6 +32,8 @@ func EncodingOf(head []byte) Encoding {
 		return UTF16LE
 	case bytes.HasPrefix(head, []byte("\xfe\xff")):
 		return UTF16BE
+	case bytes.HasPrefix(head, []byte(WARC)): // its records may be in any encoding
+		return Bytes
 	case len(head)%2 == 1 || bytes.IndexByte(head, 0) < 0:
 		return Bytes
 	}

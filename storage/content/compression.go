@@ -20,6 +20,9 @@ const HeadBytes = 32 << 10
 // Mark is the byte order mark that may precede UTF-8 text. It is not part of the text.
 const Mark = "\xef\xbb\xbf"
 
+// WARC begins each record of a web archive.
+const WARC = "WARC/"
+
 // Plain reports whether a file is text that can be read from any line on: not compressed, with ASCII's line ends, and
 // with lines that end in \n. Unknown content counts as such a text. more says that the file continues after head.
 func Plain(head []byte, more bool) bool {

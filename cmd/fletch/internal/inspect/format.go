@@ -25,6 +25,7 @@ const (
 	JSON    = "json"
 	Parquet = "parquet"
 	Arrow   = "arrow"
+	WARC    = "warc"
 )
 
 // The formats of tables. The package of each has its name.
@@ -37,15 +38,16 @@ const (
 const Checkpoint = "checkpoint"
 
 // Formats are those that jobs read.
-var Formats = []string{Text, CSV, JSON, Parquet, Arrow, Iceberg, Delta}
+var Formats = []string{Text, CSV, JSON, Parquet, Arrow, WARC, Iceberg, Delta}
 
 var (
 	titles = map[string]string{
-		Text: "text", CSV: "CSV", JSON: "JSON", Parquet: "Parquet", Arrow: "Arrow", Iceberg: "Iceberg", Delta: "Delta Lake", Checkpoint: "checkpoint",
+		Text: "text", CSV: "CSV", JSON: "JSON", Parquet: "Parquet", Arrow: "Arrow", WARC: "WARC",
+		Iceberg: "Iceberg", Delta: "Delta Lake", Checkpoint: "checkpoint",
 	}
 	suffixes = map[string]string{
 		".log": Text, ".csv": CSV, ".tsv": CSV, ".tab": CSV, ".psv": CSV, ".json": JSON, ".jsonl": JSON, ".ndjson": JSON, ".geojson": JSON,
-		".parquet": Parquet, ".arrow": Arrow, ".arrows": Arrow, ".feather": Arrow,
+		".parquet": Parquet, ".arrow": Arrow, ".arrows": Arrow, ".feather": Arrow, ".warc": WARC, ".wet": WARC, ".wat": WARC,
 	}
 )
 
@@ -138,6 +140,8 @@ func (in *Input) formatOf(ctx context.Context, f plan.FileRange) (string, error)
 	switch {
 	case err != nil || h.eof && len(bytes.TrimSpace(h.text)) == 0:
 		return "", err
+	case given == "" && bytes.HasPrefix(h.text, []byte(content.WARC)):
+		return WARC, nil
 	case given == "" && named != CSV && h.isJSON():
 		return JSON, nil
 	}

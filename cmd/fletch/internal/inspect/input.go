@@ -16,6 +16,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/probe"
 	"fletch/format/textio"
+	"fletch/format/warcio"
 	"fletch/storage"
 	"fletch/worker/checkpoints"
 )
@@ -90,15 +91,17 @@ func (in *Input) examineFiles(ctx context.Context) error {
 		err = in.inferCSV(ctx, first)
 	case JSON:
 		err = in.inferJSON(ctx, first)
+	case WARC:
+		err = in.sampleFixed(ctx, probe.With[warcio.Option](), warcRecord())
 	default:
-		err = in.countLines(ctx)
+		err = in.sampleFixed(ctx, probe.With[textio.Option](), &probe.Column{Name: "line", Type: probe.String})
 	}
 	return err
 }
 
-// countLines samples text, whose records need no inference.
-func (in *Input) countLines(ctx context.Context) error {
-	in.reader, in.Record = probe.With[textio.Option](), &probe.Column{Name: "line", Type: probe.String}
+// sampleFixed samples a format whose records need no inference.
+func (in *Input) sampleFixed(ctx context.Context, reader probe.Format, record *probe.Column) error {
+	in.reader, in.Record = reader, record
 	parts, err := in.sample(ctx, func(head) (probe.Format, *probe.Column) { return in.reader, in.Record })
 	in.count(parts)
 	return err

@@ -44,6 +44,9 @@ func (in *Input) Source() (*Source, error) {
 	} else if s.goType(in.Record, "", "Record"); every(s.Fields, func(f Field) bool { return f.GoName == "" }) {
 		return nil, fmt.Errorf("input %s has no column whose name a tag can have: rename its columns", in.Pattern)
 	}
+	if in.Format == WARC {
+		s.decls, s.UsesTime = []string{"type Record = warcio.Record"}, false
+	}
 	text, err := format.Source([]byte(strings.Join(s.decls, "\n\n") + "\n"))
 	s.Types = string(text)
 	return s, err
@@ -147,7 +150,7 @@ func (s *Source) Read(pattern string) string {
 	if s.Format == JSON && len(s.Options) > 0 {
 		function += "With"
 	}
-	if s.Format != Text {
+	if s.Format != Text && s.Format != WARC {
 		function += "[Record]"
 	}
 	return function + "(" + strings.Join(append([]string{"job", pattern}, s.Options...), ", ") + ")"
@@ -168,6 +171,8 @@ func (in *Input) Basis() string {
 	switch {
 	case in.Format == Text:
 		return "Each line is a record."
+	case in.Format == WARC:
+		return "All WARC files have these fields. The option warcio.Types selects records, and the method Response decodes a page."
 	case in.Format == Parquet || in.Format == Arrow:
 		return "The types are those of the files. A column is Optional unless their metadata proves that it has no nulls."
 	case in.IsTable():

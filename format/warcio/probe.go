@@ -1,0 +1,25 @@
+package warcio
+
+import (
+	"fletch/engine"
+	"fletch/format/internal/lines"
+	"fletch/format/probe"
+)
+
+// Open implements probe.Format.
+func (o *options) Open(r *probe.Request) (engine.Reader, error) {
+	return newReader(probeTask{r}, o.types, r.Files(), lines.Config{
+		Context: r.Context, Chunk: lines.ChunkBytes, MaxLine: probe.MaxLine, Memory: r, Start: probe.Lazily[lines.Block],
+	})
+}
+
+// probeTask is a task without warnings.
+type probeTask struct{ *probe.Request }
+
+func (t probeTask) Reject(file string, offset int64, record []byte, why error) (bool, error) {
+	return t.Request.Reject(file, offset, record, why)
+}
+
+func (probeTask) Warn(string) {}
+
+func (probeTask) WarnIfAll(_, _ string) {}

@@ -1,0 +1,84 @@
+package warcio
+
+import (
+	"iter"
+	"strings"
+	"time"
+)
+
+// Record is a record of an archive. A field is empty if the record lacks its header.
+type Record struct {
+	Type        string    `fletch:"type"`         // WARC-Type, in lower case
+	URL         string    `fletch:"url"`          // WARC-Target-URI, without the angle brackets that some programs add
+	Date        time.Time `fletch:"date"`         // WARC-Date; zero if it is not valid
+	ID          string    `fletch:"id"`           // WARC-Record-ID, such as <urn:uuid:...>, as other records refer to it
+	ContentType string    `fletch:"content_type"` // of Content; that of a page is in the header of its Response
+	// Content is the record's block, byte for byte: UTF-8 text in a WET file, JSON in a WAT file, an HTTP message in a response.
+	Content string `fletch:"content"`
+	Header  Header `fletch:"header"` // all WARC headers
+	File    string `fletch:"file"`   // the absolute path, the URL, or "standard input"
+	Offset  int64  `fletch:"offset"` // of its first byte; in a compressed file, the offset in the text
+}
+
+// Header holds the header lines of a record or of an HTTP response, as the file has them. They are parsed only on demand.
+type Header string
+
+// Get returns the first value of a header, or "" if there is none. It ignores the case of the name.
+func (h Header) Get(name string) string {
+	for n, value := range h.All() {
+		if sameName(n, name) {
+			return value
+		}
+	}
+	return ""
+}
+
+func sameName(a, b string) bool { return len(a) == len(b) && strings.EqualFold(a, b) }
+
+// All returns the names and values in their order. It joins the lines of a folded value with spaces, and skips lines without a colon.
+func (h Header) All() iter.Seq2[string, string] {
+	return func(yield func(name, value string) bool) {
+		for rest := string(h); rest != ""; {
+			var line string
+			line, rest = cutField(rest)
+			if name, value, ok := strings.Cut(line, ":"); ok && !yield(trim(name), trim(value)) {
+				return
+			}
+		}
+	}
+}
+
+// cutField returns the first line of a text, joined with the indented ones after it.
+func cutField(text string) (field, rest string) {
+	parts := make([]string, 0, 1)
+	for {
+		field, text, _ = strings.Cut(text, "\n")
+		if parts = append(parts, trim(field)); text == "" || text[0] != ' ' && text[0] != '\t' {
+			return strings.Join(parts, " "), text
+		}
+	}
+}
+
+// trim keeps the spaces outside ASCII, which may be part of a URL.
+func trim(s string) string {
+	for s != "" && s[0] <= ' ' {
+		s = s[1:]
+	}
+	for s != "" && s[len(s)-1] <= ' ' {
+		s = s[:len(s)-1]
+	}
+	return s
+}
+
+// dateLayouts are the precisions that WARC 1.1 allows, and the zones that some programs write. Seconds may have a fraction.
+var dateLayouts = []string{time.RFC3339, "2006-01-02T15:04Z07:00", time.DateOnly, "2006-01", "2006", "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05"}
+
+// parseDate returns the zero time if the text is not a date.
+func parseDate(text string) time.Time {
+	for _, layout := range dateLayouts {
+		if t, err := time.Parse(layout, text); err == nil {
+			return t.UTC()
+		}
+	}
+	return time.Time{}
+}
