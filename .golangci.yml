@@ -133,6 +133,12 @@ linters:
           allow: [fletch/internal/convert, fletch/engine/batch, fletch/engine/exec, fletch/engine/internal, fletch/engine/agg$]
           deny:
             - { pkg: fletch, desc: "these describe fields and folds; package engine makes operators of them" }
+        libraries:
+          list-mode: lax
+          files: ["${config-path}/engine/graph/**", "${config-path}/engine/minhash/**", "!$test"]
+          allow: [fletch/engine$, fletch/engine/batch$, fletch/engine/graph$]
+          deny:
+            - { pkg: fletch, desc: "these libraries use only what a job can use" }
         sketches:
           list-mode: lax
           files: ["!${config-path}/engine/agg/sketch/**", "!${config-path}/examples/**", "!${config-path}/bench/**", "!$test"]

@@ -21,7 +21,7 @@ import (
 //go:embed format/internal/missingfield/*.go format/internal/form/*.go internal/convert/*.go format/internal/cast/*.go format/internal/exact/*.go format/internal/filename/*.go format/internal/flat/*.go format/internal/names/*.go format/internal/writecheck/*.go internal/keyset/*.go internal/stamps/*.go internal/warning/*.go
 //go:embed engine/internal/operator/*.go engine/internal/operator/aggregate/*.go engine/internal/operator/call/*.go engine/internal/operator/check/*.go engine/internal/operator/group/*.go engine/internal/operator/join/*.go engine/internal/operator/keyed/*.go engine/internal/operator/pipe/*.go engine/internal/operator/quantile/*.go engine/internal/operator/sorting/*.go engine/internal/operator/spill/*.go
 //go:embed format/iceberg/*.go format/iceberg/internal/catalog/*.go internal/vended/*.go
-//go:embed engine/httpcall/*.go engine/protobuf/*.go
+//go:embed engine/graph/*.go engine/httpcall/*.go engine/minhash/*.go engine/protobuf/*.go
 //go:embed format/fileio/*.go format/warcio/*.go format/delta/*.go
 //go:embed format/internal/table/*.go format/internal/tablescan/*.go format/internal/tablesink/*.go internal/dirstore/*.go
 //go:embed connector/*.go connector/postgres/*.go connector/connectortest/*.go worker/steps/*.go
