@@ -1,6 +1,7 @@
 package parquetio
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"fmt"
@@ -46,12 +47,23 @@ func (s slots) has(p *columnBatch, i int) bool {
 	return (p.rep == nil || p.rep[i] <= s.rep) && (p.def == nil || p.def[i] >= s.def)
 }
 
+// dense reports whether the column is in a list, and has neither nulls nor empty lists. Its repetition levels then describe it.
+func (p *columnBatch) dense() bool {
+	return len(p.rep) > 0 && p.rep[0] == 0 && p.def == nil
+}
+
 // count returns the number of slots.
 func (s slots) count(p *columnBatch) int {
 	if p.rep == nil && s.def == 0 || p.def == nil && p.rep == nil {
 		return p.entries
 	}
 	n := 0
+	if p.dense() {
+		for level := range s.rep + 1 {
+			n += bytes.Count(p.rep, []byte{level})
+		}
+		return n
+	}
 	for i := range p.entries {
 		if s.has(p, i) {
 			n++
@@ -192,9 +204,27 @@ func (a *assembler) list(f *field, s slots) arrow.ArrayData {
 	n := s.count(p)
 	valid, nulls := a.validity(f, s, n)
 	elements := slots{f.node.MaxRep + 1, f.node.MaxDef + 1, f.node.MaxDef + 1}
-	offsets := make([]int32, 1, n+1)
+	offsets, rows := listOffsets(f, p, s, elements, n)
+	if f.kind == ofArray {
+		return a.array(f, elements, offsets, rows, valid, nulls)
+	}
+	child := a.build(f.inner[0], elements)
+	return array.NewData(f.Type, n, []*memory.Buffer{valid, memory.NewBufferBytes(arrow.Int32Traits.CastToBytes(offsets))}, []arrow.ArrayData{child}, nulls, 0)
+}
+
+// listOffsets returns the offsets of n lists. For arrays it also returns the row of each, or -1 if it or a field around it is null.
+func listOffsets(f *field, p *columnBatch, s, elements slots, n int) (offsets []int32, rows []int) {
+	offsets = make([]int32, 1, n+1)
+	if s.rep == 0 && p.dense() {
+		for later := range bytes.SplitSeq(p.rep[1:], []byte{0}) { // the entries of a row after its first
+			if f.kind == ofArray {
+				rows = append(rows, len(rows))
+			}
+			offsets = append(offsets, offsets[len(offsets)-1]+1+int32(bytes.Count(later, []byte{1})))
+		}
+		return offsets, rows
+	}
 	row := -1
-	var rows []int // by slot; -1 if the list or a field around it is null
 	for i := range p.entries {
 		if p.rep == nil || p.rep[i] == 0 {
 			row++
@@ -211,11 +241,7 @@ func (a *assembler) list(f *field, s slots) arrow.ArrayData {
 			offsets[len(offsets)-1]++
 		}
 	}
-	if f.kind == ofArray {
-		return a.array(f, elements, offsets, rows, valid, nulls)
-	}
-	child := a.build(f.inner[0], elements)
-	return array.NewData(f.Type, n, []*memory.Buffer{valid, memory.NewBufferBytes(arrow.Int32Traits.CastToBytes(offsets))}, []arrow.ArrayData{child}, nulls, 0)
+	return offsets, rows
 }
 
 // array builds lists of a fixed length. A list with another length makes its row bad.

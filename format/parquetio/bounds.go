@@ -61,7 +61,9 @@ func numberBounds[E exact.Number](v *flat.Values, used []bool) (lo, hi []byte) {
 		if !found {
 			least, most, found = x, x, true
 		}
-		least, most = min(least, x), max(most, x)
+		if x < least || x > most { // min and max of floats are slow
+			least, most = min(least, x), max(most, x)
+		}
 	}
 	if !found {
 		return nil, nil

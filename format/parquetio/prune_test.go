@@ -116,7 +116,7 @@ func checkPruning[V any](t *testing.T, values []V, plain func(V) any, distrusted
 				}
 			}
 		})
-		in := storagetest.Put("pruned", parquet.AppendFooter(content, w.shred.root, w.groups, name)) // the last footer counts
+		in := storagetest.Put("pruned", parquet.AppendFooter(content, w.shred.root, w.groups, name, "")) // the last footer counts
 		schema := rowOnly
 		if rapid.Bool().Draw(rt, "the records have V") {
 			schema = schemaFor[keyed[V]](t)

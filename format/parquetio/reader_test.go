@@ -478,7 +478,7 @@ func TestListOfAnyLength(t *testing.T) {
 			Values: elements, Dictionary: parquet.Span{Start: start, Bytes: int64(len(dictionary))},
 			Data: parquet.Span{Start: start + int64(len(dictionary)), Bytes: int64(len(data))},
 		}},
-	}}, "test")
+	}}, "test", "")
 	type row struct {
 		List []int64 `fletch:"list"`
 	}

@@ -85,6 +85,9 @@ func (s *schemaWriter) list(n *parquet.Node, t arrow.DataType) {
 		}
 		return
 	}
+	if array, ok := t.(*arrow.FixedSizeListType); ok {
+		n.Length = array.Len()
+	}
 	element.Name = "element"
 	s.add(repeated, element)
 }

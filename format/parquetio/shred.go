@@ -1,6 +1,7 @@
 package parquetio
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -130,6 +131,16 @@ func present(a arrow.Array, e entries) entries {
 // list adds the entries for the elements of lists. An empty list has one entry, too.
 func (s *shredder) list(n *parquet.Node, f arrow.Field, values arrow.Array, offsets func(i int) (start, end int64), e entries) error {
 	element, _ := elementOf(f.Type)
+	inner := n.Children[0] // the entries of a map
+	if n.Logical.Kind == parquet.List {
+		inner = inner.Children[0]
+	}
+	if dense, ok := denseElements(offsets, e); ok {
+		first, _ := offsets(0)
+		used := array.NewSlice(values, first, first+int64(dense.n))
+		defer used.Release()
+		return s.field(inner, element, used, dense)
+	}
 	out := entries{lists: e.lists + 1}
 	add := func(i int, rep, def uint8, row int64) {
 		if e.def != nil {
@@ -157,9 +168,31 @@ func (s *shredder) list(n *parquet.Node, f arrow.Field, values arrow.Array, offs
 			rep = out.lists
 		}
 	}
-	inner := n.Children[0] // the entries of a map
-	if n.Logical.Kind == parquet.List {
-		inner = inner.Children[0]
-	}
 	return s.field(inner, element, values, out)
+}
+
+// denseElements returns the entries for the elements of lists of which none is null or empty, such as embeddings. They are adjacent values.
+func denseElements(offsets func(i int) (start, end int64), e entries) (out entries, ok bool) {
+	if e.rows != nil || e.n == 0 {
+		return out, false
+	}
+	first, _ := offsets(0)
+	_, last := offsets(e.n - 1)
+	out = entries{n: int(last - first), lists: e.lists + 1}
+	out.rep = bytes.Repeat([]byte{out.lists}, out.n)
+	for i := range e.n {
+		start, end := offsets(i)
+		if start == end {
+			return out, false
+		}
+		if out.rep[start-first] = 0; e.rep != nil {
+			out.rep[start-first] = e.rep[i]
+		}
+	}
+	def := uint8(1)
+	if e.def != nil {
+		def += e.def[0] // all are equal, because each entry has a row
+	}
+	out.def = bytes.Repeat([]byte{def}, out.n)
+	return out, true
 }

@@ -36,6 +36,7 @@ type writer struct {
 	memory    tablescan.Memory
 	held      int64
 	check     func(arrow.Record) // warns of values that other programs refuse
+	arrow     string             // see arrowSchemaOf; the files of a table have none, because it has its own schema
 	shred     *shredder
 	rows      int64 // of the row group
 	written   int64 // in earlier ones
@@ -59,7 +60,11 @@ func (idle *compressors) newWriter(schema *arrow.Schema, timeNanos int64, out io
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	return newShredder(root, encodingsOf(root, schema)).writeTo(out, m, idle)
+	w, err := newShredder(root, encodingsOf(root, schema)).writeTo(out, m, idle)
+	if err == nil {
+		w.arrow, err = arrowSchemaOf(root)
+	}
+	return w, err
 }
 
 // writeTo begins a file with the shredder's columns.
@@ -242,5 +247,5 @@ func (w *writer) Close() error {
 		}
 	}
 	w.idle.pool.Put(w.zstd)
-	return w.write(parquet.AppendFooter(nil, w.shred.root, w.groups, createdBy))
+	return w.write(parquet.AppendFooter(nil, w.shred.root, w.groups, createdBy, w.arrow))
 }

@@ -196,6 +196,9 @@ func TestReadAgain(t *testing.T) {
 	again(t, func(i int) engine.KV[string, engine.Optional[[2]int8]] {
 		return engine.Pair(text(i), orNull(i, [2]int8{int8(i), -1}))
 	})
+	again(t, func(i int) engine.KV[time.Duration, [2][20]float32] { // the file has an Arrow schema
+		return engine.Pair(time.Duration(i), [2][20]float32{{float32(i)}, {19: -float32(i)}})
+	})
 	again(t, func(i int) engine.Optional[[]string] { return orNull(i, []string{text(i)}) })
 	again(t, func(i int) struct{ D time.Duration } { return struct{ D time.Duration }{time.Duration(i) * 1e9} })
 }

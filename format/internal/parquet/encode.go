@@ -24,8 +24,8 @@ type GroupPages struct {
 	Columns []ChunkPages
 }
 
-// AppendFooter adds the end of a file: its footer, the length and the magic number.
-func AppendFooter(dst []byte, root *Node, groups []GroupPages, createdBy string) []byte {
+// AppendFooter adds the end of a file: its footer, the length and the magic number. arrowSchema may be empty.
+func AppendFooter(dst []byte, root *Node, groups []GroupPages, createdBy, arrowSchema string) []byte {
 	var all, leaves []*Node
 	var paths [][]string
 	var walk func(n *Node, path []string)
@@ -50,6 +50,14 @@ func AppendFooter(dst []byte, root *Node, groups []GroupPages, createdBy string)
 		e.list(2, thriftStruct, len(all), func(i int) { e.schemaElement(all[i], i == 0) })
 		e.i64(3, rows)
 		e.list(4, thriftStruct, len(groups), func(i int) { e.group(&groups[i], leaves, paths) })
+		if arrowSchema != "" {
+			e.list(5, thriftStruct, 1, func(int) {
+				e.fields(func() {
+					e.binary(1, []byte(arrowSchemaKey))
+					e.binary(2, []byte(arrowSchema))
+				})
+			})
+		}
 		e.binary(6, []byte(createdBy))
 		e.list(7, thriftStruct, len(leaves), func(int) { // the bounds are in the order of the column's type
 			e.fields(func() { e.structure(1, nil) })

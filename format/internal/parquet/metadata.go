@@ -6,6 +6,8 @@ import (
 	"slices"
 )
 
+const arrowSchemaKey = "ARROW:schema"
+
 // metadata is what the key-value pairs of a footer say about the meaning of its columns.
 type metadata struct {
 	arrowSchema bool
@@ -28,7 +30,7 @@ func (d *decoder) keyValue(m *metadata) {
 		}
 	})
 	switch string(key) {
-	case "ARROW:schema":
+	case arrowSchemaKey:
 		m.arrowSchema = true
 	case "writer.date.proleptic":
 		m.hiveHybrid = string(value) == "false"
@@ -47,7 +49,7 @@ func (d *decoder) keyValue(m *metadata) {
 
 // apply completes the schema of a footer.
 func (m *metadata) apply(f *Footer) {
-	f.ArrowSchema = m.arrowSchema
+	f.ArrowSchema = m.arrowSchema && f.CreatedBy != "Fletch" // whose schema adds only the sizes of lists
 	var (
 		legacy      = m.sparkLegacy || m.sparkBefore(f, 3, 0)
 		legacyInt96 = m.sparkLegacyInt96 || m.sparkBefore(f, 3, 1)

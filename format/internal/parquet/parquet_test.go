@@ -33,7 +33,7 @@ func footer() []byte {
 	return parquet.AppendFooter(nil, root, []parquet.GroupPages{{Rows: 3, Columns: []parquet.ChunkPages{{
 		Codec: parquet.Zstd, Data: parquet.Span{Start: 4, Bytes: 99}, Values: 5, Stats: parquet.Statistics{Min: []byte{1, 0, 0, 0}, Max: []byte{9, 0, 0, 0}, Nulls: 1},
 		OffsetIndex: parquet.Span{Start: 103, Bytes: 9}, ColumnIndex: parquet.Span{Start: 112, Bytes: 8},
-	}}}}, "test")
+	}}}}, "test", "")
 }
 
 func TestFooter(t *testing.T) {

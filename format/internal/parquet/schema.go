@@ -78,7 +78,7 @@ type Node struct {
 	Children   []*Node // of a group
 	// Of a column:
 	Type   Type
-	Length int32 // of a FixedLenByteArray
+	Length int32 // of a FixedLenByteArray; also of a list that is written from a Go array
 	Column int   // its number; -1 for a group
 	// Calendar is set if the column's dates or timestamps are stored in the hybrid calendar.
 	Calendar *HybridCalendar

@@ -8,6 +8,7 @@ All files of one kind hold the same records. written_test.go says which.
 import datetime
 import decimal
 import glob
+import runpy
 import shutil
 import subprocess
 import tempfile
@@ -148,6 +149,7 @@ def main():
     write_with_spark(spark, "common-spark-legacy.parquet", {"writeLegacyFormat": "true"}, {"compression": "lz4"})
     write_with_spark(spark, "common-spark-v2.parquet", {"outputTimestampType": "TIMESTAMP_MICROS"}, {"compression": "zstd", "parquet.writer.version": "v2"})
     check_readers(table, db, spark)
+    runpy.run_path("arrays/check.py")
 
 
 main()
