@@ -95,6 +95,7 @@ type AttemptProgress struct {
 	Rows          int64                  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`
 	Bytes         int64                  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	Calls         *CallCounts            `protobuf:"bytes,4,opt,name=calls,proto3" json:"calls,omitempty"`
+	FileBytes     int64                  `protobuf:"varint,5,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"` // as in exec.Progress; since 1.9
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -155,6 +156,13 @@ func (x *AttemptProgress) GetCalls() *CallCounts {
 		return x.Calls
 	}
 	return nil
+}
+
+func (x *AttemptProgress) GetFileBytes() int64 {
+	if x != nil {
+		return x.FileBytes
+	}
+	return 0
 }
 
 // RateRequests is what an executor asks of the leader, which keeps the cluster's rate limits. See package ratelimit.
@@ -617,12 +625,14 @@ const file_attempt_proto_rawDesc = "" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12)\n" +
 	"\x06result\x18\x02 \x01(\v2\x11.fletch.v1.ResultR\x06result\x12&\n" +
 	"\x05error\x18\x03 \x01(\v2\x10.fletch.v1.ErrorR\x05error\x12\x14\n" +
-	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\"\x82\x01\n" +
+	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\"\xa1\x01\n" +
 	"\x0fAttemptProgress\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12+\n" +
-	"\x05calls\x18\x04 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\"\xc3\x01\n" +
+	"\x05calls\x18\x04 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x12\x1d\n" +
+	"\n" +
+	"file_bytes\x18\x05 \x01(\x03R\tfileBytes\"\xc3\x01\n" +
 	"\fRateRequests\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x122\n" +
 	"\brequests\x18\x02 \x03(\v2\x16.fletch.v1.RateRequestR\brequests\x12,\n" +

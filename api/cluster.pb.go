@@ -1748,6 +1748,7 @@ type JobStage struct {
 	Reads         []int32                `protobuf:"varint,13,rep,packed,name=reads,proto3" json:"reads,omitempty"`
 	Lookups       []int32                `protobuf:"varint,14,rep,packed,name=lookups,proto3" json:"lookups,omitempty"`
 	Concurrency   int32                  `protobuf:"varint,15,opt,name=concurrency,proto3" json:"concurrency,omitempty"` // of its calls; since 1.8
+	Progress      float64                `protobuf:"fixed64,16,opt,name=progress,proto3" json:"progress,omitempty"`      // as in report.Stage; since 1.9
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1883,6 +1884,13 @@ func (x *JobStage) GetLookups() []int32 {
 func (x *JobStage) GetConcurrency() int32 {
 	if x != nil {
 		return x.Concurrency
+	}
+	return 0
+}
+
+func (x *JobStage) GetProgress() float64 {
+	if x != nil {
+		return x.Progress
 	}
 	return 0
 }
@@ -3278,7 +3286,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\tconverged\x18\x06 \x01(\bR\tconverged\"F\n" +
 	"\bJobEvent\x12&\n" +
 	"\x0ftime_unix_nanos\x18\x01 \x01(\x03R\rtimeUnixNanos\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\"\xbb\x03\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"\xd7\x03\n" +
 	"\bJobStage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3295,7 +3303,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05input\x18\f \x01(\tR\x05input\x12\x14\n" +
 	"\x05reads\x18\r \x03(\x05R\x05reads\x12\x18\n" +
 	"\alookups\x18\x0e \x03(\x05R\alookups\x12 \n" +
-	"\vconcurrency\x18\x0f \x01(\x05R\vconcurrency\"_\n" +
+	"\vconcurrency\x18\x0f \x01(\x05R\vconcurrency\x12\x1a\n" +
+	"\bprogress\x18\x10 \x01(\x01R\bprogress\"_\n" +
 	"\tJobOutput\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
 	"\x05parts\x18\x02 \x01(\x03R\x05parts\x12\x12\n" +

@@ -141,6 +141,7 @@ func jobStageOf(s *report.Stage) *JobStage {
 		Reads:         narrowAll(s.Reads),
 		Lookups:       narrowAll(s.Lookups),
 		Concurrency:   narrow(s.Concurrency),
+		Progress:      s.Progress,
 	}
 }
 
@@ -149,6 +150,9 @@ func (c *checker) jobStage(m *JobStage) report.Stage {
 	c.keep(err)
 	skew, err := m.GetSkew().Plan()
 	c.keep(err)
+	if p := m.GetProgress(); !(p >= 0) {
+		c.fail("%g is not a valid progress", p)
+	}
 	return report.Stage{
 		ID:            c.index("a stage's id", m.GetId(), maxNodes),
 		Name:          m.GetName(),
@@ -164,6 +168,7 @@ func (c *checker) jobStage(m *JobStage) report.Stage {
 		Reads:         c.nodes("stages that it reads", m.GetReads()),
 		Lookups:       c.nodes("stages that it looks up", m.GetLookups()),
 		Concurrency:   int(c.size("its concurrency", int64(m.GetConcurrency()))),
+		Progress:      m.GetProgress(),
 		FailedRecords: c.size("its failed records", m.GetFailedRecords()),
 	}
 }

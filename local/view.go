@@ -19,6 +19,7 @@ func (l *loop) view() report.Job {
 	for id, r := range l.running {
 		running = append(running, view.Attempt{
 			Stage: id.Stage, Task: id.Task, Rows: r.Progress.Rows.Load(), Bytes: r.Progress.Bytes.Load(), Calls: r.Progress.Calls.Load(),
+			FileBytes: r.Progress.FileBytes.Load(),
 		})
 	}
 	out := view.Job(job, running, time.Now())

@@ -269,7 +269,11 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 			}
 			list = &older
 		}
-		answer := jobResponseOf(j, s.calling(ctx, j), waits[j.ID])
+		var running []view.Attempt
+		if _, oldest := waits[j.ID]; oldest || j.Graph.HasCalls() { // the progress of calls is only in the attempts
+			running = s.running(ctx, j)
+		}
+		answer := jobResponseOf(j, running, waits[j.ID])
 		answer.Stages = []report.Stage{} // each job has them in its own answer
 		*list = append(*list, answer)
 	}
@@ -280,7 +284,8 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 	}{latest, older, total}, nil
 }
 
-// maxWaits is for how many active jobs the list says what they wait for. Each costs the leader's loop a look at all attempts.
+// maxWaits is for how many active jobs the list says what they wait for, and counts the progress of running attempts.
+// Each costs the leader's loop a look at all attempts.
 const maxWaits = 20
 
 // waits returns what the oldest active jobs wait for, by ID.
@@ -299,10 +304,9 @@ func (s *web) waits(ctx context.Context, latestFirst []*state.Job) (map[string]s
 	})
 }
 
-// calling returns the running attempts of a job that makes calls, because its progress is in their counts. It returns none for other
-// jobs, and if the leader does not answer.
-func (s *web) calling(ctx context.Context, j *state.Job) []view.Attempt {
-	if j.Status != state.Running || !j.Graph.HasCalls() {
+// running returns the running attempts of a job. It returns none if the leader does not answer.
+func (s *web) running(ctx context.Context, j *state.Job) []view.Attempt {
+	if j.Status != state.Running {
 		return nil
 	}
 	l, err := s.leader()

@@ -81,6 +81,7 @@ type Stage struct {
 	Reads         []int        `json:"reads,omitempty"`          // the stages whose shuffled records its tasks divide among them
 	Lookups       []int        `json:"lookups,omitempty"`        // the stages that have written its side inputs
 	Concurrency   int          `json:"concurrency,omitempty"`    // the most calls that it has in flight; zero if it makes none
+	Progress      float64      `json:"progress,omitempty"`       // the share of its input files that it has read; zero unless it is running
 }
 
 // Output describes what one sink has published.
@@ -146,14 +147,17 @@ func (s *Stage) started() bool { return s.Attempts > 0 || s.Running > 0 || s.Com
 
 func (s *Stage) ended() bool { return s.Tasks > 0 && s.Completed >= s.Tasks }
 
-// done returns the finished share of the stage. It is 1 only if the stage has ended. The number of finished tasks
-// counts if it is ahead of the bytes read, or if their total is unknown.
+// done returns the finished share of the stage. It is 1 only if the stage has ended. Masters before 1.9 send no Progress. The number of
+// finished tasks then counts if it is ahead of the bytes read, or if their total is unknown.
 func (s *Stage) done() float64 {
 	if s.ended() {
 		return 1
 	}
 	if s.makesCalls() {
 		return min(float64(s.answered())/max(s.requests(), 1), 0.99)
+	}
+	if s.Progress > 0 {
+		return min(s.Progress, 0.99)
 	}
 	var share float64
 	if s.Tasks > 0 {

@@ -94,10 +94,13 @@ func (p *plain) facts(s *Stage, known *stageState) string {
 		}
 		return strings.Join(words, ", ") + "; calls: " + callCounts(s)
 	}
+	if s.Progress > 0 {
+		words = append(words, fmt.Sprintf("%d%%", int(100*s.done())))
+	}
 	words = append(words, units.Plural(units.Count(s.Metrics.RowsIn), "row"))
 	if read := s.Metrics.BytesIn; read > 0 {
 		bytes := units.Bytes(read)
-		if s.ExpectedBytes > read && !s.ended() {
+		if s.ExpectedBytes > read && !s.ended() && s.Progress == 0 {
 			bytes += " of " + units.Bytes(s.ExpectedBytes)
 		}
 		words = append(words, bytes, known.meter.speed(s))

@@ -97,12 +97,12 @@ func OpenRange(ctx context.Context, r plan.FileRange) (File, error) {
 		if err := listed.check(opened.Size(), stampOf(opened.opened)); err != nil {
 			return nil, errors.Join(err, opened.Close())
 		}
-		return asListed(listed, r), nil
+		return counted(ctx, asListed(listed, r), r), nil
 	}
 	if f.Size() < r.Size {
 		return nil, errors.Join(shorter(r.Path, r.Size, f.Size()), f.Close())
 	}
-	return f, nil
+	return counted(ctx, f, r), nil
 }
 
 func shorter(name string, was, is int64) error {

@@ -20,6 +20,7 @@ type attempt struct {
 	job        *job
 	sent       bool // to the executor
 	rows       int64
+	fileBytes  int64
 	bytes      int64
 	calls      plan.CallCounts
 	progressAt time.Time // when it last made progress, or was sent
@@ -144,6 +145,7 @@ func (a *agent) progressed(c *child, m *api.ProgressReport) {
 			continue
 		}
 		t.rows, t.bytes, t.progressAt = max(t.rows, p.GetRows()), max(t.bytes, p.GetBytes()), time.Now()
+		t.fileBytes = p.GetFileBytes()
 		a.metrics.calls.advance(&t.calls, p.GetCalls().Plan())
 	}
 }
@@ -227,7 +229,7 @@ func (a *agent) heartbeat(repeat time.Duration) beat {
 	m.Copied, a.copied = a.copied, nil
 	for name, t := range a.attempts {
 		if t.sent {
-			m.Progress = append(m.Progress, &api.AttemptProgress{Attempt: name, Rows: t.rows, Bytes: t.bytes, Calls: api.CallCountsOf(t.calls)})
+			m.Progress = append(m.Progress, &api.AttemptProgress{Attempt: name, Rows: t.rows, Bytes: t.bytes, FileBytes: t.fileBytes, Calls: api.CallCountsOf(t.calls)})
 		}
 	}
 	m.Stores, m.Usage, m.Jobs = a.storeStatuses(), a.usageReport(), a.jobUsages()

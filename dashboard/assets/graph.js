@@ -67,8 +67,7 @@ function card({ journal, stage, calls, live, took, part, layer, row, chosen, sel
 }
 
 function share(live, stage) {
-  const read = live?.expected_bytes > 0 ? live.metrics.bytes_in / live.expected_bytes : 0;
-  return Math.min(0.99, Math.max(read, (live?.completed ?? 0) / Math.max(stage.tasks, 1)));
+  return Math.min(0.99, live?.progress ?? (live?.completed ?? 0) / Math.max(stage.tasks, 1));
 }
 
 export const parts = [['wait', 'waiting'], ['read', 'reading'], ['work', 'working'], ['spill', 'spilling'], ['write', 'writing']];

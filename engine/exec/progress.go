@@ -9,6 +9,8 @@ import (
 // Progress is what an attempt has done so far.
 type Progress struct {
 	Rows, Bytes atomic.Int64
+	// FileBytes were read from files before decompression. It stays zero unless the task has a file that it must read as a whole.
+	FileBytes atomic.Int64
 	// Ticks grows as records, groups and values are finished. While it does not change, the same call of user code is running.
 	Ticks atomic.Int64
 	// Waits is set while the attempt waits for memory that others hold, or for calls, each of which has a deadline.

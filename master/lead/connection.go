@@ -230,7 +230,7 @@ func (l *Coordinator) Heartbeat(now time.Time, c *Connection, s *api.Heartbeat) 
 	for _, p := range s.GetProgress() {
 		if id, err := state.ParseAttemptID(p.GetAttempt()); err == nil {
 			if a := c.worker.running[id]; a != nil {
-				a.rows, a.bytes, a.calls = p.GetRows(), p.GetBytes(), p.GetCalls().Plan()
+				a.rows, a.bytes, a.fileBytes, a.calls = p.GetRows(), p.GetBytes(), p.GetFileBytes(), p.GetCalls().Plan()
 			}
 		}
 	}

@@ -18,7 +18,8 @@ func (l *Coordinator) Running(job string) []view.Attempt {
 	for id, a := range l.running {
 		if id.Job == job {
 			running = append(running, view.Attempt{
-				Name: a.name, Stage: id.Stage, Task: id.Task, Worker: a.worker.id, Ordered: a.since(), Rows: a.rows, Bytes: a.bytes, Calls: a.calls,
+				Name: a.name, Stage: id.Stage, Task: id.Task, Worker: a.worker.id, Ordered: a.since(),
+				Rows: a.rows, Bytes: a.bytes, FileBytes: a.fileBytes, Calls: a.calls,
 			})
 		}
 	}

@@ -49,7 +49,7 @@ func (l *Coordinator) watchJob(now time.Time, j *job) {
 	for id, a := range l.running {
 		if id.Job == s.ID {
 			m.rows += a.rows
-			m.bytes += a.bytes
+			m.bytes += a.bytes + a.fileBytes
 			m.calls.Add(a.calls)
 			limited = limited || j.callsIn(id.Stage) && a.waitsToCall()
 		}

@@ -43,6 +43,7 @@ type attempt struct {
 	ordered     time.Time // zero if another leader ordered it
 	adopted     time.Time // if ordered is zero: when this leader learned of it
 	rows, bytes int64
+	fileBytes   int64
 	calls       plan.CallCounts
 	deciding    bool // its end is proposed
 	recalled    bool // see schedule.Stop

@@ -20,6 +20,7 @@ type Attempt struct {
 	Worker      string    // empty in one process
 	Ordered     time.Time // or when a new leader has heard of it
 	Rows, Bytes int64     // read so far
+	FileBytes   int64     // read so far, before decompression; zero if Bytes says the same
 	Calls       plan.CallCounts
 }
 
@@ -103,7 +104,7 @@ func Done(j *report.Job) float64 {
 	}
 	done := 0.0
 	for i := range j.Stages {
-		share := float64(j.Stages[i].Completed) / float64(max(j.Stages[i].Tasks, 1))
+		share := cmp.Or(min(j.Stages[i].Progress, 0.99), float64(j.Stages[i].Completed)/float64(max(j.Stages[i].Tasks, 1)))
 		for _, l := range j.Loops {
 			if !l.Ended && slices.Contains(l.Stages, j.Stages[i].ID) {
 				share = float64(l.Rounds) / float64(max(l.MaxRounds, 1))
@@ -118,7 +119,7 @@ func stage(j *state.Job, s *state.Stage, running []Attempt, now time.Time) repor
 	out := report.Stage{
 		ID: s.ID, Name: name(j.Graph, &s.Stage), Tasks: s.EarlierTasks + s.Len(), Completed: s.EarlierTasks + s.Committed,
 		Attempts: s.EarlierTasks + s.Committed + s.Failed, Seconds: s.EarlierTime.Seconds(), Metrics: s.Metrics, ExpectedBytes: s.InputBytes, Skew: s.Skew,
-		FailedRecords: j.FailedRecords(s.ID),
+		FailedRecords: j.FailedRecords(s.ID), Progress: progress(j, s, running),
 	}
 	if s.MakesCalls(j.Graph) {
 		// Skew means many equal requests here, which share one call.

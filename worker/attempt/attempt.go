@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -139,6 +140,9 @@ func (a *attempt) newRun(search *exec.Search) *run {
 	ctx := a.ctx
 	if split := spec.Task.Split; split != nil {
 		ctx = storage.Expect(ctx, split.Files)
+		if slices.ContainsFunc(split.Files, func(f plan.FileRange) bool { return f.Whole }) {
+			ctx = storage.CountReads(ctx, &spec.Progress.FileBytes)
+		}
 	}
 	a.runs++
 	r := &run{job: j, spec: a.spec, number: a.runs, coroutine: a.coroutine, stage: stage, orders: orders, failed: a.failed, since: a.since, task: &exec.Task{
@@ -187,6 +191,7 @@ func (a *attempt) runOnce(r *run) {
 	}()
 	a.spec.Progress.Rows.Store(0)
 	a.spec.Progress.Bytes.Store(0)
+	a.spec.Progress.FileBytes.Store(0)
 	a.result, a.err = r.execute()
 	a.since = time.Now()
 	ended = true

@@ -211,7 +211,9 @@ func (x *executor) report(now time.Time) {
 		rows, bytes, ticks, calls := r.Progress.Rows.Load(), r.Progress.Bytes.Load(), r.Progress.Ticks.Load(), r.Progress.Calls.Load()
 		if rows != r.reported.Rows || bytes != r.reported.Bytes || ticks != r.ticks || calls != r.calls ||
 			r.Progress.Waits.Load() || r.isStarved(now) || x.job.program.Opening() {
-			report.Attempts = append(report.Attempts, &api.AttemptProgress{Attempt: r.name, Rows: rows, Bytes: bytes, Calls: api.CallCountsOf(calls)})
+			report.Attempts = append(report.Attempts, &api.AttemptProgress{
+				Attempt: r.name, Rows: rows, Bytes: bytes, FileBytes: r.Progress.FileBytes.Load(), Calls: api.CallCountsOf(calls),
+			})
 		}
 	}
 	if len(report.Attempts) == 0 || !x.out.addProgress(report) {
