@@ -2,6 +2,7 @@ package arrowconv
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"sort"
 
@@ -19,8 +20,12 @@ func (c *converter) lists(a arrow.Array, t arrow.ListLikeType, name string, abse
 	}
 	size, wasFixed := a.DataType().(*arrow.FixedSizeListType)
 	isView := a.DataType().ID() == arrow.LIST_VIEW || a.DataType().ID() == arrow.LARGE_LIST_VIEW // whose offsets may be in any order
-	if !ok || isView || isFixed && (!wasFixed || size.Len() != fixed.Len()) {
+	if !ok || isView || isFixed && wasFixed && size.Len() != fixed.Len() {
 		return nil, nil, typeError(a, t, name)
+	}
+	if isFixed && !wasFixed {
+		lists, skipped := c.fixedLists(from, fixed.Len(), name, absent)
+		return c.lists(lists, t, name, skipped)
 	}
 	first, last := int64(0), int64(0)
 	if a.Len() > 0 {
@@ -63,6 +68,41 @@ func (c *converter) lists(a arrow.Array, t arrow.ListLikeType, name string, abse
 		offsets[i+1] = int32(end - first)
 	}
 	return []*memory.Buffer{buffer}, []arrow.ArrayData{child}, nil
+}
+
+// fixedLists returns lists of any length as those of one size. It reports the others. They and the absent ones are skipped, and get nulls.
+func (c *converter) fixedLists(from array.ListLike, size int32, name string, absent func(int) bool) (_ arrow.Array, skipped func(int) bool) {
+	length := func(i int) int64 {
+		start, end := from.ValueOffsets(i)
+		return end - start
+	}
+	skipped = func(i int) bool { return absent(i) || length(i) != int64(size) }
+	values := from.ListValues()
+	b := array.NewBuilder(c.mem, values.DataType())
+	defer b.Release()
+	b.AppendNulls(int(size))
+	nulls := b.NewArray()
+	parts := []arrow.Array{array.NewSlice(nulls, 0, 0)}
+	for i := 0; i < from.Len(); i++ {
+		if skipped(i) {
+			if parts = append(parts, nulls); !absent(i) {
+				c.reportBad(name, i, fmt.Sprintf("it has %d elements, but its field has %d: make the field a slice", length(i), size))
+			}
+			continue
+		}
+		start, _ := from.ValueOffsets(i)
+		for i+1 < from.Len() && !skipped(i+1) {
+			i++
+		}
+		_, end := from.ValueOffsets(i)
+		parts = append(parts, array.NewSlice(values, start, end))
+	}
+	elements, err := array.Concatenate(parts, c.mem)
+	if err != nil {
+		panic(&Error{name, fmt.Sprintf("its lists don't fit an array (%v): make the field a slice", err)})
+	}
+	t := arrow.FixedSizeListOf(size, values.DataType())
+	return array.MakeFromData(array.NewData(t, from.Len(), []*memory.Buffer{nil}, []arrow.ArrayData{elements.Data()}, 0, 0)), skipped
 }
 
 // members converts the members of a struct that fields name.
