@@ -25,6 +25,7 @@ import (
 //go:embed format/fileio/*.go format/warcio/*.go format/delta/*.go
 //go:embed format/internal/table/*.go format/internal/tablescan/*.go format/internal/tablesink/*.go internal/dirstore/*.go
 //go:embed connector/*.go connector/postgres/*.go connector/connectortest/*.go worker/steps/*.go
+//go:embed internal/subprocess/*.go format/internal/pool/*.go
 //go:embed format/probe/*.go worker/internal/saved/*.go worker/internal/checkpoint/*.go worker/internal/runs/*.go plugins/describe/*.go client/upload/*.go
 //go:embed master/advice/*.go internal/credentials/*.go internal/mask/*.go internal/outage/*.go internal/shipped/*.go internal/lease/*.go internal/rerun/*.go
 //go:embed api/*.go client/*.go plugins/*.go plugins/host/*.go plugins/open/*.go cmd/executor/*.go

@@ -71,8 +71,14 @@ func (j *Job) submittedAt() time.Time {
 
 // Err returns all mistakes in the graph, each with the file and line of its operator, or nil.
 func (j *Job) Err() error {
-	if len(j.errs) > 0 {
-		return fault.WithClass(fault.Permanent, errors.Join(j.errs...))
+	errs := slices.Clone(j.errs)
+	for _, op := range j.ops {
+		if op.Mistake != nil {
+			errs = append(errs, fmt.Errorf("%s (%s): %w", op.Op, op.Site, op.Mistake))
+		}
+	}
+	if len(errs) > 0 {
+		return fault.WithClass(fault.Permanent, errors.Join(errs...))
 	}
 	return fault.WithClass(fault.Permanent, j.graph().Validate())
 }

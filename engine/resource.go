@@ -4,14 +4,16 @@ import (
 	"context"
 	"fmt"
 
+	"fletch/engine/budget"
 	"fletch/engine/exec"
 )
 
 // Resource is a value that all functions of a job share within a process: a client, a pool of connections, a model. They use it
 // concurrently.
 type Resource[T any] struct {
-	_ [0]*T
-	r *exec.Resource
+	_   [0]*T
+	r   *exec.Resource
+	job *Job
 }
 
 // NewResource declares a resource. Each process that runs tasks of the job calls open when a function first needs the value. The context of
@@ -24,7 +26,7 @@ type Resource[T any] struct {
 //
 // A job that runs again opens its resources again. Runs that overlap in one process share them, and the last one closes them.
 func NewResource[T any](job *Job, open func(ctx context.Context) (T, error)) Resource[T] {
-	return Resource[T]{r: job.resource(func(ctx context.Context) (any, error) { return open(ctx) }, open != nil)}
+	return Resource[T]{job: job, r: job.resource(func(ctx context.Context) (any, error) { return open(ctx) }, open != nil)}
 }
 
 func (j *Job) resource(open func(context.Context) (any, error), isGiven bool) *exec.Resource {
@@ -38,6 +40,18 @@ func (j *Job) resource(open func(context.Context) (any, error), isGiven bool) *e
 		j.errs = append(j.errs, fmt.Errorf("%s: %w", name, errNilFunction))
 	}
 	return &exec.Resource{Name: name, Open: open, Owner: &j.resources}
+}
+
+// WithMemory declares that the value takes so many bytes in each process, and returns r. Call it where the resource is declared. While the
+// value is open, tasks have that much less of the job's memory.
+//
+// Such a resource is closed as soon as the stages that have used it are done, and opened again if a later stage needs it. So functions must
+// call Get each time instead of keeping the value. Another resource may keep it, if its open passes its own context to Get.
+func (r Resource[T]) WithMemory(bytes int64) Resource[T] {
+	if r.r.Bytes = bytes; bytes <= 0 || bytes > budget.MaxReserved {
+		r.job.errs = append(r.job.errs, fmt.Errorf("%s: WithMemory is given %d: pass a number of bytes, such as 500<<20", r.r.Name, bytes))
+	}
+	return r
 }
 
 // Get returns the value, and opens it if necessary. Any function and goroutine of a running job may call it; a function without a context

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"fletch/engine"
+	"fletch/format/textio"
 	"fletch/local"
 )
 
@@ -184,6 +185,29 @@ func TestResourceFailureQuarantinesNothing(t *testing.T) {
 	for name, out := range map[string]engine.Dataset[int64]{"Map": engine.Map(in, func(int64) int64 { return mustGet(r) }), "Call": called} {
 		if _, err := local.CollectWith(t.Context(), out, local.Config{MaxFailedRecords: 10}); err == nil || !strings.Contains(err.Error(), "no database") {
 			t.Errorf("%s: error %v", name, err)
+		}
+	}
+}
+
+func TestResourceWithMemory(t *testing.T) {
+	for declared, want := range map[int64]int64{400 << 20: 300 << 20, 2000 << 20: 1000 << 20 / 16} {
+		job := engine.NewJob("resources")
+		model := engine.NewResource(job, func(context.Context) (int, error) { return 0, nil }).WithMemory(declared)
+		later := engine.NewResource(job, func(context.Context) (int, error) { return 0, nil }) // it waits for the model's release
+		use := func(r engine.Resource[int], want int64) func(*engine.Task, string, func(string)) error {
+			return func(task *engine.Task, s string, emit func(string)) error {
+				if mustGet(r); task.Share() != want {
+					t.Errorf("with %d declared, the task has %d bytes, want %d", declared, task.Share(), want)
+				}
+				emit(s)
+				return nil
+			}
+		}
+		first := engine.Process(engine.FromSlice(job, []string{"a"}), use(model, want))
+		textio.Write(engine.Process(engine.Repartition(first, 1), use(later, 500<<20)), t.TempDir()+"/out")
+		result, err := local.Run(t.Context(), job, local.Config{Parallelism: 1, MemoryBytes: 1000 << 20})
+		if err != nil || strings.Contains(fmt.Sprint(result.Warnings), "raise --memory") != (declared > 1000<<20) {
+			t.Errorf("with %d declared: %q, %v", declared, result.Warnings, err)
 		}
 	}
 }

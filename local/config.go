@@ -94,6 +94,7 @@ type Config struct {
 	progress *report.Progress // of Main; it ends before that output is printed
 
 	defaultMemory bool   // the user has not set MemoryBytes
+	ownsHeap      bool   // Main runs the job, and sets the garbage collector's limit
 	tookOver      bool   // a job of the command has found a lease expired
 	recordDir     string // see prepared.recordDir
 }

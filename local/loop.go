@@ -14,6 +14,7 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/fault"
+	"fletch/internal/machine"
 	"fletch/internal/mask"
 	"fletch/internal/plan"
 	"fletch/master/advice"
@@ -35,7 +36,7 @@ type loop struct {
 	attempts      *attempt.Job
 	onProgress    func(report.Job)
 	started       time.Time
-	startedCPU    time.Duration
+	meter         *machine.Meter
 
 	number  uint64 // of the next attempt
 	running map[state.AttemptID]*attempt.Running
@@ -95,6 +96,7 @@ func (l *loop) loop(ctx context.Context) error {
 		case <-wake:
 		case <-l.stores:
 		case <-ticks.C:
+			l.meter.Sample()
 			err = l.noteOutages(ctx)
 			l.show()
 		case <-cancelled:
@@ -103,6 +105,7 @@ func (l *loop) loop(ctx context.Context) error {
 		}
 	}
 	l.unwind()
+	l.meter.Sample()
 	l.show()
 	if err != nil {
 		return err

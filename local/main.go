@@ -93,7 +93,7 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 	}
 	machine.LimitProcess(config.MemoryBytes)
 	status.outputs(job)
-	config.status = status
+	config.status, config.ownsHeap = status, true
 	ctx := interruptible(status)
 	if config.Explain {
 		return exitCode(ctx, explain(ctx, result, job, config))

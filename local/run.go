@@ -151,7 +151,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 	taskScheduler.Put(schedule.Worker{ID: worker, Slots: slots, NoExtra: true}) // the loop adds slots while attempts wait
 	l := &loop{
 		prepared: p, machine: state.New(), taskScheduler: taskScheduler, scheduler: scheduler, onProgress: onProgress, started: started,
-		startedCPU: machine.CPUTime(),
+		meter: machine.NewMeter(),
 		attempts: &attempt.Job{
 			Program: p.job.Program(), Graph: p.graph, Stages: p.stages, Outputs: outputs, SinkID: p.steps.SinkID, Shuffle: store, Memory: memory.NewGoAllocator(),
 			Pool: budget.NewPool(pool, seats, seats), TempDir: temp, MaxLineBytes: p.config.MaxLineBytes,
@@ -168,11 +168,23 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 
 		producers: map[int]producers{},
 	}
+	l.attempts.Ledger.SetTotal(p.config.MemoryBytes, l.limitMemory)
 	l.record(written)
 	if out, err = l.run(ctx); err != nil && ctx.Err() == nil {
 		err = p.steps.ExplainTakeover(ctx, err)
 	}
 	return out, err
+}
+
+// limitMemory divides the memory that the job's resources leave. It may be called from any goroutine.
+func (l *loop) limitMemory(engineBytes, processBytes int64) {
+	left := l.config
+	left.MemoryBytes = engineBytes
+	l.attempts.Pool.SetLimit(attempt.PoolBytes(engineBytes))
+	l.attempts.Shuffle.SetMemory(left.blockBytes(), 0) // no blocks come from other processes
+	if left.ownsHeap {
+		machine.LimitProcess(processBytes)
+	}
 }
 
 // callTasks returns the number of tasks that wait for services, and so fill no slot.

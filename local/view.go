@@ -3,13 +3,12 @@ package local
 import (
 	"time"
 
-	"fletch/internal/machine"
 	"fletch/master/state"
 	"fletch/master/view"
 	"fletch/report"
 )
 
-// view describes the job's current state, with the resources that this process has used for it.
+// view describes the job's current state, with the resources that this process and its programs have used for it.
 func (l *loop) view() report.Job {
 	job := l.job()
 	if job == nil {
@@ -27,6 +26,6 @@ func (l *loop) view() report.Job {
 		out.Checkpoints = ""
 	}
 	out.Parallelism, out.Seconds = l.config.Parallelism, time.Since(l.started).Seconds()
-	out.CPUSeconds, out.PeakMemoryBytes = (machine.CPUTime() - l.startedCPU).Seconds(), machine.PeakMemory()
+	out.CPUSeconds, out.PeakMemoryBytes = l.meter.CPU.Seconds(), l.meter.PeakBytes
 	return out
 }

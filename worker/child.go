@@ -20,25 +20,26 @@ import (
 
 // child is an executor process as the agent sees it. An actor runs it. Messages for it wait in out until it reads them.
 type child struct {
-	dir       string // its working and temporary directory
-	view      string // confine.Sandbox.View when it was started
-	hasInit   bool   // it runs in namespaces, below an init process
-	data      string // where it sees its job's directory; empty if it is not confined, and so sees all directories
-	program   string // SHA-256 of the program that it runs; empty for this one
-	env       jobEnvironment
-	out       *queue.Queue[*api.AgentMessage]
-	printed   printed
-	process   process
-	hello     *api.ExecutorHello // set before connected is closed
-	connected chan struct{}      // closed after its Hello
-	hungUp    chan struct{}      // closed when its stream has ended
-	ending    chan struct{}      // closed by end
-	endOnce   sync.Once
-	outputs   atomic.Pointer[jobOutputs] // of its job; nil for a spare
-	profile   atomic.Pointer[jobLog]     // where its CPU profile goes; nil unless one is expected
-	cpuNanos  atomic.Int64               // its CPU time at the last reading
-	hiding    *queue.Queue[[]string]     // directories to hide from it
-	hidden    chan struct{}              // closed when the first of these lists is hidden
+	dir          string // its working and temporary directory
+	view         string // confine.Sandbox.View when it was started
+	hasInit      bool   // it runs in namespaces, below an init process
+	data         string // where it sees its job's directory; empty if it is not confined, and so sees all directories
+	program      string // SHA-256 of the program that it runs; empty for this one
+	env          jobEnvironment
+	out          *queue.Queue[*api.AgentMessage]
+	printed      printed
+	process      process
+	hello        *api.ExecutorHello // set before connected is closed
+	connected    chan struct{}      // closed after its Hello
+	hungUp       chan struct{}      // closed when its stream has ended
+	ending       chan struct{}      // closed by end
+	endOnce      sync.Once
+	outputs      atomic.Pointer[jobOutputs] // of its job; nil for a spare
+	profile      atomic.Pointer[jobLog]     // where its CPU profile goes; nil unless one is expected
+	cpuNanos     atomic.Int64               // its CPU time at the last reading
+	programBytes atomic.Int64               // the memory of the programs that it has started, likewise
+	hiding       *queue.Queue[[]string]     // directories to hide from it
+	hidden       chan struct{}              // closed when the first of these lists is hidden
 
 	// The loop owns the fields below.
 

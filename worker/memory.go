@@ -66,7 +66,7 @@ func (a *agent) residentBytes() int64 {
 func (a *agent) checkMemory(now time.Time) {
 	for c := range a.children {
 		if c.resident = machine.Resident(c.pid()); c.job != nil {
-			c.job.notePeak(c.resident)
+			c.job.notePeak(c.resident + c.programBytes.Load())
 		}
 	}
 	total := a.evictIdle(a.residentBytes())

@@ -40,9 +40,15 @@ func (u *usage) meter(c *child, exited <-chan struct{}) {
 	}
 }
 
-// read counts the CPU time that an executor has used since the last reading.
+// read counts the CPU time that an executor has used since the last reading, and measures the memory of its programs.
 func (u *usage) read(c *child) {
-	total := int64(machine.TreeCPUTime(c.process.pid()))
+	own := 1
+	if c.hasInit {
+		own++
+	}
+	tree := machine.TreeUsage(c.process.pid(), own)
+	c.programBytes.Store(tree.ProgramBytes)
+	total := int64(tree.OwnCPU + tree.ProgramCPU)
 	for counted := c.cpuNanos.Load(); total > counted; counted = c.cpuNanos.Load() {
 		if c.cpuNanos.CompareAndSwap(counted, total) {
 			u.cpuNanos.Add(total - counted)
@@ -67,7 +73,7 @@ type jobUsage struct {
 	peakBytes int64
 }
 
-// notePeak records that a job's executor has this much memory, beside the job's blocks.
+// notePeak records that a job's executor and its programs have this much memory, beside the job's blocks.
 func (j *job) notePeak(resident int64) {
 	j.usage.peakBytes = max(j.usage.peakBytes, resident+j.outputs.bytes.Load())
 }
@@ -76,7 +82,7 @@ func (j *job) notePeak(resident int64) {
 // two of the regular readings.
 func (a *agent) measure(c *child) {
 	a.usage.read(c)
-	c.job.notePeak(machine.Resident(c.pid()))
+	c.job.notePeak(machine.Resident(c.pid()) + c.programBytes.Load())
 }
 
 // jobUsages returns what each job has used, for a heartbeat.

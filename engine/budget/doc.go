@@ -11,7 +11,8 @@
 //	(32 MiB in package local)
 //	the rest                      the program, values that user code keeps, garbage        the collector works harder
 //
-// What user code keeps is not counted. A worker ends an executor that outgrows its part: see package worker.
+// What user code keeps is not counted, unless the job declares it: see Ledger.
+// A worker ends an executor that outgrows its part: see package worker.
 //
 // # The rule
 //

@@ -20,6 +20,10 @@ type Operator struct {
 	Running *atomic.Int64
 	// Resources are those of the job. All its operators share them.
 	Resources *Resources
+	// Uses is the resource that the operator needs, if that is known: see Resource.Attached.
+	Uses *Resource
+	// Mistake is what a package other than engine has found wrong with the operator's arguments.
+	Mistake error
 	// Open opens a split of a source for reading.
 	Open func(t *Task, split plan.Split) (Source, error)
 	// Encode opens a part of a sink for writing; w takes its bytes.

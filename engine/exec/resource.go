@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"fletch/engine/budget"
 )
 
 const (
@@ -27,13 +29,18 @@ var (
 	errGoexited   = errors.New("the function called runtime.Goexit (as t.Fatal does); return an error instead")
 )
 
-// Resource is a value that is opened at its first use, and closed when no run of its job is left in the process.
+// Resource is a value that is opened at its first use, and closed when no run of its job is left in the process. One that has Bytes or
+// is Attached is closed when its stages are done: see resource_release.go.
 type Resource struct {
 	Name  string // with its file and line
 	Open  func(context.Context) (any, error)
 	Owner *Resources
+	// Bytes is the memory that is reserved while the value is open.
+	Bytes int64
+	// Attached is set if only operators that name the resource in Operator.Uses get its value.
+	Attached bool
 
-	ready atomic.Pointer[opening] // nil unless it is open; changed under the owner's lock
+	ready atomic.Pointer[opening] // nil unless it is open and its users are known; changed under the owner's lock
 }
 
 // Resources has the resources of one job.
@@ -48,6 +55,12 @@ type session struct {
 	latest map[*Resource]*opening
 	opened []*opening // in the order in which they have succeeded
 	closed bool       // no later opening is waited for
+
+	ledger   *budget.Ledger // of the latest attempt; nil before the first
+	phases   map[int]*phase // by phaseOf
+	idle     *time.Timer    // releases resources if no further attempt starts
+	released chan struct{}  // closed when the resources that were released so far are closed
+	errs     []error        // of closing these
 }
 
 // opening is one call of Resource.Open.
@@ -59,7 +72,14 @@ type opening struct {
 	ended    time.Time
 	value    any
 	err      error
+
+	unreserve func()     // nil until its memory is reserved
+	pinned    bool       // it was used outside of tasks, so it stays open
+	keepers   []*opening // whose Open has got the value
 }
+
+// openingKey is the key of the opening in the context of Resource.Open.
+type openingKey struct{}
 
 // resourceError is a failure of a resource. No record is to blame for it.
 type resourceError struct{ error }
@@ -80,10 +100,14 @@ func (r *Resource) Get(ctx context.Context) (any, error) {
 	if r == nil {
 		return nil, resourceError{errors.New("the resource is the zero value: use NewResource")}
 	}
-	if o := r.ready.Load(); o != nil {
+	var keeper *opening
+	if r.Bytes > 0 {
+		keeper, _ = ctx.Value(openingKey{}).(*opening)
+	}
+	if o := r.ready.Load(); o != nil && keeper == nil {
 		return o.value, nil
 	}
-	o := r.join()
+	o := r.join(keeper)
 	if o == nil {
 		return nil, resourceError{fmt.Errorf("%s: %w", r.Name, errNotRunning)}
 	}
@@ -98,30 +122,43 @@ func (r *Resource) Get(ctx context.Context) (any, error) {
 	return o.value, nil
 }
 
-// join returns the opening that is under way or has succeeded, or starts one. It returns nil if the job is not running.
-func (r *Resource) join() *opening {
+// join returns the opening that is under way or has succeeded, or starts one. It returns nil if the job is not running. The keeper
+// may be nil.
+func (r *Resource) join(keeper *opening) *opening {
 	r.Owner.mu.Lock()
 	defer r.Owner.mu.Unlock()
 	s := r.Owner.current
 	if s == nil {
 		return nil
 	}
-	var pause time.Duration
-	if last := s.latest[r]; last != nil {
-		if last.err == nil {
-			return last
-		}
-		pause = reopenPause - time.Since(last.ended)
+	o := s.latest[r]
+	if o == nil {
+		o = r.startLocked(s, 0)
+	} else if o.err != nil {
+		o = r.startLocked(s, reopenPause-time.Since(o.ended))
 	}
+	if inTask := s.noteUsersLocked(o); keeper == nil {
+		o.pinned = o.pinned || !inTask && !r.Attached
+	} else if !slices.Contains(o.keepers, keeper) {
+		o.keepers = append(o.keepers, keeper)
+	}
+	return o
+}
+
+// startLocked starts an opening, which calls Open after a pause.
+func (r *Resource) startLocked(s *session, pause time.Duration) *opening {
 	ctx, cancel := context.WithCancel(context.Background())
 	o := &opening{resource: r, cancel: cancel, began: time.Now(), done: make(chan struct{})}
 	s.latest[r] = o
+	s.reserveLocked(o)
+	released := s.released
 	var value any
 	// Open has a goroutine of its own, because it must outlast a caller that gives up. Resources.end waits for it.
 	go guarded(func() (err error) {
+		<-released // it may need what they have, such as a GPU
 		select {
 		case <-time.After(pause):
-			value, err = r.Open(ctx)
+			value, err = r.Open(context.WithValue(ctx, openingKey{}, o))
 			return err
 		case <-ctx.Done():
 			return errNotRunning
@@ -136,7 +173,7 @@ func (o *opening) finish(s *session, value any, err error) {
 	defer owner.mu.Unlock()
 	defer close(o.done)
 	if o.value, o.err, o.ended = value, err, time.Now(); err != nil {
-		o.cancel()
+		o.end()
 		return
 	}
 	if s.closed {
@@ -145,7 +182,7 @@ func (o *opening) finish(s *session, value any, err error) {
 	}
 	s.opened = append(s.opened, o)
 	if s == owner.current {
-		o.resource.ready.Store(o)
+		s.noteUsersLocked(o)
 	}
 }
 
@@ -169,7 +206,8 @@ func (p Program) Begin() (end func(limit time.Duration) error) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if all.current == nil {
-		all.current = &session{latest: map[*Resource]*opening{}}
+		all.current = &session{latest: map[*Resource]*opening{}, phases: map[int]*phase{}, released: make(chan struct{})}
+		close(all.current.released)
 	}
 	all.current.runs++
 	return all.end
@@ -202,6 +240,9 @@ func (all *Resources) end(limit time.Duration) error {
 		return nil
 	}
 	all.current = nil
+	if s.idle != nil {
+		s.idle.Stop()
+	}
 	var pending []*opening
 	for r, o := range s.latest {
 		r.ready.Store(nil)
@@ -223,8 +264,12 @@ func (all *Resources) end(limit time.Duration) error {
 		case <-patience.Done():
 		}
 	}
-	var errs []error
+	select {
+	case <-s.released:
+	case <-patience.Done():
+	}
 	all.mu.Lock()
+	errs := slices.Clone(s.errs)
 	s.closed = true
 	for _, o := range pending {
 		if o.ended.IsZero() {
@@ -232,7 +277,13 @@ func (all *Resources) end(limit time.Duration) error {
 		}
 	}
 	all.mu.Unlock()
-	for _, o := range slices.Backward(s.opened) {
+	return errors.Join(append(errs, closeAll(ctx, s.opened))...)
+}
+
+// closeAll closes values in the reverse order.
+func closeAll(ctx context.Context, opened []*opening) error {
+	var errs []error
+	for _, o := range slices.Backward(opened) {
 		if err := o.close(ctx); err != nil {
 			errs = append(errs, fmt.Errorf("close %s: %w", o.resource.Name, err))
 		}
@@ -242,7 +293,7 @@ func (all *Resources) end(limit time.Duration) error {
 
 // close closes the value, and then ends the context of Open. If ctx ends first, the value's method is left running.
 func (o *opening) close(ctx context.Context) error {
-	defer o.cancel()
+	defer o.end()
 	closed := make(chan error, 1)
 	go guarded(func() error {
 		switch v := o.value.(type) {
@@ -260,5 +311,12 @@ func (o *opening) close(ctx context.Context) error {
 		return err
 	case <-ctx.Done():
 		return ctx.Err()
+	}
+}
+
+// end ends the context of Open, and returns the memory.
+func (o *opening) end() {
+	if o.cancel(); o.unreserve != nil {
+		o.unreserve()
 	}
 }

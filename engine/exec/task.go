@@ -28,6 +28,8 @@ type Task struct {
 	Memory memory.Allocator
 	// Share is the attempt's part of the process's memory. Operators take from it what they keep.
 	Share *budget.Share
+	// Ledger has the memory of the whole process, for what outlasts the attempt.
+	Ledger *budget.Ledger
 	// Spill stores what does not fit in Share.
 	Spill Spill
 	// SteppedAside is called when the task has given up its seat in the pool, to wait for the first batch of its split. If it is nil, the

@@ -1,5 +1,6 @@
 // Package arrowio reads and writes Arrow IPC files, which are also known as Feather, and reads Arrow streams. pandas, Polars,
-// DuckDB and Spark exchange such files, because they keep the types of all columns.
+// DuckDB and Spark exchange such files, because they keep the types of all columns. Pipe exchanges such streams with a Pool of
+// programs, such as models in Python.
 //
 // # Columns
 //

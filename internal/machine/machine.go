@@ -57,9 +57,11 @@ func Disk(dir string) (bytes, free int64) {
 }
 
 // CPUTime returns the CPU time that this process has used.
-func CPUTime() time.Duration {
+func CPUTime() time.Duration { return cpuTimeOf(unix.RUSAGE_SELF) }
+
+func cpuTimeOf(who int) time.Duration {
 	var u unix.Rusage
-	if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {
+	if err := unix.Getrusage(who, &u); err != nil {
 		return 0
 	}
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
@@ -82,13 +84,19 @@ func PeakMemory() int64 {
 
 // Resident returns the resident memory of a process in bytes, or zero if the process has ended.
 func Resident(pid int) int64 {
+	resident, _ := residentOf(pid)
+	return resident
+}
+
+// residentOf also returns how much of that memory is mapped from files.
+func residentOf(pid int) (resident, mapped int64) {
 	b, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/statm")
 	if err != nil {
-		return 0
+		return 0, 0
 	}
-	var size, pages int64
-	if _, err := fmt.Sscan(string(b), &size, &pages); err != nil {
-		return 0
+	var size int64
+	if _, err := fmt.Sscan(string(b), &size, &resident, &mapped); err != nil {
+		return 0, 0
 	}
-	return pages * int64(os.Getpagesize())
+	return resident * int64(os.Getpagesize()), mapped * int64(os.Getpagesize())
 }

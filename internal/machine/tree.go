@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"io/fs"
 	"os"
 	"strconv"
 	"strings"
@@ -10,37 +11,71 @@ import (
 const (
 	// clockTick is the unit of times in /proc, whatever the kernel's own frequency is.
 	clockTick = 10 * time.Millisecond
-	// maxThreads limits the work of TreeCPUTime.
-	maxThreads = 1024
+	// maxThreads limits the threads whose children TreeUsage looks for, and maxProcesses the processes that it reads.
+	maxThreads, maxProcesses = 1024, 4096
+	// forkedOnly is the kernel's flag of a process that has not executed a program of its own.
+	forkedOnly = 0x40
 )
 
-// TreeCPUTime returns the CPU time of a process and its descendants, including those that they have waited for. It can miss processes that end
-// meanwhile, and returns zero if there is no such process.
-func TreeCPUTime(pid int) (total time.Duration) {
-	for queue, left := []string{strconv.Itoa(pid)}, maxThreads; len(queue) > 0 && left > 0; queue = queue[1:] {
-		dir := "/proc/" + queue[0]
-		stat, _ := os.ReadFile(dir + "/stat")   //nolint:errcheck // it has ended
-		threads, _ := os.ReadDir(dir + "/task") //nolint:errcheck // likewise
-		total += cpuTimeIn(string(stat))
-		for _, thread := range threads[:min(len(threads), left)] {
-			children, _ := os.ReadFile(dir + "/task/" + thread.Name() + "/children") //nolint:errcheck // likewise
-			queue = append(queue, strings.Fields(string(children))...)
-		}
-		left -= len(threads)
-	}
-	return total
+// Usage is what a tree of processes has used. Its first generations are Fletch's own processes, and the rest are programs.
+type Usage struct {
+	OwnCPU     time.Duration
+	ProgramCPU time.Duration // also of those that have been waited for
+	// ProgramBytes is what the programs have resident now. Mapped files are mostly the same libraries, so only the program with the most counts them.
+	ProgramBytes int64
 }
 
-// cpuTimeIn adds up utime, stime, cutime and cstime of /proc/PID/stat. They follow the name of the process, which may contain anything.
-func cpuTimeIn(stat string) (total time.Duration) {
-	fields := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
-	if len(fields) < 15 {
-		return 0
-	}
-	for _, field := range fields[11:15] {
-		if ticks, err := strconv.ParseUint(field, 10, 37); err == nil { // more bits could overflow the sum
-			total += time.Duration(ticks) * clockTick
+// TreeUsage measures a process and its descendants, of which the first own generations are not programs. It can miss processes that end
+// meanwhile, and returns zero if there is no such process.
+func TreeUsage(pid, own int) (u Usage) {
+	type process struct{ pid, generation int }
+	var files int64
+	all, left := []process{{pid, 0}}, maxThreads
+	for i := 0; i < min(len(all), maxProcesses); i++ {
+		p := all[i]
+		dir := "/proc/" + strconv.Itoa(p.pid)
+		text, _ := os.ReadFile(dir + "/stat") //nolint:errcheck // it has ended
+		s := parseStat(string(text))
+		if u.ProgramCPU += s.waitedCPU; p.generation < own {
+			u.OwnCPU += s.cpu
+		} else if p.generation > own || s.flags&forkedOnly == 0 { // a program that is being started still shows the memory of its parent
+			resident, mapped := residentOf(p.pid)
+			u.ProgramCPU, u.ProgramBytes, files = u.ProgramCPU+s.cpu, u.ProgramBytes+resident-mapped, max(files, mapped)
+		}
+		threads := []string{strconv.Itoa(p.pid)}
+		if left > 0 {
+			threads, _ = fs.Glob(os.DirFS(dir+"/task"), "*") //nolint:errcheck // the pattern is valid
+			threads = threads[:min(len(threads), left)]
+			left -= len(threads)
+		}
+		for _, thread := range threads {
+			children, _ := os.ReadFile(dir + "/task/" + thread + "/children") //nolint:errcheck // it has ended
+			for child := range strings.FieldsSeq(string(children)) {
+				if pid, err := strconv.Atoi(child); err == nil {
+					all = append(all, process{pid, p.generation + 1})
+				}
+			}
 		}
 	}
-	return total
+	u.ProgramBytes += files
+	return u
+}
+
+// stat has some fields of /proc/PID/stat.
+type stat struct {
+	flags          uint64
+	cpu, waitedCPU time.Duration
+}
+
+// parseStat reads the fields after the name of the process, which may contain anything.
+func parseStat(text string) stat {
+	fields := strings.Fields(text[strings.LastIndexByte(text, ')')+1:])
+	if len(fields) < 15 {
+		return stat{}
+	}
+	number := func(i int) uint64 {
+		n, _ := strconv.ParseUint(fields[i], 10, 37) //nolint:errcheck // it stays in this range, in which no sum overflows
+		return n
+	}
+	return stat{number(6), time.Duration(number(11)+number(12)) * clockTick, time.Duration(number(13)+number(14)) * clockTick}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"fletch/internal/units"
 	"fletch/master/journal"
@@ -103,6 +104,10 @@ func slowTask(f *figures) *report.Advice {
 func (a *analysis) fewTasks(f *figures, cores int) *report.Advice {
 	tasks := f.plan.Tasks
 	if tasks == 0 || 2*tasks > cores || min(f.elapsed, max(f.sum.time-f.sum.wait, f.most)) < max(2*matters*a.total, 2*noise) {
+		return nil
+	}
+	usesPool := func(id int) bool { return strings.HasPrefix(a.operators[id].Op, "arrowio.Pipe") }
+	if f.slowest != nil && f.slowest.worker == "" && slices.ContainsFunc(f.Operators, usesPool) { // in one process, one task keeps a whole pool busy
 		return nil
 	}
 	repartition := fmt.Sprintf(". If its functions are slow, put Repartition(records, %d) before them", 2*cores)

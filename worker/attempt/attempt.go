@@ -31,6 +31,8 @@ type Job struct {
 	// Pool is the memory of this process. An attempt waits for a seat in it before it does anything.
 	Pool   *budget.Pool
 	Memory memory.Allocator // for the attempts' shares of Pool
+	// Ledger has the memory that resources reserve. Its owner lowers the limit of Pool accordingly.
+	Ledger budget.Ledger
 	// TempDir is where attempts write what does not fit into memory.
 	TempDir string
 	// MaxLineBytes is the length of the longest text line that is accepted.
@@ -74,7 +76,9 @@ func (j *Job) Run(ctx context.Context, c *coro.Coroutine, spec Spec, done func(p
 	if j.Stages[spec.Task.Stage].Loop == 0 { // a loop would go on without the record, to another result
 		a.maxFailed = j.MaxFailed
 	}
+	leaveResources := j.Program.Enter(j.Stages, spec.Task.Stage, &j.Ledger)
 	defer func() {
+		leaveResources()
 		j.leave(spec.Task.Stage)
 		done(a.result, a.err)
 	}()
@@ -167,7 +171,7 @@ func (a *attempt) newRun(search *exec.Search) *run {
 		}
 	}
 	r.task.Writers, r.task.Shared, r.task.FiltersJoin = spec.writers, &a.shared.state, spec.Task.FiltersJoin
-	r.task.Job, r.task.Limits, r.task.OpenSaved = spec.job, j.Limits, openSaved
+	r.task.Job, r.task.Limits, r.task.OpenSaved, r.task.Ledger = spec.job, j.Limits, openSaved, &j.Ledger
 	if j.Graph != nil && j.Graph.Run != nil && j.Graph.Run.Progress != nil {
 		r.task.Published = j.Graph.Run.Progress.Published
 	}

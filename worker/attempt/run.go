@@ -311,6 +311,9 @@ func (r *run) commit() (plan.Result, error) {
 		m.WriteNanos = max(0, m.WriteNanos-r.blocks.Metrics().SpillWaitNanos) // the ports waited for the directory
 	}
 	result.Counters = addCounters(addCounters(result.Counters, r.reused), storage.Bill())
+	if text := r.job.Ledger.Warning(); text != "" {
+		r.task.Warnings.Add(r.stage.Root, text)
+	}
 	result.Counters = addCounters(result.Counters, r.task.Warnings.Counters(r.stage.ID))
 	return result, nil
 }

@@ -30,8 +30,12 @@ func (l *limits) shuffleBytes() int64 { return attempt.BlockBytes(l.memoryBytes)
 // poolBytes returns the memory that attempts share.
 func (l *limits) poolBytes() int64 { return attempt.PoolBytes(l.memoryBytes) }
 
-// limit applies the executor's limits to the job.
+// limit applies the executor's limits to the job, less what its resources reserve.
 func (j *job) limit(l limits) {
-	j.attempts.Pool.SetLimit(l.poolBytes())
-	j.attempts.Shuffle.SetMemory(l.shuffleBytes(), l.aheadBytes())
+	j.attempts.Ledger.SetTotal(l.memoryBytes, func(engineBytes, processBytes int64) {
+		left := limits{engineBytes}
+		j.attempts.Pool.SetLimit(left.poolBytes())
+		j.attempts.Shuffle.SetMemory(left.shuffleBytes(), left.aheadBytes())
+		machine.LimitHeap(max(processBytes, leastHeap))
+	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
+	"fletch/internal/subprocess"
 )
 
 const (
@@ -32,8 +33,8 @@ type pipe struct {
 	args    []string
 	out     *exec.Output
 
-	process *process // nil before the first record
-	log     pipeLog
+	process *subprocess.Process // nil before the first record
+	log     subprocess.Log
 	input   []byte // lines that are not written yet
 	chunk   []byte // for reading
 	partial []byte // the beginning of an output line
@@ -79,15 +80,15 @@ func (p *pipe) consume(v exec.Vector) bool {
 func (p *pipe) start() {
 	t := p.task
 	t.PublishTicks()
-	process, err := startProcess(p.command, p.args)
+	process, err := subprocess.Start(p.command, p.args)
 	if err != nil {
 		p.fail(err)
 	}
-	p.process, p.held, p.log.to = process, pipeBuffers, t.Log.With("operator", t.OperatorName())
+	p.process, p.held, p.log.To = process, pipeBuffers, t.Log.With("operator", t.OperatorName())
 	p.input, p.chunk = make([]byte, 0, pipeBytes), make([]byte, pipeBytes)
 	t.Share.Must(p.held)
 	t.AtEnd(func() {
-		process.close()
+		process.Close()
 		t.Share.Give(p.held)
 	})
 }
@@ -106,14 +107,14 @@ func (p *pipe) transfer(last bool) {
 	source, row := t.SwapSource(nil), t.EnterMany(p.node)
 	rest := p.input
 	for p.out.More() && (last || len(rest) > 0) {
-		if c.exited() {
+		if c.Exited() {
 			p.conclude(len(rest) > 0)
 			break
 		}
-		written, err := c.stdin.write(rest)
+		written, err := c.Stdin.Write(rest)
 		p.check(err)
 		if rest = rest[written:]; last && len(rest) == 0 {
-			c.stdin.close()
+			c.Stdin.Close()
 		}
 		if read := p.read(); read || written > 0 {
 			t.Alive()
@@ -123,7 +124,7 @@ func (p *pipe) transfer(last bool) {
 		}
 	}
 	if !p.out.More() {
-		c.close()
+		c.Close()
 	}
 	p.input = p.input[:0]
 	t.SwapSource(source)
@@ -132,10 +133,10 @@ func (p *pipe) transfer(last bool) {
 
 // read takes what the program has written, and reports whether there was anything.
 func (p *pipe) read() bool {
-	logged, err := p.process.stderr.read(p.chunk)
+	logged, err := p.process.Stderr.Read(p.chunk)
 	p.check(err)
-	p.log.write(p.chunk[:logged])
-	n, err := p.process.stdout.read(p.chunk)
+	p.log.Add(p.chunk[:logged])
+	n, err := p.process.Stdout.Read(p.chunk)
 	p.check(err)
 	data := p.chunk[:n]
 	if end := bytes.LastIndexByte(data, '\n'); end >= 0 {
@@ -186,13 +187,13 @@ func (p *pipe) checkLength(size int) {
 func (p *pipe) park(running bool) {
 	t, c := p.task, p.process
 	// A slow program takes long to make room in the pipe, but each of its reads is progress.
-	if unread := c.unread(); unread != p.unread {
+	if unread := c.Unread(); unread != p.unread {
 		p.unread = unread
 		t.Alive()
 	}
 	t.PublishTicks()
 	var ready coro.Future[struct{}]
-	c.notify(running, func(err error) { ready.Complete(struct{}{}, err) })
+	c.Notify(running, func(err error) { ready.Complete(struct{}{}, err) })
 	_, err := coro.Await(t.Coroutine, &ready)
 	t.AbortOn(t.WithOperator(err))
 }
@@ -201,35 +202,35 @@ func (p *pipe) park(running bool) {
 // that there was more input.
 func (p *pipe) conclude(unwritten bool) {
 	t, c := p.task, p.process
-	c.stdin.close()
-	if c.err != nil {
-		c.kill()
+	c.Stdin.Close()
+	if c.Err != nil {
+		c.Kill()
 	}
 	// Processes that it has started may still be writing. The clock is read first, so that a pause of this process can't cut off output.
-	for quiet := time.Now(); p.out.More() && c.stdout.isOpen(); t.MaybeYield() {
+	for quiet := time.Now(); p.out.More() && c.Stdout.IsOpen(); t.MaybeYield() {
 		late, lines, size := time.Since(quiet) > linger, p.lines, len(p.partial)
 		logged := p.read()
 		if p.lines > lines || len(p.partial) > size {
 			quiet = time.Now()
 			t.Alive()
-		} else if late && c.stdout.isOpen() {
+		} else if late && c.Stdout.IsOpen() {
 			t.Warnings.Add(p.node, fmt.Sprintf("%s: %s left processes running, which were killed: wait for them if their output is needed", t.OperatorName(), p.command))
 			break
-		} else if !logged && c.stdout.isOpen() {
+		} else if !logged && c.Stdout.IsOpen() {
 			p.park(false)
 		}
 	}
-	c.kill()
-	n, err := c.stderr.read(p.chunk) // all that the pipe can hold
+	c.Kill()
+	n, err := c.Stderr.Read(p.chunk) // all that the pipe can hold
 	p.check(err)
-	p.log.write(p.chunk[:n])
-	p.log.flush()
+	p.log.Add(p.chunk[:n])
+	p.log.Flush()
 	switch {
 	case !p.out.More():
-	case c.err != nil:
-		p.fail(fmt.Errorf("%s failed: %w%s", p.command, c.err, p.log.tail()))
-	case unwritten || c.unread() > 0:
-		p.fail(fmt.Errorf("%s exited before it had read all its input: let it read to the end, and use Limit to keep only the first records%s", p.command, p.log.tail()))
+	case c.Err != nil:
+		p.fail(fmt.Errorf("%s failed: %w%s", p.command, c.Err, p.log.Tail()))
+	case unwritten || c.Unread() > 0:
+		p.fail(fmt.Errorf("%s exited before it had read all its input: let it read to the end, and use Limit to keep only the first records%s", p.command, p.log.Tail()))
 	case len(p.partial) > 0:
 		p.emit(string(p.partial))
 		p.out.Flush()

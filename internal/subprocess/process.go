@@ -1,4 +1,6 @@
-package pipe
+// Package subprocess runs the programs that operators exchange records with. A Process has pipes that never block, and ends with this
+// process, even if that is killed. A Log takes its standard error. The package does not know what the pipes carry.
+package subprocess
 
 import (
 	"errors"
@@ -9,6 +11,7 @@ import (
 	"runtime"
 	"sync"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -17,14 +20,14 @@ import (
 // this process ends. Pdeathsig alone would not reach the processes that a program starts.
 const guardScript = `trap '' HUP INT QUIT TERM; read -r line; kill -s KILL 0`
 
-// process is a running program in a process group of its own. Only the task's coroutine calls its methods.
-type process struct {
-	stdin, stdout, stderr descriptor
+// Process is a running program in a process group of its own. Only one goroutine may use it at a time.
+type Process struct {
+	Stdin, Stdout, Stderr Descriptor
 	// backlog is the program's end of stdin. It tells how much the program has left unread, and while it is open, no write raises SIGPIPE.
 	backlog *os.File
-	exit    descriptor    // reaches its end after done is closed
+	exit    Descriptor    // reaches its end after done is closed
 	done    chan struct{} // closed when the program has been reaped
-	err     error         // of its exit; set before done is closed
+	Err     error         // of its exit; valid once Exited returns true
 
 	program *os.Process
 	guard   *osexec.Cmd // leads the group; nil on a machine without a shell
@@ -32,18 +35,18 @@ type process struct {
 	helpers sync.WaitGroup
 }
 
-// startProcess starts a program. Unless it fails, the caller must call close.
-func startProcess(command string, args []string) (_ *process, err error) {
-	c := &process{done: make(chan struct{}), stdin: -1, stdout: -1, stderr: -1, exit: -1}
+// Start starts a program with the variables of this process and those in env. Unless it fails, the caller must call Close.
+func Start(command string, args []string, env ...string) (_ *Process, err error) {
+	c := &Process{done: make(chan struct{}), Stdin: -1, Stdout: -1, Stderr: -1, exit: -1}
 	var theirs [4]*os.File
 	defer func() {
 		_, _ = theirs[1].Close(), theirs[2].Close() //nolint:errcheck // this process has written nothing to them
 		if err != nil {
 			_ = theirs[3].Close() //nolint:errcheck // likewise
-			c.close()
+			c.Close()
 		}
 	}()
-	for i, ours := range []*descriptor{&c.stdin, &c.stdout, &c.stderr, &c.exit} {
+	for i, ours := range []*Descriptor{&c.Stdin, &c.Stdout, &c.Stderr, &c.exit} {
 		if theirs[i], err = ours.open(i == 0); err != nil {
 			return nil, fmt.Errorf("make a pipe for %s: %w", command, err)
 		}
@@ -52,7 +55,8 @@ func startProcess(command string, args []string) (_ *process, err error) {
 	if err := c.startGuard(); err != nil {
 		return nil, fmt.Errorf("start a shell to guard %s: %w", command, err)
 	}
-	cmd := osexec.Command(command, args...) //nolint:noctx // close kills it
+	cmd := osexec.Command(command, args...) //nolint:noctx // Close kills it
+	cmd.Env = append(os.Environ(), env...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = theirs[0], theirs[1], theirs[2]
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: c.group, Pdeathsig: syscall.SIGKILL}
 	started := make(chan error, 1)
@@ -61,7 +65,7 @@ func startProcess(command string, args []string) (_ *process, err error) {
 		defer runtime.UnlockOSThread()
 		err := cmd.Start()
 		if started <- err; err == nil {
-			c.err = cmd.Wait()
+			c.Err = cmd.Wait()
 			close(c.done)
 			_ = theirs[3].Close() //nolint:errcheck // nothing was written
 		}
@@ -75,8 +79,8 @@ func startProcess(command string, args []string) (_ *process, err error) {
 	return c, nil
 }
 
-func (c *process) startGuard() error {
-	guard := osexec.Command("/bin/sh", "-c", guardScript) //nolint:noctx // close kills it
+func (c *Process) startGuard() error {
+	guard := osexec.Command("/bin/sh", "-c", guardScript) //nolint:noctx // Close kills it
 	guard.Env, guard.SysProcAttr = []string{}, &syscall.SysProcAttr{Setpgid: true}
 	if _, err := guard.StdinPipe(); err != nil { // open until Wait
 		return err
@@ -102,7 +106,8 @@ func explainStart(command string, err error) error {
 	return err
 }
 
-func (c *process) exited() bool {
+// Exited reports whether the program has ended.
+func (c *Process) Exited() bool {
 	select {
 	case <-c.done:
 		return true
@@ -111,26 +116,38 @@ func (c *process) exited() bool {
 	}
 }
 
-// unread returns how many bytes are in the pipe to the program.
-func (c *process) unread() int {
-	n, _ := unix.IoctlGetUint32(int(c.backlog.Fd()), unix.TIOCINQ) //nolint:errcheck // FIONREAD can't fail on an open pipe
-	return int(n)
+// Unread returns how many bytes are in the pipe to the program.
+func (c *Process) Unread() int {
+	return new(Descriptor(c.backlog.Fd())).Len()
 }
 
-// notify calls ready from another goroutine once a pipe is ready, or after a second. If running is false, it ignores the program's exit.
-func (c *process) notify(running bool, ready func(error)) {
-	fds := []unix.PollFd{{Fd: int32(c.stdin), Events: unix.POLLOUT}, {Fd: int32(c.stdout), Events: unix.POLLIN}, {Fd: int32(c.stderr), Events: unix.POLLIN}}
+// Notify calls ready from another goroutine once a pipe is ready, or after a second. If running is false, it ignores the program's exit.
+func (c *Process) Notify(running bool, ready func(error)) {
+	fds := c.events(true, running)
+	c.helpers.Go(func() { ready(poll(fds, time.Second)) })
+}
+
+// Wait blocks until there is output or the program has exited, for d at most. If writing is set, room for input ends the wait too.
+func (c *Process) Wait(writing bool, d time.Duration) error { return poll(c.events(writing, true), d) }
+
+func (c *Process) events(writing, running bool) []unix.PollFd {
+	fds := []unix.PollFd{{Fd: int32(c.Stdout), Events: unix.POLLIN}, {Fd: int32(c.Stderr), Events: unix.POLLIN}}
+	if writing {
+		fds = append(fds, unix.PollFd{Fd: int32(c.Stdin), Events: unix.POLLOUT})
+	}
 	if running {
 		fds = append(fds, unix.PollFd{Fd: int32(c.exit), Events: unix.POLLIN})
 	}
-	c.helpers.Go(func() {
-		_, err := unix.Poll(fds, 1000)
-		ready(unlessTransient(err))
-	})
+	return fds
 }
 
-// kill kills the group, and the program even if it has left the group.
-func (c *process) kill() {
+func poll(fds []unix.PollFd, d time.Duration) error {
+	_, err := unix.Poll(fds, int(d.Milliseconds()))
+	return unlessTransient(err)
+}
+
+// Kill kills the group, and the program even if it has left the group.
+func (c *Process) Kill() {
 	if c.group != 0 {
 		_ = unix.Kill(-c.group, unix.SIGKILL) //nolint:errcheck // it can only have ended
 		c.group = 0
@@ -140,24 +157,24 @@ func (c *process) kill() {
 	}
 }
 
-// close kills the processes, waits for them, and closes the pipes. It may be called again.
-func (c *process) close() {
-	c.kill()
+// Close kills the processes, waits for them, and closes the pipes. It may be called again.
+func (c *Process) Close() {
+	c.Kill()
 	c.helpers.Wait()
 	if c.guard != nil {
 		_ = c.guard.Wait() //nolint:errcheck // it was killed
 	}
-	for _, d := range []*descriptor{&c.stdin, &c.stdout, &c.stderr, &c.exit} {
-		d.close()
+	for _, d := range []*Descriptor{&c.Stdin, &c.Stdout, &c.Stderr, &c.exit} {
+		d.Close()
 	}
 	_ = c.backlog.Close() //nolint:errcheck // it is only read
 }
 
-// descriptor is this process's end of a pipe, which never blocks. It is negative once it is closed, so that poll ignores it.
-type descriptor int
+// Descriptor is this process's end of a pipe, which never blocks. It is negative once it is closed, so that poll ignores it.
+type Descriptor int
 
 // open makes a pipe, and returns its other end.
-func (d *descriptor) open(writes bool) (*os.File, error) {
+func (d *Descriptor) open(writes bool) (*os.File, error) {
 	var ends [2]int
 	if err := unix.Pipe2(ends[:], unix.O_CLOEXEC); err != nil {
 		return nil, err
@@ -165,26 +182,33 @@ func (d *descriptor) open(writes bool) (*os.File, error) {
 	if writes {
 		ends[0], ends[1] = ends[1], ends[0]
 	}
-	*d = descriptor(ends[0])
+	*d = Descriptor(ends[0])
 	return os.NewFile(uintptr(ends[1]), "pipe"), unix.SetNonblock(ends[0], true)
 }
 
-func (d *descriptor) isOpen() bool { return *d >= 0 }
+// IsOpen reports whether the descriptor is open.
+func (d *Descriptor) IsOpen() bool { return *d >= 0 }
 
-// read returns zero if there is nothing to read now. It closes the descriptor at the end of the data.
-func (d *descriptor) read(buf []byte) (int, error) {
-	if !d.isOpen() {
+// Len returns how many bytes are in the pipe, or zero if the descriptor is closed.
+func (d *Descriptor) Len() int {
+	n, _ := unix.IoctlGetUint32(int(*d), unix.TIOCINQ) //nolint:errcheck // FIONREAD can't fail on an open pipe
+	return int(n)
+}
+
+// Read returns zero if there is nothing to read now. It closes the descriptor at the end of the data.
+func (d *Descriptor) Read(buf []byte) (int, error) {
+	if !d.IsOpen() {
 		return 0, nil
 	}
 	n, err := unix.Read(int(*d), buf)
 	if n == 0 {
-		d.close()
+		d.Close()
 	}
 	return max(n, 0), unlessTransient(err)
 }
 
-// write writes as much as the pipe has room for.
-func (d *descriptor) write(data []byte) (int, error) {
+// Write writes as much as the pipe has room for.
+func (d *Descriptor) Write(data []byte) (int, error) {
 	if len(data) == 0 {
 		return 0, nil
 	}
@@ -192,8 +216,9 @@ func (d *descriptor) write(data []byte) (int, error) {
 	return max(n, 0), unlessTransient(err)
 }
 
-func (d *descriptor) close() {
-	if d.isOpen() {
+// Close may be called again.
+func (d *Descriptor) Close() {
+	if d.IsOpen() {
 		_ = unix.Close(int(*d)) //nolint:errcheck // a pipe has no delayed errors
 		*d = -1
 	}

@@ -1,4 +1,4 @@
-package pipe
+package subprocess
 
 import (
 	"bytes"
@@ -14,39 +14,40 @@ const (
 	tailBytes      = 3000
 )
 
-// pipeLog takes the standard error of a program.
-type pipeLog struct {
-	to    *slog.Logger
+// Log takes the standard error of a program.
+type Log struct {
+	To    *slog.Logger
 	line  []byte
 	lines int
 	last  []string
 }
 
-func (l *pipeLog) write(data []byte) {
+// Add logs the lines that data completes.
+func (l *Log) Add(data []byte) {
 	for line := range bytes.Lines(data) {
 		l.line = append(l.line, line[:min(len(line), maxLoggedBytes-len(l.line))]...)
 		if line[len(line)-1] == '\n' {
-			l.flush()
+			l.Flush()
 		}
 	}
 }
 
-// flush ends the current line.
-func (l *pipeLog) flush() {
+// Flush ends the current line.
+func (l *Log) Flush() {
 	text := strings.ToValidUTF8(strings.TrimRight(string(l.line), "\r\n"), "\uFFFD")
 	if l.line = l.line[:0]; text == "" {
 		return
 	}
 	l.last = append(l.last[max(0, len(l.last)+1-tailLines):], text)
 	if l.lines++; l.lines <= maxLoggedLines {
-		l.to.Info(text)
+		l.To.Info(text)
 	} else if l.lines == maxLoggedLines+1 {
-		l.to.Warn("the rest of the program's standard error is not logged", "lines", maxLoggedLines)
+		l.To.Warn("the rest of the program's standard error is not logged", "lines", maxLoggedLines)
 	}
 }
 
-// tail returns the last lines, as the end of an error message.
-func (l *pipeLog) tail() (text string) {
+// Tail returns the last lines, as the end of an error message.
+func (l *Log) Tail() (text string) {
 	for i := len(l.last) - 1; i >= 0 && len(text) < tailBytes; i-- {
 		text = "\n  " + l.last[i] + text
 	}
