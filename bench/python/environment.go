@@ -42,6 +42,15 @@ func InstallTables(ctx context.Context, dir string) (interpreter string, err err
 	return install(ctx, dir, tableRequirements)
 }
 
+// InstallFile is Install for the requirements in a file.
+func InstallFile(ctx context.Context, dir, file string) (interpreter string, err error) {
+	requirements, err := os.ReadFile(file)
+	if err != nil {
+		return "", err
+	}
+	return install(ctx, dir, requirements)
+}
+
 func install(ctx context.Context, dir string, requirements []byte) (interpreter string, err error) {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return "", err

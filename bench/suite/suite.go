@@ -103,6 +103,7 @@ var benchmarks = map[string]benchmark{
 	"join-parquet":     {"these joins from Parquet", fromParquet.join},
 	"types":            {"a million structs of a Go service sorted from JSON to JSON, against a program with encoding/json", goTypes},
 	"calls":            {"the example enrich against a pool of goroutines, at 100 and 10,000 calls in flight; on a cluster at a rate limit", calls},
+	"embed":            {"the example embed against its Python code on all cores; downloads the model", embeddings},
 	"new-files":        {"ten new files beside a million consumed ones in one directory, against a listing by find", newFiles},
 	"postgres":         {"a table of PostgreSQL to CSV and back, against psql", postgres},
 	"terasort-cluster": {"the sort of terasort on a local cluster against one process", clusterTeraSort},

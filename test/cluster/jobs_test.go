@@ -12,6 +12,7 @@ import (
 
 // packages are the jobs, by the names of their plugins.
 var packages = map[string]string{
+	"embed":         "../../examples/embed",
 	"enrich":        "../../examples/enrich",
 	"calls":         "testdata/jobs/calls",
 	"invertedindex": "../../examples/invertedindex",
