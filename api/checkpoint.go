@@ -57,7 +57,7 @@ func ordersOf(o *plan.Orders) *Orders {
 	return &Orders{
 		Omit: narrowAll(o.Omit), Stored: o.Stored, Pieces: partsOf(o.Pieces), Reusable: o.Reusable, RulesId: o.RulesID, Origin: o.Origin, Quarantine: partsOf(o.Quarantine),
 		Restores: o.Restores, Resets: narrow(o.Resets), Round: narrow(o.Round), Done: o.Done, Turn: narrow(o.Turn), Saves: o.Saves,
-		Stages: narrowAll(o.Stages), BlocksFrom: narrow(o.BlocksFrom), PiecesFrom: narrow(o.PiecesFrom),
+		Stages: narrowAll(o.Stages), BlocksFrom: narrow(o.BlocksFrom), PiecesFrom: narrow(o.PiecesFrom), Skip: partsOf(o.Skip),
 	}
 }
 
@@ -69,6 +69,7 @@ func (c *checker) orders(m *Orders) *plan.Orders {
 		Omit: c.nodes("outputs to omit", m.GetOmit()), Stored: m.GetStored(), Pieces: c.parts(m.GetPieces()), Reusable: m.GetReusable(), RulesID: m.GetRulesId(), Origin: m.GetOrigin(),
 		Quarantine: c.parts(m.GetQuarantine()), Restores: m.GetRestores(), Resets: c.number(m.GetResets()), Round: c.number(m.GetRound()), Done: m.GetDone(),
 		Turn: c.number(m.GetTurn()), Saves: m.GetSaves(), Stages: c.nodes("stages", m.GetStages()), BlocksFrom: c.number(m.GetBlocksFrom()), PiecesFrom: c.number(m.GetPiecesFrom()),
+		Skip: c.parts(m.GetSkip()),
 	}
 }
 

@@ -965,6 +965,7 @@ type Settings struct {
 	MaxFailedRecords int32                  `protobuf:"varint,6,opt,name=max_failed_records,json=maxFailedRecords,proto3" json:"max_failed_records,omitempty"` // how many records may be quarantined
 	Profile          bool                   `protobuf:"varint,7,opt,name=profile,proto3" json:"profile,omitempty"`                                             // executors record CPU profiles; since 1.8
 	Priority         int32                  `protobuf:"zigzag32,8,opt,name=priority,proto3" json:"priority,omitempty"`                                         // since 1.8
+	MaxFailedShare   float64                `protobuf:"fixed64,20,opt,name=max_failed_share,json=maxFailedShare,proto3" json:"max_failed_share,omitempty"`     // since 1.9; max_failed_records then has its greatest value, which earlier masters refuse
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1051,6 +1052,13 @@ func (x *Settings) GetProfile() bool {
 func (x *Settings) GetPriority() int32 {
 	if x != nil {
 		return x.Priority
+	}
+	return 0
+}
+
+func (x *Settings) GetMaxFailedShare() float64 {
+	if x != nil {
+		return x.MaxFailedShare
 	}
 	return 0
 }
@@ -1295,7 +1303,8 @@ type Job struct {
 	Advice      []*JobAdvice `protobuf:"bytes,26,rep,name=advice,proto3" json:"advice,omitempty"` // from GetJob, and from WatchJob once the job has ended
 	Priority    int32        `protobuf:"zigzag32,27,opt,name=priority,proto3" json:"priority,omitempty"`
 	// Since 1.9:
-	RunId         string `protobuf:"bytes,28,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
+	RunId         string     `protobuf:"bytes,28,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
+	Lost          *LostInput `protobuf:"bytes,40,opt,name=lost,proto3" json:"lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1524,6 +1533,13 @@ func (x *Job) GetRunId() string {
 		return x.RunId
 	}
 	return ""
+}
+
+func (x *Job) GetLost() *LostInput {
+	if x != nil {
+		return x.Lost
+	}
+	return nil
 }
 
 type JobAdvice struct {
@@ -3206,7 +3222,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x04user\x18\x06 \x01(\tR\x04user\x12\x18\n" +
 	"\aprogram\x18\a \x01(\tR\aprogram\x12\x1a\n" +
 	"\bprotocol\x18\b \x01(\rR\bprotocol\x128\n" +
-	"\venvironment\x18\t \x01(\v2\x16.fletch.v1.EnvironmentR\venvironment\"\xa1\x02\n" +
+	"\venvironment\x18\t \x01(\v2\x16.fletch.v1.EnvironmentR\venvironment\"\xcb\x02\n" +
 	"\bSettings\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x01(\x05R\n" +
@@ -3217,7 +3233,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\x0fsingle_attempts\x18\x05 \x01(\bR\x0esingleAttempts\x12,\n" +
 	"\x12max_failed_records\x18\x06 \x01(\x05R\x10maxFailedRecords\x12\x18\n" +
 	"\aprofile\x18\a \x01(\bR\aprofile\x12\x1a\n" +
-	"\bpriority\x18\b \x01(\x11R\bpriority\"9\n" +
+	"\bpriority\x18\b \x01(\x11R\bpriority\x12(\n" +
+	"\x10max_failed_share\x18\x14 \x01(\x01R\x0emaxFailedShare\"9\n" +
 	"\vSubmitReply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"?\n" +
@@ -3231,7 +3248,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1e\n" +
 	"\n" +
 	"submission\x18\x14 \x01(\bR\n" +
-	"submission\"\xed\a\n" +
+	"submission\"\x97\b\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3267,7 +3284,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\vcheckpoints\x18\x19 \x01(\tR\vcheckpoints\x12,\n" +
 	"\x06advice\x18\x1a \x03(\v2\x14.fletch.v1.JobAdviceR\x06advice\x12\x1a\n" +
 	"\bpriority\x18\x1b \x01(\x11R\bpriority\x12\x15\n" +
-	"\x06run_id\x18\x1c \x01(\tR\x05runId\x1a;\n" +
+	"\x06run_id\x18\x1c \x01(\tR\x05runId\x12(\n" +
+	"\x04lost\x18( \x01(\v2\x14.fletch.v1.LostInputR\x04lost\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"c\n" +
@@ -3472,9 +3490,10 @@ var file_cluster_proto_goTypes = []any{
 	nil,                         // 46: fletch.v1.Job.CountersEntry
 	(*Graph)(nil),               // 47: fletch.v1.Graph
 	(*Environment)(nil),         // 48: fletch.v1.Environment
-	(*Metrics)(nil),             // 49: fletch.v1.Metrics
-	(*Skew)(nil),                // 50: fletch.v1.Skew
-	(*Token)(nil),               // 51: fletch.v1.Token
+	(*LostInput)(nil),           // 49: fletch.v1.LostInput
+	(*Metrics)(nil),             // 50: fletch.v1.Metrics
+	(*Skew)(nil),                // 51: fletch.v1.Skew
+	(*Token)(nil),               // 52: fletch.v1.Token
 }
 var file_cluster_proto_depIdxs = []int32{
 	4,  // 0: fletch.v1.StatusReply.masters:type_name -> fletch.v1.Master
@@ -3490,63 +3509,64 @@ var file_cluster_proto_depIdxs = []int32{
 	20, // 10: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
 	19, // 11: fletch.v1.Job.loops:type_name -> fletch.v1.JobLoop
 	18, // 12: fletch.v1.Job.advice:type_name -> fletch.v1.JobAdvice
-	49, // 13: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
-	50, // 14: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
-	35, // 15: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
-	51, // 16: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
-	51, // 17: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
-	17, // 18: fletch.v1.RestoreReply.unfinished:type_name -> fletch.v1.Job
-	2,  // 19: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
-	0,  // 20: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
-	6,  // 21: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
-	8,  // 22: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
-	10, // 23: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
-	8,  // 24: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
-	11, // 25: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
-	14, // 26: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
-	16, // 27: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
-	16, // 28: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
-	23, // 29: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
-	16, // 30: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
-	25, // 31: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
-	26, // 32: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
-	29, // 33: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
-	31, // 34: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
-	32, // 35: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
-	33, // 36: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
-	36, // 37: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
-	38, // 38: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
-	40, // 39: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
-	42, // 40: fletch.v1.Cluster.Backup:input_type -> fletch.v1.BackupRequest
-	44, // 41: fletch.v1.Cluster.Restore:input_type -> fletch.v1.RestoreRequest
-	3,  // 42: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
-	1,  // 43: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
-	7,  // 44: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
-	9,  // 45: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
-	8,  // 46: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
-	9,  // 47: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
-	13, // 48: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
-	15, // 49: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
-	17, // 50: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
-	17, // 51: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
-	17, // 52: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
-	24, // 53: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
-	28, // 54: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
-	27, // 55: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
-	30, // 56: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
-	3,  // 57: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
-	3,  // 58: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
-	34, // 59: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
-	37, // 60: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
-	39, // 61: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
-	41, // 62: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
-	43, // 63: fletch.v1.Cluster.Backup:output_type -> fletch.v1.BackupReply
-	45, // 64: fletch.v1.Cluster.Restore:output_type -> fletch.v1.RestoreReply
-	42, // [42:65] is the sub-list for method output_type
-	19, // [19:42] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	49, // 13: fletch.v1.Job.lost:type_name -> fletch.v1.LostInput
+	50, // 14: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
+	51, // 15: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
+	35, // 16: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
+	52, // 17: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
+	52, // 18: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
+	17, // 19: fletch.v1.RestoreReply.unfinished:type_name -> fletch.v1.Job
+	2,  // 20: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
+	0,  // 21: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
+	6,  // 22: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
+	8,  // 23: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
+	10, // 24: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
+	8,  // 25: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
+	11, // 26: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
+	14, // 27: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
+	16, // 28: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
+	16, // 29: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
+	23, // 30: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
+	16, // 31: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
+	25, // 32: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
+	26, // 33: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
+	29, // 34: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
+	31, // 35: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
+	32, // 36: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
+	33, // 37: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
+	36, // 38: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
+	38, // 39: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
+	40, // 40: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
+	42, // 41: fletch.v1.Cluster.Backup:input_type -> fletch.v1.BackupRequest
+	44, // 42: fletch.v1.Cluster.Restore:input_type -> fletch.v1.RestoreRequest
+	3,  // 43: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
+	1,  // 44: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
+	7,  // 45: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
+	9,  // 46: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
+	8,  // 47: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
+	9,  // 48: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
+	13, // 49: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
+	15, // 50: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
+	17, // 51: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
+	17, // 52: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
+	17, // 53: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
+	24, // 54: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
+	28, // 55: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
+	27, // 56: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
+	30, // 57: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
+	3,  // 58: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
+	3,  // 59: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
+	34, // 60: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
+	37, // 61: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
+	39, // 62: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
+	41, // 63: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
+	43, // 64: fletch.v1.Cluster.Backup:output_type -> fletch.v1.BackupReply
+	45, // 65: fletch.v1.Cluster.Restore:output_type -> fletch.v1.RestoreReply
+	43, // [43:66] is the sub-list for method output_type
+	20, // [20:43] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_cluster_proto_init() }

@@ -2465,6 +2465,7 @@ type Orders struct {
 	BlocksFrom    int32                  `protobuf:"varint,14,opt,name=blocks_from,json=blocksFrom,proto3" json:"blocks_from,omitempty"`
 	PiecesFrom    int32                  `protobuf:"varint,15,opt,name=pieces_from,json=piecesFrom,proto3" json:"pieces_from,omitempty"`
 	RulesId       string                 `protobuf:"bytes,16,opt,name=rules_id,json=rulesId,proto3" json:"rules_id,omitempty"`
+	Skip          []*Part                `protobuf:"bytes,30,rep,name=skip,proto3" json:"skip,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2609,6 +2610,13 @@ func (x *Orders) GetRulesId() string {
 		return x.RulesId
 	}
 	return ""
+}
+
+func (x *Orders) GetSkip() []*Part {
+	if x != nil {
+		return x.Skip
+	}
+	return nil
 }
 
 // Step is work with a job's sources or sinks: see docs/format/steps.md.
@@ -2983,6 +2991,7 @@ type Metrics struct {
 	ReadNanos      int64                  `protobuf:"varint,13,opt,name=read_nanos,json=readNanos,proto3" json:"read_nanos,omitempty"`
 	WriteNanos     int64                  `protobuf:"varint,14,opt,name=write_nanos,json=writeNanos,proto3" json:"write_nanos,omitempty"`
 	Calls          *CallCounts            `protobuf:"bytes,15,opt,name=calls,proto3" json:"calls,omitempty"`
+	Records        int64                  `protobuf:"varint,30,opt,name=records,proto3" json:"records,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3120,6 +3129,13 @@ func (x *Metrics) GetCalls() *CallCounts {
 		return x.Calls
 	}
 	return nil
+}
+
+func (x *Metrics) GetRecords() int64 {
+	if x != nil {
+		return x.Records
+	}
+	return 0
 }
 
 type CallCounts struct {
@@ -3595,10 +3611,13 @@ func (x *Frequent) GetShare() float64 {
 }
 
 type Quarantine struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Records       []byte                 `protobuf:"bytes,1,opt,name=records,proto3" json:"records,omitempty"` // the IDs of all records, 16 bytes each
-	First         string                 `protobuf:"bytes,2,opt,name=first,proto3" json:"first,omitempty"`
-	Part          *Part                  `protobuf:"bytes,3,opt,name=part,proto3" json:"part,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Records []byte                 `protobuf:"bytes,1,opt,name=records,proto3" json:"records,omitempty"` // the IDs of all records, 16 bytes each
+	First   string                 `protobuf:"bytes,2,opt,name=first,proto3" json:"first,omitempty"`
+	Part    *Part                  `protobuf:"bytes,3,opt,name=part,proto3" json:"part,omitempty"`
+	// Since 1.9:
+	Ids           *Part      `protobuf:"bytes,4,opt,name=ids,proto3" json:"ids,omitempty"`
+	Lost          *LostInput `protobuf:"bytes,5,opt,name=lost,proto3" json:"lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3652,6 +3671,97 @@ func (x *Quarantine) GetPart() *Part {
 		return x.Part
 	}
 	return nil
+}
+
+func (x *Quarantine) GetIds() *Part {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
+func (x *Quarantine) GetLost() *LostInput {
+	if x != nil {
+		return x.Lost
+	}
+	return nil
+}
+
+// LostInput is plan.Lost.
+type LostInput struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Files         int64                  `protobuf:"varint,1,opt,name=files,proto3" json:"files,omitempty"`
+	FileParts     int64                  `protobuf:"varint,2,opt,name=file_parts,json=fileParts,proto3" json:"file_parts,omitempty"`
+	FileBytes     int64                  `protobuf:"varint,3,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"`
+	LongRecords   int64                  `protobuf:"varint,4,opt,name=long_records,json=longRecords,proto3" json:"long_records,omitempty"`
+	LongBytes     int64                  `protobuf:"varint,5,opt,name=long_bytes,json=longBytes,proto3" json:"long_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LostInput) Reset() {
+	*x = LostInput{}
+	mi := &file_graph_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LostInput) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LostInput) ProtoMessage() {}
+
+func (x *LostInput) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LostInput.ProtoReflect.Descriptor instead.
+func (*LostInput) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *LostInput) GetFiles() int64 {
+	if x != nil {
+		return x.Files
+	}
+	return 0
+}
+
+func (x *LostInput) GetFileParts() int64 {
+	if x != nil {
+		return x.FileParts
+	}
+	return 0
+}
+
+func (x *LostInput) GetFileBytes() int64 {
+	if x != nil {
+		return x.FileBytes
+	}
+	return 0
+}
+
+func (x *LostInput) GetLongRecords() int64 {
+	if x != nil {
+		return x.LongRecords
+	}
+	return 0
+}
+
+func (x *LostInput) GetLongBytes() int64 {
+	if x != nil {
+		return x.LongBytes
+	}
+	return 0
 }
 
 var File_graph_proto protoreflect.FileDescriptor
@@ -3883,7 +3993,7 @@ const file_graph_proto_rawDesc = "" +
 	"\x04cuts\x18\x01 \x03(\x05R\x04cuts\x12#\n" +
 	"\rstriped_input\x18\x02 \x01(\x05R\fstripedInput\x12\x16\n" +
 	"\x06stripe\x18\x03 \x01(\x05R\x06stripe\x12\x18\n" +
-	"\astripes\x18\x04 \x01(\x05R\astripes\"\xbf\x03\n" +
+	"\astripes\x18\x04 \x01(\x05R\astripes\"\xe4\x03\n" +
 	"\x06Orders\x12\x12\n" +
 	"\x04omit\x18\x01 \x03(\x05R\x04omit\x12\x16\n" +
 	"\x06stored\x18\x02 \x01(\bR\x06stored\x12'\n" +
@@ -3905,7 +4015,8 @@ const file_graph_proto_rawDesc = "" +
 	"blocksFrom\x12\x1f\n" +
 	"\vpieces_from\x18\x0f \x01(\x05R\n" +
 	"piecesFrom\x12\x19\n" +
-	"\brules_id\x18\x10 \x01(\tR\arulesId\"\x99\x03\n" +
+	"\brules_id\x18\x10 \x01(\tR\arulesId\x12#\n" +
+	"\x04skip\x18\x1e \x03(\v2\x0f.fletch.v1.PartR\x04skip\"\x99\x03\n" +
 	"\x04Step\x12(\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x14.fletch.v1.Step.KindR\x04kind\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\x05R\x06source\x12%\n" +
@@ -3961,7 +4072,7 @@ const file_graph_proto_rawDesc = "" +
 	"\bprogress\x18\x04 \x01(\v2\x16.fletch.v1.RunProgressR\bprogress\"G\n" +
 	"\tNodeFound\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12&\n" +
-	"\x05found\x18\x02 \x01(\v2\x10.fletch.v1.FoundR\x05found\"\xee\x03\n" +
+	"\x05found\x18\x02 \x01(\v2\x10.fletch.v1.FoundR\x05found\"\x88\x04\n" +
 	"\aMetrics\x12\x17\n" +
 	"\arows_in\x18\x01 \x01(\x03R\x06rowsIn\x12\x19\n" +
 	"\bbytes_in\x18\x02 \x01(\x03R\abytesIn\x12\x19\n" +
@@ -3982,7 +4093,8 @@ const file_graph_proto_rawDesc = "" +
 	"read_nanos\x18\r \x01(\x03R\treadNanos\x12\x1f\n" +
 	"\vwrite_nanos\x18\x0e \x01(\x03R\n" +
 	"writeNanos\x12+\n" +
-	"\x05calls\x18\x0f \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\"\xcb\x01\n" +
+	"\x05calls\x18\x0f \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x12\x18\n" +
+	"\arecords\x18\x1e \x01(\x03R\arecords\"\xcb\x01\n" +
 	"\n" +
 	"CallCounts\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\x03R\x04done\x12\x16\n" +
@@ -4026,12 +4138,23 @@ const file_graph_proto_rawDesc = "" +
 	"\bFrequent\x12\x1a\n" +
 	"\bexchange\x18\x01 \x01(\x05R\bexchange\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
-	"\x05share\x18\x03 \x01(\x01R\x05share\"a\n" +
+	"\x05share\x18\x03 \x01(\x01R\x05share\"\xae\x01\n" +
 	"\n" +
 	"Quarantine\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\fR\arecords\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\tR\x05first\x12#\n" +
-	"\x04part\x18\x03 \x01(\v2\x0f.fletch.v1.PartR\x04partB\fZ\n" +
+	"\x04part\x18\x03 \x01(\v2\x0f.fletch.v1.PartR\x04part\x12!\n" +
+	"\x03ids\x18\x04 \x01(\v2\x0f.fletch.v1.PartR\x03ids\x12(\n" +
+	"\x04lost\x18\x05 \x01(\v2\x14.fletch.v1.LostInputR\x04lost\"\xa1\x01\n" +
+	"\tLostInput\x12\x14\n" +
+	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x1d\n" +
+	"\n" +
+	"file_parts\x18\x02 \x01(\x03R\tfileParts\x12\x1d\n" +
+	"\n" +
+	"file_bytes\x18\x03 \x01(\x03R\tfileBytes\x12!\n" +
+	"\flong_records\x18\x04 \x01(\x03R\vlongRecords\x12\x1d\n" +
+	"\n" +
+	"long_bytes\x18\x05 \x01(\x03R\tlongBytesB\fZ\n" +
 	"fletch/apib\x06proto3"
 
 var (
@@ -4047,7 +4170,7 @@ func file_graph_proto_rawDescGZIP() []byte {
 }
 
 var file_graph_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_graph_proto_goTypes = []any{
 	(Step_Kind)(0),            // 0: fletch.v1.Step.Kind
 	(StepResult_Published)(0), // 1: fletch.v1.StepResult.Published
@@ -4090,7 +4213,8 @@ var file_graph_proto_goTypes = []any{
 	(*Folded)(nil),            // 38: fletch.v1.Folded
 	(*Frequent)(nil),          // 39: fletch.v1.Frequent
 	(*Quarantine)(nil),        // 40: fletch.v1.Quarantine
-	nil,                       // 41: fletch.v1.Result.CountersEntry
+	(*LostInput)(nil),         // 41: fletch.v1.LostInput
+	nil,                       // 42: fletch.v1.Result.CountersEntry
 }
 var file_graph_proto_depIdxs = []int32{
 	11, // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
@@ -4121,31 +4245,34 @@ var file_graph_proto_depIdxs = []int32{
 	27, // 25: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
 	36, // 26: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
 	36, // 27: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
-	0,  // 28: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
-	36, // 29: fletch.v1.Step.parts:type_name -> fletch.v1.Part
-	36, // 30: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
-	31, // 31: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
-	1,  // 32: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
-	21, // 33: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
-	32, // 34: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
-	6,  // 35: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
-	4,  // 36: fletch.v1.Listing.progress:type_name -> fletch.v1.RunProgress
-	16, // 37: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
-	34, // 38: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
-	35, // 39: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
-	36, // 40: fletch.v1.Result.parts:type_name -> fletch.v1.Part
-	41, // 41: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
-	33, // 42: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
-	40, // 43: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
-	39, // 44: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
-	30, // 45: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
-	38, // 46: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
-	36, // 47: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
-	48, // [48:48] is the sub-list for method output_type
-	48, // [48:48] is the sub-list for method input_type
-	48, // [48:48] is the sub-list for extension type_name
-	48, // [48:48] is the sub-list for extension extendee
-	0,  // [0:48] is the sub-list for field type_name
+	36, // 28: fletch.v1.Orders.skip:type_name -> fletch.v1.Part
+	0,  // 29: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
+	36, // 30: fletch.v1.Step.parts:type_name -> fletch.v1.Part
+	36, // 31: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
+	31, // 32: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
+	1,  // 33: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
+	21, // 34: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
+	32, // 35: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
+	6,  // 36: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
+	4,  // 37: fletch.v1.Listing.progress:type_name -> fletch.v1.RunProgress
+	16, // 38: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
+	34, // 39: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
+	35, // 40: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
+	36, // 41: fletch.v1.Result.parts:type_name -> fletch.v1.Part
+	42, // 42: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
+	33, // 43: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
+	40, // 44: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
+	39, // 45: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
+	30, // 46: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
+	38, // 47: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
+	36, // 48: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
+	36, // 49: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
+	41, // 50: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
+	51, // [51:51] is the sub-list for method output_type
+	51, // [51:51] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_graph_proto_init() }
@@ -4159,7 +4286,7 @@ func file_graph_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_graph_proto_rawDesc), len(file_graph_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   40,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

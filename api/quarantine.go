@@ -22,8 +22,8 @@ func RecordsOf(records []plan.RecordID) []byte {
 // PlanRecords returns the IDs of records in a message.
 func PlanRecords(b []byte) ([]plan.RecordID, error) {
 	const size = len(plan.RecordID{})
-	if len(b)%size != 0 || len(b) > size*plan.MaxFailedRecords {
-		return nil, fmt.Errorf("%d bytes are not the IDs of up to %d records", len(b), plan.MaxFailedRecords)
+	if len(b)%size != 0 || len(b) > size*plan.MaxInlineRecords {
+		return nil, fmt.Errorf("%d bytes are not the IDs of up to %d records", len(b), plan.MaxInlineRecords)
 	}
 	var records []plan.RecordID
 	for ; len(b) > 0; b = b[size:] {
@@ -37,7 +37,11 @@ func QuarantineOf(q *plan.Quarantine) *Quarantine {
 	if q == nil {
 		return nil
 	}
-	return &Quarantine{Records: RecordsOf(q.Records), First: cut(q.First, maxFirst), Part: partOf(&q.Part)}
+	m := &Quarantine{Records: RecordsOf(q.Records), First: cut(q.First, maxFirst), Part: partOf(&q.Part), Lost: lostOf(q.Lost)}
+	if q.IDs.Rows > 0 {
+		m.Ids = partOf(&q.IDs)
+	}
+	return m
 }
 
 // Plan returns the quarantine in a message, or nil.
@@ -48,6 +52,24 @@ func (m *Quarantine) Plan() (*plan.Quarantine, error) {
 	c := &checker{message: "Quarantine"}
 	records, err := PlanRecords(m.GetRecords())
 	c.keep(err)
-	q := &plan.Quarantine{Records: records, First: m.GetFirst(), Part: c.part(m.GetPart())}
+	q := &plan.Quarantine{Records: records, First: m.GetFirst(), Part: c.part(m.GetPart()), Lost: c.lost(m.GetLost())}
+	if m.GetIds() != nil {
+		q.IDs = c.part(m.GetIds())
+	}
 	return q, c.err
+}
+
+func lostOf(l plan.Lost) *LostInput {
+	if l == (plan.Lost{}) {
+		return nil
+	}
+	return &LostInput{Files: l.Files, FileParts: l.FileParts, FileBytes: l.FileBytes, LongRecords: l.LongRecords, LongBytes: l.LongBytes}
+}
+
+func (c *checker) lost(m *LostInput) plan.Lost {
+	const what = "the lost input"
+	return plan.Lost{
+		Files: c.size(what, m.GetFiles()), FileParts: c.size(what, m.GetFileParts()), FileBytes: c.size(what, m.GetFileBytes()),
+		LongRecords: c.size(what, m.GetLongRecords()), LongBytes: c.size(what, m.GetLongBytes()),
+	}
 }

@@ -721,8 +721,9 @@ type ReplicatedSettings struct {
 	DeadlineNanos    int64                  `protobuf:"varint,6,opt,name=deadline_nanos,json=deadlineNanos,proto3" json:"deadline_nanos,omitempty"`
 	SingleAttempts   bool                   `protobuf:"varint,7,opt,name=single_attempts,json=singleAttempts,proto3" json:"single_attempts,omitempty"`
 	MaxFailedRecords int32                  `protobuf:"varint,8,opt,name=max_failed_records,json=maxFailedRecords,proto3" json:"max_failed_records,omitempty"`
-	Profile          bool                   `protobuf:"varint,9,opt,name=profile,proto3" json:"profile,omitempty"`      // since 1.8
-	Priority         int32                  `protobuf:"zigzag32,10,opt,name=priority,proto3" json:"priority,omitempty"` // since 1.8
+	Profile          bool                   `protobuf:"varint,9,opt,name=profile,proto3" json:"profile,omitempty"`                                         // since 1.8
+	Priority         int32                  `protobuf:"zigzag32,10,opt,name=priority,proto3" json:"priority,omitempty"`                                    // since 1.8
+	MaxFailedShare   float64                `protobuf:"fixed64,11,opt,name=max_failed_share,json=maxFailedShare,proto3" json:"max_failed_share,omitempty"` // since 1.9
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -823,6 +824,13 @@ func (x *ReplicatedSettings) GetProfile() bool {
 func (x *ReplicatedSettings) GetPriority() int32 {
 	if x != nil {
 		return x.Priority
+	}
+	return 0
+}
+
+func (x *ReplicatedSettings) GetMaxFailedShare() float64 {
+	if x != nil {
+		return x.MaxFailedShare
 	}
 	return 0
 }
@@ -4235,7 +4243,7 @@ const file_replica_proto_rawDesc = "" +
 	"\rstage_attempt\x18\x03 \x01(\x05R\fstageAttempt\x12\x12\n" +
 	"\x04task\x18\x04 \x01(\x05R\x04task\x12\x12\n" +
 	"\x04term\x18\x05 \x01(\x04R\x04term\x12\x16\n" +
-	"\x06number\x18\x06 \x01(\x04R\x06number\"\xe9\x02\n" +
+	"\x06number\x18\x06 \x01(\x04R\x06number\"\x93\x03\n" +
 	"\x12ReplicatedSettings\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x01(\x05R\n" +
@@ -4249,7 +4257,8 @@ const file_replica_proto_rawDesc = "" +
 	"\x12max_failed_records\x18\b \x01(\x05R\x10maxFailedRecords\x12\x18\n" +
 	"\aprofile\x18\t \x01(\bR\aprofile\x12\x1a\n" +
 	"\bpriority\x18\n" +
-	" \x01(\x11R\bpriority\"c\n" +
+	" \x01(\x11R\bpriority\x12(\n" +
+	"\x10max_failed_share\x18\v \x01(\x01R\x0emaxFailedShare\"c\n" +
 	"\x15ReplicatedEnvironment\x12\x1c\n" +
 	"\tvariables\x18\x01 \x03(\fR\tvariables\x12\x16\n" +
 	"\x06sealed\x18\x02 \x03(\fR\x06sealed\x12\x14\n" +

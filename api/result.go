@@ -89,7 +89,7 @@ func MetricsOf(m plan.Metrics) *Metrics {
 		ShuffleBytes: m.ShuffleBytes, SpilledBytes: m.SpilledBytes, Spills: m.Spills, SpillWaitNanos: m.SpillWaitNanos,
 		GrantedBytes: m.GrantedBytes, PeakBytes: m.PeakBytes,
 		RunNanos: m.RunNanos, WaitNanos: m.WaitNanos, ReadNanos: m.ReadNanos, WriteNanos: m.WriteNanos,
-		Calls: CallCountsOf(m.Calls),
+		Calls: CallCountsOf(m.Calls), Records: m.Records,
 	}
 }
 
@@ -98,6 +98,7 @@ func (m *Metrics) Plan() (plan.Metrics, error) {
 	c := &checker{message: "Metrics"}
 	out := plan.Metrics{
 		RowsIn:         c.size("rows in", m.GetRowsIn()),
+		Records:        c.size("records", m.GetRecords()),
 		BytesIn:        c.size("bytes in", m.GetBytesIn()),
 		RowsOut:        c.size("rows out", m.GetRowsOut()),
 		BytesOut:       c.size("bytes out", m.GetBytesOut()),

@@ -11,9 +11,9 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/backoff"
+	"fletch/internal/plan"
 	"fletch/report"
 )
 
@@ -34,6 +34,8 @@ type Submission struct {
 	SingleAttempts bool // slow tasks get no second attempt beside the first
 	// MaxFailedRecords is how many records may be quarantined.
 	MaxFailedRecords int
+	// MaxFailedShare replaces MaxFailedRecords by a share of each input, from 0 to 1.
+	MaxFailedShare float64
 	// Profile makes the executors record CPU profiles: see Client.Profiles.
 	Profile bool
 	// Priority is from -10 to 10. Each step up doubles the job's share of the cluster.
@@ -74,11 +76,14 @@ func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, e
 	if s.Graph, warnings, err = s.graph(); err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
+	if s.MaxFailedRecords, err = plan.MaxFailed(s.MaxFailedRecords, s.MaxFailedShare); err != nil {
+		return nil, fault.WithClass(fault.Permanent, err)
+	}
 	request := &api.SubmitRequest{
 		Id: s.ID, Plugin: s.Plugin, Program: s.Program, Args: s.Args, Graph: graphOf(s.Graph), User: api.Text(s.User),
 		Settings: &api.Settings{
 			Partitions: int32(s.Partitions), MaxLineBytes: s.MaxLineBytes, DeadlineMillis: s.Deadline.Milliseconds(), SingleAttempts: s.SingleAttempts,
-			MaxFailedRecords: int32(s.MaxFailedRecords), Profile: s.Profile, Priority: int32(s.Priority),
+			MaxFailedRecords: int32(s.MaxFailedRecords), MaxFailedShare: s.MaxFailedShare, Profile: s.Profile, Priority: int32(s.Priority),
 		},
 	}
 	if request.Environment, err = s.environment(); err == nil {

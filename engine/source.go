@@ -27,6 +27,11 @@ type Source[T any] struct {
 	Input plan.Input
 	// Open opens one split. The batches have the schema of Codec.
 	Open func(t *Task, split plan.Split) (Reader, error)
+	// Verify, if it is not nil, checks a file's checksums after a task has failed, and returns the error of Damaged if one is wrong. A format needs
+	// it if damage can look like bad records until a later checksum.
+	Verify func(t *Task, file plan.FileRange) error
+	// KeepBeforeDamage keeps the records that the reader returns before the damage of a quarantined file.
+	KeepBeforeDamage bool
 	// Codec decodes the batches. If it is nil, that of batch.CodecOf does.
 	Codec *batch.RowCodec
 	// Conditions is the number of conditions by which the reader selects records. The planner estimates sizes from it.
@@ -39,6 +44,13 @@ type Source[T any] struct {
 	// Err is a mistake that the format has found in T or in its options. Job.Err reports it with the operator's line. From reports a type
 	// without a codec.
 	Err error
+}
+
+// Damaged returns the error with which a Reader ends if a file is truncated or corrupt from an offset on. The job may then quarantine the
+// file. The reader first returns the whole records before the offset. err is the message, and names the file. It must not be a failure of the
+// storage, or one that another option would avoid.
+func Damaged(file string, offset int64, err error) error {
+	return fault.WithClass(fault.User, &exec.Damage{File: file, Offset: offset, Err: err})
 }
 
 // From returns the dataset of a source's records.
@@ -54,6 +66,12 @@ func (j *Job) from(typ reflect.Type, src anySource) dataset {
 	op := &exec.Operator{Node: plan.Node{Kind: plan.Source, Op: src.Op, Source: &input, Reduces: uint8(min(max(src.Conditions, 0), 3))}}
 	if src.Codec != nil { // it may take other columns than the type's schema names, by json tags
 		src.Options += "\n" + describe(src.Codec.Schema())
+	}
+	if op.KeepBeforeDamage = src.KeepBeforeDamage; op.KeepBeforeDamage {
+		src.Options += "\nkeep before damage"
+	}
+	if src.Verify != nil {
+		op.Verify = func(t *exec.Task, file plan.FileRange) error { return src.Verify(taskOf(t, op), file) }
 	}
 	out := j.add(op, typ).withOptions(src.Options)
 	records := out.columns(src.Codec)
@@ -85,7 +103,7 @@ type advised struct {
 
 func (r advised) Next() (arrow.Record, error) {
 	rec, err := r.Reader.Next()
-	if class := fault.ClassOf(err); err != nil && err != io.EOF && (class == fault.User || class == fault.Permanent) { //nolint:errorlint // see Reader
+	if class := fault.ClassOf(err); err != nil && err != io.EOF && exec.DamageOf(err) == nil && (class == fault.User || class == fault.Permanent) { //nolint:errorlint // see Reader
 		err = fmt.Errorf("%w; %s", err, r.advice)
 	}
 	return rec, err

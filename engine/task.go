@@ -88,6 +88,9 @@ func (t *Task) Reject(file string, offset int64, record []byte, why error) (quar
 	return t.task.Quarantine(file, offset, record, why)
 }
 
+// Quarantines reports whether Reject may succeed. If not, a source need not look for the end of a bad record.
+func (t *Task) Quarantines() bool { return t.task.MaxFailed > 0 }
+
 // Sampled reports whether the task reads only a sample of its source, for an estimate such as the partition bounds of a sort. The source
 // may then guess where it would otherwise have to be exact.
 func (t *Task) Sampled() bool { return t.task.Sampled }

@@ -45,6 +45,8 @@ type Config struct {
 	// can't read them. One more fails the job. The records are written to _quarantine.jsonl in the first output, but
 	// Collect does not return them. If that output is standard output, they go to standard error. Default: 0.
 	MaxFailedRecords int
+	// MaxFailedShare replaces MaxFailedRecords by a share of each input, from 0 to 1.
+	MaxFailedShare float64
 	// Overwrite replaces outputs that exist. Sinks that append are not affected. Default: the job fails if an output exists.
 	Overwrite bool
 	// RunID names the run. A later call with the same name joins the run, finishes it, or reports that it has succeeded: see
@@ -131,8 +133,11 @@ var Settings = []Setting{
 		func(c *Config, value string) error { c.TempDir = value; return nil }},
 	{"FLETCH_MAX_LINE", "max-line", false, "refuse lines of text that are longer than `SIZE` (default: 16MiB)",
 		size(1, maxLine, func(c *Config, n int64) { c.MaxLineBytes = int(n) })},
-	{"FLETCH_MAX_FAILED_RECORDS", "max-failed-records", false, "quarantine up to `N` records that fail (default: 0)",
-		number(0, plan.MaxFailedRecords, func(c *Config) *int { return &c.MaxFailedRecords })},
+	{"FLETCH_MAX_FAILED_RECORDS", "max-failed-records", false, "quarantine up to `N` records or files that fail, or a share such as 0.1% (default: 0)",
+		func(c *Config, value string) (err error) {
+			c.MaxFailedRecords, c.MaxFailedShare, err = plan.ParseMaxFailed(value)
+			return err
+		}},
 	{"FLETCH_OVERWRITE", "overwrite", true, "replace outputs that exist, when the job has succeeded",
 		on(func(c *Config) *bool { return &c.Overwrite })},
 	{"FLETCH_RUN_ID", "id", false, "give the run a `NAME`, so that repeating the command writes no record twice",
@@ -290,7 +295,8 @@ func (c Config) withDefaults() (Config, error) {
 	require(c.Partitions >= 0 && c.Partitions <= plan.MaxPartitions, "the job has %d partitions: use 1 to %d", c.Partitions, plan.MaxPartitions)
 	require(c.MemoryBytes == 0 || c.MemoryBytes >= machine.LeastMemory, "the job has %d bytes of memory: give it at least %d MiB", c.MemoryBytes, machine.LeastMemory>>20)
 	require(c.MaxLineBytes >= 0 && c.MaxLineBytes <= maxLine, "the longest line has %d bytes: use 1 to %d", c.MaxLineBytes, maxLine)
-	require(c.MaxFailedRecords >= 0 && c.MaxFailedRecords <= plan.MaxFailedRecords, "the job may quarantine %d records: use 0 to %d", c.MaxFailedRecords, plan.MaxFailedRecords)
+	maxFailed, err := plan.MaxFailed(c.MaxFailedRecords, c.MaxFailedShare)
+	c.MaxFailedRecords, errs = maxFailed, append(errs, err)
 	c.Parallelism = cmp.Or(c.Parallelism, runtime.GOMAXPROCS(0))
 	c.Lease = cmp.Or(c.Lease, plan.DefaultLease)
 	c.MaxLineBytes = cmp.Or(c.MaxLineBytes, 16<<20)

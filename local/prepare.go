@@ -128,7 +128,7 @@ func (p *prepared) listAndPlan(ctx context.Context) (err error) {
 }
 
 func (p *prepared) settings() state.Settings {
-	return state.Settings{Partitions: p.config.Partitions, MaxUser: 1, MaxFailedRecords: p.config.MaxFailedRecords}
+	return state.Settings{Partitions: p.config.Partitions, MaxUser: 1, MaxFailedRecords: p.config.MaxFailedRecords, MaxFailedShare: p.config.MaxFailedShare}
 }
 
 // describe makes the job's graph, with the settings that belong there.

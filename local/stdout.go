@@ -67,11 +67,7 @@ func (o *stdoutOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error
 	}
 	out := os.NewFile(uintptr(fd), "standard output")
 	err = abandonable(o.ctx, func() error {
-		var failed bytes.Buffer
-		if err := o.copy(&failed, quarantine); err != nil {
-			return err
-		}
-		if _, err := failed.WriteTo(terminal.JSON(os.Stderr)); err != nil {
+		if err := o.copy(&wholeLines{to: terminal.JSON(os.Stderr)}, quarantine); err != nil {
 			return err
 		}
 		return o.copy(out, parts)
@@ -85,6 +81,23 @@ func (o *stdoutOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error
 		return fault.WithClass(fault.Cancelled, fmt.Errorf("%w: %w", errIncomplete, err))
 	}
 	return fault.WithClass(fault.Permanent, fmt.Errorf("%w: %w", errIncomplete, err))
+}
+
+// wholeLines passes on each line once it is complete.
+type wholeLines struct {
+	to   io.Writer
+	rest bytes.Buffer
+}
+
+func (w *wholeLines) Write(p []byte) (int, error) {
+	w.rest.Write(p)
+	_, err := w.to.Write(w.rest.Next(bytes.LastIndexByte(w.rest.Bytes(), '\n') + 1))
+	return len(p), err
+}
+
+// ReadQuarantine is for storage.ReadQuarantine.
+func (o *stdoutOutput) ReadQuarantine(_ context.Context, w io.Writer, p plan.Part) error {
+	return o.copy(w, []plan.Part{p})
 }
 
 // copy writes the content of parts to w.

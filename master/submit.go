@@ -88,10 +88,20 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 			Partitions: int(settings.GetPartitions()), MaxLineBytes: settings.GetMaxLineBytes(), MaxUser: int(settings.GetMaxUser()),
 			Deadline: time.Duration(settings.GetDeadlineMillis()) * time.Millisecond, SingleAttempts: settings.GetSingleAttempts(),
 			MaxFailedRecords: int(settings.GetMaxFailedRecords()), Profile: settings.GetProfile(), Priority: int(settings.GetPriority()),
+			MaxFailedShare: settings.GetMaxFailedShare(),
 		},
 	}
 	if c.Code.Protocol, err = protocolOf(r, graph, version); err != nil {
 		return c, fault.WithClass(fault.Permanent, err)
+	}
+	if c.Settings.MaxFailedRecords > plan.MaxInlineRecords || c.Settings.MaxFailedShare != 0 {
+		const jobs = "jobs whose --max-failed-records is a share or exceeds 10000"
+		if graph.PlanVersion == 0 {
+			return c, fault.WithClass(fault.Permanent, errors.New(jobs+" must be built with version 1.9 or later: build it again, or give a lower number"))
+		}
+		if err := version.require(3, jobs); err != nil {
+			return c, err
+		}
 	}
 	if version.number < 3 { // an older master derives the plan, and drops what programs say since 1.9
 		if graph.SplitBytes != 0 {

@@ -40,6 +40,7 @@ type Job struct {
 	Warnings        []string         `json:"warnings,omitempty"`   // of the job's tasks
 	FailedRecords   int64            `json:"failed_records"`       // records that were quarantined
 	Quarantine      string           `json:"quarantine,omitempty"` // the file with these records
+	Lost            plan.Lost        `json:"lost,omitzero"`        // files and long records, each of which is one of FailedRecords
 	Error           string           `json:"error,omitempty"`
 	Seconds         float64          `json:"seconds"` // wall-clock time
 	CPUSeconds      float64          `json:"cpu_seconds"`

@@ -239,7 +239,23 @@ func input(j *Job, read int64) string {
 
 // quarantined returns the line about records that failed.
 func quarantined(j *Job) string {
-	text := fmt.Sprintf("quarantined %s because functions failed on them or they could not be read", units.Plural(exact(j.FailedRecords), "record"))
+	var lost []string
+	add := func(n int64, noun string) {
+		if n > 0 {
+			lost = append(lost, units.Plural(exact(n), noun))
+		}
+	}
+	add(j.Lost.Files, "file")
+	add(j.Lost.FileParts, "partial file")
+	if j.Lost.FileBytes > 0 {
+		lost = []string{fmt.Sprintf("%s (%s lost)", strings.Join(lost, " and "), units.Bytes(j.Lost.FileBytes))}
+	}
+	add(j.FailedRecords-j.Lost.Files-j.Lost.FileParts, "record")
+	text := "quarantined " + strings.Join(lost, " and ")
+	if j.Lost.LongRecords > 0 {
+		text += fmt.Sprintf(" (%d longer than --max-line, with %s)", j.Lost.LongRecords, units.Bytes(j.Lost.LongBytes))
+	}
+	text += " because functions failed on them or they could not be read"
 	if j.Quarantine != "" {
 		text += ": see " + terminal.Line(j.Quarantine)
 	}

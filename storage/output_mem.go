@@ -2,7 +2,9 @@ package storage
 
 import (
 	"bytes"
+	"context"
 	"fmt"
+	"io"
 	"sync"
 
 	"fletch/engine/plan"
@@ -63,6 +65,17 @@ func (o *memOutput) Create(attempt string, partition int) (*PartWriter, error) {
 	}
 	o.mu.staged[f.name] = f
 	return NewPartWriter(f, f.name, partition), nil
+}
+
+func (o *memOutput) ReadQuarantine(_ context.Context, w io.Writer, p plan.Part) error {
+	o.mu.Lock()
+	f := o.mu.staged[p.Name]
+	o.mu.Unlock()
+	if f == nil {
+		return fmt.Errorf("output %s: part %s is missing", o.path, p.Name)
+	}
+	_, err := w.Write(f.Bytes())
+	return err
 }
 
 func (o *memOutput) Publish(parts []plan.Part, _ ...plan.Part) error {

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"hash/crc32"
 	"io"
@@ -14,16 +15,35 @@ import (
 // QuarantineOf returns the path of an output's quarantine file. For standard output it returns "standard error".
 func QuarantineOf(output string) string { return (&plan.Location{Path: output}).Quarantine() }
 
+// ReadQuarantine copies a part of the quarantine that an attempt has committed, and verifies its checksum. The output must not be published yet,
+// and needs a method like this function, as all of Fletch's have.
+func ReadQuarantine(ctx context.Context, o Output, w io.Writer, p plan.Part) error {
+	if joined, ok := o.(executorOutput); ok {
+		o = joined.StoreOutput
+	}
+	r, ok := o.(interface {
+		ReadQuarantine(context.Context, io.Writer, plan.Part) error
+	})
+	if !ok {
+		return permanentf("the store of the first output can't read what it has staged: give --max-failed-records a number up to 10000")
+	}
+	return r.ReadQuarantine(ctx, w, p)
+}
+
+func (o *dirOutput) ReadQuarantine(_ context.Context, w io.Writer, p plan.Part) error {
+	path, err := o.staged(p.Name)
+	if err != nil {
+		return err
+	}
+	return copyContent(w, path, p)
+}
+
 // writeQuarantine writes the parts of the quarantine into one file. The parts remain until the staging directory is
 // removed, so this may be repeated.
 func (o *dirOutput) writeQuarantine(path string, parts []plan.Part) error {
 	return o.writeAtomically(path, func(w io.Writer) error {
 		for _, p := range parts {
-			path, err := o.staged(p.Name)
-			if err == nil {
-				err = copyContent(w, path, p)
-			}
-			if err != nil {
+			if err := o.ReadQuarantine(context.Background(), w, p); err != nil {
 				return err
 			}
 		}

@@ -29,6 +29,14 @@ import (
 // submitSettings say how a job should run.
 type submitSettings struct{ client.Submission }
 
+// maxFailedValue is the config.Value of --max-failed-records.
+type maxFailedValue struct{ to *submitSettings }
+
+func (v maxFailedValue) Set(text string) (err error) {
+	v.to.MaxFailedRecords, v.to.MaxFailedShare, err = plan.ParseMaxFailed(text)
+	return err
+}
+
 func (s *submitSettings) section() config.Section {
 	return config.Section{Name: "submit", Settings: []config.Setting{
 		{Name: "partitions", Usage: "make `N` partitions at each shuffle (default: by the input's size)", Value: config.Count(&s.Partitions, 1, plan.MaxPartitions)},
@@ -37,7 +45,7 @@ func (s *submitSettings) section() config.Section {
 		{Name: "deadline", Usage: "fail the job if it has not ended after `DURATION`", Value: config.Duration(&s.Deadline, time.Millisecond)},
 		{Name: "priority", Usage: "set the priority to `N`, from -10 to 10: each step doubles the job's share of the cluster (default: 0)", Value: config.Count(&s.Priority, -state.MaxPriority, state.MaxPriority)},
 		{Name: "single-attempts", Usage: "turn off speculation: never start a second attempt of a slow task", Value: config.Switch(&s.SingleAttempts)},
-		{Name: "max-failed-records", Usage: "quarantine up to `N` records that fail (default: 0)", Value: config.Count(&s.MaxFailedRecords, 0, plan.MaxFailedRecords)},
+		{Name: "max-failed-records", Usage: "quarantine up to `N` records or files that fail, or a share such as 0.1% (default: 0)", Value: maxFailedValue{s}},
 		{Name: "overwrite", Usage: "replace outputs that exist, when the job has succeeded", Value: config.Switch(&s.Overwrite)},
 		{Name: "lease", Usage: "let another run take over if this one has stopped for `DURATION` (default: 30s)", Value: config.Duration(&s.Lease, plan.MinLease)},
 		{Name: "max-new-files", Usage: "with OnlyNewFiles: read at most `N` files (default: all)", Value: config.Count(&s.MaxNewFiles, 1, math.MaxInt32)},

@@ -134,6 +134,7 @@ export class JobView {
       ['memory of a task', bytes(sum.peak), 'at most'],
       job.cpu_seconds > 0 && ['CPU time', duration(job.cpu_seconds * 1e6), job.parallelism > 0 && several(job.parallelism, 'core')],
       job.failed_records > 0 && ['quarantined', several(job.failed_records, 'record'), job.quarantine],
+      job.lost?.file_bytes > 0 && ['lost', bytes(job.lost.file_bytes), several(job.lost.files + job.lost.file_parts, 'file')],
     ];
     return h('dl', { class: 'summary' }, all.filter(Boolean).map(([title, value, more]) => h('div', null, h('dt', null, title), h('dd', null, value, more && h('small', null, ` ${more}`)))));
   }

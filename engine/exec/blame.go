@@ -128,6 +128,9 @@ func (t *Task) recovered(value any, ended bool) error {
 	case *batch.ValueError:
 		return t.verified(t.BlameFunction(v, nil))
 	default:
+		if t.Search != nil && t.Search.Count >= shownFailed { // a stack would take most of the search's time
+			return t.verified(t.BlameFunction(&PanicError{v}, nil))
+		}
 		return t.verified(t.BlameFunction(&PanicError{v}, debug.Stack()))
 	}
 }

@@ -26,6 +26,9 @@ type Operator struct {
 	Mistake error
 	// Open opens a split of a source for reading.
 	Open func(t *Task, split plan.Split) (Source, error)
+	// Verify and KeepBeforeDamage are those of an engine.Source.
+	Verify           func(t *Task, file plan.FileRange) error
+	KeepBeforeDamage bool
 	// Encode opens a part of a sink for writing; w takes its bytes.
 	Encode func(t *Task, w io.Writer) (Writer, error)
 	// Steps are the functions of a source or sink that is a connector.
@@ -74,8 +77,11 @@ func (p Program) Run(t *Task, stage *plan.Stage, ports map[int]Port, srcs ...Sou
 	}()
 	l := newLinker(p, t, stage, ports)
 	root, out := p[stage.Root], l.consumersOf(stage.Root)
-	if out.Consume != nil && (t.Search != nil || len(t.Quarantined) > 0) {
+	if out.Consume != nil && (t.Search != nil || t.HasQuarantined()) {
 		out = filterQuarantined(t, root.Out, out)
+	}
+	if out.Consume != nil && t.CountsRecords {
+		out.Consume = t.countRecords(out.Consume)
 	}
 	t.label(stage.Root)
 	if root.Kind == plan.Join {

@@ -15,14 +15,15 @@ import (
 // run is discarded. A separate run, the search, finds the records to quarantine. Its output is dropped, so it can continue after a
 // failure and find all failing records. The final run skips them, so its result is that of an input without them.
 
-// Search is what a search for failing records has found.
-type Search struct {
-	Most  int // the search ends when it has found more
-	Found []FailedRecord
+// RecordSet is a multiset of records.
+type RecordSet interface {
+	Len() int64
+	// Take removes one occurrence of a record, and reports whether there was one.
+	Take(plan.RecordID) (bool, error)
 }
 
-// Full reports whether the search is over. It returns false for a run that is not a search.
-func (s *Search) Full() bool { return s != nil && len(s.Found) > s.Most }
+// SearchIsOver reports whether the run is a search that has found more records than the job may quarantine.
+func (t *Task) SearchIsOver() bool { return t.Search != nil && t.Search.Count > t.MaxFailed }
 
 // tries is how often in a row a function has to fail on a record before the record is blamed. A single failure may have had
 // another cause.
@@ -56,7 +57,7 @@ type quarantineFilter struct {
 // skips reports whether the current record is quarantined.
 func (s *quarantineFilter) skips() bool {
 	s.number++
-	return len(s.task.Quarantined) > 0 && s.task.Skips(s.id())
+	return s.task.HasQuarantined() && s.task.Skips(s.id())
 }
 
 func (s *quarantineFilter) id() plan.RecordID {
@@ -70,19 +71,21 @@ func IDOf(b []byte) plan.RecordID {
 	return plan.RecordID(sum[:len(plan.RecordID{})])
 }
 
+// HasQuarantined reports whether records remain to be skipped. Otherwise they need no identity.
+func (t *Task) HasQuarantined() bool { return t.Quarantined != nil && t.Quarantined.Len() > 0 }
+
 // Skips reports whether a record is quarantined, and decrements its count.
 func (t *Task) Skips(id plan.RecordID) bool {
-	if t.Quarantined[id] == 0 {
+	if !t.HasQuarantined() {
 		return false
 	}
-	if t.Quarantined[id]--; t.Quarantined[id] == 0 {
-		delete(t.Quarantined, id) // once Quarantined is empty, records need no identity
-	}
-	return true
+	found, err := t.Quarantined.Take(id)
+	t.AbortOn(err)
+	return found
 }
 
 func (s *quarantineFilter) search() bool {
-	if s.task.Search.Full() {
+	if s.task.SearchIsOver() {
 		return false
 	}
 	if s.skips() {
@@ -162,8 +165,18 @@ func (s *quarantineFilter) found(failure *OperatorError) {
 	if placed, ok := t.source.(Placed); ok && t.row >= 0 {
 		f.File, f.Offset = placed.Place(t.row)
 	}
-	if len(t.Search.Found) >= shownFailed { // there may be many, so the others keep little
-		failure.Stack, failure.Err = nil, errors.New(cut(fmt.Sprint(failure.Err), maxErrorText))
+	if files, ok := t.source.(Indirect); ok {
+		if size, whole := files.FileSize(); whole {
+			f.Loss = Loss{LostFile, size}
+		}
 	}
-	t.Search.Found = append(t.Search.Found, f)
+	t.AbortOn(t.Search.add(&f))
+}
+
+// countRecords returns a consumer that adds to Task.Records.
+func (t *Task) countRecords(out func(Vector) bool) func(Vector) bool {
+	return func(v Vector) bool {
+		t.Records += int64(len(v.Rows))
+		return out(v)
+	}
 }

@@ -15,8 +15,60 @@ type FailedRecord struct {
 	Failure *OperatorError
 	File    string // that has the record; empty if it is in no file
 	Offset  int64  // of its first byte in the file; in a compressed file, in the text
+	Loss    Loss
 	text    []byte // JSON: the record, or a string with its beginning if it is long or has no JSON
 	size    int    // of the record's text in bytes if text has only its beginning; otherwise zero
+}
+
+// Loss says what a line of the quarantine stands for. It is zero for an ordinary record.
+type Loss struct {
+	Kind  string `json:"lost,omitempty"`
+	Bytes int64  `json:"lost_bytes,omitempty"`
+}
+
+// The kinds of a Loss.
+const (
+	LostFile       = "file"
+	LostFilePart   = "file_part"
+	LostLongRecord = "long_record"
+)
+
+// Counts returns what the line adds to the summary.
+func (l Loss) Counts() plan.Lost {
+	switch l.Kind {
+	case LostFile:
+		return plan.Lost{Files: 1, FileBytes: l.Bytes}
+	case LostFilePart:
+		return plan.Lost{FileParts: 1, FileBytes: l.Bytes}
+	case LostLongRecord:
+		return plan.Lost{LongRecords: 1, LongBytes: l.Bytes}
+	}
+	return plan.Lost{}
+}
+
+// LongRecord is the reason to reject a record of which a reader passes only the beginning.
+type LongRecord struct {
+	Bytes int64
+	Err   error
+}
+
+func (e *LongRecord) Error() string { return e.Err.Error() }
+
+// Failures counts failed records.
+type Failures struct {
+	Count int
+	First []error                   // of up to shownFailed records
+	Keep  func(*FailedRecord) error // gets each record; may be nil
+}
+
+func (s *Failures) add(f *FailedRecord) error {
+	if s.Count++; s.Count <= shownFailed {
+		s.First = append(s.First, f.Failure)
+	}
+	if s.Keep == nil {
+		return nil
+	}
+	return s.Keep(f)
 }
 
 // shownFailed is how many records the error of TooManyFailed shows.
@@ -49,7 +101,8 @@ func (f *FailedRecord) Line() []byte {
 		Position string          `json:"position,omitempty"`
 		Record   json.RawMessage `json:"record"`
 		Size     int             `json:"record_bytes,omitempty"`
-	}{Operator: f.Failure.Op, Error: ErrorText(f.Failure.Err), File: f.File, Record: f.text, Size: f.size}
+		Loss
+	}{Operator: f.Failure.Op, Error: ErrorText(f.Failure.Err), File: f.File, Record: f.text, Size: f.size, Loss: f.Loss}
 	if f.File != "" {
 		line.Offset = &f.Offset
 	} else {
@@ -60,11 +113,8 @@ func (f *FailedRecord) Line() []byte {
 
 // TooManyFailed is the error of a task that has more failed records than its job may quarantine. It reads like the error of
 // package state for a whole job, whose text is part of the replicated state.
-func TooManyFailed(failed []FailedRecord, most int) error {
-	var first []error
-	for i := range failed[:min(len(failed), shownFailed)] {
-		first = append(first, failed[i].Failure)
-	}
+func TooManyFailed(first []error, most int) error {
+	first = first[:min(len(first), shownFailed)]
 	return fault.WithClass(fault.User, fmt.Errorf("too many records fail: the job may set %d aside (--max-failed-records)\n%w", most, errors.Join(first...)))
 }
 
@@ -73,23 +123,24 @@ func (t *Task) Quarantine(file string, offset int64, record []byte, why error) (
 	if t.MaxFailed == 0 {
 		return false, nil
 	}
+	t.Records++
 	id := IDOf(fmt.Appendf(nil, "%s\x00%d\x00%s", file, offset, record))
 	if t.Skips(id) {
 		return true, nil
 	}
 	f := NewFailedRecord(id, &OperatorError{Op: t.program[t.root].String(), Position: fmt.Sprintf("%s byte %d", file, offset), Err: why}, string(record))
 	f.File, f.Offset = file, offset
+	if long, ok := errors.AsType[*LongRecord](why); ok {
+		f.Loss = Loss{LostLongRecord, long.Bytes}
+	}
 	err = t.AddFailed(f)
 	return err == nil, err
 }
 
 // AddFailed quarantines a record that has had no effect downstream. It returns an error if the task then has more than its job allows.
 func (t *Task) AddFailed(f FailedRecord) error {
-	if t.unreadable = append(t.unreadable, f); len(t.unreadable) > t.MaxFailed {
-		return TooManyFailed(t.unreadable, t.MaxFailed)
+	if err := t.Rejected.add(&f); err != nil || t.Rejected.Count <= t.MaxFailed {
+		return err
 	}
-	return nil
+	return TooManyFailed(t.Rejected.First, t.MaxFailed)
 }
-
-// Unreadable returns the records that sources could not read, except those that were already in Quarantined.
-func (t *Task) Unreadable() []FailedRecord { return t.unreadable }

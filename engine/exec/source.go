@@ -89,4 +89,6 @@ func (t *Task) takeSeat() error {
 type Indirect interface {
 	// Verify is called after a function has failed. An error means that the current file has changed or could not be read, and ends the run.
 	Verify() error
+	// FileSize returns the size of the current file, and whether the current record stands for all of it.
+	FileSize() (size int64, whole bool)
 }

@@ -90,10 +90,15 @@ type Task struct {
 	CountedForLater []int
 	// Progress counts rows and bytes while the attempt runs. Other goroutines may read it.
 	Progress *Progress
-	// Quarantined is how many occurrences of each record to skip in the input. Skipping one decrements its count.
-	Quarantined map[plan.RecordID]int
+	// Quarantined is how many occurrences of each record to skip in the input. Skipping one decrements its count. It may be nil.
+	Quarantined RecordSet
 	// Search makes the run a search for records on which functions fail. It is nil for other runs.
-	Search *Search
+	Search *Failures
+	// Rejected are the records that the run has left out before they had any effect, except those in Quarantined.
+	Rejected Failures
+	// Records is how many records the root has yielded or rejected. It is valid if CountsRecords is set.
+	Records       int64
+	CountsRecords bool
 	// MaxFailed is how many records may be quarantined.
 	MaxFailed int
 	// Check makes the run look for functions that change what others read, or return something else when they are called again.
@@ -113,15 +118,14 @@ type Task struct {
 	metrics                plan.Metrics
 	frequent               []plan.Frequent
 	folded                 []*internalplan.Folded
-	ticks                  int64          // finished so far
-	published              int64          // those of them that Progress.Ticks has
-	views                  Views          // bytes of which records may be views
-	dropped                int64          // views.made at the last dropViews
-	dictionaries           []dictionary   // by column; views has counted them
-	unreadable             []FailedRecord // quarantined by sources
-	sideCache              map[int]any    // what operators have built from side inputs, cached until the attempt ends, by node
-	sideBytes              int64          // taken from the share for sideCache
-	sourceBytes, sinkBytes atomic.Int64   // see Buffers
+	ticks                  int64        // finished so far
+	published              int64        // those of them that Progress.Ticks has
+	views                  Views        // bytes of which records may be views
+	dropped                int64        // views.made at the last dropViews
+	dictionaries           []dictionary // by column; views has counted them
+	sideCache              map[int]any  // what operators have built from side inputs, cached until the attempt ends, by node
+	sideBytes              int64        // taken from the share for sideCache
+	sourceBytes, sinkBytes atomic.Int64 // see Buffers
 }
 
 // run is the state of one run of a stage. Program.Run begins and ends it.

@@ -81,6 +81,8 @@ type (
 	CallCounts = plan.CallCounts
 	// Quarantine lists the records that a task has skipped.
 	Quarantine = plan.Quarantine
+	// Lost counts the files and the long records in a quarantine.
+	Lost = plan.Lost
 	// RecordID identifies a record by its content.
 	RecordID = plan.RecordID
 )

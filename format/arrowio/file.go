@@ -9,6 +9,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/arrowconv"
@@ -111,6 +112,8 @@ func (f *file) begin() error {
 			return err
 		}
 		f.columns, f.at = (&schemaReader{version: m.version}).read(m.header), m.end
+	case bytes.HasPrefix([]byte(magic), head), bytes.HasPrefix([]byte(continuation), head):
+		return errIncomplete
 	default:
 		return notArrow(whatIs(head))
 	}
@@ -270,7 +273,12 @@ func (f *file) explain(err error) error {
 	if f.begun {
 		where = fmt.Sprintf(", record batch %d", f.index+1)
 	}
-	return fault.WithClass(fault.User, fmt.Errorf("%s%s: the file is damaged or truncated: write it again (%w)", f.in.Path, where, err))
+	damage := &exec.Damage{File: f.in.Path, AllRanges: !f.begun || f.footer == nil}
+	damage.Err = fmt.Errorf("%s%s: the file is damaged or truncated: write it again (%w)", f.in.Path, where, err)
+	if f.index > 0 {
+		damage.Offset, damage.Stored = f.at, f.at
+	}
+	return fault.WithClass(fault.User, damage)
 }
 
 // close releases everything that is open. It must not be called while next runs.

@@ -1,6 +1,7 @@
 package csvio
 
 import (
+	"bytes"
 	"context"
 	"io"
 
@@ -20,6 +21,7 @@ type settings struct {
 	do        func(f func() error) error // runs f, which may block
 	alive     func()                     // see engine.Task.Alive
 	reject    rejecter                   // see engine.Task.Reject; nil: no record is quarantined
+	long      func(*input.Long) error    // nil: a long line is an error
 	quoteless *quoteless                 // may be nil
 	onEscapes func()                     // is called for a range that seems to have escapes although no option says so; may be nil
 	onComment func()                     // is called for a range with a comment that may be a record; may be nil
@@ -44,6 +46,7 @@ type blockReader struct {
 	pending     bool        // await and join belong to a read whose result was not taken
 	incomplete  bool        // the last text did not hold a whole record
 	guess       bool        // it is not proven where the records of the range begin
+	skipping    *input.Long // the line whose end has not been read yet, or nil
 	buf         []byte      // holds rest
 	rest        []byte      // the end of the last text: the beginning of a record
 	text        *input.Hold // the memory of buf
@@ -61,14 +64,15 @@ func newBlockReader(files []plan.FileRange, r *settings) *blockReader {
 
 // block is a chunk, preceded by the unparsed rest of the previous one, with the records found in it.
 type block struct {
-	in    plan.FileRange
-	from  *rangeReader
-	guess bool  // it is not proven where the records of the range begin
-	head  *head // of the file
-	start int64 // offset of the text
-	text  []byte
-	end   int        // where the records found in it end
-	wrong *badRecord // of the record after them
+	in      plan.FileRange
+	from    *rangeReader
+	guess   bool  // it is not proven where the records of the range begin
+	head    *head // of the file
+	start   int64 // offset of the text
+	text    []byte
+	end     int        // where the records found in it end
+	skipped int        // bytes of long lines before end
+	wrong   *badRecord // of the record after them
 }
 
 // next returns the next block, or io.EOF. The block is valid until the following call. No block follows one with a bad
@@ -128,7 +132,7 @@ func (b *blockReader) take(p chunk) (block, error) {
 	b.rest, b.incomplete = found.text[found.end:], found.end == 0
 	switch {
 	case found.wrong != nil:
-	case p.last || found.start+int64(found.end) >= s.end:
+	case p.last || found.start+int64(found.end) >= s.end && b.skipping == nil:
 		b.rest = nil
 		if err := s.close(); err != nil {
 			return block{}, err
@@ -136,7 +140,7 @@ func (b *blockReader) take(p chunk) (block, error) {
 		b.nextFile()
 	case !b.pending:
 		n := input.OverrunBytes
-		if within {
+		if within || b.skipping != nil {
 			n = b.readSize
 		}
 		if n, err = b.reserve(n, found.start+int64(found.end)); err != nil {
@@ -148,18 +152,41 @@ func (b *blockReader) take(p chunk) (block, error) {
 }
 
 // scan finds the records of a block. It skips records that are quarantined.
-func (b *blockReader) scan(found *block, last bool) error {
+func (b *blockReader) scan(found *block, last bool) (err error) {
 	limit := int(min(int64(len(found.text)), found.from.end-found.start))
-	found.end, found.wrong = b.scanner.scan(found.text, limit, last)
-	for found.wrong != nil && found.wrong.next > 0 {
-		wrong := found.wrong
-		quarantined, err := b.quarantine(found, wrong, wrong.begin, found.text[wrong.begin:min(wrong.next, len(found.text))])
-		if err != nil || !quarantined {
-			return err
+	b.scanner.reset()
+	for next := 0; ; {
+		if b.skipping != nil {
+			if next, err = b.skipLong(found, next, last); err != nil {
+				return err
+			}
 		}
-		found.end, found.wrong = b.scanner.resume(found.text, wrong.next, limit, last)
+		found.end, found.wrong = b.scanner.resume(found.text, next, limit, last)
+		switch wrong := found.wrong; {
+		case wrong != nil && wrong.next > 0:
+			quarantined, err := b.quarantine(found, wrong, wrong.begin, found.text[wrong.begin:min(wrong.next, len(found.text))])
+			if err != nil || !quarantined {
+				return err
+			}
+			next = wrong.next
+		case wrong != nil && b.long != nil && !found.guess:
+			next = wrong.begin
+			b.skipping = input.NewLong(found.in.Path, found.start+int64(next), found.text[next:], b.maxLine)
+		default:
+			return nil
+		}
 	}
-	return nil
+}
+
+// skipLong returns where a block goes on after the long line that has an offset of it. It quarantines the line once that has ended.
+func (b *blockReader) skipLong(found *block, at int, last bool) (next int, err error) {
+	line, rest, ended := bytes.Cut(found.text[at:], []byte{'\n'})
+	found.skipped += len(line)
+	if b.skipping.Bytes += int64(len(line)); ended || last {
+		err = b.long(b.skipping)
+		b.skipping = nil
+	}
+	return len(found.text) - len(rest), err
 }
 
 // reportDoubts says what may be misread in a range. It waits for the range's end, because a later record may refute the evidence of escapes.

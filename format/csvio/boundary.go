@@ -2,7 +2,6 @@ package csvio
 
 import (
 	"bytes"
-	"math"
 	"slices"
 
 	"fletch/engine/plan"
@@ -133,7 +132,11 @@ func (b *boundary) walk(at, from int64) (start int64, clean bool, err error) {
 		}
 		switch {
 		case wrong != nil:
-			return math.MaxInt64, false, nil // a task before this one fails
+			if at, err = b.nextLine(at+int64(wrong.begin), b.in.Offset+b.in.Length); err != nil {
+				return 0, false, err
+			}
+			clean, need = false, input.OverrunBytes
+			continue
 		case end == 0:
 			need = 2 * len(text)
 		default:

@@ -26,7 +26,7 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 
 func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 	o := newOptions(pattern, set)
-	in := form.Source{Op: "csvio.Read", Input: plan.Input{Patterns: []string{pattern}}, Options: o.signature(), Err: o.Err}
+	in := form.Source{Op: "csvio.Read", Input: plan.Input{Patterns: []string{pattern}}, Options: o.signature(), Verify: input.Verify, Err: o.Err}
 	var columns *arrow.Schema
 	var l *layout
 	codec, err := form.Read(typ, &in, set)
@@ -42,7 +42,7 @@ func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 		}
 		return newReader(split.Files, columns, l, settings{
 			options: o, ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), memory: t,
-			start: input.ReadAhead[chunk](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject, quoteless: known,
+			start: input.ReadAhead[chunk](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject, long: input.RejectLong(t), quoteless: known,
 			onEscapes: func() { t.Warn(o.escapeWarning()) }, onComment: func() { t.Warn(o.commentWarning()) },
 		}), nil
 	}

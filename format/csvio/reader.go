@@ -49,7 +49,7 @@ func (r *reader) next() (arrow.Record, error) {
 		r.last = b
 		// The columns take about as much memory as the text.
 		where := input.Position(b.from.in.Path, b.start)
-		if err := r.hold.Await(r.hold.Grow(b.end), where+": to decode the record"); err != nil {
+		if err := r.hold.Await(r.hold.Grow(b.end-b.skipped), where+": to decode the record"); err != nil {
 			return nil, err
 		}
 		rec, wrong, err := r.batch(&b)
@@ -91,20 +91,38 @@ func (r *reader) batch(b *block) (arrow.Record, *badRecord, error) {
 		b.text = s.rewrite(b.text, func(text []byte, f span) []byte { return r.records.decoded(f.of(text)) })
 	}
 	for {
-		rec, wrong := r.records.batch(b.text, s, b.head.dirColumns)
-		if wrong == nil {
+		if rec, wrong := r.records.batch(b.text, s, 0, s.rows, b.head.dirColumns); wrong == nil {
 			return rec, nil, nil
 		}
-		row := r.records.wrong.row
-		if s.dropNonRecords(b.text, row, b.head.header) {
-			continue
-		}
-		quarantined, err := r.blocks.quarantine(b, wrong, int(s.starts[row]), s.recordOf(b.text, row))
-		if err != nil || !quarantined {
+		if wrong, err := r.dropWrong(b, r.records.wrong.row); wrong != nil || err != nil {
 			return nil, wrong, err
 		}
-		s.drop(row)
 	}
+}
+
+// checkedRows is how many rows dropWrong decodes at once. Decoding stops at a wrong row, and what it has done for later ones is lost.
+const checkedRows = 64
+
+// dropWrong removes the rows that can't be decoded, from a row on. It stops at one that is not quarantined, and describes it.
+func (r *reader) dropWrong(b *block, from int) (*badRecord, error) {
+	s, kept := r.blocks.scanner, from
+	for from < s.rows {
+		end := min(from+checkedRows, s.rows)
+		_, wrong := r.records.batch(b.text, s, from, end, b.head.dirColumns)
+		if wrong != nil {
+			end = from + r.records.wrong.row
+		}
+		s.move(kept, from, end)
+		if kept, from = kept+end-from, end; wrong == nil || s.dropNonRecords(b.text, from, b.head.header) {
+			continue
+		}
+		if quarantined, err := r.blocks.quarantine(b, wrong, int(s.starts[from]), s.recordOf(b.text, from)); err != nil || !quarantined {
+			return wrong, err
+		}
+		from++
+	}
+	s.rows = kept
+	return nil, nil
 }
 
 // BytesRead returns the size of the records read so far, with their line ends.

@@ -35,13 +35,10 @@ func (r *reader) recordError(b block, wrong *badRecord) error {
 func describe(b block, wrong *badRecord, where string) string {
 	const hint = " (--max-failed-records quarantines such records)"
 	what := excerpt(b.text[wrong.from:wrong.to])
-	switch {
-	case wrong.column >= 0:
+	if wrong.column >= 0 {
 		return fmt.Sprintf("%s, %s: %s %s%s", where, b.column(wrong.column), what, wrong.why, hint)
-	case wrong.next > 0:
-		return fmt.Sprintf("%s: the record %s %s%s", where, what, wrong.why, hint)
 	}
-	return fmt.Sprintf("%s: the record %s %s", where, what, wrong.why)
+	return fmt.Sprintf("%s: the record %s %s%s", where, what, wrong.why, hint)
 }
 
 // column returns the number and the name of a column.

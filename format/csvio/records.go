@@ -65,10 +65,13 @@ func newColumn(n *node, o *options, cells *int, outer []int) *column {
 	return c
 }
 
-// batch makes a batch of the records that s has found in text, adding the columns that come from directory names. If any record is wrong,
+// batch makes a batch of the records from to end-1 that s has found in text, adding the columns that come from directory names. If any record is wrong,
 // batch describes the first one.
-func (r *records) batch(text []byte, s *scanner, dirColumns dirColumns) (arrow.Record, *badRecord) {
-	r.text, r.spans, r.dirColumns, r.rows, r.wrong = text, s.spans, dirColumns, s.rows, nil
+func (r *records) batch(text []byte, s *scanner, from, end int, dirColumns dirColumns) (arrow.Record, *badRecord) {
+	r.text, r.spans, r.dirColumns, r.rows, r.wrong = text, r.spans[:0], dirColumns, end-from, nil
+	for _, spans := range s.spans {
+		r.spans = append(r.spans, spans[from:])
+	}
 	if len(r.nulls) > 0 {
 		for _, c := range r.columns {
 			r.dropNulls(c)

@@ -78,16 +78,19 @@ type badRecord struct {
 	column   int    // of the file; below zero: the error is in the record as a whole
 	why      string // follows the field or the record in a message
 	begin    int    // where the record begins
-	next     int    // where the next record begins; zero: the scan can't continue
+	next     int    // where the next record begins; zero: after its first line, which is too long
 }
 
 // scan finds the records of a text that begin before limit. Padding follows the text. Unless the file ends with the
 // text, the last record may be incomplete and is left. end is where the first record that is left begins. A bad record
 // ends the scan.
 func (s *scanner) scan(text []byte, limit int, eof bool) (end int, wrong *badRecord) {
-	s.rows, s.sawQuotes = 0, false
+	s.reset()
 	return s.resume(text, 0, limit, eof)
 }
+
+// reset forgets the records that were found.
+func (s *scanner) reset() { s.rows, s.sawQuotes = 0, false }
 
 // resume continues a scan with the record at start and keeps the records found before. It uses the fast path for runs of
 // plain records.
@@ -293,13 +296,12 @@ func (s *scanner) recordOf(text []byte, row int) []byte {
 	return text[start:min(next, len(text))]
 }
 
-// drop removes a row.
-func (s *scanner) drop(row int) {
-	copy(s.starts[row:], s.starts[row+1:s.rows])
+// move copies the rows from to end-1 to an earlier place.
+func (s *scanner) move(to, from, end int) {
+	copy(s.starts[to:], s.starts[from:end])
 	for _, spans := range s.spans {
-		copy(spans[row:], spans[row+1:s.rows])
+		copy(spans[to:], spans[from:end])
 	}
-	s.rows--
 }
 
 // leaveEmpty makes all fields of a cell empty.

@@ -170,6 +170,14 @@ func (s *entries) Verify() error {
 	return s.closeFile() // so that Close does not return the error again
 }
 
+// FileSize implements exec.Indirect.
+func (s *entries) FileSize() (size int64, whole bool) {
+	if s.file == nil {
+		return 0, false
+	}
+	return s.file.in.Size, s.at.Number == 0
+}
+
 // Position implements engine.Reader.
 func (s *entries) Position(int) string {
 	if s.at.Number == 0 {

@@ -71,7 +71,11 @@ func process[T any](job *engine.Job, op, pattern string, set []Option, f func(*e
 		return s, nil
 	}
 	signature := fmt.Sprintf("%t %t %q", o.decompress, o.archives, o.globs)
-	listed := engine.From(job, source.Apply(engine.Source[entry]{Op: op, Input: from, Options: signature, Err: o.err, Open: open}, set...))
+	in := source.Apply(engine.Source[entry]{Op: op, Input: from, Options: signature, Err: o.err, Open: open}, set...)
+	if in.KeepBeforeDamage {
+		in.Err = errors.Join(in.Err, errors.New("a file or an archive is quarantined as a whole: leave out source.KeepBeforeDamage"))
+	}
+	listed := engine.From(job, in)
 	return engine.Process(listed, func(t *engine.Task, _ entry, emit func(T)) error {
 		opened, _ := sources.Load(t.Coroutine())
 		s := opened.(*entries)

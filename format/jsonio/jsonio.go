@@ -22,7 +22,7 @@ import (
 
 // Read returns the records of the JSON files that the patterns name. Each pattern is a path, a directory (all files below
 // it) or a glob, in which ** matches any directories. Records come in the order of the files' names. A record that does not
-// fit T fails the job, unless --max-failed-records quarantines it. A record longer than --max-line always fails the job.
+// fit T or is longer than --max-line fails the job, unless --max-failed-records quarantines it.
 func Read[T any](job *engine.Job, patterns ...string) engine.Dataset[T] {
 	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), patterns, nil)))
 }
@@ -52,6 +52,7 @@ func newSource(typ reflect.Type, patterns []string, set []Option) forms.Source {
 		Op:      "jsonio.Read",
 		Input:   from,
 		Codec:   codec,
+		Verify:  input.Verify,
 		Options: fmt.Sprintf("%q %t", o.path, natural),
 		Advice:  advice,
 		Err:     wrong,
@@ -62,7 +63,7 @@ func newSource(typ reflect.Type, patterns []string, set []Option) forms.Source {
 			columns := filename.Without(codec.Schema(), source.FileNameField(set...))
 			return newReader(split.Files, columns, codec.Scalar(), &settings{
 				ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), path: o.path, arrays: arrays, members: members, memory: t,
-				start: input.ReadAhead[lines.Block](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject, warn: t.WarnIfAll,
+				start: input.ReadAhead[lines.Block](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject, long: input.RejectLong(t), warn: t.WarnIfAll,
 			}), nil
 		},
 	}, set...)

@@ -2,6 +2,7 @@ package jsonio
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
@@ -37,6 +39,7 @@ type settings struct {
 	do      func(f func() error) error // runs f, which may block
 	alive   func()                     // see engine.Task.Alive
 	reject  func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
+	long    func(*input.Long) error  // nil: a long record is an error
 	warn    func(topic, text string) // see engine.Task.WarnIfAll; nil: nothing is reported
 }
 
@@ -84,7 +87,7 @@ func (r *reader) Next() (arrow.Record, error) {
 		return nil, r.err
 	}
 	rec, err := r.next()
-	if r.err = err; err == io.EOF && r.warn != nil { //nolint:errorlint // a wrapped io.EOF is damage
+	if r.err = cmp.Or(err, r.err); err == io.EOF && r.warn != nil { //nolint:errorlint // a wrapped io.EOF is damage
 		r.names.report(r.records, r.warn)
 	}
 	return rec, err
@@ -99,7 +102,10 @@ func (r *reader) next() (arrow.Record, error) {
 				return nil, err
 			}
 		}
-		if err := r.fill(); err != nil {
+		if err := r.fill(); exec.DamageOf(err) != nil && r.records.Len() > 0 {
+			r.err = err // for the next call
+			break
+		} else if err != nil {
 			return nil, err
 		}
 		r.bytes, r.counted = r.bytes+r.offset()-r.counted, r.offset()
@@ -158,7 +164,7 @@ func (r *reader) fill() (err error) {
 // read adds the record at the current offset to the batch, or quarantines it.
 func (r *reader) read() error {
 	if r.partial() {
-		if err := r.complete(); err != nil {
+		if err := r.complete(); err != nil && exec.DamageOf(err) == nil { // the record may end before the damage
 			return err
 		}
 	}
@@ -198,6 +204,9 @@ func (r *reader) read() error {
 		case end == ambiguous:
 			return r.errorAt(r.offset(), fmt.Errorf("%w; the text does not show where the broken record ends, so it can't be quarantined: repair the file", wrong))
 		case len(r.rest()) > most:
+			if end, known := r.linesEnd(r.at); known && r.fresh && len(r.around) == 0 && !r.form.whole && !r.spansLines(r.at, end) {
+				return r.quarantine(end, wrong) // the long line may be the next one
+			}
 			return r.tooLong()
 		}
 		if err := r.extend(min(2*len(r.rest()), most)); err != nil {
@@ -220,9 +229,11 @@ func (r *reader) complete() error {
 
 // accept moves past the record that was added to the batch.
 func (r *reader) accept(end int) error {
-	if r.previous = end - r.at; r.previous > r.blocks.MaxLine {
+	if end-r.at > r.blocks.MaxLine {
+		r.records.Drop()
 		return r.tooLong()
 	}
+	r.previous = end - r.at
 	if !r.names.records {
 		r.names.first(r.records, r.advice)
 	}
@@ -231,13 +242,9 @@ func (r *reader) accept(end int) error {
 	return nil
 }
 
-func (r *reader) tooLong() error {
-	return r.withAdvice(lines.TooLong(input.Position(r.in.Path, r.offset()), r.blocks.MaxLine))
-}
-
 // withAdvice adds advice to the error about a record that is too large.
 func (r *reader) withAdvice(err error) error {
-	if fault.ClassOf(err) != fault.User {
+	if fault.ClassOf(err) != fault.User || exec.DamageOf(err) != nil {
 		return err
 	}
 	return fmt.Errorf("%w%s", err, r.advice())

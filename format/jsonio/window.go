@@ -30,6 +30,7 @@ type window struct {
 	onRead     func() // called for each of them
 	joined     []byte // the buffer of extend
 	joinedHold *input.Hold
+	failed     error // of the next chunk
 }
 
 // open moves to the next file, or returns io.EOF.
@@ -44,8 +45,11 @@ func (w *window) open() error {
 }
 
 func (w *window) nextChunk() (lines.Block, error) {
+	if w.failed != nil {
+		return lines.Block{}, w.failed
+	}
 	b, err := w.blocks.Next()
-	w.last = b.Last
+	w.last, w.failed = b.Last, err
 	w.chunks++
 	w.onRead()
 	return b, err
@@ -172,6 +176,9 @@ func (w *window) extend(want int) error {
 	defer func() { w.set(w.joined) }()
 	for first := true; first || len(w.joined) < want && !w.last; first = false {
 		b, err := w.nextChunk()
+		if err != nil && !first { // it comes again, after the records before it
+			return nil
+		}
 		if err == nil {
 			err = w.reserve(len(w.joined) + len(b.Text) + 1)
 		}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 
+	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
@@ -56,7 +57,7 @@ func openFile(a *taskEnv, in plan.FileRange, want func(*parquet.Footer) []int) (
 		f.footer, err = f.readFooter(f.readNow, want, f.hold)
 	}
 	if err != nil {
-		return nil, errors.Join(f.wrong(err), f.close())
+		return nil, errors.Join(f.damaged(f.wrong(err), nil), f.close())
 	}
 	return f, nil
 }
@@ -95,14 +96,14 @@ func (f *file) whatIs(read func(at int64, n int) ([]byte, error), err error) err
 	}
 	is := content.NotText(head)
 	switch {
-	case bytes.HasPrefix(head, []byte("PAR")): // it was not written to its end, or is encrypted
+	case bytes.HasPrefix(head, []byte("PAR")), bytes.HasPrefix([]byte("PAR"), head): // it was not written to its end, or is encrypted
 		return err
 	case is != "":
 		return errors.New("the file is " + is)
 	case content.CompressionOf(head) != content.Uncompressed:
 		return errors.New("the file is compressed as a whole: decompress it; pages within a Parquet file may be compressed")
 	}
-	return err
+	return errors.New(err.Error()) // a file of another format is not damaged
 }
 
 // hold takes memory for the footer.
@@ -164,6 +165,18 @@ func (f *file) wrong(err error) error {
 		err = fault.WithClass(fault.User, err)
 	}
 	return fmt.Errorf("%s: %w", f.in.Path, err)
+}
+
+// damaged lets the job quarantine the file if err says that it is damaged. g is the row group that has the damage, or nil for the footer.
+func (f *file) damaged(err error, g *group) error {
+	if !parquet.IsDamage(err) || ofStorage(err) || fault.ClassOf(err) != fault.User {
+		return err
+	}
+	d := &exec.Damage{File: f.in.Path, AllRanges: g == nil, Err: err}
+	if g != nil && g.index > 0 && g.Start > f.in.Offset {
+		d.Offset, d.Stored = g.Start, g.Start
+	}
+	return d
 }
 
 func (f *file) close() error {

@@ -81,5 +81,5 @@ func (g *group) wrong(err error) error {
 	if err == nil {
 		return nil
 	}
-	return g.scan.file.wrong(fmt.Errorf("row group %d: %w", g.index+1, err))
+	return g.scan.file.damaged(g.scan.file.wrong(fmt.Errorf("row group %d: %w", g.index+1, err)), g)
 }

@@ -177,7 +177,7 @@ func (p *pages) stored(h *parquet.PageHeader, size int, held *int) ([]byte, erro
 	}
 	data, err := p.stream.take(h.Compressed)
 	if err == nil && h.HasCRC && crc32.ChecksumIEEE(data) != h.CRC {
-		return nil, errors.New("the checksum of a page is wrong: the file is damaged")
+		return nil, parquet.Damagef("the checksum of a page is wrong: the file is damaged")
 	}
 	return data, err
 }
@@ -210,7 +210,7 @@ func (p *pages) body(h *parquet.PageHeader, plain int, held *int) ([]byte, error
 	p.stream.file.memory.drop(h.Compressed)
 	*held -= h.Compressed
 	if err := p.decompressor.Decompress(p.chunk.Codec, data[plain:], packed[plain:]); err != nil {
-		return nil, fmt.Errorf("a page can't be decompressed (%v): %w", p.chunk.Codec, err)
+		return nil, parquet.Damagef("a page can't be decompressed (%v): %w", p.chunk.Codec, err)
 	}
 	return data, nil
 }

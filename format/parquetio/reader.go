@@ -95,7 +95,7 @@ func (r *reader) Next() (arrow.Record, error) {
 		}
 		rec, err := r.batch()
 		if err != nil {
-			return nil, r.file.wrong(err)
+			return nil, r.file.damaged(r.file.wrong(err), r.groups[0])
 		}
 		if rec == nil {
 			continue
@@ -129,6 +129,9 @@ func (r *reader) advance() (bool, error) {
 		return false, nil
 	}
 	g := r.groups[0]
+	if at := g.scan.file.in.DamagedAt; at > 0 && g.Start == at { // how many of its rows could be read depends on the memory
+		return false, g.wrong(parquet.Damagef("it is damaged"))
+	}
 	return true, g.wrong(r.beginGroup(g))
 }
 

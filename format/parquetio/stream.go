@@ -2,7 +2,6 @@ package parquetio
 
 import (
 	"bytes"
-	"errors"
 
 	"fletch/format/internal/parquet"
 )
@@ -25,7 +24,7 @@ type stream struct {
 	await, join func() ([]byte, error)
 }
 
-var errCut = errors.New("the pages of a column end too early: the file is damaged")
+var errCut = parquet.Damagef("the pages of a column end too early: the file is damaged")
 
 // open begins a chunk, of whose rows the first fraction is needed. The stream is suspended at first.
 func (s *stream) open(f *file, c *parquet.Chunk, needed float64, readBytes int) {

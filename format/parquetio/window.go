@@ -10,6 +10,7 @@ import (
 
 	"fletch/engine/batch/gather"
 	"fletch/fault"
+	"fletch/format/internal/parquet"
 )
 
 // window is the rows from which a batch is made. Each condition reads its columns and drops rows. Then the other columns are read, and
@@ -227,7 +228,7 @@ func (r *reader) assemble(batches []*columnBatch, n int) (arrow.Record, error) {
 	return gather.Rows(rec, good)
 }
 
-var errUneven = errors.New("the columns of a list differ in its length: the file is damaged")
+var errUneven = parquet.Damagef("the columns of a list differ in its length: the file is damaged")
 
 // rejectFailed quarantines the rows on which the function of a condition has failed. Those beyond the window's end are tested again.
 func (r *reader) rejectFailed(w *window) error {

@@ -106,6 +106,7 @@ func (o *options) apply(s engine.Source[struct{}], typ reflect.Type, format owne
 	if o.fileName != "" && s.Err == nil && s.Open != nil {
 		s.Err = filename.Add(&s, typ, o.fileName)
 	}
+	s.KeepBeforeDamage = s.KeepBeforeDamage || o.keepBeforeDamage
 	in := &s.Input
 	in.Patterns, in.Where = slices.Concat(in.Patterns, o.patterns), slices.Concat(in.Where, o.directories)
 	in.TablesAsFiles, in.OnlyNew = in.TablesAsFiles || o.tablesAsFiles, in.OnlyNew || o.onlyNew
@@ -122,6 +123,14 @@ func (o *options) apply(s engine.Source[struct{}], typ reflect.Type, format owne
 			return nil, err
 		}
 		return open(t, split)
+	}
+	if verify := s.Verify; verify != nil {
+		s.Verify = func(t *engine.Task, file plan.FileRange) error {
+			if chosen, err := dirs.Choose([]plan.FileRange{file}, o.directories, schema); err != nil || len(chosen) == 0 {
+				return err
+			}
+			return verify(t, file)
+		}
 	}
 	return s
 }

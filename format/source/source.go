@@ -18,15 +18,16 @@ import (
 type Option = func(*options)
 
 type options struct {
-	patterns      []string
-	directories   []where.Condition
-	tablesAsFiles bool
-	onlyNew       bool
-	natural       bool
-	fileName      string // the field
-	columns       []renaming
-	own           []ownOption
-	err           error
+	patterns         []string
+	directories      []where.Condition
+	tablesAsFiles    bool
+	onlyNew          bool
+	keepBeforeDamage bool
+	natural          bool
+	fileName         string // the field
+	columns          []renaming
+	own              []ownOption
+	err              error
 }
 
 func newOptions[O ~Option](set []O) *options {
@@ -85,6 +86,10 @@ func FileName(field string) Option {
 // the same atomic action as its records. So all outputs must append or upsert, and be directories, PostgreSQL tables or connectors that store
 // state. A consumed file that has changed is an error. See docs/guide/retries.md.
 func OnlyNewFiles() Option { return func(o *options) { o.onlyNew = true } }
+
+// KeepBeforeDamage keeps the whole records before the damage of a file that --max-failed-records quarantines. Without it, such a file
+// contributes no records. See "Damaged files" in docs/guide/files.md.
+func KeepBeforeDamage() Option { return func(o *options) { o.keepBeforeDamage = true } }
 
 // TablesAsFiles reads the files of a Delta Lake, Iceberg or Hudi table, or of a Spark streaming output, as they are, with any deleted,
 // outdated or uncommitted rows. Without it, such an input is an error unless its metadata proves that the files hold the current rows.

@@ -39,15 +39,16 @@ func newReader(ctx context.Context, files []plan.FileRange, maxLine int, m input
 
 // Next returns the lines of one block.
 func (r *reader) Next() (arrow.Record, error) {
-	if r.err != nil {
-		return nil, r.err
+	for r.err == nil {
+		if r.last, r.err = r.lines.Next(); r.err != nil {
+			break
+		}
+		var rec arrow.Record
+		if rec, r.err = r.batch(r.last.Text); r.err == nil && rec.NumRows() > 0 {
+			return rec, nil
+		}
 	}
-	if r.last, r.err = r.lines.Next(); r.err != nil {
-		return nil, r.err
-	}
-	rec, err := r.batch(r.last.Text)
-	r.err = err
-	return rec, err
+	return nil, r.err
 }
 
 // batch turns the lines in buf into an Arrow column without copying them to another buffer. It removes the line ends in
@@ -60,7 +61,7 @@ func (r *reader) batch(buf []byte) (arrow.Record, error) {
 	offsets := make([]int32, rows+1)
 	r.starts = slices.Grow(r.starts[:0], rows)[:rows]
 	from, to := 0, 0
-	for row := range rows {
+	for row := 0; row < rows; {
 		r.starts[row] = uint32(from)
 		line := buf[from:]
 		if i := bytes.IndexByte(line, '\n'); i >= 0 {
@@ -71,16 +72,32 @@ func (r *reader) batch(buf []byte) (arrow.Record, error) {
 			line = line[:n]
 		}
 		if len(line) > r.lines.MaxLine {
-			return nil, lines.TooLong(r.Position(row), r.lines.MaxLine)
+			if err := r.rejectLong(row, buf[r.starts[row]:from-1]); err != nil {
+				return nil, err
+			}
+			rows--
+			continue
 		}
 		if len(line) >= len(content.Mark) && line[0] == content.Mark[0] && string(line[:len(content.Mark)]) == content.Mark {
 			line = line[len(content.Mark):] // concatenated files may each begin with a mark
 		}
 		to += copy(buf[to:], line)
-		offsets[row+1] = int32(to)
+		row++
+		offsets[row] = int32(to)
 	}
 	r.bytes += int64(len(buf))
-	return array.NewRecord(schema, []arrow.Array{stringColumn(offsets, buf[:to:to])}, int64(rows)), nil
+	return array.NewRecord(schema, []arrow.Array{stringColumn(offsets[:rows+1], buf[:to:to])}, int64(rows)), nil
+}
+
+// rejectLong quarantines the line that would have been a row, or returns its error.
+func (r *reader) rejectLong(row int, line []byte) error {
+	if r.lines.Long == nil {
+		return lines.TooLong(r.Position(row), r.lines.MaxLine)
+	}
+	file, offset := r.Place(row)
+	long := input.NewLong(file, offset, line, r.lines.MaxLine)
+	long.Bytes = int64(len(line))
+	return r.lines.Long(long)
 }
 
 // stringColumn returns a column over memory of the Go heap, so it need not be released.

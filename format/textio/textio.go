@@ -14,7 +14,7 @@ import (
 
 // Read returns the lines of the files that the patterns name. Each pattern is a path, a directory (all files below it)
 // or a glob, in which ** matches any directories. Lines come in the order of the files' names. A line longer than
-// --max-line fails the job.
+// --max-line fails the job, unless --max-failed-records quarantines it.
 func Read(job *engine.Job, patterns ...string) engine.Dataset[string] {
 	return read(job, patterns, nil)
 }
@@ -49,11 +49,14 @@ func readLines(job *engine.Job, patterns []string, set []Option) engine.Dataset[
 // from adds a source of lines. as turns the reader into one of records of type T. err is a mistake in the options.
 func from[T any](job *engine.Job, op string, patterns []string, set []Option, err error, as func(*reader) engine.Reader) engine.Dataset[T] {
 	return engine.From(job, source.Apply(engine.Source[T]{
-		Op:    op,
-		Err:   err,
-		Input: input.Of(patterns, plan.CutText),
+		Op:     op,
+		Err:    err,
+		Input:  input.Of(patterns, plan.CutText),
+		Verify: input.Verify,
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
-			return as(newReader(t.Context(), split.Files, t.MaxLine(), t, input.ReadAhead[lines.Block](t.Coroutine()))), nil
+			r := newReader(t.Context(), split.Files, t.MaxLine(), t, input.ReadAhead[lines.Block](t.Coroutine()))
+			r.lines.Long = input.RejectLong(t)
+			return as(r), nil
 		},
 	}, set...))
 }

@@ -19,6 +19,8 @@ type Metrics struct {
 	WaitNanos  int64 `json:"wait_nanos"`  // until there was memory and a core
 	ReadNanos  int64 `json:"read_nanos"`  // reading and decoding the input
 	WriteNanos int64 `json:"write_nanos"` // encoding and writing the output
+	// Records is how many records the stage's root has yielded or rejected. It is zero unless the job's limit exceeds MaxInlineRecords.
+	Records int64 `json:"-"`
 	// Calls is zero unless the stage waits for a service.
 	Calls CallCounts `json:"calls,omitzero"`
 }
@@ -46,5 +48,6 @@ func (m *Metrics) addTimes(o *Metrics, sign int64) {
 	m.WaitNanos += sign * o.WaitNanos
 	m.ReadNanos += sign * o.ReadNanos
 	m.WriteNanos += sign * o.WriteNanos
+	m.Records += sign * o.Records
 	m.Calls.addTimes(o.Calls, sign)
 }

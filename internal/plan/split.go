@@ -18,6 +18,8 @@ type FileRange struct {
 	Divisible bool `json:"divisible,omitempty"`
 	// Detail is what a table says about the file, such as its deleted rows, in the encoding of its reader.
 	Detail string `json:"detail,omitempty"`
+	// DamagedAt, unless it is zero, is the offset at which this attempt has found damage. A reader that may notice damage late must stop there.
+	DamagedAt int64 `json:"-"`
 }
 
 // Split is a part of a source, or a slice of such a part: ranges of files, a range of items, or splits of a connector.

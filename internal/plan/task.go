@@ -86,7 +86,7 @@ func Runs(t *Task) (runs []Run) {
 	return runs
 }
 
-// Orders is what an attempt has to know about the state of its job's loops and checkpoints.
+// Orders is what an attempt has to know about the state of its job's loops, checkpoints and quarantine.
 type Orders struct {
 	// Omit are the stage's outputs that nothing needs: see planner.Reuse.
 	Omit []int
@@ -101,6 +101,8 @@ type Orders struct {
 	Origin     string
 	Quarantine []Part
 	Restores   bool
+	// Skip are the Quarantine.IDs of the records that the attempt leaves out.
+	Skip []Part
 	// Resets is how often the job has started over. Pieces that were listed before the last time may be outdated.
 	Resets int
 

@@ -139,7 +139,8 @@ func (sc *scaler) slice(base plan.TaskRule, root int, w work) (rule plan.TaskRul
 		return rule, ""
 	}
 	tasks := sc.parts(w).Of(bytes, sc.rules.MaxAutoPartitions)
-	if grain = fmt.Sprint(tasks, " slices"); !w.showsCuts {
+	losesSlices := sc.Quarantines && n.Source.Cut == plan.CutBlocks && !n.ReadsTable() // a damaged block costs the slice that has it
+	if grain = fmt.Sprint(tasks, " slices"); !w.showsCuts && !losesSlices {
 		for _, split := range sc.Facts.Splits[root] {
 			bytes = plan.AddCapped(bytes, int64(len(split.Files))*scale.FileBytes)
 		}

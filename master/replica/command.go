@@ -248,7 +248,7 @@ func settingsOf(s state.Settings) *api.ReplicatedSettings {
 	return &api.ReplicatedSettings{
 		Partitions: narrow(s.Partitions), MaxRetryable: narrow(s.MaxRetryable), MaxUser: narrow(s.MaxUser), MaxLost: narrow(s.MaxLost),
 		MaxLineBytes: s.MaxLineBytes, DeadlineNanos: int64(s.Deadline), SingleAttempts: s.SingleAttempts,
-		MaxFailedRecords: narrow(s.MaxFailedRecords), Profile: s.Profile, Priority: narrow(s.Priority),
+		MaxFailedRecords: narrow(s.MaxFailedRecords), MaxFailedShare: s.MaxFailedShare, Profile: s.Profile, Priority: narrow(s.Priority),
 	}
 }
 
@@ -256,7 +256,7 @@ func settings(m *api.ReplicatedSettings) state.Settings {
 	return state.Settings{
 		Partitions: int(m.GetPartitions()), MaxRetryable: int(m.GetMaxRetryable()), MaxUser: int(m.GetMaxUser()), MaxLost: int(m.GetMaxLost()),
 		MaxLineBytes: m.GetMaxLineBytes(), Deadline: time.Duration(m.GetDeadlineNanos()), SingleAttempts: m.GetSingleAttempts(),
-		MaxFailedRecords: int(m.GetMaxFailedRecords()), Profile: m.GetProfile(), Priority: int(m.GetPriority()),
+		MaxFailedRecords: int(m.GetMaxFailedRecords()), MaxFailedShare: m.GetMaxFailedShare(), Profile: m.GetProfile(), Priority: int(m.GetPriority()),
 	}
 }
 

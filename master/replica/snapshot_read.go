@@ -146,7 +146,7 @@ func (l *loader) job(m *api.SnapshotRecord_Job) error {
 		if err != nil || q == nil {
 			return fmt.Errorf("a quarantine can't be read: %w", cmp.Or(err, errUnknownKind))
 		}
-		l.saved.Job.Quarantined = append(l.saved.Job.Quarantined, state.Quarantined{Stage: int(saved.GetStage()), Task: int(saved.GetTask()), Quarantine: *q})
+		l.saved.Job.Quarantined = append(l.saved.Job.Quarantined, &state.Quarantined{Stage: int(saved.GetStage()), Task: int(saved.GetTask()), Quarantine: *q})
 	}
 	for _, e := range m.GetEvents() {
 		l.saved.Job.Events = append(l.saved.Job.Events, state.Event{At: timeOf(e.GetAtUnixNanos()), Text: e.GetText()})

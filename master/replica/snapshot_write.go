@@ -102,8 +102,7 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 	for _, o := range s.Outputs {
 		m.Outputs = append(m.Outputs, &api.SnapshotRecord_Output{Sink: narrow(o.Sink), Parts: narrow(o.Parts), Rows: o.Rows, Bytes: o.Bytes})
 	}
-	for i := range j.Quarantined {
-		q := &j.Quarantined[i]
+	for _, q := range j.Quarantined {
 		m.Quarantined = append(m.Quarantined, &api.SnapshotRecord_Quarantined{Stage: narrow(q.Stage), Task: narrow(q.Task), Quarantine: api.QuarantineOf(&q.Quarantine)})
 	}
 	for _, e := range j.Events {

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"slices"
 	"sort"
 
@@ -87,15 +86,5 @@ func within(pieces []plan.Part, lo, hi int) []plan.Part {
 
 // quarantinedBefore returns the files of the records that the stages before a checkpoint have quarantined, except for one stage.
 func (j *Job) quarantinedBefore(sealer *Stage, except int) (parts []plan.Part) {
-	if len(j.Quarantined) == 0 {
-		return nil
-	}
-	before, all := sealer.Reuse.Upstream, slices.Clone(j.Quarantined)
-	slices.SortStableFunc(all, func(a, b Quarantined) int { return cmp.Or(cmp.Compare(a.Stage, b.Stage), cmp.Compare(a.Task, b.Task)) })
-	for i := range all {
-		if q := &all[i]; q.Stage != except && slices.Contains(before, q.Stage) {
-			parts = append(parts, q.Part)
-		}
-	}
-	return parts
+	return j.quarantineParts(func(stage int) bool { return stage != except && slices.Contains(sealer.Reuse.Upstream, stage) })
 }

@@ -74,6 +74,8 @@ type Settings struct {
 	// MaxFailedRecords is how many records the job may quarantine because a function fails on them or a source can't
 	// read them. One more fails the job.
 	MaxFailedRecords int `json:"max_failed_records,omitempty"`
+	// MaxFailedShare, unless it is zero, is the share of each stage's input that the job may quarantine.
+	MaxFailedShare float64 `json:"max_failed_share,omitempty"`
 	// Profile makes the executors record CPU profiles, which stay with their workers.
 	Profile bool `json:"profile,omitempty"`
 	// Priority is from -MaxPriority to MaxPriority. Each step up doubles the job's share of the slots.
@@ -93,8 +95,9 @@ func (s Settings) withDefaults() (Settings, error) {
 	if s.Priority < -MaxPriority || s.Priority > MaxPriority {
 		return s, fmt.Errorf("the priority is %d: use %d to %d", s.Priority, -MaxPriority, MaxPriority)
 	}
-	if n := s.MaxFailedRecords; n < 0 || n > plan.MaxFailedRecords {
-		return s, fmt.Errorf("the job may quarantine %d records: use 0 to %d", n, plan.MaxFailedRecords)
+	var err error
+	if s.MaxFailedRecords, err = plan.MaxFailed(s.MaxFailedRecords, s.MaxFailedShare); err != nil {
+		return s, err
 	}
 	for _, limit := range []*int{&s.MaxRetryable, &s.MaxUser, &s.MaxLost} {
 		if *limit < 0 || *limit > maxFailures {
@@ -151,7 +154,7 @@ type Job struct {
 	Events     []Event // the oldest first
 	// Quarantined holds the records that the job's tasks have quarantined, in the order of their commits. Of an ended job
 	// only the number for each stage is kept.
-	Quarantined []Quarantined
+	Quarantined []*Quarantined
 	// Usage is zero unless the job has succeeded.
 	Usage Usage
 

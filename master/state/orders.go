@@ -6,13 +6,14 @@ import (
 	"fletch/internal/plan"
 )
 
-// Order returns a task with what an attempt that starts now has to know about the job's checkpoints and loops. Its stage must be runnable.
+// Order returns a task with what an attempt that starts now has to know about the job's checkpoints, loops and quarantine. Its stage must be runnable.
 func (j *Job) Order(t plan.Task) plan.Task {
-	if j.Graph.Earlier == nil && len(j.Graph.Published()) == 0 && len(j.Loops) == 0 {
+	skip := j.quarantinedIDs(t.Stage, t.Index)
+	if len(skip) == 0 && j.Graph.Earlier == nil && len(j.Graph.Published()) == 0 && len(j.Loops) == 0 {
 		return t
 	}
 	s := j.Stages[t.Stage]
-	o := &plan.Orders{Omit: s.Reuse.Omit, Resets: j.Resets, Reusable: true, RulesID: j.RulesID}
+	o := &plan.Orders{Omit: s.Reuse.Omit, Resets: j.Resets, Reusable: true, RulesID: j.RulesID, Skip: skip}
 	t.Orders = o
 	for _, out := range s.Outputs {
 		// A piece that lacks quarantined records must not outlive the list of them.

@@ -27,20 +27,47 @@ const (
 	maxFailedText = 500
 )
 
-// QuarantinedRecords returns the records that attempts of a task leave out. Records that a later pass over the same root has
-// quarantined are not among them until rerunEarlierPasses runs, because that pass has read what this stage wrote with them.
-func (j *Job) QuarantinedRecords(stage, task int) (records []plan.RecordID) {
+// skippedBy returns what attempts of a task leave out. Records that a later pass over the same root has quarantined are not
+// among them until rerunEarlierPasses runs, because that pass has read what this stage wrote with them.
+func (j *Job) skippedBy(stage, task int) (skipped []*Quarantined) {
 	s := j.Stages[stage]
 	if s.Sampled { // bounds are made from the sample, so it must be the same each time
 		return nil
 	}
-	for i := range j.Quarantined {
-		q := &j.Quarantined[i]
+	for _, q := range j.Quarantined {
 		if by := j.Stages[q.Stage]; q.Task == task && !by.Seals && by.Root == s.Root && by.Pass <= s.Pass {
-			records = append(records, q.Records...)
+			skipped = append(skipped, q)
 		}
 	}
+	return skipped
+}
+
+// QuarantinedRecords returns the records that attempts of a task leave out, if the state has them: see plan.MaxInlineRecords.
+func (j *Job) QuarantinedRecords(stage, task int) (records []plan.RecordID) {
+	for _, q := range j.skippedBy(stage, task) {
+		records = append(records, q.Records...)
+	}
 	return records
+}
+
+// quarantinedIDs returns the files with these records otherwise.
+func (j *Job) quarantinedIDs(stage, task int) (parts []plan.Part) {
+	for _, q := range j.skippedBy(stage, task) {
+		if q.IDs.Rows > 0 {
+			parts = append(parts, q.IDs)
+		}
+	}
+	return parts
+}
+
+// Lost returns the files and long records that a stage has quarantined.
+func (j *Job) Lost(stage int) (lost plan.Lost) {
+	for _, q := range j.Quarantined {
+		if q.Stage == stage {
+			lost.Add(q.Lost)
+		}
+	}
+	return lost
 }
 
 // FailedRecords returns how many records a stage has quarantined.
@@ -55,23 +82,31 @@ func (j *Job) FailedRecords(stage int) (n int64) {
 
 // QuarantineParts returns the parts of the quarantine by the sink that publishes them, in the order of stages and tasks.
 func (j *Job) QuarantineParts() map[int][]plan.Part {
-	all := slices.Clone(j.Quarantined)
-	slices.SortStableFunc(all, func(a, b Quarantined) int { return cmp.Or(cmp.Compare(a.Stage, b.Stage), cmp.Compare(a.Task, b.Task)) })
 	parts := make(map[int][]plan.Part)
-	for i := range all {
-		p := all[i].Part
+	for _, p := range j.quarantineParts(func(int) bool { return true }) {
 		parts[p.Sink] = append(parts[p.Sink], p)
+	}
+	return parts
+}
+
+// quarantineParts returns the parts of some stages, in the order of stages and tasks.
+func (j *Job) quarantineParts(wanted func(stage int) bool) (parts []plan.Part) {
+	all := slices.DeleteFunc(slices.Clone(j.Quarantined), func(q *Quarantined) bool { return !wanted(q.Stage) })
+	slices.SortStableFunc(all, func(a, b *Quarantined) int { return cmp.Or(cmp.Compare(a.Stage, b.Stage), cmp.Compare(a.Task, b.Task)) })
+	for _, q := range all {
+		parts = append(parts, q.Part)
 	}
 	return parts
 }
 
 // checkQuarantine returns an error if a quarantine can't be counted or published.
 func (j *Job) checkQuarantine(q *plan.Quarantine) error {
-	switch {
-	case q == nil:
+	if q == nil {
 		return nil
-	case len(q.Records) == 0 || int64(len(q.Records)) != q.Part.Rows:
-		return fmt.Errorf("its quarantine names %d records but has %d lines", len(q.Records), q.Part.Rows)
+	}
+	switch named := int64(len(q.Records)) + q.IDs.Rows; {
+	case named == 0 || named != q.Part.Rows:
+		return fmt.Errorf("its quarantine names %d records but has %d lines", named, q.Part.Rows)
 	case !slices.ContainsFunc(j.Stages, func(s *Stage) bool { return s.KindOf(q.Part.Sink).IsSink() }):
 		return fmt.Errorf("its quarantine belongs to operator %d, which is not a sink", q.Part.Sink)
 	}
@@ -84,9 +119,10 @@ func (j *Job) quarantine(c *Commit) *Job {
 	if q == nil {
 		return j
 	}
-	kept := Quarantined{c.Attempt.Stage, c.Attempt.Task, *q}
+	kept := &Quarantined{c.Attempt.Stage, c.Attempt.Task, *q}
 	kept.First = cut(q.First, maxFailedText)
-	if len(j.Quarantined) >= shownFailed {
+	// A share is exceeded by one stage, so its error needs an example of that one.
+	if len(j.Quarantined) >= shownFailed && (j.Settings.MaxFailedShare == 0 || j.FailedRecords(kept.Stage) > 0) {
 		kept.First = ""
 	}
 	after := *j
@@ -131,10 +167,10 @@ func (j *Job) rerunEarlierPasses(c *Commit, ws workers) *Job {
 	after := *j
 	after.Quarantined = slices.Clone(j.Quarantined)
 	var tasks []int
-	for i := range after.Quarantined {
-		if q := &after.Quarantined[i]; q.Stage == s.ID {
+	for i, q := range j.Quarantined {
+		if q.Stage == s.ID {
 			tasks = append(tasks, q.Task)
-			q.Stage = earlier[0]
+			after.Quarantined[i] = &Quarantined{earlier[0], q.Task, q.Quarantine}
 		}
 	}
 	// Leaders up to version 1.8 may have given the passes different tasks. Where their masters crash, the job fails. Where they find
@@ -199,15 +235,15 @@ func (j *Job) forgetQuarantine(stage int) *Job {
 		return j
 	}
 	after := *j
-	after.Quarantined = slices.DeleteFunc(slices.Clone(j.Quarantined), func(q Quarantined) bool { return q.Stage == stage })
+	after.Quarantined = slices.DeleteFunc(slices.Clone(j.Quarantined), func(q *Quarantined) bool { return q.Stage == stage })
 	return &after
 }
 
 // compactQuarantine reduces the quarantine to the number of records that each stage has quarantined.
-func (j *Job) compactQuarantine() (counts []Quarantined) {
+func (j *Job) compactQuarantine() (counts []*Quarantined) {
 	for _, s := range j.Stages {
 		if n := j.FailedRecords(s.ID); n > 0 {
-			counts = append(counts, Quarantined{Stage: s.ID, Quarantine: plan.Quarantine{Part: plan.Part{Rows: n}}})
+			counts = append(counts, &Quarantined{Stage: s.ID, Quarantine: plan.Quarantine{Part: plan.Part{Rows: n}, Lost: j.Lost(s.ID)}})
 		}
 	}
 	return counts

@@ -274,8 +274,7 @@ func showJob(b *strings.Builder, j *Job) {
 	for _, e := range j.Events {
 		fmt.Fprintf(b, "at %s: %s\n", offset(e.At), e.Text)
 	}
-	for i := range j.Quarantined {
-		q := &j.Quarantined[i]
+	for _, q := range j.Quarantined {
 		fmt.Fprintf(b, "stage %d, task %d: %d records quarantined\n", q.Stage, q.Task, q.Part.Rows)
 	}
 	for i, s := range j.Stages {

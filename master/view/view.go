@@ -36,6 +36,7 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 		if !s.Skipped && !unused || s.EarlierTasks > 0 {
 			out.Stages = append(out.Stages, stage(j, s, running, now))
 			out.FailedRecords += j.FailedRecords(s.ID)
+			out.Lost.Add(j.Lost(s.ID))
 		}
 	}
 	if run := j.Graph.Run; run != nil && !run.Finishes {

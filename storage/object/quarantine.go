@@ -7,6 +7,8 @@ import (
 	"io"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
+
 	"fletch/engine/plan"
 	"fletch/storage/internal/manifest"
 )
@@ -58,17 +60,46 @@ func (o *output) stageQuarantine(ctx context.Context, m manifest.Manifest, parts
 				return err
 			}
 		}
-		for _, p := range parts {
-			sum, err := o.copy(ctx, w, o.staged(p.Name), p.Bytes)
-			if err == nil {
-				err = o.checkSum(p.Name, p, sum)
-			}
-			if err != nil {
+		for some := range slices.Chunk(parts, partsAtOnce) {
+			if err := o.joinQuarantine(ctx, w, some); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
+}
+
+// Each of thousands of tasks may have quarantined a few records. So partsAtOnce parts of up to smallPartBytes are read at the same time.
+const partsAtOnce, smallPartBytes = 32, 256 << 10
+
+// joinQuarantine writes some staged parts, one after the other.
+func (o *output) joinQuarantine(ctx context.Context, w io.Writer, parts []plan.Part) error {
+	var reads errgroup.Group
+	ahead := make([]*bytes.Buffer, len(parts))
+	for i, p := range parts {
+		if p.Bytes <= smallPartBytes && len(parts) > 1 {
+			ahead[i] = new(bytes.Buffer)
+			reads.Go(func() error { return o.ReadQuarantine(ctx, ahead[i], p) })
+		}
+	}
+	err := reads.Wait()
+	for i := 0; i < len(parts) && err == nil; i++ {
+		if ahead[i] != nil {
+			_, err = ahead[i].WriteTo(w)
+		} else {
+			err = o.ReadQuarantine(ctx, w, parts[i])
+		}
+	}
+	return err
+}
+
+// ReadQuarantine is for storage.ReadQuarantine.
+func (o *output) ReadQuarantine(ctx context.Context, w io.Writer, p plan.Part) error {
+	sum, err := o.copy(ctx, w, o.staged(p.Name), p.Bytes)
+	if err != nil {
+		return err
+	}
+	return o.checkSum(p.Name, p, sum)
 }
 
 // fenceQuarantine abandons the uploads of the quarantine that stale processes of earlier jobs may still complete. A job does that before its

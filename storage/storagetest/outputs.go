@@ -169,18 +169,26 @@ func testQuarantine(t *testing.T, path string) {
 		executor, err := storage.JoinOutput(job, loc)
 		must(t, err)
 		parts := commit(t, executor, job, job+"\n")
-		lines := strings.Repeat(job+"\n", 30_000)
-		w, err := executor.Create(attempt(job, 0, 1)+"-quarantine", 0)
-		must(t, err)
-		_, err = io.WriteString(w, lines)
-		must(t, err)
-		quarantine, err := w.Commit()
-		must(t, err)
-		texts, quarantined = append(texts, job+"\n"), quarantined+lines
+		var quarantine []plan.Part
+		for task, n := range []int{2, 30_000, 1} {
+			lines := strings.Repeat(fmt.Sprintln(job, task), n)
+			w, err := executor.Create(attempt(job, task, 1)+"-quarantine", task)
+			must(t, err)
+			_, err = io.WriteString(w, lines)
+			must(t, err)
+			part, err := w.Commit()
+			must(t, err)
+			var read strings.Builder
+			if must(t, storage.ReadQuarantine(t.Context(), executor, &read, part)); read.String() != lines {
+				t.Errorf("an attempt reads %d of the %d bytes that another has staged", read.Len(), len(lines))
+			}
+			quarantine, quarantined = append(quarantine, part), quarantined+lines
+		}
+		texts = append(texts, job+"\n")
 		for range 2 {
 			master, err := storage.AdoptOutput(job, loc)
 			must(t, err)
-			must(t, master.Publish(parts, quarantine))
+			must(t, master.Publish(parts, quarantine...))
 			want(t, path, texts...)
 			want(t, storage.QuarantineOf(path), quarantined)
 		}

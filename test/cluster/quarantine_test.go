@@ -48,9 +48,20 @@ func TestQuarantine(t *testing.T) {
 		t.Errorf("the status does not tell of them:\n%s", status)
 	}
 
+	harness.Must(t, os.WriteFile(dir+"/spoiled.txt.gz", []byte("\x1f\x8b\x08\x00"), 0o600))
+	id = c.Detach(t, "--partitions", "3", "--max-failed-records", "60%", job, "--input", dir+"/spoiled.*", "--output", dir+"/share")
+	c.Run(t, 0, "job", "wait", "--quiet", id)
+	if status := c.Run(t, 0, "job", "status", id).Stdout; !strings.Contains(status, "quarantined 1 file (4 B lost) and 4 records") {
+		t.Errorf("the status does not say what was lost:\n%s", status)
+	}
+	if !maps.EqualFunc(harness.Parts(t, dir+"/share"), harness.Parts(t, dir+"/want"), bytes.Equal) {
+		t.Error("the parts differ from those of an input without the file")
+	}
+
 	for limit, want := range map[string]string{
-		"0": `Process \(spoiled/main.go:\d+\), at the record .*/spoiled.txt byte \d+ \("spoiled .*"\): it is spoiled`,
-		"3": `too many records fail: the job may set 3 aside`,
+		"0.00001%": `stage 0 would lose .*% of its input \(3 of \d+ records\)`,
+		"0":        `Process \(spoiled/main.go:\d+\), at the record .*/spoiled.txt byte \d+ \("spoiled .*"\): it is spoiled`,
+		"3":        `too many records fail: the job may set 3 aside`,
 	} {
 		r := c.Run(t, 1, "submit", "--quiet", "--max-failed-records", limit, job, "--input", dir+"/spoiled.txt", "--output", dir+"/none")
 		if !regexp.MustCompile(want).MatchString(r.Stderr) {

@@ -71,7 +71,7 @@ var table = []file{
 		{"a piece that only its own run may use", `«!p.index.Reusable»`, "false", "TestPieceThatIsNotReusable"},
 	}},
 	{"worker/internal/checkpoint/seal.go", []safeguard{
-		{"a damaged copy of a quarantine", `«crc32.Checksum(lines, castagnoli) != part.CRC32C»`, "false", "TestDamagedQuarantine"},
+		{"a damaged copy of a quarantine", `«sum != part.CRC32C»`, "false", "TestDamagedQuarantine"},
 	}},
 	{"worker/internal/checkpoint/begin.go", []safeguard{
 		{"an append after the resumed job was listed", `if «published» {`, "false", "TestAppendAfterListing"},

@@ -54,7 +54,7 @@ func newJob(w *world, id string) *job {
 	}
 	j.settings.MaxLost, j.settings.Priority = mostLost, int(j.salt%5)-2
 	if d.poison {
-		j.settings.MaxFailedRecords = plan.MaxFailedRecords
+		j.settings.MaxFailedRecords = plan.MaxInlineRecords
 	}
 	if w.chance(1, 10) {
 		j.settings.Deadline = w.skewed(time.Second, 10*time.Minute)

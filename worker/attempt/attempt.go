@@ -80,9 +80,13 @@ func (j *Job) Run(ctx context.Context, c *coro.Coroutine, spec Spec, done func(p
 	defer func() {
 		leaveResources()
 		j.leave(spec.Task.Stage)
+		a.found.list.stored.close()
 		done(a.result, a.err)
 	}()
-	a.run()
+	a.found.forgetFailures(j.TempDir)
+	if a.run(); a.findsDamage() {
+		a.run()
+	}
 }
 
 // attempt runs a task until it has succeeded or failed permanently. One run is enough unless a function fails. Then a
@@ -96,11 +100,12 @@ type attempt struct {
 	shared    *sharedState
 	maxFailed int
 
-	runs   int                 // so far
-	since  time.Time           // when its last run ended, or when it was asked for
-	failed []exec.FailedRecord // found by this attempt
-	result plan.Result
-	err    error // of the last run
+	runs     int       // so far
+	since    time.Time // when its last run ended, or when it was asked for
+	found    findings
+	inspects bool // the next run looks for damaged files
+	result   plan.Result
+	err      error // of the last run
 }
 
 // run runs until a run has succeeded, or has failed for another reason than records that can be quarantined.
@@ -115,29 +120,26 @@ func (a *attempt) run() {
 		if failure == nil || a.maxFailed == 0 && failure.Record != "" {
 			return
 		}
-		failed := a.err
-		search := &exec.Search{Most: max(a.maxFailed-len(a.failed), 0)}
+		failed, search, before := a.err, &a.found.Failures, a.found.Count
 		a.runOnce(a.newRun(search))
 		switch {
-		case a.err != nil && fault.ClassOf(a.err) != fault.User: // the search did not finish
+		case a.err != nil && (fault.ClassOf(a.err) != fault.User || exec.DamageOf(a.err) != nil): // the search did not finish
 			return
-		case len(search.Found) == 0: // no single record causes the failure, or it was temporary
+		case search.Count == before: // no single record causes the failure, or it was temporary
 			a.err = failed
 			return
 		case a.maxFailed == 0:
-			a.err = fault.WithClass(fault.User, search.Found[0].Failure)
+			a.err = fault.WithClass(fault.User, search.First[0])
 			return
-		}
-		a.failed = append(a.failed, search.Found...)
-		if len(a.failed) > a.maxFailed {
-			a.err = exec.TooManyFailed(a.failed, a.maxFailed)
+		case search.Count > a.maxFailed:
+			a.err = exec.TooManyFailed(search.First, a.maxFailed)
 			return
 		}
 	}
 }
 
 // newRun returns a run of the attempt. If search is not nil, the run is a search and writes nothing.
-func (a *attempt) newRun(search *exec.Search) *run {
+func (a *attempt) newRun(search *exec.Failures) *run {
 	j, spec := a.job, &a.spec
 	orders := cmp.Or(spec.Task.Orders, &plan.Orders{})
 	stage := j.Stages[spec.Task.Stage].Without(j.Graph, orders.Omit)
@@ -149,10 +151,10 @@ func (a *attempt) newRun(search *exec.Search) *run {
 		}
 	}
 	a.runs++
-	r := &run{job: j, spec: a.spec, number: a.runs, coroutine: a.coroutine, stage: stage, orders: orders, failed: a.failed, since: a.since, task: &exec.Task{
+	r := &run{job: j, spec: a.spec, number: a.runs, coroutine: a.coroutine, stage: stage, orders: orders, found: &a.found, inspects: a.inspects, since: a.since, task: &exec.Task{
 		Context: ctx, Coroutine: a.coroutine, Log: spec.Log, MaxLineBytes: j.MaxLineBytes, Sampled: stage.Sampled,
 		Ordinal: spec.Task.Index, Partitions: j.partitions, Progress: spec.Progress, Weight: cmp.Or(spec.Task.Weight, 1),
-		Search: search, Quarantined: a.quarantined(), MaxFailed: a.maxFailed, Check: j.Check, FewParts: j.FewParts, Rounds: orders.Round, Converged: orders.Done,
+		Search: search, MaxFailed: a.maxFailed, Check: j.Check, FewParts: j.FewParts, Rounds: orders.Round, Converged: orders.Done,
 	}}
 	if r.task.Origin = spec.Task.Index; spec.Task.Hi > 0 {
 		r.task.Origin = spec.Task.Lo
@@ -199,21 +201,6 @@ func (a *attempt) runOnce(r *run) {
 	a.result, a.err = r.execute()
 	a.since = time.Now()
 	ended = true
-}
-
-// quarantined counts how many occurrences of each record to skip.
-func (a *attempt) quarantined() map[plan.RecordID]int {
-	if len(a.spec.Quarantined)+len(a.failed) == 0 {
-		return nil
-	}
-	quarantined := map[plan.RecordID]int{}
-	for _, id := range a.spec.Quarantined {
-		quarantined[id]++
-	}
-	for i := range a.failed {
-		quarantined[a.failed[i].ID]++
-	}
-	return quarantined
 }
 
 // errUnwound is the outcome of an attempt that ended without an error of user code.

@@ -1,6 +1,7 @@
 package attempt
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -81,7 +82,7 @@ func (r *run) pieceName(node int) string {
 
 // reusable reports whether the run's pieces have the same records as those of any other run.
 func (r *run) reusable() bool {
-	return r.orders.Reusable && len(r.spec.Quarantined)+len(r.failed)+len(r.task.Unreadable()) == 0
+	return r.orders.Reusable && len(r.spec.Quarantined)+len(r.orders.Skip)+r.found.Count+len(r.found.damage)+r.task.Rejected.Count == 0
 }
 
 // reusePieces takes the intact pieces that earlier runs have written for the current split or partition, and returns their checkpoints.
@@ -99,7 +100,7 @@ func (r *run) reusePieces() (reused []int, _ error) {
 			return nil, err
 		}
 		ctx, prefix := r.task.Context, r.pieceName(node)
-		found, err := coro.Await(r.coroutine, coro.Go(r.coroutine, func() (*plan.Part, error) {
+		found, err := coro.Await(r.coroutine, coro.Go(r.coroutine, func() (*checkpoint.Reused, error) {
 			names, err := r.job.earlierPieces(ctx, dir, r.orders.Resets, prefix)
 			for _, name := range names {
 				if part, ok, err := dir.Reusable(ctx, name, op.Moved, r.task.Alive); ok || err != nil {
@@ -113,7 +114,10 @@ func (r *run) reusePieces() (reused []int, _ error) {
 		}
 		if found != nil {
 			found.Sink, found.Partition = node, r.task.Ordinal
-			r.parts, reused = append(r.parts, &piece{part: *found}), append(reused, node)
+			r.parts, reused = append(r.parts, &piece{part: found.Part}), append(reused, node)
+			if len(reused) == len(r.stage.Outputs) { // the input is not read, but a share of failed records refers to all of it
+				r.task.Records += cmp.Or(found.Records, found.Rows)
+			}
 			r.reused = addCounters(r.reused, map[string]int64{"reused pieces of checkpoint " + op.Checkpoint.Name: 1})
 		}
 	}
@@ -126,6 +130,7 @@ type piece struct {
 	part   plan.Part
 	writer *checkpoint.Writer // nil if the piece was there
 	done   *coro.Future[plan.Part]
+	before int64 // exec.Task.Records when it began
 }
 
 // pieceBuffer is about what a piece that is being written holds: one frame.
@@ -149,7 +154,7 @@ func (r *run) openPiece(node int) (sinkPart, error) {
 		return nil, err
 	}
 	r.task.Share.Must(pieceBuffer)
-	p := &piece{run: r, part: plan.Part{Sink: node, Partition: r.task.Ordinal}, writer: w}
+	p := &piece{run: r, part: plan.Part{Sink: node, Partition: r.task.Ordinal}, writer: w, before: r.task.Records}
 	r.parts = append(r.parts, p)
 	return p, nil
 }
@@ -162,7 +167,7 @@ func (p *piece) Write(rec arrow.Record, _ []uint32) error {
 func (p *piece) close() error {
 	r := p.run
 	r.task.Share.Give(pieceBuffer)
-	written, err := p.writer.Finish(r.reusable())
+	written, err := p.writer.Finish(r.reusable(), r.task.Records-p.before)
 	if err != nil {
 		return err
 	}

@@ -1,9 +1,13 @@
 package attempt
 
 import (
+	"bytes"
 	"cmp"
+	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 
@@ -15,91 +19,164 @@ import (
 	"fletch/worker/internal/checkpoint"
 )
 
-// writeQuarantine writes the records that the run has skipped to a part of the quarantine, which belongs to the job's first
-// output of files. The records of Spec.Quarantined are already in a part of an earlier winner. A sampling stage writes
-// none, because another stage reads the same records.
-func (r *run) writeQuarantine(result *plan.Result) error {
-	failed := slices.Concat(r.task.Unreadable(), r.skipped())
-	switch {
-	case r.restored != nil:
-		return r.commitQuarantine(result, r.restored, r.restoredLines)
-	case len(failed) == 0, r.stage.Sampled:
-		return nil
-	case len(failed) > r.task.MaxFailed:
-		return exec.TooManyFailed(failed, r.task.MaxFailed)
-	}
-	slices.SortStableFunc(failed, func(x, y exec.FailedRecord) int {
-		return cmp.Or(cmp.Compare(x.File, y.File), cmp.Compare(x.Offset, y.Offset))
-	})
-	q := &plan.Quarantine{First: failed[0].Failure.Error()}
-	var lines []byte
-	for i := range failed {
-		if path, err := storage.Absolute(failed[i].File); err == nil && failed[i].File != "" {
-			failed[i].File = path
-		}
-		q.Records, lines = append(q.Records, failed[i].ID), append(lines, failed[i].Line()...)
-	}
-	return r.commitQuarantine(result, q, lines)
+// findings is what the earlier runs of an attempt have found, and the next one leaves out.
+type findings struct {
+	exec.Failures // of functions
+	list          failedList
+	damage        map[int]*exec.Damage // by the index of the file in the split; nil until the files were inspected
 }
 
-// commitQuarantine writes the lines of q's records. A job with checkpoints also keeps them there, for a run that skips this stage.
-func (r *run) commitQuarantine(result *plan.Result, q *plan.Quarantine, lines []byte) error {
+// forgetFailures empties the list.
+func (f *findings) forgetFailures(dir string) {
+	f.list.stored.close()
+	f.Failures, f.list = exec.Failures{Keep: f.list.add}, failedList{stored: scratch{dir: dir}}
+}
+
+// block runs f, which may block. Unlike exec.Task.Do, it waits for f even if the attempt is cancelled, so f may use the run's state.
+func (r *run) block(f func() error) error {
+	_, err := coro.Join(r.coroutine, coro.Go(r.coroutine, func() (struct{}, error) { return struct{}{}, f() }))
+	return err
+}
+
+// openQuarantine tells the task which records to skip, and where to put those that it rejects.
+func (r *run) openQuarantine() error {
+	t := r.task
+	t.CountsRecords = t.MaxFailed > plan.MaxInlineRecords || r.job.Graph != nil && r.job.Graph.HasCheckpoints() // a resumed job may have another limit
+	if t.Quarantined = &r.skip; t.Search == nil && !t.Sampled {
+		r.rejected.stored.dir, t.Rejected.Keep = r.job.TempDir, r.rejected.add
+	}
+	n := int64(len(r.spec.Quarantined) + r.found.Count)
+	for _, p := range r.orders.Skip {
+		n += p.Rows
+	}
+	if err := r.skip.reserve(r.job.TempDir, n); err != nil || n == 0 {
+		return err
+	}
+	return r.block(func() error {
+		for _, id := range r.spec.Quarantined {
+			if err := r.skip.add(id); err != nil {
+				return err
+			}
+		}
+		for _, p := range r.orders.Skip {
+			if err := storage.ReadQuarantine(t.Context, r.job.Outputs[p.Sink], &r.skip, p); err != nil {
+				return err
+			}
+		}
+		return r.found.list.each(t, func(e entry) error { return r.skip.add(e.id()) })
+	})
+}
+
+func (r *run) closeQuarantine() {
+	r.skip.table.close()
+	r.rejected.stored.close()
+}
+
+// writeQuarantine writes the records that the run has skipped to a part of the quarantine, which belongs to the job's first
+// output of files. The records that the attempt was told to skip are already in a part of an earlier winner. A sampling stage
+// writes none, because another stage reads the same records.
+func (r *run) writeQuarantine(result *plan.Result) (err error) {
+	t := r.task
+	inline, first := t.MaxFailed <= plan.MaxInlineRecords, slices.Concat(t.Rejected.First, r.found.First)
+	if !inline {
+		result.Metrics.Records = t.Records
+	}
+	if len(first) == 0 || t.Sampled {
+		return nil
+	}
+	if err := r.block(r.addSkipped); err != nil || t.Rejected.Count == 0 {
+		return err
+	}
+	if t.Rejected.Count > t.MaxFailed {
+		return exec.TooManyFailed(first, t.MaxFailed)
+	}
+	q := &plan.Quarantine{First: first[0].Error()}
+	q.Part, err = r.stageQuarantine("", func(e entry) []byte {
+		if q.Lost.Add(lossOf(e.line())); inline {
+			q.Records = append(q.Records, e.id())
+		}
+		return e.line()
+	})
+	if err == nil && !inline {
+		q.IDs, err = r.stageQuarantine("-ids", func(e entry) []byte { id := e.id(); return id[:] })
+	}
+	if result.Quarantine = q; err != nil || r.spec.Task.Orders == nil || !r.job.Graph.HasCheckpoints() {
+		return err
+	}
+	dir, err := r.dir() // for a run that skips this stage
+	if err != nil {
+		return err
+	}
+	return r.block(func() error {
+		return dir.PutQuarantine(t.Context, q.Part, func(w io.Writer) error { return r.writeEntries(w, entry.line) })
+	})
+}
+
+// addSkipped adds those findings to the rejected records that this run has skipped. The others did not come up in this run: perhaps a
+// function wanted no more records before, or a sum of floats differed in its last bits.
+func (r *run) addSkipped() error {
+	return r.found.list.each(r.task, func(e entry) error {
+		if missing, err := r.skip.Take(e.id()); missing || err != nil {
+			return err
+		}
+		r.task.Rejected.Count++
+		return r.rejected.addLine(e.id(), e.key(), e.line())
+	})
+}
+
+// lossOf returns what a line adds to the summary. Of the records of an earlier job, only the lines are left.
+func lossOf(line []byte) plan.Lost {
+	var loss exec.Loss
+	if !bytes.Contains(line, []byte(`"lost":`)) || json.Unmarshal(line, &loss) != nil {
+		return plan.Lost{}
+	}
+	return loss.Counts()
+}
+
+// stageQuarantine commits a part with some bytes of each rejected record.
+func (r *run) stageQuarantine(suffix string, content func(entry) []byte) (plan.Part, error) {
 	if len(r.job.Outputs) == 0 {
-		return fault.WithClass(fault.Permanent, errors.New("records are quarantined, but an earlier run has published all outputs of files, one of which would list them: "+
+		return plan.Part{}, fault.WithClass(fault.Permanent, errors.New("records are quarantined, but an earlier run has published all outputs of files, one of which would list them: "+
 			"let the job's code drop them"))
 	}
 	sink := slices.Min(slices.Collect(maps.Keys(r.job.Outputs)))
-	file, err := r.job.Outputs[sink].Create(r.spec.Name+"-quarantine", r.spec.Task.Index)
+	file, err := r.job.Outputs[sink].Create(r.spec.Name+suffix+"-quarantine", r.spec.Task.Index)
 	if err != nil {
-		return err
+		return plan.Part{}, err
 	}
 	file.SetContext(r.storing)
-	p := &part{run: r, sink: sink, file: file}
-	r.parts = append(r.parts, p)
-	if _, err := file.Write(lines); err != nil {
+	file.AddRows(int64(r.task.Rejected.Count))
+	r.parts = append(r.parts, &part{run: r, sink: sink, file: file})
+	if err := r.block(func() error { return r.writeEntries(file, content) }); err != nil {
+		return plan.Part{}, err
+	}
+	return coro.Join(r.coroutine, r.beginCommit(sink, file.Commit))
+}
+
+func (r *run) writeEntries(w io.Writer, content func(entry) []byte) error {
+	return r.rejected.each(r.task, func(e entry) error {
+		_, err := w.Write(content(e))
 		return err
-	}
-	file.AddRows(int64(len(q.Records)))
-	if q.Part, err = coro.Join(r.coroutine, r.beginCommit(sink, file.Commit)); err != nil {
-		return err
-	}
-	if result.Quarantine = q; r.spec.Task.Orders == nil || !r.job.Graph.HasCheckpoints() {
-		return nil
-	}
-	dir, err := r.dir()
-	if err != nil {
-		return err
-	}
-	ctx, kept := r.task.Context, q.Part
-	return r.task.Do(func() error { return dir.PutQuarantine(ctx, kept, lines) })
+	})
 }
 
 // restoreQuarantine reads the records that the stages before a checkpoint have quarantined in an earlier run. They count as this run's.
 func (r *run) restoreQuarantine(dir checkpoint.Dir) error {
-	ctx, rows := r.task.Context, int64(0)
+	t := r.task
+	t.Rejected.First = []error{errors.New("an earlier run has quarantined it")}
+	add := func(line []byte) error {
+		t.Alive()
+		t.Rejected.Count++
+		return cmp.Or(context.Cause(t.Context), r.rejected.addLine(plan.RecordID{}, nil, line))
+	}
 	for _, p := range r.orders.Quarantine {
-		if rows += p.Rows; rows > int64(r.task.MaxFailed) {
+		if p.Rows > int64(t.MaxFailed-t.Rejected.Count) {
 			return fault.WithClass(fault.Permanent, fmt.Errorf("%v: more than %d records were quarantined before it: raise --max-failed-records, or run the job without --resume",
-				r.job.Program[r.stage.Root], r.task.MaxFailed))
+				r.job.Program[r.stage.Root], t.MaxFailed))
 		}
-		lines, err := coro.Await(r.coroutine, coro.Go(r.coroutine, func() ([]byte, error) { return dir.Quarantine(ctx, p) }))
-		if err != nil {
+		if err := r.block(func() error { return dir.Quarantine(t.Context, p, add) }); err != nil {
 			return err
 		}
-		r.restoredLines = append(r.restoredLines, lines...)
 	}
-	r.restored = &plan.Quarantine{Records: make([]plan.RecordID, rows), First: "an earlier run has quarantined it"}
 	return nil
-}
-
-// skipped returns those records of failed that this run has skipped. The others did not come up in this run: perhaps a
-// function wanted no more records before, or a sum of floats differed in its last bits.
-func (r *run) skipped() []exec.FailedRecord {
-	return slices.DeleteFunc(slices.Clone(r.failed), func(f exec.FailedRecord) bool {
-		missing := r.task.Quarantined[f.ID] > 0
-		if missing {
-			r.task.Quarantined[f.ID]--
-		}
-		return missing
-	})
 }

@@ -30,30 +30,36 @@ type run struct {
 	stage     *plan.Stage
 	orders    *plan.Orders // not nil
 	task      *exec.Task
-	number    int                 // among the runs of the attempt, from 1
-	current   plan.Run            // the partitions that it reads now
-	last      bool                // no others follow
-	ports     map[int]exec.Port   // for the exchanges that the stage writes
-	spill     *spill.File         // nil until there is a share
-	blocks    *shuffle.Writer     // nil if the stage writes no blocks
-	parts     []sinkPart          // all that were created
-	routers   []router            // among the ports
-	failed    []exec.FailedRecord // records that this run skips, found by earlier runs of the attempt
-	since     time.Time           // when the run began to wait
-	waited    time.Duration       // for memory and a core
-	wrote     time.Duration       // how long the ports have taken
+	number    int               // among the runs of the attempt, from 1
+	current   plan.Run          // the partitions that it reads now
+	last      bool              // no others follow
+	ports     map[int]exec.Port // for the exchanges that the stage writes
+	spill     *spill.File       // nil until there is a share
+	blocks    *shuffle.Writer   // nil if the stage writes no blocks
+	parts     []sinkPart        // all that were created
+	routers   []router          // among the ports
+	since     time.Time         // when the run began to wait
+	waited    time.Duration     // for memory and a core
+	wrote     time.Duration     // how long the ports have taken
 
-	storing       context.Context //nolint:containedctx // ends the uploads of its parts when the run is cancelled or discarded
-	stopStoring   context.CancelFunc
-	committing    []*coro.Future[plan.Part] // of the latest files and pieces
-	reused        map[string]int64          // counts the pieces that it has taken
-	restored      *plan.Quarantine          // by a stage that seals
-	restoredLines []byte
+	storing     context.Context //nolint:containedctx // ends the uploads of its parts when the run is cancelled or discarded
+	stopStoring context.CancelFunc
+	committing  []*coro.Future[plan.Part] // of the latest files and pieces
+	reused      map[string]int64          // counts the pieces that it has taken
+
+	found    *findings
+	inspects bool // it only looks for damaged files
+	skip     recordSet
+	rejected failedList
 }
 
 func (r *run) execute() (plan.Result, error) {
 	r.task.Profile = profiling.Load()
 	if err := r.join(); err != nil {
+		return plan.Result{}, err
+	}
+	defer r.closeQuarantine()
+	if err := r.openQuarantine(); err != nil {
 		return plan.Result{}, err
 	}
 	if err := r.expire(); err != nil {
@@ -154,10 +160,13 @@ func (r *run) work() error {
 				split.Opaque = []string{found.Layout}
 			}
 		}
+		if r.inspects {
+			return r.job.Program.Guard(r.task, root.ID, func() error { return r.inspect(root, split) })
+		}
 		r.current, r.last = plan.Runs(&t)[0], true
 		return r.runStage(t.Index, func() (srcs []exec.Source, err error) {
 			err = r.job.Program.Guard(r.task, root.ID, func() error {
-				src, err := root.Open(r.task, split)
+				src, err := r.openSplit(root, split)
 				srcs = []exec.Source{src}
 				return err
 			})
@@ -172,7 +181,7 @@ func (r *run) work() error {
 		inputs = root.Inputs
 	}
 	for _, run := range plan.Runs(&t) {
-		if r.task.Search.Full() {
+		if r.task.SearchIsOver() {
 			break
 		}
 		r.current, r.last, r.task.Ordinal, r.task.Origin = run, run.Hi == t.Hi, run.Lo, run.Lo

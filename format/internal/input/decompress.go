@@ -107,13 +107,20 @@ func (p *padded) ReadByte() (byte, error) {
 	return b, err
 }
 
+var errWindow = fmt.Errorf("decompressing needs more than %d MiB of memory: compress the file again without --ultra and --long", maxWindowBytes>>20)
+
+type truncatedError struct{}
+
+func (truncatedError) Error() string { return "the compressed file is truncated: write it again" }
+func (truncatedError) Unwrap() error { return io.ErrUnexpectedEOF }
+
 // explainPacked says what is wrong with a compressed file, and what to do.
 func explainPacked(err error) error {
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, xz.ErrBuf):
-		return errors.New("the compressed file is truncated: write it again")
+		return truncatedError{}
 	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded), errors.Is(err, xz.ErrMemlimit):
-		return fmt.Errorf("decompressing needs more than %d MiB of memory: compress the file again without --ultra and --long", maxWindowBytes>>20)
+		return errWindow
 	}
 	return fmt.Errorf("the compressed file is damaged: %w", err)
 }

@@ -4,13 +4,14 @@
 package input
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math"
 
+	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/storage"
@@ -27,12 +28,14 @@ const (
 
 // File is an open input file. Its offsets are those of the text in it. Only one goroutine may use it at a time.
 type File struct {
-	in   plan.FileRange
-	file storage.File
-	text *stream // nil: the text is the file's bytes after a byte order mark
-	head []byte  // the beginning of the file if it was examined; nil once it has been read
-	pos  int64
-	size int64
+	in     plan.FileRange
+	file   storage.File
+	text   *stream // nil: the text is the file's bytes after a byte order mark
+	head   []byte  // the beginning of the file if it was examined; nil once it has been read
+	back   []byte  // the text at pos that was already read
+	damage error   // follows the text that was read
+	pos    int64
+	size   int64
 }
 
 // Open opens the file of a range. It examines the beginning of the file, unless the file is known to be plain text and
@@ -100,10 +103,15 @@ func (f *File) Peek(n int) ([]byte, error) {
 	n, _, err := f.Fill(head)
 	head = head[:n]
 	if f.text != nil {
-		f.text.text = io.MultiReader(bytes.NewReader(head), f.text.text)
+		f.back = head
 	}
 	f.pos = 0
 	return head, err
+}
+
+// Unread makes Fill return the end of its last result again. The file keeps p.
+func (f *File) Unread(p []byte) {
+	f.back, f.pos = append(p, f.back...), f.pos-int64(len(p))
 }
 
 // Converted reports whether the text was converted to UTF-8 or began with a byte order mark, which is left out. It is
@@ -126,18 +134,39 @@ func (f *File) Pos() int64 { return f.pos }
 func (f *File) Size() int64 { return f.size }
 
 // SkipTo makes pos the offset of the next byte. It may only be used if the file's bytes are the text.
-func (f *File) SkipTo(pos int64) { f.pos = pos }
+func (f *File) SkipTo(pos int64) { f.pos, f.back = pos, nil }
 
 // Fill reads the next bytes of the text until p is full or the text ends. eof reports whether the text ends there.
+// It also stops at damage, which the next call returns.
 func (f *File) Fill(p []byte) (n int, eof bool, err error) {
-	if f.text != nil {
-		n, err = fill(f.text, p)
-		f.pos += int64(n)
-		if err == io.EOF { //nolint:errorlint // a wrapped io.EOF means damage, not the end of the text
-			return n, true, nil
-		}
-		return n, false, f.explain(err)
+	back := copy(p, f.back)
+	if f.back, f.pos = f.back[back:], f.pos+int64(back); len(f.back) > 0 {
+		return back, false, nil
 	}
+	if f.text == nil {
+		n, eof, err = f.fillPlain(p[back:])
+	} else if err = f.damage; err == nil {
+		n, eof, err = f.fillText(p[back:])
+	}
+	if n += back; n > 0 && exec.DamageOf(err) != nil {
+		f.damage, err = err, nil
+	}
+	return n, eof, err
+}
+
+func (f *File) fillText(p []byte) (n int, eof bool, err error) {
+	left := cmp.Or(f.in.DamagedAt, math.MaxInt64) - f.pos
+	n, err = fill(f.text, p[:min(int64(len(p)), left)])
+	if f.pos += int64(n); int64(n) == left {
+		err = io.ErrUnexpectedEOF
+	}
+	if err == io.EOF { //nolint:errorlint // a wrapped io.EOF means damage, not the end of the text
+		return n, true, nil
+	}
+	return n, false, f.explain(err)
+}
+
+func (f *File) fillPlain(p []byte) (n int, eof bool, err error) {
 	p = p[:min(int64(len(p)), f.size-f.pos)]
 	if f.pos < int64(len(f.head)) {
 		n = copy(p, f.head[f.pos:])
@@ -175,7 +204,7 @@ func (f *File) explain(err error) error {
 	where := Position(f.in.Path, f.pos)
 	switch {
 	case f.text != nil:
-		return f.text.explain(err, where)
+		return f.text.explain(err, f.pos)
 	case errors.Is(err, io.EOF):
 		return fault.WithClass(fault.User, fmt.Errorf("%s: the file was truncated while the job ran, it had %d bytes: run the job again once nothing writes to the file", where, f.in.Size))
 	}

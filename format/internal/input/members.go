@@ -20,6 +20,7 @@ type members struct {
 	plain  io.Reader
 	begins func(head []byte) bool // whether a member begins with head
 	next   func() error           // makes plain read the next member; nil: plain does so by itself
+	onEnd  func(n int)            // is called if a member ends after n bytes of the current Read; may be nil
 	err    error                  // the error that ended Read
 }
 
@@ -56,6 +57,9 @@ func openZlib(r *bufio.Reader) (io.Reader, error) {
 func (m *members) Read(p []byte) (n int, err error) {
 	for n == 0 && m.err == nil {
 		if n, err = m.plain.Read(p); m.memberEnded(err) {
+			if m.onEnd != nil {
+				m.onEnd(n)
+			}
 			err = m.nextMember()
 		}
 		m.err = err

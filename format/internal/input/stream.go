@@ -3,9 +3,14 @@ package input
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 
+	"github.com/klauspost/compress/zstd"
+
+	"fletch/engine"
+	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/storage/content"
 )
@@ -20,6 +25,10 @@ type stream struct {
 	refused error         // the compressed content is not text
 	// converted: see File.Converted
 	converted bool
+	// windowFits is set if the file names a window within the limit.
+	windowFits bool
+	// verified is where the last member with a correct checksum ends, in the decompressed bytes and in the file.
+	verified struct{ plain, stored int64 }
 }
 
 // bufferBytes is how much is read at once from a file that is decompressed or decoded.
@@ -34,7 +43,7 @@ func newStream(path string, head []byte, rest io.Reader) (*stream, error) {
 		if program := content.UnsupportedProgram(path); program != "" {
 			return nil, notTextError(path, "is", fmt.Sprintf("compressed by %s, which Fletch can't read: decompress it, or compress it with zstd", program))
 		}
-		return nil, fault.WithClass(fault.User, fmt.Errorf("%s: the compressed file is truncated, or its beginning is damaged: write it again", Position(path, 0)))
+		return nil, engine.Damaged(path, 0, fmt.Errorf("%s: the compressed file is truncated, or its beginning is damaged: write it again", Position(path, 0)))
 	}
 	s := &stream{path: path, packed: decompressions[content.CompressionOf(head)]}
 	s.file.r = io.MultiReader(bytes.NewReader(head), rest)
@@ -70,11 +79,18 @@ func (s *stream) open() error {
 		s.text, s.converted = decoded(s.buf)
 		return nil
 	}
+	s.windowFits = s.window() > 0
 	plain, err := s.packed.open(s.buf)
 	if err != nil {
 		return err
 	}
-	buf := bufio.NewReaderSize(plain, content.HeadBytes)
+	decoder := &countingReader{r: plain}
+	if m, ok := plain.(*members); ok {
+		m.onEnd = func(n int) {
+			s.verified.plain, s.verified.stored = decoder.n+int64(n), s.file.n-int64(s.buf.Buffered())
+		}
+	}
+	buf := bufio.NewReaderSize(decoder, content.HeadBytes)
 	head, _ := buf.Peek(content.HeadBytes) //nolint:errcheck // the reader returns the error after the bytes before it
 	is := content.NotText(head)
 	if content.CompressionOf(head) != content.Uncompressed {
@@ -89,18 +105,30 @@ func (s *stream) open() error {
 }
 
 // explain says what is wrong with the file near a position of its text.
-func (s *stream) explain(err error, where string) error {
+func (s *stream) explain(err error, pos int64) error {
 	if s.refused != nil {
 		return s.refused
 	}
-	where = fmt.Sprintf("%s (before byte %d of the file)", where, s.file.n)
+	where := fmt.Sprintf("%s (before byte %d of the file)", Position(s.path, pos), s.file.n)
 	if s.file.err != nil {
 		return fmt.Errorf("%s: %w", where, s.file.err)
 	}
-	return fault.WithClass(fault.User, fmt.Errorf("%s: %w", where, explainPacked(err)))
+	if s.windowFits && errors.Is(err, zstd.ErrWindowSizeExceeded) { // the decoder has one error for both
+		err = errors.New("a block is larger than its window, or a later frame needs a much larger window than the first")
+	}
+	damage := &exec.Damage{File: s.path, AllRanges: true, Err: fmt.Errorf("%s: %w", where, explainPacked(err))}
+	switch {
+	case errors.Is(damage, errWindow):
+		return fault.WithClass(fault.User, damage.Err)
+	case errors.Is(damage, io.ErrUnexpectedEOF):
+		damage.Offset, damage.Stored = pos, s.file.n
+	case !s.converted: // a decoder may return wrong bytes long before it notices
+		damage.Offset, damage.Stored = s.verified.plain, s.verified.stored
+	}
+	return fault.WithClass(fault.User, damage)
 }
 
-// countingReader remembers how far it has read, and the error below decompression.
+// countingReader remembers how far it has read, and its error, which it repeats. A Peek or a decoder may drop the first one.
 type countingReader struct {
 	r   io.Reader
 	n   int64
@@ -108,6 +136,9 @@ type countingReader struct {
 }
 
 func (c *countingReader) Read(p []byte) (int, error) {
+	if c.err != nil {
+		return 0, c.err
+	}
 	n, err := c.r.Read(p)
 	c.n += int64(n)
 	if err != nil && err != io.EOF {

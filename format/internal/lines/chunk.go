@@ -3,6 +3,7 @@ package lines
 import (
 	"bytes"
 
+	"fletch/engine/exec"
 	"fletch/format/internal/input"
 	"fletch/storage/content"
 )
@@ -44,7 +45,7 @@ func (in *rangeReader) nextChunk(rest []byte, hold *input.Hold) (Block, error) {
 		return Block{rest: rest, hold: hold, missing: missing, wanting: hold, purpose: input.Position(in.in.Path, start) + ": to read the line"}, nil
 	}
 	buf, last, err := in.read(rest, n)
-	if err != nil {
+	if err != nil && (len(rest) == 0 || exec.DamageOf(err) == nil) { // rest may have whole records, and the damage comes again
 		return Block{}, err
 	}
 	b := Block{Range: in.span, Start: start, Text: buf, Last: last, hold: hold}

@@ -31,6 +31,8 @@ type Config struct {
 	MaxLine int             // the longest line, in bytes
 	Memory  input.Memory
 	Start   input.Start[Block]
+	// Long gets the lines that are too long to be in a block. If it is nil, they are an error. Blocks may still have some that exceed MaxLine.
+	Long func(*input.Long) error
 	// Chunked makes the blocks chunks of the file, of about Chunk bytes. A chunk ends with a line if one ends in it. The first
 	// begins BeforeBytes before the range. They continue until the file ends or the caller calls SkipFile. The last may be empty.
 	Chunked bool
@@ -45,6 +47,7 @@ type Block struct {
 	Range Range // only in chunks
 	Last  bool  // the file's last block
 
+	long *input.Long // replaces the text
 	rest []byte      // the beginning of a line that the next block completes
 	hold *input.Hold // the memory of the buffer
 	// If missing is not zero, the block has no lines. The caller must add this number of bytes to wanting, which is
@@ -97,6 +100,12 @@ func (r *Reader) Next() (Block, error) {
 		} else {
 			r.nextFile()
 		}
+		if b.long != nil {
+			b.hold.Release()
+			if err := r.Long(b.long); err != nil {
+				return Block{}, err
+			}
+		}
 		if len(b.Text) > 0 || r.Chunked {
 			return b, nil
 		}
@@ -142,5 +151,5 @@ func (r *Reader) Close() error {
 
 // TooLong returns the error for the line that begins at a position.
 func TooLong(position string, maxLine int) error {
-	return fault.WithClass(fault.User, fmt.Errorf("%s: the line is longer than %d bytes: raise --max-line if the line is correct", position, maxLine))
+	return fault.WithClass(fault.User, fmt.Errorf("%s: the line is longer than %d bytes: raise --max-line if the line is correct (--max-failed-records quarantines such records)", position, maxLine))
 }

@@ -2,6 +2,7 @@ package lines
 
 import (
 	"bytes"
+	"context"
 
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
@@ -74,9 +75,28 @@ func (in *rangeReader) next(rest []byte, hold *input.Hold) (Block, error) {
 			return Block{Start: start, Text: buf[:n:n], rest: buf[n:], hold: hold}, nil
 		}
 		if len(buf) > in.MaxLine+1 { // the additional byte may be a carriage return
-			return Block{}, TooLong(input.Position(in.in.Path, start), in.MaxLine)
+			return in.skipLong(input.NewLong(in.in.Path, start, buf, in.MaxLine), hold)
 		}
 	}
+}
+
+// skipLong reads to the end of a line that is too long, even beyond the range.
+func (in *rangeReader) skipLong(long *input.Long, hold *input.Hold) (Block, error) {
+	if in.Long == nil {
+		return Block{}, TooLong(input.Position(long.File, long.Offset), in.MaxLine)
+	}
+	for buf := input.Unzeroed(in.Chunk); in.Context.Err() == nil; {
+		n, eof, err := in.file.Fill(buf)
+		if err != nil {
+			return Block{}, err
+		}
+		if line, rest, ended := bytes.Cut(buf[:n], newline); ended || eof {
+			long.Bytes = in.file.Pos() - int64(n-len(line)) - long.Offset
+			in.file.Unread(rest)
+			return Block{long: long, Last: !ended, hold: hold}, nil
+		}
+	}
+	return Block{}, context.Cause(in.Context)
 }
 
 // begin finds the first block: it skips a byte order mark, or the line that began before the range.

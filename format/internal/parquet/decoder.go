@@ -2,7 +2,6 @@ package parquet
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -31,7 +30,7 @@ func newStoredDecoder(column *Node, encoding Encoding, data []byte, count int, d
 	switch {
 	case encoding == PlainDictionary || encoding == RLEDictionary:
 		if dict == nil {
-			return nil, errors.New("a page needs a dictionary that is not there: the file is damaged")
+			return nil, Damagef("a page needs a dictionary that is not there: the file is damaged")
 		}
 		if count == 0 { // there may be no width then
 			return &Entries{dict: dict}, nil
@@ -62,6 +61,9 @@ func newStoredDecoder(column *Node, encoding Encoding, data []byte, count int, d
 		return newDeltaLengths(data, count)
 	case encoding == DeltaByteArray && (column.Type == ByteArray || column.Type == FixedLenByteArray):
 		return newDeltaStrings(data, count)
+	}
+	if encoding < 0 || encoding > 31 { // far beyond what a later version of the format may add
+		return nil, Damagef("the encoding %d of a %v column is not known: the file is damaged", encoding, column.Type)
 	}
 	return nil, fmt.Errorf("the encoding %d of a %v column is not known", encoding, column.Type)
 }

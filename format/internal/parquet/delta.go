@@ -2,7 +2,6 @@ package parquet
 
 import (
 	"encoding/binary"
-	"errors"
 	"math"
 
 	"fletch/format/internal/flat"
@@ -28,7 +27,7 @@ func newDelta(data []byte) (*delta, error) {
 	block, perBlock, total := d.uvarint(), d.uvarint(), d.uvarint()
 	d.value = d.varint()
 	if d.data == nil || block == 0 || block > math.MaxInt32 || perBlock == 0 || perBlock > block || block%(8*perBlock) != 0 || total > math.MaxInt32 {
-		return nil, errors.New("the head of delta-encoded values makes no sense: the file is damaged")
+		return nil, Damagef("the head of delta-encoded values makes no sense: the file is damaged")
 	}
 	d.block, d.perBlock, d.left = int(block), int(perBlock), int(total)
 	return d, nil

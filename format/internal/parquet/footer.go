@@ -22,15 +22,15 @@ const (
 func FooterBytes(tail []byte, size int64) (int64, error) {
 	switch {
 	case size < MinBytes || len(tail) < TailBytes:
-		return 0, errors.New("the file is too short to be a Parquet file")
+		return 0, Damagef("the file is too short to be a Parquet file")
 	case string(tail[4:]) == magicEncrypted:
 		return 0, errors.New("the file is encrypted, which Fletch can't read: write it without encryption")
 	case string(tail[4:]) != Magic:
-		return 0, errors.New("the file does not end like a Parquet file: it is another one, or it was not written to its end")
+		return 0, Damagef("the file does not end like a Parquet file: it is another one, or it was not written to its end")
 	}
 	n := int64(binary.LittleEndian.Uint32(tail))
 	if n > size-MinBytes {
-		return 0, errors.New("the footer would be longer than the file: the file is damaged")
+		return 0, Damagef("the footer would be longer than the file: the file is damaged")
 	}
 	return n, nil
 }
@@ -138,7 +138,7 @@ func footerError(place string, err error) error {
 	if r, ok := errors.AsType[*refusal](err); ok {
 		return r.error
 	}
-	return fmt.Errorf("the footer is damaged: %s%w", place, err)
+	return Damagef("the footer is damaged: %s%w", place, err)
 }
 
 // order reads the ColumnOrder union.

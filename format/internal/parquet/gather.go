@@ -2,7 +2,6 @@ package parquet
 
 import (
 	"encoding/binary"
-	"fmt"
 	"math"
 	"slices"
 	"unsafe"
@@ -77,7 +76,7 @@ func gather(v, dict *flat.Values, entries []uint32, most int) (n int, err error)
 
 func checkEntries(entries []uint32, dict *flat.Values) error {
 	if len(entries) > 0 && int(greatest(entries)) >= dict.Len() {
-		return fmt.Errorf("a page refers to entry %d of a dictionary that has %d: the file is damaged", greatest(entries), dict.Len())
+		return Damagef("a page refers to entry %d of a dictionary that has %d: the file is damaged", greatest(entries), dict.Len())
 	}
 	return nil
 }

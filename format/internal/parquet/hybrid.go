@@ -3,7 +3,6 @@ package parquet
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"math"
 	"math/bits"
 	"unsafe"
@@ -11,7 +10,7 @@ import (
 	"fletch/format/internal/flat"
 )
 
-var errPage = errors.New("the values of a page end too early: the file is damaged")
+var errPage = Damagef("the values of a page end too early: the file is damaged")
 
 // hybrid decodes unsigned integers of a fixed width that are packed into bits or written as runs of equal ones. Levels and the numbers of
 // dictionary entries are written so.
@@ -208,7 +207,7 @@ func checkLevels(levels []uint8, most uint8) error {
 		valid += bytes.Count(levels, []byte{byte(level)})
 	}
 	if valid < len(levels) {
-		return errors.New("a page has levels that its column does not have: the file is damaged")
+		return Damagef("a page has levels that its column does not have: the file is damaged")
 	}
 	return nil
 }

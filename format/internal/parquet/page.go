@@ -2,7 +2,6 @@ package parquet
 
 import (
 	"errors"
-	"fmt"
 )
 
 // PageKind says what a page holds.
@@ -50,7 +49,7 @@ type PageHeader struct {
 }
 
 // ErrMore means that a page header is longer than the given data.
-var ErrMore = errors.New("the header of a page is incomplete")
+var ErrMore = Damagef("the header of a page is incomplete")
 
 // ReadPageHeader decodes the header that data begins with, and returns its length. ErrMore asks for more data.
 func ReadPageHeader(data []byte) (h PageHeader, n int, err error) {
@@ -74,9 +73,9 @@ func ReadPageHeader(data []byte) (h PageHeader, n int, err error) {
 	case errors.Is(d.err, errShort):
 		return h, 0, ErrMore
 	case d.err != nil:
-		return h, 0, fmt.Errorf("the header of a page is damaged: %w", d.err)
+		return h, 0, Damagef("the header of a page is damaged: %w", d.err)
 	case h.Kind != IndexPage && h.Values < 0 || h.Size < 0 || h.Compressed < 0 || h.DefBytes+h.RepBytes > h.Compressed:
-		return h, 0, errors.New("the header of a page makes no sense: the file is damaged")
+		return h, 0, Damagef("the header of a page makes no sense: the file is damaged")
 	}
 	return h, d.at, nil
 }

@@ -3,7 +3,6 @@ package parquet
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 
 	"fletch/format/internal/input"
 )
@@ -40,7 +39,7 @@ func (w *Window) Reset(src []byte, size int, hold func(bytes int) error) error {
 }
 
 func decompressError(err error) error {
-	return fmt.Errorf("a page can't be decompressed (%v): %w", Snappy, err)
+	return Damagef("a page can't be decompressed (%v): %w", Snappy, err)
 }
 
 // left returns the number of unread bytes.

@@ -36,6 +36,9 @@ func Read[T any, O ~source.Option](job *engine.Job, op, name string, format Form
 	}
 	in = source.Apply(in, set...)
 	in.Err, in.Input.OnlyNew = errors.Join(in.Err, checkShared(in.Input)), o.OnlyNew
+	if in.KeepBeforeDamage {
+		in.Err = errors.Join(in.Err, errors.New("the files of a table are never quarantined: leave out source.KeepBeforeDamage"))
+	}
 	out := engine.From(job, engine.Source[T](in))
 	program := job.Program()
 	program[len(program)-1].ListTable = s.list

@@ -20,6 +20,8 @@ type index struct {
 	Name     string `json:"name"`  // of the file
 	Bytes    int64  `json:"bytes"` // of the rows, as plans measure them
 	Reusable bool   `json:"reusable"`
+	// Records is plan.Metrics.Records of the run that has made the piece. It is missing in the pieces of version 1.8.
+	Records int64 `json:"records,omitempty"`
 	// Ends has, for each frame, the offset and the number of rows at its end.
 	Ends [][2]int64 `json:"ends"`
 	// Columns are missing in the pieces of version 1.8. Jobs don't read them.
@@ -93,9 +95,9 @@ func (w *Writer) Add(rec arrow.Record, rowBytes int64) (err error) {
 	return err
 }
 
-// Finish ends the piece. reusable says that another run may take it in place of computing it.
-func (w *Writer) Finish(reusable bool) (plan.Part, error) {
-	w.index.Reusable, w.buf = reusable, nil
+// Finish ends the piece. reusable says that another run may take it in place of computing it from so many records.
+func (w *Writer) Finish(reusable bool, records int64) (plan.Part, error) {
+	w.index.Reusable, w.index.Records, w.buf = reusable, records, nil
 	_, err := w.Write(appendValue(nil, &w.index))
 	return w.index.part(), err
 }
@@ -199,12 +201,18 @@ func (f *Frames) Next(schema *arrow.Schema) (arrow.Record, error) {
 	return rec.NewSlice(max(f.from-first, 0), min(f.until, last)-first), nil
 }
 
+// Reused is a piece of an earlier run, and the number of records that it was computed from.
+type Reused struct {
+	plan.Part
+	Records int64
+}
+
 // Reusable reads all of a piece, and reports whether it can be taken in place of computing it. alive is called after each read.
-func (d Dir) Reusable(ctx context.Context, name string, schema *arrow.Schema, alive func()) (part plan.Part, ok bool, err error) {
+func (d Dir) Reusable(ctx context.Context, name string, schema *arrow.Schema, alive func()) (part Reused, ok bool, err error) {
 	p, err := d.openPiece(ctx, name)
 	if err == nil {
 		defer p.Close()
-		if part = p.index.part(); !p.index.Reusable {
+		if part.Part, part.Records = p.index.part(), p.index.Records; !p.index.Reusable {
 			return part, false, nil
 		}
 	}

@@ -38,7 +38,7 @@ func newPiece(t testing.TB) (Dir, string, plan.Part) {
 		b.Field(0).(*array.Int64Builder).AppendValues([]int64{i, i + 1, i + 2}, nil)
 		must(t, w.Add(b.NewRecord(), 24))
 	}
-	part, err := w.Finish(true)
+	part, err := w.Finish(true, 0)
 	must(t, errors.Join(err, w.Commit()))
 	return d, filepath.Join(dir, testPiece), part
 }
@@ -97,7 +97,7 @@ func TestPieceThatIsNotReusable(t *testing.T) {
 	d := emptyDir(t)
 	w, err := d.Create(testPiece, numbers)
 	must(t, err)
-	_, err = w.Finish(false)
+	_, err = w.Finish(false, 0)
 	must(t, errors.Join(err, w.Commit()))
 	if _, ok, err := d.Reusable(t.Context(), testPiece, numbers, func() {}); ok || err != nil {
 		t.Errorf("another run may take it: %t, %v", ok, err)

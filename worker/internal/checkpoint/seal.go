@@ -1,9 +1,12 @@
 package checkpoint
 
 import (
+	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"hash/crc32"
+	"io"
 	"slices"
 	"time"
 
@@ -37,21 +40,50 @@ func (d Dir) readSeal(ctx context.Context, id string) (s seal, err error) {
 }
 
 // PutQuarantine keeps a copy of the lines of a part of the quarantine, for a run that skips the stage that has written them.
-func (d Dir) PutQuarantine(ctx context.Context, part plan.Part, lines []byte) error {
-	return d.folder.Put(ctx, quarantinePrefix+part.Name, lines)
+func (d Dir) PutQuarantine(ctx context.Context, part plan.Part, write func(io.Writer) error) error {
+	name := quarantinePrefix + part.Name
+	if err := d.folder.Delete(ctx, name); err != nil { // a job on another cluster may have had the same ID
+		return err
+	}
+	file, err := d.folder.Create(name)
+	if err != nil {
+		return err
+	}
+	buf := bufio.NewWriterSize(file, copyBytes)
+	if err = cmp.Or(write(buf), buf.Flush()); err == nil {
+		err = file.Commit()
+	}
+	if err != nil {
+		return errors.Join(err, file.Discard())
+	}
+	return nil
 }
 
-// Quarantine returns the lines that PutQuarantine has kept.
-func (d Dir) Quarantine(ctx context.Context, part plan.Part) ([]byte, error) {
+// copyBytes is how much of a quarantine is read or written at once.
+const copyBytes = 1 << 20
+
+// Quarantine calls each with the lines that PutQuarantine has kept. They can be trusted only if it returns nil.
+func (d Dir) Quarantine(ctx context.Context, part plan.Part, each func(line []byte) error) error {
 	name := quarantinePrefix + part.Name
 	file, err := d.open(ctx, name)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer file.Close()
-	lines, err := d.readAt(file, name, 0, min(file.Size(), part.Bytes))
-	if err == nil && (int64(len(lines)) != part.Bytes || crc32.Checksum(lines, castagnoli) != part.CRC32C || part.Rows > part.Bytes) {
-		return nil, d.damaged(name, errors.New("its checksum does not match"))
+	lines := bufio.NewReaderSize(io.NewSectionReader(file, 0, part.Bytes), int(min(part.Bytes, copyBytes)))
+	for sum := uint32(0); ; {
+		line, err := lines.ReadSlice('\n')
+		switch sum = crc32.Update(sum, castagnoli, line); {
+		case err == nil:
+			if err := each(line); err != nil {
+				return err
+			}
+		case err != io.EOF && !errors.Is(err, bufio.ErrBufferFull): //nolint:errorlint // a wrapped io.EOF is a failure of the store
+			return err
+		case len(line) > 0 || sum != part.CRC32C:
+			return d.damaged(name, errors.New("its checksum does not match"))
+		default:
+			return nil
+		}
 	}
-	return lines, err
 }

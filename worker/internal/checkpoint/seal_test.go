@@ -3,6 +3,7 @@ package checkpoint
 import (
 	"errors"
 	"hash/crc32"
+	"io"
 	"testing"
 
 	"fletch/internal/plan"
@@ -40,8 +41,8 @@ func TestDamagedQuarantine(t *testing.T) {
 	d, lines := emptyDir(t), "bad\n"
 	part := plan.Part{Name: "q", Rows: 1, Bytes: int64(len(lines)), CRC32C: crc32.Checksum([]byte(lines), castagnoli)}
 	for stored, want := range map[string]error{lines: nil, "bed\n": plan.ErrDamaged, "bad": plan.ErrDamaged} {
-		must(t, d.PutQuarantine(t.Context(), part, []byte(stored)))
-		if _, err := d.Quarantine(t.Context(), part); !errors.Is(err, want) {
+		must(t, d.PutQuarantine(t.Context(), part, func(w io.Writer) error { _, err := io.WriteString(w, stored); return err }))
+		if err := d.Quarantine(t.Context(), part, func([]byte) error { return nil }); !errors.Is(err, want) {
 			t.Errorf("%q: %v", stored, err)
 		}
 	}

@@ -57,6 +57,8 @@ func (d *dispatcher) failureOf(c *call, i int, number int64, err error) *exec.Op
 func (d *dispatcher) quarantine(c *call, i int, number int64) error {
 	t := d.task
 	failed := exec.NewFailedRecord(exec.IDOf([]byte(c.keys[i])), d.failureOf(c, i, number, c.err), d.request.Interface(c.requests.At(i)))
+	failed.Offset = number // orders the lines, whenever the calls have ended
+	t.Records++
 	if err := t.AddFailed(failed); err != nil {
 		return d.fatal(t, &exec.OperatorError{Err: err})
 	}

@@ -103,8 +103,9 @@ func (x *callTask) reuser(todo *backlog) func(key unsafe.Pointer, requests, save
 		}
 		requests.Each(func(value unsafe.Pointer) bool {
 			switch number := x.numbers.of((*requestHead)(recordOf(value))); {
-			case len(t.Quarantined) > 0 && t.Skips(exec.IDOf([]byte(key))):
+			case t.HasQuarantined() && t.Skips(exec.IDOf([]byte(key))):
 				t.Progress.Calls.Failed.Add(1)
+				t.Records++
 			case found:
 				if first {
 					x.shared.begun.Add(1)
