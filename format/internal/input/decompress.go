@@ -36,7 +36,12 @@ var decompressions = map[content.Compression]decompression{
 }
 
 func openZstd(r *bufio.Reader) (io.Reader, error) {
+	dictionaries, err := readDictionaries(r)
+	if err != nil {
+		return nil, err
+	}
 	return zstd.NewReader(r,
+		zstd.WithDecoderDicts(dictionaries...),
 		zstd.WithDecoderConcurrency(1), // no additional goroutines, because the caller is already an I/O goroutine
 		zstd.WithDecoderLowmem(true),
 		zstd.WithDecoderMaxWindow(maxWindowBytes))
@@ -45,6 +50,9 @@ func openZstd(r *bufio.Reader) (io.Reader, error) {
 // zstdWindow returns the window that a file's first frame names. Usually the other frames have the same. If there is no
 // valid frame, the decoder reports it.
 func zstdWindow(head []byte) int {
+	if n := dictionaryFrameBytes(head); n > 0 {
+		return n + maxDictionaryBytes // an estimate: the head shows neither the plain dictionary's size nor a window
+	}
 	var h zstd.Header
 	if h.Decode(head) != nil || h.Skippable {
 		return 0

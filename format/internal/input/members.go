@@ -79,6 +79,9 @@ func (m *members) nextMember() error {
 		return err
 	}
 	if m.next == nil || !m.begins(head) {
+		if m.next != nil && (string(head) == "\x1f" || string(head) == "\x1f\x8b") { // the file ends within gzip's magic number
+			return io.ErrUnexpectedEOF
+		}
 		if m.next != nil && content.WasGzip(head) {
 			return errMemberLost
 		}
