@@ -12,6 +12,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/batch"
+	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
@@ -88,7 +89,7 @@ func (r *reader) full() bool {
 	if r.pending {
 		return r.in.length > int64(cap(r.contents)-len(r.contents))
 	}
-	return r.in.ended() || r.builder.Bytes() >= batchBytes
+	return r.in.ended() || len(r.contents) >= batchBytes || r.builder.Bytes() >= batchBytes
 }
 
 func (r *reader) nextFile() (err error) {
@@ -117,7 +118,7 @@ func (r *reader) begin() (wanted bool, err error) {
 	if err := r.in.content(nil); err != nil || !wanted {
 		return false, err
 	}
-	why := fmt.Errorf("the record has %d bytes, and the limit is %d: raise --max-line", r.in.length, most)
+	why := &exec.LongRecord{Bytes: r.in.length, Err: fmt.Errorf("the record has %d bytes, and the limit is %d: raise --max-line", r.in.length, most)}
 	if quarantined, err := r.task.Reject(r.in.chunk.In.Path, rec.Offset, []byte(rec.Header), why); quarantined || err != nil {
 		return false, err
 	}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"fletch/engine"
 	"fletch/fault"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
@@ -88,8 +89,8 @@ func (s *scanner) atRecord() bool {
 // header reads the headers of the next record.
 func (s *scanner) header() error {
 	s.record, s.lines = Record{Offset: s.offset()}, s.lines[:0]
-	if !s.atRecord() {
-		return s.damaged(fmt.Sprintf("the file is not a WARC file, because it begins with %.20q: name only WARC, WET and WAT files", s.text))
+	if !s.atRecord() { // content has checked all records but the first
+		return fault.WithClass(fault.User, fmt.Errorf("%s is not a WARC file, because it begins with %.20q: name only WARC, WET and WAT files", s.chunk.In.Path, s.text))
 	}
 	for start := 0; s.more(); { // of the last line
 		line, rest, complete := bytes.Cut(s.text, []byte("\n"))
@@ -141,8 +142,8 @@ func (s *scanner) parse(text string) error {
 	return nil
 }
 
-// content copies as much of the record's content as fits into dst, and advances to the next record. Only that one's beginning shows that
-// the length was right, and that the checksum of a record that was compressed on its own was.
+// content copies as much of the record's content as fits into dst, and advances to the next record. Reaching that one confirms the
+// length, and the checksum if the record was compressed on its own.
 func (s *scanner) content(dst []byte) error {
 	for left := s.length; left > 0; {
 		if !s.more() {
@@ -171,5 +172,5 @@ func (s *scanner) truncated() error {
 // damaged returns the error for a file in which the current record and the later ones can't be found.
 func (s *scanner) damaged(why string) error {
 	path, at := s.chunk.In.Path, s.record.Offset
-	return fault.WithClass(fault.User, fmt.Errorf("%s: %s", input.Position(path, at), why))
+	return engine.Damaged(path, at, fmt.Errorf("%s: %s", input.Position(path, at), why))
 }

@@ -52,6 +52,7 @@ func Read(job *engine.Job, pattern string, set ...Option) engine.Dataset[Record]
 		Op:      "warcio.Read",
 		Input:   plan.Input{Patterns: []string{pattern}, Cut: plan.CutNever, Multiline: true},
 		Options: strings.Join(o.types, " "),
+		Verify:  input.Verify,
 		Err:     o.err,
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 			return newReader(t, o.types, split.Files, lines.Config{

@@ -29,7 +29,7 @@ func TestReadsWhatWgetWrites(t *testing.T) {
 }
 
 func TestReadsWhatWarcioWrites(t *testing.T) {
-	for _, name := range []string{"warcio.wet.gz"} {
+	for _, name := range []string{"warcio.wet.gz", "dictionary.wet.zst", "compressed-dictionary.wet.zst"} {
 		got, err := local.Collect(t.Context(), Read(engine.NewJob("test"), "testdata/"+name))
 		if err != nil || len(got) != 3 {
 			t.Fatalf("%s: got %d records, %v", name, len(got), err)

@@ -44,7 +44,7 @@ func (a *analysis) oneFile(f *figures) *report.Advice {
 	if whole == nil || f.most < 2*matters*a.total || f.size() > 1 && !f.lags {
 		return nil
 	}
-	return say("file", f.ID, f.lag(), "One task reads %s (%s) alone, and %s. A compressed file can't be divided, nor can a JSON wrapper: "+
+	return say("file", f.ID, f.lag(), "One task reads %s (%s) alone, and %s. A compressed file can't be divided, nor can an archive or a JSON wrapper: "+
 		"store it as several files, or as Parquet.", whole.File, units.Bytes(whole.Bytes), f.took())
 }
 
