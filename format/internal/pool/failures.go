@@ -76,7 +76,7 @@ func (s *stream) failure(f *flight, row int, why error) exec.FailedRecord {
 
 // isQuarantined reports whether an earlier attempt has quarantined a record here. The quarantine lists it, so it must have no result.
 func (s *stream) isQuarantined(rec unsafe.Pointer) bool {
-	return len(s.task.Quarantined) > 0 && s.task.Skips(s.id(rec))
+	return s.task.HasQuarantined() && s.task.Skips(s.id(rec))
 }
 
 // id includes the operator, because the record still reaches the other readers of the input.
