@@ -157,10 +157,12 @@ func (c *checker) node(m *Node) plan.Node {
 
 // LocationOf returns the message for a location.
 func LocationOf(l plan.Location) *Location {
-	return &Location{Path: []byte(l.Path), Suffix: l.Suffix, Mode: uint32(l.Mode), By: l.By, FileBytes: l.FileBytes, Consumes: []byte(l.Consumes), CopyOf: []byte(l.CopyOf)}
+	return &Location{Path: []byte(l.Path), Suffix: l.Suffix, Mode: uint32(l.Mode), By: l.By, FileBytes: l.FileBytes,
+		FileRows: l.FileRows, Files: int64(l.Files), Consumes: []byte(l.Consumes), CopyOf: []byte(l.CopyOf)}
 }
 
 // Plan returns the location in a message.
 func (m *Location) Plan() plan.Location {
-	return plan.Location{Path: string(m.GetPath()), Suffix: m.GetSuffix(), Mode: plan.Mode(m.GetMode()), By: m.GetBy(), FileBytes: m.GetFileBytes(), CopyOf: string(m.GetCopyOf()), Consumes: string(m.GetConsumes())}
+	return plan.Location{Path: string(m.GetPath()), Suffix: m.GetSuffix(), Mode: plan.Mode(m.GetMode()), By: m.GetBy(), FileBytes: m.GetFileBytes(),
+		FileRows: m.GetFileRows(), Files: int(m.GetFiles()), CopyOf: string(m.GetCopyOf()), Consumes: string(m.GetConsumes())}
 }

@@ -1590,7 +1590,9 @@ type Location struct {
 	By            []string               `protobuf:"bytes,4,rep,name=by,proto3" json:"by,omitempty"`                                 // masters before version 1.3 drop it, and refuse the names of the parts
 	FileBytes     int64                  `protobuf:"varint,5,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"` // the same
 	Consumes      []byte                 `protobuf:"bytes,6,opt,name=consumes,proto3" json:"consumes,omitempty"`
-	CopyOf        []byte                 `protobuf:"bytes,7,opt,name=copy_of,json=copyOf,proto3" json:"copy_of,omitempty"` // needs protocol 3
+	CopyOf        []byte                 `protobuf:"bytes,7,opt,name=copy_of,json=copyOf,proto3" json:"copy_of,omitempty"`        // needs protocol 3
+	FileRows      int64                  `protobuf:"varint,8,opt,name=file_rows,json=fileRows,proto3" json:"file_rows,omitempty"` // masters only display these two
+	Files         int64                  `protobuf:"varint,9,opt,name=files,proto3" json:"files,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1672,6 +1674,20 @@ func (x *Location) GetCopyOf() []byte {
 		return x.CopyOf
 	}
 	return nil
+}
+
+func (x *Location) GetFileRows() int64 {
+	if x != nil {
+		return x.FileRows
+	}
+	return 0
+}
+
+func (x *Location) GetFiles() int64 {
+	if x != nil {
+		return x.Files
+	}
+	return 0
 }
 
 type FileRange struct {
@@ -1945,6 +1961,7 @@ type Stage struct {
 	Loop             int32                  `protobuf:"varint,14,opt,name=loop,proto3" json:"loop,omitempty"`
 	Seals            bool                   `protobuf:"varint,15,opt,name=seals,proto3" json:"seals,omitempty"`
 	Grain            string                 `protobuf:"bytes,16,opt,name=grain,proto3" json:"grain,omitempty"`
+	Ordinals         int32                  `protobuf:"varint,17,opt,name=ordinals,proto3" json:"ordinals,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -2089,6 +2106,13 @@ func (x *Stage) GetGrain() string {
 		return x.Grain
 	}
 	return ""
+}
+
+func (x *Stage) GetOrdinals() int32 {
+	if x != nil {
+		return x.Ordinals
+	}
+	return 0
 }
 
 type KeyFilter struct {
@@ -3909,7 +3933,7 @@ const file_graph_proto_rawDesc = "" +
 	"\acombine\x18\x03 \x01(\bR\acombine\x12\x18\n" +
 	"\aordered\x18\x04 \x01(\bR\aordered\x12\x12\n" +
 	"\x04thin\x18\x05 \x01(\bR\x04thin\x12\x1a\n" +
-	"\boptional\x18\x06 \x01(\bR\boptional\"\xae\x01\n" +
+	"\boptional\x18\x06 \x01(\bR\boptional\"\xe1\x01\n" +
 	"\bLocation\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\tR\x06suffix\x12\x12\n" +
@@ -3918,7 +3942,9 @@ const file_graph_proto_rawDesc = "" +
 	"\n" +
 	"file_bytes\x18\x05 \x01(\x03R\tfileBytes\x12\x1a\n" +
 	"\bconsumes\x18\x06 \x01(\fR\bconsumes\x12\x17\n" +
-	"\acopy_of\x18\a \x01(\fR\x06copyOf\"\xf3\x01\n" +
+	"\acopy_of\x18\a \x01(\fR\x06copyOf\x12\x1b\n" +
+	"\tfile_rows\x18\b \x01(\x03R\bfileRows\x12\x14\n" +
+	"\x05files\x18\t \x01(\x03R\x05files\"\xf3\x01\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x16\n" +
@@ -3941,7 +3967,7 @@ const file_graph_proto_rawDesc = "" +
 	"\n" +
 	"NodeSplits\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12(\n" +
-	"\x06splits\x18\x02 \x03(\v2\x10.fletch.v1.SplitR\x06splits\"\xcd\x03\n" +
+	"\x06splits\x18\x02 \x03(\v2\x10.fletch.v1.SplitR\x06splits\"\xe9\x03\n" +
 	"\x05Stage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04root\x18\x02 \x01(\x05R\x04root\x12\x14\n" +
@@ -3963,7 +3989,8 @@ const file_graph_proto_rawDesc = "" +
 	"\x06filter\x18\r \x01(\v2\x14.fletch.v1.KeyFilterR\x06filter\x12\x12\n" +
 	"\x04loop\x18\x0e \x01(\x05R\x04loop\x12\x14\n" +
 	"\x05seals\x18\x0f \x01(\bR\x05seals\x12\x14\n" +
-	"\x05grain\x18\x10 \x01(\tR\x05grain\"D\n" +
+	"\x05grain\x18\x10 \x01(\tR\x05grain\x12\x1a\n" +
+	"\bordinals\x18\x11 \x01(\x05R\bordinals\"D\n" +
 	"\tKeyFilter\x12\x1a\n" +
 	"\bexchange\x18\x01 \x01(\x05R\bexchange\x12\x1b\n" +
 	"\tmax_bytes\x18\x02 \x01(\x03R\bmaxBytes\"=\n" +

@@ -32,6 +32,7 @@ func StageOf(s *plan.Stage) *Stage {
 		Id: narrow(s.ID), Root: narrow(s.Root), Nodes: narrowAll(s.Nodes), Outputs: narrowAll(s.Outputs),
 		Parents: narrowAll(s.Parents), Partitions: narrow(s.Partitions), Pass: narrow(s.Pass), Thin: s.Sampled, Sides: narrowAll(s.Sides),
 		OutputPartitions: narrowAll(s.OutputPartitions), OrderDependent: s.OrderDependent, Loop: narrow(s.Loop), Seals: s.Seals, Grain: s.Grain,
+		Ordinals: narrow(s.Ordinals),
 	}
 	if f := s.Filter; f != nil {
 		m.Filter = &KeyFilter{Exchange: narrow(f.Exchange), MaxBytes: f.MaxBytes}
@@ -63,6 +64,7 @@ func (m *Stage) Plan() (*plan.Stage, error) {
 		Loop:           c.index("its loop", m.GetLoop(), maxNodes),
 		Seals:          m.GetSeals(),
 		Grain:          m.GetGrain(),
+		Ordinals:       c.index("its ordinals", m.GetOrdinals(), maxTasks+1),
 	}
 	if have, want := len(m.GetOutputPartitions()), len(s.Outputs); have != want {
 		c.fail("there are %d outputs, but %d numbers of partitions", want, have)

@@ -12,8 +12,11 @@ type Location struct {
 	Mode   Mode   `json:"mode,omitempty"`
 	// By lists the partition columns, whose values are stored in directory names instead of the files: country=DE/part-00000.csv.
 	By []string `json:"by,omitempty"`
-	// FileBytes is the size at which a task ends a file and begins another one. Zero is for one file, however large.
+	// FileBytes is the size of each file, FileRows its number of rows, and Files the number of files. At most one is set. Without them, each run
+	// writes one file, however large.
 	FileBytes int64 `json:"file_bytes,omitempty"`
+	FileRows  int64 `json:"file_rows,omitempty"`
+	Files     int   `json:"files,omitempty"`
 	// CopyOf is an output that the job reads completely, and whose position and names of runs this one takes over. It may be empty, or Path.
 	CopyOf string `json:"copy_of,omitempty"`
 
@@ -28,7 +31,9 @@ type Location struct {
 }
 
 // Lists reports whether the attempts write lists of files in place of single files: see Part.
-func (l *Location) Lists() bool { return len(l.By) > 0 || l.FileBytes > 0 }
+func (l *Location) Lists() bool {
+	return len(l.By) > 0 || l.FileBytes > 0 || l.FileRows > 0 || l.Files > 0
+}
 
 // Quarantine returns the path of the output's file of quarantined records. For standard output it returns "standard error".
 func (l *Location) Quarantine() string {

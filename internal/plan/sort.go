@@ -47,22 +47,6 @@ func (n *Node) WithoutOptional() Node {
 	return out
 }
 
-// KeptPartition returns the partition of an optional exchange or a checkpoint for the records of one split or partition that a stage reads. Each
-// writing stage has an equal range of partitions. So the partitions are in the order in which the blocks of any other exchange are read, and a sort
-// of them is stable.
-func KeptPartition(stages []Stage, s *Stage, exchange, ordinal int) int {
-	before, writers := 0, 0
-	for i := range stages {
-		if slices.Contains(stages[i].Outputs, exchange) {
-			if writers++; i < s.ID {
-				before++
-			}
-		}
-	}
-	each := s.OutputPartitions[slices.Index(s.Outputs, exchange)] / writers
-	return before*each + min(ordinal, each-1)
-}
-
 // WriterStage returns the number of the stage that writes an exchange with the records that s reads. It is s, or the stage of which s reads
 // a sample. If a join has two variants, both stages belong to the same one.
 func WriterStage(stages []Stage, s *Stage, exchange int) int {

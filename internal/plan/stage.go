@@ -37,6 +37,8 @@ type Stage struct {
 	// Grain describes how the stage's input is divided, as far as that can show in what the stage writes. It is part of the layout of checkpoints.
 	// It is empty if the stage is divided as in version 1.8.
 	Grain string `json:"grain,omitempty"`
+	// Ordinals is the number of splits, slices or partitions that the stage reads, if it keeps their records in fewer partitions. Otherwise it is zero.
+	Ordinals int `json:"ordinals,omitempty"`
 }
 
 // Without returns the stage without some of its outputs, and without the nodes and side inputs that only these need.

@@ -87,7 +87,9 @@ func outputKind(n *plan.Node) plan.OutputKind {
 // policy says how the attempts of a stage are run.
 func (r *Rules) policy(g *plan.Graph, s *plan.Stage) plan.Policy {
 	calls := s.MakesCalls(g)
-	p := plan.Policy{Slotless: calls, SingleAttempts: calls, Costly: calls, Patience: 1}
+	// A task that writes files of a size reads on beyond its partitions, so their sizes don't tell whether it is slow.
+	readsOn := g.Nodes[s.Root].Keeps() && slices.Contains(s.Sides, s.Root)
+	p := plan.Policy{Slotless: calls, SingleAttempts: calls || readsOn, Costly: calls, Patience: 1}
 	for _, id := range s.Nodes {
 		if c := g.Nodes[id].Connector; c != nil {
 			if p.Patience = r.ConnectorPatience; c.Concurrency > 0 {

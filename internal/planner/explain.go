@@ -255,8 +255,13 @@ func (e *explainer) describe(s *plan.Spec, n *plan.Node) []string {
 		}
 		verb := [...]string{"write ", "replace ", "append to "}[n.Sink.Mode]
 		notes := []string{verb + strings.TrimSuffix(n.Sink.Path, "/") + "/" + directories.String() + "part-*" + n.Sink.Suffix}
-		if n.Sink.FileBytes > 0 {
+		switch {
+		case n.Sink.FileBytes > 0:
 			notes = append(notes, "files of "+units.Bytes(n.Sink.FileBytes))
+		case n.Sink.FileRows > 0:
+			notes = append(notes, "files of "+units.Plural(int(n.Sink.FileRows), "row"))
+		case n.Sink.Files > 0:
+			notes = append(notes, units.Plural(n.Sink.Files, "file"))
 		}
 		return notes
 	case n.Kind == plan.Join && !root:
@@ -330,7 +335,7 @@ func (e *explainer) cut(n *plan.Node) string {
 
 // moves says to which stages an exchange moves its records.
 func (e *explainer) moves(n *plan.Node) (notes []string) {
-	if n.Optional() {
+	if n.Optional() || n.Keeps() {
 		return []string{"keep for " + stagesOf(e.readers[n.ID])}
 	}
 	if n.Exchange.Thin {

@@ -151,7 +151,7 @@ func (vb *variantBuilder) canLookUp(before, after []*linkedStage) bool {
 // the same in every run. An exchange that forwards its input counts as a sink, because the variant shows in its partitions.
 func (vb *variantBuilder) partsMayDiffer(join *plan.Node, after, smallWriters []*linkedStage) bool {
 	isShuffled := func(out int) bool {
-		return vb.graph.Nodes[out].Kind == plan.Exchange && !vb.graph.Nodes[out].Forwards()
+		return vb.graph.Nodes[out].Kind == plan.Exchange && !vb.graph.Nodes[out].Forwards() && !vb.scaler.keeps(out)
 	}
 	isAsked := func(in int) bool { return vb.graph.Nodes[in].Exchange.Partitions > 0 }
 	return !vb.noLookupToSinks && !slices.ContainsFunc(join.Inputs, isAsked) && (vb.scaler.refines(join.ID) || vb.sameBlocks(smallWriters)) ||

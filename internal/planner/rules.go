@@ -29,6 +29,7 @@ type Rules struct {
 	// Sampling is what a sampling stage reads of a split or a piece. Of an exchange whose partitions are alike, it reads Sampling.Runs whole ones.
 	Sampling plan.Sampling
 	// A sort keeps its input up to AlwaysKeptBytes of estimated input, and up to MaxKeptBytes if at least one byte in KeptShare would be sampled.
+	// MaxKeptBytes does not apply to sorts that Scale divides.
 	AlwaysKeptBytes, MaxKeptBytes int64
 	KeptShare                     int
 

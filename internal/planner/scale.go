@@ -67,7 +67,9 @@ func (sc *scaler) unscaled() *scaler {
 	return &scaler{Job: sc.Job, rules: sc.rules, upstream: sc.upstream}
 }
 
-func (sc *scaler) refines(node int) bool { return sc.refined != nil && sc.refined[node] }
+func (sc *scaler) scales() bool { return sc.refined != nil }
+
+func (sc *scaler) refines(node int) bool { return sc.scales() && sc.refined[node] }
 
 // adapts reports whether the partitions of an exchange are coalesced by their sizes. Root is the exchange, or its join.
 func (sc *scaler) adapts(root int, x *plan.Shuffle) bool {
@@ -89,7 +91,7 @@ func (sc *scaler) partitions(root int, x *plan.Shuffle, n int) int {
 
 // divide sets the Grain of the stages, and chooses their task rules.
 func (sc *scaler) divide(stages []plan.Stage) {
-	if sc.refined == nil {
+	if !sc.scales() {
 		return
 	}
 	sc.taskRules = map[int]plan.TaskRule{}
@@ -123,13 +125,6 @@ func (sc *scaler) divide(stages []plan.Stage) {
 	}
 }
 
-// parts returns the division that depends only on sizes.
-func (sc *scaler) parts(w work) plan.Grain {
-	parts := sc.rules.Scale.Parts
-	parts.SingleBytes, parts.MinBytes, parts.MaxBytes = max(parts.SingleBytes, w.fileBytes), max(parts.MinBytes, w.fileBytes), max(parts.MaxBytes, w.fileBytes)
-	return parts
-}
-
 // slice returns the task rule and the Grain of a stage that reads a source. They are zero if the base rule stays.
 func (sc *scaler) slice(base plan.TaskRule, root int, w work) (rule plan.TaskRule, grain string) {
 	n, scale := &sc.Graph.Nodes[root], &sc.rules.Scale
@@ -138,7 +133,7 @@ func (sc *scaler) slice(base plan.TaskRule, root int, w work) (rule plan.TaskRul
 	if n.Connector != nil || n.Listed() && sc.Graph.SplitBytes > 0 || !n.Listed() && splits == 1 {
 		return rule, ""
 	}
-	tasks := sc.parts(w).Of(bytes, sc.rules.MaxAutoPartitions)
+	tasks := scale.Parts.Of(bytes, sc.rules.MaxAutoPartitions)
 	losesSlices := sc.Quarantines && n.Source.Cut == plan.CutBlocks && !n.ReadsTable() // a damaged block costs the slice that has it
 	if grain = fmt.Sprint(tasks, " slices"); !w.showsCuts && !losesSlices {
 		for _, split := range sc.Facts.Splits[root] {
@@ -166,12 +161,12 @@ func (sc *scaler) coalesce(base plan.TaskRule, stages []plan.Stage, s *plan.Stag
 		least = 1
 	}
 	if !sc.adapts(s.Root, n.Exchange) || n.Checkpoint != nil && repartitions(g, stages, n.ID) {
-		if w.calls && !small && w.fileBytes == 0 && !w.showsTasks {
+		if w.calls && !small && !w.showsTasks {
 			base.GroupPartitions = min(base.GroupPartitions, max(s.Partitions/sc.tasks, 1))
 		}
 		return base, ""
 	}
-	rule := plan.TaskRule{Kind: plan.CoalescedPartitions, Tasks: sc.tasks, GroupBytes: r.PartitionBytes, GroupPartitions: r.MaxParts, Runs: sc.parts(w)}
+	rule := plan.TaskRule{Kind: plan.CoalescedPartitions, Tasks: sc.tasks, GroupBytes: r.PartitionBytes, GroupPartitions: r.MaxParts, Runs: scale.Parts}
 	if root := &g.Nodes[s.Root]; root.Kind == plan.Join && !w.checkpoints { // a piece is that of whole partitions
 		rule.Striped, rule.StripeBytes = [2]bool{slices.Contains(root.Lookup, 1), slices.Contains(root.Lookup, 0)}, scale.StripeBytes
 	}
@@ -191,16 +186,13 @@ func (sc *scaler) coalesce(base plan.TaskRule, stages []plan.Stage, s *plan.Stag
 	default:
 		rule.Runs, copies = scale.Inner, scale.InnerCopies
 	}
-	if w.fileBytes > 0 { // the runs of a task would share files
-		rule.GroupPartitions = 1
-	}
 	if w.showsTasks {
 		rule.Tasks = plan.MaxPartitions
 	}
 	if n.Exchange.Combine {
 		rule.Folding = scale.Folding
 		rule.Folding.Copies, rule.Folding.InputBytes = max(copies, upstream/scale.CopyBytes), upstream
-		if !w.calls || w.fileBytes > 0 || small {
+		if !w.calls || small {
 			rule.Folding.KeyBytes = 0
 		}
 	}

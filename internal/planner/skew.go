@@ -6,7 +6,7 @@ import "fletch/internal/plan"
 // one that reads all of it reports the skew. The stage's parents must be complete.
 func (r *Rules) Skewed(g *plan.Graph, s *plan.Stage, facts plan.Facts) *plan.Skew {
 	bytes, err := partitionBytes(&facts, g, s)
-	if err != nil || s.Pass > 0 || s.Sampled || g.Nodes[s.Root].Optional() || g.Nodes[s.Root].Checkpoint != nil {
+	if err != nil || s.Pass > 0 || s.Sampled || g.Nodes[s.Root].Optional() || g.Nodes[s.Root].Keeps() && s.Grain != "" || g.Nodes[s.Root].Checkpoint != nil {
 		return nil
 	}
 	largest := plan.Skew{}

@@ -1,7 +1,6 @@
 package planner
 
 import (
-	"fmt"
 	"slices"
 
 	"fletch/internal/plan"
@@ -21,7 +20,7 @@ func (r *Rules) settleSorts(g *plan.Graph, stages []plan.Stage, sc *scaler) (*pl
 		return g, stages, nil
 	}
 	upstream, facts := sc.upstream, &sc.Facts
-	repeats := r.repeatedWork(g, r.settlePartitions(g, stages, sc.unscaled()), upstream, facts)
+	repeats := r.repeatedWork(g, r.settlePartitions(g, stages, sc.unscaled()), sc)
 	out := *g
 	out.Nodes = slices.Clone(g.Nodes)
 	for id := range g.Nodes {
@@ -33,8 +32,13 @@ func (r *Rules) settleSorts(g *plan.Graph, stages []plan.Stage, sc *scaler) (*pl
 		switch {
 		case r.partitions(ranges.Exchange, facts.Partitions, upstream[ranges.ID]) == 1 && (!repeats[sample.ID] || !sc.adapts(s.Ranges, ranges.Exchange)):
 			ranges.Sides = nil
-		case repeats[sample.ID] && upstream[id] <= r.MaxKeptBytes:
+		case repeats[sample.ID] && (upstream[id] <= r.MaxKeptBytes || sc.refines(s.Ranges)):
 			sample.Inputs, ranges.Inputs = []int{id}, []int{id}
+		}
+		for i := s.Ranges + 1; sc.scales() && i < len(g.Nodes); i++ {
+			if n := &out.Nodes[i]; slices.Contains(n.Sides, s.Bounds) { // it counts the ranges' records, so the same stages must write it
+				n.Inputs, n.Sides = ranges.Inputs, ranges.Sides
+			}
 		}
 	}
 	stages, err := r.Stages(&out)
@@ -64,8 +68,9 @@ func decidesBounds(g *plan.Graph, s *plan.Stage) bool {
 }
 
 // repeatedWork reports for each sampled exchange whether a stage that writes it runs functions of the job on a small input, or on
-// a large part of its root.
-func (r *Rules) repeatedWork(g *plan.Graph, stages []plan.Stage, upstream []int64, facts *plan.Facts) []bool {
+// a large part of its root. Decompressing and parsing a large input counts as such work.
+func (r *Rules) repeatedWork(g *plan.Graph, stages []plan.Stage, sc *scaler) []bool {
+	upstream, facts := sc.upstream, &sc.Facts
 	repeats, large := make([]bool, len(g.Nodes)), map[int]bool{} // by exchange, and by root
 	works := make([]bool, len(g.Nodes))                          // by node: it or one before it in a stage may call a function
 	for i := range g.Nodes {
@@ -86,47 +91,10 @@ func (r *Rules) repeatedWork(g *plan.Graph, stages []plan.Stage, upstream []int6
 			}
 		}
 		for _, out := range s.Outputs {
-			repeats[out] = repeats[out] || (large[s.Root] || upstream[out] <= r.AlwaysKeptBytes) && works[g.Nodes[out].Inputs[0]]
+			small := upstream[out] <= r.AlwaysKeptBytes
+			parses := sc.refines(out) && plan.BytesOf(facts.Splits[s.Root]) > r.AlwaysKeptBytes
+			repeats[out] = repeats[out] || (large[s.Root] || small) && (works[g.Nodes[out].Inputs[0]] || parses)
 		}
 	}
 	return repeats
-}
-
-// settleKept sets the partitions of the optional exchanges that are written, and of checkpoints: see KeptPartition.
-func (r *Rules) settleKept(g *plan.Graph, stages []plan.Stage, sc *scaler) error {
-	writers, most := map[int]int{}, map[int]int{} // by exchange: its writing stages, and the most splits or partitions that one reads
-	count := func(x int) int {
-		if g.Nodes[x].Checkpoint != nil {
-			return writers[x] * max(1, most[x])
-		}
-		return writers[x] * max(1, min(most[x], r.MaxAutoPartitions/writers[x]))
-	}
-	for i := range stages {
-		s := &stages[i]
-		if writers[s.Root] > 0 { // they all come before it
-			s.Partitions = count(s.Root)
-		}
-		for _, out := range s.Outputs {
-			if !g.Nodes[out].Optional() && g.Nodes[out].Checkpoint == nil {
-				continue
-			}
-			reads := s.Partitions
-			if g.Nodes[s.Root].Kind == plan.Source {
-				reads = sc.sourceTasks(s)
-			}
-			writers[out], most[out] = writers[out]+1, max(most[out], reads)
-			if n := &g.Nodes[out]; n.Checkpoint != nil && writers[out]*most[out] > plan.MaxPartitions {
-				return fmt.Errorf("%s: it would have more than %d pieces: put it after a shuffle, or set fewer partitions", n, plan.MaxPartitions)
-			}
-		}
-	}
-	for i := range stages {
-		s := &stages[i]
-		for k, out := range s.Outputs {
-			if writers[out] > 0 {
-				s.OutputPartitions[k] = count(out) // stages that share this slice have the same outputs
-			}
-		}
-	}
-	return nil
 }

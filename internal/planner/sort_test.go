@@ -3,6 +3,7 @@ package planner
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -37,10 +38,10 @@ func TestSettleSorts(t *testing.T) {
 		sampled = "Read Map sample | sample bounds | Read Map Sort | Sort Write"
 	)
 	for _, c := range []struct {
-		name                     string
-		bytes                    int64
-		compressed, plain, older bool
-		want                     string
+		name                             string
+		bytes                            int64
+		compressed, plain, older, scaled bool
+		want                             string
 	}{
 		{name: "one partition", bytes: 4 << 20, want: direct},
 		{name: "small", bytes: 64 << 20, want: kept},
@@ -48,6 +49,9 @@ func TestSettleSorts(t *testing.T) {
 		{name: "large", bytes: 65 << 20, want: sampled},
 		{name: "compressed", bytes: 1 << 30, compressed: true, want: kept},
 		{name: "compressed and too large", bytes: 2 << 30, compressed: true, want: sampled},
+		{name: "compressed, by today's rules", bytes: 1 << 40, compressed: true, scaled: true, want: kept},
+		{name: "only decompressed", bytes: 1 << 30, compressed: true, plain: true, scaled: true, want: strings.ReplaceAll(kept, " Map", "")},
+		{name: "large, by today's rules", bytes: 1 << 30, scaled: true, want: sampled},
 		{name: "older master", bytes: 4 << 20, older: true, want: sampled},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -61,9 +65,13 @@ func TestSettleSorts(t *testing.T) {
 			if err := plan.Diff(g, sortGraph(!c.plain)); err != nil {
 				t.Error(err)
 			}
-			stages, err := rules.Stages(g)
+			r := rules
+			if c.scaled {
+				r = scaled
+			}
+			stages, err := r.Stages(g)
 			if err == nil {
-				stages, err = rules.Settle(g, stages, facts)
+				stages, err = r.Settle(g, stages, facts)
 			}
 			if err != nil {
 				t.Fatal(err)
@@ -111,5 +119,21 @@ func TestSortNamesItsExchanges(t *testing.T) {
 	g.PlanVersion, g.Nodes[1].Sort.Ranges = plan.Version, 9
 	if err := g.Validate(); err == nil || !strings.Contains(err.Error(), "not those of a sort") {
 		t.Errorf("a sort with a missing exchange: %v", err)
+	}
+}
+
+// TestManySplitsAreKeptEvenly has three splits for each partition that a job may have.
+func TestManySplitsAreKeptEvenly(t *testing.T) {
+	split := plan.Split{Bytes: 128 << 20, Files: []plan.FileRange{{Length: 128 << 20, Whole: true}}}
+	splits := slices.Repeat([]plan.Split{split}, 3*scaled.MaxAutoPartitions)
+	p, err := scaled.Plan(Job{Graph: sortGraph(true), Facts: plan.Facts{Splits: map[int][]plan.Split{0: splits}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	stages := plan.Executed(p.Stages)
+	for i := range splits {
+		if got := plan.KeptPartition(stages, &stages[0], stages[0].Outputs[0], i); got != i/3 {
+			t.Fatalf("split %d goes to partition %d", i, got)
+		}
 	}
 }

@@ -1,8 +1,6 @@
 package planner
 
 import (
-	"cmp"
-	"math"
 	"slices"
 
 	"fletch/internal/plan"
@@ -10,14 +8,13 @@ import (
 
 // work is what some stages with one root do, as far as it matters for their division.
 type work struct {
-	calls       bool  // they run functions of the job on the records of the root
-	stores      bool  // each run makes a file, or a partition that is kept
-	files       bool  // each run makes a file
-	directories bool  // they write a file for each directory, whatever the runs
-	checkpoints bool  // they write a checkpoint
-	fileBytes   int64 // the smallest size that the job wants for the files of a run; zero if it names none
-	showsCuts   bool  // an output can show where the slices of a source end
-	showsTasks  bool  // it can also show which runs share a task
+	calls       bool // they run functions of the job on the records of the root
+	stores      bool // each run makes a file, or a partition that is kept
+	files       bool // each run makes a file
+	directories bool // they write a file for each directory, whatever the runs
+	checkpoints bool // they write a checkpoint
+	showsCuts   bool // an output can show where the slices of a source end
+	showsTasks  bool // it can also show which runs share a task
 }
 
 // addWork returns w with the work of another stage. For shownTasks, see the method of that name.
@@ -31,10 +28,8 @@ func (sc *scaler) addWork(w work, s *plan.Stage, shownTasks map[int]bool) work {
 			w.calls, w.showsCuts = true, w.showsCuts || n.Order != plan.KeepsOrder
 		case n.WritesFiles() && len(n.Sink.By) > 0, n.WritesTable():
 			w.directories = true
-		case n.WritesFiles():
-			if w.stores, w.files = true, true; n.Sink.FileBytes > 0 {
-				w.fileBytes = min(cmp.Or(w.fileBytes, math.MaxInt64), n.Sink.FileBytes, sc.rules.MaxGroupBytes)
-			}
+		case n.WritesFiles() || n.Keeps():
+			w.stores, w.files = true, true
 		case n.Forwards() || n.Optional():
 			w.stores, w.files, w.checkpoints = true, w.files || !n.Optional(), w.checkpoints || n.Checkpoint != nil
 		case n.Kind == plan.Exchange && slices.Contains(s.Outputs, id):
