@@ -37,6 +37,7 @@ type aggregation struct {
 	must     string // a requirement on the fold, for the error of a run that checks it; empty if there is nothing to check
 	wrong    error
 	exact    bool // the fold gives the same result in any order and any grouping
+	selects  bool // it returns one of its values, so it rounds no floats
 	fold     aggregate.Fold
 	acc, out reflect.Type
 	// value stores the result of an accumulator as the value of a KV. If it is nil, that is the accumulator.
@@ -74,7 +75,7 @@ func (a *aggregation) order() plan.Order {
 	switch {
 	case a.exact:
 		return plan.MakesOrder
-	case err == nil && holdsFloats(codec.Schema().Fields()):
+	case err == nil && !a.selects && holdsFloats(codec.Schema().Fields()):
 		return plan.Varies
 	default:
 		return plan.UsesOrder
@@ -119,15 +120,19 @@ func Reduce[K, V any](in Dataset[KV[K, V]], fold func(V, V) V, opts ...Option) D
 }
 
 func (in dataset) reduce(kv reflect.Type, reducing func(own func(acc, v unsafe.Pointer)) aggregate.Folder, isGiven bool, opts []Option) dataset {
+	a := reduction("Reduce", kv, reducing)
+	a.wrong, a.must = given(isGiven), "the function must be associative, so that f(f(a, b), c) is f(a, f(b, c))"
+	return in.aggregatePairs(kv, a, opts)
+}
+
+// reduction returns the aggregation of KVs whose accumulator is a value.
+func reduction(op string, kv reflect.Type, reducing func(own func(acc, v unsafe.Pointer)) aggregate.Folder) aggregation {
 	value := kv.Field(1).Type
 	var own func(acc, v unsafe.Pointer) // others may hold the slices of v, too
 	if _, err := batch.RowCodecOf(value); err == nil {
 		own = batch.RowOwner(value)
 	}
-	return in.aggregatePairs(kv, aggregation{
-		op: "Reduce", wrong: given(isGiven), fold: aggregate.Fold{Add: reducing(own), Merge: reducing(nil)}, acc: value, out: kv,
-		must: "the function must be associative, so that f(f(a, b), c) is f(a, f(b, c))",
-	}, opts)
+	return aggregation{op: op, fold: aggregate.Fold{Add: reducing(own), Merge: reducing(nil)}, acc: value, out: kv}
 }
 
 // Aggregate folds the values of each key with an aggregator.
@@ -163,4 +168,14 @@ func (in dataset) distinct(typ reflect.Type, opts []Option) dataset {
 		x.Value, x.Finish, x.FinishNeedsKey = key[0], nils.Restore, true
 	}
 	return in.aggregate(a, x, opts)
+}
+
+// DistinctBy returns one record for each key: the first one in the order of the input. To choose another one, use Reduce.
+func DistinctBy[K, T any](in Dataset[T], key func(T) K, opts ...Option) Dataset[T] {
+	kv := reflect.TypeFor[KV[K, T]]()
+	pairs := in.d.mapTo("DistinctBy.key", kv, exec.Keying(key), key != nil)
+	a := reduction("DistinctBy", kv, aggregate.Reducing(func(first, _ T) T { return first }))
+	a.selects = true
+	firsts := pairs.aggregatePairs(kv, a, opts)
+	return Dataset[T]{d: firsts.mapTo("DistinctBy.record", a.acc, exec.Mapping(func(kv KV[K, T]) T { return kv.Value }), true)}
 }

@@ -4,7 +4,6 @@ import (
 	"iter"
 	"math"
 	"reflect"
-	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -87,28 +86,6 @@ func Values[K, V any](in Dataset[KV[K, V]]) Dataset[V] {
 func MapValues[K, V, W any](in Dataset[KV[K, V]], f func(V) W) Dataset[KV[K, W]] {
 	each := exec.Mapping(func(kv KV[K, V]) KV[K, W] { return KV[K, W]{Key: kv.Key, Value: f(kv.Value)} })
 	return Dataset[KV[K, W]]{d: in.d.mapTo("MapValues", reflect.TypeFor[KV[K, W]](), each, f != nil)}
-}
-
-// Process calls f for each record, together with the task that runs it. Use it for everything that can fail, count or log. It returns what
-// f emits. An error fails the job, with the operator and the record in its message. Only f itself may call emit: if f starts goroutines, it
-// collects their results and emits them before it returns.
-func Process[T, U any](in Dataset[T], f func(t *Task, rec T, emit func(U)) error) Dataset[U] {
-	return Dataset[U]{d: in.d.process(reflect.TypeFor[U](), f != nil, func(t *Task, feed *exec.Feed) func(unsafe.Pointer) {
-		yield := exec.Yielding[U](feed)
-		emit := func(u U) { yield(u) }
-		return func(rec unsafe.Pointer) {
-			if err := f(t, *(*T)(rec), emit); err != nil {
-				feed.Fail(err)
-			}
-		}
-	})}
-}
-
-func (in dataset) process(typ reflect.Type, isGiven bool, f func(t *Task, feed *exec.Feed) func(unsafe.Pointer)) dataset {
-	return in.narrow("Process", typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
-		expand := func(feed *exec.Feed) func(unsafe.Pointer) { return f(taskOf(t, out.op()), feed) }
-		return exec.FlatMap(t, out.node, "emit", in.typ, out.typ, expand, to)
-	})
 }
 
 // MapBatches calls f with Arrow batches of the records, and returns the rows of the batches that f returns. Use it for vectorised code. The
