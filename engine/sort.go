@@ -13,8 +13,8 @@ import (
 // and so of a part file, come before those of the next one. Equal records keep their order in the input.
 //
 // A sample decides how the records are spread over the partitions. If the input files have more than 64 MiB, the operators between the last
-// shuffle and SortBy may run a second time on the sampled part. Up to 1 GiB, that is less than a quarter; docs/guide/data.md says how much it
-// is beyond. A long run of equal records may span several partitions.
+// shuffle and SortBy may run a second time on the sampled part, which is less than a quarter: see docs/guide/data.md#sort.
+// A long run of equal records may span several partitions.
 func SortBy[T any](in Dataset[T], orders ...Order[T]) Dataset[T] {
 	return Dataset[T]{d: in.d.sortBy(reflect.TypeFor[T](), criteriaOf(orders))}
 }
@@ -57,4 +57,25 @@ func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
 		return sorting.Sort(t, sorted.node, src, sorted.typ, by.key(t, sorted.node), to)
 	}
 	return sorted
+}
+
+// Shuffle returns the records in a pseudorandom order across all parts. The order depends only on the seed and on the records' values, not on
+// their order in the input, the machine or the release. It is that of a hash, so equal records end up next to each other: to spread the copies
+// of a record, give each a number first.
+func Shuffle[T any](in Dataset[T], seed uint64) Dataset[T] {
+	return Dataset[T]{d: in.d.shuffle(reflect.TypeFor[T](), seed)}
+}
+
+func (in dataset) shuffle(typ reflect.Type, seed uint64) dataset {
+	out := in.exchange("Shuffle", typ, plan.MakesOrder, plan.Shuffle{Partitioning: plan.ByHash, Ordered: true}, nil)
+	op := out.op()
+	op.Moved, op.Given = out.typ.Schema(), []uint64{seed}
+	key := func(t *exec.Task) exec.SortKey { return sorting.HashKey(t, op.ID, out.typ, op.Given[0]) }
+	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
+		return sorting.WriteUniform(t, op.ID, port, out.typ, key(t), partitions)
+	}
+	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
+		return sorting.Sort(t, op.ID, src, out.typ, key(t), to)
+	}
+	return out
 }
