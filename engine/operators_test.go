@@ -36,6 +36,11 @@ func TestOrderOfOperators(t *testing.T) {
 		MapWith(ints, ints, func(a, _ pair) pair { return a }).d.node:       plan.KeepsOrder,
 		FilterWith(ints, ints, func(_, _ pair) bool { return true }).d.node: plan.KeepsOrder,
 
+		Shuffle(ints, 1).d.node: plan.MakesOrder,
+
+		ProcessBatch(ints, 2, func(*Task, []pair, func(int)) error { return nil }).d.node: plan.UsesOrder,
+		DistinctBy(floats, func(KV[int64, float64]) int { return 0 }).d.op().Inputs[0]:    plan.UsesOrder,
+
 		Skip(ints, 2).d.node: plan.UsesOrder, Limit(ints, 2).d.node: plan.UsesOrder, Pipe(FromSlice(job, []string{"a"}), "cat").d.node: plan.Varies,
 		GroupSorted(ints, values, Asc(func(v int64) int64 { return v })).d.node: plan.UsesOrder,
 

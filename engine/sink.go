@@ -24,6 +24,7 @@ type Sink[T any] struct {
 	// Location has the directory that appears when the job has succeeded, and the suffix of the part files in it.
 	Location plan.Location
 	// Open begins a part, whose bytes go to w. The batches have the schema of Codec, without the columns of Location.By: see FileColumns.
+	// With Location.FileBytes, it is also called for files that are only measured.
 	Open func(t *Task, w io.Writer) (Writer, error)
 	// Codec makes the batches. If it is nil, that of batch.CodecOf does.
 	Codec *batch.RowCodec
@@ -56,6 +57,8 @@ func (in dataset) to(typ reflect.Type, sink anySink) {
 		in.toStdout(typ, sink)
 	case len(sink.Location.By) > 0:
 		in.toDirectories(typ, sink)
+	case sink.Location.Lists():
+		in.toSizedFiles(typ, sink)
 	default:
 		in.toParts(typ, sink)
 	}

@@ -27,5 +27,7 @@ func (in dataset) toStdout(typ reflect.Type, sink anySink) {
 	const advice = "standard output (-) is one stream, not a directory of files: leave out sink.%s, or name a directory"
 	in.job.require(id, len(sink.Location.By) == 0, advice, "By")
 	in.job.require(id, sink.Location.FileBytes == 0, advice, "FileSize")
+	in.job.require(id, sink.Location.FileRows == 0, advice, "FileRows")
+	in.job.require(id, sink.Location.Files == 0, advice, "Files")
 	in.job.require(id, sink.Location.Mode != plan.Append, advice, "Append")
 }

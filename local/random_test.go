@@ -196,6 +196,40 @@ var steps = []step{
 		return stream{engine.Union(s.in, other.in), slices.Concat(s.want, other.want), s.fixed && other.fixed}
 	}},
 	{"Repartition", func(s, _ stream) stream { return stream{engine.Repartition(s.in, 3), s.want, s.fixed} }},
+	{"Shuffle", func(s, _ stream) stream { return stream{engine.Shuffle(s.in, 7), s.want, true} }},
+	{"Enumerate", func(s, _ stream) stream { return stream{engine.Values(engine.Enumerate(s.in)), s.want, s.fixed} }},
+	{"Enumerate a sort", func(s, _ stream) stream {
+		want := slices.SortedFunc(slices.Values(s.want), byRecord)
+		for i := range want {
+			want[i].Value ^= int64(i)
+		}
+		numbered := engine.Enumerate(engine.SortBy(s.in, engine.Asc(func(r kv) kv { return r })))
+		return stream{engine.Map(numbered, func(r engine.KV[int64, kv]) kv { return engine.Pair(r.Value.Key, r.Value.Value^r.Key) }), want, true}
+	}},
+	{"DistinctBy", func(s, _ stream) stream {
+		sorted := engine.SortBy(s.in, engine.Asc(func(r kv) int64 { return r.Value }))
+		return stream{engine.DistinctBy(sorted, func(r kv) string { return r.Key }), pairs(fold(s.want, func(a, b int64) int64 { return min(a, b) })), true}
+	}},
+	{"Process2", func(s, _ stream) stream {
+		even, odd := engine.Process2(s.in, func(_ *engine.Task, r kv, even func(kv), odd func([]string)) error {
+			if r.Value%2 == 0 {
+				even(r)
+			} else {
+				odd([]string{r.Key})
+			}
+			return nil
+		})
+		both := engine.Union(even, engine.Map(odd, func(key []string) kv { return engine.Pair(key[0], int64(0)) }))
+		return stream{both, each(s.want, func(r kv) []kv { return []kv{engine.Pair(r.Key, r.Value*(1-r.Value&1))} }), s.fixed}
+	}},
+	{"ProcessBatch", func(s, _ stream) stream {
+		return stream{engine.ProcessBatch(s.in, 300, func(_ *engine.Task, recs []kv, emit func(kv)) error {
+			for _, r := range slices.Backward(recs) {
+				emit(r)
+			}
+			return nil
+		}), s.want, s.fixed}
+	}},
 	{"Join", func(s, other stream) stream {
 		right := fold(other.want, add)
 		joined := engine.Map(engine.Join(s.in, engine.Sum(other.in)), func(r engine.KV[string, engine.Joined[int64, int64]]) kv {

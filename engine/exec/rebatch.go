@@ -53,3 +53,16 @@ func Rebatch(t *Task, schema *arrow.Schema, directories bool, out func(arrow.Rec
 	}
 	return flush()
 }
+
+// EachSlice calls f with slices of a batch and their sizes. A slice has at most limit bytes, or a single row.
+func EachSlice(rec arrow.Record, limit int64, f func(some arrow.Record, bytes int64) error) error {
+	source := gather.NewSource(rec.Schema())
+	err := source.Reset(rec)
+	for lo, end := 0, int(rec.NumRows()); lo < end && err == nil; {
+		hi := lo + max(sort.Search(end-lo, func(n int) bool { return source.RowBytes(lo, lo+n+1) > limit }), 1)
+		some := rec.NewSlice(int64(lo), int64(hi))
+		err, lo = f(some, source.RowBytes(lo, hi)), hi
+		some.Release()
+	}
+	return err
+}

@@ -44,6 +44,12 @@ type input struct {
 	distant bool
 }
 
+// ReadRoot opens the partitions lo to hi-1 of the stage's root, which must be among its side inputs. The caller closes the source.
+func (t *Task) ReadRoot(lo, hi int) (Source, error) {
+	src, err := t.SideInput(t.root, lo, hi)
+	return &input{Source: src, task: t}, err
+}
+
 // Next counts the bytes that were read for the batch, and the time that it took.
 func (in *input) Next() (arrow.Record, error) {
 	t := in.task

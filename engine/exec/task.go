@@ -44,6 +44,8 @@ type Task struct {
 	// Ordinal is the number of the split or partition that is being read, in the order of the input. It is the same in all stages
 	// that read the same input. An attempt that reads several partitions changes it before each run.
 	Ordinal int
+	// OrdinalEnd is the partition after the last one of the current run.
+	OrdinalEnd int
 	// Origin is Ordinal, or the number of the split if the attempt reads a slice of one. It does not depend on the slots.
 	Origin int
 	// Weight is the size of the input that a task of a sampling stage stands for, divided by the size of what it reads.
@@ -51,7 +53,7 @@ type Task struct {
 	// WriterStage returns the number of the stage that writes an exchange with the records that this stage reads. That is this
 	// stage, or for a sampling stage, the one that reads the whole input.
 	WriterStage func(exchange int) int
-	// KeptPartition returns the partition of an optional exchange to which the current run writes.
+	// KeptPartition returns the partition to which the current run writes, of an exchange that keeps its input.
 	KeptPartition func(exchange int) int
 	// Partitions returns the number of partitions of any exchange of the job.
 	Partitions func(exchange int) int

@@ -8,6 +8,16 @@ func Sink(t *Task, node int, port Port, typ *Type) Stream {
 	return collectExactly(t, typ, b, func(int) {})
 }
 
+// Keep returns the stream that writes records to an exchange that keeps them in their order.
+func Keep(t *Task, node int, port Port, typ *Type) Stream {
+	out, partition := NewBatcher(t, node, port, typ.codec), uint32(t.KeptPartition(node))
+	return collectExactly(t, typ, out, func(n int) {
+		for range n {
+			out.Assign(partition)
+		}
+	})
+}
+
 // RoundRobin returns the stream that distributes records over the partitions round-robin. Each split or partition of the input begins at a
 // different one, so that inputs with few records each are spread too.
 func RoundRobin(t *Task, node int, port Port, typ *Type, partitions int) Stream {

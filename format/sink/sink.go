@@ -24,7 +24,8 @@ type options struct {
 	formatOption []formatOption
 	mode         plan.Mode
 	by           []string
-	size         int64 // of the files; 0 for any
+	size, rows   int64 // of each file; 0 for any
+	files        int
 	copyOf       string
 	err          error
 }
@@ -72,9 +73,10 @@ func By(columns ...string) Option {
 	return func(o *options) { o.by = append(o.by, columns...) }
 }
 
-// FileSize sets the target size of files in bytes: FileSize(128<<20) for 128 MiB. Without it, each task writes one file, however large or
-// small. A task starts a new file once the current one reaches the size; records are never split. Tasks with little to write are merged,
-// except those after a Repartition. So a small job has fewer tasks.
+// FileSize sets the size of the files in bytes, after compression: FileSize(128<<20) for 128 MiB. The size is estimated, and usually met
+// within a tenth. The last file has the rest, and records are never split. With By, this holds for each directory.
+//
+// Like FileRows and Files, it keeps the order of the records, and stores them in temporary space first: see docs/guide/jobs.md#sizes-of-files.
 func FileSize(bytes int64) Option {
 	return func(o *options) {
 		if bytes <= 0 {
@@ -82,6 +84,37 @@ func FileSize(bytes int64) Option {
 		}
 		o.size = bytes
 	}
+}
+
+// FileRows gives each file exactly n records. The last one has the rest. With By, this holds for each directory.
+func FileRows(n int64) Option {
+	return func(o *options) {
+		if n <= 0 {
+			o.err = fmt.Errorf("sink.FileRows(%d): give a positive number, or leave out the option", n)
+		}
+		o.rows = n
+	}
+}
+
+// Files writes exactly n files, whose numbers of records differ by one at most. If there are fewer records, some files have none.
+func Files(n int) Option {
+	return func(o *options) {
+		if n <= 0 {
+			o.err = fmt.Errorf("sink.Files(%d): give a positive number, or leave out the option", n)
+		}
+		o.files = n
+	}
+}
+
+// conflict returns an error if options contradict each other about where files end.
+func (o *options) conflict() error {
+	switch {
+	case o.size > 0 && o.rows > 0, o.files > 0 && (o.size > 0 || o.rows > 0):
+		return errors.New("give only one of sink.FileSize, sink.FileRows and sink.Files")
+	case o.files > 0 && len(o.by) > 0:
+		return errors.New("with sink.By, the records decide the number of files: replace sink.Files by sink.FileRows or sink.FileSize")
+	}
+	return nil
 }
 
 // Natural writes types as they describe themselves, and not by their Go structure: columns have the names of json tags, the fields of
@@ -164,13 +197,14 @@ func ApplyPacked[T any](s engine.Sink[T], set ...Option) engine.Sink[T] {
 // Apply returns a sink with options. It is for formats, which pass the result to engine.To.
 func Apply[T any](s engine.Sink[T], set ...Option) engine.Sink[T] {
 	o := newOptions(set)
-	s.Err = errors.Join(s.Err, o.err)
+	s.Err = errors.Join(s.Err, o.err, o.conflict())
 	for _, other := range o.formatOption {
 		if other.op != s.Op && other.op != "" {
 			s.Err = errors.Join(s.Err, fmt.Errorf("%s is an option of %s: leave it out", other.name, other.op))
 		}
 	}
-	s.Location.Mode, s.Location.By, s.Location.FileBytes, s.Location.CopyOf = o.mode, o.by, o.size, o.copyOf
+	s.Location.Mode, s.Location.By, s.Location.CopyOf = o.mode, o.by, o.copyOf
+	s.Location.FileBytes, s.Location.FileRows, s.Location.Files = o.size, o.rows, o.files
 	if o.pack == nil {
 		return s
 	}

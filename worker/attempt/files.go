@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/engine/batch"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/engine/plan/where"
@@ -18,8 +18,8 @@ import (
 	"fletch/storage"
 )
 
-// files is a part that is a list of files. Each directory has a file, and gets another one when that reaches the target size. One file is
-// open at a time.
+// files is a part that is a list of files. Each directory has a file, and gets another one when that reaches the target size or
+// number of rows. Without directories, the operator says where files begin. One file is open at a time.
 type files struct {
 	run      *run
 	sink     int
@@ -29,6 +29,7 @@ type files struct {
 	directory string              // of the open file
 	file      *storage.PartWriter // nil if none is open
 	writer    exec.Writer
+	rows      int64   // of the open file
 	shrinks   float64 // how much of what a full file's writer had buffered has reached the file
 	syncing   []*coro.Future[plan.Part]
 }
@@ -36,72 +37,60 @@ type files struct {
 // noDirectory is the directory of files that are in the output itself.
 const noDirectory = "."
 
-// openFiles begins a part that is a list of files. Without directories, a task writes the records of all its partitions one after the other,
-// so that small partitions share a file.
-func (r *run) openFiles(sink, partition int, to *plan.Location) (sinkPart, error) {
-	parts := storage.NewDirectoryParts(r.job.Outputs[sink], r.spec.Name, partition)
-	for _, p := range r.parts {
-		if first, ok := p.(*files); ok && first.sink == sink && len(to.By) == 0 {
-			p := &sharedPart{first, parts}
-			r.parts = append(r.parts, p)
-			return p, nil
-		}
-	}
-	f := &files{run: r, sink: sink, location: to, parts: parts, shrinks: 1}
+// openFiles begins a part that is a list of files.
+func (r *run) openFiles(sink, partition int, to *plan.Location) sinkPart {
+	f := &files{run: r, sink: sink, location: to, parts: storage.NewDirectoryParts(r.job.Outputs[sink], r.spec.Name, partition), shrinks: 1}
 	r.parts = append(r.parts, f)
-	if len(to.By) > 0 {
-		return f, nil
-	}
-	return f, r.job.Program.Guard(r.task, sink, func() error { return f.next(noDirectory) }) // an empty result has a file, too
+	return f
 }
 
 // Write encodes a batch. If there are directories, its first column names that of all its rows.
 func (f *files) Write(rec arrow.Record, _ []uint32) error {
-	directory := noDirectory
-	if len(f.location.By) > 0 && rec.NumRows() > 0 {
-		directory = rec.Column(0).(*array.String).Value(0)
-		columns := arrow.NewSchema(rec.Schema().Fields()[1:], nil)
-		rec = array.NewRecord(columns, rec.Columns()[1:], rec.NumRows())
-		defer rec.Release()
+	switch {
+	case rec == exec.NextFile:
+		return f.next(noDirectory)
+	case len(f.location.By) == 0:
+		return f.encode(rec)
+	case rec.NumRows() == 0:
+		return nil
 	}
-	sliceRows := f.rowsPerSlice(rec)
-	for from, rows := int64(0), rec.NumRows(); from < rows; from += sliceRows {
-		if f.file == nil || directory != f.directory || f.isFull() {
+	directory := rec.Column(0).(*array.String).Value(0)
+	rec = array.NewRecord(arrow.NewSchema(rec.Schema().Fields()[1:], nil), rec.Columns()[1:], rec.NumRows())
+	defer rec.Release()
+	if f.location.FileBytes == 0 {
+		return f.writeIn(directory, rec)
+	}
+	return exec.EachSlice(rec, f.location.FileBytes/8, func(some arrow.Record, _ int64) error { return f.writeIn(directory, some) })
+}
+
+// writeIn adds rows to the files of a directory.
+func (f *files) writeIn(directory string, rec arrow.Record) error {
+	limit := cmp.Or(f.location.FileRows, math.MaxInt64)
+	for from := int64(0); from < rec.NumRows(); {
+		if f.file == nil || directory != f.directory || f.rows == limit || f.isFull() {
 			if err := f.next(strings.Clone(directory)); err != nil {
 				return err
 			}
 		}
-		some := rec.NewSlice(from, min(from+sliceRows, rows))
-		err := f.writer.Write(some)
-		f.file.AddRows(some.NumRows())
-		some.Release()
-		if err != nil {
+		some := rec.NewSlice(from, from+min(rec.NumRows()-from, limit-f.rows))
+		from += some.NumRows()
+		err := f.encode(some)
+		if some.Release(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// rowsPerSlice returns how many rows to write before the size of the file is looked at again: about an eighth of it.
-func (f *files) rowsPerSlice(rec arrow.Record) int64 {
-	if f.location.FileBytes == 0 {
-		return rec.NumRows()
-	}
-	rows, size := float64(rec.NumRows()), float64(batch.SizeOf(rec))
-	return int64(max(1, min(rows, rows*float64(f.location.FileBytes)/8/size)))
+func (f *files) encode(rec arrow.Record) error {
+	f.rows += rec.NumRows()
+	f.file.AddRows(rec.NumRows())
+	return f.writer.Write(rec)
 }
 
 // isFull reports whether the open file has reached the target size.
 func (f *files) isFull() bool {
-	return f.location.FileBytes > 0 && f.file.Size()+int64(f.shrinks*float64(f.buffered())) >= f.location.FileBytes
-}
-
-// buffered returns about how much is still going to be written to the open file.
-func (f *files) buffered() int64 {
-	if w, ok := f.writer.(exec.Buffered); ok {
-		return w.Buffered()
-	}
-	return 0
+	return f.location.FileBytes > 0 && f.file.Size()+int64(f.shrinks*float64(exec.BufferedBy(f.writer))) >= f.location.FileBytes
 }
 
 // next begins another file.
@@ -126,14 +115,14 @@ func (f *files) end() error {
 	if f.file == nil {
 		return nil
 	}
-	file, directory, full, before, buffered := f.file, f.directory, f.isFull(), f.file.Size(), f.buffered()
+	file, directory, full, before, buffered := f.file, f.directory, f.isFull(), f.file.Size(), exec.BufferedBy(f.writer)
 	if err := f.writer.Close(); err != nil {
 		return err
 	}
 	if full && buffered > 0 {
 		f.shrinks = min(1, float64(file.Size()-before)/float64(buffered))
 	}
-	f.file, f.writer = nil, nil
+	f.file, f.writer, f.rows = nil, nil, 0
 	done := f.run.beginCommit(f.sink, func() (plan.Part, error) { return plan.Part{}, f.parts.Add(directory, file) })
 	f.syncing = append(f.syncing, done)
 	return f.run.limitCommits(done)
@@ -148,11 +137,8 @@ func (f *files) sync() (err error) {
 	return err
 }
 
-// close ends the last file, unless more partitions follow that share it.
+// close ends the last file.
 func (f *files) close() error {
-	if len(f.location.By) == 0 && !f.run.last {
-		return nil
-	}
 	return f.run.job.Program.Guard(f.run.task, f.sink, f.end)
 }
 
@@ -173,15 +159,3 @@ func (f *files) discard() error {
 	}
 	return errors.Join(err, f.parts.Discard())
 }
-
-// sharedPart is the part of a partition whose records are in the files of an earlier part.
-type sharedPart struct {
-	*files
-	none *storage.DirectoryParts // stays empty
-}
-
-func (s *sharedPart) commit() *coro.Future[plan.Part] {
-	return s.run.beginCommit(s.sink, s.none.Commit)
-}
-
-func (s *sharedPart) discard() error { return s.none.Discard() }

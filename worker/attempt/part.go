@@ -44,7 +44,7 @@ func (r *run) openPart(sink, partition int) (sinkPart, error) {
 		return r.openConnector(sink, partition), nil
 	}
 	if to := r.job.Program[sink].Sink; to.Lists() {
-		return r.openFiles(sink, partition, to)
+		return r.openFiles(sink, partition, to), nil
 	}
 	file, err := r.job.Outputs[sink].Create(r.spec.Name, partition)
 	if err != nil {

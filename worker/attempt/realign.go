@@ -40,7 +40,7 @@ func (j *Job) feedsSort(source int) bool {
 			inStage[node] = slices.ContainsFunc(op.Inputs, fed)
 		case op.Exchange == nil:
 			inStage[node] = fed(node)
-		case op.Exchange.Partitioning == plan.ByRange && fed(node):
+		case op.Exchange.Partitioning == plan.ByRange && !op.Keeps() && fed(node):
 			return true
 		}
 	}

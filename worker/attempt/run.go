@@ -184,7 +184,7 @@ func (r *run) work() error {
 		if r.task.SearchIsOver() {
 			break
 		}
-		r.current, r.last, r.task.Ordinal, r.task.Origin = run, run.Hi == t.Hi, run.Lo, run.Lo
+		r.current, r.last, r.task.Ordinal, r.task.Origin, r.task.OrdinalEnd = run, run.Hi == t.Hi, run.Lo, run.Lo, run.Hi
 		if err := r.runStage(run.Lo, func() (srcs []exec.Source, err error) {
 			if r.orders.Stored {
 				pieces, err := r.newPieceReader(run)

@@ -5,7 +5,8 @@
 //	quantile   exact quantiles
 //	group      a function of each key and its values
 //	join       joins, lookups and key filters
-//	sorting    sorts, ranges, and the first n records
+//	sorting    sorts, shuffles, ranges, and the first n records
+//	sequence   positions of records: their numbers, and files of a size
 //	call       calls of a service, with retries, rate limits and saved results
 //	pipe       records through another program
 //	check      the checks of a job's functions

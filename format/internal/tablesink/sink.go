@@ -70,6 +70,8 @@ func (d *declaration) declare(typ reflect.Type, to Target, set []options.Option)
 		mistake = errors.New("a table can't be written to standard output: name its directory")
 	case typ.Kind() == reflect.Map || typ.Kind() == reflect.Interface:
 		mistake = errors.New("the columns of a table need a struct as the type of the records")
+	case given.FileRows > 0 || given.Files > 0:
+		mistake = errors.New("the files of a table are cut by size: replace sink.FileRows or sink.Files by sink.FileSize")
 	case given.CopyOf != "":
 		mistake = errors.New("a table keeps its positions when it is replaced: leave out sink.CopyOf")
 	case partitions && given.Mode != plan.Create:

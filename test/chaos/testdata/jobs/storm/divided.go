@@ -8,11 +8,12 @@ import (
 	"strconv"
 
 	"fletch/engine"
+	"fletch/format/sink"
 	"fletch/format/textio"
 )
 
 // divided has the tasks that the planner makes for many slots: slices of a file, stripes of a hot key, which build a lookup's table together,
-// and runs of a grouping. The input has a line for each group, which begins with its number in eight digits.
+// runs of a grouping, and files that span partitions. The input has a line for each group, which begins with its number in eight digits.
 func divided(input, output, moments string) *engine.Job {
 	job := engine.NewJob("divided")
 	number := func(text string) int64 {
@@ -37,7 +38,8 @@ func divided(input, output, moments string) *engine.Job {
 		}
 		return slices.Values([]engine.KV[int64, int64]{engine.Pair(key, sum)})
 	})
-	sums = waiting(moments, 2, sums, func(sum engine.KV[int64, int64]) int64 { return sum.Key })
-	textio.Write(engine.Map(sums, func(sum engine.KV[int64, int64]) string { return fmt.Sprint(sum.Key, " ", sum.Value) }), output)
+	type numbered = engine.KV[int64, engine.KV[int64, int64]]
+	shuffled := waiting(moments, 2, engine.Enumerate(engine.Shuffle(sums, 1)), func(sum numbered) int64 { return sum.Value.Key })
+	textio.WriteWith(engine.Map(shuffled, func(sum numbered) string { return fmt.Sprint(sum) }), output, sink.FileSize(64<<10))
 	return job
 }
