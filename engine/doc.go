@@ -24,10 +24,9 @@
 //
 // # Order
 //
-// The same job on the same input gives the same bytes, whatever the number of cores and the memory. There are five exceptions: the last
-// digits of sums and statistics of floats, the order of a join's records, the size of Parquet row groups, the order of a Union of a Pipe's
-// output with its input, and whether a Parquet value that does not fit its field fails the job if a join drops its row. See
-// docs/guide/data.md#determinism.
+// The same job on the same input gives the same bytes, whatever the number of cores and the memory. There are four exceptions: the last
+// digits of sums and statistics of floats, the order of a join's records, the order of a Union of a Pipe's output with its input, and
+// whether a Parquet value that does not fit its field fails the job if a join drops its row. See docs/guide/data.md#determinism.
 //
 // Keys leave a keyed operator in increasing order within each partition. The keys may come in another order in two cases: with the option
 // Unordered, or if the order can't affect the operators downstream, such as a Map and then a Count. SortBy orders all records, partition

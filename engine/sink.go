@@ -78,6 +78,9 @@ func (in dataset) toParts(typ reflect.Type, sink anySink) *exec.Operator {
 		if err == nil && encoder == nil {
 			err = errors.New("its Open returned neither a writer nor an error")
 		}
+		if s, ok := encoder.(exec.Spiller); ok && err == nil {
+			s.SpillTo(t)
+		}
 		return encoder, err
 	}
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {

@@ -31,3 +31,6 @@ type Run interface {
 	// Drop deletes the run. It must not be read afterwards.
 	Drop()
 }
+
+// Spiller is a Writer that takes memory from a task's share, and spills if that is refused. SpillTo precedes its first batch.
+type Spiller interface{ SpillTo(t *Task) }

@@ -18,7 +18,6 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/internal/form"
 	"fletch/format/internal/tablesink"
-	"fletch/format/probe"
 	"fletch/format/sink"
 )
 
@@ -87,7 +86,7 @@ func newCheckpointWriter(h head) (*checkpointWriter, error) {
 	}
 	w := &checkpointWriter{files: newFileSet(h.log.store), markers: map[string]bool{}, builder: codec.NewBuilder(memory.DefaultAllocator)}
 	w.expired = expiry(cmp.Or(h.Metadata.property("delta.deletedFileRetentionDuration"), "1 week"))
-	if w.file, err = e.NewWriter(&w.content, new(probe.Request)); err != nil {
+	if w.file, err = e.NewWriter(&w.content); err != nil {
 		return nil, err
 	}
 	m := *h.Metadata

@@ -4,11 +4,13 @@ import (
 	"hash/crc32"
 	"io"
 	"math/bits"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/klauspost/compress/zstd"
 
 	"fletch/format/internal/flat"
+	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
 )
 
@@ -27,14 +29,13 @@ type chunkWriter struct {
 	entries  int
 	rows     int64 // before it, in the row group
 
-	dict   *dictionary // nil: the column needs none
-	closed bool        // the dictionary takes no further values
-	pages  [][]byte    // with their headers
-	places []parquet.PagePlace
-	stats  []parquet.Statistics
-	done   parquet.ChunkPages
-	packed int     // bytes of pages
-	buffer *[]byte // for the body of a page; all columns share it
+	dict     *dictionary // nil: the column needs none, or it is closed
+	dictPage pageList    // of a closed dictionary
+	data     pageList
+	places   []parquet.PagePlace
+	stats    []parquet.Statistics
+	done     parquet.ChunkPages
+	buffer   *[]byte // for the body of a page; all columns share it
 }
 
 func (c *chunkWriter) reset() {
@@ -65,9 +66,9 @@ func (c *chunkWriter) add(a arrow.Array, e entries) error {
 	return c.encode(c.values, a, rows)
 }
 
-// size returns the memory that the column takes.
+// size returns the bytes of the column, in memory or spilled.
 func (c *chunkWriter) size() int {
-	n := c.packed + c.values.Size() + len(c.def) + len(c.rep)
+	n := c.dictPage.bytes + c.data.bytes + c.values.Size() + len(c.def) + len(c.rep)
 	if c.dict != nil {
 		n += c.dict.size()
 	}
@@ -76,7 +77,7 @@ func (c *chunkWriter) size() int {
 
 // fileBytes estimates what the column takes in the file. The open page is going to be as small as earlier ones.
 func (c *chunkWriter) fileBytes() int64 {
-	n := int64(c.packed)
+	n := int64(c.data.bytes)
 	if c.done.Values == 0 {
 		n += int64(c.values.Size())
 	} else {
@@ -85,7 +86,7 @@ func (c *chunkWriter) fileBytes() int64 {
 	if c.dict != nil {
 		n += int64(c.dict.values.Size())
 	}
-	return n
+	return n + int64(c.dictPage.bytes)
 }
 
 // endPage compresses the page. rows is how many rows of the group there are up to here.
@@ -95,7 +96,7 @@ func (c *chunkWriter) endPage(rows int64) {
 	}
 	h := parquet.PageHeader{Kind: parquet.DataPage, Values: c.entries, Encoding: parquet.PlainEncoding}
 	stats := parquet.Statistics{Nulls: int64(c.entries - c.values.Len()), AllNull: c.values.Len() == 0}
-	body := (*c.buffer)[:0]
+	body := slices.Grow((*c.buffer)[:0], c.values.Size())
 	if c.node.MaxRep > 0 {
 		body = parquet.AppendLevels(body, c.rep, c.node.MaxRep)
 	}
@@ -112,10 +113,15 @@ func (c *chunkWriter) endPage(rows int64) {
 		stats.Min, stats.Max = boundsOf(c.node, c.values, nil)
 		body = parquet.AppendPlain(body, c.values, c.node.Type)
 	}
-	*c.buffer = body
+	if c.values.Size() > 2*pageBytes { // the buffers of a large record are not kept
+		c.values, c.def, c.rep = flat.NewValues(c.node.Width()), nil, nil
+	} else {
+		*c.buffer = body
+	}
 	page := c.pack(&h, body)
-	c.places = append(c.places, parquet.PagePlace{Start: int64(c.packed), Bytes: int64(len(page)), Row: c.rows})
-	c.pages, c.stats, c.packed = append(c.pages, page), append(c.stats, stats), c.packed+len(page)
+	c.places = append(c.places, parquet.PagePlace{Start: int64(c.data.bytes), Bytes: int64(len(page)), Row: c.rows})
+	c.data.add(page)
+	c.stats = append(c.stats, stats)
 	c.done.Values += int64(c.entries)
 	c.values.Reset()
 	c.def, c.rep, c.entries, c.rows = c.def[:0], c.rep[:0], 0, rows
@@ -123,21 +129,28 @@ func (c *chunkWriter) endPage(rows int64) {
 
 // numbers returns the page's values as dictionary indices. It returns false if the page must be written without a dictionary.
 func (c *chunkWriter) numbers() ([]uint32, bool) {
-	if c.dict == nil || c.closed || c.values.Len() == 0 {
+	if c.dict == nil || c.values.Len() == 0 {
 		return nil, false
 	}
 	numbers, ok := c.dict.number(c.values)
 	if !ok {
-		if c.closed = true; c.dict.values.Len() == 0 {
-			c.dict = nil
-		}
+		c.closeDictionary()
 	}
 	return numbers, ok
 }
 
+// closeDictionary makes a page of the dictionary. The following pages of the row group are written without it.
+func (c *chunkWriter) closeDictionary() {
+	if c.dict != nil && c.dict.values.Len() > 0 {
+		h := parquet.PageHeader{Kind: parquet.DictionaryPage, Values: c.dict.values.Len(), Encoding: parquet.PlainEncoding}
+		c.dictPage.add(c.pack(&h, parquet.AppendPlain(nil, c.dict.values, c.node.Type)))
+	}
+	c.dict = nil
+}
+
 // pack returns a page with its header.
 func (c *chunkWriter) pack(h *parquet.PageHeader, body []byte) []byte {
-	packed := c.zstd.EncodeAll(body, nil)
+	packed := c.zstd.EncodeAll(body, input.Unzeroed(len(body) / 2)[:0])
 	h.Size, h.Compressed, h.CRC = len(body), len(packed), crc32.ChecksumIEEE(packed)
 	page := append(parquet.AppendPageHeader(make([]byte, 0, 64+len(packed)), h), packed...)
 	c.done.Size += int64(len(page) - len(packed) + len(body))
@@ -147,25 +160,20 @@ func (c *chunkWriter) pack(h *parquet.PageHeader, body []byte) []byte {
 // write writes the pages, which begin at an offset of the file, and describes them.
 func (c *chunkWriter) write(out io.Writer, at int64) (parquet.ChunkPages, error) {
 	c.done.Codec, c.done.Encodings = parquet.Zstd, []parquet.Encoding{parquet.PlainEncoding, parquet.RLE}
-	if c.dict != nil && c.dict.values.Len() > 0 {
-		h := parquet.PageHeader{Kind: parquet.DictionaryPage, Values: c.dict.values.Len(), Encoding: parquet.PlainEncoding}
-		page := c.pack(&h, parquet.AppendPlain(nil, c.dict.values, c.node.Type))
-		if _, err := out.Write(page); err != nil {
+	if c.closeDictionary(); c.dictPage.bytes > 0 {
+		if err := c.dictPage.write(out); err != nil {
 			return c.done, err
 		}
-		c.done.Dictionary = parquet.Span{Start: at, Bytes: int64(len(page))}
+		c.done.Dictionary = parquet.Span{Start: at, Bytes: int64(c.dictPage.bytes)}
 		c.done.Encodings = append(c.done.Encodings, parquet.RLEDictionary)
-		at += int64(len(page))
+		at += int64(c.dictPage.bytes)
 	}
-	c.done.Data = parquet.Span{Start: at, Bytes: int64(c.packed)}
-	for i, page := range c.pages {
+	c.done.Data = parquet.Span{Start: at, Bytes: int64(c.data.bytes)}
+	for i := range c.places {
 		c.places[i].Start += at
-		if _, err := out.Write(page); err != nil {
-			return c.done, err
-		}
 	}
 	c.done.Stats = total(c.node, c.stats)
-	return c.done, nil
+	return c.done, c.data.write(out)
 }
 
 // total combines the statistics of a column's pages or row groups.

@@ -129,6 +129,9 @@ func (d *dictionary) strings(v *flat.Values, entries []uint32) bool {
 		for ; ; at = (at + 1) & uint64(len(d.slots)-1) {
 			s := d.slots[at]
 			if s.entry == 0 {
+				if len(text) > maxDictBytes {
+					return false
+				}
 				entries[i] = uint32(d.values.Len())
 				d.values.Append(text)
 				if !d.add(at, hash) {

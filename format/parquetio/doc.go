@@ -55,5 +55,5 @@
 // AsBytes and AsList write them validly.
 //
 // Pages are compressed with zstd. They have checksums, statistics and an index, so that readers can skip them. A row group has about 128 MiB in
-// the file, or less if the job has little memory. There is a file for each task, and no _metadata file.
+// the file. Its pages are spilled if they do not fit into memory. There is a file for each task, and no _metadata file.
 package parquetio

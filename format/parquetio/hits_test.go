@@ -20,7 +20,6 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/batch"
-	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/parquet"
 )
 
@@ -75,7 +74,7 @@ func (h hit) digest() uint64 {
 func writeHits(t *testing.T, path string, all []hit, groupRows, pageRows int) {
 	codec, _ := batch.CodecOf[hit]()
 	var out buffer
-	w, err := new(compressors).newWriter(codec.Schema(), 1000, &out, inputtest.Ample())
+	w, err := new(compressors).newWriter(codec.Schema(), 1000, &out)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,8 +102,8 @@ func toSnappy(c *chunkWriter) error {
 		return err
 	}
 	defer d.Close()
-	c.packed = 0
-	for i, page := range c.pages {
+	c.data.bytes = 0
+	for i, page := range c.data.pages {
 		h, n, _ := parquet.ReadPageHeader(page)
 		body, err := d.DecodeAll(page[n:], nil)
 		if err != nil {
@@ -112,9 +111,9 @@ func toSnappy(c *chunkWriter) error {
 		}
 		packed := nearSnappy(body)
 		h.Compressed, h.CRC = len(packed), crc32.ChecksumIEEE(packed)
-		c.pages[i] = append(parquet.AppendPageHeader(nil, &h), packed...)
-		c.places[i].Start, c.places[i].Bytes = int64(c.packed), int64(len(c.pages[i]))
-		c.packed += len(c.pages[i])
+		c.data.pages[i] = append(parquet.AppendPageHeader(nil, &h), packed...)
+		c.places[i].Start, c.places[i].Bytes = int64(c.data.bytes), int64(len(c.data.pages[i]))
+		c.data.bytes += len(c.data.pages[i])
 	}
 	return nil
 }

@@ -82,7 +82,7 @@ func opener(records *arrow.Schema, dir string, options []sink.Option) (func(*eng
 		if err != nil {
 			return nil, err
 		}
-		w, err := idle.newWriter(columns.Schema, unit, out, t)
+		w, err := idle.newWriter(columns.Schema, unit, out)
 		if err != nil {
 			return nil, err
 		}

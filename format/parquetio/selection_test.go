@@ -292,7 +292,7 @@ func TestSelection(t *testing.T) {
 	for range 4 {
 		var out buffer
 		var all []mixed
-		w, err := new(compressors).newWriter(codec.Schema(), 1000, &out, inputtest.Ample())
+		w, err := new(compressors).newWriter(codec.Schema(), 1000, &out)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -304,11 +304,14 @@ func TestSelection(t *testing.T) {
 			}
 			err = errors.Join(err, b.Append(all[before:]), w.Write(b.Record()))
 			for _, c := range w.shred.columns {
-				if zeros := flat.NewValues(c.values.Width); c.dict != nil && !c.closed && c.dict.values.Len() == 0 { // or a small page would not use it
+				if zeros := flat.NewValues(c.values.Width); c.dict != nil && c.dict.values.Len() == 0 { // or a small page would not use it
 					zeros.Zeros(2)
 					c.dict.number(zeros)
 				}
-				if c.closed = c.closed || random.IntN(20) == 0; random.IntN(3) == 0 {
+				if random.IntN(20) == 0 {
+					c.closeDictionary()
+				}
+				if random.IntN(3) == 0 {
 					c.endPage(w.rows)
 				}
 			}

@@ -25,8 +25,8 @@ func (*options) Encoding(records *arrow.Schema) (*tablescan.Encoding, error) {
 	}
 	e.NewShredder = func() tablescan.Shredder { return newShredder(root, e.Encode) }
 	idle := new(compressors)
-	e.NewWriter = func(out io.Writer, m tablescan.Memory) (tablescan.Writer, error) {
-		return newShredder(root, e.Encode).writeTo(out, m, idle)
+	e.NewWriter = func(out io.Writer) (tablescan.Writer, error) {
+		return newShredder(root, e.Encode).writeTo(out, idle)
 	}
 	return e, nil
 }

@@ -3,38 +3,41 @@ package parquetio
 import (
 	"fmt"
 	"io"
+	"sort"
 	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/klauspost/compress/zstd"
 
+	"fletch/engine/batch/gather"
+	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/format/internal/cast"
-	"fletch/format/internal/flat"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/parquet"
-	"fletch/format/internal/tablescan"
 )
 
 const (
-	// groupBytes is the size of a row group in the file. Its pages are in memory until it ends.
+	// groupBytes is the size of a row group in the file. Its pages are in memory or spilled until it ends.
 	groupBytes = 128 << 20
-	// minGroupBytes is the size of a row group if there is no memory for a larger one.
-	minGroupBytes = 8 << 20
-	holdAtOnce    = 4 << 20
-	// openPagesBytes is the size of the open pages of all columns together in that case. Each may have minPageBytes.
-	openPagesBytes = 2 << 20
+	// openPagesBytes is the size of the open pages of all columns together. Each may have minPageBytes.
+	openPagesBytes = 8 << 20
 	minPageBytes   = 32 << 10
+	// dictionariesBytes limits the memory of all dictionaries together.
+	dictionariesBytes = 8 << 20
+	// strideBytes is the size of the rows after which pages and row groups may end.
+	strideBytes = 256 << 10
 )
 
 // createdBy identifies the writer in the footer's created_by field.
 const createdBy = "Fletch"
 
-// writer writes the records of one part.
+// writer writes the records of one part. The file and Buffered depend only on the rows, not on their batches or on the memory.
 type writer struct {
 	out       *counter
-	memory    tablescan.Memory
-	held      int64
+	task      *exec.Task         // may be nil
+	held      int64              // of its share
+	stride    int64              // bytes of the rows since the last stride ended
 	check     func(arrow.Record) // warns of values that other programs refuse
 	arrow     string             // see arrowSchemaOf; the files of a table have none, because it has its own schema
 	shred     *shredder
@@ -55,12 +58,12 @@ type pageIndex struct {
 	stats         []parquet.Statistics // nil if a page has values but no bounds
 }
 
-func (idle *compressors) newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer, m tablescan.Memory) (*writer, error) {
+func (idle *compressors) newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer) (*writer, error) {
 	root, err := schemaOf(schema, timeNanos)
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	w, err := newShredder(root, encodingsOf(root, schema)).writeTo(out, m, idle)
+	w, err := newShredder(root, encodingsOf(root, schema)).writeTo(out, idle)
 	if err == nil {
 		w.arrow, err = arrowSchemaOf(root)
 	}
@@ -68,8 +71,9 @@ func (idle *compressors) newWriter(schema *arrow.Schema, timeNanos int64, out io
 }
 
 // writeTo begins a file with the shredder's columns.
-func (s *shredder) writeTo(out io.Writer, m tablescan.Memory, idle *compressors) (_ *writer, err error) {
-	w := &writer{out: &counter{out: out}, memory: m, shred: s, idle: idle, pageBytes: pageBytes, check: func(arrow.Record) {}}
+func (s *shredder) writeTo(out io.Writer, idle *compressors) (_ *writer, err error) {
+	w := &writer{out: &counter{out: out}, shred: s, idle: idle, check: func(arrow.Record) {}}
+	w.pageBytes = min(max(openPagesBytes/max(len(s.columns), 1), minPageBytes), pageBytes)
 	if w.zstd, err = idle.take(); err != nil {
 		return nil, err
 	}
@@ -137,37 +141,57 @@ func (w *writer) write(p []byte) error {
 // Write adds the records of a batch.
 func (w *writer) Write(rec arrow.Record) error {
 	w.check(rec)
+	sizes := gather.NewSource(rec.Schema())
+	err := sizes.Reset(rec)
+	for lo, end := 0, int(rec.NumRows()); lo < end && err == nil; {
+		hi := lo + sort.Search(end-lo, func(n int) bool { return w.stride+sizes.RowBytes(lo, lo+n) >= strideBytes })
+		w.stride += sizes.RowBytes(lo, hi)
+		some := rec.NewSlice(int64(lo), int64(hi))
+		err, lo = w.add(some), hi
+		some.Release()
+	}
+	return err
+}
+
+// add adds rows of one stride.
+func (w *writer) add(rec arrow.Record) error {
 	if err := w.shred.record(rec); err != nil {
 		err = fmt.Errorf("records %d to %d of this part: %w", w.written+w.rows+1, w.written+w.rows+rec.NumRows(), err)
 		return fault.WithClass(fault.User, err)
 	}
-	w.rows += rec.NumRows()
+	if w.rows += rec.NumRows(); w.stride < strideBytes {
+		return nil
+	}
+	w.stride = 0
 	size := 0
 	for _, c := range w.shred.columns {
 		if c.values.Size() >= w.pageBytes || c.entries >= w.pageBytes {
 			c.endPage(w.rows)
+			w.limitDictionaries()
 		}
 		size += c.size()
 	}
-	switch {
-	case size >= groupBytes:
-		return w.endGroup()
-	case !w.hold(int64(size)) && size >= minGroupBytes:
-		defer w.shrinkPages()
-		return w.endGroup()
+	if size >= groupBytes {
+		if err := w.endGroup(); err != nil {
+			return err
+		}
 	}
-	return nil
+	return w.account()
 }
 
-// shrinkPages makes the following pages smaller, as each column keeps the memory of its largest page. The columns are empty.
-func (w *writer) shrinkPages() {
-	small := max(openPagesBytes/len(w.shred.columns), minPageBytes)
-	if small >= w.pageBytes {
-		return
-	}
-	w.pageBytes = small
+// limitDictionaries closes the largest dictionary if all of them take too much memory.
+func (w *writer) limitDictionaries() {
+	var largest *chunkWriter
+	size := 0
 	for _, c := range w.shred.columns {
-		c.values = flat.NewValues(c.node.Width())
+		if c.dict != nil {
+			if size += c.dict.size(); largest == nil || c.dict.size() > largest.dict.size() {
+				largest = c
+			}
+		}
+	}
+	if size > dictionariesBytes {
+		largest.closeDictionary()
 	}
 }
 
@@ -177,18 +201,6 @@ func (w *writer) Buffered() (bytes int64) {
 		bytes += c.fileBytes()
 	}
 	return bytes
-}
-
-// hold takes memory for size bytes if it is available. Otherwise the row group ends.
-func (w *writer) hold(size int64) bool {
-	if size <= w.held {
-		return true
-	}
-	if !w.memory.TryHold(holdAtOnce + size - w.held) {
-		return false
-	}
-	w.held = size + holdAtOnce
-	return true
 }
 
 func (w *writer) endGroup() error {
@@ -208,8 +220,6 @@ func (w *writer) endGroup() error {
 	}
 	w.groups = append(w.groups, g)
 	w.written, w.rows = w.written+w.rows, 0
-	w.memory.Drop(w.held)
-	w.held = 0
 	return nil
 }
 
@@ -227,7 +237,10 @@ func (c *counter) Write(p []byte) (int, error) {
 
 // Close writes the rest of the file.
 func (w *writer) Close() error {
-	defer func() { w.memory.Drop(w.held) }()
+	if w.task != nil {
+		defer w.task.Share.Give(w.held)
+		w.held = 0
+	}
 	if err := w.endGroup(); err != nil {
 		return err
 	}

@@ -1,9 +1,12 @@
 package parquetio
 
 import (
+	"bytes"
 	"errors"
 	"math/rand/v2"
+	"reflect"
 	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -14,39 +17,51 @@ import (
 	"fletch/storage/storagetest"
 )
 
-// TestWriterInLittleMemory is refused all memory. After its first row group, its columns must keep little, as nothing counts that.
-func TestWriterInLittleMemory(t *testing.T) {
-	type row struct{ A, B, C, D, E, F, G, H uint64 }
+// TestWriterIgnoresBatches writes the same rows in batches of several sizes. Their dictionaries would take too much memory together.
+func TestWriterIgnoresBatches(t *testing.T) {
+	type row struct {
+		A, B, C, D, E, F int64
+		Pair             [2]float32
+		Words            []string
+		Rare             batch.Optional[bool]
+	}
 	codec, err := batch.CodecOf[row]()
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, in := rand.New(rand.NewPCG(1, 2)), make([]row, 250_000)
+	r, in := rand.New(rand.NewPCG(1, 2)), make([]row, 140_000)
 	for i := range in {
-		in[i] = row{r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64()}
+		n := int64(i * 2 / 5)
+		in[i] = row{A: n, B: n, C: n, D: n, E: n, F: n, Pair: [2]float32{r.Float32(), 1}, Words: slices.Repeat([]string{strconv.Itoa(i)}, 1+i%2)}
+		if i%7 == 0 {
+			in[i].Rare = batch.Some(i%2 == 0)
+		}
 	}
-	var out buffer
-	w, err := new(compressors).newWriter(codec.Schema(), 1000, &out, &inputtest.Memory{Slow: true})
-	if err != nil {
-		t.Fatal(err)
+	write := func(rows int) (out buffer, buffered int64) {
+		w, err := new(compressors).newWriter(codec.Schema(), 1000, &out)
+		b := codec.NewBuilder(memory.DefaultAllocator)
+		for some := range slices.Chunk(in, rows) {
+			err = errors.Join(err, b.Append(some), w.Write(b.Record()))
+		}
+		if !slices.ContainsFunc(w.shred.columns, func(c *chunkWriter) bool { return c.dictPage.bytes > 0 }) {
+			t.Error("no dictionary was closed")
+		}
+		buffered = w.Buffered()
+		if err := errors.Join(err, w.Close()); err != nil {
+			t.Fatal(err)
+		}
+		return out, buffered
 	}
-	b := codec.NewBuilder(memory.DefaultAllocator)
-	for some := range slices.Chunk(in, 2000) {
-		err = errors.Join(err, b.Append(some), w.Write(b.Record()))
+	file, buffered := write(len(in))
+	if other, n := write(777); !bytes.Equal(file, other) || n != buffered {
+		t.Errorf("the files differ, or the buffered bytes: %d and %d", buffered, n)
 	}
-	kept := 0
-	for _, c := range w.shred.columns {
-		kept += cap(c.values.Fixed)
-	}
-	if err := errors.Join(err, w.Close()); err != nil || len(w.groups) < 2 || kept > 2*openPagesBytes {
-		t.Fatalf("%d row groups; the columns keep %d bytes; error %v", len(w.groups), kept, err)
-	}
-	records, _, err := readSplit(t, inputtest.Ample(), codec.Schema(), plan.Split{Files: []plan.FileRange{storagetest.Put("small-pages", out)}})
+	records, _, err := readSplit(t, inputtest.Ample(), codec.Schema(), plan.Split{Files: []plan.FileRange{storagetest.Put("any-batches", file)}})
 	var got []row
 	for _, rec := range records {
 		got = append(got, decode[row](t, rec)...)
 	}
-	if err != nil || !slices.Equal(got, in) {
+	if err != nil || !reflect.DeepEqual(got, in) {
 		t.Errorf("%d rows of %d were read, or they differ; error %v", len(got), len(in), err)
 	}
 }

@@ -17,23 +17,18 @@ type Encoding struct {
 	Types  []cast.Type // of the values that each column has at first
 	Encode []Encode    // by column
 
-	NewWriter   func(out io.Writer, m Memory) (Writer, error)
+	NewWriter   func(out io.Writer) (Writer, error)
 	NewShredder func() Shredder
 }
 
 // Encode adds the values in some rows of an array to those of a column. If rows is nil, it adds all of them.
 type Encode func(dst *flat.Values, a arrow.Array, rows []int32) error
 
-// Memory is where a writer reserves memory for a row group.
-type Memory interface {
-	TryHold(n int64) bool
-	Drop(n int64)
-}
-
 // Writer writes one file. An error of the class fault.User is about a record.
 type Writer interface {
 	exec.Writer
 	exec.Buffered
+	exec.Spiller
 	// Size returns how many bytes it has written.
 	Size() int64
 	// Statistics returns those of a column, after Close.

@@ -143,9 +143,10 @@ func (w *fileWriter) write(rec arrow.Record) (err error) {
 			return err
 		}
 		w.buffer = bufio.NewWriterSize(w.file, 64<<10)
-		if w.encoder, err = o.binding.NewWriter(w.buffer, o.memory); err != nil {
+		if w.encoder, err = o.binding.NewWriter(w.buffer); err != nil {
 			return err
 		}
+		w.encoder.SpillTo(o.task)
 	}
 	w.Rows += rec.NumRows()
 	w.out.task.MaybeYield()

@@ -130,7 +130,7 @@ func (r *router) add(rec arrow.Record) (err error) {
 	return err
 }
 
-// hold reserves memory for the window. Like a writer's smallest row group, enough to notice one large partition is always allowed.
+// hold reserves memory for the window. Enough to notice one large partition is always allowed.
 func (r *router) hold(bytes int64) bool {
 	if !r.memory.TryHold(bytes) {
 		return r.seen < 2*minOwnBytes
