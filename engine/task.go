@@ -63,8 +63,9 @@ func (t *Task) Coroutine() *coro.Coroutine { return t.task.Coroutine }
 // Allocator allocates batches within the job's memory budget.
 func (t *Task) Allocator() memory.Allocator { return t.task.Memory }
 
-// Hold reserves n bytes of the task's memory for a source's buffers, and waits until they are available. It fails if the task can never get
-// that many. Bytes that are still held when the task ends are released.
+// Hold reserves n bytes of the task's memory for a source's buffers, and waits until they are available. Beyond its share, the task
+// borrows from the others. Hold fails if the task can never get that many, or has to start over, so the caller must return its error.
+// Bytes that are still held when the task ends are released.
 func (t *Task) Hold(n int64) error { return t.buffers().Hold(n) }
 
 // TryHold reserves n bytes if they are available at once. Unlike Hold, it may be called from any goroutine, as may Drop and Alive.

@@ -85,7 +85,7 @@ func (w *Writer) Port(exchange int, schema *arrow.Schema, partitions int) (*Port
 	return p, nil
 }
 
-// hold takes n bytes for the blocks of a port, plus what all ports share. They may take half of the minimum that the share guarantees, so
+// hold takes n bytes for the blocks of a port, plus what all ports share. They may take half of what the share can borrow, so
 // that the other half is left for the rest of the attempt.
 func (w *Writer) hold(n int64) error {
 	if total, most := w.listBytes+n, w.share.Most()/2; total > most {
@@ -93,7 +93,7 @@ func (w *Writer) hold(n int64) error {
 			"ask for fewer partitions (--partitions, Repartition), or give more memory (--memory)", total>>10, most>>10))
 	}
 	w.list(n)
-	return nil
+	return w.share.Borrow(w.c, 2*w.listBytes)
 }
 
 // list counts n bytes as taken by blocks.
@@ -163,8 +163,11 @@ func (w *Writer) holdRow(bytes int64) error {
 	if most := w.share.Most(); 2*bytes > most {
 		return fault.WithClass(fault.User, fmt.Errorf("a record of %d bytes: %w", bytes, &budget.TooLargeError{Bytes: 2 * bytes, Share: most}))
 	}
-	w.share.Must(2 * bytes)
-	return nil
+	err := w.share.Borrow(w.c, 2*bytes)
+	if err == nil {
+		w.share.Must(2 * bytes)
+	}
+	return err
 }
 
 // releaseBudget returns the Writer's memory to the Store's budget.
@@ -208,10 +211,12 @@ func (w *Writer) encode(p *Port, b *block) error {
 	encoded := w.arena[start:]
 	b.frameRows += int64(b.builder.Rows())
 	b.rowBytes += b.builder.RowBytes()
-	b.builder.Reset()
+	if b.builder.Reset(); len(encoded) > maxScatterBytes {
+		w.free(b) // before the frame is copied, or waits for the disk
+	}
 	if kept := int64(len(encoded)) + frameListBytes; w.store.budget.take(kept) {
 		w.held += kept
-		w.arena = w.arena[:start]
+		w.truncateArena(start)
 		b.frames = append(b.frames, bytes.Clone(encoded))
 		return nil
 	}
@@ -236,11 +241,15 @@ func (w *Writer) spill() error {
 	}
 	w.wrote(start)
 	w.releaseBudget()
-	w.arena = w.arena[:0]
-	if cap(w.arena) > 4*arenaBytes {
-		w.arena = nil
-	}
+	w.truncateArena(0)
 	return nil
+}
+
+// truncateArena keeps n bytes of the arena, but not the capacity that a large row has left.
+func (w *Writer) truncateArena(n int) {
+	if w.arena = w.arena[:n]; cap(w.arena) > 4*arenaBytes {
+		w.arena = bytes.Clone(w.arena)
+	}
 }
 
 // segment turns all frames into extents after the current end of the file. It returns the bytes to append and the new end.

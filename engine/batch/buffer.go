@@ -10,6 +10,9 @@ import (
 	"fletch/engine/internal/layout"
 )
 
+// maxKeptBytes limits the buffers that follow a large record.
+const maxKeptBytes = 2 << 20
+
 // buffer is a growing array of E in memory of an Arrow allocator. The method take hands its bytes to an Arrow buffer. It then starts again,
 // using the last length as a hint.
 type buffer[E any] struct {
@@ -50,7 +53,7 @@ func (b *buffer[E]) bytes() int { return len(b.data) * b.size() }
 
 // take hands over the contents. The caller owns the Arrow buffer.
 func (b *buffer[E]) take() *memory.Buffer {
-	b.hint = len(b.data) + len(b.data)/8
+	b.hint = min(len(b.data)+len(b.data)/8, maxKeptBytes/max(b.size(), 1))
 	out := memory.NewBufferWithAllocator(b.raw, b.mem)
 	out.ResizeNoShrink(b.bytes()) // the allocator gets back all that it gave
 	b.raw, b.data = nil, nil

@@ -289,7 +289,9 @@ func (e *RowKeyer) coded(v *Vector, base unsafe.Pointer, stride uintptr) {
 		}
 		buf = slices.Grow(buf, slack)
 	}
-	e.buf, e.spans = buf, spans
+	if e.spans = spans; cap(buf) <= maxKeptBytes {
+		e.buf = buf
+	}
 	v.pack(unsafe.Pointer(unsafe.SliceData(buf)), spans)
 }
 

@@ -22,7 +22,7 @@ func (s *Share) StepAside() bool {
 	p := s.pool
 	p.mu.Lock()
 	defer p.unlock()
-	if s.closed || s.among > 0 || s.aside {
+	if s.closed || s.among > 0 || s.aside || s.loan > 0 {
 		return false
 	}
 	if !p.roomAsideLocked() || s.used > p.freeAsideLocked() {

@@ -24,15 +24,25 @@
 //
 // # Why nothing waits forever
 //
-// A refused share must release memory, by spilling or by handing records on, or wait for its guaranteed minimum. It never waits for more.
+// A refused share must release memory, by spilling or by handing records on, or wait for its guaranteed minimum. For more, see Loans.
 // Suppose that all shares waited. Then each would hold and want no more than its minimum. The minimums together do not exceed the limit, so
 // one of them would be granted. Hence some share is running and holds more than its minimum. It can only shrink, as it is refused, and it
 // ends with its attempt.
 //
+// # Loans
+//
+// An attempt that needs more than its minimum at once, as for a large record, raises its guarantee with Share.Borrow, up to the whole pool.
+// So the number of seats does not decide whether it succeeds. From the request on, the loan counts as used: the other shares are refused and
+// spill, and no further one is seated. The borrower continues when its loan fits. The only one may overdraw the pool by a quarter.
+//
+// Borrowers hold memory while they wait, so all shares may come to wait for each other. The pool then evicts the youngest, whose attempt
+// starts over, until a loan fits. The seat stays empty until an attempt has ended without borrowing, so evictions don't repeat. If no share
+// can be evicted, the loan is granted beyond the limit.
+//
 // # When the limit falls
 //
 // The limit falls when other jobs begin to use the machine. An attempt must not fail because of that. If it needs more than the current
-// minimum, but no more than an earlier one (Share.Most), it is granted the memory at once, beyond the limit. It does not wait, so the
+// minimum, but no more than an earlier one, it is granted the memory at once, beyond the limit. It does not wait, so the
 // argument above holds.
 //
 // Share.Must accounts for memory that is already in use, or small. It may exceed the limit, and the refusals that follow make up for it.

@@ -18,7 +18,7 @@ func (p *Pool) updateGaugesLocked() {
 	if minimum := p.minimumLocked(); p.gauges.minimum.Load() != minimum {
 		p.gauges.minimum.Store(minimum)
 	}
-	if overdrawn := p.mu.used > p.forSharesLocked() || p.freeAsideLocked() < 0; p.gauges.overdrawn.Load() != overdrawn {
+	if overdrawn := p.freeLocked() < 0 || p.freeAsideLocked() < 0; p.gauges.overdrawn.Load() != overdrawn {
 		p.gauges.overdrawn.Store(overdrawn)
 	}
 }

@@ -24,7 +24,7 @@ type Pool struct {
 		sync.Mutex
 		limit   int64
 		most    int64     // the greatest minimum that a share has been guaranteed so far
-		used    int64     // by all shares; Must can take it beyond the limit
+		used    int64     // by all shares, with their loans; Must can take it beyond the limit
 		common  int64     // taken by every Common
 		shares  int64     // joined
 		joining []*waiter // for a seat, the oldest first
@@ -35,13 +35,21 @@ type Pool struct {
 		returning  []*waiter // those of them that wait for a seat, the oldest first
 		stalled    []*Share  // seated shares that would have stepped aside, the oldest first
 		joined     int64     // shares that have been seated by Join so far
+
+		greatest  int64     // limit so far
+		lent      int64     // the sum of all loans
+		borrowing []*waiter // for loans, the oldest first
+		blocked   int64     // seats that stay empty after an eviction
+		changes   int64     // counts those of the shares' memory
 	}
 }
 
 // waiter is a coroutine that is parked until its request is settled.
 type waiter struct {
 	share   *Share
-	bytes   int64 // zero for a request for a seat
+	bytes   int64 // zero for a request for a seat or a loan
+	loan    int64
+	overdue bool  // see loanPatience
 	due     int64 // a returning share is not overtaken once the pool's joined reaches this
 	settled coro.Future[struct{}]
 	err     error // with which settled is completed
@@ -51,7 +59,7 @@ type waiter struct {
 // NewPool returns a pool of that many bytes for at most slots shares at a time. Cores is how many cores they use.
 func NewPool(bytes int64, cores, slots int) *Pool {
 	p := &Pool{cores: cores, slots: slots}
-	p.mu.limit = bytes
+	p.mu.limit, p.mu.greatest = bytes, bytes
 	return p
 }
 
@@ -69,7 +77,7 @@ func (p *Pool) minimumLocked() int64 { return p.forSharesLocked() / max(p.seatsL
 // SetLimit changes the limit. Shares that then hold too much are refused until they have returned enough.
 func (p *Pool) SetLimit(bytes int64) {
 	p.mu.Lock()
-	p.mu.limit = bytes
+	p.mu.limit, p.mu.greatest = bytes, max(p.mu.greatest, bytes)
 	p.unlock()
 }
 
@@ -104,6 +112,9 @@ func (p *Pool) Used() int64 {
 // unlock settles what can be settled after a change, releases the lock and wakes the coroutines whose requests were settled.
 func (p *Pool) unlock() {
 	settled := p.settleLocked()
+	for w := p.lendLocked(); w != nil; w = p.lendLocked() {
+		settled = append(append(settled, w), p.settleLocked()...)
+	}
 	p.updateGaugesLocked()
 	p.mu.Unlock()
 	for _, w := range settled {
@@ -111,16 +122,17 @@ func (p *Pool) unlock() {
 	}
 }
 
-// settleLocked grants seats and bytes, the oldest request first, and removes requests for more than a share can ever get. A request that
+// settleLocked grants seats and bytes, the oldest request first, and removes requests for more than a share is guaranteed. A request that
 // only had to wait before the limit fell might now wait forever, so it is granted at once.
 func (p *Pool) settleLocked() (settled []*waiter) {
-	for len(p.mu.joining)+len(p.mu.returning) > 0 && p.mu.shares < p.seatsLocked() {
+	for len(p.mu.joining)+len(p.mu.returning) > 0 && p.seatIsFreeLocked() {
 		var w *waiter
 		// A new attempt goes first if it can step aside too: it then waits for its store while the others compute. It may never do so,
 		// and therefore only a limited number overtake each returning share.
 		if len(p.mu.returning) == 0 || len(p.mu.joining) > 0 && p.roomAsideLocked() && p.mu.joined < p.mu.returning[0].due {
 			w, p.mu.joining = p.mu.joining[0], p.mu.joining[1:]
 			p.mu.shares, p.mu.joined = p.mu.shares+1, p.mu.joined+1
+			w.share.number = p.mu.joined
 		} else {
 			w, p.mu.returning = p.mu.returning[0], p.mu.returning[1:]
 			w.share.setAsideLocked(false)
@@ -152,6 +164,10 @@ func (p *Pool) settleLocked() (settled []*waiter) {
 
 // await parks c until w is settled. If c is cancelled or unwound, the request is withdrawn.
 func (p *Pool) await(c *coro.Coroutine, w *waiter) error {
+	if waits := w.share.Waits; waits != nil {
+		waits.Store(true)
+		defer waits.Store(false)
+	}
 	returned := false
 	defer func() {
 		if !returned {
@@ -167,15 +183,21 @@ func (p *Pool) await(c *coro.Coroutine, w *waiter) error {
 func (p *Pool) withdraw(w *waiter) {
 	p.mu.Lock()
 	defer p.unlock()
-	same := func(o *waiter) bool { return o == w }
 	switch {
 	case !w.granted:
-		p.mu.joining = slices.DeleteFunc(p.mu.joining, same)
-		p.mu.returning = slices.DeleteFunc(p.mu.returning, same)
-		p.mu.waiting = slices.DeleteFunc(p.mu.waiting, same)
+		p.removeLocked(w)
+	case w.loan > 0:
+		w.share.setLoanLocked(0)
 	case w.bytes == 0:
 		w.share.closeLocked()
 	default:
 		w.share.addLocked(-w.bytes)
+	}
+}
+
+// removeLocked removes a request from its queue.
+func (p *Pool) removeLocked(w *waiter) {
+	for _, queue := range []*[]*waiter{&p.mu.joining, &p.mu.returning, &p.mu.waiting, &p.mu.borrowing} {
+		*queue = slices.DeleteFunc(*queue, func(o *waiter) bool { return o == w })
 	}
 }

@@ -10,9 +10,14 @@ import (
 	"fletch/internal/units"
 )
 
-// Share is the memory that one attempt holds. All methods except Await may be called from any goroutine. Close returns everything. After
-// that a Share takes nothing, and Give does nothing.
+// Share is the memory that one attempt holds. Repay and the methods that park belong to its coroutine. The others may be called from any
+// goroutine. Close returns everything. After that a Share takes nothing, and Give does nothing.
 type Share struct {
+	// Evictable says that the attempt can start over: see ErrEvicted. The owner sets it before it first waits.
+	Evictable bool
+	// Waits, unless it is nil, is true while the share waits.
+	Waits *atomic.Bool
+
 	pool *Pool
 	// gauge mirrors used for readers without the lock. After Close it exceeds every limit.
 	gauge atomic.Int64
@@ -22,6 +27,9 @@ type Share struct {
 	used, peak, granted int64
 	aside               bool // see StepAside
 	closed              bool
+	number              int64 // in the order of joining
+	loan                int64 // see Borrow
+	borrowed, evicted   bool  // at any time
 }
 
 // Take takes n bytes if the share may have them now.
@@ -38,8 +46,8 @@ func (s *Share) Take(n int64) bool {
 func (s *Share) takeLocked(n int64) bool {
 	p := s.pool
 	// Compare differences: a sum could wrap around if a damaged length asks for the bytes.
-	limit := p.forSharesLocked()
-	if s.closed || n > s.mostNowLocked()-s.used || s.among == 0 && !s.aside && n > limit-p.mu.used {
+	lent := s.loan > 0 && n <= s.loan-s.used
+	if s.closed || !lent && (n > s.mostNowLocked()-s.used || s.among == 0 && !s.aside && n > p.freeLocked()+max(s.loan-s.used, 0)) {
 		return false
 	}
 	s.addLocked(n)
@@ -63,8 +71,9 @@ func (s *Share) addLocked(n int64) {
 	} else if s.aside {
 		s.pool.mu.asideBytes += n
 	} else {
-		s.pool.mu.used += n
+		s.pool.mu.used += max(s.used, s.loan) - max(s.used-n, s.loan)
 	}
+	s.pool.mu.changes++
 	s.peak = max(s.peak, s.used)
 	s.granted += max(n, 0)
 	s.gauge.Store(s.used)
@@ -106,7 +115,7 @@ func assert(n int64) {
 	}
 }
 
-// TooLargeError means that an attempt needs more at once than its share is guaranteed.
+// TooLargeError means that an attempt needs more at once than it can get.
 type TooLargeError struct{ Bytes, Share int64 }
 
 func (e *TooLargeError) Error() string {
@@ -114,15 +123,15 @@ func (e *TooLargeError) Error() string {
 	if needed == share { // after rounding
 		needed = "more than " + needed
 	}
-	return fmt.Sprintf("%s are needed at once, but a task's share of the memory is %s: give more with --memory, or run fewer tasks at a time", needed, share)
+	return fmt.Sprintf("%s are needed at once, but a task can have at most %s: give more with --memory", needed, share)
 }
 
 // errClosed means that an attempt asks for memory after its end.
 var errClosed = errors.New("the share of the memory has been given back")
 
 // Await takes n bytes and parks c until they are available. Before it calls Await, the owner returns all the memory that it can. If the
-// share would then hold more than Most, and the bytes are not free at once, the error is a *TooLargeError. If c is cancelled, it is the
-// cause.
+// share would then hold more than it was ever guaranteed, and the bytes are not free at once, the error is a *TooLargeError: the owner may
+// Borrow then. Other errors are those of Borrow.
 func (s *Share) Await(c *coro.Coroutine, n int64) error {
 	assert(n)
 	if n == 0 {
@@ -153,12 +162,11 @@ func (s *Share) Sure() int64 {
 	return s.mostNowLocked()
 }
 
-// Most returns the greatest minimum that any share of the pool has been guaranteed. The share gets that much if it needs it, even if the
-// limit has fallen.
+// Most returns how much an attempt may need without failing: the greatest limit that the pool has had.
 func (s *Share) Most() int64 {
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
-	return s.pool.mu.most
+	return s.pool.mu.greatest
 }
 
 // Used returns the bytes that the share holds.
@@ -195,11 +203,15 @@ func (s *Share) closeLocked() {
 	if s.unstallLocked(); s.aside {
 		s.setAsideLocked(false)
 	}
+	s.setLoanLocked(0)
 	s.addLocked(-s.used)
 	s.closed = true
 	s.gauge.Store(math.MaxInt64)
 	if s.among == 0 {
 		s.pool.mu.shares--
+	}
+	if !s.borrowed && !s.evicted {
+		s.pool.mu.blocked = max(s.pool.mu.blocked-1, 0)
 	}
 }
 

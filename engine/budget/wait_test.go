@@ -200,7 +200,7 @@ func TestNoShareWaitsForever(t *testing.T) {
 		actions := []string{"take", "take", "yield", "aside", "return"}
 		exact := rapid.Bool().Draw(rt, "exact")
 		if !exact {
-			actions = append(actions, "must", "limit", "common")
+			actions = append(actions, "must", "limit", "common", "borrow", "borrow", "repay")
 		}
 		scripts := rapid.SliceOfN(rapid.SliceOfN(rapid.Custom(func(rt *rapid.T) action {
 			return action{rapid.SampledFrom(actions).Draw(rt, "do"), rapid.Int64Range(0, 30).Draw(rt, "n") * mebi}
@@ -226,7 +226,7 @@ func TestNoShareWaitsForever(t *testing.T) {
 				default:
 					rt.Errorf("attempt %s waits for ever", c.Name())
 				}
-				if err := c.Err(); err != nil {
+				if err := c.Err(); err != nil && !errors.Is(err, ErrEvicted) {
 					rt.Error(err)
 				}
 			}
@@ -244,6 +244,7 @@ func follow(c *coro.Coroutine, p *Pool, script []action, granted func()) error {
 		return err
 	}
 	defer s.Close()
+	s.Evictable = len(script)%3 > 0
 	common := p.NewCommon()
 	defer common.Close()
 	spillable := int64(0)
@@ -267,6 +268,12 @@ func follow(c *coro.Coroutine, p *Pool, script []action, granted func()) error {
 			granted()
 		case "must": // held to the end
 			s.Must(x.n / 16)
+		case "borrow":
+			if err := s.Borrow(c, 6*x.n); err != nil {
+				return err
+			}
+		case "repay":
+			s.Repay(x.n)
 		case "yield":
 			if err := c.Yield(); err != nil {
 				return err

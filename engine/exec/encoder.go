@@ -154,7 +154,10 @@ func (b *Batcher) Write() error {
 		b.task.metrics.RowsOut += int64(rows)
 	}
 	row := b.task.EnterMany(b.node)
-	err := b.task.WithOperator(b.port.Write(rec, parts))
+	err := b.task.admitRecord(b.task.largeRecord(rec)) // a function may have made it
+	if err == nil {
+		err = b.task.WithOperator(b.port.Write(rec, parts))
+	}
 	b.task.row = row
 	return err
 }

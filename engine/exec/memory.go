@@ -32,8 +32,8 @@ func (t *Task) SmallRun(bytes int64) bool { return bytes <= min(minRunBytes, t.S
 // enough, Await empties the tables of the task's combiners.
 //
 // Other operators of the task may hold the rest of the share until the end, as one does that feeds its groups downstream. The
-// caller still gets up to half of the share's guaranteed minimum then, which overdraws the share. If it needs more, its records
-// are too large, and Await returns that as an error of the current operator.
+// caller still gets up to half of the share's guaranteed minimum then, which overdraws the share. If it needs more, the task
+// borrows. If even the whole pool is too small, Await returns that as an error of the current operator.
 func (t *Task) Await(n int64) error {
 	granted := n == 0 || t.Share.Take(n)
 	for !granted && t.EmptyLargest(nil) {
@@ -42,19 +42,30 @@ func (t *Task) Await(n int64) error {
 	if granted {
 		return nil
 	}
-	t.Progress.Waits.Store(true)
 	err := t.Share.Await(t.Coroutine, n)
-	t.Progress.Waits.Store(false)
 	tooLarge, ok := errors.AsType[*budget.TooLargeError](err)
-	switch {
-	case !ok:
+	if !ok {
 		return err
-	case n <= t.Share.Sure()/2:
-		t.Share.Must(n)
-		return nil
-	default:
-		return t.Blame(tooLarge, nil)
 	}
+	most := t.Share.Most()
+	if n > most/2 && n > most-t.Share.Used() {
+		return t.Blame(&budget.TooLargeError{Bytes: tooLarge.Bytes, Share: most}, nil)
+	}
+	if err = t.Share.Borrow(t.Coroutine, min(tooLarge.Bytes, 2*n)); err == nil {
+		t.Share.Must(n)
+	}
+	return err
+}
+
+// awaitGrowth is Await for memory that grows in steps, and has all bytes after this one. It borrows for the next steps too. Otherwise many
+// tasks would get halfway, and wait for each other.
+func (t *Task) awaitGrowth(n, all int64) error {
+	if sure := t.Share.Sure(); all > sure {
+		if err := t.Share.Borrow(t.Coroutine, max(all+sure/2, min(4*sure, t.Share.Most()/2))); err != nil {
+			return err
+		}
+	}
+	return t.Await(n)
 }
 
 // Combiner is an operator that can release its memory whenever another operator needs it, by writing to the shuffle early.
@@ -102,20 +113,27 @@ func (t *Task) Buffers(sinks bool) Buffers {
 	return Buffers{t, &t.sourceBytes}
 }
 
-// Hold takes n bytes, and waits for them. It fails with a *budget.TooLargeError if the buffers would take more than a share
-// was ever guaranteed.
+// Hold takes n bytes, and waits for them. It fails with a *budget.TooLargeError if the buffers would take more than the whole pool.
 func (b Buffers) Hold(n int64) error {
 	if b.TryHold(n) {
 		return nil
 	}
-	if all, sure := b.held.Load()+n, b.task.Share.Most(); all > sure {
-		return &budget.TooLargeError{Bytes: all, Share: sure}
+	all, most := b.held.Load()+n, b.task.Share.Most()
+	if all > most {
+		return &budget.TooLargeError{Bytes: all, Share: most}
 	}
-	err := b.task.Await(n)
+	err := b.task.awaitGrowth(n, all)
 	if err == nil {
-		b.held.Add(n)
+		b.add(n)
 	}
 	return err
+}
+
+// add counts bytes that are about to be allocated. A buffer that grows is copied, and so is what it holds.
+func (b Buffers) add(n int64) {
+	if b.held.Add(n); n > 8*BatchBytes {
+		budget.CollectBefore(4 * n)
+	}
 }
 
 // TryHold takes n bytes if they are free. Like Drop, it may be called from any goroutine.
@@ -123,7 +141,7 @@ func (b Buffers) TryHold(n int64) bool {
 	if !b.task.Share.Take(n) {
 		return false
 	}
-	b.held.Add(n)
+	b.add(n)
 	return true
 }
 
@@ -172,7 +190,7 @@ func (t *Task) WithSeat(f func() error) error {
 	if err != nil {
 		return err
 	}
-	t.Share = seat
+	t.Share, seat.Waits = seat, own.Waits
 	defer func() {
 		t.Share = own
 		t.metrics.PeakBytes = seat.Peak()

@@ -13,7 +13,7 @@ import (
 
 // ReadSideInput returns all records of a side input, in the order of its partitions and of the attempts that wrote them. The caller must
 // not change them. An attempt reads a side input once, however many partitions it works through, and keeps the records in its
-// share until it ends. ReadSideInput unwinds the run if the side input cannot be read or does not fit into the share.
+// share until it ends. ReadSideInput unwinds the run if the side input cannot be read or does not fit into the pool.
 func ReadSideInput(t *Task, exchange int, typ *Type) Records {
 	return CachedSide(t, exchange, func() Records {
 		row := t.EnterMany(t.op) // the current record is not to blame for the side input
@@ -112,7 +112,7 @@ func (t *Task) TakeForSideInput(n int64) error {
 	if most := t.Share.Most(); t.sideBytes > most {
 		return t.Blame(fmt.Errorf("%w (the rest of the dataset is not counted, so it may need much more)", &budget.TooLargeError{Bytes: t.sideBytes, Share: most}), nil)
 	}
-	return t.Await(n)
+	return t.awaitGrowth(n, t.sideBytes)
 }
 
 // SideBytes returns how much TakeForSideInput has taken.

@@ -61,13 +61,18 @@ func (in *input) Next() (arrow.Record, error) {
 	began := time.Now()
 	rec, err := in.Source.Next()
 	t.metrics.ReadNanos += time.Since(began).Nanoseconds()
+	var refused error
 	if distant {
-		if err := t.takeSeat(); err != nil {
-			if rec != nil {
-				rec.Release()
-			}
-			return nil, err
+		refused = t.Share.TakeSeat(t.Coroutine)
+	}
+	if refused == nil && rec != nil {
+		refused = t.admitBatch(rec)
+	}
+	if refused != nil {
+		if rec != nil {
+			rec.Release()
 		}
+		return nil, refused
 	}
 	if m, ok := in.Source.(Measured); ok {
 		read := m.BytesRead()
@@ -82,12 +87,6 @@ func (in *input) Next() (arrow.Record, error) {
 		return nil, errors.New("the source returned neither a batch nor an error: io.EOF ends it")
 	}
 	return rec, err
-}
-
-func (t *Task) takeSeat() error {
-	t.Progress.Waits.Store(true)
-	defer t.Progress.Waits.Store(false)
-	return t.Share.TakeSeat(t.Coroutine)
 }
 
 // Indirect is a Source whose records only name files. The next operator reads the content from the source, so it is in no batch, and its

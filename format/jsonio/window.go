@@ -2,7 +2,9 @@ package jsonio
 
 import (
 	"bytes"
+	"errors"
 
+	"fletch/engine/budget"
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
@@ -165,10 +167,12 @@ func (w *window) extend(want int) error {
 	rest := w.rest()
 	room := w.room()
 	w.shrink(max(want, len(rest)) + room)
-	if w.joinedHold.Grow(want+room) > 0 {
+	err := w.reserve(max(want, len(rest)) + room)
+	if _, tooLarge := errors.AsType[*budget.TooLargeError](err); tooLarge {
 		want = len(rest) + len(rest)/8
+		err = w.reserve(want + room)
 	}
-	if err := w.reserve(max(want, len(rest)) + room); err != nil {
+	if err != nil {
 		return err
 	}
 	w.drop()

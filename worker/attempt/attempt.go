@@ -111,7 +111,11 @@ type attempt struct {
 // run runs until a run has succeeded, or has failed for another reason than records that can be quarantined.
 func (a *attempt) run() {
 	for {
-		a.runOnce(a.newRun(nil))
+		r := a.newRun(nil)
+		if a.runOnce(r); a.err != nil && r.task.Share != nil && r.task.Share.Err() != nil {
+			a.spec.Log.Info("the task starts over, because another one needs its memory: more --memory avoids that")
+			continue
+		}
 		failure := exec.OfRecord(a.err)
 		if a.job.makesCalls(&a.job.Stages[a.spec.Task.Stage]) && fault.ClassOf(a.err) == fault.User {
 			a.err = fault.WithClass(fault.Permanent, a.err) // a search or another attempt would repeat the calls

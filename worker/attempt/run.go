@@ -1,6 +1,7 @@
 package attempt
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -85,6 +86,8 @@ func (r *run) join() error {
 	if err != nil {
 		return err
 	}
+	share.Evictable = r.task.Search == nil && !r.inspects // these keep what they find, and might blame the input for an eviction
+	share.Waits = &r.spec.Progress.Waits
 	r.spill = spill.New(r.coroutine, share, filepath.Join(r.job.TempDir, spill.FileName(r.spec.Name)))
 	r.task.Share, r.task.Spill = share, spillFile{r.spill}
 	r.task.Memory = exec.Counted(r.job.Memory, share)
@@ -260,7 +263,7 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 	if err := r.job.Program.Run(r.task, stage, ports, srcs...); err != nil {
 		return err
 	}
-	if err := failpoint.Check(failpoint.ExecutorWorking); err != nil {
+	if err := cmp.Or(r.task.Share.Err(), failpoint.Check(failpoint.ExecutorWorking)); err != nil {
 		return err
 	}
 	began := time.Now()

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -73,6 +74,7 @@ func (s *payloadSink) WritePayload(p ipc.Payload) error {
 	if int64(8+padded)+m.bodyLength > MaxBytes-HeaderBytes {
 		return fmt.Errorf("%w: %d bytes, at most %d", ErrTooLarge, m.bodyLength, MaxBytes)
 	}
+	s.dst = slices.Grow(s.dst, 8+padded+int(m.bodyLength)+HeaderBytes) // with room for an end mark
 	s.dst = binary.LittleEndian.AppendUint32(s.dst, continuation)
 	s.dst = binary.LittleEndian.AppendUint32(s.dst, uint32(padded))
 	s.dst = append(s.dst, meta.Bytes()...)

@@ -10,6 +10,9 @@ import (
 // the columns that Take returns next.
 type Reserve func(bytes int) error
 
+// maxKeptBytes limits the buffers that follow a large record.
+const maxKeptBytes = 1 << 20
+
 // buffer collects values of a fixed size. What it hands over is never reused, because user code may keep strings that
 // point into it.
 type buffer[E any] struct {
@@ -61,7 +64,7 @@ func (b *buffer[E]) resize(n int) error {
 
 // take hands over the values and starts again.
 func (b *buffer[E]) take() *memory.Buffer {
-	b.hint = len(b.values)
+	b.hint = min(len(b.values), maxKeptBytes/int(unsafe.Sizeof(*new(E))))
 	p := unsafe.Pointer(unsafe.SliceData(b.values))
 	out := memory.NewBufferBytes(unsafe.Slice((*byte)(p), len(b.values)*int(unsafe.Sizeof(*new(E)))))
 	b.values = nil

@@ -3,6 +3,7 @@ package jsontext
 import (
 	"encoding/binary"
 	"math/bits"
+	"slices"
 )
 
 // Text is JSON that is being read.
@@ -97,11 +98,14 @@ func (t *Text) unescape(at, end int) ([]byte, error) {
 	if t.Bytes[end] == '\n' {
 		return nil, t.Invalid(at, "the string is not closed")
 	}
-	var bad int
-	if t.scratch, bad = appendUnescaped(t.scratch[:0], t.Bytes[at+1:end]); bad >= 0 {
+	s, bad := appendUnescaped(slices.Grow(t.scratch[:0], end-at), t.Bytes[at+1:end])
+	if cap(s) <= maxKeptBytes {
+		t.scratch = s
+	}
+	if bad >= 0 {
 		return nil, t.Invalid(at+1+bad, "the escape is not valid")
 	}
-	return t.scratch, nil
+	return s, nil
 }
 
 // number is a number as it is written: its digits as an integer, times ten to the power of exp.

@@ -46,6 +46,8 @@ func (w *Writer) Buffered() int64 { return int64(len(w.buf)) }
 // Close writes the collected text.
 func (w *Writer) Close() error {
 	_, err := w.out.Write(w.buf)
-	w.buf = w.buf[:0]
+	if w.buf = w.buf[:0]; cap(w.buf) > 32*flushBytes { // after a large record
+		w.buf = nil
+	}
 	return err
 }

@@ -91,7 +91,9 @@ func (w *Writer) Add(rec arrow.Record, rowBytes int64) (err error) {
 	offset, row := w.index.at(len(w.index.Ends))
 	w.index.Ends = append(w.index.Ends, [2]int64{offset + int64(len(w.buf)), row + rec.NumRows()})
 	w.index.Bytes += rowBytes
-	_, err = w.Write(w.buf)
+	if _, err = w.Write(w.buf); cap(w.buf) > 2<<20 { // after a large record
+		w.buf = nil
+	}
 	return err
 }
 

@@ -57,7 +57,9 @@ func (s *sorter) add(rec arrow.Record) error {
 	if err := b.decoder.Reset(rec); err != nil {
 		return s.task.Blame(err, nil)
 	}
-	s.readKeys(b)
+	if s.readKeys(b); cap(s.scratch) > exec.BatchBytes { // nothing counts it
+		s.scratch = nil
+	}
 	s.copied = max(s.copied, s.runs.Type.CopiedBytes(rec))
 	s.takePending()
 	n, held := b.bytes(), s.bytes

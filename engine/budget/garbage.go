@@ -1,0 +1,17 @@
+package budget
+
+import (
+	"runtime"
+	"runtime/metrics"
+)
+
+// CollectBefore runs the garbage collector if that many more bytes would take the heap beyond its limit. By itself, the collector starts
+// just below the limit, and a few large allocations are faster than it is.
+func CollectBefore(bytes int64) {
+	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/gc/gomemlimit:bytes"}}
+	metrics.Read(heap)
+	used, limit := int64(heap[0].Value.Uint64()), int64(heap[1].Value.Uint64())
+	if margin := limit / 16; bytes > margin && used+bytes > limit-margin {
+		runtime.GC()
+	}
+}
