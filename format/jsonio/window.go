@@ -2,9 +2,7 @@ package jsonio
 
 import (
 	"bytes"
-	"errors"
 
-	"fletch/engine/budget"
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
@@ -167,12 +165,15 @@ func (w *window) extend(want int) error {
 	rest := w.rest()
 	room := w.room()
 	w.shrink(max(want, len(rest)) + room)
-	err := w.reserve(max(want, len(rest)) + room)
-	if _, tooLarge := errors.AsType[*budget.TooLargeError](err); tooLarge {
-		want = len(rest) + len(rest)/8
-		err = w.reserve(want + room)
+	if want+room > cap(w.joined) {
+		if err := w.joinedHold.Expect(want + room); err != nil {
+			return err
+		}
 	}
-	if err != nil {
+	if w.joinedHold.Grow(want+room) > 0 {
+		want = len(rest) + len(rest)/8
+	}
+	if err := w.reserve(max(want, len(rest)) + room); err != nil {
 		return err
 	}
 	w.drop()
@@ -194,13 +195,13 @@ func (w *window) extend(want int) error {
 	return nil
 }
 
-// extendLine extends the window to the end of the current line, but not beyond most bytes, and only with memory that is free.
+// extendLine extends the window to the end of the current line, but not beyond most bytes, and only if memory allows.
 func (w *window) extendLine(most int) error {
 	for searched := 0; w.partial() && len(w.rest()) < most && bytes.IndexByte(w.rest()[searched:], '\n') < 0; {
 		searched = len(w.rest())
 		if size := searched + w.room(); size > cap(w.joined) {
-			if w.joinedHold.Grow(2*size) > 0 {
-				return nil
+			if err := w.joinedHold.Expect(2 * size); err != nil || w.joinedHold.Grow(2*size) > 0 {
+				return err
 			}
 			w.joined = input.Unzeroed(2 * size)[:0]
 		}

@@ -86,7 +86,7 @@ func (r *run) join() error {
 	if err != nil {
 		return err
 	}
-	share.Evictable = r.task.Search == nil && !r.inspects // these keep what they find, and might blame the input for an eviction
+	share.Evictable = r.task.Search == nil // a search keeps what it finds, and might blame the input for an eviction
 	share.Waits = &r.spec.Progress.Waits
 	r.spill = spill.New(r.coroutine, share, filepath.Join(r.job.TempDir, spill.FileName(r.spec.Name)))
 	r.task.Share, r.task.Spill = share, spillFile{r.spill}

@@ -60,6 +60,22 @@ func (h *Hold) Await(n int64, purpose string) error {
 	return err
 }
 
+// Expect waits until the task has room for a buffer of the given size and two copies, or knows that it never will. It takes nothing. A reader
+// calls it before a record's buffer grows, so that it holds little while it waits for a loan.
+func (h *Hold) Expect(size int) error {
+	n := 3*int64(size-smallBytes) - h.bytes
+	if n <= 0 {
+		return nil
+	}
+	err := h.memory.Hold(n)
+	if err == nil {
+		h.memory.Drop(n)
+	} else if _, tooLarge := errors.AsType[*budget.TooLargeError](err); tooLarge {
+		return nil
+	}
+	return err
+}
+
 // Release returns everything that is held.
 func (h *Hold) Release() {
 	h.memory.Drop(h.bytes)
