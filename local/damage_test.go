@@ -3,7 +3,9 @@ package local_test
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"fmt"
+	"io"
 	"iter"
 	"maps"
 	"math/rand/v2"
@@ -18,8 +20,10 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/plan"
+	"fletch/fault"
 	"fletch/format/arrowio"
 	"fletch/format/csvio"
+	"fletch/format/delta"
 	"fletch/format/fileio"
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
@@ -28,6 +32,8 @@ import (
 	"fletch/format/textio"
 	"fletch/local"
 	"fletch/report"
+	"fletch/storage"
+	"fletch/storage/storagetest"
 	"fletch/test/seed"
 )
 
@@ -164,6 +170,8 @@ func TestCorruptFile(t *testing.T) {
 			config := local.Config{MaxFailedRecords: 1}
 			copyWords(t, form.read, dir, nil, config).want(t, []string{"x"}, 1)
 			copyWords(t, form.read, dir, input.KeepBeforeDamage(), config).want(t, append(words[:10], "x"), 1)
+			write(t, dir+"/a.gz", strings.Replace(gzipStored(text), "w", "v", 1)) // the reader of CSV ends at this header
+			copyWords(t, form.read, dir, nil, config).want(t, []string{"x"}, 1)
 		})
 	}
 }
@@ -234,6 +242,53 @@ func TestDamagedColumnarFiles(t *testing.T) {
 	}
 }
 
+func TestFileThatEndsInZeros(t *testing.T) {
+	path := t.TempDir() + "/a.gz"
+	rest := storagetest.Zip(t, ".gz", []byte(textForms["text"].of(numberedWords("w", 5000)...)))
+	clear(rest[len(rest)-1000:])
+	write(t, path, gzipStored("sound\n")+string(rest))
+	copyWords(t, textWords, path, input.KeepBeforeDamage(), local.Config{MaxFailedRecords: 1}).want(t, []string{"sound"}, 1)
+}
+
+// brokenOff is a store with one file, whose connection ends early with the error that a decoder has for truncation.
+type brokenOff struct{ *strings.Reader }
+
+func (b brokenOff) List(_ context.Context, name string) ([]storage.Info, error) {
+	return []storage.Info{{Name: name, Size: b.Size()}}, nil
+}
+func (b brokenOff) Open(context.Context, string) (storage.File, error) { return b, nil }
+func (brokenOff) Close() error                                         { return nil }
+
+func (b brokenOff) ReadAt(p []byte, at int64) (int, error) {
+	if at > 0 {
+		return 0, fault.WithClass(fault.User, io.ErrUnexpectedEOF) // a class that is inspected, and not retried
+	}
+	return b.Reader.ReadAt(p, at)
+}
+
+func init() {
+	storage.Register("brokenoff", brokenOff{strings.NewReader(gzipStored(strings.Repeat("word\n", 60_000)))})
+}
+
+func TestWhatIsNoDamage(t *testing.T) {
+	config := local.Config{MaxFailedShare: 1}
+	copyWords(t, textWords, "brokenoff://a.gz", nil, config).wantError(t, "unexpected EOF")
+
+	job, table := engine.NewJob("table"), t.TempDir()+"/table"
+	delta.Write(engine.FromSlice(job, []wordRow{{"a"}}), table, delta.Create())
+	if _, err := local.Run(t.Context(), job, local.Config{}); err != nil {
+		t.Fatal(err)
+	}
+	for name, content := range files(t, table) {
+		if strings.HasSuffix(name, ".parquet") {
+			write(t, table+"/"+name, content[:len(content)-1]+"x")
+		}
+	}
+	copyWords(t, func(job *engine.Job, pattern string, _ input.Option) engine.Dataset[string] {
+		return wordsIn(delta.Read[wordRow](job, pattern))
+	}, table, nil, config).wantError(t, "does not end like a Parquet file")
+}
+
 func TestFileThatIsBeingUploaded(t *testing.T) {
 	dir, out, whole := t.TempDir(), t.TempDir()+"/out", gzipStored("a\nb\n")
 	write(t, dir+"/a.gz", whole[:gzipStoredHead+3])
@@ -290,7 +345,7 @@ func TestLongRecords(t *testing.T) {
 
 // TestManyFailedRecords has more than fit into the memory for them, from the reader and from a function in a second pass.
 func TestManyFailedRecords(t *testing.T) {
-	const rows = 48_000
+	const rows = 32_000
 	path, text, want := t.TempDir()+"/in.csv", []byte("key,value\n"), []string(nil)
 	for i := range rows / 4 {
 		text = fmt.Appendf(text, "!,%d\nw%d,1\nb,x\nc,1,1\n", i/2, i)

@@ -59,7 +59,7 @@ func TestQuarantine(t *testing.T) {
 	}
 
 	for limit, want := range map[string]string{
-		"0.00001%": `stage 0 would lose .*% of its input \(3 of \d+ records\)`,
+		"0.00001%": `stage \d would lose .*% of its input \(3 of \d+ records\)`,
 		"0":        `Process \(spoiled/main.go:\d+\), at the record .*/spoiled.txt byte \d+ \("spoiled .*"\): it is spoiled`,
 		"3":        `too many records fail: the job may set 3 aside`,
 	} {

@@ -204,7 +204,7 @@ func (f *File) explain(err error) error {
 	where := Position(f.in.Path, f.pos)
 	switch {
 	case f.text != nil:
-		return f.text.explain(err, f.pos)
+		return f.text.explain(err, f.pos, f.pos == f.in.DamagedAt)
 	case errors.Is(err, io.EOF):
 		return fault.WithClass(fault.User, fmt.Errorf("%s: the file was truncated while the job ran, it had %d bytes: run the job again once nothing writes to the file", where, f.in.Size))
 	}

@@ -104,8 +104,11 @@ func (s *stream) open() error {
 	return nil
 }
 
-// explain says what is wrong with the file near a position of its text.
-func (s *stream) explain(err error, pos int64) error {
+// holeBytes is the number of zeros from which on the end of a file counts as never written. A decoder turns them into wrong text.
+const holeBytes = 512
+
+// explain says what is wrong with the file near a position of its text. stopped says that the error is not the decoder's.
+func (s *stream) explain(err error, pos int64, stopped bool) error {
 	if s.refused != nil {
 		return s.refused
 	}
@@ -115,6 +118,9 @@ func (s *stream) explain(err error, pos int64) error {
 	}
 	if s.windowFits && errors.Is(err, zstd.ErrWindowSizeExceeded) { // the decoder has one error for both
 		err = errors.New("a block is larger than its window, or a later frame needs a much larger window than the first")
+	}
+	if s.file.zeros >= holeBytes && errors.Is(err, io.ErrUnexpectedEOF) && !stopped {
+		err = errors.New("it ends in zeros, like an unfinished download")
 	}
 	damage := &exec.Damage{File: s.path, AllRanges: true, Err: fmt.Errorf("%s: %w", where, explainPacked(err))}
 	switch {
@@ -130,9 +136,10 @@ func (s *stream) explain(err error, pos int64) error {
 
 // countingReader remembers how far it has read, and its error, which it repeats. A Peek or a decoder may drop the first one.
 type countingReader struct {
-	r   io.Reader
-	n   int64
-	err error // other than io.EOF
+	r     io.Reader
+	n     int64
+	zeros int   // at the end of what it has read
+	err   error // other than io.EOF
 }
 
 func (c *countingReader) Read(p []byte) (int, error) {
@@ -141,6 +148,10 @@ func (c *countingReader) Read(p []byte) (int, error) {
 	}
 	n, err := c.r.Read(p)
 	c.n += int64(n)
+	if other := len(bytes.TrimRight(p[:n], "\x00")); other > 0 {
+		c.zeros = -other
+	}
+	c.zeros += n
 	if err != nil && err != io.EOF {
 		c.err = err
 	}

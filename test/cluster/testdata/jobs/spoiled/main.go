@@ -4,6 +4,8 @@ package main
 import (
 	"errors"
 	"flag"
+	"iter"
+	"slices"
 	"strings"
 
 	"fletch/engine"
@@ -12,7 +14,7 @@ import (
 	"fletch/local"
 )
 
-// Job counts words. It fails at lines that begin with "spoiled", after it has emitted some of their words, and at the count of "rotten".
+// Job counts words in a second pass. It fails at lines that begin with "spoiled", after it has emitted some of their words, and at the count of "rotten".
 func Job(args []string) (*engine.Job, error) {
 	flags := flag.NewFlagSet("spoiled", flag.ContinueOnError)
 	input := flags.String("input", "", "text files")
@@ -21,7 +23,10 @@ func Job(args []string) (*engine.Job, error) {
 		return nil, err
 	}
 	job := engine.NewJob("spoiled")
-	words := engine.Process(textio.Read(job, *input), func(_ *engine.Task, line string, emit func(string)) error {
+	lines := textio.Read(job, *input)
+	last := engine.TopN(lines, 1, engine.Desc(func(line string) string { return line }))
+	again := engine.Broadcast(lines, last, func(line string, _ []string) iter.Seq[string] { return slices.Values([]string{line}) })
+	words := engine.Process(again, func(_ *engine.Task, line string, emit func(string)) error {
 		for word := range strings.FieldsSeq(line) {
 			emit(word)
 		}
