@@ -33,7 +33,8 @@ func Duplicates[K any](texts engine.Dataset[engine.KV[K, string]], c Config) eng
 		}
 		return nil
 	})
-	edges := engine.Filter(engine.GroupByKey(buckets, connect[K], engine.Unordered()), differ)
+	edges := engine.GroupByKey(buckets, connect[K], engine.Unordered())
+	edges = engine.Filter(engine.Distinct(edges, engine.Unordered()), differ) // most pairs meet in several bands
 	return engine.Filter(graph.Components(edges), differ)
 }
 
