@@ -22,7 +22,7 @@ func peers(c Config, work, input string, flags ...string) []entrant {
 
 // isPeer reports whether a contestant is a program that a user could take instead of Fletch.
 func isPeer(name string) bool {
-	return slices.Contains([]string{duckdb, polars, datafusion, spark, daft, pyIceberg, deltaRS, gnuSort}, name)
+	return slices.Contains([]string{duckdb, polars, datafusion, spark, daft, datatrove, pyIceberg, deltaRS, gnuSort}, name)
 }
 
 // peerTargets returns the targets that the last row is as fast as the fastest of the others, and that it needs as

@@ -24,6 +24,7 @@ const (
 	datafusion = "datafusion"
 	spark      = "spark"
 	daft       = "daft"
+	datatrove  = "datatrove"
 	pyIceberg  = "pyiceberg"
 	deltaRS    = "delta-rs"
 	gnuSort    = "sort"
@@ -90,6 +91,7 @@ var benchmarks = map[string]benchmark{
 	"tpcds":            {"22 queries of TPC-DS at scale 1, from Parquet to CSV", tpcdsWorkload.againstPeers},
 	"analyses":         {"ten untuned analyses of 4 million rows of CI logs, from Parquet to CSV", analysesWorkload.againstPeers},
 	"rivals":           {"word count, sort and TPC-H at scale 3 against Spark and Daft; needs Java; slow", rivals},
+	"dedup":            {"the example dedup on 1 GB against datatrove; in little memory on 2 and 16 slots and on a cluster; slow", dedup},
 	"tpch-large":       {"TPC-H at scale 10 in 512 MiB, against scale 1; slow", tpchLarge},
 	"tpch-cluster":     {"TPC-H at scale 1 on a local cluster against one process", tpchCluster},
 	"clickbench":       {"the 43 queries of ClickBench on 5 million generated rows, from Parquet to CSV", clickBenchWorkload.againstPeers},
