@@ -36,6 +36,8 @@ type chunkWriter struct {
 	stats    []parquet.Statistics
 	done     parquet.ChunkPages
 	buffer   *[]byte // for the body of a page; all columns share it
+
+	firstPage, dictValues compressibility // for fileBytes
 }
 
 func (c *chunkWriter) reset() {
@@ -79,12 +81,12 @@ func (c *chunkWriter) size() int {
 func (c *chunkWriter) fileBytes() int64 {
 	n := int64(c.data.bytes)
 	if c.done.Values == 0 {
-		n += int64(c.values.Size())
+		n += c.firstPage.bytesOf(c.values, c)
 	} else {
 		n += n * int64(c.entries) / c.done.Values
 	}
 	if c.dict != nil {
-		n += int64(c.dict.values.Size())
+		n += c.dictValues.bytesOf(c.dict.values, c)
 	}
 	return n + int64(c.dictPage.bytes)
 }
