@@ -17,10 +17,13 @@ func (in dataset) toSizedFiles(typ reflect.Type, sink anySink) {
 	files := &sequence.Files{Sequence: kept.counted(sink.Op)}
 	sides := []int{kept.node, files.Counts}
 	if sink.Location.FileBytes > 0 {
-		// A format need not write the same bytes twice.
+		// A format need not write the same bytes twice, so all files start over if the result is lost. That is why only one task holds it.
 		spans := kept.gather(sink.Op+".measure", reflect.TypeFor[sequence.Span](), plan.Varies)
-		spans.op().Sides, spans.op().Write = sides, atEnd(files.Measure)
-		files.Spans, files.SpanType, sides = spans.node, spans.typ, []int{kept.node, files.Counts, spans.node}
+		starts := spans.gather(sink.Op+".cut", reflect.TypeFor[int64](), plan.KeepsOrder)
+		op := spans.op()
+		op.Sides, op.Write, op.Pull, op.Out = sides, atEnd(files.Measure), files.Cut, starts.typ
+		files.Spans, files.SpanType, files.Starts, files.StartType = spans.node, spans.typ, starts.node, starts.typ
+		sides = []int{kept.node, files.Counts, starts.node}
 	}
 	files.Sink = kept.toParts(typ, sink)
 	// All workers must cut the files alike, so they take the numbers of the submission.

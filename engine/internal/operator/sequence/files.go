@@ -12,9 +12,9 @@ type Files struct {
 	Sequence
 	// Sink has FileBytes, FileRows and Files of its location as Given.
 	Sink *exec.Operator
-	// Spans is the exchange that Measure writes, and a side input of the sink. Only files of a size need it.
-	Spans    int
-	SpanType *exec.Type
+	// Files of a size need two more exchanges. Measure writes Spans, from which Cut makes Starts, a side input of the sink.
+	Spans, Starts       int
+	SpanType, StartType *exec.Type
 }
 
 // Write writes the files that begin in the current run.
@@ -29,39 +29,55 @@ func (f *Files) Write(t *exec.Task, port exec.Port) error {
 }
 
 func (f *Files) ranges(t *exec.Task, rows int64) ranges {
-	switch size, length, n := float64(f.Sink.Given[0]), int64(f.Sink.Given[1]), int(f.Sink.Given[2]); {
+	switch length, n := int64(f.Sink.Given[1]), int(f.Sink.Given[2]); {
 	case length > 0:
 		return every(length, rows)
 	case n > 0:
 		return ranges{n, func(i int) int64 { return plan.Scaled(rows, int64(i), int64(n)) }}
 	default:
-		starts := exec.CachedSide(t, f.Sink.ID, func() []int64 {
-			spans := exec.ReadSideInput(t, f.Spans, f.SpanType)
-			return startsOf(unsafe.Slice((*Span)(spans.First), spans.Len), size)
-		})
+		side := exec.ReadSideInput(t, f.Starts, f.StartType)
+		starts := unsafe.Slice((*int64)(side.First), side.Len)
 		return ranges{len(starts), func(i int) int64 { return starts[i] }}
 	}
 }
 
-// startsOf returns the first rows of files that have about a size. A file ends with the row that brings it closest to that, but the last one
-// also takes a rest of up to a tenth.
-func startsOf(spans []Span, size float64) []int64 {
-	starts, position, filled := []int64{0}, int64(0), 0.0
-	for _, s := range spans {
-		rowBytes := max(float64(s.Bytes), 1) / float64(s.Rows)
-		for left := s.Rows; left > 0; {
-			fit := int64(min(max((size-filled)/rowBytes+0.5, 0), float64(left)))
-			if fit == 0 && filled > 0 {
-				starts, filled = append(starts, position), 0
-				continue
-			}
-			fit = max(fit, 1)
-			// The conversion forbids a fused multiply-add, with which workers of two architectures could disagree.
-			position, left, filled = position+fit, left-fit, filled+float64(float64(fit)*rowBytes)
+// Cut is the reading side of the spans. It emits the position of each file's first row.
+func (f *Files) Cut(t *exec.Task, src exec.Source, to exec.Stream) error {
+	c := &cutter{size: float64(f.Sink.Given[0]), starts: []int64{0}}
+	if err := exec.Vectors(t, src, f.SpanType, func(first unsafe.Pointer, _, n int) bool {
+		for _, s := range unsafe.Slice((*Span)(first), n) {
+			c.add(s)
 		}
+		return true
+	}); err != nil {
+		return err
 	}
-	if len(starts) > 1 && filled < size/10 {
-		return starts[:len(starts)-1]
+	if len(c.starts) > 1 && c.filled < c.size/10 { // such a rest is not worth a file
+		c.starts = c.starts[:len(c.starts)-1]
 	}
-	return starts
+	for i := range c.starts {
+		to.Consume(exec.NewVector(unsafe.Pointer(&c.starts[i]), 1))
+	}
+	return nil
+}
+
+// cutter ends each file with the row that brings it closest to a size.
+type cutter struct {
+	size, filled float64 // of the last file
+	starts       []int64
+	position     int64
+}
+
+func (c *cutter) add(s Span) {
+	rowBytes := max(float64(s.Bytes), 1) / float64(s.Rows)
+	for left := s.Rows; left > 0; {
+		fit := int64(min(max((c.size-c.filled)/rowBytes+0.5, 0), float64(left)))
+		if fit == 0 && c.filled > 0 {
+			c.starts, c.filled = append(c.starts, c.position), 0
+			continue
+		}
+		fit = max(fit, 1)
+		// The conversion forbids a fused multiply-add, with which two architectures could disagree.
+		c.position, left, c.filled = c.position+fit, left-fit, c.filled+float64(float64(fit)*rowBytes)
+	}
 }
