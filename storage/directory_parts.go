@@ -56,7 +56,7 @@ func NewDirectoryParts(o Output, attempt string, partition int) *DirectoryParts 
 // Create begins the next file, which belongs in a directory. The caller must call Add or PartWriter.Discard.
 func (d *DirectoryParts) Create(directory string) (*PartWriter, error) {
 	if d.created == plan.MaxFiles {
-		return nil, permanentf("one task would write more than %d files: write larger ones, or give sink.By columns with fewer values", plan.MaxFiles)
+		return nil, permanentf("one task would write more than %d files: write larger ones, divide the input with Repartition, or give sink.By columns with fewer values", plan.MaxFiles)
 	}
 	var w *PartWriter
 	var err error

@@ -197,8 +197,12 @@ func (e *explainer) lines(s *plan.Spec) []line {
 			if from := inputs(n, within); len(from) > 1 || len(from) == 1 && from[0] != s.Nodes[i-1] {
 				notes = append(notes, "from "+join(from))
 			}
-			if len(n.Sides) > 0 && e.live[n.Sides[0]] {
-				notes = append(notes, "with all of "+join(n.Sides))
+			sides := n.Sides
+			if len(sides) > 0 && e.graph.Nodes[sides[0]].Keeps() { // a task reads only what its files need
+				sides = sides[1:]
+			}
+			if len(sides) > 0 && e.live[sides[0]] {
+				notes = append(notes, "with all of "+join(sides))
 			}
 		}
 		notes = append(notes, e.describe(s, n)...)

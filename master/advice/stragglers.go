@@ -18,7 +18,7 @@ func (a *analysis) stragglers(outage bool) (list []*report.Advice) {
 	var done []*attempt
 	for _, f := range a.computing() {
 		done = append(done, f.done...)
-		if w := a.slowWorker(f); w != nil && !outage && (worker == nil || w.Seconds > worker.Seconds) {
+		if w := a.slowWorker(f); w != nil && !outage && !a.cutsFiles(f) && (worker == nil || w.Seconds > worker.Seconds) {
 			worker = w
 		}
 	}
@@ -27,6 +27,10 @@ func (a *analysis) stragglers(outage bool) (list []*report.Advice) {
 		cores = cmp.Or(a.end.Job.Parallelism, cores)
 	}
 	for _, f := range a.computing() {
+		if a.cutsFiles(f) {
+			list = append(list, a.fewFiles(f, cores))
+			continue
+		}
 		cause := cmp.Or(a.oneFile(f), a.oneKey(f), unevenInput(f))
 		if cause == nil && !outage && (worker == nil || worker.Stage != f.ID) {
 			cause = slowTask(f)
@@ -36,6 +40,25 @@ func (a *analysis) stragglers(outage bool) (list []*report.Advice) {
 		}
 	}
 	return append(list, worker)
+}
+
+// cutsFiles reports whether a stage writes or measures files of a size. Its tasks are not alike: only those in which a file begins have work.
+func (a *analysis) cutsFiles(f *figures) bool {
+	sink, keeps := strings.CutSuffix(f.root.Op, ".keep")
+	return keeps && slices.ContainsFunc(f.Writes, func(id int) bool {
+		out := a.operators[id]
+		return out.Kind == "sink" && out.Op == sink || out.Op == sink+".measure"
+	})
+}
+
+// fewFiles finds such a stage that leaves cores idle.
+func (a *analysis) fewFiles(f *figures, cores int) *report.Advice {
+	busy := len(slices.DeleteFunc(slices.Clone(f.done), func(t *attempt) bool { return t.bytesIn == 0 }))
+	if len(f.done) < f.plan.Tasks || 2*busy > cores || f.most < max(2*matters*a.total, 2*noise) {
+		return nil
+	}
+	return say("tasks", f.ID, 0, "Stage %d encodes files in %s, but %d could run at a time. One task writes each file, and all that one earlier task has made: "+
+		"ask for more or smaller files, or put Repartition(records, %d) before the write.", f.ID, units.Plural(busy, "task"), cores, 2*cores)
 }
 
 // oneFile finds a file that one task reads from its beginning to its end.
