@@ -104,6 +104,9 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 		}
 	}
 	if version.number < 3 { // an older master derives the plan, and drops what programs say since 1.9
+		if slices.ContainsFunc(graph.Nodes, func(n plan.Node) bool { return n.Enumerates() }) {
+			return c, version.require(3, "jobs with Enumerate")
+		}
 		if graph.SplitBytes != 0 {
 			return c, version.require(3, "jobs with --split-size")
 		}

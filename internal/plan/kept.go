@@ -29,3 +29,6 @@ func KeptPartition(stages []Stage, s *Stage, exchange, ordinal int) int {
 	}
 	return before*each + min(ordinal, max(each-1, 0))
 }
+
+// Enumerates reports whether the node gives records their positions.
+func (n *Node) Enumerates() bool { return n.Kind == Narrow && n.Op == "Enumerate" }

@@ -1,6 +1,10 @@
 package planner
 
-import "fletch/internal/plan"
+import (
+	"slices"
+
+	"fletch/internal/plan"
+)
 
 // Sampled returns what a sampling stage reads of the splits of a source, by split.
 func Sampled(s plan.Sampling, splits []plan.Split) []plan.Split {
@@ -70,5 +74,5 @@ func evenlySpread(g *plan.Graph, s *plan.Stage) bool {
 			return false
 		}
 	}
-	return true
+	return !slices.ContainsFunc(s.Nodes, func(id int) bool { return g.Nodes[id].Enumerates() }) // each partition gets a range of numbers
 }
