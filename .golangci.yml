@@ -191,7 +191,7 @@ linters:
         storage:
           list-mode: lax
           files: ["${config-path}/storage/**", "!$test"]
-          allow: [fletch/internal/lease, fletch/internal/plan$, fletch/internal/outage, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/regular, fletch/internal/durable, fletch/internal/stamps, fletch/internal/vended, fletch/fault, fletch/engine/plan, fletch/storage]
+          allow: [fletch/internal/lease, fletch/internal/plan$, fletch/internal/outage, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/regular, fletch/internal/durable, fletch/internal/readcount, fletch/internal/stamps, fletch/internal/vended, fletch/fault, fletch/engine/plan, fletch/storage]
           deny:
             - { pkg: fletch, desc: "storage moves bytes: it knows no records and nothing that is built on it" }
         storage-small:
@@ -233,13 +233,13 @@ linters:
         attempt:
           list-mode: lax
           files: ["${config-path}/worker/attempt/**", "!$test"]
-          allow: [fletch/worker/internal/checkpoint, fletch/internal/ratelimit, fletch/worker/internal/saved, fletch/internal/failpoint, fletch/internal/machine, fletch/internal/plan$, fletch/internal/planner$, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
+          allow: [fletch/worker/internal/checkpoint, fletch/internal/ratelimit, fletch/internal/readcount, fletch/worker/internal/saved, fletch/internal/failpoint, fletch/internal/machine, fletch/internal/plan$, fletch/internal/planner$, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
           deny:
             - { pkg: fletch, desc: "an attempt joins engine, shuffle and storage, and knows nothing above" }
         worker:
           list-mode: lax
           files: ["${config-path}/worker/**", "!$test"]
-          allow: [fletch/internal/dirstore, fletch/internal/lease, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/durable, fletch/internal/queue, fletch/internal/trust, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planner/current, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped, fletch/internal/credentials]
+          allow: [fletch/internal/dirstore, fletch/internal/lease, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/readcount, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/durable, fletch/internal/queue, fletch/internal/trust, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planner/current, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped, fletch/internal/credentials]
           deny:
             - { pkg: fletch, desc: "master and worker meet in api" }
         master:
@@ -325,7 +325,7 @@ linters:
         report:
           list-mode: lax
           files: ["${config-path}/report/**", "!$test"]
-          allow: [fletch/internal/units, fletch/internal/terminal, fletch/internal/warning, fletch/fault, fletch/engine/plan, fletch/report]
+          allow: [fletch/internal/units, fletch/internal/terminal, fletch/internal/warning, fletch/internal/plan$, fletch/fault, fletch/engine/plan, fletch/report]
           deny:
             - { pkg: fletch, desc: "a report is made from facts, not by what runs the job" }
         client:

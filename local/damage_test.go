@@ -19,7 +19,6 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/arrowio"
 	"fletch/format/csvio"
@@ -150,7 +149,7 @@ func TestTruncatedFiles(t *testing.T) {
 			n := len(whole)
 			config := local.Config{MaxFailedRecords: n}
 			c := copyWords(t, form.read, dir, nil, config)
-			if c.want(t, []string{"first", "last"}, n); c.Lost != (plan.Lost{Files: int64(n), FileBytes: int64(n * (n - 1) / 2)}) {
+			if c.want(t, []string{"first", "last"}, n); c.Lost != (report.Lost{Files: int64(n), FileBytes: int64(n * (n - 1) / 2)}) {
 				t.Errorf("lost %+v of %d files", c.Lost, n)
 			}
 			copyWords(t, form.read, dir, input.KeepBeforeDamage(), config).want(t, append(kept, "last"), n)
@@ -231,7 +230,7 @@ func TestDamagedColumnarFiles(t *testing.T) {
 			write(t, dir+"/empty", "")
 			write(t, dir+"/sound", whole)
 			c := copyWords(t, format.read, dir, nil, local.Config{MaxFailedRecords: 2, SplitBytes: 1 << 10})
-			if c.want(t, words, 2); c.Lost != (plan.Lost{Files: 2, FileBytes: int64(len(whole) - 1)}) {
+			if c.want(t, words, 2); c.Lost != (report.Lost{Files: 2, FileBytes: int64(len(whole) - 1)}) {
 				t.Errorf("lost %+v of %d bytes that many tasks share", c.Lost, len(whole)-1)
 			}
 			write(t, dir+"/hole", whole[:100]+strings.Repeat("\x00", 200)+whole[300:])

@@ -11,7 +11,7 @@ import (
 	"io"
 	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/terminal"
 	"fletch/internal/warning"
 )
@@ -40,7 +40,7 @@ type Job struct {
 	Warnings        []string         `json:"warnings,omitempty"`   // of the job's tasks
 	FailedRecords   int64            `json:"failed_records"`       // records that were quarantined
 	Quarantine      string           `json:"quarantine,omitempty"` // the file with these records
-	Lost            plan.Lost        `json:"lost,omitzero"`        // files and long records, each of which is one of FailedRecords
+	Lost            Lost             `json:"lost,omitzero"`        // files and long records, each of which is one of FailedRecords
 	Error           string           `json:"error,omitempty"`
 	Seconds         float64          `json:"seconds"` // wall-clock time
 	CPUSeconds      float64          `json:"cpu_seconds"`
@@ -84,6 +84,9 @@ type Stage struct {
 	Concurrency   int          `json:"concurrency,omitempty"`    // the most calls that it has in flight; zero if it makes none
 	Progress      float64      `json:"progress,omitempty"`       // the share of its input files that it has read; zero unless it is running
 }
+
+// Lost counts the files and the long records that a job has quarantined.
+type Lost = plan.Lost
 
 // Output describes what one sink has published.
 type Output struct {

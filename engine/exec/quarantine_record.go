@@ -33,19 +33,6 @@ const (
 	LostLongRecord = "long_record"
 )
 
-// Counts returns what the line adds to the summary.
-func (l Loss) Counts() plan.Lost {
-	switch l.Kind {
-	case LostFile:
-		return plan.Lost{Files: 1, FileBytes: l.Bytes}
-	case LostFilePart:
-		return plan.Lost{FileParts: 1, FileBytes: l.Bytes}
-	case LostLongRecord:
-		return plan.Lost{LongRecords: 1, LongBytes: l.Bytes}
-	}
-	return plan.Lost{}
-}
-
 // LongRecord is the reason to reject a record of which a reader passes only the beginning.
 type LongRecord struct {
 	Bytes int64

@@ -81,8 +81,6 @@ type (
 	CallCounts = plan.CallCounts
 	// Quarantine lists the records that a task has skipped.
 	Quarantine = plan.Quarantine
-	// Lost counts the files and the long records in a quarantine.
-	Lost = plan.Lost
 	// RecordID identifies a record by its content.
 	RecordID = plan.RecordID
 )
@@ -142,7 +140,7 @@ const (
 	MaxReceiptBytes  = plan.MaxReceiptBytes  // of one receipt
 	MaxRounds        = plan.MaxRounds        // of a loop
 	MaxFiles         = plan.MaxFiles         // of a part
-	MaxFailedRecords = plan.MaxFailedRecords // that a job may quarantine
+	MaxFailedRecords = plan.MaxInlineRecords // that a job may quarantine on masters of any version
 )
 
 // Special names.

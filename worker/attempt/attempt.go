@@ -16,6 +16,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/internal/ratelimit"
+	"fletch/internal/readcount"
 	"fletch/shuffle"
 	"fletch/storage"
 )
@@ -151,7 +152,7 @@ func (a *attempt) newRun(search *exec.Failures) *run {
 	if split := spec.Task.Split; split != nil {
 		ctx = storage.Expect(ctx, split.Files)
 		if slices.ContainsFunc(split.Files, func(f plan.FileRange) bool { return f.Whole }) {
-			ctx = storage.CountReads(ctx, &spec.Progress.FileBytes)
+			ctx = readcount.With(ctx, &spec.Progress.FileBytes)
 		}
 	}
 	a.runs++

@@ -130,7 +130,15 @@ func lossOf(line []byte) plan.Lost {
 	if !bytes.Contains(line, []byte(`"lost":`)) || json.Unmarshal(line, &loss) != nil {
 		return plan.Lost{}
 	}
-	return loss.Counts()
+	switch loss.Kind {
+	case exec.LostFile:
+		return plan.Lost{Files: 1, FileBytes: loss.Bytes}
+	case exec.LostFilePart:
+		return plan.Lost{FileParts: 1, FileBytes: loss.Bytes}
+	case exec.LostLongRecord:
+		return plan.Lost{LongRecords: 1, LongBytes: loss.Bytes}
+	}
+	return plan.Lost{}
 }
 
 // stageQuarantine commits a part with some bytes of each rejected record.
