@@ -234,7 +234,8 @@ func TestDamagedColumnarFiles(t *testing.T) {
 				t.Errorf("lost %+v of %d bytes that many tasks share", c.Lost, len(whole)-1)
 			}
 			write(t, dir+"/hole", whole[:100]+strings.Repeat("\x00", 200)+whole[300:])
-			copyWords(t, format.read, dir, input.KeepBeforeDamage(), local.Config{MaxFailedRecords: 3}).want(t, words, 3)
+			write(t, dir+"/zeros", strings.Repeat("\x00", len(whole)))
+			copyWords(t, format.read, dir, input.KeepBeforeDamage(), local.Config{MaxFailedRecords: 4}).want(t, words, 4)
 			write(t, dir+"/text", "word\nof another format\n")
 			copyWords(t, format.read, dir, nil, local.Config{MaxFailedRecords: 9}).wantError(t, dir+"/text")
 		})
@@ -247,6 +248,17 @@ func TestFileThatEndsInZeros(t *testing.T) {
 	clear(rest[len(rest)-1000:])
 	write(t, path, gzipStored("sound\n")+string(rest))
 	copyWords(t, textWords, path, input.KeepBeforeDamage(), local.Config{MaxFailedRecords: 1}).want(t, []string{"sound"}, 1)
+}
+
+// TestDamagedHeaderOfTheLastMember checks that the member is not taken for padding.
+func TestDamagedHeaderOfTheLastMember(t *testing.T) {
+	dir := t.TempDir()
+	for at := range 4 {
+		last := []byte(gzipStored("lost\n"))
+		last[at] ^= 0x40
+		write(t, fmt.Sprintf("%s/%d.gz", dir, at), gzipStored("sound\n")+string(last))
+	}
+	copyWords(t, textWords, dir, nil, local.Config{MaxFailedRecords: 4}).want(t, nil, 4)
 }
 
 // brokenOff is a store with one file, whose connection ends early with the error that a decoder has for truncation.
@@ -272,6 +284,11 @@ func init() {
 func TestWhatIsNoDamage(t *testing.T) {
 	config := local.Config{MaxFailedShare: 1}
 	copyWords(t, textWords, "brokenoff://a.gz", nil, config).wantError(t, "unexpected EOF")
+
+	path := t.TempDir() + "/a.zst"
+	w, _ := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderDictRaw(7, []byte("a dictionary")))
+	write(t, path, string(w.EncodeAll([]byte("word\n"), nil)))
+	copyWords(t, textWords, path, nil, config).wantError(t, "needs a dictionary")
 
 	job, table := engine.NewJob("table"), t.TempDir()+"/table"
 	delta.Write(engine.FromSlice(job, []wordRow{{"a"}}), table, delta.Create())

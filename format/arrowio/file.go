@@ -112,7 +112,7 @@ func (f *file) begin() error {
 			return err
 		}
 		f.columns, f.at = (&schemaReader{version: m.version}).read(m.header), m.end
-	case bytes.HasPrefix([]byte(magic), head), bytes.HasPrefix([]byte(continuation), head):
+	case bytes.HasPrefix([]byte(magic), bytes.TrimRight(head, "\x00")), bytes.HasPrefix([]byte(continuation), head):
 		return errIncomplete
 	default:
 		return notArrow(whatIs(head))

@@ -118,7 +118,7 @@ func WasGzip(head []byte) bool {
 			same++
 		}
 	}
-	return same == 2
+	return same >= 2 && !IsGzip(head)
 }
 
 // isZlib reports whether head begins a zlib stream, as in Hadoop's .deflate files. The stream's first two bytes may

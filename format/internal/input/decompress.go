@@ -117,6 +117,8 @@ func (p *padded) ReadByte() (byte, error) {
 
 var errWindow = fmt.Errorf("decompressing needs more than %d MiB of memory: compress the file again without --ultra and --long", maxWindowBytes>>20)
 
+var errUnsupported = errors.New("decompressing needs a dictionary or an option that Fletch lacks: compress the file again with the default options")
+
 type truncatedError struct{}
 
 func (truncatedError) Error() string { return "the compressed file is truncated: write it again" }
@@ -129,6 +131,8 @@ func explainPacked(err error) error {
 		return truncatedError{}
 	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded), errors.Is(err, xz.ErrMemlimit):
 		return errWindow
+	case errors.Is(err, zstd.ErrUnknownDictionary), errors.Is(err, xz.ErrOptions), errors.Is(err, xz.ErrUnsupportedCheck):
+		return errUnsupported
 	}
 	return fmt.Errorf("the compressed file is damaged: %w", err)
 }

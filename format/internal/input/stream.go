@@ -124,7 +124,7 @@ func (s *stream) explain(err error, pos int64, stopped bool) error {
 	}
 	damage := &exec.Damage{File: s.path, AllRanges: true, Err: fmt.Errorf("%s: %w", where, explainPacked(err))}
 	switch {
-	case errors.Is(damage, errWindow):
+	case errors.Is(damage, errWindow), errors.Is(damage, errUnsupported): // the file may be sound
 		return fault.WithClass(fault.User, damage.Err)
 	case errors.Is(damage, io.ErrUnexpectedEOF):
 		damage.Offset, damage.Stored = pos, s.file.n
