@@ -16,9 +16,11 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/klauspost/compress/zstd"
 
 	"fletch/engine"
+	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/arrowio"
 	"fletch/format/csvio"
@@ -303,6 +305,51 @@ func TestWhatIsNoDamage(t *testing.T) {
 	copyWords(t, func(job *engine.Job, pattern string, _ input.Option) engine.Dataset[string] {
 		return wordsIn(delta.Read[wordRow](job, pattern))
 	}, table, nil, config).wantError(t, "does not end like a Parquet file")
+}
+
+func TestCompactionKeepsWhatItCannotRead(t *testing.T) {
+	for name, content := range map[string]string{"damaged": gzipStored("a\nb\n")[:gzipStoredHead+3], "long": strings.Repeat("x", 200)} {
+		job, lake := engine.NewJob("write"), t.TempDir()+"/lake"
+		textio.Write(engine.FromSlice(job, []string{"word"}), lake)
+		if _, err := local.Run(t.Context(), job, local.Config{}); err != nil {
+			t.Fatal(err)
+		}
+		parts, _ := filepath.Glob(lake + "/part-*")
+		write(t, parts[0], content)
+		job, before := engine.NewJob("compact"), files(t, lake)
+		textio.WriteWith(textio.Read(job, lake), lake, sink.Replace(), sink.CopyOf(lake))
+		_, err := local.Run(t.Context(), job, local.Config{MaxFailedRecords: 1, MaxLineBytes: 100})
+		if !strings.Contains(fmt.Sprint(err), "the copy would lack them") || !maps.Equal(files(t, lake), before) {
+			t.Errorf("%s: error %v, and the output has %q", name, err, files(t, lake))
+		}
+	}
+}
+
+// damagedAt is a reader that only reports damage.
+type damagedAt struct {
+	file   string
+	offset int64
+}
+
+func (d damagedAt) Next() (arrow.Record, error) {
+	return nil, engine.Damaged(d.file, d.offset, fmt.Errorf("damage at %d", d.offset))
+}
+func (damagedAt) Position(int) string { return "" }
+func (damagedAt) Close() error        { return nil }
+
+// TestDamageThatMoves has a disk that returns other bytes after the inspection.
+func TestDamageThatMoves(t *testing.T) {
+	path, offset := t.TempDir()+"/a", int64(10)
+	write(t, path, "some words\n")
+	copyWords(t, func(job *engine.Job, pattern string, _ input.Option) engine.Dataset[string] {
+		return engine.From(job, engine.Source[string]{
+			Op: "Read", Input: plan.Input{Patterns: []string{pattern}}, KeepBeforeDamage: true,
+			Open: func(_ *engine.Task, split plan.Split) (engine.Reader, error) {
+				offset--
+				return damagedAt{split.Files[0].Path, offset}, nil
+			},
+		})
+	}, path, nil, local.Config{MaxFailedRecords: 1}).wantError(t, "damage at 7")
 }
 
 func TestFileThatIsBeingUploaded(t *testing.T) {

@@ -63,17 +63,17 @@ type salvage struct {
 	Source  // nil after a failure to open or close one
 	task    *Task
 	op      *Operator
-	rest    plan.Split // the files after those of Source
-	damaged string     // the last file of Source, if it is damaged
+	rest    plan.Split     // the files after those of Source
+	damaged plan.FileRange // the last file of Source, if it is damaged
 	wanted  *Pushdown
 	bytes   int64 // that earlier readers have read
 }
 
 func (s *salvage) open() error {
 	own := s.rest
-	s.damaged = ""
+	s.damaged = plan.FileRange{}
 	if i := slices.IndexFunc(own.Files, isDamaged); i >= 0 {
-		own.Files, s.damaged = own.Files[:i+1], own.Files[i].Path
+		own.Files, s.damaged = own.Files[:i+1], own.Files[i]
 	}
 	s.rest.Files = s.rest.Files[len(own.Files):]
 	src, err := s.op.Open(s.task, own)
@@ -96,7 +96,7 @@ func (s *salvage) Restrict(p Pushdown) {
 func (s *salvage) Next() (arrow.Record, error) {
 	for {
 		rec, err := s.Source.Next()
-		if d := DamageOf(err); d != nil && d.File == s.damaged {
+		if d := DamageOf(err); d != nil && d.File == s.damaged.Path && d.Offset >= s.damaged.DamagedAt { // the quarantine does not list earlier damage
 			err = io.EOF
 		}
 		if err != io.EOF || len(s.rest.Files) == 0 { //nolint:errorlint // see Vectors

@@ -101,12 +101,11 @@ type attempt struct {
 	shared    *sharedState
 	maxFailed int
 
-	runs     int       // so far
-	since    time.Time // when its last run ended, or when it was asked for
-	found    findings
-	inspects bool // the next run looks for damaged files
-	result   plan.Result
-	err      error // of the last run
+	runs   int       // so far
+	since  time.Time // when its last run ended, or when it was asked for
+	found  findings
+	result plan.Result
+	err    error // of the last run
 }
 
 // run runs until a run has succeeded, or has failed for another reason than records that can be quarantined.
@@ -156,7 +155,7 @@ func (a *attempt) newRun(search *exec.Failures) *run {
 		}
 	}
 	a.runs++
-	r := &run{job: j, spec: a.spec, number: a.runs, coroutine: a.coroutine, stage: stage, orders: orders, found: &a.found, inspects: a.inspects, since: a.since, task: &exec.Task{
+	r := &run{job: j, spec: a.spec, number: a.runs, coroutine: a.coroutine, stage: stage, orders: orders, found: &a.found, since: a.since, task: &exec.Task{
 		Context: ctx, Coroutine: a.coroutine, Log: spec.Log, MaxLineBytes: j.MaxLineBytes, Sampled: stage.Sampled,
 		Ordinal: spec.Task.Index, Partitions: j.partitions, Progress: spec.Progress, Weight: cmp.Or(spec.Task.Weight, 1),
 		Search: search, MaxFailed: a.maxFailed, Check: j.Check, FewParts: j.FewParts, Rounds: orders.Round, Converged: orders.Done,

@@ -31,9 +31,9 @@ func (a *attempt) findsDamage() bool {
 		return false
 	}
 	a.found.forgetFailures(a.job.TempDir) // they may be records of damaged files
-	a.found.damage, a.inspects = map[int]*exec.Damage{}, true
-	a.runOnce(a.newRun(&exec.Failures{}))
-	if a.inspects = false; a.err == nil && len(a.found.damage) == 0 {
+	inspection := a.newRun(&exec.Failures{})
+	a.found.damage, inspection.inspects = map[int]*exec.Damage{}, true
+	if a.runOnce(inspection); a.err == nil && len(a.found.damage) == 0 {
 		a.err = failed
 	}
 	return a.err == nil

@@ -97,6 +97,10 @@ func (r *run) writeQuarantine(result *plan.Result) (err error) {
 		}
 		return e.line()
 	})
+	if g := r.job.Graph; q.Lost != (plan.Lost{}) && g != nil && g.Copy() != nil { // it may replace the only file that has this data
+		return fault.WithClass(fault.Permanent, fmt.Errorf("a job with sink.CopyOf can't quarantine damaged files or long records, because the copy would lack them: "+
+			"repair the file, or raise --max-line\n%w", errors.Join(first...)))
+	}
 	if err == nil && !inline {
 		q.IDs, err = r.stageQuarantine("-ids", func(e entry) []byte { id := e.id(); return id[:] })
 	}
