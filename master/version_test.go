@@ -100,3 +100,28 @@ func TestSubmissionByVersion(t *testing.T) {
 		}
 	}
 }
+
+// TestLargeQuarantineByVersion checks that no master or job of version 1.8 gets a limit that needs staged IDs.
+func TestLargeQuarantineByVersion(t *testing.T) {
+	c := newCluster(t, 1)
+	sum, err := c.plugin(c.client())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, settings := range []*api.Settings{{MaxFailedRecords: 10_000}, {MaxFailedRecords: 10_001}, {MaxFailedShare: 0.01}} {
+		for refusal, version := range map[string]struct {
+			masters uint32
+			job     uint32
+		}{"": {3, plan.Version}, "need version 3 of the cluster": {2, plan.Version}, "built with version 1.9": {3, 0}} {
+			if settings.GetMaxFailedRecords() == 10_000 {
+				refusal = ""
+			}
+			g := &plan.Graph{PlanVersion: version.job, Nodes: []plan.Node{{Kind: plan.Sink, Sink: &plan.Location{Path: "/out"}}}}
+			r := &api.SubmitRequest{Plugin: sum, Settings: settings}
+			_, err := c.leader().master.leading.Load().submission(t.Context(), r, g, clusterVersion{number: version.masters})
+			if (err != nil) != (refusal != "") || err != nil && !strings.Contains(err.Error(), refusal) {
+				t.Errorf("%v, versions %+v: %v", settings, version, err)
+			}
+		}
+	}
+}

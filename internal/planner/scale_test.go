@@ -169,6 +169,30 @@ func TestPartsDoNotDependOnTheSlots(t *testing.T) {
 	})
 }
 
+// TestLostSlicesDoNotDependOnTheSlots checks that a damaged block costs the same records on any machine.
+func TestLostSlicesDoNotDependOnTheSlots(t *testing.T) {
+	g, err := plantest.Parse("read in | FlatMap | shuffle hash combine | write out")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, g.Nodes[0].Source.Cut = range []plan.Cut{plan.CutText, plan.CutBlocks} {
+		for _, quarantines := range []bool{false, true} {
+			slicesFor := func(slots int) []string {
+				f := plan.Facts{Splits: map[int][]plan.Split{0: oneFile(256 << 20)}, Slots: slots}
+				_, tasks, err := runAll(&scaled, Job{Graph: g, Facts: f, Quarantines: quarantines}, model{bytes: 1 << 20})
+				if err != nil {
+					t.Fatal(err)
+				}
+				return runsOf(tasks[0])
+			}
+			cut := g.Nodes[0].Source.Cut
+			if same := slices.Equal(slicesFor(2), slicesFor(64)); same != (quarantines && cut == plan.CutBlocks) {
+				t.Errorf("cut %v, quarantine %t: the slices are the same: %t", cut, quarantines, same)
+			}
+		}
+	}
+}
+
 // TestPiecesOfRuns has a checkpoint whose stages have as many partitions as in version 1.8. Only its runs differ, each of which makes a piece.
 func TestPiecesOfRuns(t *testing.T) {
 	g, err := plantest.Parse("read in | shuffle hash | Map | checkpoint a | write out")

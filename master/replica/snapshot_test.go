@@ -138,6 +138,10 @@ func shuffleCommit(job string, stage, task int, worker string, m *state.Machine)
 	}
 	if stage == 0 {
 		c.Result.Quarantine = &plan.Quarantine{Records: []plan.RecordID{{byte(task)}}, First: "it fails", Part: plan.Part{Sink: 2, Name: "a-quarantine", Rows: 1}}
+		if q := c.Result.Quarantine; task == 0 {
+			q.Records, q.IDs, q.Lost = nil, plan.Part{Sink: 2, Name: "a-ids-quarantine", Rows: 1}, plan.Lost{Files: 1, FileBytes: 9}
+			c.Result.Metrics.Records = 5
+		}
 		c.Result.Shuffles = []plan.ShuffleOutput{{Exchange: 1, Bytes: []int64{10, 20, 0, 0, 64 << 20}}} // the last one is skewed
 		return c
 	}

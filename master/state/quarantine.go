@@ -25,6 +25,8 @@ const (
 	shownFailed = 3
 	// maxFailedText limits the text that says why a record fails, in bytes.
 	maxFailedText = 500
+	// maxQuarantined limits Job.Quarantined, which has to fit into one record of a snapshot.
+	maxQuarantined = 150_000
 )
 
 // skippedBy returns what attempts of a task leave out. Records that a later pass over the same root has quarantined are not
@@ -134,6 +136,10 @@ func (j *Job) quarantine(c *Commit) *Job {
 	if total > int64(j.Settings.MaxFailedRecords) {
 		why := Failure{Attempt: c.Attempt, Worker: c.Worker, Class: fault.User, Message: after.tooManyFailed(), At: c.At}
 		return after.end(Failed, &why, c.At)
+	}
+	if len(after.Quarantined) > maxQuarantined {
+		message := fmt.Sprintf("records fail in more than %d tasks: raise --split-size, or run the job on one part of the input at a time", maxQuarantined)
+		return after.end(Failed, &Failure{Attempt: c.Attempt, Worker: c.Worker, Class: fault.Permanent, Message: message, At: c.At}, c.At)
 	}
 	if len(j.Quarantined) > 0 {
 		return &after

@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -46,6 +47,19 @@ func TestPassesOfAnEarlierLeader(t *testing.T) {
 		d.machine.Apply(d.commitOf(2, last, "bad"))
 		if j := d.job(); j.Status != want || want == Failed && !strings.Contains(j.Failure.Message, "run the job again") {
 			t.Errorf("task %d: the job is %s: %v", last, j.Status, j.Err())
+		}
+	}
+}
+
+func TestTasksWithFailuresAreLimited(t *testing.T) {
+	g, splits := parseGraph(t, "read 2\nwrite 0")
+	d := drive(t, g, splits)
+	c := d.commitOf(0, 0, "bad")
+	for earlier, want := range map[int]Status{maxQuarantined - 1: Running, maxQuarantined: Failed} {
+		j := *d.job()
+		j.Quarantined = slices.Repeat([]*Quarantined{{}}, earlier)
+		if got := j.quarantine(&c).Status; got != want {
+			t.Errorf("after %d tasks with failures, the job is %s", earlier, got)
 		}
 	}
 }

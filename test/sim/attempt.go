@@ -159,6 +159,11 @@ func (t *attempt) work() {
 	for _, id := range quarantined {
 		omit[id]++
 	}
+	for _, ids := range t.orders.Skip {
+		for _, rec := range a.world.written[ids.Name].failed {
+			omit[idOf(rec)]++
+		}
+	}
 	w := &written{
 		name: t.name, id: t.id, worker: a.id, incarnation: a.incarnation, epoch: t.epoch, blocks: map[int]*blocks{}, reads: a.world.readsOf(t),
 	}
@@ -186,6 +191,9 @@ func (t *attempt) store(w *written) (*plan.Result, error) {
 		r.Quarantine = &plan.Quarantine{First: "a function fails", Part: quarantined.Part}
 		for _, rec := range w.failed {
 			r.Quarantine.Records = append(r.Quarantine.Records, idOf(rec))
+		}
+		if t.job.settings.MaxFailedRecords > plan.MaxInlineRecords {
+			r.Quarantine.Records, r.Quarantine.IDs = nil, plan.Part{Sink: sink, Name: w.name, Rows: quarantined.Rows}
 		}
 		parts = append(slices.Clone(parts), quarantined)
 	}

@@ -55,6 +55,9 @@ func newJob(w *world, id string) *job {
 	j.settings.MaxLost, j.settings.Priority = mostLost, int(j.salt%5)-2
 	if d.poison {
 		j.settings.MaxFailedRecords = plan.MaxInlineRecords
+		if d.graph.PlanVersion > 0 && j.salt%3 > 0 {
+			j.settings.MaxFailedRecords++ // its attempts stage the IDs
+		}
 	}
 	if w.chance(1, 10) {
 		j.settings.Deadline = w.skewed(time.Second, 10*time.Minute)
