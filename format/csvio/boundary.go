@@ -138,7 +138,7 @@ func (b *boundary) walk(at, from int64) (start int64, clean bool, err error) {
 			clean, need = false, input.OverrunBytes
 			continue
 		case end == 0:
-			need = 2 * len(text)
+			need = len(text) + input.ReadSize(input.OverrunBytes, len(text), b.maxLine)
 		default:
 			need = input.OverrunBytes
 		}
