@@ -183,7 +183,7 @@ func (l *loop) limitMemory(engineBytes, processBytes int64) {
 	l.attempts.Pool.SetLimit(attempt.PoolBytes(engineBytes))
 	l.attempts.Shuffle.SetMemory(left.blockBytes(), 0) // no blocks come from other processes
 	if left.ownsHeap {
-		machine.LimitProcess(processBytes)
+		machine.LimitProcess(processBytes + l.attempts.Shuffle.ExcessBytes()) // or the collector would run all the time
 	}
 }
 

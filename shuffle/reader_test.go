@@ -40,6 +40,9 @@ func TestMixedBlocks(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+	if s.ExcessBytes() == 0 || far.ExcessBytes() != 0 {
+		t.Errorf("%d bytes exceed the lowered limit, and %d the other one", s.ExcessBytes(), far.ExcessBytes())
+	}
 	known := []Producer{{Attempt: "memory"}, {Attempt: "file"}, {Attempt: "far", Worker: "there:1"}}
 	rapid.Check(t, func(t *rapid.T) {
 		producers := rapid.SliceOfN(rapid.SampledFrom(known), 0, 4).Draw(t, "producers")

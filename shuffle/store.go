@@ -64,6 +64,13 @@ func (s *Store) SetMemory(memoryBytes, aheadBytes int64) {
 	s.ahead.set(aheadBytes)
 }
 
+// ExcessBytes returns by how much the blocks in memory exceed their limit. Committed ones stay there when SetMemory lowers it.
+func (s *Store) ExcessBytes() int64 {
+	s.budget.mu.Lock()
+	defer s.budget.mu.Unlock()
+	return max(s.budget.mu.used-s.budget.mu.limit, 0)
+}
+
 // NewWriter returns a Writer for an attempt, which takes the memory for what it collects from share. The attempt's name must be unique in
 // the Store, and becomes the name of a file.
 func (s *Store) NewWriter(c *coro.Coroutine, share *budget.Share, attempt string) (*Writer, error) {
