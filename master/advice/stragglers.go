@@ -31,6 +31,9 @@ func (a *analysis) stragglers(outage bool) (list []*report.Advice) {
 			list = append(list, a.fewFiles(f, cores))
 			continue
 		}
+		if a.usesLocalPool(f) {
+			continue
+		}
 		cause := cmp.Or(a.oneFile(f), a.oneKey(f), unevenInput(f))
 		if cause == nil && !outage && (worker == nil || worker.Stage != f.ID) {
 			cause = slowTask(f)
@@ -40,6 +43,12 @@ func (a *analysis) stragglers(outage bool) (list []*report.Advice) {
 		}
 	}
 	return append(list, worker)
+}
+
+// usesLocalPool reports whether a stage runs in one process and has a pool. A single task then keeps all programs busy.
+func (a *analysis) usesLocalPool(f *figures) bool {
+	return f.slowest != nil && f.slowest.worker == "" &&
+		slices.ContainsFunc(f.Operators, func(id int) bool { return strings.HasPrefix(a.operators[id].Op, "arrowio.Pipe") })
 }
 
 // cutsFiles reports whether a stage writes or measures files of a size. Its tasks are not alike: only those in which a file begins have work.
@@ -127,10 +136,6 @@ func slowTask(f *figures) *report.Advice {
 func (a *analysis) fewTasks(f *figures, cores int) *report.Advice {
 	tasks := f.plan.Tasks
 	if tasks == 0 || 2*tasks > cores || min(f.elapsed, max(f.sum.time-f.sum.wait, f.most)) < max(2*matters*a.total, 2*noise) {
-		return nil
-	}
-	usesPool := func(id int) bool { return strings.HasPrefix(a.operators[id].Op, "arrowio.Pipe") }
-	if f.slowest != nil && f.slowest.worker == "" && slices.ContainsFunc(f.Operators, usesPool) { // in one process, one task keeps a whole pool busy
 		return nil
 	}
 	repartition := fmt.Sprintf(". If its functions are slow, put Repartition(records, %d) before them", 2*cores)
