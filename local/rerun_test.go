@@ -22,6 +22,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/format/arrowio"
 	"fletch/format/textio"
 	"fletch/internal/plan"
 	"fletch/master/planning"
@@ -75,7 +76,7 @@ func TestLossAfterAJoin(t *testing.T) {
 	}
 }
 
-// TestLossOfATaskThatQuarantined uses a function that fails on some records until each stage has lost what it reads. The
+// TestLossOfATaskThatQuarantined uses functions and a pool that fail on some records until each stage has lost what it reads. The
 // tasks that run again must still leave out the same records, because others have read what was written without them.
 func TestLossOfATaskThatQuarantined(t *testing.T) {
 	const n = 60_000
@@ -94,14 +95,22 @@ func TestLossOfATaskThatQuarantined(t *testing.T) {
 		}
 		return line
 	})
+	pool := arrowio.NewPool[[]int, [1]int](job, arrowio.Program{Command: []string{"cat"}, BatchRows: 1000})
+	again = arrowio.PipeWith(again, pool, func(line string) []int {
+		if strings.HasPrefix(line, "000600") && !l.losing {
+			return nil // its answer does not fit
+		}
+		return []int{1}
+	}, func(line string, _ [1]int) string { return line })
 	textio.Write(engine.Repartition(again, 2), out)
+	defer job.Program().Begin()(time.Minute)
 	l = newLossy(t, job, 2)
 	l.run()
 	got := readLines(t, out)
 	slices.Sort(got)
 	var want []string
 	for i := range n {
-		if i%20_000 != 7 && i != 500 {
+		if i%20_000 != 7 && i != 500 && i != 600 {
 			want = append(want, fmt.Sprintf("%06d", i)+payload(int64(i)))
 		}
 	}

@@ -39,6 +39,21 @@ func TestFormats(t *testing.T) {
 	}
 }
 
+// TestPoolIsReleased runs a job that fails if a worker keeps a pool after its stage.
+func TestPoolIsReleased(t *testing.T) {
+	t.Parallel()
+	job, c, dir := plugin(t, "formats"), sharedCluster(t), t.TempDir()
+	// A speculative attempt may outlast its stage, and keep the pool open.
+	c.Run(t, 0, "submit", "--quiet", "--single-attempts", job, "--pools", "--output", dir+"/out")
+	records := 0
+	for _, part := range harness.Parts(t, dir+"/out") {
+		records += bytes.Count(part, []byte("land "))
+	}
+	if records != 1000 {
+		t.Errorf("%d records, want 1000", records)
+	}
+}
+
 // TestGoTypes takes structs with pointers, maps, tags, methods and a codec from JSON through a shuffle to Parquet, and back to the same JSON.
 func TestGoTypes(t *testing.T) {
 	t.Parallel()

@@ -6,51 +6,21 @@ import (
 	"sync"
 	"unsafe"
 
-	"fletch/engine/batch/gather"
-	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/plan"
 )
 
-// maxUnproven is on how many records a program may crash before its first answer. It is then taken to be broken.
-const maxUnproven = 3
-
-// isolate sends the records of a batch that crashes programs one by one, and returns a reply for each. Halving the batch would take fewer
-// requests but more crashes, each of which loads the model again.
-func (s *stream) isolate(f *flight) []reply {
-	replies := make([]reply, f.requests.NumRows())
-	var unproven []int
-	for i := 0; i < len(replies) && len(unproven) < maxUnproven; i++ {
-		switch replies[i] = s.sendAlone(f, i); {
-		case replies[i].answer != nil:
-		case !replies[i].proven:
-			unproven = append(unproven, i)
-		case s.task.MaxFailed == 0 && len(unproven) == 0:
-			return replies[:i+1] // the job fails at this record
-		}
+// resend follows a batch that has crashed programs before the pool's first answer. It unwinds the run unless another one has been answered.
+func (s *stream) resend(f *flight, why error) []reply {
+	for i := 0; i < min(len(s.flights), maxUnproven-int(f.requests.NumRows())); i++ { // so few records prove nothing
+		s.await(s.flights[i].replies)
 	}
-	if len(unproven) == 0 {
-		return replies
-	}
-	if first := unproven[0]; s.pool.proof.Load() == nil {
-		failed := s.failure(f, first, fmt.Errorf("the program has answered no record so far: %w", replies[first].crash))
+	if s.pool.proof.Load() == nil {
+		failed := s.failure(f, 0, fmt.Errorf("the program has answered no record so far: %w", why))
 		s.task.AbortOn(fault.WithClass(fault.User, failed.Failure))
 	}
-	for i, r := range replies {
-		if r.answer == nil && !r.proven {
-			replies[i] = s.sendAlone(f, i)
-		}
-	}
-	return replies
-}
-
-func (s *stream) sendAlone(f *flight, row int) reply {
-	request, err := gather.Rows(f.requests, []uint32{uint32(row)})
-	s.check(err)
-	var done coro.Future[reply]
-	s.pool.send(s.ctx, s, request, &done)
-	return s.await(&done)
+	return s.await(s.pool.send(s, f.requests))
 }
 
 // reject quarantines a record that has no valid answer, or unwinds the run. Nothing of it has gone downstream, so the run can go on.
@@ -60,7 +30,10 @@ func (s *stream) reject(f *flight, row int, why error) {
 		return // its result is not wanted
 	}
 	if t.MaxFailed == 0 {
-		t.AbortOn(fault.WithClass(fault.User, s.failure(f, row, fmt.Errorf("%w\n--max-failed-records quarantines such records", why)).Failure))
+		if t.Stage().Loop == 0 { // loops quarantine nothing
+			why = fmt.Errorf("%w\n--max-failed-records quarantines such records", why)
+		}
+		t.AbortOn(fault.WithClass(fault.User, s.failure(f, row, why).Failure))
 	}
 	if c, ok := errors.AsType[*crash](why); ok { // the quarantine keeps only the beginning of an error
 		why = errors.New(c.brief())

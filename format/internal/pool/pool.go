@@ -1,148 +1,107 @@
 package pool
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"log/slog"
-	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
+	"fletch/engine/budget"
 	"fletch/engine/coro"
-	"fletch/engine/exec"
-	"fletch/format/internal/arrowconv"
 )
 
 var errClosed = errors.New("the pool is closed")
 
-// pool is the programs of a Spec in this process. It is safe for concurrent use.
+// pool is the programs of a Spec in this process. Unless their number is given, it follows the memory, which other pools, resources and a
+// worker's other jobs take and return. It is safe for concurrent use.
 type pool struct {
 	*Spec
+	free    chan *slot   // has room for all slots; never closed
 	streams atomic.Int64 // that use it now
 	// proof is a request that has been answered. If a program fails on that too, its failures are not due to the records.
 	proof atomic.Pointer[arrow.Record]
 
-	mu        sync.Mutex // guards what sets the following fields or adds to requests
-	free      chan *slot // has room for all slots; nil until a task has sized the pool; never closed
-	closed    atomic.Bool
-	requests  sync.WaitGroup
-	unreserve func()
+	mu       sync.Mutex // guards what changes the following fields or adds to requests
+	slots    atomic.Int64
+	indexes  [maxProcesses]bool // that slots have
+	threads  atomic.Int64       // for each new program
+	closed   atomic.Bool
+	requests sync.WaitGroup
 }
 
-// slot is the place of one program.
-type slot struct {
-	index   int
-	env     []string
-	program *program // nil until it is needed, and after it has failed
-}
+func newPool(s *Spec) *pool { return &pool{Spec: s, free: make(chan *slot, maxProcesses)} }
 
-// reply is what has become of a request.
-type reply struct {
-	answer  arrow.Record       // nil if the request has crashed two programs
-	badRows []arrowconv.BadRow // of the answer
-	crash   error              // the last one, if there is no answer
-	proven  bool               // the next program has answered the pool's proof
-	bytes   int64              // that the answer has taken from the task's share
-}
-
-func newPool(s *Spec) *pool { return &pool{Spec: s, unreserve: func() {}} }
-
-// size makes the slots and reserves their memory, unless another task has. StageBytes is the memory of one program of each pool in the
-// task's stage, all of which get the same number.
-func (p *pool) size(t *exec.Task, stageBytes int64) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.free != nil || p.closed.Load() {
-		return
-	}
-	n, cores := p.Processes, t.Share.Pool().Cores()
-	if n == 0 {
-		if n = cores; p.MemoryBytes > 0 {
-			most, free := t.Ledger.Room()
-			n = int(max(min(int64(cores), most/stageBytes, free/p.MemoryBytes), 1))
-		}
-	}
-	t.Log.Info("starting a pool", "program", p.name(), "processes", n)
-	p.free, p.unreserve = make(chan *slot, n), t.Ledger.Reserve(int64(n)*p.MemoryBytes, true)
-	for i := range n {
-		env := []string{fmt.Sprint("FLETCH_POOL_INDEX=", i), "PYTHONUNBUFFERED=1"}
-		if os.Getenv("OMP_NUM_THREADS") == "" { // or each program would start a thread for each core
-			env = append(env, fmt.Sprint("OMP_NUM_THREADS=", max(cores/n, 1)))
-		}
-		p.free <- &slot{index: i, env: env}
-	}
-}
-
-// send returns at once, and completes a future with the reply to a request. When ctx ends, a program that has the request still finishes it,
+// send returns at once, with the future replies to a batch. When the stream's run ends, a program that has the batch still finishes it,
 // because other tasks would have to wait for a new one.
-func (p *pool) send(ctx context.Context, from *stream, request arrow.Record, done *coro.Future[reply]) {
+func (p *pool) send(from *stream, request arrow.Record) *coro.Future[[]reply] {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	done := new(coro.Future[[]reply])
 	if p.closed.Load() {
-		done.Complete(reply{}, errClosed)
-		return
+		done.Complete(nil, errClosed)
+		return done
 	}
+	p.growLocked(from)
 	p.requests.Go(func() {
 		select {
 		case s := <-p.free:
-			r, err := p.serve(ctx, s, from, request)
-			if p.free <- s; r.answer != nil {
-				r.bytes = batch.SizeOf(r.answer)
+			replies, err := s.serve(from, request)
+			for _, r := range replies {
 				from.hold(r.bytes)
 			}
-			done.Complete(r, err)
-		case <-ctx.Done():
-			done.Complete(reply{}, context.Cause(ctx))
+			if p.shrink(s, from.task.Ledger) {
+				s.stop(exitGrace)
+			} else {
+				p.free <- s
+			}
+			done.Complete(replies, err)
+		case <-from.ctx.Done():
+			done.Complete(nil, context.Cause(from.ctx))
 		}
 	})
+	return done
 }
 
-// serve gives a request to a slot's program, and to a new one if that crashes. It returns an error if no record is to blame for a failure.
-func (p *pool) serve(ctx context.Context, s *slot, from *stream, request arrow.Record) (reply, error) {
-	log := from.log.With("process", s.index)
-	r, err := p.try(ctx, s, log, request)
-	c, crashed := errors.AsType[*crash](err)
-	if !crashed || c.late && p.proof.Load() == nil { // a program that has never answered is not worth a second wait
-		return r, err
+func (p *pool) followsMemory() bool { return p.Processes == 0 && p.MemoryBytes > 0 }
+
+// growLocked adds the slots that are missing, and reserves their memory. All pools of a stage get the same number.
+func (p *pool) growLocked(from *stream) {
+	ledger, cores := from.task.Ledger, int64(from.task.Share.Pool().Cores())
+	n := cmp.Or(int64(p.Processes), min(cores, maxProcesses))
+	most, free := ledger.Room()
+	if p.followsMemory() {
+		n = max(min(n, most/from.stage.sum), 1)
 	}
-	from.warn(c.what + ", and was started again: the log has its standard error")
-	r, err = p.try(ctx, s, log, request)
-	if c, crashed = errors.AsType[*crash](err); !crashed || !c.hasRead {
-		return r, err
+	p.threads.Store(max(cores/n, 1))
+	if p.followsMemory() {
+		n = max(min(n, p.slots.Load()+free/p.MemoryBytes), 1)
 	}
-	proof := p.proof.Load()
-	if proof == nil {
-		return reply{crash: c}, nil
+	if p.slots.Load() < n {
+		from.log.Info("the pool grows", "program", p.name(), "processes", n)
 	}
-	if _, err := p.try(ctx, s, log, *proof); err != nil {
-		return reply{}, fmt.Errorf("the program also fails on records that it has answered before: %w", err)
+	for ; p.slots.Load() < n; p.slots.Add(1) {
+		index := slices.Index(p.indexes[:], false)
+		p.indexes[index] = true
+		p.free <- &slot{pool: p, index: index, unreserve: ledger.Reserve(p.MemoryBytes, true)}
 	}
-	return reply{crash: c, proven: true}, nil
 }
 
-// try exchanges a request with a slot's program, which it starts if necessary.
-func (p *pool) try(ctx context.Context, s *slot, log *slog.Logger, request arrow.Record) (r reply, err error) {
-	if ctx.Err() != nil {
-		return reply{}, context.Cause(ctx)
+// shrink removes a slot if the memory no longer has room for it, and reports whether it did.
+func (p *pool) shrink(s *slot, ledger *budget.Ledger) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if _, free := ledger.Room(); free >= 0 || !p.followsMemory() || p.slots.Load() == 1 {
+		return false
 	}
-	if s.program == nil {
-		if s.program, err = startProgram(p, s.env); err != nil {
-			return reply{}, err
-		}
-	}
-	s.program.log.To, s.program.printed.To = log, log
-	if r, err = s.program.exchange(request); err != nil {
-		s.program.close()
-		s.program = nil
-	} else if proof := p.proof.Load(); proof == nil || batch.SizeOf(request) < batch.SizeOf(*proof) {
-		p.proof.Store(&request)
-	}
-	return r, err
+	p.indexes[s.index] = false
+	p.slots.Add(-1)
+	s.unreserve()
+	return true
 }
 
 // Close kills the programs that are busy. The others get the end of their input, and some time to exit.
@@ -156,15 +115,13 @@ func (p *pool) Close(ctx context.Context) error {
 		grace = min(grace, time.Until(deadline)/2)
 	}
 	var exits sync.WaitGroup
-	for range cap(p.free) {
-		if s := <-p.free; s.program != nil {
-			exits.Go(func() {
-				s.program.awaitExit(grace)
-				s.program.close()
-			})
-		}
+	for range p.slots.Load() {
+		s := <-p.free
+		exits.Go(func() {
+			s.stop(grace)
+			s.unreserve()
+		})
 	}
 	exits.Wait()
-	p.unreserve()
 	return nil
 }

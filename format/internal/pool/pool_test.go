@@ -3,6 +3,7 @@ package pool_test
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"fletch/engine"
+	"fletch/engine/exec"
 	"fletch/format/arrowio"
 	"fletch/format/textio"
 	"fletch/local"
@@ -65,6 +67,48 @@ func TestOneTaskUsesAllPrograms(t *testing.T) {
 		if len(got) != 700 || len(pids) != c.want || indexes != 1<<c.want-1 {
 			t.Errorf("%+v: %d answers from %v", c, len(got), pids)
 		}
+	}
+}
+
+// TestProgramsFollowTheMemory takes the room of two programs during the second third of a task, as another pool or job would.
+func TestProgramsFollowTheMemory(t *testing.T) {
+	p := model(t, 0, 1)
+	p.MemoryBytes = 100 << 20
+	var task *exec.Task
+	var release func()
+	out := engine.Map(answers(p, numbers(300)...), func(a answer) int {
+		switch a.Text {
+		case "100":
+			release = task.Ledger.Reserve(2*p.MemoryBytes, true)
+		case "200":
+			release()
+		}
+		return a.PID
+	})
+	ops := out.Job().Program()
+	link := ops[len(ops)-1].Link
+	ops[len(ops)-1].Link = func(t *exec.Task, to exec.Stream) exec.Stream { task = t; return link(t, to) }
+	pids := collect(t, out, local.Config{Parallelism: 4, MemoryBytes: 400 << 20})
+	for from, want := range map[int]int{50: 3, 150: 1, 250: 3} {
+		got := slices.Compact(slices.Sorted(slices.Values(pids[from : from+50])))
+		if len(got) != want || slices.ContainsFunc(got, func(pid int) bool { return syscall.Kill(pid, 0) == nil }) {
+			t.Errorf("from record %d on, the programs are %v; want %d that end with the job", from, got, want)
+		}
+	}
+}
+
+// TestLoop has two pools in one stage of a loop. Each starts its program once.
+func TestLoop(t *testing.T) {
+	job, p := engine.NewJob("pool"), model(t, 1, 5)
+	first, second := arrowio.NewPool[string, answer](job, p), arrowio.NewPool[string, answer](job, p)
+	next := func(_ int, a answer) int { n, _ := strconv.Atoi(a.Text); return n + 1 }
+	out, _ := engine.Iterate(engine.FromSlice(job, []int{0, 10, 20}), 3, func(in engine.Dataset[int]) (engine.Dataset[int], engine.Dataset[bool]) {
+		out := engine.Distinct(arrowio.PipeWith(arrowio.PipeWith(in, first, strconv.Itoa, next), second, strconv.Itoa, next))
+		return out, engine.Map(out, func(int) bool { return false })
+	})
+	got := collect(t, out, local.Config{Parallelism: 4})
+	if slices.Sort(got); !slices.Equal(got, []int{6, 16, 26}) || len(firstBatches(p)) != 2 {
+		t.Errorf("got %v from %d programs", got, len(firstBatches(p)))
 	}
 }
 
@@ -165,6 +209,29 @@ func TestRestartsAndQuarantine(t *testing.T) {
 	}
 	if !strings.Contains(fmt.Sprint(result.Warnings), "started again") {
 		t.Errorf("warnings %q", result.Warnings)
+	}
+}
+
+// TestBrokenProgramIsReportedSoon checks that the first batch decides. The model must not be loaded for each waiting batch before that.
+func TestBrokenProgramIsReportedSoon(t *testing.T) {
+	p := model(t, 1, 9)
+	_, err := local.Collect(t.Context(), answers(p, slices.Repeat([]string{"poison"}, 90)...))
+	if got := strings.Join(firstBatches(p), " "); !strings.Contains(fmt.Sprint(err), "answered no record") || !strings.HasPrefix(got, "9 9 1 1 1") {
+		t.Errorf("after batches of %s records: %v", got, err)
+	}
+}
+
+func TestFirstBatchesAreQuarantined(t *testing.T) {
+	if got := collect(t, answers(model(t, 1, 1), "poison1", "poison2", "a", "poison3"), local.Config{MaxFailedRecords: 3}); len(got) != 1 || got[0].Text != "a" {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestTracebackAfterManyLines(t *testing.T) {
+	var log strings.Builder
+	collect(t, answers(model(t, 1, 2), "chatter", "once"), local.Config{Log: slog.New(slog.NewTextHandler(&log, nil))})
+	if !strings.Contains(log.String(), "ValueError") {
+		t.Error("the log lacks the traceback")
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"time"
 
@@ -70,7 +71,11 @@ type program struct {
 }
 
 // startProgram starts a program, which the caller must close.
-func startProgram(pool *pool, env []string) (*program, error) {
+func startProgram(pool *pool, index int) (*program, error) {
+	env := []string{fmt.Sprint("FLETCH_POOL_INDEX=", index), "PYTHONUNBUFFERED=1"}
+	if os.Getenv("OMP_NUM_THREADS") == "" { // or each program would start a thread for each core
+		env = append(env, fmt.Sprint("OMP_NUM_THREADS=", pool.threads.Load()))
+	}
 	process, err := subprocess.Start(pool.Command[0], pool.Command[1:], env...)
 	if err != nil {
 		return nil, err

@@ -29,6 +29,11 @@ func model(t *testing.T, processes, rows int) arrowio.Program {
 	return arrowio.Program{Command: []string{os.Args[0], "model", t.TempDir()}, Processes: processes, BatchRows: rows}
 }
 
+// firstBatches returns the length of the first batch of each process that a model has had.
+func firstBatches(p arrowio.Program) []string {
+	return strings.Fields(contents(p.Command[2] + "/batches"))
+}
+
 type answer struct {
 	Text  string
 	Rows  int // of its batch
@@ -39,6 +44,7 @@ type answer struct {
 // serve answers texts, some of which are orders. Its processes leave marks in dir.
 func serve(dir string) int {
 	fmt.Println("loading")
+	first, _ := os.OpenFile(dir+"/batches", os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	number := arrow.PrimitiveTypes.Int32
 	schema := arrow.NewSchema([]arrow.Field{
 		{Name: "text", Type: arrow.BinaryTypes.LargeString, Nullable: true}, {Name: "rows", Type: number}, {Name: "index", Type: number}, {Name: "pid", Type: number},
@@ -49,6 +55,8 @@ func serve(dir string) int {
 	}
 	for out := ipc.NewWriter(os.Stdout, ipc.WithSchema(schema)); in.Next(); {
 		b, texts := array.NewRecordBuilder(memory.DefaultAllocator, schema), in.Record().Column(0).(*array.String)
+		fmt.Fprintln(first, texts.Len())
+		first.Close()
 		for i := range texts.Len() {
 			text := texts.Value(i)
 			_, intact := os.Stat(dir + "/break")
@@ -62,6 +70,8 @@ func serve(dir string) int {
 				io.Copy(io.Discard, os.Stdin)
 			case text == "print":
 				fmt.Println("debugging")
+			case text == "chatter":
+				fmt.Fprint(os.Stderr, strings.Repeat("chatter\n", 1001))
 			case text == "drop":
 				continue
 			}

@@ -24,7 +24,7 @@ const (
 	batchesPerProgram = 4
 )
 
-// stream passes the records of one run through a pool. Only hold, warn and log may be used by other goroutines than the task's.
+// stream passes the records of one run through a pool. The pool's goroutines use only hold, warn and what never changes.
 type stream struct {
 	*Spec
 	task  *exec.Task
@@ -34,6 +34,7 @@ type stream struct {
 	keyer batch.RowKeyer // of in
 	out   *exec.Output
 	log   *slog.Logger
+	stage *stageBytes
 
 	pool *pool           // nil before the first batch
 	ctx  context.Context // ends with the run
@@ -57,7 +58,7 @@ type flight struct {
 	requests, records arrow.Record
 	first             int64 // the number of its first record
 	bytes             int64 // that are held for it, without the answer
-	reply             coro.Future[reply]
+	replies           *coro.Future[[]reply]
 }
 
 // stageBytes is the memory of one program of each pool that a run uses.
@@ -77,8 +78,8 @@ func newStream(t *exec.Task, op *exec.Operator, spec *Spec, f *Functions, to exe
 	}
 	s.rec, s.question, s.result = s.in.Make(1).First, s.request.Make(1).First, s.answer.Make(1).First
 	s.resetBuilders()
-	if all := exec.StateOf[stageBytes](t.RunState()); !slices.Contains(all.specs, spec) {
-		all.sum, all.specs = all.sum+spec.MemoryBytes, append(all.specs, spec)
+	if s.stage = exec.StateOf[stageBytes](t.RunState()); !slices.Contains(s.stage.specs, spec) {
+		s.stage.sum, s.stage.specs = s.stage.sum+spec.MemoryBytes, append(s.stage.specs, spec)
 	}
 	t.AtEnd(func() {
 		if cancel(); s.pool != nil {
@@ -166,7 +167,7 @@ func (s *stream) send() {
 		f.records = s.records.Record()
 	}
 	s.flights, s.number, s.collected = append(s.flights, f), s.number+f.requests.NumRows(), 0
-	s.pool.send(s.ctx, s, f.requests, &f.reply)
+	f.replies = s.pool.send(s, f.requests)
 }
 
 // join opens the pool, unless another task has.
@@ -176,14 +177,13 @@ func (s *stream) join() {
 	s.check(err)
 	s.pool = value.(*pool)
 	s.pool.streams.Add(1)
-	s.pool.size(t, exec.StateOf[stageBytes](t.RunState()).sum)
 }
 
 // isFull reports whether the stream has to wait for its oldest batch. Alone, it keeps all programs busy if its share allows that. Beyond what
 // they work on, it leaves most of the share to the task's other operators.
 func (s *stream) isFull() bool {
 	n, share := int64(len(s.flights)), s.task.Share
-	programs := 1 + int64(cap(s.pool.free)-1)/s.pool.streams.Load()
+	programs := 1 + (s.pool.slots.Load()-1)/s.pool.streams.Load()
 	return n > 0 && !share.Take(0) || n >= batchesPerProgram*programs || n > programs && s.hold(0) > share.Sure()/4
 }
 
@@ -192,19 +192,18 @@ func (s *stream) receive() {
 	f, row := s.flights[0], s.task.EnterMany(s.op.ID)
 	s.flights[0], s.flights = nil, s.flights[1:]
 	defer s.hold(-f.bytes)
-	r := s.await(&f.reply)
-	if r.answer != nil || r.proven && f.requests.NumRows() == 1 {
-		s.emit(f, 0, r)
-	} else {
-		for i, r := range s.isolate(f) {
-			s.emit(f, i, r)
-		}
+	replies := s.await(f.replies)
+	if replies[0].unproven {
+		replies = s.resend(f, replies[0].crash)
+	}
+	for i, r := range replies {
+		s.emit(f, i, r)
 	}
 	s.task.SetRow(row)
 }
 
 // await does not count as being stuck, because each exchange has a deadline.
-func (s *stream) await(future *coro.Future[reply]) reply {
+func (s *stream) await(future *coro.Future[[]reply]) []reply {
 	t := s.task
 	t.PublishTicks()
 	t.Progress.Waits.Store(true)

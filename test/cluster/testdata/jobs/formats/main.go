@@ -50,11 +50,16 @@ func Job(args []string) (*engine.Job, error) {
 	input := flags.String("input", "", "directory with the table in all formats; without it, the table is written")
 	format := flags.String("format", "csv", "which one to read")
 	wait := flags.String("wait", "", "file that the second half of the table waits for")
+	pools := flags.Bool("pools", false, "pass the table through two pools of programs instead")
 	output := flags.String("output", "", "directory for the sums or the table")
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}
 	job := engine.NewJob("formats")
+	if *pools {
+		csvio.Write(throughPools(job), *output)
+		return job, nil
+	}
 	if *input == "" {
 		table := engine.Map(engine.Range(job, 0, rows), saleOf)
 		for name, f := range ordered() {
@@ -91,6 +96,16 @@ func Job(args []string) (*engine.Job, error) {
 	})
 	csvio.Write(totals, *output)
 	return job, nil
+}
+
+// throughPools has two stages whose programs need the same lock, as they might a GPU. So the first pool has to end before the second starts.
+func throughPools(job *engine.Job) engine.Dataset[sale] {
+	program := arrowio.Program{Command: []string{"flock", "--nonblock", "gpu", "cat"}, Processes: 1, MemoryBytes: 10 << 20}
+	table := engine.Map(engine.Range(job, 0, 1000), saleOf)
+	for range 2 {
+		table = arrowio.Pipe(engine.Repartition(table, 16), arrowio.NewPool[sale, sale](job, program))
+	}
+	return table
 }
 
 // ordered yields the formats in the same order in every process.
