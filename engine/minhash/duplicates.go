@@ -33,6 +33,8 @@ func Duplicates[K any](texts engine.Dataset[engine.KV[K, string]], c Config) eng
 		}
 		return nil
 	})
+	ops := texts.Job().Program()
+	ops[len(ops)-1].Options += fmt.Sprint(c) // so that another Config outdates the checkpoints after it
 	edges := engine.GroupByKey(buckets, connect[K], engine.Unordered())
 	edges = engine.Filter(engine.Distinct(edges, engine.Unordered()), differ) // most pairs meet in several bands
 	return engine.Filter(graph.Components(edges), differ)

@@ -99,3 +99,13 @@ func TestConfigOutOfRange(t *testing.T) {
 		}
 	}
 }
+
+func TestConfigOutdatesCheckpoints(t *testing.T) {
+	config := local.Config{Checkpoints: t.TempDir(), KeepCheckpoints: true, Resume: true}
+	for words, want := range map[int]int{1: 1, 3: 2} {
+		texts := engine.FromSlice(engine.NewJob("resumed"), []numbered{{Key: 0, Value: "oak elm ash"}, {Key: 1, Value: "ash elm oak"}})
+		if got := collect(t, engine.Checkpoint(Distinct(texts, textOf, Config{ShingleWords: words}), "distinct", ""), config); len(got) != want {
+			t.Errorf("with shingles of %d words: %v", words, got)
+		}
+	}
+}
