@@ -11,6 +11,7 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/engine"
+	"fletch/format/textio"
 	"fletch/local"
 	"fletch/test/seed"
 )
@@ -102,10 +103,13 @@ func TestConfigOutOfRange(t *testing.T) {
 
 func TestConfigOutdatesCheckpoints(t *testing.T) {
 	config := local.Config{Checkpoints: t.TempDir(), KeepCheckpoints: true, Resume: true}
-	for words, want := range map[int]int{1: 1, 3: 2} {
-		texts := engine.FromSlice(engine.NewJob("resumed"), []numbered{{Key: 0, Value: "oak elm ash"}, {Key: 1, Value: "ash elm oak"}})
-		if got := collect(t, engine.Checkpoint(Distinct(texts, textOf, Config{ShingleWords: words}), "distinct", ""), config); len(got) != want {
-			t.Errorf("with shingles of %d words: %v", words, got)
+	for words, want := range map[int]int64{1: 1, 3: 2} {
+		job := engine.NewJob("resumed")
+		texts := Distinct(engine.FromSlice(job, []string{"oak elm ash", "ash elm oak"}), strings.ToLower, Config{ShingleWords: words})
+		textio.Write(engine.Checkpoint(texts, "distinct", ""), t.TempDir()+"/out")
+		done, err := local.Run(t.Context(), job, config)
+		if err != nil || done.Outputs[0].Rows != want {
+			t.Errorf("with shingles of %d words: %+v, %v", words, done.Outputs, err)
 		}
 	}
 }
