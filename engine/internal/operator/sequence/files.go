@@ -52,7 +52,7 @@ func (f *Files) Cut(t *exec.Task, src exec.Source, to exec.Stream) error {
 	}); err != nil {
 		return err
 	}
-	if len(c.starts) > 1 && c.filled < c.size/10 { // such a rest is not worth a file
+	if len(c.starts) > 1 && !c.worthAFile() {
 		c.starts = c.starts[:len(c.starts)-1]
 	}
 	for i := range c.starts {
@@ -72,7 +72,7 @@ func (c *cutter) add(s Span) {
 	rowBytes := max(float64(s.Bytes), 1) / float64(s.Rows)
 	for left := s.Rows; left > 0; {
 		fit := int64(min(max((c.size-c.filled)/rowBytes+0.5, 0), float64(left)))
-		if fit == 0 && c.filled > 0 {
+		if fit == 0 && c.worthAFile() {
 			c.starts, c.filled = append(c.starts, c.position), 0
 			continue
 		}
@@ -81,3 +81,5 @@ func (c *cutter) add(s Span) {
 		c.position, left, c.filled = c.position+fit, left-fit, c.filled+float64(float64(fit)*rowBytes)
 	}
 }
+
+func (c *cutter) worthAFile() bool { return c.filled >= c.size/10 }
