@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"slices"
 
 	"fletch/internal/plan"
@@ -87,7 +88,8 @@ func NewReuse(g *plan.Graph, stages []plan.Stage, rulesID string, damaged []int)
 		s := &stages[i]
 		r.Skipped[i] = !n.stages[i]
 		if seal := r.Used[s.Root]; s.Seals && seal != nil && len(seal.Quarantine) > 0 && !quarantineIsPublished(g) {
-			r.Skipped[i] = false // it restores the quarantine
+			// The stage restores the quarantine, unless another one does.
+			r.Skipped[i] = slices.ContainsFunc(slices.Collect(maps.Keys(r.Used)), func(other int) bool { return r.covers(other, s.Root, n) })
 		}
 		r.Omitted[i] = n.omitted(s)
 	}
@@ -177,12 +179,35 @@ func (r *Reuse) conflict(c int, read []int, n *needs) string {
 			return why + ", and runs again for another part of the job"
 		}
 		for _, other := range read {
-			if other != c && r.before[other].stages[i] && (r.Used[other].Origin != seal.Origin || len(seal.Quarantine) > 0 && len(r.Used[other].Quarantine) > 0) {
+			if other == c || !r.before[other].stages[i] {
+				continue
+			}
+			if r.Used[other].Origin != seal.Origin || len(seal.Quarantine) > 0 && len(r.Used[other].Quarantine) > 0 && !r.covers(c, other, n) && !r.covers(other, c, n) {
 				return why + ", and checkpoint " + r.graph.Nodes[other].Checkpoint.Name + " has its own result of that"
 			}
 		}
 	}
 	return ""
+}
+
+// covers reports whether restoring the quarantine of one used checkpoint also restores that of another, b. Of two equal ones, the first covers
+// the second. The result is false if a checkpoint after b is computed, whose seal takes the quarantine from b's stage, and by the rules of 1.8.
+func (r *Reuse) covers(a, b int, n *needs) bool {
+	outer, inner := r.Used[a].Quarantine, r.Used[b].Quarantine
+	if len(outer) < len(inner) || len(outer) == len(inner) && a >= b {
+		return false
+	}
+	for _, s := range r.stages {
+		if s.Seals && (s.Root == b && s.Grain == "" || n.stages[s.ID] && r.before[s.Root].outputs[b]) {
+			return false
+		}
+	}
+	for _, p := range outer { // both are in the order of stages and tasks
+		if len(inner) > 0 && p == inner[0] {
+			inner = inner[1:]
+		}
+	}
+	return len(inner) == 0
 }
 
 func (r *Reuse) whyVolatile(s *plan.Stage) string {
@@ -208,11 +233,20 @@ func (r *Reuse) Before(checkpoint int) (stages []int) {
 // Volatile returns why the pieces of a checkpoint can't be used one by one, or "" if they can.
 func (r *Reuse) Volatile(checkpoint int) string {
 	for _, i := range r.Before(checkpoint) {
-		if why := r.whyVolatile(&r.stages[i]); why != "" {
+		s := r.stages[i]
+		s.OrderDependent = s.OrderDependent && !r.storesAnswers(&s, checkpoint)
+		if why := r.whyVolatile(&s); why != "" {
 			return why
 		}
 	}
 	return ""
+}
+
+// storesAnswers reports whether a stage passes records through a program, and writes nothing but a checkpoint. The program may answer differently
+// in another run, but each piece has the answers to its own input, so pieces of two runs fit together. Version 1.8 does not know that.
+func (r *Reuse) storesAnswers(s *plan.Stage, checkpoint int) bool {
+	return s.Grain != "" && slices.Equal(s.Outputs, []int{checkpoint}) &&
+		slices.ContainsFunc(s.Nodes, func(id int) bool { return r.graph.Nodes[id].Kind == plan.Narrow && r.graph.Nodes[id].Order == plan.Varies })
 }
 
 // Layout identifies how the stages before a checkpoint divide its records among the pieces. It does not depend on the numbers of nodes and
