@@ -170,7 +170,8 @@ func (in dataset) distinct(typ reflect.Type, opts []Option) dataset {
 	return in.aggregate(a, x, opts)
 }
 
-// DistinctBy returns one record for each key: the first one in the order of the input. To choose another one, use Reduce.
+// DistinctBy returns one record for each key: the first one in the order of the input. To prefer some records, such as those of one
+// input of a Union, use Reduce.
 func DistinctBy[K, T any](in Dataset[T], key func(T) K, opts ...Option) Dataset[T] {
 	kv := reflect.TypeFor[KV[K, T]]()
 	pairs := in.d.mapTo("DistinctBy.key", kv, exec.Keying(key), key != nil)

@@ -119,7 +119,8 @@ func (in dataset) sample(typ reflect.Type, fraction float64, seed uint64) datase
 	return out
 }
 
-// Union returns the records of all its datasets.
+// Union returns the records of all its datasets. Their order follows the job's stages, and so usually the order in which their sources or
+// shuffles are declared, not that of the arguments.
 func Union[T any](first Dataset[T], more ...Dataset[T]) Dataset[T] {
 	all := []dataset{first.d}
 	for _, d := range more {
