@@ -131,7 +131,7 @@ race-core: ## Run the tests of the concurrent core with the race detector; insta
 
 race-cluster:
 	$(RACE) -p=$$(nproc) -skip=$(BULK) ./worker ./master ./master/replica ./worker/attempt ./shuffle/... ./engine/coro ./engine/budget ./client \
-		./serve ./internal/queue
+		./serve ./internal/queue ./format/internal/pool
 
 race-services: engine/call_test.go connector/postgres/locks_test.go
 	@$(RACE) -p=1 -skip=$(BULK) -run $(call TESTS_IN,engine/call*_test.go internal/ratelimit/*_test.go) ./engine ./internal/ratelimit

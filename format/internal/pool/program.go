@@ -19,7 +19,7 @@ import (
 const (
 	// maxLoading is how long a program may take until it first reads its input.
 	maxLoading = time.Hour
-	// hintAfter is how long a pool's first answer may take before the log says what may be wrong.
+	// hintAfter is how long an answer may take before the log says what may be wrong, unless earlier ones were slow too.
 	hintAfter = 20 * time.Second
 	// exitGrace is how long a program may take to exit after one of its streams has ended.
 	exitGrace = 5 * time.Second
@@ -61,9 +61,10 @@ type program struct {
 	printed  subprocess.Log // on standard output, which must not end up within a traceback
 	chunk    []byte         // for standard error
 
-	input    []byte    // what is left to write of the request
-	written  int       // bytes so far
-	since    time.Time // when the request was sent, or the program first read
+	input    []byte        // what is left to write of the request
+	written  int           // bytes so far
+	since    time.Time     // when the request was sent, or the program first read
+	slowest  time.Duration // of its answers
 	hasRead  bool
 	answered bool
 	hinted   bool
@@ -100,7 +101,7 @@ func (p *program) exchange(request arrow.Record) (r reply, err error) {
 	if err != nil {
 		return reply{}, p.explain(cmp.Or(p.err, err))
 	}
-	p.answered, p.input = true, nil
+	p.answered, p.input, p.slowest = true, nil, max(p.slowest, time.Since(p.since))
 	return r, nil
 }
 
@@ -134,9 +135,9 @@ func (p *program) transfer(buf []byte) (int, error) {
 	case n > 0:
 		return n, nil
 	}
-	if p.hasRead && !p.hinted && time.Since(p.since) > hintAfter && p.pool.proof.Load() == nil {
+	if p.hasRead && !p.hinted && time.Since(p.since) > max(hintAfter, 10*p.slowest) && (p.answered || p.pool.proof.Load() == nil) {
 		p.hinted = true
-		p.log.To.Warn("the program has not answered its first batch yet: " + answerRule)
+		p.log.To.Warn("the program has not answered its batch yet: " + answerRule)
 	}
 	return 0, c.Wait(len(p.input) > 0, checkEvery)
 }
@@ -162,7 +163,7 @@ func (p *program) explain(err error) error {
 		c.what = fmt.Sprintf("%s did not answer within %v (%s; if it is slow, raise its Timeout)", name, p.timeout(), answerRule)
 	case errors.Is(err, io.EOF):
 		// Python ends its stream while an exception unwinds, and only then prints the traceback.
-		if c.what = name + " ended its output without an answer"; p.awaitExit(exitGrace) && p.process.Err != nil {
+		if c.what = name + " ended its output without an answer (it must answer all batches in one stream)"; p.awaitExit(exitGrace) && p.process.Err != nil {
 			c.what = fmt.Sprintf("%s failed: %v", name, p.process.Err)
 		}
 	case p.err != nil:
