@@ -11,7 +11,7 @@ func CollectBefore(bytes int64) {
 	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/gc/gomemlimit:bytes"}}
 	metrics.Read(heap)
 	used, limit := int64(heap[0].Value.Uint64()), int64(heap[1].Value.Uint64())
-	if margin := limit / 16; bytes > margin && used+bytes > limit-margin {
+	if bytes > limit/16 && used+bytes > limit-limit/8 { // the limit also covers stacks and the runtime's own memory
 		runtime.GC()
 	}
 }

@@ -21,7 +21,10 @@ const hexDigits = "0123456789abcdef"
 // AppendString appends s in quotes. As in encoding/json, bytes that are not UTF-8 become \ufffd. The two line
 // separators of Unicode are escaped, for readers that treat JSON as JavaScript. Unlike there, < > & are not escaped.
 func AppendString(dst []byte, s string) []byte {
-	dst = append(slices.Grow(dst, len(s)+len(s)/16), '"') // a large string would otherwise be moved many times
+	if len(s) > maxKeptBytes { // it would otherwise be moved many times
+		dst = slices.Grow(dst, len(s)+len(s)/16)
+	}
+	dst = append(dst, '"')
 	done := 0
 	for i := 0; i < len(s); {
 		c := s[i]
