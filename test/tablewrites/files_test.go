@@ -35,7 +35,7 @@ func TestFilesOfPartitions(t *testing.T) {
 		"late rows":     {func(n int64) int64 { return max(n%100-94, 0) }, local.Config{}, 1 << 30, tasks + 5, tasks + 5},
 		"in order":      {func(n int64) int64 { return n / 5000 }, local.Config{}, 1 << 30, 16, 32},
 		"little memory": {func(n int64) int64 { return n % 3 }, local.Config{MemoryBytes: 64 << 20}, 1 << 30, 3, 3*tasks + 3},
-		"small files":   {func(int64) int64 { return 0 }, local.Config{}, 20 << 10, 3 * tasks, 400},
+		"small files":   {func(int64) int64 { return 0 }, local.Config{}, 8 << 10, 3 * tasks, 400},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLake(t, "delta")
