@@ -153,7 +153,7 @@ func unchunk(body string) (string, error) {
 		size, err := strconv.ParseUint(trim(line), 16, 31)
 		switch {
 		case out.Len() == 0 && (err != nil || !complete):
-			return body, nil
+			return body, nil //nolint:nilerr // the crawler has removed the chunks, but not their header
 		case err == nil && size == 0:
 			return out.String(), nil
 		case !complete || err == nil && int(size) > len(data):

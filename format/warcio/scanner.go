@@ -83,7 +83,7 @@ func (s *scanner) atRecord() bool {
 		}
 		s.text = append(start, s.text...)
 	}
-	return strings.HasPrefix(content.WARC, string(s.text[:min(len(s.text), len(content.WARC))]))
+	return strings.HasPrefix(content.WARC, string(s.text[:min(len(s.text), len(content.WARC))])) //nolint:gocritic // the text may end within the magic
 }
 
 // header reads the headers of the next record.

@@ -31,7 +31,7 @@ func TreeUsage(pid, own int) (u Usage) {
 	type process struct{ pid, generation int }
 	var files int64
 	all, left := []process{{pid, 0}}, maxThreads
-	for i := 0; i < min(len(all), maxProcesses); i++ {
+	for i := 0; i < len(all) && i < maxProcesses; i++ { // all grows
 		p := all[i]
 		dir := "/proc/" + strconv.Itoa(p.pid)
 		text, _ := os.ReadFile(dir + "/stat") //nolint:errcheck // it has ended

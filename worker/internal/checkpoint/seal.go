@@ -78,7 +78,7 @@ func (d Dir) Quarantine(ctx context.Context, part plan.Part, each func(line []by
 			if err := each(line); err != nil {
 				return err
 			}
-		case err != io.EOF && !errors.Is(err, bufio.ErrBufferFull): //nolint:errorlint // a wrapped io.EOF is a failure of the store
+		case err != io.EOF && !errors.Is(err, bufio.ErrBufferFull): // a wrapped io.EOF is a failure of the store
 			return err
 		case len(line) > 0 || sum != part.CRC32C:
 			return d.damaged(name, errors.New("its checksum does not match"))
