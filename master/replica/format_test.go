@@ -106,7 +106,7 @@ func describe(m *state.Machine) string {
 		}
 		fmt.Fprintf(&b, "  counters %v, metrics %+v\n", j.Counters(), metricsOf(j))
 	}
-	return strings.ReplaceAll(b.String(), later, "")
+	return strings.ReplaceAll(strings.ReplaceAll(b.String(), " Records:0", ""), later, "") // 1.9 has added Records
 }
 
 // metricsOf returns the sums over the committed attempts.
