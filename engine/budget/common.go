@@ -20,13 +20,13 @@ func (p *Pool) Cores() int { return p.cores }
 const commonPart = 4
 
 // Take takes n bytes if they are free and within the limit for common memory. It never waits, because common memory may be held for a long
-// time.
+// time. Loans count as free: they are brief, and a refusal lasts for a whole stage.
 func (c *Common) Take(n int64) bool {
 	assert(n)
 	p := c.pool
 	p.mu.Lock()
 	defer p.unlock()
-	if n > p.mu.limit/commonPart-p.mu.common || n > p.mu.limit-p.mu.common-p.mu.asideBytes-p.mu.used {
+	if n > p.mu.limit/commonPart-p.mu.common || n > p.mu.limit-p.mu.common-p.mu.asideBytes-p.mu.used+p.mu.lent {
 		return false
 	}
 	p.mu.common += n

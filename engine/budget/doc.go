@@ -35,9 +35,10 @@
 // So the number of seats does not decide whether it succeeds. From the request on, the loan counts as used: the other shares are refused and
 // spill, and no further one is seated. The borrower continues when its loan fits. The only one may overdraw the pool by a quarter.
 //
-// Borrowers hold memory while they wait, so all shares may come to wait for each other. The pool then evicts the youngest, whose attempt
-// starts over, until a loan fits. The seat stays empty until an attempt has ended without borrowing, so evictions don't repeat. If no share
-// can be evicted, the loan is granted beyond the limit.
+// Borrowers hold memory while they wait, so all shares may come to wait for each other. The pool then evicts the youngest that holds much,
+// whose attempt starts over, until a loan fits. The seat stays empty until another attempt has ended, so there is progress between evictions.
+// If no share can be evicted, the loan is granted beyond the limit. A share may also wait for a borrower outside the pool. So the pool evicts
+// after five seconds without any change, if that makes room, and grants the loan after a minute.
 //
 // # When the limit falls
 //

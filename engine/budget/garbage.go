@@ -15,3 +15,11 @@ func CollectBefore(bytes int64) {
 		runtime.GC()
 	}
 }
+
+// CollectBeforeGrowth is CollectBefore for a buffer that is about to grow by n bytes. The buffer is copied, and so is what it holds.
+func CollectBeforeGrowth(n int64) {
+	const smallBytes, copies = 2 << 20, 4
+	if n > smallBytes {
+		CollectBefore(copies * n)
+	}
+}

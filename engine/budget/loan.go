@@ -12,8 +12,10 @@ import (
 const (
 	// overdraftPart is the part of the limit by which a single loan may exceed it. A loan is an estimate, and the other shares spill to make up for it.
 	overdraftPart = 4
-	// loanPatience is how long a borrower waits while no share takes or returns anything. The others may be waiting for the borrower, for
-	// example for a lock of the job.
+	// evictionPatience is how long a borrower waits while no share takes or returns anything, before it evicts others. The running shares may
+	// be waiting for a borrower, for example for its database connection or a lock of the job.
+	evictionPatience = 5 * time.Second
+	// loanPatience is that time if evictions would not make room. The loan is then granted beyond the limit.
 	loanPatience = time.Minute
 )
 
@@ -40,13 +42,15 @@ func (s *Share) Borrow(c *coro.Coroutine, bytes int64) error {
 	s.setLoanLocked(0) // a waiting share needs only what it holds
 	p.mu.borrowing = append(p.mu.borrowing, w)
 	var deadline *time.Timer
-	changes := p.mu.changes
-	deadline = time.AfterFunc(loanPatience, func() {
+	w.changes = p.mu.changes
+	deadline = time.AfterFunc(evictionPatience, func() {
 		p.mu.Lock()
 		defer p.unlock()
 		if slices.Contains(p.mu.borrowing, w) {
-			w.overdue, changes = changes == p.mu.changes, p.mu.changes
-			deadline.Reset(loanPatience)
+			if w.quiet += evictionPatience; w.changes != p.mu.changes {
+				w.quiet, w.changes = 0, p.mu.changes
+			}
+			deadline.Reset(evictionPatience)
 		}
 	})
 	defer deadline.Stop()
@@ -120,14 +124,20 @@ func (p *Pool) lendLocked() *waiter {
 		return nil
 	}
 	free, stuck := p.freeLocked(), int64(len(p.mu.waiting)+len(p.mu.borrowing)) >= p.mu.shares
+	quiet := w.quiet > 0 && w.changes == p.mu.changes
 	if p.mu.lent == 0 || stuck {
 		free += p.mu.limit / overdraftPart
 	}
-	if free < 0 && !w.overdue {
-		if !stuck {
+	if free < 0 && w.quiet < loanPatience {
+		if !stuck && !quiet {
 			return nil
 		}
-		if victim := p.evictLocked(w); victim != nil {
+		victim, evictable := p.victimLocked(w)
+		if !stuck && free+evictable < 0 {
+			return nil
+		}
+		if victim != nil {
+			p.evictLocked(victim)
 			return victim
 		}
 	}
@@ -137,17 +147,33 @@ func (p *Pool) lendLocked() *waiter {
 	return w
 }
 
-// evictLocked fails the request of the share that has joined last, and so loses least work. It returns nil if no share can be evicted.
-func (p *Pool) evictLocked(except *waiter) (victim *waiter) {
-	for _, w := range slices.Concat(p.mu.waiting, p.mu.borrowing) {
-		if s := w.share; w != except && s.Evictable && (victim == nil || s.number > victim.share.number) {
+// victimLocked returns the request of the share to evict, or nil, and what all candidates hold. Among those that hold at least half of the
+// average, it chooses the one that has joined last, and so loses least work.
+func (p *Pool) victimLocked(except *waiter) (victim *waiter, evictable int64) {
+	candidates := slices.DeleteFunc(slices.Concat(p.mu.waiting, p.mu.borrowing), func(w *waiter) bool { return w == except || !w.share.Evictable })
+	for _, w := range candidates {
+		evictable += max(w.share.used, w.share.loan)
+	}
+	for _, w := range candidates {
+		if s := w.share; max(s.used, s.loan) >= evictable/int64(2*len(candidates)) && (victim == nil || s.number > victim.share.number) {
 			victim = w
 		}
 	}
-	if victim != nil {
-		p.removeLocked(victim)
-		victim.err, victim.share.evicted = ErrEvicted, true
-		p.mu.blocked = max(p.seatsLocked()-p.mu.shares+1, 0)
+	return victim, evictable
+}
+
+// evictLocked fails a request, and blocks its share's seat and all empty ones.
+func (p *Pool) evictLocked(victim *waiter) {
+	p.removeLocked(victim)
+	victim.err, victim.share.evicted = ErrEvicted, true
+	p.mu.blocked = max(p.seatsLocked()-p.mu.shares+1, 0)
+	p.mu.changes++ // the victim gets time to close its share
+}
+
+// unblockLocked opens one blocked seat after an attempt has ended, or all if it was the last one.
+func (p *Pool) unblockLocked() {
+	p.mu.blocked = max(min(p.mu.blocked, p.seatsLocked()-1)-1, 0)
+	if p.mu.shares+p.mu.aside == 0 && len(p.mu.joining) == 0 {
+		p.mu.blocked = 0
 	}
-	return victim
 }

@@ -102,13 +102,48 @@ func TestEviction(t *testing.T) {
 			}
 			s[i].Close()
 		}
-		s = l.seat(7, 0)
-		eighth, ninth := l.join(), l.join()
-		if !parked(eighth) {
+	})
+}
+
+// TestEvictionBesideIdleShare has a share that waits for something else than the pool, and a young one that is not worth evicting.
+func TestEvictionBesideIdleShare(t *testing.T) {
+	withLender(t, func(t *testing.T, l lender) {
+		large, small, began := l.seat(2, 50*mebi), l.seat(2, 0), time.Now()
+		first, second, young := l.borrow(large[0], 120*mebi), l.borrow(large[1], 120*mebi), l.borrow(small[1], 120*mebi)
+		if <-second.Done(); !errors.Is(second.Err(), ErrEvicted) || !parked(young) || time.Since(began) != evictionPatience {
+			t.Fatalf("error %v after %v, or the young share is evicted", second.Err(), time.Since(began))
+		}
+		young.Cancel(errCause)
+		if large[1].Close(); parked(first) {
+			t.Fatal("the eviction has made no room")
+		}
+		large[0].Repay(0)
+		third, fourth := l.join(), l.join()
+		if !parked(third) {
 			t.Error("the evicted share's seat is taken at once")
 		}
-		if s[0].Close(); parked(ninth) {
-			t.Error("the seat stays empty after an ordinary attempt")
+		if large[0].Close(); parked(fourth) {
+			t.Error("the seat stays empty after the borrower has ended")
+		}
+	})
+}
+
+func TestIdlePoolHasAllSeats(t *testing.T) {
+	withLender(t, func(t *testing.T, l lender) {
+		s := l.seat(2, 50*mebi)
+		l.borrow(s[0], 120*mebi)
+		l.borrow(s[1], 120*mebi)
+		s[1].Close()
+		if s[0].Close(); s[1].Err() == nil || len(l.seat(8, 0)) != 8 {
+			t.Error("no share was evicted, or seats stay blocked")
+		}
+	})
+}
+
+func TestLoanLeavesCommonMemory(t *testing.T) {
+	withLender(t, func(t *testing.T, l lender) {
+		if parked(l.borrow(l.seat(1, 0)[0], 128*mebi)) || !l.NewCommon().Take(mebi) {
+			t.Error("the loan or a small table is refused")
 		}
 	})
 }
@@ -123,7 +158,7 @@ func TestLoanIsOverdue(t *testing.T) {
 		}
 		c := l.borrow(s[0], 128*mebi)
 		s[1].Give(1)
-		if <-c.Done(); c.Err() != nil || time.Since(began) != 2*loanPatience {
+		if <-c.Done(); c.Err() != nil || time.Since(began) != evictionPatience+loanPatience {
 			t.Errorf("error %v after %v", c.Err(), time.Since(began))
 		}
 	})

@@ -3,6 +3,7 @@ package budget
 import (
 	"slices"
 	"sync"
+	"time"
 
 	"fletch/engine/coro"
 )
@@ -49,7 +50,8 @@ type waiter struct {
 	share   *Share
 	bytes   int64 // zero for a request for a seat or a loan
 	loan    int64
-	overdue bool  // see loanPatience
+	quiet   time.Duration // for which the pool's changes have been the following
+	changes int64
 	due     int64 // a returning share is not overtaken once the pool's joined reaches this
 	settled coro.Future[struct{}]
 	err     error // with which settled is completed

@@ -162,10 +162,14 @@ func (s *Share) Sure() int64 {
 	return s.mostNowLocked()
 }
 
-// Most returns how much an attempt may need without failing: the greatest limit that the pool has had.
+// Most returns how much an attempt may need without failing: the greatest limit that the pool has had. Shares without seats can't wait for
+// a loan, so they have that much together.
 func (s *Share) Most() int64 {
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
+	if s.among > 0 {
+		return max(s.pool.mu.greatest-s.pool.mu.common+s.used, s.pool.mu.most)
+	}
 	return s.pool.mu.greatest
 }
 
@@ -210,8 +214,8 @@ func (s *Share) closeLocked() {
 	if s.among == 0 {
 		s.pool.mu.shares--
 	}
-	if !s.borrowed && !s.evicted {
-		s.pool.mu.blocked = max(s.pool.mu.blocked-1, 0)
+	if !s.evicted {
+		s.pool.unblockLocked()
 	}
 }
 

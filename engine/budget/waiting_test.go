@@ -39,3 +39,11 @@ func TestJoinWaiting(t *testing.T) {
 		t.Errorf("error %v, %d bytes are left", err, p.Used())
 	}
 }
+
+func TestWaitingSharesHaveOneLimit(t *testing.T) {
+	p := NewPool(128*mebi, 8, 8)
+	a, b := p.JoinWaiting(2), p.JoinWaiting(2)
+	if a.Must(100 * mebi); a.Most() != 128*mebi || b.Most() != 28*mebi {
+		t.Errorf("the shares may need %d and %d bytes", a.Most(), b.Most())
+	}
+}

@@ -11,8 +11,10 @@ import (
 // and twice while it is written. Most of these copies are not counted, or can't be refused. So the task borrows before it makes them.
 const recordCopies = 6
 
-// admitRecord waits until the task has room to pass on a record of the given size.
+// admitRecord waits until the task has room to pass on a record of the given size. It repays what earlier records have needed, except
+// for the source's current batch.
 func (t *Task) admitRecord(bytes int64) error {
+	t.Share.Repay(recordCopies * max(bytes, t.sourceRecord))
 	if bytes == 0 {
 		return nil
 	}
@@ -23,11 +25,10 @@ func (t *Task) admitRecord(bytes int64) error {
 	return t.Share.Borrow(t.Coroutine, recordCopies*bytes)
 }
 
-// admitBatch is admitRecord for the next batch of a source. It repays what earlier batches have needed.
+// admitBatch is admitRecord for the next batch of a source.
 func (t *Task) admitBatch(rec arrow.Record) error {
-	bytes := t.largeRecord(rec)
-	t.Share.Repay(recordCopies * bytes)
-	return t.admitRecord(bytes)
+	t.sourceRecord = t.largeRecord(rec)
+	return t.admitRecord(t.sourceRecord)
 }
 
 // largeRecord estimates the size of a batch's largest record. It returns zero if the copies of that would take little of the task's share.

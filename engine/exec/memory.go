@@ -116,6 +116,7 @@ func (t *Task) Buffers(sinks bool) Buffers {
 // Hold takes n bytes, and waits for them. It fails with a *budget.TooLargeError if the buffers would take more than the whole pool.
 func (b Buffers) Hold(n int64) error {
 	if b.TryHold(n) {
+		budget.CollectBeforeGrowth(n)
 		return nil
 	}
 	all, most := b.held.Load()+n, b.task.Share.Most()
@@ -124,16 +125,10 @@ func (b Buffers) Hold(n int64) error {
 	}
 	err := b.task.awaitGrowth(n, all)
 	if err == nil {
-		b.add(n)
+		b.held.Add(n)
+		budget.CollectBeforeGrowth(n)
 	}
 	return err
-}
-
-// add counts bytes that are about to be allocated. A buffer that grows is copied, and so is what it holds.
-func (b Buffers) add(n int64) {
-	if b.held.Add(n); n > 8*BatchBytes {
-		budget.CollectBefore(4 * n)
-	}
 }
 
 // TryHold takes n bytes if they are free. Like Drop, it may be called from any goroutine.
@@ -141,7 +136,7 @@ func (b Buffers) TryHold(n int64) bool {
 	if !b.task.Share.Take(n) {
 		return false
 	}
-	b.add(n)
+	b.held.Add(n)
 	return true
 }
 

@@ -53,7 +53,7 @@ func (t *Task) ReadRoot(lo, hi int) (Source, error) {
 // Next counts the bytes that were read for the batch, and the time that it took.
 func (in *input) Next() (arrow.Record, error) {
 	t := in.task
-	t.source = in.Source
+	t.source, t.sourceRecord = in.Source, 0
 	distant := in.distant
 	if in.distant = false; distant && t.Share.StepAside() {
 		t.SteppedAside()

@@ -128,6 +128,7 @@ type Task struct {
 	sideCache              map[int]any  // what operators have built from side inputs, cached until the attempt ends, by node
 	sideBytes              int64        // taken from the share for sideCache
 	sourceBytes, sinkBytes atomic.Int64 // see Buffers
+	sourceRecord           int64        // largeRecord of the source's current batch
 }
 
 // run is the state of one run of a stage. Program.Run begins and ends it.

@@ -68,9 +68,12 @@ func (c *chunkWriter) add(a arrow.Array, e entries) error {
 	return c.encode(c.values, a, rows)
 }
 
+// openBytes returns the size of the page that is being filled. It can't be spilled.
+func (c *chunkWriter) openBytes() int { return c.values.Size() + len(c.def) + len(c.rep) }
+
 // size returns the bytes of the column, in memory or spilled.
 func (c *chunkWriter) size() int {
-	n := c.dictPage.bytes + c.data.bytes + c.values.Size() + len(c.def) + len(c.rep)
+	n := c.dictPage.bytes + c.data.bytes + c.openBytes()
 	if c.dict != nil {
 		n += c.dict.size()
 	}

@@ -30,7 +30,7 @@ func newDictionary(width int) *dictionary {
 	if width != 0 && width != 4 && width != 8 {
 		return nil
 	}
-	return &dictionary{values: flat.NewValues(width), slots: make([]slot, firstSlots), seed: maphash.MakeSeed()}
+	return &dictionary{values: flat.NewValues(width), seed: maphash.MakeSeed()}
 }
 
 // number returns the entries of values. It returns false if there are too many distinct ones; the dictionary has then no more of them than
@@ -39,6 +39,9 @@ func (d *dictionary) number(v *flat.Values) (entries []uint32, ok bool) {
 	before, n := d.values.Len(), v.Len()
 	if before == 0 && d.mostlyDistinct(v) {
 		return nil, false
+	}
+	if d.slots == nil { // in proportion to the page, as there may be thousands of columns
+		d.slots = make([]slot, min(2<<bits.Len(uint(n/32)), firstSlots))
 	}
 	entries = make([]uint32, n)
 	clear(d.used)

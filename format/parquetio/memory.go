@@ -17,7 +17,7 @@ type memoryAccount struct {
 	share  func() int // the task's guaranteed minimum
 	hold   *input.Hold
 	used   int
-	peak   int // of used; the hold covers it
+	peak   int // of used, since the last trim; the hold covers it
 	// reclaim drops some memory that the reader can do without. It returns false if there is none.
 	reclaim func() bool
 }
@@ -57,6 +57,14 @@ func (l *memoryAccount) crowds(size int) bool {
 }
 
 func (l *memoryAccount) drop(n int) { l.used -= n }
+
+// trim returns the memory of a large page once that is dropped, so that the task can repay its loan.
+func (l *memoryAccount) trim() {
+	if share := l.share(); l.peak > share && l.used <= share/2 {
+		l.peak = share / 2
+		l.hold.Shrink(l.peak)
+	}
+}
 
 func isTooLarge(err error) bool {
 	_, is := errors.AsType[*budget.TooLargeError](err)

@@ -153,3 +153,18 @@ func TestFooterInSmallShare(t *testing.T) {
 		t.Errorf("%d row groups: %v", len(w.groups), err)
 	}
 }
+
+func TestLargePageIsReturned(t *testing.T) {
+	m := &inputtest.Memory{Limit: 64 << 20}
+	account := newMemoryAccount(m, func() int64 { return 16 << 20 })
+	if err := account.take(60<<20, "to read a page"); err != nil {
+		t.Fatal(err)
+	}
+	if account.trim(); m.TryHold(50 << 20) {
+		t.Fatal("memory in use was returned")
+	}
+	account.drop(60 << 20)
+	if account.trim(); !m.TryHold(50 << 20) {
+		t.Error("the memory of a dropped page is still held")
+	}
+}

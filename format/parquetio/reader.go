@@ -104,6 +104,7 @@ func (r *reader) Next() (arrow.Record, error) {
 			rec = r.dirColumns.Complete(rec)
 		}
 		if rec.NumRows() > 0 {
+			r.memory.trim()
 			return rec, nil
 		}
 		rec.Release()

@@ -20,9 +20,10 @@ import (
 const (
 	// groupBytes is the size of a row group in the file. Its pages are in memory or spilled until it ends.
 	groupBytes = 128 << 20
-	// openPagesBytes is the size of the open pages of all columns together. Each may have minPageBytes.
+	// openPagesBytes is the size of the open pages of all columns together. Each may have minPageBytes. With more columns than that
+	// allows, the row group ends instead.
 	openPagesBytes = 8 << 20
-	minPageBytes   = 32 << 10
+	minPageBytes   = 8 << 10
 	// dictionariesBytes limits the memory of all dictionaries together.
 	dictionariesBytes = 8 << 20
 	// strideBytes is the size of the rows after which pages and row groups may end.
@@ -163,15 +164,15 @@ func (w *writer) add(rec arrow.Record) error {
 		return nil
 	}
 	w.stride = 0
-	size := 0
+	size, open := 0, 0
 	for _, c := range w.shred.columns {
-		if c.values.Size() >= w.pageBytes || c.entries >= w.pageBytes {
+		if c.openBytes() >= w.pageBytes || c.entries >= w.pageBytes {
 			c.endPage(w.rows)
 			w.limitDictionaries()
 		}
-		size += c.size()
+		size, open = size+c.size(), open+c.openBytes()
 	}
-	if size >= groupBytes {
+	if size >= groupBytes || open >= openPagesBytes {
 		if err := w.endGroup(); err != nil {
 			return err
 		}

@@ -40,6 +40,7 @@ func (h *Hold) Grow(size int) (missing int64) {
 		return n
 	}
 	h.bytes += max(n, 0)
+	budget.CollectBeforeGrowth(n)
 	return 0
 }
 
@@ -76,11 +77,15 @@ func (h *Hold) Expect(size int) error {
 	return err
 }
 
-// Release returns everything that is held.
-func (h *Hold) Release() {
-	h.memory.Drop(h.bytes)
-	h.bytes = 0
+// Shrink returns what a buffer of the given size does not need.
+func (h *Hold) Shrink(size int) {
+	keep := min(h.bytes, max(int64(size)-smallBytes, 0))
+	h.memory.Drop(h.bytes - keep)
+	h.bytes = keep
 }
+
+// Release returns everything that is held.
+func (h *Hold) Release() { h.Shrink(0) }
 
 // ReadSize returns how much to read after a text of the given size that does not contain a whole record. It doubles the
 // text, but stops once the record is known to be longer than most, which is an error. It returns at least n.
