@@ -55,6 +55,6 @@
 // AsBytes and AsList write them validly.
 //
 // Pages are compressed with zstd. They have checksums, statistics and an index, so that readers can skip them. A row group has about 128 MiB in
-// the file, and less with over 1,024 columns. Its pages are spilled if they do not fit into memory. There is a file for each task, and no
+// the file, and less with over 4,096 columns. Its pages are spilled if they do not fit into memory. There is a file for each task, and no
 // _metadata file.
 package parquetio

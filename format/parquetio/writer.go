@@ -23,7 +23,7 @@ const (
 	// openPagesBytes is the size of the open pages of all columns together. Each may have minPageBytes. With more columns than that
 	// allows, the row group ends instead.
 	openPagesBytes = 8 << 20
-	minPageBytes   = 8 << 10
+	minPageBytes   = 2 << 10
 	// dictionariesBytes limits the memory of all dictionaries together.
 	dictionariesBytes = 8 << 20
 	// strideBytes is the size of the rows after which pages and row groups may end.
@@ -164,11 +164,18 @@ func (w *writer) add(rec arrow.Record) error {
 		return nil
 	}
 	w.stride = 0
-	size, open := 0, 0
+	size, open, ended := 0, 0, 0
 	for _, c := range w.shred.columns {
 		if c.openBytes() >= w.pageBytes || c.entries >= w.pageBytes {
+			ended += c.openBytes()
 			c.endPage(w.rows)
 			w.limitDictionaries()
+		}
+		if ended >= minSpillBytes { // columns of one type end their pages together
+			if err := w.account(); err != nil {
+				return err
+			}
+			ended = 0
 		}
 		size, open = size+c.size(), open+c.openBytes()
 	}

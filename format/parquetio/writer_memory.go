@@ -14,6 +14,9 @@ import (
 // minSpillBytes is how much of its finished pages a writer keeps even if it is refused memory.
 const minSpillBytes = 2 << 20
 
+// columnBytes estimates what a task needs for each column besides its pages: statistics, the index, builders and spare capacity.
+const columnBytes = 12 << 10
+
 // SpillTo makes the writer an exec.Spiller. Without a task, it keeps a whole row group in memory.
 func (w *writer) SpillTo(t *exec.Task) { w.task = t }
 
@@ -23,7 +26,12 @@ func (w *writer) account() error {
 	if w.task == nil {
 		return nil
 	}
-	share, pages, size := w.task.Share, 0, int64(0)
+	share, pages, size := w.task.Share, 0, int64(len(w.shred.columns))*columnBytes
+	if w.held == 0 && size > share.Sure()/2 { // fewer tasks write so many columns at a time
+		if err := share.Borrow(w.task.Coroutine, size+2*openPagesBytes); err != nil {
+			return err
+		}
+	}
 	for _, c := range w.shred.columns {
 		pages, size = pages+c.dictPage.held()+c.data.held(), size+int64(c.size()-c.dictPage.spilled-c.data.spilled)
 	}

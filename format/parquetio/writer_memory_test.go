@@ -12,7 +12,7 @@ import (
 )
 
 func TestOpenPagesOfManyColumns(t *testing.T) {
-	const columns, rows = 2000, 900
+	const columns, rows = 5000, 250
 	fields := make([]arrow.Field, columns)
 	for i := range fields {
 		fields[i] = arrow.Field{Name: fmt.Sprint("c", i), Type: arrow.PrimitiveTypes.Float64}
