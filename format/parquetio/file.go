@@ -96,7 +96,7 @@ func (f *file) whatIs(read func(at int64, n int) ([]byte, error), err error) err
 	}
 	is := content.NotText(head)
 	switch {
-	case bytes.HasPrefix(head, []byte("PAR")), bytes.HasPrefix([]byte("PAR"), bytes.TrimRight(head, "\x00")): // it was not written to its end, or is encrypted
+	case bytes.HasPrefix(head, []byte("PAR")), bytes.HasPrefix([]byte("PAR"), bytes.TrimRight(head, "\x00")): //nolint:gocritic // it was not written to its end, or is encrypted
 		return err
 	case is != "":
 		return errors.New("the file is " + is)

@@ -246,7 +246,9 @@ func (r *Reuse) Volatile(checkpoint int) string {
 // in another run, but each piece has the answers to its own input, so pieces of two runs fit together. Version 1.8 does not know that.
 func (r *Reuse) storesAnswers(s *plan.Stage, checkpoint int) bool {
 	return s.Grain != "" && slices.Equal(s.Outputs, []int{checkpoint}) &&
-		slices.ContainsFunc(s.Nodes, func(id int) bool { return r.graph.Nodes[id].Kind == plan.Narrow && r.graph.Nodes[id].Order == plan.Varies })
+		slices.ContainsFunc(s.Nodes, func(id int) bool {
+			return r.graph.Nodes[id].Kind == plan.Narrow && r.graph.Nodes[id].Order == plan.Varies
+		})
 }
 
 // Layout identifies how the stages before a checkpoint divide its records among the pieces. It does not depend on the numbers of nodes and

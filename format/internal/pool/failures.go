@@ -13,7 +13,7 @@ import (
 
 // resend follows a batch that has crashed programs before the pool's first answer. It unwinds the run unless another one has been answered.
 func (s *stream) resend(f *flight, why error) []reply {
-	for i := 0; i < min(len(s.flights), maxUnproven-int(f.requests.NumRows())); i++ { // so few records prove nothing
+	for i := range min(len(s.flights), maxUnproven-int(f.requests.NumRows())) { // so few records prove nothing
 		s.await(s.flights[i].replies)
 	}
 	if s.pool.proof.Load() == nil {
