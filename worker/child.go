@@ -56,6 +56,7 @@ type child struct {
 	limit      int64       // its current memory limit
 	lowered    time.Time   // when limit was last lowered
 	resident   int64       // bytes, at the last check
+	mapped     int64       // the part of it that is mapped from files
 	inner      int         // the PID of the program in its sandbox; zero before it is known
 	killReason *killReason // why the loop has killed it; nil otherwise
 	dumping    time.Time   // since when it prints its stacks, before it is killed; zero otherwise

@@ -48,6 +48,15 @@ func (a *agent) share() {
 	}
 }
 
+// codeBytes is how much of what an executor has mapped from files does not count against it. Its program and plugin alone can exceed the slack,
+// depending on how the kernel has cached them, and the kernel can drop such pages.
+const codeBytes = 64 << 20
+
+// excess returns by how much an executor is too large for a share.
+func (c *child) excess(limit int64) int64 {
+	return c.resident - min(c.mapped, codeBytes) - limit - slack(limit)
+}
+
 // slack is how much more than its share an executor may have resident, because its runtime and garbage collector need
 // that.
 func slack(limit int64) int64 { return limit/10 + 64<<20 }
@@ -65,7 +74,7 @@ func (a *agent) residentBytes() int64 {
 // executor whose share was lowered gets time to adapt, unless far too much memory is used.
 func (a *agent) checkMemory(now time.Time) {
 	for c := range a.children {
-		if c.resident = machine.Resident(c.pid()); c.job != nil {
+		if c.resident, c.mapped = machine.ResidentAndMapped(c.pid()); c.job != nil {
 			c.job.notePeak(c.resident + c.programBytes.Load())
 		}
 	}
@@ -77,7 +86,7 @@ func (a *agent) checkMemory(now time.Time) {
 	var worst *child
 	excess := int64(0)
 	for c := range a.children {
-		e := c.resident - c.limit - slack(c.limit)
+		e := c.excess(c.limit)
 		switch {
 		case e > 0 && !c.dumping.IsZero() && now.Sub(c.dumping) > a.config.waits.evict:
 			c.process.kill()
@@ -127,7 +136,7 @@ func (a *agent) evictExtra(now time.Time, crowded *child) (evicting bool) {
 			others++
 		}
 	}
-	if limit := (a.config.MemoryBytes - a.config.blockBytes()) / max(others, 1); crowded.resident > limit+slack(limit) {
+	if limit := (a.config.MemoryBytes - a.config.blockBytes()) / max(others, 1); crowded.excess(limit) > 0 {
 		return false
 	}
 	for _, c := range extra {

@@ -84,12 +84,12 @@ func PeakMemory() int64 {
 
 // Resident returns the resident memory of a process in bytes, or zero if the process has ended.
 func Resident(pid int) int64 {
-	resident, _ := residentOf(pid)
+	resident, _ := ResidentAndMapped(pid)
 	return resident
 }
 
-// residentOf also returns how much of that memory is mapped from files.
-func residentOf(pid int) (resident, mapped int64) {
+// ResidentAndMapped also returns how much of that memory is mapped from files.
+func ResidentAndMapped(pid int) (resident, mapped int64) {
 	b, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/statm")
 	if err != nil {
 		return 0, 0

@@ -39,7 +39,7 @@ func TreeUsage(pid, own int) (u Usage) {
 		if u.ProgramCPU += s.waitedCPU; p.generation < own {
 			u.OwnCPU += s.cpu
 		} else if p.generation > own || s.flags&forkedOnly == 0 { // a program that is being started still shows the memory of its parent
-			resident, mapped := residentOf(p.pid)
+			resident, mapped := ResidentAndMapped(p.pid)
 			u.ProgramCPU, u.ProgramBytes, files = u.ProgramCPU+s.cpu, u.ProgramBytes+resident-mapped, max(files, mapped)
 		}
 		threads := []string{strconv.Itoa(p.pid)}
