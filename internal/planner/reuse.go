@@ -13,7 +13,8 @@ import (
 // Reuse says what a job need not compute, because sealed checkpoints and published outputs make it unnecessary.
 //
 // A stage is volatile if it may write other records in another run: it reads a source without versions, or is order-dependent. Pieces after
-// such a stage can't be combined with those of another run. Nor can a checkpoint after it be used if the stage runs again for another reader,
+// such a stage can't be combined with those of another run, except as storesAnswers says.
+// Nor can a checkpoint after it be used if the stage runs again for another reader,
 // because the two would disagree about its records.
 type Reuse struct {
 	// Used has the seals of the checkpoints that are read in place of being computed, by node.
@@ -245,10 +246,15 @@ func (r *Reuse) Volatile(checkpoint int) string {
 // storesAnswers reports whether a stage passes records through a program, and writes nothing but a checkpoint. The program may answer differently
 // in another run, but each piece has the answers to its own input, so pieces of two runs fit together. Version 1.8 does not know that.
 func (r *Reuse) storesAnswers(s *plan.Stage, checkpoint int) bool {
-	return s.Grain != "" && slices.Equal(s.Outputs, []int{checkpoint}) &&
-		slices.ContainsFunc(s.Nodes, func(id int) bool {
-			return r.graph.Nodes[id].Kind == plan.Narrow && r.graph.Nodes[id].Order == plan.Varies
-		})
+	answers := false
+	for _, id := range s.Nodes[1:] {
+		n := &r.graph.Nodes[id]
+		if len(n.Sides) > 0 && !n.Enumerates() { // all pieces must have seen a side input in the same order
+			return false
+		}
+		answers = answers || n.Order == plan.Varies
+	}
+	return answers && s.Grain != "" && slices.Equal(s.Outputs, []int{checkpoint})
 }
 
 // Layout identifies how the stages before a checkpoint divide its records among the pieces. It does not depend on the numbers of nodes and

@@ -123,3 +123,22 @@ func TestQuarantineIsRestoredOnce(t *testing.T) {
 		}
 	}
 }
+
+// TestPiecesOfAnswers has a program in the stage that writes a checkpoint.
+func TestPiecesOfAnswers(t *testing.T) {
+	for job, want := range map[string]bool{
+		"read a | Pipe | checkpoint x | write out":                                                 true,
+		"in = read a | Pipe\nin | write other\nin | checkpoint x | write out":                      false,
+		"in = read a\nall = in | shuffle one\nin | Map with all | Pipe | checkpoint x | write out": false,
+	} {
+		g, stages := firstRun(t, job, 2)
+		g.Nodes[slices.IndexFunc(g.Nodes, func(n plan.Node) bool { return n.Op == "Pipe" })].Order = plan.Varies
+		markOrder(g, stages)
+		for i := range stages {
+			stages[i].Grain = "whole"
+		}
+		if why := NewReuse(g, stages, "", nil).Volatile(g.Earlier.Stored[0].Node); (why == "") != want {
+			t.Errorf("%q: volatile because %q", job, why)
+		}
+	}
+}

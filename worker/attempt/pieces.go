@@ -80,7 +80,7 @@ func (r *run) pieceName(node int) string {
 	return checkpoint.PieceName(r.job.Graph.StoredOf(node).ID, layout, r.task.KeptPartition(node))
 }
 
-// reusable reports whether the run's pieces have the same records as those of any other run.
+// reusable reports whether the run's pieces may be combined with those of any other run.
 func (r *run) reusable() bool {
 	return r.orders.Reusable && len(r.spec.Quarantined)+len(r.orders.Skip)+r.found.Count+len(r.found.damage)+r.task.Rejected.Count == 0
 }
