@@ -18,7 +18,7 @@ import (
 // commands has one command of each kind, with every field set.
 func commands() []state.Command {
 	submit := legacy(submitOf("a", 2))
-	submit.Settings = state.Settings{Partitions: 3, MaxRetryable: 4, MaxUser: 5, MaxLost: 6, MaxLineBytes: 1 << 40, Deadline: time.Hour, SingleAttempts: true, MaxFailedRecords: 9, MaxFailedShare: 0.5}
+	submit.Settings = state.Settings{Partitions: 3, MaxRetryable: 4, MaxUser: 5, MaxLost: 6, MaxLineBytes: 1 << 40, Deadline: time.Hour, SingleAttempts: true, MaxFailedRecords: 1e9, MaxFailedShare: 0.5}
 	submit.Code = state.Code{Plugin: strings.Repeat("ab", 32), Program: strings.Repeat("cd", 32), Protocol: 1}
 	submit.Args, submit.User = []string{"--input", "\xff\x00"}, "ann"
 	submit.Splits[3] = []plan.Split{}
