@@ -227,8 +227,9 @@ type StatusReply struct {
 	Workers []*Worker              `protobuf:"bytes,5,rep,name=workers,proto3" json:"workers,omitempty"` // as the leader knows them; empty from a follower
 	Jobs    []*Job                 `protobuf:"bytes,6,rep,name=jobs,proto3" json:"jobs,omitempty"`       // without stages; the latest ones; empty from a follower
 	// Since 1.8:
-	Leads         bool `protobuf:"varint,7,opt,name=leads,proto3" json:"leads,omitempty"`       // this is the leader's answer
-	Forwards      bool `protobuf:"varint,8,opt,name=forwards,proto3" json:"forwards,omitempty"` // this master forwards calls to the leader if the caller allows it
+	Leads         bool    `protobuf:"varint,7,opt,name=leads,proto3" json:"leads,omitempty"`       // this is the leader's answer
+	Forwards      bool    `protobuf:"varint,8,opt,name=forwards,proto3" json:"forwards,omitempty"` // this master forwards calls to the leader if the caller allows it
+	Users         []*User `protobuf:"bytes,9,rep,name=users,proto3" json:"users,omitempty"`        // by name: those with a quota, an unfinished job or uploads; empty from a follower; since 1.9
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -319,6 +320,271 @@ func (x *StatusReply) GetForwards() bool {
 	return false
 }
 
+func (x *StatusReply) GetUsers() []*User {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
+// User is what a user may have, and has now.
+type User struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Quota         *Quota                 `protobuf:"bytes,2,opt,name=quota,proto3" json:"quota,omitempty"` // with the defaults filled in
+	RunningJobs   int32                  `protobuf:"varint,3,opt,name=running_jobs,json=runningJobs,proto3" json:"running_jobs,omitempty"`
+	WaitingJobs   int32                  `protobuf:"varint,4,opt,name=waiting_jobs,json=waitingJobs,proto3" json:"waiting_jobs,omitempty"`
+	Holdings      *Holdings              `protobuf:"bytes,5,opt,name=holdings,proto3" json:"holdings,omitempty"`
+	UploadBytes   int64                  `protobuf:"varint,6,opt,name=upload_bytes,json=uploadBytes,proto3" json:"upload_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *User) Reset() {
+	*x = User{}
+	mi := &file_cluster_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *User) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*User) ProtoMessage() {}
+
+func (x *User) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use User.ProtoReflect.Descriptor instead.
+func (*User) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *User) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *User) GetQuota() *Quota {
+	if x != nil {
+		return x.Quota
+	}
+	return nil
+}
+
+func (x *User) GetRunningJobs() int32 {
+	if x != nil {
+		return x.RunningJobs
+	}
+	return 0
+}
+
+func (x *User) GetWaitingJobs() int32 {
+	if x != nil {
+		return x.WaitingJobs
+	}
+	return 0
+}
+
+func (x *User) GetHoldings() *Holdings {
+	if x != nil {
+		return x.Holdings
+	}
+	return nil
+}
+
+func (x *User) GetUploadBytes() int64 {
+	if x != nil {
+		return x.UploadBytes
+	}
+	return 0
+}
+
+// Holdings is what a job or a user has of the workers now.
+type Holdings struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Slots         int32                  `protobuf:"varint,1,opt,name=slots,proto3" json:"slots,omitempty"`
+	PendingTasks  int32                  `protobuf:"varint,2,opt,name=pending_tasks,json=pendingTasks,proto3" json:"pending_tasks,omitempty"` // that wait for a slot
+	MemoryBytes   int64                  `protobuf:"varint,3,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`
+	DiskBytes     int64                  `protobuf:"varint,4,opt,name=disk_bytes,json=diskBytes,proto3" json:"disk_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Holdings) Reset() {
+	*x = Holdings{}
+	mi := &file_cluster_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Holdings) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Holdings) ProtoMessage() {}
+
+func (x *Holdings) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Holdings.ProtoReflect.Descriptor instead.
+func (*Holdings) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Holdings) GetSlots() int32 {
+	if x != nil {
+		return x.Slots
+	}
+	return 0
+}
+
+func (x *Holdings) GetPendingTasks() int32 {
+	if x != nil {
+		return x.PendingTasks
+	}
+	return 0
+}
+
+func (x *Holdings) GetMemoryBytes() int64 {
+	if x != nil {
+		return x.MemoryBytes
+	}
+	return 0
+}
+
+func (x *Holdings) GetDiskBytes() int64 {
+	if x != nil {
+		return x.DiskBytes
+	}
+	return 0
+}
+
+type SetQuotaRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Quota         *Quota                 `protobuf:"bytes,1,opt,name=quota,proto3" json:"quota,omitempty"`      // unset fields stay as they are
+	Replace       bool                   `protobuf:"varint,2,opt,name=replace,proto3" json:"replace,omitempty"` // unset fields return to the defaults instead
+	User          string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`        // who asks
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetQuotaRequest) Reset() {
+	*x = SetQuotaRequest{}
+	mi := &file_cluster_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetQuotaRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetQuotaRequest) ProtoMessage() {}
+
+func (x *SetQuotaRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetQuotaRequest.ProtoReflect.Descriptor instead.
+func (*SetQuotaRequest) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *SetQuotaRequest) GetQuota() *Quota {
+	if x != nil {
+		return x.Quota
+	}
+	return nil
+}
+
+func (x *SetQuotaRequest) GetReplace() bool {
+	if x != nil {
+		return x.Replace
+	}
+	return false
+}
+
+func (x *SetQuotaRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+type SetQuotaReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Quota         *Quota                 `protobuf:"bytes,1,opt,name=quota,proto3" json:"quota,omitempty"` // with the defaults filled in
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetQuotaReply) Reset() {
+	*x = SetQuotaReply{}
+	mi := &file_cluster_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetQuotaReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetQuotaReply) ProtoMessage() {}
+
+func (x *SetQuotaReply) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetQuotaReply.ProtoReflect.Descriptor instead.
+func (*SetQuotaReply) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *SetQuotaReply) GetQuota() *Quota {
+	if x != nil {
+		return x.Quota
+	}
+	return nil
+}
+
 type Master struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -332,7 +598,7 @@ type Master struct {
 
 func (x *Master) Reset() {
 	*x = Master{}
-	mi := &file_cluster_proto_msgTypes[4]
+	mi := &file_cluster_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -344,7 +610,7 @@ func (x *Master) String() string {
 func (*Master) ProtoMessage() {}
 
 func (x *Master) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[4]
+	mi := &file_cluster_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -357,7 +623,7 @@ func (x *Master) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Master.ProtoReflect.Descriptor instead.
 func (*Master) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{4}
+	return file_cluster_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Master) GetId() string {
@@ -416,13 +682,16 @@ type Worker struct {
 	DiskBytes     int64                  `protobuf:"varint,17,opt,name=disk_bytes,json=diskBytes,proto3" json:"disk_bytes,omitempty"`             // of the file system for intermediate data
 	DiskFreeBytes int64                  `protobuf:"varint,18,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
 	Landlock      uint32                 `protobuf:"varint,19,opt,name=landlock,proto3" json:"landlock,omitempty"` // the version of Landlock if jobs are confined with it; zero for namespaces
+	// Since 1.9, as in Hello:
+	Labels        []string `protobuf:"bytes,20,rep,name=labels,proto3" json:"labels,omitempty"`
+	Dedicated     bool     `protobuf:"varint,21,opt,name=dedicated,proto3" json:"dedicated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Worker) Reset() {
 	*x = Worker{}
-	mi := &file_cluster_proto_msgTypes[5]
+	mi := &file_cluster_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -434,7 +703,7 @@ func (x *Worker) String() string {
 func (*Worker) ProtoMessage() {}
 
 func (x *Worker) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[5]
+	mi := &file_cluster_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -447,7 +716,7 @@ func (x *Worker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Worker.ProtoReflect.Descriptor instead.
 func (*Worker) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{5}
+	return file_cluster_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Worker) GetId() string {
@@ -583,6 +852,20 @@ func (x *Worker) GetLandlock() uint32 {
 	return 0
 }
 
+func (x *Worker) GetLabels() []string {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
+}
+
+func (x *Worker) GetDedicated() bool {
+	if x != nil {
+		return x.Dedicated
+	}
+	return false
+}
+
 type HavePluginRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Sha256        string                 `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"` // hexadecimal
@@ -593,7 +876,7 @@ type HavePluginRequest struct {
 
 func (x *HavePluginRequest) Reset() {
 	*x = HavePluginRequest{}
-	mi := &file_cluster_proto_msgTypes[6]
+	mi := &file_cluster_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -605,7 +888,7 @@ func (x *HavePluginRequest) String() string {
 func (*HavePluginRequest) ProtoMessage() {}
 
 func (x *HavePluginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[6]
+	mi := &file_cluster_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -618,7 +901,7 @@ func (x *HavePluginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HavePluginRequest.ProtoReflect.Descriptor instead.
 func (*HavePluginRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{6}
+	return file_cluster_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *HavePluginRequest) GetSha256() string {
@@ -647,7 +930,7 @@ type HavePluginReply struct {
 
 func (x *HavePluginReply) Reset() {
 	*x = HavePluginReply{}
-	mi := &file_cluster_proto_msgTypes[7]
+	mi := &file_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -659,7 +942,7 @@ func (x *HavePluginReply) String() string {
 func (*HavePluginReply) ProtoMessage() {}
 
 func (x *HavePluginReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[7]
+	mi := &file_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -672,7 +955,7 @@ func (x *HavePluginReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HavePluginReply.ProtoReflect.Descriptor instead.
 func (*HavePluginReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{7}
+	return file_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *HavePluginReply) GetHave() bool {
@@ -702,7 +985,7 @@ type PluginChunk struct {
 
 func (x *PluginChunk) Reset() {
 	*x = PluginChunk{}
-	mi := &file_cluster_proto_msgTypes[8]
+	mi := &file_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -714,7 +997,7 @@ func (x *PluginChunk) String() string {
 func (*PluginChunk) ProtoMessage() {}
 
 func (x *PluginChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[8]
+	mi := &file_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -727,7 +1010,7 @@ func (x *PluginChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PluginChunk.ProtoReflect.Descriptor instead.
 func (*PluginChunk) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{8}
+	return file_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PluginChunk) GetSha256() string {
@@ -766,7 +1049,7 @@ type PutPluginReply struct {
 
 func (x *PutPluginReply) Reset() {
 	*x = PutPluginReply{}
-	mi := &file_cluster_proto_msgTypes[9]
+	mi := &file_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -778,7 +1061,7 @@ func (x *PutPluginReply) String() string {
 func (*PutPluginReply) ProtoMessage() {}
 
 func (x *PutPluginReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[9]
+	mi := &file_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -791,7 +1074,7 @@ func (x *PutPluginReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutPluginReply.ProtoReflect.Descriptor instead.
 func (*PutPluginReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{9}
+	return file_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 type GetPluginRequest struct {
@@ -804,7 +1087,7 @@ type GetPluginRequest struct {
 
 func (x *GetPluginRequest) Reset() {
 	*x = GetPluginRequest{}
-	mi := &file_cluster_proto_msgTypes[10]
+	mi := &file_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -816,7 +1099,7 @@ func (x *GetPluginRequest) String() string {
 func (*GetPluginRequest) ProtoMessage() {}
 
 func (x *GetPluginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[10]
+	mi := &file_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -829,7 +1112,7 @@ func (x *GetPluginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPluginRequest.ProtoReflect.Descriptor instead.
 func (*GetPluginRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{10}
+	return file_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetPluginRequest) GetSha256() string {
@@ -863,7 +1146,7 @@ type SubmitRequest struct {
 
 func (x *SubmitRequest) Reset() {
 	*x = SubmitRequest{}
-	mi := &file_cluster_proto_msgTypes[11]
+	mi := &file_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -875,7 +1158,7 @@ func (x *SubmitRequest) String() string {
 func (*SubmitRequest) ProtoMessage() {}
 
 func (x *SubmitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[11]
+	mi := &file_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -888,7 +1171,7 @@ func (x *SubmitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitRequest.ProtoReflect.Descriptor instead.
 func (*SubmitRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{11}
+	return file_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SubmitRequest) GetId() string {
@@ -972,7 +1255,7 @@ type Settings struct {
 
 func (x *Settings) Reset() {
 	*x = Settings{}
-	mi := &file_cluster_proto_msgTypes[12]
+	mi := &file_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -984,7 +1267,7 @@ func (x *Settings) String() string {
 func (*Settings) ProtoMessage() {}
 
 func (x *Settings) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[12]
+	mi := &file_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -997,7 +1280,7 @@ func (x *Settings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settings.ProtoReflect.Descriptor instead.
 func (*Settings) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{12}
+	return file_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Settings) GetPartitions() int32 {
@@ -1073,7 +1356,7 @@ type SubmitReply struct {
 
 func (x *SubmitReply) Reset() {
 	*x = SubmitReply{}
-	mi := &file_cluster_proto_msgTypes[13]
+	mi := &file_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1085,7 +1368,7 @@ func (x *SubmitReply) String() string {
 func (*SubmitReply) ProtoMessage() {}
 
 func (x *SubmitReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[13]
+	mi := &file_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1098,7 +1381,7 @@ func (x *SubmitReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitReply.ProtoReflect.Descriptor instead.
 func (*SubmitReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{13}
+	return file_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SubmitReply) GetId() string {
@@ -1125,7 +1408,7 @@ type ListJobsRequest struct {
 
 func (x *ListJobsRequest) Reset() {
 	*x = ListJobsRequest{}
-	mi := &file_cluster_proto_msgTypes[14]
+	mi := &file_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1137,7 +1420,7 @@ func (x *ListJobsRequest) String() string {
 func (*ListJobsRequest) ProtoMessage() {}
 
 func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[14]
+	mi := &file_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1150,7 +1433,7 @@ func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsRequest.ProtoReflect.Descriptor instead.
 func (*ListJobsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{14}
+	return file_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListJobsRequest) GetLimit() int32 {
@@ -1177,7 +1460,7 @@ type ListJobsReply struct {
 
 func (x *ListJobsReply) Reset() {
 	*x = ListJobsReply{}
-	mi := &file_cluster_proto_msgTypes[15]
+	mi := &file_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1189,7 +1472,7 @@ func (x *ListJobsReply) String() string {
 func (*ListJobsReply) ProtoMessage() {}
 
 func (x *ListJobsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[15]
+	mi := &file_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1202,7 +1485,7 @@ func (x *ListJobsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsReply.ProtoReflect.Descriptor instead.
 func (*ListJobsReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{15}
+	return file_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListJobsReply) GetJobs() []*Job {
@@ -1229,7 +1512,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_cluster_proto_msgTypes[16]
+	mi := &file_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1241,7 +1524,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[16]
+	mi := &file_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1254,7 +1537,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{16}
+	return file_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetJobRequest) GetId() string {
@@ -1304,6 +1587,7 @@ type Job struct {
 	Priority    int32        `protobuf:"zigzag32,27,opt,name=priority,proto3" json:"priority,omitempty"`
 	// Since 1.9:
 	RunId         string     `protobuf:"bytes,28,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
+	Holdings      *Holdings  `protobuf:"bytes,29,opt,name=holdings,proto3" json:"holdings,omitempty"` // unset once it has ended
 	Lost          *LostInput `protobuf:"bytes,40,opt,name=lost,proto3" json:"lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1311,7 +1595,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_cluster_proto_msgTypes[17]
+	mi := &file_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1323,7 +1607,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[17]
+	mi := &file_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1336,7 +1620,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{17}
+	return file_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Job) GetId() string {
@@ -1535,6 +1819,13 @@ func (x *Job) GetRunId() string {
 	return ""
 }
 
+func (x *Job) GetHoldings() *Holdings {
+	if x != nil {
+		return x.Holdings
+	}
+	return nil
+}
+
 func (x *Job) GetLost() *LostInput {
 	if x != nil {
 		return x.Lost
@@ -1554,7 +1845,7 @@ type JobAdvice struct {
 
 func (x *JobAdvice) Reset() {
 	*x = JobAdvice{}
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1566,7 +1857,7 @@ func (x *JobAdvice) String() string {
 func (*JobAdvice) ProtoMessage() {}
 
 func (x *JobAdvice) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1579,7 +1870,7 @@ func (x *JobAdvice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobAdvice.ProtoReflect.Descriptor instead.
 func (*JobAdvice) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{18}
+	return file_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *JobAdvice) GetKind() string {
@@ -1624,7 +1915,7 @@ type JobLoop struct {
 
 func (x *JobLoop) Reset() {
 	*x = JobLoop{}
-	mi := &file_cluster_proto_msgTypes[19]
+	mi := &file_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1636,7 +1927,7 @@ func (x *JobLoop) String() string {
 func (*JobLoop) ProtoMessage() {}
 
 func (x *JobLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[19]
+	mi := &file_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1649,7 +1940,7 @@ func (x *JobLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLoop.ProtoReflect.Descriptor instead.
 func (*JobLoop) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{19}
+	return file_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *JobLoop) GetName() string {
@@ -1705,7 +1996,7 @@ type JobEvent struct {
 
 func (x *JobEvent) Reset() {
 	*x = JobEvent{}
-	mi := &file_cluster_proto_msgTypes[20]
+	mi := &file_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1717,7 +2008,7 @@ func (x *JobEvent) String() string {
 func (*JobEvent) ProtoMessage() {}
 
 func (x *JobEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[20]
+	mi := &file_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1730,7 +2021,7 @@ func (x *JobEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobEvent.ProtoReflect.Descriptor instead.
 func (*JobEvent) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{20}
+	return file_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JobEvent) GetTimeUnixNanos() int64 {
@@ -1771,7 +2062,7 @@ type JobStage struct {
 
 func (x *JobStage) Reset() {
 	*x = JobStage{}
-	mi := &file_cluster_proto_msgTypes[21]
+	mi := &file_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1783,7 +2074,7 @@ func (x *JobStage) String() string {
 func (*JobStage) ProtoMessage() {}
 
 func (x *JobStage) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[21]
+	mi := &file_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1796,7 +2087,7 @@ func (x *JobStage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobStage.ProtoReflect.Descriptor instead.
 func (*JobStage) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{21}
+	return file_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JobStage) GetId() int32 {
@@ -1923,7 +2214,7 @@ type JobOutput struct {
 
 func (x *JobOutput) Reset() {
 	*x = JobOutput{}
-	mi := &file_cluster_proto_msgTypes[22]
+	mi := &file_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1935,7 +2226,7 @@ func (x *JobOutput) String() string {
 func (*JobOutput) ProtoMessage() {}
 
 func (x *JobOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[22]
+	mi := &file_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1948,7 +2239,7 @@ func (x *JobOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobOutput.ProtoReflect.Descriptor instead.
 func (*JobOutput) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{22}
+	return file_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JobOutput) GetPath() string {
@@ -1989,7 +2280,7 @@ type CancelJobRequest struct {
 
 func (x *CancelJobRequest) Reset() {
 	*x = CancelJobRequest{}
-	mi := &file_cluster_proto_msgTypes[23]
+	mi := &file_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2001,7 +2292,7 @@ func (x *CancelJobRequest) String() string {
 func (*CancelJobRequest) ProtoMessage() {}
 
 func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[23]
+	mi := &file_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2014,7 +2305,7 @@ func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobRequest.ProtoReflect.Descriptor instead.
 func (*CancelJobRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{23}
+	return file_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CancelJobRequest) GetId() string {
@@ -2040,7 +2331,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_cluster_proto_msgTypes[24]
+	mi := &file_cluster_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2052,7 +2343,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[24]
+	mi := &file_cluster_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2065,7 +2356,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{24}
+	return file_cluster_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ExplainReply) GetText() string {
@@ -2086,7 +2377,7 @@ type JobLogsRequest struct {
 
 func (x *JobLogsRequest) Reset() {
 	*x = JobLogsRequest{}
-	mi := &file_cluster_proto_msgTypes[25]
+	mi := &file_cluster_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2098,7 +2389,7 @@ func (x *JobLogsRequest) String() string {
 func (*JobLogsRequest) ProtoMessage() {}
 
 func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[25]
+	mi := &file_cluster_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2111,7 +2402,7 @@ func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLogsRequest.ProtoReflect.Descriptor instead.
 func (*JobLogsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{25}
+	return file_cluster_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JobLogsRequest) GetId() string {
@@ -2145,7 +2436,7 @@ type JobJournalRequest struct {
 
 func (x *JobJournalRequest) Reset() {
 	*x = JobJournalRequest{}
-	mi := &file_cluster_proto_msgTypes[26]
+	mi := &file_cluster_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2157,7 +2448,7 @@ func (x *JobJournalRequest) String() string {
 func (*JobJournalRequest) ProtoMessage() {}
 
 func (x *JobJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[26]
+	mi := &file_cluster_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2170,7 +2461,7 @@ func (x *JobJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobJournalRequest.ProtoReflect.Descriptor instead.
 func (*JobJournalRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{26}
+	return file_cluster_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JobJournalRequest) GetId() string {
@@ -2197,7 +2488,7 @@ type JournalPiece struct {
 
 func (x *JournalPiece) Reset() {
 	*x = JournalPiece{}
-	mi := &file_cluster_proto_msgTypes[27]
+	mi := &file_cluster_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2209,7 +2500,7 @@ func (x *JournalPiece) String() string {
 func (*JournalPiece) ProtoMessage() {}
 
 func (x *JournalPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[27]
+	mi := &file_cluster_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2222,7 +2513,7 @@ func (x *JournalPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPiece.ProtoReflect.Descriptor instead.
 func (*JournalPiece) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{27}
+	return file_cluster_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *JournalPiece) GetData() []byte {
@@ -2245,7 +2536,7 @@ type LogLine struct {
 
 func (x *LogLine) Reset() {
 	*x = LogLine{}
-	mi := &file_cluster_proto_msgTypes[28]
+	mi := &file_cluster_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2257,7 +2548,7 @@ func (x *LogLine) String() string {
 func (*LogLine) ProtoMessage() {}
 
 func (x *LogLine) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[28]
+	mi := &file_cluster_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2270,7 +2561,7 @@ func (x *LogLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLine.ProtoReflect.Descriptor instead.
 func (*LogLine) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{28}
+	return file_cluster_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *LogLine) GetWorker() string {
@@ -2319,7 +2610,7 @@ type DrainWorkerRequest struct {
 
 func (x *DrainWorkerRequest) Reset() {
 	*x = DrainWorkerRequest{}
-	mi := &file_cluster_proto_msgTypes[29]
+	mi := &file_cluster_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2331,7 +2622,7 @@ func (x *DrainWorkerRequest) String() string {
 func (*DrainWorkerRequest) ProtoMessage() {}
 
 func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[29]
+	mi := &file_cluster_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2344,7 +2635,7 @@ func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerRequest.ProtoReflect.Descriptor instead.
 func (*DrainWorkerRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{29}
+	return file_cluster_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DrainWorkerRequest) GetId() string {
@@ -2376,7 +2667,7 @@ type DrainWorkerReply struct {
 
 func (x *DrainWorkerReply) Reset() {
 	*x = DrainWorkerReply{}
-	mi := &file_cluster_proto_msgTypes[30]
+	mi := &file_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2388,7 +2679,7 @@ func (x *DrainWorkerReply) String() string {
 func (*DrainWorkerReply) ProtoMessage() {}
 
 func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[30]
+	mi := &file_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2401,7 +2692,7 @@ func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerReply.ProtoReflect.Descriptor instead.
 func (*DrainWorkerReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{30}
+	return file_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 type AddMasterRequest struct {
@@ -2415,7 +2706,7 @@ type AddMasterRequest struct {
 
 func (x *AddMasterRequest) Reset() {
 	*x = AddMasterRequest{}
-	mi := &file_cluster_proto_msgTypes[31]
+	mi := &file_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2427,7 +2718,7 @@ func (x *AddMasterRequest) String() string {
 func (*AddMasterRequest) ProtoMessage() {}
 
 func (x *AddMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[31]
+	mi := &file_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2440,7 +2731,7 @@ func (x *AddMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMasterRequest.ProtoReflect.Descriptor instead.
 func (*AddMasterRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{31}
+	return file_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *AddMasterRequest) GetId() string {
@@ -2474,7 +2765,7 @@ type RemoveMasterRequest struct {
 
 func (x *RemoveMasterRequest) Reset() {
 	*x = RemoveMasterRequest{}
-	mi := &file_cluster_proto_msgTypes[32]
+	mi := &file_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2486,7 +2777,7 @@ func (x *RemoveMasterRequest) String() string {
 func (*RemoveMasterRequest) ProtoMessage() {}
 
 func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[32]
+	mi := &file_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2499,7 +2790,7 @@ func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMasterRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMasterRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{32}
+	return file_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RemoveMasterRequest) GetId() string {
@@ -2525,7 +2816,7 @@ type AuditRequest struct {
 
 func (x *AuditRequest) Reset() {
 	*x = AuditRequest{}
-	mi := &file_cluster_proto_msgTypes[33]
+	mi := &file_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2537,7 +2828,7 @@ func (x *AuditRequest) String() string {
 func (*AuditRequest) ProtoMessage() {}
 
 func (x *AuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[33]
+	mi := &file_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2550,7 +2841,7 @@ func (x *AuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRequest.ProtoReflect.Descriptor instead.
 func (*AuditRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{33}
+	return file_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *AuditRequest) GetLimit() int32 {
@@ -2569,7 +2860,7 @@ type AuditReply struct {
 
 func (x *AuditReply) Reset() {
 	*x = AuditReply{}
-	mi := &file_cluster_proto_msgTypes[34]
+	mi := &file_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2581,7 +2872,7 @@ func (x *AuditReply) String() string {
 func (*AuditReply) ProtoMessage() {}
 
 func (x *AuditReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[34]
+	mi := &file_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2594,7 +2885,7 @@ func (x *AuditReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditReply.ProtoReflect.Descriptor instead.
 func (*AuditReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{34}
+	return file_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AuditReply) GetEntries() []*AuditEntry {
@@ -2616,7 +2907,7 @@ type AuditEntry struct {
 
 func (x *AuditEntry) Reset() {
 	*x = AuditEntry{}
-	mi := &file_cluster_proto_msgTypes[35]
+	mi := &file_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2628,7 +2919,7 @@ func (x *AuditEntry) String() string {
 func (*AuditEntry) ProtoMessage() {}
 
 func (x *AuditEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[35]
+	mi := &file_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2641,7 +2932,7 @@ func (x *AuditEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntry.ProtoReflect.Descriptor instead.
 func (*AuditEntry) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{35}
+	return file_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *AuditEntry) GetTimeUnixNanos() int64 {
@@ -2682,7 +2973,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_cluster_proto_msgTypes[36]
+	mi := &file_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2694,7 +2985,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[36]
+	mi := &file_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2707,7 +2998,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{36}
+	return file_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *AddTokenRequest) GetToken() *Token {
@@ -2732,7 +3023,7 @@ type AddTokenReply struct {
 
 func (x *AddTokenReply) Reset() {
 	*x = AddTokenReply{}
-	mi := &file_cluster_proto_msgTypes[37]
+	mi := &file_cluster_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2744,7 +3035,7 @@ func (x *AddTokenReply) String() string {
 func (*AddTokenReply) ProtoMessage() {}
 
 func (x *AddTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[37]
+	mi := &file_cluster_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2757,7 +3048,7 @@ func (x *AddTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenReply.ProtoReflect.Descriptor instead.
 func (*AddTokenReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{37}
+	return file_cluster_proto_rawDescGZIP(), []int{41}
 }
 
 type RevokeTokenRequest struct {
@@ -2769,7 +3060,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_cluster_proto_msgTypes[38]
+	mi := &file_cluster_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2781,7 +3072,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[38]
+	mi := &file_cluster_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2794,7 +3085,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{38}
+	return file_cluster_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RevokeTokenRequest) GetId() string {
@@ -2812,7 +3103,7 @@ type RevokeTokenReply struct {
 
 func (x *RevokeTokenReply) Reset() {
 	*x = RevokeTokenReply{}
-	mi := &file_cluster_proto_msgTypes[39]
+	mi := &file_cluster_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2824,7 +3115,7 @@ func (x *RevokeTokenReply) String() string {
 func (*RevokeTokenReply) ProtoMessage() {}
 
 func (x *RevokeTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[39]
+	mi := &file_cluster_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2837,7 +3128,7 @@ func (x *RevokeTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenReply.ProtoReflect.Descriptor instead.
 func (*RevokeTokenReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{39}
+	return file_cluster_proto_rawDescGZIP(), []int{43}
 }
 
 type ListTokensRequest struct {
@@ -2848,7 +3139,7 @@ type ListTokensRequest struct {
 
 func (x *ListTokensRequest) Reset() {
 	*x = ListTokensRequest{}
-	mi := &file_cluster_proto_msgTypes[40]
+	mi := &file_cluster_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2860,7 +3151,7 @@ func (x *ListTokensRequest) String() string {
 func (*ListTokensRequest) ProtoMessage() {}
 
 func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[40]
+	mi := &file_cluster_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2873,7 +3164,7 @@ func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensRequest.ProtoReflect.Descriptor instead.
 func (*ListTokensRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{40}
+	return file_cluster_proto_rawDescGZIP(), []int{44}
 }
 
 type ListTokensReply struct {
@@ -2885,7 +3176,7 @@ type ListTokensReply struct {
 
 func (x *ListTokensReply) Reset() {
 	*x = ListTokensReply{}
-	mi := &file_cluster_proto_msgTypes[41]
+	mi := &file_cluster_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2897,7 +3188,7 @@ func (x *ListTokensReply) String() string {
 func (*ListTokensReply) ProtoMessage() {}
 
 func (x *ListTokensReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[41]
+	mi := &file_cluster_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2910,7 +3201,7 @@ func (x *ListTokensReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensReply.ProtoReflect.Descriptor instead.
 func (*ListTokensReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{41}
+	return file_cluster_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ListTokensReply) GetTokens() []*Token {
@@ -2930,7 +3221,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_cluster_proto_msgTypes[42]
+	mi := &file_cluster_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2942,7 +3233,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[42]
+	mi := &file_cluster_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2955,7 +3246,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{42}
+	return file_cluster_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *BackupRequest) GetStale() bool {
@@ -2981,7 +3272,7 @@ type BackupReply struct {
 
 func (x *BackupReply) Reset() {
 	*x = BackupReply{}
-	mi := &file_cluster_proto_msgTypes[43]
+	mi := &file_cluster_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2993,7 +3284,7 @@ func (x *BackupReply) String() string {
 func (*BackupReply) ProtoMessage() {}
 
 func (x *BackupReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[43]
+	mi := &file_cluster_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3006,7 +3297,7 @@ func (x *BackupReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupReply.ProtoReflect.Descriptor instead.
 func (*BackupReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{43}
+	return file_cluster_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *BackupReply) GetBackup() []byte {
@@ -3027,7 +3318,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_cluster_proto_msgTypes[44]
+	mi := &file_cluster_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3039,7 +3330,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[44]
+	mi := &file_cluster_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3052,7 +3343,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{44}
+	return file_cluster_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RestoreRequest) GetId() string {
@@ -3087,7 +3378,7 @@ type RestoreReply struct {
 
 func (x *RestoreReply) Reset() {
 	*x = RestoreReply{}
-	mi := &file_cluster_proto_msgTypes[45]
+	mi := &file_cluster_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3099,7 +3390,7 @@ func (x *RestoreReply) String() string {
 func (*RestoreReply) ProtoMessage() {}
 
 func (x *RestoreReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[45]
+	mi := &file_cluster_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3112,7 +3403,7 @@ func (x *RestoreReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreReply.ProtoReflect.Descriptor instead.
 func (*RestoreReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{45}
+	return file_cluster_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RestoreReply) GetJobs() int32 {
@@ -3158,7 +3449,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x06tokens\x18\b \x01(\bR\x06tokensJ\x04\b\t\x10\n" +
 	"\")\n" +
 	"\rStatusRequest\x12\x18\n" +
-	"\amasters\x18\x01 \x01(\bR\amasters\"\x89\x02\n" +
+	"\amasters\x18\x01 \x01(\bR\amasters\"\xb0\x02\n" +
 	"\vStatusReply\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -3167,13 +3458,33 @@ const file_cluster_proto_rawDesc = "" +
 	"\aworkers\x18\x05 \x03(\v2\x11.fletch.v1.WorkerR\aworkers\x12\"\n" +
 	"\x04jobs\x18\x06 \x03(\v2\x0e.fletch.v1.JobR\x04jobs\x12\x14\n" +
 	"\x05leads\x18\a \x01(\bR\x05leads\x12\x1a\n" +
-	"\bforwards\x18\b \x01(\bR\bforwards\"z\n" +
+	"\bforwards\x18\b \x01(\bR\bforwards\x12%\n" +
+	"\x05users\x18\t \x03(\v2\x0f.fletch.v1.UserR\x05users\"\xdc\x01\n" +
+	"\x04User\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12&\n" +
+	"\x05quota\x18\x02 \x01(\v2\x10.fletch.v1.QuotaR\x05quota\x12!\n" +
+	"\frunning_jobs\x18\x03 \x01(\x05R\vrunningJobs\x12!\n" +
+	"\fwaiting_jobs\x18\x04 \x01(\x05R\vwaitingJobs\x12/\n" +
+	"\bholdings\x18\x05 \x01(\v2\x13.fletch.v1.HoldingsR\bholdings\x12!\n" +
+	"\fupload_bytes\x18\x06 \x01(\x03R\vuploadBytes\"\x87\x01\n" +
+	"\bHoldings\x12\x14\n" +
+	"\x05slots\x18\x01 \x01(\x05R\x05slots\x12#\n" +
+	"\rpending_tasks\x18\x02 \x01(\x05R\fpendingTasks\x12!\n" +
+	"\fmemory_bytes\x18\x03 \x01(\x03R\vmemoryBytes\x12\x1d\n" +
+	"\n" +
+	"disk_bytes\x18\x04 \x01(\x03R\tdiskBytes\"g\n" +
+	"\x0fSetQuotaRequest\x12&\n" +
+	"\x05quota\x18\x01 \x01(\v2\x10.fletch.v1.QuotaR\x05quota\x12\x18\n" +
+	"\areplace\x18\x02 \x01(\bR\areplace\x12\x12\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\"7\n" +
+	"\rSetQuotaReply\x12&\n" +
+	"\x05quota\x18\x01 \x01(\v2\x10.fletch.v1.QuotaR\x05quota\"z\n" +
 	"\x06Master\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
 	"\x03pid\x18\x03 \x01(\x03R\x03pid\x12\x16\n" +
 	"\x06leader\x18\x04 \x01(\bR\x06leader\x12\x1c\n" +
-	"\treachable\x18\x05 \x01(\bR\treachable\"\x90\x04\n" +
+	"\treachable\x18\x05 \x01(\bR\treachable\"\xc6\x04\n" +
 	"\x06Worker\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
@@ -3197,7 +3508,9 @@ const file_cluster_proto_rawDesc = "" +
 	"\n" +
 	"disk_bytes\x18\x11 \x01(\x03R\tdiskBytes\x12&\n" +
 	"\x0fdisk_free_bytes\x18\x12 \x01(\x03R\rdiskFreeBytes\x12\x1a\n" +
-	"\blandlock\x18\x13 \x01(\rR\blandlock\"A\n" +
+	"\blandlock\x18\x13 \x01(\rR\blandlock\x12\x16\n" +
+	"\x06labels\x18\x14 \x03(\tR\x06labels\x12\x1c\n" +
+	"\tdedicated\x18\x15 \x01(\bR\tdedicated\"A\n" +
 	"\x11HavePluginRequest\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x14\n" +
 	"\x05local\x18\x02 \x01(\bR\x05local\"9\n" +
@@ -3248,7 +3561,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1e\n" +
 	"\n" +
 	"submission\x18\x14 \x01(\bR\n" +
-	"submission\"\x97\b\n" +
+	"submission\"\xc8\b\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3284,7 +3597,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\vcheckpoints\x18\x19 \x01(\tR\vcheckpoints\x12,\n" +
 	"\x06advice\x18\x1a \x03(\v2\x14.fletch.v1.JobAdviceR\x06advice\x12\x1a\n" +
 	"\bpriority\x18\x1b \x01(\x11R\bpriority\x12\x15\n" +
-	"\x06run_id\x18\x1c \x01(\tR\x05runId\x12(\n" +
+	"\x06run_id\x18\x1c \x01(\tR\x05runId\x12/\n" +
+	"\bholdings\x18\x1d \x01(\v2\x13.fletch.v1.HoldingsR\bholdings\x12(\n" +
 	"\x04lost\x18( \x01(\v2\x14.fletch.v1.LostInputR\x04lost\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -3396,7 +3710,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\n" +
 	"unfinished\x18\x02 \x03(\v2\x0e.fletch.v1.JobR\n" +
 	"unfinished\x12\x16\n" +
-	"\x06tokens\x18\x03 \x01(\x05R\x06tokens2\xd3\v\n" +
+	"\x06tokens\x18\x03 \x01(\x05R\x06tokens2\x95\f\n" +
 	"\aCluster\x12:\n" +
 	"\x06Status\x12\x18.fletch.v1.StatusRequest\x1a\x16.fletch.v1.StatusReply\x124\n" +
 	"\x04Ping\x12\x16.fletch.v1.PingRequest\x1a\x14.fletch.v1.PingReply\x12F\n" +
@@ -3422,7 +3736,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\bAddToken\x12\x1a.fletch.v1.AddTokenRequest\x1a\x18.fletch.v1.AddTokenReply\x12I\n" +
 	"\vRevokeToken\x12\x1d.fletch.v1.RevokeTokenRequest\x1a\x1b.fletch.v1.RevokeTokenReply\x12F\n" +
 	"\n" +
-	"ListTokens\x12\x1c.fletch.v1.ListTokensRequest\x1a\x1a.fletch.v1.ListTokensReply\x12:\n" +
+	"ListTokens\x12\x1c.fletch.v1.ListTokensRequest\x1a\x1a.fletch.v1.ListTokensReply\x12@\n" +
+	"\bSetQuota\x12\x1a.fletch.v1.SetQuotaRequest\x1a\x18.fletch.v1.SetQuotaReply\x12:\n" +
 	"\x06Backup\x12\x18.fletch.v1.BackupRequest\x1a\x16.fletch.v1.BackupReply\x12=\n" +
 	"\aRestore\x12\x19.fletch.v1.RestoreRequest\x1a\x17.fletch.v1.RestoreReplyB\fZ\n" +
 	"fletch/apib\x06proto3"
@@ -3439,134 +3754,147 @@ func file_cluster_proto_rawDescGZIP() []byte {
 	return file_cluster_proto_rawDescData
 }
 
-var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_cluster_proto_goTypes = []any{
 	(*PingRequest)(nil),         // 0: fletch.v1.PingRequest
 	(*PingReply)(nil),           // 1: fletch.v1.PingReply
 	(*StatusRequest)(nil),       // 2: fletch.v1.StatusRequest
 	(*StatusReply)(nil),         // 3: fletch.v1.StatusReply
-	(*Master)(nil),              // 4: fletch.v1.Master
-	(*Worker)(nil),              // 5: fletch.v1.Worker
-	(*HavePluginRequest)(nil),   // 6: fletch.v1.HavePluginRequest
-	(*HavePluginReply)(nil),     // 7: fletch.v1.HavePluginReply
-	(*PluginChunk)(nil),         // 8: fletch.v1.PluginChunk
-	(*PutPluginReply)(nil),      // 9: fletch.v1.PutPluginReply
-	(*GetPluginRequest)(nil),    // 10: fletch.v1.GetPluginRequest
-	(*SubmitRequest)(nil),       // 11: fletch.v1.SubmitRequest
-	(*Settings)(nil),            // 12: fletch.v1.Settings
-	(*SubmitReply)(nil),         // 13: fletch.v1.SubmitReply
-	(*ListJobsRequest)(nil),     // 14: fletch.v1.ListJobsRequest
-	(*ListJobsReply)(nil),       // 15: fletch.v1.ListJobsReply
-	(*GetJobRequest)(nil),       // 16: fletch.v1.GetJobRequest
-	(*Job)(nil),                 // 17: fletch.v1.Job
-	(*JobAdvice)(nil),           // 18: fletch.v1.JobAdvice
-	(*JobLoop)(nil),             // 19: fletch.v1.JobLoop
-	(*JobEvent)(nil),            // 20: fletch.v1.JobEvent
-	(*JobStage)(nil),            // 21: fletch.v1.JobStage
-	(*JobOutput)(nil),           // 22: fletch.v1.JobOutput
-	(*CancelJobRequest)(nil),    // 23: fletch.v1.CancelJobRequest
-	(*ExplainReply)(nil),        // 24: fletch.v1.ExplainReply
-	(*JobLogsRequest)(nil),      // 25: fletch.v1.JobLogsRequest
-	(*JobJournalRequest)(nil),   // 26: fletch.v1.JobJournalRequest
-	(*JournalPiece)(nil),        // 27: fletch.v1.JournalPiece
-	(*LogLine)(nil),             // 28: fletch.v1.LogLine
-	(*DrainWorkerRequest)(nil),  // 29: fletch.v1.DrainWorkerRequest
-	(*DrainWorkerReply)(nil),    // 30: fletch.v1.DrainWorkerReply
-	(*AddMasterRequest)(nil),    // 31: fletch.v1.AddMasterRequest
-	(*RemoveMasterRequest)(nil), // 32: fletch.v1.RemoveMasterRequest
-	(*AuditRequest)(nil),        // 33: fletch.v1.AuditRequest
-	(*AuditReply)(nil),          // 34: fletch.v1.AuditReply
-	(*AuditEntry)(nil),          // 35: fletch.v1.AuditEntry
-	(*AddTokenRequest)(nil),     // 36: fletch.v1.AddTokenRequest
-	(*AddTokenReply)(nil),       // 37: fletch.v1.AddTokenReply
-	(*RevokeTokenRequest)(nil),  // 38: fletch.v1.RevokeTokenRequest
-	(*RevokeTokenReply)(nil),    // 39: fletch.v1.RevokeTokenReply
-	(*ListTokensRequest)(nil),   // 40: fletch.v1.ListTokensRequest
-	(*ListTokensReply)(nil),     // 41: fletch.v1.ListTokensReply
-	(*BackupRequest)(nil),       // 42: fletch.v1.BackupRequest
-	(*BackupReply)(nil),         // 43: fletch.v1.BackupReply
-	(*RestoreRequest)(nil),      // 44: fletch.v1.RestoreRequest
-	(*RestoreReply)(nil),        // 45: fletch.v1.RestoreReply
-	nil,                         // 46: fletch.v1.Job.CountersEntry
-	(*Graph)(nil),               // 47: fletch.v1.Graph
-	(*Environment)(nil),         // 48: fletch.v1.Environment
-	(*LostInput)(nil),           // 49: fletch.v1.LostInput
-	(*Metrics)(nil),             // 50: fletch.v1.Metrics
-	(*Skew)(nil),                // 51: fletch.v1.Skew
-	(*Token)(nil),               // 52: fletch.v1.Token
+	(*User)(nil),                // 4: fletch.v1.User
+	(*Holdings)(nil),            // 5: fletch.v1.Holdings
+	(*SetQuotaRequest)(nil),     // 6: fletch.v1.SetQuotaRequest
+	(*SetQuotaReply)(nil),       // 7: fletch.v1.SetQuotaReply
+	(*Master)(nil),              // 8: fletch.v1.Master
+	(*Worker)(nil),              // 9: fletch.v1.Worker
+	(*HavePluginRequest)(nil),   // 10: fletch.v1.HavePluginRequest
+	(*HavePluginReply)(nil),     // 11: fletch.v1.HavePluginReply
+	(*PluginChunk)(nil),         // 12: fletch.v1.PluginChunk
+	(*PutPluginReply)(nil),      // 13: fletch.v1.PutPluginReply
+	(*GetPluginRequest)(nil),    // 14: fletch.v1.GetPluginRequest
+	(*SubmitRequest)(nil),       // 15: fletch.v1.SubmitRequest
+	(*Settings)(nil),            // 16: fletch.v1.Settings
+	(*SubmitReply)(nil),         // 17: fletch.v1.SubmitReply
+	(*ListJobsRequest)(nil),     // 18: fletch.v1.ListJobsRequest
+	(*ListJobsReply)(nil),       // 19: fletch.v1.ListJobsReply
+	(*GetJobRequest)(nil),       // 20: fletch.v1.GetJobRequest
+	(*Job)(nil),                 // 21: fletch.v1.Job
+	(*JobAdvice)(nil),           // 22: fletch.v1.JobAdvice
+	(*JobLoop)(nil),             // 23: fletch.v1.JobLoop
+	(*JobEvent)(nil),            // 24: fletch.v1.JobEvent
+	(*JobStage)(nil),            // 25: fletch.v1.JobStage
+	(*JobOutput)(nil),           // 26: fletch.v1.JobOutput
+	(*CancelJobRequest)(nil),    // 27: fletch.v1.CancelJobRequest
+	(*ExplainReply)(nil),        // 28: fletch.v1.ExplainReply
+	(*JobLogsRequest)(nil),      // 29: fletch.v1.JobLogsRequest
+	(*JobJournalRequest)(nil),   // 30: fletch.v1.JobJournalRequest
+	(*JournalPiece)(nil),        // 31: fletch.v1.JournalPiece
+	(*LogLine)(nil),             // 32: fletch.v1.LogLine
+	(*DrainWorkerRequest)(nil),  // 33: fletch.v1.DrainWorkerRequest
+	(*DrainWorkerReply)(nil),    // 34: fletch.v1.DrainWorkerReply
+	(*AddMasterRequest)(nil),    // 35: fletch.v1.AddMasterRequest
+	(*RemoveMasterRequest)(nil), // 36: fletch.v1.RemoveMasterRequest
+	(*AuditRequest)(nil),        // 37: fletch.v1.AuditRequest
+	(*AuditReply)(nil),          // 38: fletch.v1.AuditReply
+	(*AuditEntry)(nil),          // 39: fletch.v1.AuditEntry
+	(*AddTokenRequest)(nil),     // 40: fletch.v1.AddTokenRequest
+	(*AddTokenReply)(nil),       // 41: fletch.v1.AddTokenReply
+	(*RevokeTokenRequest)(nil),  // 42: fletch.v1.RevokeTokenRequest
+	(*RevokeTokenReply)(nil),    // 43: fletch.v1.RevokeTokenReply
+	(*ListTokensRequest)(nil),   // 44: fletch.v1.ListTokensRequest
+	(*ListTokensReply)(nil),     // 45: fletch.v1.ListTokensReply
+	(*BackupRequest)(nil),       // 46: fletch.v1.BackupRequest
+	(*BackupReply)(nil),         // 47: fletch.v1.BackupReply
+	(*RestoreRequest)(nil),      // 48: fletch.v1.RestoreRequest
+	(*RestoreReply)(nil),        // 49: fletch.v1.RestoreReply
+	nil,                         // 50: fletch.v1.Job.CountersEntry
+	(*Quota)(nil),               // 51: fletch.v1.Quota
+	(*Graph)(nil),               // 52: fletch.v1.Graph
+	(*Environment)(nil),         // 53: fletch.v1.Environment
+	(*LostInput)(nil),           // 54: fletch.v1.LostInput
+	(*Metrics)(nil),             // 55: fletch.v1.Metrics
+	(*Skew)(nil),                // 56: fletch.v1.Skew
+	(*Token)(nil),               // 57: fletch.v1.Token
 }
 var file_cluster_proto_depIdxs = []int32{
-	4,  // 0: fletch.v1.StatusReply.masters:type_name -> fletch.v1.Master
-	5,  // 1: fletch.v1.StatusReply.workers:type_name -> fletch.v1.Worker
-	17, // 2: fletch.v1.StatusReply.jobs:type_name -> fletch.v1.Job
-	47, // 3: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
-	12, // 4: fletch.v1.SubmitRequest.settings:type_name -> fletch.v1.Settings
-	48, // 5: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
-	17, // 6: fletch.v1.ListJobsReply.jobs:type_name -> fletch.v1.Job
-	21, // 7: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
-	22, // 8: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
-	46, // 9: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
-	20, // 10: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
-	19, // 11: fletch.v1.Job.loops:type_name -> fletch.v1.JobLoop
-	18, // 12: fletch.v1.Job.advice:type_name -> fletch.v1.JobAdvice
-	49, // 13: fletch.v1.Job.lost:type_name -> fletch.v1.LostInput
-	50, // 14: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
-	51, // 15: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
-	35, // 16: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
-	52, // 17: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
-	52, // 18: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
-	17, // 19: fletch.v1.RestoreReply.unfinished:type_name -> fletch.v1.Job
-	2,  // 20: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
-	0,  // 21: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
-	6,  // 22: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
-	8,  // 23: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
-	10, // 24: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
-	8,  // 25: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
-	11, // 26: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
-	14, // 27: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
-	16, // 28: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
-	16, // 29: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
-	23, // 30: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
-	16, // 31: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
-	25, // 32: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
-	26, // 33: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
-	29, // 34: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
-	31, // 35: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
-	32, // 36: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
-	33, // 37: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
-	36, // 38: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
-	38, // 39: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
-	40, // 40: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
-	42, // 41: fletch.v1.Cluster.Backup:input_type -> fletch.v1.BackupRequest
-	44, // 42: fletch.v1.Cluster.Restore:input_type -> fletch.v1.RestoreRequest
-	3,  // 43: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
-	1,  // 44: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
-	7,  // 45: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
-	9,  // 46: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
-	8,  // 47: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
-	9,  // 48: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
-	13, // 49: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
-	15, // 50: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
-	17, // 51: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
-	17, // 52: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
-	17, // 53: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
-	24, // 54: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
-	28, // 55: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
-	27, // 56: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
-	30, // 57: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
-	3,  // 58: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
-	3,  // 59: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
-	34, // 60: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
-	37, // 61: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
-	39, // 62: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
-	41, // 63: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
-	43, // 64: fletch.v1.Cluster.Backup:output_type -> fletch.v1.BackupReply
-	45, // 65: fletch.v1.Cluster.Restore:output_type -> fletch.v1.RestoreReply
-	43, // [43:66] is the sub-list for method output_type
-	20, // [20:43] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	8,  // 0: fletch.v1.StatusReply.masters:type_name -> fletch.v1.Master
+	9,  // 1: fletch.v1.StatusReply.workers:type_name -> fletch.v1.Worker
+	21, // 2: fletch.v1.StatusReply.jobs:type_name -> fletch.v1.Job
+	4,  // 3: fletch.v1.StatusReply.users:type_name -> fletch.v1.User
+	51, // 4: fletch.v1.User.quota:type_name -> fletch.v1.Quota
+	5,  // 5: fletch.v1.User.holdings:type_name -> fletch.v1.Holdings
+	51, // 6: fletch.v1.SetQuotaRequest.quota:type_name -> fletch.v1.Quota
+	51, // 7: fletch.v1.SetQuotaReply.quota:type_name -> fletch.v1.Quota
+	52, // 8: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
+	16, // 9: fletch.v1.SubmitRequest.settings:type_name -> fletch.v1.Settings
+	53, // 10: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
+	21, // 11: fletch.v1.ListJobsReply.jobs:type_name -> fletch.v1.Job
+	25, // 12: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
+	26, // 13: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
+	50, // 14: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
+	24, // 15: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
+	23, // 16: fletch.v1.Job.loops:type_name -> fletch.v1.JobLoop
+	22, // 17: fletch.v1.Job.advice:type_name -> fletch.v1.JobAdvice
+	5,  // 18: fletch.v1.Job.holdings:type_name -> fletch.v1.Holdings
+	54, // 19: fletch.v1.Job.lost:type_name -> fletch.v1.LostInput
+	55, // 20: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
+	56, // 21: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
+	39, // 22: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
+	57, // 23: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
+	57, // 24: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
+	21, // 25: fletch.v1.RestoreReply.unfinished:type_name -> fletch.v1.Job
+	2,  // 26: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
+	0,  // 27: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
+	10, // 28: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
+	12, // 29: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
+	14, // 30: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
+	12, // 31: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
+	15, // 32: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
+	18, // 33: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
+	20, // 34: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
+	20, // 35: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
+	27, // 36: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
+	20, // 37: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
+	29, // 38: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
+	30, // 39: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
+	33, // 40: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
+	35, // 41: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
+	36, // 42: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
+	37, // 43: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
+	40, // 44: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
+	42, // 45: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
+	44, // 46: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
+	6,  // 47: fletch.v1.Cluster.SetQuota:input_type -> fletch.v1.SetQuotaRequest
+	46, // 48: fletch.v1.Cluster.Backup:input_type -> fletch.v1.BackupRequest
+	48, // 49: fletch.v1.Cluster.Restore:input_type -> fletch.v1.RestoreRequest
+	3,  // 50: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
+	1,  // 51: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
+	11, // 52: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
+	13, // 53: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
+	12, // 54: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
+	13, // 55: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
+	17, // 56: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
+	19, // 57: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
+	21, // 58: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
+	21, // 59: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
+	21, // 60: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
+	28, // 61: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
+	32, // 62: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
+	31, // 63: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
+	34, // 64: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
+	3,  // 65: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
+	3,  // 66: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
+	38, // 67: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
+	41, // 68: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
+	43, // 69: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
+	45, // 70: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
+	7,  // 71: fletch.v1.Cluster.SetQuota:output_type -> fletch.v1.SetQuotaReply
+	47, // 72: fletch.v1.Cluster.Backup:output_type -> fletch.v1.BackupReply
+	49, // 73: fletch.v1.Cluster.Restore:output_type -> fletch.v1.RestoreReply
+	50, // [50:74] is the sub-list for method output_type
+	26, // [26:50] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_cluster_proto_init() }
@@ -3583,7 +3911,7 @@ func file_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_proto_rawDesc), len(file_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   47,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -40,6 +40,7 @@ const (
 	Cluster_AddToken_FullMethodName     = "/fletch.v1.Cluster/AddToken"
 	Cluster_RevokeToken_FullMethodName  = "/fletch.v1.Cluster/RevokeToken"
 	Cluster_ListTokens_FullMethodName   = "/fletch.v1.Cluster/ListTokens"
+	Cluster_SetQuota_FullMethodName     = "/fletch.v1.Cluster/SetQuota"
 	Cluster_Backup_FullMethodName       = "/fletch.v1.Cluster/Backup"
 	Cluster_Restore_FullMethodName      = "/fletch.v1.Cluster/Restore"
 )
@@ -86,6 +87,8 @@ type ClusterClient interface {
 	AddToken(ctx context.Context, in *AddTokenRequest, opts ...grpc.CallOption) (*AddTokenReply, error)
 	RevokeToken(ctx context.Context, in *RevokeTokenRequest, opts ...grpc.CallOption) (*RevokeTokenReply, error)
 	ListTokens(ctx context.Context, in *ListTokensRequest, opts ...grpc.CallOption) (*ListTokensReply, error)
+	// SetQuota changes what a user may have. Status lists the quotas. Since 1.9.
+	SetQuota(ctx context.Context, in *SetQuotaRequest, opts ...grpc.CallOption) (*SetQuotaReply, error)
 	// Backup returns the state that outlives a cluster: see docs/format/backup.md.
 	Backup(ctx context.Context, in *BackupRequest, opts ...grpc.CallOption) (*BackupReply, error)
 	// Restore loads a backup into a cluster that has had no jobs. It may be sent again with the same id.
@@ -352,6 +355,16 @@ func (c *clusterClient) ListTokens(ctx context.Context, in *ListTokensRequest, o
 	return out, nil
 }
 
+func (c *clusterClient) SetQuota(ctx context.Context, in *SetQuotaRequest, opts ...grpc.CallOption) (*SetQuotaReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SetQuotaReply)
+	err := c.cc.Invoke(ctx, Cluster_SetQuota_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *clusterClient) Backup(ctx context.Context, in *BackupRequest, opts ...grpc.CallOption) (*BackupReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(BackupReply)
@@ -414,6 +427,8 @@ type ClusterServer interface {
 	AddToken(context.Context, *AddTokenRequest) (*AddTokenReply, error)
 	RevokeToken(context.Context, *RevokeTokenRequest) (*RevokeTokenReply, error)
 	ListTokens(context.Context, *ListTokensRequest) (*ListTokensReply, error)
+	// SetQuota changes what a user may have. Status lists the quotas. Since 1.9.
+	SetQuota(context.Context, *SetQuotaRequest) (*SetQuotaReply, error)
 	// Backup returns the state that outlives a cluster: see docs/format/backup.md.
 	Backup(context.Context, *BackupRequest) (*BackupReply, error)
 	// Restore loads a backup into a cluster that has had no jobs. It may be sent again with the same id.
@@ -490,6 +505,9 @@ func (UnimplementedClusterServer) RevokeToken(context.Context, *RevokeTokenReque
 }
 func (UnimplementedClusterServer) ListTokens(context.Context, *ListTokensRequest) (*ListTokensReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListTokens not implemented")
+}
+func (UnimplementedClusterServer) SetQuota(context.Context, *SetQuotaRequest) (*SetQuotaReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetQuota not implemented")
 }
 func (UnimplementedClusterServer) Backup(context.Context, *BackupRequest) (*BackupReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Backup not implemented")
@@ -846,6 +864,24 @@ func _Cluster_ListTokens_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Cluster_SetQuota_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetQuotaRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServer).SetQuota(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Cluster_SetQuota_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServer).SetQuota(ctx, req.(*SetQuotaRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Cluster_Backup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(BackupRequest)
 	if err := dec(in); err != nil {
@@ -948,6 +984,10 @@ var Cluster_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListTokens",
 			Handler:    _Cluster_ListTokens_Handler,
+		},
+		{
+			MethodName: "SetQuota",
+			Handler:    _Cluster_SetQuota_Handler,
 		},
 		{
 			MethodName: "Backup",

@@ -49,7 +49,9 @@ type Error struct {
 	BusyJob string `protobuf:"bytes,12,opt,name=busy_job,json=busyJob,proto3" json:"busy_job,omitempty"`
 	SameRun bool   `protobuf:"varint,13,opt,name=same_run,json=sameRun,proto3" json:"same_run,omitempty"`
 	// unfinished says that the commit of an earlier run has to be finished first.
-	Unfinished    bool `protobuf:"varint,14,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
+	Unfinished bool `protobuf:"varint,14,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
+	// out_of_memory says that the attempt's executor was killed because it used too much memory.
+	OutOfMemory   bool `protobuf:"varint,15,opt,name=out_of_memory,json=outOfMemory,proto3" json:"out_of_memory,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -182,11 +184,18 @@ func (x *Error) GetUnfinished() bool {
 	return false
 }
 
+func (x *Error) GetOutOfMemory() bool {
+	if x != nil {
+		return x.OutOfMemory
+	}
+	return false
+}
+
 var File_error_proto protoreflect.FileDescriptor
 
 const file_error_proto_rawDesc = "" +
 	"\n" +
-	"\verror.proto\x12\tfletch.v1\"\x92\x03\n" +
+	"\verror.proto\x12\tfletch.v1\"\xb6\x03\n" +
 	"\x05Error\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\rR\x05class\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -205,7 +214,8 @@ const file_error_proto_rawDesc = "" +
 	"\bsame_run\x18\r \x01(\bR\asameRun\x12\x1e\n" +
 	"\n" +
 	"unfinished\x18\x0e \x01(\bR\n" +
-	"unfinishedB\fZ\n" +
+	"unfinished\x12\"\n" +
+	"\rout_of_memory\x18\x0f \x01(\bR\voutOfMemoryB\fZ\n" +
 	"fletch/apib\x06proto3"
 
 var (

@@ -1241,6 +1241,99 @@ func (*SnapshotRecord_JobWithPlan) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_End_) isSnapshotRecord_Record() {}
 
+// Quota is what a user may have: see state.Quota. An unset field has the value of the user "*".
+type Quota struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	User           string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Weight         *int32                 `protobuf:"varint,2,opt,name=weight,proto3,oneof" json:"weight,omitempty"`
+	MaxPriority    *int32                 `protobuf:"zigzag32,3,opt,name=max_priority,json=maxPriority,proto3,oneof" json:"max_priority,omitempty"`
+	MaxJobs        *int32                 `protobuf:"varint,4,opt,name=max_jobs,json=maxJobs,proto3,oneof" json:"max_jobs,omitempty"`
+	MaxSlots       *int32                 `protobuf:"varint,5,opt,name=max_slots,json=maxSlots,proto3,oneof" json:"max_slots,omitempty"`
+	MaxUploadBytes *int64                 `protobuf:"varint,6,opt,name=max_upload_bytes,json=maxUploadBytes,proto3,oneof" json:"max_upload_bytes,omitempty"`
+	MaxDiskBytes   *int64                 `protobuf:"varint,7,opt,name=max_disk_bytes,json=maxDiskBytes,proto3,oneof" json:"max_disk_bytes,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *Quota) Reset() {
+	*x = Quota{}
+	mi := &file_replica_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Quota) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Quota) ProtoMessage() {}
+
+func (x *Quota) ProtoReflect() protoreflect.Message {
+	mi := &file_replica_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Quota.ProtoReflect.Descriptor instead.
+func (*Quota) Descriptor() ([]byte, []int) {
+	return file_replica_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Quota) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *Quota) GetWeight() int32 {
+	if x != nil && x.Weight != nil {
+		return *x.Weight
+	}
+	return 0
+}
+
+func (x *Quota) GetMaxPriority() int32 {
+	if x != nil && x.MaxPriority != nil {
+		return *x.MaxPriority
+	}
+	return 0
+}
+
+func (x *Quota) GetMaxJobs() int32 {
+	if x != nil && x.MaxJobs != nil {
+		return *x.MaxJobs
+	}
+	return 0
+}
+
+func (x *Quota) GetMaxSlots() int32 {
+	if x != nil && x.MaxSlots != nil {
+		return *x.MaxSlots
+	}
+	return 0
+}
+
+func (x *Quota) GetMaxUploadBytes() int64 {
+	if x != nil && x.MaxUploadBytes != nil {
+		return *x.MaxUploadBytes
+	}
+	return 0
+}
+
+func (x *Quota) GetMaxDiskBytes() int64 {
+	if x != nil && x.MaxDiskBytes != nil {
+		return *x.MaxDiskBytes
+	}
+	return 0
+}
+
 type LogCommand_Submit struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Id       string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -1263,7 +1356,7 @@ type LogCommand_Submit struct {
 
 func (x *LogCommand_Submit) Reset() {
 	*x = LogCommand_Submit{}
-	mi := &file_replica_proto_msgTypes[8]
+	mi := &file_replica_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1275,7 +1368,7 @@ func (x *LogCommand_Submit) String() string {
 func (*LogCommand_Submit) ProtoMessage() {}
 
 func (x *LogCommand_Submit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[8]
+	mi := &file_replica_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1393,7 +1486,7 @@ type LogCommand_Listed struct {
 
 func (x *LogCommand_Listed) Reset() {
 	*x = LogCommand_Listed{}
-	mi := &file_replica_proto_msgTypes[9]
+	mi := &file_replica_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1405,7 +1498,7 @@ func (x *LogCommand_Listed) String() string {
 func (*LogCommand_Listed) ProtoMessage() {}
 
 func (x *LogCommand_Listed) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[9]
+	mi := &file_replica_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1454,7 +1547,7 @@ type LogCommand_Replan struct {
 
 func (x *LogCommand_Replan) Reset() {
 	*x = LogCommand_Replan{}
-	mi := &file_replica_proto_msgTypes[10]
+	mi := &file_replica_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1466,7 +1559,7 @@ func (x *LogCommand_Replan) String() string {
 func (*LogCommand_Replan) ProtoMessage() {}
 
 func (x *LogCommand_Replan) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[10]
+	mi := &file_replica_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1522,7 +1615,7 @@ type LogCommand_Move struct {
 
 func (x *LogCommand_Move) Reset() {
 	*x = LogCommand_Move{}
-	mi := &file_replica_proto_msgTypes[11]
+	mi := &file_replica_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1534,7 +1627,7 @@ func (x *LogCommand_Move) String() string {
 func (*LogCommand_Move) ProtoMessage() {}
 
 func (x *LogCommand_Move) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[11]
+	mi := &file_replica_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1589,7 +1682,7 @@ type LogCommand_Recover struct {
 
 func (x *LogCommand_Recover) Reset() {
 	*x = LogCommand_Recover{}
-	mi := &file_replica_proto_msgTypes[12]
+	mi := &file_replica_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1601,7 +1694,7 @@ func (x *LogCommand_Recover) String() string {
 func (*LogCommand_Recover) ProtoMessage() {}
 
 func (x *LogCommand_Recover) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[12]
+	mi := &file_replica_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1648,7 +1741,7 @@ type LogCommand_Reseal struct {
 
 func (x *LogCommand_Reseal) Reset() {
 	*x = LogCommand_Reseal{}
-	mi := &file_replica_proto_msgTypes[13]
+	mi := &file_replica_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1660,7 +1753,7 @@ func (x *LogCommand_Reseal) String() string {
 func (*LogCommand_Reseal) ProtoMessage() {}
 
 func (x *LogCommand_Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[13]
+	mi := &file_replica_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1703,7 +1796,7 @@ type LogCommand_Plan struct {
 
 func (x *LogCommand_Plan) Reset() {
 	*x = LogCommand_Plan{}
-	mi := &file_replica_proto_msgTypes[14]
+	mi := &file_replica_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1715,7 +1808,7 @@ func (x *LogCommand_Plan) String() string {
 func (*LogCommand_Plan) ProtoMessage() {}
 
 func (x *LogCommand_Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[14]
+	mi := &file_replica_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1779,7 +1872,7 @@ type LogCommand_Commit struct {
 
 func (x *LogCommand_Commit) Reset() {
 	*x = LogCommand_Commit{}
-	mi := &file_replica_proto_msgTypes[15]
+	mi := &file_replica_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1791,7 +1884,7 @@ func (x *LogCommand_Commit) String() string {
 func (*LogCommand_Commit) ProtoMessage() {}
 
 func (x *LogCommand_Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[15]
+	mi := &file_replica_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1862,7 +1955,7 @@ type LogCommand_Fail struct {
 
 func (x *LogCommand_Fail) Reset() {
 	*x = LogCommand_Fail{}
-	mi := &file_replica_proto_msgTypes[16]
+	mi := &file_replica_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1874,7 +1967,7 @@ func (x *LogCommand_Fail) String() string {
 func (*LogCommand_Fail) ProtoMessage() {}
 
 func (x *LogCommand_Fail) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[16]
+	mi := &file_replica_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1976,7 +2069,7 @@ type LogCommand_Publish struct {
 
 func (x *LogCommand_Publish) Reset() {
 	*x = LogCommand_Publish{}
-	mi := &file_replica_proto_msgTypes[17]
+	mi := &file_replica_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1988,7 +2081,7 @@ func (x *LogCommand_Publish) String() string {
 func (*LogCommand_Publish) ProtoMessage() {}
 
 func (x *LogCommand_Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[17]
+	mi := &file_replica_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2022,7 +2115,7 @@ type LogCommand_Published struct {
 
 func (x *LogCommand_Published) Reset() {
 	*x = LogCommand_Published{}
-	mi := &file_replica_proto_msgTypes[18]
+	mi := &file_replica_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2034,7 +2127,7 @@ func (x *LogCommand_Published) String() string {
 func (*LogCommand_Published) ProtoMessage() {}
 
 func (x *LogCommand_Published) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[18]
+	mi := &file_replica_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2082,7 +2175,7 @@ type LogCommand_Abort struct {
 
 func (x *LogCommand_Abort) Reset() {
 	*x = LogCommand_Abort{}
-	mi := &file_replica_proto_msgTypes[19]
+	mi := &file_replica_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2094,7 +2187,7 @@ func (x *LogCommand_Abort) String() string {
 func (*LogCommand_Abort) ProtoMessage() {}
 
 func (x *LogCommand_Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[19]
+	mi := &file_replica_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2143,7 +2236,7 @@ type LogCommand_Cancel struct {
 
 func (x *LogCommand_Cancel) Reset() {
 	*x = LogCommand_Cancel{}
-	mi := &file_replica_proto_msgTypes[20]
+	mi := &file_replica_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2155,7 +2248,7 @@ func (x *LogCommand_Cancel) String() string {
 func (*LogCommand_Cancel) ProtoMessage() {}
 
 func (x *LogCommand_Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[20]
+	mi := &file_replica_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2210,7 +2303,7 @@ type LogCommand_Register struct {
 
 func (x *LogCommand_Register) Reset() {
 	*x = LogCommand_Register{}
-	mi := &file_replica_proto_msgTypes[21]
+	mi := &file_replica_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2222,7 +2315,7 @@ func (x *LogCommand_Register) String() string {
 func (*LogCommand_Register) ProtoMessage() {}
 
 func (x *LogCommand_Register) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[21]
+	mi := &file_replica_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2271,7 +2364,7 @@ type LogCommand_Lose struct {
 
 func (x *LogCommand_Lose) Reset() {
 	*x = LogCommand_Lose{}
-	mi := &file_replica_proto_msgTypes[22]
+	mi := &file_replica_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2283,7 +2376,7 @@ func (x *LogCommand_Lose) String() string {
 func (*LogCommand_Lose) ProtoMessage() {}
 
 func (x *LogCommand_Lose) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[22]
+	mi := &file_replica_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2341,7 +2434,7 @@ type LogCommand_Ordered struct {
 
 func (x *LogCommand_Ordered) Reset() {
 	*x = LogCommand_Ordered{}
-	mi := &file_replica_proto_msgTypes[23]
+	mi := &file_replica_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2353,7 +2446,7 @@ func (x *LogCommand_Ordered) String() string {
 func (*LogCommand_Ordered) ProtoMessage() {}
 
 func (x *LogCommand_Ordered) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[23]
+	mi := &file_replica_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2425,7 +2518,7 @@ type LogCommand_Note struct {
 
 func (x *LogCommand_Note) Reset() {
 	*x = LogCommand_Note{}
-	mi := &file_replica_proto_msgTypes[24]
+	mi := &file_replica_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2437,7 +2530,7 @@ func (x *LogCommand_Note) String() string {
 func (*LogCommand_Note) ProtoMessage() {}
 
 func (x *LogCommand_Note) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[24]
+	mi := &file_replica_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2498,7 +2591,7 @@ type LogCommand_Expire struct {
 
 func (x *LogCommand_Expire) Reset() {
 	*x = LogCommand_Expire{}
-	mi := &file_replica_proto_msgTypes[25]
+	mi := &file_replica_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2510,7 +2603,7 @@ func (x *LogCommand_Expire) String() string {
 func (*LogCommand_Expire) ProtoMessage() {}
 
 func (x *LogCommand_Expire) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[25]
+	mi := &file_replica_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2551,7 +2644,7 @@ type LogCommand_Audit struct {
 
 func (x *LogCommand_Audit) Reset() {
 	*x = LogCommand_Audit{}
-	mi := &file_replica_proto_msgTypes[26]
+	mi := &file_replica_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2563,7 +2656,7 @@ func (x *LogCommand_Audit) String() string {
 func (*LogCommand_Audit) ProtoMessage() {}
 
 func (x *LogCommand_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[26]
+	mi := &file_replica_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2610,7 +2703,7 @@ type LogCommand_RevokeToken struct {
 
 func (x *LogCommand_RevokeToken) Reset() {
 	*x = LogCommand_RevokeToken{}
-	mi := &file_replica_proto_msgTypes[27]
+	mi := &file_replica_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2622,7 +2715,7 @@ func (x *LogCommand_RevokeToken) String() string {
 func (*LogCommand_RevokeToken) ProtoMessage() {}
 
 func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[27]
+	mi := &file_replica_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2663,7 +2756,7 @@ type SnapshotRecord_Head struct {
 
 func (x *SnapshotRecord_Head) Reset() {
 	*x = SnapshotRecord_Head{}
-	mi := &file_replica_proto_msgTypes[28]
+	mi := &file_replica_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2675,7 +2768,7 @@ func (x *SnapshotRecord_Head) String() string {
 func (*SnapshotRecord_Head) ProtoMessage() {}
 
 func (x *SnapshotRecord_Head) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[28]
+	mi := &file_replica_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2726,7 +2819,7 @@ type SnapshotRecord_Worker struct {
 
 func (x *SnapshotRecord_Worker) Reset() {
 	*x = SnapshotRecord_Worker{}
-	mi := &file_replica_proto_msgTypes[29]
+	mi := &file_replica_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2738,7 +2831,7 @@ func (x *SnapshotRecord_Worker) String() string {
 func (*SnapshotRecord_Worker) ProtoMessage() {}
 
 func (x *SnapshotRecord_Worker) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[29]
+	mi := &file_replica_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2808,7 +2901,7 @@ type SnapshotRecord_Audit struct {
 
 func (x *SnapshotRecord_Audit) Reset() {
 	*x = SnapshotRecord_Audit{}
-	mi := &file_replica_proto_msgTypes[30]
+	mi := &file_replica_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2820,7 +2913,7 @@ func (x *SnapshotRecord_Audit) String() string {
 func (*SnapshotRecord_Audit) ProtoMessage() {}
 
 func (x *SnapshotRecord_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[30]
+	mi := &file_replica_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2906,7 +2999,7 @@ type SnapshotRecord_Job struct {
 
 func (x *SnapshotRecord_Job) Reset() {
 	*x = SnapshotRecord_Job{}
-	mi := &file_replica_proto_msgTypes[31]
+	mi := &file_replica_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2918,7 +3011,7 @@ func (x *SnapshotRecord_Job) String() string {
 func (*SnapshotRecord_Job) ProtoMessage() {}
 
 func (x *SnapshotRecord_Job) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[31]
+	mi := &file_replica_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3161,7 +3254,7 @@ type SnapshotRecord_Loop struct {
 
 func (x *SnapshotRecord_Loop) Reset() {
 	*x = SnapshotRecord_Loop{}
-	mi := &file_replica_proto_msgTypes[32]
+	mi := &file_replica_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3173,7 +3266,7 @@ func (x *SnapshotRecord_Loop) String() string {
 func (*SnapshotRecord_Loop) ProtoMessage() {}
 
 func (x *SnapshotRecord_Loop) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[32]
+	mi := &file_replica_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3267,7 +3360,7 @@ type SnapshotRecord_LoopState struct {
 
 func (x *SnapshotRecord_LoopState) Reset() {
 	*x = SnapshotRecord_LoopState{}
-	mi := &file_replica_proto_msgTypes[33]
+	mi := &file_replica_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3279,7 +3372,7 @@ func (x *SnapshotRecord_LoopState) String() string {
 func (*SnapshotRecord_LoopState) ProtoMessage() {}
 
 func (x *SnapshotRecord_LoopState) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[33]
+	mi := &file_replica_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3355,7 +3448,7 @@ type SnapshotRecord_Quarantined struct {
 
 func (x *SnapshotRecord_Quarantined) Reset() {
 	*x = SnapshotRecord_Quarantined{}
-	mi := &file_replica_proto_msgTypes[34]
+	mi := &file_replica_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3367,7 +3460,7 @@ func (x *SnapshotRecord_Quarantined) String() string {
 func (*SnapshotRecord_Quarantined) ProtoMessage() {}
 
 func (x *SnapshotRecord_Quarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[34]
+	mi := &file_replica_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3414,7 +3507,7 @@ type SnapshotRecord_Event struct {
 
 func (x *SnapshotRecord_Event) Reset() {
 	*x = SnapshotRecord_Event{}
-	mi := &file_replica_proto_msgTypes[35]
+	mi := &file_replica_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3426,7 +3519,7 @@ func (x *SnapshotRecord_Event) String() string {
 func (*SnapshotRecord_Event) ProtoMessage() {}
 
 func (x *SnapshotRecord_Event) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[35]
+	mi := &file_replica_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3468,7 +3561,7 @@ type SnapshotRecord_Output struct {
 
 func (x *SnapshotRecord_Output) Reset() {
 	*x = SnapshotRecord_Output{}
-	mi := &file_replica_proto_msgTypes[36]
+	mi := &file_replica_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3480,7 +3573,7 @@ func (x *SnapshotRecord_Output) String() string {
 func (*SnapshotRecord_Output) ProtoMessage() {}
 
 func (x *SnapshotRecord_Output) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[36]
+	mi := &file_replica_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3537,7 +3630,7 @@ type SnapshotRecord_Failure struct {
 
 func (x *SnapshotRecord_Failure) Reset() {
 	*x = SnapshotRecord_Failure{}
-	mi := &file_replica_proto_msgTypes[37]
+	mi := &file_replica_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3549,7 +3642,7 @@ func (x *SnapshotRecord_Failure) String() string {
 func (*SnapshotRecord_Failure) ProtoMessage() {}
 
 func (x *SnapshotRecord_Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[37]
+	mi := &file_replica_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3622,7 +3715,7 @@ type SnapshotRecord_Stage struct {
 
 func (x *SnapshotRecord_Stage) Reset() {
 	*x = SnapshotRecord_Stage{}
-	mi := &file_replica_proto_msgTypes[38]
+	mi := &file_replica_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3634,7 +3727,7 @@ func (x *SnapshotRecord_Stage) String() string {
 func (*SnapshotRecord_Stage) ProtoMessage() {}
 
 func (x *SnapshotRecord_Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[38]
+	mi := &file_replica_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3759,7 +3852,7 @@ type SnapshotRecord_Exchange struct {
 
 func (x *SnapshotRecord_Exchange) Reset() {
 	*x = SnapshotRecord_Exchange{}
-	mi := &file_replica_proto_msgTypes[39]
+	mi := &file_replica_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3771,7 +3864,7 @@ func (x *SnapshotRecord_Exchange) String() string {
 func (*SnapshotRecord_Exchange) ProtoMessage() {}
 
 func (x *SnapshotRecord_Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[39]
+	mi := &file_replica_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3810,7 +3903,7 @@ type SnapshotRecord_Tasks struct {
 
 func (x *SnapshotRecord_Tasks) Reset() {
 	*x = SnapshotRecord_Tasks{}
-	mi := &file_replica_proto_msgTypes[40]
+	mi := &file_replica_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3822,7 +3915,7 @@ func (x *SnapshotRecord_Tasks) String() string {
 func (*SnapshotRecord_Tasks) ProtoMessage() {}
 
 func (x *SnapshotRecord_Tasks) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[40]
+	mi := &file_replica_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3866,7 +3959,7 @@ type SnapshotRecord_Task struct {
 
 func (x *SnapshotRecord_Task) Reset() {
 	*x = SnapshotRecord_Task{}
-	mi := &file_replica_proto_msgTypes[41]
+	mi := &file_replica_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3878,7 +3971,7 @@ func (x *SnapshotRecord_Task) String() string {
 func (*SnapshotRecord_Task) ProtoMessage() {}
 
 func (x *SnapshotRecord_Task) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[41]
+	mi := &file_replica_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3995,7 +4088,7 @@ type SnapshotRecord_Holder struct {
 
 func (x *SnapshotRecord_Holder) Reset() {
 	*x = SnapshotRecord_Holder{}
-	mi := &file_replica_proto_msgTypes[42]
+	mi := &file_replica_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4007,7 +4100,7 @@ func (x *SnapshotRecord_Holder) String() string {
 func (*SnapshotRecord_Holder) ProtoMessage() {}
 
 func (x *SnapshotRecord_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[42]
+	mi := &file_replica_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4047,7 +4140,7 @@ type SnapshotRecord_End struct {
 
 func (x *SnapshotRecord_End) Reset() {
 	*x = SnapshotRecord_End{}
-	mi := &file_replica_proto_msgTypes[43]
+	mi := &file_replica_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4059,7 +4152,7 @@ func (x *SnapshotRecord_End) String() string {
 func (*SnapshotRecord_End) ProtoMessage() {}
 
 func (x *SnapshotRecord_End) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[43]
+	mi := &file_replica_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4420,7 +4513,22 @@ const file_replica_proto_rawDesc = "" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x1a\x1f\n" +
 	"\x03End\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecordsB\b\n" +
-	"\x06recordB\fZ\n" +
+	"\x06record\"\xdb\x02\n" +
+	"\x05Quota\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1b\n" +
+	"\x06weight\x18\x02 \x01(\x05H\x00R\x06weight\x88\x01\x01\x12&\n" +
+	"\fmax_priority\x18\x03 \x01(\x11H\x01R\vmaxPriority\x88\x01\x01\x12\x1e\n" +
+	"\bmax_jobs\x18\x04 \x01(\x05H\x02R\amaxJobs\x88\x01\x01\x12 \n" +
+	"\tmax_slots\x18\x05 \x01(\x05H\x03R\bmaxSlots\x88\x01\x01\x12-\n" +
+	"\x10max_upload_bytes\x18\x06 \x01(\x03H\x04R\x0emaxUploadBytes\x88\x01\x01\x12)\n" +
+	"\x0emax_disk_bytes\x18\a \x01(\x03H\x05R\fmaxDiskBytes\x88\x01\x01B\t\n" +
+	"\a_weightB\x0f\n" +
+	"\r_max_priorityB\v\n" +
+	"\t_max_jobsB\f\n" +
+	"\n" +
+	"_max_slotsB\x13\n" +
+	"\x11_max_upload_bytesB\x11\n" +
+	"\x0f_max_disk_bytesB\fZ\n" +
 	"fletch/apib\x06proto3"
 
 var (
@@ -4435,7 +4543,7 @@ func file_replica_proto_rawDescGZIP() []byte {
 	return file_replica_proto_rawDescData
 }
 
-var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
+var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_replica_proto_goTypes = []any{
 	(*LogEntry)(nil),                   // 0: fletch.v1.LogEntry
 	(*LogCommand)(nil),                 // 1: fletch.v1.LogCommand
@@ -4445,156 +4553,157 @@ var file_replica_proto_goTypes = []any{
 	(*ReplicatedEnvironment)(nil),      // 5: fletch.v1.ReplicatedEnvironment
 	(*SnapshotMeta)(nil),               // 6: fletch.v1.SnapshotMeta
 	(*SnapshotRecord)(nil),             // 7: fletch.v1.SnapshotRecord
-	(*LogCommand_Submit)(nil),          // 8: fletch.v1.LogCommand.Submit
-	(*LogCommand_Listed)(nil),          // 9: fletch.v1.LogCommand.Listed
-	(*LogCommand_Replan)(nil),          // 10: fletch.v1.LogCommand.Replan
-	(*LogCommand_Move)(nil),            // 11: fletch.v1.LogCommand.Move
-	(*LogCommand_Recover)(nil),         // 12: fletch.v1.LogCommand.Recover
-	(*LogCommand_Reseal)(nil),          // 13: fletch.v1.LogCommand.Reseal
-	(*LogCommand_Plan)(nil),            // 14: fletch.v1.LogCommand.Plan
-	(*LogCommand_Commit)(nil),          // 15: fletch.v1.LogCommand.Commit
-	(*LogCommand_Fail)(nil),            // 16: fletch.v1.LogCommand.Fail
-	(*LogCommand_Publish)(nil),         // 17: fletch.v1.LogCommand.Publish
-	(*LogCommand_Published)(nil),       // 18: fletch.v1.LogCommand.Published
-	(*LogCommand_Abort)(nil),           // 19: fletch.v1.LogCommand.Abort
-	(*LogCommand_Cancel)(nil),          // 20: fletch.v1.LogCommand.Cancel
-	(*LogCommand_Register)(nil),        // 21: fletch.v1.LogCommand.Register
-	(*LogCommand_Lose)(nil),            // 22: fletch.v1.LogCommand.Lose
-	(*LogCommand_Ordered)(nil),         // 23: fletch.v1.LogCommand.Ordered
-	(*LogCommand_Note)(nil),            // 24: fletch.v1.LogCommand.Note
-	(*LogCommand_Expire)(nil),          // 25: fletch.v1.LogCommand.Expire
-	(*LogCommand_Audit)(nil),           // 26: fletch.v1.LogCommand.Audit
-	(*LogCommand_RevokeToken)(nil),     // 27: fletch.v1.LogCommand.RevokeToken
-	(*SnapshotRecord_Head)(nil),        // 28: fletch.v1.SnapshotRecord.Head
-	(*SnapshotRecord_Worker)(nil),      // 29: fletch.v1.SnapshotRecord.Worker
-	(*SnapshotRecord_Audit)(nil),       // 30: fletch.v1.SnapshotRecord.Audit
-	(*SnapshotRecord_Job)(nil),         // 31: fletch.v1.SnapshotRecord.Job
-	(*SnapshotRecord_Loop)(nil),        // 32: fletch.v1.SnapshotRecord.Loop
-	(*SnapshotRecord_LoopState)(nil),   // 33: fletch.v1.SnapshotRecord.LoopState
-	(*SnapshotRecord_Quarantined)(nil), // 34: fletch.v1.SnapshotRecord.Quarantined
-	(*SnapshotRecord_Event)(nil),       // 35: fletch.v1.SnapshotRecord.Event
-	(*SnapshotRecord_Output)(nil),      // 36: fletch.v1.SnapshotRecord.Output
-	(*SnapshotRecord_Failure)(nil),     // 37: fletch.v1.SnapshotRecord.Failure
-	(*SnapshotRecord_Stage)(nil),       // 38: fletch.v1.SnapshotRecord.Stage
-	(*SnapshotRecord_Exchange)(nil),    // 39: fletch.v1.SnapshotRecord.Exchange
-	(*SnapshotRecord_Tasks)(nil),       // 40: fletch.v1.SnapshotRecord.Tasks
-	(*SnapshotRecord_Task)(nil),        // 41: fletch.v1.SnapshotRecord.Task
-	(*SnapshotRecord_Holder)(nil),      // 42: fletch.v1.SnapshotRecord.Holder
-	(*SnapshotRecord_End)(nil),         // 43: fletch.v1.SnapshotRecord.End
-	nil,                                // 44: fletch.v1.SnapshotRecord.Job.CountersEntry
-	nil,                                // 45: fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	(*NodeSplits)(nil),                 // 46: fletch.v1.NodeSplits
-	(*Graph)(nil),                      // 47: fletch.v1.Graph
-	(*JobPlan)(nil),                    // 48: fletch.v1.JobPlan
-	(*Listing)(nil),                    // 49: fletch.v1.Listing
-	(*Task)(nil),                       // 50: fletch.v1.Task
-	(*Division)(nil),                   // 51: fletch.v1.Division
-	(*Result)(nil),                     // 52: fletch.v1.Result
-	(*Split)(nil),                      // 53: fletch.v1.Split
-	(*CallCounts)(nil),                 // 54: fletch.v1.CallCounts
-	(*Part)(nil),                       // 55: fletch.v1.Part
-	(*Quarantine)(nil),                 // 56: fletch.v1.Quarantine
-	(*Stage)(nil),                      // 57: fletch.v1.Stage
-	(*Metrics)(nil),                    // 58: fletch.v1.Metrics
-	(*Skew)(nil),                       // 59: fletch.v1.Skew
-	(*StageSpec)(nil),                  // 60: fletch.v1.StageSpec
+	(*Quota)(nil),                      // 8: fletch.v1.Quota
+	(*LogCommand_Submit)(nil),          // 9: fletch.v1.LogCommand.Submit
+	(*LogCommand_Listed)(nil),          // 10: fletch.v1.LogCommand.Listed
+	(*LogCommand_Replan)(nil),          // 11: fletch.v1.LogCommand.Replan
+	(*LogCommand_Move)(nil),            // 12: fletch.v1.LogCommand.Move
+	(*LogCommand_Recover)(nil),         // 13: fletch.v1.LogCommand.Recover
+	(*LogCommand_Reseal)(nil),          // 14: fletch.v1.LogCommand.Reseal
+	(*LogCommand_Plan)(nil),            // 15: fletch.v1.LogCommand.Plan
+	(*LogCommand_Commit)(nil),          // 16: fletch.v1.LogCommand.Commit
+	(*LogCommand_Fail)(nil),            // 17: fletch.v1.LogCommand.Fail
+	(*LogCommand_Publish)(nil),         // 18: fletch.v1.LogCommand.Publish
+	(*LogCommand_Published)(nil),       // 19: fletch.v1.LogCommand.Published
+	(*LogCommand_Abort)(nil),           // 20: fletch.v1.LogCommand.Abort
+	(*LogCommand_Cancel)(nil),          // 21: fletch.v1.LogCommand.Cancel
+	(*LogCommand_Register)(nil),        // 22: fletch.v1.LogCommand.Register
+	(*LogCommand_Lose)(nil),            // 23: fletch.v1.LogCommand.Lose
+	(*LogCommand_Ordered)(nil),         // 24: fletch.v1.LogCommand.Ordered
+	(*LogCommand_Note)(nil),            // 25: fletch.v1.LogCommand.Note
+	(*LogCommand_Expire)(nil),          // 26: fletch.v1.LogCommand.Expire
+	(*LogCommand_Audit)(nil),           // 27: fletch.v1.LogCommand.Audit
+	(*LogCommand_RevokeToken)(nil),     // 28: fletch.v1.LogCommand.RevokeToken
+	(*SnapshotRecord_Head)(nil),        // 29: fletch.v1.SnapshotRecord.Head
+	(*SnapshotRecord_Worker)(nil),      // 30: fletch.v1.SnapshotRecord.Worker
+	(*SnapshotRecord_Audit)(nil),       // 31: fletch.v1.SnapshotRecord.Audit
+	(*SnapshotRecord_Job)(nil),         // 32: fletch.v1.SnapshotRecord.Job
+	(*SnapshotRecord_Loop)(nil),        // 33: fletch.v1.SnapshotRecord.Loop
+	(*SnapshotRecord_LoopState)(nil),   // 34: fletch.v1.SnapshotRecord.LoopState
+	(*SnapshotRecord_Quarantined)(nil), // 35: fletch.v1.SnapshotRecord.Quarantined
+	(*SnapshotRecord_Event)(nil),       // 36: fletch.v1.SnapshotRecord.Event
+	(*SnapshotRecord_Output)(nil),      // 37: fletch.v1.SnapshotRecord.Output
+	(*SnapshotRecord_Failure)(nil),     // 38: fletch.v1.SnapshotRecord.Failure
+	(*SnapshotRecord_Stage)(nil),       // 39: fletch.v1.SnapshotRecord.Stage
+	(*SnapshotRecord_Exchange)(nil),    // 40: fletch.v1.SnapshotRecord.Exchange
+	(*SnapshotRecord_Tasks)(nil),       // 41: fletch.v1.SnapshotRecord.Tasks
+	(*SnapshotRecord_Task)(nil),        // 42: fletch.v1.SnapshotRecord.Task
+	(*SnapshotRecord_Holder)(nil),      // 43: fletch.v1.SnapshotRecord.Holder
+	(*SnapshotRecord_End)(nil),         // 44: fletch.v1.SnapshotRecord.End
+	nil,                                // 45: fletch.v1.SnapshotRecord.Job.CountersEntry
+	nil,                                // 46: fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	(*NodeSplits)(nil),                 // 47: fletch.v1.NodeSplits
+	(*Graph)(nil),                      // 48: fletch.v1.Graph
+	(*JobPlan)(nil),                    // 49: fletch.v1.JobPlan
+	(*Listing)(nil),                    // 50: fletch.v1.Listing
+	(*Task)(nil),                       // 51: fletch.v1.Task
+	(*Division)(nil),                   // 52: fletch.v1.Division
+	(*Result)(nil),                     // 53: fletch.v1.Result
+	(*Split)(nil),                      // 54: fletch.v1.Split
+	(*CallCounts)(nil),                 // 55: fletch.v1.CallCounts
+	(*Part)(nil),                       // 56: fletch.v1.Part
+	(*Quarantine)(nil),                 // 57: fletch.v1.Quarantine
+	(*Stage)(nil),                      // 58: fletch.v1.Stage
+	(*Metrics)(nil),                    // 59: fletch.v1.Metrics
+	(*Skew)(nil),                       // 60: fletch.v1.Skew
+	(*StageSpec)(nil),                  // 61: fletch.v1.StageSpec
 }
 var file_replica_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
-	8,  // 1: fletch.v1.LogCommand.submit:type_name -> fletch.v1.LogCommand.Submit
-	14, // 2: fletch.v1.LogCommand.plan:type_name -> fletch.v1.LogCommand.Plan
-	15, // 3: fletch.v1.LogCommand.commit:type_name -> fletch.v1.LogCommand.Commit
-	16, // 4: fletch.v1.LogCommand.fail:type_name -> fletch.v1.LogCommand.Fail
-	17, // 5: fletch.v1.LogCommand.publish:type_name -> fletch.v1.LogCommand.Publish
-	18, // 6: fletch.v1.LogCommand.published:type_name -> fletch.v1.LogCommand.Published
-	19, // 7: fletch.v1.LogCommand.abort:type_name -> fletch.v1.LogCommand.Abort
-	20, // 8: fletch.v1.LogCommand.cancel:type_name -> fletch.v1.LogCommand.Cancel
-	21, // 9: fletch.v1.LogCommand.register:type_name -> fletch.v1.LogCommand.Register
-	22, // 10: fletch.v1.LogCommand.lose:type_name -> fletch.v1.LogCommand.Lose
-	26, // 11: fletch.v1.LogCommand.audit:type_name -> fletch.v1.LogCommand.Audit
-	24, // 12: fletch.v1.LogCommand.note:type_name -> fletch.v1.LogCommand.Note
-	25, // 13: fletch.v1.LogCommand.expire:type_name -> fletch.v1.LogCommand.Expire
-	8,  // 14: fletch.v1.LogCommand.submit_with_program:type_name -> fletch.v1.LogCommand.Submit
-	8,  // 15: fletch.v1.LogCommand.submit_with_lookups:type_name -> fletch.v1.LogCommand.Submit
+	9,  // 1: fletch.v1.LogCommand.submit:type_name -> fletch.v1.LogCommand.Submit
+	15, // 2: fletch.v1.LogCommand.plan:type_name -> fletch.v1.LogCommand.Plan
+	16, // 3: fletch.v1.LogCommand.commit:type_name -> fletch.v1.LogCommand.Commit
+	17, // 4: fletch.v1.LogCommand.fail:type_name -> fletch.v1.LogCommand.Fail
+	18, // 5: fletch.v1.LogCommand.publish:type_name -> fletch.v1.LogCommand.Publish
+	19, // 6: fletch.v1.LogCommand.published:type_name -> fletch.v1.LogCommand.Published
+	20, // 7: fletch.v1.LogCommand.abort:type_name -> fletch.v1.LogCommand.Abort
+	21, // 8: fletch.v1.LogCommand.cancel:type_name -> fletch.v1.LogCommand.Cancel
+	22, // 9: fletch.v1.LogCommand.register:type_name -> fletch.v1.LogCommand.Register
+	23, // 10: fletch.v1.LogCommand.lose:type_name -> fletch.v1.LogCommand.Lose
+	27, // 11: fletch.v1.LogCommand.audit:type_name -> fletch.v1.LogCommand.Audit
+	25, // 12: fletch.v1.LogCommand.note:type_name -> fletch.v1.LogCommand.Note
+	26, // 13: fletch.v1.LogCommand.expire:type_name -> fletch.v1.LogCommand.Expire
+	9,  // 14: fletch.v1.LogCommand.submit_with_program:type_name -> fletch.v1.LogCommand.Submit
+	9,  // 15: fletch.v1.LogCommand.submit_with_lookups:type_name -> fletch.v1.LogCommand.Submit
 	2,  // 16: fletch.v1.LogCommand.add_token:type_name -> fletch.v1.Token
-	27, // 17: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
-	8,  // 18: fletch.v1.LogCommand.submit_with_filters:type_name -> fletch.v1.LogCommand.Submit
-	8,  // 19: fletch.v1.LogCommand.submit_with_protocol:type_name -> fletch.v1.LogCommand.Submit
-	13, // 20: fletch.v1.LogCommand.reseal:type_name -> fletch.v1.LogCommand.Reseal
-	9,  // 21: fletch.v1.LogCommand.listed:type_name -> fletch.v1.LogCommand.Listed
-	10, // 22: fletch.v1.LogCommand.replan:type_name -> fletch.v1.LogCommand.Replan
-	11, // 23: fletch.v1.LogCommand.move:type_name -> fletch.v1.LogCommand.Move
-	12, // 24: fletch.v1.LogCommand.recover:type_name -> fletch.v1.LogCommand.Recover
-	8,  // 25: fletch.v1.LogCommand.submit_with_plan:type_name -> fletch.v1.LogCommand.Submit
-	28, // 26: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
-	29, // 27: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
-	30, // 28: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
-	31, // 29: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
-	46, // 30: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
-	38, // 31: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
-	40, // 32: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
-	39, // 33: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
-	31, // 34: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
+	28, // 17: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
+	9,  // 18: fletch.v1.LogCommand.submit_with_filters:type_name -> fletch.v1.LogCommand.Submit
+	9,  // 19: fletch.v1.LogCommand.submit_with_protocol:type_name -> fletch.v1.LogCommand.Submit
+	14, // 20: fletch.v1.LogCommand.reseal:type_name -> fletch.v1.LogCommand.Reseal
+	10, // 21: fletch.v1.LogCommand.listed:type_name -> fletch.v1.LogCommand.Listed
+	11, // 22: fletch.v1.LogCommand.replan:type_name -> fletch.v1.LogCommand.Replan
+	12, // 23: fletch.v1.LogCommand.move:type_name -> fletch.v1.LogCommand.Move
+	13, // 24: fletch.v1.LogCommand.recover:type_name -> fletch.v1.LogCommand.Recover
+	9,  // 25: fletch.v1.LogCommand.submit_with_plan:type_name -> fletch.v1.LogCommand.Submit
+	29, // 26: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
+	30, // 27: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
+	31, // 28: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
+	32, // 29: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
+	47, // 30: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
+	39, // 31: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
+	41, // 32: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
+	40, // 33: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
+	32, // 34: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
 	2,  // 35: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
-	31, // 36: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
-	31, // 37: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
-	31, // 38: fletch.v1.SnapshotRecord.job_with_plan:type_name -> fletch.v1.SnapshotRecord.Job
-	43, // 39: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
-	47, // 40: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
-	46, // 41: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
+	32, // 36: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
+	32, // 37: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
+	32, // 38: fletch.v1.SnapshotRecord.job_with_plan:type_name -> fletch.v1.SnapshotRecord.Job
+	44, // 39: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
+	48, // 40: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
+	47, // 41: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
 	4,  // 42: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
 	5,  // 43: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	48, // 44: fletch.v1.LogCommand.Submit.plan:type_name -> fletch.v1.JobPlan
-	49, // 45: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
-	48, // 46: fletch.v1.LogCommand.Listed.plan:type_name -> fletch.v1.JobPlan
-	46, // 47: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
+	49, // 44: fletch.v1.LogCommand.Submit.plan:type_name -> fletch.v1.JobPlan
+	50, // 45: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
+	49, // 46: fletch.v1.LogCommand.Listed.plan:type_name -> fletch.v1.JobPlan
+	47, // 47: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
 	3,  // 48: fletch.v1.LogCommand.Move.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	42, // 49: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
-	42, // 50: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
-	50, // 51: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
-	51, // 52: fletch.v1.LogCommand.Plan.divisions:type_name -> fletch.v1.Division
+	43, // 49: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
+	43, // 50: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
+	51, // 51: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
+	52, // 52: fletch.v1.LogCommand.Plan.divisions:type_name -> fletch.v1.Division
 	3,  // 53: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	52, // 54: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
+	53, // 54: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
 	3,  // 55: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
 	3,  // 56: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
-	23, // 57: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
-	48, // 58: fletch.v1.LogCommand.Fail.plan:type_name -> fletch.v1.JobPlan
-	53, // 59: fletch.v1.LogCommand.Fail.splits:type_name -> fletch.v1.Split
-	23, // 60: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
-	23, // 61: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
+	24, // 57: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
+	49, // 58: fletch.v1.LogCommand.Fail.plan:type_name -> fletch.v1.JobPlan
+	54, // 59: fletch.v1.LogCommand.Fail.splits:type_name -> fletch.v1.Split
+	24, // 60: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
+	24, // 61: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
 	3,  // 62: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	54, // 63: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
-	23, // 64: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
-	47, // 65: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
+	55, // 63: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
+	24, // 64: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
+	48, // 65: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
 	4,  // 66: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
-	37, // 67: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
-	44, // 68: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	36, // 69: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	35, // 70: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	34, // 71: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	38, // 67: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
+	45, // 68: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
+	37, // 69: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	36, // 70: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	35, // 71: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
 	5,  // 72: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	32, // 73: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
-	48, // 74: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
-	33, // 75: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
-	33, // 76: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
-	39, // 77: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
+	33, // 73: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
+	49, // 74: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
+	34, // 75: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
+	34, // 76: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
+	40, // 77: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
 	3,  // 78: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	42, // 79: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
-	55, // 80: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
-	45, // 81: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	56, // 82: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	43, // 79: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
+	56, // 80: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
+	46, // 81: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	57, // 82: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
 	3,  // 83: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	57, // 84: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	58, // 85: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	59, // 86: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	60, // 87: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
-	41, // 88: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	50, // 89: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	42, // 90: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	58, // 84: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	59, // 85: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	60, // 86: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	61, // 87: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
+	42, // 88: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	51, // 89: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	43, // 90: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
 	3,  // 91: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	42, // 92: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	52, // 93: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	37, // 94: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	43, // 92: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	53, // 93: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	38, // 94: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
 	95, // [95:95] is the sub-list for method output_type
 	95, // [95:95] is the sub-list for method input_type
 	95, // [95:95] is the sub-list for extension type_name
@@ -4652,13 +4761,14 @@ func file_replica_proto_init() {
 		(*SnapshotRecord_JobWithPlan)(nil),
 		(*SnapshotRecord_End_)(nil),
 	}
+	file_replica_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_replica_proto_rawDesc), len(file_replica_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   46,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

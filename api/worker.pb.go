@@ -143,8 +143,11 @@ type Hello struct {
 	Mounts            string                 `protobuf:"bytes,19,opt,name=mounts,proto3" json:"mounts,omitempty"`                                                 // equal for workers that certainly see the same file systems; empty if unknown
 	Landlock          uint32                 `protobuf:"varint,31,opt,name=landlock,proto3" json:"landlock,omitempty"`                                            // the version of Landlock if jobs are confined with it; zero for namespaces
 	Former            []string               `protobuf:"bytes,30,rep,name=former,proto3" json:"former,omitempty"`                                                 // the incarnations that this process gave up when its masters were replaced
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Since 1.9:
+	Labels        []string `protobuf:"bytes,32,rep,name=labels,proto3" json:"labels,omitempty"`        // sorted
+	Dedicated     bool     `protobuf:"varint,33,opt,name=dedicated,proto3" json:"dedicated,omitempty"` // it takes only tasks that ask for a label
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Hello) Reset() {
@@ -324,6 +327,20 @@ func (x *Hello) GetFormer() []string {
 	return nil
 }
 
+func (x *Hello) GetLabels() []string {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
+}
+
+func (x *Hello) GetDedicated() bool {
+	if x != nil {
+		return x.Dedicated
+	}
+	return false
+}
+
 // Heartbeat says that a worker is running, with its news since the last one. It repeats ended attempts until the master has sent Done.
 type Heartbeat struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -467,10 +484,13 @@ func (x *Heartbeat) GetJobs() []*JobUsage {
 
 // JobUsage is what a job has used on a worker since the worker got its JobOrder.
 type JobUsage struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	CpuNanos      int64                  `protobuf:"varint,2,opt,name=cpu_nanos,json=cpuNanos,proto3" json:"cpu_nanos,omitempty"`    // of its executors and the programs that they start
-	PeakBytes     int64                  `protobuf:"varint,3,opt,name=peak_bytes,json=peakBytes,proto3" json:"peak_bytes,omitempty"` // of its executor and its blocks in memory
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Job       string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	CpuNanos  int64                  `protobuf:"varint,2,opt,name=cpu_nanos,json=cpuNanos,proto3" json:"cpu_nanos,omitempty"`    // of its executors and the programs that they start
+	PeakBytes int64                  `protobuf:"varint,3,opt,name=peak_bytes,json=peakBytes,proto3" json:"peak_bytes,omitempty"` // of its executor and its blocks in memory
+	// What it has now:
+	MemoryBytes   int64 `protobuf:"varint,4,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`
+	DiskBytes     int64 `protobuf:"varint,5,opt,name=disk_bytes,json=diskBytes,proto3" json:"disk_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -522,6 +542,20 @@ func (x *JobUsage) GetCpuNanos() int64 {
 func (x *JobUsage) GetPeakBytes() int64 {
 	if x != nil {
 		return x.PeakBytes
+	}
+	return 0
+}
+
+func (x *JobUsage) GetMemoryBytes() int64 {
+	if x != nil {
+		return x.MemoryBytes
+	}
+	return 0
+}
+
+func (x *JobUsage) GetDiskBytes() int64 {
+	if x != nil {
+		return x.DiskBytes
 	}
 	return 0
 }
@@ -961,8 +995,11 @@ type JobOrder struct {
 	Profile          bool                   `protobuf:"varint,9,opt,name=profile,proto3" json:"profile,omitempty"`         // as in Load
 	Environment      *Environment           `protobuf:"bytes,10,opt,name=environment,proto3" json:"environment,omitempty"` // unset if the job has none
 	Preload          bool                   `protobuf:"varint,11,opt,name=preload,proto3" json:"preload,omitempty"`        // tasks will probably follow, so the worker should open the plugin now; workers before version 1.9 only fetch it
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Since 1.9, to divide the worker's memory and disk:
+	User          string `protobuf:"bytes,12,opt,name=user,proto3" json:"user,omitempty"`      // state.Job.Owner
+	Weight        int32  `protobuf:"varint,13,opt,name=weight,proto3" json:"weight,omitempty"` // of the user
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *JobOrder) Reset() {
@@ -1070,6 +1107,20 @@ func (x *JobOrder) GetPreload() bool {
 		return x.Preload
 	}
 	return false
+}
+
+func (x *JobOrder) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *JobOrder) GetWeight() int32 {
+	if x != nil {
+		return x.Weight
+	}
+	return 0
 }
 
 // StagingOrder tells every worker where a job has staged outputs, so that it hides them from other jobs. It holds until EndJob or the next Welcome.
@@ -1231,9 +1282,10 @@ type StartOrder struct {
 	Attempt       string                 `protobuf:"bytes,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Job           string                 `protobuf:"bytes,2,opt,name=job,proto3" json:"job,omitempty"`
 	Task          *Task                  `protobuf:"bytes,3,opt,name=task,proto3" json:"task,omitempty"`
-	Producers     uint64                 `protobuf:"varint,4,opt,name=producers,proto3" json:"producers,omitempty"` // version of the stage's ProducersOrder; zero for a source
-	Omit          []byte                 `protobuf:"bytes,5,opt,name=omit,proto3" json:"omit,omitempty"`            // records that were quarantined before, as in Quarantine
-	Extra         bool                   `protobuf:"varint,6,opt,name=extra,proto3" json:"extra,omitempty"`         // the worker had no free slot, so this attempt gives way if memory is short
+	Producers     uint64                 `protobuf:"varint,4,opt,name=producers,proto3" json:"producers,omitempty"`                        // version of the stage's ProducersOrder; zero for a source
+	Omit          []byte                 `protobuf:"bytes,5,opt,name=omit,proto3" json:"omit,omitempty"`                                   // records that were quarantined before, as in Quarantine
+	Extra         bool                   `protobuf:"varint,6,opt,name=extra,proto3" json:"extra,omitempty"`                                // the worker had no free slot, so this attempt gives way if memory is short
+	MemoryBytes   int64                  `protobuf:"varint,7,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"` // that the task has asked for, besides the engine's; since 1.9
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1308,6 +1360,13 @@ func (x *StartOrder) GetExtra() bool {
 		return x.Extra
 	}
 	return false
+}
+
+func (x *StartOrder) GetMemoryBytes() int64 {
+	if x != nil {
+		return x.MemoryBytes
+	}
+	return 0
 }
 
 type StopOrder struct {
@@ -1672,7 +1731,7 @@ const file_worker_proto_rawDesc = "" +
 	"\x05hello\x18\x01 \x01(\v2\x10.fletch.v1.HelloH\x00R\x05hello\x124\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x14.fletch.v1.HeartbeatH\x00R\theartbeat\x12/\n" +
 	"\x05rates\x18\x03 \x01(\v2\x17.fletch.v1.RateRequestsH\x00R\x05ratesB\t\n" +
-	"\amessage\"\xb3\x04\n" +
+	"\amessage\"\xe9\x04\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -1697,7 +1756,9 @@ const file_worker_proto_rawDesc = "" +
 	"\x12unconfined_secrets\x18\x12 \x01(\bR\x11unconfinedSecrets\x12\x16\n" +
 	"\x06mounts\x18\x13 \x01(\tR\x06mounts\x12\x1a\n" +
 	"\blandlock\x18\x1f \x01(\rR\blandlock\x12\x16\n" +
-	"\x06former\x18\x1e \x03(\tR\x06former\"\xed\x03\n" +
+	"\x06former\x18\x1e \x03(\tR\x06former\x12\x16\n" +
+	"\x06labels\x18  \x03(\tR\x06labels\x12\x1c\n" +
+	"\tdedicated\x18! \x01(\bR\tdedicated\"\xed\x03\n" +
 	"\tHeartbeat\x12-\n" +
 	"\x05ended\x18\x01 \x03(\v2\x17.fletch.v1.AttemptEndedR\x05ended\x126\n" +
 	"\bprogress\x18\x02 \x03(\v2\x1a.fletch.v1.AttemptProgressR\bprogress\x12%\n" +
@@ -1713,12 +1774,15 @@ const file_worker_proto_rawDesc = "" +
 	" \x03(\v2\x11.fletch.v1.CopiedR\x06copied\x12.\n" +
 	"\x06stores\x18\x14 \x03(\v2\x16.fletch.v1.StoreStatusR\x06stores\x12&\n" +
 	"\x05usage\x18\x15 \x01(\v2\x10.fletch.v1.UsageR\x05usage\x12'\n" +
-	"\x04jobs\x18\x16 \x03(\v2\x13.fletch.v1.JobUsageR\x04jobs\"X\n" +
+	"\x04jobs\x18\x16 \x03(\v2\x13.fletch.v1.JobUsageR\x04jobs\"\x9a\x01\n" +
 	"\bJobUsage\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1b\n" +
 	"\tcpu_nanos\x18\x02 \x01(\x03R\bcpuNanos\x12\x1d\n" +
 	"\n" +
-	"peak_bytes\x18\x03 \x01(\x03R\tpeakBytes\"\xa3\x01\n" +
+	"peak_bytes\x18\x03 \x01(\x03R\tpeakBytes\x12!\n" +
+	"\fmemory_bytes\x18\x04 \x01(\x03R\vmemoryBytes\x12\x1d\n" +
+	"\n" +
+	"disk_bytes\x18\x05 \x01(\x03R\tdiskBytes\"\xa3\x01\n" +
 	"\x05Usage\x12!\n" +
 	"\fuptime_nanos\x18\x01 \x01(\x03R\vuptimeNanos\x12\x1b\n" +
 	"\tcpu_nanos\x18\x02 \x01(\x03R\bcpuNanos\x12%\n" +
@@ -1748,7 +1812,7 @@ const file_worker_proto_rawDesc = "" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12)\n" +
 	"\x10heartbeat_millis\x18\x04 \x01(\x03R\x0fheartbeatMillis\x12%\n" +
 	"\x0esilence_millis\x18\x05 \x01(\x03R\rsilenceMillis\x12\x14\n" +
-	"\x05rates\x18\x06 \x01(\bR\x05rates\"\xf6\x02\n" +
+	"\x05rates\x18\x06 \x01(\bR\x05rates\"\xa2\x03\n" +
 	"\bJobOrder\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06plugin\x18\x02 \x01(\tR\x06plugin\x12\x12\n" +
@@ -1761,7 +1825,9 @@ const file_worker_proto_rawDesc = "" +
 	"\aprofile\x18\t \x01(\bR\aprofile\x128\n" +
 	"\venvironment\x18\n" +
 	" \x01(\v2\x16.fletch.v1.EnvironmentR\venvironment\x12\x18\n" +
-	"\apreload\x18\v \x01(\bR\apreload\"\x9c\x01\n" +
+	"\apreload\x18\v \x01(\bR\apreload\x12\x12\n" +
+	"\x04user\x18\f \x01(\tR\x04user\x12\x16\n" +
+	"\x06weight\x18\r \x01(\x05R\x06weight\"\x9c\x01\n" +
 	"\fStagingOrder\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12>\n" +
 	"\aoutputs\x18\x02 \x03(\v2$.fletch.v1.StagingOrder.OutputsEntryR\aoutputs\x1a:\n" +
@@ -1776,7 +1842,7 @@ const file_worker_proto_rawDesc = "" +
 	"\battempts\x18\x05 \x03(\tR\battempts\x12\x18\n" +
 	"\aholders\x18\x06 \x03(\rR\aholders\x12:\n" +
 	"\texchanges\x18\a \x03(\v2\x1c.fletch.v1.ExchangeProducersR\texchanges\x12\x16\n" +
-	"\x06epochs\x18\b \x03(\x04R\x06epochs\"\xa5\x01\n" +
+	"\x06epochs\x18\b \x03(\x04R\x06epochs\"\xc8\x01\n" +
 	"\n" +
 	"StartOrder\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12\x10\n" +
@@ -1784,7 +1850,8 @@ const file_worker_proto_rawDesc = "" +
 	"\x04task\x18\x03 \x01(\v2\x0f.fletch.v1.TaskR\x04task\x12\x1c\n" +
 	"\tproducers\x18\x04 \x01(\x04R\tproducers\x12\x12\n" +
 	"\x04omit\x18\x05 \x01(\fR\x04omit\x12\x14\n" +
-	"\x05extra\x18\x06 \x01(\bR\x05extra\"=\n" +
+	"\x05extra\x18\x06 \x01(\bR\x05extra\x12!\n" +
+	"\fmemory_bytes\x18\a \x01(\x03R\vmemoryBytes\"=\n" +
 	"\tStopOrder\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"<\n" +

@@ -75,6 +75,8 @@ type Policy struct {
 	// Patience multiplies the job's limit of retryable failures.
 	Patience int
 	Limits   []Limit
+	// Needs selects the workers that may run the tasks.
+	Needs Needs
 }
 
 // Limit is the most attempts that use a connector at once, over all stages that have the limit.

@@ -143,6 +143,8 @@ type Failure struct {
 	Class   fault.Class
 	Message string
 	At      time.Time
+	// ExceededBytes is the memory of the worker if the attempt was killed for using too much, and otherwise zero.
+	ExceededBytes int64
 }
 
 // failed returns an attempt's failure, or nil.
