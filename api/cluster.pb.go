@@ -1586,9 +1586,10 @@ type Job struct {
 	Advice      []*JobAdvice `protobuf:"bytes,26,rep,name=advice,proto3" json:"advice,omitempty"` // from GetJob, and from WatchJob once the job has ended
 	Priority    int32        `protobuf:"zigzag32,27,opt,name=priority,proto3" json:"priority,omitempty"`
 	// Since 1.9:
-	RunId         string     `protobuf:"bytes,28,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
-	Holdings      *Holdings  `protobuf:"bytes,29,opt,name=holdings,proto3" json:"holdings,omitempty"` // unset once it has ended
-	Lost          *LostInput `protobuf:"bytes,40,opt,name=lost,proto3" json:"lost,omitempty"`
+	RunId         string         `protobuf:"bytes,28,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
+	Holdings      *Holdings      `protobuf:"bytes,29,opt,name=holdings,proto3" json:"holdings,omitempty"`                 // unset once it has ended
+	WallTime      []*JobTimePart `protobuf:"bytes,35,rep,name=wall_time,json=wallTime,proto3" json:"wall_time,omitempty"` // sent when advice is
+	Lost          *LostInput     `protobuf:"bytes,40,opt,name=lost,proto3" json:"lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1826,11 +1827,78 @@ func (x *Job) GetHoldings() *Holdings {
 	return nil
 }
 
+func (x *Job) GetWallTime() []*JobTimePart {
+	if x != nil {
+		return x.WallTime
+	}
+	return nil
+}
+
 func (x *Job) GetLost() *LostInput {
 	if x != nil {
 		return x.Lost
 	}
 	return nil
+}
+
+type JobTimePart struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	Seconds       float64                `protobuf:"fixed64,3,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobTimePart) Reset() {
+	*x = JobTimePart{}
+	mi := &file_cluster_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobTimePart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobTimePart) ProtoMessage() {}
+
+func (x *JobTimePart) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobTimePart.ProtoReflect.Descriptor instead.
+func (*JobTimePart) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *JobTimePart) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *JobTimePart) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *JobTimePart) GetSeconds() float64 {
+	if x != nil {
+		return x.Seconds
+	}
+	return 0
 }
 
 type JobAdvice struct {
@@ -1845,7 +1913,7 @@ type JobAdvice struct {
 
 func (x *JobAdvice) Reset() {
 	*x = JobAdvice{}
-	mi := &file_cluster_proto_msgTypes[22]
+	mi := &file_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1857,7 +1925,7 @@ func (x *JobAdvice) String() string {
 func (*JobAdvice) ProtoMessage() {}
 
 func (x *JobAdvice) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[22]
+	mi := &file_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1870,7 +1938,7 @@ func (x *JobAdvice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobAdvice.ProtoReflect.Descriptor instead.
 func (*JobAdvice) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{22}
+	return file_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *JobAdvice) GetKind() string {
@@ -1915,7 +1983,7 @@ type JobLoop struct {
 
 func (x *JobLoop) Reset() {
 	*x = JobLoop{}
-	mi := &file_cluster_proto_msgTypes[23]
+	mi := &file_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1927,7 +1995,7 @@ func (x *JobLoop) String() string {
 func (*JobLoop) ProtoMessage() {}
 
 func (x *JobLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[23]
+	mi := &file_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1940,7 +2008,7 @@ func (x *JobLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLoop.ProtoReflect.Descriptor instead.
 func (*JobLoop) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{23}
+	return file_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JobLoop) GetName() string {
@@ -1996,7 +2064,7 @@ type JobEvent struct {
 
 func (x *JobEvent) Reset() {
 	*x = JobEvent{}
-	mi := &file_cluster_proto_msgTypes[24]
+	mi := &file_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2008,7 +2076,7 @@ func (x *JobEvent) String() string {
 func (*JobEvent) ProtoMessage() {}
 
 func (x *JobEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[24]
+	mi := &file_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2021,7 +2089,7 @@ func (x *JobEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobEvent.ProtoReflect.Descriptor instead.
 func (*JobEvent) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{24}
+	return file_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JobEvent) GetTimeUnixNanos() int64 {
@@ -2062,7 +2130,7 @@ type JobStage struct {
 
 func (x *JobStage) Reset() {
 	*x = JobStage{}
-	mi := &file_cluster_proto_msgTypes[25]
+	mi := &file_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2074,7 +2142,7 @@ func (x *JobStage) String() string {
 func (*JobStage) ProtoMessage() {}
 
 func (x *JobStage) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[25]
+	mi := &file_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2087,7 +2155,7 @@ func (x *JobStage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobStage.ProtoReflect.Descriptor instead.
 func (*JobStage) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{25}
+	return file_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JobStage) GetId() int32 {
@@ -2214,7 +2282,7 @@ type JobOutput struct {
 
 func (x *JobOutput) Reset() {
 	*x = JobOutput{}
-	mi := &file_cluster_proto_msgTypes[26]
+	mi := &file_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2226,7 +2294,7 @@ func (x *JobOutput) String() string {
 func (*JobOutput) ProtoMessage() {}
 
 func (x *JobOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[26]
+	mi := &file_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2239,7 +2307,7 @@ func (x *JobOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobOutput.ProtoReflect.Descriptor instead.
 func (*JobOutput) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{26}
+	return file_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JobOutput) GetPath() string {
@@ -2280,7 +2348,7 @@ type CancelJobRequest struct {
 
 func (x *CancelJobRequest) Reset() {
 	*x = CancelJobRequest{}
-	mi := &file_cluster_proto_msgTypes[27]
+	mi := &file_cluster_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2292,7 +2360,7 @@ func (x *CancelJobRequest) String() string {
 func (*CancelJobRequest) ProtoMessage() {}
 
 func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[27]
+	mi := &file_cluster_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2305,7 +2373,7 @@ func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobRequest.ProtoReflect.Descriptor instead.
 func (*CancelJobRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{27}
+	return file_cluster_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CancelJobRequest) GetId() string {
@@ -2331,7 +2399,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_cluster_proto_msgTypes[28]
+	mi := &file_cluster_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2343,7 +2411,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[28]
+	mi := &file_cluster_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2356,7 +2424,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{28}
+	return file_cluster_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ExplainReply) GetText() string {
@@ -2377,7 +2445,7 @@ type JobLogsRequest struct {
 
 func (x *JobLogsRequest) Reset() {
 	*x = JobLogsRequest{}
-	mi := &file_cluster_proto_msgTypes[29]
+	mi := &file_cluster_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2389,7 +2457,7 @@ func (x *JobLogsRequest) String() string {
 func (*JobLogsRequest) ProtoMessage() {}
 
 func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[29]
+	mi := &file_cluster_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2402,7 +2470,7 @@ func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLogsRequest.ProtoReflect.Descriptor instead.
 func (*JobLogsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{29}
+	return file_cluster_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JobLogsRequest) GetId() string {
@@ -2436,7 +2504,7 @@ type JobJournalRequest struct {
 
 func (x *JobJournalRequest) Reset() {
 	*x = JobJournalRequest{}
-	mi := &file_cluster_proto_msgTypes[30]
+	mi := &file_cluster_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2448,7 +2516,7 @@ func (x *JobJournalRequest) String() string {
 func (*JobJournalRequest) ProtoMessage() {}
 
 func (x *JobJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[30]
+	mi := &file_cluster_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2461,7 +2529,7 @@ func (x *JobJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobJournalRequest.ProtoReflect.Descriptor instead.
 func (*JobJournalRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{30}
+	return file_cluster_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *JobJournalRequest) GetId() string {
@@ -2488,7 +2556,7 @@ type JournalPiece struct {
 
 func (x *JournalPiece) Reset() {
 	*x = JournalPiece{}
-	mi := &file_cluster_proto_msgTypes[31]
+	mi := &file_cluster_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2500,7 +2568,7 @@ func (x *JournalPiece) String() string {
 func (*JournalPiece) ProtoMessage() {}
 
 func (x *JournalPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[31]
+	mi := &file_cluster_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2513,7 +2581,7 @@ func (x *JournalPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPiece.ProtoReflect.Descriptor instead.
 func (*JournalPiece) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{31}
+	return file_cluster_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *JournalPiece) GetData() []byte {
@@ -2536,7 +2604,7 @@ type LogLine struct {
 
 func (x *LogLine) Reset() {
 	*x = LogLine{}
-	mi := &file_cluster_proto_msgTypes[32]
+	mi := &file_cluster_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2548,7 +2616,7 @@ func (x *LogLine) String() string {
 func (*LogLine) ProtoMessage() {}
 
 func (x *LogLine) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[32]
+	mi := &file_cluster_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2561,7 +2629,7 @@ func (x *LogLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLine.ProtoReflect.Descriptor instead.
 func (*LogLine) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{32}
+	return file_cluster_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *LogLine) GetWorker() string {
@@ -2610,7 +2678,7 @@ type DrainWorkerRequest struct {
 
 func (x *DrainWorkerRequest) Reset() {
 	*x = DrainWorkerRequest{}
-	mi := &file_cluster_proto_msgTypes[33]
+	mi := &file_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2622,7 +2690,7 @@ func (x *DrainWorkerRequest) String() string {
 func (*DrainWorkerRequest) ProtoMessage() {}
 
 func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[33]
+	mi := &file_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2635,7 +2703,7 @@ func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerRequest.ProtoReflect.Descriptor instead.
 func (*DrainWorkerRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{33}
+	return file_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DrainWorkerRequest) GetId() string {
@@ -2667,7 +2735,7 @@ type DrainWorkerReply struct {
 
 func (x *DrainWorkerReply) Reset() {
 	*x = DrainWorkerReply{}
-	mi := &file_cluster_proto_msgTypes[34]
+	mi := &file_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2679,7 +2747,7 @@ func (x *DrainWorkerReply) String() string {
 func (*DrainWorkerReply) ProtoMessage() {}
 
 func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[34]
+	mi := &file_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2692,7 +2760,7 @@ func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerReply.ProtoReflect.Descriptor instead.
 func (*DrainWorkerReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{34}
+	return file_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 type AddMasterRequest struct {
@@ -2706,7 +2774,7 @@ type AddMasterRequest struct {
 
 func (x *AddMasterRequest) Reset() {
 	*x = AddMasterRequest{}
-	mi := &file_cluster_proto_msgTypes[35]
+	mi := &file_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2718,7 +2786,7 @@ func (x *AddMasterRequest) String() string {
 func (*AddMasterRequest) ProtoMessage() {}
 
 func (x *AddMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[35]
+	mi := &file_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2731,7 +2799,7 @@ func (x *AddMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMasterRequest.ProtoReflect.Descriptor instead.
 func (*AddMasterRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{35}
+	return file_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AddMasterRequest) GetId() string {
@@ -2765,7 +2833,7 @@ type RemoveMasterRequest struct {
 
 func (x *RemoveMasterRequest) Reset() {
 	*x = RemoveMasterRequest{}
-	mi := &file_cluster_proto_msgTypes[36]
+	mi := &file_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2777,7 +2845,7 @@ func (x *RemoveMasterRequest) String() string {
 func (*RemoveMasterRequest) ProtoMessage() {}
 
 func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[36]
+	mi := &file_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2790,7 +2858,7 @@ func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMasterRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMasterRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{36}
+	return file_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RemoveMasterRequest) GetId() string {
@@ -2816,7 +2884,7 @@ type AuditRequest struct {
 
 func (x *AuditRequest) Reset() {
 	*x = AuditRequest{}
-	mi := &file_cluster_proto_msgTypes[37]
+	mi := &file_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2828,7 +2896,7 @@ func (x *AuditRequest) String() string {
 func (*AuditRequest) ProtoMessage() {}
 
 func (x *AuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[37]
+	mi := &file_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2841,7 +2909,7 @@ func (x *AuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRequest.ProtoReflect.Descriptor instead.
 func (*AuditRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{37}
+	return file_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AuditRequest) GetLimit() int32 {
@@ -2860,7 +2928,7 @@ type AuditReply struct {
 
 func (x *AuditReply) Reset() {
 	*x = AuditReply{}
-	mi := &file_cluster_proto_msgTypes[38]
+	mi := &file_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2872,7 +2940,7 @@ func (x *AuditReply) String() string {
 func (*AuditReply) ProtoMessage() {}
 
 func (x *AuditReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[38]
+	mi := &file_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2885,7 +2953,7 @@ func (x *AuditReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditReply.ProtoReflect.Descriptor instead.
 func (*AuditReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{38}
+	return file_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *AuditReply) GetEntries() []*AuditEntry {
@@ -2907,7 +2975,7 @@ type AuditEntry struct {
 
 func (x *AuditEntry) Reset() {
 	*x = AuditEntry{}
-	mi := &file_cluster_proto_msgTypes[39]
+	mi := &file_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2919,7 +2987,7 @@ func (x *AuditEntry) String() string {
 func (*AuditEntry) ProtoMessage() {}
 
 func (x *AuditEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[39]
+	mi := &file_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2932,7 +3000,7 @@ func (x *AuditEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntry.ProtoReflect.Descriptor instead.
 func (*AuditEntry) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{39}
+	return file_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *AuditEntry) GetTimeUnixNanos() int64 {
@@ -2973,7 +3041,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_cluster_proto_msgTypes[40]
+	mi := &file_cluster_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2985,7 +3053,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[40]
+	mi := &file_cluster_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2998,7 +3066,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{40}
+	return file_cluster_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *AddTokenRequest) GetToken() *Token {
@@ -3023,7 +3091,7 @@ type AddTokenReply struct {
 
 func (x *AddTokenReply) Reset() {
 	*x = AddTokenReply{}
-	mi := &file_cluster_proto_msgTypes[41]
+	mi := &file_cluster_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3035,7 +3103,7 @@ func (x *AddTokenReply) String() string {
 func (*AddTokenReply) ProtoMessage() {}
 
 func (x *AddTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[41]
+	mi := &file_cluster_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3048,7 +3116,7 @@ func (x *AddTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenReply.ProtoReflect.Descriptor instead.
 func (*AddTokenReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{41}
+	return file_cluster_proto_rawDescGZIP(), []int{42}
 }
 
 type RevokeTokenRequest struct {
@@ -3060,7 +3128,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_cluster_proto_msgTypes[42]
+	mi := &file_cluster_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3072,7 +3140,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[42]
+	mi := &file_cluster_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3085,7 +3153,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{42}
+	return file_cluster_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RevokeTokenRequest) GetId() string {
@@ -3103,7 +3171,7 @@ type RevokeTokenReply struct {
 
 func (x *RevokeTokenReply) Reset() {
 	*x = RevokeTokenReply{}
-	mi := &file_cluster_proto_msgTypes[43]
+	mi := &file_cluster_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3115,7 +3183,7 @@ func (x *RevokeTokenReply) String() string {
 func (*RevokeTokenReply) ProtoMessage() {}
 
 func (x *RevokeTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[43]
+	mi := &file_cluster_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3128,7 +3196,7 @@ func (x *RevokeTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenReply.ProtoReflect.Descriptor instead.
 func (*RevokeTokenReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{43}
+	return file_cluster_proto_rawDescGZIP(), []int{44}
 }
 
 type ListTokensRequest struct {
@@ -3139,7 +3207,7 @@ type ListTokensRequest struct {
 
 func (x *ListTokensRequest) Reset() {
 	*x = ListTokensRequest{}
-	mi := &file_cluster_proto_msgTypes[44]
+	mi := &file_cluster_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3151,7 +3219,7 @@ func (x *ListTokensRequest) String() string {
 func (*ListTokensRequest) ProtoMessage() {}
 
 func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[44]
+	mi := &file_cluster_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3164,7 +3232,7 @@ func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensRequest.ProtoReflect.Descriptor instead.
 func (*ListTokensRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{44}
+	return file_cluster_proto_rawDescGZIP(), []int{45}
 }
 
 type ListTokensReply struct {
@@ -3176,7 +3244,7 @@ type ListTokensReply struct {
 
 func (x *ListTokensReply) Reset() {
 	*x = ListTokensReply{}
-	mi := &file_cluster_proto_msgTypes[45]
+	mi := &file_cluster_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3188,7 +3256,7 @@ func (x *ListTokensReply) String() string {
 func (*ListTokensReply) ProtoMessage() {}
 
 func (x *ListTokensReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[45]
+	mi := &file_cluster_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3201,7 +3269,7 @@ func (x *ListTokensReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensReply.ProtoReflect.Descriptor instead.
 func (*ListTokensReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{45}
+	return file_cluster_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListTokensReply) GetTokens() []*Token {
@@ -3221,7 +3289,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_cluster_proto_msgTypes[46]
+	mi := &file_cluster_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3233,7 +3301,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[46]
+	mi := &file_cluster_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3246,7 +3314,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{46}
+	return file_cluster_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *BackupRequest) GetStale() bool {
@@ -3272,7 +3340,7 @@ type BackupReply struct {
 
 func (x *BackupReply) Reset() {
 	*x = BackupReply{}
-	mi := &file_cluster_proto_msgTypes[47]
+	mi := &file_cluster_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3284,7 +3352,7 @@ func (x *BackupReply) String() string {
 func (*BackupReply) ProtoMessage() {}
 
 func (x *BackupReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[47]
+	mi := &file_cluster_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3297,7 +3365,7 @@ func (x *BackupReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupReply.ProtoReflect.Descriptor instead.
 func (*BackupReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{47}
+	return file_cluster_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *BackupReply) GetBackup() []byte {
@@ -3318,7 +3386,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_cluster_proto_msgTypes[48]
+	mi := &file_cluster_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3330,7 +3398,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[48]
+	mi := &file_cluster_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3343,7 +3411,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{48}
+	return file_cluster_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RestoreRequest) GetId() string {
@@ -3378,7 +3446,7 @@ type RestoreReply struct {
 
 func (x *RestoreReply) Reset() {
 	*x = RestoreReply{}
-	mi := &file_cluster_proto_msgTypes[49]
+	mi := &file_cluster_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3390,7 +3458,7 @@ func (x *RestoreReply) String() string {
 func (*RestoreReply) ProtoMessage() {}
 
 func (x *RestoreReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[49]
+	mi := &file_cluster_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3403,7 +3471,7 @@ func (x *RestoreReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreReply.ProtoReflect.Descriptor instead.
 func (*RestoreReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{49}
+	return file_cluster_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RestoreReply) GetJobs() int32 {
@@ -3561,7 +3629,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1e\n" +
 	"\n" +
 	"submission\x18\x14 \x01(\bR\n" +
-	"submission\"\xc8\b\n" +
+	"submission\"\xfd\b\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3598,11 +3666,16 @@ const file_cluster_proto_rawDesc = "" +
 	"\x06advice\x18\x1a \x03(\v2\x14.fletch.v1.JobAdviceR\x06advice\x12\x1a\n" +
 	"\bpriority\x18\x1b \x01(\x11R\bpriority\x12\x15\n" +
 	"\x06run_id\x18\x1c \x01(\tR\x05runId\x12/\n" +
-	"\bholdings\x18\x1d \x01(\v2\x13.fletch.v1.HoldingsR\bholdings\x12(\n" +
+	"\bholdings\x18\x1d \x01(\v2\x13.fletch.v1.HoldingsR\bholdings\x123\n" +
+	"\twall_time\x18# \x03(\v2\x16.fletch.v1.JobTimePartR\bwallTime\x12(\n" +
 	"\x04lost\x18( \x01(\v2\x14.fletch.v1.LostInputR\x04lost\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"c\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"O\n" +
+	"\vJobTimePart\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12\x18\n" +
+	"\aseconds\x18\x03 \x01(\x01R\aseconds\"c\n" +
 	"\tJobAdvice\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
@@ -3754,7 +3827,7 @@ func file_cluster_proto_rawDescGZIP() []byte {
 	return file_cluster_proto_rawDescData
 }
 
-var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
 var file_cluster_proto_goTypes = []any{
 	(*PingRequest)(nil),         // 0: fletch.v1.PingRequest
 	(*PingReply)(nil),           // 1: fletch.v1.PingReply
@@ -3778,123 +3851,125 @@ var file_cluster_proto_goTypes = []any{
 	(*ListJobsReply)(nil),       // 19: fletch.v1.ListJobsReply
 	(*GetJobRequest)(nil),       // 20: fletch.v1.GetJobRequest
 	(*Job)(nil),                 // 21: fletch.v1.Job
-	(*JobAdvice)(nil),           // 22: fletch.v1.JobAdvice
-	(*JobLoop)(nil),             // 23: fletch.v1.JobLoop
-	(*JobEvent)(nil),            // 24: fletch.v1.JobEvent
-	(*JobStage)(nil),            // 25: fletch.v1.JobStage
-	(*JobOutput)(nil),           // 26: fletch.v1.JobOutput
-	(*CancelJobRequest)(nil),    // 27: fletch.v1.CancelJobRequest
-	(*ExplainReply)(nil),        // 28: fletch.v1.ExplainReply
-	(*JobLogsRequest)(nil),      // 29: fletch.v1.JobLogsRequest
-	(*JobJournalRequest)(nil),   // 30: fletch.v1.JobJournalRequest
-	(*JournalPiece)(nil),        // 31: fletch.v1.JournalPiece
-	(*LogLine)(nil),             // 32: fletch.v1.LogLine
-	(*DrainWorkerRequest)(nil),  // 33: fletch.v1.DrainWorkerRequest
-	(*DrainWorkerReply)(nil),    // 34: fletch.v1.DrainWorkerReply
-	(*AddMasterRequest)(nil),    // 35: fletch.v1.AddMasterRequest
-	(*RemoveMasterRequest)(nil), // 36: fletch.v1.RemoveMasterRequest
-	(*AuditRequest)(nil),        // 37: fletch.v1.AuditRequest
-	(*AuditReply)(nil),          // 38: fletch.v1.AuditReply
-	(*AuditEntry)(nil),          // 39: fletch.v1.AuditEntry
-	(*AddTokenRequest)(nil),     // 40: fletch.v1.AddTokenRequest
-	(*AddTokenReply)(nil),       // 41: fletch.v1.AddTokenReply
-	(*RevokeTokenRequest)(nil),  // 42: fletch.v1.RevokeTokenRequest
-	(*RevokeTokenReply)(nil),    // 43: fletch.v1.RevokeTokenReply
-	(*ListTokensRequest)(nil),   // 44: fletch.v1.ListTokensRequest
-	(*ListTokensReply)(nil),     // 45: fletch.v1.ListTokensReply
-	(*BackupRequest)(nil),       // 46: fletch.v1.BackupRequest
-	(*BackupReply)(nil),         // 47: fletch.v1.BackupReply
-	(*RestoreRequest)(nil),      // 48: fletch.v1.RestoreRequest
-	(*RestoreReply)(nil),        // 49: fletch.v1.RestoreReply
-	nil,                         // 50: fletch.v1.Job.CountersEntry
-	(*Quota)(nil),               // 51: fletch.v1.Quota
-	(*Graph)(nil),               // 52: fletch.v1.Graph
-	(*Environment)(nil),         // 53: fletch.v1.Environment
-	(*LostInput)(nil),           // 54: fletch.v1.LostInput
-	(*Metrics)(nil),             // 55: fletch.v1.Metrics
-	(*Skew)(nil),                // 56: fletch.v1.Skew
-	(*Token)(nil),               // 57: fletch.v1.Token
+	(*JobTimePart)(nil),         // 22: fletch.v1.JobTimePart
+	(*JobAdvice)(nil),           // 23: fletch.v1.JobAdvice
+	(*JobLoop)(nil),             // 24: fletch.v1.JobLoop
+	(*JobEvent)(nil),            // 25: fletch.v1.JobEvent
+	(*JobStage)(nil),            // 26: fletch.v1.JobStage
+	(*JobOutput)(nil),           // 27: fletch.v1.JobOutput
+	(*CancelJobRequest)(nil),    // 28: fletch.v1.CancelJobRequest
+	(*ExplainReply)(nil),        // 29: fletch.v1.ExplainReply
+	(*JobLogsRequest)(nil),      // 30: fletch.v1.JobLogsRequest
+	(*JobJournalRequest)(nil),   // 31: fletch.v1.JobJournalRequest
+	(*JournalPiece)(nil),        // 32: fletch.v1.JournalPiece
+	(*LogLine)(nil),             // 33: fletch.v1.LogLine
+	(*DrainWorkerRequest)(nil),  // 34: fletch.v1.DrainWorkerRequest
+	(*DrainWorkerReply)(nil),    // 35: fletch.v1.DrainWorkerReply
+	(*AddMasterRequest)(nil),    // 36: fletch.v1.AddMasterRequest
+	(*RemoveMasterRequest)(nil), // 37: fletch.v1.RemoveMasterRequest
+	(*AuditRequest)(nil),        // 38: fletch.v1.AuditRequest
+	(*AuditReply)(nil),          // 39: fletch.v1.AuditReply
+	(*AuditEntry)(nil),          // 40: fletch.v1.AuditEntry
+	(*AddTokenRequest)(nil),     // 41: fletch.v1.AddTokenRequest
+	(*AddTokenReply)(nil),       // 42: fletch.v1.AddTokenReply
+	(*RevokeTokenRequest)(nil),  // 43: fletch.v1.RevokeTokenRequest
+	(*RevokeTokenReply)(nil),    // 44: fletch.v1.RevokeTokenReply
+	(*ListTokensRequest)(nil),   // 45: fletch.v1.ListTokensRequest
+	(*ListTokensReply)(nil),     // 46: fletch.v1.ListTokensReply
+	(*BackupRequest)(nil),       // 47: fletch.v1.BackupRequest
+	(*BackupReply)(nil),         // 48: fletch.v1.BackupReply
+	(*RestoreRequest)(nil),      // 49: fletch.v1.RestoreRequest
+	(*RestoreReply)(nil),        // 50: fletch.v1.RestoreReply
+	nil,                         // 51: fletch.v1.Job.CountersEntry
+	(*Quota)(nil),               // 52: fletch.v1.Quota
+	(*Graph)(nil),               // 53: fletch.v1.Graph
+	(*Environment)(nil),         // 54: fletch.v1.Environment
+	(*LostInput)(nil),           // 55: fletch.v1.LostInput
+	(*Metrics)(nil),             // 56: fletch.v1.Metrics
+	(*Skew)(nil),                // 57: fletch.v1.Skew
+	(*Token)(nil),               // 58: fletch.v1.Token
 }
 var file_cluster_proto_depIdxs = []int32{
 	8,  // 0: fletch.v1.StatusReply.masters:type_name -> fletch.v1.Master
 	9,  // 1: fletch.v1.StatusReply.workers:type_name -> fletch.v1.Worker
 	21, // 2: fletch.v1.StatusReply.jobs:type_name -> fletch.v1.Job
 	4,  // 3: fletch.v1.StatusReply.users:type_name -> fletch.v1.User
-	51, // 4: fletch.v1.User.quota:type_name -> fletch.v1.Quota
+	52, // 4: fletch.v1.User.quota:type_name -> fletch.v1.Quota
 	5,  // 5: fletch.v1.User.holdings:type_name -> fletch.v1.Holdings
-	51, // 6: fletch.v1.SetQuotaRequest.quota:type_name -> fletch.v1.Quota
-	51, // 7: fletch.v1.SetQuotaReply.quota:type_name -> fletch.v1.Quota
-	52, // 8: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
+	52, // 6: fletch.v1.SetQuotaRequest.quota:type_name -> fletch.v1.Quota
+	52, // 7: fletch.v1.SetQuotaReply.quota:type_name -> fletch.v1.Quota
+	53, // 8: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
 	16, // 9: fletch.v1.SubmitRequest.settings:type_name -> fletch.v1.Settings
-	53, // 10: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
+	54, // 10: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
 	21, // 11: fletch.v1.ListJobsReply.jobs:type_name -> fletch.v1.Job
-	25, // 12: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
-	26, // 13: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
-	50, // 14: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
-	24, // 15: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
-	23, // 16: fletch.v1.Job.loops:type_name -> fletch.v1.JobLoop
-	22, // 17: fletch.v1.Job.advice:type_name -> fletch.v1.JobAdvice
+	26, // 12: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
+	27, // 13: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
+	51, // 14: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
+	25, // 15: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
+	24, // 16: fletch.v1.Job.loops:type_name -> fletch.v1.JobLoop
+	23, // 17: fletch.v1.Job.advice:type_name -> fletch.v1.JobAdvice
 	5,  // 18: fletch.v1.Job.holdings:type_name -> fletch.v1.Holdings
-	54, // 19: fletch.v1.Job.lost:type_name -> fletch.v1.LostInput
-	55, // 20: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
-	56, // 21: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
-	39, // 22: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
-	57, // 23: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
-	57, // 24: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
-	21, // 25: fletch.v1.RestoreReply.unfinished:type_name -> fletch.v1.Job
-	2,  // 26: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
-	0,  // 27: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
-	10, // 28: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
-	12, // 29: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
-	14, // 30: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
-	12, // 31: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
-	15, // 32: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
-	18, // 33: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
-	20, // 34: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
-	20, // 35: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
-	27, // 36: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
-	20, // 37: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
-	29, // 38: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
-	30, // 39: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
-	33, // 40: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
-	35, // 41: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
-	36, // 42: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
-	37, // 43: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
-	40, // 44: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
-	42, // 45: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
-	44, // 46: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
-	6,  // 47: fletch.v1.Cluster.SetQuota:input_type -> fletch.v1.SetQuotaRequest
-	46, // 48: fletch.v1.Cluster.Backup:input_type -> fletch.v1.BackupRequest
-	48, // 49: fletch.v1.Cluster.Restore:input_type -> fletch.v1.RestoreRequest
-	3,  // 50: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
-	1,  // 51: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
-	11, // 52: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
-	13, // 53: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
-	12, // 54: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
-	13, // 55: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
-	17, // 56: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
-	19, // 57: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
-	21, // 58: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
-	21, // 59: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
-	21, // 60: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
-	28, // 61: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
-	32, // 62: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
-	31, // 63: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
-	34, // 64: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
-	3,  // 65: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
-	3,  // 66: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
-	38, // 67: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
-	41, // 68: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
-	43, // 69: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
-	45, // 70: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
-	7,  // 71: fletch.v1.Cluster.SetQuota:output_type -> fletch.v1.SetQuotaReply
-	47, // 72: fletch.v1.Cluster.Backup:output_type -> fletch.v1.BackupReply
-	49, // 73: fletch.v1.Cluster.Restore:output_type -> fletch.v1.RestoreReply
-	50, // [50:74] is the sub-list for method output_type
-	26, // [26:50] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	22, // 19: fletch.v1.Job.wall_time:type_name -> fletch.v1.JobTimePart
+	55, // 20: fletch.v1.Job.lost:type_name -> fletch.v1.LostInput
+	56, // 21: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
+	57, // 22: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
+	40, // 23: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
+	58, // 24: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
+	58, // 25: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
+	21, // 26: fletch.v1.RestoreReply.unfinished:type_name -> fletch.v1.Job
+	2,  // 27: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
+	0,  // 28: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
+	10, // 29: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
+	12, // 30: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
+	14, // 31: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
+	12, // 32: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
+	15, // 33: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
+	18, // 34: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
+	20, // 35: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
+	20, // 36: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
+	28, // 37: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
+	20, // 38: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
+	30, // 39: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
+	31, // 40: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
+	34, // 41: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
+	36, // 42: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
+	37, // 43: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
+	38, // 44: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
+	41, // 45: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
+	43, // 46: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
+	45, // 47: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
+	6,  // 48: fletch.v1.Cluster.SetQuota:input_type -> fletch.v1.SetQuotaRequest
+	47, // 49: fletch.v1.Cluster.Backup:input_type -> fletch.v1.BackupRequest
+	49, // 50: fletch.v1.Cluster.Restore:input_type -> fletch.v1.RestoreRequest
+	3,  // 51: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
+	1,  // 52: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
+	11, // 53: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
+	13, // 54: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
+	12, // 55: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
+	13, // 56: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
+	17, // 57: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
+	19, // 58: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
+	21, // 59: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
+	21, // 60: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
+	21, // 61: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
+	29, // 62: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
+	33, // 63: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
+	32, // 64: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
+	35, // 65: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
+	3,  // 66: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
+	3,  // 67: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
+	39, // 68: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
+	42, // 69: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
+	44, // 70: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
+	46, // 71: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
+	7,  // 72: fletch.v1.Cluster.SetQuota:output_type -> fletch.v1.SetQuotaReply
+	48, // 73: fletch.v1.Cluster.Backup:output_type -> fletch.v1.BackupReply
+	50, // 74: fletch.v1.Cluster.Restore:output_type -> fletch.v1.RestoreReply
+	51, // [51:75] is the sub-list for method output_type
+	27, // [27:51] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_cluster_proto_init() }
@@ -3911,7 +3986,7 @@ func file_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_proto_rawDesc), len(file_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   51,
+			NumMessages:   52,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

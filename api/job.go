@@ -37,6 +37,9 @@ func JobOf(j *report.Job) *Job {
 	for _, a := range j.Advice {
 		m.Advice = append(m.Advice, &JobAdvice{Kind: Text(a.Kind), Text: Text(a.Text), Stage: narrow(a.Stage), Seconds: a.Seconds})
 	}
+	for _, p := range j.WallTime {
+		m.WallTime = append(m.WallTime, &JobTimePart{Kind: Text(p.Kind), Text: Text(p.Text), Seconds: p.Seconds})
+	}
 	for _, l := range j.Loops {
 		m.Loops = append(m.Loops, &JobLoop{Name: Text(l.Name), Stages: narrowAll(l.Stages), Rounds: narrow(l.Rounds), MaxRounds: narrow(l.MaxRounds), Ended: l.Ended, Converged: l.Converged})
 	}
@@ -80,6 +83,9 @@ func (m *Job) Report() (*report.Job, error) {
 	}
 	for _, a := range m.GetAdvice() {
 		j.Advice = append(j.Advice, report.Advice{Kind: a.GetKind(), Text: a.GetText(), Stage: int(a.GetStage()), Seconds: c.seconds(a.GetSeconds())})
+	}
+	for _, p := range m.GetWallTime() {
+		j.WallTime = append(j.WallTime, report.TimePart{Kind: p.GetKind(), Text: p.GetText(), Seconds: c.seconds(p.GetSeconds())})
 	}
 	for _, l := range m.GetLoops() {
 		j.Loops = append(j.Loops, report.Loop{

@@ -56,6 +56,7 @@ type Job struct {
 	Notes           []string         `json:"notes,omitempty"`       // what it has taken from earlier jobs, and what not
 	Checkpoints     string           `json:"checkpoints,omitempty"` // the directory from which it can be resumed
 	Priority        int              `json:"priority,omitempty"`
+	WallTime        []TimePart       `json:"wall_time,omitempty"`
 	Advice          []Advice         `json:"advice"` // what has made it slow
 }
 

@@ -78,6 +78,7 @@ func Summary(w io.Writer, j Job) {
 		fmt.Fprint(w, "\noutputs\n")
 		writeTable(w, "  ", outputTable(j.Outputs))
 	}
+	writeWallTime(w, j.WallTime)
 	writeAdvice(w, j.Advice)
 	if len(j.Warnings) > 0 {
 		fmt.Fprint(w, "\n")
