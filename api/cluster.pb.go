@@ -2124,6 +2124,7 @@ type JobStage struct {
 	Lookups       []int32                `protobuf:"varint,14,rep,packed,name=lookups,proto3" json:"lookups,omitempty"`
 	Concurrency   int32                  `protobuf:"varint,15,opt,name=concurrency,proto3" json:"concurrency,omitempty"` // of its calls; since 1.8
 	Progress      float64                `protobuf:"fixed64,16,opt,name=progress,proto3" json:"progress,omitempty"`      // as in report.Stage; since 1.9
+	Needs         string                 `protobuf:"bytes,20,opt,name=needs,proto3" json:"needs,omitempty"`              // likewise
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2268,6 +2269,13 @@ func (x *JobStage) GetProgress() float64 {
 		return x.Progress
 	}
 	return 0
+}
+
+func (x *JobStage) GetNeeds() string {
+	if x != nil {
+		return x.Needs
+	}
+	return ""
 }
 
 type JobOutput struct {
@@ -3691,7 +3699,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\tconverged\x18\x06 \x01(\bR\tconverged\"F\n" +
 	"\bJobEvent\x12&\n" +
 	"\x0ftime_unix_nanos\x18\x01 \x01(\x03R\rtimeUnixNanos\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\"\xd7\x03\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"\xed\x03\n" +
 	"\bJobStage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3709,7 +3717,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05reads\x18\r \x03(\x05R\x05reads\x12\x18\n" +
 	"\alookups\x18\x0e \x03(\x05R\alookups\x12 \n" +
 	"\vconcurrency\x18\x0f \x01(\x05R\vconcurrency\x12\x1a\n" +
-	"\bprogress\x18\x10 \x01(\x01R\bprogress\"_\n" +
+	"\bprogress\x18\x10 \x01(\x01R\bprogress\x12\x14\n" +
+	"\x05needs\x18\x14 \x01(\tR\x05needs\"_\n" +
 	"\tJobOutput\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
 	"\x05parts\x18\x02 \x01(\x03R\x05parts\x12\x12\n" +

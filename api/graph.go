@@ -34,7 +34,7 @@ func nodeOf(n *plan.Node) *Node {
 	m := &Node{
 		Id: narrow(n.ID), Kind: uint32(n.Kind), Op: n.Op, Site: n.Site, Inputs: narrowAll(n.Inputs),
 		Sides: narrowAll(n.Sides), Lookup: narrowAll(n.Lookup), Order: uint32(n.Order),
-		Type: n.Type, Given: n.Given, Options: n.Options, Filtered: narrowAll(n.Filtered), Reduces: uint32(n.Reduces),
+		Type: n.Type, Given: n.Given, Options: n.Options, Filtered: narrowAll(n.Filtered), Reduces: uint32(n.Reduces), Needs: needsOf(n.Needs),
 	}
 	if s := n.Source; s != nil {
 		m.Source = &Input{Items: s.Items, ItemBytes: s.ItemBytes, Cut: uint32(s.Cut), Multiline: s.Multiline, TablesAsFiles: s.TablesAsFiles, OnlyNew: s.OnlyNew}
@@ -95,6 +95,7 @@ func (c *checker) node(m *Node) plan.Node {
 		Options:  m.GetOptions(),
 		Filtered: c.nodes("inputs to filter", m.GetFiltered()),
 		Reduces:  uint8(min(m.GetReduces(), math.MaxUint8)),
+		Needs:    c.needs(m.GetNeeds()),
 	}
 	if s := m.GetSource(); s != nil {
 		n.Source = &plan.Input{Items: c.size("a source's items", s.GetItems()), ItemBytes: c.size("an item's size", s.GetItemBytes())}
@@ -153,6 +154,17 @@ func (c *checker) node(m *Node) plan.Node {
 		n.Loop = &plan.Loop{Rounds: int(l.GetRounds()), Next: c.index("a loop's end", l.GetNext(), maxNodes), Done: c.index("a loop's end", l.GetDone(), maxNodes)}
 	}
 	return n
+}
+
+func needsOf(n plan.Needs) *Needs {
+	if n.IsZero() {
+		return nil
+	}
+	return &Needs{Labels: n.Labels, MemoryBytes: n.MemoryBytes}
+}
+
+func (c *checker) needs(m *Needs) plan.Needs {
+	return plan.Needs{Labels: m.GetLabels(), MemoryBytes: c.size("the memory of a task", m.GetMemoryBytes())}
 }
 
 // LocationOf returns the message for a location.

@@ -84,7 +84,7 @@ func (x Step_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Step_Kind.Descriptor instead.
 func (Step_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{27, 0}
+	return file_graph_proto_rawDescGZIP(), []int{28, 0}
 }
 
 type StepResult_Published int32
@@ -136,7 +136,7 @@ func (x StepResult_Published) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StepResult_Published.Descriptor instead.
 func (StepResult_Published) EnumDescriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{28, 0}
+	return file_graph_proto_rawDescGZIP(), []int{29, 0}
 }
 
 type Graph struct {
@@ -887,6 +887,7 @@ type Node struct {
 	Loop          *Loop                  `protobuf:"bytes,19,opt,name=loop,proto3" json:"loop,omitempty"`             // since protocol 2
 	Options       string                 `protobuf:"bytes,20,opt,name=options,proto3" json:"options,omitempty"`       // empty for programs before version 1.8, and unless all masters know it
 	Sort          *Sort                  `protobuf:"bytes,21,opt,name=sort,proto3" json:"sort,omitempty"`             // only with a plan_version
+	Needs         *Needs                 `protobuf:"bytes,22,opt,name=needs,proto3" json:"needs,omitempty"`           // since protocol 3
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1068,6 +1069,65 @@ func (x *Node) GetSort() *Sort {
 	return nil
 }
 
+func (x *Node) GetNeeds() *Needs {
+	if x != nil {
+		return x.Needs
+	}
+	return nil
+}
+
+type Needs struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Labels        []string               `protobuf:"bytes,1,rep,name=labels,proto3" json:"labels,omitempty"`
+	MemoryBytes   int64                  `protobuf:"varint,2,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Needs) Reset() {
+	*x = Needs{}
+	mi := &file_graph_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Needs) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Needs) ProtoMessage() {}
+
+func (x *Needs) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Needs.ProtoReflect.Descriptor instead.
+func (*Needs) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Needs) GetLabels() []string {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
+}
+
+func (x *Needs) GetMemoryBytes() int64 {
+	if x != nil {
+		return x.MemoryBytes
+	}
+	return 0
+}
+
 type Sort struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Sample        int32                  `protobuf:"varint,1,opt,name=sample,proto3" json:"sample,omitempty"`
@@ -1079,7 +1139,7 @@ type Sort struct {
 
 func (x *Sort) Reset() {
 	*x = Sort{}
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_graph_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1091,7 +1151,7 @@ func (x *Sort) String() string {
 func (*Sort) ProtoMessage() {}
 
 func (x *Sort) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_graph_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1104,7 +1164,7 @@ func (x *Sort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sort.ProtoReflect.Descriptor instead.
 func (*Sort) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{10}
+	return file_graph_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Sort) GetSample() int32 {
@@ -1142,7 +1202,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_graph_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1154,7 +1214,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_graph_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1167,7 +1227,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{11}
+	return file_graph_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Connector) GetName() []byte {
@@ -1215,7 +1275,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_graph_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1227,7 +1287,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_graph_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1240,7 +1300,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{12}
+	return file_graph_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Calls) GetConcurrency() int32 {
@@ -1275,7 +1335,7 @@ type Input struct {
 
 func (x *Input) Reset() {
 	*x = Input{}
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_graph_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1287,7 +1347,7 @@ func (x *Input) String() string {
 func (*Input) ProtoMessage() {}
 
 func (x *Input) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_graph_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1300,7 +1360,7 @@ func (x *Input) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Input.ProtoReflect.Descriptor instead.
 func (*Input) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{13}
+	return file_graph_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Input) GetPatterns() [][]byte {
@@ -1393,7 +1453,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_graph_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1405,7 +1465,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_graph_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1418,7 +1478,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{14}
+	return file_graph_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Found) GetFiles() int64 {
@@ -1512,7 +1572,7 @@ type Shuffle struct {
 
 func (x *Shuffle) Reset() {
 	*x = Shuffle{}
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_graph_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1524,7 +1584,7 @@ func (x *Shuffle) String() string {
 func (*Shuffle) ProtoMessage() {}
 
 func (x *Shuffle) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_graph_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1537,7 +1597,7 @@ func (x *Shuffle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shuffle.ProtoReflect.Descriptor instead.
 func (*Shuffle) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{15}
+	return file_graph_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Shuffle) GetPartitioning() uint32 {
@@ -1599,7 +1659,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_graph_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1611,7 +1671,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_graph_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1624,7 +1684,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{16}
+	return file_graph_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Location) GetPath() []byte {
@@ -1708,7 +1768,7 @@ type FileRange struct {
 
 func (x *FileRange) Reset() {
 	*x = FileRange{}
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_graph_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1720,7 +1780,7 @@ func (x *FileRange) String() string {
 func (*FileRange) ProtoMessage() {}
 
 func (x *FileRange) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_graph_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1733,7 +1793,7 @@ func (x *FileRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileRange.ProtoReflect.Descriptor instead.
 func (*FileRange) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{17}
+	return file_graph_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FileRange) GetPath() []byte {
@@ -1820,7 +1880,7 @@ type Split struct {
 
 func (x *Split) Reset() {
 	*x = Split{}
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_graph_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1832,7 +1892,7 @@ func (x *Split) String() string {
 func (*Split) ProtoMessage() {}
 
 func (x *Split) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_graph_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1845,7 +1905,7 @@ func (x *Split) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Split.ProtoReflect.Descriptor instead.
 func (*Split) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{18}
+	return file_graph_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Split) GetFiles() []*FileRange {
@@ -1901,7 +1961,7 @@ type NodeSplits struct {
 
 func (x *NodeSplits) Reset() {
 	*x = NodeSplits{}
-	mi := &file_graph_proto_msgTypes[19]
+	mi := &file_graph_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1913,7 +1973,7 @@ func (x *NodeSplits) String() string {
 func (*NodeSplits) ProtoMessage() {}
 
 func (x *NodeSplits) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[19]
+	mi := &file_graph_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1926,7 +1986,7 @@ func (x *NodeSplits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSplits.ProtoReflect.Descriptor instead.
 func (*NodeSplits) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{19}
+	return file_graph_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *NodeSplits) GetNode() int32 {
@@ -1968,7 +2028,7 @@ type Stage struct {
 
 func (x *Stage) Reset() {
 	*x = Stage{}
-	mi := &file_graph_proto_msgTypes[20]
+	mi := &file_graph_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1980,7 +2040,7 @@ func (x *Stage) String() string {
 func (*Stage) ProtoMessage() {}
 
 func (x *Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[20]
+	mi := &file_graph_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1993,7 +2053,7 @@ func (x *Stage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stage.ProtoReflect.Descriptor instead.
 func (*Stage) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{20}
+	return file_graph_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Stage) GetId() int32 {
@@ -2125,7 +2185,7 @@ type KeyFilter struct {
 
 func (x *KeyFilter) Reset() {
 	*x = KeyFilter{}
-	mi := &file_graph_proto_msgTypes[21]
+	mi := &file_graph_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2137,7 +2197,7 @@ func (x *KeyFilter) String() string {
 func (*KeyFilter) ProtoMessage() {}
 
 func (x *KeyFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[21]
+	mi := &file_graph_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2150,7 +2210,7 @@ func (x *KeyFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyFilter.ProtoReflect.Descriptor instead.
 func (*KeyFilter) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{21}
+	return file_graph_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *KeyFilter) GetExchange() int32 {
@@ -2177,7 +2237,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_graph_proto_msgTypes[22]
+	mi := &file_graph_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2189,7 +2249,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[22]
+	mi := &file_graph_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2202,7 +2262,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{22}
+	return file_graph_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Condition) GetExchange() int32 {
@@ -2230,7 +2290,7 @@ type Skew struct {
 
 func (x *Skew) Reset() {
 	*x = Skew{}
-	mi := &file_graph_proto_msgTypes[23]
+	mi := &file_graph_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2242,7 +2302,7 @@ func (x *Skew) String() string {
 func (*Skew) ProtoMessage() {}
 
 func (x *Skew) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[23]
+	mi := &file_graph_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2255,7 +2315,7 @@ func (x *Skew) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Skew.ProtoReflect.Descriptor instead.
 func (*Skew) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{23}
+	return file_graph_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Skew) GetPartition() int32 {
@@ -2298,7 +2358,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_graph_proto_msgTypes[24]
+	mi := &file_graph_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2310,7 +2370,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[24]
+	mi := &file_graph_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2323,7 +2383,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{24}
+	return file_graph_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Task) GetStage() int32 {
@@ -2415,7 +2475,7 @@ type Coalesced struct {
 
 func (x *Coalesced) Reset() {
 	*x = Coalesced{}
-	mi := &file_graph_proto_msgTypes[25]
+	mi := &file_graph_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2427,7 +2487,7 @@ func (x *Coalesced) String() string {
 func (*Coalesced) ProtoMessage() {}
 
 func (x *Coalesced) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[25]
+	mi := &file_graph_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2440,7 +2500,7 @@ func (x *Coalesced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Coalesced.ProtoReflect.Descriptor instead.
 func (*Coalesced) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{25}
+	return file_graph_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Coalesced) GetCuts() []int32 {
@@ -2496,7 +2556,7 @@ type Orders struct {
 
 func (x *Orders) Reset() {
 	*x = Orders{}
-	mi := &file_graph_proto_msgTypes[26]
+	mi := &file_graph_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2508,7 +2568,7 @@ func (x *Orders) String() string {
 func (*Orders) ProtoMessage() {}
 
 func (x *Orders) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[26]
+	mi := &file_graph_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2521,7 +2581,7 @@ func (x *Orders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orders.ProtoReflect.Descriptor instead.
 func (*Orders) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{26}
+	return file_graph_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Orders) GetOmit() []int32 {
@@ -2661,7 +2721,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_graph_proto_msgTypes[27]
+	mi := &file_graph_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2673,7 +2733,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[27]
+	mi := &file_graph_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2686,7 +2746,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{27}
+	return file_graph_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Step) GetKind() Step_Kind {
@@ -2773,7 +2833,7 @@ type StepResult struct {
 
 func (x *StepResult) Reset() {
 	*x = StepResult{}
-	mi := &file_graph_proto_msgTypes[28]
+	mi := &file_graph_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2785,7 +2845,7 @@ func (x *StepResult) String() string {
 func (*StepResult) ProtoMessage() {}
 
 func (x *StepResult) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[28]
+	mi := &file_graph_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2798,7 +2858,7 @@ func (x *StepResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepResult.ProtoReflect.Descriptor instead.
 func (*StepResult) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{28}
+	return file_graph_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *StepResult) GetListing() *Listing {
@@ -2890,7 +2950,7 @@ type Listing struct {
 
 func (x *Listing) Reset() {
 	*x = Listing{}
-	mi := &file_graph_proto_msgTypes[29]
+	mi := &file_graph_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2902,7 +2962,7 @@ func (x *Listing) String() string {
 func (*Listing) ProtoMessage() {}
 
 func (x *Listing) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[29]
+	mi := &file_graph_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2915,7 +2975,7 @@ func (x *Listing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listing.ProtoReflect.Descriptor instead.
 func (*Listing) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{29}
+	return file_graph_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Listing) GetSplits() []*NodeSplits {
@@ -2956,7 +3016,7 @@ type NodeFound struct {
 
 func (x *NodeFound) Reset() {
 	*x = NodeFound{}
-	mi := &file_graph_proto_msgTypes[30]
+	mi := &file_graph_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2968,7 +3028,7 @@ func (x *NodeFound) String() string {
 func (*NodeFound) ProtoMessage() {}
 
 func (x *NodeFound) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[30]
+	mi := &file_graph_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2981,7 +3041,7 @@ func (x *NodeFound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeFound.ProtoReflect.Descriptor instead.
 func (*NodeFound) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{30}
+	return file_graph_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *NodeFound) GetNode() int32 {
@@ -3022,7 +3082,7 @@ type Metrics struct {
 
 func (x *Metrics) Reset() {
 	*x = Metrics{}
-	mi := &file_graph_proto_msgTypes[31]
+	mi := &file_graph_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3034,7 +3094,7 @@ func (x *Metrics) String() string {
 func (*Metrics) ProtoMessage() {}
 
 func (x *Metrics) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[31]
+	mi := &file_graph_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3047,7 +3107,7 @@ func (x *Metrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metrics.ProtoReflect.Descriptor instead.
 func (*Metrics) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{31}
+	return file_graph_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Metrics) GetRowsIn() int64 {
@@ -3177,7 +3237,7 @@ type CallCounts struct {
 
 func (x *CallCounts) Reset() {
 	*x = CallCounts{}
-	mi := &file_graph_proto_msgTypes[32]
+	mi := &file_graph_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3189,7 +3249,7 @@ func (x *CallCounts) String() string {
 func (*CallCounts) ProtoMessage() {}
 
 func (x *CallCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[32]
+	mi := &file_graph_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3202,7 +3262,7 @@ func (x *CallCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallCounts.ProtoReflect.Descriptor instead.
 func (*CallCounts) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{32}
+	return file_graph_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CallCounts) GetDone() int64 {
@@ -3264,7 +3324,7 @@ type ShuffleOutput struct {
 
 func (x *ShuffleOutput) Reset() {
 	*x = ShuffleOutput{}
-	mi := &file_graph_proto_msgTypes[33]
+	mi := &file_graph_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3276,7 +3336,7 @@ func (x *ShuffleOutput) String() string {
 func (*ShuffleOutput) ProtoMessage() {}
 
 func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[33]
+	mi := &file_graph_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3289,7 +3349,7 @@ func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShuffleOutput.ProtoReflect.Descriptor instead.
 func (*ShuffleOutput) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{33}
+	return file_graph_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ShuffleOutput) GetExchange() int32 {
@@ -3322,7 +3382,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_graph_proto_msgTypes[34]
+	mi := &file_graph_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3334,7 +3394,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[34]
+	mi := &file_graph_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3347,7 +3407,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{34}
+	return file_graph_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Part) GetSink() int32 {
@@ -3422,7 +3482,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_graph_proto_msgTypes[35]
+	mi := &file_graph_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3434,7 +3494,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[35]
+	mi := &file_graph_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3447,7 +3507,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{35}
+	return file_graph_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Result) GetShuffles() []*ShuffleOutput {
@@ -3518,7 +3578,7 @@ type Folded struct {
 
 func (x *Folded) Reset() {
 	*x = Folded{}
-	mi := &file_graph_proto_msgTypes[36]
+	mi := &file_graph_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3530,7 +3590,7 @@ func (x *Folded) String() string {
 func (*Folded) ProtoMessage() {}
 
 func (x *Folded) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[36]
+	mi := &file_graph_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3543,7 +3603,7 @@ func (x *Folded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Folded.ProtoReflect.Descriptor instead.
 func (*Folded) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{36}
+	return file_graph_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Folded) GetExchange() int32 {
@@ -3585,7 +3645,7 @@ type Frequent struct {
 
 func (x *Frequent) Reset() {
 	*x = Frequent{}
-	mi := &file_graph_proto_msgTypes[37]
+	mi := &file_graph_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3597,7 +3657,7 @@ func (x *Frequent) String() string {
 func (*Frequent) ProtoMessage() {}
 
 func (x *Frequent) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[37]
+	mi := &file_graph_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3610,7 +3670,7 @@ func (x *Frequent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frequent.ProtoReflect.Descriptor instead.
 func (*Frequent) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{37}
+	return file_graph_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Frequent) GetExchange() int32 {
@@ -3648,7 +3708,7 @@ type Quarantine struct {
 
 func (x *Quarantine) Reset() {
 	*x = Quarantine{}
-	mi := &file_graph_proto_msgTypes[38]
+	mi := &file_graph_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3660,7 +3720,7 @@ func (x *Quarantine) String() string {
 func (*Quarantine) ProtoMessage() {}
 
 func (x *Quarantine) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[38]
+	mi := &file_graph_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3673,7 +3733,7 @@ func (x *Quarantine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quarantine.ProtoReflect.Descriptor instead.
 func (*Quarantine) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{38}
+	return file_graph_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Quarantine) GetRecords() []byte {
@@ -3725,7 +3785,7 @@ type LostInput struct {
 
 func (x *LostInput) Reset() {
 	*x = LostInput{}
-	mi := &file_graph_proto_msgTypes[39]
+	mi := &file_graph_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3737,7 +3797,7 @@ func (x *LostInput) String() string {
 func (*LostInput) ProtoMessage() {}
 
 func (x *LostInput) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[39]
+	mi := &file_graph_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3750,7 +3810,7 @@ func (x *LostInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostInput.ProtoReflect.Descriptor instead.
 func (*LostInput) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{39}
+	return file_graph_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *LostInput) GetFiles() int64 {
@@ -3860,7 +3920,7 @@ const file_graph_proto_rawDesc = "" +
 	"\x04Loop\x12\x16\n" +
 	"\x06rounds\x18\x01 \x01(\x05R\x06rounds\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x05R\x04next\x12\x12\n" +
-	"\x04done\x18\x03 \x01(\x05R\x04done\"\x84\x05\n" +
+	"\x04done\x18\x03 \x01(\x05R\x04done\"\xac\x05\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x0e\n" +
@@ -3885,7 +3945,11 @@ const file_graph_proto_rawDesc = "" +
 	"checkpoint\x12#\n" +
 	"\x04loop\x18\x13 \x01(\v2\x0f.fletch.v1.LoopR\x04loop\x12\x18\n" +
 	"\aoptions\x18\x14 \x01(\tR\aoptions\x12#\n" +
-	"\x04sort\x18\x15 \x01(\v2\x0f.fletch.v1.SortR\x04sort\"N\n" +
+	"\x04sort\x18\x15 \x01(\v2\x0f.fletch.v1.SortR\x04sort\x12&\n" +
+	"\x05needs\x18\x16 \x01(\v2\x10.fletch.v1.NeedsR\x05needs\"B\n" +
+	"\x05Needs\x12\x16\n" +
+	"\x06labels\x18\x01 \x03(\tR\x06labels\x12!\n" +
+	"\fmemory_bytes\x18\x02 \x01(\x03R\vmemoryBytes\"N\n" +
 	"\x04Sort\x12\x16\n" +
 	"\x06sample\x18\x01 \x01(\x05R\x06sample\x12\x16\n" +
 	"\x06bounds\x18\x02 \x01(\x05R\x06bounds\x12\x16\n" +
@@ -4197,7 +4261,7 @@ func file_graph_proto_rawDescGZIP() []byte {
 }
 
 var file_graph_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_graph_proto_goTypes = []any{
 	(Step_Kind)(0),            // 0: fletch.v1.Step.Kind
 	(StepResult_Published)(0), // 1: fletch.v1.StepResult.Published
@@ -4211,37 +4275,38 @@ var file_graph_proto_goTypes = []any{
 	(*Checkpoint)(nil),        // 9: fletch.v1.Checkpoint
 	(*Loop)(nil),              // 10: fletch.v1.Loop
 	(*Node)(nil),              // 11: fletch.v1.Node
-	(*Sort)(nil),              // 12: fletch.v1.Sort
-	(*Connector)(nil),         // 13: fletch.v1.Connector
-	(*Calls)(nil),             // 14: fletch.v1.Calls
-	(*Input)(nil),             // 15: fletch.v1.Input
-	(*Found)(nil),             // 16: fletch.v1.Found
-	(*Shuffle)(nil),           // 17: fletch.v1.Shuffle
-	(*Location)(nil),          // 18: fletch.v1.Location
-	(*FileRange)(nil),         // 19: fletch.v1.FileRange
-	(*Split)(nil),             // 20: fletch.v1.Split
-	(*NodeSplits)(nil),        // 21: fletch.v1.NodeSplits
-	(*Stage)(nil),             // 22: fletch.v1.Stage
-	(*KeyFilter)(nil),         // 23: fletch.v1.KeyFilter
-	(*Condition)(nil),         // 24: fletch.v1.Condition
-	(*Skew)(nil),              // 25: fletch.v1.Skew
-	(*Task)(nil),              // 26: fletch.v1.Task
-	(*Coalesced)(nil),         // 27: fletch.v1.Coalesced
-	(*Orders)(nil),            // 28: fletch.v1.Orders
-	(*Step)(nil),              // 29: fletch.v1.Step
-	(*StepResult)(nil),        // 30: fletch.v1.StepResult
-	(*Listing)(nil),           // 31: fletch.v1.Listing
-	(*NodeFound)(nil),         // 32: fletch.v1.NodeFound
-	(*Metrics)(nil),           // 33: fletch.v1.Metrics
-	(*CallCounts)(nil),        // 34: fletch.v1.CallCounts
-	(*ShuffleOutput)(nil),     // 35: fletch.v1.ShuffleOutput
-	(*Part)(nil),              // 36: fletch.v1.Part
-	(*Result)(nil),            // 37: fletch.v1.Result
-	(*Folded)(nil),            // 38: fletch.v1.Folded
-	(*Frequent)(nil),          // 39: fletch.v1.Frequent
-	(*Quarantine)(nil),        // 40: fletch.v1.Quarantine
-	(*LostInput)(nil),         // 41: fletch.v1.LostInput
-	nil,                       // 42: fletch.v1.Result.CountersEntry
+	(*Needs)(nil),             // 12: fletch.v1.Needs
+	(*Sort)(nil),              // 13: fletch.v1.Sort
+	(*Connector)(nil),         // 14: fletch.v1.Connector
+	(*Calls)(nil),             // 15: fletch.v1.Calls
+	(*Input)(nil),             // 16: fletch.v1.Input
+	(*Found)(nil),             // 17: fletch.v1.Found
+	(*Shuffle)(nil),           // 18: fletch.v1.Shuffle
+	(*Location)(nil),          // 19: fletch.v1.Location
+	(*FileRange)(nil),         // 20: fletch.v1.FileRange
+	(*Split)(nil),             // 21: fletch.v1.Split
+	(*NodeSplits)(nil),        // 22: fletch.v1.NodeSplits
+	(*Stage)(nil),             // 23: fletch.v1.Stage
+	(*KeyFilter)(nil),         // 24: fletch.v1.KeyFilter
+	(*Condition)(nil),         // 25: fletch.v1.Condition
+	(*Skew)(nil),              // 26: fletch.v1.Skew
+	(*Task)(nil),              // 27: fletch.v1.Task
+	(*Coalesced)(nil),         // 28: fletch.v1.Coalesced
+	(*Orders)(nil),            // 29: fletch.v1.Orders
+	(*Step)(nil),              // 30: fletch.v1.Step
+	(*StepResult)(nil),        // 31: fletch.v1.StepResult
+	(*Listing)(nil),           // 32: fletch.v1.Listing
+	(*NodeFound)(nil),         // 33: fletch.v1.NodeFound
+	(*Metrics)(nil),           // 34: fletch.v1.Metrics
+	(*CallCounts)(nil),        // 35: fletch.v1.CallCounts
+	(*ShuffleOutput)(nil),     // 36: fletch.v1.ShuffleOutput
+	(*Part)(nil),              // 37: fletch.v1.Part
+	(*Result)(nil),            // 38: fletch.v1.Result
+	(*Folded)(nil),            // 39: fletch.v1.Folded
+	(*Frequent)(nil),          // 40: fletch.v1.Frequent
+	(*Quarantine)(nil),        // 41: fletch.v1.Quarantine
+	(*LostInput)(nil),         // 42: fletch.v1.LostInput
+	nil,                       // 43: fletch.v1.Result.CountersEntry
 }
 var file_graph_proto_depIdxs = []int32{
 	11, // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
@@ -4251,55 +4316,56 @@ var file_graph_proto_depIdxs = []int32{
 	4,  // 4: fletch.v1.RunSpec.progress:type_name -> fletch.v1.RunProgress
 	7,  // 5: fletch.v1.Earlier.stored:type_name -> fletch.v1.Stored
 	8,  // 6: fletch.v1.Stored.seal:type_name -> fletch.v1.Seal
-	36, // 7: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
-	36, // 8: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
-	15, // 9: fletch.v1.Node.source:type_name -> fletch.v1.Input
-	17, // 10: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
-	18, // 11: fletch.v1.Node.sink:type_name -> fletch.v1.Location
-	14, // 12: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
-	13, // 13: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
+	37, // 7: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
+	37, // 8: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
+	16, // 9: fletch.v1.Node.source:type_name -> fletch.v1.Input
+	18, // 10: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
+	19, // 11: fletch.v1.Node.sink:type_name -> fletch.v1.Location
+	15, // 12: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
+	14, // 13: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
 	9,  // 14: fletch.v1.Node.checkpoint:type_name -> fletch.v1.Checkpoint
 	10, // 15: fletch.v1.Node.loop:type_name -> fletch.v1.Loop
-	12, // 16: fletch.v1.Node.sort:type_name -> fletch.v1.Sort
-	16, // 17: fletch.v1.Input.found:type_name -> fletch.v1.Found
-	19, // 18: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
-	20, // 19: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
-	24, // 20: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
-	23, // 21: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
-	20, // 22: fletch.v1.Task.split:type_name -> fletch.v1.Split
-	29, // 23: fletch.v1.Task.step:type_name -> fletch.v1.Step
-	28, // 24: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
-	27, // 25: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
-	36, // 26: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
-	36, // 27: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
-	36, // 28: fletch.v1.Orders.skip:type_name -> fletch.v1.Part
-	0,  // 29: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
-	36, // 30: fletch.v1.Step.parts:type_name -> fletch.v1.Part
-	36, // 31: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
-	31, // 32: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
-	1,  // 33: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
-	21, // 34: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
-	32, // 35: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
-	6,  // 36: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
-	4,  // 37: fletch.v1.Listing.progress:type_name -> fletch.v1.RunProgress
-	16, // 38: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
-	34, // 39: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
-	35, // 40: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
-	36, // 41: fletch.v1.Result.parts:type_name -> fletch.v1.Part
-	42, // 42: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
-	33, // 43: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
-	40, // 44: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
-	39, // 45: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
-	30, // 46: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
-	38, // 47: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
-	36, // 48: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
-	36, // 49: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
-	41, // 50: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
-	51, // [51:51] is the sub-list for method output_type
-	51, // [51:51] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	13, // 16: fletch.v1.Node.sort:type_name -> fletch.v1.Sort
+	12, // 17: fletch.v1.Node.needs:type_name -> fletch.v1.Needs
+	17, // 18: fletch.v1.Input.found:type_name -> fletch.v1.Found
+	20, // 19: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
+	21, // 20: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
+	25, // 21: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
+	24, // 22: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
+	21, // 23: fletch.v1.Task.split:type_name -> fletch.v1.Split
+	30, // 24: fletch.v1.Task.step:type_name -> fletch.v1.Step
+	29, // 25: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
+	28, // 26: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
+	37, // 27: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
+	37, // 28: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
+	37, // 29: fletch.v1.Orders.skip:type_name -> fletch.v1.Part
+	0,  // 30: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
+	37, // 31: fletch.v1.Step.parts:type_name -> fletch.v1.Part
+	37, // 32: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
+	32, // 33: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
+	1,  // 34: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
+	22, // 35: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
+	33, // 36: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
+	6,  // 37: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
+	4,  // 38: fletch.v1.Listing.progress:type_name -> fletch.v1.RunProgress
+	17, // 39: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
+	35, // 40: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
+	36, // 41: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
+	37, // 42: fletch.v1.Result.parts:type_name -> fletch.v1.Part
+	43, // 43: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
+	34, // 44: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
+	41, // 45: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
+	40, // 46: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
+	31, // 47: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
+	39, // 48: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
+	37, // 49: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
+	37, // 50: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
+	42, // 51: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
+	52, // [52:52] is the sub-list for method output_type
+	52, // [52:52] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_graph_proto_init() }
@@ -4313,7 +4379,7 @@ func file_graph_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_graph_proto_rawDesc), len(file_graph_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   41,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -150,6 +150,7 @@ func jobStageOf(s *report.Stage) *JobStage {
 		Lookups:       narrowAll(s.Lookups),
 		Concurrency:   narrow(s.Concurrency),
 		Progress:      s.Progress,
+		Needs:         Text(s.Needs),
 	}
 }
 
@@ -177,6 +178,7 @@ func (c *checker) jobStage(m *JobStage) report.Stage {
 		Lookups:       c.nodes("stages that it looks up", m.GetLookups()),
 		Concurrency:   int(c.size("its concurrency", int64(m.GetConcurrency()))),
 		Progress:      m.GetProgress(),
+		Needs:         m.GetNeeds(),
 		FailedRecords: c.size("its failed records", m.GetFailedRecords()),
 	}
 }

@@ -56,7 +56,7 @@ func StageSpecOf(s *plan.Spec) *StageSpec {
 	r := &s.Rule
 	m := &StageSpec{
 		Inputs: narrowAll(s.Inputs), Connector: []byte(s.Connector), OmitEmpty: s.OmitEmpty,
-		Policy: &Policy{Slotless: s.Policy.Slotless, SingleAttempts: s.Policy.SingleAttempts, Costly: s.Policy.Costly, Patience: narrow(s.Policy.Patience)},
+		Policy: &Policy{Slotless: s.Policy.Slotless, SingleAttempts: s.Policy.SingleAttempts, Costly: s.Policy.Costly, Patience: narrow(s.Policy.Patience), Needs: needsOf(s.Policy.Needs)},
 		Rule: &TaskRule{
 			Kind: uint32(r.Kind), Tasks: narrow(r.Tasks), Items: r.Items, ItemBytes: r.ItemBytes, GroupBytes: r.GroupBytes, GroupPartitions: narrow(r.GroupPartitions),
 			SampleRuns: narrow(r.Sampling.Runs), SampleRunBytes: r.Sampling.RunBytes, SampleWholeBytes: r.Sampling.WholeBytes,
@@ -106,7 +106,7 @@ func (m *StageSpec) Plan(stage *plan.Stage) (plan.Spec, error) {
 }
 
 func (c *checker) policy(m *Policy) plan.Policy {
-	p := plan.Policy{Slotless: m.GetSlotless(), SingleAttempts: m.GetSingleAttempts(), Costly: m.GetCostly(), Patience: c.number(m.GetPatience())}
+	p := plan.Policy{Slotless: m.GetSlotless(), SingleAttempts: m.GetSingleAttempts(), Costly: m.GetCostly(), Patience: c.number(m.GetPatience()), Needs: c.needs(m.GetNeeds())}
 	for _, l := range m.GetLimits() {
 		p.Limits = append(p.Limits, plan.Limit{Node: c.index("a connector", l.GetNode(), maxNodes), Attempts: c.number(l.GetAttempts())})
 	}

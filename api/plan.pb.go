@@ -315,6 +315,7 @@ type Policy struct {
 	Costly         bool                   `protobuf:"varint,3,opt,name=costly,proto3" json:"costly,omitempty"`
 	Patience       int32                  `protobuf:"varint,4,opt,name=patience,proto3" json:"patience,omitempty"`
 	Limits         []*Policy_Limit        `protobuf:"bytes,5,rep,name=limits,proto3" json:"limits,omitempty"`
+	Needs          *Needs                 `protobuf:"bytes,6,opt,name=needs,proto3" json:"needs,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -380,6 +381,13 @@ func (x *Policy) GetPatience() int32 {
 func (x *Policy) GetLimits() []*Policy_Limit {
 	if x != nil {
 		return x.Limits
+	}
+	return nil
+}
+
+func (x *Policy) GetNeeds() *Needs {
+	if x != nil {
+		return x.Needs
 	}
 	return nil
 }
@@ -1015,13 +1023,14 @@ const file_plan_proto_rawDesc = "" +
 	"\x06writes\x18\f \x03(\rR\x06writes\x12\x1d\n" +
 	"\n" +
 	"omit_empty\x18\r \x01(\bR\tomitEmpty\x12)\n" +
-	"\x06policy\x18\x0e \x01(\v2\x11.fletch.v1.PolicyR\x06policy\"\xeb\x01\n" +
+	"\x06policy\x18\x0e \x01(\v2\x11.fletch.v1.PolicyR\x06policy\"\x93\x02\n" +
 	"\x06Policy\x12\x1a\n" +
 	"\bslotless\x18\x01 \x01(\bR\bslotless\x12'\n" +
 	"\x0fsingle_attempts\x18\x02 \x01(\bR\x0esingleAttempts\x12\x16\n" +
 	"\x06costly\x18\x03 \x01(\bR\x06costly\x12\x1a\n" +
 	"\bpatience\x18\x04 \x01(\x05R\bpatience\x12/\n" +
-	"\x06limits\x18\x05 \x03(\v2\x17.fletch.v1.Policy.LimitR\x06limits\x1a7\n" +
+	"\x06limits\x18\x05 \x03(\v2\x17.fletch.v1.Policy.LimitR\x06limits\x12&\n" +
+	"\x05needs\x18\x06 \x01(\v2\x10.fletch.v1.NeedsR\x05needs\x1a7\n" +
 	"\x05Limit\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x1a\n" +
 	"\battempts\x18\x02 \x01(\x05R\battempts\"\x82\x06\n" +
@@ -1108,7 +1117,8 @@ var file_plan_proto_goTypes = []any{
 	(*Division_Sample)(nil),  // 10: fletch.v1.Division.Sample
 	(*Stage)(nil),            // 11: fletch.v1.Stage
 	(*Loop)(nil),             // 12: fletch.v1.Loop
-	(*Skew)(nil),             // 13: fletch.v1.Skew
+	(*Needs)(nil),            // 13: fletch.v1.Needs
+	(*Skew)(nil),             // 14: fletch.v1.Skew
 }
 var file_plan_proto_depIdxs = []int32{
 	11, // 0: fletch.v1.JobPlan.stages:type_name -> fletch.v1.Stage
@@ -1118,16 +1128,17 @@ var file_plan_proto_depIdxs = []int32{
 	4,  // 4: fletch.v1.StageSpec.rule:type_name -> fletch.v1.TaskRule
 	3,  // 5: fletch.v1.StageSpec.policy:type_name -> fletch.v1.Policy
 	6,  // 6: fletch.v1.Policy.limits:type_name -> fletch.v1.Policy.Limit
-	7,  // 7: fletch.v1.TaskRule.runs:type_name -> fletch.v1.TaskRule.Grain
-	8,  // 8: fletch.v1.TaskRule.folding:type_name -> fletch.v1.TaskRule.Folding
-	10, // 9: fletch.v1.Division.samples:type_name -> fletch.v1.Division.Sample
-	13, // 10: fletch.v1.Division.skew:type_name -> fletch.v1.Skew
-	9,  // 11: fletch.v1.Division.stripes:type_name -> fletch.v1.Division.Stripes
-	12, // [12:12] is the sub-list for method output_type
-	12, // [12:12] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	13, // 7: fletch.v1.Policy.needs:type_name -> fletch.v1.Needs
+	7,  // 8: fletch.v1.TaskRule.runs:type_name -> fletch.v1.TaskRule.Grain
+	8,  // 9: fletch.v1.TaskRule.folding:type_name -> fletch.v1.TaskRule.Folding
+	10, // 10: fletch.v1.Division.samples:type_name -> fletch.v1.Division.Sample
+	14, // 11: fletch.v1.Division.skew:type_name -> fletch.v1.Skew
+	9,  // 12: fletch.v1.Division.stripes:type_name -> fletch.v1.Division.Stripes
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }

@@ -11,7 +11,7 @@ import (
 // message, but not for a field that may be ignored. docs/format/executor.md describes the versions.
 const Protocol = RunProtocol
 
-// RunProtocol is the version of jobs whose steps only a program of version 1.9 or later performs correctly.
+// RunProtocol is the version of jobs whose steps only a program of version 1.9 or later performs correctly, or that use RunOn.
 const RunProtocol = 3
 
 // BaseProtocol is the version of jobs that use nothing newer. They run on masters and workers since version 1.1.
@@ -23,7 +23,7 @@ func ProtocolFor(g *plan.Graph, env *Environment) uint32 {
 	positioned := func(n plan.Node) bool {
 		return n.Connector != nil && (n.Sink != nil || n.Source != nil && n.Source.OnlyNew)
 	}
-	if g.TakesTurns() || g.HasTables() || slices.ContainsFunc(g.Sinks(), (*plan.Node).WritesTable) ||
+	if g.TakesTurns() || g.HasTables() || g.HasNeeds() || slices.ContainsFunc(g.Sinks(), (*plan.Node).WritesTable) ||
 		g.Copy() != nil || g.Run != nil && (g.Run.MaxFiles > 0 || g.Run.MaxBytes > 0) ||
 		g.OnlyNew() && (len(g.Sinks()) > 1 || slices.ContainsFunc(g.Nodes, positioned)) {
 		return RunProtocol

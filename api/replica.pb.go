@@ -1949,6 +1949,7 @@ type LogCommand_Fail struct {
 	// The result of planning again, unless it is a legacy job:
 	Plan          *JobPlan `protobuf:"bytes,10,opt,name=plan,proto3" json:"plan,omitempty"`
 	Splits        []*Split `protobuf:"bytes,11,rep,name=splits,proto3" json:"splits,omitempty"`
+	ExceededBytes int64    `protobuf:"varint,12,opt,name=exceeded_bytes,json=exceededBytes,proto3" json:"exceeded_bytes,omitempty"` // since version 3 of the cluster
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2058,6 +2059,13 @@ func (x *LogCommand_Fail) GetSplits() []*Split {
 		return x.Splits
 	}
 	return nil
+}
+
+func (x *LogCommand_Fail) GetExceededBytes() int64 {
+	if x != nil {
+		return x.ExceededBytes
+	}
+	return 0
 }
 
 type LogCommand_Publish struct {
@@ -3624,6 +3632,7 @@ type SnapshotRecord_Failure struct {
 	Class         uint32                 `protobuf:"varint,3,opt,name=class,proto3" json:"class,omitempty"` // fault.Class
 	Message       string                 `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
 	AtUnixNanos   int64                  `protobuf:"varint,5,opt,name=at_unix_nanos,json=atUnixNanos,proto3" json:"at_unix_nanos,omitempty"`
+	ExceededBytes int64                  `protobuf:"varint,6,opt,name=exceeded_bytes,json=exceededBytes,proto3" json:"exceeded_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3689,6 +3698,13 @@ func (x *SnapshotRecord_Failure) GetMessage() string {
 func (x *SnapshotRecord_Failure) GetAtUnixNanos() int64 {
 	if x != nil {
 		return x.AtUnixNanos
+	}
+	return 0
+}
+
+func (x *SnapshotRecord_Failure) GetExceededBytes() int64 {
+	if x != nil {
+		return x.ExceededBytes
 	}
 	return 0
 }
@@ -4182,7 +4198,7 @@ const file_replica_proto_rawDesc = "" +
 	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\x1a\n" +
 	"plan.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xf8\"\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\x9f#\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -4259,7 +4275,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x06result\x18\x02 \x01(\v2\x11.fletch.v1.ResultR\x06result\x12\x16\n" +
 	"\x06worker\x18\x03 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\x12,\n" +
-	"\x12ordered_unix_nanos\x18\x05 \x01(\x03R\x10orderedUnixNanos\x1a\xa1\x03\n" +
+	"\x12ordered_unix_nanos\x18\x05 \x01(\x03R\x10orderedUnixNanos\x1a\xc8\x03\n" +
 	"\x04Fail\x126\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1c.fletch.v1.ReplicatedAttemptR\aattempt\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\rR\x05class\x12\x18\n" +
@@ -4272,7 +4288,8 @@ const file_replica_proto_rawDesc = "" +
 	"\adamaged\x18\t \x01(\bR\adamaged\x12&\n" +
 	"\x04plan\x18\n" +
 	" \x01(\v2\x12.fletch.v1.JobPlanR\x04plan\x12(\n" +
-	"\x06splits\x18\v \x03(\v2\x10.fletch.v1.SplitR\x06splits\x1a\x1b\n" +
+	"\x06splits\x18\v \x03(\v2\x10.fletch.v1.SplitR\x06splits\x12%\n" +
+	"\x0eexceeded_bytes\x18\f \x01(\x03R\rexceededBytes\x1a\x1b\n" +
 	"\aPublish\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x1aY\n" +
 	"\tPublished\x12\x10\n" +
@@ -4360,7 +4377,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\fR\amembers\x12#\n" +
-	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xd4&\n" +
+	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xfb&\n" +
 	"\x0eSnapshotRecord\x124\n" +
 	"\x04head\x18\x01 \x01(\v2\x1e.fletch.v1.SnapshotRecord.HeadH\x00R\x04head\x12:\n" +
 	"\x06worker\x18\x02 \x01(\v2 .fletch.v1.SnapshotRecord.WorkerH\x00R\x06worker\x127\n" +
@@ -4463,13 +4480,14 @@ const file_replica_proto_rawDesc = "" +
 	"\x04sink\x18\x01 \x01(\x05R\x04sink\x12\x14\n" +
 	"\x05parts\x18\x02 \x01(\x05R\x05parts\x12\x12\n" +
 	"\x04rows\x18\x03 \x01(\x03R\x04rows\x12\x14\n" +
-	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x1a\xad\x01\n" +
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x1a\xd4\x01\n" +
 	"\aFailure\x126\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1c.fletch.v1.ReplicatedAttemptR\aattempt\x12\x16\n" +
 	"\x06worker\x18\x02 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05class\x18\x03 \x01(\rR\x05class\x12\x18\n" +
 	"\amessage\x18\x04 \x01(\tR\amessage\x12\"\n" +
-	"\rat_unix_nanos\x18\x05 \x01(\x03R\vatUnixNanos\x1a\x86\x04\n" +
+	"\rat_unix_nanos\x18\x05 \x01(\x03R\vatUnixNanos\x12%\n" +
+	"\x0eexceeded_bytes\x18\x06 \x01(\x03R\rexceededBytes\x1a\x86\x04\n" +
 	"\x05Stage\x12&\n" +
 	"\x05stage\x18\x01 \x01(\v2\x10.fletch.v1.StageR\x05stage\x12\x1c\n" +
 	"\tcommitted\x18\x02 \x01(\x05R\tcommitted\x12\x16\n" +

@@ -45,6 +45,18 @@ func caller() string {
 	return site
 }
 
+// origin identifies the call in the job's code that adds a node, by a hash of its stack. Unlike caller, it tells apart the calls on one line.
+func origin() (hash uint64) {
+	pcs := make([]uintptr, 256)
+	frames := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs)])
+	for f, more := frames.Next(); more; f, more = frames.Next() {
+		if hash != 0 || !inFletch(&f) {
+			hash = hash*0x9e3779b97f4a7c15 + uint64(f.PC)
+		}
+	}
+	return hash
+}
+
 // inFletch reports whether a frame belongs to a package that adds operators on behalf of a job.
 func inFletch(f *runtime.Frame) bool {
 	return hasPrefix(f.Function, "fletch/engine.", "fletch/format/", "fletch/local.") ||

@@ -143,9 +143,9 @@ func protocolOf(r *api.SubmitRequest, graph *plan.Graph, version clusterVersion)
 	case said > api.Protocol:
 		return 0, errors.New("this fletch is newer than the cluster's masters, which don't support all of the job: upgrade them first")
 	case max(said, needed) == api.RunProtocol && graph.Run == nil:
-		return 0, errors.New("the job keeps a position in a way that this fletch does not support: build and submit it with version 1.9 or later")
+		return 0, errors.New("the job uses RunOn or keeps a position in a way that this fletch does not support: build and submit it with version 1.9 or later")
 	case needed == api.RunProtocol:
-		return needed, version.require(3, "jobs with --id, with limits of new files, or with a position and connectors or several outputs")
+		return needed, version.require(3, "jobs with --id, with RunOn, with limits of new files, or with a position and connectors or several outputs")
 	case said > needed: // the job's program has asked for it, and the submitter has dropped what it did not know of the graph
 		return 0, errors.New("the job has calls, connectors, checkpoints or loops, which this fletch does not support: submit it with version 1.8 or later")
 	case needed == api.BaseProtocol:

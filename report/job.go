@@ -84,6 +84,7 @@ type Stage struct {
 	Lookups       []int        `json:"lookups,omitempty"`        // the stages that have written its side inputs
 	Concurrency   int          `json:"concurrency,omitempty"`    // the most calls that it has in flight; zero if it makes none
 	Progress      float64      `json:"progress,omitempty"`       // the share of its input files that it has read; zero unless it is running
+	Needs         string       `json:"needs,omitempty"`          // what it asks of workers, such as "the label gpu"
 }
 
 // Lost counts the files and the long records that a job has quarantined.

@@ -93,6 +93,8 @@ type Node struct {
 	// Options is a hash of whatever else decides the operator's records, besides its functions: a reader's options, or the fields of a join.
 	// Only checkpoints compare it. It may be empty.
 	Options string `json:"-"`
+	// Needs selects the workers that may run the operator. It affects no record, so neither fingerprints nor checkpoints compare it.
+	Needs Needs `json:"-"`
 
 	Source   *Input    `json:"source,omitempty"`   // set for a Source
 	Exchange *Shuffle  `json:"exchange,omitempty"` // set for an Exchange

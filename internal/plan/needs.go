@@ -1,9 +1,18 @@
 package plan
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 
 	"fletch/internal/units"
+)
+
+// Limits of needs.
+const (
+	maxLabels      = 32 // of a worker, and of all operators of a job
+	maxLabelBytes  = 63
+	maxNeededBytes = 1 << 44 // sums of such numbers don't overflow
 )
 
 // Needs is what the tasks of a stage ask of their worker. Every worker that is not dedicated meets the zero value.
@@ -33,3 +42,53 @@ func (n Needs) String() string {
 // WorkerBytes returns how much of a worker's memory each task occupies. Tasks may ask for two thirds of it in all, because blocks and the
 // engine need the rest.
 func (n Needs) WorkerBytes() int64 { return n.MemoryBytes + n.MemoryBytes/2 }
+
+// With returns the needs of a task that has both: all labels, and the larger amount of memory.
+func (n Needs) With(o Needs) Needs {
+	labels := slices.Concat(n.Labels, o.Labels)
+	slices.Sort(labels)
+	return Needs{Labels: slices.Compact(labels), MemoryBytes: max(n.MemoryBytes, o.MemoryBytes)}
+}
+
+// Check returns an error if a label or the amount of memory is invalid.
+func (n Needs) Check() error {
+	if n.MemoryBytes != 0 && (n.MemoryBytes < 1<<20 || n.MemoryBytes > maxNeededBytes) {
+		return fmt.Errorf("MemoryBytes is %d: pass a number of bytes from 1 MiB to 16 TiB, such as 8<<30", n.MemoryBytes)
+	}
+	if len(n.Labels) > maxLabels {
+		return fmt.Errorf("there are %d labels: use at most %d", len(n.Labels), maxLabels)
+	}
+	for _, label := range n.Labels {
+		if label == "" || len(label) > maxLabelBytes || strings.Trim(label, "abcdefghijklmnopqrstuvwxyz0123456789-_.=/") != "" {
+			return fmt.Errorf("%.100q is not a label: use 1 to %d lower-case letters, digits and -_.=/", label, maxLabelBytes)
+		}
+	}
+	return nil
+}
+
+// ParseLabels returns the labels in a comma-separated list, sorted and without repetitions. An empty text has none.
+func ParseLabels(text string) ([]string, error) {
+	n := Needs{}.With(Needs{Labels: strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })})
+	return n.Labels, n.Check()
+}
+
+// HasNeeds reports whether an operator of the graph asks for labels or memory.
+func (g *Graph) HasNeeds() bool {
+	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return !n.Needs.IsZero() })
+}
+
+// needs checks the needs of each operator, and those of all together, which one stage may have.
+func (p *problems) needs(g *Graph) {
+	var all Needs
+	for i := range g.Nodes {
+		err := g.Nodes[i].Needs.Check()
+		if err == nil {
+			all = all.With(g.Nodes[i].Needs)
+			err = all.Check()
+		}
+		if err != nil {
+			p.check(false, "RunOn of %.*s: %w", maxPath, &g.Nodes[i], err)
+			return
+		}
+	}
+}

@@ -103,6 +103,9 @@ func (e *explainer) header(s *plan.Spec) string {
 	if s.Loop != 0 {
 		words = append(words, fmt.Sprintf("in each round of %d", s.Loop))
 	}
+	if !s.Policy.Needs.IsZero() {
+		words = append(words, "needs "+s.Policy.Needs.String())
+	}
 	if s.OrderDependent {
 		words = append(words, "order-dependent")
 	}

@@ -46,6 +46,8 @@ type Fail struct {
 	// Lost are the committed attempts whose output could not be read, for FetchFailed. Their tasks become pending
 	// again.
 	Lost []AttemptID
+	// ExceededBytes is as in Failure. It needs version 3 of the cluster.
+	ExceededBytes int64
 	// Damaged says that a stored piece could not be read, for FetchFailed.
 	Damaged bool
 	// Replan is for that, and for a connector's lost plan. Without one that fits, the failure counts against the task.
@@ -135,7 +137,7 @@ func (j *Job) blame(t *Task, c *Fail) *Job {
 	default:
 		c.Class, limit = fault.Retryable, j.Settings.MaxRetryable*j.Stages[t.Stage].Policy.Patience
 	}
-	why := Failure{Attempt: c.Attempt, Worker: c.Worker, Class: c.Class, Message: c.Message, At: c.At}
+	why := Failure{Attempt: c.Attempt, Worker: c.Worker, Class: c.Class, Message: c.Message, At: c.At, ExceededBytes: c.ExceededBytes}
 	stage := *j.Stages[t.Stage]
 	if stage.Failed >= maxLong {
 		why.Message = cut(why.Message, maxShortMessage)

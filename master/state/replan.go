@@ -105,7 +105,7 @@ func (j *Job) startOver(c *Fail, p *plan.Plan) *Job {
 	after.Quarantined = nil
 	after.unplan(func(*Stage) bool { return true }, c.At)
 	for i, s := range after.Stages {
-		s.Reuse = p.Stages[i].Reuse
+		s.Reuse, s.Policy.Needs = p.Stages[i].Reuse, p.Stages[i].Policy.Needs
 	}
 	after.begin(j.LoopSpecs())
 	return after.note(c.At, "the job starts over, and keeps the intact pieces of its checkpoints: "+c.Message)

@@ -120,7 +120,7 @@ func stage(j *state.Job, s *state.Stage, running []Attempt, now time.Time) repor
 	out := report.Stage{
 		ID: s.ID, Name: name(j.Graph, &s.Stage), Tasks: s.EarlierTasks + s.Len(), Completed: s.EarlierTasks + s.Committed,
 		Attempts: s.EarlierTasks + s.Committed + s.Failed, Seconds: s.EarlierTime.Seconds(), Metrics: s.Metrics, ExpectedBytes: s.InputBytes, Skew: s.Skew,
-		FailedRecords: j.FailedRecords(s.ID), Progress: progress(j, s, running),
+		FailedRecords: j.FailedRecords(s.ID), Progress: progress(j, s, running), Needs: s.Policy.Needs.String(),
 	}
 	if s.MakesCalls(j.Graph) {
 		// Skew means many equal requests here, which share one call.
