@@ -21,6 +21,58 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type Error_Disk int32
+
+const (
+	Error_UNRELATED   Error_Disk = 0
+	Error_BROKEN      Error_Disk = 1 // it can't be written, or is full of what belongs to no job
+	Error_EXCEEDED    Error_Disk = 2 // the job itself needs more than there is
+	Error_CROWDED_OUT Error_Disk = 3 // another job has filled it
+)
+
+// Enum value maps for Error_Disk.
+var (
+	Error_Disk_name = map[int32]string{
+		0: "UNRELATED",
+		1: "BROKEN",
+		2: "EXCEEDED",
+		3: "CROWDED_OUT",
+	}
+	Error_Disk_value = map[string]int32{
+		"UNRELATED":   0,
+		"BROKEN":      1,
+		"EXCEEDED":    2,
+		"CROWDED_OUT": 3,
+	}
+)
+
+func (x Error_Disk) Enum() *Error_Disk {
+	p := new(Error_Disk)
+	*p = x
+	return p
+}
+
+func (x Error_Disk) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Error_Disk) Descriptor() protoreflect.EnumDescriptor {
+	return file_error_proto_enumTypes[0].Descriptor()
+}
+
+func (Error_Disk) Type() protoreflect.EnumType {
+	return &file_error_proto_enumTypes[0]
+}
+
+func (x Error_Disk) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Error_Disk.Descriptor instead.
+func (Error_Disk) EnumDescriptor() ([]byte, []int) {
+	return file_error_proto_rawDescGZIP(), []int{0, 0}
+}
+
 // Error is a failure with what its receiver needs to react. It is the detail of a gRPC status, and part of messages that report
 // the failure of an attempt.
 type Error struct {
@@ -51,7 +103,9 @@ type Error struct {
 	// unfinished says that the commit of an earlier run has to be finished first.
 	Unfinished bool `protobuf:"varint,14,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
 	// out_of_memory says that the attempt's executor was killed because it used too much memory.
-	OutOfMemory   bool `protobuf:"varint,15,opt,name=out_of_memory,json=outOfMemory,proto3" json:"out_of_memory,omitempty"`
+	OutOfMemory bool `protobuf:"varint,15,opt,name=out_of_memory,json=outOfMemory,proto3" json:"out_of_memory,omitempty"`
+	// disk is what the agent has found out about a failure to use its disk.
+	Disk          Error_Disk `protobuf:"varint,20,opt,name=disk,proto3,enum=fletch.v1.Error_Disk" json:"disk,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -191,11 +245,18 @@ func (x *Error) GetOutOfMemory() bool {
 	return false
 }
 
+func (x *Error) GetDisk() Error_Disk {
+	if x != nil {
+		return x.Disk
+	}
+	return Error_UNRELATED
+}
+
 var File_error_proto protoreflect.FileDescriptor
 
 const file_error_proto_rawDesc = "" +
 	"\n" +
-	"\verror.proto\x12\tfletch.v1\"\xb6\x03\n" +
+	"\verror.proto\x12\tfletch.v1\"\xa3\x04\n" +
 	"\x05Error\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\rR\x05class\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -215,7 +276,14 @@ const file_error_proto_rawDesc = "" +
 	"\n" +
 	"unfinished\x18\x0e \x01(\bR\n" +
 	"unfinished\x12\"\n" +
-	"\rout_of_memory\x18\x0f \x01(\bR\voutOfMemoryB\fZ\n" +
+	"\rout_of_memory\x18\x0f \x01(\bR\voutOfMemory\x12)\n" +
+	"\x04disk\x18\x14 \x01(\x0e2\x15.fletch.v1.Error.DiskR\x04disk\"@\n" +
+	"\x04Disk\x12\r\n" +
+	"\tUNRELATED\x10\x00\x12\n" +
+	"\n" +
+	"\x06BROKEN\x10\x01\x12\f\n" +
+	"\bEXCEEDED\x10\x02\x12\x0f\n" +
+	"\vCROWDED_OUT\x10\x03B\fZ\n" +
 	"fletch/apib\x06proto3"
 
 var (
@@ -230,16 +298,19 @@ func file_error_proto_rawDescGZIP() []byte {
 	return file_error_proto_rawDescData
 }
 
+var file_error_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_error_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
 var file_error_proto_goTypes = []any{
-	(*Error)(nil), // 0: fletch.v1.Error
+	(Error_Disk)(0), // 0: fletch.v1.Error.Disk
+	(*Error)(nil),   // 1: fletch.v1.Error
 }
 var file_error_proto_depIdxs = []int32{
-	0, // [0:0] is the sub-list for method output_type
-	0, // [0:0] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	0, // 0: fletch.v1.Error.disk:type_name -> fletch.v1.Error.Disk
+	1, // [1:1] is the sub-list for method output_type
+	1, // [1:1] is the sub-list for method input_type
+	1, // [1:1] is the sub-list for extension type_name
+	1, // [1:1] is the sub-list for extension extendee
+	0, // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_error_proto_init() }
@@ -252,13 +323,14 @@ func file_error_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_error_proto_rawDesc), len(file_error_proto_rawDesc)),
-			NumEnums:      0,
+			NumEnums:      1,
 			NumMessages:   1,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_error_proto_goTypes,
 		DependencyIndexes: file_error_proto_depIdxs,
+		EnumInfos:         file_error_proto_enumTypes,
 		MessageInfos:      file_error_proto_msgTypes,
 	}.Build()
 	File_error_proto = out.File

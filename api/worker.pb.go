@@ -146,6 +146,7 @@ type Hello struct {
 	// Since 1.9:
 	Labels        []string `protobuf:"bytes,32,rep,name=labels,proto3" json:"labels,omitempty"`        // sorted
 	Dedicated     bool     `protobuf:"varint,33,opt,name=dedicated,proto3" json:"dedicated,omitempty"` // it takes only tasks that ask for a label
+	Probes        bool     `protobuf:"varint,40,opt,name=probes,proto3" json:"probes,omitempty"`       // it answers a ProbeOrder, and names itself to those who probe it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -341,6 +342,13 @@ func (x *Hello) GetDedicated() bool {
 	return false
 }
 
+func (x *Hello) GetProbes() bool {
+	if x != nil {
+		return x.Probes
+	}
+	return false
+}
+
 // Heartbeat says that a worker is running, with its news since the last one. It repeats ended attempts until the master has sent Done.
 type Heartbeat struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -352,11 +360,13 @@ type Heartbeat struct {
 	Kept          bool                   `protobuf:"varint,6,opt,name=kept,proto3" json:"kept,omitempty"`                                        // it runs nothing, and ends when it is Released: its next process continues with what it holds
 	DiskBytes     int64                  `protobuf:"varint,7,opt,name=disk_bytes,json=diskBytes,proto3" json:"disk_bytes,omitempty"`             // of the file system for intermediate data
 	DiskFreeBytes int64                  `protobuf:"varint,8,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
-	ForGood       bool                   `protobuf:"varint,9,opt,name=for_good,json=forGood,proto3" json:"for_good,omitempty"` // it is leaving, no process will follow, and others can copy its outputs
-	Copied        []*Copied              `protobuf:"bytes,10,rep,name=copied,proto3" json:"copied,omitempty"`                  // each is sent once
-	Stores        []*StoreStatus         `protobuf:"bytes,20,rep,name=stores,proto3" json:"stores,omitempty"`                  // what executors have reported since the last heartbeat
-	Usage         *Usage                 `protobuf:"bytes,21,opt,name=usage,proto3" json:"usage,omitempty"`                    // unset before version 1.8
-	Jobs          []*JobUsage            `protobuf:"bytes,22,rep,name=jobs,proto3" json:"jobs,omitempty"`                      // none before version 1.9
+	ForGood       bool                   `protobuf:"varint,9,opt,name=for_good,json=forGood,proto3" json:"for_good,omitempty"`          // it is leaving, no process will follow, and others can copy its outputs
+	Copied        []*Copied              `protobuf:"bytes,10,rep,name=copied,proto3" json:"copied,omitempty"`                           // each is sent once
+	Stores        []*StoreStatus         `protobuf:"bytes,20,rep,name=stores,proto3" json:"stores,omitempty"`                           // what executors have reported since the last heartbeat
+	Usage         *Usage                 `protobuf:"bytes,21,opt,name=usage,proto3" json:"usage,omitempty"`                             // unset before version 1.8
+	Jobs          []*JobUsage            `protobuf:"bytes,22,rep,name=jobs,proto3" json:"jobs,omitempty"`                               // none before version 1.9
+	Probed        []*Probed              `protobuf:"bytes,23,rep,name=probed,proto3" json:"probed,omitempty"`                           // each is sent once
+	DiskFiller    string                 `protobuf:"bytes,24,opt,name=disk_filler,json=diskFiller,proto3" json:"disk_filler,omitempty"` // the job that has filled the disk within the last seconds
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -480,6 +490,20 @@ func (x *Heartbeat) GetJobs() []*JobUsage {
 		return x.Jobs
 	}
 	return nil
+}
+
+func (x *Heartbeat) GetProbed() []*Probed {
+	if x != nil {
+		return x.Probed
+	}
+	return nil
+}
+
+func (x *Heartbeat) GetDiskFiller() string {
+	if x != nil {
+		return x.DiskFiller
+	}
+	return ""
 }
 
 // JobUsage is what a job has used on a worker since the worker got its JobOrder.
@@ -655,6 +679,7 @@ type MasterMessage struct {
 	//	*MasterMessage_Staging
 	//	*MasterMessage_Rates
 	//	*MasterMessage_Copy
+	//	*MasterMessage_Probe
 	Message       isMasterMessage_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -814,6 +839,15 @@ func (x *MasterMessage) GetCopy() *CopyOrder {
 	return nil
 }
 
+func (x *MasterMessage) GetProbe() *ProbeOrder {
+	if x != nil {
+		if x, ok := x.Message.(*MasterMessage_Probe); ok {
+			return x.Probe
+		}
+	}
+	return nil
+}
+
 type isMasterMessage_Message interface {
 	isMasterMessage_Message()
 }
@@ -870,6 +904,10 @@ type MasterMessage_Copy struct {
 	Copy *CopyOrder `protobuf:"bytes,13,opt,name=copy,proto3,oneof"` // since protocol 2
 }
 
+type MasterMessage_Probe struct {
+	Probe *ProbeOrder `protobuf:"bytes,14,opt,name=probe,proto3,oneof"` // only if the Hello allows it
+}
+
 func (*MasterMessage_Welcome) isMasterMessage_Message() {}
 
 func (*MasterMessage_Job) isMasterMessage_Message() {}
@@ -895,6 +933,8 @@ func (*MasterMessage_Staging) isMasterMessage_Message() {}
 func (*MasterMessage_Rates) isMasterMessage_Message() {}
 
 func (*MasterMessage_Copy) isMasterMessage_Message() {}
+
+func (*MasterMessage_Probe) isMasterMessage_Message() {}
 
 // Welcome accepts a worker.
 type Welcome struct {
@@ -1722,6 +1762,127 @@ func (x *Copied) GetGone() bool {
 	return false
 }
 
+// ProbeOrder asks a worker to connect to another one. It answers with a Probed, unless the stream ends first.
+type ProbeOrder struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Worker        string                 `protobuf:"bytes,1,opt,name=worker,proto3" json:"worker,omitempty"`
+	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	Named         bool                   `protobuf:"varint,3,opt,name=named,proto3" json:"named,omitempty"`   // Hello.probes of that worker
+	Urgent        bool                   `protobuf:"varint,4,opt,name=urgent,proto3" json:"urgent,omitempty"` // the answer should not wait for the next regular heartbeat
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProbeOrder) Reset() {
+	*x = ProbeOrder{}
+	mi := &file_worker_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProbeOrder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProbeOrder) ProtoMessage() {}
+
+func (x *ProbeOrder) ProtoReflect() protoreflect.Message {
+	mi := &file_worker_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProbeOrder.ProtoReflect.Descriptor instead.
+func (*ProbeOrder) Descriptor() ([]byte, []int) {
+	return file_worker_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *ProbeOrder) GetWorker() string {
+	if x != nil {
+		return x.Worker
+	}
+	return ""
+}
+
+func (x *ProbeOrder) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *ProbeOrder) GetNamed() bool {
+	if x != nil {
+		return x.Named
+	}
+	return false
+}
+
+func (x *ProbeOrder) GetUrgent() bool {
+	if x != nil {
+		return x.Urgent
+	}
+	return false
+}
+
+type Probed struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Worker        string                 `protobuf:"bytes,1,opt,name=worker,proto3" json:"worker,omitempty"`
+	Error         string                 `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"` // empty if that worker has answered
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Probed) Reset() {
+	*x = Probed{}
+	mi := &file_worker_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Probed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Probed) ProtoMessage() {}
+
+func (x *Probed) ProtoReflect() protoreflect.Message {
+	mi := &file_worker_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Probed.ProtoReflect.Descriptor instead.
+func (*Probed) Descriptor() ([]byte, []int) {
+	return file_worker_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *Probed) GetWorker() string {
+	if x != nil {
+		return x.Worker
+	}
+	return ""
+}
+
+func (x *Probed) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
 var File_worker_proto protoreflect.FileDescriptor
 
 const file_worker_proto_rawDesc = "" +
@@ -1731,7 +1892,7 @@ const file_worker_proto_rawDesc = "" +
 	"\x05hello\x18\x01 \x01(\v2\x10.fletch.v1.HelloH\x00R\x05hello\x124\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x14.fletch.v1.HeartbeatH\x00R\theartbeat\x12/\n" +
 	"\x05rates\x18\x03 \x01(\v2\x17.fletch.v1.RateRequestsH\x00R\x05ratesB\t\n" +
-	"\amessage\"\xe9\x04\n" +
+	"\amessage\"\x81\x05\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -1758,7 +1919,8 @@ const file_worker_proto_rawDesc = "" +
 	"\blandlock\x18\x1f \x01(\rR\blandlock\x12\x16\n" +
 	"\x06former\x18\x1e \x03(\tR\x06former\x12\x16\n" +
 	"\x06labels\x18  \x03(\tR\x06labels\x12\x1c\n" +
-	"\tdedicated\x18! \x01(\bR\tdedicated\"\xed\x03\n" +
+	"\tdedicated\x18! \x01(\bR\tdedicated\x12\x16\n" +
+	"\x06probes\x18( \x01(\bR\x06probes\"\xb9\x04\n" +
 	"\tHeartbeat\x12-\n" +
 	"\x05ended\x18\x01 \x03(\v2\x17.fletch.v1.AttemptEndedR\x05ended\x126\n" +
 	"\bprogress\x18\x02 \x03(\v2\x1a.fletch.v1.AttemptProgressR\bprogress\x12%\n" +
@@ -1774,7 +1936,10 @@ const file_worker_proto_rawDesc = "" +
 	" \x03(\v2\x11.fletch.v1.CopiedR\x06copied\x12.\n" +
 	"\x06stores\x18\x14 \x03(\v2\x16.fletch.v1.StoreStatusR\x06stores\x12&\n" +
 	"\x05usage\x18\x15 \x01(\v2\x10.fletch.v1.UsageR\x05usage\x12'\n" +
-	"\x04jobs\x18\x16 \x03(\v2\x13.fletch.v1.JobUsageR\x04jobs\"\x9a\x01\n" +
+	"\x04jobs\x18\x16 \x03(\v2\x13.fletch.v1.JobUsageR\x04jobs\x12)\n" +
+	"\x06probed\x18\x17 \x03(\v2\x11.fletch.v1.ProbedR\x06probed\x12\x1f\n" +
+	"\vdisk_filler\x18\x18 \x01(\tR\n" +
+	"diskFiller\"\x9a\x01\n" +
 	"\bJobUsage\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1b\n" +
 	"\tcpu_nanos\x18\x02 \x01(\x03R\bcpuNanos\x12\x1d\n" +
@@ -1789,7 +1954,7 @@ const file_worker_proto_rawDesc = "" +
 	"\x0ereceived_bytes\x18\x03 \x01(\x03R\rreceivedBytes\x12\x1d\n" +
 	"\n" +
 	"sent_bytes\x18\x04 \x01(\x03R\tsentBytes\x12\x14\n" +
-	"\x05cores\x18\x05 \x01(\x05R\x05cores\"\xf8\x04\n" +
+	"\x05cores\x18\x05 \x01(\x05R\x05cores\"\xa7\x05\n" +
 	"\rMasterMessage\x12.\n" +
 	"\awelcome\x18\x01 \x01(\v2\x12.fletch.v1.WelcomeH\x00R\awelcome\x12'\n" +
 	"\x03job\x18\x02 \x01(\v2\x13.fletch.v1.JobOrderH\x00R\x03job\x129\n" +
@@ -1804,7 +1969,8 @@ const file_worker_proto_rawDesc = "" +
 	" \x01(\v2\x13.fletch.v1.ReleasedH\x00R\breleased\x123\n" +
 	"\astaging\x18\v \x01(\v2\x17.fletch.v1.StagingOrderH\x00R\astaging\x12-\n" +
 	"\x05rates\x18\f \x01(\v2\x15.fletch.v1.RateGrantsH\x00R\x05rates\x12*\n" +
-	"\x04copy\x18\r \x01(\v2\x14.fletch.v1.CopyOrderH\x00R\x04copyB\t\n" +
+	"\x04copy\x18\r \x01(\v2\x14.fletch.v1.CopyOrderH\x00R\x04copy\x12-\n" +
+	"\x05probe\x18\x0e \x01(\v2\x15.fletch.v1.ProbeOrderH\x00R\x05probeB\t\n" +
 	"\amessage\"\xb5\x01\n" +
 	"\aWelcome\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
@@ -1872,7 +2038,16 @@ const file_worker_proto_rawDesc = "" +
 	"\x06Copied\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x12\n" +
-	"\x04gone\x18\x03 \x01(\bR\x04gone2L\n" +
+	"\x04gone\x18\x03 \x01(\bR\x04gone\"l\n" +
+	"\n" +
+	"ProbeOrder\x12\x16\n" +
+	"\x06worker\x18\x01 \x01(\tR\x06worker\x12\x18\n" +
+	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
+	"\x05named\x18\x03 \x01(\bR\x05named\x12\x16\n" +
+	"\x06urgent\x18\x04 \x01(\bR\x06urgent\"6\n" +
+	"\x06Probed\x12\x16\n" +
+	"\x06worker\x18\x01 \x01(\tR\x06worker\x12\x14\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error2L\n" +
 	"\aWorkers\x12A\n" +
 	"\aConnect\x12\x18.fletch.v1.WorkerMessage\x1a\x18.fletch.v1.MasterMessage(\x010\x01B\fZ\n" +
 	"fletch/apib\x06proto3"
@@ -1889,7 +2064,7 @@ func file_worker_proto_rawDescGZIP() []byte {
 	return file_worker_proto_rawDescData
 }
 
-var file_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_worker_proto_goTypes = []any{
 	(*WorkerMessage)(nil),     // 0: fletch.v1.WorkerMessage
 	(*Hello)(nil),             // 1: fletch.v1.Hello
@@ -1909,55 +2084,59 @@ var file_worker_proto_goTypes = []any{
 	(*EndJob)(nil),            // 15: fletch.v1.EndJob
 	(*CopyOrder)(nil),         // 16: fletch.v1.CopyOrder
 	(*Copied)(nil),            // 17: fletch.v1.Copied
-	nil,                       // 18: fletch.v1.StagingOrder.OutputsEntry
-	(*RateRequests)(nil),      // 19: fletch.v1.RateRequests
-	(*AttemptEnded)(nil),      // 20: fletch.v1.AttemptEnded
-	(*AttemptProgress)(nil),   // 21: fletch.v1.AttemptProgress
-	(*StoreStatus)(nil),       // 22: fletch.v1.StoreStatus
-	(*Epochs)(nil),            // 23: fletch.v1.Epochs
-	(*RateGrants)(nil),        // 24: fletch.v1.RateGrants
-	(*Graph)(nil),             // 25: fletch.v1.Graph
-	(*Stage)(nil),             // 26: fletch.v1.Stage
-	(*Environment)(nil),       // 27: fletch.v1.Environment
-	(*ExchangeProducers)(nil), // 28: fletch.v1.ExchangeProducers
-	(*Task)(nil),              // 29: fletch.v1.Task
+	(*ProbeOrder)(nil),        // 18: fletch.v1.ProbeOrder
+	(*Probed)(nil),            // 19: fletch.v1.Probed
+	nil,                       // 20: fletch.v1.StagingOrder.OutputsEntry
+	(*RateRequests)(nil),      // 21: fletch.v1.RateRequests
+	(*AttemptEnded)(nil),      // 22: fletch.v1.AttemptEnded
+	(*AttemptProgress)(nil),   // 23: fletch.v1.AttemptProgress
+	(*StoreStatus)(nil),       // 24: fletch.v1.StoreStatus
+	(*Epochs)(nil),            // 25: fletch.v1.Epochs
+	(*RateGrants)(nil),        // 26: fletch.v1.RateGrants
+	(*Graph)(nil),             // 27: fletch.v1.Graph
+	(*Stage)(nil),             // 28: fletch.v1.Stage
+	(*Environment)(nil),       // 29: fletch.v1.Environment
+	(*ExchangeProducers)(nil), // 30: fletch.v1.ExchangeProducers
+	(*Task)(nil),              // 31: fletch.v1.Task
 }
 var file_worker_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.WorkerMessage.hello:type_name -> fletch.v1.Hello
 	2,  // 1: fletch.v1.WorkerMessage.heartbeat:type_name -> fletch.v1.Heartbeat
-	19, // 2: fletch.v1.WorkerMessage.rates:type_name -> fletch.v1.RateRequests
-	20, // 3: fletch.v1.Heartbeat.ended:type_name -> fletch.v1.AttemptEnded
-	21, // 4: fletch.v1.Heartbeat.progress:type_name -> fletch.v1.AttemptProgress
+	21, // 2: fletch.v1.WorkerMessage.rates:type_name -> fletch.v1.RateRequests
+	22, // 3: fletch.v1.Heartbeat.ended:type_name -> fletch.v1.AttemptEnded
+	23, // 4: fletch.v1.Heartbeat.progress:type_name -> fletch.v1.AttemptProgress
 	17, // 5: fletch.v1.Heartbeat.copied:type_name -> fletch.v1.Copied
-	22, // 6: fletch.v1.Heartbeat.stores:type_name -> fletch.v1.StoreStatus
+	24, // 6: fletch.v1.Heartbeat.stores:type_name -> fletch.v1.StoreStatus
 	4,  // 7: fletch.v1.Heartbeat.usage:type_name -> fletch.v1.Usage
 	3,  // 8: fletch.v1.Heartbeat.jobs:type_name -> fletch.v1.JobUsage
-	6,  // 9: fletch.v1.MasterMessage.welcome:type_name -> fletch.v1.Welcome
-	7,  // 10: fletch.v1.MasterMessage.job:type_name -> fletch.v1.JobOrder
-	9,  // 11: fletch.v1.MasterMessage.producers:type_name -> fletch.v1.ProducersOrder
-	10, // 12: fletch.v1.MasterMessage.start:type_name -> fletch.v1.StartOrder
-	11, // 13: fletch.v1.MasterMessage.stop:type_name -> fletch.v1.StopOrder
-	12, // 14: fletch.v1.MasterMessage.done:type_name -> fletch.v1.Done
-	15, // 15: fletch.v1.MasterMessage.end_job:type_name -> fletch.v1.EndJob
-	23, // 16: fletch.v1.MasterMessage.epochs:type_name -> fletch.v1.Epochs
-	13, // 17: fletch.v1.MasterMessage.leave:type_name -> fletch.v1.Leave
-	14, // 18: fletch.v1.MasterMessage.released:type_name -> fletch.v1.Released
-	8,  // 19: fletch.v1.MasterMessage.staging:type_name -> fletch.v1.StagingOrder
-	24, // 20: fletch.v1.MasterMessage.rates:type_name -> fletch.v1.RateGrants
-	16, // 21: fletch.v1.MasterMessage.copy:type_name -> fletch.v1.CopyOrder
-	25, // 22: fletch.v1.JobOrder.graph:type_name -> fletch.v1.Graph
-	26, // 23: fletch.v1.JobOrder.stages:type_name -> fletch.v1.Stage
-	27, // 24: fletch.v1.JobOrder.environment:type_name -> fletch.v1.Environment
-	18, // 25: fletch.v1.StagingOrder.outputs:type_name -> fletch.v1.StagingOrder.OutputsEntry
-	28, // 26: fletch.v1.ProducersOrder.exchanges:type_name -> fletch.v1.ExchangeProducers
-	29, // 27: fletch.v1.StartOrder.task:type_name -> fletch.v1.Task
-	0,  // 28: fletch.v1.Workers.Connect:input_type -> fletch.v1.WorkerMessage
-	5,  // 29: fletch.v1.Workers.Connect:output_type -> fletch.v1.MasterMessage
-	29, // [29:30] is the sub-list for method output_type
-	28, // [28:29] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	19, // 9: fletch.v1.Heartbeat.probed:type_name -> fletch.v1.Probed
+	6,  // 10: fletch.v1.MasterMessage.welcome:type_name -> fletch.v1.Welcome
+	7,  // 11: fletch.v1.MasterMessage.job:type_name -> fletch.v1.JobOrder
+	9,  // 12: fletch.v1.MasterMessage.producers:type_name -> fletch.v1.ProducersOrder
+	10, // 13: fletch.v1.MasterMessage.start:type_name -> fletch.v1.StartOrder
+	11, // 14: fletch.v1.MasterMessage.stop:type_name -> fletch.v1.StopOrder
+	12, // 15: fletch.v1.MasterMessage.done:type_name -> fletch.v1.Done
+	15, // 16: fletch.v1.MasterMessage.end_job:type_name -> fletch.v1.EndJob
+	25, // 17: fletch.v1.MasterMessage.epochs:type_name -> fletch.v1.Epochs
+	13, // 18: fletch.v1.MasterMessage.leave:type_name -> fletch.v1.Leave
+	14, // 19: fletch.v1.MasterMessage.released:type_name -> fletch.v1.Released
+	8,  // 20: fletch.v1.MasterMessage.staging:type_name -> fletch.v1.StagingOrder
+	26, // 21: fletch.v1.MasterMessage.rates:type_name -> fletch.v1.RateGrants
+	16, // 22: fletch.v1.MasterMessage.copy:type_name -> fletch.v1.CopyOrder
+	18, // 23: fletch.v1.MasterMessage.probe:type_name -> fletch.v1.ProbeOrder
+	27, // 24: fletch.v1.JobOrder.graph:type_name -> fletch.v1.Graph
+	28, // 25: fletch.v1.JobOrder.stages:type_name -> fletch.v1.Stage
+	29, // 26: fletch.v1.JobOrder.environment:type_name -> fletch.v1.Environment
+	20, // 27: fletch.v1.StagingOrder.outputs:type_name -> fletch.v1.StagingOrder.OutputsEntry
+	30, // 28: fletch.v1.ProducersOrder.exchanges:type_name -> fletch.v1.ExchangeProducers
+	31, // 29: fletch.v1.StartOrder.task:type_name -> fletch.v1.Task
+	0,  // 30: fletch.v1.Workers.Connect:input_type -> fletch.v1.WorkerMessage
+	5,  // 31: fletch.v1.Workers.Connect:output_type -> fletch.v1.MasterMessage
+	31, // [31:32] is the sub-list for method output_type
+	30, // [30:31] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_worker_proto_init() }
@@ -1987,6 +2166,7 @@ func file_worker_proto_init() {
 		(*MasterMessage_Staging)(nil),
 		(*MasterMessage_Rates)(nil),
 		(*MasterMessage_Copy)(nil),
+		(*MasterMessage_Probe)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1994,7 +2174,7 @@ func file_worker_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_worker_proto_rawDesc), len(file_worker_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   19,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
