@@ -36,8 +36,10 @@ ListTokens     admin
 Ping           read submit admin master worker
 PutPlugin      submit admin
 RemoveMaster   admin
+RemovePlugins  master
 Restore        admin
 RevokeToken    admin
+SetQuota       admin
 Status         read submit admin master worker
 StorePlugin    master
 Submit         submit admin

@@ -543,7 +543,6 @@ func (x *SetQuotaRequest) GetUser() string {
 
 type SetQuotaReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Quota         *Quota                 `protobuf:"bytes,1,opt,name=quota,proto3" json:"quota,omitempty"` // with the defaults filled in
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -576,13 +575,6 @@ func (x *SetQuotaReply) ProtoReflect() protoreflect.Message {
 // Deprecated: Use SetQuotaReply.ProtoReflect.Descriptor instead.
 func (*SetQuotaReply) Descriptor() ([]byte, []int) {
 	return file_cluster_proto_rawDescGZIP(), []int{7}
-}
-
-func (x *SetQuotaReply) GetQuota() *Quota {
-	if x != nil {
-		return x.Quota
-	}
-	return nil
 }
 
 type Master struct {
@@ -1077,6 +1069,86 @@ func (*PutPluginReply) Descriptor() ([]byte, []int) {
 	return file_cluster_proto_rawDescGZIP(), []int{13}
 }
 
+type RemovePluginsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sha256        []string               `protobuf:"bytes,1,rep,name=sha256,proto3" json:"sha256,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemovePluginsRequest) Reset() {
+	*x = RemovePluginsRequest{}
+	mi := &file_cluster_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemovePluginsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemovePluginsRequest) ProtoMessage() {}
+
+func (x *RemovePluginsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemovePluginsRequest.ProtoReflect.Descriptor instead.
+func (*RemovePluginsRequest) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *RemovePluginsRequest) GetSha256() []string {
+	if x != nil {
+		return x.Sha256
+	}
+	return nil
+}
+
+type RemovePluginsReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemovePluginsReply) Reset() {
+	*x = RemovePluginsReply{}
+	mi := &file_cluster_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemovePluginsReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemovePluginsReply) ProtoMessage() {}
+
+func (x *RemovePluginsReply) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemovePluginsReply.ProtoReflect.Descriptor instead.
+func (*RemovePluginsReply) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{15}
+}
+
 type GetPluginRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Sha256        string                 `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"`
@@ -1087,7 +1159,7 @@ type GetPluginRequest struct {
 
 func (x *GetPluginRequest) Reset() {
 	*x = GetPluginRequest{}
-	mi := &file_cluster_proto_msgTypes[14]
+	mi := &file_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1099,7 +1171,7 @@ func (x *GetPluginRequest) String() string {
 func (*GetPluginRequest) ProtoMessage() {}
 
 func (x *GetPluginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[14]
+	mi := &file_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1112,7 +1184,7 @@ func (x *GetPluginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPluginRequest.ProtoReflect.Descriptor instead.
 func (*GetPluginRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{14}
+	return file_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetPluginRequest) GetSha256() string {
@@ -1146,7 +1218,7 @@ type SubmitRequest struct {
 
 func (x *SubmitRequest) Reset() {
 	*x = SubmitRequest{}
-	mi := &file_cluster_proto_msgTypes[15]
+	mi := &file_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1158,7 +1230,7 @@ func (x *SubmitRequest) String() string {
 func (*SubmitRequest) ProtoMessage() {}
 
 func (x *SubmitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[15]
+	mi := &file_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1171,7 +1243,7 @@ func (x *SubmitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitRequest.ProtoReflect.Descriptor instead.
 func (*SubmitRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{15}
+	return file_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SubmitRequest) GetId() string {
@@ -1255,7 +1327,7 @@ type Settings struct {
 
 func (x *Settings) Reset() {
 	*x = Settings{}
-	mi := &file_cluster_proto_msgTypes[16]
+	mi := &file_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1267,7 +1339,7 @@ func (x *Settings) String() string {
 func (*Settings) ProtoMessage() {}
 
 func (x *Settings) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[16]
+	mi := &file_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1280,7 +1352,7 @@ func (x *Settings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settings.ProtoReflect.Descriptor instead.
 func (*Settings) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{16}
+	return file_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Settings) GetPartitions() int32 {
@@ -1356,7 +1428,7 @@ type SubmitReply struct {
 
 func (x *SubmitReply) Reset() {
 	*x = SubmitReply{}
-	mi := &file_cluster_proto_msgTypes[17]
+	mi := &file_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1368,7 +1440,7 @@ func (x *SubmitReply) String() string {
 func (*SubmitReply) ProtoMessage() {}
 
 func (x *SubmitReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[17]
+	mi := &file_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1381,7 +1453,7 @@ func (x *SubmitReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitReply.ProtoReflect.Descriptor instead.
 func (*SubmitReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{17}
+	return file_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SubmitReply) GetId() string {
@@ -1408,7 +1480,7 @@ type ListJobsRequest struct {
 
 func (x *ListJobsRequest) Reset() {
 	*x = ListJobsRequest{}
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1420,7 +1492,7 @@ func (x *ListJobsRequest) String() string {
 func (*ListJobsRequest) ProtoMessage() {}
 
 func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1433,7 +1505,7 @@ func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsRequest.ProtoReflect.Descriptor instead.
 func (*ListJobsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{18}
+	return file_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListJobsRequest) GetLimit() int32 {
@@ -1460,7 +1532,7 @@ type ListJobsReply struct {
 
 func (x *ListJobsReply) Reset() {
 	*x = ListJobsReply{}
-	mi := &file_cluster_proto_msgTypes[19]
+	mi := &file_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1472,7 +1544,7 @@ func (x *ListJobsReply) String() string {
 func (*ListJobsReply) ProtoMessage() {}
 
 func (x *ListJobsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[19]
+	mi := &file_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1485,7 +1557,7 @@ func (x *ListJobsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsReply.ProtoReflect.Descriptor instead.
 func (*ListJobsReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{19}
+	return file_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListJobsReply) GetJobs() []*Job {
@@ -1512,7 +1584,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_cluster_proto_msgTypes[20]
+	mi := &file_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1524,7 +1596,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[20]
+	mi := &file_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1537,7 +1609,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{20}
+	return file_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GetJobRequest) GetId() string {
@@ -1596,7 +1668,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_cluster_proto_msgTypes[21]
+	mi := &file_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1608,7 +1680,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[21]
+	mi := &file_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1621,7 +1693,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{21}
+	return file_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Job) GetId() string {
@@ -1852,7 +1924,7 @@ type JobTimePart struct {
 
 func (x *JobTimePart) Reset() {
 	*x = JobTimePart{}
-	mi := &file_cluster_proto_msgTypes[22]
+	mi := &file_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1864,7 +1936,7 @@ func (x *JobTimePart) String() string {
 func (*JobTimePart) ProtoMessage() {}
 
 func (x *JobTimePart) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[22]
+	mi := &file_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1877,7 +1949,7 @@ func (x *JobTimePart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobTimePart.ProtoReflect.Descriptor instead.
 func (*JobTimePart) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{22}
+	return file_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JobTimePart) GetKind() string {
@@ -1913,7 +1985,7 @@ type JobAdvice struct {
 
 func (x *JobAdvice) Reset() {
 	*x = JobAdvice{}
-	mi := &file_cluster_proto_msgTypes[23]
+	mi := &file_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1925,7 +1997,7 @@ func (x *JobAdvice) String() string {
 func (*JobAdvice) ProtoMessage() {}
 
 func (x *JobAdvice) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[23]
+	mi := &file_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1938,7 +2010,7 @@ func (x *JobAdvice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobAdvice.ProtoReflect.Descriptor instead.
 func (*JobAdvice) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{23}
+	return file_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JobAdvice) GetKind() string {
@@ -1983,7 +2055,7 @@ type JobLoop struct {
 
 func (x *JobLoop) Reset() {
 	*x = JobLoop{}
-	mi := &file_cluster_proto_msgTypes[24]
+	mi := &file_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1995,7 +2067,7 @@ func (x *JobLoop) String() string {
 func (*JobLoop) ProtoMessage() {}
 
 func (x *JobLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[24]
+	mi := &file_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2008,7 +2080,7 @@ func (x *JobLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLoop.ProtoReflect.Descriptor instead.
 func (*JobLoop) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{24}
+	return file_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JobLoop) GetName() string {
@@ -2064,7 +2136,7 @@ type JobEvent struct {
 
 func (x *JobEvent) Reset() {
 	*x = JobEvent{}
-	mi := &file_cluster_proto_msgTypes[25]
+	mi := &file_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2076,7 +2148,7 @@ func (x *JobEvent) String() string {
 func (*JobEvent) ProtoMessage() {}
 
 func (x *JobEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[25]
+	mi := &file_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2089,7 +2161,7 @@ func (x *JobEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobEvent.ProtoReflect.Descriptor instead.
 func (*JobEvent) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{25}
+	return file_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JobEvent) GetTimeUnixNanos() int64 {
@@ -2131,7 +2203,7 @@ type JobStage struct {
 
 func (x *JobStage) Reset() {
 	*x = JobStage{}
-	mi := &file_cluster_proto_msgTypes[26]
+	mi := &file_cluster_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2143,7 +2215,7 @@ func (x *JobStage) String() string {
 func (*JobStage) ProtoMessage() {}
 
 func (x *JobStage) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[26]
+	mi := &file_cluster_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2156,7 +2228,7 @@ func (x *JobStage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobStage.ProtoReflect.Descriptor instead.
 func (*JobStage) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{26}
+	return file_cluster_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JobStage) GetId() int32 {
@@ -2290,7 +2362,7 @@ type JobOutput struct {
 
 func (x *JobOutput) Reset() {
 	*x = JobOutput{}
-	mi := &file_cluster_proto_msgTypes[27]
+	mi := &file_cluster_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2302,7 +2374,7 @@ func (x *JobOutput) String() string {
 func (*JobOutput) ProtoMessage() {}
 
 func (x *JobOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[27]
+	mi := &file_cluster_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2315,7 +2387,7 @@ func (x *JobOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobOutput.ProtoReflect.Descriptor instead.
 func (*JobOutput) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{27}
+	return file_cluster_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JobOutput) GetPath() string {
@@ -2356,7 +2428,7 @@ type CancelJobRequest struct {
 
 func (x *CancelJobRequest) Reset() {
 	*x = CancelJobRequest{}
-	mi := &file_cluster_proto_msgTypes[28]
+	mi := &file_cluster_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2368,7 +2440,7 @@ func (x *CancelJobRequest) String() string {
 func (*CancelJobRequest) ProtoMessage() {}
 
 func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[28]
+	mi := &file_cluster_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2381,7 +2453,7 @@ func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobRequest.ProtoReflect.Descriptor instead.
 func (*CancelJobRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{28}
+	return file_cluster_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CancelJobRequest) GetId() string {
@@ -2407,7 +2479,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_cluster_proto_msgTypes[29]
+	mi := &file_cluster_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2419,7 +2491,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[29]
+	mi := &file_cluster_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2432,7 +2504,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{29}
+	return file_cluster_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ExplainReply) GetText() string {
@@ -2453,7 +2525,7 @@ type JobLogsRequest struct {
 
 func (x *JobLogsRequest) Reset() {
 	*x = JobLogsRequest{}
-	mi := &file_cluster_proto_msgTypes[30]
+	mi := &file_cluster_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2465,7 +2537,7 @@ func (x *JobLogsRequest) String() string {
 func (*JobLogsRequest) ProtoMessage() {}
 
 func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[30]
+	mi := &file_cluster_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2478,7 +2550,7 @@ func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLogsRequest.ProtoReflect.Descriptor instead.
 func (*JobLogsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{30}
+	return file_cluster_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *JobLogsRequest) GetId() string {
@@ -2512,7 +2584,7 @@ type JobJournalRequest struct {
 
 func (x *JobJournalRequest) Reset() {
 	*x = JobJournalRequest{}
-	mi := &file_cluster_proto_msgTypes[31]
+	mi := &file_cluster_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2524,7 +2596,7 @@ func (x *JobJournalRequest) String() string {
 func (*JobJournalRequest) ProtoMessage() {}
 
 func (x *JobJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[31]
+	mi := &file_cluster_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2537,7 +2609,7 @@ func (x *JobJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobJournalRequest.ProtoReflect.Descriptor instead.
 func (*JobJournalRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{31}
+	return file_cluster_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *JobJournalRequest) GetId() string {
@@ -2564,7 +2636,7 @@ type JournalPiece struct {
 
 func (x *JournalPiece) Reset() {
 	*x = JournalPiece{}
-	mi := &file_cluster_proto_msgTypes[32]
+	mi := &file_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2576,7 +2648,7 @@ func (x *JournalPiece) String() string {
 func (*JournalPiece) ProtoMessage() {}
 
 func (x *JournalPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[32]
+	mi := &file_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2589,7 +2661,7 @@ func (x *JournalPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPiece.ProtoReflect.Descriptor instead.
 func (*JournalPiece) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{32}
+	return file_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *JournalPiece) GetData() []byte {
@@ -2612,7 +2684,7 @@ type LogLine struct {
 
 func (x *LogLine) Reset() {
 	*x = LogLine{}
-	mi := &file_cluster_proto_msgTypes[33]
+	mi := &file_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2624,7 +2696,7 @@ func (x *LogLine) String() string {
 func (*LogLine) ProtoMessage() {}
 
 func (x *LogLine) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[33]
+	mi := &file_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2637,7 +2709,7 @@ func (x *LogLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLine.ProtoReflect.Descriptor instead.
 func (*LogLine) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{33}
+	return file_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *LogLine) GetWorker() string {
@@ -2686,7 +2758,7 @@ type DrainWorkerRequest struct {
 
 func (x *DrainWorkerRequest) Reset() {
 	*x = DrainWorkerRequest{}
-	mi := &file_cluster_proto_msgTypes[34]
+	mi := &file_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2698,7 +2770,7 @@ func (x *DrainWorkerRequest) String() string {
 func (*DrainWorkerRequest) ProtoMessage() {}
 
 func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[34]
+	mi := &file_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2711,7 +2783,7 @@ func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerRequest.ProtoReflect.Descriptor instead.
 func (*DrainWorkerRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{34}
+	return file_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DrainWorkerRequest) GetId() string {
@@ -2743,7 +2815,7 @@ type DrainWorkerReply struct {
 
 func (x *DrainWorkerReply) Reset() {
 	*x = DrainWorkerReply{}
-	mi := &file_cluster_proto_msgTypes[35]
+	mi := &file_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2755,7 +2827,7 @@ func (x *DrainWorkerReply) String() string {
 func (*DrainWorkerReply) ProtoMessage() {}
 
 func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[35]
+	mi := &file_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2768,7 +2840,7 @@ func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerReply.ProtoReflect.Descriptor instead.
 func (*DrainWorkerReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{35}
+	return file_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 type AddMasterRequest struct {
@@ -2782,7 +2854,7 @@ type AddMasterRequest struct {
 
 func (x *AddMasterRequest) Reset() {
 	*x = AddMasterRequest{}
-	mi := &file_cluster_proto_msgTypes[36]
+	mi := &file_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2794,7 +2866,7 @@ func (x *AddMasterRequest) String() string {
 func (*AddMasterRequest) ProtoMessage() {}
 
 func (x *AddMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[36]
+	mi := &file_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2807,7 +2879,7 @@ func (x *AddMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMasterRequest.ProtoReflect.Descriptor instead.
 func (*AddMasterRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{36}
+	return file_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AddMasterRequest) GetId() string {
@@ -2841,7 +2913,7 @@ type RemoveMasterRequest struct {
 
 func (x *RemoveMasterRequest) Reset() {
 	*x = RemoveMasterRequest{}
-	mi := &file_cluster_proto_msgTypes[37]
+	mi := &file_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2853,7 +2925,7 @@ func (x *RemoveMasterRequest) String() string {
 func (*RemoveMasterRequest) ProtoMessage() {}
 
 func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[37]
+	mi := &file_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2866,7 +2938,7 @@ func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMasterRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMasterRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{37}
+	return file_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RemoveMasterRequest) GetId() string {
@@ -2892,7 +2964,7 @@ type AuditRequest struct {
 
 func (x *AuditRequest) Reset() {
 	*x = AuditRequest{}
-	mi := &file_cluster_proto_msgTypes[38]
+	mi := &file_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2904,7 +2976,7 @@ func (x *AuditRequest) String() string {
 func (*AuditRequest) ProtoMessage() {}
 
 func (x *AuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[38]
+	mi := &file_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2917,7 +2989,7 @@ func (x *AuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRequest.ProtoReflect.Descriptor instead.
 func (*AuditRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{38}
+	return file_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *AuditRequest) GetLimit() int32 {
@@ -2936,7 +3008,7 @@ type AuditReply struct {
 
 func (x *AuditReply) Reset() {
 	*x = AuditReply{}
-	mi := &file_cluster_proto_msgTypes[39]
+	mi := &file_cluster_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2948,7 +3020,7 @@ func (x *AuditReply) String() string {
 func (*AuditReply) ProtoMessage() {}
 
 func (x *AuditReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[39]
+	mi := &file_cluster_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2961,7 +3033,7 @@ func (x *AuditReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditReply.ProtoReflect.Descriptor instead.
 func (*AuditReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{39}
+	return file_cluster_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *AuditReply) GetEntries() []*AuditEntry {
@@ -2983,7 +3055,7 @@ type AuditEntry struct {
 
 func (x *AuditEntry) Reset() {
 	*x = AuditEntry{}
-	mi := &file_cluster_proto_msgTypes[40]
+	mi := &file_cluster_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2995,7 +3067,7 @@ func (x *AuditEntry) String() string {
 func (*AuditEntry) ProtoMessage() {}
 
 func (x *AuditEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[40]
+	mi := &file_cluster_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3008,7 +3080,7 @@ func (x *AuditEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntry.ProtoReflect.Descriptor instead.
 func (*AuditEntry) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{40}
+	return file_cluster_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *AuditEntry) GetTimeUnixNanos() int64 {
@@ -3049,7 +3121,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_cluster_proto_msgTypes[41]
+	mi := &file_cluster_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3061,7 +3133,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[41]
+	mi := &file_cluster_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3074,7 +3146,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{41}
+	return file_cluster_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *AddTokenRequest) GetToken() *Token {
@@ -3099,7 +3171,7 @@ type AddTokenReply struct {
 
 func (x *AddTokenReply) Reset() {
 	*x = AddTokenReply{}
-	mi := &file_cluster_proto_msgTypes[42]
+	mi := &file_cluster_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3111,7 +3183,7 @@ func (x *AddTokenReply) String() string {
 func (*AddTokenReply) ProtoMessage() {}
 
 func (x *AddTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[42]
+	mi := &file_cluster_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3124,7 +3196,7 @@ func (x *AddTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenReply.ProtoReflect.Descriptor instead.
 func (*AddTokenReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{42}
+	return file_cluster_proto_rawDescGZIP(), []int{44}
 }
 
 type RevokeTokenRequest struct {
@@ -3136,7 +3208,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_cluster_proto_msgTypes[43]
+	mi := &file_cluster_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3148,7 +3220,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[43]
+	mi := &file_cluster_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3161,7 +3233,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{43}
+	return file_cluster_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RevokeTokenRequest) GetId() string {
@@ -3179,7 +3251,7 @@ type RevokeTokenReply struct {
 
 func (x *RevokeTokenReply) Reset() {
 	*x = RevokeTokenReply{}
-	mi := &file_cluster_proto_msgTypes[44]
+	mi := &file_cluster_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3191,7 +3263,7 @@ func (x *RevokeTokenReply) String() string {
 func (*RevokeTokenReply) ProtoMessage() {}
 
 func (x *RevokeTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[44]
+	mi := &file_cluster_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3204,7 +3276,7 @@ func (x *RevokeTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenReply.ProtoReflect.Descriptor instead.
 func (*RevokeTokenReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{44}
+	return file_cluster_proto_rawDescGZIP(), []int{46}
 }
 
 type ListTokensRequest struct {
@@ -3215,7 +3287,7 @@ type ListTokensRequest struct {
 
 func (x *ListTokensRequest) Reset() {
 	*x = ListTokensRequest{}
-	mi := &file_cluster_proto_msgTypes[45]
+	mi := &file_cluster_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3227,7 +3299,7 @@ func (x *ListTokensRequest) String() string {
 func (*ListTokensRequest) ProtoMessage() {}
 
 func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[45]
+	mi := &file_cluster_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3240,7 +3312,7 @@ func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensRequest.ProtoReflect.Descriptor instead.
 func (*ListTokensRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{45}
+	return file_cluster_proto_rawDescGZIP(), []int{47}
 }
 
 type ListTokensReply struct {
@@ -3252,7 +3324,7 @@ type ListTokensReply struct {
 
 func (x *ListTokensReply) Reset() {
 	*x = ListTokensReply{}
-	mi := &file_cluster_proto_msgTypes[46]
+	mi := &file_cluster_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3264,7 +3336,7 @@ func (x *ListTokensReply) String() string {
 func (*ListTokensReply) ProtoMessage() {}
 
 func (x *ListTokensReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[46]
+	mi := &file_cluster_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3277,7 +3349,7 @@ func (x *ListTokensReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensReply.ProtoReflect.Descriptor instead.
 func (*ListTokensReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{46}
+	return file_cluster_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListTokensReply) GetTokens() []*Token {
@@ -3297,7 +3369,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_cluster_proto_msgTypes[47]
+	mi := &file_cluster_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3309,7 +3381,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[47]
+	mi := &file_cluster_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3322,7 +3394,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{47}
+	return file_cluster_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *BackupRequest) GetStale() bool {
@@ -3348,7 +3420,7 @@ type BackupReply struct {
 
 func (x *BackupReply) Reset() {
 	*x = BackupReply{}
-	mi := &file_cluster_proto_msgTypes[48]
+	mi := &file_cluster_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3360,7 +3432,7 @@ func (x *BackupReply) String() string {
 func (*BackupReply) ProtoMessage() {}
 
 func (x *BackupReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[48]
+	mi := &file_cluster_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3373,7 +3445,7 @@ func (x *BackupReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupReply.ProtoReflect.Descriptor instead.
 func (*BackupReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{48}
+	return file_cluster_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *BackupReply) GetBackup() []byte {
@@ -3394,7 +3466,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_cluster_proto_msgTypes[49]
+	mi := &file_cluster_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3406,7 +3478,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[49]
+	mi := &file_cluster_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3419,7 +3491,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{49}
+	return file_cluster_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RestoreRequest) GetId() string {
@@ -3454,7 +3526,7 @@ type RestoreReply struct {
 
 func (x *RestoreReply) Reset() {
 	*x = RestoreReply{}
-	mi := &file_cluster_proto_msgTypes[50]
+	mi := &file_cluster_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3466,7 +3538,7 @@ func (x *RestoreReply) String() string {
 func (*RestoreReply) ProtoMessage() {}
 
 func (x *RestoreReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[50]
+	mi := &file_cluster_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3479,7 +3551,7 @@ func (x *RestoreReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreReply.ProtoReflect.Descriptor instead.
 func (*RestoreReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{50}
+	return file_cluster_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RestoreReply) GetJobs() int32 {
@@ -3552,9 +3624,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\x0fSetQuotaRequest\x12&\n" +
 	"\x05quota\x18\x01 \x01(\v2\x10.fletch.v1.QuotaR\x05quota\x12\x18\n" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12\x12\n" +
-	"\x04user\x18\x03 \x01(\tR\x04user\"7\n" +
-	"\rSetQuotaReply\x12&\n" +
-	"\x05quota\x18\x01 \x01(\v2\x10.fletch.v1.QuotaR\x05quota\"z\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\"\x0f\n" +
+	"\rSetQuotaReply\"z\n" +
 	"\x06Master\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
@@ -3598,7 +3669,10 @@ const file_cluster_proto_rawDesc = "" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
 	"\x04data\x18\x03 \x01(\fR\x04data\x12\x12\n" +
 	"\x04left\x18\x04 \x01(\tR\x04left\"\x10\n" +
-	"\x0ePutPluginReply\"@\n" +
+	"\x0ePutPluginReply\".\n" +
+	"\x14RemovePluginsRequest\x12\x16\n" +
+	"\x06sha256\x18\x01 \x03(\tR\x06sha256\"\x14\n" +
+	"\x12RemovePluginsReply\"@\n" +
 	"\x10GetPluginRequest\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x14\n" +
 	"\x05local\x18\x02 \x01(\bR\x05local\"\xa8\x02\n" +
@@ -3792,7 +3866,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\n" +
 	"unfinished\x18\x02 \x03(\v2\x0e.fletch.v1.JobR\n" +
 	"unfinished\x12\x16\n" +
-	"\x06tokens\x18\x03 \x01(\x05R\x06tokens2\x95\f\n" +
+	"\x06tokens\x18\x03 \x01(\x05R\x06tokens2\xe6\f\n" +
 	"\aCluster\x12:\n" +
 	"\x06Status\x12\x18.fletch.v1.StatusRequest\x1a\x16.fletch.v1.StatusReply\x124\n" +
 	"\x04Ping\x12\x16.fletch.v1.PingRequest\x1a\x14.fletch.v1.PingReply\x12F\n" +
@@ -3800,7 +3874,8 @@ const file_cluster_proto_rawDesc = "" +
 	"HavePlugin\x12\x1c.fletch.v1.HavePluginRequest\x1a\x1a.fletch.v1.HavePluginReply\x12@\n" +
 	"\tPutPlugin\x12\x16.fletch.v1.PluginChunk\x1a\x19.fletch.v1.PutPluginReply(\x01\x12B\n" +
 	"\tGetPlugin\x12\x1b.fletch.v1.GetPluginRequest\x1a\x16.fletch.v1.PluginChunk0\x01\x12B\n" +
-	"\vStorePlugin\x12\x16.fletch.v1.PluginChunk\x1a\x19.fletch.v1.PutPluginReply(\x01\x12:\n" +
+	"\vStorePlugin\x12\x16.fletch.v1.PluginChunk\x1a\x19.fletch.v1.PutPluginReply(\x01\x12O\n" +
+	"\rRemovePlugins\x12\x1f.fletch.v1.RemovePluginsRequest\x1a\x1d.fletch.v1.RemovePluginsReply\x12:\n" +
 	"\x06Submit\x12\x18.fletch.v1.SubmitRequest\x1a\x16.fletch.v1.SubmitReply\x12@\n" +
 	"\bListJobs\x12\x1a.fletch.v1.ListJobsRequest\x1a\x18.fletch.v1.ListJobsReply\x122\n" +
 	"\x06GetJob\x12\x18.fletch.v1.GetJobRequest\x1a\x0e.fletch.v1.Job\x126\n" +
@@ -3836,149 +3911,152 @@ func file_cluster_proto_rawDescGZIP() []byte {
 	return file_cluster_proto_rawDescData
 }
 
-var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
+var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 var file_cluster_proto_goTypes = []any{
-	(*PingRequest)(nil),         // 0: fletch.v1.PingRequest
-	(*PingReply)(nil),           // 1: fletch.v1.PingReply
-	(*StatusRequest)(nil),       // 2: fletch.v1.StatusRequest
-	(*StatusReply)(nil),         // 3: fletch.v1.StatusReply
-	(*User)(nil),                // 4: fletch.v1.User
-	(*Holdings)(nil),            // 5: fletch.v1.Holdings
-	(*SetQuotaRequest)(nil),     // 6: fletch.v1.SetQuotaRequest
-	(*SetQuotaReply)(nil),       // 7: fletch.v1.SetQuotaReply
-	(*Master)(nil),              // 8: fletch.v1.Master
-	(*Worker)(nil),              // 9: fletch.v1.Worker
-	(*HavePluginRequest)(nil),   // 10: fletch.v1.HavePluginRequest
-	(*HavePluginReply)(nil),     // 11: fletch.v1.HavePluginReply
-	(*PluginChunk)(nil),         // 12: fletch.v1.PluginChunk
-	(*PutPluginReply)(nil),      // 13: fletch.v1.PutPluginReply
-	(*GetPluginRequest)(nil),    // 14: fletch.v1.GetPluginRequest
-	(*SubmitRequest)(nil),       // 15: fletch.v1.SubmitRequest
-	(*Settings)(nil),            // 16: fletch.v1.Settings
-	(*SubmitReply)(nil),         // 17: fletch.v1.SubmitReply
-	(*ListJobsRequest)(nil),     // 18: fletch.v1.ListJobsRequest
-	(*ListJobsReply)(nil),       // 19: fletch.v1.ListJobsReply
-	(*GetJobRequest)(nil),       // 20: fletch.v1.GetJobRequest
-	(*Job)(nil),                 // 21: fletch.v1.Job
-	(*JobTimePart)(nil),         // 22: fletch.v1.JobTimePart
-	(*JobAdvice)(nil),           // 23: fletch.v1.JobAdvice
-	(*JobLoop)(nil),             // 24: fletch.v1.JobLoop
-	(*JobEvent)(nil),            // 25: fletch.v1.JobEvent
-	(*JobStage)(nil),            // 26: fletch.v1.JobStage
-	(*JobOutput)(nil),           // 27: fletch.v1.JobOutput
-	(*CancelJobRequest)(nil),    // 28: fletch.v1.CancelJobRequest
-	(*ExplainReply)(nil),        // 29: fletch.v1.ExplainReply
-	(*JobLogsRequest)(nil),      // 30: fletch.v1.JobLogsRequest
-	(*JobJournalRequest)(nil),   // 31: fletch.v1.JobJournalRequest
-	(*JournalPiece)(nil),        // 32: fletch.v1.JournalPiece
-	(*LogLine)(nil),             // 33: fletch.v1.LogLine
-	(*DrainWorkerRequest)(nil),  // 34: fletch.v1.DrainWorkerRequest
-	(*DrainWorkerReply)(nil),    // 35: fletch.v1.DrainWorkerReply
-	(*AddMasterRequest)(nil),    // 36: fletch.v1.AddMasterRequest
-	(*RemoveMasterRequest)(nil), // 37: fletch.v1.RemoveMasterRequest
-	(*AuditRequest)(nil),        // 38: fletch.v1.AuditRequest
-	(*AuditReply)(nil),          // 39: fletch.v1.AuditReply
-	(*AuditEntry)(nil),          // 40: fletch.v1.AuditEntry
-	(*AddTokenRequest)(nil),     // 41: fletch.v1.AddTokenRequest
-	(*AddTokenReply)(nil),       // 42: fletch.v1.AddTokenReply
-	(*RevokeTokenRequest)(nil),  // 43: fletch.v1.RevokeTokenRequest
-	(*RevokeTokenReply)(nil),    // 44: fletch.v1.RevokeTokenReply
-	(*ListTokensRequest)(nil),   // 45: fletch.v1.ListTokensRequest
-	(*ListTokensReply)(nil),     // 46: fletch.v1.ListTokensReply
-	(*BackupRequest)(nil),       // 47: fletch.v1.BackupRequest
-	(*BackupReply)(nil),         // 48: fletch.v1.BackupReply
-	(*RestoreRequest)(nil),      // 49: fletch.v1.RestoreRequest
-	(*RestoreReply)(nil),        // 50: fletch.v1.RestoreReply
-	nil,                         // 51: fletch.v1.Job.CountersEntry
-	(*Quota)(nil),               // 52: fletch.v1.Quota
-	(*Graph)(nil),               // 53: fletch.v1.Graph
-	(*Environment)(nil),         // 54: fletch.v1.Environment
-	(*LostInput)(nil),           // 55: fletch.v1.LostInput
-	(*Metrics)(nil),             // 56: fletch.v1.Metrics
-	(*Skew)(nil),                // 57: fletch.v1.Skew
-	(*Token)(nil),               // 58: fletch.v1.Token
+	(*PingRequest)(nil),          // 0: fletch.v1.PingRequest
+	(*PingReply)(nil),            // 1: fletch.v1.PingReply
+	(*StatusRequest)(nil),        // 2: fletch.v1.StatusRequest
+	(*StatusReply)(nil),          // 3: fletch.v1.StatusReply
+	(*User)(nil),                 // 4: fletch.v1.User
+	(*Holdings)(nil),             // 5: fletch.v1.Holdings
+	(*SetQuotaRequest)(nil),      // 6: fletch.v1.SetQuotaRequest
+	(*SetQuotaReply)(nil),        // 7: fletch.v1.SetQuotaReply
+	(*Master)(nil),               // 8: fletch.v1.Master
+	(*Worker)(nil),               // 9: fletch.v1.Worker
+	(*HavePluginRequest)(nil),    // 10: fletch.v1.HavePluginRequest
+	(*HavePluginReply)(nil),      // 11: fletch.v1.HavePluginReply
+	(*PluginChunk)(nil),          // 12: fletch.v1.PluginChunk
+	(*PutPluginReply)(nil),       // 13: fletch.v1.PutPluginReply
+	(*RemovePluginsRequest)(nil), // 14: fletch.v1.RemovePluginsRequest
+	(*RemovePluginsReply)(nil),   // 15: fletch.v1.RemovePluginsReply
+	(*GetPluginRequest)(nil),     // 16: fletch.v1.GetPluginRequest
+	(*SubmitRequest)(nil),        // 17: fletch.v1.SubmitRequest
+	(*Settings)(nil),             // 18: fletch.v1.Settings
+	(*SubmitReply)(nil),          // 19: fletch.v1.SubmitReply
+	(*ListJobsRequest)(nil),      // 20: fletch.v1.ListJobsRequest
+	(*ListJobsReply)(nil),        // 21: fletch.v1.ListJobsReply
+	(*GetJobRequest)(nil),        // 22: fletch.v1.GetJobRequest
+	(*Job)(nil),                  // 23: fletch.v1.Job
+	(*JobTimePart)(nil),          // 24: fletch.v1.JobTimePart
+	(*JobAdvice)(nil),            // 25: fletch.v1.JobAdvice
+	(*JobLoop)(nil),              // 26: fletch.v1.JobLoop
+	(*JobEvent)(nil),             // 27: fletch.v1.JobEvent
+	(*JobStage)(nil),             // 28: fletch.v1.JobStage
+	(*JobOutput)(nil),            // 29: fletch.v1.JobOutput
+	(*CancelJobRequest)(nil),     // 30: fletch.v1.CancelJobRequest
+	(*ExplainReply)(nil),         // 31: fletch.v1.ExplainReply
+	(*JobLogsRequest)(nil),       // 32: fletch.v1.JobLogsRequest
+	(*JobJournalRequest)(nil),    // 33: fletch.v1.JobJournalRequest
+	(*JournalPiece)(nil),         // 34: fletch.v1.JournalPiece
+	(*LogLine)(nil),              // 35: fletch.v1.LogLine
+	(*DrainWorkerRequest)(nil),   // 36: fletch.v1.DrainWorkerRequest
+	(*DrainWorkerReply)(nil),     // 37: fletch.v1.DrainWorkerReply
+	(*AddMasterRequest)(nil),     // 38: fletch.v1.AddMasterRequest
+	(*RemoveMasterRequest)(nil),  // 39: fletch.v1.RemoveMasterRequest
+	(*AuditRequest)(nil),         // 40: fletch.v1.AuditRequest
+	(*AuditReply)(nil),           // 41: fletch.v1.AuditReply
+	(*AuditEntry)(nil),           // 42: fletch.v1.AuditEntry
+	(*AddTokenRequest)(nil),      // 43: fletch.v1.AddTokenRequest
+	(*AddTokenReply)(nil),        // 44: fletch.v1.AddTokenReply
+	(*RevokeTokenRequest)(nil),   // 45: fletch.v1.RevokeTokenRequest
+	(*RevokeTokenReply)(nil),     // 46: fletch.v1.RevokeTokenReply
+	(*ListTokensRequest)(nil),    // 47: fletch.v1.ListTokensRequest
+	(*ListTokensReply)(nil),      // 48: fletch.v1.ListTokensReply
+	(*BackupRequest)(nil),        // 49: fletch.v1.BackupRequest
+	(*BackupReply)(nil),          // 50: fletch.v1.BackupReply
+	(*RestoreRequest)(nil),       // 51: fletch.v1.RestoreRequest
+	(*RestoreReply)(nil),         // 52: fletch.v1.RestoreReply
+	nil,                          // 53: fletch.v1.Job.CountersEntry
+	(*Quota)(nil),                // 54: fletch.v1.Quota
+	(*Graph)(nil),                // 55: fletch.v1.Graph
+	(*Environment)(nil),          // 56: fletch.v1.Environment
+	(*LostInput)(nil),            // 57: fletch.v1.LostInput
+	(*Metrics)(nil),              // 58: fletch.v1.Metrics
+	(*Skew)(nil),                 // 59: fletch.v1.Skew
+	(*Token)(nil),                // 60: fletch.v1.Token
 }
 var file_cluster_proto_depIdxs = []int32{
 	8,  // 0: fletch.v1.StatusReply.masters:type_name -> fletch.v1.Master
 	9,  // 1: fletch.v1.StatusReply.workers:type_name -> fletch.v1.Worker
-	21, // 2: fletch.v1.StatusReply.jobs:type_name -> fletch.v1.Job
+	23, // 2: fletch.v1.StatusReply.jobs:type_name -> fletch.v1.Job
 	4,  // 3: fletch.v1.StatusReply.users:type_name -> fletch.v1.User
-	52, // 4: fletch.v1.User.quota:type_name -> fletch.v1.Quota
+	54, // 4: fletch.v1.User.quota:type_name -> fletch.v1.Quota
 	5,  // 5: fletch.v1.User.holdings:type_name -> fletch.v1.Holdings
-	52, // 6: fletch.v1.SetQuotaRequest.quota:type_name -> fletch.v1.Quota
-	52, // 7: fletch.v1.SetQuotaReply.quota:type_name -> fletch.v1.Quota
-	53, // 8: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
-	16, // 9: fletch.v1.SubmitRequest.settings:type_name -> fletch.v1.Settings
-	54, // 10: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
-	21, // 11: fletch.v1.ListJobsReply.jobs:type_name -> fletch.v1.Job
-	26, // 12: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
-	27, // 13: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
-	51, // 14: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
-	25, // 15: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
-	24, // 16: fletch.v1.Job.loops:type_name -> fletch.v1.JobLoop
-	23, // 17: fletch.v1.Job.advice:type_name -> fletch.v1.JobAdvice
-	5,  // 18: fletch.v1.Job.holdings:type_name -> fletch.v1.Holdings
-	22, // 19: fletch.v1.Job.wall_time:type_name -> fletch.v1.JobTimePart
-	55, // 20: fletch.v1.Job.lost:type_name -> fletch.v1.LostInput
-	56, // 21: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
-	57, // 22: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
-	40, // 23: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
-	58, // 24: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
-	58, // 25: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
-	21, // 26: fletch.v1.RestoreReply.unfinished:type_name -> fletch.v1.Job
-	2,  // 27: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
-	0,  // 28: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
-	10, // 29: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
-	12, // 30: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
-	14, // 31: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
-	12, // 32: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
-	15, // 33: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
-	18, // 34: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
-	20, // 35: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
-	20, // 36: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
-	28, // 37: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
-	20, // 38: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
-	30, // 39: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
-	31, // 40: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
-	34, // 41: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
-	36, // 42: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
-	37, // 43: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
-	38, // 44: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
-	41, // 45: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
-	43, // 46: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
-	45, // 47: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
+	54, // 6: fletch.v1.SetQuotaRequest.quota:type_name -> fletch.v1.Quota
+	55, // 7: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
+	18, // 8: fletch.v1.SubmitRequest.settings:type_name -> fletch.v1.Settings
+	56, // 9: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
+	23, // 10: fletch.v1.ListJobsReply.jobs:type_name -> fletch.v1.Job
+	28, // 11: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
+	29, // 12: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
+	53, // 13: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
+	27, // 14: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
+	26, // 15: fletch.v1.Job.loops:type_name -> fletch.v1.JobLoop
+	25, // 16: fletch.v1.Job.advice:type_name -> fletch.v1.JobAdvice
+	5,  // 17: fletch.v1.Job.holdings:type_name -> fletch.v1.Holdings
+	24, // 18: fletch.v1.Job.wall_time:type_name -> fletch.v1.JobTimePart
+	57, // 19: fletch.v1.Job.lost:type_name -> fletch.v1.LostInput
+	58, // 20: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
+	59, // 21: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
+	42, // 22: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
+	60, // 23: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
+	60, // 24: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
+	23, // 25: fletch.v1.RestoreReply.unfinished:type_name -> fletch.v1.Job
+	2,  // 26: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
+	0,  // 27: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
+	10, // 28: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
+	12, // 29: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
+	16, // 30: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
+	12, // 31: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
+	14, // 32: fletch.v1.Cluster.RemovePlugins:input_type -> fletch.v1.RemovePluginsRequest
+	17, // 33: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
+	20, // 34: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
+	22, // 35: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
+	22, // 36: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
+	30, // 37: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
+	22, // 38: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
+	32, // 39: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
+	33, // 40: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
+	36, // 41: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
+	38, // 42: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
+	39, // 43: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
+	40, // 44: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
+	43, // 45: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
+	45, // 46: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
+	47, // 47: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
 	6,  // 48: fletch.v1.Cluster.SetQuota:input_type -> fletch.v1.SetQuotaRequest
-	47, // 49: fletch.v1.Cluster.Backup:input_type -> fletch.v1.BackupRequest
-	49, // 50: fletch.v1.Cluster.Restore:input_type -> fletch.v1.RestoreRequest
+	49, // 49: fletch.v1.Cluster.Backup:input_type -> fletch.v1.BackupRequest
+	51, // 50: fletch.v1.Cluster.Restore:input_type -> fletch.v1.RestoreRequest
 	3,  // 51: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
 	1,  // 52: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
 	11, // 53: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
 	13, // 54: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
 	12, // 55: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
 	13, // 56: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
-	17, // 57: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
-	19, // 58: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
-	21, // 59: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
-	21, // 60: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
-	21, // 61: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
-	29, // 62: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
-	33, // 63: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
-	32, // 64: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
-	35, // 65: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
-	3,  // 66: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
-	3,  // 67: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
-	39, // 68: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
-	42, // 69: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
-	44, // 70: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
-	46, // 71: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
-	7,  // 72: fletch.v1.Cluster.SetQuota:output_type -> fletch.v1.SetQuotaReply
-	48, // 73: fletch.v1.Cluster.Backup:output_type -> fletch.v1.BackupReply
-	50, // 74: fletch.v1.Cluster.Restore:output_type -> fletch.v1.RestoreReply
-	51, // [51:75] is the sub-list for method output_type
-	27, // [27:51] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	15, // 57: fletch.v1.Cluster.RemovePlugins:output_type -> fletch.v1.RemovePluginsReply
+	19, // 58: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
+	21, // 59: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
+	23, // 60: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
+	23, // 61: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
+	23, // 62: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
+	31, // 63: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
+	35, // 64: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
+	34, // 65: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
+	37, // 66: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
+	3,  // 67: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
+	3,  // 68: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
+	41, // 69: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
+	44, // 70: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
+	46, // 71: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
+	48, // 72: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
+	7,  // 73: fletch.v1.Cluster.SetQuota:output_type -> fletch.v1.SetQuotaReply
+	50, // 74: fletch.v1.Cluster.Backup:output_type -> fletch.v1.BackupReply
+	52, // 75: fletch.v1.Cluster.Restore:output_type -> fletch.v1.RestoreReply
+	51, // [51:76] is the sub-list for method output_type
+	26, // [26:51] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_cluster_proto_init() }
@@ -3995,7 +4073,7 @@ func file_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_proto_rawDesc), len(file_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   52,
+			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -19,30 +19,31 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Cluster_Status_FullMethodName       = "/fletch.v1.Cluster/Status"
-	Cluster_Ping_FullMethodName         = "/fletch.v1.Cluster/Ping"
-	Cluster_HavePlugin_FullMethodName   = "/fletch.v1.Cluster/HavePlugin"
-	Cluster_PutPlugin_FullMethodName    = "/fletch.v1.Cluster/PutPlugin"
-	Cluster_GetPlugin_FullMethodName    = "/fletch.v1.Cluster/GetPlugin"
-	Cluster_StorePlugin_FullMethodName  = "/fletch.v1.Cluster/StorePlugin"
-	Cluster_Submit_FullMethodName       = "/fletch.v1.Cluster/Submit"
-	Cluster_ListJobs_FullMethodName     = "/fletch.v1.Cluster/ListJobs"
-	Cluster_GetJob_FullMethodName       = "/fletch.v1.Cluster/GetJob"
-	Cluster_WatchJob_FullMethodName     = "/fletch.v1.Cluster/WatchJob"
-	Cluster_CancelJob_FullMethodName    = "/fletch.v1.Cluster/CancelJob"
-	Cluster_ExplainJob_FullMethodName   = "/fletch.v1.Cluster/ExplainJob"
-	Cluster_JobLogs_FullMethodName      = "/fletch.v1.Cluster/JobLogs"
-	Cluster_JobJournal_FullMethodName   = "/fletch.v1.Cluster/JobJournal"
-	Cluster_DrainWorker_FullMethodName  = "/fletch.v1.Cluster/DrainWorker"
-	Cluster_AddMaster_FullMethodName    = "/fletch.v1.Cluster/AddMaster"
-	Cluster_RemoveMaster_FullMethodName = "/fletch.v1.Cluster/RemoveMaster"
-	Cluster_Audit_FullMethodName        = "/fletch.v1.Cluster/Audit"
-	Cluster_AddToken_FullMethodName     = "/fletch.v1.Cluster/AddToken"
-	Cluster_RevokeToken_FullMethodName  = "/fletch.v1.Cluster/RevokeToken"
-	Cluster_ListTokens_FullMethodName   = "/fletch.v1.Cluster/ListTokens"
-	Cluster_SetQuota_FullMethodName     = "/fletch.v1.Cluster/SetQuota"
-	Cluster_Backup_FullMethodName       = "/fletch.v1.Cluster/Backup"
-	Cluster_Restore_FullMethodName      = "/fletch.v1.Cluster/Restore"
+	Cluster_Status_FullMethodName        = "/fletch.v1.Cluster/Status"
+	Cluster_Ping_FullMethodName          = "/fletch.v1.Cluster/Ping"
+	Cluster_HavePlugin_FullMethodName    = "/fletch.v1.Cluster/HavePlugin"
+	Cluster_PutPlugin_FullMethodName     = "/fletch.v1.Cluster/PutPlugin"
+	Cluster_GetPlugin_FullMethodName     = "/fletch.v1.Cluster/GetPlugin"
+	Cluster_StorePlugin_FullMethodName   = "/fletch.v1.Cluster/StorePlugin"
+	Cluster_RemovePlugins_FullMethodName = "/fletch.v1.Cluster/RemovePlugins"
+	Cluster_Submit_FullMethodName        = "/fletch.v1.Cluster/Submit"
+	Cluster_ListJobs_FullMethodName      = "/fletch.v1.Cluster/ListJobs"
+	Cluster_GetJob_FullMethodName        = "/fletch.v1.Cluster/GetJob"
+	Cluster_WatchJob_FullMethodName      = "/fletch.v1.Cluster/WatchJob"
+	Cluster_CancelJob_FullMethodName     = "/fletch.v1.Cluster/CancelJob"
+	Cluster_ExplainJob_FullMethodName    = "/fletch.v1.Cluster/ExplainJob"
+	Cluster_JobLogs_FullMethodName       = "/fletch.v1.Cluster/JobLogs"
+	Cluster_JobJournal_FullMethodName    = "/fletch.v1.Cluster/JobJournal"
+	Cluster_DrainWorker_FullMethodName   = "/fletch.v1.Cluster/DrainWorker"
+	Cluster_AddMaster_FullMethodName     = "/fletch.v1.Cluster/AddMaster"
+	Cluster_RemoveMaster_FullMethodName  = "/fletch.v1.Cluster/RemoveMaster"
+	Cluster_Audit_FullMethodName         = "/fletch.v1.Cluster/Audit"
+	Cluster_AddToken_FullMethodName      = "/fletch.v1.Cluster/AddToken"
+	Cluster_RevokeToken_FullMethodName   = "/fletch.v1.Cluster/RevokeToken"
+	Cluster_ListTokens_FullMethodName    = "/fletch.v1.Cluster/ListTokens"
+	Cluster_SetQuota_FullMethodName      = "/fletch.v1.Cluster/SetQuota"
+	Cluster_Backup_FullMethodName        = "/fletch.v1.Cluster/Backup"
+	Cluster_Restore_FullMethodName       = "/fletch.v1.Cluster/Restore"
 )
 
 // ClusterClient is the client API for Cluster service.
@@ -66,6 +67,8 @@ type ClusterClient interface {
 	GetPlugin(ctx context.Context, in *GetPluginRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[PluginChunk], error)
 	// StorePlugin stores a plugin on this master only. The leader uses it to reach the quorum of PutPlugin.
 	StorePlugin(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[PluginChunk, PutPluginReply], error)
+	// RemovePlugins removes this master's copies of uploads that the leader has evicted, unless a job needs them. Since 1.9.
+	RemovePlugins(ctx context.Context, in *RemovePluginsRequest, opts ...grpc.CallOption) (*RemovePluginsReply, error)
 	// Submit adds a job. It may be sent again with the same id.
 	Submit(ctx context.Context, in *SubmitRequest, opts ...grpc.CallOption) (*SubmitReply, error)
 	ListJobs(ctx context.Context, in *ListJobsRequest, opts ...grpc.CallOption) (*ListJobsReply, error)
@@ -177,6 +180,16 @@ func (c *clusterClient) StorePlugin(ctx context.Context, opts ...grpc.CallOption
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Cluster_StorePluginClient = grpc.ClientStreamingClient[PluginChunk, PutPluginReply]
+
+func (c *clusterClient) RemovePlugins(ctx context.Context, in *RemovePluginsRequest, opts ...grpc.CallOption) (*RemovePluginsReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RemovePluginsReply)
+	err := c.cc.Invoke(ctx, Cluster_RemovePlugins_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
 
 func (c *clusterClient) Submit(ctx context.Context, in *SubmitRequest, opts ...grpc.CallOption) (*SubmitReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
@@ -406,6 +419,8 @@ type ClusterServer interface {
 	GetPlugin(*GetPluginRequest, grpc.ServerStreamingServer[PluginChunk]) error
 	// StorePlugin stores a plugin on this master only. The leader uses it to reach the quorum of PutPlugin.
 	StorePlugin(grpc.ClientStreamingServer[PluginChunk, PutPluginReply]) error
+	// RemovePlugins removes this master's copies of uploads that the leader has evicted, unless a job needs them. Since 1.9.
+	RemovePlugins(context.Context, *RemovePluginsRequest) (*RemovePluginsReply, error)
 	// Submit adds a job. It may be sent again with the same id.
 	Submit(context.Context, *SubmitRequest) (*SubmitReply, error)
 	ListJobs(context.Context, *ListJobsRequest) (*ListJobsReply, error)
@@ -460,6 +475,9 @@ func (UnimplementedClusterServer) GetPlugin(*GetPluginRequest, grpc.ServerStream
 }
 func (UnimplementedClusterServer) StorePlugin(grpc.ClientStreamingServer[PluginChunk, PutPluginReply]) error {
 	return status.Error(codes.Unimplemented, "method StorePlugin not implemented")
+}
+func (UnimplementedClusterServer) RemovePlugins(context.Context, *RemovePluginsRequest) (*RemovePluginsReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method RemovePlugins not implemented")
 }
 func (UnimplementedClusterServer) Submit(context.Context, *SubmitRequest) (*SubmitReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Submit not implemented")
@@ -614,6 +632,24 @@ func _Cluster_StorePlugin_Handler(srv interface{}, stream grpc.ServerStream) err
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Cluster_StorePluginServer = grpc.ClientStreamingServer[PluginChunk, PutPluginReply]
+
+func _Cluster_RemovePlugins_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RemovePluginsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServer).RemovePlugins(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Cluster_RemovePlugins_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServer).RemovePlugins(ctx, req.(*RemovePluginsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
 
 func _Cluster_Submit_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(SubmitRequest)
@@ -936,6 +972,10 @@ var Cluster_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "HavePlugin",
 			Handler:    _Cluster_HavePlugin_Handler,
+		},
+		{
+			MethodName: "RemovePlugins",
+			Handler:    _Cluster_RemovePlugins_Handler,
 		},
 		{
 			MethodName: "Submit",

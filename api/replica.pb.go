@@ -98,6 +98,7 @@ type LogCommand struct {
 	//	*LogCommand_Move_
 	//	*LogCommand_Recover_
 	//	*LogCommand_SubmitWithPlan
+	//	*LogCommand_SetQuota_
 	Command       isLogCommand_Command `protobuf_oneof:"command"`
 	AtUnixNanos   int64                `protobuf:"varint,15,opt,name=at_unix_nanos,json=atUnixNanos,proto3" json:"at_unix_nanos,omitempty"` // zero: no time
 	unknownFields protoimpl.UnknownFields
@@ -366,6 +367,15 @@ func (x *LogCommand) GetSubmitWithPlan() *LogCommand_Submit {
 	return nil
 }
 
+func (x *LogCommand) GetSetQuota() *LogCommand_SetQuota {
+	if x != nil {
+		if x, ok := x.Command.(*LogCommand_SetQuota_); ok {
+			return x.SetQuota
+		}
+	}
+	return nil
+}
+
 func (x *LogCommand) GetAtUnixNanos() int64 {
 	if x != nil {
 		return x.AtUnixNanos
@@ -482,6 +492,10 @@ type LogCommand_SubmitWithPlan struct {
 	SubmitWithPlan *LogCommand_Submit `protobuf:"bytes,26,opt,name=submit_with_plan,json=submitWithPlan,proto3,oneof"`
 }
 
+type LogCommand_SetQuota_ struct {
+	SetQuota *LogCommand_SetQuota `protobuf:"bytes,27,opt,name=set_quota,json=setQuota,proto3,oneof"`
+}
+
 func (*LogCommand_Submit_) isLogCommand_Command() {}
 
 func (*LogCommand_Plan_) isLogCommand_Command() {}
@@ -531,6 +545,8 @@ func (*LogCommand_Move_) isLogCommand_Command() {}
 func (*LogCommand_Recover_) isLogCommand_Command() {}
 
 func (*LogCommand_SubmitWithPlan) isLogCommand_Command() {}
+
+func (*LogCommand_SetQuota_) isLogCommand_Command() {}
 
 // Token is state.Token.
 type Token struct {
@@ -965,7 +981,7 @@ func (x *SnapshotMeta) GetMembersIndex() uint64 {
 	return 0
 }
 
-// SnapshotRecord is one record of a snapshot. They come in this order: head, workers, audit, tokens, jobs. A job is followed by what belongs
+// SnapshotRecord is one record of a snapshot. They come in this order: head, workers, audit, tokens, quotas, jobs. A job is followed by what belongs
 // to it: its splits, then each of its stages with its tasks, then its exchanges.
 type SnapshotRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -984,6 +1000,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_JobWithFilters
 	//	*SnapshotRecord_JobWithProtocol
 	//	*SnapshotRecord_JobWithPlan
+	//	*SnapshotRecord_Quota
 	//	*SnapshotRecord_End_
 	Record        isSnapshotRecord_Record `protobuf_oneof:"record"`
 	unknownFields protoimpl.UnknownFields
@@ -1144,6 +1161,15 @@ func (x *SnapshotRecord) GetJobWithPlan() *SnapshotRecord_Job {
 	return nil
 }
 
+func (x *SnapshotRecord) GetQuota() *Quota {
+	if x != nil {
+		if x, ok := x.Record.(*SnapshotRecord_Quota); ok {
+			return x.Quota
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetEnd() *SnapshotRecord_End {
 	if x != nil {
 		if x, ok := x.Record.(*SnapshotRecord_End_); ok {
@@ -1209,6 +1235,10 @@ type SnapshotRecord_JobWithPlan struct {
 	JobWithPlan *SnapshotRecord_Job `protobuf:"bytes,13,opt,name=job_with_plan,json=jobWithPlan,proto3,oneof"` // a job of submit_with_plan that has not ended
 }
 
+type SnapshotRecord_Quota struct {
+	Quota *Quota `protobuf:"bytes,14,opt,name=quota,proto3,oneof"`
+}
+
 type SnapshotRecord_End_ struct {
 	End *SnapshotRecord_End `protobuf:"bytes,15,opt,name=end,proto3,oneof"`
 }
@@ -1238,6 +1268,8 @@ func (*SnapshotRecord_JobWithFilters) isSnapshotRecord_Record() {}
 func (*SnapshotRecord_JobWithProtocol) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_JobWithPlan) isSnapshotRecord_Record() {}
+
+func (*SnapshotRecord_Quota) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_End_) isSnapshotRecord_Record() {}
 
@@ -2701,6 +2733,66 @@ func (x *LogCommand_Audit) GetSubject() string {
 	return ""
 }
 
+type LogCommand_SetQuota struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Quota         *Quota                 `protobuf:"bytes,1,opt,name=quota,proto3" json:"quota,omitempty"`
+	Replace       bool                   `protobuf:"varint,2,opt,name=replace,proto3" json:"replace,omitempty"`
+	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogCommand_SetQuota) Reset() {
+	*x = LogCommand_SetQuota{}
+	mi := &file_replica_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogCommand_SetQuota) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogCommand_SetQuota) ProtoMessage() {}
+
+func (x *LogCommand_SetQuota) ProtoReflect() protoreflect.Message {
+	mi := &file_replica_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogCommand_SetQuota.ProtoReflect.Descriptor instead.
+func (*LogCommand_SetQuota) Descriptor() ([]byte, []int) {
+	return file_replica_proto_rawDescGZIP(), []int{1, 19}
+}
+
+func (x *LogCommand_SetQuota) GetQuota() *Quota {
+	if x != nil {
+		return x.Quota
+	}
+	return nil
+}
+
+func (x *LogCommand_SetQuota) GetReplace() bool {
+	if x != nil {
+		return x.Replace
+	}
+	return false
+}
+
+func (x *LogCommand_SetQuota) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
 type LogCommand_RevokeToken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -2711,7 +2803,7 @@ type LogCommand_RevokeToken struct {
 
 func (x *LogCommand_RevokeToken) Reset() {
 	*x = LogCommand_RevokeToken{}
-	mi := &file_replica_proto_msgTypes[28]
+	mi := &file_replica_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2723,7 +2815,7 @@ func (x *LogCommand_RevokeToken) String() string {
 func (*LogCommand_RevokeToken) ProtoMessage() {}
 
 func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[28]
+	mi := &file_replica_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2736,7 +2828,7 @@ func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_RevokeToken.ProtoReflect.Descriptor instead.
 func (*LogCommand_RevokeToken) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 19}
+	return file_replica_proto_rawDescGZIP(), []int{1, 20}
 }
 
 func (x *LogCommand_RevokeToken) GetId() string {
@@ -2764,7 +2856,7 @@ type SnapshotRecord_Head struct {
 
 func (x *SnapshotRecord_Head) Reset() {
 	*x = SnapshotRecord_Head{}
-	mi := &file_replica_proto_msgTypes[29]
+	mi := &file_replica_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2776,7 +2868,7 @@ func (x *SnapshotRecord_Head) String() string {
 func (*SnapshotRecord_Head) ProtoMessage() {}
 
 func (x *SnapshotRecord_Head) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[29]
+	mi := &file_replica_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2827,7 +2919,7 @@ type SnapshotRecord_Worker struct {
 
 func (x *SnapshotRecord_Worker) Reset() {
 	*x = SnapshotRecord_Worker{}
-	mi := &file_replica_proto_msgTypes[30]
+	mi := &file_replica_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2839,7 +2931,7 @@ func (x *SnapshotRecord_Worker) String() string {
 func (*SnapshotRecord_Worker) ProtoMessage() {}
 
 func (x *SnapshotRecord_Worker) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[30]
+	mi := &file_replica_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2909,7 +3001,7 @@ type SnapshotRecord_Audit struct {
 
 func (x *SnapshotRecord_Audit) Reset() {
 	*x = SnapshotRecord_Audit{}
-	mi := &file_replica_proto_msgTypes[31]
+	mi := &file_replica_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2921,7 +3013,7 @@ func (x *SnapshotRecord_Audit) String() string {
 func (*SnapshotRecord_Audit) ProtoMessage() {}
 
 func (x *SnapshotRecord_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[31]
+	mi := &file_replica_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3007,7 +3099,7 @@ type SnapshotRecord_Job struct {
 
 func (x *SnapshotRecord_Job) Reset() {
 	*x = SnapshotRecord_Job{}
-	mi := &file_replica_proto_msgTypes[32]
+	mi := &file_replica_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3019,7 +3111,7 @@ func (x *SnapshotRecord_Job) String() string {
 func (*SnapshotRecord_Job) ProtoMessage() {}
 
 func (x *SnapshotRecord_Job) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[32]
+	mi := &file_replica_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3262,7 +3354,7 @@ type SnapshotRecord_Loop struct {
 
 func (x *SnapshotRecord_Loop) Reset() {
 	*x = SnapshotRecord_Loop{}
-	mi := &file_replica_proto_msgTypes[33]
+	mi := &file_replica_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3274,7 +3366,7 @@ func (x *SnapshotRecord_Loop) String() string {
 func (*SnapshotRecord_Loop) ProtoMessage() {}
 
 func (x *SnapshotRecord_Loop) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[33]
+	mi := &file_replica_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3368,7 +3460,7 @@ type SnapshotRecord_LoopState struct {
 
 func (x *SnapshotRecord_LoopState) Reset() {
 	*x = SnapshotRecord_LoopState{}
-	mi := &file_replica_proto_msgTypes[34]
+	mi := &file_replica_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3380,7 +3472,7 @@ func (x *SnapshotRecord_LoopState) String() string {
 func (*SnapshotRecord_LoopState) ProtoMessage() {}
 
 func (x *SnapshotRecord_LoopState) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[34]
+	mi := &file_replica_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3456,7 +3548,7 @@ type SnapshotRecord_Quarantined struct {
 
 func (x *SnapshotRecord_Quarantined) Reset() {
 	*x = SnapshotRecord_Quarantined{}
-	mi := &file_replica_proto_msgTypes[35]
+	mi := &file_replica_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3468,7 +3560,7 @@ func (x *SnapshotRecord_Quarantined) String() string {
 func (*SnapshotRecord_Quarantined) ProtoMessage() {}
 
 func (x *SnapshotRecord_Quarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[35]
+	mi := &file_replica_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3515,7 +3607,7 @@ type SnapshotRecord_Event struct {
 
 func (x *SnapshotRecord_Event) Reset() {
 	*x = SnapshotRecord_Event{}
-	mi := &file_replica_proto_msgTypes[36]
+	mi := &file_replica_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3527,7 +3619,7 @@ func (x *SnapshotRecord_Event) String() string {
 func (*SnapshotRecord_Event) ProtoMessage() {}
 
 func (x *SnapshotRecord_Event) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[36]
+	mi := &file_replica_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3569,7 +3661,7 @@ type SnapshotRecord_Output struct {
 
 func (x *SnapshotRecord_Output) Reset() {
 	*x = SnapshotRecord_Output{}
-	mi := &file_replica_proto_msgTypes[37]
+	mi := &file_replica_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3581,7 +3673,7 @@ func (x *SnapshotRecord_Output) String() string {
 func (*SnapshotRecord_Output) ProtoMessage() {}
 
 func (x *SnapshotRecord_Output) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[37]
+	mi := &file_replica_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3639,7 +3731,7 @@ type SnapshotRecord_Failure struct {
 
 func (x *SnapshotRecord_Failure) Reset() {
 	*x = SnapshotRecord_Failure{}
-	mi := &file_replica_proto_msgTypes[38]
+	mi := &file_replica_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3651,7 +3743,7 @@ func (x *SnapshotRecord_Failure) String() string {
 func (*SnapshotRecord_Failure) ProtoMessage() {}
 
 func (x *SnapshotRecord_Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[38]
+	mi := &file_replica_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3731,7 +3823,7 @@ type SnapshotRecord_Stage struct {
 
 func (x *SnapshotRecord_Stage) Reset() {
 	*x = SnapshotRecord_Stage{}
-	mi := &file_replica_proto_msgTypes[39]
+	mi := &file_replica_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3743,7 +3835,7 @@ func (x *SnapshotRecord_Stage) String() string {
 func (*SnapshotRecord_Stage) ProtoMessage() {}
 
 func (x *SnapshotRecord_Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[39]
+	mi := &file_replica_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3868,7 +3960,7 @@ type SnapshotRecord_Exchange struct {
 
 func (x *SnapshotRecord_Exchange) Reset() {
 	*x = SnapshotRecord_Exchange{}
-	mi := &file_replica_proto_msgTypes[40]
+	mi := &file_replica_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3880,7 +3972,7 @@ func (x *SnapshotRecord_Exchange) String() string {
 func (*SnapshotRecord_Exchange) ProtoMessage() {}
 
 func (x *SnapshotRecord_Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[40]
+	mi := &file_replica_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3919,7 +4011,7 @@ type SnapshotRecord_Tasks struct {
 
 func (x *SnapshotRecord_Tasks) Reset() {
 	*x = SnapshotRecord_Tasks{}
-	mi := &file_replica_proto_msgTypes[41]
+	mi := &file_replica_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3931,7 +4023,7 @@ func (x *SnapshotRecord_Tasks) String() string {
 func (*SnapshotRecord_Tasks) ProtoMessage() {}
 
 func (x *SnapshotRecord_Tasks) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[41]
+	mi := &file_replica_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3975,7 +4067,7 @@ type SnapshotRecord_Task struct {
 
 func (x *SnapshotRecord_Task) Reset() {
 	*x = SnapshotRecord_Task{}
-	mi := &file_replica_proto_msgTypes[42]
+	mi := &file_replica_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3987,7 +4079,7 @@ func (x *SnapshotRecord_Task) String() string {
 func (*SnapshotRecord_Task) ProtoMessage() {}
 
 func (x *SnapshotRecord_Task) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[42]
+	mi := &file_replica_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4104,7 +4196,7 @@ type SnapshotRecord_Holder struct {
 
 func (x *SnapshotRecord_Holder) Reset() {
 	*x = SnapshotRecord_Holder{}
-	mi := &file_replica_proto_msgTypes[43]
+	mi := &file_replica_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4116,7 +4208,7 @@ func (x *SnapshotRecord_Holder) String() string {
 func (*SnapshotRecord_Holder) ProtoMessage() {}
 
 func (x *SnapshotRecord_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[43]
+	mi := &file_replica_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4156,7 +4248,7 @@ type SnapshotRecord_End struct {
 
 func (x *SnapshotRecord_End) Reset() {
 	*x = SnapshotRecord_End{}
-	mi := &file_replica_proto_msgTypes[44]
+	mi := &file_replica_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4168,7 +4260,7 @@ func (x *SnapshotRecord_End) String() string {
 func (*SnapshotRecord_End) ProtoMessage() {}
 
 func (x *SnapshotRecord_End) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[44]
+	mi := &file_replica_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4198,7 +4290,7 @@ const file_replica_proto_rawDesc = "" +
 	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\x1a\n" +
 	"plan.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\x9f#\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xbc$\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -4226,7 +4318,8 @@ const file_replica_proto_rawDesc = "" +
 	"\x06replan\x18\x17 \x01(\v2\x1c.fletch.v1.LogCommand.ReplanH\x00R\x06replan\x120\n" +
 	"\x04move\x18\x18 \x01(\v2\x1a.fletch.v1.LogCommand.MoveH\x00R\x04move\x129\n" +
 	"\arecover\x18\x19 \x01(\v2\x1d.fletch.v1.LogCommand.RecoverH\x00R\arecover\x12H\n" +
-	"\x10submit_with_plan\x18\x1a \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x0esubmitWithPlan\x12\"\n" +
+	"\x10submit_with_plan\x18\x1a \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x0esubmitWithPlan\x12=\n" +
+	"\tset_quota\x18\x1b \x01(\v2\x1e.fletch.v1.LogCommand.SetQuotaH\x00R\bsetQuota\x12\"\n" +
 	"\rat_unix_nanos\x18\x0f \x01(\x03R\vatUnixNanos\x1a\xc2\x03\n" +
 	"\x06Submit\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
@@ -4334,7 +4427,11 @@ const file_replica_proto_rawDesc = "" +
 	"\x05Audit\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x12\x18\n" +
-	"\asubject\x18\x03 \x01(\tR\asubject\x1a1\n" +
+	"\asubject\x18\x03 \x01(\tR\asubject\x1a\\\n" +
+	"\bSetQuota\x12&\n" +
+	"\x05quota\x18\x01 \x01(\v2\x10.fletch.v1.QuotaR\x05quota\x12\x18\n" +
+	"\areplace\x18\x02 \x01(\bR\areplace\x12\x0e\n" +
+	"\x02by\x18\x03 \x01(\tR\x02by\x1a1\n" +
 	"\vRevokeToken\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04userB\t\n" +
@@ -4377,7 +4474,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\fR\amembers\x12#\n" +
-	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xfb&\n" +
+	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xa5'\n" +
 	"\x0eSnapshotRecord\x124\n" +
 	"\x04head\x18\x01 \x01(\v2\x1e.fletch.v1.SnapshotRecord.HeadH\x00R\x04head\x12:\n" +
 	"\x06worker\x18\x02 \x01(\v2 .fletch.v1.SnapshotRecord.WorkerH\x00R\x06worker\x127\n" +
@@ -4392,7 +4489,8 @@ const file_replica_proto_rawDesc = "" +
 	" \x01(\v2\x10.fletch.v1.TokenH\x00R\x05token\x12I\n" +
 	"\x10job_with_filters\x18\v \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0ejobWithFilters\x12K\n" +
 	"\x11job_with_protocol\x18\f \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0fjobWithProtocol\x12C\n" +
-	"\rjob_with_plan\x18\r \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\vjobWithPlan\x121\n" +
+	"\rjob_with_plan\x18\r \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\vjobWithPlan\x12(\n" +
+	"\x05quota\x18\x0e \x01(\v2\x10.fletch.v1.QuotaH\x00R\x05quota\x121\n" +
 	"\x03end\x18\x0f \x01(\v2\x1d.fletch.v1.SnapshotRecord.EndH\x00R\x03end\x1a[\n" +
 	"\x04Head\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x18\n" +
@@ -4561,7 +4659,7 @@ func file_replica_proto_rawDescGZIP() []byte {
 	return file_replica_proto_rawDescData
 }
 
-var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
 var file_replica_proto_goTypes = []any{
 	(*LogEntry)(nil),                   // 0: fletch.v1.LogEntry
 	(*LogCommand)(nil),                 // 1: fletch.v1.LogCommand
@@ -4591,40 +4689,41 @@ var file_replica_proto_goTypes = []any{
 	(*LogCommand_Note)(nil),            // 25: fletch.v1.LogCommand.Note
 	(*LogCommand_Expire)(nil),          // 26: fletch.v1.LogCommand.Expire
 	(*LogCommand_Audit)(nil),           // 27: fletch.v1.LogCommand.Audit
-	(*LogCommand_RevokeToken)(nil),     // 28: fletch.v1.LogCommand.RevokeToken
-	(*SnapshotRecord_Head)(nil),        // 29: fletch.v1.SnapshotRecord.Head
-	(*SnapshotRecord_Worker)(nil),      // 30: fletch.v1.SnapshotRecord.Worker
-	(*SnapshotRecord_Audit)(nil),       // 31: fletch.v1.SnapshotRecord.Audit
-	(*SnapshotRecord_Job)(nil),         // 32: fletch.v1.SnapshotRecord.Job
-	(*SnapshotRecord_Loop)(nil),        // 33: fletch.v1.SnapshotRecord.Loop
-	(*SnapshotRecord_LoopState)(nil),   // 34: fletch.v1.SnapshotRecord.LoopState
-	(*SnapshotRecord_Quarantined)(nil), // 35: fletch.v1.SnapshotRecord.Quarantined
-	(*SnapshotRecord_Event)(nil),       // 36: fletch.v1.SnapshotRecord.Event
-	(*SnapshotRecord_Output)(nil),      // 37: fletch.v1.SnapshotRecord.Output
-	(*SnapshotRecord_Failure)(nil),     // 38: fletch.v1.SnapshotRecord.Failure
-	(*SnapshotRecord_Stage)(nil),       // 39: fletch.v1.SnapshotRecord.Stage
-	(*SnapshotRecord_Exchange)(nil),    // 40: fletch.v1.SnapshotRecord.Exchange
-	(*SnapshotRecord_Tasks)(nil),       // 41: fletch.v1.SnapshotRecord.Tasks
-	(*SnapshotRecord_Task)(nil),        // 42: fletch.v1.SnapshotRecord.Task
-	(*SnapshotRecord_Holder)(nil),      // 43: fletch.v1.SnapshotRecord.Holder
-	(*SnapshotRecord_End)(nil),         // 44: fletch.v1.SnapshotRecord.End
-	nil,                                // 45: fletch.v1.SnapshotRecord.Job.CountersEntry
-	nil,                                // 46: fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	(*NodeSplits)(nil),                 // 47: fletch.v1.NodeSplits
-	(*Graph)(nil),                      // 48: fletch.v1.Graph
-	(*JobPlan)(nil),                    // 49: fletch.v1.JobPlan
-	(*Listing)(nil),                    // 50: fletch.v1.Listing
-	(*Task)(nil),                       // 51: fletch.v1.Task
-	(*Division)(nil),                   // 52: fletch.v1.Division
-	(*Result)(nil),                     // 53: fletch.v1.Result
-	(*Split)(nil),                      // 54: fletch.v1.Split
-	(*CallCounts)(nil),                 // 55: fletch.v1.CallCounts
-	(*Part)(nil),                       // 56: fletch.v1.Part
-	(*Quarantine)(nil),                 // 57: fletch.v1.Quarantine
-	(*Stage)(nil),                      // 58: fletch.v1.Stage
-	(*Metrics)(nil),                    // 59: fletch.v1.Metrics
-	(*Skew)(nil),                       // 60: fletch.v1.Skew
-	(*StageSpec)(nil),                  // 61: fletch.v1.StageSpec
+	(*LogCommand_SetQuota)(nil),        // 28: fletch.v1.LogCommand.SetQuota
+	(*LogCommand_RevokeToken)(nil),     // 29: fletch.v1.LogCommand.RevokeToken
+	(*SnapshotRecord_Head)(nil),        // 30: fletch.v1.SnapshotRecord.Head
+	(*SnapshotRecord_Worker)(nil),      // 31: fletch.v1.SnapshotRecord.Worker
+	(*SnapshotRecord_Audit)(nil),       // 32: fletch.v1.SnapshotRecord.Audit
+	(*SnapshotRecord_Job)(nil),         // 33: fletch.v1.SnapshotRecord.Job
+	(*SnapshotRecord_Loop)(nil),        // 34: fletch.v1.SnapshotRecord.Loop
+	(*SnapshotRecord_LoopState)(nil),   // 35: fletch.v1.SnapshotRecord.LoopState
+	(*SnapshotRecord_Quarantined)(nil), // 36: fletch.v1.SnapshotRecord.Quarantined
+	(*SnapshotRecord_Event)(nil),       // 37: fletch.v1.SnapshotRecord.Event
+	(*SnapshotRecord_Output)(nil),      // 38: fletch.v1.SnapshotRecord.Output
+	(*SnapshotRecord_Failure)(nil),     // 39: fletch.v1.SnapshotRecord.Failure
+	(*SnapshotRecord_Stage)(nil),       // 40: fletch.v1.SnapshotRecord.Stage
+	(*SnapshotRecord_Exchange)(nil),    // 41: fletch.v1.SnapshotRecord.Exchange
+	(*SnapshotRecord_Tasks)(nil),       // 42: fletch.v1.SnapshotRecord.Tasks
+	(*SnapshotRecord_Task)(nil),        // 43: fletch.v1.SnapshotRecord.Task
+	(*SnapshotRecord_Holder)(nil),      // 44: fletch.v1.SnapshotRecord.Holder
+	(*SnapshotRecord_End)(nil),         // 45: fletch.v1.SnapshotRecord.End
+	nil,                                // 46: fletch.v1.SnapshotRecord.Job.CountersEntry
+	nil,                                // 47: fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	(*NodeSplits)(nil),                 // 48: fletch.v1.NodeSplits
+	(*Graph)(nil),                      // 49: fletch.v1.Graph
+	(*JobPlan)(nil),                    // 50: fletch.v1.JobPlan
+	(*Listing)(nil),                    // 51: fletch.v1.Listing
+	(*Task)(nil),                       // 52: fletch.v1.Task
+	(*Division)(nil),                   // 53: fletch.v1.Division
+	(*Result)(nil),                     // 54: fletch.v1.Result
+	(*Split)(nil),                      // 55: fletch.v1.Split
+	(*CallCounts)(nil),                 // 56: fletch.v1.CallCounts
+	(*Part)(nil),                       // 57: fletch.v1.Part
+	(*Quarantine)(nil),                 // 58: fletch.v1.Quarantine
+	(*Stage)(nil),                      // 59: fletch.v1.Stage
+	(*Metrics)(nil),                    // 60: fletch.v1.Metrics
+	(*Skew)(nil),                       // 61: fletch.v1.Skew
+	(*StageSpec)(nil),                  // 62: fletch.v1.StageSpec
 }
 var file_replica_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
@@ -4644,7 +4743,7 @@ var file_replica_proto_depIdxs = []int32{
 	9,  // 14: fletch.v1.LogCommand.submit_with_program:type_name -> fletch.v1.LogCommand.Submit
 	9,  // 15: fletch.v1.LogCommand.submit_with_lookups:type_name -> fletch.v1.LogCommand.Submit
 	2,  // 16: fletch.v1.LogCommand.add_token:type_name -> fletch.v1.Token
-	28, // 17: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
+	29, // 17: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
 	9,  // 18: fletch.v1.LogCommand.submit_with_filters:type_name -> fletch.v1.LogCommand.Submit
 	9,  // 19: fletch.v1.LogCommand.submit_with_protocol:type_name -> fletch.v1.LogCommand.Submit
 	14, // 20: fletch.v1.LogCommand.reseal:type_name -> fletch.v1.LogCommand.Reseal
@@ -4653,80 +4752,83 @@ var file_replica_proto_depIdxs = []int32{
 	12, // 23: fletch.v1.LogCommand.move:type_name -> fletch.v1.LogCommand.Move
 	13, // 24: fletch.v1.LogCommand.recover:type_name -> fletch.v1.LogCommand.Recover
 	9,  // 25: fletch.v1.LogCommand.submit_with_plan:type_name -> fletch.v1.LogCommand.Submit
-	29, // 26: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
-	30, // 27: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
-	31, // 28: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
-	32, // 29: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
-	47, // 30: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
-	39, // 31: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
-	41, // 32: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
-	40, // 33: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
-	32, // 34: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
-	2,  // 35: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
-	32, // 36: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
-	32, // 37: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
-	32, // 38: fletch.v1.SnapshotRecord.job_with_plan:type_name -> fletch.v1.SnapshotRecord.Job
-	44, // 39: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
-	48, // 40: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
-	47, // 41: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
-	4,  // 42: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
-	5,  // 43: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	49, // 44: fletch.v1.LogCommand.Submit.plan:type_name -> fletch.v1.JobPlan
-	50, // 45: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
-	49, // 46: fletch.v1.LogCommand.Listed.plan:type_name -> fletch.v1.JobPlan
-	47, // 47: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
-	3,  // 48: fletch.v1.LogCommand.Move.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	43, // 49: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
-	43, // 50: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
-	51, // 51: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
-	52, // 52: fletch.v1.LogCommand.Plan.divisions:type_name -> fletch.v1.Division
-	3,  // 53: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	53, // 54: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
-	3,  // 55: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	3,  // 56: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
-	24, // 57: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
-	49, // 58: fletch.v1.LogCommand.Fail.plan:type_name -> fletch.v1.JobPlan
-	54, // 59: fletch.v1.LogCommand.Fail.splits:type_name -> fletch.v1.Split
-	24, // 60: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
-	24, // 61: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
-	3,  // 62: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	55, // 63: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
-	24, // 64: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
-	48, // 65: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
-	4,  // 66: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
-	38, // 67: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
-	45, // 68: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	37, // 69: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	36, // 70: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	35, // 71: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
-	5,  // 72: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	33, // 73: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
-	49, // 74: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
-	34, // 75: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
-	34, // 76: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
-	40, // 77: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
-	3,  // 78: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	43, // 79: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
-	56, // 80: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
-	46, // 81: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	57, // 82: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
-	3,  // 83: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	58, // 84: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	59, // 85: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	60, // 86: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	61, // 87: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
-	42, // 88: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	51, // 89: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	43, // 90: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
-	3,  // 91: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	43, // 92: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	53, // 93: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	38, // 94: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	95, // [95:95] is the sub-list for method output_type
-	95, // [95:95] is the sub-list for method input_type
-	95, // [95:95] is the sub-list for extension type_name
-	95, // [95:95] is the sub-list for extension extendee
-	0,  // [0:95] is the sub-list for field type_name
+	28, // 26: fletch.v1.LogCommand.set_quota:type_name -> fletch.v1.LogCommand.SetQuota
+	30, // 27: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
+	31, // 28: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
+	32, // 29: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
+	33, // 30: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
+	48, // 31: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
+	40, // 32: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
+	42, // 33: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
+	41, // 34: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
+	33, // 35: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
+	2,  // 36: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
+	33, // 37: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
+	33, // 38: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
+	33, // 39: fletch.v1.SnapshotRecord.job_with_plan:type_name -> fletch.v1.SnapshotRecord.Job
+	8,  // 40: fletch.v1.SnapshotRecord.quota:type_name -> fletch.v1.Quota
+	45, // 41: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
+	49, // 42: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
+	48, // 43: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
+	4,  // 44: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
+	5,  // 45: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	50, // 46: fletch.v1.LogCommand.Submit.plan:type_name -> fletch.v1.JobPlan
+	51, // 47: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
+	50, // 48: fletch.v1.LogCommand.Listed.plan:type_name -> fletch.v1.JobPlan
+	48, // 49: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
+	3,  // 50: fletch.v1.LogCommand.Move.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	44, // 51: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
+	44, // 52: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
+	52, // 53: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
+	53, // 54: fletch.v1.LogCommand.Plan.divisions:type_name -> fletch.v1.Division
+	3,  // 55: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	54, // 56: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
+	3,  // 57: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	3,  // 58: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
+	24, // 59: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
+	50, // 60: fletch.v1.LogCommand.Fail.plan:type_name -> fletch.v1.JobPlan
+	55, // 61: fletch.v1.LogCommand.Fail.splits:type_name -> fletch.v1.Split
+	24, // 62: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
+	24, // 63: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
+	3,  // 64: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	56, // 65: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
+	24, // 66: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
+	8,  // 67: fletch.v1.LogCommand.SetQuota.quota:type_name -> fletch.v1.Quota
+	49, // 68: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
+	4,  // 69: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
+	39, // 70: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
+	46, // 71: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
+	38, // 72: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	37, // 73: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	36, // 74: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	5,  // 75: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	34, // 76: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
+	50, // 77: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
+	35, // 78: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
+	35, // 79: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
+	41, // 80: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
+	3,  // 81: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	44, // 82: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
+	57, // 83: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
+	47, // 84: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	58, // 85: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	3,  // 86: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	59, // 87: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	60, // 88: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	61, // 89: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	62, // 90: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
+	43, // 91: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	52, // 92: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	44, // 93: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	3,  // 94: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
+	44, // 95: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	54, // 96: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	39, // 97: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	98, // [98:98] is the sub-list for method output_type
+	98, // [98:98] is the sub-list for method input_type
+	98, // [98:98] is the sub-list for extension type_name
+	98, // [98:98] is the sub-list for extension extendee
+	0,  // [0:98] is the sub-list for field type_name
 }
 
 func init() { file_replica_proto_init() }
@@ -4762,6 +4864,7 @@ func file_replica_proto_init() {
 		(*LogCommand_Move_)(nil),
 		(*LogCommand_Recover_)(nil),
 		(*LogCommand_SubmitWithPlan)(nil),
+		(*LogCommand_SetQuota_)(nil),
 	}
 	file_replica_proto_msgTypes[7].OneofWrappers = []any{
 		(*SnapshotRecord_Head_)(nil),
@@ -4777,6 +4880,7 @@ func file_replica_proto_init() {
 		(*SnapshotRecord_JobWithFilters)(nil),
 		(*SnapshotRecord_JobWithProtocol)(nil),
 		(*SnapshotRecord_JobWithPlan)(nil),
+		(*SnapshotRecord_Quota)(nil),
 		(*SnapshotRecord_End_)(nil),
 	}
 	file_replica_proto_msgTypes[8].OneofWrappers = []any{}
@@ -4786,7 +4890,7 @@ func file_replica_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_replica_proto_rawDesc), len(file_replica_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   47,
+			NumMessages:   48,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

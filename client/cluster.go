@@ -17,7 +17,8 @@ type Status struct {
 	Leader  string   `json:"leader"`  // address; empty if it is unknown
 	Masters []Master `json:"masters"`
 	Workers []Worker `json:"workers"`
-	Jobs    []Job    `json:"jobs"` // the latest ones, without stages
+	Jobs    []Job    `json:"jobs"`  // the latest ones, without stages
+	Users   []User   `json:"users"` // those with a quota, an unfinished job or uploads
 }
 
 // Master is a master in a Status.
@@ -177,6 +178,7 @@ func statusOf(m *api.StatusReply) (s Status, err error) {
 	s = Status{
 		Cluster: m.GetCluster(), Version: m.GetVersion(), Leader: m.GetLeader(),
 		Masters: make([]Master, 0, len(m.GetMasters())), Workers: make([]Worker, 0, len(m.GetWorkers())),
+		Users: append([]User{}, api.Each(m.GetUsers(), (*api.User).Report)...),
 	}
 	for _, x := range m.GetMasters() {
 		s.Masters = append(s.Masters, Master{x.GetId(), x.GetAddress(), int(x.GetPid()), x.GetLeader(), x.GetReachable()})

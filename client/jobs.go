@@ -67,6 +67,8 @@ type Job struct {
 	report.Job
 	User      string    `json:"user"`
 	Submitted time.Time `json:"submitted"`
+	// Holdings is what the job has of the workers now. It is nil once the job has ended.
+	Holdings *report.Holdings `json:"holdings,omitempty"`
 }
 
 // Submit adds a job. It may return warnings for people. It refuses a job that reads standard input or writes to standard output.
@@ -254,7 +256,7 @@ func jobOf(m *api.Job) (Job, error) {
 	if err != nil {
 		return Job{}, fmt.Errorf("read the master's answer: %w", err)
 	}
-	return Job{Job: r.WithLists(), User: m.GetUser(), Submitted: time.Unix(0, m.GetSubmittedUnixNanos()).UTC()}, nil
+	return Job{Job: r.WithLists(), User: m.GetUser(), Submitted: time.Unix(0, m.GetSubmittedUnixNanos()).UTC(), Holdings: m.GetHoldings().Report()}, nil
 }
 
 func jobsOf(list []*api.Job) ([]Job, error) {

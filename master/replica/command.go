@@ -83,6 +83,9 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 	case state.RevokeToken:
 		revoke := &api.LogCommand_RevokeToken{Id: api.Text(c.ID), User: api.Text(c.User)}
 		return &api.LogCommand{Command: &api.LogCommand_RevokeToken_{RevokeToken: revoke}, AtUnixNanos: nanos(c.At)}, nil
+	case state.SetQuota:
+		set := &api.LogCommand_SetQuota{Quota: QuotaMessage(c.User, c.Settings), Replace: c.Replace, By: api.Text(c.By)}
+		return &api.LogCommand{Command: &api.LogCommand_SetQuota_{SetQuota: set}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Audit:
 		audit := &api.LogCommand_Audit{User: api.Text(c.User), Action: api.Text(c.Action), Subject: api.Text(c.Subject)}
 		return &api.LogCommand{Command: &api.LogCommand_Audit_{Audit: audit}, AtUnixNanos: nanos(c.At)}, nil
@@ -162,6 +165,9 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		return state.AddToken{Token: tokenOf(c.AddToken), At: at}, nil
 	case *api.LogCommand_RevokeToken_:
 		return state.RevokeToken{ID: c.RevokeToken.GetId(), User: c.RevokeToken.GetUser(), At: at}, nil
+	case *api.LogCommand_SetQuota_:
+		q := c.SetQuota.GetQuota()
+		return state.SetQuota{User: q.GetUser(), Settings: QuotaSettings(q), Replace: c.SetQuota.GetReplace(), By: c.SetQuota.GetBy(), At: at}, nil
 	case *api.LogCommand_Audit_:
 		return state.Audit{User: c.Audit.GetUser(), Action: c.Audit.GetAction(), Subject: c.Audit.GetSubject(), At: at}, nil
 	}

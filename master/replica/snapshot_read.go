@@ -67,6 +67,11 @@ func (l *loader) add(record *api.SnapshotRecord) error {
 		})
 	case *api.SnapshotRecord_Token:
 		l.snapshot.Tokens = append(l.snapshot.Tokens, tokenOf(m.Token))
+	case *api.SnapshotRecord_Quota:
+		if l.snapshot.Quotas == nil {
+			l.snapshot.Quotas = map[string]state.QuotaSettings{}
+		}
+		l.snapshot.Quotas[m.Quota.GetUser()] = QuotaSettings(m.Quota)
 	case *api.SnapshotRecord_Job_:
 		return l.job(m.Job)
 	case *api.SnapshotRecord_JobWithProgram:

@@ -15,7 +15,7 @@ import (
 // recordBytes is the approximate maximum size of a record of tasks or splits.
 const recordBytes = 256 << 10
 
-// writeSnapshot writes the records of a snapshot and returns its size in bytes: the head, workers, audit entries, tokens, and then each job,
+// writeSnapshot writes the records of a snapshot and returns its size in bytes: the head, workers, audit entries, tokens, quotas, and then each job,
 // followed by the records that belong to it. Maps are written in the order of their keys, so equal states give equal bytes. Reading the records
 // must give a state that applies all later commands as the written one does: a field of the state that is not derived needs a place here.
 func writeSnapshot(to io.Writer, s *state.Snapshot) (int64, error) {
@@ -40,6 +40,11 @@ func writeSnapshot(to io.Writer, s *state.Snapshot) (int64, error) {
 	}
 	for _, t := range s.Tokens {
 		if err := w.write(&api.SnapshotRecord{Record: &api.SnapshotRecord_Token{Token: tokenMessage(t)}}); err != nil {
+			return 0, err
+		}
+	}
+	for _, user := range slices.Sorted(maps.Keys(s.Quotas)) {
+		if err := w.write(&api.SnapshotRecord{Record: &api.SnapshotRecord_Quota{Quota: QuotaMessage(user, s.Quotas[user])}}); err != nil {
 			return 0, err
 		}
 	}

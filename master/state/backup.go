@@ -41,7 +41,7 @@ func (s Snapshot) Backup(user string, at time.Time) Snapshot {
 		}
 		m.tokens = append(m.tokens, t)
 	}
-	m.audit = s.Audit
+	m.audit, m.quotas = s.Audit, s.Quotas
 	m.note(AuditEntry{User: user, Action: backupAction, At: at})
 	return m.Snapshot()
 }
@@ -66,7 +66,7 @@ func (s Snapshot) Unfinished() []*Job {
 	})
 }
 
-// Recover loads a backup into a machine that has no jobs. The machine keeps its own workers, tokens and audit log.
+// Recover loads a backup into a machine that has no jobs. The machine keeps its own workers, tokens, quotas and audit log.
 type Recover struct {
 	ID     string // of the request
 	Backup Snapshot
@@ -102,6 +102,7 @@ func (c Recover) apply(m *Machine) (Outcome, error) { //nolint:unparam // it is 
 	}
 	revoked := slices.DeleteFunc(slices.Clone(c.Backup.Tokens), func(t Token) bool { return m.token(t.ID) >= 0 })
 	m.tokens, m.audit = slices.Concat(revoked, m.tokens), slices.Concat(c.Backup.Audit, m.audit)
+	m.quotas = merged(c.Backup.Quotas, m.quotas)
 	m.note(AuditEntry{User: c.User, Action: restoreAction, Subject: c.ID, At: c.At})
 	return Outcome{}, nil
 }

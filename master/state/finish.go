@@ -94,7 +94,7 @@ func (c Cancel) apply(m *Machine) (Outcome, error) {
 	before := m.jobs[c.Job]
 	o, err := m.change(c.Job, c.change)
 	if o.Job != before && c.User != "" {
-		m.note(AuditEntry{User: c.User, Action: "cancel", Subject: c.Job, At: c.At})
+		m.noteAbout(o.Job, AuditEntry{User: c.User, Action: "cancel", Subject: c.Job, At: c.At})
 	}
 	return o, err
 }

@@ -23,15 +23,24 @@ const (
 	maxKept = 128 << 10
 )
 
-// add remembers an ended job. It returns the oldest jobs that no longer fit and are forgotten.
+// add remembers an ended job. It returns the jobs that no longer fit and are forgotten: the oldest of the user who has most. A legacy job displaces
+// the oldest of all, because masters of version 1.8 may apply its end too. The cluster's version can't decide that, as a master may have lost it.
 func (h *history) add(j *Job) (forgotten []*Job) {
 	h.jobs = append(h.jobs, j)
 	h.weight += j.weight()
-	n := 0
-	for ; len(h.jobs)-n > maxHistory || h.weight > maxHistoryBytes && len(h.jobs)-n > 1; n++ {
-		h.weight -= h.jobs[n].weight()
+	for len(h.jobs) > maxHistory || h.weight > maxHistoryBytes && len(h.jobs) > 1 {
+		i := 0
+		if !j.Legacy && j.Finished.Sub(h.jobs[0].Finished) < protectedFor {
+			i = evictee(h.jobs[:len(h.jobs)-1], func(old *Job) (string, int64) {
+				if len(h.jobs) > maxHistory {
+					return old.Owner(), 1
+				}
+				return old.Owner(), old.weight()
+			})
+		}
+		forgotten, h.weight = append(forgotten, h.jobs[i]), h.weight-h.jobs[i].weight()
+		h.jobs = slices.Delete(h.jobs, i, i+1)
 	}
-	forgotten, h.jobs = h.jobs[:n:n], h.jobs[n:]
 	return forgotten
 }
 

@@ -16,12 +16,13 @@ type Snapshot struct {
 	Epoch   uint64       // the latest that a worker was given
 	Audit   []AuditEntry // the latest last
 	Tokens  []Token
-	Version uint32 // of the cluster
+	Quotas  map[string]QuotaSettings // by user
+	Version uint32                   // of the cluster
 }
 
 // Snapshot returns what the machine holds now. The cost grows with the number of jobs and workers.
 func (m *Machine) Snapshot() Snapshot {
-	return Snapshot{Jobs: slices.Concat(m.history.jobs, m.Active()), Workers: m.Workers(), Epoch: m.epoch, Audit: m.audit, Tokens: m.tokens, Version: m.version}
+	return Snapshot{Jobs: slices.Concat(m.history.jobs, m.Active()), Workers: m.Workers(), Epoch: m.epoch, Audit: m.audit, Tokens: m.tokens, Quotas: m.quotas, Version: m.version}
 }
 
 // Saved is a job taken apart for storing. It leaves out what the job's methods derive, and exports the rest.
@@ -140,9 +141,14 @@ func Restore(s Snapshot) (*Machine, error) {
 			m.active = append(m.active, j.ID)
 		}
 	}
+	for user, settings := range s.Quotas {
+		if err := (SetQuota{User: user, Settings: settings}).Check(); err != nil {
+			return nil, fmt.Errorf("a snapshot has an invalid quota: %w", err)
+		}
+	}
 	for _, w := range s.Workers {
 		m.workers[w.ID] = w
 	}
-	m.epoch, m.audit, m.tokens, m.version = s.Epoch, s.Audit, s.Tokens, s.Version
+	m.epoch, m.audit, m.tokens, m.quotas, m.version = s.Epoch, s.Audit, s.Tokens, s.Quotas, s.Version
 	return m, nil
 }

@@ -32,7 +32,8 @@ import (
 var ErrNoJob = errors.New("no such job")
 
 // Command asks for a change: of a job (Submit, Listed, Plan, Commit, Fail, LegacyReplan, Publish, Published, Abort, Cancel, Expire, Cleaned, Note,
-// Move, Reencrypt), of a worker (Register, Lose), of a token (AddToken, RevokeToken), of the audit log (Audit), or of the cluster's version (Raise).
+// Move, Reencrypt), of a worker (Register, Lose), of a token (AddToken, RevokeToken), of a user (SetQuota), of the audit log (Audit),
+// or of the cluster's version (Raise).
 type Command interface {
 	// apply changes the machine. If it returns an error, the machine is unchanged, unless the command was a malformed
 	// Commit.
@@ -54,6 +55,7 @@ type Machine struct {
 	epoch   uint64 // the latest that a worker was given
 	audit   []AuditEntry
 	tokens  []Token
+	quotas  map[string]QuotaSettings // by user; replaced, never changed
 	version uint32
 
 	observe func(c Command, changes []Change, err error) // nil: nobody

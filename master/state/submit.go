@@ -62,7 +62,7 @@ func (c Submit) apply(m *Machine) (Outcome, error) {
 	m.active = append(m.active, j.ID)
 	m.changed(nil, j)
 	if c.User != "" {
-		m.note(AuditEntry{User: c.User, Action: "submit", Subject: c.ID, At: c.At})
+		m.noteAbout(j, AuditEntry{User: c.User, Action: "submit", Subject: c.ID, At: c.At})
 	}
 	return Outcome{Job: j}, nil
 }
