@@ -245,7 +245,7 @@ linters:
         master:
           list-mode: lax
           files: ["${config-path}/master/**", "!$test"]
-          allow: [fletch/internal/machine, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/internal/backoff, fletch/internal/flock, fletch/internal/durable, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/internal/plan$, fletch/internal/planner, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
+          allow: [fletch/internal/kube, fletch/internal/machine, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/internal/backoff, fletch/internal/flock, fletch/internal/durable, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/internal/plan$, fletch/internal/planner, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
           deny:
             - { pkg: fletch, desc: "the master sees plans, never a worker's code or a record" }
             - { pkg: "plugin", desc: "the master never opens a plugin" }

@@ -54,6 +54,9 @@ func (m *Master) run(ctx context.Context, term uint64) error {
 	}, l, time.Now())
 	m.leading.Store(l)
 	l.work.Go(l.raiseVersion)
+	if m.config.Kubernetes != nil {
+		l.work.Go(func() error { l.annotatePods(); return nil })
+	}
 	err := l.loop()
 	m.leading.Store(nil)
 	m.metrics.leads.Set(0)

@@ -32,6 +32,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
+	"fletch/internal/kube"
 	"fletch/internal/logtext"
 	"fletch/internal/trust"
 	"fletch/master/archive"
@@ -74,6 +75,9 @@ type Config struct {
 	HistoryAge   time.Duration
 	// Traces is the URL of an OpenTelemetry collector, which gets a trace of each job that ends while this master leads. Default: none.
 	Traces string
+	// Kubernetes, unless nil, is where the leader sets the deletion cost of the workers' pods, whose names begin with WorkerPods.
+	Kubernetes *kube.Client
+	WorkerPods string
 	// Version is the program's version, for display.
 	Version string
 	// Log receives what the master logs. Default: nothing is logged.

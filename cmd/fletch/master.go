@@ -15,6 +15,7 @@ import (
 	"fletch/client"
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/userdir"
+	"fletch/internal/kube"
 	"fletch/internal/trust"
 	"fletch/master"
 	"fletch/master/replica"
@@ -23,7 +24,7 @@ import (
 // masterSettings are the settings of a master.
 type masterSettings struct {
 	id, listen, advertise, dir, cluster string
-	secret, metrics, traces             string
+	secret, metrics, traces, workerPods string
 	peers                               []config.Pair
 	join, hide                          []string
 	insecure                            bool
@@ -51,6 +52,7 @@ func (s *masterSettings) section() config.Section {
 		secretSetting(&s.secret),
 		{Name: "metrics-listen", Usage: "also serve /livez, /readyz and /metrics on `HOST:PORT`, without authentication", Value: config.Address(&s.metrics)},
 		{Name: "traces", Usage: "send a trace of each job to the OpenTelemetry collector at `URL`, such as http://localhost:4318", Value: config.Text(&s.traces)},
+		{Name: "worker-pods", Usage: "on Kubernetes, set the deletion cost of the workers' pods, whose names begin with `PREFIX`", Value: config.Text(&s.workerPods)},
 		{Name: "insecure", Usage: "accept unauthenticated connections: anyone who can reach the port can run code on the workers", Value: config.Switch(&s.insecure)},
 		{Name: "hide", Usage: "refuse to replace or append to an output that overlaps `PATHS`, which the workers hide from jobs", Value: config.Paths(&s.hide)},
 		{Name: "election-timeout", Usage: "replace a leader that is silent for `DURATION` (default: 500ms)", Value: config.Duration(&s.election, 50*time.Millisecond)},
@@ -90,13 +92,18 @@ func (s *masterSettings) run(c *cli.Context) (err error) {
 		return err
 	}
 	config := master.Config{
-		Credentials: creds, Hide: append(s.hide, secretPaths(s.secret)...), Metrics: s.metrics, Traces: s.traces, HistoryBytes: s.historySize, HistoryAge: s.historyAge,
+		Credentials: creds, Hide: append(s.hide, secretPaths(s.secret)...), Metrics: s.metrics, Traces: s.traces, WorkerPods: s.workerPods, HistoryBytes: s.historySize, HistoryAge: s.historyAge,
 		ID: s.id, Dir: s.dir, Listen: cmp.Or(s.listen, defaultMasterAddress), Address: s.advertise, Cluster: cmp.Or(s.cluster, defaultCluster),
 		Insecure: s.insecure, ElectionTimeout: s.election, LostAfter: s.lost, Version: thisVersion().String(), Log: log,
 	}
 	if len(s.join) == 0 { // the configuration file may be a copy of another master's, with peers in it
 		for _, p := range s.peers {
 			config.Peers = append(config.Peers, replica.Server{ID: p.Name, Address: p.Address, Voter: true})
+		}
+	}
+	if s.workerPods != "" {
+		if config.Kubernetes, err = kube.New(kube.Config{}); err != nil {
+			return fmt.Errorf("--worker-pods: %w", err)
 		}
 	}
 	m, err := master.New(config)
