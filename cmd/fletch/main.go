@@ -2,7 +2,7 @@
 // the work.
 package main
 
-//go:generate go test -run ^TestReference$ . -update
+//go:generate go test -run ^Test(Reference|ChartSettings)$ . -update
 
 import (
 	"errors"

@@ -19,7 +19,7 @@ import (
 	"fletch/plugins/build"
 )
 
-var update = flag.Bool("update", false, "write docs/reference.md again")
+var update = flag.Bool("update", false, "write docs/reference.md and the chart's settings.yaml again")
 
 const (
 	repository    = "../.."

@@ -3,8 +3,14 @@ image:
   repository: ""
   # Default: the chart's version.
   tag: ""
+  # Pins the image, whatever its tag points to: sha256:...
+  digest: ""
   pullPolicy: IfNotPresent
   pullSecrets: []
+
+# For all objects and pods.
+commonLabels: {}
+commonAnnotations: {}
 
 # A Secret whose key "secret" has the file that fletch secret create writes. Default: helm install creates one.
 # Set this if you apply the output of helm template, as Argo CD does. Each rendering would have a new secret.
@@ -13,6 +19,9 @@ existingSecret: ""
 # The address for commands, the HTTP API and the dashboard.
 service:
   type: ClusterIP
+  loadBalancerClass: ""
+  loadBalancerSourceRanges: []
+  externalTrafficPolicy: ""
   annotations: {}
 
 master:
@@ -23,12 +32,18 @@ master:
     size: 10Gi
     # Default: the cluster's default class.
     className: ""
+  # Let the leader annotate the workers' pods, so that scaling down removes those first that hold nothing. The masters may then patch all
+  # pods of the namespace.
+  podDeletionCost: true
   # Flags of fletch master, without the dashes.
   settings:
     election-timeout: 1s
   resources:
     requests: {cpu: 250m, memory: 1Gi}
   env: []
+  envFrom: []
+  volumes: []
+  volumeMounts: []
   podLabels: {}
   podAnnotations: {}
   podSecurityContext: &restricted
@@ -38,21 +53,37 @@ master:
     fsGroup: 65532
     fsGroupChangePolicy: OnRootMismatch
     seccompProfile: {type: RuntimeDefault}
+  # Changes to the container's context, which has a read-only root, no capabilities and no escalation of privileges.
+  securityContext: {}
   priorityClassName: ""
   nodeSelector: {}
   tolerations: []
   # Default: prefer different nodes and zones.
   affinity: {}
+  # A constraint without a labelSelector counts the pods of its own StatefulSet or Deployment.
+  topologySpreadConstraints: []
+  runtimeClassName: ""
+  schedulerName: ""
+  initContainers: []
+  hostAliases: []
+  dnsConfig: {}
 
 worker:
   # Ignored with autoscaling.
   replicas: 2
+  # Overrides "autoscaling" for these workers alone.
+  autoscaling: {}
   # How long a worker whose pod is deleted may finish tasks and hand over its blocks.
   leaveWithinSeconds: 30
   # How many workers may be evicted at a time.
   maxUnavailable: 1
   # The volume for blocks, spills and the jobs' code, such as a generic ephemeral volume. Default: an emptyDir.
   storage: {}
+  disk:
+    # The size of that volume, such as 100Gi. A worker uses up to 90% of it. Default: no limit.
+    limit: ""
+    # The ephemeral storage that a pod with an emptyDir requests. Default: the limit.
+    request: ""
   # Flags of fletch worker, without the dashes.
   settings: {}
   # Unless the settings parallelism and memory say otherwise, a worker uses the requested cores and half of the memory limit.
@@ -72,10 +103,32 @@ worker:
   podLabels: {}
   podAnnotations: {}
   podSecurityContext: *restricted
+  securityContext: {}
   priorityClassName: ""
   nodeSelector: {}
   tolerations: []
   affinity: {}
+  topologySpreadConstraints: []
+  runtimeClassName: ""
+  schedulerName: ""
+  initContainers: []
+  hostAliases: []
+  dnsConfig: {}
+
+# Further Deployments of workers, by name. Each inherits the values of "worker" and, under that key, those of "autoscaling". Its workers
+# have its name as a label. Example: {gpu: {settings: {dedicated: true}, autoscaling: {maxReplicas: 4}}}
+pools: {}
+
+networkPolicy:
+  # Admit only connections from the release's own pods, and from the peers below.
+  enabled: false
+  # Peers that may reach the masters. kubectl port-forward needs none.
+  clientsFrom: []
+  # Peers that may read the metrics. Required if these are enabled.
+  metricsFrom: []
+  # Egress rules. If there are any, the pods reach only each other, DNS, and what the rules allow.
+  masterEgress: []
+  workerEgress: []
 
 metrics:
   # Serve metrics on port 7402 of each pod, without authentication. They include the names of users.
@@ -90,6 +143,10 @@ autoscaling:
   enabled: false
   # Required: the URL of that Prometheus.
   prometheus: ""
+  # A TriggerAuthentication of KEDA for that Prometheus: {name: ...}, and the kind if it is a ClusterTriggerAuthentication.
+  authenticationRef: {}
+  # Further parameters of KEDA's Prometheus scaler, such as authModes or customHeaders.
+  triggerMetadata: {}
   minReplicas: 0
   maxReplicas: 10
   # How long a worker stays after it was last wanted.

@@ -1,3 +1,5 @@
+{{/* After helm upgrade --reuse-values from 1.8, newer values are absent, so no template may rely on their defaults. */}}
+
 {{/* The name of the Service, and the prefix of all other names. */}}
 {{- define "fletch.name" -}}
 {{- $name := ternary .Release.Name (print .Release.Name "-fletch") (contains "fletch" .Release.Name) -}}
@@ -5,19 +7,25 @@
 {{- $name -}}
 {{- end }}
 
+{{/* The labels that select a component, or all for "". Takes it and the root. They must never change, because selectors are immutable. */}}
+{{- define "fletch.selector" -}}
+{{- $labels := dict "app.kubernetes.io/name" "fletch" "app.kubernetes.io/instance" (last .).Release.Name -}}
+{{- with first . }}{{ $_ := set $labels "app.kubernetes.io/component" . }}{{ end -}}
+{{- toJson $labels -}}
+{{- end }}
+
+{{/* The labels and annotations of an object or a pod. Takes its component, a dict that may have further ones, and the root. */}}
 {{- define "fletch.labels" -}}
-app.kubernetes.io/name: fletch
-app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- $own := index . 1 }}{{ $ := last . -}}
+labels: {{ merge (include "fletch.selector" . | fromJson) ($own.labels | default dict) ($.Values.commonLabels | default dict) | toJson }}
+annotations: {{ merge (dict) ($own.annotations | default dict) ($.Values.commonAnnotations | default dict) | toJson }}
 {{- end }}
 
-{{- define "fletch.master.labels" -}}
-{{ include "fletch.labels" . }}
-app.kubernetes.io/component: master
-{{- end }}
-
-{{- define "fletch.worker.labels" -}}
-{{ include "fletch.labels" . }}
-app.kubernetes.io/component: worker
+{{/* The metadata of an object. Takes its name, and then the same as fletch.labels. */}}
+{{- define "fletch.metadata" -}}
+name: {{ first . }}
+namespace: {{ (last .).Release.Namespace | quote }}
+{{ include "fletch.labels" (rest .) }}
 {{- end }}
 
 {{/* What follows the name of a master's pod in its address. */}}
@@ -35,38 +43,58 @@ app.kubernetes.io/component: worker
 
 {{/* Not empty if the pods serve metrics. */}}
 {{- define "fletch.metrics" -}}
-{{ if or .Values.metrics.enabled .Values.metrics.serviceMonitor.enabled .Values.autoscaling.enabled }}true{{ end }}
+{{ if or .Values.metrics.enabled .Values.metrics.serviceMonitor.enabled (include "fletch.kinds" .) }}true{{ end }}
 {{- end }}
 
-{{/* The fields that the pods of both daemons have. Takes the values of the daemon, and the root. */}}
+{{/* The fields that the pods of both daemons have. Takes the values of the daemon, its component, and the root. */}}
 {{- define "fletch.pod" -}}
-{{- $own := first . }}{{ $ := last . -}}
-# Fletch does not use the API of Kubernetes, and jobs must not. Tokens for object stores are mounted regardless.
-automountServiceAccountToken: false
+{{- $own := first . }}{{ $selector := include "fletch.selector" (rest .) | fromJson }}{{ $ := last . -}}
 # Their variables would look like settings: FLETCH_PORT.
 enableServiceLinks: false
 securityContext: {{ toJson $own.podSecurityContext }}
 imagePullSecrets: {{ toJson $.Values.image.pullSecrets }}
-{{- range $field, $value := pick $own "priorityClassName" "nodeSelector" "tolerations" "affinity" }}
+{{- range $field, $value := pick $own "priorityClassName" "nodeSelector" "tolerations" "affinity" "runtimeClassName" "schedulerName" "initContainers" "hostAliases" "dnsConfig" }}
 {{- if $value }}
 {{ $field }}: {{ toJson $value }}
 {{- end }}
 {{- end }}
+{{- with $own.topologySpreadConstraints }}
+topologySpreadConstraints:
+  {{- range . }}
+  - {{ set (deepCopy .) "labelSelector" (dig "labelSelector" (dict "matchLabels" $selector) .) | toJson }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "fletch.image" -}}
+{{- with .Values.image -}}
+{{- $repository := required "set image.repository to where you have pushed the image that make image builds" .repository -}}
+image: "{{ $repository }}:{{ .tag | default $.Chart.AppVersion }}{{ with .digest }}@{{ . }}{{ end }}"
+imagePullPolicy: {{ .pullPolicy }}
+{{- end }}
+{{- end }}
+
+{{/* Fails unless all settings are flags. Takes the settings, their place in the values, the daemon, and the root. */}}
+{{- define "fletch.checkSettings" -}}
+{{- $flags := get ((last .).Files.Get "settings.yaml" | fromYaml) (index . 2) -}}
+{{- range $name, $_ := first . -}}
+{{- if not (has $name $flags) -}}
+{{- fail (printf "%s.settings.%s is not a flag of fletch %s: use one of %s" (index $ 1) $name (index $ 2) (join ", " $flags)) -}}
+{{- end -}}
+{{- end -}}
 {{- end }}
 
 {{/* The fields that both containers have. Takes the values of the daemon, its port, and the root. */}}
 {{- define "fletch.container" -}}
 {{- $own := first . }}{{ $port := index . 1 }}{{ $ := last . -}}
-{{- with $.Values.image -}}
-image: "{{ required "set image.repository to where you have pushed the image that make image builds" .repository }}:{{ .tag | default $.Chart.AppVersion }}"
-imagePullPolicy: {{ .pullPolicy }}
-{{- end }}
+{{ include "fletch.image" $ }}
 args:
   - --listen=:{{ $port }}
   {{- if include "fletch.metrics" $ }}
   - --metrics-listen=:7402
   {{- end }}
   {{- range $name, $value := $own.settings }}
+  {{- if kindIs "invalid" $value }}{{ continue }}{{ end }}
   {{- /* Helm would print a large number as 4e+09. */}}
   - {{ printf "--%s=%s" $name (ternary (toJson $value) (join "," $value) (kindIs "float64" $value)) | quote }}
   {{- end }}
@@ -79,7 +107,9 @@ startupProbe: {httpGet: {path: /livez, port: fletch}, periodSeconds: 2, timeoutS
 livenessProbe: {httpGet: {path: /livez, port: fletch}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
 readinessProbe: {httpGet: {path: /readyz, port: fletch}, periodSeconds: 3, timeoutSeconds: 3, failureThreshold: 3}
 resources: {{ toJson $own.resources }}
-securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+envFrom: {{ $own.envFrom | default list | toJson }}
+{{- $restricted := fromYaml "{allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}" }}
+securityContext: {{ mergeOverwrite $restricted ($own.securityContext | default dict) | toJson }}
 terminationMessagePolicy: FallbackToLogsOnError
 {{- end }}
 

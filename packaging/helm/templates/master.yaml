@@ -1,31 +1,26 @@
 {{- $name := print (include "fletch.name" .) "-master" }}
 {{- $own := .Values.master }}
+{{- include "fletch.checkSettings" (list $own.settings "master" "master" .) }}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "metadata" "annotations" "fletch/masters" $own.replicas }}
 {{- if ne (int $installed) (int $own.replicas) }}
 {{- fail (printf "master.replicas must stay %v: the masters have stored who their members are" $installed) }}
 {{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "fletch.master.labels" . | nindent 4 }}
-  annotations:
-    fletch/masters: {{ quote $own.replicas }}
+metadata: {{- include "fletch.metadata" (list $name "master" (dict "annotations" (dict "fletch/masters" (toString $own.replicas))) $) | nindent 2 }}
 spec:
   replicas: {{ $own.replicas }}
   serviceName: {{ include "fletch.name" . }}-pods
   # The first master can't become ready alone. Upgrades still replace one at a time.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {{- include "fletch.master.labels" . | nindent 6 }}
+    matchLabels: {{ include "fletch.selector" (list "master" $) }}
   template:
-    metadata:
-      labels: {{ merge (include "fletch.master.labels" . | fromYaml) $own.podLabels | toJson }}
-      annotations: {{ toJson $own.podAnnotations }}
+    metadata: {{- include "fletch.labels" (list "master" (dict "labels" $own.podLabels "annotations" $own.podAnnotations) .) | nindent 6 }}
     spec:
-      {{- include "fletch.pod" (list $own .) | nindent 6 }}
+      {{- include "fletch.pod" (list $own "master" .) | nindent 6 }}
       serviceAccountName: {{ $name }}
+      automountServiceAccountToken: {{ $own.podDeletionCost | default false }}
       {{- if not $own.affinity }}
       affinity:
         podAntiAffinity:
@@ -35,7 +30,7 @@ spec:
               podAffinityTerm:
                 topologyKey: {{ . }}
                 labelSelector:
-                  matchLabels: {{- include "fletch.master.labels" $ | nindent 20 }}
+                  matchLabels: {{ include "fletch.selector" (list "master" $) }}
             {{- end }}
       {{- end }}
       containers:
@@ -49,9 +44,20 @@ spec:
           {{- include "fletch.container" (list $own 7400 .) | nindent 10 }}
           env:
             {{- include "fletch.env" . | nindent 12 }}
+            {{- with include "fletch.kinds" . }}
+            - {name: FLETCH_WORKER_KINDS, value: {{ quote . }}}
+            {{- end }}
+            {{- if $own.podDeletionCost }}
+            - {name: FLETCH_WORKER_PODS, value: {{ include "fletch.name" . }}-worker-}
+            {{- end }}
             {{- with $own.env }}{{ toYaml . | nindent 12 }}{{ end }}
-          volumeMounts: {{- include "fletch.volumeMounts" . | nindent 12 }}
-      volumes: {{- include "fletch.secretVolume" . | nindent 8 }}
+          volumeMounts:
+            {{- include "fletch.volumeMounts" . | nindent 12 }}
+            {{- with $own.volumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+      volumes:
+        {{- include "fletch.secretVolume" . | nindent 8 }}
+        {{- with $own.volumes }}{{ toYaml . | nindent 8 }}{{ end }}
+  # These are immutable, so they don't get the common labels.
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -64,19 +70,28 @@ spec:
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "fletch.master.labels" . | nindent 4 }}
+metadata: {{- include "fletch.metadata" (list $name "master" dict $) | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {{- include "fletch.master.labels" . | nindent 6 }}
+    matchLabels: {{ include "fletch.selector" (list "master" $) }}
 ---
-# Masters need no credentials, so they don't get those of the namespace's default account.
+# Masters need no credentials for stores, so they don't get those of the namespace's default account.
 apiVersion: v1
 kind: ServiceAccount
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "fletch.master.labels" . | nindent 4 }}
+metadata: {{- include "fletch.metadata" (list $name "master" dict $) | nindent 2 }}
+{{- if $own.podDeletionCost }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {{- include "fletch.metadata" (list $name "master" dict $) | nindent 2 }}
+rules:
+  - {apiGroups: [""], resources: [pods], verbs: [patch]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {{- include "fletch.metadata" (list $name "master" dict $) | nindent 2 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
+subjects:
+  - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote .Release.Namespace }}}
+{{- end }}

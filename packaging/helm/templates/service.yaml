@@ -1,27 +1,24 @@
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ include "fletch.name" . }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "fletch.master.labels" . | nindent 4 }}
-  annotations: {{ toJson .Values.service.annotations }}
+metadata: {{- include "fletch.metadata" (list (include "fletch.name" .) "master" (dict "annotations" .Values.service.annotations) $) | nindent 2 }}
 spec:
-  type: {{ .Values.service.type }}
-  selector: {{- include "fletch.master.labels" . | nindent 4 }}
+  {{- range $field, $value := omit .Values.service "annotations" }}
+  {{- if $value }}
+  {{ $field }}: {{ toJson $value }}
+  {{- end }}
+  {{- end }}
+  selector: {{ include "fletch.selector" (list "master" $) }}
   ports:
     - {name: fletch, port: 7400}
 ---
 # Gives the masters their DNS names, and Prometheus its targets.
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ include "fletch.name" . }}-pods
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "fletch.labels" . | nindent 4 }}
+metadata: {{- include "fletch.metadata" (list (print (include "fletch.name" .) "-pods") "" dict $) | nindent 2 }}
 spec:
   clusterIP: None
   # A master is ready only when it has found the others.
   publishNotReadyAddresses: true
-  selector: {{- include "fletch.labels" . | nindent 4 }}
+  selector: {{ include "fletch.selector" (list "" $) }}
   ports:
     - {name: metrics, port: 7402}

@@ -1,13 +1,10 @@
 {{- if .Values.metrics.serviceMonitor.enabled }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
-metadata:
-  name: {{ include "fletch.name" . }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{ merge (include "fletch.labels" . | fromYaml) .Values.metrics.serviceMonitor.labels | toJson }}
+metadata: {{- include "fletch.metadata" (list (include "fletch.name" .) "" .Values.metrics.serviceMonitor $) | nindent 2 }}
 spec:
   selector:
-    matchLabels: {{- include "fletch.labels" . | nindent 6 }}
+    matchLabels: {{ include "fletch.selector" (list "" $) }}
   endpoints:
     - {port: metrics, interval: 15s}
 {{- end }}
