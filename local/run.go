@@ -138,12 +138,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 	io := max(16, 4*runtime.GOMAXPROCS(0)) + aside // each of these blocks an I/O goroutine
 
 	// The loop waits for the attempts to unwind before it stops the scheduler.
-	scheduler, err := coro.New(coro.Config{Runners: p.config.Parallelism, IO: io, Grace: 100 * time.Millisecond, OnBlocked: func(name string, running time.Duration) {
-		if p.job.Program().Opening() {
-			return
-		}
-		p.config.Log.Warn("an attempt has kept its core busy without a pause: other tasks continue on the remaining cores", "attempt", name, "running", running.Round(time.Second))
-	}})
+	scheduler, err := coro.New(coro.Config{Runners: p.config.Parallelism, IO: io, Grace: 100 * time.Millisecond})
 	if err != nil {
 		return report.Job{}, fault.WithClass(fault.Permanent, err)
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
-	"time"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
@@ -45,11 +44,7 @@ func (x *executor) open(d *description, c *code, l limits) (*job, error) {
 		return nil, err
 	}
 	io := max(16, 4*runtime.GOMAXPROCS(0)) + 2*d.slots // each attempt that waits for a store without a seat blocks an I/O goroutine
-	scheduler, err := coro.New(coro.Config{Runners: d.parallelism, IO: io, Grace: x.grace(), OnBlocked: func(name string, running time.Duration) {
-		if !code.Program().Opening() {
-			x.blocked(name, running)
-		}
-	}})
+	scheduler, err := coro.New(coro.Config{Runners: d.parallelism, IO: io, Grace: x.grace()})
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
@@ -98,11 +93,6 @@ func (d *description) outputs() (map[int]storage.Output, error) {
 		outputs[n.ID] = o
 	}
 	return outputs, nil
-}
-
-// blocked adds to an attempt's log that it keeps a core busy.
-func (x *executor) blocked(name string, running time.Duration) {
-	x.note(name, fmt.Sprintf("the attempt has kept its core busy for %v without a pause: other tasks continue on the remaining cores", running.Round(time.Second)))
 }
 
 // serve lets attempts run until close.

@@ -23,11 +23,6 @@ func (x *executor) newLog(attempt string) *attemptLog {
 	return &attemptLog{attempt: attempt, out: x.out}
 }
 
-// note adds a line from the executor itself to an attempt's log.
-func (x *executor) note(attempt, text string) {
-	x.newLog(attempt).add(time.Now(), slog.LevelWarn, text)
-}
-
 // add adds a record. It never waits. If there is no room, the record is dropped, and the next one that finds room says
 // how many are missing.
 func (l *attemptLog) add(at time.Time, level slog.Level, text string) {

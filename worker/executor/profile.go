@@ -2,6 +2,7 @@ package executor
 
 import (
 	"context"
+	"log/slog"
 	"time"
 
 	"fletch/api"
@@ -15,7 +16,7 @@ const putProfileTime = 20 * time.Second
 func (x *executor) startProfile() {
 	var err error
 	if x.stopProfile, err = attempt.StartProfile(); err != nil {
-		x.note("", err.Error())
+		x.newLog("").add(time.Now(), slog.LevelWarn, err.Error())
 	}
 }
 
