@@ -51,14 +51,20 @@ func Report(w io.Writer, journal io.Reader) error {
 	if err := errors.Join(z.Close(), text.Close()); err != nil {
 		return err
 	}
-	advised, err := json.Marshal(history.Advise(nil)) // which escapes <, so no text can end the element
-	if err != nil {
+	list, wallTime := history.Advise(nil)
+	if err := errors.Join(nextScript(out, "advice", list), nextScript(out, "wall-time", wallTime)); err != nil {
 		return err
 	}
-	if _, err := fmt.Fprintf(out, `</script><script type="application/json" id="advice">%s%s`, advised, after); err != nil {
+	if _, err := out.Write(after); err != nil {
 		return err
 	}
 	return out.Flush()
+}
+
+// nextScript ends a script element, and begins one with a value. The encoder escapes <, so no text can end that element.
+func nextScript(w io.Writer, id string, value any) error {
+	_, err := fmt.Fprintf(w, `</script><script type="application/json" id=%q>`, id)
+	return errors.Join(err, json.NewEncoder(w).Encode(value))
 }
 
 // hash returns the hash of a text for a Content-Security-Policy.

@@ -222,7 +222,7 @@ func (l *loop) run(ctx context.Context) (report.Job, error) {
 		l.config.Log.Warn("functions did not return and are left behind", "attempts", slices.Compact(s.Names))
 	}
 	out := l.view()
-	out.Advice = l.history.Advise(nil)
+	out.Advice, out.WallTime = l.history.Advise(nil)
 	if bill := storage.Bill(); len(bill) > 0 && out.Counters != nil { // for publishing
 		out.Counters = maps.Clone(out.Counters)
 		for name, n := range bill {

@@ -26,10 +26,10 @@ const (
 	adviserIdle = time.Minute
 )
 
-// advise returns the advice for a job. It returns none if the journal can't be read: the job's status must not depend on that.
-func (l *leader) advise(ctx context.Context, s *state.Job, job *report.Job, running []view.Attempt) []report.Advice {
+// advise adds the advice and the parts of the wall time to a job. It adds none if the journal can't be read: the job's status must not depend on that.
+func (l *leader) advise(ctx context.Context, s *state.Job, job *report.Job, running []view.Attempt) {
 	if job.Seconds < advice.MinSeconds {
-		return nil
+		return
 	}
 	live, now := &advice.Live{Job: job}, time.Now()
 	for _, r := range running {
@@ -40,16 +40,13 @@ func (l *leader) advise(ctx context.Context, s *state.Job, job *report.Job, runn
 	}
 	ctx, cancel := context.WithTimeout(ctx, adviceWait)
 	defer cancel()
-	var list []report.Advice
 	p, err := l.currentJournal(ctx, s.ID)
 	if err == nil {
-		list, err = l.advisers.of(s.ID).advise(p, live)
-		err = errors.Join(err, p.Close())
+		err = errors.Join(l.advisers.of(s.ID).advise(p, live), p.Close())
 	}
 	if err != nil && !errors.Is(err, archive.ErrUnknown) {
 		l.config.Log.Warn("can't read the journal of a job", "job", s.ID, "error", err)
 	}
-	return list
 }
 
 // advisers has an adviser for each job that somebody looks at. The zero value is ready.
@@ -85,26 +82,30 @@ type adviser struct {
 	read    int64           // bytes of it
 	history *advice.History // nil once list is final
 	list    []report.Advice
+	parts   []report.TimePart
 	until   time.Time // when list is stale
 }
 
-func (a *adviser) advise(p *archive.Excerpt, live *advice.Live) ([]report.Advice, error) {
+// advise adds its results to live.Job.
+func (a *adviser) advise(p *archive.Excerpt, live *advice.Live) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if p.ID != a.journal {
 		a.journal, a.read, a.history = p.ID, 0, &advice.History{}
 	} else if a.history == nil || !p.Ended && time.Now().Before(a.until) {
-		return a.list, nil
+		live.Job.Advice, live.Job.WallTime = a.list, a.parts
+		return nil
 	}
 	n, err := io.Copy(a.history, io.NewSectionReader(p, a.read, max(p.Size()-a.read, 0))) // a later request may have read further
 	if a.read += n; err != nil {
-		return nil, err
+		return err
 	}
 	began := time.Now()
-	a.list = a.history.Advise(live)
+	a.list, a.parts = a.history.Advise(live)
 	a.until = time.Now().Add(min(adviceRest*time.Since(began), maxAdviceAge))
 	if p.Ended {
 		a.history = nil
 	}
-	return a.list, nil
+	live.Job.Advice, live.Job.WallTime = a.list, a.parts
+	return nil
 }

@@ -6,7 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"fletch/master/advice"
 	"fletch/master/archive"
+	"fletch/report"
 )
 
 // TestAdviser follows a journal that grows, ends, and is replaced by that of another master.
@@ -32,8 +34,9 @@ func TestAdviser(t *testing.T) {
 			a.until = time.Now().Add(time.Hour)
 		}
 		text := strings.NewReader(begin + strings.Repeat(failure, step.failures))
-		list, err := a.advise(&archive.Excerpt{SectionReader: io.NewSectionReader(text, 0, text.Size()), ID: step.id, Ended: step.ended}, nil)
-		if err != nil || len(list) != 1 || !strings.Contains(list[0].Text, step.want) {
+		var job report.Job
+		err := a.advise(&archive.Excerpt{SectionReader: io.NewSectionReader(text, 0, text.Size()), ID: step.id, Ended: step.ended}, &advice.Live{Job: &job})
+		if list := job.Advice; err != nil || len(job.WallTime) != 1 || len(list) != 1 || !strings.Contains(list[0].Text, step.want) {
 			t.Errorf("%s: got %v, %v, want %s", step.why, list, err, step.want)
 		}
 	}

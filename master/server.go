@@ -52,7 +52,7 @@ func (l *leader) job(ctx context.Context, id string, watched bool) (*api.Job, er
 	}
 	j := view.Job(s, running, time.Now())
 	if j.Waits = waits; !watched || s.Status.Ended() {
-		j.Advice = l.advise(ctx, s, &j, running)
+		l.advise(ctx, s, &j, running)
 	}
 	return putJob(s, j), nil
 }

@@ -337,7 +337,7 @@ func (s *web) job(ctx context.Context, r *http.Request) (any, error) {
 		jobResponse
 		Running []attemptResponse `json:"running"`
 	}{jobResponseOf(known, attempts, waits), []attemptResponse{}}
-	out.Advice = append(out.Advice, l.advise(ctx, known, &out.Job, attempts)...)
+	l.advise(ctx, known, &out.Job, attempts)
 	if !known.Status.Ended() {
 		out.Job = out.WithCounters(known.Counters())
 	}

@@ -1,5 +1,6 @@
-// Package advice says what has made a job slow, where the job's journal proves it, and what to do about it. A History reads the journal as it
-// grows, and Advise judges it. The masters, one-file reports and package local all use it, so pages and terminals agree.
+// Package advice divides a job's wall time, and says what has made the job slow, where its journal proves it, and what to do about it. A History
+// reads the journal as it grows, and Advise judges it. The masters, one-file reports and package local all use it, so pages
+// and terminals agree.
 //
 // The package is pure. Times are in microseconds after the job's submission, as in docs/format/journal.md.
 //
@@ -36,32 +37,35 @@ type analysis struct {
 	*History
 	job    *report.Job // nil if the journal has no end and the job is not live
 	total  float64     // the job's time
+	early  float64     // its part before the journal's times begin: package local submits a job after it has begun the outputs
 	stages []*figures  // by ID
 }
 
-// Advise returns the advice, the largest delay first. live may be nil.
-func (h *History) Advise(live *Live) []report.Advice {
+// Advise returns the advice, the largest delay first, and the parts of the job's time. live may be nil.
+func (h *History) Advise(live *Live) ([]report.Advice, []report.TimePart) {
 	list := []report.Advice{}
 	a := h.analyze(live)
 	if a.total < MinSeconds*1e6 {
-		return list
+		return list, nil
 	}
 	outages := a.outages()
-	stores := a.stores(outages)
-	for _, advice := range slices.Concat(stores, a.delays(outages), a.calls(), a.stragglers(len(stores) > 0), a.dataFlow()) {
+	stores, cost := a.stores(outages), a.costs(outages)
+	for _, advice := range slices.Concat(stores, a.delays(cost), a.calls(), a.stragglers(len(stores) > 0), a.dataFlow()) {
 		if advice != nil {
 			list = append(list, *advice)
 		}
 	}
 	slices.SortStableFunc(list, func(x, y report.Advice) int { return cmp.Compare(y.Seconds, x.Seconds) })
-	return list
+	return list, cost.report()
 }
 
 func (h *History) analyze(live *Live) *analysis {
 	a := &analysis{History: h, total: h.latest}
 	running := map[int][]*attempt{}
 	if h.end != nil {
-		a.job, a.total = &h.end.Job, float64(h.end.At)
+		at := float64(max(h.end.At, 0))
+		a.job, a.total = &h.end.Job, max(at, min(h.end.Job.Seconds*1e6, math.MaxInt64))
+		a.early = a.total - at
 	} else if live != nil {
 		a.job, a.total = live.Job, max(a.total, live.Job.Seconds*1e6)
 		for i := range live.Running {
@@ -85,8 +89,10 @@ func (a *analysis) computing() []*figures {
 
 // say returns advice about something that has delayed the job by cost.
 func say(kind string, stage int, cost float64, format string, args ...any) *report.Advice {
-	return &report.Advice{Kind: kind, Stage: stage, Seconds: math.Round(max(cost, 0)/1e3) / 1e3, Text: fmt.Sprintf(format, args...)}
+	return &report.Advice{Kind: kind, Stage: stage, Seconds: seconds(cost), Text: fmt.Sprintf(format, args...)}
 }
+
+func seconds(micros float64) float64 { return math.Round(max(micros, 0)/1e3) / 1e3 }
 
 func duration(micros float64) string { return report.Duration(micros / 1e6) }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"strconv"
 	"strings"
 	"testing"
@@ -22,6 +23,7 @@ const begin = `{"event":"job","id":"j-1","operators":[{"id":0,"op":"Read","kind"
 // TestScripts advises on journals with made-up figures. The command is the job's state, or "cut" for a journal without an end. Its input has
 // lines of JSON, and these, with times in seconds:
 //
+//	until at=T    the job lasts that long
 //	plan stage=N tasks=N at=T
 //	OUTCOME stage=N task=FIRST tasks=N on=WORKER at=T for=T ...    equal attempts; the outcome may be "running"
 func TestScripts(t *testing.T) {
@@ -45,12 +47,33 @@ func TestScripts(t *testing.T) {
 				t.Fatal(err)
 			}
 			var out strings.Builder
-			for _, a := range h.Advise(live) {
+			list, wallTime := h.Advise(live)
+			checkSum(t, &h, live, wallTime)
+			for _, p := range wallTime {
+				if d.HasArg("parts") {
+					fmt.Fprintf(&out, "%v s %s\n", p.Seconds, p.Text)
+				}
+			}
+			for _, a := range list {
 				fmt.Fprintf(&out, "%s, stage %d, %v s: %s\n", a.Kind, a.Stage, a.Seconds, a.Text)
 			}
 			return out.String()
 		})
 	})
+}
+
+// checkSum checks that the parts have names, and add up to the job's time.
+func checkSum(t *testing.T, h *History, live *Live, wallTime []report.TimePart) {
+	t.Helper()
+	sum, total := 0.0, h.analyze(live).total/1e6
+	for _, p := range wallTime {
+		if sum += p.Seconds; p.Kind == "" {
+			t.Errorf("a part of %v has no kind", wallTime)
+		}
+	}
+	if total >= MinSeconds && math.Abs(sum-total) > 0.01+total/1e9 {
+		t.Errorf("the parts %v have %v s of %v s", wallTime, sum, total)
+	}
 }
 
 // expand turns the input of a script into a journal.
@@ -72,6 +95,7 @@ func expand(script string) (string, *Live) {
 		switch {
 		case line[0] == '{':
 			fmt.Fprintln(&text, line)
+		case words[0] == "until":
 		case words[0] == "plan":
 			fmt.Fprintf(&text, `{"event":"stage","at":%d,"stage":%d,"tasks":%d}`+"\n", at, stage, n("tasks", 1))
 		case words[0] == "running":
@@ -82,8 +106,8 @@ func expand(script string) (string, *Live) {
 				more = fmt.Sprintf(",%q,{%s}", args["error"], args["calls"])
 			}
 			for i := range n("tasks", 1) {
-				fmt.Fprintf(&text, `[%d,%d,"0.1.0",%q,%d,%d,%q,0,0,%d,0,%d,%d,%d,0,0,%d,64000000%s]`+"\n",
-					stage, n("task", 1)+i, args["on"], at, took, words[0], n("spill", 1e6), n("rows", 1), n("mb", 1e6), n("out", 1), n("spilled", 1e6), more)
+				fmt.Fprintf(&text, `[%d,%d,"0.1.0",%q,%d,%d,%q,%d,0,%d,0,%d,%d,%d,0,0,%d,64000000%s]`+"\n",
+					stage, n("task", 1)+i, args["on"], at, took, words[0], n("wait", 1e6), n("spill", 1e6), n("rows", 1), n("mb", 1e6), n("out", 1), n("spilled", 1e6), more)
 			}
 		}
 	}
@@ -93,10 +117,11 @@ func expand(script string) (string, *Live) {
 // TestMemoryBytes leaves out the attempts beyond the limit, but not the events after them.
 func TestMemoryBytes(t *testing.T) {
 	text, live := expand(fmt.Sprintf(begin, "SortBy", 0) + `ok tasks=100 for=9
-{"event":"note","text":"waited 5s for slots: other jobs used them"}`)
+{"event":"note","at":8000000,"text":"waited 5s for slots: other jobs used them"}`)
 	h := History{MemoryBytes: 10 * attemptBytes}
 	io.WriteString(&h, text)
-	if kept, list := len(h.stages[0].attempts), h.Advise(live); kept != 10 || len(list) != 1 {
+	list, _ := h.Advise(live)
+	if kept := len(h.stages[0].attempts); kept != 10 || len(list) != 1 {
 		t.Errorf("%d attempts, and the advice %v", kept, list)
 	}
 }
@@ -110,14 +135,17 @@ failed task=2 on=w2 for=2
 {"event":"key","exchange":1,"key":"k","share":0.5}
 {"event":"note","at":5,"text":"waiting for store s: 503"}
 {"event":"stage","stage":1,"tasks":1,"whole":{"file":"f"}}
-ok stage=1 on=w2 at=3 for=5
+ok stage=1 on=w2 at=3 for=5 wait=2
+{"event":"note","at":3000000,"text":"waited 2s for slots: x"}
 ok stage=7
 {"event":"end","at":9000000}`)
 	f.Add([]byte(text))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var h History
 		h.Write(text)
-		if _, err := json.Marshal(h.Advise(nil)); err != nil {
+		list, wallTime := h.Advise(nil)
+		checkSum(t, &h, nil, wallTime)
+		if _, err := json.Marshal([]any{list, wallTime}); err != nil {
 			t.Error(err)
 		}
 	})

@@ -68,8 +68,8 @@ func (a *analysis) smallFiles() *report.Advice {
 	}
 	for _, o := range a.job.Outputs {
 		if o.Parts >= manyParts && o.Bytes <= smallBytes {
-			return say("parts", report.WholeJob, 0, "The output %s has %s in %d files. For one file, write Repartition(records, 1): "+
-				"the operators before it keep their tasks. With sink.By, use fewer directories.", o.Path, units.Bytes(o.Bytes), o.Parts)
+			return say("parts", report.WholeJob, 0, "The output %s has %s in %d files. For one file, give the write the option sink.Files(1), "+
+				"or put Repartition(records, 1) before the write of a table. With sink.By, use sink.FileSize or fewer directories.", o.Path, units.Bytes(o.Bytes), o.Parts)
 		}
 	}
 	return nil

@@ -14,11 +14,36 @@ import (
 	"fletch/report"
 )
 
-// delays names the time that went to lost work, to retries, and to waiting for the cluster.
-func (a *analysis) delays(outages []*downtime) []*report.Advice {
-	cost := a.costs(outages)
-	// Work that is done twice delays the job once. The second time may not be over yet, or take longer on fewer workers.
-	return []*report.Advice{a.lostWork(cost[lost] + max(cost[undone], cost[repeated])), a.retries(cost[failed]), a.noSlots(), a.lateStart(outages)}
+// remedies has the advice for the causes that need no details, after the words "X cost Y: ".
+var remedies = [causes]string{
+	admission: "other jobs had the workers' memory. Give the workers more (their --memory), so that more jobs run at a time. " + shares,
+	noWorker:  "none was available that fits its tasks. Keep one running, or start workers sooner. `fletch node list` shows their labels and memory.",
+	userLimit: "the jobs of its user had all the slots that they may have (see `fletch user list`). Ask an administrator to raise the limit, or run fewer jobs at a time.",
+	noSlot:    "tasks were ready but had no slot, usually because other jobs used them. Add workers. " + shares,
+	starting: "it took that long to find a worker, list the input and begin the outputs. If the input has many files, name fewer directories, " +
+		"or store it in larger files. Keep slow work out of init functions and Job.",
+	loading: "before its first task, each worker fetches the job and its files, starts a process, and runs the init functions and Job. " +
+		"Keep slow work out of these, ship fewer files, and check the workers' load and their network to the masters.",
+	between: "no task ran while stages were planned and their tasks ordered. Use fewer shuffles or rounds, and look for a connector that plans slowly. " +
+		"On a cluster, also check the masters' load and disks.",
+	publishing: "it took that long to commit the outputs after the last task. Write fewer files (sink.FileSize, or fewer directories with sink.By), " +
+		"and check the store or the database for load and locks.",
+}
+
+const shares = "Users share the cluster by their weights (see `fletch user list`), and --priority only orders a user's own jobs."
+
+// delays names the large parts of the time that did not go to useful tasks.
+func (a *analysis) delays(cost *costs) []*report.Advice {
+	list := []*report.Advice{a.lostWork(cost[lost]), a.retries(cost[failed])}
+	for c, remedy := range remedies {
+		if p := parts[c]; remedy != "" && cost[c] >= max(matters*a.total, 4*noise) {
+			if cause(c) < noSlot {
+				p.kind = parts[noSlot].kind // scripts know all these waits by that kind
+			}
+			list = append(list, say(p.kind, report.WholeJob, cost[c], "%s cost %s: %s", strings.ToUpper(p.text[:1])+p.text[1:], a.part(cost[c]), remedy))
+		}
+	}
+	return list
 }
 
 // notable reports whether the cost of a fault is worth a word. The bar is lower than for other advice, because a fault is certain.
@@ -67,15 +92,25 @@ func (a *analysis) lostWork(cost float64) *report.Advice {
 	if running := len(found) - finished; running > 0 {
 		what = append(what, units.Plural(running, "running task"))
 	}
+	network := ""
+	for _, n := range a.notes {
+		if match := unreachableEvent.FindStringSubmatch(n.Text); match != nil {
+			network = fmt.Sprintf(" Worker %s was suspended: %s.", match[1], match[2])
+			delete(workers, match[1])
+		}
+	}
 	remedy := " Before a machine goes away, drain its worker, or run it with --ephemeral, so that it hands its work over."
-	if found[0].worker == "" {
+	if found[0].worker == "" || len(workers) == 0 {
 		remedy = ""
 	} else if drained {
 		remedy = " Give workers more time to leave (--leave-within, or node drain --for), and keep others running that can take their blocks."
 	}
 	return say("lost", stage, cost, "Lost work cost %s: %s had to run again%s. The job's events say why.%s",
-		a.part(cost), strings.Join(what, " and "), workerNames("after the loss of", workers), remedy)
+		a.part(cost), strings.Join(what, " and "), workerNames("after the loss of", workers), network+remedy)
 }
+
+// unreachableEvent matches the event about a worker that is cut off from its peers, which has the address and the remedy.
+var unreachableEvent = regexp.MustCompile(`^worker (\S+) is suspended: (.* can't reach .*)`)
 
 // lossEvent matches the events about work that was lost with a worker.
 var lossEvent = regexp.MustCompile(`(?: runs? again:| to round \d+:| ended with) worker ([^ ,]+)(?:, which)? (?:was lost|has started again)`)
@@ -121,53 +156,26 @@ func workerNames(preposition string, workers map[string]bool) string {
 	}
 }
 
-// noWorker begins the reason for a wait in which the cluster had no slots at all.
-const noWorker = "no worker"
-
-// slotWaitOf reads an event about a wait for slots. It returns zero for other events.
-func slotWaitOf(n *journal.Note) (waited float64, reason string) {
-	text, reason, _ := strings.Cut(strings.TrimPrefix(n.Text, "waited "), " for slots: ")
-	d, err := time.ParseDuration(text)
-	if err != nil {
-		return 0, ""
-	}
-	return float64(d.Microseconds()), reason
+// slotWait is an event of the leader about time that the job has lost before it.
+type slotWait struct {
+	at, time float64
+	cause    cause
 }
 
-// slotWait adds up the leader's events about slots, and returns the reason for the longest wait.
-func (a *analysis) slotWait() (cost float64, why string) {
-	longest := 0.0
+func (a *analysis) slotWaits() (all []slotWait) {
 	for _, n := range a.notes {
-		waited, reason := slotWaitOf(n)
-		if cost += waited; waited > longest {
-			longest, why = waited, reason
+		text, reason, _ := strings.Cut(strings.TrimPrefix(n.Text, "waited "), " for slots: ")
+		if d, err := time.ParseDuration(text); err == nil && d > 0 {
+			all = append(all, slotWait{float64(n.At), float64(d.Microseconds()), cmp.Or(reasons[reason], noSlot)})
 		}
 	}
-	return cost, why
+	return all
 }
 
-func (a *analysis) noSlots() *report.Advice {
-	cost, why := a.slotWait()
-	if cost < matters*a.total {
-		return nil
-	}
-	remedy := "Add workers, or submit the job with a higher --priority"
-	if strings.HasPrefix(why, noWorker) {
-		remedy = "Keep a worker running, or start workers sooner"
-	}
-	return say("slots", report.WholeJob, cost, "Waiting for slots cost %s: %s. %s.", a.part(cost), why, remedy)
-}
-
-// lateStart finds a long time before the first stage was planned that no wait explains.
-func (a *analysis) lateStart(outages []*downtime) *report.Advice {
-	waited, _ := a.slotWait()
-	for _, o := range outages {
-		waited += max(min(o.to, a.started)-o.from, 0)
-	}
-	cost := a.started - waited
-	if a.partial || cost < max(2*matters*a.total, 10*noise) {
-		return nil
-	}
-	return say("start", report.WholeJob, cost, "Starting cost %s: it took that long to find a worker, list the input and prepare the outputs. "+
-		"If the input has many files, name fewer directories, or store it in larger files.", a.part(cost))
+// reasons has the texts of package lead, which stored journals have too.
+var reasons = map[string]cause{
+	"other jobs had the workers' memory": admission,
+	"no worker was available":            noWorker,
+	"no worker that fits was available":  noWorker,
+	"its user's limit was reached":       userLimit,
 }

@@ -106,7 +106,7 @@ func (f *figures) inputs() []int {
 func atOnce(attempts []*attempt) (most int) {
 	begins, ends := make([]float64, len(attempts)), make([]float64, len(attempts))
 	for i, a := range attempts {
-		begins[i], ends[i] = a.start+a.wait, a.end()
+		begins[i], ends[i] = a.began(), a.end()
 	}
 	slices.Sort(begins)
 	slices.Sort(ends)

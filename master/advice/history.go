@@ -22,8 +22,8 @@ type History struct {
 	stages    []*stage             // by ID
 	notes     []*journal.Note
 	end       *journal.End
-	started   float64 // when the first stage was planned; zero before
-	latest    float64 // the end of the last attempt
+	plans     []float64 // when stages were planned
+	latest    float64   // the end of the last attempt
 	attempts  int64
 	partial   bool     // lines are missing, so a time without attempts proves nothing
 	previous  *attempt // of the line before, if that was one; stages and rounds don't count
@@ -44,6 +44,8 @@ type stage struct {
 	owed     int // attempts that a rollback has undone, and that have not been repeated yet
 }
 
+func (s *stage) unfinished() bool { return !s.plan.Skipped && len(s.tasks) < max(s.plan.Tasks, 1) }
+
 type attempt struct {
 	task, round                                       int
 	worker, outcome                                   string
@@ -55,6 +57,8 @@ type attempt struct {
 	repeats   bool   // it does the work of an undone attempt
 	lostInput bool   // it has failed because the output of others was lost
 }
+
+func (a *attempt) began() float64 { return a.start + a.wait }
 
 func (a *attempt) end() float64 { return a.start + a.time }
 
@@ -151,8 +155,8 @@ func (h *History) stage(id int) *stage {
 func (h *History) planned(l *journal.Planned) {
 	if s := h.stage(l.Stage); s != nil {
 		s.plan, s.tasks = *l, map[int]*attempt{}
-		if l.Tasks > 0 && h.started == 0 {
-			h.started = float64(max(l.At, 1))
+		if l.Tasks > 0 && !h.partial {
+			h.plans = append(h.plans, float64(l.At))
 		}
 	}
 }
@@ -185,7 +189,7 @@ func (s *stage) attemptOf(l *journal.Attempt) *attempt {
 	before := s.tasks[l.Task]
 	return &attempt{
 		task: l.Task, worker: l.Worker, outcome: l.Outcome, repeats: s.owed > 0 || before != nil && before.undone,
-		start: float64(l.Start), time: float64(max(l.Time, 0)), wait: float64(l.Wait), spill: float64(l.Spill),
+		start: float64(l.Start), time: float64(max(l.Time, 0)), wait: float64(max(min(l.Wait, l.Time), 0)), spill: float64(l.Spill),
 		rowsIn: l.RowsIn, bytesIn: l.BytesIn, rowsOut: l.RowsOut, shuffled: l.ShuffledBytes, spilled: l.SpilledBytes, peak: l.PeakBytes,
 	}
 }

@@ -51,7 +51,7 @@ func newJob(s *state.Job) *job {
 	return &job{
 		state: s, producers: map[int]*producers{}, machineFaults: map[string]machineFault{}, mayHaveCommitted: s.Decided, endedBefore: s.Status.Ended(),
 		planners: map[*Connection]bool{}, released: map[release]bool{}, usage: usage{byWorker: map[string]state.Usage{}},
-		renewal: renewal{open: map[*Connection]time.Time{}, failures: map[string]int{}},
+		renewal: renewal{open: map[*Connection]time.Time{}, failures: map[string]int{}}, slotWait: slotWait{unnoted: map[string]time.Duration{}},
 	}
 }
 

@@ -348,7 +348,7 @@ func TestStandstill(t *testing.T) {
 		t.Errorf("it waits for %q", waits)
 	}
 	w.pass(20 * time.Minute)
-	events := w.job("a").Events
+	events := slices.DeleteFunc(slices.Clone(w.job("a").Events), func(e state.Event) bool { return strings.HasPrefix(e.Text, "waited ") })
 	if len(events) != 4 || !strings.Contains(events[0].Text, "for 2m0s: no worker is connected") || !strings.Contains(events[3].Text, "for 16m") {
 		t.Errorf("events %v, want one after 2, 4, 8 and 16 minutes", events)
 	}

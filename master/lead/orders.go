@@ -33,6 +33,7 @@ func (l *Coordinator) start(now time.Time, s schedule.Start) {
 	w, j := l.workers[s.Worker], l.jobs[s.Attempt.Job]
 	a := &attempt{id: s.Attempt, name: s.Attempt.String(), worker: w, ordered: now, moves: j.state.Moves}
 	w.running[a.id], l.running[a.id] = a, a
+	l.gotSlot(now, j)
 	if s.Slow != "" {
 		l.note(s.Attempt.Job, now, fmt.Sprintf("stage %d, task %d is slow on %s: a second attempt runs on %s", s.Task.Stage, s.Task.Index, s.Slow, w.id))
 	}

@@ -5,34 +5,69 @@ import (
 	"time"
 )
 
-// leastSlotWait is the shortest wait for slots that gets an event.
-const leastSlotWait = 2 * time.Second
+const (
+	// leastSlotWait is the shortest wait for slots that gets an event.
+	leastSlotWait = 2 * time.Second
+	// queueNoteEvery is how often, on average, any one of the jobs without attempts gets an event before its wait is over.
+	queueNoteEvery = 30 * time.Second
+	// maxSlotNotes is how many jobs get events in one tick. The others keep their sums for a later one.
+	maxSlotNotes = 2
+)
 
-// slotWait is the time that a job has lost in this term, because other jobs had the slots or there were none.
+// slotWait is the time that a job has lost in this term for lack of slots.
 type slotWait struct {
-	noted, unnoted time.Duration
-	why            string
+	noted   time.Duration
+	unnoted map[string]time.Duration // by reason
+	blocked bool                     // it has lost a whole tick since its latest order
 }
 
-// watchSlots adds a tick to the jobs' waits for slots. A wait gets an event when it is over, and package advice adds these up. A job that
-// runs meanwhile also gets some earlier, because it may end at any moment.
+// watchSlots adds a tick to the jobs' waits for slots. A wait gets an event when it is over, and package advice adds these up. A long wait
+// also gets some earlier, because the job or the term may end at any moment.
 func (l *Coordinator) watchSlots(now time.Time) {
-	slots := 0
+	slots, notes := 0, 0
 	for _, w := range l.workers {
 		slots += w.slots()
 	}
 	for _, id := range sorted(l.jobs) {
-		w := &l.jobs[id].slotWait
-		lost, why := l.lostTick(l.jobs[id], slots)
-		over, runs := why != w.why, lost < TickInterval
-		if over && w.unnoted >= max(leastSlotWait, w.noted/5) || runs && w.unnoted >= max(5*leastSlotWait, w.noted/2) {
-			l.note(id, now, fmt.Sprintf("waited %v for slots: %s", w.unnoted.Round(100*time.Millisecond), w.why))
-			w.noted, w.unnoted = w.noted+w.unnoted, 0
+		j := l.jobs[id]
+		w := &j.slotWait
+		lost, why := l.lostTick(j, slots)
+		var least time.Duration
+		if lost == TickInterval {
+			w.blocked, least = true, max(queueNoteEvery*time.Duration(len(l.jobs)), w.noted)
+		} else if lost > 0 {
+			least = max(5*leastSlotWait, w.noted/2)
+		}
+		if notes < maxSlotNotes && l.noteSlotWait(now, j, least) {
+			notes++
 		}
 		if lost > 0 {
-			w.unnoted, w.why = w.unnoted+lost, why
+			w.unnoted[why] += lost
 		}
 	}
+}
+
+// gotSlot is called when an attempt is ordered. If that ends a wait, the event can't be left to the next tick: a small job has ended by then.
+func (l *Coordinator) gotSlot(now time.Time, j *job) {
+	if j.slotWait.blocked {
+		j.slotWait.blocked = false
+		l.noteSlotWait(now, j, 0)
+	}
+}
+
+// noteSlotWait proposes an event for each reason that has cost enough, and reports whether there was one. The bar rises with the noted time,
+// so the number of a job's events grows with the logarithm of its waits.
+func (l *Coordinator) noteSlotWait(now time.Time, j *job, least time.Duration) (noted bool) {
+	w := &j.slotWait
+	least = max(least, leastSlotWait, w.noted/10)
+	for _, why := range sorted(w.unnoted) {
+		if d := w.unnoted[why]; d >= least {
+			l.note(j.state.ID, now, fmt.Sprintf("waited %v for slots: %s", d.Round(100*time.Millisecond), why))
+			w.noted, noted = w.noted+d, true
+			delete(w.unnoted, why)
+		}
+	}
+	return noted
 }
 
 // lostTick returns how much of a tick a job loses, and why. With a quarter of the slots that it would fill alone, it loses three quarters.

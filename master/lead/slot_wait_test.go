@@ -1,6 +1,7 @@
 package lead
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -38,4 +39,30 @@ func TestSlotWait(t *testing.T) {
 	p.finish(len(p.started), nil)
 	w.pass(time.Second)
 	want("b", "waited 10s for slots: other jobs used them", "waited 6s for slots: other jobs used them")
+}
+
+// TestQueueGetsFewEvents has many jobs that wait for a worker, and then for each other. Only those that start get an event, before the next tick.
+func TestQueueGetsFewEvents(t *testing.T) {
+	const jobs = 50
+	w := newWorld(t)
+	noted := func() (n int) {
+		for i := range jobs {
+			for _, e := range w.job(fmt.Sprint("j", i)).Events {
+				n += count(strings.HasPrefix(e.Text, "waited "))
+			}
+		}
+		return n
+	}
+	w.pass(time.Second)
+	for i := range jobs {
+		w.submit(fmt.Sprint("j", i), 20, state.Settings{})
+	}
+	w.pass(time.Minute)
+	w.connect(&api.Hello{Id: "w1", Slots: 4, MemoryBytes: jobBytes})
+	if n := noted(); n != 1 {
+		t.Errorf("%d events when the first job has started, want 1", n)
+	}
+	if w.pass(time.Minute); noted() != 1 {
+		t.Errorf("%d events a minute later, want 1", noted())
+	}
 }
