@@ -46,7 +46,7 @@ func (m *Master) run(ctx context.Context, term uint64) error {
 	m.metrics.leads.Set(1)
 	m.metrics.term.Set(float64(term))
 	l.lead = lead.New(lead.Config{
-		Master: m.config.ID, Cluster: m.config.Cluster, Term: term, LostAfter: m.config.LostAfter, Log: m.config.Log,
+		Master: m.config.ID, Cluster: m.config.Cluster, Term: term, LostAfter: m.config.LostAfter, Kinds: m.config.WorkerKinds, Log: m.config.Log,
 		Ended:           func(outcome string) { m.metrics.ended.WithLabelValues(outcome).Inc() },
 		JobEnded:        func(s state.Status) { m.metrics.jobsEnded.WithLabelValues(s.String()).Inc() },
 		KeepLogs:        l.keepLogs,

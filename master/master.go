@@ -37,6 +37,7 @@ import (
 	"fletch/internal/trust"
 	"fletch/master/archive"
 	"fletch/master/replica"
+	"fletch/master/schedule"
 	"fletch/master/traces"
 	"fletch/plugins"
 	"fletch/serve"
@@ -69,6 +70,8 @@ type Config struct {
 	ElectionTimeout time.Duration
 	// LostAfter is how long a worker may be gone before its tasks run elsewhere. Default: 10 s.
 	LostAfter time.Duration
+	// WorkerKinds are the kinds of workers that an autoscaler can add. They have a demand even while they have no worker.
+	WorkerKinds []schedule.Kind
 	// HistoryBytes and HistoryAge limit the stored journals and logs of ended jobs. Their summaries are not affected.
 	// Default: 1 GiB and 30 days.
 	HistoryBytes int64

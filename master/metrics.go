@@ -17,6 +17,8 @@ type metrics struct {
 	running   prometheus.Gauge
 	wanted    prometheus.Gauge
 	pending   prometheus.Gauge
+	kinds     *prometheus.GaugeVec
+	kindNames map[string]bool // that kinds has; the leader's loop owns it
 	slots     prometheus.Gauge
 	ended     *prometheus.CounterVec
 	jobs      *prometheus.GaugeVec
@@ -41,6 +43,10 @@ func newMetrics() *metrics {
 	m.workers = gauge("workers", "Connected workers; 0 unless this master leads.")
 	m.running = gauge("running_attempts", "Attempts that are running; 0 unless this master leads.")
 	m.wanted = gauge("workers_wanted", "Workers that the cluster could use now, for autoscalers; 0 unless this master leads.")
+	m.kinds = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Namespace: "fletch", Subsystem: "master", Name: "kind_workers_wanted", Help: "Workers with these labels that the cluster could use now; only while this master leads.",
+	}, []string{"labels"})
+	m.registry.MustRegister(m.kinds)
 	m.pending = gauge("pending_tasks", "Tasks that wait for a slot; 0 unless this master leads.")
 	m.slots = gauge("slots", "Slots of the workers that take tasks; 0 unless this master leads.")
 	m.uploadRoom = gauge("upload_room_bytes", "Disk space that is left for the plugins, programs and files of jobs.")
@@ -87,4 +93,17 @@ func (m *metrics) setDemand(d lead.Demand) {
 	m.wanted.Set(float64(d.WorkersWanted))
 	m.pending.Set(float64(d.PendingTasks))
 	m.slots.Set(float64(d.Slots))
+	names := map[string]bool{}
+	for _, k := range d.Kinds {
+		if !names[k.Name()] { // more workers of this kind would not help the tasks that are too large for it
+			names[k.Name()] = true
+			m.kinds.WithLabelValues(k.Name()).Set(float64(k.WorkersWanted))
+		}
+	}
+	for name := range m.kindNames {
+		if !names[name] {
+			m.kinds.DeleteLabelValues(name)
+		}
+	}
+	m.kindNames = names
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"fletch/internal/units"
 	"fletch/master/state"
@@ -36,22 +37,48 @@ func (l *Coordinator) jobsAtOnce() int {
 	return int(max(slices.Min(all)/jobBytes, 1))
 }
 
-// holdBack marks the active jobs that have to wait until others have ended. Jobs start in the order of their
-// priority, then of their submission. A job that no worker can run takes no memory.
-func (l *Coordinator) holdBack(active []*state.Job) {
+// applicant is a user during the admission of jobs.
+type applicant struct {
+	*user
+	running int
+	waiting []*job // by submission
+}
+
+// holdBack marks the active jobs that have to wait until others have ended. The user who runs the fewest jobs for their weight starts the next
+// one. Jobs are not preempted, so a user's only job may exceed the limit, up to half of it in all. A job that no worker can run takes no memory.
+func (l *Coordinator) holdBack(now time.Time, active []*state.Job) {
 	running, limit := 0, l.jobsAtOnce()
+	var applicants []*applicant
+	byName := map[string]*applicant{}
 	for _, s := range active {
-		if j := l.jobs[s.ID]; (j.actionRunning || s.Status != state.Waiting) && !s.Unlisted && l.whyNoWorker(j) == "" {
+		j, a := l.jobs[s.ID], byName[s.Owner()]
+		if a == nil {
+			a = &applicant{user: l.users[s.Owner()]}
+			byName[s.Owner()], applicants = a, append(applicants, a)
+		}
+		if j.heldBack = s.Status == state.Waiting && !j.actionRunning && !s.Unlisted; j.heldBack {
+			a.waiting = append(a.waiting, j)
+		} else if !s.Unlisted && !j.stranded && l.whyNoWorker(j) == "" {
+			a.running++
 			running++
 		}
 	}
-	byPriority := func(a, b *state.Job) int { return cmp.Compare(b.Settings.Priority, a.Settings.Priority) }
-	for _, s := range slices.SortedStableFunc(slices.Values(active), byPriority) {
-		j := l.jobs[s.ID]
-		next := s.Status == state.Waiting && !j.actionRunning && !s.Unlisted
-		if j.heldBack = next && running >= limit; next && !j.heldBack {
-			running++
+	for {
+		applicants = slices.DeleteFunc(applicants, func(a *applicant) bool {
+			a.full = a.MaxSlots > 0 && a.running >= a.MaxSlots // more jobs than slots would only take memory
+			return len(a.waiting) == 0 || a.full || running >= limit+count(a.running == 0)*limit/2
+		})
+		if len(applicants) == 0 {
+			return
 		}
+		a := slices.MinFunc(applicants, func(a, b *applicant) int {
+			return cmp.Or(cmp.Compare(a.running*b.Weight, b.running*a.Weight), a.admitted.Compare(b.admitted))
+		})
+		next := slices.MaxFunc(a.waiting, func(j, k *job) int { return cmp.Compare(j.state.Settings.Priority, k.state.Settings.Priority) })
+		a.waiting = slices.DeleteFunc(a.waiting, func(j *job) bool { return j == next })
+		next.heldBack, a.admitted = false, now
+		a.running++
+		running++
 	}
 }
 

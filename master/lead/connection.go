@@ -9,6 +9,7 @@ import (
 	"fletch/api"
 	"fletch/fault"
 	"fletch/internal/ratelimit"
+	"fletch/master/schedule"
 	"fletch/master/state"
 )
 
@@ -135,6 +136,7 @@ func (l *Coordinator) connect(now time.Time, c *Connection) {
 	}
 	known := w.running
 	w.epoch, w.address, w.connection, c.worker = registered.Epoch, c.hello.GetAddress(), c, w
+	w.kind = schedule.Kind{Labels: c.hello.GetLabels(), Dedicated: c.hello.GetDedicated(), MemoryBytes: c.hello.GetMemoryBytes()}
 	w.mounts = cmp.Or(c.hello.GetMounts(), w.id)
 	w.leaving, w.ending, w.restarting, w.probe = c.hello.GetLeaving(), false, false, probe{}
 	w.suspended = l.faults.tooMany(w.id, now) // until Tick compares all workers

@@ -62,6 +62,8 @@ type Config struct {
 	Program func() string
 	// KeepLogs saves the logs of a worker that is about to leave for good. It calls then as a Host would, within seconds. It may be nil.
 	KeepLogs func(worker string, then func())
+	// Kinds are the kinds of workers that an autoscaler can add.
+	Kinds []schedule.Kind
 	// Hidden are paths that no output may replace or extend.
 	Hidden [][]byte
 	// Secrets decrypts the secrets of a job that has some, each as NAME=value. It must not block.
@@ -91,7 +93,8 @@ type Coordinator struct {
 	epochs    *api.Epochs // what workers were told
 	stale     bool        // epochs is older than the state
 	released  []*Connection
-	meanSlots int // of the workers that were last ready; zero if there were none in this term
+	users     map[string]*user // the owners of active jobs
+	meanSlots map[string]int   // by kind, of the workers that were last ready in this term
 	began     time.Time
 	ticked    time.Time // when Tick was last called
 }
@@ -111,6 +114,7 @@ func New(config Config, host Host, now time.Time) *Coordinator {
 	l := &Coordinator{
 		config: config, host: host, scheduler: schedule.New(), workers: map[string]*worker{}, running: map[state.AttemptID]*attempt{},
 		jobs: map[string]*job{}, drafts: map[string]*job{}, cleaning: map[string]*job{}, faults: faults{}, gracePeriod: newGracePeriod(now), began: now, ticked: now,
+		meanSlots: map[string]int{},
 	}
 	var ended, active []*state.Job
 	host.Read(func(s *state.Machine) {
@@ -150,7 +154,8 @@ func (l *Coordinator) note(job string, now time.Time, text string) {
 func (l *Coordinator) Advance(now time.Time) time.Time {
 	due := l.grant(now) // first, because grants go stale
 	active := l.activeJobs(now)
-	l.holdBack(active)
+	l.readQuotas(active)
+	l.holdBack(now, active)
 	for _, s := range active {
 		j := l.jobs[s.ID]
 		l.sendStaging(j)
@@ -179,7 +184,7 @@ func (l *Coordinator) assign(now time.Time, active []*state.Job) (wake time.Time
 	if l.excluded == nil {
 		l.excluded = l.findExclusions(now, active)
 	}
-	d := l.scheduler.Assign(active, schedule.Args{Now: now, Term: l.config.Term, Next: l.number, Excluded: l.excluded})
+	d := l.scheduler.Assign(active, schedule.Args{Now: now, Term: l.config.Term, Next: l.number, Excluded: l.excluded, Quotas: l.quotas()})
 	for _, s := range d.Starts {
 		l.start(now, s)
 	}
@@ -204,9 +209,10 @@ func (l *Coordinator) Tick(now time.Time) {
 	l.watchLeaving(now)
 	l.closeReleased(now)
 	l.setSlots(now)
-	l.excluded = nil
+	l.sumHoldings()
 	for _, id := range sorted(l.jobs) {
 		l.watchJob(now, l.jobs[id])
 	}
 	l.watchSlots(now)
+	l.excluded = nil
 }

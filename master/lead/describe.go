@@ -102,6 +102,7 @@ func (l *Coordinator) status(now time.Time, w *worker) (state, reason string) {
 
 func (w *worker) describe(now time.Time) *api.Worker {
 	out := &api.Worker{Id: w.id, Address: w.address, Epoch: w.epoch, HeardSeconds: now.Sub(w.gone).Seconds()}
+	out.Labels, out.Dedicated = w.kind.Labels, w.kind.Dedicated
 	if c := w.connection; c != nil {
 		out.Pid, out.Slots, out.Version, out.MemoryBytes = c.hello.GetPid(), c.hello.GetSlots(), c.hello.GetVersion(), c.hello.GetMemoryBytes()
 		out.Build, out.Confined, out.Unconfined = string(c.hello.GetBuild()), c.hello.GetConfined(), c.hello.GetUnconfined()
@@ -141,18 +142,8 @@ func (l *Coordinator) RunningAttempts() int { return len(l.running) }
 
 // Jobs returns how many unfinished jobs are making progress, and how many wait, usually for workers.
 func (l *Coordinator) Jobs() (running, waiting int) {
-	hasAttempts := map[string]bool{}
-	for id := range l.running {
-		hasAttempts[id.Job] = true
-	}
-	for id, j := range l.jobs {
-		switch {
-		case j.state.Status.Ended():
-		case hasAttempts[id] || l.acting(j):
-			running++
-		default:
-			waiting++
-		}
+	for _, u := range l.Users() {
+		running, waiting = running+int(u.GetRunningJobs()), waiting+int(u.GetWaitingJobs())
 	}
 	return running, waiting
 }

@@ -50,7 +50,7 @@ func (l *Coordinator) excludeWorker(now time.Time, a *attempt, why string) bool 
 		u.retries = min(u.retries+1, maxDoublings)
 	}
 	u.why, u.since = why, now
-	j.machineFaults[a.worker.id] = u
+	j.machineFaults[a.worker.id], j.faultNeeds = u, j.needs(a.id.Stage)
 	l.excluded = nil
 	if !known {
 		l.note(a.id.Job, now, fmt.Sprintf("worker %s can't run it, so others have to: %s", a.worker.id, firstLine(why)))
@@ -123,7 +123,7 @@ func (l *Coordinator) whyExcluded(now time.Time, j *job, w *worker) string {
 // canRunElsewhere reports whether any worker may be able to run a job, including workers that are disconnected just now.
 func (l *Coordinator) canRunElsewhere(now time.Time, j *job) (may bool) {
 	for _, w := range l.workers {
-		if l.whyExcluded(now, j, w) == "" { // a leaving worker may be about to start again
+		if l.whyExcluded(now, j, w) == "" && w.kind.Meets(j.faultNeeds) { // a leaving worker may be about to start again
 			return true
 		}
 	}

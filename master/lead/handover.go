@@ -202,7 +202,8 @@ func (l *Coordinator) orderCopies(now time.Time, w *worker, outputs []state.Atte
 		return
 	}
 	slices.SortFunc(receivers, func(a, b *worker) int {
-		return cmp.Or(cmp.Compare(h.refused[a.id].times, h.refused[b.id].times), cmp.Compare(a.received, b.received), cmp.Compare(a.id, b.id))
+		return cmp.Or(cmp.Compare(h.refused[a.id].times, h.refused[b.id].times), count(a.kind.Dedicated)-count(b.kind.Dedicated),
+			cmp.Compare(a.received, b.received), cmp.Compare(a.id, b.id))
 	})
 	n := 1
 	for n < min(len(receivers), maxReceivers) && h.refused[receivers[n].id].times == h.refused[receivers[0].id].times {

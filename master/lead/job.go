@@ -8,6 +8,7 @@ import (
 	"fletch/api"
 	"fletch/fault"
 	"fletch/internal/outage"
+	"fletch/internal/plan"
 	"fletch/internal/ratelimit"
 	"fletch/master/planning"
 	"fletch/master/state"
@@ -18,6 +19,9 @@ type job struct {
 	state         *state.Job
 	actionRunning bool                    // its next action is under way
 	heldBack      bool                    // it may not start yet, because others run
+	stranded      bool                    // at the last tick it ran nothing, and no worker met the needs of a pending task
+	unmet         string                  // the latest event about that
+	faultNeeds    plan.Needs              // of the task with the latest machine fault
 	expiring      bool                    // its deadline has passed
 	producers     map[int]*producers      // by stage
 	machineFaults map[string]machineFault // by ID, workers whose machines lack something
@@ -42,6 +46,8 @@ type job struct {
 	filesOnly        bool          // its steps leave out connectors
 	ended            time.Time     // when it was first seen to have ended
 	endedBefore      bool          // it has ended in an earlier term
+
+	memoryBytes, diskBytes int64 // on all workers, at the last tick
 
 	planners map[*Connection]bool // on which a step was ordered that plans sources
 	released map[release]bool     // that were ordered

@@ -45,6 +45,7 @@ func (l *Coordinator) start(now time.Time, s schedule.Start) {
 		return // the slot becomes free when the job ends
 	}
 	order := &api.StartOrder{Attempt: a.name, Job: j.state.ID, Extra: s.Extra, Task: api.TaskOf(&s.Task), Omit: api.RecordsOf(j.state.QuarantinedRecords(s.Task.Stage, s.Task.Index))}
+	order.MemoryBytes = j.needs(s.Task.Stage).MemoryBytes
 	if len(j.state.Stages[s.Task.Stage].Parents) > 0 {
 		p := l.producersOf(j, s.Task.Stage)
 		if p.bytes > maxProducersBytes || p.count > api.MaxProducers {
@@ -85,7 +86,8 @@ func (l *Coordinator) describe(c *Connection, j *job, why purpose) (*sentJob, er
 		return before, nil
 	}
 	order := jobOrder(j.state)
-	order.Preload = why == forPreload
+	order.Preload, order.User = why == forPreload, j.state.Owner()
+	l.host.Read(func(m *state.Machine) { order.Weight = int32(m.Quota(order.GetUser()).Weight) })
 	var err error
 	if order.Environment, err = l.environmentFor(j.state, c.hello); err != nil {
 		return nil, err

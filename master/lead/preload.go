@@ -20,12 +20,12 @@ func (l *Coordinator) preload(now time.Time, j *job) {
 	free := func(w *worker) int { return w.slots() - len(w.running) }
 	var workers []*worker
 	for _, w := range l.workers {
-		if free(w) > 0 && w.connection.hello.GetProtocol() > api.BaseProtocol && l.whyExcluded(now, j, w) == "" {
+		if free(w) > 0 && !w.kind.Dedicated && w.connection.hello.GetProtocol() > api.BaseProtocol && l.whyExcluded(now, j, w) == "" {
 			workers = append(workers, w)
 		}
 	}
 	slices.SortFunc(workers, func(a, b *worker) int { return cmp.Or(cmp.Compare(free(b), free(a)), cmp.Compare(a.id, b.id)) })
-	for _, w := range workers[:min(len(workers), width(j.state))] {
+	for _, w := range workers[:min(len(workers), width(j.state), cmp.Or(l.users[j.state.Owner()].MaxSlots, len(workers)))] {
 		if c := w.connection; w != j.home && c.jobs[j.state.ID] == nil {
 			_, _ = l.describe(c, j, forPreload) //nolint:errcheck // the job's first step fails for the same reason
 		}

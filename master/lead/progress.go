@@ -41,6 +41,7 @@ func (l *Coordinator) watchJob(now time.Time, j *job) {
 	}
 	l.announce(now, j, j.outages.Tick(now))
 	l.releasePlans(j)
+	l.watchNeeds(now, j)
 	m := mark{next: s.NextAction}
 	for _, stage := range s.Stages {
 		m.committed += stage.EarlierTasks + stage.Committed
@@ -76,7 +77,7 @@ func (a *attempt) waitsToCall() bool {
 // Waits returns what a blocked job waits for, or "" if the job is not blocked.
 func (l *Coordinator) Waits(id string) string {
 	j := l.jobs[id]
-	if j == nil || j.state.Status.Ended() || j.outages.Waits() == "" && l.whyRolledBack(j) == "" && (l.acting(j) || l.countRunning(id) > 0) {
+	if j == nil || j.state.Status.Ended() || j.outages.Waits() == "" && l.whyRolledBack(j) == "" && l.whyUnmet(j) == "" && (l.acting(j) || l.countRunning(id) > 0) {
 		return ""
 	}
 	return l.waits(j)
@@ -130,6 +131,8 @@ func (l *Coordinator) waits(j *job) string {
 		return "its outputs are being published"
 	case l.acting(j) || j.replanning:
 		return "it is being planned"
+	case l.whyUnmet(j) != "":
+		return l.whyUnmet(j)
 	case l.countRunning(j.state.ID) > 0:
 		return l.describeRunning(j.state.ID)
 	case connected == 0 && len(gone) > 0:
@@ -138,12 +141,16 @@ func (l *Coordinator) waits(j *job) string {
 		return "no worker is connected: start some (fletch worker, fletch cluster up)"
 	case slots == 0:
 		return "all workers are leaving or suspended: start others"
+	case l.atSlotLimit(j):
+		return l.whyAtSlotLimit(j)
 	case j.heldBack:
 		return l.whyHeldBack()
 	case l.whyNoWorker(j) != "":
 		return l.whyNoWorker(j)
-	case l.scheduler.Filled() >= slots:
-		return fmt.Sprintf("other jobs use all %s", units.Plural(slots, "slot"))
+	case l.whyUnplaced(j) != "":
+		return l.whyUnplaced(j)
+	case l.scheduler.Filled() >= l.sharedSlots():
+		return fmt.Sprintf("other jobs use all %s", units.Plural(l.sharedSlots(), "slot"))
 	}
 	return "a failed task runs again in a moment, or some workers have not reported yet"
 }

@@ -23,7 +23,7 @@ const (
 	cycleTime = 500 * time.Millisecond
 	// hedgeAfter is how long a try with files may take before one more starts elsewhere.
 	hedgeAfter = 10 * time.Second
-	// maxStarting is how many tries a worker gets within a second, unless they end. Each may need a process.
+	// maxStarting is how many tries a worker gets for one user within a second, unless they end. Each may need a process.
 	maxStarting = 2
 	// maxCrashes is how often the job's code may end the process of a step.
 	maxCrashes = 3
@@ -270,7 +270,7 @@ func (l *Coordinator) pick(now time.Time, s *step) (best *worker, busy bool) {
 	j := s.job
 	cost := func(w *worker) []int {
 		_, faulty := j.machineFaults[w.id]
-		return []int{count(w.leaving), count(w != j.home), count(faulty || l.incompatibility(j, w) != ""), count(w.suspended), len(w.tries), len(w.running)}
+		return []int{count(w.leaving), count(w != j.home), count(faulty || l.incompatibility(j, w) != ""), count(w.suspended), count(w.kind.Dedicated), len(w.tries), len(w.running)}
 	}
 	for _, w := range l.workers {
 		if w.connection == nil || w.restarting || s.cycle.asked[w] || s.allows != nil && !s.allows(w) || !l.canPerform(s, w.connection.hello) {
@@ -279,13 +279,21 @@ func (l *Coordinator) pick(now time.Time, s *step) (best *worker, busy bool) {
 		if slices.ContainsFunc(s.tries, func(t *try) bool { return t.worker == w }) {
 			continue
 		}
-		if n := len(w.tries); n >= maxStarting && now.Sub(w.tries[n-maxStarting].ordered) < time.Second && w.connection.jobs[j.state.ID] == nil {
+		if w.starting(now, j.state.Owner()) >= maxStarting && w.connection.jobs[j.state.ID] == nil {
 			busy = true
 		} else if best == nil || cmp.Or(slices.Compare(cost(w), cost(best)), cmp.Compare(w.id, best.id)) < 0 {
 			best = w
 		}
 	}
 	return best, busy
+}
+
+// starting returns how many of a worker's tries were ordered for a user within the last second.
+func (w *worker) starting(now time.Time, user string) (n int) {
+	for _, t := range w.tries {
+		n += count(now.Sub(t.ordered) < time.Second && t.step.job.state.Owner() == user)
+	}
+	return n
 }
 
 func count(b bool) int {

@@ -15,9 +15,10 @@ import (
 type worker struct {
 	id      string
 	epoch   uint64
-	address string // of its shuffle service
-	mounts  string // equal for workers that see the same file systems
-	tries   []*try // of steps, on its current connection, the oldest first
+	address string        // of its shuffle service
+	mounts  string        // equal for workers that see the same file systems
+	kind    schedule.Kind // zero until it has connected in this term
+	tries   []*try        // of steps, on its current connection, the oldest first
 	// running are the attempts that it was ordered to run. They stay while it is disconnected.
 	running    map[state.AttemptID]*attempt
 	connection *Connection // nil while it is disconnected
@@ -69,7 +70,7 @@ func (w *worker) slots() int {
 // view returns the worker as the scheduler sees it. A disconnected worker has no slots, but its attempts are not
 // started elsewhere.
 func (w *worker) view() schedule.Worker {
-	v := schedule.Worker{ID: w.id, Running: slices.Collect(maps.Keys(w.running)), Slots: w.slots()}
+	v := schedule.Worker{ID: w.id, Running: slices.Collect(maps.Keys(w.running)), Slots: w.slots(), Kind: w.kind}
 	v.NoExtra = w.connection == nil || w.connection.hello.GetProtocol() <= api.BaseProtocol
 	return v
 }

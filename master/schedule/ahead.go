@@ -35,10 +35,9 @@ func (s *Scheduler) startAhead(jobs []*state.Job, args Args, d *Decision) {
 			q = other
 		}
 	}
-	if q == nil {
+	if q == nil || q.user.atLimit() {
 		return
 	}
-	q.stage, q.open = len(q.job.Stages), false
 	t := q.takeShort(args.Now)
 	if t == nil {
 		return
@@ -46,9 +45,10 @@ func (s *Scheduler) startAhead(jobs []*state.Job, args Args, d *Decision) {
 	// A worker with attempts of other jobs gets none: there, the fair shares decide, and which job gives way if memory is short.
 	own := q.filled()
 	hasRoom := func(w *worker) bool {
-		return w.free() <= 0 && own[w] == w.running && w.running < (1+aheadPerSlot)*w.slots
+		return q.mayRun(t.Stage, w) && own[w] == w.running && w.running < (1+aheadPerSlot)*w.slots
 	}
-	for hosts := s.hosts(q, args, hasRoom); t != nil && len(hosts) > 0; t = q.takeShort(args.Now) {
+	hosts := s.hosts(hasRoom)
+	for slices.SortFunc(hosts, (*worker).compare); t != nil && len(hosts) > 0 && !q.user.atLimit(); t = q.takeShort(args.Now) {
 		w := hosts[0]
 		a := s.start(q, t, w, args, d)
 		a.ahead, w.ahead, s.ahead = true, append(w.ahead, a), append(s.ahead, a)
@@ -80,11 +80,11 @@ func (s *Scheduler) recall(now time.Time, d *Decision) {
 	}
 }
 
-// takeShort returns the next task if it is short, reads from a store and has never failed. Otherwise it returns nil. Its stage must
+// takeShort returns the next task if it is short, reads from a store, has no needs and has never failed. Otherwise it returns nil. Its stage must
 // have a grain, which those of programs before version 1.9 lack: their attempts keep their seats while they wait.
 func (q *queue) takeShort(now time.Time) *state.Task {
 	t := q.take(now)
-	if t == nil || plan.IsRemote(t.Split) && q.job.Stages[t.Stage].Grain != "" && len(t.Failures)+len(t.CutOff) == 0 && q.isShort(t) {
+	if t == nil || plan.IsRemote(t.Split) && q.job.Stages[t.Stage].Grain != "" && len(t.Failures)+len(t.CutOff) == 0 && q.needs(t.Stage).IsZero() && q.isShort(t) {
 		return t
 	}
 	q.offer(t.Stage, t.Index)

@@ -3,8 +3,6 @@ package schedule
 import (
 	"cmp"
 	"slices"
-
-	"fletch/master/state"
 )
 
 // makesCalls reports whether the tasks of a stage wait for a service. They use next to no processor time, and each has a fixed part of
@@ -21,7 +19,7 @@ func (s *Scheduler) exemptCalls(q *queue, a *attempt) {
 	}
 }
 
-// startCalls starts all of a job's pending tasks that make calls, if a worker may run the job.
+// startCalls starts all of a job's pending tasks that make calls, as far as workers may run them.
 func (s *Scheduler) startCalls(q *queue, args Args, d *Decision) {
 	var load map[*worker]int
 	for _, stage := range q.calls {
@@ -31,13 +29,15 @@ func (s *Scheduler) startCalls(q *queue, args Args, d *Decision) {
 		pending, tasks := &q.stages[stage], q.job.Stages[stage]
 		for t := pending.take(q, tasks, args.Now); t != nil; t = pending.take(q, tasks, args.Now) {
 			if load == nil {
-				load = s.callLoad(q, args.Excluded[q.job.ID])
+				load = s.callLoad(q)
 			}
-			if len(load) == 0 {
+			suits := s.retryOn(q, t)
+			w := leastLoaded(load, func(w *worker) bool { return q.mayRun(stage, w) && suits(w) && s.hasMemory(w, q.occupies(t, w)) })
+			if w == nil {
+				s.holdMemory(q, stage)
 				q.offer(t.Stage, t.Index)
-				return
+				break
 			}
-			w := leastLoaded(load, t)
 			s.start(q, t, w, args, d)
 			load[w]++
 		}
@@ -45,17 +45,15 @@ func (s *Scheduler) startCalls(q *queue, args Args, d *Decision) {
 	}
 }
 
-// callLoad returns the workers that may run a job, each with the number of the job's attempts that make calls there.
-func (s *Scheduler) callLoad(q *queue, excluded map[string]bool) map[*worker]int {
+// callLoad returns all workers, each with the number of the job's attempts that make calls there.
+func (s *Scheduler) callLoad(q *queue) map[*worker]int {
 	load := make(map[*worker]int)
 	for _, w := range s.workers {
-		if w.slots > 0 && !excluded[w.id] {
-			load[w] = 0
-		}
+		load[w] = 0
 	}
 	for _, a := range q.attempts {
 		for ; a != nil; a = a.next {
-			if _, ok := load[a.worker]; ok && a.calls && a.counts {
+			if a.calls && a.counts {
 				load[a.worker]++
 			}
 		}
@@ -63,17 +61,10 @@ func (s *Scheduler) callLoad(q *queue, excluded map[string]bool) map[*worker]int
 	return load
 }
 
-// leastLoaded returns the worker with the fewest calling attempts of the job, then of all jobs. Workers that the task avoids come last.
-func leastLoaded(load map[*worker]int, t *state.Task) (best *worker) {
+// leastLoaded returns the matching worker with the fewest calling attempts of the job, then of all jobs, or nil.
+func leastLoaded(load map[*worker]int, matches func(*worker) bool) (best *worker) {
 	for w := range load {
-		switch {
-		case best == nil:
-			best = w
-		case t.Avoids(w.id) != t.Avoids(best.id):
-			if t.Avoids(best.id) {
-				best = w
-			}
-		case cmp.Or(cmp.Compare(load[w], load[best]), cmp.Compare(w.calling, best.calling), cmp.Compare(w.id, best.id)) < 0:
+		if matches(w) && (best == nil || cmp.Or(cmp.Compare(load[w], load[best]), cmp.Compare(w.calling, best.calling), cmp.Compare(w.id, best.id)) < 0) {
 			best = w
 		}
 	}

@@ -1,71 +1,91 @@
 package schedule
 
 import (
-	"cmp"
-	"container/heap"
+	"iter"
 	"slices"
 
 	"fletch/fault"
 	"fletch/master/state"
 )
 
-// Overcommit is how many times its slots a worker runs at most, with extra attempts.
-const Overcommit = 2
+// How many times its slots a worker runs at most, with extra attempts. The many jobs of one user can't use up the room for other users.
+const (
+	JobOvercommit  = 2 // for a job below its share of its user's slots
+	UserOvercommit = 3 // for a user below their share
+)
 
-// shares is the job's weight when the slots are divided.
+// shares is the job's weight when its user's slots are divided.
 func (q *queue) shares() int { return 1 << (q.job.Settings.Priority + state.MaxPriority) }
 
-// startExtra starts tasks of jobs that have less than their fair share of the slots, on workers whose slots other jobs fill. The attempts
-// share the cores, so nothing is preempted. Such a worker has no free slot until it is back within its limit.
-func (s *Scheduler) startExtra(jobs []*state.Job, args Args, d *Decision) {
-	if len(jobs) < 2 {
-		return
-	}
-	var waiting queues
-	shares := 0
-	for _, j := range jobs {
-		q := s.queues[j.ID]
-		pending := q.pending()
-		if q.running+pending > 0 {
-			shares += q.shares()
-		}
-		if pending > 0 {
-			waiting = append(waiting, q)
+// startExtra starts tasks of users, and then of jobs, that have less than their fair share of the slots, on workers whose slots other jobs fill.
+// The attempts share the cores, so nothing is preempted. Such a worker has no free slot until it is back within its limit.
+func (s *Scheduler) startExtra(users []*user, args Args, d *Decision) {
+	slots, weights := 0, 0
+	for _, w := range s.workers {
+		if slots += w.slots; w.Dedicated {
+			slots -= max(w.free(), 0)
 		}
 	}
-	for heap.Init(&waiting); waiting.Len() > 0; {
-		q := heap.Pop(&waiting).(*queue)
-		if fair := max(s.slots*q.shares()/shares, 1); q.running < fair {
-			s.fill(q, fair, args, d)
+	shares := map[*user]int{} // of the jobs that want slots
+	for _, u := range users {
+		for _, q := range u.jobs {
+			if q.running > 0 || q.pending() > 0 {
+				shares[u] += q.shares()
+			}
+		}
+		if shares[u] > 0 {
+			weights += u.weight
 		}
 	}
+	ofUser := func(u *user) int { return max(slots*u.weight/max(weights, 1), 1) }
+	ofJob := func(q *queue) int { return max(ofUser(q.user)*q.shares()/max(shares[q.user], 1), 1) }
+	if len(shares) > 1 {
+		s.overcommit(users, UserOvercommit, args, d, func(q *queue) bool { return q.user.running < ofUser(q.user) })
+	}
+	// Beside others, a user may exceed their share only by what some of their jobs have too much, and will give back. Otherwise more jobs would
+	// mean more slots.
+	surplus := map[*user]int{}
+	for _, u := range users {
+		for _, q := range u.jobs {
+			surplus[u] += max(q.running-ofJob(q), 0)
+		}
+	}
+	s.overcommit(users, JobOvercommit, args, d, func(q *queue) bool {
+		return q.running < ofJob(q) && (len(users) == 1 || q.user.running < ofUser(q.user)+surplus[q.user])
+	})
 }
 
-// fill starts extra attempts of a job until it has that many, on the least busy workers in turn.
-func (s *Scheduler) fill(q *queue, fair int, args Args, d *Decision) {
-	own := q.filled()
-	// An executor runs as many attempts at a time as its worker has slots.
-	hasRoom := func(w *worker) bool {
-		return w.free() <= 0 && w.running-len(w.ahead) < Overcommit*w.slots && own[w] < w.slots
-	}
-	hosts := s.hosts(q, args, hasRoom)
-	for q.stage, q.open = len(q.job.Stages), false; q.running < fair && len(hosts) > 0; {
-		t := q.take(args.Now)
+// overcommit starts extra attempts of jobs while they are entitled to them, on the least busy workers.
+func (s *Scheduler) overcommit(users []*user, factor int, args Args, d *Decision, entitled func(*queue) bool) {
+	isFull := func(w *worker) bool { return w.running-len(w.ahead) >= factor*w.slots }
+	hosts := s.hosts(func(w *worker) bool { return !isFull(w) })
+	own := map[*queue]map[*worker]int{}
+	pass{hasRoom: func() bool { return len(hosts) > 0 }, start: func(q *queue) bool {
+		if !entitled(q) || q.pending() == 0 {
+			return false
+		}
+		if own[q] == nil {
+			own[q] = q.filled()
+		}
+		t, w := s.place(q, args, func(t *state.Task, matches func(*worker) bool) *worker {
+			for _, f := range t.Failures { // where it was interrupted, it may have had to give way, as would the tasks after it
+				if w := s.workers[f.Worker]; w != nil && f.Class == fault.Interrupted {
+					own[q][w] = w.slots
+				}
+			}
+			// An executor runs as many attempts at a time as its worker has slots.
+			return leastBusy(hosts, func(w *worker) bool { return own[q][w] < w.slots && matches(w) })
+		})
 		if t == nil {
-			return
+			return false
 		}
-		if hosts = s.suitable(hosts, t, args.Excluded[q.job.ID]); len(hosts) == 0 {
-			q.offer(t.Stage, t.Index)
-			return
-		}
-		w := hosts[0]
 		s.start(q, t, w, args, d)
 		d.Starts[len(d.Starts)-1].Extra = true
-		own[w]++
-		if hosts = hosts[1:]; hasRoom(w) {
-			hosts = append(hosts, w)
+		if own[q][w]++; isFull(w) {
+			hosts = slices.DeleteFunc(hosts, isFull)
 		}
-	}
+		return true
+	}}.run(users)
 }
 
 // filled returns how many slots of each worker the job's attempts fill.
@@ -81,37 +101,49 @@ func (q *queue) filled() map[*worker]int {
 	return own
 }
 
-// hosts returns the workers that may run attempts of a job beyond their slots, the least busy one first.
-func (s *Scheduler) hosts(q *queue, args Args, hasRoom func(*worker) bool) (hosts []*worker) {
+// hosts returns the workers without a free slot that may run attempts beyond their slots.
+func (s *Scheduler) hosts(hasRoom func(*worker) bool) (hosts []*worker) {
 	for _, w := range s.workers {
-		if hasRoom(w) && !w.noExtra && !args.Excluded[q.job.ID][w.id] {
+		if w.free() <= 0 && !w.noExtra && hasRoom(w) {
 			hosts = append(hosts, w)
 		}
 	}
-	slices.SortFunc(hosts, func(a, b *worker) int { return cmp.Or(cmp.Compare(b.free(), a.free()), cmp.Compare(a.id, b.id)) })
 	return hosts
-}
-
-// suitable removes the hosts that a task should not get. Where it was interrupted, it may have had to give way, as would the tasks after it.
-func (s *Scheduler) suitable(hosts []*worker, t *state.Task, excluded map[string]bool) []*worker {
-	if len(t.Failures)+len(t.CutOff) == 0 {
-		return hosts
-	}
-	choosy := s.hasUnavoided(t, excluded)
-	return slices.DeleteFunc(hosts, func(w *worker) bool {
-		return choosy && t.Avoids(w.id) || slices.ContainsFunc(t.Failures, func(f state.Failure) bool { return f.Worker == w.id && f.Class == fault.Interrupted })
-	})
 }
 
 // pending returns about how many more slots the job could fill now.
 func (q *queue) pending() (n int) {
-	for i, s := range q.job.Stages {
-		if q.startable(i) && !q.makesCalls(i) {
-			n += max(min(s.Len()-s.Committed-q.byStage[i], q.room(i)), 0)
+	for i := range q.job.Stages {
+		if !q.makesCalls(i) {
+			n += q.pendingIn(i)
 		}
 	}
 	return n
 }
+
+func (q *queue) pendingIn(stage int) int {
+	if !q.startable(stage) {
+		return 0
+	}
+	s := q.job.Stages[stage]
+	return max(min(s.Len()-s.Committed-q.byStage[stage], q.room(stage)), 0)
+}
+
+// Pending yields the stages of a job whose tasks wait for a worker, each with their number, as of the last decision.
+func (s *Scheduler) Pending(job string) iter.Seq2[*state.Stage, int] {
+	return func(yield func(*state.Stage, int) bool) {
+		if q := s.queues[job]; q != nil && q.job != nil {
+			for i, stage := range q.job.Stages {
+				if n := q.pendingIn(i); n > 0 && !yield(stage, n) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// AtLimit reports whether a user fills as many slots as their quota allows, as of the last decision.
+func (s *Scheduler) AtLimit(user string) bool { return s.users[user] != nil && s.users[user].atLimit() }
 
 // Tasks returns how many tasks fill a slot, and how many wait for one, as of the last decision.
 func (s *Scheduler) Tasks() (running, pending int) {

@@ -23,8 +23,17 @@ type queue struct {
 	limits   []limit
 	byStage  map[int]int // the number of attempts, including those that don't count
 
-	stage int  // where the current decision looks: later stages have nothing to start
-	open  bool // the decision has found that the stage can be started
+	user      *user
+	excluded  map[string]bool // by worker
+	hasLabels bool            // a stage asks for labels
+	labelled  int             // attempts of such stages that fill a slot
+	starved   bool            // see holdMemory; until the job's next start of a task that asks for memory
+
+	// During a pass:
+	stage        int  // where it looks: later stages have nothing to start
+	open         bool // it has found that the stage can be started
+	onlyLabelled bool
+	passed       []*state.Task // taken, but not started
 }
 
 type taskID struct{ stage, index int }
@@ -37,7 +46,7 @@ func (q *queue) update(j *state.Job, d *Decision) {
 		was, q.limits = nil, limitsOf(j)
 		q.stages, q.rates = make([]stageQueue, len(j.Stages)), make([]rates, len(j.Stages))
 		for i, s := range j.Stages {
-			if s.Policy.Slotless {
+			if q.hasLabels = q.hasLabels || len(s.Policy.Needs.Labels) > 0; s.Policy.Slotless {
 				q.calls = append(q.calls, i)
 			}
 		}
@@ -57,7 +66,23 @@ func (q *queue) update(j *state.Job, d *Decision) {
 			}
 		}
 	}
-	q.stage, q.open = len(j.Stages), false
+	q.rewind()
+}
+
+// rewind prepares the queue for the next pass.
+func (q *queue) rewind() {
+	for _, t := range q.passed {
+		q.offer(t.Stage, t.Index)
+	}
+	q.stage, q.open, q.onlyLabelled, q.passed = len(q.job.Stages), false, false, nil
+}
+
+// load returns the attempts by which the current pass compares the job with others.
+func (q *queue) load() int {
+	if q.onlyLabelled {
+		return q.labelled
+	}
+	return q.running
 }
 
 // replanned forgets the tasks of a stage that has other ones now, and stops their attempts.
@@ -141,6 +166,7 @@ func (q *queue) stop(a *attempt, why error, d *Decision) {
 // remove forgets an attempt.
 func (q *queue) remove(a *attempt) {
 	q.discount(a)
+	q.vacate(a)
 	q.byStage[a.id.Stage]--
 	task := taskID{a.id.Stage, a.id.Task}
 	if q.attempts[task] != a {
@@ -188,7 +214,7 @@ func (q *queue) take(now time.Time) *state.Task {
 			return nil
 		}
 		q.stage--
-		q.open = q.startable(q.stage) && !q.makesCalls(q.stage)
+		q.open = q.startable(q.stage) && !q.makesCalls(q.stage) && (!q.onlyLabelled || len(q.needs(q.stage).Labels) > 0)
 	}
 }
 
@@ -216,13 +242,16 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// queues is a heap: the job with the fewest running attempts for its priority first, then by priority, then by submission.
+// queues is a heap of a user's jobs: starved ones first, then that with the fewest attempts for its priority, then by priority and submission.
 type queues []*queue
 
 func (qs queues) Len() int      { return len(qs) }
 func (qs queues) Swap(i, j int) { qs[i], qs[j] = qs[j], qs[i] }
 func (qs queues) Less(i, j int) bool {
-	return cmp.Or(cmp.Compare(qs[i].running*qs[j].shares(), qs[j].running*qs[i].shares()), cmp.Compare(qs[j].shares(), qs[i].shares()),
+	if qs[i].starved != qs[j].starved {
+		return qs[i].starved
+	}
+	return cmp.Or(cmp.Compare(qs[i].load()*qs[j].shares(), qs[j].load()*qs[i].shares()), cmp.Compare(qs[j].shares(), qs[i].shares()),
 		cmp.Compare(qs[i].rank, qs[j].rank)) < 0
 }
 

@@ -168,7 +168,7 @@ func checkStarts(t *rapid.T, m *state.Machine, workers []Worker, d Decision, cou
 	}
 	checkAvoids(t, workers, d, m)
 	for _, w := range workers {
-		if filled := len(w.Running) + used[w.ID]; extra[w.ID] > 0 && (filled < w.Slots || filled+extra[w.ID] > Overcommit*w.Slots) {
+		if filled := len(w.Running) + used[w.ID]; extra[w.ID] > 0 && (filled < w.Slots || filled+extra[w.ID] > JobOvercommit*w.Slots) {
 			t.Fatalf("%s starts %d extra attempts with %d of %d slots filled", w.ID, extra[w.ID], filled, w.Slots)
 		}
 		if used[w.ID] > max(0, w.Slots-len(w.Running)) {

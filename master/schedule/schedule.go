@@ -16,6 +16,9 @@ type Worker struct {
 	Slots   int               // attempts that it may run at once
 	Running []state.AttemptID // ordered and not known to have ended; each fills a slot, unless it makes calls
 	NoExtra bool              // it gets no attempts beyond its slots, for example because it would not make them give way if memory is short
+	Kind
+	// Universal says that it runs any task, as the only worker of a single process must. One that asks for too much memory runs alone.
+	Universal bool
 }
 
 // Args holds the time and the other arguments of a decision.
@@ -25,6 +28,8 @@ type Args struct {
 	Next uint64 // the number of the next attempt: larger than any other of this term
 	// Excluded holds, by job, the workers that must not get its tasks.
 	Excluded map[string]map[string]bool
+	// Quotas holds the weights and the limits of slots, by user. A missing user has weight 1 and no limit.
+	Quotas map[string]state.Quota
 }
 
 // Start orders an attempt.
@@ -33,7 +38,7 @@ type Start struct {
 	Attempt state.AttemptID
 	Task    plan.Task
 	Slow    string // the worker whose attempt at this task is slow; empty if there is none
-	Extra   bool   // the worker has no free slot, but the job is below its fair share
+	Extra   bool   // the worker has no free slot, but the job or its user is below the fair share
 }
 
 // Stop orders the end of an attempt that can't win any more, or that has waited too long for a slot.

@@ -2,7 +2,6 @@ package schedule
 
 import (
 	"cmp"
-	"container/heap"
 	"slices"
 	"time"
 
@@ -17,6 +16,8 @@ type Scheduler struct {
 	slots       int // of all workers
 	attempts    map[state.AttemptID]*attempt
 	queues      map[string]*queue // by job: those that have not ended, and those with running attempts
+	users       map[string]*user  // by name
+	starts      uint64            // of attempts that fill a slot, so far
 	decisions   uint64            // decisions so far
 	slow        time.Time         // when it last looked for slow tasks
 	ahead       []*attempt        // those that may still wait for a slot, the oldest first: see startAhead
@@ -36,24 +37,26 @@ type attempt struct {
 	counts bool
 	// started is when it was started here, or, if it was only reported, the time of the first decision after that.
 	started  time.Time
-	reported bool // it was reported, not started here
-	second   bool // it was started beside another one
-	ahead    bool // it was started before a slot was free
-	calls    bool // its stage makes calls; if it was reported, the first decision after that finds out
-	finished bool // see Finish
+	reported bool  // it was reported, not started here
+	second   bool  // it was started beside another one
+	ahead    bool  // it was started before a slot was free
+	calls    bool  // its stage makes calls; if it was reported, the first decision after that finds out
+	finished bool  // see Finish
+	labelled bool  // it fills a slot, and asks for labels
+	occupied int64 // bytes of its worker's memory
 }
 
 func (a *attempt) fillsSlot() bool { return !a.calls && !a.finished }
 
 // New returns a Scheduler without workers.
 func New() *Scheduler {
-	return &Scheduler{workers: make(map[string]*worker), attempts: make(map[state.AttemptID]*attempt), queues: make(map[string]*queue)}
+	return &Scheduler{workers: make(map[string]*worker), attempts: make(map[state.AttemptID]*attempt), queues: make(map[string]*queue), users: make(map[string]*user)}
 }
 
 // Put replaces all that is known about a worker. A worker that can't take orders for a while has no slots.
 func (s *Scheduler) Put(w Worker) {
 	s.Remove(w.ID)
-	known := &worker{id: w.ID, slots: w.Slots, noExtra: w.NoExtra, index: notInHeap}
+	known := &worker{Kind: w.Kind, universal: w.Universal, id: w.ID, slots: w.Slots, noExtra: w.NoExtra, index: notInHeap}
 	s.workers[w.ID] = known
 	s.slots += w.Slots
 	for _, id := range w.Running {
@@ -97,6 +100,7 @@ func (s *Scheduler) Finish(id state.AttemptID) {
 		a.finished = true
 		a.worker.freeSlot(a)
 		s.queues[id.Job].running--
+		s.queues[id.Job].vacate(a)
 		s.free.update(a.worker)
 	}
 }
@@ -152,56 +156,44 @@ func (s *Scheduler) queue(job string) *queue {
 
 // Assign gives free slots to pending tasks, in this order:
 //
-//   - The job with the fewest running attempts for its priority comes first, then the higher priority, then the earlier submission.
+//   - Tasks that ask for labels come first, because few workers can run them.
+//   - The user with the fewest running attempts for their weight comes first.
+//   - Among a user's jobs, that with the fewest running attempts for its priority comes first, then the higher priority, then the earlier submission.
 //   - Within a job the latest stage comes first, because it frees what the earlier ones wrote.
 //   - Within a stage the lowest index comes first.
 //
-// The worker with the most free slots gets the task. A worker that the task avoids, because it failed there, gets it
-// only if the task avoids all workers: a broken worker always has free slots, while the others are busy. A running task
-// is not started again, unless it is slow and nothing else needs the slot. If all free workers are excluded from a job, the
-// job waits. Tasks that make calls need no slot: see startCalls. Nor do those of a job below its fair share: see startExtra.
+// Of the workers that may run the task, the one with the most free slots gets it: see place. A running task is not started again, unless it is slow
+// and nothing else needs the slot. Tasks that make calls need no slot: see startCalls. Nor do those below a fair share: see startExtra.
 // Short tasks that read from a store may start ahead of a free slot: see startAhead.
 //
 // The jobs are those that have not ended, in the order of their submission, in a later snapshot with each call. The
 // attempts that Assign starts count as running from then on.
 func (s *Scheduler) Assign(jobs []*state.Job, args Args) Decision {
 	var d Decision
-	order := s.update(jobs, args.Now, &d)
+	s.update(jobs, args, &d)
+	users := s.groupByUser(jobs, args)
 	for _, j := range jobs {
 		s.startCalls(s.queues[j.ID], args, &d)
 	}
-	var retry []func() // put back tasks that avoid all workers with a free slot
-	for s.free.Len() > 0 && order.Len() > 0 {
-		q := order[0]
-		excluded := args.Excluded[q.job.ID]
-		if !s.hasFree(excluded) {
-			heap.Pop(&order)
-			continue
-		}
-		t := q.take(args.Now)
-		if t == nil {
-			heap.Pop(&order)
-			continue
-		}
-		w := s.pick(t, excluded)
-		if w == nil {
-			retry = append(retry, func() { q.offer(t.Stage, t.Index) })
-			continue
-		}
-		s.start(q, t, w, args, &d)
-		heap.Fix(&order, 0)
+	for _, labelled := range []bool{true, false} {
+		pass{labelled: labelled, hasRoom: func() bool { return s.free.Len() > 0 }, start: func(q *queue) bool {
+			t, w := s.place(q, args, func(_ *state.Task, matches func(*worker) bool) *worker { return s.free.first(matches) })
+			if t != nil {
+				s.start(q, t, w, args, &d)
+			}
+			return t != nil
+		}}.run(users)
 	}
-	for _, offer := range retry {
-		offer()
+	if len(jobs) > 1 {
+		s.startExtra(users, args, &d)
 	}
-	s.startExtra(jobs, args, &d)
 	s.startAhead(jobs, args, &d)
 	s.recall(args.Now, &d)
 	if s.free.Len() > 0 {
 		s.speculate(jobs, args, &d)
 		for _, j := range jobs {
-			if s.hasFree(args.Excluded[j.ID]) {
-				d.Wake = earlier(d.Wake, s.queues[j.ID].wake())
+			if q := s.queues[j.ID]; s.hasFree(q.excluded) && q.wake().After(args.Now) { // a task that is due waits for something else
+				d.Wake = earlier(d.Wake, q.wake())
 			}
 		}
 	}
@@ -213,28 +205,6 @@ func (s *Scheduler) hasFree(excluded map[string]bool) bool {
 	return s.free.Len() > 0 && (len(excluded) == 0 || slices.ContainsFunc(s.free, func(w *worker) bool { return !excluded[w.id] }))
 }
 
-// pick returns the free worker that should get a task, or nil if the task should wait for another one. At least one
-// free worker must not be excluded.
-func (s *Scheduler) pick(t *state.Task, excluded map[string]bool) *worker {
-	if w := s.free.first(func(w *worker) bool { return !excluded[w.id] && !t.Avoids(w.id) }); w != nil {
-		return w
-	}
-	if s.hasUnavoided(t, excluded) {
-		return nil
-	}
-	return s.free.first(func(w *worker) bool { return !excluded[w.id] })
-}
-
-// hasUnavoided reports whether a task could run, now or later, on a worker that it does not avoid.
-func (s *Scheduler) hasUnavoided(t *state.Task, excluded map[string]bool) bool {
-	for _, w := range s.workers {
-		if w.slots > 0 && !excluded[w.id] && !t.Avoids(w.id) {
-			return true
-		}
-	}
-	return false
-}
-
 // start starts a task on a worker.
 func (s *Scheduler) start(q *queue, t *state.Task, w *worker, args Args, d *Decision) *attempt {
 	a := s.add(state.AttemptID{
@@ -244,21 +214,23 @@ func (s *Scheduler) start(q *queue, t *state.Task, w *worker, args Args, d *Deci
 	a.started = args.Now
 	d.Starts = append(d.Starts, Start{Worker: w.id, Attempt: a.id, Task: q.job.Order(t.Task)})
 	s.exemptCalls(q, a)
+	q.occupy(a)
 	q.count(a)
+	if q.starved = q.starved && a.occupied == 0; a.fillsSlot() {
+		s.starts++
+		q.user.running, q.user.served = q.user.running+1, s.starts
+	}
 	s.free.update(w)
 	return a
 }
 
-// update updates the queues to the jobs' snapshots, stops attempts that can't win any more, and returns the queues in the
-// order in which they get slots.
-func (s *Scheduler) update(jobs []*state.Job, now time.Time, d *Decision) queues {
+// update updates the queues to the jobs' snapshots, and stops attempts that can't win any more.
+func (s *Scheduler) update(jobs []*state.Job, args Args, d *Decision) {
 	s.decisions++
-	order := make(queues, len(jobs))
 	for i, j := range jobs {
 		q := s.queue(j.ID)
-		q.rank, q.decision = i, s.decisions
+		q.rank, q.decision, q.excluded = i, s.decisions, args.Excluded[j.ID]
 		q.update(j, d)
-		order[i] = q
 	}
 	for id, q := range s.queues {
 		if q.decision != s.decisions {
@@ -269,15 +241,16 @@ func (s *Scheduler) update(jobs []*state.Job, now time.Time, d *Decision) queues
 		}
 	}
 	for _, a := range s.added {
-		a.started = now
+		a.started = args.Now
 		if q := s.queues[a.id.Job]; q != nil && s.attempts[a.id] == a {
 			s.exemptCalls(q, a)
+			q.occupy(a)
 			q.admit(a, d)
 		}
 	}
 	for _, a := range s.removed {
 		if q := s.queues[a.id.Job]; q != nil {
-			q.recordRate(a, now)
+			q.recordRate(a, args.Now)
 			q.offer(a.id.Stage, a.id.Task)
 		}
 	}
@@ -285,6 +258,4 @@ func (s *Scheduler) update(jobs []*state.Job, now time.Time, d *Decision) queues
 	slices.SortFunc(d.Stops, func(x, y Stop) int {
 		return cmp.Or(cmp.Compare(x.Worker, y.Worker), x.Attempt.Compare(y.Attempt))
 	})
-	heap.Init(&order)
-	return order
 }

@@ -89,12 +89,13 @@ func (s *Scheduler) speculate(jobs []*state.Job, args Args, d *Decision) {
 		if s.speculative >= max(s.slots/speculationShare, 1) {
 			return
 		}
-		excluded := args.Excluded[slowest.queue.job.ID]
+		q, t := slowest.queue, slowest.task
+		suits := s.retryOn(q, t)
 		w := s.free.first(func(w *worker) bool {
-			return w != slowest.attempt.worker && !excluded[w.id] && !slowest.task.Avoids(w.id)
+			return w != slowest.attempt.worker && q.mayRun(t.Stage, w) && !t.Avoids(w.id) && suits(w) && s.hasMemory(w, q.occupies(t, w))
 		})
-		if w != nil && !slowest.queue.atLimit(slowest.task.Stage) {
-			s.start(slowest.queue, slowest.task, w, args, d).second = true
+		if w != nil && !q.atLimit(t.Stage) && !q.user.atLimit() {
+			s.start(q, t, w, args, d).second = true
 			d.Starts[len(d.Starts)-1].Slow = slowest.attempt.worker.id
 			s.speculative++
 		}

@@ -8,18 +8,42 @@ import (
 
 // worker is a worker that the Scheduler knows.
 type worker struct {
-	id      string
-	slots   int
-	noExtra bool
-	running int        // attempts that fill a slot
-	ahead   []*attempt // those of them that startAhead has started, and for which no slot has become free; the oldest first
-	calling int        // attempts that make calls
-	index   int        // among the free workers, or notInHeap
+	Kind
+	universal bool
+	id        string
+	slots     int
+	noExtra   bool
+	running   int        // attempts that fill a slot
+	ahead     []*attempt // those of them that startAhead has started, and for which no slot has become free; the oldest first
+	calling   int        // attempts that make calls
+	index     int        // among the free workers, or notInHeap
+
+	labelled int    // attempts that fill a slot and ask for labels
+	occupied int64  // bytes of memory: see queue.occupies
+	heldIn   uint64 // the last decision in which its memory was held: see holdMemory
 }
 
 const notInHeap = -1
 
 func (w *worker) free() int { return w.slots - w.running }
+
+// compare puts the worker with the most free slots first, then the one with the fewest labels.
+func (w *worker) compare(v *worker) int {
+	if order := cmp.Or(v.free()-w.free(), len(w.Labels)-len(v.Labels)); order != 0 {
+		return order
+	}
+	return cmp.Compare(w.id, v.id)
+}
+
+// leastBusy returns the first worker by compare that matches, or nil.
+func leastBusy(workers []*worker, matches func(*worker) bool) (best *worker) {
+	for _, w := range workers {
+		if (best == nil || w.compare(best) < 0) && matches(w) {
+			best = w
+		}
+	}
+	return best
+}
 
 func (w *worker) freeSlot(of *attempt) {
 	w.running--
@@ -27,7 +51,7 @@ func (w *worker) freeSlot(of *attempt) {
 	w.ahead = w.ahead[max(len(w.ahead)-max(-w.free(), 0), 0):]
 }
 
-// freeWorkers is a heap of the workers with free slots: the one with the most first, then by ID.
+// freeWorkers is a heap of the workers with free slots, by compare.
 type freeWorkers []*worker
 
 // update moves a worker within the heap after its slots or attempts have changed.
@@ -44,19 +68,10 @@ func (f *freeWorkers) update(w *worker) {
 
 // first returns the worker with the most free slots that matches, or nil.
 func (f *freeWorkers) first(matches func(*worker) bool) *worker {
-	var passed []*worker
-	var found *worker
-	for f.Len() > 0 && found == nil {
-		if w := (*f)[0]; matches(w) {
-			found = w
-		} else {
-			passed = append(passed, heap.Pop(f).(*worker))
-		}
+	if f.Len() > 0 && matches((*f)[0]) {
+		return (*f)[0]
 	}
-	for _, w := range passed {
-		f.update(w)
-	}
-	return found
+	return leastBusy(*f, matches)
 }
 
 func (f freeWorkers) Len() int { return len(f) }
@@ -66,9 +81,7 @@ func (f freeWorkers) Swap(i, j int) {
 	f[i].index, f[j].index = i, j
 }
 
-func (f freeWorkers) Less(i, j int) bool {
-	return cmp.Or(cmp.Compare(f[j].free(), f[i].free()), cmp.Compare(f[i].id, f[j].id)) < 0
-}
+func (f freeWorkers) Less(i, j int) bool { return f[i].compare(f[j]) < 0 }
 
 // Push implements heap.Interface.
 func (f *freeWorkers) Push(x any) {

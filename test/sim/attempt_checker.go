@@ -29,7 +29,7 @@ func (x *attemptChecker) begun(t *attempt) {
 	most := a.slots
 	if t.order.GetExtra() {
 		w.stats.Extra++
-		most *= schedule.Overcommit
+		most *= schedule.UserOvercommit
 	}
 	if filled > most && t.callOperator() == nil {
 		w.violated(slotsKept, "%s has %d slots and runs %d attempts", a.id, a.slots, filled)

@@ -1,0 +1,145 @@
+package schedule
+
+import (
+	"fletch/internal/plan"
+	"fletch/master/state"
+)
+
+// maxPassed is how many tasks of a stage a pass skips because they wait for particular workers. It bounds the cost of a decision, and keeps a
+// stage from failing all its tasks on small workers while the retries queue for a large one.
+const maxPassed = 256
+
+// chooser returns the best of some workers that matches and may get the task, or nil.
+type chooser func(t *state.Task, matches func(*worker) bool) *worker
+
+func (q *queue) needs(stage int) plan.Needs { return q.job.Stages[stage].Policy.Needs }
+
+// mayRun reports whether a worker may get tasks of a stage, now or later.
+func (q *queue) mayRun(stage int, w *worker) bool {
+	return w.slots > 0 && !q.excluded[w.id] && (w.universal || w.Meets(q.needs(stage)))
+}
+
+// place returns the job's next task for which there is a worker, or nil. The tasks that it skips return to the queue with rewind.
+func (s *Scheduler) place(q *queue, args Args, choose chooser) (*state.Task, *worker) {
+	for t := q.take(args.Now); t != nil; t = q.take(args.Now) {
+		needs := q.needs(t.Stage)
+		fits := func(w *worker) bool {
+			// A label often stands for a device, whose memory the kernel can't divide. So such tasks never exceed the slots.
+			return q.mayRun(t.Stage, w) && s.hasMemory(w, needs.WorkerBytes()) && (len(needs.Labels) == 0 || w.labelled < w.slots)
+		}
+		w := choose(t, fits)
+		if w == nil {
+			s.holdMemory(q, t.Stage)
+			q.open = false
+		} else if len(t.Failures)+len(t.CutOff) > 0 {
+			suits := s.retryOn(q, t)
+			w = choose(t, func(w *worker) bool { return fits(w) && suits(w) && s.hasMemory(w, q.occupies(t, w)) })
+		}
+		if w != nil {
+			return t, w
+		}
+		if q.passed = append(q.passed, t); len(q.passed)%maxPassed == 0 {
+			q.open = false
+		}
+	}
+	return nil, nil
+}
+
+// retryOn returns which workers suit a task that has failed. After a kill for memory these are the larger ones, if there are any. A worker that the
+// task avoids suits it only if it avoids them all: a broken worker always has free slots, while the others are busy.
+func (s *Scheduler) retryOn(q *queue, t *state.Task) func(*worker) bool {
+	least := s.largerBytes(q, t.Stage, exceededBytes(t))
+	for _, w := range s.workers {
+		if w.MemoryBytes >= least && q.mayRun(t.Stage, w) && !t.Avoids(w.id) {
+			return func(w *worker) bool { return w.MemoryBytes >= least && !t.Avoids(w.id) }
+		}
+	}
+	return func(w *worker) bool { return w.MemoryBytes >= least }
+}
+
+// exceededBytes returns the memory of the largest worker that was too small for a task, or zero.
+func exceededBytes(t *state.Task) (most int64) {
+	for i := range t.Failures {
+		most = max(most, t.Failures[i].ExceededBytes)
+	}
+	return most
+}
+
+// largerBytes returns the least memory of a worker for a task that has exceeded so much: twice that, or about the most that there is. It returns
+// zero if no worker is larger. Machines of one type differ a little, which does not count.
+func (s *Scheduler) largerBytes(q *queue, stage int, exceeded int64) (least int64) {
+	if exceeded == 0 {
+		return 0
+	}
+	for _, w := range s.workers {
+		if about := w.MemoryBytes - w.MemoryBytes/16; about > exceeded && q.mayRun(stage, w) {
+			least = max(least, min(about, 2*exceeded))
+		}
+	}
+	return least
+}
+
+// HasLarger reports whether the task of a running attempt could run on a worker with more memory.
+func (s *Scheduler) HasLarger(id state.AttemptID) bool {
+	a := s.attempts[id]
+	return a != nil && a.counts && s.largerBytes(s.queues[id.Job], id.Stage, a.worker.MemoryBytes) > 0
+}
+
+// occupies returns how much of a worker's memory a task counts for. One that has exceeded a smaller worker counts for all of that one,
+// because a large worker that ran such a task in each of its many slots would be no better.
+func (q *queue) occupies(t *state.Task, w *worker) int64 {
+	asked := q.needs(t.Stage).WorkerBytes()
+	if exceeded := exceededBytes(t); exceeded < w.MemoryBytes {
+		return max(asked, exceeded)
+	}
+	return asked
+}
+
+// hasMemory reports whether a worker can take a task that occupies so much now.
+func (s *Scheduler) hasMemory(w *worker, bytes int64) bool {
+	return bytes == 0 || w.MemoryBytes == 0 || w.occupied == 0 || w.heldIn != s.decisions && w.occupied+bytes <= w.MemoryBytes
+}
+
+// holdMemory keeps smaller requests away from one worker during this decision, if a stage has no attempt for lack of memory. Otherwise they would
+// take the memory as fast as it becomes free.
+func (s *Scheduler) holdMemory(q *queue, stage int) {
+	bytes := q.needs(stage).WorkerBytes()
+	if bytes == 0 || q.byStage[stage] > 0 {
+		return
+	}
+	var best *worker
+	left := func(w *worker) int64 { return w.MemoryBytes - w.occupied }
+	for _, w := range s.workers {
+		if q.mayRun(stage, w) && (best == nil || left(w) > left(best) || left(w) == left(best) && w.id < best.id) {
+			best = w
+		}
+	}
+	if best != nil && !s.hasMemory(best, bytes) {
+		best.heldIn, q.starved = s.decisions, true
+	}
+}
+
+// occupy records what an attempt takes of its worker besides a slot. The attempt must not count yet. A worker may have reported it, so its
+// task need not exist.
+func (q *queue) occupy(a *attempt) {
+	if q.job == nil || a.id.Stage < 0 || a.id.Stage >= len(q.job.Stages) {
+		return
+	}
+	if s := q.job.Stages[a.id.Stage]; a.id.Task >= 0 && a.id.Task < s.Len() {
+		a.occupied = q.occupies(s.Task(a.id.Task), a.worker)
+		a.worker.occupied += a.occupied
+	}
+	if a.labelled = !a.calls && len(q.needs(a.id.Stage).Labels) > 0; a.labelled {
+		a.worker.labelled++
+		q.labelled++
+	}
+}
+
+// vacate undoes occupy, once.
+func (q *queue) vacate(a *attempt) {
+	if a.worker.occupied -= a.occupied; a.labelled {
+		a.worker.labelled--
+		q.labelled--
+	}
+	a.occupied, a.labelled = 0, false
+}
