@@ -143,7 +143,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		return report.Job{}, fault.WithClass(fault.Permanent, err)
 	}
 	taskScheduler := schedule.New()
-	taskScheduler.Put(schedule.Worker{ID: worker, Slots: slots, NoExtra: true}) // the loop adds slots while attempts wait
+	taskScheduler.Put(schedule.Worker{ID: worker, Slots: slots, NoExtra: true, Universal: true, Kind: schedule.Kind{MemoryBytes: p.config.MemoryBytes}}) // the loop adds slots while attempts wait
 	l := &loop{
 		prepared: p, machine: state.New(), taskScheduler: taskScheduler, scheduler: scheduler, onProgress: onProgress, started: started,
 		meter: machine.NewMeter(),

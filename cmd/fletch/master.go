@@ -29,6 +29,7 @@ type masterSettings struct {
 	join, hide                          []string
 	insecure                            bool
 	election, lost                      time.Duration
+	kinds                               workerKinds
 	historySize                         int64
 	historyAge                          time.Duration
 	log                                 logSettings
@@ -57,6 +58,7 @@ func (s *masterSettings) section() config.Section {
 		{Name: "hide", Usage: "refuse to replace or append to an output that overlaps `PATHS`, which the workers hide from jobs", Value: config.Paths(&s.hide)},
 		{Name: "election-timeout", Usage: "replace a leader that is silent for `DURATION` (default: 500ms)", Value: config.Duration(&s.election, 50*time.Millisecond)},
 		{Name: "lost-after", Usage: "declare a worker lost after it has been unreachable for `DURATION` (default: 10s)", Value: config.Duration(&s.lost, 100*time.Millisecond)},
+		{Name: "worker-kinds", Usage: "report demand for `KINDS` of workers even while there is none: LABELS[:MEMORY][:dedicated], separated by spaces", Value: &s.kinds},
 		{Name: "history-size", Usage: "keep up to `SIZE` of journals and logs of ended jobs, for the dashboard (default: 1GiB)", Value: config.Size(&s.historySize, 1<<20, 1<<50)},
 		{Name: "history-age", Usage: "keep the journals and logs of ended jobs for `DURATION` (default: 720h)", Value: config.Duration(&s.historyAge, time.Minute)},
 	}, s.log.settings()...)}
@@ -94,7 +96,7 @@ func (s *masterSettings) run(c *cli.Context) (err error) {
 	config := master.Config{
 		Credentials: creds, Hide: append(s.hide, secretPaths(s.secret)...), Metrics: s.metrics, Traces: s.traces, WorkerPods: s.workerPods, HistoryBytes: s.historySize, HistoryAge: s.historyAge,
 		ID: s.id, Dir: s.dir, Listen: cmp.Or(s.listen, defaultMasterAddress), Address: s.advertise, Cluster: cmp.Or(s.cluster, defaultCluster),
-		Insecure: s.insecure, ElectionTimeout: s.election, LostAfter: s.lost, Version: thisVersion().String(), Log: log,
+		Insecure: s.insecure, ElectionTimeout: s.election, LostAfter: s.lost, WorkerKinds: s.kinds, Version: thisVersion().String(), Log: log,
 	}
 	if len(s.join) == 0 { // the configuration file may be a copy of another master's, with peers in it
 		for _, p := range s.peers {

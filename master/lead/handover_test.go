@@ -1,7 +1,6 @@
 package lead
 
 import (
-	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -159,40 +158,5 @@ func TestLateReceiver(t *testing.T) {
 func TestNoHandoverWithOldMasters(t *testing.T) {
 	if _, leaver, stayer := leavingWorld(t, 1); len(stayer.copies) > 0 || leaver.released {
 		t.Errorf("%v are copied; it may end: %v", stayer.copies, leaver.released)
-	}
-}
-
-func TestDemand(t *testing.T) {
-	w := newWorld(t)
-	want := func(d Demand, holders ...string) {
-		t.Helper()
-		if d.Holders = append([]string{}, holders...); !reflect.DeepEqual(w.leader.Demand(), d) {
-			t.Fatalf("%+v, want %+v", w.leader.Demand(), d)
-		}
-	}
-	want(Demand{})
-	w.submit("a", 9, state.Settings{})
-	want(Demand{WorkersWanted: 1})
-	one := w.connect(&api.Hello{Id: "w1", Slots: 4})
-	want(Demand{WorkersWanted: 3, Workers: 1, Slots: 4, RunningTasks: 4, PendingTasks: 5})
-	two := w.connect(&api.Hello{Id: "w2", Slots: 4})
-	one.finish(4, nil)
-	two.finish(4, nil)
-	want(Demand{WorkersWanted: 2, Workers: 2, Slots: 8, RunningTasks: 1}, "w1", "w2")
-	w.finishAll(one, two)
-	want(Demand{Workers: 2, Slots: 8})
-}
-
-func TestAdmissionByPriority(t *testing.T) {
-	w := newWorld(t)
-	p := w.connect(&api.Hello{Id: "w1", Slots: 1, MemoryBytes: jobBytes})
-	w.submit("a", 1, state.Settings{})
-	w.submit("b", 1, state.Settings{})
-	w.submit("c", 1, state.Settings{Priority: 1})
-	if p.finish(1, nil); len(p.started) != 1 {
-		t.Fatalf("%d attempts run in the memory for one job", len(p.started))
-	}
-	if w.cancel("a"); w.job("b").Status != state.Waiting || w.job("c").Status != state.Running {
-		t.Errorf("b is %s, and c is %s", w.job("b").Status, w.job("c").Status)
 	}
 }

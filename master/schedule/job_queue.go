@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"container/heap"
 	"fmt"
+	"slices"
 	"time"
 
 	"fletch/fault"
@@ -41,12 +42,14 @@ type taskID struct{ stage, index int }
 // update brings the queue up to date with a snapshot of its job, and starts a decision.
 func (q *queue) update(j *state.Job, d *Decision) {
 	was := q.job
-	q.job = j
+	if q.job = j; was != j {
+		q.hasLabels = slices.ContainsFunc(j.Stages, func(s *state.Stage) bool { return len(s.Policy.Needs.Labels) > 0 })
+	}
 	if was == nil || was.Unlisted {
 		was, q.limits = nil, limitsOf(j)
 		q.stages, q.rates = make([]stageQueue, len(j.Stages)), make([]rates, len(j.Stages))
 		for i, s := range j.Stages {
-			if q.hasLabels = q.hasLabels || len(s.Policy.Needs.Labels) > 0; s.Policy.Slotless {
+			if s.Policy.Slotless {
 				q.calls = append(q.calls, i)
 			}
 		}

@@ -1,0 +1,68 @@
+package schedule
+
+import (
+	"slices"
+	"testing"
+
+	"fletch/fault"
+	"fletch/internal/plan"
+	"fletch/master/state"
+)
+
+var gpu = []string{"gpu"}
+
+func TestLabels(t *testing.T) {
+	c := newShared(t, Worker{ID: "cpu", Slots: 2}, Worker{ID: "gpu", Slots: 1, Kind: Kind{Labels: gpu, Dedicated: true}})
+	c.submit("a", 9, 0, plan.Needs{})
+	c.submit("x", 9, 0, plan.Needs{Labels: []string{"eu", "gpu"}})
+	wantStarts(t, c.assign(), "a0:cpu a1:cpu")
+	c.submit("b", 9, 0, plan.Needs{Labels: gpu})
+	c.submit("ag", 9, 0, plan.Needs{Labels: gpu})
+	wantStarts(t, c.assign(), "b0:gpu") // and no extra attempt
+
+	// The users take turns, although one of them has more slots elsewhere.
+	wantStarts(t, c.finish(2), "ag0:gpu")
+	wantStarts(t, c.finish(2), "b1:gpu")
+}
+
+func TestMemoryRequests(t *testing.T) {
+	large := Worker{ID: "large", Slots: 8, Kind: Kind{MemoryBytes: 300}}
+	c := newShared(t, Worker{ID: "small", Slots: 8, Kind: Kind{MemoryBytes: 149}}, large)
+	c.submit("a", 9, 0, plan.Needs{MemoryBytes: 100})
+	wantStarts(t, c.assign(), "a0:large a1:large")
+
+	large.Running = []state.AttemptID{c.running[0].Attempt, c.running[1].Attempt}
+	wantStarts(t, Assign(c.m.Active(), []Worker{large}, Args{Term: 2}), "") // a new leader
+
+	c.submit("al", 1, 0, plan.Needs{MemoryBytes: 200})
+	wantStarts(t, c.finish(0), "") // the smaller tasks don't starve it
+	wantStarts(t, c.finish(0), "al0:large")
+	wantStarts(t, c.finish(0), "a2:large a3:large")
+}
+
+func TestUniversalWorker(t *testing.T) {
+	c := newShared(t, Worker{ID: "w", Slots: 8, Universal: true, Kind: Kind{MemoryBytes: 10}})
+	c.submit("a", 9, 0, plan.Needs{Labels: gpu, MemoryBytes: 100})
+	wantStarts(t, c.assign(), "a0:w")
+	wantStarts(t, c.finish(0), "a1:w")
+}
+
+func TestRetryOnLargerWorker(t *testing.T) {
+	c := newShared(t, Worker{ID: "s1", Slots: 30, Kind: Kind{MemoryBytes: 1000}}, Worker{ID: "s2", Slots: 20, Kind: Kind{MemoryBytes: 1010}})
+	c.submit("a", 3, 0, plan.Needs{})
+	wantStarts(t, c.assign(), "a0:s1 a1:s1 a2:s1")
+	if c.HasLarger(c.running[0].Attempt) {
+		t.Error("a worker of about the same size counts as larger")
+	}
+	c.Put(Worker{ID: "large", Slots: 8, Kind: Kind{MemoryBytes: 2500}})
+	for _, s := range slices.Clone(c.running) {
+		if !c.HasLarger(s.Attempt) {
+			t.Error("the large worker does not count")
+		}
+		mustApply(t, c.m, state.Fail{Attempt: s.Attempt, Class: fault.Interrupted, Worker: "s1", Epoch: epochOf(c.m, "s1"), ExceededBytes: 1000, At: c.args.Now})
+		c.End(s.Attempt)
+	}
+	wantStarts(t, c.assign(), "a0:large a1:large")
+	c.SetSlots("large", 0)
+	wantStarts(t, c.assign(), "a2:s2") // rather than waiting forever
+}
