@@ -37,7 +37,7 @@ func (l *Coordinator) renew(now time.Time, j *job) (wake time.Time) {
 		return r.due
 	}
 	for c, ordered := range r.open {
-		if c.worker.connection != c {
+		if c.worker == nil || c.worker.connection != c { // released or replaced
 			delete(r.open, c)
 		} else if hangs := ordered.Add(max(2*run.RenewEvery(), minRenewalWait)); now.Before(hangs) {
 			wake = earlier(wake, hangs)
