@@ -121,48 +121,6 @@ func checkCounting(dir string, n int) error {
 	return err
 }
 
-// fairShare times a small job on an idle cluster, and on one whose slots and cores the long tasks of another job fill.
-func fairShare(ctx context.Context, c Config) (rows []report.Row, err error) {
-	l, err := startCluster(ctx, c, 3, 2, "--slots=2")
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, l.stop()) }()
-	plugin, err := l.benchPlugin(ctx, c, "paced")
-	if err != nil {
-		return nil, err
-	}
-	small := func(name string) (row report.Row, err error) {
-		row = report.Row{Benchmark: "a small sort, the slowest of five", Contestant: name}
-		for i := 0; i < 5 && err == nil; i++ {
-			began := time.Now()
-			_, err = l.job(ctx, "submit", plugin, "--records=65536", "--tasks=4", "--output", filepath.Join(l.dir, fmt.Sprint(name, i)))
-			row.Seconds = max(row.Seconds, time.Since(began).Seconds())
-		}
-		return row, err
-	}
-	large, err := l.job(ctx, "submit", "--detach", "--single-attempts", plugin, "--records=1048576", "--tasks=8", "--before=30s", "--output", filepath.Join(l.dir, "large"))
-	for err == nil && (len(large.Stages) < 2 || large.Stages[1].Running < 4) && large.Error == "" {
-		wait(ctx, time.Second)
-		large, err = l.job(ctx, "job status", large.ID)
-	}
-	rows = make([]report.Row, 2)
-	if err == nil {
-		rows[1], err = small("beside tasks of 30 s")
-	}
-	if err == nil {
-		large, err = l.job(ctx, "job wait", large.ID)
-	}
-	if err == nil {
-		rows[0], err = small("alone")
-	}
-	if err != nil {
-		return nil, err
-	}
-	rows[1].Targets = []report.Target{report.AtMost("time", rows[1].Seconds, 2, "s"), report.AtMost("tasks of the large job that ran again", float64(repeated(&large)), 0, "")}
-	return rows, nil
-}
-
 // job runs a command that prints a job.
 func (l *localCluster) job(ctx context.Context, command string, args ...string) (j rep.Job, err error) {
 	out, err := l.run(ctx, append(append(strings.Fields(command), "--json", "--master", l.masters()), args...)...)

@@ -130,7 +130,7 @@ var benchmarks = map[string]benchmark{
 	"control":          {"100,000 tasks on three masters and 1,000 simulated workers", control},
 	"dashboard":        {"the same job while 100 pages show it, and how long its page takes to open; needs Chromium", pages},
 	"churn":            {"a sort on a cluster that replaces a worker every minute, with and without handover", churn},
-	"fair":             {"a small job beside one whose long tasks fill the cluster", fairShare},
+	"fair":             {"one user's small job while another user floods the cluster", fairShare},
 	"limits":           {"the masters' part of sorts of 1 to 100 TB, on 1,000 simulated workers; the shuffle of one map task", limits},
 	"network":          {"the large joins of TPC-H at scale 3 with and without compression, at 1 Gbit/s and 250 Mbit/s for each worker, and on loopback", network},
 	"shuffle":          {"blocks from one worker to another", transfer},
