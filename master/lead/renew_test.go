@@ -83,3 +83,14 @@ func TestStepsOnOldWorker(t *testing.T) {
 		}
 	}
 }
+
+func TestWorkerLeavesDuringRenewal(t *testing.T) {
+	w := newWorld(t)
+	peers := w.workers(performed, at(api.Step_RENEW, hangs))
+	w.offer(leased(), true)
+	w.steps = nil
+	w.pass(time.Second)
+	peers[1].say(&api.Heartbeat{Leaving: true, Ending: true})
+	w.pass(time.Second)
+	w.wantSteps("RENEW w2, RENEW w1")
+}

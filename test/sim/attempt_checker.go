@@ -35,6 +35,7 @@ func (x *attemptChecker) begun(t *attempt) {
 		w.violated(slotsKept, "%s has %d slots and runs %d attempts", a.id, a.slots, filled)
 	}
 	x.checkConcurrency(t)
+	x.checkNeeds(t)
 	id := stageAttemptOf(t.id)
 	x.known[id] = append(x.known[id], t)
 	if len(x.known[id]) > 1 {
@@ -74,7 +75,7 @@ func (x *attemptChecker) orderedCalls(r *leaderTerm, name string) {
 // reason to wait.
 func (x *attemptChecker) stepped(r *leaderTerm) {
 	w := x.world
-	if w.troubled || w.stats.Terms > 1 || w.luck.failures > 0 || len(r.heard) == 0 {
+	if w.troubled || w.teams || w.stats.Terms > 1 || w.luck.failures > 0 || len(r.heard) == 0 {
 		return
 	}
 	for _, j := range r.replica.machine.Active() {

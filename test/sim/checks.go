@@ -33,6 +33,8 @@ const (
 	concurrencyKept
 	roundsBounded
 	handedOver
+	needsMet
+	sharesKept
 )
 
 // checks compares what happens with the invariants.

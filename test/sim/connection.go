@@ -62,6 +62,7 @@ func (c *connection) take(m *api.WorkerMessage) {
 func (c *connection) Send(m *api.MasterMessage) {
 	if start := m.GetStart(); start != nil {
 		c.leaderTerm.world.attemptChecker.ordered(c.leaderTerm, start.GetAttempt())
+		c.leaderTerm.world.attemptChecker.checkSlotLimit(c.leaderTerm, start.GetAttempt())
 		c.leaderTerm.world.attemptChecker.orderedCalls(c.leaderTerm, start.GetAttempt())
 	}
 	c.leaderTerm.world.service.granted(c.leaderTerm, m.GetRates())

@@ -11,6 +11,7 @@
 //	raft       terms and the log              replica   a master's copy of the state
 //	master     what package master builds around a lead.Coordinator      connection   its end of a worker's stream
 //	worker     an agent; link: its connection to the leader; leaving, handover; attempt and step: what it runs
+//	teams      users with quotas, workers that differ, and their invariants
 //	builds     the planners of masters, whose rules differ
 //	job        a random graph; its answer     records, operators, connector: what attempts do with data
 //	loop       rounds and their invariant      pieces: checkpoints and saved states
@@ -36,7 +37,7 @@
 //  5. An attempt neither wins nor counts as failed if its worker was declared lost or restarted after the attempt was ordered.
 //  6. What a winner has read from an order-dependent stage is still valid output, and the same holds for everything that its
 //     producers have read.
-//  7. No worker runs more attempts than it has slots, besides those that make calls, and as many extra ones.
+//  7. No worker runs more attempts than it has slots, besides those that make calls, and twice as many extra ones.
 //  8. After the last job nothing is left: no attempts, no blocks, no parts that will never be published. Only a worker that begins
 //     an output after its job has ended may leave it staged.
 //  9. One leader has at most two attempts of a task running, and second attempts take at most a quarter of the slots.
@@ -56,6 +57,9 @@
 //  20. A loop goes back only if its state is lost, and then to the last saved one, unless what it has read can't be made again in the same
 //     way. No blocks or pieces that count are freed with the earlier rounds.
 //  21. If workers only leave with notice, and one stays, no finished task runs again and no loop goes back.
+//  22. A task runs only on a worker with its labels, and with the memory for it beside the other tasks there. A dedicated worker runs no others.
+//  23. No leader gives a user more slots than their limit. Users who want more than there are get them by weight, of each kind of worker, and
+//     also after a change of leader (TestShares).
 //
 // # Running it
 //

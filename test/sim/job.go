@@ -13,6 +13,7 @@ import (
 type job struct {
 	world     *world
 	id        string
+	team      team
 	graph     *plan.Graph
 	settings  state.Settings
 	salt      uint64 // makes its records differ from those of other jobs

@@ -31,7 +31,7 @@ type Result struct {
 type Stats struct {
 	Workers, Attempts, Reruns, Seconds, Terms    int
 	Rounds, Rollbacks, Resets                    int
-	Moves, Refusals, Redirects, Extra            int
+	Moves, Refusals, Redirects, Extra, Needs     int
 	Steps, Replans, Releases, Withdrawn, Stripes int
 	Calls, Repeats, Pauses                       int
 	Ended                                        [state.Cancelled + 1]int // jobs, by status
@@ -52,6 +52,7 @@ func (s *Stats) Add(o Stats) {
 	s.Moves += o.Moves
 	s.Refusals += o.Refusals
 	s.Redirects += o.Redirects
+	s.Needs += o.Needs
 	s.Extra += o.Extra
 	s.Rounds += o.Rounds
 	s.Rollbacks += o.Rollbacks
@@ -89,7 +90,9 @@ const (
 func Run(config Config) Result {
 	w := newWorld(config)
 	w.run(w.luck.until, func() bool { return w.open == 0 })
-	w.heal()
+	if w.heal(); w.teams {
+		w.addUniversalWorker()
+	}
 	w.finish()
 	w.settle()
 	for _, m := range w.masters {
@@ -124,7 +127,8 @@ func (w *world) settle() {
 	}
 }
 
-func newWorld(config Config) *world {
+// emptyWorld returns a world without machines, jobs and faults.
+func emptyWorld(config Config) *world {
 	w := &world{
 		rand: rand.New(rand.NewPCG(config.Seed, 0)), trace: newTrace(config.Print), storage: newStorage(), scale: small,
 		written: map[string]*written{}, reads: map[readsID]*reads{}, byID: map[string]*job{},
@@ -137,19 +141,19 @@ func newWorld(config Config) *world {
 	w.attemptChecker = &attemptChecker{world: w, known: map[stageAttempt][]*attempt{}}
 	w.plannedFailures = &plannedFailures{world: w, meant: map[string]bool{}, failures: map[stageAttempt]int{}}
 	w.service = newService(w)
+	return w
+}
+
+func newWorld(config Config) *world {
+	w := emptyWorld(config)
 	w.drawLuck()
 	if config.Seed%churnEvery == 0 {
 		w.drawChurn()
 	}
 	w.drawLimits()
-	for i := range pick(w, []int{1, 3, 3, 3, 5}) {
-		w.masters = append(w.masters, newMaster(w, fmt.Sprintf("m%d", i+1)))
-	}
-	w.raft = newRaft(w)
-	w.raft.apply([]state.Command{state.Raise{Version: 2}})
-	for i := range w.scale.least + w.rand.IntN(w.scale.workers-w.scale.least+1) {
-		o := newWorker(w, fmt.Sprintf("w%d", i+1))
-		w.workers, w.byName[o.id] = append(w.workers, o), o
+	w.addMasters(pick(w, []int{1, 3, 3, 3, 5}))
+	for range w.scale.least + w.rand.IntN(w.scale.workers-w.scale.least+1) {
+		w.addWorker()
 	}
 	c := newClient(w)
 	for i := range 1 + w.rand.IntN(w.scale.jobs) {
@@ -157,9 +161,26 @@ func newWorld(config Config) *world {
 		w.jobs, w.byID[j.id] = append(w.jobs, j), j
 		w.after(w.skewed(time.Second, 30*time.Second), func() { c.submit(j) })
 	}
+	if hasTeams(config.Seed) {
+		w.drawTeams()
+	}
 	w.open, w.stats.Workers = len(w.jobs), len(w.workers)
 	w.after(w.luck.every, w.strike)
 	return w
+}
+
+func (w *world) addMasters(n int) {
+	for i := range n {
+		w.masters = append(w.masters, newMaster(w, fmt.Sprintf("m%d", i+1)))
+	}
+	w.raft = newRaft(w)
+	w.raft.apply([]state.Command{state.Raise{Version: 2}})
+}
+
+func (w *world) addWorker() *worker {
+	o := newWorker(w, fmt.Sprintf("w%d", len(w.workers)+1))
+	w.workers, w.byName[o.id] = append(w.workers, o), o
+	return o
 }
 
 // waits says what the jobs are waiting for, as the leader sees it.

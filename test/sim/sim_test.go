@@ -29,8 +29,8 @@ func TestSchedules(t *testing.T) {
 		stats.Add(r.Stats)
 	}
 	t.Logf("%d schedules from seed %d on: %+v", *schedules, first, stats)
-	if *schedules >= 100 && min(stats.Moves, stats.Refusals, stats.Redirects, stats.Extra, stats.Releases, stats.Withdrawn, stats.Stripes) == 0 {
-		t.Error("no schedule has had a handover, a receiver that leaves, a redirected reader, an extra attempt, a released plan, or a withdrawn commit")
+	if *schedules >= 100 && min(stats.Moves, stats.Refusals, stats.Redirects, stats.Extra, stats.Needs, stats.Releases, stats.Withdrawn, stats.Stripes) == 0 {
+		t.Error("no schedule has had a handover, a receiver that leaves, a redirected reader, an extra attempt, one with needs, a released plan, or a withdrawn commit")
 	}
 }
 

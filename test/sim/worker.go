@@ -21,6 +21,10 @@ type worker struct {
 	address  string // where that process listens, or did
 	agent    *agent // that process; nil once it has ended
 	kept     *agent // the previous process, if it has left what it held to the next one
+
+	labels      []string
+	dedicated   bool
+	memoryBytes int64 // zero: not reported
 }
 
 // agent is one process of a worker. It speaks the protocol of the real one: see package worker.
@@ -111,7 +115,7 @@ func (w *worker) kill(machine bool) {
 func (a *agent) hello() *api.Hello {
 	h := &api.Hello{
 		Id: a.id, Incarnation: a.incarnation, Cluster: "sim", Address: a.address, Slots: int32(a.slots), Epoch: a.epoch,
-		Leaving: a.leaving.begun, Protocol: api.Protocol,
+		Leaving: a.leaving.begun, Protocol: api.Protocol, Labels: a.labels, Dedicated: a.dedicated, MemoryBytes: a.memoryBytes,
 	}
 	for _, t := range a.attempts {
 		h.Running = append(h.Running, t.name)

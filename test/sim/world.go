@@ -21,6 +21,7 @@ type world struct {
 	skew    time.Duration // how wrong the masters' clocks may be
 
 	churn      bool    // see drawChurn
+	teams      bool    // see drawTeams
 	troubled   bool    // there has been a fault
 	latestTerm uint64  // in which a master has begun to lead
 	unmounted  *worker // whose machine currently lacks the jobs' files; nil if none does
