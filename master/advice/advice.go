@@ -39,6 +39,8 @@ type analysis struct {
 	total  float64     // the job's time
 	early  float64     // its part before the journal's times begin: package local submits a job after it has begun the outputs
 	stages []*figures  // by ID
+
+	executors map[string]*executor // by worker
 }
 
 // Advise returns the advice, the largest delay first, and the parts of the job's time. live may be nil.
@@ -79,6 +81,7 @@ func (h *History) analyze(live *Live) *analysis {
 	for _, s := range h.stages {
 		a.stages = append(a.stages, figuresOf(s, running[s.ID], a.total))
 	}
+	a.executors = executorsOf(a.stages)
 	return a
 }
 

@@ -18,8 +18,37 @@ type edge struct {
 
 // executor is the job's process on one worker.
 type executor struct {
-	first            *attempt // the first to begin, if possible among those whose wait was measured
+	first            attempt // the first to begin, if possible among those whose wait was measured
 	waiting, running int
+}
+
+// executorsOf returns the executors by worker. One that has finished no attempt is assumed to start as slowly as the slowest other one.
+func executorsOf(stages []*figures) map[string]*executor {
+	all, slowest := map[string]*executor{}, 0.0
+	for _, f := range stages {
+		for _, t := range f.all {
+			if x := all[t.worker]; x == nil {
+				all[t.worker] = &executor{first: *t}
+			} else if measured := x.first.wait > 0; t.wait > 0 && !measured || (t.wait > 0) == measured && t.began() < x.first.began() {
+				x.first = *t
+			}
+		}
+	}
+	for _, x := range all {
+		slowest = max(slowest, x.first.wait)
+	}
+	for _, x := range all {
+		x.first.wait = cmp.Or(x.first.wait, slowest)
+	}
+	return all
+}
+
+// began estimates when an attempt began to run. Only the wait of a finished one is measured.
+func (a *analysis) began(t *attempt) float64 {
+	if first := &a.executors[t.worker].first; t.wait == 0 && t.outcome != journal.Failed && t.start >= first.start {
+		return min(max(t.start, first.began()), t.end())
+	}
+	return t.began()
 }
 
 // count applies an edge to the numbers of things. Attempts that wait beside a running one wait for its core or memory, which is no loss.
@@ -51,22 +80,9 @@ func (a *analysis) edges(outages []*downtime) []edge {
 	for _, o := range outages {
 		edges = append(edges, edge{at: o.from, cause: stalled, by: 1}, edge{at: o.to, cause: stalled, by: -1})
 	}
-	executors := map[string]*executor{}
 	for _, f := range a.stages {
 		for _, t := range f.all {
-			if x := executors[t.worker]; x == nil {
-				executors[t.worker] = &executor{first: t}
-			} else if t.wait > 0 && (x.first.wait == 0 || t.began() < x.first.began()) {
-				x.first = t
-			}
-		}
-	}
-	for _, f := range a.stages {
-		for _, t := range f.all {
-			x, began, wait := executors[t.worker], t.began(), between
-			if t.wait == 0 && t.outcome != journal.Failed && t.start >= x.first.start { // only the wait of a finished attempt is measured
-				began = min(max(began, x.first.began()), t.end())
-			}
+			x, began, wait := a.executors[t.worker], a.began(t), between
 			if t.worker != "" && (t.start < x.first.began() || t.wait > 2*noise) { // the executor may have started again
 				wait = loading
 			}

@@ -163,7 +163,7 @@ func (a *analysis) fewTasks(f *figures, cores int) *report.Advice {
 func (a *analysis) slowWorker(f *figures) *report.Advice {
 	times := map[string][]float64{}
 	for _, t := range f.attempts {
-		if t.worker != "" && (t.outcome == journal.OK || t.outcome == journal.Stopped) {
+		if t.worker != "" && (t.outcome == journal.OK || t.outcome == journal.Stopped && a.began(t) < t.began()+noise) {
 			times[t.worker] = append(times[t.worker], t.busy()/f.relativeInput(t))
 		}
 	}

@@ -24,14 +24,14 @@ type slotWait struct {
 // watchSlots adds a tick to the jobs' waits for slots. A wait gets an event when it is over, and package advice adds these up. A long wait
 // also gets some earlier, because the job or the term may end at any moment.
 func (l *Coordinator) watchSlots(now time.Time) {
-	slots, notes := 0, 0
+	slots, shared, notes := 0, l.sharedSlots(), 0
 	for _, w := range l.workers {
 		slots += w.slots()
 	}
 	for _, id := range sorted(l.jobs) {
 		j := l.jobs[id]
 		w := &j.slotWait
-		lost, why := l.lostTick(j, slots)
+		lost, why := l.lostTick(j, slots, shared)
 		var least time.Duration
 		if lost == TickInterval {
 			w.blocked, least = true, max(queueNoteEvery*time.Duration(len(l.jobs)), w.noted)
@@ -71,15 +71,27 @@ func (l *Coordinator) noteSlotWait(now time.Time, j *job, least time.Duration) (
 }
 
 // lostTick returns how much of a tick a job loses, and why. With a quarter of the slots that it would fill alone, it loses three quarters.
-func (l *Coordinator) lostTick(j *job, slots int) (lost time.Duration, why string) {
+func (l *Coordinator) lostTick(j *job, slots, shared int) (lost time.Duration, why string) {
 	running, pending := l.scheduler.TasksOf(j.state.ID)
-	switch missing := min(pending, slots-running); {
+	if j.heldBack || running == 0 && pending > 0 {
+		lost = TickInterval
+	} else if missing := min(pending, shared-running); missing > 0 {
+		lost = TickInterval * time.Duration(missing) / time.Duration(running+missing)
+	}
+	switch {
 	case slots == 0 && running == 0:
 		return TickInterval, "no worker was available"
+	case lost == 0:
+	case l.atSlotLimit(j):
+		return lost, "its user's limit was reached"
 	case j.heldBack:
-		return TickInterval, "other jobs had the workers' memory"
-	case missing > 0 && l.scheduler.Filled() >= slots:
-		return TickInterval * time.Duration(missing) / time.Duration(running+missing), "other jobs used them"
+		return lost, "other jobs had the workers' memory"
+	case l.whyUnplaced(j) != "":
+		if running == 0 { // otherwise its own attempts may fill the workers that fit
+			return lost, "no worker that fits was available"
+		}
+	case l.scheduler.Filled() >= shared:
+		return lost, "other jobs used them"
 	}
 	return 0, ""
 }

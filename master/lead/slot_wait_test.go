@@ -66,3 +66,17 @@ func TestQueueGetsFewEvents(t *testing.T) {
 		t.Errorf("%d events a minute later, want 1", noted())
 	}
 }
+
+// TestWaitForFittingWorker has a job whose only worker is dedicated to other tasks.
+func TestWaitForFittingWorker(t *testing.T) {
+	w := newWorld(t)
+	w.connect(&api.Hello{Id: "w1", Slots: 4, Labels: []string{"gpu"}, Dedicated: true})
+	w.pass(time.Minute)
+	w.submit("a", 20, state.Settings{})
+	w.pass(5 * time.Second)
+	w.connect(&api.Hello{Id: "w2", Slots: 1})
+	w.pass(time.Minute) // the idle slots of w1 are no loss
+	if events := w.job("a").Events; len(events) == 0 || events[len(events)-1].Text != "waited 5s for slots: no worker that fits was available" {
+		t.Errorf("events %v", events)
+	}
+}
