@@ -80,3 +80,18 @@ func TestWaitForFittingWorker(t *testing.T) {
 		t.Errorf("events %v", events)
 	}
 }
+
+// TestWaitAtUserLimit has a job that may fill only half of the slots.
+func TestWaitAtUserLimit(t *testing.T) {
+	w := newWorld(t)
+	w.submit("a", 20, state.Settings{})
+	w.machine.Apply(state.Raise{Version: 3})
+	if _, err := w.machine.Apply(state.SetQuota{User: state.AllUsers, Settings: state.QuotaSettings{MaxSlots: new(int32(2))}}); err != nil {
+		t.Fatal(err)
+	}
+	w.connect(&api.Hello{Id: "w1", Slots: 4})
+	w.pass(35 * time.Second)
+	if events := w.job("a").Events; len(events) != 1 || events[0].Text != "waited 10s for slots: its user's limit was reached" {
+		t.Errorf("events %v", events)
+	}
+}
