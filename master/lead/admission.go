@@ -45,9 +45,11 @@ type applicant struct {
 }
 
 // holdBack marks the active jobs that have to wait until others have ended. The user who runs the fewest jobs for their weight starts the next
-// one. Jobs are not preempted, so a user's only job may exceed the limit, up to half of it in all. A job that no worker can run takes no memory.
+// one. Jobs are not preempted, so a user's only job may exceed the limit while fewer users than that run jobs.
+// A job that no worker can run takes no memory.
 func (l *Coordinator) holdBack(now time.Time, active []*state.Job) {
-	running, limit := 0, l.jobsAtOnce()
+	running, served, limit := 0, 0, l.jobsAtOnce() // jobs, and their users
+	run := func(a *applicant) { running, served, a.running = running+1, served+count(a.running == 0), a.running+1 }
 	var applicants []*applicant
 	byName := map[string]*applicant{}
 	for _, s := range active {
@@ -59,14 +61,13 @@ func (l *Coordinator) holdBack(now time.Time, active []*state.Job) {
 		if j.heldBack = s.Status == state.Waiting && !j.actionRunning && !s.Unlisted; j.heldBack {
 			a.waiting = append(a.waiting, j)
 		} else if !s.Unlisted && !j.stranded && l.whyNoWorker(j) == "" {
-			a.running++
-			running++
+			run(a)
 		}
 	}
 	for {
 		applicants = slices.DeleteFunc(applicants, func(a *applicant) bool {
 			a.full = a.MaxSlots > 0 && a.running >= a.MaxSlots // more jobs than slots would only take memory
-			return len(a.waiting) == 0 || a.full || running >= limit+count(a.running == 0)*limit/2
+			return len(a.waiting) == 0 || a.full || running >= limit && (a.running > 0 || served >= limit)
 		})
 		if len(applicants) == 0 {
 			return
@@ -77,8 +78,7 @@ func (l *Coordinator) holdBack(now time.Time, active []*state.Job) {
 		next := slices.MaxFunc(a.waiting, func(j, k *job) int { return cmp.Compare(j.state.Settings.Priority, k.state.Settings.Priority) })
 		a.waiting = slices.DeleteFunc(a.waiting, func(j *job) bool { return j == next })
 		next.heldBack, a.admitted = false, now
-		a.running++
-		running++
+		run(a)
 	}
 }
 

@@ -44,18 +44,39 @@ func (w *world) wantAdmitted(want string) {
 
 func TestAdmissionByUser(t *testing.T) {
 	w := newWorld(t)
-	w.connect(&api.Hello{Id: "w1", Slots: 8, MemoryBytes: 4 * jobBytes})
+	w.connect(&api.Hello{Id: "w1", Slots: 8, MemoryBytes: 3 * jobBytes})
 	for _, user := range []string{"a", "b", "c", "d"} {
 		for i := range 6 {
 			w.submitAs(user, fmt.Sprint(user, i), 1, plan.Needs{})
 		}
 	}
-	w.wantAdmitted("a0 a1 a2 a3 b0 c0")
+	w.wantAdmitted("a0 a1 a2 b0 c0")
 	w.cancel("b0")
-	w.wantAdmitted("a0 a1 a2 a3 c0 d0") // d has waited longer than b
+	w.wantAdmitted("a0 a1 a2 c0 d0") // d has waited longer than b
 	w.cancel("a0")
 	w.cancel("a1")
-	w.wantAdmitted("a2 a3 b1 c0 d0")
+	w.cancel("a2")
+	w.wantAdmitted("a3 c0 d0")
+}
+
+func TestSlotLimit(t *testing.T) {
+	w := newWorld(t)
+	if _, err := w.machine.Apply(state.SetQuota{User: "ann", Settings: state.QuotaSettings{MaxSlots: new(int32(2))}}); err != nil {
+		t.Fatal(err)
+	}
+	p := w.connect(&api.Hello{Id: "w1", Slots: 8})
+	for _, id := range []string{"a", "b", "c"} {
+		w.submitAs("ann", id, 50, plan.Needs{})
+	}
+	w.wantAdmitted("a b")
+	w.wantWaits("b", "limit of 2 slots")
+	w.wantWaits("c", "limit of 2 slots")
+	if wanted := w.leader.Demand().WorkersWanted; len(p.started) != 2 || wanted != 1 {
+		t.Errorf("%d attempts run, and %d workers are wanted", len(p.started), wanted)
+	}
+	if u := w.leader.Users()["ann"]; u.GetRunningJobs() != 1 || u.GetWaitingJobs() != 2 || u.GetHoldings().GetSlots() != 2 {
+		t.Errorf("ann has %v", u)
+	}
 }
 
 func TestStrandedJobLetsOthersIn(t *testing.T) {

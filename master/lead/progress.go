@@ -46,9 +46,9 @@ func (l *Coordinator) watchJob(now time.Time, j *job) {
 	for _, stage := range s.Stages {
 		m.committed += stage.EarlierTasks + stage.Committed
 	}
-	limited := false
-	for id, a := range l.running {
-		if id.Job == s.ID {
+	limited := j.heldBack && l.RunningAttempts() > 0 // a queue is no stall
+	for id := range l.scheduler.Attempts(s.ID) {
+		if a := l.running[id]; a != nil {
 			m.rows += a.rows
 			m.bytes += a.bytes + a.fileBytes
 			m.calls.Add(a.calls)
@@ -77,7 +77,7 @@ func (a *attempt) waitsToCall() bool {
 // Waits returns what a blocked job waits for, or "" if the job is not blocked.
 func (l *Coordinator) Waits(id string) string {
 	j := l.jobs[id]
-	if j == nil || j.state.Status.Ended() || j.outages.Waits() == "" && l.whyRolledBack(j) == "" && l.whyUnmet(j) == "" && (l.acting(j) || l.countRunning(id) > 0) {
+	if j == nil || j.state.Status.Ended() || j.outages.Waits() == "" && l.whyRolledBack(j) == "" && l.whyUnmet(j) == "" && (l.acting(j) || l.hasAttempts(id)) {
 		return ""
 	}
 	return l.waits(j)
@@ -100,22 +100,20 @@ func (l *Coordinator) whyRolledBack(j *job) string {
 	return ""
 }
 
-// countRunning returns the number of running attempts of a job.
-func (l *Coordinator) countRunning(job string) (n int) {
-	for id := range l.running {
-		if id.Job == job {
-			n++
-		}
+// hasAttempts reports whether a job has running attempts.
+func (l *Coordinator) hasAttempts(job string) bool {
+	for range l.scheduler.Attempts(job) {
+		return true
 	}
-	return n
+	return false
 }
 
 // waits says what a job waits for.
 func (l *Coordinator) waits(j *job) string {
 	connected, slots := 0, 0
 	var gone []string
-	for _, id := range sorted(l.workers) {
-		if w := l.workers[id]; w.connection == nil {
+	for id, w := range l.workers {
+		if w.connection == nil {
 			gone = append(gone, id)
 		} else {
 			connected++
@@ -133,10 +131,10 @@ func (l *Coordinator) waits(j *job) string {
 		return "it is being planned"
 	case l.whyUnmet(j) != "":
 		return l.whyUnmet(j)
-	case l.countRunning(j.state.ID) > 0:
+	case l.hasAttempts(j.state.ID):
 		return l.describeRunning(j.state.ID)
 	case connected == 0 && len(gone) > 0:
-		return "no worker is connected, these are gone: " + strings.Join(gone[:min(len(gone), maxNamed)], ", ")
+		return "no worker is connected, these are gone: " + strings.Join(firstSorted(gone, maxNamed), ", ")
 	case connected == 0:
 		return "no worker is connected: start some (fletch worker, fletch cluster up)"
 	case slots == 0:

@@ -80,10 +80,6 @@ func (l *Coordinator) sumHoldings() {
 
 // Users returns the owners of unfinished jobs by name, with their jobs and holdings. A job waits unless it has an attempt or is busy with an action.
 func (l *Coordinator) Users() map[string]*api.User {
-	hasAttempts := map[string]bool{}
-	for id := range l.running {
-		hasAttempts[id.Job] = true
-	}
 	users := map[string]*api.User{}
 	for id, j := range l.jobs {
 		h, name := l.Holdings(id), j.state.Owner()
@@ -94,7 +90,7 @@ func (l *Coordinator) Users() map[string]*api.User {
 			users[name] = &api.User{Name: name, Holdings: &api.Holdings{}}
 		}
 		u := users[name]
-		if hasAttempts[id] || l.acting(j) {
+		if l.hasAttempts(id) || l.acting(j) {
 			u.RunningJobs++
 		} else {
 			u.WaitingJobs++

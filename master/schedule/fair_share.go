@@ -1,7 +1,6 @@
 package schedule
 
 import (
-	"iter"
 	"slices"
 
 	"fletch/fault"
@@ -109,56 +108,4 @@ func (s *Scheduler) hosts(hasRoom func(*worker) bool) (hosts []*worker) {
 		}
 	}
 	return hosts
-}
-
-// pending returns about how many more slots the job could fill now.
-func (q *queue) pending() (n int) {
-	for i := range q.job.Stages {
-		if !q.makesCalls(i) {
-			n += q.pendingIn(i)
-		}
-	}
-	return n
-}
-
-func (q *queue) pendingIn(stage int) int {
-	if !q.startable(stage) {
-		return 0
-	}
-	s := q.job.Stages[stage]
-	return max(min(s.Len()-s.Committed-q.byStage[stage], q.room(stage)), 0)
-}
-
-// Pending yields the stages of a job whose tasks wait for a worker, each with their number, as of the last decision.
-func (s *Scheduler) Pending(job string) iter.Seq2[*state.Stage, int] {
-	return func(yield func(*state.Stage, int) bool) {
-		if q := s.queues[job]; q != nil && q.job != nil {
-			for i, stage := range q.job.Stages {
-				if n := q.pendingIn(i); n > 0 && !yield(stage, n) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// AtLimit reports whether a user fills as many slots as their quota allows, as of the last decision.
-func (s *Scheduler) AtLimit(user string) bool { return s.users[user] != nil && s.users[user].atLimit() }
-
-// Tasks returns how many tasks fill a slot, and how many wait for one, as of the last decision.
-func (s *Scheduler) Tasks() (running, pending int) {
-	for _, q := range s.queues {
-		if q.job != nil {
-			running, pending = running+q.running, pending+q.pending()
-		}
-	}
-	return running, pending
-}
-
-// TasksOf is Tasks for one job.
-func (s *Scheduler) TasksOf(job string) (running, pending int) {
-	if q := s.queues[job]; q != nil && q.job != nil {
-		return q.running, q.pending()
-	}
-	return 0, 0
 }

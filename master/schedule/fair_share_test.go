@@ -29,7 +29,7 @@ func TestExtraAttempts(t *testing.T) {
 	assign("b0:w1 b1:w2")
 	addJob(t, m, "c", 9)
 	assign("c0:w2")
-	if running, pending := s.Tasks(); running != 7 || pending != 20 {
+	if running, pending := s.TasksOf("b"); running != 2 || pending != 7 {
 		t.Errorf("%d tasks run, and %d wait", running, pending)
 	}
 

@@ -18,7 +18,9 @@ func TestShares(t *testing.T) {
 		w, teams := newContest(s)
 		w.run(30*time.Second, func() bool { return false })
 		for range 3 {
-			w.checkShares(teams)
+			if w.checkShares(teams); w.failure != nil {
+				break
+			}
 			leader := w.raft.leader
 			leader.kill(false)
 			w.after(5*time.Second, leader.restart)
