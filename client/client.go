@@ -67,7 +67,7 @@ func New(config Config) (*Client, error) {
 		return nil, err
 	}
 	c := &Client{configured: slices.Clone(config.Masters), timeout: cmp.Or(config.Timeout, 10*time.Second), creds: creds}
-	c.http = http.Transport{DialContext: creds.Dialer(c.timeout), IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: 8}
+	c.http = http.Transport{DialContext: creds.MasterDialer(c.timeout), IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: 8}
 	c.mu.addresses = slices.Clone(config.Masters)
 	c.mu.conns = make(map[string]*grpc.ClientConn)
 	return c, nil

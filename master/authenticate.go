@@ -99,6 +99,9 @@ func (m *Master) whileAuthorized(ctx context.Context, r *http.Request, f func(co
 func (m *Master) authenticate(r *http.Request) (who trust.Identity, err error) {
 	peer := serve.PeerIn(r.Context())
 	text, shown := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
+	if peer.Role == trust.Worker && !shown {
+		return peer.Identity, fault.WithClass(fault.Permanent, errors.New("a worker may not read this: use a token"))
+	}
 	if peer.Role == trust.Anyone || peer.Role != "" && !shown {
 		return peer.Identity, nil
 	}

@@ -116,10 +116,13 @@ func TestFollowerPassesOnWhoAsks(t *testing.T) {
 		c.start(m)
 	}
 	leader := c.leader()
-	for _, who := range []trust.Identity{{Role: trust.Owner, Name: "ann"}, {Role: trust.Worker, Name: "w1"}} {
+	for _, who := range []trust.Identity{{Role: trust.Owner, Name: "ann"}, {Role: trust.Submitter, Name: "bob"}, {Role: trust.Worker, Name: "w1"}} {
 		transport := &http.Transport{DialContext: creds(who).Dialer(testTimeout), DisableKeepAlives: true}
 		for _, m := range c.masters {
-			for path, want := range map[string]int{"jobs": http.StatusOK, "jobs/none": map[trust.Role]int{trust.Owner: http.StatusNotFound, trust.Worker: http.StatusForbidden}[who.Role]} {
+			for path, want := range map[string]int{"jobs": http.StatusOK, "jobs/none": http.StatusNotFound} {
+				if who.Role == trust.Worker {
+					want = http.StatusForbidden
+				}
 				r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+m.config.Listen+"/api/v1/"+path, http.NoBody)
 				if err != nil {
 					t.Fatal(err)

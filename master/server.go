@@ -10,6 +10,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/trust"
 	"fletch/master/planning"
 	"fletch/master/replica"
 	"fletch/master/state"
@@ -248,7 +249,7 @@ func (s *clusterServer) Status(ctx context.Context, r *api.StatusRequest) (*api.
 	for _, m := range s.replica.Servers() {
 		reply.Masters = append(reply.Masters, &api.Master{Id: m.ID, Address: m.Address, Leader: m.ID == leader.ID})
 	}
-	if r.GetMasters() {
+	if r.GetMasters() || api.Caller(ctx).Role == trust.Worker {
 		return reply, nil
 	}
 	s.ask(ctx, reply.Masters)

@@ -13,6 +13,9 @@ import (
 func canSee(ctx context.Context, j *state.Job) bool { return maySee(api.Caller(ctx), j) }
 
 func maySee(who trust.Identity, j *state.Job) bool {
+	if who.Role == trust.Worker { // it lists jobs only to find the leader
+		return false
+	}
 	if who.Role != trust.Submitter {
 		return true
 	}

@@ -168,7 +168,7 @@ const forwardTimeout = time.Minute
 
 // forward passes a request on to the leader.
 func (s *web) forward(w http.ResponseWriter, r *http.Request, who trust.Identity, leader string) {
-	transport := &http.Transport{DialContext: s.config.Credentials.Dialer(s.pingTimeout), DisableKeepAlives: true, ResponseHeaderTimeout: forwardTimeout}
+	transport := &http.Transport{DialContext: s.config.Credentials.MasterDialer(s.pingTimeout), DisableKeepAlives: true, ResponseHeaderTimeout: forwardTimeout}
 	defer transport.CloseIdleConnections()
 	proxy := &httputil.ReverseProxy{
 		Rewrite: func(p *httputil.ProxyRequest) {

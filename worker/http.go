@@ -33,18 +33,18 @@ func (a *agent) isReady() error {
 func (a *agent) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/v1/jobs/{job}/shuffle/", a.ofJob(a.blocks))
-	mux.Handle("GET /v1/jobs/{job}/logs", forMembers(http.HandlerFunc(a.serveLogs)))
-	mux.Handle("GET /v1/jobs/{job}/stack", forMembers(http.HandlerFunc(a.serveStack)))
+	mux.Handle("GET /v1/jobs/{job}/logs", forMasters(http.HandlerFunc(a.serveLogs)))
+	mux.Handle("GET /v1/jobs/{job}/stack", forMasters(http.HandlerFunc(a.serveStack)))
 	mux.Handle("/", serve.Health(a.isLive, a.isReady, forRoles(trust.Reader, trust.Submitter, trust.Admin), a.metrics.registry))
 	return mux
 }
 
-// forMembers refuses callers that are not authenticated as members of the cluster. Users get logs from the masters, which know each job's owner.
-var forMembers = forRoles()
+// forMasters admits only masters and holders of the secret. Users get logs from the masters, which know each job's owner.
+var forMasters = forRoles()
 
-// forRoles is forMembers, but also admits users with these roles.
-func forRoles(users ...trust.Role) func(http.Handler) http.Handler {
-	may := append([]trust.Role{trust.Master, trust.Worker, trust.Owner, trust.Anyone}, users...)
+// forRoles is forMasters, but also admits these roles.
+func forRoles(others ...trust.Role) func(http.Handler) http.Handler {
+	may := append([]trust.Role{trust.Master, trust.Owner, trust.Anyone}, others...)
 	return func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if !slices.Contains(may, serve.PeerIn(r.Context()).Role) {
@@ -60,7 +60,7 @@ var errOldTicket = errors.New("the key of the cluster's secret with which this j
 
 // ofJob refuses callers that are neither members of the cluster nor code of the job in the path.
 func (a *agent) ofJob(next http.Handler) http.Handler {
-	members := forMembers(next)
+	members := forRoles(trust.Worker)(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if a.config.Credentials.VerifyTickets(r.PathValue("job"), r.Header.Values(transfer.TicketHeader)) {
 			serve.PeerIn(r.Context()).MarkAuthenticated()

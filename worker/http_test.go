@@ -57,6 +57,9 @@ func TestPagesByRole(t *testing.T) {
 		for path, want := range map[string]int{
 			"/metrics": http.StatusOK, "/v1/jobs/none/logs": refused, "/v1/jobs/none/shuffle/0/0-1?attempts=x": refused,
 		} {
+			if role == trust.Worker && !strings.Contains(path, "/shuffle/") {
+				want = http.StatusForbidden
+			}
 			reply, err := client.Get("http://" + b.worker.Address() + path)
 			if err != nil {
 				t.Fatal(err)

@@ -85,7 +85,7 @@ func TestGuide(t *testing.T) {
 	var w workerSettings
 	start(t, "master", m.section(), file)
 	start(t, "worker", w.section(), file)
-	if len(m.peers) != 3 || len(w.masters) != 3 || m.secret == "" || w.secret != m.secret {
+	if len(m.peers) != 3 || len(w.masters) != 3 || m.secret == "" || w.secret == "" || w.secret == m.secret {
 		t.Errorf("%+v %+v", m, w)
 	}
 }

@@ -17,7 +17,7 @@ import (
 
 // secretSetting is the same for daemons and commands.
 func secretSetting(path *string) config.Setting {
-	return config.Setting{Name: "secret", Usage: "read the cluster's secret from `FILE`; a client may use a token instead (default: fletch/secret in $XDG_STATE_HOME)", Value: config.Text(path)}
+	return config.Setting{Name: "secret", Usage: "read the cluster's secret from `FILE`; a worker may use a worker credential instead, and a client a token (default: fletch/secret in $XDG_STATE_HOME)", Value: config.Text(path)}
 }
 
 // daemonCredentials returns the credentials of a master or worker that listens on the given address.
@@ -61,15 +61,15 @@ func secretPaths(path string) (paths []string) {
 }
 
 func secretCommand() *cli.Command {
-	return group("secret", "make and change the secret of a cluster", secretCreateCommand(), secretRotateCommand(), secretAuthorityCommand())
+	return group("secret", "make and change the secret of a cluster", secretCreateCommand(), secretWorkerCommand(), secretRotateCommand(), secretAuthorityCommand())
 }
 
 func secretCreateCommand() *cli.Command {
 	return command(&cli.Command{
 		Name: "create", Usage: "make the secret of a new cluster", ArgsUsage: "FILE",
-		Description: `Copy FILE to all machines of the cluster, where only the user of its masters and workers may read
-it, and name it with --secret. Whoever has it controls the cluster: give people tokens instead
-(fletch token create). fletch cluster up makes a secret by itself.`,
+		Description: `Copy FILE to the masters' machines, where only their user may read it, and name it with --secret.
+Whoever has it controls the cluster: give workers a credential instead (fletch secret worker), and
+people tokens (fletch token create). fletch cluster up makes a secret by itself.`,
 	}, func(c *cli.Context) error {
 		path := c.Args().First()
 		secret, err := trust.New()
@@ -89,11 +89,12 @@ it, and name it with --secret. Whoever has it controls the cluster: give people 
 func secretRotateCommand() *cli.Command {
 	return command(&cli.Command{
 		Name: "rotate", Usage: "replace the secret's key, in three steps", ArgsUsage: "FILE",
-		Description: `Each call performs one step. After each, copy FILE to all machines of the cluster, whose processes
-reload it within two seconds. The cluster keeps working throughout. After the third step, commands
-reject tokens created before the second, and jobs that were built before version 1.8 and started
-before the first step fail. So before the third step, create new tokens with FILE as --secret, revoke
-the old ones, and wait for those jobs.`,
+		Description: `Each call performs one step. After each, copy FILE to all machines that have it, and give the other
+workers a new credential (fletch secret worker). The processes reload their files within two
+seconds. The cluster keeps working throughout. After the third step, commands reject tokens created
+before the second, and jobs that were built before version 1.8 and started before the first step
+fail. So before the third step, create new tokens with FILE as --secret, revoke the old ones, and
+wait for those jobs.`,
 	}, func(c *cli.Context) error {
 		path := c.Args().First()
 		secret, err := trust.Read(path)
@@ -105,7 +106,7 @@ the old ones, and wait for those jobs.`,
 			err = trust.Replace(path, after)
 		}
 		if err == nil {
-			_, err = fmt.Fprintf(c.App.ErrWriter, "%s: copy %s to all machines of the cluster\n", done, path)
+			_, err = fmt.Fprintf(c.App.ErrWriter, "%s: copy %s to all machines that have it, and replace the worker credential (fletch secret worker)\n", done, path)
 		}
 		return err
 	})

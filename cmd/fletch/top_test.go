@@ -92,7 +92,7 @@ func TestJSONFlag(t *testing.T) {
 	exempt := []string{
 		"master", "worker", "dashboard", // servers
 		"init", "vendor", "node drain", "master backup", "token revoke", "secret create", "secret rotate", // nothing on standard output
-		"job report", "token create", "secret authority", "completion", "help", // the output is a file in a format of its own
+		"job report", "token create", "secret authority", "secret worker", "completion", "help", // the output is a file in a format of its own
 	}
 	visitCommands(app(io.Discard, io.Discard).Commands, "", func(name string, c *cli.Command) {
 		if has, want := slices.Contains(flagNames(c), "json"), !slices.Contains(exempt, name); has != want {

@@ -41,10 +41,10 @@ const (
 // Identity is the role and name of a peer. The zero value is an unauthenticated peer.
 type Identity struct {
 	Role Role
-	Name string // of the process, or of the user who has started the command
+	Name string // of the process, or of the user who has started the command; empty with a worker credential
 }
 
-func (i Identity) String() string { return fmt.Sprintf("%s %s", i.Role, i.Name) }
+func (i Identity) String() string { return strings.TrimSuffix(string(i.Role)+" "+i.Name, " ") }
 
 // Each process issues its certificates on demand. They are backdated and renewed early, to tolerate clock skew.
 const (
@@ -91,18 +91,23 @@ func (k *key) certificate(who Identity, now time.Time) (*tls.Certificate, error)
 	if err != nil {
 		return nil, err
 	}
-	template := &x509.Certificate{ // CreateCertificate chooses a random serial number
-		Subject: pkix.Name{CommonName: string(who.Role)}, DNSNames: []string{k.server},
-		URIs:      []*url.URL{{Scheme: "fletch", Host: string(who.Role), Path: "/" + who.Name}},
-		NotBefore: now.Add(-validBefore), NotAfter: now.Add(validAfter), KeyUsage: x509.KeyUsageDigitalSignature,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
-	}
+	template := leafTemplate(who, now.Add(-validBefore), now.Add(validAfter))
+	template.DNSNames = []string{k.server}
 	der, err := x509.CreateCertificate(rand.Reader, template, k.authority, public, k.signer)
 	if err != nil {
 		return nil, err
 	}
 	leaf, err := x509.ParseCertificate(der)
 	return &tls.Certificate{Certificate: [][]byte{der, k.authority.Raw}, PrivateKey: crypto.PrivateKey(private), Leaf: leaf}, err
+}
+
+func leafTemplate(who Identity, from, until time.Time) *x509.Certificate {
+	return &x509.Certificate{ // CreateCertificate chooses a random serial number
+		Subject:   pkix.Name{CommonName: string(who.Role)},
+		URIs:      []*url.URL{{Scheme: "fletch", Host: string(who.Role), Path: "/" + who.Name}},
+		NotBefore: from, NotAfter: until, KeyUsage: x509.KeyUsageDigitalSignature,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+	}
 }
 
 // errForeign says that a certificate comes from another cluster.

@@ -186,6 +186,9 @@ func (c *Credentials) certificate(server string) (*tls.Certificate, error) {
 	if k == nil {
 		k = secret.keys[0]
 	}
+	if k.worker != nil {
+		return k.worker, nil
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := time.Now()
@@ -217,6 +220,17 @@ func (c *Credentials) Dialer(within time.Duration) func(ctx context.Context, net
 		conn, err := c.dial(ctx, network, address)
 		for tries := 0; err != nil && c != nil && c.fallback != nil && tries < fallbackAfter; tries++ { // it may not encrypt
 			conn, err = c.dial(ctx, network, address)
+		}
+		return conn, err
+	}
+}
+
+// MasterDialer is Dialer for requests that only a master may see, because they carry a token or a page key.
+func (c *Credentials) MasterDialer(within time.Duration) func(ctx context.Context, network, address string) (net.Conn, error) {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := c.Dialer(within)(ctx, network, address)
+		if err == nil && conn.(*Conn).peer.Role == Worker {
+			return nil, errors.Join(fmt.Errorf("%s is a worker, not a master", address), conn.Close())
 		}
 		return conn, err
 	}

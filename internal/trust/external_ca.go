@@ -16,6 +16,7 @@ type externalCA struct {
 	authorities map[string]*x509.Certificate // by serverName; all of them are accepted
 	leaf        *tls.Certificate             // of this process, with its chain; nil if the first key issues that
 	server      string                       // the name of its authority
+	role        Role                         // in leaf
 }
 
 // parseExternalCA reads the certificates and the private key in a file. The certificate of the private key is this process's.
@@ -68,7 +69,8 @@ func parseExternalCA(text []byte) (c externalCA, err error) {
 
 // setLeaf verifies a certificate and makes it this process's.
 func (c *externalCA) setLeaf(leaf *x509.Certificate, intermediates []*x509.Certificate, private []byte) error {
-	if _, err := identityOf(leaf); err != nil {
+	who, err := identityOf(leaf)
+	if err != nil {
 		return err
 	}
 	pool := x509.NewCertPool()
@@ -85,12 +87,16 @@ func (c *externalCA) setLeaf(leaf *x509.Certificate, intermediates []*x509.Certi
 	}
 	var text []byte
 	for _, certificate := range chains[0] {
-		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw})...)
+		text = append(text, encodeCertificate(certificate)...)
 	}
 	own, err := tls.X509KeyPair(text, private)
 	if err != nil {
 		return fmt.Errorf("the certificate of this process: %w", err)
 	}
-	c.leaf, c.server = &own, serverName(chains[0][len(chains[0])-1])
+	c.leaf, c.role, c.server = &own, who.Role, serverName(chains[0][len(chains[0])-1])
 	return nil
+}
+
+func encodeCertificate(c *x509.Certificate) []byte {
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})
 }

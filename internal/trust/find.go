@@ -51,13 +51,13 @@ func ForCommand(path string) (*Credentials, error) {
 
 // ForDaemon returns the credentials of a master or worker. path names the file with the cluster's secret. If it is empty, a daemon that is not
 // reachable from other machines uses its user's default secret, and one that is gets nil, which requires insecure. warn is called when the file has
-// changed and can't be read.
+// changed and can't be read. Only a worker's file may be a worker credential.
 func ForDaemon(role Role, name, path string, reachable, insecure bool, warn func(error)) (*Credentials, error) {
 	var source *Source
 	var err error
 	switch {
 	case path != "":
-		source, err = Open(path, warn)
+		source, err = openAs(role, path, warn)
 	case reachable:
 		return nil, nil // serve.Listen wants insecure for that
 	default:

@@ -1,6 +1,6 @@
 // Package trust authenticates the processes of a cluster to each other. They share a secret, from which each derives the same certificate authority
 // (CA) and issues itself a certificate with its role and name. So there is one file to copy, and no CA to run. Certificates of an external CA can be
-// used instead.
+// used instead. Workers need only a worker credential, which is derived from the secret and proves no other role.
 //
 // Clients without the secret authenticate inside a connection that is encrypted to a verified server: users with tokens, and the code of jobs with
 // tickets. This package knows neither what a role may do nor how requests look.
@@ -11,6 +11,7 @@ import (
 	"crypto/hkdf"
 	"crypto/rand"
 	"crypto/sha256"
+	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
 	"errors"
@@ -35,13 +36,16 @@ type Secret struct {
 
 // key is one key with what is derived from it.
 type key struct {
-	seed       []byte // seedBytes
-	state      keyState
-	authority  *x509.Certificate
+	encoded   []byte // what the file has of it: the seed, except in a worker credential
+	state     keyState
+	authority *x509.Certificate
+	server    string           // the name by which clients ask for a certificate of this authority
+	tickets   []byte           // signs tickets
+	worker    *tls.Certificate // nil except in a worker credential, which lacks the fields below
+
 	signer     ed25519.PrivateKey
-	tickets    []byte
+	pages      []byte // signs page keys
 	encryption []byte // encrypts the secrets of jobs
-	server     string // the name by which clients ask for a certificate of this authority
 }
 
 // keyState is a key's position in a rotation.
@@ -57,6 +61,7 @@ const (
 	// maxFile limits how much of a file is read, in bytes.
 	maxFile = 64 << 10
 	prefix  = "fletch-secret-1-"
+	warning = "# Whoever has this file " // begins the first line
 )
 
 // New returns a secret with a new key.
@@ -76,13 +81,21 @@ func derive(seed []byte, purpose string) ([]byte, error) {
 	return hkdf.Key(sha256.New, seed, nil, "fletch "+purpose, 32)
 }
 
+var errKeyFormat = errors.New("its format is invalid")
+
 func newKey(seed []byte) (*key, error) {
+	if len(seed) != seedBytes {
+		return nil, errKeyFormat
+	}
 	signing, err := derive(seed, "authority")
 	if err != nil {
 		return nil, err
 	}
-	k := &key{seed: seed, signer: ed25519.NewKeyFromSeed(signing)}
+	k := &key{encoded: seed, signer: ed25519.NewKeyFromSeed(signing)}
 	if k.tickets, err = derive(seed, "tickets"); err != nil {
+		return nil, err
+	}
+	if k.pages, err = derive(seed, "pages"); err != nil {
 		return nil, err
 	}
 	if k.encryption, err = derive(seed, "secrets of jobs"); err != nil {
@@ -104,9 +117,13 @@ func (s *Secret) GoString() string { return s.String() }
 // Encode returns the secret as the text of a file.
 func (s *Secret) Encode() []byte {
 	var text strings.Builder
-	text.WriteString("# Whoever has this file controls the cluster.\n")
+	kind, power := prefix, "controls the cluster"
+	if s.isForWorkers() {
+		kind, power = workerPrefix, "can join the cluster as a worker"
+	}
+	text.WriteString(warning + power + ".\n")
 	for _, k := range s.keys {
-		text.WriteString(strings.TrimSpace(prefix+base64.RawURLEncoding.EncodeToString(k.seed)+" "+string(k.state)) + "\n")
+		text.WriteString(strings.TrimSpace(kind+base64.RawURLEncoding.EncodeToString(k.encoded)+" "+string(k.state)) + "\n")
 	}
 	text.Write(s.ca.text)
 	return []byte(text.String())
@@ -132,6 +149,9 @@ func Parse(text []byte) (*Secret, error) {
 			return nil, fmt.Errorf("line %d is not a key of a cluster: %w", n, err)
 		}
 		s.keys = append(s.keys, k)
+		if s.isForWorkers() != (k.worker != nil) {
+			return nil, errors.New("it mixes the cluster's secret with a worker credential: keep them in separate files")
+		}
 	}
 	if len(s.keys) == 0 {
 		return nil, errors.New("it has no key: fletch secret create makes one")
@@ -143,15 +163,19 @@ func Parse(text []byte) (*Secret, error) {
 
 func parseKey(line string) (*key, error) {
 	if strings.HasPrefix(line, tokenPrefix) {
-		return nil, errors.New("it is a token, which only commands can use: masters and workers need the secret itself, and FLETCH_SECRET may name another file")
+		return nil, errors.New("it is a token, which only commands can use: masters need the secret itself, workers need that or a worker credential, and FLETCH_SECRET may name another file")
 	}
 	text, state, _ := strings.Cut(line, " ")
-	encoded, ok := strings.CutPrefix(text, prefix)
-	seed, err := base64.RawURLEncoding.DecodeString(encoded)
-	if !ok || err != nil || len(seed) != seedBytes {
-		return nil, errors.New("its format is invalid")
+	kind, decode := prefix, newKey
+	if strings.HasPrefix(text, workerPrefix) {
+		kind, decode = workerPrefix, newWorkerKey
 	}
-	k, err := newKey(seed)
+	text, ok := strings.CutPrefix(text, kind)
+	encoded, err := base64.RawURLEncoding.DecodeString(text)
+	if !ok || err != nil {
+		return nil, errKeyFormat
+	}
+	k, err := decode(encoded)
 	if err != nil {
 		return nil, err
 	}
@@ -162,8 +186,10 @@ func parseKey(line string) (*key, error) {
 	return k, nil
 }
 
-// Read reads a secret from a file, which nobody else may be able to read.
-func Read(path string) (*Secret, error) {
+// Read reads a secret from a file, which nobody else may be able to read. It refuses a worker credential.
+func Read(path string) (*Secret, error) { return readAs(Owner, path) }
+
+func readAs(role Role, path string) (*Secret, error) {
 	text, err := readPrivate(path)
 	if err != nil {
 		return nil, err
@@ -171,6 +197,9 @@ func Read(path string) (*Secret, error) {
 	s, err := Parse(text)
 	if err != nil {
 		return nil, fmt.Errorf("the cluster's secret %s: %w", path, err)
+	}
+	if s.isForWorkers() && role != Worker {
+		return nil, fmt.Errorf("%s: %w", path, errWorkerOnly)
 	}
 	return s, nil
 }
@@ -208,7 +237,8 @@ func readPrivate(path string) ([]byte, error) {
 
 // checkPath returns an error if a path is itself a secret or token. The errors about files would show it.
 func checkPath(path string) error {
-	if strings.HasPrefix(path, prefix) || strings.HasPrefix(path, tokenPrefix) {
+	isCredential := strings.HasPrefix(path, workerPrefix) && len(path) > unix.NAME_MAX // a file may be named after the host fletch-worker-1
+	if isCredential || strings.HasPrefix(path, prefix) || strings.HasPrefix(path, warning) || strings.HasPrefix(path, tokenPrefix) {
 		return errors.New("--secret and FLETCH_SECRET name a file: write the secret or token into one that only you may read")
 	}
 	return nil

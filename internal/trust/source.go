@@ -16,6 +16,7 @@ import (
 // Source is the file with a secret. It reloads the file when that changes.
 type Source struct {
 	path string
+	role Role        // of this process
 	warn func(error) // is called once when the file can't be read any more; may be nil
 
 	mu      sync.Mutex
@@ -29,11 +30,13 @@ type Source struct {
 const checkEvery = time.Second
 
 // Open reads the secret in a file. warn is called once when the file can't be read any more; it may be nil.
-func Open(path string, warn func(error)) (*Source, error) {
+func Open(path string, warn func(error)) (*Source, error) { return openAs(Owner, path, warn) }
+
+func openAs(role Role, path string, warn func(error)) (*Source, error) {
 	if err := checkPath(path); err != nil {
 		return nil, err
 	}
-	s := &Source{path: path, warn: warn}
+	s := &Source{path: path, role: role, warn: warn}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s, s.read()
@@ -44,7 +47,7 @@ func (s *Source) read() error {
 	if err != nil {
 		return fmt.Errorf("the cluster's secret: %w", err)
 	}
-	secret, err := Read(s.path)
+	secret, err := readAs(s.role, s.path)
 	if err == nil {
 		s.secret, s.info = secret, info
 	}

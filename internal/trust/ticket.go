@@ -16,7 +16,7 @@ func (c *Credentials) Tickets(job string) (tickets, servers []string) {
 	}
 	secret := c.secret()
 	for _, k := range secret.keys {
-		tickets = append(tickets, base64.RawURLEncoding.EncodeToString(k.mac("job", job)))
+		tickets = append(tickets, base64.RawURLEncoding.EncodeToString(mac(k.tickets, "job "+job)))
 	}
 	if c.fallback != nil {
 		return tickets, nil
@@ -24,11 +24,11 @@ func (c *Credentials) Tickets(job string) (tickets, servers []string) {
 	return tickets, secret.servers()
 }
 
-// mac authenticates a text. The kind keeps the ticket of a job from being valid as the key of a page.
-func (k *key) mac(kind, text string) []byte {
-	mac := hmac.New(sha256.New, k.tickets)
-	mac.Write([]byte(kind + " " + text)) // it never fails
-	return mac.Sum(nil)
+// mac authenticates a text.
+func mac(key []byte, text string) []byte {
+	h := hmac.New(sha256.New, key)
+	h.Write([]byte(text)) // it never fails
+	return h.Sum(nil)
 }
 
 // VerifyTickets reports whether one of the tickets is that of a job.
@@ -39,7 +39,7 @@ func (c *Credentials) VerifyTickets(job string, tickets []string) bool {
 	keys := c.secret().keys
 	return slices.ContainsFunc(tickets[:min(len(tickets), maxTickets)], func(ticket string) bool {
 		sum, err := base64.RawURLEncoding.DecodeString(ticket)
-		return err == nil && slices.ContainsFunc(keys, func(k *key) bool { return hmac.Equal(sum, k.mac("job", job)) })
+		return err == nil && slices.ContainsFunc(keys, func(k *key) bool { return hmac.Equal(sum, mac(k.tickets, "job "+job)) })
 	})
 }
 

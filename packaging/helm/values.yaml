@@ -15,6 +15,8 @@ commonAnnotations: {}
 # A Secret whose key "secret" has the file that fletch secret create writes. Default: helm install creates one.
 # Set this if you apply the output of helm template, as Argo CD does. Each rendering would have a new secret.
 existingSecret: ""
+# A Secret whose key "secret" has what fletch secret worker prints. Default: a small pod derives it from the cluster's secret.
+existingWorkerSecret: ""
 
 # The address for commands, the HTTP API and the dashboard.
 service:

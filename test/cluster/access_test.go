@@ -21,6 +21,10 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc"
+
+	"fletch/api"
+	"fletch/internal/trust"
 	"fletch/test/harness"
 )
 
@@ -226,6 +230,64 @@ func TestPages(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// TestWorkerCredential uses a worker credential for everything but a worker. Package api has the table of calls.
+func TestWorkerCredential(t *testing.T) {
+	t.Parallel()
+	c := sharedCluster(t)
+	path := os.Getenv("FLETCH_SECRET") + ".worker"
+	for _, command := range []string{"job list --secret", "token create eve --secret", "secret rotate", "master --listen 127.0.0.1:0 --dir " + t.TempDir() + " --secret"} {
+		c.Complains(t, 1, "it is a worker credential", append(strings.Fields(command), path)...)
+	}
+
+	creds, err := trust.ForDaemon(trust.Worker, "", path, false, false, nil)
+	harness.Must(t, err)
+	worker := &http.Client{Timeout: harness.Timeout, Transport: &http.Transport{DisableKeepAlives: true, DialContext: creds.Dialer(harness.Timeout)}}
+	for _, page := range pages { // besides blocks, it gets only what everybody gets
+		method, onMaster, onWorker := http.MethodGet, page.anonymous, page.anonymousW
+		if strings.HasPrefix(page.path, "/api/") {
+			onMaster = http.StatusForbidden
+		}
+		if strings.HasSuffix(page.path, "/cancel") {
+			method = http.MethodPost
+		}
+		if strings.Contains(page.path, "/shuffle/") {
+			onWorker = page.ownW
+		}
+		for address, want := range map[string]int{c.Masters[0].Address: onMaster, c.Workers[0].Address: onWorker} {
+			request, err := http.NewRequestWithContext(t.Context(), method, "http://"+address+page.path, nil)
+			harness.Must(t, err)
+			if code, _ := harness.Answer(t, worker, request); code != want {
+				t.Errorf("%s%s: %d, want %d", address, page.path, code, want)
+			}
+		}
+	}
+
+	c.Run(t, 0, "submit", "--quiet", plugin(t, "unruly"), "--output", t.TempDir()+"/out")
+	conn, err := grpc.NewClient("passthrough:///"+c.Masters[0].Address, api.DialOptions(creds)...)
+	harness.Must(t, err)
+	defer conn.Close()
+	master, ctx := api.NewClusterClient(conn), api.AllowForwarding(t.Context())
+	harness.Await(t, func() error {
+		list, listErr := master.ListJobs(ctx, &api.ListJobsRequest{})
+		status, statusErr := master.Status(ctx, &api.StatusRequest{})
+		if len(list.GetJobs())+len(status.GetJobs())+len(status.GetWorkers())+len(status.GetUsers()) > 0 {
+			t.Errorf("a worker sees %v and %v", list, status)
+		}
+		return errors.Join(listErr, statusErr)
+	})
+
+	// Only the certificate of a worker credential has no name.
+	peer, err := creds.Dialer(harness.Timeout)(ctx, "tcp", c.Workers[0].Address)
+	harness.Must(t, err)
+	defer peer.Close()
+	if who := peer.(*trust.Conn).Peer(); who.Name != "" {
+		t.Errorf("%v has the cluster's secret, so the other tests don't cover the credential", who)
+	}
+	if _, err := harness.Owner.MasterDialer(harness.Timeout)(ctx, "tcp", c.Workers[0].Address); err == nil {
+		t.Error("a worker is taken for a master")
 	}
 }
 

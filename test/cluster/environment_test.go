@@ -200,15 +200,21 @@ func TestEnvironmentOfOneJob(t *testing.T) {
 func TestSecretOutlastsRotation(t *testing.T) {
 	t.Parallel()
 	state := t.TempDir()
+	path := state + "/fletch/secret"
+	old, err := trust.New()
+	harness.Must(t, err)
+	harness.Must(t, trust.Create(path, old))
+	harness.Must(t, harness.WriteWorkerCredential(path))
 	u := newCarelessUser(t, fletch.Cluster(t, harness.Size{Masters: 3, Workers: 2, Memory: "512MiB", Slots: 2,
-		Environment: []string{"XDG_STATE_HOME=" + state}}))
+		Environment: []string{"XDG_STATE_HOME=" + state, "FLETCH_CONFIG=" + path + ".toml"}}))
 	id := u.start(t, 0, "submit --detach", "out", "--wait", u.dir+"/free", "--failed", "none")
 	harness.Eventually(t, "the job runs", func() bool { return strings.Contains(u.Run(t, 0, "job", "logs", id).Stdout, "printed") })
 
-	path := state + "/fletch/secret"
-	old, err := trust.Read(path)
-	harness.Must(t, err)
-	u.Run(t, 0, "secret", "rotate", path)
+	rotate := func() {
+		u.Run(t, 0, "secret", "rotate", path)
+		harness.Must(t, os.WriteFile(path+".worker", []byte(u.Run(t, 0, "secret", "worker", path).Stdout), 0o600))
+	}
+	rotate()
 	last, err := trust.Read(path)
 	for range 2 {
 		harness.Must(t, err)
@@ -216,9 +222,9 @@ func TestSecretOutlastsRotation(t *testing.T) {
 	}
 	harness.Must(t, err)
 	awaitKey(t, u.Cluster, last, true)
-	u.Run(t, 0, "secret", "rotate", path)
+	rotate()
 	u.start(t, 0, "submit", "meanwhile")
-	u.Run(t, 0, "secret", "rotate", path)
+	rotate()
 	awaitKey(t, u.Cluster, old, false)
 	u.start(t, 0, "submit", "afterwards")
 

@@ -155,14 +155,19 @@ func (c *Cluster) By(p *Program) *Cluster {
 	return &other
 }
 
-// Up starts the processes that do not run, and returns when the whole cluster is ready.
+// Up starts the processes that do not run, and returns when the whole cluster is ready. Its workers have the worker credential, whereas those
+// that a test starts with Command have the secret.
 func (c *Cluster) Up() error {
 	if err := assignAddresses(c.Dir, c.size); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 	defer cancel()
-	r, err := c.program.execute(ctx, c, append([]string{"cluster", "up", "--json", "--dir", c.Dir}, c.size.flags()...)...)
+	configured := *c
+	if !c.program.released {
+		configured.environment = append([]string{"FLETCH_CONFIG=" + c.program.secretPath() + ".toml"}, c.environment...)
+	}
+	r, err := c.program.execute(ctx, &configured, append([]string{"cluster", "up", "--json", "--dir", c.Dir}, c.size.flags()...)...)
 	if err == nil && r.Code != 0 {
 		err = fmt.Errorf("cluster up: exit code %d\n%s", r.Code, r.Stderr)
 	}

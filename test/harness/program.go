@@ -40,6 +40,7 @@ type Program struct {
 	path        string   // of the executable, which only these tests run
 	dir         string   // for what the tests share
 	environment []string // of the commands, and so of the clusters
+	released    bool     // whether it is an earlier version, whose workers need the cluster's secret
 
 	plugins struct {
 		sync.Mutex // only one plugin is built at a time, as concurrent builds would slow each other down
@@ -140,7 +141,7 @@ func Cache() (string, error) {
 // own makes the secret of the user whose home the commands have. Clients in the test program use it as well.
 func (p *Program) own() error {
 	secret, err := trust.New()
-	path := filepath.Join(p.dir, "home", ".local", "state", "fletch", "secret")
+	path := p.secretPath()
 	if err == nil {
 		err = trust.Create(path, secret)
 	}
@@ -150,7 +151,28 @@ func (p *Program) own() error {
 	if err == nil {
 		Owner, err = trust.ForCommand(path)
 	}
+	if err == nil {
+		err = WriteWorkerCredential(path)
+	}
 	return err
+}
+
+// WriteWorkerCredential writes two files beside a secret: its worker credential to secret.worker, and a configuration that gives it to
+// workers to secret.toml.
+func WriteWorkerCredential(path string) error {
+	secret, err := trust.Read(path)
+	if err == nil {
+		secret, err = secret.ForWorkers()
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(os.WriteFile(path+".worker", secret.Encode(), 0o600),
+		os.WriteFile(path+".toml", fmt.Appendf(nil, "[worker]\nsecret = %q\n", path+".worker"), 0o600))
+}
+
+func (p *Program) secretPath() string {
+	return filepath.Join(p.dir, "home", ".local", "state", "fletch", "secret")
 }
 
 func (p *Program) build() (err error) {

@@ -25,7 +25,7 @@ func (p *Program) Released(t *testing.T, commit string) (released *Program, sour
 	if _, err := os.Stat(sources); errors.Is(err, os.ErrNotExist) {
 		Must(t, checkOut(t, root, commit, sources))
 	}
-	released = &Program{path: filepath.Join(p.dir, "bin", commit), dir: p.dir, environment: slices.Clone(p.environment)}
+	released = &Program{path: filepath.Join(p.dir, "bin", commit), dir: p.dir, environment: slices.Clone(p.environment), released: true}
 	if !slices.Contains(p.releases.built, commit) {
 		Must(t, buildFletch(sources, released.path))
 		p.releases.built = append(p.releases.built, commit)

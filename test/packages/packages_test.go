@@ -110,8 +110,9 @@ getent passwd fletch`)
 // daemons starts a master and a worker as their units do, with a secret, and lets bob submit a job to them with a token.
 const daemons = `
 fletch secret create /etc/fletch/secret
-chgrp fletch /etc/fletch/secret
-chmod 640 /etc/fletch/secret
+(umask 077; fletch secret worker /etc/fletch/secret > /etc/fletch/worker.secret)
+chgrp fletch /etc/fletch/*secret
+chmod 640 /etc/fletch/*secret
 sed -i 's/^#secret = "\/etc/secret = "\/etc/' /etc/fletch/config.toml
 sed -i 's/^#id = "m1"/id = "m1"/; s/^#peers = .*/peers = ["m1=127.0.0.1:7400"]/' /etc/fletch/config.toml
 trap 'cat /run/*.log' EXIT

@@ -108,9 +108,14 @@ livenessProbe: {httpGet: {path: /livez, port: fletch}, periodSeconds: 10, timeou
 readinessProbe: {httpGet: {path: /readyz, port: fletch}, periodSeconds: 3, timeoutSeconds: 3, failureThreshold: 3}
 resources: {{ toJson $own.resources }}
 envFrom: {{ $own.envFrom | default list | toJson }}
-{{- $restricted := fromYaml "{allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}" }}
-securityContext: {{ mergeOverwrite $restricted ($own.securityContext | default dict) | toJson }}
+securityContext: {{ include "fletch.securityContext" $own }}
 terminationMessagePolicy: FallbackToLogsOnError
+{{- end }}
+
+{{/* The security context of a container. Takes the values of a daemon. */}}
+{{- define "fletch.securityContext" -}}
+{{- $restricted := fromYaml "{allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}" }}
+{{- mergeOverwrite $restricted (.securityContext | default dict) | toJson }}
 {{- end }}
 
 {{/* These settings are variables, so that the commands of kubectl exec have them too. */}}

@@ -59,7 +59,10 @@ spec:
             {{- include "fletch.volumeMounts" $ | nindent 12 }}
             {{- with $own.volumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
-        {{- include "fletch.secretVolume" $ | nindent 8 }}
+        - name: secret
+          secret:
+            secretName: {{ $.Values.existingWorkerSecret | default (print (include "fletch.name" $) "-credential") | quote }}
+            items: [{key: secret, path: secret}] # so that the pod waits until the Secret has this key
         - {{ set $volume "name" "data" | toJson }}
         {{- with $own.volumes }}{{ toYaml . | nindent 8 }}{{ end }}
 ---

@@ -113,6 +113,9 @@ func (c *cluster) start(d *daemon) error {
 	}
 	defer log.Close()
 	args := slices.Concat(d.args, d.trust, []string{"--id", d.name, "--listen", d.process.Address, "--dir", filepath.Join(d.disk.dir, "data")})
+	if i := slices.Index(args, "--secret"); i >= 0 && d.args[0] == "worker" && d.name != "w1" { // both kinds of workers, side by side
+		args[i+1] += ".worker"
+	}
 	process := c.Command(context.Background(), args...)
 	if d.args[0] == "master" { // they need no credentials of stores
 		process.Env = slices.DeleteFunc(process.Env, func(v string) bool {
