@@ -82,7 +82,7 @@ func (m *Master) forwardCall(ctx, running context.Context, send func(context.Con
 		m.awaitSuccessor(ctx, leader.ID)
 		cancel()
 	})
-	conn, err := m.peers.connection(leader.Address)
+	conn, err := m.peers.connection(leader.Address, nameOf(ctx, ""))
 	confidential := api.Caller(ctx).Role != trust.Anyone // what has arrived encrypted may hold a token or a job's secrets
 	var link peer.Peer
 	switch reply := m.ping(ctx, leader.Address, grpc.Peer(&link)); {

@@ -1,6 +1,7 @@
 package master
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -22,6 +23,7 @@ func (m *Master) archiveConfig() archive.Config {
 	return archive.Config{
 		Dir: filepath.Join(m.config.Dir, "journals"), Bytes: m.config.HistoryBytes, Age: m.config.HistoryAge, Log: m.config.Log, Logs: m.fetchLogs,
 		HasRoom: m.hasJournalRoom,
+		Owner:   func(job string) string { return cmp.Or(m.replica.Job(job), &state.Job{}).Owner() },
 		Ended: func(job string) {
 			if m.tracer != nil && m.leading.Load() != nil {
 				m.tracer.Ended(job)

@@ -3,6 +3,7 @@ package master
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,17 +16,17 @@ import (
 type keptLogs struct {
 	mu struct {
 		sync.Mutex
-		logs  []keptLog // the oldest first
+		logs  []*keptLog // the oldest first
 		bytes int
 	}
 }
 
 // keptLog is what one job has logged on one worker.
 type keptLog struct {
-	job, incarnation string
-	lines            []*api.LogLine
-	bytes            int
-	err              error // why lines are missing
+	job, user, incarnation string
+	lines                  []*api.LogLine
+	bytes                  int
+	err                    error // why lines are missing
 }
 
 const (
@@ -47,11 +48,11 @@ func (l *leader) keepLogs(worker string, then func()) {
 	l.work.Go(func() error {
 		ctx, cancel := context.WithTimeout(l.ctx, logTimeout)
 		defer cancel()
-		for _, j := range jobs {
+		for _, j := range state.FairOrder(jobs, countByOwner) { // time may run out
 			if j.Status.Ended() && time.Since(j.Finished) > logStoredTime {
 				continue
 			}
-			log := keptLog{job: j.ID, incarnation: w.Incarnation, bytes: keptOverhead}
+			log := keptLog{job: j.ID, user: j.Owner(), incarnation: w.Incarnation, bytes: keptOverhead}
 			_, log.err = (&jobLogs{leader: l, request: &api.JobLogsRequest{Id: j.ID}, receiver: log.add}).fetch(ctx, w)
 			l.kept.add(log)
 		}
@@ -71,10 +72,10 @@ func (k *keptLog) add(line *api.LogLine) error {
 func (k *keptLogs) add(log keptLog) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.mu.logs, k.mu.bytes = append(k.mu.logs, log), k.mu.bytes+log.bytes
+	k.mu.logs, k.mu.bytes = append(k.mu.logs, &log), k.mu.bytes+log.bytes
 	for k.mu.bytes > maxKeptBytes {
-		k.mu.bytes -= k.mu.logs[0].bytes
-		k.mu.logs[0], k.mu.logs = keptLog{}, k.mu.logs[1:]
+		last := state.FairOrder(k.mu.logs, func(l *keptLog) (string, int64) { return l.user, int64(l.bytes) })[len(k.mu.logs)-1]
+		k.mu.logs, k.mu.bytes = slices.DeleteFunc(k.mu.logs, func(l *keptLog) bool { return l == last }), k.mu.bytes-last.bytes
 	}
 }
 

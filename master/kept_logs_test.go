@@ -17,6 +17,7 @@ func TestKeptLogsAreLimited(t *testing.T) {
 	line := &api.LogLine{Text: strings.Repeat("x", 1000)}
 	tooMany := journal.MaxLogBytes / len(line.GetText())
 	var kept keptLogs
+	kept.add(keptLog{job: "small", user: "bob", bytes: keptOverhead})
 	for i := range workers {
 		log := keptLog{job: "j", incarnation: fmt.Sprint(i)}
 		for range tooMany {
@@ -28,6 +29,9 @@ func TestKeptLogsAreLimited(t *testing.T) {
 	}
 	if _, err := kept.get("j", state.Worker{Incarnation: "0"}); !errors.Is(err, errGone) {
 		t.Errorf("the oldest log: error %v, want it to be gone", err)
+	}
+	if _, err := kept.get("small", state.Worker{}); err != nil {
+		t.Errorf("the log of another user: %v", err)
 	}
 	lines, err := kept.get("j", state.Worker{Incarnation: fmt.Sprint(workers - 1)})
 	if !errors.Is(err, errLongLog) || len(lines) < tooMany/2 || len(lines) >= tooMany {

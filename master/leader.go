@@ -25,6 +25,7 @@ type leader struct {
 	shared   sharedMessage // safe for concurrent use
 	advisers advisers      // safe for concurrent use
 	usage    usageHistory  // safe for concurrent use
+	uploads  uploadLedger  // safe for concurrent use
 
 	// calls are functions for the loop to run. It is unbuffered and never closed.
 	calls           chan func()
@@ -52,6 +53,7 @@ func (m *Master) run(ctx context.Context, term uint64) error {
 		KeepLogs:        l.keepLogs,
 		Incompatibility: l.incompatibility, Machine: machineOf(), Secrets: l.secretsOf, Program: ownProgram, Hidden: m.config.hidden(),
 	}, l, time.Now())
+	l.openLedger()
 	m.leading.Store(l)
 	l.work.Go(l.raiseVersion)
 	if m.config.Kubernetes != nil {
@@ -63,6 +65,7 @@ func (m *Master) run(ctx context.Context, term uint64) error {
 	m.metrics.workers.Set(0)
 	m.metrics.running.Set(0)
 	m.metrics.setJobs(0, 0)
+	m.metrics.setUsers(nil)
 	m.metrics.setDemand(lead.Demand{})
 	err = errors.Join(err, l.work.Wait())
 	m.config.Log.Info("no longer leading", "term", term)
@@ -93,6 +96,7 @@ func (l *leader) loop() error {
 			l.reencryptSecrets()
 			l.metrics.setJobs(l.lead.Jobs())
 		case <-demand:
+			l.metrics.setUsers(l.users())
 			l.metrics.setDemand(l.lead.Demand())
 		case <-l.ctx.Done():
 			return context.Cause(l.ctx)

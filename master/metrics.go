@@ -3,6 +3,7 @@ package master
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"fletch/api"
 	"fletch/master/lead"
 	"fletch/master/state"
 	"fletch/serve"
@@ -29,6 +30,9 @@ type metrics struct {
 	uploadRoom   prometheus.Gauge
 	logShortfall prometheus.Gauge
 	refused      prometheus.Counter
+
+	byUser map[*prometheus.GaugeVec]func(*api.User) int64
+	users  []*api.User // that these have; the leader's loop owns it
 }
 
 func newMetrics() *metrics {
@@ -51,6 +55,19 @@ func newMetrics() *metrics {
 	m.slots = gauge("slots", "Slots of the workers that take tasks; 0 unless this master leads.")
 	m.uploadRoom = gauge("upload_room_bytes", "Disk space that is left for the plugins, programs and files of jobs.")
 	m.logShortfall = gauge("log_shortfall_bytes", "Disk space that the log may need and the disk lacks; above 0, free disk space.")
+	m.byUser = map[*prometheus.GaugeVec]func(*api.User) int64{}
+	userGauge := func(name, help string, value func(*api.User) int64) {
+		g := prometheus.NewGaugeVec(prometheus.GaugeOpts{Namespace: "fletch", Subsystem: "master", Name: name, Help: help}, []string{"user"})
+		m.registry.MustRegister(g)
+		m.byUser[g] = value
+	}
+	userGauge("user_running_jobs", "Jobs of a user that make progress.", func(u *api.User) int64 { return int64(u.GetRunningJobs()) })
+	userGauge("user_waiting_jobs", "Jobs of a user that wait.", func(u *api.User) int64 { return int64(u.GetWaitingJobs()) })
+	userGauge("user_slots", "Slots that a user's jobs fill.", func(u *api.User) int64 { return int64(u.GetHoldings().GetSlots()) })
+	userGauge("user_pending_tasks", "Tasks of a user that wait for a slot.", func(u *api.User) int64 { return int64(u.GetHoldings().GetPendingTasks()) })
+	userGauge("user_memory_bytes", "Memory of a user's jobs on all workers.", func(u *api.User) int64 { return u.GetHoldings().GetMemoryBytes() })
+	userGauge("user_disk_bytes", "Disk space of a user's jobs on all workers.", func(u *api.User) int64 { return u.GetHoldings().GetDiskBytes() })
+	userGauge("user_upload_bytes", "Disk space of a user's plugins, programs and files on the leader.", (*api.User).GetUploadBytes)
 	m.refused = prometheus.NewCounter(prometheus.CounterOpts{
 		Namespace: "fletch", Subsystem: "master", Name: "uploads_refused_total", Help: "Uploads for which this master's disk had no room.",
 	})
@@ -82,6 +99,24 @@ func newMetrics() *metrics {
 	}, []string{"call", "user"})
 	m.registry.MustRegister(m.requests, m.ended, m.jobs, m.jobsEnded, m.applied, m.refused)
 	return m
+}
+
+// setUsers replaces the gauges of users. It does not reset them, because a scrape would then miss some.
+func (m *metrics) setUsers(users []*api.User) {
+	names := map[string]bool{}
+	for gauge, value := range m.byUser {
+		for _, u := range users {
+			if names[u.GetName()] = true; u.GetName() != state.AllUsers {
+				gauge.WithLabelValues(u.GetName()).Set(float64(value(u)))
+			}
+		}
+		for _, u := range m.users {
+			if !names[u.GetName()] {
+				gauge.DeleteLabelValues(u.GetName())
+			}
+		}
+	}
+	m.users = users
 }
 
 func (m *metrics) setJobs(running, waiting int) {

@@ -3,6 +3,7 @@ package master
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
 
 	"google.golang.org/grpc"
@@ -16,7 +17,7 @@ type peers struct {
 	creds *trust.Credentials // of this master
 	mu    struct {
 		sync.Mutex
-		connections map[string]*grpc.ClientConn // by address
+		connections map[string]*grpc.ClientConn // by address and user
 		closed      bool
 	}
 	work sync.WaitGroup // background work; close waits for it
@@ -26,17 +27,20 @@ var errStopping = errors.New("this master is stopping")
 
 // cluster returns a client of the master at an address.
 func (p *peers) cluster(address string) (api.ClusterClient, error) {
-	c, err := p.connection(address)
+	c, err := p.connection(address, "")
 	return api.NewClusterClient(c), err
 }
 
-func (p *peers) connection(address string) (*grpc.ClientConn, error) {
+// connection returns the connection for the forwarded calls of a user, or for this master's own. A connection has a limited number of streams,
+// which one user must not use up for others.
+func (p *peers) connection(address, user string) (*grpc.ClientConn, error) {
+	key := strings.TrimSuffix(address+" "+user, " ")
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.mu.closed {
 		return nil, errStopping
 	}
-	if c := p.mu.connections[address]; c != nil {
+	if c := p.mu.connections[key]; c != nil {
 		return c, nil
 	}
 	c, err := grpc.NewClient("passthrough:///"+address, api.DialOptions(p.creds)...)
@@ -46,7 +50,7 @@ func (p *peers) connection(address string) (*grpc.ClientConn, error) {
 	if p.mu.connections == nil {
 		p.mu.connections = map[string]*grpc.ClientConn{}
 	}
-	p.mu.connections[address] = c
+	p.mu.connections[key] = c
 	return c, nil
 }
 

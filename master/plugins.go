@@ -38,6 +38,7 @@ const (
 func (s *clusterServer) HavePlugin(ctx context.Context, r *api.HavePluginRequest) (*api.HavePluginReply, error) {
 	path, have := s.file(r.GetSha256())
 	if l := s.leading.Load(); l != nil && have && !r.GetLocal() {
+		l.uploads.touch(nameOf(ctx, ""), r.GetSha256())
 		have = s.tryQuorum(ctx, r.GetSha256(), s.hasPlugin) == nil // an upload is faster than waiting for a master that is down
 	}
 	reply := &api.HavePluginReply{Have: have}
@@ -78,14 +79,15 @@ func (m *Master) hasPlugin(ctx context.Context, peer api.ClusterClient, sha256 s
 
 // PutPlugin stores a plugin on a quorum.
 func (s *clusterServer) PutPlugin(stream grpc.ClientStreamingServer[api.PluginChunk, api.PutPluginReply]) error {
-	if _, err := s.leader(); err != nil {
+	l, err := s.leader()
+	if err != nil {
 		return err
 	}
 	first, err := stream.Recv()
 	if err != nil {
 		return err
 	}
-	if err := s.replicatePlugin(first, stream); err != nil {
+	if err := l.admitUpload(stream.Context(), first, func() error { return s.replicatePlugin(first, stream) }); err != nil {
 		if _, stored := s.plugins.Path(first.GetSha256()); stored {
 			s.retention.release(first.GetSha256(), 0) // no job will follow
 		}

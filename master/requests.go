@@ -15,6 +15,7 @@ import (
 var mutatingMethods = []string{
 	api.Cluster_Submit_FullMethodName, api.Cluster_CancelJob_FullMethodName, api.Cluster_DrainWorker_FullMethodName, api.Cluster_AddMaster_FullMethodName,
 	api.Cluster_RemoveMaster_FullMethodName, api.Cluster_AddToken_FullMethodName, api.Cluster_RevokeToken_FullMethodName, api.Cluster_Restore_FullMethodName,
+	api.Cluster_SetQuota_FullMethodName,
 }
 
 // counting returns an option for a server that counts what users have changed.

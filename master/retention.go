@@ -122,6 +122,9 @@ func (m *Master) dropUploads(bytes int64, mayGo func(plugins.Stored) bool) (free
 		}
 		if removed {
 			freed += u.Size
+			if l := m.leading.Load(); l != nil {
+				l.uploads.removed(u.Name)
+			}
 		}
 	}
 	if err != nil {

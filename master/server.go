@@ -55,7 +55,9 @@ func (l *leader) job(ctx context.Context, id string, watched bool) (*api.Job, er
 	if j.Waits = waits; !watched || s.Status.Ended() {
 		l.advise(ctx, s, &j, running)
 	}
-	return putJob(s, j), nil
+	out := putJob(s, j)
+	out.Holdings = l.holdings(ctx, s)[id]
+	return out, nil
 }
 
 // cleanupWait is how long the answer about an ended job waits for its clean-up. So a script usually finds nothing staged once it knows of the end.
@@ -176,17 +178,26 @@ func (s *clusterServer) ListJobs(ctx context.Context, r *api.ListJobsRequest) (*
 }
 
 func (m *Master) list(ctx context.Context, limit int, active bool) (jobs []*api.Job, total int) {
-	all, total := m.latest(ctx, limit, active)
+	all, older := m.latest(ctx, limit, active)
+	holdings := m.holdings(ctx, all...)
 	for _, s := range all {
 		j := view.Job(s, nil, time.Now())
 		j.Stages = nil
-		jobs = append(jobs, putJob(s, j))
+		out := putJob(s, j)
+		out.Holdings = holdings[s.ID]
+		jobs = append(jobs, out)
 	}
-	return jobs, total
+	return jobs, len(all) + len(older)
 }
 
-// latest returns the latest jobs that the caller may see, the latest first, and how many there are.
-func (m *Master) latest(ctx context.Context, limit int, active bool) (jobs []*state.Job, total int) {
+// recent is how long after its end a job keeps its place in lists against the later jobs of a user who has more.
+const recent = time.Hour
+
+func countByOwner(j *state.Job) (string, int64) { return j.Owner(), 1 }
+
+// latest returns the latest jobs that the caller may see, and the others, each with the latest first. If the recent jobs alone exceed the limit,
+// their users share it.
+func (m *Master) latest(ctx context.Context, limit int, active bool) (jobs, older []*state.Job) {
 	var all []*state.Job
 	m.replica.Read(func(m *state.Machine) {
 		if all = m.Active(); !active {
@@ -194,8 +205,22 @@ func (m *Master) latest(ctx context.Context, limit int, active bool) (jobs []*st
 		}
 	})
 	all = slices.DeleteFunc(all, func(j *state.Job) bool { return !canSee(ctx, j) })
-	slices.Reverse(all)
-	return all[:min(len(all), limit)], len(all)
+	listed := slices.DeleteFunc(slices.Clone(all), func(j *state.Job) bool { return j.Status.Ended() && time.Since(j.Finished) > recent })
+	if len(listed) <= limit {
+		listed = all[max(len(all)-limit, 0):]
+	}
+	places := map[string]int{}
+	for _, j := range state.FairOrder(listed, countByOwner)[:min(len(listed), limit)] {
+		places[j.Owner()]++
+	}
+	for _, j := range slices.Backward(all) {
+		if places[j.Owner()]--; places[j.Owner()] >= 0 {
+			jobs = append(jobs, j)
+		} else {
+			older = append(older, j)
+		}
+	}
+	return jobs, older
 }
 
 // CancelJob cancels a job.
@@ -256,7 +281,7 @@ func (s *clusterServer) Status(ctx context.Context, r *api.StatusRequest) (*api.
 	if l == nil {
 		return reply, nil
 	}
-	err = l.do(ctx, func() { reply.Workers = l.lead.Workers(time.Now()) })
+	err = l.do(ctx, func() { reply.Workers, reply.Users = l.lead.Workers(time.Now()), l.users() })
 	if err == nil {
 		reply.Jobs, _ = s.list(ctx, statusJobs, false)
 	}

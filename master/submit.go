@@ -1,11 +1,13 @@
 package master
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc/peer"
@@ -46,6 +48,11 @@ func (l *leader) submit(ctx context.Context, r *api.SubmitRequest, graph *plan.G
 	uploads := slices.DeleteFunc([]string{r.GetPlugin(), r.GetProgram(), r.GetEnvironment().GetFiles()}, func(sum string) bool { return sum == "" })
 	defer l.retention.hold(uploads...)()
 	c, err := l.submission(ctx, r, graph, l.version(ctx))
+	if _, gone := errors.AsType[*api.NotFound](err); err == nil || gone { // the quota may be why an upload is gone
+		unpin, refusal := l.charge(ctx, (&state.Job{User: c.User}).Owner(), 0, uploadsOf(c.Code, r.GetEnvironment().GetFiles())...)
+		defer unpin()
+		err = cmp.Or(refusal, err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -224,7 +231,7 @@ func nameOf(ctx context.Context, user string) string {
 		return who.Name
 	}
 	const longest = 200 // bytes of what the client says
-	return user[:min(len(user), longest)]
+	return strings.ToValidUTF8(user[:min(len(user), longest)], "")
 }
 
 // userOf names the user and the address that the user calls from.

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"net"
 	"net/http"
 	"net/http/httputil"
@@ -255,7 +254,9 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, total := s.latest(ctx, math.MaxInt, false)
+	listed, others := s.latest(ctx, int(min(limit, shownJobs)), false)
+	all := slices.Concat(listed, others)
+	holdings := s.holdings(ctx, all...)
 	waits, err := s.waits(ctx, all)
 	if err != nil {
 		return nil, err
@@ -263,7 +264,7 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 	latest, older := []jobResponse{}, []jobResponse{}
 	for i, j := range all {
 		list := &latest
-		if int64(i) >= min(limit, shownJobs) {
+		if i >= len(listed) {
 			if j.Status.Ended() || len(older) == shownJobs {
 				continue
 			}
@@ -274,6 +275,7 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 			running = s.running(ctx, j)
 		}
 		answer := jobResponseOf(j, running, waits[j.ID])
+		answer.Holdings = holdings[j.ID].Report()
 		answer.Stages = []report.Stage{} // each job has them in its own answer
 		*list = append(*list, answer)
 	}
@@ -281,7 +283,7 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 		Jobs  []jobResponse `json:"jobs"`
 		Older []jobResponse `json:"older"`
 		Total int           `json:"total"`
-	}{latest, older, total}, nil
+	}{latest, older, len(all)}, nil
 }
 
 // maxWaits is for how many active jobs the list says what they wait for, and counts the progress of running attempts.
@@ -340,6 +342,7 @@ func (s *web) job(ctx context.Context, r *http.Request) (any, error) {
 	l.advise(ctx, known, &out.Job, attempts)
 	if !known.Status.Ended() {
 		out.Job = out.WithCounters(known.Counters())
+		out.Holdings = s.holdings(ctx, known)[known.ID].Report()
 	}
 	for _, a := range attempts[:min(len(attempts), maxRunning)] {
 		start := max(a.Ordered.Sub(known.Submitted).Microseconds(), 0)

@@ -15,9 +15,10 @@ type (
 	// jobResponse is a job.
 	jobResponse struct {
 		report.Job
-		User      string    `json:"user"`
-		Submitted time.Time `json:"submitted"`
-		Progress  float64   `json:"progress"` // the finished share
+		User      string           `json:"user"`
+		Submitted time.Time        `json:"submitted"`
+		Progress  float64          `json:"progress"` // the finished share
+		Holdings  *report.Holdings `json:"holdings,omitempty"`
 	}
 	// attemptResponse is a running attempt.
 	attemptResponse struct {
@@ -44,6 +45,7 @@ type (
 		Leader    string           `json:"leader"`
 		Masters   []masterResponse `json:"masters"`
 		Workers   []workerResponse `json:"workers"`
+		Users     []report.User    `json:"users"`
 		Decisions []decision       `json:"decisions"` // the latest last
 	}
 	masterResponse struct {
@@ -83,12 +85,13 @@ const maxRunning = 2000
 func jobResponseOf(s *state.Job, running []view.Attempt, waits string) jobResponse {
 	j := view.Job(s, running, time.Now())
 	j.Waits = waits
-	return jobResponse{j.WithLists(), s.User, s.Submitted, view.Done(&j)}
+	return jobResponse{Job: j.WithLists(), User: s.User, Submitted: s.Submitted, Progress: view.Done(&j)}
 }
 
 func clusterOf(m *api.StatusReply, decisions []decision) clusterResponse {
 	out := clusterResponse{
 		Cluster: m.GetCluster(), Version: m.GetVersion(), Leader: m.GetLeader(), Masters: []masterResponse{}, Workers: []workerResponse{}, Decisions: decisions,
+		Users: append([]report.User{}, api.Each(m.GetUsers(), (*api.User).Report)...),
 	}
 	for _, x := range m.GetMasters() {
 		out.Masters = append(out.Masters, masterResponse{x.GetId(), x.GetAddress(), x.GetPid(), x.GetLeader(), x.GetReachable()})

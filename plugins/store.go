@@ -202,6 +202,15 @@ func (s *Store) Path(sum string) (path string, ok bool) {
 	return path, os.Chtimes(path, time.Now(), time.Time{}) == nil
 }
 
+// Size returns the size of a plugin, if the store has it. This does not count as a use.
+func (s *Store) Size(sum string) (size int64, ok bool) {
+	if checkSum(sum) != nil {
+		return 0, false
+	}
+	p, err := s.stat(sum)
+	return p.Size, err == nil
+}
+
 // Stored is a plugin in a store, or a file that was left for Take.
 type Stored struct {
 	Name string // the SHA-256 of a plugin

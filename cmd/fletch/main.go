@@ -94,7 +94,7 @@ func app(stdout, stderr io.Writer) *cli.App {
 		Writer:                stdout,
 		ErrWriter:             stderr,
 		Commands: []*cli.Command{
-			runCommand(), buildCommand(), initCommand(), schemaCommand(), headCommand(), vendorCommand(), submitCommand(), jobCommand(), dashboardCommand(), clusterCommand(), masterCommand(), workerCommand(), nodeCommand(), secretCommand(), tokenCommand(),
+			runCommand(), buildCommand(), initCommand(), schemaCommand(), headCommand(), vendorCommand(), submitCommand(), jobCommand(), dashboardCommand(), clusterCommand(), masterCommand(), workerCommand(), nodeCommand(), secretCommand(), tokenCommand(), userCommand(),
 			doctorCommand(), versionCommand(), completionCommand(), helpCommand(), manCommand(), executorCommand(),
 		},
 		Flags:                     []cli.Flag{cli.HelpFlag},

@@ -91,7 +91,7 @@ func TestTopJSON(t *testing.T) {
 func TestJSONFlag(t *testing.T) {
 	exempt := []string{
 		"master", "worker", "dashboard", // servers
-		"init", "vendor", "node drain", "master backup", "token revoke", "secret create", "secret rotate", // nothing on standard output
+		"init", "vendor", "node drain", "master backup", "token revoke", "user set", "user reset", "secret create", "secret rotate", // nothing on standard output
 		"job report", "token create", "secret authority", "secret worker", "completion", "help", // the output is a file in a format of its own
 	}
 	visitCommands(app(io.Discard, io.Discard).Commands, "", func(name string, c *cli.Command) {

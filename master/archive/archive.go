@@ -26,13 +26,15 @@ import (
 // Config sets up an Archive.
 type Config struct {
 	Dir string
-	// Bytes limits the disk space of ended jobs. The journals of the oldest ones are removed first. Default: 1 GiB.
+	// Bytes limits the disk space of ended jobs. The user who has most loses the oldest journals first. Default: 1 GiB.
 	Bytes int64
 	// Age limits how long they are kept. Default: 30 days.
 	Age time.Duration
 	// Known returns the jobs that the master knows, and whether they have ended. The others are removed. It returns nil, and nothing is removed, until
 	// the master knows at least the jobs that it knew before it restarted.
 	Known func() map[string]bool
+	// Owner returns the user of a job, or "" if that is unknown. Default: it is unknown.
+	Owner func(job string) string
 	// Logs calls add with each line that a job has logged. After an error it is tried again, unless this is the last time. Default: there are no logs.
 	Logs func(ctx context.Context, job string, last bool, add func(journal.LogLine) error) error
 	// HasRoom reports whether this many bytes may be written. What is refused is missing from the journals and logs. Default: anything may.
@@ -46,6 +48,9 @@ func (c Config) withDefaults() Config {
 	c.Bytes, c.Age = cmp.Or(c.Bytes, 1<<30), cmp.Or(c.Age, 30*24*time.Hour)
 	if c.Ended == nil {
 		c.Ended = func(string) {}
+	}
+	if c.Owner == nil {
+		c.Owner = func(string) string { return "" }
 	}
 	if c.HasRoom == nil {
 		c.HasRoom = func(int) bool { return true }

@@ -239,8 +239,9 @@ func TestLogs(t *testing.T) {
 func TestPrune(t *testing.T) {
 	now := time.Now()
 	dir := filepath.Join(t.TempDir(), "masters[1]")
-	known := map[string]bool{"running": false, "new": true, "large": true, "older": true, "old": true}
-	a, err := Open(Config{Dir: dir, Bytes: 3000, Age: time.Hour, Known: func() map[string]bool { return known }, Log: slog.New(slog.DiscardHandler)})
+	known := map[string]bool{"running": false, "new": true, "large": true, "older": true, "old": true, "bobs": true}
+	owner := func(job string) string { return map[string]string{"bobs": "bob"}[job] }
+	a, err := Open(Config{Dir: dir, Bytes: 3000, Owner: owner, Age: time.Hour, Known: func() map[string]bool { return known }, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -249,7 +250,7 @@ func TestPrune(t *testing.T) {
 		size int
 		age  time.Duration
 	}{{"running.journal", 9000, 2 * time.Hour}, {"new.journal", 500, 0}, {"new.logs", 500, 0}, {"large.journal", 1500, time.Minute}, {"older.journal", 1000, 2 * time.Minute},
-		{"old.journal", 1, 2 * time.Hour}, {"forgotten.journal", 1, 30 * time.Minute}} {
+		{"bobs.journal", 400, 30 * time.Minute}, {"old.journal", 1, 2 * time.Hour}, {"forgotten.journal", 1, 30 * time.Minute}} {
 		path := filepath.Join(dir, f.name)
 		if err := errors.Join(os.WriteFile(path, make([]byte, f.size), 0o600), os.Chtimes(path, now, now.Add(-f.age))); err != nil {
 			t.Fatalf("file %d: %v", i, err)
@@ -265,7 +266,7 @@ func TestPrune(t *testing.T) {
 	for _, f := range files {
 		names = append(names, f.Name())
 	}
-	if got, want := strings.Join(names, " "), "large.journal new.journal new.logs running.journal"; err != nil || got != want {
+	if got, want := strings.Join(names, " "), "bobs.journal large.journal new.journal new.logs running.journal"; err != nil || got != want {
 		t.Errorf("%s are left, want %s (%v)", got, want, err)
 	}
 }

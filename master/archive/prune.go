@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"fletch/master/state"
 )
 
 // storedJob describes the files of an ended job.
@@ -26,14 +28,15 @@ func (a *Archive) prune(now time.Time) {
 	total := int64(0)
 	for _, k := range a.stored(func(job string) bool { ended, isKnown := known[job]; return ended || !isKnown }) {
 		_, isKnown := known[k.job]
-		age := now.Sub(k.at)
-		if total += k.bytes; total > a.config.Bytes || age > a.config.Age || !isKnown && age > pruneInterval {
+		if age := now.Sub(k.at); age > a.config.Age || !isKnown && age > pruneInterval {
+			a.remove(k)
+		} else if total += k.bytes; total > a.config.Bytes {
 			a.remove(k)
 		}
 	}
 }
 
-// Shrink removes the journals and logs of the oldest ended jobs, until it has freed enough bytes or at most keep bytes are left. It returns what it has
+// Shrink removes the journals and logs of ended jobs in the same order, until it has freed enough bytes or at most keep bytes are left. It returns what it has
 // freed. It needs neither Run nor the master's state.
 func (a *Archive) Shrink(bytes, keep int64) (freed int64) {
 	ended := a.stored(func(job string) bool { e := a.entry(job); return e != nil && e.hasEnded() })
@@ -51,7 +54,7 @@ func (a *Archive) Shrink(bytes, keep int64) (freed int64) {
 	return freed
 }
 
-// stored returns the files of the selected jobs, the latest job first.
+// stored returns the files of the selected jobs. The last one is the oldest of the user who has most.
 func (a *Archive) stored(selected func(job string) bool) []*storedJob {
 	files, err := os.ReadDir(a.config.Dir)
 	if err != nil {
@@ -74,7 +77,8 @@ func (a *Archive) stored(selected func(job string) bool) []*storedJob {
 			jobs[job].at = info.ModTime()
 		}
 	}
-	return slices.SortedFunc(maps.Values(jobs), func(x, y *storedJob) int { return y.at.Compare(x.at) })
+	byAge := slices.SortedFunc(maps.Values(jobs), func(x, y *storedJob) int { return x.at.Compare(y.at) })
+	return state.FairOrder(byAge, func(k *storedJob) (string, int64) { return a.config.Owner(k.job), k.bytes })
 }
 
 func (a *Archive) remove(k *storedJob) {

@@ -39,7 +39,7 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings [
 		if s.Job(c.ID) != nil {
 			err = errSubmitted
 		} else if err == nil {
-			err = cmp.Or(l.checkTurn(s, c), s.CheckDirectory(c.Graph))
+			err = cmp.Or(l.checkTurn(s, c), s.CheckDirectory(c.Graph), l.checkQuota(s, draft))
 		}
 	})
 	if err = fault.WithClass(fault.Permanent, err); l.drafts[c.ID] != nil {

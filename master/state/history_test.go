@@ -114,3 +114,36 @@ func TestHistoryGoesByTheEnd(t *testing.T) {
 		t.Errorf("of the jobs 0, 1 and 2 are known %v %v %v", m.Job("0") != nil, m.Job("1") != nil, m.Job("2") != nil)
 	}
 }
+
+// TestHistoryIsShared has ann flood the history after bob's only job.
+func TestHistoryIsShared(t *testing.T) {
+	g, splits := parseGraph(t, "read 1\nwrite 0")
+	for name, test := range map[string]struct {
+		jobs, bytes  int
+		later        time.Duration
+		legacy, kept bool
+	}{
+		"many jobs":      {jobs: maxHistory, kept: true},
+		"large jobs":     {jobs: 70, bytes: 1 << 20, kept: true},
+		"bob has left":   {jobs: maxHistory, later: protectedFor},
+		"the log of 1.8": {jobs: maxHistory, legacy: true},
+	} {
+		m := New()
+		run := func(id, user string, at time.Time, args ...string) {
+			submit := Submit{ID: id, Graph: g, Splits: splits, User: user, At: at, Args: args, Legacy: test.legacy}
+			for _, c := range []Command{Planner.Submit(submit), Cancel{Job: id, User: user, At: at}} {
+				if _, err := m.Apply(c); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		start := time.Unix(1, 0)
+		run("bobs", "bob from here", start)
+		for i := range test.jobs {
+			run(fmt.Sprint(i), fmt.Sprint("ann from ", i), start.Add(test.later), strings.Repeat("x", test.bytes))
+		}
+		if job, entry := m.Job("bobs") != nil, m.Audit()[0].Subject == "bobs"; job != test.kept || entry != test.kept || (m.Job("0") == nil) != test.kept {
+			t.Errorf("%s: bob's job is kept: %t, its audit entry: %t, and ann's first job: %t", name, job, entry, m.Job("0") != nil)
+		}
+	}
+}
