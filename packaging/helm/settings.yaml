@@ -19,6 +19,7 @@ master:
   - peers
   - secret
   - traces
+  - worker-kinds
   - worker-pods
 worker:
   - advertise
