@@ -33,26 +33,29 @@ type agent struct {
 	metrics *metrics
 	blocks  *transfer.Handler // serves them to other workers
 
-	term     uint64      // the highest that a leader has named
-	epoch    uint64      // of the latest Welcome; zero before the first
-	epochs   *api.Epochs // of all workers, from the latest message of a leader; nil before
-	jobs     map[string]*job
-	staging  map[string][]string // by job, the staging directories of all jobs of the cluster
-	staged   map[string][]string // the value of staging before the latest Welcome
-	attempts map[string]*attempt // waiting or running
-	outcomes outcomes
-	held     map[string]*job // by attempt, the job whose committed output it is
-	checked  map[file]bool   // those that can be used
-	fetching map[file]bool   // those that are being fetched
-	children map[*child]bool // all executors, including the spare
-	spare    *child          // started, without a job; nil if there is none
-	spareAt  time.Time       // when to start the next spare after one has died
-	program  string          // SHA-256 of the program that the next spare runs: the latest job's; empty for this program
-	number   int             // of the next directory
-	ticked   time.Time       // when tick was last called
-	leaving  leaving
-	copied   []*api.Copied // for the next heartbeat
-	rates    rates
+	term      uint64      // the highest that a leader has named
+	epoch     uint64      // of the latest Welcome; zero before the first
+	epochs    *api.Epochs // of all workers, from the latest message of a leader; nil before
+	jobs      map[string]*job
+	staging   map[string][]string // by job, the staging directories of all jobs of the cluster
+	staged    map[string][]string // the value of staging before the latest Welcome
+	attempts  map[string]*attempt // waiting or running
+	outcomes  outcomes
+	held      map[string]*job // by attempt, the job whose committed output it is
+	checked   map[file]bool   // those that can be used
+	fetching  map[file]bool   // those that are being fetched
+	children  map[*child]bool // all executors, including the spare
+	spare     *child          // started, without a job; nil if there is none
+	spareAt   time.Time       // when to start the next spare after one has died
+	program   string          // SHA-256 of the program that the next spare runs: the latest job's; empty for this program
+	number    int             // of the next directory
+	ticked    time.Time       // when tick was last called
+	leaving   leaving
+	copied    []*api.Copied // for the next heartbeat
+	probed    []*api.Probed // likewise
+	rates     rates
+	disk      disk
+	unstarted error // why the latest job could not be started, or nil
 }
 
 func newAgent(ctx context.Context, w *Worker, g *errgroup.Group) *agent {
@@ -87,6 +90,7 @@ func (a *agent) loop() error {
 				return err
 			}
 			a.tick(time.Now())
+			a.checkDisk(time.Now())
 		case within := <-a.shutdownWithin:
 			a.beginShutdown(within)
 		case <-a.ctx.Done():
@@ -173,7 +177,7 @@ func (a *agent) hello() *api.Hello {
 		Id: a.ID(), Incarnation: a.incarnation, Cluster: cmp.Or(a.dir.identity.Cluster, a.config.Cluster), Address: a.address, Version: a.config.Version,
 		Pid: pid, Slots: int32(a.config.Slots), MemoryBytes: a.config.MemoryBytes, Epoch: a.epoch,
 		Leaving: a.leaving.begun(), Build: plugins.ThisProgram(), Protocol: api.Protocol, Confined: a.hidden != nil, Unconfined: a.unconfinedReason, Limited: a.groups != nil,
-		UnconfinedSecrets: a.config.UnconfinedSecrets, Mounts: mountNamespace(), Landlock: uint32(a.landlock),
+		UnconfinedSecrets: a.config.UnconfinedSecrets, Mounts: mountNamespace(), Landlock: uint32(a.landlock), Probes: true,
 	}
 	h.Running = append(slices.Collect(maps.Keys(a.attempts)), a.outcomes.names(a.epoch)...)
 	h.Jobs = slices.Collect(maps.Keys(a.jobs))
@@ -199,7 +203,7 @@ func (a *agent) welcome(m *api.Welcome) error {
 	a.epoch = m.GetEpoch()
 	a.staged, a.staging = a.staging, map[string][]string{} // jobs may have ended meanwhile, and the leader names the others next
 	a.outcomes.resendAll()
-	a.copied = nil // the leader orders again what it still wants
+	a.copied, a.probed = nil, nil // the leader orders again what it still wants
 	a.restartRates(m)
 	return nil
 }
@@ -243,6 +247,8 @@ func (a *agent) handle(m *api.MasterMessage) {
 		a.leave(time.Duration(m.Leave.GetForMillis()) * time.Millisecond)
 	case *api.MasterMessage_Copy:
 		a.copyOutputs(m.Copy)
+	case *api.MasterMessage_Probe:
+		a.probe(m.Probe)
 	case *api.MasterMessage_Rates:
 		a.granted(m.Rates)
 	case *api.MasterMessage_Released:

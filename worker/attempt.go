@@ -52,7 +52,7 @@ func (a *agent) start(m *api.StartOrder) {
 	}
 	j := a.jobs[m.GetJob()]
 	if j == nil {
-		a.refuse(name, errNoJob)
+		a.refuse(name, errors.Join(errNoJob, a.unstarted))
 		return
 	}
 	if step == nil {
@@ -211,6 +211,10 @@ func (a *agent) finish(t *attempt, m *api.AttemptEnded) {
 func (a *agent) conclude(epoch uint64, m *api.AttemptEnded) {
 	m.Epoch = epoch
 	a.outcomes.add(m)
+	if lacksSpace(m) || a.namesDisk(m) {
+		a.outcomes.hold(m.GetAttempt(), true)
+		a.disk.failures = append(a.disk.failures, m)
+	}
 	a.link.wake()
 }
 
@@ -227,6 +231,7 @@ func (a *agent) heartbeat(repeat time.Duration) beat {
 	m := &api.Heartbeat{Ended: ended, ResidentBytes: a.residentBytes(), Leaving: a.leaving.begun(), Ending: a.leaving.ending, Kept: !a.leaving.savedAt.IsZero()}
 	m.ForGood = a.leaving.begun() && !a.leaving.shutdown
 	m.Copied, a.copied = a.copied, nil
+	m.Probed, a.probed, m.DiskFiller = a.probed, nil, a.disk.filler
 	for name, t := range a.attempts {
 		if t.sent {
 			m.Progress = append(m.Progress, &api.AttemptProgress{Attempt: name, Rows: t.rows, Bytes: t.bytes, FileBytes: t.fileBytes, Calls: api.CallCountsOf(t.calls)})

@@ -3,7 +3,6 @@ package worker
 import (
 	"time"
 
-	"fletch/internal/machine"
 	"fletch/plugins"
 )
 
@@ -12,7 +11,7 @@ const pluginsFor = time.Hour
 
 // collect removes from a store what no job needed at a time. It keeps a cache only if the disk has as much free space as the store takes, and
 // room for the largest archive and its unpacked files besides.
-func collect(store *plugins.Store, dir string, needed map[string]bool, at time.Time) error {
+func collect(store *plugins.Store, space func() (size, free int64), needed map[string]bool, at time.Time) error {
 	stored, err := store.List()
 	if err != nil {
 		return err
@@ -21,7 +20,7 @@ func collect(store *plugins.Store, dir string, needed map[string]bool, at time.T
 	for _, s := range stored {
 		wanted += s.Size
 	}
-	if size, free := machine.Disk(dir); size == 0 || free >= wanted {
+	if size, free := space(); size == 0 || free >= wanted {
 		at = at.Add(-pluginsFor)
 	}
 	return store.Collect(func(sha256 string) bool { return needed[sha256] }, at)
@@ -37,7 +36,7 @@ func (a *agent) collectFiles() {
 	}
 	a.group.Go(func() error {
 		for _, store := range []*plugins.Store{a.plugins, a.archives} {
-			a.warn("remove unneeded plugins and files", collect(store, a.dir.path, needed, at))
+			a.warn("remove unneeded plugins and files", collect(store, a.diskSpace, needed, at))
 		}
 		return nil
 	})

@@ -8,17 +8,13 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/disktest"
 	"fletch/plugins"
 )
 
 // TestCacheYieldsToJobs checks that the files of ended jobs stay only on a disk with room.
 func TestCacheYieldsToJobs(t *testing.T) {
-	if !disktest.OwnMounts(t) {
-		return
-	}
 	for size, want := range map[int64][]string{100 << 20: {"needed", "new"}, 10 << 30: {"needed", "ended", "new"}} {
-		dir := disktest.Small(t, size)
+		dir := t.TempDir()
 		store, err := plugins.NewCache(dir)
 		if err != nil {
 			t.Fatal(err)
@@ -32,7 +28,7 @@ func TestCacheYieldsToJobs(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if err := collect(store, dir, map[string]bool{sum("needed"): true}, at); err != nil {
+		if err := collect(store, func() (int64, int64) { return size, size }, map[string]bool{sum("needed"): true}, at); err != nil {
 			t.Fatal(err)
 		}
 		kept := slices.DeleteFunc(texts, func(text string) bool { _, ok := store.Path(sum(text)); return !ok })

@@ -54,6 +54,8 @@ type Config struct {
 	// MemoryBytes is what executors and blocks may use together. Default: half of the machine's memory, or of the
 	// cgroup's limit.
 	MemoryBytes int64
+	// DiskBytes is what the worker may store in Dir. Default: all that its file system has.
+	DiskBytes int64
 	// StuckAfter is how long an attempt may go without finishing a record. Default: 10 minutes.
 	StuckAfter time.Duration
 	// Executable is the program whose command "executor serve" is an executor. Default: this program.

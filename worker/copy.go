@@ -17,11 +17,8 @@ import (
 // the holder of something that readers can't fetch. A crash at any point ends this worker's epoch, and the copies with it.
 func (a *agent) copyOutputs(m *api.CopyOrder) {
 	j, broken := a.holding(m.GetJob())
-	access := transfer.Access{}
-	if creds := a.config.Credentials; creds != nil {
-		access.Tickets, _ = creds.Tickets(m.GetJob())
-		access.Protect = creds.Protect
-	}
+	access := a.access()
+	access.Tickets, _ = a.config.Credentials.Tickets(m.GetJob())
 	path := a.directory("copy") // outside the job's directory, to which its code can write
 	a.group.Go(func() error {
 		client := transfer.NewClient(m.GetJob(), access)
@@ -83,6 +80,8 @@ func (a *agent) keepCopy(j *job, name, path string) error {
 	case a.leaving.begun():
 		return errors.New("it is leaving too")
 	case a.held[name] != nil:
+	case path == "" && a.disk.last.nearlyFull():
+		return errors.New("its disk is nearly full")
 	case path == "":
 		return errNotCopied
 	default:

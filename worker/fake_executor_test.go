@@ -245,6 +245,18 @@ func (x *fakeExecutor) perform(attempt, script string, stop <-chan struct{}) err
 		return fault.WithClass(fault.User, err)
 	case "relative":
 		return os.WriteFile(rest, []byte("x"), 0o600)
+	case "store", "unlinked": // keeps this many MiB in its TMPDIR
+		f, err := os.CreateTemp("", "")
+		if err != nil {
+			return err
+		}
+		if _, err = unix.Dup(int(f.Fd())); err == nil && word == "unlinked" {
+			err = os.Remove(f.Name())
+		}
+		if err == nil {
+			_, err = f.Write(make([]byte, n<<20))
+		}
+		return err
 	case "litter":
 		return os.WriteFile(filepath.Join(x.load.Dir, attempt+".tmp"), []byte("x"), 0o600)
 	case "open": // logs the contents of an output

@@ -36,7 +36,10 @@ func (a *agent) handler() http.Handler {
 	mux.Handle("GET /v1/jobs/{job}/logs", forMasters(http.HandlerFunc(a.serveLogs)))
 	mux.Handle("GET /v1/jobs/{job}/stack", forMasters(http.HandlerFunc(a.serveStack)))
 	mux.Handle("/", serve.Health(a.isLive, a.isReady, forRoles(trust.Reader, trust.Submitter, trust.Admin), a.metrics.registry))
-	return mux
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set(transfer.WorkerHeader, a.id)
+		mux.ServeHTTP(w, r)
+	})
 }
 
 // forMasters admits only masters and holders of the secret. Users get logs from the masters, which know each job's owner.

@@ -37,7 +37,7 @@ func (a *agent) order(m *api.JobOrder) {
 		return
 	}
 	j, err := a.newJob(m, a.directory(m.GetJob()))
-	if err != nil {
+	if a.unstarted = err; err != nil {
 		// Its attempts fail, because the job is unknown here.
 		a.config.Log.Error("could not start a job", "job", m.GetJob(), "error", err)
 		return

@@ -15,7 +15,6 @@ import (
 	"fletch/api"
 	"fletch/fault"
 	"fletch/internal/backoff"
-	"fletch/internal/machine"
 	"fletch/internal/queue"
 )
 
@@ -195,7 +194,7 @@ func (l *link) sendHeartbeats(ctx context.Context, stream workerStream, every ti
 			if !ok {
 				return context.Canceled
 			}
-			beat.message.DiskBytes, beat.message.DiskFreeBytes = machine.Disk(l.agent.dir.work())
+			beat.message.DiskBytes, beat.message.DiskFreeBytes = l.agent.diskSpace()
 			if err := stream.Send(&api.WorkerMessage{Message: &api.WorkerMessage_Heartbeat{Heartbeat: beat.message}}); err != nil {
 				return nil // the receiver learns why
 			}

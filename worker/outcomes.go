@@ -19,6 +19,7 @@ type outcomes struct {
 type outcome struct {
 	ended *api.AttemptEnded
 	sent  time.Time // on the current stream; zero before
+	held  bool      // it is not sent yet, and may still change
 }
 
 func (o *outcomes) add(ended *api.AttemptEnded) {
@@ -31,6 +32,13 @@ func (o *outcomes) add(ended *api.AttemptEnded) {
 }
 
 func (o *outcomes) has(attempt string) bool { return o.by[attempt] != nil }
+
+// hold says whether an end has to wait. It may have been dropped with its epoch.
+func (o *outcomes) hold(attempt string, held bool) {
+	if x := o.by[attempt]; x != nil {
+		x.held = held
+	}
+}
 
 // acknowledge forgets the ends of attempts.
 func (o *outcomes) acknowledge(attempts []string) {
@@ -68,7 +76,7 @@ const heartbeatBytes = 1 << 20
 func (o *outcomes) take(now time.Time, repeat time.Duration) (ended []*api.AttemptEnded, more bool) {
 	size := 0
 	for _, x := range o.list {
-		if !x.sent.IsZero() && now.Sub(x.sent) < repeat {
+		if x.held || !x.sent.IsZero() && now.Sub(x.sent) < repeat {
 			continue
 		}
 		if size > heartbeatBytes {

@@ -88,9 +88,10 @@ func (a *agent) measure(c *child) {
 // jobUsages returns what each job has used, for a heartbeat.
 func (a *agent) jobUsages() (all []*api.JobUsage) {
 	for id, j := range a.jobs {
-		m := &api.JobUsage{Job: id, CpuNanos: j.usage.cpuNanos, PeakBytes: j.usage.peakBytes}
+		m := &api.JobUsage{Job: id, CpuNanos: j.usage.cpuNanos, PeakBytes: j.usage.peakBytes, MemoryBytes: j.outputs.bytes.Load(), DiskBytes: a.disk.last.jobs[id].bytes}
 		if j.child != nil {
 			m.CpuNanos += j.child.cpuNanos.Load()
+			m.MemoryBytes += j.child.resident + j.child.programBytes.Load()
 		}
 		all = append(all, m)
 	}

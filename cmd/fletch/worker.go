@@ -22,7 +22,7 @@ type workerSettings struct {
 	secret, metrics, sandbox            string
 	masters                             []string
 	slots, parallelism                  int
-	memory                              int64
+	memory, disk                        int64
 	stuck, shutdown                     time.Duration
 	insecure, unconfined                bool
 	unconfinedSecrets, ephemeral        bool
@@ -41,6 +41,7 @@ func (s *workerSettings) section() config.Section {
 		{Name: "slots", Usage: "run up to `N` attempts at a time, besides those that wait for a store (default: 2 for each core)", Value: config.Count(&s.slots, 1, 1<<14)},
 		{Name: "parallelism", Usage: "let a job use `N` cores at a time (default: all)", Value: config.Count(&s.parallelism, 1, 4096)},
 		{Name: "memory", Usage: "use up to `SIZE`, such as 8GiB (default: half of the memory)", Value: config.Size(&s.memory, machine.LeastMemory, 1<<60)},
+		{Name: "disk", Usage: "store up to `SIZE` in DIR, such as 100GiB (default: all that its file system has)", Value: config.Size(&s.disk, 64<<20, 1<<60)},
 		{Name: "stuck-after", Usage: "stop an attempt that finishes no record for `DURATION` (default: 10m)", Value: config.Duration(&s.stuck, time.Second)},
 		{Name: "leave-within", Usage: "after SIGTERM, finish running attempts for up to `DURATION` (default: 30s)", Value: config.Duration(&s.shutdown, time.Second)},
 		{Name: "ephemeral", Usage: "after SIGTERM, leave for good: hand the results of finished tasks to other workers", Value: config.Switch(&s.ephemeral)},
@@ -120,7 +121,7 @@ func (s *workerSettings) run(c *cli.Context) (err error) {
 	w, err := worker.New(worker.Config{
 		Credentials: creds, Metrics: s.metrics, Unconfined: s.unconfined, Sandbox: s.sandbox, Hide: slices.Concat(s.hide, secretPaths(s.secret), siblingMasterDir(s.dir)),
 		Dir: s.dir, ID: s.id, Cluster: s.cluster, Masters: s.masters, Listen: s.listen, Advertise: s.advertise, Insecure: s.insecure, UnconfinedSecrets: s.unconfinedSecrets,
-		Version: thisVersion().String(), Slots: s.slots, Parallelism: s.parallelism, MemoryBytes: s.memory, StuckAfter: s.stuck, Ephemeral: s.ephemeral, Log: log,
+		Version: thisVersion().String(), Slots: s.slots, Parallelism: s.parallelism, MemoryBytes: s.memory, DiskBytes: s.disk, StuckAfter: s.stuck, Ephemeral: s.ephemeral, Log: log,
 	})
 	if err != nil {
 		return err

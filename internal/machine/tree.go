@@ -2,6 +2,7 @@ package machine
 
 import (
 	"io/fs"
+	"iter"
 	"os"
 	"strconv"
 	"strings"
@@ -11,7 +12,7 @@ import (
 const (
 	// clockTick is the unit of times in /proc, whatever the kernel's own frequency is.
 	clockTick = 10 * time.Millisecond
-	// maxThreads limits the threads whose children TreeUsage looks for, and maxProcesses the processes that it reads.
+	// maxThreads limits the threads whose children tree looks for, and maxProcesses the processes that it reads.
 	maxThreads, maxProcesses = 1024, 4096
 	// forkedOnly is the kernel's flag of a process that has not executed a program of its own.
 	forkedOnly = 0x40
@@ -28,13 +29,9 @@ type Usage struct {
 // TreeUsage measures a process and its descendants, of which the first own generations are not programs. It can miss processes that end
 // meanwhile, and returns zero if there is no such process.
 func TreeUsage(pid, own int) (u Usage) {
-	type process struct{ pid, generation int }
 	var files int64
-	all, left := []process{{pid, 0}}, maxThreads
-	for i := 0; i < len(all) && i < maxProcesses; i++ { // all grows
-		p := all[i]
-		dir := "/proc/" + strconv.Itoa(p.pid)
-		text, _ := os.ReadFile(dir + "/stat") //nolint:errcheck // it has ended
+	for p := range tree(pid) {
+		text, _ := os.ReadFile(p.dir() + "/stat") //nolint:errcheck // it has ended
 		s := parseStat(string(text))
 		if u.ProgramCPU += s.waitedCPU; p.generation < own {
 			u.OwnCPU += s.cpu
@@ -42,23 +39,37 @@ func TreeUsage(pid, own int) (u Usage) {
 			resident, mapped := ResidentAndMapped(p.pid)
 			u.ProgramCPU, u.ProgramBytes, files = u.ProgramCPU+s.cpu, u.ProgramBytes+resident-mapped, max(files, mapped)
 		}
-		threads := []string{strconv.Itoa(p.pid)}
-		if left > 0 {
-			threads, _ = fs.Glob(os.DirFS(dir+"/task"), "*") //nolint:errcheck // the pattern is valid
-			threads = threads[:min(len(threads), left)]
-			left -= len(threads)
-		}
-		for _, thread := range threads {
-			children, _ := os.ReadFile(dir + "/task/" + thread + "/children") //nolint:errcheck // it has ended
-			for child := range strings.FieldsSeq(string(children)) {
-				if pid, err := strconv.Atoi(child); err == nil {
-					all = append(all, process{pid, p.generation + 1})
+	}
+	u.ProgramBytes += files
+	return u
+}
+
+type process struct{ pid, generation int }
+
+func (p process) dir() string { return "/proc/" + strconv.Itoa(p.pid) }
+
+// tree yields a process and its descendants, parents first.
+func tree(pid int) iter.Seq[process] {
+	return func(yield func(process) bool) {
+		all, left := []process{{pid, 0}}, maxThreads
+		for i := 0; i < len(all) && i < maxProcesses && yield(all[i]); i++ { // all grows
+			p, dir := all[i], all[i].dir()
+			threads := []string{strconv.Itoa(p.pid)}
+			if left > 0 {
+				threads, _ = fs.Glob(os.DirFS(dir+"/task"), "*") //nolint:errcheck // the pattern is valid
+				threads = threads[:min(len(threads), left)]
+				left -= len(threads)
+			}
+			for _, thread := range threads {
+				children, _ := os.ReadFile(dir + "/task/" + thread + "/children") //nolint:errcheck // it has ended
+				for child := range strings.FieldsSeq(string(children)) {
+					if pid, err := strconv.Atoi(child); err == nil {
+						all = append(all, process{pid, p.generation + 1})
+					}
 				}
 			}
 		}
 	}
-	u.ProgramBytes += files
-	return u
 }
 
 // stat has some fields of /proc/PID/stat.

@@ -49,6 +49,7 @@ type Connection struct {
 	jobs    map[string]*sentJob
 	stopped map[string]bool     // attempts whose stop was ordered
 	copies  map[string]*copying // that were ordered and not answered, by attempt
+	reach
 }
 
 // sentJob is what a worker has been told about a job.
@@ -157,7 +158,7 @@ func (l *Coordinator) connect(now time.Time, c *Connection) {
 	}
 	l.scheduler.Put(w.view())
 	delete(l.awaited, w.id)
-	l.excluded = nil
+	l.excluded, l.probing.current = nil, false
 	// A large result on a slow network looks like silence until all of it has arrived, and the worker begins its next connection with it.
 	// So that heartbeat gets twice the time, up to about a minute.
 	c.heard, c.timeout = now, silenceTimeout<<min(w.silences, 4)
@@ -238,6 +239,8 @@ func (l *Coordinator) Heartbeat(now time.Time, c *Connection, s *api.Heartbeat) 
 	}
 	l.observeStores(now, c.worker, s.GetStores())
 	l.observeUsage(c.worker, s.GetJobs())
+	l.hearProbes(now, c, s.GetProbed())
+	l.hearFiller(now, c)
 	for _, e := range s.GetEnded() {
 		l.end(now, c, e)
 	}

@@ -86,6 +86,7 @@ type Coordinator struct {
 	stepNumber uint64             // of the next try
 	arbiter    *ratelimit.Arbiter // the cluster's rate limits
 	faults     faults
+	probing    probing
 	excluded   exclusions // nil: it has to be computed again
 	// mixedAddresses is set if some workers are on other machines, and some can be reached only from this machine.
 	mixedAddresses bool
@@ -156,6 +157,7 @@ func (l *Coordinator) Advance(now time.Time) time.Time {
 	active := l.activeJobs(now)
 	l.readQuotas(active)
 	l.holdBack(now, active)
+	l.probeRoutes(now)
 	for _, s := range active {
 		j := l.jobs[s.ID]
 		l.sendStaging(j)
@@ -210,9 +212,10 @@ func (l *Coordinator) Tick(now time.Time) {
 	l.closeReleased(now)
 	l.setSlots(now)
 	l.sumHoldings()
+	l.enforceDiskQuotas(now)
 	for _, id := range sorted(l.jobs) {
 		l.watchJob(now, l.jobs[id])
 	}
 	l.watchSlots(now)
-	l.excluded = nil
+	l.excluded, l.probing.current = nil, false
 }

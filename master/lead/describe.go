@@ -81,6 +81,8 @@ func (j *job) callsIn(stage int) bool {
 func (l *Coordinator) status(now time.Time, w *worker) (state, reason string) {
 	state = w.state()
 	switch {
+	case state == "aside" && w.connection.cutOff != "":
+		return state, w.connection.cutOff
 	case state == "aside":
 		return state, fmt.Sprintf("it has failed %d times within %v, the last time: %s", maxFaults, faultWindow, cmp.Or(w.fault, "it was lost"))
 	case state != "ready":
@@ -88,9 +90,8 @@ func (l *Coordinator) status(now time.Time, w *worker) (state, reason string) {
 	}
 	able := false
 	for _, id := range sorted(l.jobs) {
-		if !l.excluded[id][w.id] {
-			able = true
-		} else if reason == "" {
+		able = able || !l.excluded[id][w.id] || l.jobs[id].machineFaults[w.id].cause != nil
+		if l.excluded[id][w.id] && reason == "" {
 			reason = fmt.Sprintf("job %s: %s", id, firstLine(l.whyExcluded(now, l.jobs[id], w)))
 		}
 	}
@@ -121,7 +122,7 @@ func (w *worker) state() string {
 		return "gone"
 	case w.leaving:
 		return "leaving"
-	case w.suspended:
+	case w.suspended || w.connection.cutOff != "":
 		return "aside"
 	}
 	return "ready"

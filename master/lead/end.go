@@ -25,6 +25,10 @@ func (l *Coordinator) end(now time.Time, c *Connection, e *api.AttemptEnded) {
 	if a.deciding {
 		return // the earlier report will be acknowledged
 	}
+	if a.disk = e.GetError().GetDisk(); a.disk == api.Error_CROWDED_OUT {
+		l.excuseCrowdedOut(now, c, a)
+		return
+	}
 	if e.GetError().GetOfMachine() && l.excludeWorker(now, a, e.GetError().GetMessage()) {
 		l.config.Log.Warn("an attempt failed because its machine lacks something", "attempt", a.name, "worker", a.worker.id, "error", e.GetError().GetMessage())
 		l.acknowledge(a, failed, true)
@@ -108,14 +112,13 @@ func (l *Coordinator) decideThen(a *attempt, command state.Command, then func(no
 			outcome = refused
 			l.config.Log.Debug("the end of an attempt was refused", "attempt", a.name, "worker", a.worker.id, "reason", err)
 		case isCommit:
-			outcome = succeeded
+			if outcome = succeeded; l.jobs[a.id.Job] != nil {
+				delete(l.jobs[a.id.Job].suspects, a.worker.id)
+			}
 		case isFail:
 			l.config.Log.Warn("an attempt failed", "attempt", a.name, "worker", a.worker.id, "error", fail.Message)
-			if fail.Class == fault.Retryable && err == nil {
-				a.worker.fault = firstLine(fail.Message)
-				if l.faults.add(a.worker.id, a.ordered, now) {
-					l.setSlots(now) // don't wait for Tick: a worker that can't start a job fails hundreds of attempts a second
-				}
+			if (fail.Class == fault.Retryable || a.disk == api.Error_BROKEN) && err == nil {
+				l.countFault(now, a, firstLine(fail.Message))
 				if c := a.worker.connection; c != nil {
 					delete(c.jobs, a.id.Job) // perhaps the worker could not start the job: describe the job again before the next attempt
 				}

@@ -32,6 +32,7 @@ type machineFault struct {
 	why     string
 	since   time.Time // attempts that were ordered before this failed for the same reason
 	retries int
+	cause   *job // set if the machine may be healthy: the job that is at fault, with which the exclusion ends
 }
 
 // exclusions holds, by job and worker ID, the workers that don't get the job's tasks.

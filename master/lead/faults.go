@@ -1,7 +1,13 @@
 package lead
 
 import (
+	"fmt"
+	"maps"
+	"strings"
 	"time"
+
+	"fletch/api"
+	"fletch/master/state"
 )
 
 const (
@@ -10,8 +16,9 @@ const (
 	faultWindow = 10 * time.Minute
 )
 
-// faults are the latest faults of each worker: attempts that failed for a reason that lies with the worker, and losses.
-// A worker with too many is suspended, unless most workers would be.
+// faults are the latest faults of each worker. The Coordinator keeps those that certainly lie with the worker: losses, failures of its
+// disk, and jobs that only others could run. A worker with too many is suspended, unless most workers would be. Each job keeps its other
+// failures, and avoids a worker with too many.
 type faults map[string][]time.Time
 
 // add records a fault of something that started at began. If it started before the latest fault, it is part of that
@@ -34,22 +41,69 @@ func (f faults) tooMany(worker string, now time.Time) bool {
 	return len(list) == maxFaults && now.Sub(list[0]) <= faultWindow
 }
 
-// setSlots tells the scheduler how many attempts each worker may run now. If more than half of the workers that could
+// countFault handles a failure that may lie with the attempt's worker.
+func (l *Coordinator) countFault(now time.Time, a *attempt, why string) {
+	w, j := a.worker, l.jobs[a.id.Job]
+	if a.disk == api.Error_BROKEN {
+		if w.fault = why; l.faults.add(w.id, a.ordered, now) {
+			l.setSlots(now) // don't wait for Tick: a worker that can't start a job fails hundreds of attempts a second
+		}
+		return
+	}
+	if j == nil {
+		return
+	}
+	if a.disk == api.Error_UNRELATED {
+		j.suspects[w.id] = why
+	}
+	_, known := j.machineFaults[w.id]
+	if j.faults.add(w.id, a.ordered, now) && j.faults.tooMany(w.id, now) && (known || 2*(len(j.machineFaults)+1) <= len(l.workers)) && l.hasSubstitute(now, j, w) {
+		l.avoid(now, j, w, j, fmt.Sprintf("the job has failed there %d times, the last time: %s", maxFaults, why))
+	}
+}
+
+// avoid excludes a worker from one job, unless it is already.
+func (l *Coordinator) avoid(now time.Time, j *job, w *worker, cause *job, why string) {
+	if l.whyExcluded(now, j, w) != "" {
+		return
+	}
+	u, known := j.machineFaults[w.id]
+	j.machineFaults[w.id], l.excluded = machineFault{why: why, since: now, retries: min(u.retries+count(known), maxDoublings), cause: cause}, nil
+	if !known && len(j.machineFaults) <= maxNamed {
+		l.note(j.state.ID, now, fmt.Sprintf("worker %s gets none of its tasks for a while: %s", w.id, why))
+	}
+}
+
+// settleFaults ends the exclusions that an ended job has caused. If it has succeeded, each worker on which it kept failing has a fault.
+func (l *Coordinator) settleFaults(now time.Time, j *job) {
+	for _, other := range l.jobs {
+		maps.DeleteFunc(other.machineFaults, func(_ string, u machineFault) bool { return u.cause == j })
+	}
+	for id, why := range j.suspects {
+		if w := l.workers[id]; w != nil && j.state.Status == state.Succeeded {
+			w.fault = why
+			l.faults.add(id, now, now)
+		}
+	}
+}
+
+// setSlots tells the scheduler how many attempts each worker may run now. If more than half of the workers of a kind that could
 // work would be suspended, the fault is not theirs, and none is suspended.
 func (l *Coordinator) setSlots(now time.Time) {
-	available, suspended := 0, 0
+	kind := func(w *worker) string { return strings.Join(w.kind.Labels, ",") }
+	available, suspended := map[string]int{}, map[string]int{}
 	for _, w := range l.workers {
 		w.suspended = false
 		if w.slots() == 0 {
 			continue
 		}
-		available++
+		available[kind(w)]++
 		if w.suspended = l.faults.tooMany(w.id, now); w.suspended {
-			suspended++
+			suspended[kind(w)]++
 		}
 	}
 	for _, w := range l.workers {
-		w.suspended = w.suspended && 2*suspended <= available
+		w.suspended = w.suspended && 2*suspended[kind(w)] <= available[kind(w)]
 		l.scheduler.SetSlots(w.id, w.slots())
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"fletch/api"
 	"fletch/master/schedule"
+	"fletch/master/state"
 )
 
 // TestSuspension makes workers fail too often, one after the other. With the third of four, the workers are not to blame.
@@ -39,5 +40,30 @@ func TestSuspension(t *testing.T) {
 	}
 	if l.setSlots(now.Add(2 * faultWindow)); l.workers["w0"].suspended {
 		t.Error("faults are not forgotten")
+	}
+}
+
+// TestFailuresOfOneJob has jobs that fail on one worker. Each avoids it, but only those that succeed elsewhere count against it.
+func TestFailuresOfOneJob(t *testing.T) {
+	w := newWorld(t)
+	one, two := w.connect(&api.Hello{Id: "w1", Slots: 1}), w.connect(&api.Hello{Id: "w2", Slots: 1})
+	for i := range 2 * maxFaults {
+		id := fmt.Sprint("j", i)
+		w.submit(id, 10, state.Settings{})
+		for range maxFaults {
+			one.finish(1, &api.Error{Message: "no route to the database"})
+		}
+		if d := w.describe("w1"); len(one.started) > 0 || d.GetState() != "ready" {
+			t.Fatalf("job %s runs %v on %v", id, names(one.started), d)
+		}
+		if i < maxFaults {
+			w.cancel(id)
+		}
+		w.pass(TickInterval)
+		w.finishAll(two)
+		w.pass(TickInterval)
+	}
+	if got := w.suspended(); got != "w1" {
+		t.Errorf("%q are suspended", got)
 	}
 }

@@ -23,6 +23,10 @@ type job struct {
 	unmet         string                  // the latest event about that
 	faultNeeds    plan.Needs              // of the task with the latest machine fault
 	expiring      bool                    // its deadline has passed
+	aborting      bool                    // an Abort is proposed
+	faults        faults                  // of its attempts
+	suspects      map[string]string       // by worker, the error of its latest attempt there, if the worker may be why that failed
+	cutOff        []string                // the suspended workers that its events name
 	producers     map[int]*producers      // by stage
 	machineFaults map[string]machineFault // by ID, workers whose machines lack something
 	staging       *api.StagingOrder       // what the workers were told; nil before
@@ -57,7 +61,7 @@ func newJob(s *state.Job) *job {
 	return &job{
 		state: s, producers: map[int]*producers{}, machineFaults: map[string]machineFault{}, mayHaveCommitted: s.Decided, endedBefore: s.Status.Ended(),
 		planners: map[*Connection]bool{}, released: map[release]bool{}, usage: usage{byWorker: map[string]state.Usage{}},
-		renewal: renewal{open: map[*Connection]time.Time{}, failures: map[string]int{}}, slotWait: slotWait{unnoted: map[string]time.Duration{}},
+		renewal: renewal{open: map[*Connection]time.Time{}, failures: map[string]int{}}, faults: faults{}, suspects: map[string]string{}, slotWait: slotWait{unnoted: map[string]time.Duration{}},
 	}
 }
 
@@ -123,6 +127,7 @@ func (c *Connection) sendStaging(j *job) {
 // releaseJob ends a job on the workers. It also has what the job has staged removed.
 func (l *Coordinator) releaseJob(now time.Time, id string, j *job) {
 	delete(l.jobs, id)
+	l.settleFaults(now, j)
 	l.arbiter.Withdraw(func(s ratelimit.Source) bool { return s.Job == id })
 	for _, w := range sorted(l.workers) {
 		l.workers[w].endJob(id)

@@ -248,7 +248,7 @@ func TestLeavingTooSlowly(t *testing.T) {
 func TestFaultyWorker(t *testing.T) {
 	w := newWorld(t)
 	one, two := w.connect(&api.Hello{Id: "w1", Slots: 1}), w.connect(&api.Hello{Id: "w2", Slots: 1})
-	broken := &api.Error{Class: uint32(fault.Retryable), Message: "the disk is full"}
+	broken := &api.Error{Class: uint32(fault.Retryable), Message: "the disk is full", Disk: api.Error_BROKEN}
 	w.submit("a", 20, state.Settings{MaxRetryable: 10})
 	for failed := 0; len(one.started) > 0; failed++ { // faster than time passes
 		if failed == maxFaults {

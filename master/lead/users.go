@@ -67,7 +67,7 @@ func (l *Coordinator) sumHoldings() {
 		j.memoryBytes, j.diskBytes = 0, 0
 	}
 	for _, w := range l.workers {
-		if w.connection == nil {
+		if w.connection == nil || w.handover != nil { // what is handed over would count twice
 			continue
 		}
 		for _, m := range w.connection.last.GetJobs() {

@@ -46,9 +46,10 @@ type attempt struct {
 	rows, bytes int64
 	fileBytes   int64
 	calls       plan.CallCounts
-	deciding    bool // its end is proposed
-	recalled    bool // see schedule.Stop
-	moves       int  // state.Job.Moves when it was ordered; zero if that is unknown
+	deciding    bool           // its end is proposed
+	disk        api.Error_Disk // of its failure
+	recalled    bool           // see schedule.Stop
+	moves       int            // state.Job.Moves when it was ordered; zero if that is unknown
 }
 
 // since returns the earliest known time at which the attempt existed.
@@ -61,7 +62,7 @@ func (a *attempt) since() time.Time {
 
 // slots returns how many attempts the worker may run now.
 func (w *worker) slots() int {
-	if w.connection == nil || w.leaving || w.suspended {
+	if w.connection == nil || w.leaving || w.suspended || w.connection.withheld {
 		return 0
 	}
 	return int(w.connection.hello.GetSlots())

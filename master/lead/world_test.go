@@ -33,6 +33,8 @@ type world struct {
 	steps   []string        // that were ordered, each as its kind and its worker
 	ended   map[string]int  // attempts by outcome
 	peers   []*peer
+	// network says why a probe fails, or "". Only peers with Hello.probes need it.
+	network func(from, to string) string
 	limited bool // the log refuses commands of more than entryBytes
 
 	environment state.Environment // of the jobs that submit adds
@@ -229,6 +231,9 @@ func (p *peer) Send(m *api.MasterMessage) {
 		p.copies = append(p.copies, m.GetCopy().GetAttempts()...)
 	case m.GetProducers() != nil:
 		p.readsFrom = m.GetProducers().GetWorkers()
+	case m.GetProbe() != nil:
+		answer := &api.Probed{Worker: m.GetProbe().GetWorker(), Error: p.world.network(p.hello.GetId(), m.GetProbe().GetWorker())}
+		p.world.work = append(p.world.work, func() { p.say(&api.Heartbeat{Probed: []*api.Probed{answer}}) })
 	case m.GetReleased() != nil:
 		p.released = true
 	}

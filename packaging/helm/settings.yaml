@@ -26,6 +26,7 @@ worker:
   - cluster
   - config
   - dir
+  - disk
   - ephemeral
   - hide
   - id

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -113,6 +114,22 @@ func (c *Client) Verify(ctx context.Context, worker string, exchange, partition 
 		return responseError(response)
 	}
 	return response.Body.Close()
+}
+
+// WorkerHeader has the ID of the worker that answers. Workers before version 1.9 don't send it.
+const WorkerHeader = "Fletch-Worker"
+
+// Identify connects to an address as a reader of blocks would, and returns the WorkerHeader of whatever answers.
+func Identify(ctx context.Context, address string, access Access) (worker string, err error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, dialTimeout, fmt.Errorf("no answer within %v", dialTimeout))
+	defer cancel()
+	c := NewClient("", access)
+	defer c.Close()
+	response, err := c.get(ctx, (&url.URL{Scheme: "http", Host: address, Path: "/livez"}).String(), false)
+	if err != nil {
+		return "", err
+	}
+	return response.Header.Get(WorkerHeader), response.Body.Close()
 }
 
 // Close closes idle connections. Call it after all other calls have ended.

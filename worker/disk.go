@@ -1,0 +1,141 @@
+package worker
+
+import (
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"fletch/api"
+	"fletch/fault"
+	"fletch/internal/machine"
+	"fletch/internal/units"
+)
+
+// disk watches the worker's disk. Jobs and their programs write without asking, so the agent takes surveys. If jobs have filled the disk, it
+// names one of them as the filler and kills its executor, which frees all but its outputs. The leader decides whether that job can go on elsewhere.
+type disk struct {
+	stored atomic.Int64 // survey.stored of the latest one; the loop owns the other fields
+
+	last      survey
+	surveying bool
+	due       time.Time           // of the next survey
+	failures  []*api.AttemptEnded // that wait for the next survey to explain them
+	filler    string              // a job, or empty
+	filledAt  time.Time
+}
+
+const (
+	// fillerTime is how long a full disk is blamed on the same job. Its space is not free at once, and the next largest job is not at fault.
+	fillerTime = 5 * time.Second
+	// idleSurveys is the time between the surveys of a worker without jobs.
+	idleSurveys = 5 * time.Second
+)
+
+// diskSpace returns the size and the free space of the disk, within Config.DiskBytes. It may be called from anywhere but the loop.
+func (a *agent) diskSpace() (size, free int64) {
+	size, free = machine.Disk(a.dir.work())
+	if limit := a.config.DiskBytes; limit > 0 {
+		if size == 0 {
+			size, free = limit, limit
+		}
+		return min(size, limit), min(free, max(limit-a.disk.stored.Load(), 0))
+	}
+	return size, free
+}
+
+// lacksSpace reports whether a failure is that of a full disk. Only the text can tell, as it may come from any program, or an earlier release.
+func lacksSpace(m *api.AttemptEnded) bool {
+	text := strings.ToLower(m.GetError().GetMessage())
+	return strings.Contains(text, syscall.ENOSPC.Error()) || strings.Contains(text, syscall.EDQUOT.Error())
+}
+
+// namesDisk reports whether a failure is about a file of this worker.
+func (a *agent) namesDisk(m *api.AttemptEnded) bool {
+	return strings.Contains(m.GetError().GetMessage(), a.dir.path+"/")
+}
+
+func jobOf(m *api.AttemptEnded) string {
+	id, _, _ := strings.Cut(m.GetAttempt(), "_")
+	return id
+}
+
+// checkDisk starts a survey if one is due.
+func (a *agent) checkDisk(now time.Time) {
+	d := &a.disk
+	if d.surveying || len(d.failures) == 0 && (now.Before(d.due) || len(a.jobs) == 0 && now.Sub(d.due) < idleSurveys) {
+		return
+	}
+	s := a.newSurvey()
+	s.failures, d.failures, d.surveying = d.failures, nil, true
+	a.group.Go(func() error {
+		s.take(a)
+		a.post(func() {
+			d.surveying, d.due = false, time.Now().Add(s.pause(time.Since(now)))
+			a.surveyed(time.Now(), s)
+		})
+		return nil
+	})
+}
+
+// surveyed acts on a survey.
+func (a *agent) surveyed(now time.Time, s *survey) {
+	d := &a.disk
+	if now.Sub(d.filledAt) > fillerTime {
+		d.filler = ""
+	}
+	freeing := false
+	if filler := s.filler(&d.last, a.namesDisk); filler != "" {
+		if d.filler == "" {
+			d.filler, d.filledAt = filler, now
+			a.config.Log.Warn("a job has filled the disk", "job", filler, "bytes", s.jobs[filler].bytes, "free", s.free)
+			a.link.wake()
+		}
+		freeing = a.stopWriting(d.filler, s)
+	}
+	if a.config.DiskBytes > 0 && s.stored >= a.config.DiskBytes && !freeing { // the kernel does not know this limit
+		for id, j := range s.jobs {
+			if j.bytes > d.last.jobs[id].bytes {
+				a.stopWriting(id, s)
+			}
+		}
+	}
+	for _, m := range s.failures {
+		if m.Error.Disk = a.diskCause(m, s); m.Error.Disk == api.Error_CROWDED_OUT {
+			m.Error.Class, m.Result = uint32(fault.Interrupted), nil // a step without a result is tried again
+		}
+		a.outcomes.hold(m.GetAttempt(), false)
+		a.link.wake()
+	}
+	d.last = *s
+}
+
+// stopWriting kills the executor of a job for lack of space, and reports whether there is one.
+func (a *agent) stopWriting(id string, s *survey) bool {
+	j := a.jobs[id]
+	if j == nil || j.child == nil {
+		return false
+	}
+	if c := j.child; c.killReason == nil {
+		c.killReason = &killReason{class: fault.Retryable, what: fmt.Sprintf("%v: the job had %s in %s, and %s were left: "+
+			"give the workers larger disks (or --disk), or make the job store less", syscall.ENOSPC, units.Memory(s.jobs[id].bytes), a.dir.work(), units.Memory(s.free))}
+		c.process.kill()
+	}
+	return true
+}
+
+// diskCause says what the disk has to do with a failure.
+func (a *agent) diskCause(m *api.AttemptEnded, s *survey) api.Error_Disk {
+	switch filler := a.disk.filler; {
+	case s.broken:
+		return api.Error_BROKEN
+	case !lacksSpace(m):
+		return api.Error_UNRELATED
+	case filler != "" && filler != jobOf(m):
+		return api.Error_CROWDED_OUT
+	case filler == "" && !s.hasRoom():
+		return api.Error_BROKEN
+	}
+	return api.Error_EXCEEDED
+}
