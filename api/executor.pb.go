@@ -1047,7 +1047,8 @@ type SetLimits struct {
 	// message because programs before version 1.8 ignore new fields, but refuse new messages.
 	Tickets       []string `protobuf:"bytes,2,rep,name=tickets,proto3" json:"tickets,omitempty"`
 	Servers       []string `protobuf:"bytes,3,rep,name=servers,proto3" json:"servers,omitempty"`
-	TaskBytes     int64    `protobuf:"varint,4,opt,name=task_bytes,json=taskBytes,proto3" json:"task_bytes,omitempty"` // what its tasks have asked for, besides memory_bytes; since protocol 3
+	TaskBytes     int64    `protobuf:"varint,4,opt,name=task_bytes,json=taskBytes,proto3" json:"task_bytes,omitempty"`    // what its tasks have asked for, besides memory_bytes; since protocol 3
+	AloneBytes    int64    `protobuf:"varint,5,opt,name=alone_bytes,json=aloneBytes,proto3" json:"alone_bytes,omitempty"` // memory_bytes if the worker had no other jobs; zero before version 1.9
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1106,6 +1107,13 @@ func (x *SetLimits) GetServers() []string {
 func (x *SetLimits) GetTaskBytes() int64 {
 	if x != nil {
 		return x.TaskBytes
+	}
+	return 0
+}
+
+func (x *SetLimits) GetAloneBytes() int64 {
+	if x != nil {
+		return x.AloneBytes
 	}
 	return 0
 }
@@ -1670,13 +1678,15 @@ const file_executor_proto_rawDesc = "" +
 	"\atickets\x18\r \x03(\tR\atickets\x12\x18\n" +
 	"\aservers\x18\x0e \x03(\tR\aservers\x12\x18\n" +
 	"\aprofile\x18\x0f \x01(\bR\aprofile\x12\x18\n" +
-	"\apreload\x18\x10 \x01(\bR\apreload\"\x81\x01\n" +
+	"\apreload\x18\x10 \x01(\bR\apreload\"\xa2\x01\n" +
 	"\tSetLimits\x12!\n" +
 	"\fmemory_bytes\x18\x01 \x01(\x03R\vmemoryBytes\x12\x18\n" +
 	"\atickets\x18\x02 \x03(\tR\atickets\x12\x18\n" +
 	"\aservers\x18\x03 \x03(\tR\aservers\x12\x1d\n" +
 	"\n" +
-	"task_bytes\x18\x04 \x01(\x03R\ttaskBytes\"\xf1\x01\n" +
+	"task_bytes\x18\x04 \x01(\x03R\ttaskBytes\x12\x1f\n" +
+	"\valone_bytes\x18\x05 \x01(\x03R\n" +
+	"aloneBytes\"\xf1\x01\n" +
 	"\tProducers\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x05R\x05stage\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x18\n" +

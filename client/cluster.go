@@ -55,6 +55,9 @@ type Worker struct {
 	ResidentBytes int64 `json:"resident_bytes"`
 	DiskBytes     int64 `json:"disk_bytes"`
 	DiskFreeBytes int64 `json:"disk_free_bytes"`
+	// Labels are what the worker offers to tasks. If it is Dedicated, it runs only tasks that ask for a label.
+	Labels    []string `json:"labels,omitempty"`
+	Dedicated bool     `json:"dedicated,omitempty"`
 }
 
 // StateText returns the worker's state as people read it. A suspended worker gets no work; its State is "aside".
@@ -188,7 +191,7 @@ func statusOf(m *api.StatusReply) (s Status, err error) {
 			ID: x.GetId(), Address: x.GetAddress(), PID: int(x.GetPid()), Epoch: x.GetEpoch(), Slots: int(x.GetSlots()),
 			Running: int(x.GetRunning()), MemoryBytes: x.GetMemoryBytes(), Version: x.GetVersion(), HeardSeconds: x.GetHeardSeconds(), State: x.GetState(), Build: x.GetBuild(), Reason: x.GetReason(),
 			Confined: x.GetConfined(), Unconfined: x.GetUnconfined(), Landlock: int(x.GetLandlock()), Limited: x.GetLimited(),
-			ResidentBytes: x.GetResidentBytes(), DiskBytes: x.GetDiskBytes(), DiskFreeBytes: x.GetDiskFreeBytes(),
+			ResidentBytes: x.GetResidentBytes(), DiskBytes: x.GetDiskBytes(), DiskFreeBytes: x.GetDiskFreeBytes(), Labels: x.GetLabels(), Dedicated: x.GetDedicated(),
 		})
 	}
 	s.Jobs, err = jobsOf(m.GetJobs())

@@ -25,6 +25,9 @@ func stagesOf[T any](t *testing.T, d Dataset[T], to plan.Location) []plan.Spec {
 	return p.Stages
 }
 
+// StagesOf is for the tests outside the package.
+var StagesOf = stagesOf[int64]
+
 // TestPositionsAfterAJoin checks that readers start over if a join that runs again may give its records other positions.
 func TestPositionsAfterAJoin(t *testing.T) {
 	pairs := KeyBy(Range(NewJob("positions"), 0, 10), func(i int64) int64 { return i })

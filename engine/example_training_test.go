@@ -66,3 +66,13 @@ func ExampleProcessBatch() {
 	// the rose is red / the violet is blue
 	// the rose is a rose
 }
+
+func ExampleRunOn() {
+	job := engine.NewJob("example")
+	lengths := engine.Map(engine.FromSlice(job, poem), func(line string) int { return len(line) })
+	show(engine.RunOn(lengths, engine.Needs{Labels: []string{"gpu"}, MemoryBytes: 1 << 30})) // one process ignores the label
+	// Output:
+	// 15
+	// 18
+	// 18
+}

@@ -183,7 +183,12 @@ func (l *loop) start(ctx context.Context, s schedule.Start) {
 	}
 	spec.SteppedAside = l.slotFreed
 	l.reads[s.Attempt] = spec
+	release := func() {}
+	if bytes := l.job().Stages[s.Task.Stage].Policy.Needs.MemoryBytes; bytes > 0 {
+		release = l.attempts.Ledger.Reserve(bytes, false)
+	}
 	l.running[s.Attempt] = l.attempts.Start(context.WithoutCancel(ctx), l.scheduler, l.id, spec, func(result plan.Result, err error) {
+		release()
 		l.storing.Add(-stores)
 		l.ended <- ended{s.Attempt, result, err}
 	})

@@ -3,10 +3,12 @@ package master
 import (
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 
 	"fletch/api"
+	"fletch/internal/plan"
 )
 
 // Limits for what a worker may report about itself.
@@ -20,6 +22,7 @@ const (
 // checkHello refuses a worker that belongs to another cluster or reports impossible values. Its state.Register is
 // checked again when it is applied.
 func checkHello(h *api.Hello, cluster string) error {
+	labels, err := plan.ParseLabels(strings.Join(h.GetLabels(), ","))
 	switch {
 	case h.GetCluster() != "" && h.GetCluster() != cluster:
 		return fmt.Errorf("worker %.100q belongs to cluster %.100q, but this is %s: give it an empty directory, or the addresses of its own masters",
@@ -30,6 +33,10 @@ func checkHello(h *api.Hello, cluster string) error {
 		return fmt.Errorf("worker %.100q has the address %.100q: set --advertise to host:port", h.GetId(), h.GetAddress())
 	case len(h.GetRunning()) > maxReported || len(h.GetJobs()) > maxReported:
 		return fmt.Errorf("worker %.100q reports %d attempts and %d jobs: the limit is %d", h.GetId(), len(h.GetRunning()), len(h.GetJobs()), maxReported)
+	case err != nil || !slices.Equal(labels, h.GetLabels()) || h.GetDedicated() && len(labels) == 0:
+		return fmt.Errorf("worker %.100q has invalid labels, or is dedicated and has none: correct --labels", h.GetId())
+	case h.GetMemoryBytes() < 0:
+		return fmt.Errorf("worker %.100q has %d bytes of memory: correct --memory", h.GetId(), h.GetMemoryBytes())
 	case len(h.GetVersion()) > maxVersionText:
 		return fmt.Errorf("worker %.100q has a version of %d bytes: the limit is %d", h.GetId(), len(h.GetVersion()), maxVersionText)
 	case len(h.GetBuild()) > maxBuildText:

@@ -50,3 +50,11 @@ func TestWorkersOutOfReach(t *testing.T) {
 		}
 	}
 }
+
+func TestLabelsOfHello(t *testing.T) {
+	for labels, valid := range map[string]bool{"a100 gpu": true, "gpu a100": false, "gpu gpu": false, "a,b": false, "GPU": false, "": false} {
+		if err := checkHello(&api.Hello{Slots: 1, Address: "127.0.0.1:1", Labels: strings.Fields(labels), Dedicated: true}, "c"); (err == nil) != valid {
+			t.Errorf("%q: %v", labels, err)
+		}
+	}
+}

@@ -81,6 +81,7 @@ func TestSubmissionByVersion(t *testing.T) {
 		{graph: run(plan.RunSpec{ID: "a"}), said: 3, version: 3, want: 3},
 		{graph: run(plan.RunSpec{ID: "a"}), said: 3, version: 2, refusal: "need version 3 of the cluster"},
 		{graph: run(plan.RunSpec{MaxFiles: 1}), said: 3, version: 2, refusal: "need version 3 of the cluster"},
+		{graph: &plan.Graph{Run: &plan.RunSpec{}, Nodes: []plan.Node{{Needs: plan.Needs{MemoryBytes: 1 << 30}}}}, said: 1, version: 2, refusal: "with RunOn"},
 		{graph: position, said: 2, version: 3, refusal: "submit it with version 1.9"},
 		{graph: calls(), said: api.Protocol + 1, version: 2, refusal: "newer than the cluster's masters"},
 	} {

@@ -56,25 +56,27 @@ type (
 		Reachable bool   `json:"reachable"`
 	}
 	workerResponse struct {
-		ID            string  `json:"id"`
-		Address       string  `json:"address"`
-		PID           int64   `json:"pid"`
-		Epoch         uint64  `json:"epoch"`
-		Slots         int32   `json:"slots"`
-		Running       int32   `json:"running"`
-		MemoryBytes   int64   `json:"memory_bytes"`
-		Version       string  `json:"version"`
-		HeardSeconds  float64 `json:"heard_seconds"`
-		State         string  `json:"state"`
-		Build         string  `json:"build"`
-		Reason        string  `json:"reason,omitempty"`
-		Confined      bool    `json:"confined"`
-		Unconfined    string  `json:"unconfined,omitempty"`
-		Landlock      uint32  `json:"landlock,omitempty"`
-		Limited       bool    `json:"limited"`
-		ResidentBytes int64   `json:"resident_bytes"`
-		DiskBytes     int64   `json:"disk_bytes"`
-		DiskFreeBytes int64   `json:"disk_free_bytes"`
+		ID            string   `json:"id"`
+		Address       string   `json:"address"`
+		PID           int64    `json:"pid"`
+		Epoch         uint64   `json:"epoch"`
+		Slots         int32    `json:"slots"`
+		Running       int32    `json:"running"`
+		MemoryBytes   int64    `json:"memory_bytes"`
+		Version       string   `json:"version"`
+		HeardSeconds  float64  `json:"heard_seconds"`
+		State         string   `json:"state"`
+		Build         string   `json:"build"`
+		Reason        string   `json:"reason,omitempty"`
+		Confined      bool     `json:"confined"`
+		Unconfined    string   `json:"unconfined,omitempty"`
+		Landlock      uint32   `json:"landlock,omitempty"`
+		Limited       bool     `json:"limited"`
+		ResidentBytes int64    `json:"resident_bytes"`
+		DiskBytes     int64    `json:"disk_bytes"`
+		DiskFreeBytes int64    `json:"disk_free_bytes"`
+		Labels        []string `json:"labels,omitempty"`
+		Dedicated     bool     `json:"dedicated,omitempty"`
 	}
 )
 
@@ -100,7 +102,7 @@ func clusterOf(m *api.StatusReply, decisions []decision) clusterResponse {
 		out.Workers = append(out.Workers, workerResponse{
 			w.GetId(), w.GetAddress(), w.GetPid(), w.GetEpoch(), w.GetSlots(), w.GetRunning(), w.GetMemoryBytes(), w.GetVersion(), w.GetHeardSeconds(), w.GetState(),
 			w.GetBuild(), w.GetReason(), w.GetConfined(), w.GetUnconfined(), w.GetLandlock(), w.GetLimited(), w.GetResidentBytes(),
-			w.GetDiskBytes(), w.GetDiskFreeBytes(),
+			w.GetDiskBytes(), w.GetDiskFreeBytes(), w.GetLabels(), w.GetDedicated(),
 		})
 	}
 	return out

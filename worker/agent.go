@@ -178,6 +178,7 @@ func (a *agent) hello() *api.Hello {
 		Pid: pid, Slots: int32(a.config.Slots), MemoryBytes: a.config.MemoryBytes, Epoch: a.epoch,
 		Leaving: a.leaving.begun(), Build: plugins.ThisProgram(), Protocol: api.Protocol, Confined: a.hidden != nil, Unconfined: a.unconfinedReason, Limited: a.groups != nil,
 		UnconfinedSecrets: a.config.UnconfinedSecrets, Mounts: mountNamespace(), Landlock: uint32(a.landlock), Probes: true,
+		Labels: a.config.Labels, Dedicated: a.config.Dedicated,
 	}
 	h.Running = append(slices.Collect(maps.Keys(a.attempts)), a.outcomes.names(a.epoch)...)
 	h.Jobs = slices.Collect(maps.Keys(a.jobs))

@@ -65,6 +65,9 @@ func (a *agent) start(m *api.StartOrder) {
 	t := &attempt{name: name, epoch: a.epoch, order: m, job: j}
 	a.attempts[name], j.attempts[name] = t, t
 	j.waiting, j.preload = append(j.waiting, t), false
+	if m.GetMemoryBytes() > 0 {
+		a.share()
+	}
 	a.advance(j)
 }
 
@@ -191,7 +194,11 @@ func (a *agent) succeed(t *attempt, m *api.AttemptEnded) {
 
 // fail ends an attempt with an error.
 func (a *agent) fail(t *attempt, err error) {
-	a.finish(t, &api.AttemptEnded{Attempt: t.name, Error: api.ErrorOf(err)})
+	m := api.ErrorOf(err)
+	if death, ok := errors.AsType[*deathError](err); ok {
+		m.OutOfMemory = death.outOfMemory
+	}
+	a.finish(t, &api.AttemptEnded{Attempt: t.name, Error: m})
 }
 
 // finish ends an attempt.
@@ -201,6 +208,7 @@ func (a *agent) finish(t *attempt, m *api.AttemptEnded) {
 	t.job.waiting = slices.DeleteFunc(slices.Clone(t.job.waiting), func(w *attempt) bool { return w == t }) // a copy, as failWaiting ranges over it
 	a.warn("free the memory of an attempt", t.job.outputs.release(t.name))
 	if !t.isStep() {
+		t.job.lastEnd = time.Now()
 		a.metrics.conclude(m)
 	}
 	a.conclude(t.epoch, m)

@@ -52,9 +52,10 @@ type child struct {
 	stages     bool        // it was given the job's stages; until then it only performs steps
 	loadBy     time.Time   // the deadline for loading; zero unless it is loading
 	access     []string    // the tickets and servers that it was given last
-	granted    int64       // its memory limit when it loaded its job
-	limit      int64       // its current memory limit
-	lowered    time.Time   // when limit was last lowered
+	granted    int64       // what it was allowed when it loaded its job
+	limit      int64       // its current share of the memory
+	asked      int64       // what it has for its tasks in addition
+	lowered    time.Time   // when their sum was last lowered
 	resident   int64       // bytes, at the last check
 	mapped     int64       // the part of it that is mapped from files
 	inner      int         // the PID of the program in its sandbox; zero before it is known

@@ -56,6 +56,10 @@ type Config struct {
 	MemoryBytes int64
 	// DiskBytes is what the worker may store in Dir. Default: all that its file system has.
 	DiskBytes int64
+	// Labels say what the worker offers to tasks: see plan.ParseLabels.
+	Labels []string
+	// Dedicated keeps away the tasks that ask for no label.
+	Dedicated bool
 	// StuckAfter is how long an attempt may go without finishing a record. Default: 10 minutes.
 	StuckAfter time.Duration
 	// Executable is the program whose command "executor serve" is an executor. Default: this program.
@@ -91,6 +95,7 @@ type waits struct {
 	files   time.Duration // for a job's files to arrive, which all workers may be fetching at once
 	poll    time.Duration // between two checks of the executors' memory
 	shrink  time.Duration // for an executor to adapt to a smaller share
+	idle    time.Duration // for the next task, before an executor loses its share
 	send    time.Duration // for the reader of a log to take a portion
 	search  time.Duration // for a leader to be found before a warning is logged
 	refused time.Duration // for its own masters to return while another one refuses the worker
@@ -117,6 +122,7 @@ var defaultWaits = waits{
 	files:   30 * time.Minute,
 	poll:    100 * time.Millisecond,
 	shrink:  5 * time.Second,
+	idle:    30 * time.Second,
 	send:    30 * time.Second,
 	search:  5 * time.Second,
 	refused: time.Minute,
@@ -148,6 +154,7 @@ func (c Config) withDefaults() (Config, error) {
 	require(c.Parallelism >= 0, "the parallelism is %d: use at least 1", c.Parallelism)
 	require(c.MemoryBytes == 0 || c.MemoryBytes >= machine.LeastMemory, "the worker has %d bytes of memory: give it at least %d MiB", c.MemoryBytes, machine.LeastMemory>>20)
 	require(c.StuckAfter >= 0, "attempts are stuck after %v: use a positive duration", c.StuckAfter)
+	require(!c.Dedicated || len(c.Labels) > 0, "a dedicated worker takes only tasks that ask for one of its labels, but it has none: set --labels")
 	c.Listen = cmp.Or(c.Listen, defaultListen)
 	c.Parallelism = cmp.Or(c.Parallelism, runtime.GOMAXPROCS(0))
 	c.Slots = cmp.Or(c.Slots, slotsPerCore*c.Parallelism)

@@ -98,7 +98,9 @@ func (a *agent) renewTickets() {
 		tickets, servers := a.config.Credentials.Tickets(c.job.order.GetJob())
 		if access := slices.Concat(tickets, servers); !slices.Equal(access, c.access) {
 			c.access = access
-			c.send(&api.AgentMessage{Message: &api.AgentMessage_Limits{Limits: &api.SetLimits{MemoryBytes: c.limit, Tickets: tickets, Servers: servers}}})
+			limits := a.limitsOf(c)
+			limits.Tickets, limits.Servers = tickets, servers
+			c.send(&api.AgentMessage{Message: &api.AgentMessage_Limits{Limits: limits}})
 		}
 	}
 }

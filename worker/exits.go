@@ -15,8 +15,9 @@ import (
 
 // deathError is the error of attempts that ended with their executor.
 type deathError struct {
-	text   string
-	frames string
+	text        string
+	frames      string
+	outOfMemory bool
 }
 
 func (e *deathError) Error() string { return e.text }
@@ -36,7 +37,7 @@ func (x *exit) cause() (what, frames string, class fault.Class) {
 	case x.err != nil:
 		return x.err.Error(), "", fault.Retryable
 	case x.oomKilled:
-		return "the kernel killed it because the jobs of this worker have used up its memory: give the worker more with --memory, or run fewer jobs at once", "", fault.Interrupted
+		return "the kernel killed it because the jobs of this worker have used up its memory: " + memoryAdvice, "", fault.Interrupted
 	case x.noThread && x.beforeHello:
 		return "start an executor: this machine has no thread left for it", "", fault.Retryable
 	case x.noThread:
@@ -57,10 +58,19 @@ func (x *exit) cause() (what, frames string, class fault.Class) {
 	}
 	d := parseDump(x.dump)
 	frames = d.culprit().frames
-	if frames == "" && !strings.Contains(d.cause, "out of memory") {
+	if x.outOfMemory() {
+		return d.cause + ": " + memoryAdvice, frames, fault.User
+	}
+	if frames == "" {
 		return d.cause + ", in the engine, not in the job's code: please report it", "", fault.Retryable
 	}
 	return d.cause, frames, fault.User
+}
+
+// outOfMemory reports whether the kernel or the Go runtime has ended the executor for lack of memory.
+func (x *exit) outOfMemory() bool {
+	cause := parseDump(x.dump).cause
+	return x.oomKilled || !strings.HasPrefix(cause, "panic") && (strings.Contains(cause, "out of memory") || strings.Contains(cause, "cannot allocate memory"))
 }
 
 // failedToExec reports whether the kernel or the program itself refused to run. An executor that was late or was killed may do better next time.

@@ -47,6 +47,9 @@ func TestCause(t *testing.T) {
 				x.dump = readDump(t, test.dump)
 			}
 			cause, frames, class := x.cause()
+			if x.outOfMemory() != (test.dump == "oom") {
+				t.Errorf("out of memory is %t", x.outOfMemory())
+			}
 			if class != test.class {
 				t.Errorf("class %v, want %v", class, test.class)
 			}

@@ -60,7 +60,7 @@ const never = time.Hour
 func testWaits() waits {
 	w := defaultWaits
 	w.poll = 10 * time.Millisecond
-	for _, limit := range []*time.Duration{&w.hello, &w.welcome, &w.load, &w.stop, &w.end, &w.dump, &w.evict, &w.drain, &w.fetch, &w.offer, &w.stall, &w.files, &w.send, &w.release, &w.save, &w.deposed, &w.refused} {
+	for _, limit := range []*time.Duration{&w.hello, &w.welcome, &w.load, &w.stop, &w.end, &w.dump, &w.evict, &w.drain, &w.fetch, &w.offer, &w.stall, &w.files, &w.send, &w.release, &w.save, &w.deposed, &w.refused, &w.idle} {
 		*limit = never
 	}
 	return w

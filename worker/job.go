@@ -23,6 +23,7 @@ type job struct {
 	attempts   map[string]*attempt
 	waiting    []*attempt // those that were not sent to an executor yet, in the order of their orders
 	extraSince time.Time  // since when all its attempts here have been extra ones; zero otherwise
+	lastEnd    time.Time  // of an attempt at a task
 	ended      bool       // it is no longer in agent.jobs
 	sweeping   bool       // files of its last executor are being deleted, and a new one must wait
 	preload    bool       // its executor should open the plugin now, although no attempt waits for that
@@ -185,8 +186,8 @@ func (a *agent) load(c *child) {
 	if !c.stages { // tasks need the job's staging directories, which are not there before its first steps and after its last ones
 		stages = nil
 	}
-	c.limit = a.shareBytes()
-	c.granted = c.limit
+	c.limit, c.asked = a.divide(a.hasShare).of(c), j.askedBytes()
+	c.granted = c.allowed()
 	c.loadBy = time.Now().Add(a.config.waits.load)
 	if c.env.archive != "" {
 		c.loadBy = c.loadBy.Add(a.config.waits.fetch) // for unpacking
@@ -196,7 +197,7 @@ func (a *agent) load(c *child) {
 	c.send(&api.AgentMessage{Message: &api.AgentMessage_Load{Load: &api.Load{
 		Job: o.GetJob(), Plugin: path, Sha256: o.GetPlugin(), Args: o.GetArgs(), Graph: o.GetGraph(), Stages: stages, Dir: j.dir,
 		MaxLineBytes: o.GetMaxLineBytes(), Parallelism: int32(a.config.Parallelism), Slots: int32(a.config.Slots),
-		Limits: &api.SetLimits{MemoryBytes: c.limit}, MaxFailedRecords: o.GetMaxFailedRecords(), Tickets: tickets, Servers: servers,
+		Limits: a.limitsOf(c), MaxFailedRecords: o.GetMaxFailedRecords(), Tickets: tickets, Servers: servers,
 		Profile: o.GetProfile(), Preload: j.preload,
 	}}})
 	j.preload = false // if it fails, the first attempt finds out why

@@ -14,8 +14,9 @@ import (
 // killReason is why the loop ends an executor before its job has ended. Attempts that were stopped have their own
 // reason.
 type killReason struct {
-	what  string
-	class fault.Class // for attempts that were not stopped
+	what        string
+	class       fault.Class // for attempts that were not stopped
+	outOfMemory bool        // a larger worker may help
 }
 
 // respawnAfter is how long the agent waits before it replaces a dead spare.
@@ -177,14 +178,14 @@ func (a *agent) blame(c *child, x exit) {
 	slices.SortFunc(victims, func(s, t *attempt) int { return strings.Compare(s.name, t.name) })
 	death := &deathError{}
 	if v == nil {
-		v = &killReason{}
+		v = &killReason{outOfMemory: x.outOfMemory()}
 		v.what, death.frames, v.class = x.cause()
 		v.what = fmt.Sprintf("the executor died %s: %s", j.whatRan(victims), v.what)
 	} else {
 		d := parseDump(x.dump)
 		death.frames = d.userFrames()
 	}
-	death.text = v.what
+	death.text, death.outOfMemory = v.what, v.outOfMemory
 	if v.what != "" {
 		a.config.Log.Warn("an executor died", "job", j.order.GetJob(), "cause", v.what)
 		j.log.add("ERROR", v.what)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -247,7 +248,18 @@ func printWorkers(c *cli.Context, workers []client.Worker) error {
 			units.Memory(w.MemoryBytes), fmt.Sprintf("%.1f s ago", w.HeardSeconds), cmp.Or(w.Build, "-"), sandboxStatus(&w), w.StateText(),
 		})
 	}
-	if err := printTable(c.App.Writer, "WORKER ADDRESS PID SLOTS RUNNING MEMORY HEARD BUILD SANDBOX STATE", rows); err != nil {
+	header := "WORKER ADDRESS PID SLOTS RUNNING MEMORY HEARD BUILD SANDBOX STATE"
+	if slices.ContainsFunc(workers, func(w client.Worker) bool { return len(w.Labels) > 0 }) {
+		header += " LABELS"
+		for i, w := range workers {
+			labels := cmp.Or(strings.Join(w.Labels, ","), "-")
+			if w.Dedicated {
+				labels += " (dedicated)"
+			}
+			rows[i] = append(rows[i], labels)
+		}
+	}
+	if err := printTable(c.App.Writer, header, rows); err != nil {
 		return err
 	}
 	for _, w := range workers {

@@ -26,7 +26,8 @@ type workerSettings struct {
 	stuck, shutdown                     time.Duration
 	insecure, unconfined                bool
 	unconfinedSecrets, ephemeral        bool
-	hide                                []string
+	dedicated                           bool
+	hide, labels                        []string
 	log                                 logSettings
 }
 
@@ -42,6 +43,8 @@ func (s *workerSettings) section() config.Section {
 		{Name: "parallelism", Usage: "let a job use `N` cores at a time (default: all)", Value: config.Count(&s.parallelism, 1, 4096)},
 		{Name: "memory", Usage: "use up to `SIZE`, such as 8GiB (default: half of the memory)", Value: config.Size(&s.memory, machine.LeastMemory, 1<<60)},
 		{Name: "disk", Usage: "store up to `SIZE` in DIR, such as 100GiB (default: all that its file system has)", Value: config.Size(&s.disk, 64<<20, 1<<60)},
+		{Name: "labels", Usage: "also run the tasks that ask for some of these `LABELS`, such as gpu,a100", Value: config.Labels(&s.labels)},
+		{Name: "dedicated", Usage: "run only tasks that ask for a label", Value: config.Switch(&s.dedicated)},
 		{Name: "stuck-after", Usage: "stop an attempt that finishes no record for `DURATION` (default: 10m)", Value: config.Duration(&s.stuck, time.Second)},
 		{Name: "leave-within", Usage: "after SIGTERM, finish running attempts for up to `DURATION` (default: 30s)", Value: config.Duration(&s.shutdown, time.Second)},
 		{Name: "ephemeral", Usage: "after SIGTERM, leave for good: hand the results of finished tasks to other workers", Value: config.Switch(&s.ephemeral)},
@@ -122,6 +125,7 @@ func (s *workerSettings) run(c *cli.Context) (err error) {
 		Credentials: creds, Metrics: s.metrics, Unconfined: s.unconfined, Sandbox: s.sandbox, Hide: slices.Concat(s.hide, secretPaths(s.secret), siblingMasterDir(s.dir)),
 		Dir: s.dir, ID: s.id, Cluster: s.cluster, Masters: s.masters, Listen: s.listen, Advertise: s.advertise, Insecure: s.insecure, UnconfinedSecrets: s.unconfinedSecrets,
 		Version: thisVersion().String(), Slots: s.slots, Parallelism: s.parallelism, MemoryBytes: s.memory, DiskBytes: s.disk, StuckAfter: s.stuck, Ephemeral: s.ephemeral, Log: log,
+		Labels: s.labels, Dedicated: s.dedicated,
 	})
 	if err != nil {
 		return err

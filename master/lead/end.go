@@ -60,6 +60,9 @@ func (l *Coordinator) end(now time.Time, c *Connection, e *api.AttemptEnded) {
 		if e.GetError().GetOfMachine() {
 			c.Class = l.machineFaultClass(now, id.Job, c.Class)
 		}
+		if e.GetError().GetOutOfMemory() {
+			l.noteOutOfMemory(a.worker, &c)
+		}
 		if c.Ordered = a.ordered; (e.GetError().GetPlanLost() || c.Damaged) && l.holdForReplan(now, a, c) {
 			return
 		}

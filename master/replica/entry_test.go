@@ -78,7 +78,7 @@ func commands() []state.Command {
 		state.Lose{Worker: "w1", Epoch: 7, Reason: "it is silent", At: at, Running: running},
 		state.Cancel{Job: "a", At: at, Running: running},
 		state.Expire{Job: "a", At: at, Running: running},
-		state.Fail{Attempt: commit.Attempt, Damaged: true, Replan: state.Replan{Plan: logged.Plan, Splits: []plan.Split{{Opaque: []string{"\xff"}}}}, At: at, Running: running},
+		state.Fail{Attempt: commit.Attempt, Damaged: true, ExceededBytes: 1 << 30, Replan: state.Replan{Plan: logged.Plan, Splits: []plan.Split{{Opaque: []string{"\xff"}}}}, At: at, Running: running},
 		state.Note{Job: "a", Text: "another master leads", At: at},
 		state.Expire{Job: "a", At: at},
 		state.Audit{User: "ann", Action: "add master", Subject: "m4", At: at},

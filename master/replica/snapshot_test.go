@@ -53,7 +53,7 @@ func fullStateOf(t testing.TB, prepare func(state.Submit) state.Submit) *state.M
 		switch id {
 		case "running":
 			failed := shuffleCommit(id, 0, 1, "w2", m)
-			apply(shuffleCommit(id, 0, 0, "w1", m), state.Fail{Attempt: failed.Attempt, Worker: "w2", Epoch: w2.Epoch, Class: fault.User, Message: "no", At: epoch})
+			apply(shuffleCommit(id, 0, 0, "w1", m), state.Fail{Attempt: failed.Attempt, Worker: "w2", Epoch: w2.Epoch, Class: fault.User, Message: "no", At: epoch, ExceededBytes: 1 << 30})
 		case "done":
 			apply(shuffleCommit(id, 0, 0, "w1", m), shuffleCommit(id, 0, 1, "w2", m))
 			apply(planning.New().Next(m.Job(id), epoch))

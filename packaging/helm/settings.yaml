@@ -25,12 +25,14 @@ worker:
   - advertise
   - cluster
   - config
+  - dedicated
   - dir
   - disk
   - ephemeral
   - hide
   - id
   - insecure
+  - labels
   - leave-within
   - listen
   - log-format

@@ -95,6 +95,27 @@ func TestCodeGoesWrong(t *testing.T) {
 	})
 }
 
+// TestRunOn has a job that waits for a worker with its label and enough memory. That worker runs as many tasks at once as fit.
+func TestRunOn(t *testing.T) {
+	t.Parallel()
+	c, dir := ownCluster(t, "FLETCH_LABELS=gpu"), t.TempDir() // its workers are too small
+	id := c.Detach(t, "--single-attempts", plugin(t, "unruly"), "--label", "gpu", "--wait", dir+"/free", "--output", dir+"/out")
+	harness.Eventually(t, "the job says what it needs", func() bool { return strings.Contains(c.Job(t, id).Waits, "--labels gpu --memory 1050MiB") })
+	w := addLeaver(t, c, "large", "--labels", "gpu,a100", "--dedicated", "--slots", "8", "--memory", "3GiB")
+	harness.Eventually(t, "two tasks wait", func() bool { s := c.Job(t, id).Stages[0]; return s.Completed == 4 && s.Running == 2 })
+	if list := c.Run(t, 0, "node", "list").Stdout; !regexp.MustCompile(`large .* 8 +2 .* a100,gpu \(dedicated\)`).MatchString(list) {
+		t.Errorf("the workers:\n%s", list)
+	}
+	harness.Must(t, os.WriteFile(dir+"/free", nil, 0o600))
+	c.Run(t, 0, "job", "wait", "--quiet", id)
+	wantDigits(t, dir+"/out")
+	if s := c.Job(t, id).Stages; !strings.HasPrefix(s[0].Needs, "the label gpu and 700") || s[1].Needs != "" {
+		t.Errorf("the stages: %+v", s)
+	}
+	w.terminate()
+	w.ended()
+}
+
 // halfDone reports whether an unruly job has done everything that it can before it is released. It was submitted with --single-attempts: a
 // waiting task is slow, and second attempts would fill the cluster's slots.
 func halfDone(j report.Job) bool {

@@ -56,13 +56,15 @@ func (x *executor) open(d *description, c *code, l limits) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
+	// A pool admits any record or side input that fits its greatest limit so far. Other jobs must not decide that. The share is applied later.
+	pool := budget.NewPool(attempt.PoolBytes(max(l.aloneBytes, l.memoryBytes)), d.parallelism, d.slots)
 	return &job{
 		description: d, fetch: fetch, scheduler: scheduler, stopped: make(chan error, 1),
 		producers: map[int]producers{}, running: map[string]*running{},
 		program: code.Program(),
 		attempts: &attempt.Job{
 			Program: code.Program(), Graph: d.graph, Stages: d.stages, Outputs: outputs, SinkID: c.steps.SinkID, Shuffle: store, Memory: memory.NewGoAllocator(),
-			Pool: budget.NewPool(l.poolBytes(), d.parallelism, d.slots), TempDir: d.dir, MaxLineBytes: d.maxLineBytes,
+			Pool: pool, TempDir: d.dir, MaxLineBytes: d.maxLineBytes,
 			MaxFailed: d.maxFailed, FewParts: d.graph.OmitEmpty, Limits: x.rates,
 		},
 	}, nil

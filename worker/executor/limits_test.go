@@ -2,6 +2,7 @@ package executor
 
 import (
 	"runtime"
+	"runtime/debug"
 	"testing"
 
 	"fletch/engine/budget"
@@ -38,7 +39,10 @@ func TestLimitOfJob(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		j.limit(limits{memoryBytes: 128 << 20})
+		j.limit(limits{memoryBytes: 128 << 20, taskBytes: 64 << 20})
+		if n := debug.SetMemoryLimit(-1); n < 192<<20 {
+			t.Errorf("the heap may have %d bytes", n)
+		}
 		if n := share.Sure(); n != 32<<20 {
 			t.Errorf("an attempt is sure of %d bytes", n)
 		}

@@ -45,7 +45,7 @@ type loaded struct {
 
 // load starts loading the job. User code runs then, so loading may never end.
 func (x *executor) load(m *api.Load) error {
-	x.limits.set(m.GetLimits().GetMemoryBytes())
+	x.limits.set(m.GetLimits())
 	d, err := descriptionOf(m)
 	if err != nil {
 		return fmt.Errorf("load: %w", err)

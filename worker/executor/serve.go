@@ -187,7 +187,7 @@ func (x *executor) handle(m *api.AgentMessage) error {
 		}
 		return x.load(m.Load)
 	case *api.AgentMessage_Limits:
-		x.limits.set(m.Limits.GetMemoryBytes())
+		x.limits.set(m.Limits)
 		if x.job != nil {
 			x.job.limit(x.limits)
 			if tickets := m.Limits.GetTickets(); len(tickets) > 0 {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"fletch/internal/plan"
 	"fletch/internal/units"
 	"fletch/local"
 )
@@ -147,6 +148,14 @@ func Paths(to *[]string) Value {
 		}
 		*to = paths
 		return nil
+	})
+}
+
+// Labels are the labels of a worker, separated by commas.
+func Labels(to *[]string) Value {
+	return valueFunc(func(text string) (err error) {
+		*to, err = plan.ParseLabels(text)
+		return err
 	})
 }
 

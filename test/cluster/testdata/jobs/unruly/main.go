@@ -34,6 +34,7 @@ func Job(args []string) (*engine.Job, error) {
 	slow := flags.Duration("slow", 0, "how long each of the ten digits takes at last")
 	directories := flags.Bool("directories", false, "write a directory for each digit")
 	sources := flags.Int("sources", 1, "how many sources there are")
+	label := flags.String("label", "", "what the first stage asks for, besides 700 MiB")
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}
@@ -81,6 +82,9 @@ func Job(args []string) (*engine.Job, error) {
 		emit(n % 10)
 		return pause(t, *wait, n)
 	})
+	if *label != "" {
+		digits = engine.RunOn(digits, engine.Needs{Labels: []string{*label}, MemoryBytes: 700 << 20})
+	}
 	counts := engine.Count(digits)
 	if *slow > 0 {
 		counts = engine.Process(counts, func(t *engine.Task, kv engine.KV[int64, int64], emit func(engine.KV[int64, int64])) error {

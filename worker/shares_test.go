@@ -1,0 +1,88 @@
+package worker
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"fletch/api"
+	"fletch/fault"
+	"fletch/internal/queue"
+)
+
+func TestShares(t *testing.T) {
+	a := &agent{Worker: &Worker{config: Config{MemoryBytes: 1600 << 20, waits: testWaits()}}, children: map[*child]bool{}}
+	add := func(user string, weight int32, askedMiB ...int64) *child {
+		c := &child{stages: true, out: queue.New[*api.AgentMessage]()}
+		c.job = &job{order: &api.JobOrder{User: user, Weight: weight}, child: c, attempts: map[string]*attempt{}}
+		for i, mib := range askedMiB {
+			c.job.attempts[fmt.Sprint(i)] = &attempt{order: &api.StartOrder{MemoryBytes: mib << 20}}
+		}
+		a.children[c] = true
+		return c
+	}
+	wanted := map[*child][2]int64{add("ann", 2, 0): {400}, add("bob", 1, 300, 100): {100, 400}, add("bob", 1, 0): {100}}
+	add("idle", 1)
+	for range 100 {
+		wanted[add("flood", 0, 0)] = [2]int64{16}
+	}
+	a.share()
+	for c, want := range wanted {
+		if m := a.limitsOf(c); [2]int64{m.GetMemoryBytes() >> 20, m.GetTaskBytes() >> 20} != want {
+			t.Errorf("%s has %v, want %v MiB", c.user(), m, want)
+		}
+	}
+}
+
+// hoard starts a job of a user whose one task takes memory.
+func (b *bench) hoard(s *session, user string, mib int, start *api.StartOrder) {
+	s.job(start.Job, b.plugin, "ok", fmt.Sprint("hoard ", mib))
+	b.until("the job is known", func(a *agent) bool { return a.jobs[start.Job] != nil })
+	b.inLoop(func(a *agent) { a.jobs[start.Job].order.User = user })
+	start.Attempt, start.Task = start.Job+"_0", &api.Task{}
+	s.send(&api.MasterMessage{Message: &api.MasterMessage_Start{Start: start}})
+}
+
+// TestFloodGivesWay has a user with more than their share, although each of their executors may be within its slack. Another user's extra attempt stays.
+func TestFloodGivesWay(t *testing.T) {
+	for name, sizes := range map[string][]int{"many small": {70, 70, 70, 70, 85}, "one large": {100, 230}} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t, func(c *Config) { c.MemoryBytes, c.waits.shrink = 512<<20, time.Millisecond })
+			s := b.master.session()
+			for i, mib := range sizes {
+				b.hoard(s, "ann", mib, &api.StartOrder{Job: fmt.Sprint("ann", i)})
+				b.logged(fmt.Sprint("ann", i), "hoarded")
+			}
+			b.hoard(s, "bob", 190, &api.StartOrder{Job: "bob", Extra: true})
+			b.logged("bob", "hoarded")
+			b.until("the largest of ann's executors is killed", func(a *agent) bool { return a.attempts[fmt.Sprint("ann", len(sizes)-1, "_0")] == nil })
+			s.running("bob_0")
+		})
+	}
+}
+
+// TestAskedMemory lets a task keep what it has asked for. The job that gives way would fit alone, so it is not to blame.
+func TestAskedMemory(t *testing.T) {
+	b := newBench(t, func(c *Config) { c.MemoryBytes, c.waits.shrink = 512<<20, time.Millisecond })
+	s := b.master.session()
+	b.hoard(s, "ann", 330, &api.StartOrder{Job: "asks", MemoryBytes: 330 << 20})
+	b.logged("asks", "hoarded")
+	b.hoard(s, "ann", 200, &api.StartOrder{Job: "other"})
+	e := s.end("other_0")
+	if want(t, e, fault.Interrupted, "its share is 27 MiB", "RunOn"); !e.GetError().GetOutOfMemory() {
+		t.Error("the failure is not marked")
+	}
+	s.running("asks_0")
+}
+
+func TestIdleExecutorGivesWay(t *testing.T) {
+	b := newBench(t, func(c *Config) { c.MemoryBytes, c.waits.idle = 256<<20, time.Millisecond })
+	s := b.master.session()
+	b.hoard(s, "ann", 130, &api.StartOrder{Job: "idle"})
+	b.logged("idle", "hoarded")
+	s.stop("idle_0", "enough") // it keeps the memory
+	s.end("idle_0")
+	b.hoard(s, "ann", 130, &api.StartOrder{Job: "busy"})
+	b.until("the idle executor has ended", func(a *agent) bool { return a.jobs["idle"].child == nil })
+	s.running("busy_0")
+}
