@@ -40,13 +40,14 @@ func (l *Coordinator) jobsAtOnce() int {
 // applicant is a user during the admission of jobs.
 type applicant struct {
 	*user
-	running int
-	waiting []*job // by submission
+	running  int
+	stranded []*job
+	waiting  []*job // by submission
 }
 
 // holdBack marks the active jobs that have to wait until others have ended. The user who runs the fewest jobs for their weight starts the next
 // one. Jobs are not preempted, so a user's only job may exceed the limit while fewer users than that run jobs.
-// A job that no worker can run takes no memory.
+// A job that no worker can run does not count.
 func (l *Coordinator) holdBack(now time.Time, active []*state.Job) {
 	running, served, limit := 0, 0, l.jobsAtOnce() // jobs, and their users
 	run := func(a *applicant) { running, served, a.running = running+1, served+count(a.running == 0), a.running+1 }
@@ -60,9 +61,14 @@ func (l *Coordinator) holdBack(now time.Time, active []*state.Job) {
 		}
 		if j.heldBack = s.Status == state.Waiting && !j.actionRunning && !s.Unlisted; j.heldBack {
 			a.waiting = append(a.waiting, j)
-		} else if !s.Unlisted && !j.stranded && l.whyNoWorker(j) == "" {
+		} else if j.stranded {
+			a.stranded = append(a.stranded, j)
+		} else if !s.Unlisted && l.whyNoWorker(j) == "" {
 			run(a)
 		}
+	}
+	for _, a := range applicants {
+		l.holdBehindStranded(a)
 	}
 	for {
 		applicants = slices.DeleteFunc(applicants, func(a *applicant) bool {
@@ -80,6 +86,17 @@ func (l *Coordinator) holdBack(now time.Time, active []*state.Job) {
 		next.heldBack, a.admitted = false, now
 		run(a)
 	}
+}
+
+// holdBehindStranded keeps the jobs back that would only wait for the same worker as an earlier one. They would all start at once when it arrives.
+func (l *Coordinator) holdBehindStranded(a *applicant) {
+	a.waiting = slices.DeleteFunc(a.waiting, func(j *job) bool {
+		j.behind = nil
+		if i := slices.IndexFunc(a.stranded, func(s *job) bool { return l.wouldStrand(j, s) }); i >= 0 {
+			j.behind = a.stranded[i]
+		}
+		return j.behind != nil
+	})
 }
 
 // whyHeldBack explains why a job may not start yet.

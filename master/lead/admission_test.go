@@ -83,6 +83,8 @@ func TestStrandedJobLetsOthersIn(t *testing.T) {
 	w := newWorld(t)
 	w.connect(&api.Hello{Id: "w1", Slots: 1, MemoryBytes: jobBytes})
 	w.submitAs("ann", "a", 1, plan.Needs{Labels: []string{"gpu"}})
+	w.submitAs("ann", "g", 1, plan.Needs{Labels: []string{"gpu"}})
+	w.wantWaits("g", "as job a, whose stage 0 needs a worker with the label gpu")
 	w.submitAs("ann", "b", 1, plan.Needs{})
 	w.submitAs("ann", "c", 1, plan.Needs{})
 	w.wantAdmitted("a b")

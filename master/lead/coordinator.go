@@ -91,13 +91,13 @@ type Coordinator struct {
 	// mixedAddresses is set if some workers are on other machines, and some can be reached only from this machine.
 	mixedAddresses bool
 	gracePeriod
-	epochs    *api.Epochs // what workers were told
-	stale     bool        // epochs is older than the state
-	released  []*Connection
-	users     map[string]*user // the owners of active jobs
-	meanSlots map[string]int   // by kind, of the workers that were last ready in this term
-	began     time.Time
-	ticked    time.Time // when Tick was last called
+	epochs   *api.Epochs // what workers were told
+	stale    bool        // epochs is older than the state
+	released []*Connection
+	users    map[string]*user      // the owners of active jobs
+	sizes    map[string]workerSize // by kind, of the workers that were last ready in this term
+	began    time.Time
+	ticked   time.Time // when Tick was last called
 }
 
 // TickInterval is how often Tick must be called.
@@ -115,7 +115,7 @@ func New(config Config, host Host, now time.Time) *Coordinator {
 	l := &Coordinator{
 		config: config, host: host, scheduler: schedule.New(), workers: map[string]*worker{}, running: map[state.AttemptID]*attempt{},
 		jobs: map[string]*job{}, drafts: map[string]*job{}, cleaning: map[string]*job{}, faults: faults{}, gracePeriod: newGracePeriod(now), began: now, ticked: now,
-		meanSlots: map[string]int{},
+		sizes: map[string]workerSize{},
 	}
 	var ended, active []*state.Job
 	host.Read(func(s *state.Machine) {

@@ -40,6 +40,12 @@ type KindDemand struct {
 	byMemory float64       // the workers that the tasks' requests fill
 }
 
+// workerSize describes the workers of a kind: their mean slots, and the most memory.
+type workerSize struct {
+	slots       int
+	memoryBytes int64
+}
+
 // Name returns the labels, separated by commas. If tasks are too large for a kind, a later entry has the same name.
 func (k *KindDemand) Name() string { return strings.Join(k.Labels, ",") }
 
@@ -54,10 +60,10 @@ func (l *Coordinator) Demand() Demand {
 	holders := 0
 	for _, k := range d.Kinds {
 		if k.Workers > 0 {
-			l.meanSlots[k.Name()] = k.Slots / k.Workers
+			l.sizes[k.Name()] = workerSize{k.Slots / k.Workers, k.kind.MemoryBytes}
 		}
 		wanted := max(count(k.needed), int(math.Ceil(k.byMemory-1e-9)))
-		if slots := l.meanSlots[k.Name()]; slots > 0 { // otherwise the first worker will tell
+		if slots := l.sizes[k.Name()].slots; slots > 0 { // otherwise the first worker will tell
 			wanted = max(wanted, (k.RunningTasks+k.PendingTasks+slots-1)/slots)
 		}
 		k.WorkersWanted, holders = max(wanted, k.holders), holders+k.holders
@@ -84,7 +90,8 @@ func (l *Coordinator) supply() Demand {
 		return k
 	}
 	for _, kind := range l.config.Kinds {
-		include(kind)
+		k := include(kind)
+		k.kind.MemoryBytes = cmp.Or(k.kind.MemoryBytes, l.sizes[k.Name()].memoryBytes)
 	}
 	d := Demand{Holders: []string{}}
 	for _, id := range sorted(l.workers) {
@@ -128,14 +135,15 @@ func (l *Coordinator) addTasks(d *Demand) {
 			} else if u != nil && u.MaxSlots > 0 {
 				n = max(min(n, u.MaxSlots-slots[name]), 0)
 			}
-			slots[name] += n
-			d.add(s.Policy.Needs, 0, n)
+			if d.add(s.Policy.Needs, 0, n).Workers > 0 { // tasks that may never run must not hide the user's others
+				slots[name] += n
+			}
 		}
 	}
 }
 
-// add counts tasks for the first kind that meets their needs, or for a new one.
-func (d *Demand) add(needs plan.Needs, running, pending int) {
+// add counts tasks for the first kind that meets their needs, or for a new one, and returns it.
+func (d *Demand) add(needs plan.Needs, running, pending int) *KindDemand {
 	i := slices.IndexFunc(d.Kinds, func(k *KindDemand) bool {
 		return k.kind.Meets(needs) && (!k.asked || len(k.Labels) == len(needs.Labels))
 	})
@@ -148,6 +156,7 @@ func (d *Demand) add(needs plan.Needs, running, pending int) {
 	if bytes > 0 && k.kind.MemoryBytes > 0 {
 		k.byMemory += float64(running+pending) / float64(k.kind.MemoryBytes/bytes)
 	}
+	return k
 }
 
 // slots returns the slots of all workers that take attempts.

@@ -21,6 +21,7 @@ type job struct {
 	heldBack      bool                    // it may not start yet, because others run
 	stranded      bool                    // at the last tick it ran nothing, and no worker met the needs of a pending task
 	unmet         string                  // the latest event about that
+	behind        *job                    // the stranded job for whose worker it is held back, or nil
 	faultNeeds    plan.Needs              // of the task with the latest machine fault
 	expiring      bool                    // its deadline has passed
 	aborting      bool                    // an Abort is proposed

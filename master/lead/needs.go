@@ -2,6 +2,7 @@ package lead
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,8 +21,7 @@ func (j *job) needs(stage int) plan.Needs {
 // watchNeeds adds an event when a job begins to wait for a kind of worker.
 func (l *Coordinator) watchNeeds(now time.Time, j *job) {
 	why := l.whyUnmet(j)
-	running, _ := l.scheduler.TasksOf(j.state.ID)
-	if j.stranded = why != "" && running == 0; why != "" && why != j.unmet {
+	if j.stranded = why != "" && !l.hasAttempts(j.state.ID); why != "" && why != j.unmet {
 		j.unmet = why
 		l.note(j.state.ID, now, why)
 	}
@@ -83,4 +83,16 @@ func (l *Coordinator) sharedSlots() (n int) {
 		}
 	}
 	return n
+}
+
+// wouldStrand reports whether a job has the needs for which a stranded one waits.
+func (l *Coordinator) wouldStrand(j, stranded *job) bool {
+	for waiting := range l.scheduler.Pending(stranded.state.ID) {
+		for _, s := range j.state.Stages {
+			if n, m := s.Policy.Needs, waiting.Policy.Needs; n.MemoryBytes >= m.MemoryBytes && slices.Equal(n.Labels, m.Labels) {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -24,14 +24,11 @@ type slotWait struct {
 // watchSlots adds a tick to the jobs' waits for slots. A wait gets an event when it is over, and package advice adds these up. A long wait
 // also gets some earlier, because the job or the term may end at any moment.
 func (l *Coordinator) watchSlots(now time.Time) {
-	slots, shared, notes := 0, l.sharedSlots(), 0
-	for _, w := range l.workers {
-		slots += w.slots()
-	}
+	slots, shared, filled, notes := l.slots(), l.sharedSlots(), l.scheduler.Filled(), 0
 	for _, id := range sorted(l.jobs) {
 		j := l.jobs[id]
 		w := &j.slotWait
-		lost, why := l.lostTick(j, slots, shared)
+		lost, why := l.lostTick(j, slots, shared, filled)
 		var least time.Duration
 		if lost == TickInterval {
 			w.blocked, least = true, max(queueNoteEvery*time.Duration(len(l.jobs)), w.noted)
@@ -71,7 +68,7 @@ func (l *Coordinator) noteSlotWait(now time.Time, j *job, least time.Duration) (
 }
 
 // lostTick returns how much of a tick a job loses, and why. With a quarter of the slots that it would fill alone, it loses three quarters.
-func (l *Coordinator) lostTick(j *job, slots, shared int) (lost time.Duration, why string) {
+func (l *Coordinator) lostTick(j *job, slots, shared, filled int) (lost time.Duration, why string) {
 	running, pending := l.scheduler.TasksOf(j.state.ID)
 	if j.heldBack || running == 0 && pending > 0 {
 		lost = TickInterval
@@ -84,13 +81,15 @@ func (l *Coordinator) lostTick(j *job, slots, shared int) (lost time.Duration, w
 	case lost == 0:
 	case l.atSlotLimit(j):
 		return lost, "its user's limit was reached"
+	case j.behind != nil:
+		return lost, "no worker that fits was available"
 	case j.heldBack:
 		return lost, "other jobs had the workers' memory"
 	case l.whyUnplaced(j) != "":
 		if running == 0 { // otherwise its own attempts may fill the workers that fit
 			return lost, "no worker that fits was available"
 		}
-	case l.scheduler.Filled() >= shared:
+	case filled >= shared:
 		return lost, "other jobs used them"
 	}
 	return 0, ""

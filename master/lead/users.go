@@ -48,7 +48,7 @@ func (l *Coordinator) atSlotLimit(j *job) bool {
 
 func (l *Coordinator) whyAtSlotLimit(j *job) string {
 	name := j.state.Owner()
-	return fmt.Sprintf("other jobs of %s have reached that user's limit of %s (fletch user set --max-slots)", name, units.Plural(l.users[name].MaxSlots, "slot"))
+	return fmt.Sprintf("other jobs of %s have reached that user's limit of %s, or of as many running jobs (fletch user set --max-slots)", name, units.Plural(l.users[name].MaxSlots, "slot"))
 }
 
 // Holdings returns what a job has of the workers now, or nil if it has ended. Memory and disk are those of the last tick.

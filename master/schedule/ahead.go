@@ -28,7 +28,7 @@ const (
 func (s *Scheduler) startAhead(jobs []*state.Job, args Args, d *Decision) {
 	var q *queue
 	for _, j := range jobs {
-		if other := s.queues[j.ID]; other.pending() > 0 {
+		if other := s.queues[j.ID]; s.competes(other) {
 			if q != nil {
 				return
 			}

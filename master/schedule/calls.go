@@ -32,9 +32,11 @@ func (s *Scheduler) startCalls(q *queue, args Args, d *Decision) {
 				load = s.callLoad(q)
 			}
 			suits := s.retryOn(q, t)
-			w := leastLoaded(load, func(w *worker) bool { return q.mayRun(stage, w) && suits(w) && s.hasMemory(w, q.occupies(t, w)) })
+			w := leastLoaded(load, func(w *worker) bool {
+				return q.mayRun(stage, w) && suits(w) && q.hasMemory(t.Stage, w, q.occupies(t, w))
+			})
 			if w == nil {
-				s.holdMemory(q, stage)
+				s.claimMemory(q, t)
 				q.offer(t.Stage, t.Index)
 				break
 			}

@@ -21,14 +21,14 @@ func (q *queue) shares() int { return 1 << (q.job.Settings.Priority + state.MaxP
 func (s *Scheduler) startExtra(users []*user, args Args, d *Decision) {
 	slots, weights := 0, 0
 	for _, w := range s.workers {
-		if slots += w.slots; w.Dedicated {
-			slots -= max(w.free(), 0)
+		if !w.Dedicated {
+			slots += w.slots
 		}
 	}
 	shares := map[*user]int{} // of the jobs that want slots
 	for _, u := range users {
 		for _, q := range u.jobs {
-			if q.running > 0 || q.pending() > 0 {
+			if q.shared() > 0 || s.competes(q) {
 				shares[u] += q.shares()
 			}
 		}
@@ -39,18 +39,18 @@ func (s *Scheduler) startExtra(users []*user, args Args, d *Decision) {
 	ofUser := func(u *user) int { return max(slots*u.weight/max(weights, 1), 1) }
 	ofJob := func(q *queue) int { return max(ofUser(q.user)*q.shares()/max(shares[q.user], 1), 1) }
 	if len(shares) > 1 {
-		s.overcommit(users, UserOvercommit, args, d, func(q *queue) bool { return q.user.running < ofUser(q.user) })
+		s.overcommit(users, UserOvercommit, args, d, func(q *queue) bool { return q.user.load < ofUser(q.user) })
 	}
 	// Beside others, a user may exceed their share only by what some of their jobs have too much, and will give back. Otherwise more jobs would
 	// mean more slots.
 	surplus := map[*user]int{}
 	for _, u := range users {
 		for _, q := range u.jobs {
-			surplus[u] += max(q.running-ofJob(q), 0)
+			surplus[u] += max(q.shared()-ofJob(q), 0)
 		}
 	}
 	s.overcommit(users, JobOvercommit, args, d, func(q *queue) bool {
-		return q.running < ofJob(q) && (len(users) == 1 || q.user.running < ofUser(q.user)+surplus[q.user])
+		return q.shared() < ofJob(q) && (len(users) == 1 || q.user.load < ofUser(q.user)+surplus[q.user])
 	})
 }
 
@@ -60,7 +60,7 @@ func (s *Scheduler) overcommit(users []*user, factor int, args Args, d *Decision
 	hosts := s.hosts(func(w *worker) bool { return !isFull(w) })
 	own := map[*queue]map[*worker]int{}
 	pass{hasRoom: func() bool { return len(hosts) > 0 }, start: func(q *queue) bool {
-		if !entitled(q) || q.pending() == 0 {
+		if !entitled(q) || !s.competes(q) {
 			return false
 		}
 		if own[q] == nil {

@@ -26,7 +26,7 @@ func TestFinish(t *testing.T) {
 	commit(t, m, finished, args.Now)
 	s.End(finished)
 	wantStarts(t, assign(), "")
-	if running, _ := s.Tasks(); running != 2 || s.Filled() != 2 {
+	if running := s.queues["a"].running + s.queues["b"].running; running != 2 || s.Filled() != 2 {
 		t.Errorf("%d tasks fill %d slots", running, s.Filled())
 	}
 }

@@ -28,7 +28,7 @@ type queue struct {
 	excluded  map[string]bool // by worker
 	hasLabels bool            // a stage asks for labels
 	labelled  int             // attempts of such stages that fill a slot
-	starved   bool            // see holdMemory; until the job's next start of a task that asks for memory
+	dedicated int             // those of them on dedicated workers
 
 	// During a pass:
 	stage        int  // where it looks: later stages have nothing to start
@@ -85,7 +85,19 @@ func (q *queue) load() int {
 	if q.onlyLabelled {
 		return q.labelled
 	}
-	return q.running
+	return q.shared()
+}
+
+// shared returns how many of the slots that all jobs compete for the job fills.
+func (q *queue) shared() int { return max(q.running-q.dedicated, 0) }
+
+// compare orders the jobs of one user by who gets the next slot. If the user has a limit, they compete for that, with attempts of all kinds.
+func (q *queue) compare(r *queue) int {
+	own, other := q.load(), r.load()
+	if q.user.maxSlots > 0 {
+		own, other = q.running, r.running
+	}
+	return cmp.Or(cmp.Compare(own*r.shares(), other*q.shares()), cmp.Compare(r.shares(), q.shares()), cmp.Compare(q.rank, r.rank))
 }
 
 // replanned forgets the tasks of a stage that has other ones now, and stops their attempts.
@@ -245,18 +257,12 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// queues is a heap of a user's jobs: starved ones first, then that with the fewest attempts for its priority, then by priority and submission.
+// queues is a heap of a user's jobs: that with the fewest attempts for its priority first, then by priority and submission.
 type queues []*queue
 
-func (qs queues) Len() int      { return len(qs) }
-func (qs queues) Swap(i, j int) { qs[i], qs[j] = qs[j], qs[i] }
-func (qs queues) Less(i, j int) bool {
-	if qs[i].starved != qs[j].starved {
-		return qs[i].starved
-	}
-	return cmp.Or(cmp.Compare(qs[i].load()*qs[j].shares(), qs[j].load()*qs[i].shares()), cmp.Compare(qs[j].shares(), qs[i].shares()),
-		cmp.Compare(qs[i].rank, qs[j].rank)) < 0
-}
+func (qs queues) Len() int           { return len(qs) }
+func (qs queues) Swap(i, j int)      { qs[i], qs[j] = qs[j], qs[i] }
+func (qs queues) Less(i, j int) bool { return qs[i].compare(qs[j]) < 0 }
 
 // Push implements heap.Interface.
 func (qs *queues) Push(x any) { *qs = append(*qs, x.(*queue)) }

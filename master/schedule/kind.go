@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"slices"
+	"strings"
 
 	"fletch/internal/plan"
 )
@@ -19,4 +20,34 @@ func (k *Kind) Meets(n plan.Needs) bool {
 		return false
 	}
 	return !slices.ContainsFunc(n.Labels, func(label string) bool { return !slices.Contains(k.Labels, label) })
+}
+
+// offer is what the workers have for tasks with some needs. It is computed once in a decision, because a thousand jobs may wait for the same.
+type offer struct {
+	exists bool // a worker meets them
+	shared bool // one that is not dedicated does
+	room   bool // one may have room
+}
+
+type needsKey struct {
+	labels string
+	bytes  int64
+}
+
+func (s *Scheduler) offerFor(n plan.Needs) offer {
+	if n.IsZero() {
+		return offer{true, true, true}
+	}
+	key := needsKey{strings.Join(n.Labels, ","), n.WorkerBytes()}
+	o, known := s.offers[key]
+	if known {
+		return o
+	}
+	for _, w := range s.workers {
+		if w.slots > 0 && (w.universal || w.Meets(n)) {
+			o = offer{true, o.shared || !w.Dedicated, o.room || w.hasLabelledSlot(n) && w.hasBytes(key.bytes)}
+		}
+	}
+	s.offers[key] = o
+	return o
 }

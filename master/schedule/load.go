@@ -25,6 +25,16 @@ func (q *queue) pendingIn(stage int) int {
 	return max(min(s.Len()-s.Committed-q.byStage[stage], q.room(stage)), 0)
 }
 
+// competes reports whether a job has tasks that wait for a slot, and that a worker which is not dedicated could run.
+func (s *Scheduler) competes(q *queue) bool {
+	for i := range q.job.Stages {
+		if q.pendingIn(i) > 0 && !q.makesCalls(i) && s.offerFor(q.needs(i)).shared {
+			return true
+		}
+	}
+	return false
+}
+
 // Pending yields the stages of a job whose tasks wait for a worker, each with their number, as of the last decision.
 func (s *Scheduler) Pending(job string) iter.Seq2[*state.Stage, int] {
 	return func(yield func(*state.Stage, int) bool) {

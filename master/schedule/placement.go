@@ -24,20 +24,22 @@ func (s *Scheduler) place(q *queue, args Args, choose chooser) (*state.Task, *wo
 	for t := q.take(args.Now); t != nil; t = q.take(args.Now) {
 		needs := q.needs(t.Stage)
 		fits := func(w *worker) bool {
-			// A label often stands for a device, whose memory the kernel can't divide. So such tasks never exceed the slots.
-			return q.mayRun(t.Stage, w) && s.hasMemory(w, needs.WorkerBytes()) && (len(needs.Labels) == 0 || w.labelled < w.slots)
+			return q.mayRun(t.Stage, w) && q.hasMemory(t.Stage, w, needs.WorkerBytes()) && w.hasLabelledSlot(needs)
 		}
-		w := choose(t, fits)
+		var w *worker
+		if s.offerFor(needs).room {
+			w = choose(t, fits)
+		}
 		if w == nil {
-			s.holdMemory(q, t.Stage)
 			q.open = false
 		} else if len(t.Failures)+len(t.CutOff) > 0 {
 			suits := s.retryOn(q, t)
-			w = choose(t, func(w *worker) bool { return fits(w) && suits(w) && s.hasMemory(w, q.occupies(t, w)) })
+			w = choose(t, func(w *worker) bool { return fits(w) && suits(w) && q.hasMemory(t.Stage, w, q.occupies(t, w)) })
 		}
 		if w != nil {
 			return t, w
 		}
+		s.claimMemory(q, t)
 		if q.passed = append(q.passed, t); len(q.passed)%maxPassed == 0 {
 			q.open = false
 		}
@@ -95,30 +97,6 @@ func (q *queue) occupies(t *state.Task, w *worker) int64 {
 	return asked
 }
 
-// hasMemory reports whether a worker can take a task that occupies so much now.
-func (s *Scheduler) hasMemory(w *worker, bytes int64) bool {
-	return bytes == 0 || w.MemoryBytes == 0 || w.occupied == 0 || w.heldIn != s.decisions && w.occupied+bytes <= w.MemoryBytes
-}
-
-// holdMemory keeps smaller requests away from one worker during this decision, if a stage has no attempt for lack of memory. Otherwise they would
-// take the memory as fast as it becomes free.
-func (s *Scheduler) holdMemory(q *queue, stage int) {
-	bytes := q.needs(stage).WorkerBytes()
-	if bytes == 0 || q.byStage[stage] > 0 {
-		return
-	}
-	var best *worker
-	left := func(w *worker) int64 { return w.MemoryBytes - w.occupied }
-	for _, w := range s.workers {
-		if q.mayRun(stage, w) && (best == nil || left(w) > left(best) || left(w) == left(best) && w.id < best.id) {
-			best = w
-		}
-	}
-	if best != nil && !s.hasMemory(best, bytes) {
-		best.heldIn, q.starved = s.decisions, true
-	}
-}
-
 // occupy records what an attempt takes of its worker besides a slot. The attempt must not count yet. A worker may have reported it, so its
 // task need not exist.
 func (q *queue) occupy(a *attempt) {
@@ -131,7 +109,9 @@ func (q *queue) occupy(a *attempt) {
 	}
 	if a.labelled = !a.calls && len(q.needs(a.id.Stage).Labels) > 0; a.labelled {
 		a.worker.labelled++
-		q.labelled++
+		if q.labelled++; a.worker.Dedicated {
+			q.dedicated++
+		}
 	}
 }
 
@@ -139,7 +119,9 @@ func (q *queue) occupy(a *attempt) {
 func (q *queue) vacate(a *attempt) {
 	if a.worker.occupied -= a.occupied; a.labelled {
 		a.worker.labelled--
-		q.labelled--
+		if q.labelled--; a.worker.Dedicated {
+			q.dedicated--
+		}
 	}
 	a.occupied, a.labelled = 0, false
 }

@@ -66,3 +66,35 @@ func TestRetryOnLargerWorker(t *testing.T) {
 	c.SetSlots("large", 0)
 	wantStarts(t, c.assign(), "a2:s2") // rather than waiting forever
 }
+
+func TestDedicatedSlotsAreNoShare(t *testing.T) {
+	c := newShared(t, Worker{ID: "cpu", Slots: 4}, Worker{ID: "gpu", Slots: 20, Kind: Kind{Labels: gpu, Dedicated: true}})
+	c.submit("g", 500, 0, plan.Needs{Labels: gpu})
+	c.submit("x", 9, 0, plan.Needs{Labels: []string{"typo"}})
+	c.submit("a", 500, 0, plan.Needs{})
+	c.wantSlots(0, "a:4 g:20")
+	c.submit("gp", 500, 0, plan.Needs{})
+	c.wantSlots(0, "a:4 g:22")
+	c.wantSlots(60, "a:2 g:22")
+}
+
+func TestLimitIsSharedWithPlainJobs(t *testing.T) {
+	c := newShared(t, Worker{ID: "cpu", Slots: 4}, Worker{ID: "gpu", Slots: 4, Kind: Kind{Labels: gpu, Dedicated: true}})
+	c.args.Quotas["a"] = state.Quota{MaxSlots: 2}
+	c.submit("ag", 9, 0, plan.Needs{Labels: gpu})
+	c.assign()
+	c.submit("a", 9, 0, plan.Needs{})
+	wantStarts(t, c.finish(0), "a0:cpu")
+	wantStarts(t, c.finish(0), "ag2:gpu")
+}
+
+func TestClaimOfBusyUser(t *testing.T) {
+	c := newShared(t, Worker{ID: "small", Slots: 20, Kind: Kind{MemoryBytes: 100}}, Worker{ID: "large", Slots: 4, Kind: Kind{MemoryBytes: 300}})
+	c.submit("b", 9, 0, plan.Needs{MemoryBytes: 100})
+	c.assign()
+	c.submit("a", 9, 0, plan.Needs{})
+	c.submit("al", 1, 0, plan.Needs{MemoryBytes: 200})
+	c.assign()
+	wantStarts(t, c.finish(0), "")
+	wantStarts(t, c.finish(0), "al0:large")
+}

@@ -15,13 +15,15 @@ type Scheduler struct {
 	free        freeWorkers
 	slots       int // of all workers
 	attempts    map[state.AttemptID]*attempt
-	queues      map[string]*queue // by job: those that have not ended, and those with running attempts
-	users       map[string]*user  // by name
-	starts      uint64            // of attempts that fill a slot, so far
-	decisions   uint64            // decisions so far
-	slow        time.Time         // when it last looked for slow tasks
-	ahead       []*attempt        // those that may still wait for a slot, the oldest first: see startAhead
-	speculative int               // running attempts that were started beside another one
+	queues      map[string]*queue  // by job: those that have not ended, and those with running attempts
+	users       map[string]*user   // by name
+	starts      uint64             // of attempts that fill a slot, so far
+	claims      []*claim           // the oldest first
+	offers      map[needsKey]offer // of the current decision
+	decisions   uint64             // decisions so far
+	slow        time.Time          // when it last looked for slow tasks
+	ahead       []*attempt         // those that may still wait for a slot, the oldest first: see startAhead
+	speculative int                // running attempts that were started beside another one
 
 	// What was reported since the last decision: attempts that were added, and attempts that were removed.
 	// The next decision compares them with the jobs.
@@ -172,11 +174,16 @@ func (s *Scheduler) Assign(jobs []*state.Job, args Args) Decision {
 	var d Decision
 	s.update(jobs, args, &d)
 	users := s.groupByUser(jobs, args)
+	s.offers = map[needsKey]offer{}
+	s.renewClaims()
 	for _, j := range jobs {
 		s.startCalls(s.queues[j.ID], args, &d)
 	}
 	for _, labelled := range []bool{true, false} {
 		pass{labelled: labelled, hasRoom: func() bool { return s.free.Len() > 0 }, start: func(q *queue) bool {
+			if labelled && s.yieldsLastSlot(q) {
+				return false
+			}
 			t, w := s.place(q, args, func(_ *state.Task, matches func(*worker) bool) *worker { return s.free.first(matches) })
 			if t != nil {
 				s.start(q, t, w, args, &d)
@@ -216,7 +223,7 @@ func (s *Scheduler) start(q *queue, t *state.Task, w *worker, args Args, d *Deci
 	s.exemptCalls(q, a)
 	q.occupy(a)
 	q.count(a)
-	if q.starved = q.starved && a.occupied == 0; a.fillsSlot() {
+	if a.fillsSlot() {
 		s.starts++
 		q.user.running, q.user.served = q.user.running+1, s.starts
 	}

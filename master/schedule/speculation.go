@@ -92,7 +92,7 @@ func (s *Scheduler) speculate(jobs []*state.Job, args Args, d *Decision) {
 		q, t := slowest.queue, slowest.task
 		suits := s.retryOn(q, t)
 		w := s.free.first(func(w *worker) bool {
-			return w != slowest.attempt.worker && q.mayRun(t.Stage, w) && !t.Avoids(w.id) && suits(w) && s.hasMemory(w, q.occupies(t, w))
+			return w != slowest.attempt.worker && q.mayRun(t.Stage, w) && !t.Avoids(w.id) && suits(w) && q.hasMemory(t.Stage, w, q.occupies(t, w))
 		})
 		if w != nil && !q.atLimit(t.Stage) && !q.user.atLimit() {
 			s.start(q, t, w, args, d).second = true

@@ -30,6 +30,12 @@ func (u *user) compare(v *user) int {
 	return cmp.Or(cmp.Compare(u.load*v.weight, v.load*u.weight), cmp.Compare(u.served, v.served), cmp.Compare(u.jobs[0].rank, v.jobs[0].rank))
 }
 
+// yieldsLastSlot reports whether the last slot within a user's limit is due to a job without labels.
+func (s *Scheduler) yieldsLastSlot(q *queue) bool {
+	return q.user.running == q.user.maxSlots-1 &&
+		slices.ContainsFunc(q.user.jobs, func(r *queue) bool { return !r.hasLabels && r.compare(q) < 0 && s.competes(r) })
+}
+
 // groupByUser returns the owners of jobs whose queues are up to date.
 func (s *Scheduler) groupByUser(jobs []*state.Job, args Args) (users []*user) {
 	for _, u := range s.users {
@@ -83,7 +89,8 @@ func (p pass) run(all []*user) {
 		for len(u.ready) > 0 && !p.start(u.ready[0]) {
 			heap.Pop(&u.ready)
 		}
-		if u.load++; len(u.ready) > 0 {
+		if len(u.ready) > 0 {
+			u.load++
 			heap.Fix(&u.ready, 0)
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"container/heap"
 	"slices"
+
+	"fletch/internal/plan"
 )
 
 // worker is a worker that the Scheduler knows.
@@ -20,12 +22,23 @@ type worker struct {
 
 	labelled int    // attempts that fill a slot and ask for labels
 	occupied int64  // bytes of memory: see queue.occupies
-	heldIn   uint64 // the last decision in which its memory was held: see holdMemory
+	claim    *claim // nil if there is none
 }
 
 const notInHeap = -1
 
 func (w *worker) free() int { return w.slots - w.running }
+
+// hasLabelledSlot reports whether labels allow another task. One often stands for a device, whose memory the kernel can't divide. So tasks that
+// ask for labels never exceed the slots.
+func (w *worker) hasLabelledSlot(n plan.Needs) bool {
+	return len(n.Labels) == 0 || w.labelled < w.slots
+}
+
+// hasBytes reports whether the memory allows another task, if the worker meets its needs.
+func (w *worker) hasBytes(bytes int64) bool {
+	return bytes == 0 || w.MemoryBytes == 0 || w.occupied == 0 || w.occupied+bytes <= w.MemoryBytes
+}
 
 // compare puts the worker with the most free slots first, then the one with the fewest labels.
 func (w *worker) compare(v *worker) int {
