@@ -45,7 +45,7 @@ var pairs = []pair{
 	pairOf(TaskOf, (*Task).Plan, "fletch.v1.Task.step"),
 	pairOf(SplitOf, (*Split).Plan),
 	pairOf(ResultOf, (*Result).Plan, "fletch.v1.Result.step"),
-	pairOf(JobOf, (*Job).Report, "fletch.v1.Job.user", "fletch.v1.Job.submitted_unix_nanos", "fletch.v1.Job.error_class"),
+	pairOf(JobOf, (*Job).Report, "fletch.v1.Job.user", "fletch.v1.Job.submitted_unix_nanos", "fletch.v1.Job.error_class", "fletch.v1.Job.holdings"),
 }
 
 // TestRoundTrip fills every field of the engine's types by reflection. So it finds a field that a conversion forgets.
