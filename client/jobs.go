@@ -38,7 +38,7 @@ type Submission struct {
 	MaxFailedShare float64
 	// Profile makes the executors record CPU profiles: see Client.Profiles.
 	Profile bool
-	// Priority is from -10 to 10. Each step up doubles the job's share of the cluster.
+	// Priority is from -10 to 10. Each step up doubles the job's part of its user's share.
 	Priority int
 	// Env and Secrets are variables, by name, that the job's executors get, and no other process. The masters store Env as clear text until
 	// the job has ended, and Secrets only encrypted. Secrets are masked in the job's logs, errors and status; an open cluster refuses them.

@@ -43,7 +43,7 @@ func (s *submitSettings) section() config.Section {
 		{Name: "split-size", Usage: "let each task read `SIZE` of the input files (default: by the input's size)", Value: config.Size(&s.SplitBytes, plan.MinSplitBytes, plan.MaxSplitBytes)},
 		{Name: "max-line", Usage: "refuse lines of text that are longer than `SIZE` (default: 16MiB)", Value: config.Size(&s.MaxLineBytes, 1, 1<<30)},
 		{Name: "deadline", Usage: "fail the job if it has not ended after `DURATION`", Value: config.Duration(&s.Deadline, time.Millisecond)},
-		{Name: "priority", Usage: "set the priority to `N`, from -10 to 10: each step doubles the job's share of the cluster (default: 0)", Value: config.Count(&s.Priority, -state.MaxPriority, state.MaxPriority)},
+		{Name: "priority", Usage: "set the priority to `N`, from -10 to 10: each step doubles the job's part of its user's share (default: 0)", Value: config.Count(&s.Priority, -state.MaxPriority, state.MaxPriority)},
 		{Name: "single-attempts", Usage: "turn off speculation: never start a second attempt of a slow task", Value: config.Switch(&s.SingleAttempts)},
 		{Name: "max-failed-records", Usage: "quarantine up to `N` records or files that fail, or a share such as 0.1% (default: 0)", Value: maxFailedValue{s}},
 		{Name: "overwrite", Usage: "replace outputs that exist, when the job has succeeded", Value: config.Switch(&s.Overwrite)},
