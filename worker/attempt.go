@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -52,7 +53,7 @@ func (a *agent) start(m *api.StartOrder) {
 	}
 	j := a.jobs[m.GetJob()]
 	if j == nil {
-		a.refuse(name, errors.Join(errNoJob, a.unstarted))
+		a.refuse(name, cmp.Or(a.unstarted, errNoJob))
 		return
 	}
 	if step == nil {

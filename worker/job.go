@@ -38,8 +38,8 @@ func (a *agent) order(m *api.JobOrder) {
 		return
 	}
 	j, err := a.newJob(m, a.directory(m.GetJob()))
-	if a.unstarted = err; err != nil {
-		// Its attempts fail, because the job is unknown here.
+	if a.unstarted = nil; err != nil {
+		a.unstarted = fmt.Errorf("%w: %w", errNoJob, err) // for its attempts, which follow
 		a.config.Log.Error("could not start a job", "job", m.GetJob(), "error", err)
 		return
 	}
