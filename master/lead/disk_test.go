@@ -85,7 +85,9 @@ func TestPublishingJobIsNotAborted(t *testing.T) {
 	w.submit("a", 2, state.Settings{})
 	p.answer = func(*api.Step) *api.AttemptEnded { return nil }
 	w.finishAll(p)
-	p.filled("a")
+	p.say(&api.Heartbeat{DiskFiller: "a", Jobs: []*api.JobUsage{{Job: "a", DiskBytes: 2}}})
+	w.leader.users[""].MaxDiskBytes = 1
+	w.leader.Tick(w.now)
 	p.end(performed)
 	w.wantSucceeded("a")
 }
