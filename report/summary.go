@@ -35,6 +35,9 @@ func Summary(w io.Writer, j Job) {
 	}
 	for i := range j.Stages {
 		fmt.Fprint(w, skew(&j.Stages[i]))
+		if s := &j.Stages[i]; s.Needs != "" {
+			fmt.Fprintf(w, "\nstage %d needs %s\n", s.ID, terminal.Line(s.Needs))
+		}
 	}
 	fmt.Fprintf(w, "\n%s\n", totals(&j))
 	for i := range j.Stages {

@@ -152,3 +152,21 @@ func TestPiecesOfAUnion(t *testing.T) {
 		t.Errorf("the pieces are those of the partitions %v", partitions)
 	}
 }
+
+// TestNeedsFollowReuse resumes a job whose first stage still runs, but without the operator that asks for a label, until a piece is damaged.
+func TestNeedsFollowReuse(t *testing.T) {
+	g, splits := parseGraph(t, "read 1\nmap 0\ncheckpoint 1\nwrite 2\nwrite 0")
+	g.StoredOf(2).Seal = &plan.Seal{Layout: planner.NewReuse(g, drive(t, g, splits).job().Executed(), "", nil).Layout(2), Pieces: []plan.Part{{Name: "stored"}}}
+	g.Nodes[1].Needs.Labels = []string{"gpu"}
+	d := drive(t, g, splits)
+	if needs := d.job().Stages[writesPieces].Policy.Needs; !needs.IsZero() {
+		t.Errorf("the stage needs %v", needs)
+	}
+	c := d.commitOf(writesPieces, 0)
+	c.Result.Parts = slices.DeleteFunc(c.Result.Parts, func(p plan.Part) bool { return p.Sink == 2 })
+	d.apply(c)
+	d.findDamage()
+	if d.job().Stages[writesPieces].Policy.Needs.IsZero() {
+		t.Error("the checkpoint is computed again on any worker")
+	}
+}
