@@ -16,7 +16,7 @@ import (
 type keptLogs struct {
 	mu struct {
 		sync.Mutex
-		logs  []*keptLog // the oldest first
+		logs  []keptLog // each user's oldest first
 		bytes int
 	}
 }
@@ -48,10 +48,9 @@ func (l *leader) keepLogs(worker string, then func()) {
 	l.work.Go(func() error {
 		ctx, cancel := context.WithTimeout(l.ctx, logTimeout)
 		defer cancel()
-		for _, j := range state.FairOrder(jobs, countByOwner) { // time may run out
-			if j.Status.Ended() && time.Since(j.Finished) > logStoredTime {
-				continue
-			}
+		jobs = slices.DeleteFunc(jobs, func(j *state.Job) bool { return j.Status.Ended() && time.Since(j.Finished) > logStoredTime })
+		slices.Reverse(jobs) // time may run out, so the oldest jobs of each user come before their queue
+		for _, j := range state.FairOrder(jobs, countByOwner) {
 			log := keptLog{job: j.ID, user: j.Owner(), incarnation: w.Incarnation, bytes: keptOverhead}
 			_, log.err = (&jobLogs{leader: l, request: &api.JobLogsRequest{Id: j.ID}, receiver: log.add}).fetch(ctx, w)
 			l.kept.add(log)
@@ -72,10 +71,14 @@ func (k *keptLog) add(line *api.LogLine) error {
 func (k *keptLogs) add(log keptLog) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.mu.logs, k.mu.bytes = append(k.mu.logs, &log), k.mu.bytes+log.bytes
-	for k.mu.bytes > maxKeptBytes {
-		last := state.FairOrder(k.mu.logs, func(l *keptLog) (string, int64) { return l.user, int64(l.bytes) })[len(k.mu.logs)-1]
-		k.mu.logs, k.mu.bytes = slices.DeleteFunc(k.mu.logs, func(l *keptLog) bool { return l == last }), k.mu.bytes-last.bytes
+	k.mu.logs, k.mu.bytes = append(k.mu.logs, log), k.mu.bytes+log.bytes
+	if k.mu.bytes > maxKeptBytes {
+		k.mu.logs = state.FairOrder(k.mu.logs, func(l keptLog) (string, int64) { return l.user, int64(l.bytes) })
+		slices.Reverse(k.mu.logs)
+		for k.mu.bytes > maxKeptBytes-journal.MaxLogBytes { // more than necessary, so that sorting is rare
+			k.mu.bytes -= k.mu.logs[0].bytes
+			k.mu.logs[0], k.mu.logs = keptLog{}, k.mu.logs[1:]
+		}
 	}
 }
 

@@ -38,3 +38,14 @@ func TestKeptLogsAreLimited(t *testing.T) {
 		t.Errorf("the latest log has %d of %d lines and the error %v, want its beginning", len(lines), tooMany, err)
 	}
 }
+
+// TestManySmallKeptLogs times out if each eviction sorts all logs.
+func TestManySmallKeptLogs(t *testing.T) {
+	var kept keptLogs
+	for range maxKeptBytes / keptOverhead * 5 / 4 {
+		kept.add(keptLog{bytes: keptOverhead})
+	}
+	if kept.mu.bytes > maxKeptBytes || kept.mu.bytes != keptOverhead*len(kept.mu.logs) {
+		t.Errorf("%d logs count as %d bytes", len(kept.mu.logs), kept.mu.bytes)
+	}
+}

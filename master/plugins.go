@@ -38,7 +38,10 @@ const (
 func (s *clusterServer) HavePlugin(ctx context.Context, r *api.HavePluginRequest) (*api.HavePluginReply, error) {
 	path, have := s.file(r.GetSha256())
 	if l := s.leading.Load(); l != nil && have && !r.GetLocal() {
-		l.uploads.touch(nameOf(ctx, ""), r.GetSha256())
+		if user := nameOf(ctx, ""); user != "" && r.GetSha256() != ownProgram() { // or its sender could evict it before this user's job arrives
+			unpin, _ := l.charge(ctx, user, 0, r.GetSha256()) //nolint:errcheck // the job gets the refusal
+			defer unpin()
+		}
 		have = s.tryQuorum(ctx, r.GetSha256(), s.hasPlugin) == nil // an upload is faster than waiting for a master that is down
 	}
 	reply := &api.HavePluginReply{Have: have}

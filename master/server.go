@@ -282,6 +282,11 @@ func (s *clusterServer) Status(ctx context.Context, r *api.StatusRequest) (*api.
 		return reply, nil
 	}
 	err = l.do(ctx, func() { reply.Workers, reply.Users = l.lead.Workers(time.Now()), l.users() })
+	for _, w := range reply.GetWorkers() {
+		if api.Caller(ctx).Role == trust.Submitter {
+			w.Reason = "" // it may name the job of another user, and quote its error
+		}
+	}
 	if err == nil {
 		reply.Jobs, _ = s.list(ctx, statusJobs, false)
 	}

@@ -1,7 +1,6 @@
 package master
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,10 +47,13 @@ func (l *leader) submit(ctx context.Context, r *api.SubmitRequest, graph *plan.G
 	uploads := slices.DeleteFunc([]string{r.GetPlugin(), r.GetProgram(), r.GetEnvironment().GetFiles()}, func(sum string) bool { return sum == "" })
 	defer l.retention.hold(uploads...)()
 	c, err := l.submission(ctx, r, graph, l.version(ctx))
-	if _, gone := errors.AsType[*api.NotFound](err); err == nil || gone { // the quota may be why an upload is gone
-		unpin, refusal := l.charge(ctx, (&state.Job{User: c.User}).Owner(), 0, uploadsOf(c.Code, r.GetEnvironment().GetFiles())...)
+	user := (&state.Job{User: c.User}).Owner()
+	if _, gone := errors.AsType[*api.NotFound](err); gone && l.uploadLimit(user) > 0 { // still NotFound, so that the client uploads once more
+		err = overLimit(user, l.uploadLimit(user), fmt.Errorf("%w: it was probably removed because the uploads of user %s need more room", err, user))
+	} else if err == nil {
+		var unpin func()
+		unpin, err = l.charge(ctx, user, 0, uploadsOf(c.Code, c.Environment.Files)...)
 		defer unpin()
-		err = cmp.Or(refusal, err)
 	}
 	if err != nil {
 		return nil, err

@@ -9,15 +9,13 @@ import (
 	"fletch/master/state"
 )
 
-// uploadLedger knows which uploads count for which user. An upload counts for each user who has sent it or named it in a submission, until it is
+// uploadLedger knows which uploads count for which user. An upload counts for each user who has sent it, asked for it or submitted it, until it is
 // removed. The ledger lasts one term. The next leader derives it from the jobs, so unused uploads then count for nobody, and expire as usual.
 type uploadLedger struct {
 	turns sync.Map // by user: a channel with one element for each upload that is arriving; never closed
 	mu    struct {
 		sync.Mutex                   // before the lock of the replicated state
 		claims     map[string]claims // by user
-		// evicted has the sizes of the latest evicted uploads. If those of one job displace each other, its refusal can still name their sum.
-		evicted map[string]int64
 	}
 }
 
@@ -26,12 +24,10 @@ type claims map[string]*claim
 
 type claim struct {
 	size   int64
-	stored bool // otherwise it is pinned
-	pins   int  // uploads and submissions under way
-	used   time.Time
+	stored bool      // otherwise it is pinned
+	pins   int       // uploads and submissions under way
+	used   time.Time // zero until the quota has allowed it
 }
-
-const maxEvicted = 10_000
 
 // uploadsOf returns the uploads that count for a job. The masters' own program is free.
 func uploadsOf(code state.Code, files string) []string {
@@ -70,38 +66,24 @@ func (u *uploadLedger) claimLocked(user, sum string, size int64, stored bool) *c
 		u.mu.claims[user][sum] = &claim{}
 	}
 	c := u.mu.claims[user][sum]
-	c.size, c.stored, c.used = max(c.size, size), stored, time.Now()
+	c.size, c.stored = max(c.size, size), stored
 	return c
 }
 
-func (u *uploadLedger) dropLocked(user, sum string) {
-	if delete(u.mu.claims[user], sum); len(u.mu.claims[user]) == 0 {
+func (u *uploadLedger) dropLocked(user string, sums ...string) {
+	for _, sum := range sums {
+		delete(u.mu.claims[user], sum)
+	}
+	if len(u.mu.claims[user]) == 0 {
 		delete(u.mu.claims, user)
 	}
 }
 
-// evictLocked drops claims of a user, and returns the uploads that nobody claims any more.
-func (u *uploadLedger) evictLocked(user string, sums []string) []string {
-	if len(u.mu.evicted) > maxEvicted {
-		clear(u.mu.evicted)
-	}
-	for _, sum := range sums {
-		u.mu.evicted[sum] = u.mu.claims[user][sum].size
-		u.dropLocked(user, sum)
-	}
-	for _, others := range u.mu.claims {
-		sums = slices.DeleteFunc(sums, func(sum string) bool { return others[sum] != nil })
-	}
-	return sums
-}
-
-// touch notes that a user is about to use an upload again.
-func (u *uploadLedger) touch(user, sum string) {
+// claimed reports whether an upload counts for anybody.
+func (u *uploadLedger) claimed(sum string) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if c := u.mu.claims[user][sum]; c != nil {
-		c.used = time.Now()
-	}
+	return slices.ContainsFunc(slices.Collect(maps.Values(u.mu.claims)), func(all claims) bool { return all[sum] != nil })
 }
 
 // removed notes that an upload has left the disk.

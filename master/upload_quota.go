@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -21,11 +22,11 @@ const maxArriving = 4
 
 // openLedger makes the uploads that jobs need count for their users.
 func (l *leader) openLedger() {
-	l.uploads.mu.claims, l.uploads.mu.evicted = map[string]claims{}, map[string]int64{}
+	l.uploads.mu.claims = map[string]claims{}
 	for _, j := range l.jobsWithUploads() {
 		for _, sum := range uploadsOf(j.Code, j.Environment.Files) {
 			if size, stored := l.plugins.Size(sum); stored {
-				l.uploads.claimLocked(j.Owner(), sum, size, true) // nobody else has the leader yet
+				l.uploads.claimLocked(j.Owner(), sum, size, true).used = time.Now() // nobody else has the leader yet
 			}
 		}
 	}
@@ -76,25 +77,22 @@ func (l *leader) admitUpload(ctx context.Context, first *api.PluginChunk, receiv
 // charge makes uploads count for a user, whose unused ones make room if the quota asks for it. announced is the size of one that has yet to arrive.
 // The caller must call unpin, also after an error.
 func (l *leader) charge(ctx context.Context, user string, announced int64, sums ...string) (unpin func(), err error) {
-	u := &l.uploads
-	var limit int64
-	l.Read(func(s *state.Machine) { limit = s.Quota(user).MaxUploadBytes })
+	u, limit := &l.uploads, l.uploadLimit(user)
 	u.mu.Lock()
 	for _, sum := range sums {
 		size, stored := l.plugins.Size(sum)
-		u.claimLocked(user, sum, cmp.Or(size, announced, u.mu.evicted[sum]), stored).pins++
+		u.claimLocked(user, sum, cmp.Or(size, announced), stored).pins++
 	}
 	var evicted []string
 	if total, _ := u.mu.claims[user].bytes(); limit > 0 && total > limit {
 		needed := l.neededBy(user)
 		if unused, bytes := u.mu.claims[user].unused(needed, total-limit); total-bytes <= limit {
-			evicted = u.evictLocked(user, unused)
+			evicted = unused
 		} else if slices.ContainsFunc(sums, func(sum string) bool { return !needed[sum] }) {
-			err = fault.WithClass(fault.Permanent, fmt.Errorf("the plugins, programs and files of user %s would take %s, but the limit is %s: "+
-				"ship fewer files, wait until other jobs of yours have ended, or ask an administrator (fletch user set %[1]s --max-uploads)",
-				user, units.Memory(total-bytes), units.Memory(limit)))
+			err = overLimit(user, limit, fmt.Errorf("the plugins, programs and files of user %s would take %s", user, units.Memory(total-bytes)))
 		}
 	}
+	u.dropLocked(user, evicted...)
 	u.mu.Unlock()
 	l.removeEverywhere(ctx, evicted)
 	return func() {
@@ -102,18 +100,31 @@ func (l *leader) charge(ctx context.Context, user string, announced int64, sums 
 		defer u.mu.Unlock()
 		for _, sum := range sums {
 			c := u.mu.claims[user][sum]
+			if err == nil {
+				c.used = time.Now()
+			}
 			if c.pins--; c.pins > 0 {
 				continue
 			}
-			if c.size, c.stored = l.plugins.Size(sum); !c.stored {
+			if c.size, c.stored = l.plugins.Size(sum); !c.stored || c.used.IsZero() {
 				u.dropLocked(user, sum)
 			}
 		}
 	}, err
 }
 
+func (l *leader) uploadLimit(user string) (limit int64) {
+	l.Read(func(s *state.Machine) { limit = s.Quota(user).MaxUploadBytes })
+	return limit
+}
+
+func overLimit(user string, limit int64, what error) error {
+	return fault.WithClass(fault.Permanent, fmt.Errorf("%w, but the limit is %s: ship fewer files, wait until other jobs of yours have ended, "+
+		"or ask an administrator (fletch user set %s --max-uploads)", what, units.Memory(limit), user))
+}
+
 // shareDisk keeps a user from filling the disk against others, whatever the quotas are. An upload that was charged must leave half as much room as
-// the user's other uploads take, up to the size of the largest possible one. The unused uploads of users who have more make room for it.
+// the user's other uploads take, up to the size of the largest possible one. The unused uploads of users who have more make room, the largest user first.
 func (l *leader) shareDisk(ctx context.Context, user string, upload *api.PluginChunk) error {
 	u := &l.uploads
 	var total int64
@@ -132,14 +143,14 @@ func (l *leader) shareDisk(ctx context.Context, user string, upload *api.PluginC
 		return nil
 	}
 	l.dropIdleUploads()
-	lack := lacking()
-	for other, has := range u.bytes() {
-		if lack > 0 && other != user && has > total {
+	lack, has := lacking(), u.bytes()
+	for _, other := range slices.SortedFunc(maps.Keys(has), func(a, b string) int { return cmp.Compare(has[b], has[a]) }) {
+		if lack > 0 && other != user && has[other] > total {
 			u.mu.Lock()
-			unused, bytes := u.mu.claims[other].unused(l.neededBy(other), min(lack, has-total))
-			unused, lack = u.evictLocked(other, unused), lack-bytes
+			unused, _ := u.mu.claims[other].unused(l.neededBy(other), min(lack, has[other]-total))
+			u.dropLocked(other, unused...)
 			u.mu.Unlock()
-			l.removeEverywhere(ctx, unused)
+			lack -= l.removeEverywhere(ctx, unused)
 		}
 	}
 	if lack <= 0 || total == upload.GetSize() { // then the disk alone decides
@@ -156,18 +167,17 @@ func (l *leader) hasOtherUsers(user string) (has bool) {
 	l.Read(func(s *state.Machine) {
 		has = slices.ContainsFunc(s.Tokens(), func(t state.Token) bool {
 			return t.Name != user && t.Role != string(trust.Reader) && time.Now().Before(t.Ends)
-		}) ||
-			slices.ContainsFunc(s.Jobs(), func(j *state.Job) bool { return j.Owner() != user })
+		}) || slices.ContainsFunc(s.Jobs(), func(j *state.Job) bool { return j.Owner() != user })
 	})
 	return has
 }
 
-// removeEverywhere removes evicted uploads from the masters. A master that misses the call lets its copies expire.
-func (l *leader) removeEverywhere(ctx context.Context, sums []string) {
+// removeEverywhere removes evicted uploads from the masters, unless somebody claims them. A master that misses the call lets its copies expire.
+func (l *leader) removeEverywhere(ctx context.Context, sums []string) (freed int64) {
 	if len(sums) == 0 {
-		return
+		return 0
 	}
-	l.removeUploads(sums)
+	freed = l.dropUploads(math.MaxInt64, func(u plugins.Stored) bool { return slices.Contains(sums, u.Name) && !l.uploads.claimed(u.Name) })
 	sums = slices.DeleteFunc(sums, func(sum string) bool { _, kept := l.plugins.Size(sum); return kept })
 	l.tryQuorum(ctx, "", func(ctx context.Context, peer api.ClusterClient, _ string) error { //nolint:errcheck // see above
 		ctx, cancel := context.WithTimeout(ctx, havePluginTimeout)
@@ -175,14 +185,11 @@ func (l *leader) removeEverywhere(ctx context.Context, sums []string) {
 		_, err := peer.RemovePlugins(ctx, &api.RemovePluginsRequest{Sha256: sums})
 		return err
 	})
+	return freed
 }
 
 // RemovePlugins removes uploads that no job needs from this master.
 func (s *clusterServer) RemovePlugins(_ context.Context, r *api.RemovePluginsRequest) (*api.RemovePluginsReply, error) {
-	s.removeUploads(r.GetSha256())
+	s.dropUploads(math.MaxInt64, func(u plugins.Stored) bool { return slices.Contains(r.GetSha256(), u.Name) })
 	return &api.RemovePluginsReply{}, nil
-}
-
-func (m *Master) removeUploads(sums []string) {
-	m.dropUploads(math.MaxInt64, func(u plugins.Stored) bool { return slices.Contains(sums, u.Name) })
 }

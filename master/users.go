@@ -44,7 +44,7 @@ func (l *leader) users() (users []*api.User) {
 // holdings returns what unfinished jobs have of the workers, by ID. It returns none if the term has ended.
 func (m *Master) holdings(ctx context.Context, jobs ...*state.Job) map[string]*api.Holdings {
 	all := map[string]*api.Holdings{}
-	if l := m.leading.Load(); l != nil {
+	if l := m.leading.Load(); l != nil && len(jobs) > 0 {
 		l.do(ctx, func() { //nolint:errcheck // see above
 			for _, j := range jobs {
 				if !j.Status.Ended() {

@@ -2,9 +2,13 @@ package master
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"net/http"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"google.golang.org/grpc"
@@ -12,7 +16,9 @@ import (
 	"fletch/api"
 	"fletch/internal/disktest"
 	"fletch/internal/trust"
+	"fletch/master/replica"
 	"fletch/test/harness"
+	"fletch/test/loopback"
 )
 
 // team is a cluster whose users have certificates. The user root is its administrator.
@@ -38,10 +44,14 @@ func (c *team) as(user string) api.ClusterClient {
 	if user == "root" {
 		role = trust.Admin
 	}
+	return api.NewClusterClient(c.dialAs(role, user))
+}
+
+func (c *team) dialAs(role trust.Role, user string) *grpc.ClientConn {
 	conn, err := grpc.NewClient("passthrough:///"+c.leader().config.Listen, api.DialOptions(c.credentials(role, user))...)
 	harness.Must(c.t, err)
 	c.t.Cleanup(func() { conn.Close() })
-	return api.NewClusterClient(conn)
+	return conn
 }
 
 func (c *team) set(by string, q *api.Quota) error {
@@ -138,12 +148,21 @@ func TestUploadQuota(t *testing.T) {
 	_, err := c.put("ann", "huge", 101)
 	refused(t, err, "would take 101 B, but the limit is 100 B")
 	refused(t, c.add("ann", "borrowed", c.mustPut("bob", "huge", 101), ""), "would take 101 B")
-	refused(t, c.add("ann", "together", c.mustPut("ann", "plugin", 60), c.mustPut("ann", "program", 60)), "would take 120 B")
+	if n := c.uploaded("ann"); n != 0 {
+		t.Errorf("refused uploads count with %d bytes", n)
+	}
+	plugin, program := c.mustPut("ann", "plugin", 60), c.mustPut("ann", "program", 60)
+	err = c.add("ann", "displaced", plugin, "")
+	refused(t, err, "need more room, but the limit is 100 B")
+	if _, again := errors.AsType[*api.NotFound](err); !again || !m.has(program) {
+		t.Errorf("the client uploads again: %t; the upload of the next job is there: %t", again, m.has(program))
+	}
 
 	needed := c.mustPut("ann", "needed", 50)
 	harness.Must(t, c.add("ann", "job", needed, ""))
 	reused, shared, unused := c.mustPut("ann", "reused", 20), c.mustPut("ann", "shared", 10), c.mustPut("ann", "unused", 20)
-	c.mustPut("bob", "shared", 10)
+	_, err = c.as("bob").HavePlugin(t.Context(), &api.HavePluginRequest{Sha256: shared})
+	harness.Must(t, err)
 	_, err = c.as("ann").HavePlugin(t.Context(), &api.HavePluginRequest{Sha256: reused})
 	harness.Must(t, err)
 	c.mustPut("ann", "next", 30)
@@ -210,4 +229,76 @@ func TestUploadsLeaveRoomForOthers(t *testing.T) {
 	_, err := c.put("ann", "small", 1000)
 	refused(t, err, "are kept for other users")
 	c.mustPut("eve", "small", 1000)
+}
+
+// TestLargestUserMakesRoom has several users who are about to submit a job, and one who has filled the disk.
+func TestLargestUserMakesRoom(t *testing.T) {
+	t.Parallel()
+	if !disktest.OwnMounts(t) {
+		return
+	}
+	c := newTeam(t, 1, onDisks(t, 100))
+	c.filled()
+	var awaited []string
+	for i := range 7 {
+		awaited = append(awaited, c.mustPut(fmt.Sprint("user", i), fmt.Sprint(i), 3*mib+1))
+	}
+	c.mustPut("ann", "large", 9*mib)
+	harness.Must(t, c.add("eve", "e", c.mustPut("eve", "small", 10), ""))
+	c.mustPut("bob", "plugin", 3*mib)
+	if has := api.Each(awaited, c.masters[0].has); slices.Contains(has, false) || c.uploaded("ann") != 0 {
+		t.Errorf("the master has %v, and ann %d bytes", has, c.uploaded("ann"))
+	}
+}
+
+func TestUsersInJSON(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1)
+	_, err := c.client().SetQuota(t.Context(), &api.SetQuotaRequest{Quota: &api.Quota{User: "ann", MaxSlots: new(int32(7))}})
+	harness.Must(t, err)
+	c.submit(&api.SubmitRequest{Id: "a", User: "ann", Graph: twoStages(t.TempDir()+"/out", 1)})
+	const holdings = `"holdings":{"slots":0,"pending_tasks":\d+,"memory_bytes":0,"disk_bytes":0}`
+	for path, want := range map[string]string{
+		"jobs": holdings, "jobs/a": holdings,
+		"cluster": `"users":\[{"name":"ann","running_jobs":0,"waiting_jobs":1,` + holdings + `,"upload_bytes":[1-9]\d*,` +
+			`"quota":{"weight":1,"max_priority":10,"max_jobs":0,"max_slots":7,"max_upload_bytes":0,"max_disk_bytes":0}}]`,
+	} {
+		eventually(t, path+" has "+want, func() bool {
+			_, text := c.ask(http.MethodGet, path)
+			return regexp.MustCompile(want).Match(text)
+		})
+	}
+}
+
+// TestQuotasNeedAllMasters has a third master that never answers, so it may be of version 1.8.
+func TestQuotasNeedAllMasters(t *testing.T) {
+	t.Parallel()
+	absent := replica.Server{ID: "m3", Address: loopback.Address(), Voter: true}
+	c := newCluster(t, 2, func(config *Config) { config.Peers = append(slices.Clone(config.Peers), absent) })
+	_, err := c.client().SetQuota(t.Context(), &api.SetQuotaRequest{Quota: &api.Quota{User: "ann", Weight: new(int32(2))}})
+	refused(t, err, "quotas need version 3 of the cluster")
+}
+
+// TestStatusHidesJobs has a worker that is too old for ann's job.
+func TestStatusHidesJobs(t *testing.T) {
+	t.Parallel()
+	c := newTeam(t, 1)
+	_, err := c.as("ann").Submit(t.Context(), &api.SubmitRequest{
+		Id: "takeover", Graph: twoStages("/nowhere", 1), Plugin: c.mustPut("ann", "plugin", 10), Environment: &api.Environment{},
+	})
+	harness.Must(t, err)
+	stream, err := api.NewWorkersClient(c.dialAs(trust.Worker, "w1")).Connect(t.Context())
+	harness.Must(t, err)
+	hello := &api.Hello{Id: "w1", Incarnation: "first", Address: loopback.Address(), Slots: 1, Protocol: api.BaseProtocol}
+	harness.Must(t, stream.Send(&api.WorkerMessage{Message: &api.WorkerMessage_Hello{Hello: hello}}))
+	_, err = stream.Recv()
+	harness.Must(t, err)
+	sees := func(user string) bool {
+		status, err := c.as(user).Status(t.Context(), &api.StatusRequest{})
+		harness.Must(t, err)
+		return strings.Contains(fmt.Sprint(status.GetWorkers()), "takeover")
+	}
+	if eventually(t, "the worker's reason names the job", func() bool { return sees("root") }); sees("bob") {
+		t.Error("bob sees ann's job")
+	}
 }

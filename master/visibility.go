@@ -2,7 +2,6 @@ package master
 
 import (
 	"context"
-	"strings"
 
 	"fletch/api"
 	"fletch/internal/trust"
@@ -16,11 +15,7 @@ func maySee(who trust.Identity, j *state.Job) bool {
 	if who.Role == trust.Worker { // it lists jobs only to find the leader
 		return false
 	}
-	if who.Role != trust.Submitter {
-		return true
-	}
-	end := strings.LastIndex(j.User, " from ") // as userOf has written it; the name may have these words, too
-	return end > 0 && j.User[:end] == who.Name
+	return who.Role != trust.Submitter || j.Owner() == who.Name && j.User != who.Name // a name without an address was not authenticated
 }
 
 // visible returns an error if there is no such job, or if the caller may not see it. Only a confirmed leader returns NotFound, because

@@ -90,15 +90,17 @@ func (l *logs) get(job string) *jobLog {
 	return l.mu.jobs[job]
 }
 
-// pruneLocked deletes the oldest logs beyond logJobs. It keeps those of running jobs.
+// pruneLocked deletes the oldest logs beyond logJobs. It keeps those of running jobs, and of the latest to end: masters have yet to fetch them.
 func (l *logs) pruneLocked() error {
 	var ended []string
 	for job, j := range l.mu.jobs {
 		if j.hasEnded() {
 			ended = append(ended, job)
+		} else {
+			j.number = l.mu.next
 		}
 	}
-	surplus := min(len(l.mu.jobs)-logJobs, len(ended))
+	surplus := min(len(l.mu.jobs)-logJobs, len(ended)-logJobs/2)
 	if surplus <= 0 {
 		return nil
 	}
@@ -116,7 +118,7 @@ func (l *logs) pruneLocked() error {
 // jobLog is the log of one job.
 type jobLog struct {
 	path   string
-	number int
+	number int // orders the logs by their last use; guarded by logs.mu
 	mu     struct {
 		sync.Mutex
 		file    *os.File // nil if the job has ended

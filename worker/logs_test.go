@@ -163,6 +163,31 @@ func TestLogsKept(t *testing.T) {
 	}
 }
 
+// TestLogOutlastsFlood ends a long job among many short or running ones. Masters fetch its log only then.
+func TestLogOutlastsFlood(t *testing.T) {
+	for _, short := range []bool{true, false} {
+		l, err := openLogs(t.TempDir())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i := range logJobs + 10 {
+			j, err := l.open(fmt.Sprint(i))
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer j.end()
+			if i == logJobs {
+				l.get("0").end()
+			} else if short && i > 0 {
+				j.end()
+			}
+		}
+		if l.get("0") == nil {
+			t.Errorf("short jobs %t: the log is gone", short)
+		}
+	}
+}
+
 // TestFollowEnds ends the request of a reader that follows a log.
 func TestFollowEnds(t *testing.T) {
 	l, err := openLogs(t.TempDir())

@@ -19,6 +19,7 @@ type slotWait struct {
 	noted   time.Duration
 	unnoted map[string]time.Duration // by reason
 	blocked bool                     // it has lost a whole tick since its latest order
+	queued  bool                     // it was held back while there were workers
 }
 
 // watchSlots adds a tick to the jobs' waits for slots. A wait gets an event when it is over, and package advice adds these up. A long wait
@@ -37,6 +38,13 @@ func (l *Coordinator) watchSlots(now time.Time) {
 		}
 		if notes < maxSlotNotes && l.noteSlotWait(now, j, least) {
 			notes++
+		}
+		if j.heldBack && slots > 0 && !w.queued { // an earlier leader may not have noted the beginning of this wait
+			since := j.state.Submitted
+			if n := len(j.state.Events); n > 0 {
+				since = j.state.Events[n-1].At
+			}
+			w.queued, lost = true, lost+max(l.began.Sub(since), 0)
 		}
 		if lost > 0 {
 			w.unnoted[why] += lost
@@ -81,15 +89,12 @@ func (l *Coordinator) lostTick(j *job, slots, shared, filled int) (lost time.Dur
 	case lost == 0:
 	case l.atSlotLimit(j):
 		return lost, "its user's limit was reached"
-	case j.behind != nil:
+	case j.behind != nil, running == 0 && l.whyUnmet(j) != "":
 		return lost, "no worker that fits was available"
 	case j.heldBack:
 		return lost, "other jobs had the workers' memory"
-	case l.whyUnplaced(j) != "":
-		if running == 0 { // otherwise its own attempts may fill the workers that fit
-			return lost, "no worker that fits was available"
-		}
-	case filled >= shared:
+	case running > 0 && l.whyUnplaced(j) != "": // its own attempts may fill the workers that fit
+	case filled >= shared, l.whyUnplaced(j) != "":
 		return lost, "other jobs used them"
 	}
 	return 0, ""

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/internal/plan"
 	"fletch/master/state"
 )
 
@@ -94,4 +95,39 @@ func TestWaitAtUserLimit(t *testing.T) {
 	if events := w.job("a").Events; len(events) != 1 || events[0].Text != "waited 10s for slots: its user's limit was reached" {
 		t.Errorf("events %v", events)
 	}
+}
+
+func (w *world) wantWaited(job, text string) {
+	w.t.Helper()
+	if events := w.job(job).Events; !slices.ContainsFunc(events, func(e state.Event) bool { return e.Text == "waited "+text }) {
+		w.t.Errorf("events %v, want a wait of %s", events, text)
+	}
+}
+
+// TestWaitOutlastsLeader has a job in the queue whose wait has no event yet when the leader changes.
+func TestWaitOutlastsLeader(t *testing.T) {
+	w := newWorld(t)
+	w.connect(&api.Hello{Id: "w1", Slots: 1, MemoryBytes: jobBytes})
+	w.submit("a", 1, state.Settings{})
+	w.submit("b", 1, state.Settings{})
+	w.pass(40 * time.Second)
+	w.lead()
+	w.connect(&api.Hello{Id: "w1", Slots: 1, MemoryBytes: jobBytes})
+	w.pass(5 * time.Second)
+	w.cancel("a")
+	w.pass(time.Second)
+	w.wantWaited("b", "45s for slots: other jobs had the workers' memory")
+}
+
+// TestWaitForBusyLabel has a worker that fits, so the job must not say that there was none.
+func TestWaitForBusyLabel(t *testing.T) {
+	w, gpu := newWorld(t), plan.Needs{Labels: []string{"gpu"}}
+	w.connect(&api.Hello{Id: "w1", Slots: 4})
+	p := w.connect(&api.Hello{Id: "w2", Slots: 1, Labels: gpu.Labels})
+	w.pass(time.Minute)
+	w.submitAs("ann", "a", 1, gpu)
+	w.submitAs("bob", "b", 1, gpu)
+	w.pass(5 * time.Second)
+	p.finish(1, nil)
+	w.wantWaited("b", "5.3s for slots: other jobs used them")
 }

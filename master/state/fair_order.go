@@ -10,20 +10,16 @@ import (
 // with the oldest thing of the user who has most in that prefix, so dropping from the end never lets one user displace a smaller one.
 // The replicated state depends on this order, so it must never change.
 func FairOrder[T any](things []T, of func(T) (user string, size int64)) []T {
-	type ranked struct {
-		index int
-		total int64 // of this thing and the later ones of its user
-	}
-	ranks, totals := make([]ranked, len(things)), map[string]int64{}
+	order, totals, byUser := make([]int, len(things)), make([]int64, len(things)), map[string]int64{}
 	for i, thing := range slices.Backward(things) {
 		user, size := of(thing)
-		totals[user] += size
-		ranks[i] = ranked{i, totals[user]}
+		byUser[user] += size
+		order[i], totals[i] = i, byUser[user] // of this thing and the later ones of its user
 	}
-	slices.SortFunc(ranks, func(a, b ranked) int { return cmp.Or(cmp.Compare(a.total, b.total), b.index-a.index) })
+	slices.SortFunc(order, func(a, b int) int { return cmp.Or(cmp.Compare(totals[a], totals[b]), b-a) })
 	sorted := make([]T, len(things))
-	for i, r := range ranks {
-		sorted[i] = things[r.index]
+	for i, from := range order {
+		sorted[i] = things[from]
 	}
 	return sorted
 }
