@@ -11,6 +11,7 @@ import (
 
 	"fletch/cmd/fletch/cluster"
 	"fletch/cmd/fletch/doctor"
+	"fletch/internal/trust"
 	"fletch/local"
 	"fletch/worker/confine"
 )
@@ -59,6 +60,9 @@ func (s *clientSettings) diagnose(ctx context.Context) (level doctor.Level, text
 	cl, err := s.connect()
 	if errors.Is(err, errNoCluster) {
 		return doctor.OK, "none is named and none is running here; to start one, run fletch cluster up"
+	}
+	if errors.Is(err, trust.ErrWorkerOnly) {
+		return doctor.Warn, "can't be checked with a worker credential: name a token with --secret"
 	}
 	if err != nil {
 		return doctor.Fail, err.Error()

@@ -10,8 +10,22 @@ import (
 	"testing/synctest"
 	"time"
 
+	"fletch/cmd/fletch/doctor"
 	"fletch/internal/trust"
 )
+
+// TestDoctorOnWorker has the settings of a worker's pod.
+func TestDoctorOnWorker(t *testing.T) {
+	s := clientSettings{masters: []string{"127.0.0.1:0"}, secret: t.TempDir() + "/secret"}
+	secret, _ := trust.New()
+	credential, err := secret.ForWorkers()
+	if err = errors.Join(err, trust.Create(s.secret, credential)); err != nil {
+		t.Fatal(err)
+	}
+	if level, text := s.diagnose(t.Context()); level != doctor.Warn {
+		t.Errorf("%s: %s", level, text)
+	}
+}
 
 // TestSyncCredential adds a key after nine seconds, and fails one write. It compares the times of the writes, and their numbers of keys.
 func TestSyncCredential(t *testing.T) {

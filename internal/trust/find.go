@@ -31,6 +31,9 @@ func ForCommand(path string) (*Credentials, error) {
 		if err != nil {
 			return nil, err
 		}
+		if source.Secret().ca.role == Worker { // the masters would show it a cluster without jobs and workers
+			return nil, fmt.Errorf("%s has a worker's certificate, so %w", path, ErrWorkerOnly)
+		}
 		return NewCredentials(who, source.Secret), nil
 	}
 	own, err := OwnPath()

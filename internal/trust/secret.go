@@ -199,7 +199,7 @@ func readAs(role Role, path string) (*Secret, error) {
 		return nil, fmt.Errorf("the cluster's secret %s: %w", path, err)
 	}
 	if s.isForWorkers() && role != Worker {
-		return nil, fmt.Errorf("%s: %w", path, errWorkerOnly)
+		return nil, fmt.Errorf("%s: %w", path, ErrWorkerOnly)
 	}
 	return s, nil
 }

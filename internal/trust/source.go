@@ -94,6 +94,14 @@ func OwnPath() (string, error) {
 	return filepath.Join(dir, "fletch", "secret"), nil
 }
 
+// IsOwn reports whether a file is this user's default secret.
+func IsOwn(path string) bool {
+	own, _ := OwnPath()  //nolint:errcheck // then there is no such file
+	a, _ := os.Stat(own) //nolint:errcheck // SameFile is false for nil
+	b, err := os.Stat(path)
+	return err == nil && os.SameFile(a, b)
+}
+
 // Own returns this user's default secret. If there is none, it makes one.
 func Own(warn func(error)) (*Source, error) {
 	path, err := OwnPath()

@@ -18,7 +18,8 @@ import (
 
 const workerPrefix = "fletch-worker-1-"
 
-var errWorkerOnly = errors.New("it is a worker credential, which only fletch worker can use: masters and fletch secret need the cluster's " +
+// ErrWorkerOnly means that a master or a command was given a worker's file.
+var ErrWorkerOnly = errors.New("it is a worker credential, which only fletch worker can use: masters and fletch secret need the cluster's " +
 	"secret, and other commands need that or a token")
 
 // ForWorkers returns the worker credential of a cluster's secret. It is the same at each call. It has the certificates of an external CA, but

@@ -84,7 +84,7 @@ func TestWorkerCredentialLimits(t *testing.T) {
 	signer := held.worker.PrivateKey.(ed25519.PrivateKey)
 	for _, part := range [][]byte{held.tickets, signer.Seed()} {
 		holder := NewCredentials(Identity{}, has(&Secret{keys: []*key{{tickets: part, pages: part, encryption: part}}}))
-		if _, ok := master.VerifyPageKey(holder.PageKey(Identity{Owner, "eve"}, now.Add(time.Hour)), now); ok {
+		if _, ok := master.VerifyPageKey(holder.PageKey(Identity{Owner, "eve"}, now.Add(time.Hour)), Worker, now); ok {
 			t.Error("it signs page keys")
 		}
 		if _, _, err := holder.Decrypt("job", encrypted); err == nil {
@@ -113,6 +113,11 @@ func TestWorkerCredentialWithExternalCA(t *testing.T) {
 	if strings.Contains(bare, "PRIVATE KEY") || !strings.HasSuffix(bare, root.text) {
 		t.Fatalf("the credential from a master's file:\n%s", bare)
 	}
+	path := filepath.Join(t.TempDir(), "secret")
+	createErr := Create(path, mustParse(t, shared+w1.text+w1.key()))
+	if _, err := ForCommand(path); !errors.Is(err, ErrWorkerOnly) {
+		t.Errorf("a command with a worker's certificate: %v, %v", createErr, err)
+	}
 	for text, name := range map[string]string{bare: "", bare + w1.text + w1.key(): "w1", workerText(t, mustParse(t, shared+w1.text+w1.key())): "w1"} {
 		seen, err := connect(t, NewCredentials(Identity{}, has(mustParse(t, text))), NewCredentials(Identity{}, has(secret)))
 		if (err == nil) != (name != "") || seen[0].Name != name {
@@ -133,7 +138,7 @@ func TestWorkerCredentialReplacesSecret(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * checkEvery)
-		if seen, err := connect(t, worker, master); err != nil || seen != [2]Identity{{Worker, ""}, {Master, "m1"}} || !errors.Is(warned, errWorkerOnly) {
+		if seen, err := connect(t, worker, master); err != nil || seen != [2]Identity{{Worker, ""}, {Master, "m1"}} || !errors.Is(warned, ErrWorkerOnly) {
 			t.Errorf("%v, %v, warning %v", seen, err, warned)
 		}
 	})
