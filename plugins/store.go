@@ -26,7 +26,7 @@ import (
 // Store keeps plugins in a directory, each under its SHA-256:
 //
 //	<dir>/<64 hexadecimal digits>   a complete plugin, which never changes
-//	<dir>/.put-<random>             a plugin that is being written
+//	<dir>/.put-<random>-<digits>    a plugin that is being written
 //	<dir>/.left-<random>            a plugin that another process has left here, and that was not checked
 //
 // The directory belongs to one process at a time. A Store may be used by several goroutines at once.
@@ -81,7 +81,7 @@ func (s *Store) Put(ctx context.Context, sum string, size int64, r io.Reader) (e
 	if _, ok := s.Path(sum); ok {
 		return nil
 	}
-	f, err := os.CreateTemp(s.dir, putPattern)
+	f, err := os.CreateTemp(s.dir, putPattern+"-"+sum)
 	if err != nil {
 		return fmt.Errorf("store a plugin: %w", err)
 	}
@@ -237,6 +237,18 @@ func (s *Store) List() ([]Stored, error) {
 	}
 	slices.SortFunc(all, func(a, b Stored) int { return a.Used.Compare(b.Used) })
 	return all, nil
+}
+
+// Sizes returns the size of each plugin by its SHA-256, including those that Put is still writing. It skips what can't be read.
+func (s *Store) Sizes() map[string]int64 {
+	sizes := map[string]int64{}
+	entries, _ := os.ReadDir(s.dir) //nolint:errcheck // see above
+	for _, e := range entries {
+		if p, err := s.stat(e.Name()); err == nil {
+			sizes[p.Name[strings.LastIndex(p.Name, "-")+1:]] += p.Size
+		}
+	}
+	return sizes
 }
 
 func (s *Store) stat(name string) (Stored, error) {

@@ -28,7 +28,7 @@ func TestCacheYieldsToJobs(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if err := collect(store, func() (int64, int64) { return size, size }, map[string]bool{sum("needed"): true}, at); err != nil {
+		if err := collect(store, func() (int64, int64) { return size, size }, map[string][]string{sum("needed"): {"job"}}, at); err != nil {
 			t.Fatal(err)
 		}
 		kept := slices.DeleteFunc(texts, func(text string) bool { _, ok := store.Path(sum(text)); return !ok })

@@ -16,10 +16,11 @@ import (
 // disk watches the worker's disk. Jobs and their programs write without asking, so the agent takes surveys. If jobs have filled the disk, it
 // names one of them as the filler and kills its executor, which frees all but its outputs. The leader decides whether that job can go on elsewhere.
 type disk struct {
-	stored atomic.Int64 // survey.stored of the latest one; the loop owns the other fields
+	stored atomic.Int64 // in the data directory, if there is a Config.DiskBytes; the loop owns the other fields
 
 	last      survey
 	surveying bool
+	took      time.Duration       // by the latest survey
 	due       time.Time           // of the next survey
 	failures  []*api.AttemptEnded // that wait for the next survey to explain them
 	filler    string              // a job, or empty
@@ -43,6 +44,11 @@ func (a *agent) diskSpace() (size, free int64) {
 		return min(size, limit), min(free, max(limit-a.disk.stored.Load(), 0))
 	}
 	return size, free
+}
+
+// exceedsDisk reports whether Config.DiskBytes is reached, which the kernel does not enforce. It may be called from anywhere.
+func (a *agent) exceedsDisk() bool {
+	return a.config.DiskBytes > 0 && a.disk.stored.Load() >= a.config.DiskBytes
 }
 
 // lacksSpace reports whether a failure is that of a full disk. Only the text can tell, as it may come from any program, or an earlier release.
@@ -72,7 +78,8 @@ func (a *agent) checkDisk(now time.Time) {
 	a.group.Go(func() error {
 		s.take(a)
 		a.post(func() {
-			d.surveying, d.due = false, time.Now().Add(s.pause(time.Since(now)))
+			took := time.Since(now)
+			d.surveying, d.due, d.took = false, time.Now().Add(s.pause(min(took, d.took))), took // one slow survey may be a stall
 			a.surveyed(time.Now(), s)
 		})
 		return nil
@@ -85,16 +92,19 @@ func (a *agent) surveyed(now time.Time, s *survey) {
 	if now.Sub(d.filledAt) > fillerTime {
 		d.filler = ""
 	}
+	if s.cached > 0 && s.free < cacheRoom {
+		a.collectFiles()
+	}
 	freeing := false
 	if filler := s.filler(&d.last, a.namesDisk); filler != "" {
 		if d.filler == "" {
 			d.filler, d.filledAt = filler, now
-			a.config.Log.Warn("a job has filled the disk", "job", filler, "bytes", s.jobs[filler].bytes, "free", s.free)
+			a.config.Log.Warn("a job has filled the disk", "job", filler, "bytes", s.jobs[filler].total(), "free", s.free)
 			a.link.wake()
 		}
 		freeing = a.stopWriting(d.filler, s)
 	}
-	if a.config.DiskBytes > 0 && s.stored >= a.config.DiskBytes && !freeing { // the kernel does not know this limit
+	if a.exceedsDisk() && !freeing {
 		for id, j := range s.jobs {
 			if j.bytes > d.last.jobs[id].bytes {
 				a.stopWriting(id, s)
@@ -111,15 +121,20 @@ func (a *agent) surveyed(now time.Time, s *survey) {
 	d.last = *s
 }
 
-// stopWriting kills the executor of a job for lack of space, and reports whether there is one.
+// stopWriting kills the executor of a job for lack of space, and reports whether that may free some.
 func (a *agent) stopWriting(id string, s *survey) bool {
 	j := a.jobs[id]
 	if j == nil || j.child == nil {
 		return false
 	}
+	for _, t := range j.attempts {
+		if t.order.GetTask().GetStep().GetKind() == api.Step_COMMIT && s.jobs[id].bytes <= a.disk.last.jobs[id].bytes {
+			return false // the leader does not abort a job that publishes, so only its end frees its outputs
+		}
+	}
 	if c := j.child; c.killReason == nil {
 		c.killReason = &killReason{class: fault.Retryable, what: fmt.Sprintf("%v: the job had %s in %s, and %s were left: "+
-			"give the workers larger disks (or --disk), or make the job store less", syscall.ENOSPC, units.Memory(s.jobs[id].bytes), a.dir.work(), units.Memory(s.free))}
+			"give the workers larger disks (or --disk), or make the job store less", syscall.ENOSPC, units.Memory(s.jobs[id].total()), a.dir.path+"/", units.Memory(s.free))}
 		c.process.kill()
 	}
 	return true
@@ -134,7 +149,7 @@ func (a *agent) diskCause(m *api.AttemptEnded, s *survey) api.Error_Disk {
 		return api.Error_UNRELATED
 	case filler != "" && filler != jobOf(m):
 		return api.Error_CROWDED_OUT
-	case filler == "" && !s.hasRoom():
+	case filler == "" && !s.hasRoom() && (s.free == 0 || a.namesDisk(m)): // otherwise an output may be what is full
 		return api.Error_BROKEN
 	}
 	return api.Error_EXCEEDED

@@ -1,15 +1,30 @@
 package worker
 
 import (
+	"encoding/base64"
+	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"fletch/api"
 	"fletch/fault"
 	"fletch/internal/disktest"
 )
+
+// endsAs returns the script of an attempt whose executor reports e.
+func endsAs(e *api.AttemptEnded) string {
+	wire, _ := proto.Marshal(&api.ExecutorMessage{Message: &api.ExecutorMessage_Ended{Ended: e}})
+	return "recorded " + base64.StdEncoding.EncodeToString(wire)
+}
+
+func (s *session) step(job, name string, kind api.Step_Kind, script int32) {
+	s.send(&api.MasterMessage{Message: &api.MasterMessage_Start{Start: &api.StartOrder{Attempt: name, Job: job, Task: &api.Task{Index: script, Step: &api.Step{Kind: kind}}}}})
+}
 
 // TestDiskLimit counts files with and without a name. When a small job takes the last space, the large one loses its executor.
 func TestDiskLimit(t *testing.T) {
@@ -23,7 +38,9 @@ func TestDiskLimit(t *testing.T) {
 		jobs := h.GetJobs()
 		return len(jobs) == 1 && jobs[0].GetDiskBytes()>>20 == 7 && jobs[0].GetMemoryBytes() > 1<<20 && h.GetDiskBytes() == 10<<20 && h.GetDiskFreeBytes() <= 3<<20
 	})
-	s.job("small", b.plugin, "ok", "store 3", "fail sort: No space left on device", "fail bad record")
+	s.job("small", b.plugin, "ok", "store 3", "fail sort: No space left on device", "fail bad record",
+		endsAs(&api.AttemptEnded{Attempt: "small_list", Error: &api.Error{Message: "no space left on device"}, Result: &api.Result{Step: &api.StepResult{}}}),
+		endsAs(&api.AttemptEnded{Attempt: "small_4", Error: &api.Error{Disk: api.Error_BROKEN}}))
 	s.start("small", "small_0", 0)
 	want(t, s.end("large_2"), fault.Retryable, "no space left", "7.0 MiB")
 	s.beat("free space", func(h *api.Heartbeat) bool { return h.GetDiskFreeBytes()>>20 == 6 })
@@ -33,8 +50,80 @@ func TestDiskLimit(t *testing.T) {
 	if e := s.end("small_1").GetError(); e.GetDisk() != api.Error_CROWDED_OUT {
 		t.Errorf("a lack of space is reported as %v", e)
 	}
+	s.step("small", "small_list", api.Step_LIST, 3)
+	if e := s.end("small_list"); want(t, e, fault.Interrupted) != nil && e.GetResult() != nil {
+		t.Error("the step has a result, so it is not tried again")
+	}
+	s.start("small", "small_4", 4)
+	if e := s.end("small_4").GetError(); e.GetDisk() != api.Error_UNRELATED {
+		t.Errorf("the executor has decided on %v", e)
+	}
 	s.start("small", "small_2", 2)
 	want(t, s.end("small_2"), fault.User, "bad record")
+}
+
+// TestUploadsFillTheDisk has a job whose plugin leaves no room for that of another one.
+func TestUploadsFillTheDisk(t *testing.T) {
+	b := newBench(t, func(c *Config) { c.DiskBytes = 1 << 20 })
+	s := b.master.session()
+	s.job("large", b.master.plugin(strings.Repeat("x", 900<<10)), "ok")
+	b.until("the plugin", func(a *agent) bool { return a.disk.last.jobs["large"].uploads == 900<<10 && len(a.fetching) == 0 })
+	program := strings.Repeat("y", 200<<10)
+	sum := b.master.plugin(program)
+	b.inLoop(func(a *agent) { a.jobs["large"].order.Program = sum })
+	arrival, sender := io.Pipe()
+	defer sender.Close()
+	go b.worker.plugins.Put(t.Context(), sum, 1<<20, io.MultiReader(strings.NewReader(program), arrival))
+	b.until("an unfinished download", func(a *agent) bool { return a.disk.last.jobs["large"].uploads == 1100<<10 })
+
+	s.job("small", b.plugin, "ok", "ok")
+	s.start("small", "small_0", 0)
+	if e := s.end("small_0").GetError(); e.GetDisk() != api.Error_CROWDED_OUT {
+		t.Errorf("the small job has the error %v", e)
+	}
+	b.inLoop(func(a *agent) { a.jobs["large"].order.Plugin = "" }) // as if an ended job had left it in the cache
+	b.until("the cache is emptied", func(a *agent) bool { return a.disk.last.uploads < 900<<10 })
+	s.start("small", "small_1", 0)
+	succeeded(t, s.end("small_1"))
+}
+
+func TestFillerMayPublish(t *testing.T) {
+	b := newBench(t, func(c *Config) { c.DiskBytes = 4200 << 10 })
+	s := b.master.session()
+	s.job("large", b.plugin, "store 3", "wait")
+	s.step("large", "large_commit", api.Step_COMMIT, 0)
+	b.until("its files", func(a *agent) bool { return a.disk.last.jobs["large"].bytes >= 3<<20 })
+	s.job("small", b.plugin, "ok", "store 1")
+	s.start("small", "small_0", 0)
+	b.until("a full disk", func(a *agent) bool { return !a.disk.filledAt.IsZero() })
+	b.inLoop(func(a *agent) {
+		if c := a.jobs["large"].child; c == nil || c.killReason != nil {
+			t.Error("its executor was killed")
+		}
+	})
+}
+
+// TestBlameOnALargeDisk has one job with data, and another one that fails for lack of space.
+func TestBlameOnALargeDisk(t *testing.T) {
+	for name, c := range map[string]struct {
+		usedMiB, freeMiB int64
+		path             string
+		want             api.Error_Disk
+	}{
+		"made up":                  {600_000, 400_000, "/worker/x", api.Error_EXCEEDED},
+		"full output":              {1, 100, "/output/x", api.Error_EXCEEDED},
+		"foreign data":             {100, 0, "/worker/x", api.Error_BROKEN},
+		"a job has taken the rest": {900, 0, "/worker/x", api.Error_CROWDED_OUT},
+	} {
+		m := &api.AttemptEnded{Attempt: "b_0", Error: &api.Error{Message: c.path + ": no space left on device"}}
+		s := &survey{size: 1 << 40, used: c.usedMiB << 20, free: c.freeMiB << 20, failures: []*api.AttemptEnded{m},
+			jobs: map[string]footprint{"a": {weight: 1, bytes: c.usedMiB << 20}, "b": {weight: 1}}}
+		a := &agent{Worker: &Worker{dir: &directory{path: "/worker"}}}
+		a.disk.filler = s.filler(s, a.namesDisk)
+		if got := a.diskCause(m, s); got != c.want {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
+	}
 }
 
 func TestBrokenDisk(t *testing.T) {

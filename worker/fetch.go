@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"google.golang.org/grpc"
@@ -152,6 +153,9 @@ func (a *agent) downloadFrom(ctx context.Context, store *plugins.Store, address,
 	}
 	return store.Put(ctx, sha256, first.GetSize(), api.ReadChunks(first.GetData(), func() (*api.PluginChunk, error) {
 		silence.Reset(stall)
+		if a.exceedsDisk() {
+			return nil, fmt.Errorf("%w: %s/ has reached the size of --disk", syscall.ENOSPC, a.dir.path)
+		}
 		return stream.Recv()
 	}))
 }

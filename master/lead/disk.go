@@ -51,8 +51,8 @@ func (l *Coordinator) hasSubstitute(now time.Time, j *job, w *worker) bool {
 }
 
 func (l *Coordinator) abortFiller(now time.Time, j *job, c *Connection, why string) {
-	l.abortRunning(now, j, fmt.Sprintf("no space left on worker %s: this job has filled its disk of %s, and %s: "+
-		"add workers, give them larger disks (or --disk), or make the job shuffle and store less", c.worker.id, units.Memory(c.last.GetDiskBytes()), why))
+	l.abortRunning(now, j, fmt.Sprintf("no space left on worker %s: its disk is full, this job is the largest of the user who has most there, and %s: "+
+		"free some space, add workers, give them larger disks (or --disk), or make the job shuffle and store less", c.worker.id, why))
 }
 
 // enforceDiskQuotas fails the largest job of each user who has too much on the workers' disks.

@@ -45,7 +45,7 @@ func (f faults) tooMany(worker string, now time.Time) bool {
 func (l *Coordinator) countFault(now time.Time, a *attempt, why string) {
 	w, j := a.worker, l.jobs[a.id.Job]
 	if a.disk == api.Error_BROKEN {
-		if w.fault = why; l.faults.add(w.id, a.ordered, now) {
+		if w.fault, w.accused = why, 0; l.faults.add(w.id, a.ordered, now) {
 			l.setSlots(now) // don't wait for Tick: a worker that can't start a job fails hundreds of attempts a second
 		}
 		return
@@ -81,7 +81,10 @@ func (l *Coordinator) settleFaults(now time.Time, j *job) {
 	}
 	for id, why := range j.suspects {
 		if w := l.workers[id]; w != nil && j.state.Status == state.Succeeded {
-			w.fault = why
+			if w.accuser != j.state.Owner() {
+				w.accuser, w.accused = j.state.Owner(), 0
+			}
+			w.fault, w.accused = why, w.accused+1
 			l.faults.add(id, now, now)
 		}
 	}
@@ -98,7 +101,9 @@ func (l *Coordinator) setSlots(now time.Time) {
 			continue
 		}
 		available[kind(w)]++
-		if w.suspended = l.faults.tooMany(w.id, now); w.suspended {
+		// A job's code decides where it fails, so one user's jobs take no worker from other users.
+		disputed := w.accused >= maxFaults && len(l.users) > count(l.users[w.accuser] != nil)
+		if w.suspended = l.faults.tooMany(w.id, now) && !disputed; w.suspended {
 			suspended[kind(w)]++
 		}
 	}

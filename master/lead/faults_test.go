@@ -66,4 +66,10 @@ func TestFailuresOfOneJob(t *testing.T) {
 	if got := w.suspended(); got != "w1" {
 		t.Errorf("%q are suspended", got)
 	}
+	for _, name := range []string{"", "bob"} {
+		w.leader.users[name] = &user{}
+		if w.leader.setSlots(w.now); (w.suspended() == "") != (name == "bob") {
+			t.Errorf("with a job of user %q, %q are suspended", name, w.suspended())
+		}
+	}
 }

@@ -114,7 +114,7 @@ func (l *Coordinator) proposeSubmit(c state.Submit, then Then) {
 		l.host.Propose(c, then)
 		return
 	}
-	slots := l.slots()
+	slots := l.plannedSlots()
 	l.host.Plan(func(p *planning.Planner, _ time.Time) state.Command { return p.ForSlots(slots).Submit(c) }, func(now time.Time, planned state.Command) {
 		if refusal, refused := planned.(state.Abort); refused {
 			then(now, state.Outcome{}, fault.WithClass(refusal.Class, errors.New(refusal.Message)))
@@ -163,7 +163,7 @@ func (l *Coordinator) listed(j *job) func(time.Time, outcome) {
 		for _, warning := range o.result.GetWarnings() {
 			l.note(snapshot.ID, now, warning)
 		}
-		slots := l.slots()
+		slots := l.plannedSlots()
 		l.host.Plan(func(p *planning.Planner, now time.Time) state.Command {
 			return p.ForSlots(slots).Listed(snapshot, listing, now)
 		}, propose)

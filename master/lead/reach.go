@@ -70,6 +70,9 @@ func (l *Coordinator) probeRoutes(now time.Time) {
 	for _, w := range l.workers {
 		if l.isProbed(w.connection) {
 			all = append(all, w.connection)
+		} else if w.connection != nil { // its neighbours drop their ends of its routes
+			w.connection.reach = reach{}
+			l.scheduler.SetSlots(w.id, w.slots())
 		}
 	}
 	// If either of two workers may be at fault, the one that has joined later is suspended.
@@ -185,6 +188,16 @@ func (l *Coordinator) withhold(now time.Time, all []*Connection) {
 			l.noteCutOff(now, w)
 		}
 	}
+}
+
+// plannedSlots returns the slots that a job is planned for. A plan lasts, so workers count while their first probes are under way.
+func (l *Coordinator) plannedSlots() (n int) {
+	for _, w := range l.workers {
+		if w.state() == "ready" {
+			n += int(w.connection.hello.GetSlots())
+		}
+	}
+	return n
 }
 
 // neighbours names the workers at the other ends of routes.

@@ -99,3 +99,23 @@ func TestUnreachableWorkerGetsNoTask(t *testing.T) {
 		t.Errorf("%v, with the events %s", d, events)
 	}
 }
+
+// TestProbesResume has a worker that takes no part for a while, because of its address.
+func TestProbesResume(t *testing.T) {
+	w := newWorld(t)
+	mixed := true
+	w.leader.config.Machine = func(address string) (loopback, remote bool) { return mixed && address == "w2:1", address != "w2:1" }
+	w.block("*>w2")
+	for _, id := range []string{"w1", "w3", "w4", "w5", "w2"} {
+		w.connect(&api.Hello{Id: id, Slots: 1, Probes: true})
+	}
+	if got := w.leader.plannedSlots(); got != 5 {
+		t.Errorf("during the first probes, jobs are planned for %d slots", got)
+	}
+	w.pass(probeEvery)
+	mixed = false
+	w.block()
+	if w.pass(probeEvery); w.leader.slots() != 5 {
+		t.Error("a worker is still withheld")
+	}
+}

@@ -27,6 +27,8 @@ type worker struct {
 	losing     bool        // its loss is proposed
 	suspended  bool        // it has had too many faults
 	fault      string      // the latest failure of its attempts; empty if there was none
+	accuser    string      // the user whose jobs have caused its latest faults
+	accused    int         // how many in a row
 	leaving    bool        // it takes no more attempts
 	ending     bool        // its time to leave is up
 	restarting bool        // its next process will take over all that it holds
