@@ -2549,9 +2549,10 @@ type LogCommand_Note struct {
 	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	Text  string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
 	// The commands Cleaned and Raise are safe to lose. They travel as notes without a job, which masters before version 1.8 ignore.
-	Cleaned       string `protobuf:"bytes,3,opt,name=cleaned,proto3" json:"cleaned,omitempty"`                                // a job
-	Version       uint32 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`                               // at most 2
-	LaterVersion  uint32 `protobuf:"varint,5,opt,name=later_version,json=laterVersion,proto3" json:"later_version,omitempty"` // one above 2. Masters of 1.8 must drop it: after a rollback, they would refuse to add their like
+	Cleaned       string                `protobuf:"bytes,3,opt,name=cleaned,proto3" json:"cleaned,omitempty"`                                // a job
+	Version       uint32                `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`                               // at most 2
+	LaterVersion  uint32                `protobuf:"varint,5,opt,name=later_version,json=laterVersion,proto3" json:"later_version,omitempty"` // one above 2. Masters of 1.8 must drop it: after a rollback, they would refuse to add their like
+	Used          *LogCommand_Published `protobuf:"bytes,9,opt,name=used,proto3" json:"used,omitempty"`                                      // the command Used, which is safe to lose as well; since 1.9
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2619,6 +2620,13 @@ func (x *LogCommand_Note) GetLaterVersion() uint32 {
 		return x.LaterVersion
 	}
 	return 0
+}
+
+func (x *LogCommand_Note) GetUsed() *LogCommand_Published {
+	if x != nil {
+		return x.Used
+	}
+	return nil
 }
 
 type LogCommand_Expire struct {
@@ -4290,7 +4298,7 @@ const file_replica_proto_rawDesc = "" +
 	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\x1a\n" +
 	"plan.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xbc$\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xf1$\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -4414,13 +4422,14 @@ const file_replica_proto_rawDesc = "" +
 	"\x06worker\x18\x03 \x01(\tR\x06worker\x12\x12\n" +
 	"\x04rows\x18\x04 \x01(\x03R\x04rows\x12\x14\n" +
 	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12+\n" +
-	"\x05calls\x18\x06 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x1a\x85\x01\n" +
+	"\x05calls\x18\x06 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x1a\xba\x01\n" +
 	"\x04Note\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x18\n" +
 	"\acleaned\x18\x03 \x01(\tR\acleaned\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\rR\aversion\x12#\n" +
-	"\rlater_version\x18\x05 \x01(\rR\flaterVersion\x1aS\n" +
+	"\rlater_version\x18\x05 \x01(\rR\flaterVersion\x123\n" +
+	"\x04used\x18\t \x01(\v2\x1f.fletch.v1.LogCommand.PublishedR\x04used\x1aS\n" +
 	"\x06Expire\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x127\n" +
 	"\arunning\x18\x02 \x03(\v2\x1d.fletch.v1.LogCommand.OrderedR\arunning\x1aM\n" +
@@ -4792,43 +4801,44 @@ var file_replica_proto_depIdxs = []int32{
 	24, // 63: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
 	3,  // 64: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
 	56, // 65: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
-	24, // 66: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
-	8,  // 67: fletch.v1.LogCommand.SetQuota.quota:type_name -> fletch.v1.Quota
-	49, // 68: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
-	4,  // 69: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
-	39, // 70: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
-	46, // 71: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	38, // 72: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	37, // 73: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	36, // 74: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
-	5,  // 75: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	34, // 76: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
-	50, // 77: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
-	35, // 78: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
-	35, // 79: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
-	41, // 80: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
-	3,  // 81: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	44, // 82: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
-	57, // 83: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
-	47, // 84: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	58, // 85: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
-	3,  // 86: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	59, // 87: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	60, // 88: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	61, // 89: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	62, // 90: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
-	43, // 91: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	52, // 92: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	44, // 93: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
-	3,  // 94: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	44, // 95: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	54, // 96: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	39, // 97: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	98, // [98:98] is the sub-list for method output_type
-	98, // [98:98] is the sub-list for method input_type
-	98, // [98:98] is the sub-list for extension type_name
-	98, // [98:98] is the sub-list for extension extendee
-	0,  // [0:98] is the sub-list for field type_name
+	19, // 66: fletch.v1.LogCommand.Note.used:type_name -> fletch.v1.LogCommand.Published
+	24, // 67: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
+	8,  // 68: fletch.v1.LogCommand.SetQuota.quota:type_name -> fletch.v1.Quota
+	49, // 69: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
+	4,  // 70: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
+	39, // 71: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
+	46, // 72: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
+	38, // 73: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	37, // 74: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	36, // 75: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	5,  // 76: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	34, // 77: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
+	50, // 78: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
+	35, // 79: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
+	35, // 80: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
+	41, // 81: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
+	3,  // 82: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	44, // 83: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
+	57, // 84: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
+	47, // 85: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	58, // 86: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	3,  // 87: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	59, // 88: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	60, // 89: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	61, // 90: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	62, // 91: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
+	43, // 92: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	52, // 93: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	44, // 94: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	3,  // 95: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
+	44, // 96: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	54, // 97: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	39, // 98: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	99, // [99:99] is the sub-list for method output_type
+	99, // [99:99] is the sub-list for method input_type
+	99, // [99:99] is the sub-list for extension type_name
+	99, // [99:99] is the sub-list for extension extendee
+	0,  // [0:99] is the sub-list for field type_name
 }
 
 func init() { file_replica_proto_init() }

@@ -20,6 +20,9 @@ func (l *leader) Read(f func(*state.Machine)) { l.replica.Read(f) }
 
 // Propose implements lead.Host.
 func (l *leader) Propose(c state.Command, then lead.Then) {
+	if used := l.lead.FinalUsage(c); used.Usage.CPU > 0 {
+		l.queue = append(l.queue, proposal{used, func(time.Time, state.Outcome, error) {}})
+	}
 	l.queue = append(l.queue, proposal{c, then})
 }
 

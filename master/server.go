@@ -32,6 +32,8 @@ func (l *leader) inspectJob(ctx context.Context, id string) (s *state.Job, runni
 	err = l.do(ctx, func() {
 		s = l.replica.Job(id)
 		if s != nil && !s.Status.Ended() {
+			s = new(*s) // the snapshot is shared
+			s.Usage = l.lead.Usage(id)
 			running, waits = l.lead.Running(id), l.lead.Waits(id)
 		}
 	})

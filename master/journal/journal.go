@@ -27,6 +27,8 @@ type Writer struct {
 	Describe func(*state.Job, time.Time) report.Job
 	// Continues says that the journal has its first line already.
 	Continues bool
+	// Args are the arguments of a job in one process, whose state has none.
+	Args []string
 
 	job       string
 	submitted time.Time
@@ -173,6 +175,7 @@ type (
 		ID        string     `json:"id"`
 		Name      string     `json:"name"`
 		User      string     `json:"user,omitempty"`
+		Args      []string   `json:"args,omitempty"` // without secrets
 		Submitted time.Time  `json:"submitted"`
 		Operators []Operator `json:"operators"`
 		Stages    []Stage    `json:"stages"`
@@ -204,6 +207,9 @@ type (
 		Writes    []int `json:"writes"` // exchanges and sinks among them
 		After     []int `json:"after,omitempty"`
 		Loop      int   `json:"loop,omitempty"` // the operator that is its head
+		// What its tasks need of a worker:
+		Labels      []string `json:"labels,omitempty"`
+		MemoryBytes int64    `json:"memory_bytes,omitempty"`
 	}
 	// Planned says that a stage was planned or skipped.
 	Planned struct {
@@ -269,6 +275,7 @@ const maxReads = 10
 func (w *Writer) begin(dst []byte, j *state.Job, partial bool) []byte {
 	w.Continues = true
 	b := Begin{Event: "job", Format: Format, ID: j.ID, Name: j.Name(), User: j.User, Submitted: j.Submitted, Stages: []Stage{}, Attempt: columns[:], Partial: partial}
+	b.Args = shownArguments(slices.Concat(j.Args, w.Args))
 	for i := range j.Graph.Nodes {
 		n := &j.Graph.Nodes[i]
 		o := Operator{ID: n.ID, Op: n.Op, Site: n.Site, Kind: kinds[n.Kind], Inputs: n.Inputs}
@@ -296,7 +303,7 @@ func (w *Writer) begin(dst []byte, j *state.Job, partial bool) []byte {
 		b.Operators = append(b.Operators, o)
 	}
 	for _, s := range j.Stages {
-		b.Stages = append(b.Stages, Stage{s.ID, s.Nodes, s.Outputs, s.Parents, s.Loop})
+		b.Stages = append(b.Stages, Stage{s.ID, s.Nodes, s.Outputs, s.Parents, s.Loop, s.Policy.Needs.Labels, s.Policy.Needs.MemoryBytes})
 	}
 	return line(dst, b)
 }

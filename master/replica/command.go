@@ -57,6 +57,9 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: note}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Cleaned:
 		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: &api.LogCommand_Note{Cleaned: api.Text(c.Job)}}}, nil
+	case state.Used:
+		used := &api.LogCommand_Published{Job: api.Text(c.Job), CpuNanos: int64(c.Usage.CPU), PeakBytes: c.Usage.PeakBytes}
+		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: &api.LogCommand_Note{Used: used}}}, nil
 	case state.Raise:
 		note := &api.LogCommand_Note{}
 		note.Version, note.LaterVersion = versionFields(c.Version)
@@ -187,6 +190,9 @@ func noted(m *api.LogCommand_Note, at time.Time) state.Command {
 	switch {
 	case m.GetCleaned() != "":
 		return state.Cleaned{Job: m.GetCleaned()}
+	case m.GetUsed() != nil:
+		used := m.GetUsed()
+		return state.Used{Job: used.GetJob(), Usage: state.Usage{CPU: time.Duration(used.GetCpuNanos()), PeakBytes: used.GetPeakBytes()}}
 	case m.GetVersion() > 0:
 		return state.Raise{Version: max(m.GetVersion(), m.GetLaterVersion())}
 	}

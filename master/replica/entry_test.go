@@ -62,6 +62,7 @@ func commands() []state.Command {
 		state.Listed{Job: "b", Listing: plan.Listing{Splits: submit.Splits, Found: map[int]plan.Found{0: {Files: 1, Example: "\xff"}}}, Plan: logged.Plan},
 		state.LegacyReplan{Job: "b", Source: 3, Number: 1, Splits: []plan.Split{{Opaque: []string{"\xff", "{}"}, Bytes: 2}}, Reason: "it is gone", At: at},
 		state.Cleaned{Job: "b"},
+		state.Used{Job: "b", Usage: state.Usage{CPU: time.Second, PeakBytes: 7}},
 		state.Raise{Version: 2},
 		state.Raise{Version: 3},
 		state.Move{Job: "j", Attempts: []state.AttemptID{{Job: "j", Task: 3, Term: 1, Number: 4}}, From: state.Holder{Worker: "w1", Epoch: 1}, To: state.Holder{Worker: "w2", Epoch: 2}},

@@ -59,6 +59,23 @@ func (c Published) change(j *Job) (*Job, error) {
 	return after, nil
 }
 
+// Used records the usage of a job that is about to fail or be cancelled.
+type Used struct {
+	Job   string
+	Usage Usage
+}
+
+func (c Used) apply(m *Machine) (Outcome, error) { return m.change(c.Job, c.change) }
+
+func (c Used) change(j *Job) (*Job, error) {
+	if j.Status.Ended() {
+		return j, nil
+	}
+	after := *j
+	after.Usage = c.Usage
+	return &after, nil
+}
+
 // Abort fails the job for a reason outside its attempts: it can't be planned, or its outputs can't be published.
 type Abort struct {
 	Job     string

@@ -155,7 +155,7 @@ type Job struct {
 	// Quarantined holds the records that the job's tasks have quarantined, in the order of their commits. Of an ended job
 	// only the number for each stage is kept.
 	Quarantined []*Quarantined
-	// Usage is zero unless the job has succeeded.
+	// Usage is recorded when the job ends.
 	Usage Usage
 
 	Submitted time.Time
