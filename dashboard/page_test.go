@@ -3,9 +3,21 @@ package dashboard
 import (
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"testing"
 )
+
+// TestNames checks that the modules can share a scope.
+func TestNames(t *testing.T) {
+	seen := map[string]bool{}
+	for _, m := range regexp.MustCompile(`(?m)^(?:const|let|class|function|async function) (\w+)`).FindAllStringSubmatch(script(), -1) {
+		if seen[m[1]] {
+			t.Errorf("two modules declare %s", m[1])
+		}
+		seen[m[1]] = true
+	}
+}
 
 // TestPolicy sees that each file of the page forbids other hosts, scripts within the page, and frames around it.
 func TestPolicy(t *testing.T) {

@@ -1,35 +1,76 @@
 // The stages of a job as a graph that follows the data, one card for each.
 
 import { callsOf, concurrencyOf } from './calls.js';
-import { h } from './dom.js';
+import { h, patch } from './dom.js';
 import { elapsed, figures } from './journal.js';
+import { layOut, lineBetween } from './layout.js';
 import { bytes, count, duration, percent, several } from './text.js';
+import { Viewport } from './viewport.js';
+import { tags, zoomButtons } from './widgets.js';
 
-// layersOf returns in which layer each stage is: one after all that it reads.
-function layersOf(stages) {
-  const layers = new Map();
-  for (const s of stages) layers.set(s.id, 1 + Math.max(0, ...s.after.map((id) => layers.get(id) ?? 0)));
-  return layers;
-}
+const mostDetailed = 6; // stages; a larger plan begins with brief cards
 
-// graph shows the stages. selected is the one whose tasks are shown, and picked the same, or null unless the user or the advice has chosen it.
-export function graph({ journal, status, selected, picked, select }) {
-  const stages = journal.stages.filter((s) => !s.skipped);
-  const layers = layersOf(stages);
-  const rows = new Map();
-  const shares = sharesOf(journal, stages);
-  const cards = stages.map((s) => {
-    const layer = layers.get(s.id);
-    rows.set(layer, (rows.get(layer) ?? 0) + 1);
-    return card({ journal, stage: s, calls: concurrencyOf(s) > 0 && callsOf(journal, s, status), live: status?.stages?.find((l) => l.id === s.id), took: elapsed(journal, s, status), part: shares.get(s.id), layer, row: rows.get(layer), chosen: s.id === selected, select });
-  });
-  const edges = stages.flatMap((s) => s.after.filter((id) => layers.has(id)).map((id) => ({ from: id, to: s.id, bytes: moved(journal, journal.stages[id]) })));
-  const arrange = (node) => {
-    connect(node, edges);
-    if (node.fletchPicked !== picked) reveal(node, selected); // and not at each update: the user may look at another one
-    node.fletchPicked = picked;
-  };
-  return h('div', { class: 'graph', ref: arrange }, h('svg', { class: 'edges', 'aria-hidden': 'true', own: true }), cards);
+// The sizes of cards in pixels. The height is an estimate with the gap, so that cards keep their places while they fill with figures.
+const cardSizes = { detailed: { width: 290, gap: 90, height: 220, leastScale: 0.75 }, brief: { width: 164, gap: 38, height: 112, leastScale: 0.65 } };
+
+export class GraphView {
+  constructor(redraw, select) {
+    Object.assign(this, { redraw, select });
+    this.detailed = null; // until the user chooses
+    this.pointed = null; // the stage under the pointer
+  }
+
+  // render shows the stages. selected is the one whose tasks are shown.
+  render(journal, status, selected) {
+    const stages = journal.stages.filter((s) => !s.skipped);
+    if (stages.length === 0) return h('p', { class: 'hint' }, 'The job has no plan until its inputs are listed.');
+    const detailed = this.detailed ?? stages.length <= mostDetailed;
+    const size = cardSizes[detailed ? 'detailed' : 'brief'];
+    const shares = sharesOf(journal, stages);
+    const toggle = () => {
+      this.detailed = !detailed;
+      this.redraw();
+    };
+    const point = (e) => {
+      this.pointed = e.target.closest('.stage')?.dataset.stage;
+      this.connect();
+    };
+    Object.assign(this, { journal, stages, size, selected });
+    return h('div', { key: 'plan' },
+      h('p', { class: 'legend' }, h('label', null, h('input', { type: 'checkbox', name: 'details', ref: (box) => { box.checked = detailed; }, onchange: toggle }), ' details'), 'Choose a stage to see its tasks below.', zoomButtons(() => this.viewport)),
+      h('div', { class: 'graph', tabindex: '0', role: 'group', 'aria-label': 'The plan. Plus, minus and 0 zoom; the arrow keys move it.', ref: (frame) => this.arrange(frame), onpointerover: point },
+        h('div', { class: detailed ? 'sheet' : 'sheet brief', style: { 'grid-auto-columns': `${size.width}px`, 'column-gap': `${size.gap}px` } }, h('svg', { class: 'edges', 'aria-hidden': 'true', own: true }),
+          stages.map((stage) => card({ journal, status, stage, detailed, part: shares.get(stage.id), chosen: stage.id === selected, select: this.select })))));
+  }
+
+  // arrange places the cards, and does so again when the window changes.
+  arrange(frame) {
+    if (this.viewport?.frame !== frame) {
+      this.viewport = new Viewport(frame);
+      window.onresize = () => frame.isConnected && this.arrange(frame);
+    }
+    const { width, gap, height, leastScale } = this.size;
+    const room = { width: frame.offsetWidth - 58 + gap * leastScale, height: 0.85 * window.innerHeight }; // the sheet has a margin, but no gap after its last card
+    const { scale, places } = layOut(this.stages, { width: width + gap, height }, room, leastScale);
+    this.cards = new Map([...frame.querySelectorAll('.stage')].map((c) => [Number(c.dataset.stage), c]));
+    for (const [id, { column, row }] of places) this.cards.get(id).style.gridArea = `${row + 1} / ${column + 1}`;
+    this.viewport.fit(Math.min(scale, (frame.offsetWidth - 2) / frame.firstChild.offsetWidth));
+    this.connect();
+  }
+
+  // connect draws what the stages send to each other. The lines of one stage stand out, and are on top.
+  connect() {
+    const { journal, cards, size } = this;
+    const isMarked = (edge) => cards.size > 2 && edge.includes(Number(this.pointed ?? this.selected));
+    const edges = this.stages.flatMap((s) => s.after.filter((id) => cards.has(id)).map((id) => [id, s.id])).sort((a, b) => isMarked(a) - isMarked(b));
+    patch(this.viewport.sheet.firstChild, edges.map(([from, to]) => {
+      const points = lineBetween(cards.get(from), cards.get(to), size.gap, (to % 3) - 1);
+      const sent = size === cardSizes.detailed && moved(journal, journal.stages[from]);
+      const [x, y] = points.length === 4 ? points[0] : points[3];
+      return h('g', { class: isMarked([from, to]) && 'marked' }, h('polyline', { points: points.join(' ') }), h('path', { d: `M${points.at(-1)}l-7 -4v8Z` }),
+        sent > 0 && (points.length === 4 || journal.stages[to].after.length === 1) && h('text', { x: x + 6, y: y - 5 }, bytes(sent)));
+    }));
+  }
 }
 
 // sharesOf divides 100 percent among the stages, by the time of their attempts: their own times overlap. Only a job that has succeeded has
@@ -45,17 +86,35 @@ function sharesOf(journal, stages) {
 // moved returns what a stage has sent to the next one, or nothing if it writes several exchanges.
 const moved = (journal, stage) => (stage.writes.filter((id) => journal.operators.get(id).kind === 'exchange').length === 1 ? figures(journal, stage).shuffled : 0);
 
-function card({ journal, stage, calls, live, took, part, layer, row, chosen, select }) {
+// operatorsOf lists the operators of a stage, each with its place in the code and what it reads or writes.
+export const operatorsOf = (stage) => h('span', { class: 'operators' }, stage.operators.map((o) => h('span', null, h('b', null, o.op), ' ', h('code', null, o.site ?? ''), ' ',
+  (o.reads ?? o.writes) && h('code', { class: 'path' }, o.reads?.join(', ') ?? o.writes))));
+
+// briefly names the operators of a stage, and its input by as much of the path's end as tells it from the other inputs.
+function briefly(journal, { operators }) {
+  const [input, ...more] = operators[0]?.reads ?? [];
+  const others = journal.job.operators.flatMap((o) => o.reads ?? []).filter((path) => path !== input);
+  const ends = input?.split('/').map((_, i, names) => names.slice(i).join('/'));
+  const short = ends?.findLast((end) => /^[^*?[{=/]+(\/|$)/.test(end) && !others.some((path) => path.endsWith(`/${end}`))) ?? input;
+  return [input && h('code', { class: 'path', title: operators[0].reads.join('\n') }, short, more.length > 0 && ', …'), h('span', { class: 'names' }, operators.slice(input ? 1 : 0).map((o) => o.op).join(', '))];
+}
+
+function card({ journal, status, stage, detailed, part, chosen, select }) {
+  const calls = concurrencyOf(stage) > 0 && callsOf(journal, stage, status);
+  const live = status?.stages?.find((l) => l.id === stage.id);
+  const took = duration(elapsed(journal, stage, status));
+  const needs = [...stage.labels, ...stage.memory ? [`${bytes(stage.memory)} per task`] : []];
   const sum = figures(journal, stage);
   const done = live?.completed ?? sum.done + stage.rolledBack; // the masters count the tasks of a repeated round twice
   const began = stage.planned !== null;
   const state = !began ? 'waiting' : done >= stage.tasks && (!stage.loop || journal.loops.get(stage.loop)?.ended) ? 'done' : journal.ended ? 'unfinished' : 'running';
   const rowsIn = Math.max(live?.metrics.rows_in ?? 0, sum.rowsIn);
   const bytesIn = Math.max(live?.metrics.bytes_in ?? 0, sum.bytesIn);
-  return h('button', { key: stage.id, type: 'button', class: `stage ${state}${stage.loop ? ' looped' : ''}`, 'aria-pressed': String(chosen), 'data-stage': stage.id, onclick: () => select(stage.id), style: { '--layer': layer, '--row': row } },
-    h('span', { class: 'head' }, h('strong', null, `Stage ${stage.id}`, stage.loop > 0 && ' ↻'), h('span', null, { waiting: 'not begun', running: `running for ${duration(took)}`, unfinished: `stopped after ${duration(took)}`, done: duration(took) }[state])),
-    h('span', { class: 'operators' }, stage.operators.map((o) => h('span', null, h('b', null, o.op), ' ', h('code', null, o.site ?? '')))),
-    began && h('span', { class: 'figures' },
+  return h('button', { key: stage.id, type: 'button', class: `stage ${state}${stage.loop ? ' looped' : ''}`, 'aria-pressed': String(chosen), 'data-stage': stage.id, onclick: () => select(stage.id) },
+    h('span', { class: 'head' }, h('strong', null, `Stage ${stage.id}`, stage.loop > 0 && ' ↻'), h('span', null, detailed && { running: 'running for ', unfinished: 'stopped after ' }[state], began ? took : 'not begun')),
+    detailed ? operatorsOf(stage) : briefly(journal, stage),
+    needs.length > 0 && h('span', { class: 'hint' }, 'needs ', tags(needs)),
+    detailed && began && h('span', { class: 'figures' },
       h('span', null, `${count(done)} of ${several(stage.tasks, 'task')}`),
       h('span', null, `${several(rowsIn, 'row')} in${sum.rowsOut ? `, ${count(sum.rowsOut)} out` : ''}`),
       calls && h('span', null, `${count(calls.answered)} answered`),
@@ -82,63 +141,4 @@ function phases(sum, stage) {
   const all = { ...sum, work: workOf(sum) };
   const text = partsOf(stage).filter(([part]) => all[part] > 0).map(([part, name]) => `${name} ${percent(all[part] / sum.time)}`).join(', ');
   return h('span', { class: 'phases', role: 'img', 'aria-label': text, title: text }, parts.map(([part]) => h('span', { class: part, style: { 'flex-grow': all[part] } })));
-}
-
-// connect draws the lines between the cards, and draws them again when the cards move.
-function connect(node, edges) {
-  node.fletchEdges = edges;
-  if (!node.fletchObserver) {
-    node.fletchObserver = new ResizeObserver(() => draw(node));
-    node.fletchObserver.observe(node);
-  }
-  draw(node);
-}
-
-function draw(node) {
-  const lines = node.querySelector('svg');
-  const cards = new Map([...node.querySelectorAll('.stage')].map((c) => [Number(c.dataset.stage), c]));
-  lines.replaceChildren(...node.fletchEdges.flatMap(({ from, to, bytes: n }) => line(cards.get(from), cards.get(to), n)));
-  for (const side of ['width', 'height']) lines.setAttribute(side, 0); // else the old size counts
-  lines.setAttribute('width', node.scrollWidth);
-  lines.setAttribute('height', node.scrollHeight);
-}
-
-// line draws what one stage sends to another. It goes around the cards between them.
-function line(from, to, n) {
-  const [right, top] = [from.offsetLeft + from.offsetWidth, from.offsetTop + 24];
-  const [left, end] = [to.offsetLeft, to.offsetTop + 24];
-  if (from.offsetLeft === left) { // all cards are in one column
-    const [x, y] = [left + from.offsetWidth / 2, from.offsetTop + from.offsetHeight];
-    if (from.nextElementSibling === to) return [path(`M${x} ${y}V${to.offsetTop - 5}`), tip(x, to.offsetTop, 90), label(n, x + 8, (y + to.offsetTop) / 2 + 4, 'start')];
-    return [path(`M${right} ${top}h5q5 0 5 5V${end - 5}q0 5 -5 5`), tip(right, end, 180)];
-  }
-  const middle = (right + left) / 2;
-  if (left - right < from.offsetWidth) return [path(`M${right} ${top}C${middle} ${top} ${middle} ${end} ${left - 5} ${end}`), tip(left, end, 0), label(n, right + 10, end < top ? top + 16 : top - 8, 'start')];
-  const above = to.offsetTop - 12;
-  return [path(`M${right} ${top}c20 0 10 ${above - top} 30 ${above - top}H${left - 35}c20 0 10 ${end - above} 30 ${end - above}`), tip(left, end, 0)];
-}
-
-const path = (d) => element('path', { d });
-
-const tip = (x, y, angle) => element('path', { class: 'tip', d: 'M-7 -4L0 0L-7 4Z', transform: `translate(${x} ${y}) rotate(${angle})` });
-
-function label(n, x, y, anchor) {
-  const text = element('text', { x, y, 'text-anchor': anchor });
-  text.textContent = n ? bytes(n) : '';
-  return text;
-}
-
-function element(name, attributes) {
-  const e = document.createElementNS('http://www.w3.org/2000/svg', name);
-  for (const [k, v] of Object.entries(attributes)) e.setAttribute(k, v);
-  return e;
-}
-
-// reveal scrolls the graph, but not the page, until a stage can be seen.
-function reveal(node, stage) {
-  const card = node.querySelector(`[data-stage="${stage}"]`);
-  if (!card) return;
-  const scroll = (now, begin, size, room) => Math.max(begin + size - room, Math.min(now, begin));
-  node.scrollLeft = scroll(node.scrollLeft, card.offsetLeft - 40, card.offsetWidth + 80, node.clientWidth);
-  node.scrollTop = scroll(node.scrollTop, card.offsetTop - 40, card.offsetHeight + 80, node.clientHeight);
 }

@@ -3,7 +3,7 @@
 import { callsTable, concurrencyOf } from './calls.js';
 import { h, inPlaces } from './dom.js';
 import { eventList } from './events.js';
-import { graph, parts } from './graph.js';
+import { GraphView, operatorsOf, parts } from './graph.js';
 import { elapsed, figures, runningAttempts } from './journal.js';
 import { LogsView } from './logs.js';
 import { loops } from './loops.js';
@@ -12,9 +12,14 @@ import { StackView } from './stack.js';
 import { TaskList } from './tasks.js';
 import { ago, bytes, count, day, duration, percent, several } from './text.js';
 import { Timeline } from './timeline.js';
+import { shortages } from './users.js';
+import { searchField, sumOf, zoomButtons } from './widgets.js';
 
 const listedRunning = 2000; // attempts that a master lists at most
 const listedUnfinished = 1000; // and that a journal does
+
+// quoted writes an argument as for a shell, so that one sees where it ends.
+const quoted = (arg) => (/^([\w@%+=:,./-]|\*\*\*)+$/.test(arg) ? arg : `'${arg.replaceAll("'", "'\\''")}'`);
 
 export class JobView {
   constructor(journal, redraw, fetchStack) {
@@ -27,6 +32,10 @@ export class JobView {
     this.pointed = null; // the attempt under the pointer
     this.actions = []; // buttons
     this.advice = null; // null if it is unknown: a leader before version 1.8 gives none
+    this.wallTime = null; // the parts of the job's time, if they are known
+    this.kinds = []; // the cluster's demand for workers
+    this.workers = ''; // what the user searches for in the timeline
+    this.graph = new GraphView(redraw, (id) => this.select(this.stage === id ? null : id));
     this.partial = false; // some of what happened is missing
     this.stack = new StackView(redraw, fetchStack);
     this.taskList = new TaskList(redraw, (name, title) => this.stack.show(name, title));
@@ -58,8 +67,10 @@ export class JobView {
       h('header', { class: 'title' },
         h('h1', null, h('bdi', null, begin?.name ?? job.name), ' ', h('span', { class: `state ${state}` }, state)),
         h('p', null, h('code', null, begin?.id ?? job.id), (begin?.user ?? job?.user) && [' by ', h('bdi', null, begin?.user ?? job.user)], ', submitted ', h('time', { datetime: submitted.toISOString(), title: day(submitted) }, status ? ago(submitted) : day(submitted)), `, ${{ running: 'running for', waiting: 'waiting for' }[state] ?? 'took'} ${duration(took)}`),
+        begin?.args && h('p', { class: 'arguments', role: 'group', 'aria-label': 'arguments' }, begin.args.map((arg) => [h('code', null, quoted(arg)), ' '])),
         h('p', { class: 'actions' }, this.actions)),
       job?.waits && h('p', { class: 'notice waits', role: 'status' }, h('b', null, 'Waiting:'), ' ', job.waits),
+      job?.holdings && this.renderHoldings(job.holdings),
       this.hasGaps() && h('p', { class: 'notice' }, 'Some of what happened is missing here: this master was away, or the journal is full.'),
       !begin && this.stagesOf(job),
       job?.warnings?.length > 0 && h('section', { 'aria-label': 'warnings' }, job.warnings.map((text) => h('p', { class: 'notice' }, `Warning: ${text}`))),
@@ -67,8 +78,9 @@ export class JobView {
       job?.error && h('section', { class: 'failure', 'aria-label': 'error' }, h('h2', null, state === 'cancelled' ? 'Why it was cancelled' : 'Why it failed'), h('pre', null, job.error)),
       begin && this.renderAdvice(state),
       this.summary(job),
+      this.wallTime?.length > 0 && this.renderWallTime(),
       begin && callsTable(journal, status),
-      begin && h('section', null, h('h2', null, 'Stages'), loops(journal), graph({ journal, status, selected: this.chosen()?.id, picked: this.stage ?? this.advised() ?? null, select: (id) => this.select(this.stage === id ? null : id) }), h('p', { class: 'hint' }, 'Choose a stage to see its tasks below.')),
+      begin && h('section', null, h('h2', null, 'Stages'), loops(journal), this.graph.render(journal, status, this.chosen()?.id)),
       begin && this.renderTimeline(),
       begin && this.chosen() && this.renderTasks(this.chosen()),
       this.results(job),
@@ -106,13 +118,27 @@ export class JobView {
   renderAdvice(state) {
     const { advice } = this;
     if (!advice) return null;
-    if (advice.length === 0) return state === 'succeeded' && !this.hasGaps() && h('p', { class: 'hint' }, 'Nothing stands out: little or no time went to lost work, retries, waiting or stragglers.');
+    const mostlyTasks = 3 * sumOf(this.wallTime ?? [], (p) => p.kind === 'tasks' && p.seconds) >= 2 * sumOf(this.wallTime ?? [], (p) => p.seconds);
+    if (advice.length === 0) return state === 'succeeded' && mostlyTasks && !this.hasGaps() && h('p', { class: 'hint' }, 'Nothing stands out: little or no time went to lost work, retries, waiting or stragglers.');
     const visit = (id) => {
       this.select(id);
       document.getElementById('tasks').scrollIntoView();
     };
     return h('section', { class: 'advice' }, h('h2', null, 'What to do'), h('ul', null, advice.map((a) => h('li', { 'data-kind': a.kind }, a.text, ' ',
       a.stage >= 0 && h('button', { type: 'button', class: 'link', onclick: () => visit(a.stage) }, `Tasks of stage ${a.stage}`)))));
+  }
+
+  renderHoldings({ slots, memory_bytes: memory, disk_bytes: disk, pending_tasks: pending }) {
+    const open = this.journal.stages.filter((s) => s.labels.length > 0 && figures(this.journal, s).done < s.tasks);
+    return h('div', null, shortages(this.kinds.filter((k) => open.some((s) => s.labels.every((label) => k.labels?.includes(label))))),
+      h('p', null, `It uses ${several(slots, 'slot')}, ${bytes(memory)} of memory and ${bytes(disk)} of disk`, pending > 0 && `, and has ${several(pending, 'task')} waiting for a slot`, '. ', h('a', { href: '#/' }, 'Who uses the cluster?')));
+  }
+
+  renderWallTime() {
+    const text = (p) => `${p.text} ${duration(p.seconds * 1e6)}`;
+    return h('section', { class: 'wall' }, h('h2', null, 'Where the time went'),
+      h('p', { class: 'phases', 'aria-hidden': 'true' }, this.wallTime.map((p) => h('span', { 'data-part': p.kind, title: text(p), style: { 'flex-grow': 1000 * p.seconds } }))),
+      h('p', { class: 'legend' }, this.wallTime.map((p) => h('span', null, h('i', { 'data-part': p.kind }), text(p)))));
   }
 
   hasGaps() {
@@ -132,7 +158,7 @@ export class JobView {
       ['shuffled', bytes(sum.shuffled)],
       ['spilled', bytes(sum.spilled)],
       ['memory of a task', bytes(sum.peak), 'at most'],
-      job.cpu_seconds > 0 && ['CPU time', duration(job.cpu_seconds * 1e6), job.parallelism > 0 && several(job.parallelism, 'core')],
+      job.cpu_seconds > 0 && ['CPU time', duration(job.cpu_seconds * 1e6), job.seconds > 0 && `${(job.cpu_seconds / job.seconds).toFixed(1)} ${job.parallelism > 0 ? `of ${several(job.parallelism, 'core')}` : 'cores'} on average`],
       job.failed_records > 0 && ['quarantined', several(job.failed_records, 'record'), job.quarantine],
       job.lost?.file_bytes > 0 && ['lost', bytes(job.lost.file_bytes), several(job.lost.files + job.lost.file_parts, 'file')],
     ];
@@ -149,7 +175,7 @@ export class JobView {
     const running = this.running();
     const complete = Boolean(this.status ?? journal.ended) && !this.hasGaps() && running.length < listedRunning && journal.unfinished.length < listedUnfinished;
     return h('section', { id: 'tasks' }, h('h2', null, `Tasks of stage ${stage.id}`),
-      h('div', null, this.keys(stage), this.unfinished(stage), spreadTable(journal, stage)),
+      h('div', null, operatorsOf(stage), this.keys(stage), this.unfinished(stage), spreadTable(journal, stage)),
       this.drawn && this.taskList.render(journal, stage, running, complete));
   }
 
@@ -178,12 +204,17 @@ export class JobView {
   renderTimeline() {
     const { journal } = this;
     const label = `Timeline: ${several(journal.attempts.length, 'attempt')} on ${several(journal.workers.size, 'worker')}. They are in the table below. The arrow keys choose an attempt; plus, minus and 0 zoom.`;
+    const search = (text) => {
+      this.workers = text;
+      this.redraw();
+    };
     const calls = journal.stages.some(concurrencyOf);
     const legend = [...parts.map(([part, name]) => [part, calls && part === 'work' ? 'working or calling' : name]), ['failed', 'failed'], ['lost', 'lost or repeated'], ...(this.status?.state === 'running' ? [['running', 'still running']] : journal.unfinished.length > 0 ? [['running', 'not finished']] : [])];
     return h('section', null,
       h('h2', null, 'Timeline'),
+      journal.workers.size > 10 && h('p', { key: 'search', class: 'filter' }, searchField('Workers', this.workers, search), h('span', { class: 'hint' }, `The job has used ${journal.workers.size}. Search by name to look closer.`)),
       h('p', { class: 'legend' }, legend.map(([part, name]) => h('span', null, h('i', { class: part }), name)),
-        h('span', { class: 'zoom' }, [['−', 'zoom out', (t) => t.zoom(2)], ['+', 'zoom in', (t) => t.zoom(0.5)], ['all', 'show all', (t) => t.whole()]].map(([text, title, f]) => h('button', { type: 'button', 'aria-label': title, title, onclick: () => f(this.timeline) }, text)))),
+        zoomButtons(() => this.timeline)),
       h('div', { class: 'timeline' }, h('canvas', { own: true, tabindex: '0', role: 'img', 'aria-label': label, ref: (canvas) => this.showTimeline(canvas) })),
       this.timeline?.left > 0 && h('p', { class: 'hint' }, `These workers had the slowest attempts. ${several(this.timeline.left, 'other')} are left out.`),
       h('p', { class: 'pointed', role: 'status' }, this.pointed ? this.describe(this.pointed) : 'Point at an attempt to see what it did. Drag to look closer.'));
@@ -199,10 +230,10 @@ export class JobView {
       });
     }
     const t = this.timeline;
-    const drawn = [this.journal.attempts.length, this.status?.seconds, this.stage].join();
+    const drawn = [this.journal.attempts.length, this.status?.seconds, this.stage, this.workers].join();
     if (t.shown === drawn && t.journal === this.journal) return;
     t.shown = drawn;
-    t.show(this.journal, this.running(), this.status?.state === 'running' ? this.status.seconds * 1e6 : 0, this.stage);
+    t.show(this.journal, this.running(), this.status?.state === 'running' ? this.status.seconds * 1e6 : 0, this.stage, this.workers);
   }
 
   describe(a) {

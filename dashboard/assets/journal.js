@@ -17,6 +17,7 @@ export class Journal {
     this.undone = new Set(); // attempts whose output was lost later
     this.keys = new Map(); // the most frequent key, by exchange
     this.loops = new Map(); // the latest line about each, by the operator that is its head
+    this.clocks = new Map(); // of each loop: the times of its rounds by number, and from when to when the current one has run
     this.notes = [];
     this.logs = [];
     this.ended = null; // the last line
@@ -55,7 +56,7 @@ export class Journal {
       case 'again':
         return this.again(this.stage(line.stage), line.tasks);
       case 'round':
-        return this.loops.set(line.loop, line);
+        return this.round(line);
       case 'key':
         return this.keys.set(line.exchange, line);
       case 'note':
@@ -78,11 +79,11 @@ export class Journal {
     });
     for (const o of line.operators) this.operators.set(o.id, o);
     const shown = (ids) => ids.filter((id) => !bookkeeping.test(this.operators.get(id).op));
-    for (const s of line.stages) Object.assign(this.stage(s.id), { operators: shown(s.operators).map((id) => this.operators.get(id)), writes: shown(s.writes), after: s.after ?? [], loop: s.loop ?? 0 });
+    for (const s of line.stages) Object.assign(this.stage(s.id), { operators: shown(s.operators).map((id) => this.operators.get(id)), writes: shown(s.writes), after: s.after ?? [], loop: s.loop ?? 0, labels: s.labels ?? [], memory: s.memory_bytes ?? 0 });
   }
 
   stage(id) {
-    this.stages[id] ??= { id, operators: [], writes: [], after: [], planned: null, tasks: 0, together: 0, earlierAttempts: 0, loop: 0, skipped: false, input: 0, winners: [], rounds: [], rolledBack: 0, attempts: [], facts: new Map() };
+    this.stages[id] ??= { id, operators: [], writes: [], after: [], labels: [], planned: null, tasks: 0, together: 0, earlierAttempts: 0, loop: 0, skipped: false, input: 0, winners: [], rounds: [], rolledBack: 0, attempts: [], facts: new Map() };
     return this.stages[id];
   }
 
@@ -92,11 +93,28 @@ export class Journal {
     this.workers.add(a[c.worker]);
     const stage = this.stage(a[c.stage]);
     if (stage.loop && a[c.outcome] === 'ok' && !this.partial) this.noteRound(stage);
+    if (stage.loop) this.clockOf(stage).to = a[c.start] + a[c.time];
     stage.attempts.push(a);
     if (stage.facts.size > 0) stage.facts.clear();
     if (a[c.outcome] === 'ok') stage.winners[a[c.task]] = a;
     else if (a[c.outcome] === 'unfinished') this.unfinished.push(a);
     this.latest = Math.max(this.latest, a[c.start] + a[c.time]);
+  }
+
+  clockOf({ loop, planned }) {
+    if (!this.clocks.has(loop)) this.clocks.set(loop, { times: new Map(), from: planned ?? this.latest, to: 0 });
+    return this.clocks.get(loop);
+  }
+
+  // round ends a round of a loop, or abandons it if the loop goes back. The time of a round includes its repetitions.
+  round(line) {
+    const clock = this.clocks.get(line.loop);
+    const number = Math.max(line.rounds, (this.loops.get(line.loop)?.rounds ?? 0) + 1);
+    if (clock && clock.to > clock.from) {
+      clock.times.set(number, (clock.times.get(number) ?? 0) + clock.to - clock.from);
+      clock.from = clock.to;
+    }
+    this.loops.set(line.loop, line);
   }
 
   // noteRound is called before a winner is added to a stage of a loop. If an earlier plan had winners in this round or later ones, the loop has gone back.

@@ -1,12 +1,13 @@
 // The pages, and what they ask the master for.
 
 import { cluster } from './cluster.js';
-import { curvesOf } from './curves.js';
+import { usageOf } from './curves.js';
 import { h, inert, patch } from './dom.js';
 import { JobView } from './job.js';
 import { JobsView } from './jobs.js';
 import { Journal } from './journal.js';
 import { ifFound, json, lines, Missing, Refused, remember, request, takeKey } from './session.js';
+import { WorkerList } from './workers.js';
 
 const pause = 1000; // milliseconds between two looks at what changes
 const keptLogs = 50000; // lines
@@ -89,13 +90,24 @@ function cancel(id) {
   if (window.confirm(`Cancel job ${id}? It publishes no output.`)) attempt(() => request(`jobs/${encodeURIComponent(id)}/cancel`, { method: 'POST' }));
 }
 
-function jobs(signal) {
-  const view = new JobsView(() => show('Jobs', view.render()), cancel);
+// demand returns the demand for each kind of worker. A leader before version 1.9 knows no kinds.
+const demand = async (signal) => (await ifFound(json('demand', { signal })))?.kinds ?? [];
+
+function jobs(signal, user) {
+  const view = new JobsView(() => show('Jobs', view.render()), cancel, user);
+  let due = 0;
+  const lookAtCluster = async () => { // the list does not wait for it: the answer is late if a master is down
+    due = Infinity;
+    [view.status, view.kinds] = await Promise.all([json('cluster', { signal }), demand(signal)]).catch(() => [null, []]); // the list reports errors
+    due = performance.now() + 10 * (view.status?.workers.length ?? 0);
+    if (view.status && view.jobs) view.redraw();
+  };
   every(signal, async () => {
+    if (performance.now() >= due) lookAtCluster();
     const { jobs: latest, older, total } = await json(view.wantsAll() ? 'jobs?limit=2000' : 'jobs', { signal });
-    const active = (j) => j.state === 'running' || j.state === 'waiting';
+    const rank = (j) => (j.holdings?.slots > 0 ? 0 : { running: 1, waiting: 2 }[j.state] ?? 3);
     const all = [...latest, ...older ?? []]; // a leader of an earlier version has no older ones
-    Object.assign(view, { jobs: [...all.filter(active), ...all.filter((j) => !active(j))], total });
+    Object.assign(view, { jobs: all.sort((a, b) => rank(a) - rank(b)), total });
     view.redraw();
   });
 }
@@ -152,7 +164,8 @@ function job(signal, id) {
       view.partial = answer.headers.has('Fletch-Partial');
     }
     const active = status.state === 'running' || status.state === 'waiting';
-    Object.assign(view, { status, advice: status.advice ?? null });
+    Object.assign(view, { status, advice: status.advice ?? null, wallTime: status.wall_time });
+    view.kinds = active && view.journal.stages.some((s) => s.labels.length > 0) ? await demand(signal) : [];
     view.actions = [
       active && h('button', { type: 'button', onclick: () => cancel(id) }, 'Cancel'),
       h('button', { type: 'button', onclick: () => attempt(() => save(path, id)) }, 'Save as a file'),
@@ -172,16 +185,18 @@ async function save(path, id) {
 }
 
 function clusterPage(signal) {
-  show('Cluster', cluster(null));
-  let curves = new Map();
+  const redraw = () => show('Cluster', cluster(view));
+  const view = { status: null, kinds: [], usage: new Map(), list: new WorkerList(redraw) };
+  redraw();
   let due = 0;
   every(signal, async () => {
-    const [status, usage] = await Promise.all([json('cluster', { signal }), performance.now() >= due && ifFound(json('cluster/usage', { signal }))]);
+    const [status, kinds, usage] = await Promise.all([json('cluster', { signal }), demand(signal), performance.now() >= due && ifFound(json('cluster/usage', { signal }))]);
     if (usage) {
-      curves = curvesOf(usage);
-      due = performance.now() + Math.min(1500 + 100 * curves.size, 15000); // the answer grows with the workers
+      view.usage = usageOf(usage);
+      due = performance.now() + Math.min(1500 + 100 * view.usage.size, 15000); // the answer grows with the workers
     }
-    show('Cluster', cluster(status, curves));
+    Object.assign(view, { status, kinds });
+    redraw();
   });
 }
 
@@ -199,7 +214,7 @@ function route() {
   }
   if (page === 'jobs' && id) job(end.signal, id);
   else if (page === 'cluster') clusterPage(end.signal);
-  else jobs(end.signal);
+  else jobs(end.signal, page === 'users' ? new URLSearchParams(`name=${id ?? ''}`).get('name') : ''); // unlike decodeURIComponent, it accepts any text
 }
 
 // report shows the job that is in the file itself.
@@ -209,6 +224,7 @@ async function report(data) {
   await journal.read(new Blob([packed]).stream().pipeThrough(new DecompressionStream('gzip')));
   const view = new JobView(journal, () => show(journal.job?.name, view.render()));
   view.advice = JSON.parse(document.getElementById('advice').textContent);
+  view.wallTime = JSON.parse(document.getElementById('wall-time').textContent);
   view.redraw();
 }
 

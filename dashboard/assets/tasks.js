@@ -3,7 +3,7 @@
 import { h } from './dom.js';
 import { attemptOf, sorted } from './journal.js';
 import { outcome, where } from './spread.js';
-import { bytes, count, duration, naturally } from './text.js';
+import { bytes, count, digits, duration, naturally } from './text.js';
 
 const pageRows = 15;
 
@@ -68,7 +68,6 @@ export class TaskList {
     const page = Math.min(this.choice.page, last);
     const key = sortKey(rows, journal.column[by], taskColumns.find(({ name }) => name === by).names);
     const shown = pageOf(rows, descending ? (a) => -key(a) : key, page * pageRows);
-    const digits = (n) => n.toLocaleString('en');
     const turn = ([text, title, to]) => h('button', { type: 'button', 'aria-label': title, title, 'aria-disabled': String(to === page), onclick: () => this.change({ page: to }) }, text);
     return h('div', { key: 'list' },
       h('p', { class: 'filter' },

@@ -16,6 +16,8 @@ export const bytes = (n) => scaled(n, 'B');
 
 export const count = (n) => scaled(n, '');
 
+export const digits = new Intl.NumberFormat('en').format;
+
 export const percent = (share) => (share > 0 && share < 0.01 ? '<1%' : `${Math.round(100 * share)}%`);
 
 export const several = (n, noun) => `${count(n)} ${noun}${n === 1 ? '' : 's'}`;

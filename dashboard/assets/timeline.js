@@ -2,12 +2,14 @@
 
 import { parts, workOf } from './graph.js';
 import { duration, naturally } from './text.js';
+import { hasWords } from './widgets.js';
 
 const gutters = [76, 150]; // the least and the most pixels for the workers' names
 const axis = 22; // pixels for the times
 const mostHeight = 420;
+const crowdedHeight = 600; // for more lanes than pixels, which then blend
 const openAlpha = 0.55; // of attempts that have not finished
-const mostRows = 200; // if there are more, the workers with the slowest attempts are shown
+const mostRows = 4000; // if there are more, the workers with the slowest attempts are shown
 
 export class Timeline {
   constructor(canvas, tell) {
@@ -37,10 +39,10 @@ export class Timeline {
     this.chosen = null; // the attempt that the keyboard has chosen
   }
 
-  // show takes a journal that has grown, and the attempts that are running now.
-  show(journal, running, now, stage) {
+  // show takes a journal that has grown, and the attempts that are running now. search selects workers.
+  show(journal, running, now, stage, search) {
     if (journal !== this.journal) this.clear();
-    Object.assign(this, { journal, running, stage, end: Math.max(now, journal.latest, 1) });
+    Object.assign(this, { journal, running, stage, search, end: Math.max(now, journal.latest, 1) });
     const c = journal.column;
     for (; this.placed < journal.attempts.length; this.placed++) {
       const a = journal.attempts[this.placed];
@@ -72,7 +74,7 @@ export class Timeline {
   // rows returns the lanes in the order in which they are drawn. A running attempt is in a lane that is free, or in one of its own.
   rows() {
     const c = this.journal.column;
-    const names = [...new Set([...this.workers.keys(), ...this.running.map((r) => r[c.worker])])];
+    const names = [...new Set([...this.workers.keys(), ...this.running.map((r) => r[c.worker])])].filter((name) => hasWords(name, this.search));
     names.sort((a, b) => (this.slowest.get(b) ?? Infinity) - (this.slowest.get(a) ?? Infinity));
     let room = mostRows;
     const shown = names.filter((worker) => (room -= Math.max(1, this.workers.get(worker)?.length ?? 1)) >= 0);
@@ -91,7 +93,7 @@ export class Timeline {
   draw() {
     if (!this.journal) return;
     const rows = this.rows();
-    const height = Math.max(2, Math.min(16, (mostHeight - axis) / Math.max(rows.length, 1)));
+    const height = Math.max(Math.min(2, crowdedHeight / rows.length), Math.min(16, (mostHeight - axis) / Math.max(rows.length, 1)));
     const ratio = window.devicePixelRatio || 1;
     const full = this.canvas.parentElement.clientWidth;
     this.canvas.width = full * ratio;
@@ -125,9 +127,9 @@ export class Timeline {
 
   name(worker, y) {
     const { pen, colors } = this;
+    if (y > 0 && y < this.named + (this.height < 2 ? 28 : 12)) return;
     pen.fillStyle = colors.line;
-    pen.fillRect(0, y, this.gutter + this.width, 1);
-    if (this.height < 11 && y < (this.named ?? -99) + 12 && y > 0) return;
+    pen.fillRect(0, y, this.gutter + (this.height < 2 ? 0 : this.width), 1);
     this.named = y;
     pen.fillStyle = colors.text;
     pen.textAlign = 'left';
@@ -171,8 +173,8 @@ export class Timeline {
   attempt(a, left, right, y) {
     const c = this.journal.column;
     const { pen, colors } = this;
-    const high = Math.max(1, this.height - (this.height > 4 ? 2 : 0));
-    const top = y + (this.height > 4 ? 1 : 0);
+    const high = Math.max(a[c.outcome] === 'ok' ? 0.5 : 2, this.height - (this.height > 4 ? 2 : 0));
+    const top = y + (this.height > 4 ? 1 : this.height - high); // upwards, where no later lane covers it
     const end = Math.min(right, this.gutter + this.width);
     pen.globalAlpha = this.stage === null || this.stage === a[c.stage] ? 1 : 0.2;
     if (a[c.outcome] === 'unfinished') {

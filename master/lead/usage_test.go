@@ -22,6 +22,9 @@ func TestUsage(t *testing.T) {
 	report(one, "other", 50, 5000)
 	report(two, "a", 10, 40)
 	report(two, "a", 2, 30)
+	if used := w.leader.FinalUsage(state.Cancel{Job: "a"}); used.Usage.CPU.Seconds() != 15 {
+		t.Errorf("before a cancellation, %+v is recorded, want 15 s", used)
+	}
 	w.finishAll(one, two)
 	if j := view.Job(w.job("a"), nil, w.now); j.CPUSeconds != 15 || j.PeakMemoryBytes != 240 {
 		t.Errorf("%v s and %d bytes, want 15 and 240", j.CPUSeconds, j.PeakMemoryBytes)

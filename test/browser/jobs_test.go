@@ -28,6 +28,7 @@ func TestRunning(t *testing.T) {
 	b.follow("<b>slow</b> job")
 	b.sees(id, "Stage 0", `Process\s+unruly/main.go:\d+`, "4 of 8 tasks", `Stage 0\s+running for`, "Timeline", "still running", `INFO\s+split [^\n]*number=0`)
 	b.sees(`Counters\s+Of the tasks that have finished.\s+splits\s+4`, `What to do.*Task [4-7] of stage 0 on worker w\d has not finished after`)
+	b.sees("--name '<b>slow</b> job' --wait", "CPU time")
 	b.holds("!document.querySelector('.graph').innerText.includes('%')")
 	b.click(".attempts td button")
 	b.sees(`Stack of stage 0, task [4-7] on w\d.*unruly/main.go:\d+`)
@@ -59,9 +60,9 @@ func TestCancel(t *testing.T) {
 	})
 	_, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool]("window.confirm = () => true, true"))
 	harness.Must(t, err)
-	b.click(`[aria-label="cancel ` + id + `"]`)
+	b.do(chromedp.SendKeys(chromedp.CSS(`[aria-label="cancel `+id+`"]`), kb.Enter))
 	b.follow("unruly")
-	b.sees("cancelled", "Why it was cancelled", `tasks did not finish: [\d, ]*4, 5, 6, 7\.`, "still running when the job ended", `Counters\s+Of the tasks that have finished.\s+splits`)
+	b.sees("cancelled", "Why it was cancelled", "CPU time", `tasks did not finish: [\d, ]*4, 5, 6, 7\.`, "still running when the job ended", `Counters\s+Of the tasks that have finished.\s+splits`)
 	c.Run(t, 5, "job", "wait", "--quiet", id)
 }
 
@@ -73,7 +74,7 @@ func TestFailing(t *testing.T) {
 	b := open(t, page(t, c))
 	b.sees(`failed\s+.*I do not like this`)
 	b.follow("failing")
-	b.sees("Why it failed", `Process \(unruly/main.go:\d+\).*I do not like this`, "Events", "an attempt of stage 0, task 7 failed")
+	b.sees("Why it failed", "CPU time", `Process \(unruly/main.go:\d+\).*I do not like this`, "Events", "an attempt of stage 0, task 7 failed")
 	b.sees(`\d failed or lost.*outcome.*failed:`)
 }
 

@@ -19,7 +19,9 @@ func TestLoop(t *testing.T) {
 			fmt.Sprintf(`{"event":"round","loop":1,"rounds":%d,"ended":%t,"converged":%[2]t}`, round+1, round == 299))
 	}
 	b := openReport(t, append(lines, `{"event":"end","at":3100000,"job":{"id":"j-1","name":"j","state":"succeeded","stages":[],"seconds":3.1}}`))
-	b.sees("a loop of stage 1: converged after 300 rounds", "300 tasks")
+	b.sees("a loop of stage 1: converged after 300 rounds", "300 tasks", "The median round took 10 ms")
+	b.click(".loop summary")
+	b.sees(`round 1: 9 ms.*round 300: 10 ms`)
 }
 
 // TestLoopGoesBack has a loop of two tasks that repeats its second and third round. Later attempts take longer, so the list begins with the last.
@@ -35,6 +37,6 @@ func TestLoopGoesBack(t *testing.T) {
 	b := openReport(t, append(lines, `{"event":"round","loop":1,"rounds":3,"ended":true}`,
 		`{"event":"end","at":500000,"job":{"id":"j-1","name":"j","state":"succeeded","stages":[],"seconds":0.5}}`))
 	b.click(`[data-stage="1"]`)
-	b.sees("10 of 10 tasks", "60 rows in")
+	b.sees("10 of 10 tasks", "60 rows in", `50 ms\s+1\s+202 ms\s+2\s+202 ms\s+3`)
 	b.holds(`[...document.querySelectorAll('#tasks td:is(.ok, .lost)')].map((cell) => cell.className).join(' ') === 'ok ok ok ok lost lost lost lost ok ok'`)
 }

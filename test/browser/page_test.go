@@ -25,6 +25,7 @@ func manyJobs(t *testing.T) (address string) {
 		})
 	}
 	jobs[300]["state"], jobs[300]["waits"] = "running", "store s3://b: 503"
+	jobs[300]["user"], jobs[300]["holdings"] = "<i>r/d & co from ::1", map[string]any{"slots": 200, "memory_bytes": 5e9, "disk_bytes": 6e9}
 	mux := http.NewServeMux()
 	mux.Handle("/", dashboard.Page())
 	mux.HandleFunc("/api/v1/jobs", func(w http.ResponseWriter, r *http.Request) {
@@ -36,8 +37,16 @@ func manyJobs(t *testing.T) (address string) {
 		json.NewEncoder(w).Encode(map[string]any{"jobs": jobs[:limit], "older": jobs[max(limit, 300):], "total": len(jobs)})
 	})
 	mux.HandleFunc("/api/v1/cluster", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, `{"masters":[{"id":"m1"}],"decisions":[{"time":"2020-12-24T12:00:00Z","level":"WARN","text":"long ago"}],"workers":[
-			{"id":"w1","state":"ready","build":"a","slots":2,"running":1},{"id":"w2","state":"aside","build":"b","slots":2,"running":0,"reason":"its <b>disk</b> is full"}]}`)
+		fmt.Fprint(w, `{"masters":[{"id":"m1"}],"decisions":[{"time":"2020-12-24T12:00:00Z","level":"WARN","text":"long ago"}],"users":[
+			{"name":"<i>r/d & co","running_jobs":1,"waiting_jobs":0,"upload_bytes":0,"quota":{"max_slots":200},
+			"holdings":{"slots":200,"pending_tasks":7,"memory_bytes":5e9,"disk_bytes":6e9}}],"workers":[`)
+		for i := 1; i < 200; i++ {
+			fmt.Fprintf(w, `{"id":"w%d","state":"ready","build":"a","slots":2,"running":%d},`, i, 1+i/199)
+		}
+		fmt.Fprint(w, `{"id":"w200","state":"aside","build":"b","labels":["gpu"],"slots":2,"running":0,"reason":"its <b>disk</b> is full"}]}`)
+	})
+	mux.HandleFunc("/api/v1/demand", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"kinds":[{"labels":["gpu"],"workers":0,"workers_wanted":4,"pending_tasks":7}]}`)
 	})
 	mux.HandleFunc("/api/v1/jobs/old", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, `{"id":"old","name":"old","state":"succeeded","submitted":"2020-12-24T12:00:00Z","seconds":1,"running":[],"warnings":["no <b>field</b>"],
@@ -60,15 +69,25 @@ func TestManyJobs(t *testing.T) {
 	b.do(chromedp.SendKeys(chromedp.CSS("input[type=search]"), "night 17."))
 	b.sees(`night 17\.`)
 	b.do(chromedp.Navigate(address + "/?again"))
+	b.sees(`<i>r/d & co\s+200 limit 200\s+5.0 GB\s+6.0 GB.*Whole cluster\s+200 of 400`, "gpu are in short supply: the cluster has none and could use 4")
 	b.click(".hint button")
 	b.sees(`night 1\.`)
+	b.follow("<i>r/d & co")
+	b.holds("document.querySelectorAll('.jobs tbody tr').length === 1")
 	b.do(chromedp.Navigate(address + "/#/jobs/%"))
 	b.sees("Not found")
 }
 
 // TestTroubledCluster shows what is wrong with workers and masters.
 func TestTroubledCluster(t *testing.T) {
-	open(t, manyJobs(t)+"/#/cluster").sees("different builds", `w2 suspended\s+It gets no work: its <b>disk</b> is full.*w1 ready`, "does not answer", `2020-12-2\d [\d:]+ long ago`)
+	b := open(t, manyJobs(t)+"/#/cluster")
+	b.sees("different builds", `no labels\s+199 ready.*gpu\s+1 suspended`, "does not answer", `2020-12-2\d [\d:]+ long ago`,
+		`25 of 200.*w200\s+suspended.*It gets no work: its <b>disk</b> is full\s+w1\s+ready`)
+	b.click("[data-sort=slots]")
+	b.sees(`network\s+w199\s`)
+	b.do(chromedp.SendKeys(chromedp.CSS("input[type=search]"), "gpu"), chromedp.EmulateViewport(360, 800))
+	b.sees(`1 of 1\s.*w200`)
+	b.holds(fits)
 }
 
 // TestSummary shows a job whose journal was removed, and claims nothing that only the journal could tell.
@@ -112,7 +131,7 @@ func TestWidths(t *testing.T) {
 	}
 	job := openReport(t, append(lines, `{"event":"end","at":3000000,"job":{"state":"failed","seconds":3,"counters":{"odd lines":1234},"failed_records":1,"quarantine":"/`+strings.Repeat("long", 30)+`"}}`))
 	job.sees("bad luck", `odd lines\s+1,234`, `quarantined\s+1 record`, `1 task did not finish: 3\.`)
-	for _, width := range []int64{360, 720, 900, 1100} {
+	for _, width := range []int64{360, 720, 900, 1020} {
 		for _, b := range []*tab{list, job} {
 			b.do(chromedp.EmulateViewport(width, 800))
 			b.holds(fmt.Sprintf("window.innerWidth === %d && %s", width, fits))

@@ -114,5 +114,6 @@ func (b *tab) click(selector string) {
 func (b *tab) follow(text string) {
 	b.t.Helper()
 	b.sees(regexp.QuoteMeta(text))
-	b.do(chromedp.Click(fmt.Sprintf("//a[contains(., %q)]", text)))
+	// The pointer could miss it, because rows move when jobs begin and end.
+	b.holds(fmt.Sprintf("[...document.links].some((a) => a.textContent.includes(%q) && !a.click())", text))
 }
