@@ -261,7 +261,7 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	latest, older := []jobResponse{}, []jobResponse{}
+	latest, older, inspected := []jobResponse{}, []jobResponse{}, 0
 	for i, j := range all {
 		list := &latest
 		if i >= len(listed) {
@@ -271,8 +271,9 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 			list = &older
 		}
 		var running []view.Attempt
-		if _, oldest := waits[j.ID]; oldest || j.Graph.HasCalls() { // the progress of calls is only in the attempts
+		if holdings[j.ID].GetSlots() > 0 && inspected < maxInspected || j.Graph.HasCalls() { // the progress of calls is only in the attempts
 			running = s.running(ctx, j)
+			inspected += min(len(running), 1)
 		}
 		answer := jobResponseOf(j, running, waits[j.ID])
 		answer.Holdings = holdings[j.ID].Report()
@@ -286,20 +287,25 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 	}{latest, older, len(all)}, nil
 }
 
-// maxWaits is for how many active jobs the list says what they wait for, and counts the progress of running attempts.
-// Each costs the leader's loop a look at all attempts.
-const maxWaits = 20
+const (
+	// maxInspected is for how many jobs the list counts the progress of running attempts. Each costs the leader's loop a look at all attempts.
+	maxInspected = 20
+	// waitsBudget is how long the loop may take to say why further jobs wait.
+	waitsBudget = 10 * time.Millisecond
+)
 
-// waits returns what the oldest active jobs wait for, by ID.
+// waits returns what the active jobs wait for, by ID. It begins with the oldest job of each user.
 func (s *web) waits(ctx context.Context, latestFirst []*state.Job) (map[string]string, error) {
 	l, err := s.leader()
 	if err != nil {
 		return nil, err
 	}
 	waits := map[string]string{}
+	active := state.FairOrder(slices.DeleteFunc(slices.Clone(latestFirst), func(j *state.Job) bool { return j.Status.Ended() }), countByOwner)
 	return waits, l.do(ctx, func() {
-		for _, j := range slices.Backward(latestFirst) {
-			if !j.Status.Ended() && len(waits) < maxWaits {
+		began := time.Now()
+		for i, j := range active {
+			if i < maxInspected || time.Since(began) < waitsBudget {
 				waits[j.ID] = l.lead.Waits(j.ID)
 			}
 		}
