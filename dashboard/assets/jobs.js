@@ -41,7 +41,7 @@ export class JobsView {
       h('header', { class: 'title' }, h('h1', null, 'Jobs')),
       this.status && h('section', null, h('h2', null, 'Who uses the cluster now'), usersTable(busy, this.status), shortages(this.kinds)),
       h('form', { class: 'filter', role: 'search', onsubmit: (e) => e.preventDefault() },
-        searchField('Search', this.text, (text) => this.change({ text })),
+        searchField('Name or user', this.text, (text) => this.change({ text })),
         h('label', null, 'State ', h('select', { value: this.state, onchange: (e) => this.change({ state: e.target.value }) }, h('option', { value: '' }, 'all'), states.map((s) => h('option', { value: s }, `${s} (${this.jobs.filter((j) => j.state === s && (!this.user || ownerOf(j) === this.user)).length})`)))),
         h('label', null, 'User ', h('select', { value: this.user, onchange: (e) => this.choose(e.target.value) }, [...names].sort(naturally).map((name) => h('option', { value: name }, name || 'all'))))),
       this.jobs.length === 0 && h('p', { class: 'hint' }, 'There are no jobs yet. Submit one: ', h('code', null, 'fletch submit ./examples/wordcount --input texts --output counts')),
