@@ -114,7 +114,8 @@ func (a *agent) download(ctx context.Context, store *plugins.Store, sha256 strin
 	}
 	err := errors.Join(errs...)
 	if slices.ContainsFunc(errs, func(err error) bool { _, missing := errors.AsType[*api.NotFound](err); return !missing }) {
-		return errors.New(err.Error()) // a master that did not answer may have it, so don't report it as missing
+		// A master that did not answer may have it, so don't report it as missing. An event has no room for the full name of a temporary file.
+		return errors.New(strings.ReplaceAll(err.Error(), "-"+sha256, ""))
 	}
 	return err
 }
