@@ -2,8 +2,10 @@ package client
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"fletch/api"
@@ -56,8 +58,24 @@ type Worker struct {
 	DiskBytes     int64 `json:"disk_bytes"`
 	DiskFreeBytes int64 `json:"disk_free_bytes"`
 	// Labels are what the worker offers to tasks. If it is Dedicated, it runs only tasks that ask for a label.
-	Labels    []string `json:"labels,omitempty"`
-	Dedicated bool     `json:"dedicated,omitempty"`
+	Labels    Labels `json:"labels,omitempty"`
+	Dedicated bool   `json:"dedicated,omitempty"`
+}
+
+// Labels are sorted and separated by commas, such as "a100,gpu". They are not a slice, so that a Worker can be compared.
+type Labels string
+
+// MarshalJSON writes a list.
+func (l Labels) MarshalJSON() ([]byte, error) {
+	return json.Marshal(strings.FieldsFunc(string(l), func(r rune) bool { return r == ',' }))
+}
+
+// UnmarshalJSON reads a list.
+func (l *Labels) UnmarshalJSON(data []byte) error {
+	var list []string
+	err := json.Unmarshal(data, &list)
+	*l = Labels(strings.Join(list, ","))
+	return err
 }
 
 // StateText returns the worker's state as people read it. A suspended worker gets no work; its State is "aside".
@@ -191,7 +209,7 @@ func statusOf(m *api.StatusReply) (s Status, err error) {
 			ID: x.GetId(), Address: x.GetAddress(), PID: int(x.GetPid()), Epoch: x.GetEpoch(), Slots: int(x.GetSlots()),
 			Running: int(x.GetRunning()), MemoryBytes: x.GetMemoryBytes(), Version: x.GetVersion(), HeardSeconds: x.GetHeardSeconds(), State: x.GetState(), Build: x.GetBuild(), Reason: x.GetReason(),
 			Confined: x.GetConfined(), Unconfined: x.GetUnconfined(), Landlock: int(x.GetLandlock()), Limited: x.GetLimited(),
-			ResidentBytes: x.GetResidentBytes(), DiskBytes: x.GetDiskBytes(), DiskFreeBytes: x.GetDiskFreeBytes(), Labels: x.GetLabels(), Dedicated: x.GetDedicated(),
+			ResidentBytes: x.GetResidentBytes(), DiskBytes: x.GetDiskBytes(), DiskFreeBytes: x.GetDiskFreeBytes(), Labels: Labels(strings.Join(x.GetLabels(), ",")), Dedicated: x.GetDedicated(),
 		})
 	}
 	s.Jobs, err = jobsOf(m.GetJobs())

@@ -249,10 +249,10 @@ func printWorkers(c *cli.Context, workers []client.Worker) error {
 		})
 	}
 	header := "WORKER ADDRESS PID SLOTS RUNNING MEMORY HEARD BUILD SANDBOX STATE"
-	if slices.ContainsFunc(workers, func(w client.Worker) bool { return len(w.Labels) > 0 }) {
+	if slices.ContainsFunc(workers, func(w client.Worker) bool { return w.Labels != "" }) {
 		header += " LABELS"
 		for i, w := range workers {
-			labels := cmp.Or(strings.Join(w.Labels, ","), "-")
+			labels := cmp.Or(string(w.Labels), "-")
 			if w.Dedicated {
 				labels += " (dedicated)"
 			}

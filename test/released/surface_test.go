@@ -151,6 +151,9 @@ func (s *surface) declared(name *types.TypeName) {
 	switch u := named.Underlying().(type) {
 	case *types.Struct:
 		s.add("type %s%s struct", id, parameters(named))
+		if types.Comparable(named) && !unstable[id] { // programs may use it with == and as a key
+			s.add("comparable %s", id)
+		}
 		for f := range u.Fields() {
 			if f.Exported() && !unstable[id] {
 				s.add("field %s.%s %s", id, f.Name(), types.TypeString(f.Type(), qualify))
