@@ -27,7 +27,7 @@ type Job struct {
 	name      string
 	submitted time.Time
 	ops       exec.Program
-	origins   []uint64 // by node: see origin
+	origins   []origin // by node
 	errs      []error
 	running   atomic.Int64 // see exec.Operator
 	resources exec.Resources
@@ -186,7 +186,7 @@ func (j *Job) add(op *exec.Operator, out reflect.Type, wrong ...error) dataset {
 	if err = cmp.Or(cmp.Or(wrong...), err); err != nil {
 		j.mistype(op, err)
 	}
-	j.ops, j.origins = append(j.ops, op), append(j.origins, origin())
+	j.ops, j.origins = append(j.ops, op), append(j.origins, currentOrigin())
 	return dataset{j, op.ID, op.Out}.withOptions(nulls)
 }
 

@@ -44,9 +44,10 @@ func (d dataset) runOn(needs plan.Needs) {
 	}
 }
 
-// parts returns the nodes of the dataset's operator: those that the same call in the job's code has added, and that lead to it.
+// parts returns the nodes of the dataset's operator: those that the same call in the job's code has added, and that lead to it. A node with
+// the same origin as the dataset is the result of an earlier iteration of a for loop.
 func (d dataset) parts() []int {
-	parts := []int{d.node}
+	parts, origins := []int{d.node}, d.job.origins
 	for i := 0; i < len(parts); i++ {
 		op := d.job.ops[parts[i]]
 		if op.Calls != nil { // the other nodes of a Call run none of the job's functions
@@ -54,7 +55,7 @@ func (d dataset) parts() []int {
 		}
 		for _, in := range slices.Concat(op.Inputs, op.Sides) {
 			// An input of another job, which is a mistake, may have any number.
-			if in < op.ID && d.job.origins[in] == d.job.origins[d.node] && !slices.Contains(parts, in) {
+			if in < op.ID && origins[in].call == origins[d.node].call && origins[in] != origins[d.node] && !slices.Contains(parts, in) {
 				parts = append(parts, in)
 			}
 		}

@@ -41,6 +41,12 @@ func TestRunOn(t *testing.T) {
 			out, _ := engine.Call(d, func(_ context.Context, i int64) (int64, error) { return i, nil }, engine.CallOptions[int64]{})
 			return onGPU(out)
 		}, "Call"},
+		"for": {func(d numbers) numbers {
+			for range 3 {
+				d = engine.DistinctBy(d, same)
+			}
+			return onGPU(d)
+		}, "DistinctBy DistinctBy"},
 		"loop": {func(d numbers) numbers {
 			out, _ := engine.Iterate(d, 3, func(d numbers) (numbers, engine.Dataset[bool]) {
 				return onGPU(engine.Map(d, same)), engine.Map(d, func(int64) bool { return false })
@@ -68,6 +74,14 @@ func TestNeedsOfFusedOperators(t *testing.T) {
 	engine.RunOn(onGPU(second), engine.Needs{MemoryBytes: 1 << 30})
 	if got := engine.StagesOf(t, second, plan.Location{})[0].Policy.Needs; got.MemoryBytes != 2<<30 || !slices.Equal(got.Labels, []string{"gpu", "ssd"}) {
 		t.Errorf("the stage needs %v", got)
+	}
+}
+
+func TestRunOnInJobOfOnly(t *testing.T) {
+	job := engine.Only(engine.Range(engine.NewJob("needs"), 0, 10), engine.Sink[int64]{})
+	onGPU(engine.Limit(engine.Range(job, 0, 10), 1))
+	if ops := job.Program(); !ops[2].Needs.IsZero() || ops[3].Needs.IsZero() {
+		t.Errorf("Range needs %q, and Limit %q", ops[2].Needs, ops[3].Needs)
 	}
 }
 

@@ -45,16 +45,21 @@ func caller() string {
 	return site
 }
 
-// origin identifies the call in the job's code that adds a node, by a hash of its stack. Unlike caller, it tells apart the calls on one line.
-func origin() (hash uint64) {
+// origin has hashes of the stack on which a node was added: of the call in the job's code, and of the frames within Fletch. Unlike caller, it
+// tells apart the calls on one line.
+type origin struct{ call, within uint64 }
+
+func currentOrigin() (o origin) {
 	pcs := make([]uintptr, 256)
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs)])
 	for f, more := frames.Next(); more; f, more = frames.Next() {
-		if hash != 0 || !inFletch(&f) {
-			hash = hash*0x9e3779b97f4a7c15 + uint64(f.PC)
+		hash := &o.call
+		if o.call == 0 && inFletch(&f) {
+			hash = &o.within
 		}
+		*hash = *hash*0x9e3779b97f4a7c15 + uint64(f.PC)
 	}
-	return hash
+	return o
 }
 
 // inFletch reports whether a frame belongs to a package that adds operators on behalf of a job.
