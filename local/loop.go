@@ -184,8 +184,8 @@ func (l *loop) start(ctx context.Context, s schedule.Start) {
 	spec.SteppedAside = l.slotFreed
 	l.reads[s.Attempt] = spec
 	release := func() {}
-	if bytes := l.job().Stages[s.Task.Stage].Policy.Needs.MemoryBytes; bytes > 0 {
-		release = l.attempts.Ledger.Reserve(bytes, false)
+	if s.MemoryBytes > 0 {
+		release = l.attempts.Ledger.Reserve(s.MemoryBytes, false)
 	}
 	l.running[s.Attempt] = l.attempts.Start(context.WithoutCancel(ctx), l.scheduler, l.id, spec, func(result plan.Result, err error) {
 		release()

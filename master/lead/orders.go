@@ -45,7 +45,7 @@ func (l *Coordinator) start(now time.Time, s schedule.Start) {
 		return // the slot becomes free when the job ends
 	}
 	order := &api.StartOrder{Attempt: a.name, Job: j.state.ID, Extra: s.Extra, Task: api.TaskOf(&s.Task), Omit: api.RecordsOf(j.state.QuarantinedRecords(s.Task.Stage, s.Task.Index))}
-	order.MemoryBytes = j.needs(s.Task.Stage).MemoryBytes
+	order.MemoryBytes = s.MemoryBytes
 	if len(j.state.Stages[s.Task.Stage].Parents) > 0 {
 		p := l.producersOf(j, s.Task.Stage)
 		if p.bytes > maxProducersBytes || p.count > api.MaxProducers {

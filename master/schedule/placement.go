@@ -9,6 +9,9 @@ import (
 // stage from failing all its tasks on small workers while the retries queue for a large one.
 const maxPassed = 256
 
+// reserveAfter is after how many kills for memory a task gets a worker's memory as if it had asked for it. Other jobs then can't crowd it out.
+const reserveAfter = 5
+
 // chooser returns the best of some workers that matches and may get the task, or nil.
 type chooser func(t *state.Task, matches func(*worker) bool) *worker
 
@@ -40,14 +43,14 @@ func (s *Scheduler) place(q *queue, args Args, choose chooser) (*state.Task, *wo
 			return t, w
 		}
 		s.claimMemory(q, t)
-		if q.passed = append(q.passed, t); len(q.passed)%maxPassed == 0 {
+		if q.passed = append(q.passed, t); len(q.passed)%maxPassed == 0 || reserves(t) { // the tasks after it would be killed as often
 			q.open = false
 		}
 	}
 	return nil, nil
 }
 
-// retryOn returns which workers suit a task that has failed. After a kill for memory these are the larger ones, if there are any. A worker that the
+// retryOn returns which workers suit a task that has failed. After a kill for memory these are the larger ones, or else the largest. A worker that the
 // task avoids suits it only if it avoids them all: a broken worker always has free slots, while the others are busy.
 func (s *Scheduler) retryOn(q *queue, t *state.Task) func(*worker) bool {
 	least := s.largerBytes(q, t.Stage, exceededBytes(t))
@@ -67,15 +70,28 @@ func exceededBytes(t *state.Task) (most int64) {
 	return most
 }
 
-// largerBytes returns the least memory of a worker for a task that has exceeded so much: twice that, or about the most that there is. It returns
-// zero if no worker is larger. Machines of one type differ a little, which does not count.
+// reserves reports whether a task has been killed for memory reserveAfter times.
+func reserves(t *state.Task) bool {
+	kills := 0
+	for i := range t.Failures {
+		if t.Failures[i].ExceededBytes > 0 {
+			kills++
+		}
+	}
+	return kills >= reserveAfter
+}
+
+// aboutBytes returns the least memory of a worker of the same size. Machines of one type differ a little.
+func (w *worker) aboutBytes() int64 { return w.MemoryBytes - w.MemoryBytes/16 }
+
+// largerBytes returns the least memory of a worker for a task that has exceeded so much: twice that, or about the most that there is.
 func (s *Scheduler) largerBytes(q *queue, stage int, exceeded int64) (least int64) {
 	if exceeded == 0 {
 		return 0
 	}
 	for _, w := range s.workers {
-		if about := w.MemoryBytes - w.MemoryBytes/16; about > exceeded && q.mayRun(stage, w) {
-			least = max(least, min(about, 2*exceeded))
+		if q.mayRun(stage, w) {
+			least = max(least, min(w.aboutBytes(), 2*exceeded))
 		}
 	}
 	return least
@@ -84,17 +100,25 @@ func (s *Scheduler) largerBytes(q *queue, stage int, exceeded int64) (least int6
 // HasLarger reports whether the task of a running attempt could run on a worker with more memory.
 func (s *Scheduler) HasLarger(id state.AttemptID) bool {
 	a := s.attempts[id]
-	return a != nil && a.counts && s.largerBytes(s.queues[id.Job], id.Stage, a.worker.MemoryBytes) > 0
+	return a != nil && a.counts && s.largerBytes(s.queues[id.Job], id.Stage, a.worker.MemoryBytes) > a.worker.MemoryBytes
 }
 
 // occupies returns how much of a worker's memory a task counts for. One that has exceeded a smaller worker counts for all of that one,
 // because a large worker that ran such a task in each of its many slots would be no better.
 func (q *queue) occupies(t *state.Task, w *worker) int64 {
 	asked := q.needs(t.Stage).WorkerBytes()
-	if exceeded := exceededBytes(t); exceeded < w.MemoryBytes {
-		return max(asked, exceeded)
+	if exceeded := exceededBytes(t); exceeded < w.aboutBytes() || reserves(t) {
+		return max(asked, min(exceeded, w.MemoryBytes))
 	}
 	return asked
+}
+
+// taskBytes returns Start.MemoryBytes.
+func (q *queue) taskBytes(t *state.Task, w *worker) int64 {
+	if reserves(t) {
+		return q.occupies(t, w) / 3 * 2 // see plan.Needs.WorkerBytes
+	}
+	return q.needs(t.Stage).MemoryBytes
 }
 
 // occupy records what an attempt takes of its worker besides a slot. The attempt must not count yet. A worker may have reported it, so its

@@ -67,6 +67,29 @@ func TestRetryOnLargerWorker(t *testing.T) {
 	wantStarts(t, c.assign(), "a2:s2") // rather than waiting forever
 }
 
+// TestCrowdedOut has a task that is killed again and again on the largest worker, whose memory another user has asked for.
+func TestCrowdedOut(t *testing.T) {
+	c := newShared(t, Worker{ID: "large", Slots: 8, Kind: Kind{MemoryBytes: 3000}})
+	c.submit("a", 9, 0, plan.Needs{MemoryBytes: 1000})
+	c.assign()
+	c.submit("b", 1, 0, plan.Needs{})
+	for range reserveAfter {
+		wantStarts(t, c.assign(), "b0:large")
+		id := c.running[2].Attempt
+		mustApply(t, c.m, state.Fail{Attempt: id, Class: fault.Interrupted, Worker: "large", Epoch: epochOf(c.m, "large"), ExceededBytes: 2991, At: c.args.Now})
+		c.End(id)
+		c.running, c.args.Now = c.running[:2], c.args.Now.Add(state.LongestPause)
+		c.Put(Worker{ID: "small", Slots: 30, Kind: Kind{MemoryBytes: 1000}})
+	}
+	wantStarts(t, c.assign(), "")
+	wantStarts(t, c.finish(0), "")
+	wantStarts(t, c.finish(0), "b0:large")
+	if got := c.running[0].MemoryBytes; got != 1994 {
+		t.Errorf("it gets %d bytes", got)
+	}
+	wantStarts(t, c.finish(0), "a2:large a3:large")
+}
+
 func TestDedicatedSlotsAreNoShare(t *testing.T) {
 	c := newShared(t, Worker{ID: "cpu", Slots: 4}, Worker{ID: "gpu", Slots: 20, Kind: Kind{Labels: gpu, Dedicated: true}})
 	c.submit("g", 500, 0, plan.Needs{Labels: gpu})

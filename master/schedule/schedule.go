@@ -39,6 +39,8 @@ type Start struct {
 	Task    plan.Task
 	Slow    string // the worker whose attempt at this task is slow; empty if there is none
 	Extra   bool   // the worker has no free slot, but the job or its user is below the fair share
+	// MemoryBytes is what the worker sets aside for the task, besides the share of its job.
+	MemoryBytes int64
 }
 
 // Stop orders the end of an attempt that can't win any more, or that has waited too long for a slot.

@@ -219,7 +219,7 @@ func (s *Scheduler) start(q *queue, t *state.Task, w *worker, args Args, d *Deci
 		Term: args.Term, Number: args.Next + uint64(len(d.Starts)),
 	}, w)
 	a.started = args.Now
-	d.Starts = append(d.Starts, Start{Worker: w.id, Attempt: a.id, Task: q.job.Order(t.Task)})
+	d.Starts = append(d.Starts, Start{Worker: w.id, Attempt: a.id, Task: q.job.Order(t.Task), MemoryBytes: q.taskBytes(t, w)})
 	s.exemptCalls(q, a)
 	q.occupy(a)
 	q.count(a)
