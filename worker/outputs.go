@@ -29,8 +29,9 @@ import (
 //  3. Each output has its attempt's name and checksums. So a missing or damaged one fails its reader, and never yields other records.
 type outputs struct {
 	registry *transfer.Registry
-	budget   int64 // for the bytes in memory
-	files    int   // the maximum number of memory files
+	budget   int64        // for the bytes in memory
+	yielded  atomic.Int64 // the part of it that new outputs leave to tasks
+	files    int          // the maximum number of memory files
 	mu       struct {
 		sync.Mutex
 		bytes int64
@@ -51,7 +52,7 @@ func newOutputs(budget int64) (*outputs, error) {
 func (o *outputs) take(bytes int64) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if bytes < 0 || o.mu.bytes+bytes > o.budget || o.mu.files >= o.files {
+	if bytes < 0 || o.mu.bytes+bytes > o.budget-o.yielded.Load() || o.mu.files >= o.files {
 		return false
 	}
 	o.mu.bytes += bytes

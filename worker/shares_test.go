@@ -11,7 +11,7 @@ import (
 )
 
 func TestShares(t *testing.T) {
-	a := &agent{Worker: &Worker{config: Config{MemoryBytes: 1600 << 20, waits: testWaits()}}, children: map[*child]bool{}}
+	a := &agent{Worker: &Worker{config: Config{MemoryBytes: 1600 << 20, waits: testWaits()}, outputs: &outputs{budget: 400 << 20, files: 9}}, children: map[*child]bool{}}
 	add := func(user string, weight int32, askedMiB ...int64) *child {
 		c := &child{stages: true, out: queue.New[*api.AgentMessage]()}
 		c.job = &job{order: &api.JobOrder{User: user, Weight: weight}, child: c, attempts: map[string]*attempt{}}
@@ -21,16 +21,32 @@ func TestShares(t *testing.T) {
 		a.children[c] = true
 		return c
 	}
-	wanted := map[*child][2]int64{add("ann", 2, 0): {400}, add("bob", 1, 300, 100): {100, 400}, add("bob", 1, 0): {100}}
+	want := func(wanted map[*child][2]int64) {
+		t.Helper()
+		a.share()
+		for c, want := range wanted {
+			if m := a.limitsOf(c); [2]int64{m.GetMemoryBytes() >> 20, m.GetTaskBytes() >> 20} != want {
+				t.Errorf("%s has %v, want %v MiB", c.user(), m, want)
+			}
+		}
+	}
+	// Bob's requests come out of his own part.
+	wanted := map[*child][2]int64{add("ann", 2, 0): {620}, add("bob", 1, 100, 60): {75, 160}, add("bob", 1, 0): {75}}
 	add("idle", 1)
 	for range 100 {
 		wanted[add("flood", 0, 0)] = [2]int64{16}
 	}
-	a.share()
-	for c, want := range wanted {
-		if m := a.limitsOf(c); [2]int64{m.GetMemoryBytes() >> 20, m.GetTaskBytes() >> 20} != want {
-			t.Errorf("%s has %v, want %v MiB", c.user(), m, want)
-		}
+	want(wanted)
+
+	// Requests beyond it take from the blocks too, as far as these are not in memory already.
+	clear(a.children)
+	ann, bob := add("ann", 1, 0), add("bob", 1, 1064)
+	a.outputs.take(300 << 20)
+	want(map[*child][2]int64{ann: {188}, bob: {47, 1064}})
+	a.outputs.give(300 << 20)
+	want(map[*child][2]int64{ann: {321}, bob: {80, 1064}})
+	if a.outputs.take(135<<20) || !a.outputs.take(134<<20) {
+		t.Error("the blocks don't have a quarter of what is left")
 	}
 }
 
@@ -69,7 +85,7 @@ func TestAskedMemory(t *testing.T) {
 	b.logged("asks", "hoarded")
 	b.hoard(s, "ann", 200, &api.StartOrder{Job: "other"})
 	e := s.end("other_0")
-	if want(t, e, fault.Interrupted, "its share is 27 MiB", "RunOn"); !e.GetError().GetOutOfMemory() {
+	if want(t, e, fault.Interrupted, "its share is 68 MiB", "RunOn"); !e.GetError().GetOutOfMemory() {
 		t.Error("the failure is not marked")
 	}
 	s.running("asks_0")
