@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strings"
 	"testing"
 
 	"fletch/test/harness"
@@ -15,24 +14,30 @@ import (
 
 const prometheus = "127.0.0.1:9090"
 
-// autoscale does the work of KEDA: it asks Prometheus the chart's query, and makes the answer the number of workers.
+// autoscale does the work of KEDA: it asks Prometheus the chart's queries, and makes the answers the numbers of workers. The job's last stage
+// needs the workers of a dedicated pool.
 func (r *release) autoscale(t *testing.T) {
-	upgrade(t, "metrics.enabled=true")
+	upgrade(t, "autoscaling.enabled=true,pools.gpu.settings.dedicated=true,pools.gpu.settings.labels=a100,autoscaling.prometheus="+prometheus)
 	background(t, "prometheus", "--config.file", "testdata/prometheus.yaml", "--storage.tsdb.path", t.TempDir(), "--web.listen-address", prometheus)
-	rendered := run(t, "helm template fletch %s --values testdata/values.yaml --set autoscaling.enabled=true,autoscaling.prometheus=%s", chart, prometheus)
-	_, query, _ := strings.Cut(rendered, " query: ")
-	query, _, _ = strings.Cut(query, "\n")
-	follow := func(workers int) {
-		harness.Await(t, func() error { return answers(query, workers) })
-		run(t, "kubectl scale deployment/fletch-worker --replicas %d", workers)
-		awaitWorkers(t, workers)
+	follow := func(plain, gpu int) {
+		t.Helper()
+		wanted := map[string]int{"fletch-worker": plain, "fletch-worker-gpu": gpu}
+		for name, workers := range wanted {
+			query := run(t, "kubectl get scaledobject/%s -o jsonpath={.spec..query}", name)
+			harness.Await(t, func() error { return answers(query, workers) })
+		}
+		for name, workers := range wanted {
+			run(t, "kubectl scale deployment/%s --replicas %d", name, workers)
+		}
+		awaitWorkers(t, plain+gpu)
 	}
-	follow(0)
-	j := r.submit(t)
-	follow(1)
-	harness.Await(t, func() error { return answers("sum(up)", 3+1) }) // the worker is scraped too
+	follow(0, 0)
+	j := r.submit(t, "--label", "gpu")
+	follow(1, 0)
+	follow(1, 1)
+	harness.Await(t, func() error { return answers("sum(up) == count(up)", 3+2) }) // the workers are scraped too, and nothing else
 	j.finish(t)
-	follow(0)
+	follow(0, 0)
 }
 
 // answers returns an error unless a query's only result is want.

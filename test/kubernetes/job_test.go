@@ -28,7 +28,7 @@ type job struct {
 	open       func()
 }
 
-func (r *release) submit(t *testing.T) *job {
+func (r *release) submit(t *testing.T, args ...string) *job {
 	t.Helper()
 	opened := make(chan struct{})
 	j := &job{sandbox: cmp.Or(r.sandbox, "landlock"), output: filepath.Join(r.store.Dir, t.Name()), open: sync.OnceFunc(func() { close(opened) })}
@@ -41,8 +41,8 @@ func (r *release) submit(t *testing.T) *job {
 	gate.Start()
 	t.Cleanup(gate.Close)
 	t.Cleanup(j.open)
-	j.id = run(t, "fletch submit --detach --single-attempts %s --input s3://bucket/input --output s3://bucket/%s --gate %s",
-		r.plugin, t.Name(), strings.Replace(gate.URL, nodeAddress, "test", 1))
+	j.id = run(t, "fletch submit --detach --single-attempts %s --input s3://bucket/input --output s3://bucket/%s --gate %s %s",
+		r.plugin, t.Name(), strings.Replace(gate.URL, nodeAddress, "test", 1), strings.Join(args, " "))
 	return j
 }
 

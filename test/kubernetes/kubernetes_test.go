@@ -24,13 +24,16 @@ func TestRelease(t *testing.T) {
 		run  func(*testing.T)
 	}{
 		{"forward", r.portForward},
+		{"rights", rights},
 		{"leader", r.deleteLeader},
 		{"worker", r.deleteWorker},
+		{"shrink", r.shrink},
 		{"upgrade", r.replaceAllPods},
-		{"values", wrongValues},
+		{"values", checkValues},
 		{"autoscale", r.autoscale},
 		{"reinstall", r.reinstall},
 		{"restore", r.restore},
+		{"released", r.upgradeReleased},
 	} {
 		if !t.Run(step.name, step.run) {
 			break
@@ -50,6 +53,18 @@ func (r *release) portForward(t *testing.T) {
 		t.Errorf("the list does not say what the sandbox hides:\n%s", list)
 	}
 	harness.Eventually(t, "the jobs have left no zombies", func() bool { return !strings.Contains(run(t, "ps -u 65532 -o state="), "Z") })
+}
+
+// rights checks that a worker's pod can administer neither the cluster nor Kubernetes.
+func rights(t *testing.T) {
+	if _, err := try("kubectl exec deployment/fletch-worker -- fletch token create bob --role admin"); err == nil || !strings.Contains(err.Error(), "credential") {
+		t.Errorf("a worker asks for a token: %v", err)
+	}
+	for question, want := range map[string]string{"master patch pods": "yes", "master get secrets": "no", "worker patch pods": "no"} {
+		if got, _ := try("kubectl auth can-i --as system:serviceaccount:default:fletch-%s", question); got != want {
+			t.Errorf("may a %s: %q", question, got)
+		}
+	}
 }
 
 func (r *release) deleteLeader(t *testing.T) {
@@ -74,6 +89,22 @@ func (r *release) deleteWorker(t *testing.T) {
 	awaitWorkers(t, 3)
 }
 
+// shrink scales down to one worker while a job runs. The worker with the blocks must stay.
+func (r *release) shrink(t *testing.T) {
+	const holders = `kubectl get pods -o jsonpath={.items[?(@.metadata.annotations.controller\.kubernetes\.io/pod-deletion-cost=="2")].metadata.name}`
+	harness.Eventually(t, "no pod is marked as a holder", func() bool { return run(t, holders) == "" })
+	j := r.hold(t)
+	harness.Eventually(t, "one pod is marked as a holder", func() bool { return len(strings.Fields(run(t, holders))) == 1 })
+	holder := run(t, holders)
+	upgrade(t, "worker.replicas=1")
+	awaitWorkers(t, 1)
+	if now := run(t, holders); now != holder {
+		t.Errorf("the blocks have moved from %s to %q", holder, now)
+	}
+	j.finish(t)
+	upgrade(t, "worker.replicas=3")
+}
+
 // replaceAllPods upgrades the release to another image while a job runs.
 func (r *release) replaceAllPods(t *testing.T) {
 	secret, j := run(t, getSecret), r.hold(t)
@@ -90,24 +121,22 @@ func (r *release) replaceAllPods(t *testing.T) {
 	}
 }
 
-func wrongValues(t *testing.T) {
-	for values, want := range map[string]string{
-		"master.replicas=5":        "must stay 3",
-		"worker.replica=5":         "'replica' not allowed",
-		"image.repository=":        "set image.repository",
-		"autoscaling.enabled=true": "set autoscaling.prometheus",
-	} {
-		if _, err := try("helm upgrade fletch %s --reuse-values --set %s", chart, values); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q", values, err, want)
-		}
+// checkValues has the checks of values that need an API server.
+func checkValues(t *testing.T) {
+	if _, err := try("helm upgrade fletch %s --reuse-values --set master.replicas=5", chart); err == nil || !strings.Contains(err.Error(), "must stay 3") {
+		t.Errorf("more masters: %v", err)
 	}
+	file := filepath.Join(t.TempDir(), "objects.yaml")
+	harness.Must(t, os.WriteFile(file, []byte(run(t, template+" --values testdata/everything.yaml --namespace other")), 0o600))
+	run(t, "kubectl create namespace other")
+	run(t, "kubectl create --dry-run=server --validate=strict -f %s", file)
 }
 
 // reinstall starts all masters at once, with their volumes and new IP addresses. The token works only if state and secret have survived. Then
 // it gives the workers a seccomp profile that permits namespaces.
 func (r *release) reinstall(t *testing.T) {
 	run(t, "helm uninstall fletch --cascade foreground --wait")
-	install(t)
+	install(t, chart)
 	harness.Must(t, os.WriteFile("/var/lib/kubelet/seccomp/fletch.json", []byte(`{"defaultAction": "SCMP_ACT_ALLOW"}`), 0o600))
 	upgrade(t, "worker.podSecurityContext.seccompProfile.type=Localhost,worker.podSecurityContext.seccompProfile.localhostProfile=fletch.json")
 	r.sandbox = "namespaces"
@@ -135,4 +164,18 @@ func (r *release) restore(t *testing.T) {
 		t.Errorf("%d of %d jobs are restored", restored, jobs)
 	}
 	r.submit(t).finish(t)
+}
+
+// upgradeReleased installs the chart and the program of 1.8, and upgrades both. Helm then ignores the defaults of newer values.
+func (r *release) upgradeReleased(t *testing.T) {
+	run(t, "helm uninstall fletch --cascade foreground --wait")
+	run(t, "kubectl delete secret,pvc --selector app.kubernetes.io/instance=fletch")
+	dir := os.Getenv("RELEASED") // from run.sh
+	run(t, "ctr --namespace k8s.io images import %s/dist/fletch-image.tar", dir)
+	install(t, dir+"/packaging/helm")
+	logIn(t)
+	upgrade(t, "commonLabels.team=data,worker.disk.limit=2Gi,pools.gpu.replicas=1,networkPolicy.enabled=true")
+	awaitWorkers(t, 2+1)
+	r.sandbox = ""
+	r.submit(t, "--label", "gpu").finish(t)
 }

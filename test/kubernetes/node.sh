@@ -25,7 +25,7 @@ ip link set pods up
 ip route add default dev pods
 
 # All parts share one key and one token.
-await openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=node -addext subjectAltName=IP:$address -keyout $dir/key -out $dir/certificate
+await openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=node -addext subjectAltName=IP:$address,IP:10.201.0.1 -keyout $dir/key -out $dir/certificate
 token=$(openssl rand -hex 16)
 echo "$token,admin,admin,system:masters" > $dir/tokens
 install -m 600 /dev/stdin "$KUBECONFIG" <<-END
@@ -60,7 +60,7 @@ await kubectl wait --for condition=Ready node/node
 await kubectl get serviceaccount default
 
 # Local volumes belong to root, like new disks, until the kubelet applies a pod's fsGroup.
-for volume in disk-{0..5}; do
+for volume in disk-{0..8}; do
 	mkdir -p "$dir/$volume/lost+found"
 	sed "s/NAME/$volume/" "$config/volume.yaml" | kubectl create -f - > /dev/null
 done

@@ -83,19 +83,24 @@ func newRelease(t *testing.T) *release {
 
 	run(t, "ctr --namespace k8s.io images import ../../dist/fletch-image.tar")
 	run(t, "kubectl label namespace default pod-security.kubernetes.io/enforce=restricted")
-	run(t, "kubectl create -f testdata/service.yaml")
+	run(t, "kubectl create -f testdata/service.yaml -f testdata/scaledobjects.yaml")
 	run(t, "kubectl create secret generic store --from-literal %s", strings.Join(r.store.Environment, " --from-literal "))
 	t.Cleanup(func() { explainFailure(t) })
-	install(t)
-
-	token := run(t, "kubectl exec svc/fletch -- fletch token create ann --role admin")
-	harness.Must(t, os.WriteFile(filepath.Join(dir, "token"), []byte(token), 0o600))
-	t.Setenv("FLETCH_SECRET", filepath.Join(dir, "token"))
+	install(t, chart)
+	logIn(t)
 	t.Setenv("FLETCH_TIMEOUT", harness.Timeout.String())
 	return r
 }
 
-func install(t *testing.T) {
+func logIn(t *testing.T) {
+	t.Helper()
+	dir := t.TempDir()
+	token := run(t, "kubectl exec svc/fletch -- fletch token create ann --role admin")
+	harness.Must(t, os.WriteFile(filepath.Join(dir, "token"), []byte(token), 0o600))
+	t.Setenv("FLETCH_SECRET", filepath.Join(dir, "token"))
+}
+
+func install(t *testing.T, chart string) {
 	t.Helper()
 	run(t, "helm install fletch %s --values testdata/values.yaml --wait", chart)
 	t.Setenv("FLETCH_MASTER", run(t, "kubectl get svc/fletch -o jsonpath={.spec.clusterIP}:7400"))

@@ -19,13 +19,14 @@ func Job(args []string) (*engine.Job, error) {
 	input := flags.String("input", "", "text files")
 	output := flags.String("output", "", "directory for the counts")
 	gate := flags.String("gate", "", "URL whose answer the last stage waits for")
+	label := flags.String("label", "", "label of the workers for the last stage")
 	if err := local.Parse(flags, args); err != nil {
 		return nil, err
 	}
 	job := engine.NewJob("job")
 	const script = `set -e; : > "$TMPDIR/file"; (: &); while read -r line; do echo "$line"; done` // leaves an orphan
 	counts := engine.Count(engine.Words(engine.Pipe(textio.Read(job, *input), "sh", "-c", script)))
-	textio.Write(engine.Map(counts, func(count engine.KV[string, int64]) string {
+	lines := engine.Map(counts, func(count engine.KV[string, int64]) string {
 		must(http.Get(*gate)).Body.Close()
 		must(time.LoadLocation("Asia/Tokyo"))
 		if must(x509.SystemCertPool()).Equal(x509.NewCertPool()) {
@@ -35,7 +36,11 @@ func Job(args []string) (*engine.Job, error) {
 			panic("the token of the service account is mounted")
 		}
 		return fmt.Sprintf("%s %d sandbox=%s", count.Key, count.Value, sandbox())
-	}), *output)
+	})
+	if *label != "" {
+		engine.RunOn(lines, engine.Needs{Labels: []string{*label}})
+	}
+	textio.Write(lines, *output)
 	return job, nil
 }
 
