@@ -51,4 +51,12 @@ spec:
             - {name: secret, mountPath: /etc/fletch, readOnly: true}
       volumes:
         {{- include "fletch.secretVolume" . | nindent 8 }}
+{{- with and (.Values.networkPolicy).enabled (.Values.networkPolicy).masterEgress }}
+---
+# Like the masters, the pod needs the API of Kubernetes, also in a namespace that denies all traffic by default.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {{- $metadata }}
+spec: {podSelector: {matchLabels: {{ toJson $selector }}}, policyTypes: [Ingress, Egress], egress: {{ toJson . }}}
+{{- end }}
 {{- end }}
