@@ -72,7 +72,7 @@ func TestChartObjects(t *testing.T) {
 		{"Deployment-worker-gpu" + pod + "nodeSelector", "null"},
 		{"Deployment-worker-same" + pod + "nodeSelector", "{type:plain}"},
 		{"Deployment-worker-gpu" + pod + "serviceAccountName", "fletch-worker"},
-		{"Deployment-worker-gpu" + pod + "volumes.secret.secret.secretName", "fletch-worker"},
+		{"Deployment-worker-gpu" + pod + "volumes.secret.secret.secretName", "fletch-credential"},
 		{"Deployment-worker-fixed" + pod + "serviceAccountName", "fletch-worker-fixed"},
 		{"ServiceAccount-worker-fixed.metadata.annotations.role", "other"},
 		{"Deployment-worker-removed", "null"},
@@ -93,7 +93,8 @@ func TestChartObjects(t *testing.T) {
 		{"ScaledObject-worker-gpu.spec.triggers.0.authenticationRef", "{name:login}"},
 		{"ScaledObject-worker-gpu.spec.triggers.0.metadata.authModes", "bearer"},
 
-		{"NetworkPolicy-master.spec.policyTypes", "[Ingress]"},
+		{"NetworkPolicy-master.spec.policyTypes", "[Ingress,Egress]"},
+		{"NetworkPolicy-credential.spec.egress", "[{ports:[{port:6443}]}]"},
 		{"NetworkPolicy-master.spec.ingress.1", "{from:[{podSelector:{}}],ports:[{port:7400}]}"},
 		{"NetworkPolicy-worker-gpu.spec.podSelector", selector("worker-gpu")},
 		{"NetworkPolicy-worker-gpu.spec.ingress.0.ports", "[{port:7401}]"},

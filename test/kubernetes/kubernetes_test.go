@@ -34,6 +34,7 @@ func TestRelease(t *testing.T) {
 		{"reinstall", r.reinstall},
 		{"restore", r.restore},
 		{"released", r.upgradeReleased},
+		{"rotate", rotate},
 	} {
 		if !t.Run(step.name, step.run) {
 			break
@@ -57,7 +58,7 @@ func (r *release) portForward(t *testing.T) {
 
 // rights checks that a worker's pod can administer neither the cluster nor Kubernetes.
 func rights(t *testing.T) {
-	if _, err := try("kubectl exec deployment/fletch-worker -- fletch token create bob --role admin"); err == nil || !strings.Contains(err.Error(), "credential") {
+	if _, err := try("kubectl exec deployment/fletch-worker -- fletch token create bob --role admin"); err == nil || !strings.Contains(err.Error(), "it is a worker credential") {
 		t.Errorf("a worker asks for a token: %v", err)
 	}
 	for question, want := range map[string]string{"master patch pods": "yes", "master get secrets": "no", "worker patch pods": "no"} {
@@ -146,10 +147,7 @@ func (r *release) reinstall(t *testing.T) {
 // restore replaces the volumes of all masters, as docs/guide/recover.md describes.
 func (r *release) restore(t *testing.T) {
 	dir := t.TempDir()
-	secret, err := base64.StdEncoding.DecodeString(run(t, getSecret))
-	harness.Must(t, err)
-	harness.Must(t, os.WriteFile(filepath.Join(dir, "secret"), secret, 0o600))
-	t.Setenv("FLETCH_SECRET", filepath.Join(dir, "secret"))
+	t.Setenv("FLETCH_SECRET", fetchSecret(t))
 
 	forward(t, "pod/fletch-master-0")
 	jobs := len(status(t).Jobs)
@@ -178,4 +176,26 @@ func (r *release) upgradeReleased(t *testing.T) {
 	awaitWorkers(t, 2+1)
 	r.sandbox = ""
 	r.submit(t, "--label", "gpu").finish(t)
+}
+
+// rotate takes the first step of a rotation of the key. The workers' credential must follow.
+func rotate(t *testing.T) {
+	const getCredential = "kubectl get secret/fletch-credential -o jsonpath={.data.secret}"
+	old, file := run(t, getCredential), fetchSecret(t)
+	run(t, "fletch secret rotate %s", file)
+	secret, err := os.ReadFile(file)
+	harness.Must(t, err)
+	run(t, `kubectl patch secret/fletch --patch {"data":{"secret":%q}}`, base64.StdEncoding.EncodeToString(secret))
+	run(t, "kubectl annotate pods --all rotated=true") // so that the kubelet updates their volumes now
+	harness.Eventually(t, "the credential has changed", func() bool { return run(t, getCredential) != old })
+}
+
+// fetchSecret returns a file with the cluster's secret.
+func fetchSecret(t *testing.T) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "secret")
+	secret, err := base64.StdEncoding.DecodeString(run(t, getSecret))
+	harness.Must(t, err)
+	harness.Must(t, os.WriteFile(file, secret, 0o600))
+	return file
 }

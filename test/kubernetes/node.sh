@@ -51,7 +51,7 @@ gcc -static -x c -o $dir/pause/pause - <<< 'int pause(void); int main(void) { fo
 await ctr --namespace k8s.io images import $dir/pause.tar
 
 await kubectl get --raw /readyz
-start kube-controller-manager --kubeconfig "$KUBECONFIG" --leader-elect=false --flex-volume-plugin-dir $dir/plugins
+start kube-controller-manager --kubeconfig "$KUBECONFIG" --leader-elect=false --flex-volume-plugin-dir $dir/plugins --root-ca-file $dir/certificate
 start kube-scheduler --kubeconfig "$KUBECONFIG" --leader-elect=false
 start kubelet --kubeconfig "$KUBECONFIG" --config "$config/kubelet.yaml" --node-ip $address
 start kube-proxy --kubeconfig "$KUBECONFIG" --conntrack-max-per-core 0 --oom-score-adj 0 --masquerade-all

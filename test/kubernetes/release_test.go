@@ -147,6 +147,6 @@ func explainFailure(t *testing.T) {
 	if t.Failed() {
 		t.Log(try("kubectl get pods -o wide"))
 		t.Log(try("kubectl events --types Warning"))
-		t.Log(try("kubectl logs --selector app.kubernetes.io/name=fletch --prefix --tail 30"))
+		t.Log(try("kubectl logs --selector app.kubernetes.io/instance=fletch --ignore-errors --prefix --tail 30"))
 	}
 }

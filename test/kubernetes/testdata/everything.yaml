@@ -37,4 +37,5 @@ networkPolicy:
   enabled: true
   clientsFrom: [{podSelector: {}}]
   metricsFrom: [{namespaceSelector: {}}]
+  masterEgress: [{ports: [{port: 6443}]}]
   workerEgress: [{ports: [{port: 443}]}]
