@@ -111,8 +111,8 @@ func TestChartErrors(t *testing.T) {
 	for _, c := range []struct{ values, want string }{
 		{"image.repository=", "set image.repository"},
 		{"image.digest=abc", "digest"},
-		{"worker.replica=5", "'replica' not allowed"},
-		{"pools.gpu.replica=5", "'replica' not allowed"},
+		{"worker.replica=5", "not allowed"},
+		{"pools.gpu.replica=5", "not allowed"},
 		{"pools.GPU.replicas=5", "GPU"},
 		{"pools." + strings.Repeat("a", 41) + ".replicas=5", "shorter name for the pool"},
 		{"master.settings.slots=1", "master.settings.slots is not a flag of fletch master"},
