@@ -119,6 +119,7 @@ func TestChartErrors(t *testing.T) {
 		{"worker.settings.memroy=1GiB", "worker.settings.memroy is not a flag"},
 		{"pools.gpu.settings.slot=1", "pools.gpu.settings.slot is not a flag"},
 		{"pools.gpu.settings.labels=A100", `"A100" is not a label`},
+		{"worker.settings.dedicated=true,autoscaling.enabled=true", "needs a label"},
 		{"worker.disk.limit=10GiB", "write it like 100Gi"},
 		{"pools.gpu.autoscaling.enabled=true", "set autoscaling.prometheus"},
 		{"networkPolicy.enabled=true,metrics.enabled=true", "set networkPolicy.metricsFrom"},

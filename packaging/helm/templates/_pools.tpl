@@ -46,6 +46,7 @@ A pool can't have the component "worker", or the selector of that Deployment wou
   {{- with ((.resources).limits).memory }}{{ $memory = print (div (include "fletch.bytes" .) (mul 2 1024 1024)) "MiB" }}{{ end -}}
   {{- range .env }}{{ if eq .name "FLETCH_MEMORY" }}{{ $memory = .value | default "" }}{{ end }}{{ end -}}
   {{- $dedicated := eq (toString (.settings).dedicated) "true" | ternary ":dedicated" "" -}}
+  {{- if and $dedicated (not (include "fletch.workerLabels" .)) }}{{ fail "a dedicated worker needs a label: set worker.settings.labels" }}{{ end -}}
   {{- $kinds = append $kinds (print (include "fletch.workerLabels" .) ":" ((.settings).memory | default $memory) $dedicated | nospace) -}}
 {{- end -}}
 {{- join " " $kinds -}}
