@@ -46,9 +46,7 @@ func (p *prepared) openJournal() (*journalFile, error) {
 func (l *loop) record(f *journalFile) {
 	writer := journal.NewWriter(l.id)
 	writer.Describe = func(*state.Job, time.Time) report.Job { return l.view() }
-	for _, arg := range l.config.args {
-		writer.Args = append(writer.Args, mask.Own().Text(arg))
-	}
+	writer.Args = l.config.args
 	var lines []byte
 	l.machine.Observe(func(c state.Command, changes []state.Change, err error) {
 		lines = writer.Append(lines[:0], c, changes, err)

@@ -4,14 +4,14 @@ import { callsOf, concurrencyOf } from './calls.js';
 import { h, patch } from './dom.js';
 import { elapsed, figures } from './journal.js';
 import { layOut, lineBetween } from './layout.js';
-import { bytes, count, duration, percent, several } from './text.js';
+import { binaryBytes, bytes, count, duration, percent, several } from './text.js';
 import { Viewport } from './viewport.js';
 import { tags, zoomButtons } from './widgets.js';
 
 const mostDetailed = 6; // stages; a larger plan begins with brief cards
 
 // The sizes of cards in pixels. The height is an estimate with the gap, so that cards keep their places while they fill with figures.
-const cardSizes = { detailed: { width: 290, gap: 90, height: 220, leastScale: 0.75 }, brief: { width: 164, gap: 38, height: 112, leastScale: 0.65 } };
+const cardSizes = { detailed: { width: 290, gap: 90, height: 220, leastScale: 0.83 }, brief: { width: 164, gap: 38, height: 112, leastScale: 0.65 } };
 
 export class GraphView {
   constructor(redraw, select) {
@@ -67,7 +67,7 @@ export class GraphView {
       const points = lineBetween(cards.get(from), cards.get(to), size.gap, (to % 3) - 1);
       const sent = size === cardSizes.detailed && moved(journal, journal.stages[from]);
       const [x, y] = points.length === 4 ? points[0] : points[3];
-      return h('g', { class: isMarked([from, to]) && 'marked' }, h('polyline', { points: points.join(' ') }), h('path', { d: `M${points.at(-1)}l-7 -4v8Z` }),
+      return h('g', { class: isMarked([from, to]) ? 'marked' : journal.stages[to].planned === null && 'later' }, h('polyline', { points: points.join(' ') }), h('path', { d: `M${points.at(-1)}l-7 -4v8Z` }),
         sent > 0 && (points.length === 4 || journal.stages[to].after.length === 1) && h('text', { x: x + 6, y: y - 5 }, bytes(sent)));
     }));
   }
@@ -103,7 +103,7 @@ function card({ journal, status, stage, detailed, part, chosen, select }) {
   const calls = concurrencyOf(stage) > 0 && callsOf(journal, stage, status);
   const live = status?.stages?.find((l) => l.id === stage.id);
   const took = duration(elapsed(journal, stage, status));
-  const needs = [...stage.labels, ...stage.memory ? [`${bytes(stage.memory)} per task`] : []];
+  const needs = [...stage.labels, ...stage.memory ? [`${binaryBytes(stage.memory)} per task`] : []];
   const sum = figures(journal, stage);
   const done = live?.completed ?? sum.done + stage.rolledBack; // the masters count the tasks of a repeated round twice
   const began = stage.planned !== null;

@@ -12,7 +12,7 @@ import { StackView } from './stack.js';
 import { TaskList } from './tasks.js';
 import { ago, bytes, count, day, duration, percent, several } from './text.js';
 import { Timeline } from './timeline.js';
-import { shortages } from './users.js';
+import { shortages, shownState } from './users.js';
 import { searchField, sumOf, zoomButtons } from './widgets.js';
 
 const listedRunning = 2000; // attempts that a master lists at most
@@ -59,14 +59,14 @@ export class JobView {
     const job = status ?? journal.ended?.job;
     const begin = journal.job;
     if (!begin && !job) return [h('p', { class: 'hint' }, 'Nothing is known of this job yet.')];
-    const state = job?.state ?? 'running';
+    const state = job ? shownState(job) : 'running';
     const submitted = new Date(begin?.submitted ?? job.submitted);
     const took = job ? job.seconds * 1e6 : journal.latest;
     const logs = journal.logs.length > 0 ? journal.logs : this.logs.lines;
     return inPlaces([
       h('header', { class: 'title' },
         h('h1', null, h('bdi', null, begin?.name ?? job.name), ' ', h('span', { class: `state ${state}` }, state)),
-        h('p', null, h('code', null, begin?.id ?? job.id), (begin?.user ?? job?.user) && [' by ', h('bdi', null, begin?.user ?? job.user)], ', submitted ', h('time', { datetime: submitted.toISOString(), title: day(submitted) }, status ? ago(submitted) : day(submitted)), `, ${{ running: 'running for', waiting: 'waiting for' }[state] ?? 'took'} ${duration(took)}`),
+        h('p', null, h('code', null, begin?.id ?? job.id), (begin?.user ?? job?.user) && [' by ', h('bdi', null, begin?.user ?? job.user)], ', submitted ', h('time', { datetime: submitted.toISOString(), title: day(submitted) }, status ? ago(submitted) : day(submitted)), state !== 'waiting' && `, ${state === 'running' ? 'running for' : 'took'} ${duration(took)}`),
         begin?.args && h('p', { class: 'arguments', role: 'group', 'aria-label': 'arguments' }, begin.args.map((arg) => [h('code', null, quoted(arg)), ' '])),
         h('p', { class: 'actions' }, this.actions)),
       job?.waits && h('p', { class: 'notice waits', role: 'status' }, h('b', null, 'Waiting:'), ' ', job.waits),

@@ -41,8 +41,10 @@ export function layOut(stages, cell, room, leastScale) {
 
 // lineBetween returns the corners of a line from one card to another. It stays in the gaps, where lane, from -1 to 1, keeps it apart from others.
 export function lineBetween(from, to, gap, lane) {
-  const [x0, y0, x1, y1] = [from.offsetLeft + from.offsetWidth, from.offsetTop + 24, to.offsetLeft, to.offsetTop + 24];
+  const [x0, x1, y1] = [from.offsetLeft + from.offsetWidth, to.offsetLeft, to.offsetTop + 20];
+  const adjacent = x1 > x0 && x1 - x0 < 2 * gap;
+  const y0 = from.offsetTop + (adjacent && from.offsetTop === to.offsetTop ? 20 : 38); // or it would seem to lead to its neighbour
   const [out, into, above] = [x0 + 9 + 4 * lane, x1 - 16 + 4 * lane, to.offsetTop - 14 + 7 * lane];
-  if (x1 > x0 && x1 - x0 < 2 * gap) return [[x0, y0], [into, y0], [into, y1], [x1, y1]];
+  if (adjacent) return [[x0, y0], [into, y0], [into, y1], [x1, y1]];
   return [[x0, y0], [out, y0], [out, above], [into, above], [into, y1], [x1, y1]];
 }

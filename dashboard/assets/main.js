@@ -7,6 +7,7 @@ import { JobView } from './job.js';
 import { JobsView } from './jobs.js';
 import { Journal } from './journal.js';
 import { ifFound, json, lines, Missing, Refused, remember, request, takeKey } from './session.js';
+import { shownState } from './users.js';
 import { WorkerList } from './workers.js';
 
 const pause = 1000; // milliseconds between two looks at what changes
@@ -106,7 +107,7 @@ function jobs(signal, user) {
     if (performance.now() >= due) lookAtCluster();
     const { jobs: latest, older, total } = await json(view.wantsAll() ? 'jobs?limit=2000' : 'jobs', { signal });
     const rank = (j) => (j.holdings?.slots > 0 ? 0 : { running: 1, waiting: 2 }[j.state] ?? 3);
-    const all = [...latest, ...older ?? []]; // a leader of an earlier version has no older ones
+    const all = [...latest, ...older ?? []].map((j) => ({ ...j, state: shownState(j) })); // a leader of an earlier version has no older ones
     Object.assign(view, { jobs: all.sort((a, b) => rank(a) - rank(b)), total });
     view.redraw();
   });

@@ -14,6 +14,9 @@ function scaled(n, unit) {
 
 export const bytes = (n) => scaled(n, 'B');
 
+// binaryBytes is for sizes that the user has set.
+export const binaryBytes = (n) => (n < 2 ** 30 ? `${Math.ceil(n / 2 ** 20)} MiB` : `${Number((n / 2 ** 30).toFixed(1))} GiB`);
+
 export const count = (n) => scaled(n, '');
 
 export const digits = new Intl.NumberFormat('en').format;

@@ -7,6 +7,9 @@ import { meter, outOf, sumOf, table, tags } from './widgets.js';
 // ownerOf returns the user of a job without the address, as state.Job.Owner does.
 export const ownerOf = (job) => job.user.replace(/^(.+) from .*$/s, '$1');
 
+// shownState calls a job that is blocked and has no slot waiting, as the counts of its user do.
+export const shownState = (job) => (job.waits && job.holdings?.slots === 0 ? 'waiting' : job.state);
+
 export const userLink = (name) => h('a', { href: `#/users/${encodeURIComponent(name)}` }, name);
 
 // usersOf returns the users of a cluster, the largest first. A leader before version 1.9 lists none.

@@ -18,7 +18,7 @@ export class Viewport {
     frame.onpointerdown = (down) => {
       const [x, y] = [frame.scrollLeft + down.clientX, frame.scrollTop + down.clientY];
       frame.onpointermove = (e) => {
-        if (e.buttons !== 1 || e.pointerType === 'touch' || Math.hypot(e.clientX - down.clientX, e.clientY - down.clientY) < 5) return;
+        if (e.buttons !== 1 || down.target === frame || e.pointerType === 'touch' || Math.hypot(e.clientX - down.clientX, e.clientY - down.clientY) < 5) return; // the frame is the target on a scroll bar
         frame.setPointerCapture(e.pointerId); // so that the drag is no click
         frame.scrollTo(x - e.clientX, y - e.clientY);
       };

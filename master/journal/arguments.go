@@ -26,7 +26,7 @@ var (
 )
 
 // shownArguments returns a job's arguments with *** in place of what looks like a secret. In doubt it hides too much. The job's declared
-// secrets need no rule, because the leader refuses arguments that contain one.
+// secrets need no rule, because the leader and fletch run refuse arguments that contain one.
 func shownArguments(args []string) (shown []string) {
 	room, isSecret := maxArgumentBytes, false
 	for i, arg := range args {
