@@ -28,6 +28,7 @@ const (
 type localCluster struct {
 	program string // fletch
 	dir     string
+	workDir string        // of commands; empty: this process's
 	ready   time.Duration // how long it took to become ready
 	status  clusterStatus
 }
@@ -91,7 +92,7 @@ func (l *localCluster) run(ctx context.Context, args ...string) (string, error) 
 // runWith is run with additional variables in the environment.
 func (l *localCluster) runWith(ctx context.Context, env []string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, l.program, args...)
-	cmd.Env = append(os.Environ(), env...)
+	cmd.Env, cmd.Dir = append(os.Environ(), env...), l.workDir
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()

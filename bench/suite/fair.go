@@ -39,6 +39,7 @@ func fairShare(ctx context.Context, c Config) (rows []report.Row, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, l.stop()) }()
+	l.workDir = l.dir // --file takes relative names
 	s := &sharedCluster{localCluster: l}
 	if s.plugin, err = l.benchPlugin(ctx, c, "paced"); err != nil {
 		return nil, err
@@ -108,9 +109,9 @@ func (s *sharedCluster) timeSmall(ctx context.Context) (seconds []float64, err e
 }
 
 func (s *sharedCluster) randomFile(name string, bytes int) (string, error) {
-	data, path := make([]byte, bytes), filepath.Join(s.dir, name)
+	data := make([]byte, bytes)
 	rand.Read(data)
-	return path, os.WriteFile(path, data, 0o600)
+	return name, os.WriteFile(filepath.Join(s.dir, name), data, 0o600)
 }
 
 func (s *sharedCluster) besideOwnJob(ctx context.Context) (seconds []float64, err error) {
