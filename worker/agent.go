@@ -110,6 +110,7 @@ func (a *agent) tick(now time.Time) {
 	}
 	a.ticked = now
 	a.checkMemory(now)
+	a.shareCPU()
 	a.checkAttempts(now)
 	a.checkLoading(now)
 	a.checkLeaving(now)

@@ -40,6 +40,7 @@ type child struct {
 	programBytes atomic.Int64               // the memory of the programs that it has started, likewise
 	hiding       *queue.Queue[[]string]     // directories to hide from it
 	hidden       chan struct{}              // closed when the first of these lists is hidden
+	cpuShares    chan cpuShare              // from the loop to its actor; holds one, and is never closed
 
 	// The loop owns the fields below.
 
@@ -61,6 +62,7 @@ type child struct {
 	inner      int         // the PID of the program in its sandbox; zero before it is known
 	killReason *killReason // why the loop has killed it; nil otherwise
 	dumping    time.Time   // since when it prints its stacks, before it is killed; zero otherwise
+	cpu        cpuShare    // that was last sent
 	rates      childRates
 	traffic    childTraffic
 	stacks     map[string]*stackRequest // by attempt
@@ -70,7 +72,7 @@ func newChild(dir, data, program string) *child {
 	return &child{
 		dir: dir, data: data, program: program, out: queue.New[*api.AgentMessage](),
 		connected: make(chan struct{}), hungUp: make(chan struct{}), ending: make(chan struct{}),
-		hiding: queue.New[[]string](), hidden: make(chan struct{}), stacks: map[string]*stackRequest{},
+		hiding: queue.New[[]string](), hidden: make(chan struct{}), stacks: map[string]*stackRequest{}, cpuShares: make(chan cpuShare, 1),
 	}
 }
 
@@ -176,6 +178,10 @@ func (c *child) run(ctx context.Context, w *Worker, host executorHost) (x exit) 
 			x.status = confine.Status(x.status)
 		}
 		return err
+	})
+	group.Go(func() error {
+		c.applyCPU(w, limits, exited)
+		return nil
 	})
 	group.Go(func() error {
 		w.usage.meter(c, exited)

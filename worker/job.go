@@ -202,6 +202,7 @@ func (a *agent) load(c *child) {
 	}}})
 	j.preload = false // if it fails, the first attempt finds out why
 	a.share()
+	a.shareCPU()
 }
 
 // loaded continues a job after its executor has loaded it, or failed to.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -56,7 +57,7 @@ func fairShare(ctx context.Context, c Config) (rows []report.Row, err error) {
 	add := func(contestant string, seconds []float64, notes ...string) {
 		rows = append(rows, report.Row{
 			Benchmark: name, Contestant: contestant, Seconds: seconds[smallRuns/2], Notes: notes,
-			Targets: []report.Target{report.AtMost(fmt.Sprint("the slowest of ", smallRuns), slices.Max(seconds), 2*rows[0].Seconds+1, "s")},
+			Targets: []report.Target{report.AtMost(fmt.Sprint("the slowest of ", smallRuns), slices.Max(seconds), math.Floor(100*(2*rows[0].Seconds+1))/100, "s")},
 		})
 	}
 	seconds, err := s.besideOwnJob(ctx)

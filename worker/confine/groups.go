@@ -153,6 +153,17 @@ func (g *Group) Apply(cmd *exec.Cmd) {
 	cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, int(g.dir.Fd())
 }
 
+// UserWeight is the weight to divide among the groups of one user. It is ten times that of a new group.
+const UserWeight = 1000
+
+// SetWeight sets the group's share of busy cores, from 1 to UserWeight.
+func (g *Group) SetWeight(weight int) error {
+	if g == nil {
+		return nil
+	}
+	return os.WriteFile(filepath.Join(g.dir.Name(), "cpu.weight"), []byte(strconv.Itoa(weight)), 0)
+}
+
 // MaskOthers hides the other groups in a sandbox. Even where they are read-only, a program could start processes in them, beyond its limits.
 func (g *Group) MaskOthers(r *Sandbox) {
 	if g != nil {
