@@ -62,7 +62,9 @@ func (l *Coordinator) holdBack(now time.Time, active []*state.Job) {
 		if j.heldBack = s.Status == state.Waiting && !j.actionRunning && !s.Unlisted; j.heldBack {
 			a.waiting = append(a.waiting, j)
 		} else if j.stranded {
-			a.stranded = append(a.stranded, j)
+			if a.stranded = append(a.stranded, j); j.unmet == "" { // its worker may not have found this leader yet
+				run(a)
+			}
 		} else if !s.Unlisted && l.whyNoWorker(j) == "" {
 			run(a)
 		}

@@ -90,6 +90,22 @@ func TestStrandedJobLetsOthersIn(t *testing.T) {
 	w.wantAdmitted("a b")
 }
 
+func TestNewLeaderWaitsForLabels(t *testing.T) {
+	w := newWorld(t)
+	w.connect(&api.Hello{Id: "w1", Slots: 1, MemoryBytes: jobBytes, Labels: []string{"gpu"}})
+	w.submitAs("ann", "a", 2, plan.Needs{Labels: []string{"gpu"}})
+	w.submitAs("ann", "b", 1, plan.Needs{})
+	w.lead()
+	w.connect(&api.Hello{Id: "w2", Slots: 1, MemoryBytes: jobBytes})
+	for _, admitted := range []string{"a", "a b"} { // before and after w1 is lost
+		w.pass(lostAfter * 2 / 3)
+		if events := fmt.Sprint(w.job("a").Events); strings.Contains(events, "there is none") != (admitted == "a b") {
+			t.Errorf("the events are %s", events)
+		}
+		w.wantAdmitted(admitted)
+	}
+}
+
 func TestAdmissionByPriority(t *testing.T) {
 	w := newWorld(t)
 	p := w.connect(&api.Hello{Id: "w1", Slots: 1, MemoryBytes: jobBytes})

@@ -21,10 +21,15 @@ func (j *job) needs(stage int) plan.Needs {
 // watchNeeds adds an event when a job begins to wait for a kind of worker.
 func (l *Coordinator) watchNeeds(now time.Time, j *job) {
 	why := l.whyUnmet(j)
-	if j.stranded = why != "" && !l.hasAttempts(j.state.ID); why != "" && why != j.unmet {
+	if j.stranded = why != "" && !l.hasAttempts(j.state.ID); why != "" && why != j.unmet && !l.expectsWorkers(now) {
 		j.unmet = why
 		l.note(j.state.ID, now, why)
 	}
+}
+
+// expectsWorkers reports whether workers of an earlier leader may still connect. Their labels and memory are unknown until then.
+func (l *Coordinator) expectsWorkers(now time.Time) bool {
+	return now.Sub(l.began) <= l.config.LostAfter && l.Connected() < len(l.workers)
 }
 
 // whyUnmet says which pending tasks of a job no worker can run because of their needs, or returns "".

@@ -139,7 +139,7 @@ func (l *Coordinator) waits(j *job) string {
 		return "no worker is connected: start some (fletch worker, fletch cluster up)"
 	case slots == 0:
 		return "all workers are leaving or suspended: start others"
-	case j.behind != nil:
+	case j.behind != nil && j.behind.unmet != "":
 		return fmt.Sprintf("it needs the same worker as job %s, whose %s", j.behind.state.ID, j.behind.unmet)
 	case l.atSlotLimit(j):
 		return l.whyAtSlotLimit(j)
