@@ -156,6 +156,28 @@ func workerNames(preposition string, workers map[string]bool) string {
 	}
 }
 
+// shortage lasts from the event that no worker fits a stage to the next attempt of that stage. Unlike a slotWait, it is not lost with a leader.
+type shortage struct{ from, to float64 }
+
+func (a *analysis) shortages() (all []shortage) {
+	for _, n := range a.notes {
+		var id int
+		if _, err := fmt.Sscanf(n.Text, "stage %d needs a worker", &id); err != nil || a.partial {
+			continue
+		}
+		s := shortage{float64(n.At), a.total}
+		if i := slices.IndexFunc(a.stages, func(f *figures) bool { return f.ID == id }); i >= 0 {
+			for _, t := range a.stages[i].all {
+				if t.end() > s.from && t.outcome != journal.Lost || t.start > s.from {
+					s.to = min(s.to, t.start)
+				}
+			}
+		}
+		all = append(all, s)
+	}
+	return all
+}
+
 // slotWait is an event of the leader about time that the job has lost before it.
 type slotWait struct {
 	at, time float64

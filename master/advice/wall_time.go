@@ -16,6 +16,7 @@ const (
 	userLimit
 	noSlot   // according to the leader's events
 	unplaced // tasks were ready but none was ordered, and no event says why
+	stranded // a stage lacks a worker, and no event says for how long
 	starting
 	loading  // attempts that wait for their executor
 	useful   // attempts without another cause
@@ -72,7 +73,7 @@ func (c *costs) report() (all []report.TimePart) {
 // costs divides all of the job's time among the causes. An outage counts in full. Any other moment is shared equally by the attempts that run
 // or wait for an executor. If there are none, the edges around it decide.
 func (a *analysis) costs(outages []*downtime) *costs {
-	cost, waits := &costs{starting: a.early}, a.slotWaits()
+	cost, waits, shortages := &costs{starting: a.early}, a.slotWaits(), a.shortages()
 	var now [causes]int
 	var gap []cause // of the latest time without attempts, from its end backwards
 	var at, gapFrom, gapTo float64
@@ -94,11 +95,17 @@ func (a *analysis) costs(outages []*downtime) *costs {
 				gap, gapFrom = nil, at
 			}
 			c := a.idle(last, e, span)
+			if slices.ContainsFunc(shortages, func(s shortage) bool { return s.from < e.at && e.at <= s.to }) {
+				c = stranded
+			}
 			cost[c], gap, gapTo = cost[c]+span, slices.Insert(gap, 0, c), e.at
 		}
 		// An event has the sum of some waits, not their times. It explains a gap that ends with it, or else earlier gaps and too few attempts.
 		for ; len(waits) > 0 && min(waits[0].at, a.total-a.early) <= e.at; waits = waits[1:] {
 			w, from := waits[0], []cause{unplaced}
+			if w.cause == noWorker {
+				from = []cause{stranded, unplaced}
+			}
 			if w.at > gapFrom+2*noise && w.at < gapTo+noise {
 				from = append(from, gap...)
 			}
@@ -113,6 +120,7 @@ func (a *analysis) costs(outages []*downtime) *costs {
 	cost.move(max(cost[undone], cost[repeated]), lost, undone, repeated)
 	cost.move(math.Inf(1), useful, undone, repeated)
 	cost.move(math.Inf(1), noSlot, unplaced)
+	cost.move(math.Inf(1), noWorker, stranded)
 	return cost
 }
 
