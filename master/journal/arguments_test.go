@@ -21,6 +21,17 @@ func TestShownArguments(t *testing.T) {
 		`X-Api-Key: x|{"client_secret": "x"}|Bearer x`: `X-Api-Key: ***|{"client_secret": ***|Bearer ***`,
 		"--env=HF_TOKEN=x|sk-abcdefghijklmnopqrstuvw":  "--env=HF_TOKEN=***|sk-***",
 		"a|" + strings.Repeat("b", 1<<20) + "|c":       "a|… and 2 more",
+
+		"--authHeader|x|--apiKeyValue=x|--maxTokens|5": "--authHeader|***|--apiKeyValue=***|--maxTokens|5",
+		"--cmd=score --token x|LOGIN PASSWORD 'x'":     "--cmd=score --token ***|LOGIN PASSWORD ***",
+		`{\"password\":\"x\"}|db[password]=x`:          `{\"password\":***|db[password]=***`,
+		"-u|ann:x|--proxy-user=ann:x|--user|ann":       "-u|ann:***|--proxy-user=ann:***|--user|ann",
+		"https://hooks.slack.com/services/T/B/x":       "https://hooks.slack.com/***",
+		"https://discord.com/api/webhooks/1/x":         "https://discord.com/api/webhooks/***",
+		"nats://x@host|Basic YW5uOnh4eHg=":             "nats://***@host|Basic ***",
+		"-----BEGIN PRIVATE KEY-----\nx=":              "-----BEGIN PRIVATE KEY-----***",
+		"AIzaabcdefghijklmnopqrstuvw":                  "AIza***",
+		"the key of a basic sort|--user|ann|db:5432":   "",
 	} {
 		if want == "" {
 			want = args
