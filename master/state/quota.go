@@ -81,7 +81,7 @@ func (c SetQuota) Check() error {
 	return nil
 }
 
-func (c SetQuota) apply(m *Machine) (Outcome, error) { //nolint:unparam // it is a command
+func (c SetQuota) apply(m *Machine) (Outcome, error) {
 	if err := c.Check(); err != nil {
 		return Outcome{}, err
 	}
