@@ -94,7 +94,7 @@ type Config struct {
 	status   status           // where Main reports to the parent process
 	stdout   *os.File         // where Main wants the output - printed; nil: os.Stdout
 	progress *report.Progress // of Main; it ends before that output is printed
-	args     []string         // of Main, for the journal
+	args     *[]string        // of Main, for the journal; a pointer keeps Config comparable
 
 	defaultMemory bool   // the user has not set MemoryBytes
 	ownsHeap      bool   // Main runs the job, and sets the garbage collector's limit

@@ -46,7 +46,9 @@ func (p *prepared) openJournal() (*journalFile, error) {
 func (l *loop) record(f *journalFile) {
 	writer := journal.NewWriter(l.id)
 	writer.Describe = func(*state.Job, time.Time) report.Job { return l.view() }
-	writer.Args = l.config.args
+	if l.config.args != nil {
+		writer.Args = *l.config.args
+	}
 	var lines []byte
 	l.machine.Observe(func(c state.Command, changes []state.Change, err error) {
 		lines = writer.Append(lines[:0], c, changes, err)

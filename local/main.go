@@ -93,7 +93,7 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 	}
 	machine.LimitProcess(config.MemoryBytes)
 	status.outputs(job)
-	config.status, config.ownsHeap, config.args = status, true, args
+	config.status, config.ownsHeap, config.args = status, true, &args
 	ctx := interruptible(status)
 	if config.Explain {
 		return exitCode(ctx, explain(ctx, result, job, config))
