@@ -164,7 +164,8 @@ func (c *Cluster) Up() error {
 	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 	defer cancel()
 	configured := *c
-	if !c.program.released {
+	ownSecret := slices.ContainsFunc(c.size.Environment, func(v string) bool { return strings.HasPrefix(v, "HOME=") })
+	if !c.program.released && !ownSecret {
 		configured.environment = append([]string{"FLETCH_CONFIG=" + c.program.secretPath() + ".toml"}, c.environment...)
 	}
 	r, err := c.program.execute(ctx, &configured, append([]string{"cluster", "up", "--json", "--dir", c.Dir}, c.size.flags()...)...)
