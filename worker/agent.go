@@ -41,15 +41,16 @@ type agent struct {
 	staged    map[string][]string // the value of staging before the latest Welcome
 	attempts  map[string]*attempt // waiting or running
 	outcomes  outcomes
-	held      map[string]*job // by attempt, the job whose committed output it is
-	checked   map[file]bool   // those that can be used
-	fetching  map[file]bool   // those that are being fetched
-	children  map[*child]bool // all executors, including the spare
-	spare     *child          // started, without a job; nil if there is none
-	spareAt   time.Time       // when to start the next spare after one has died
-	program   string          // SHA-256 of the program that the next spare runs: the latest job's; empty for this program
-	number    int             // of the next directory
-	ticked    time.Time       // when tick was last called
+	held      map[string]*job          // by attempt, the job whose committed output it is
+	checked   map[file]bool            // those that can be used
+	fetching  map[file]bool            // those that are being fetched
+	children  map[*child]bool          // all executors, including the spare
+	spare     *child                   // started, without a job; nil if there is none
+	spareAt   time.Time                // when to start the next spare after one has died
+	program   string                   // SHA-256 of the program that the next spare runs: the latest job's; empty for this program
+	number    int                      // of the next directory
+	recentCPU map[string]time.Duration // by user: see trackCPU
+	ticked    time.Time                // when tick was last called
 	leaving   leaving
 	copied    []*api.Copied // for the next heartbeat
 	probed    []*api.Probed // likewise
@@ -108,6 +109,7 @@ func (a *agent) tick(now time.Time) {
 	if missed := now.Sub(a.ticked); !a.ticked.IsZero() && missed > suspendedAfter {
 		a.extendDeadlines(missed)
 	}
+	a.trackCPU(now.Sub(a.ticked))
 	a.ticked = now
 	a.checkMemory(now)
 	a.shareCPU()

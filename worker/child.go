@@ -44,25 +44,26 @@ type child struct {
 
 	// The loop owns the fields below.
 
-	job        *job        // nil for a spare
-	assigned   time.Time   // when it got its job
-	unused     bool        // it got its job for a preload, and has had no attempt
-	loaded     bool        // it has loaded its job
-	plugin     string      // SHA-256 of the plugin that it was given; empty if there is none
-	graph      *api.Graph  // that it was given
-	stages     bool        // it was given the job's stages; until then it only performs steps
-	loadBy     time.Time   // the deadline for loading; zero unless it is loading
-	access     []string    // the tickets and servers that it was given last
-	granted    int64       // what it was allowed when it loaded its job
-	limit      int64       // its current share of the memory
-	asked      int64       // what it has for its tasks in addition
-	lowered    time.Time   // when their sum was last lowered
-	resident   int64       // bytes, at the last check
-	mapped     int64       // the part of it that is mapped from files
-	inner      int         // the PID of the program in its sandbox; zero before it is known
-	killReason *killReason // why the loop has killed it; nil otherwise
-	dumping    time.Time   // since when it prints its stacks, before it is killed; zero otherwise
-	cpu        cpuShare    // that was last sent
+	job        *job          // nil for a spare
+	assigned   time.Time     // when it got its job
+	unused     bool          // it got its job for a preload, and has had no attempt
+	loaded     bool          // it has loaded its job
+	plugin     string        // SHA-256 of the plugin that it was given; empty if there is none
+	graph      *api.Graph    // that it was given
+	stages     bool          // it was given the job's stages; until then it only performs steps
+	loadBy     time.Time     // the deadline for loading; zero unless it is loading
+	access     []string      // the tickets and servers that it was given last
+	granted    int64         // what it was allowed when it loaded its job
+	limit      int64         // its current share of the memory
+	asked      int64         // what it has for its tasks in addition
+	lowered    time.Time     // when their sum was last lowered
+	resident   int64         // bytes, at the last check
+	mapped     int64         // the part of it that is mapped from files
+	inner      int           // the PID of the program in its sandbox; zero before it is known
+	killReason *killReason   // why the loop has killed it; nil otherwise
+	dumping    time.Time     // since when it prints its stacks, before it is killed; zero otherwise
+	cpu        cpuShare      // that was last sent
+	trackedCPU time.Duration // see trackCPU
 	rates      childRates
 	traffic    childTraffic
 	stacks     map[string]*stackRequest // by attempt

@@ -20,6 +20,23 @@ type cpuShare struct {
 	low    bool // its priority
 }
 
+// trackCPU updates what each user has recently computed beyond a quarter of the cores. So a stream of short jobs counts as a long one does.
+func (a *agent) trackCPU(elapsed time.Duration) {
+	cores, recent := time.Duration(a.config.Parallelism), map[string]time.Duration{}
+	for user, cpu := range a.recentCPU {
+		if left := min(cpu, 2*lightCPU*cores) - elapsed*cores/4; left > 0 {
+			recent[user] = left
+		}
+	}
+	for c := range a.children {
+		if total := time.Duration(c.cpuNanos.Load()); c.job != nil {
+			recent[c.user()] += total - c.trackedCPU
+			c.trackedCPU = total
+		}
+	}
+	a.recentCPU = recent
+}
+
 // shareCPU divides the cores among users. A worker that has only had one user at a time changes nothing.
 func (a *agent) shareCPU() {
 	type load struct {
@@ -48,7 +65,7 @@ func (a *agent) shareCPU() {
 		u := users[c.user()]
 		c.setCPU(cpuShare{
 			weight: max(confine.UserWeight*max(int(c.job.order.GetWeight()), 1)/heaviest/max(u.busy, 1), 1),
-			low:    c.cpu.low || u.cpu > lightCPU*time.Duration(a.config.Parallelism),
+			low:    c.cpu.low || max(u.cpu, a.recentCPU[c.user()]) > lightCPU*time.Duration(a.config.Parallelism),
 		})
 	}
 }

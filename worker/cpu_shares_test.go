@@ -33,6 +33,15 @@ func TestCPUShares(t *testing.T) {
 	<-bob.cpuShares
 	bob.cpuNanos.Store(int64(5 * time.Second))
 	want(bob, cpuShare{1000, true})
+
+	// Short jobs, one after the other.
+	for i, pause := range []time.Duration{0, time.Second, time.Minute} {
+		eve := add("eve", 2, 3*time.Second)
+		a.trackCPU(pause)
+		want(eve, cpuShare{1000, i == 1})
+		delete(a.children, eve)
+		delete(a.jobs, "3")
+	}
 }
 
 func TestApplyCPU(t *testing.T) {
