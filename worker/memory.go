@@ -27,10 +27,11 @@ func slack(limit int64) int64 { return limit/10 + 64<<20 }
 // residentBytes returns the memory of the executors and the outputs, at the last check.
 func (a *agent) residentBytes() int64 {
 	total, _ := a.outputs.used()
+	code := int64(0) // executors share most of it
 	for c := range a.children {
-		total += c.resident
+		total, code = total+c.used(), max(code, c.resident-c.used())
 	}
-	return total
+	return total + code
 }
 
 // memoryAdvice ends the errors of executors that have used too much memory.
@@ -39,13 +40,11 @@ const memoryAdvice = "say what each task needs with engine.RunOn, give the worke
 // checkMemory measures the executors, and frees memory if they and the outputs together exceed the worker's.
 func (a *agent) checkMemory(now time.Time) {
 	var live []*child
-	var code, ending int64
-	total, _ := a.outputs.used()
+	var ending int64
 	for c := range a.children {
 		if c.resident, c.mapped = machine.ResidentAndMapped(c.pid()); c.job != nil {
 			c.job.notePeak(c.resident + c.programBytes.Load())
 		}
-		total, code = total+c.used(), max(code, c.resident-c.used()) // executors share most of their code
 		if c.killReason != nil {
 			ending += c.used()
 		} else if c.job != nil {
@@ -53,7 +52,7 @@ func (a *agent) checkMemory(now time.Time) {
 		}
 	}
 	a.share() // attempts have ended, and executors have become idle
-	short := total + code - a.config.MemoryBytes
+	short := a.residentBytes() - a.config.MemoryBytes
 	if short <= 0 {
 		return
 	}

@@ -91,7 +91,7 @@ func (a *agent) jobUsages() (all []*api.JobUsage) {
 		m := &api.JobUsage{Job: id, CpuNanos: j.usage.cpuNanos, PeakBytes: j.usage.peakBytes, MemoryBytes: j.outputs.bytes.Load(), DiskBytes: a.disk.last.jobs[id].bytes}
 		if j.child != nil {
 			m.CpuNanos += j.child.cpuNanos.Load()
-			m.MemoryBytes += j.child.resident - min(j.child.mapped, codeBytes) + j.child.programBytes.Load()
+			m.MemoryBytes += j.child.used() + j.child.programBytes.Load()
 		}
 		all = append(all, m)
 	}
