@@ -3,6 +3,7 @@ package master
 import (
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,6 +28,9 @@ type leader struct {
 	usage    usageHistory  // safe for concurrent use
 	uploads  uploadLedger  // safe for concurrent use
 
+	informed chan struct{} // closed with inform once the Coordinator is; safe for concurrent use
+	inform   sync.Once
+
 	// calls are functions for the loop to run. It is unbuffered and never closed.
 	calls           chan func()
 	lead            *lead.Coordinator
@@ -42,6 +46,7 @@ const maxCalls = 4096
 // run runs the jobs until ctx ends with the term.
 func (m *Master) run(ctx context.Context, term uint64) error {
 	l := &leader{Master: m, term: term, calls: make(chan func()), loopbackWorkers: loopbackWorkers{}, secrets: map[string][]byte{}, reencrypting: map[string]bool{}}
+	l.informed = make(chan struct{})
 	l.work, l.ctx = errgroup.WithContext(ctx)
 	m.config.Log.Info("leading", "term", term)
 	m.metrics.leads.Set(1)
@@ -96,8 +101,10 @@ func (l *leader) loop() error {
 			l.reencryptSecrets()
 			l.metrics.setJobs(l.lead.Jobs())
 		case <-demand:
-			l.metrics.setUsers(l.users())
-			l.metrics.setDemand(l.lead.Demand())
+			if l.lead.Informed() {
+				l.metrics.setUsers(l.users())
+				l.metrics.setDemand(l.lead.Demand())
+			}
 		case <-l.ctx.Done():
 			return context.Cause(l.ctx)
 		}
@@ -108,7 +115,9 @@ func (l *leader) loop() error {
 func (l *leader) advance() <-chan time.Time {
 	now := time.Now()
 	wake := l.lead.Advance(now)
-	l.flush()
+	if l.flush(); l.lead.Informed() {
+		l.inform.Do(func() { close(l.informed) })
+	}
 	l.metrics.workers.Set(float64(l.lead.Connected()))
 	l.metrics.running.Set(float64(l.lead.RunningAttempts()))
 	if wake.IsZero() {

@@ -238,6 +238,13 @@ func (s *web) demand(ctx context.Context, _ *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	select {
+	case <-l.informed: // within two seconds of the term's beginning
+	case <-l.ctx.Done():
+		return nil, l.notLeader()
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
 	var d lead.Demand
 	if err := l.do(ctx, func() { d = l.lead.Demand() }); err != nil {
 		return nil, err

@@ -183,6 +183,7 @@ func (l *Coordinator) assign(now time.Time, active []*state.Job) (wake time.Time
 	if !l.graceOver(now) {
 		return l.until
 	}
+	l.informed = true
 	if l.excluded == nil {
 		l.excluded = l.findExclusions(now, active)
 	}

@@ -59,3 +59,15 @@ func TestDemandByKind(t *testing.T) {
 	w.submitAs("bob", "e", 1, plan.Needs{Labels: gpu[1:]})
 	w.wantWaits("e", "the workers with the label gpu are busy")
 }
+
+func TestDemandOfNewLeader(t *testing.T) {
+	w := newWorld(t)
+	w.connect(&api.Hello{Id: "w1", Slots: 4})
+	w.submit("a", 9, state.Settings{})
+	if w.lead(); w.leader.Informed() {
+		t.Error("it is informed before the worker has reported")
+	}
+	if w.pass(maxGracePeriod); !w.leader.Informed() || w.leader.Demand().PendingTasks != 9 {
+		t.Errorf("after the grace period: %+v", w.leader.Demand())
+	}
+}

@@ -9,8 +9,9 @@ const maxGracePeriod = 2 * time.Second
 // they run. Running attempts are not replicated, so a task that seems idle may be running on a worker that has not
 // connected to this leader yet. If the leader started it elsewhere, it would run twice.
 type gracePeriod struct {
-	awaited map[string]bool // the workers that have not connected and are not lost, by ID
-	until   time.Time
+	awaited  map[string]bool // the workers that have not connected and are not lost, by ID
+	until    time.Time
+	informed bool // it is over, and the scheduler has seen the jobs
 }
 
 func newGracePeriod(now time.Time) gracePeriod {
@@ -21,3 +22,6 @@ func newGracePeriod(now time.Time) gracePeriod {
 func (g *gracePeriod) graceOver(now time.Time) bool {
 	return len(g.awaited) == 0 || !now.Before(g.until)
 }
+
+// Informed reports whether the leader knows what runs and what waits. Until then, its demand is too low.
+func (l *Coordinator) Informed() bool { return l.informed }

@@ -38,7 +38,9 @@ func (l *Coordinator) whyUnmet(j *job) string {
 		needs := s.Policy.Needs
 		meets := func(w *worker) bool { return w.kind.Meets(needs) }
 		switch {
-		case l.hasConnected(func(w *worker) bool { return w.slots() > 0 && !l.excluded[j.state.ID][w.id] && meets(w) }):
+		case l.hasConnected(func(w *worker) bool {
+			return (w.slots() > 0 || w.connection.withheld && w.connection.cutOff == "") && !l.excluded[j.state.ID][w.id] && meets(w)
+		}):
 		case needs.IsZero() && (l.Connected() == 0 || l.hasConnected(meets)):
 		case needs.IsZero():
 			return fmt.Sprintf("stage %d asks for no label, but all workers are dedicated: start one without --dedicated", s.ID)
