@@ -19,7 +19,7 @@ var remedies = [causes]string{
 	admission: "other jobs had the workers' memory. Give the workers more (their --memory), so that more jobs run at a time. " + shares,
 	noWorker:  "none was available that fits its tasks. Keep one running, or start workers sooner. `fletch node list` shows their labels and memory.",
 	userLimit: "the jobs of its user had all the slots that they may have (see `fletch user list`). Ask an administrator to raise the limit, or run fewer jobs at a time.",
-	noSlot:    "tasks were ready but had no slot, usually because other jobs used them. Add workers. " + shares,
+	noSlot:    "tasks were ready but had no slot, usually because other jobs used them. Add workers that fit its tasks. " + shares,
 	starting: "it took that long to find a worker, list the input and begin the outputs. If the input has many files, name fewer directories, " +
 		"or store it in larger files. Keep slow work out of init functions and Job.",
 	loading: "before its first task, each worker fetches the job and its files, starts a process, and runs the init functions and Job. " +

@@ -186,7 +186,7 @@ func (a *analysis) slowWorker(f *figures) *report.Advice {
 		return nil
 	}
 	return say("worker", f.ID, most-others, "Worker %s is slow: a task of stage %d takes %s there, and %s on the other workers. "+
-		"Look at what else runs on its machine, and at its disk.", slow, f.ID, duration(own), duration(others))
+		"Look at what else runs on its machine, at its disk, and whether its --slots far exceed its --parallelism.", slow, f.ID, duration(own), duration(others))
 }
 
 // relativeInput returns how many times the usual input an attempt had, and at least 1.
