@@ -56,7 +56,13 @@ func permit(who trust.Identity, method string) error {
 	if who.Role == "" {
 		return ErrUnproven
 	}
-	return fault.WithClass(fault.Permanent, fmt.Errorf("%v may not do that", who))
+	remedy := ""
+	if slices.Contains(callers[method], trust.Submitter) {
+		remedy = ": use a token with the role submit"
+	} else if slices.Contains(callers[method], trust.Admin) {
+		remedy = ": use a token with the role admin"
+	}
+	return fault.WithClass(fault.Permanent, fmt.Errorf("%v may not do that%s", who, remedy))
 }
 
 // ErrUnproven means that the caller is not authenticated.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/urfave/cli/v2"
@@ -64,7 +65,7 @@ func userSetCommand() *cli.Command {
 			if *to = new(int64); text == "0" {
 				return nil
 			}
-			return config.Size(*to, 1, math.MaxInt64).Set(text)
+			return config.Size(*to, 1<<10, math.MaxInt64).Set(text)
 		})
 	}
 	return clientCommand(&cli.Command{
@@ -77,7 +78,16 @@ that you give are changed.
 		if q == (client.QuotaChange{}) {
 			return usagef("%s: give a setting, such as --weight 2\n\nsee %[1]s --help", c.Command.HelpName)
 		}
-		return cluster.SetQuota(ctx, c.Args().First(), q, userName())
+		name := c.Args().First()
+		if err := cluster.SetQuota(ctx, name, q, userName()); err != nil {
+			return err
+		}
+		tokens, _ := cluster.Tokens(ctx) //nolint:errcheck // the quota is set, and these only serve a hint
+		if name == state.AllUsers || len(tokens) == 0 || slices.ContainsFunc(tokens, func(t client.Token) bool { return t.Name == name }) {
+			return nil
+		}
+		_, err := fmt.Fprintf(c.App.ErrWriter, "warning: no token has the name %q: if that is a typo, remove the quota with fletch user reset\n", name)
+		return err
 	}, config.Section{Settings: []config.Setting{
 		{Name: "weight", Usage: "give the user `N` shares of a busy cluster, from 1 to 1000 (at first: 1)", Value: count(&q.Weight, 1, state.MaxWeight), FlagOnly: true},
 		{Name: "max-priority", Usage: "refuse jobs with a priority above `N`, from -10 to 10 (at first: 10)", Value: count(&q.MaxPriority, -state.MaxPriority, state.MaxPriority), FlagOnly: true},

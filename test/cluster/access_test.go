@@ -105,7 +105,8 @@ func TestTokens(t *testing.T) {
 		{"bob", "job cancel " + id, "there is no job"}, {"eve", "job cancel " + id, "read eve may not do that"}, {"bob", "job logs " + id, "there is no job"},
 		{"eve", "submit " + job + " --output " + dir + "/none", "read eve may not do that"},
 		{"ann", "node drain w1", "submit ann may not do that"}, {"ann", "token list", "submit ann may not do that"}, {"sue", "token list", "ann +submit"},
-		{"ann", "master audit", "submit ann may not do that"}, {"sue", "master audit", "ann from 127.*submit"},
+		{"sue", "user set anm --weight 2", "no token has the name"}, {"ann", "master audit", "submit ann may not do that: use a token with the role admin"},
+		{"sue", "master audit", "ann from 127.*submit"},
 		{"ann", "job cancel " + id, ""},
 	} {
 		if _, said := as(t, c, home, tokens[test.who], strings.Fields(test.line)...); !regexp.MustCompile("(?s)" + test.want).MatchString(said) {
