@@ -22,9 +22,10 @@ type cpuShare struct {
 
 // trackCPU updates what each user has recently computed beyond a quarter of the cores. So a stream of short jobs counts as a long one does.
 func (a *agent) trackCPU(elapsed time.Duration) {
-	cores, recent := time.Duration(a.config.Parallelism), map[string]time.Duration{}
+	most, forgiven := 2*lightCPU*time.Duration(a.config.Parallelism), elapsed*time.Duration(a.config.Parallelism)/4
+	recent := map[string]time.Duration{}
 	for user, cpu := range a.recentCPU {
-		if left := min(cpu, 2*lightCPU*cores) - elapsed*cores/4; left > 0 {
+		if left := min(cpu, most) - forgiven; left > 0 {
 			recent[user] = left
 		}
 	}
