@@ -28,7 +28,6 @@ func (o *spec) run() error {
 	}
 	if o.Later {
 		unix.CloseOnExec(o.Files)
-		go serveMasker(os.NewFile(uintptr(o.Files), "masker"))
 	}
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, unix.SIGQUIT)
@@ -36,6 +35,9 @@ func (o *spec) run() error {
 	program, err := start(o.Program, o.Args, files)
 	if err != nil {
 		return err
+	}
+	if o.Later { // only now: a fork would inherit the open notice of a mask, which then could not be made read-only
+		go serveMasker(os.NewFile(uintptr(o.Files), "masker"))
 	}
 	for _, f := range files[3:] { // the worker notices when the program closes them
 		if err := f.Close(); err != nil {
