@@ -76,7 +76,7 @@ func newDirOutput(jobID string, loc plan.Location, d disk) (*dirOutput, error) {
 		return nil, errors.Join(reservedError(path, holder), o.Abort())
 	}
 	if err := fillStaging(o.staging.dir, path, loc, lease.ThisProcess(), d); err != nil {
-		return nil, errors.Join(fmt.Errorf("output %s: %w", path, err), o.Abort())
+		return nil, errors.Join(fmt.Errorf("output %s: %w", path, explainFull(err)), o.Abort())
 	}
 	return o, nil
 }

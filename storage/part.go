@@ -109,8 +109,8 @@ func (w *PartWriter) wrap(err error) error {
 	if err == nil {
 		return nil
 	}
-	if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {
-		return permanentf("write the output: the disk or quota is full: free some space: %w", err)
+	if isFull(err) {
+		return permanentf("%w", explainFull(err))
 	}
 	if errors.Is(err, unix.EFBIG) {
 		return permanentf("write the output: a file would be larger than the file system or ulimit -f allows: write smaller ones, with sink.FileSize: %w", err)
@@ -125,4 +125,14 @@ func ofMachine(err error) error {
 		return err
 	}
 	return fault.OfMachine(err)
+}
+
+func isFull(err error) bool { return errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) }
+
+// explainFull adds the remedy to the error of an output whose disk is full.
+func explainFull(err error) error {
+	if isFull(err) {
+		return fmt.Errorf("write the output: the disk or quota is full: free some space: %w", err)
+	}
+	return err
 }

@@ -39,7 +39,7 @@ func stage(jobID string, loc plan.Location, d disk) error {
 		return err
 	}
 	if err := r.make(o.path, func(dir string) error { return fillStaging(dir, o.path, loc, "", d) }); err != nil {
-		return fmt.Errorf("output %s: %w", o.path, err)
+		return fmt.Errorf("output %s: %w", o.path, explainFull(err))
 	}
 	// The masters record commits of parts in this directory, so its name must be durable first. An earlier call may have died before its sync.
 	if err := syncUp(r.outer, synced, d); err != nil {
