@@ -101,13 +101,17 @@ func (r *trial) fullMasters() {
 
 // fillLogs makes the masters' logs longer until too few masters are left for that. The logs record who asked for something, whatever the
 // result.
-func (r *trial) fillLogs() {
+func (r *trial) fillLogs(room int64) {
 	r.t.Helper()
 	cluster, err := client.New(client.Config{Masters: strings.Split(r.Addresses(), ",")})
 	harness.Must(r.t, err)
 	defer func() { harness.Must(r.t, cluster.Close()) }()
 	nobody := strings.Repeat("x", 1<<20)
 	for range 40 { // MiB; a file of the log has 16
+		for _, m := range r.masters { // each time, because a master frees the uploads of earlier trials
+			m.takeReserve(r.t)
+			m.disk.giveBack(r.t, room)
+		}
 		ctx, cancel := context.WithTimeout(r.t.Context(), 3*time.Second)
 		_, err := cluster.RemoveMaster(ctx, nobody, "")
 		cancel()
@@ -161,11 +165,7 @@ func (d *daemon) takeReserve(t *testing.T) {
 // fullLogs takes almost all space of the masters while their logs grow. When there is room again, the job continues.
 func (r *trial) fullLogs(room int64, meanwhile func()) {
 	j := r.begin()
-	for _, m := range r.masters {
-		m.takeReserve(r.t)
-		m.disk.giveBack(r.t, room)
-	}
-	r.fillLogs()
+	r.fillLogs(room)
 	meanwhile()
 	r.freeMasters(r.t)
 	r.up(r.t)
