@@ -50,7 +50,7 @@ type probing struct {
 
 // isProbed reports whether the worker of a connection takes part.
 func (l *Coordinator) isProbed(c *Connection) bool {
-	if c == nil || c.worker.connection != c || c.worker.leaving {
+	if c == nil || c.worker == nil || c.worker.connection != c || c.worker.leaving {
 		return false
 	}
 	if !l.mixedAddresses {
