@@ -35,6 +35,10 @@ func storeReads(ctx context.Context, c Config) ([]report.Row, error) {
 	return withLinks(ctx, c, (*links).tpch, (*links).parquetFiles, (*links).jsonFiles)
 }
 
+func storeTPCH(ctx context.Context, c Config) ([]report.Row, error) {
+	return withLinks(ctx, c, (*links).tpch)
+}
+
 func storeFiles(ctx context.Context, c Config) ([]report.Row, error) {
 	return withLinks(ctx, c, (*links).parquetFiles, (*links).jsonFiles)
 }

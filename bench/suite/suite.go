@@ -73,12 +73,16 @@ func inTurn(ctx context.Context, c Config, all ...measurement) (rows []report.Ro
 
 // headline measures what the README shows. The join from Parquet is the worst of the ten, compared with the fastest peer.
 func headline(ctx context.Context, c Config) ([]report.Row, error) {
-	return inTurn(ctx, c, tpchWorkload.againstPeers, wordCount, sortInMemory,
-		fromCSV.groupByNumber(5), fromParquet.groupByNumber(5), fromCSV.joinNumber(5), fromParquet.joinNumber(5))
+	if err := findJava(); err != nil {
+		return nil, err
+	}
+	return inTurn(ctx, c,
+		tpchWorkload.againstPeers, clickBenchWorkload.againstPeers, tpcdsWorkload.againstPeers, analysesWorkload.againstPeers,
+		wordCount, sortInMemory, fromParquet.joinNumber(5), storeTPCH, rivals)
 }
 
 var benchmarks = map[string]benchmark{
-	"headline":         {"the rows of the README: TPC-H, a word count, a sort, two group-bys and two joins", headline},
+	"headline":         {"the rows of the README: four suites of queries, a word count, a sort, a join, TPC-H from a store, and rivals; needs Java; slow", headline},
 	"wordcount":        {"word count of Zipf text", wordCount},
 	"terasort":         {"2 GB of lines sorted by 10-byte keys in little memory, against GNU sort, which compares whole lines", teraSort},
 	"sort":             {"1 GB sorted by whole lines in plenty of memory, against GNU sort, DuckDB, Polars and DataFusion", sortInMemory},
