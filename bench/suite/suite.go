@@ -76,9 +76,14 @@ func headline(ctx context.Context, c Config) ([]report.Row, error) {
 	if err := findJava(); err != nil {
 		return nil, err
 	}
+	return inTurn(ctx, c, headlineSuites, wordCount, sortInMemory, fromParquet.joinNumber(5), rivals)
+}
+
+// headlineSuites takes at most three rounds, because the mean of many queries is steadier than a single contest.
+func headlineSuites(ctx context.Context, c Config) ([]report.Row, error) {
+	c.Rounds = min(c.Rounds, 3)
 	return inTurn(ctx, c,
-		tpchWorkload.againstPeers, clickBenchWorkload.againstPeers, tpcdsWorkload.againstPeers, analysesWorkload.againstPeers,
-		wordCount, sortInMemory, fromParquet.joinNumber(5), storeTPCH, rivals)
+		tpchWorkload.againstPeers, clickBenchWorkload.againstPeers, tpcdsWorkload.againstPeers, analysesWorkload.againstPeers, storeTPCH)
 }
 
 var benchmarks = map[string]benchmark{
