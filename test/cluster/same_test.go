@@ -175,7 +175,7 @@ func TestVersions(t *testing.T) {
 	first := submit("first")
 	text, err := os.ReadFile(module + "/main.go")
 	harness.Must(t, err)
-	changed := strings.Replace(string(text), "Requests: a.Requests + b.Requests", "Requests: -1", 1)
+	changed := strings.Replace(string(text), "status >= 500", "status < 500", 1)
 	if changed == string(text) {
 		t.Fatal("the job has not the line that the test changes")
 	}
@@ -185,7 +185,7 @@ func TestVersions(t *testing.T) {
 	for _, id := range []string{first, second, third} {
 		c.Run(t, 0, "job", "wait", "--quiet", id)
 	}
-	for version, want := range map[string]string{"first": "\n/authors,5,1,907ms\n", "second": "\n/authors,-1,1,907ms\n", "third": "\nthe,369\n"} {
+	for version, want := range map[string]string{"first": "\n/authors,5,1,907ms\n", "second": "\n/authors,5,4,907ms\n", "third": "\nthe,369\n"} {
 		if text := string(harness.Parts(t, dir+"/"+version)["part-00000.csv"]); !strings.Contains(text, want) {
 			t.Errorf("%s: no %q in\n%s", version, want, text)
 		}
