@@ -35,7 +35,7 @@ help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 example: ## Count the words of two texts, into /tmp/counts
-	$(GO) run $(EXEC) ./examples/wordcount --input examples/wordcount/texts --output /tmp/counts
+	FLETCH_OVERWRITE=1 $(GO) run $(EXEC) ./examples/wordcount --input examples/wordcount/texts --output /tmp/counts
 
 build: ## Build ./fletch
 	$(GO) build -ldflags='-s -w' -o fletch ./cmd/fletch
