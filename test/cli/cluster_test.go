@@ -20,15 +20,19 @@ import (
 // stopCluster stops the cluster that a script may have left.
 func stopCluster(e *testscript.Env) func() {
 	return func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 2*timeout)
-		defer cancel()
-		cmd := exec.CommandContext(ctx, filepath.Join(bin, "fletch"), "cluster", "down")
-		cmd.Env = e.Vars
-		if out, err := cmd.CombinedOutput(); err != nil {
+		if out, err := clusterDown(e.Vars); err != nil {
 			e.T().Log(string(out))
 			e.T().Fatal("the script's cluster could not be stopped: ", err)
 		}
 	}
+}
+
+func clusterDown(env []string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*timeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, filepath.Join(bin, "fletch"), "cluster", "down")
+	cmd.Env = env
+	return cmd.CombinedOutput()
 }
 
 // latestJob is the command

@@ -1,0 +1,60 @@
+package cli
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"fletch/test/harness"
+)
+
+// codeBlocks returns the fenced blocks of a page: the language at index 1, and the text at index 2.
+func codeBlocks(t *testing.T, page string) [][]string {
+	t.Helper()
+	text, err := os.ReadFile("../../" + page)
+	harness.Must(t, err)
+	return regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$").FindAllStringSubmatch(string(text), -1)
+}
+
+// TestReadme runs the README's commands for a cluster, with another output directory.
+func TestReadme(t *testing.T) {
+	t.Parallel()
+	r := newReader(t)
+	r.dir = "../.."
+	for _, block := range codeBlocks(t, "README.md") {
+		if commands, ok := strings.CutPrefix(block[2], "make build\n"); ok {
+			r.run(strings.NewReplacer("./fletch ", "fletch ", "/tmp/", "~/").Replace(commands))
+		}
+	}
+	if counts := r.run("cat ~/counts-cluster/part-*\n"); !strings.Contains(counts, "\nthe,369\n") {
+		t.Errorf("wrong counts:\n%s", counts)
+	}
+}
+
+// TestTutorial follows the tutorial from its first code block to its last, as a reader does.
+func TestTutorial(t *testing.T) {
+	t.Parallel()
+	blocks := codeBlocks(t, "docs/tutorial.md")
+	if len(blocks) < 2 || !strings.HasPrefix(blocks[0][2], "make install ") {
+		t.Fatal("the tutorial does not begin with the installation, which TestMain stands in for")
+	}
+	r := newReader(t)
+	var printed string
+	for _, block := range blocks[1:] {
+		switch language, text := block[1], block[2]; language {
+		case "sh":
+			printed = r.run(text)
+		case "text":
+			if !strings.Contains(printed+"\n", text+"\n") {
+				t.Fatalf("the tutorial shows\n%s\nbut its commands print\n%s", text, printed)
+			}
+		case "go":
+			r.declare(text)
+		case "diff":
+			r.patch(text)
+		default:
+			t.Fatalf("a block in the language %q is not checked:\n%s", language, text)
+		}
+	}
+}
