@@ -1,0 +1,69 @@
+package docs
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"regexp"
+	"slices"
+	"testing"
+)
+
+var (
+	qualified = regexp.MustCompile(`\b(engine|agg|sketch|graph|minhash|httpcall|local|fault|connector|connectortest|postgres|` +
+		`(?:text|csv|json|parquet|arrow|warc|file)io|iceberg|delta|source|sink)\.[A-Z]\w*`)
+	olderForm = regexp.MustCompile(`\bengine\.((Left|Right|Full|Semi|Anti)?Join|Sum|Min|Max|Mean|Reduce|Aggregate)\b`)
+)
+
+// TestNamesExist finds the names that a page still uses after they were changed in the API.
+func TestNamesExist(t *testing.T) {
+	declared := declarations(t)
+	for page, text := range files(t, "*.md") {
+		for _, name := range qualified.FindAllString(text, -1) {
+			if !declared[name] {
+				t.Errorf("%s uses %s, which does not exist", page, name)
+			}
+		}
+	}
+}
+
+// declarations returns the top-level names of the packages that jobs import, each as package.Name.
+func declarations(t *testing.T) map[string]bool {
+	t.Helper()
+	declared := map[string]bool{}
+	for name, text := range files(t, "engine/*.go", "format/*.go", "connector/*.go", "local/*.go", "fault/*.go", ":!*_test.go", ":!*/internal/*") {
+		file, err := parser.ParseFile(token.NewFileSet(), name, text, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ast.Inspect(file, func(node ast.Node) bool {
+			var names []*ast.Ident
+			switch node := node.(type) {
+			case *ast.FuncDecl:
+				if node.Recv == nil {
+					names = append(names, node.Name)
+				}
+			case *ast.TypeSpec:
+				names = append(names, node.Name)
+			case *ast.ValueSpec:
+				names = node.Names
+			default:
+				return true
+			}
+			for _, n := range names {
+				declared[file.Name.Name+"."+n.Name] = true
+			}
+			return false
+		})
+	}
+	return declared
+}
+
+// TestOneWay keeps the older joins and aggregates out of everything that newcomers copy from.
+func TestOneWay(t *testing.T) {
+	for file, text := range files(t, slices.Concat(guides, []string{"README.md", "examples/*.go", "examples/*.md", "*.tmpl"})...) {
+		for _, name := range olderForm.FindAllString(text, -1) {
+			t.Errorf("%s teaches %s: use JoinOn or Summarize", file, name)
+		}
+	}
+}

@@ -1,0 +1,82 @@
+// Package docs checks the manual against itself and against the source: links, the index, its length, and the Go names that it uses.
+// The code of the tutorial runs in test/cli, and that of the cookbook in examples/cookbook.
+package docs
+
+import (
+	"os"
+	"os/exec"
+	"path"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+const repository = "../.."
+
+var (
+	fenced = regexp.MustCompile("(?ms)^ *```.*?^ *```$")
+	inline = regexp.MustCompile("``.+?``|`[^`]+`")
+	link   = regexp.MustCompile(`\]\(([^)\s]+)\)|<img [^>]*src="([^"]+)"`)
+)
+
+// files returns the contents of the tracked files that match Git pathspecs, by their paths in the repository.
+func files(t *testing.T, pathspecs ...string) map[string]string {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), "git", append([]string{"-C", repository, "ls-files", "-z", "--"}, pathspecs...)...).Output()
+	if err != nil || len(out) == 0 {
+		t.Fatalf("git lists no files for %q: %v", pathspecs, err)
+	}
+	contents := map[string]string{}
+	for name := range strings.SplitSeq(strings.TrimSuffix(string(out), "\x00"), "\x00") {
+		text, err := os.ReadFile(path.Join(repository, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		contents[name] = string(text)
+	}
+	return contents
+}
+
+// target is a file of the repository, with an optional heading.
+type target struct{ file, anchor string }
+
+// links returns the targets within the repository that a page's text links to.
+func links(page, text string) (targets []target) {
+	prose := inline.ReplaceAllString(fenced.ReplaceAllString(text, ""), "")
+	for _, m := range link.FindAllStringSubmatch(prose, -1) {
+		switch file, anchor, _ := strings.Cut(m[1]+m[2], "#"); {
+		case file == "":
+			targets = append(targets, target{page, anchor})
+		case !strings.Contains(file, "://"):
+			targets = append(targets, target{path.Join(path.Dir(page), file), anchor})
+		}
+	}
+	return targets
+}
+
+// guides are the pages for learning and the how-to pages.
+var guides = []string{"docs/tutorial.md", "docs/cookbook.md", "docs/guide/*.md"}
+
+func TestGuidesAreShort(t *testing.T) {
+	const limit = 25_000
+	words := 0
+	for _, text := range files(t, guides...) {
+		words += len(strings.Fields(text))
+	}
+	if words > limit {
+		t.Errorf("the guides have %d words, more than %d: move corner cases to docs/reference or to doc comments", words, limit)
+	}
+}
+
+func TestIndexIsComplete(t *testing.T) {
+	pages := files(t, "docs/*.md", "examples/*.md")
+	for index, text := range files(t, "docs/README.md", "docs/format/README.md", "examples/README.md") {
+		delete(pages, index)
+		for _, to := range links(index, text) {
+			delete(pages, to.file)
+		}
+	}
+	for page := range pages {
+		t.Errorf("no index lists %s", page)
+	}
+}
