@@ -18,7 +18,7 @@ import (
 )
 
 // Aggregator folds the values of a key into an accumulator of type A, and the accumulator into a result. The zero value of A is the empty
-// accumulator.
+// accumulator. [agg.Fold] makes an Aggregator a column of [Summarize].
 //
 // Accumulators cross the shuffle, so A must be a type that records can have. Values are folded within each map task, and the accumulators
 // are then merged in the order of the tasks. A field of A with the tag `fletch:"-"` is zero after the shuffle. It may be a cache that Merge
@@ -115,6 +115,9 @@ var noValue = batch.KeyField{Type: reflect.TypeFor[aggregate.None]()}
 // Reduce folds the values of each key to one value of the same type. The fold must be associative, which local.Config.Check tests. It gets
 // the values in their order. It may change the slices, maps and pointers' targets of its first argument and return them. But an
 // element that it moves there from the second argument still points to what other records have: clone it, if the fold may change it later.
+//
+// Reduce is the older form, and keeps working. In new code, use [Summarize] with [agg.Key] and a column for each field, such as [agg.Sum].
+// To pick one record for each key, use [agg.MinBy] or [agg.MaxBy]. For any other fold, use [agg.Fold].
 func Reduce[K, V any](in Dataset[KV[K, V]], fold func(V, V) V, opts ...Option) Dataset[KV[K, V]] {
 	return Dataset[KV[K, V]]{d: in.d.reduce(reflect.TypeFor[KV[K, V]](), aggregate.Reducing(fold), fold != nil, opts)}
 }
@@ -136,6 +139,13 @@ func reduction(op string, kv reflect.Type, reducing func(own func(acc, v unsafe.
 }
 
 // Aggregate folds the values of each key with an aggregator.
+//
+// Aggregate is the older form, and keeps working. In new code, use [Summarize], and pass the same aggregator to [agg.Fold]. Its Merge must
+// then accept empty accumulators:
+//
+//	engine.Summarize(sales, func(s *sale, r *report) agg.Columns {
+//		return agg.Columns{agg.Key(&r.Country, &s.Country), agg.Fold(&r.Spread, &s.Total, aggregator)}
+//	})
 func Aggregate[K, V, A, R any](in Dataset[KV[K, V]], agg Aggregator[V, A, R], opts ...Option) Dataset[KV[K, R]] {
 	acc := reflect.TypeFor[A]()
 	return Dataset[KV[K, R]]{d: in.d.aggregatePairs(reflect.TypeFor[KV[K, V]](), aggregation{
@@ -171,7 +181,7 @@ func (in dataset) distinct(typ reflect.Type, opts []Option) dataset {
 }
 
 // DistinctBy returns one record for each key: the first one in the order of the input. To prefer some records, such as those of one
-// input of a Union, use Reduce.
+// input of a Union, give them a rank and use [Summarize] with [agg.MaxBy].
 func DistinctBy[K, T any](in Dataset[T], key func(T) K, opts ...Option) Dataset[T] {
 	kv := reflect.TypeFor[KV[K, T]]()
 	pairs := in.d.mapTo("DistinctBy.key", kv, exec.Keying(key), key != nil)

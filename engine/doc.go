@@ -1,16 +1,44 @@
-// Package engine is what the author of a job imports: typed datasets and the operators between them. A job is ordinary typed Go. The calls
-// in this package do no work; they describe the job as a graph. The same graph runs embedded in a program (package local) and on a cluster.
+// Package engine provides the typed datasets and operators from which a job is built.
 //
-//	job := engine.NewJob("wordcount")
-//	lines := textio.Read(job, "*.txt")
-//	words := engine.FlatMap(lines, strings.FieldsSeq)
-//	csvio.Write(engine.Count(words), "counts")
+// Most jobs need only these 15 operators:
+//
+//   - [Map] turns each record into another.
+//   - [Filter] keeps the records that pass a test.
+//   - [FlatMap] turns each record into any number of records.
+//   - [Process] does the same with a function that can fail, count or log.
+//   - [JoinOn] combines the matching records of two datasets.
+//   - [LeftJoinOn] also keeps the left records that have no match.
+//   - [Summarize] groups and aggregates, like SQL's GROUP BY, with the columns of package [agg].
+//   - [Count] counts how often each record occurs.
+//   - [Distinct] removes duplicates.
+//   - [KeyBy] gives each record a key to group by.
+//   - [GroupSorted] passes each key's records to a function in order, for ranks, running totals and sessions.
+//   - [SortBy] sorts all records.
+//   - [TopN] returns the first n records in a given order.
+//   - [Union] merges datasets of the same type.
+//   - [Call] calls a service for each record, with retries and rate limits.
+//
+// This job computes the revenue of each country. The types order, customer, sale and report are plain structs:
+//
+//	job := engine.NewJob("revenue")
+//	orders := csvio.Read[order](job, "orders/*.csv")
+//	customers := csvio.Read[customer](job, "customers.csv")
+//	sales := engine.JoinOn(orders, customers,
+//		func(o *order, c *customer) engine.Match { return engine.Equal(&o.Customer, &c.ID) },
+//		func(o order, c customer) sale { return sale{c.Country, o.Total} })
+//	reports := engine.Summarize(sales, func(s *sale, r *report) agg.Columns {
+//		return agg.Columns{agg.Key(&r.Country, &s.Country), agg.Sum(&r.Revenue, &s.Total)}
+//	})
+//	csvio.Write(reports, "revenue")
+//
+// The two functions that take pointers only name fields, and are called once. Operators process no data when you call them: they build a
+// graph, which runs in your process (package [fletch/local]) or on a cluster. docs/reference/operators.md lists all operators.
 //
 // # Records
 //
 // A Dataset[T] holds records of type T: bool, numbers, Decimal, Date, string, []byte, time.Time, time.Duration, any, types that encode
 // themselves, and arrays, slices, maps, pointers, structs, Optional and KV of these. RegisterCodec adds other types: see
-// docs/guide/records.md. The tag `fletch:"name"` names a field's column, and `fletch:"-"` leaves the field out.
+// docs/reference/records.md. The tag `fletch:"name"` names a field's column, and `fletch:"-"` leaves the field out.
 // Package batch says how each becomes an Arrow column. After a shuffle, times are in UTC, because the zone of a time.Time is not preserved:
 // call t.In(zone) before you ask for its day or hour.
 //
@@ -26,7 +54,7 @@
 //
 // The same job on the same input gives the same bytes, whatever the number of cores and the memory. There are four exceptions: the last
 // digits of sums and statistics of floats, the order of a join's records, the order of a Union of a Pipe's output with its input, and
-// whether a Parquet value that does not fit its field fails the job if a join drops its row. See docs/guide/data.md#determinism.
+// whether a bad row fails the job if a join or a TopN drops it. See docs/reference/execution.md#determinism.
 //
 // Keys leave a keyed operator in increasing order within each partition. The keys may come in another order in two cases: with the option
 // Unordered, or if the order can't affect the operators downstream, such as a Map and then a Count. SortBy orders all records, partition

@@ -13,7 +13,7 @@ import (
 	"fletch/engine/plan"
 )
 
-// Joined holds the values of two records with the same key, one from each input.
+// Joined holds the values of two records with the same key, one from each input. Only [Join] and the other older joins return it.
 type Joined[L, R any] struct {
 	Left  L `fletch:"left"`
 	Right R `fletch:"right"`
@@ -25,6 +25,12 @@ type Joined[L, R any] struct {
 // In each partition, the smaller input is held in memory while the other one streams past it. If neither fits, both are spilled in buckets that do. If
 // one input turns out to be small as a whole, each process builds one hash table from it, and the other input is not shuffled for the join.
 // A key may have any number of records in both inputs. The result of any join has no defined order.
+//
+// Join is the older form, and keeps working. In new code, use [JoinOn], which needs no KeyBy and lets a Parquet reader skip rows:
+//
+//	engine.JoinOn(orders, customers,
+//		func(o *order, c *customer) engine.Match { return engine.Equal(&o.Customer, &c.ID) },
+//		func(o order, c customer) sale { return sale{c.Country, o.Total} })
 func Join[K, V, W any](left Dataset[KV[K, V]], right Dataset[KV[K, W]]) Dataset[KV[K, Joined[V, W]]] {
 	type result = KV[K, Joined[V, W]]
 	return Dataset[result]{d: pairs(left, right).join("Join", innerJoin, reflect.TypeFor[result](), func(out, l, r unsafe.Pointer) {
@@ -34,6 +40,9 @@ func Join[K, V, W any](left Dataset[KV[K, V]], right Dataset[KV[K, W]]) Dataset[
 }
 
 // LeftJoin is Join plus the records of left whose key is not in right.
+//
+// LeftJoin is the older form, and keeps working. In new code, call [LeftJoinOn] with (left, right, on, result), where on names the key
+// fields with [Equal], and result takes a left record and an Optional right one.
 func LeftJoin[K, V, W any](left Dataset[KV[K, V]], right Dataset[KV[K, W]]) Dataset[KV[K, Joined[V, Optional[W]]]] {
 	type result = KV[K, Joined[V, Optional[W]]]
 	return Dataset[result]{d: pairs(left, right).join("LeftJoin", leftJoin, reflect.TypeFor[result](), func(out, l, r unsafe.Pointer) {
@@ -43,6 +52,9 @@ func LeftJoin[K, V, W any](left Dataset[KV[K, V]], right Dataset[KV[K, W]]) Data
 }
 
 // RightJoin is Join plus the records of right whose key is not in left.
+//
+// RightJoin is the older form, and keeps working. In new code, swap the inputs: call [LeftJoinOn] with (right, left, on, result), where on
+// names the key fields with [Equal], and result takes a right record and an Optional left one.
 func RightJoin[K, V, W any](left Dataset[KV[K, V]], right Dataset[KV[K, W]]) Dataset[KV[K, Joined[Optional[V], W]]] {
 	type result = KV[K, Joined[Optional[V], W]]
 	return Dataset[result]{d: pairs(left, right).join("RightJoin", rightJoin, reflect.TypeFor[result](), func(out, l, r unsafe.Pointer) {
@@ -52,6 +64,9 @@ func RightJoin[K, V, W any](left Dataset[KV[K, V]], right Dataset[KV[K, W]]) Dat
 }
 
 // FullJoin is Join plus the records of each input whose key is not in the other one.
+//
+// FullJoin is the older form, and keeps working. In new code, call [FullJoinOn] with (left, right, on, result), where on names the key
+// fields with [Equal], and result takes an Optional record of each input.
 func FullJoin[K, V, W any](left Dataset[KV[K, V]], right Dataset[KV[K, W]]) Dataset[KV[K, Joined[Optional[V], Optional[W]]]] {
 	type result = KV[K, Joined[Optional[V], Optional[W]]]
 	return Dataset[result]{d: pairs(left, right).join("FullJoin", fullJoin, reflect.TypeFor[result](), func(out, l, r unsafe.Pointer) {
@@ -61,11 +76,17 @@ func FullJoin[K, V, W any](left Dataset[KV[K, V]], right Dataset[KV[K, W]]) Data
 }
 
 // SemiJoin returns each record of left whose key is in right, once.
+//
+// SemiJoin is the older form, and keeps working. In new code, call [SemiJoinOn] with (left, right, on), where on names the key fields with
+// [Equal].
 func SemiJoin[K, V, W any](left Dataset[KV[K, V]], right Dataset[KV[K, W]]) Dataset[KV[K, V]] {
 	return Dataset[KV[K, V]]{d: pairs(left, right).join("SemiJoin", semiJoin, reflect.TypeFor[KV[K, V]](), nil)}
 }
 
 // AntiJoin returns each record of left whose key is not in right.
+//
+// AntiJoin is the older form, and keeps working. In new code, call [AntiJoinOn] with (left, right, on), where on names the key fields with
+// [Equal].
 func AntiJoin[K, V, W any](left Dataset[KV[K, V]], right Dataset[KV[K, W]]) Dataset[KV[K, V]] {
 	return Dataset[KV[K, V]]{d: pairs(left, right).join("AntiJoin", antiJoin, reflect.TypeFor[KV[K, V]](), nil)}
 }

@@ -16,7 +16,7 @@ type Number interface {
 }
 
 // Summable is the constraint of Sum and Mean: numbers, durations, and Decimals with this package's Places types. For a Decimal with custom
-// places, pass its method to Reduce: Reduce(prices, Price.Add).
+// places, use [Summarize] with [agg.Fold] and an [Aggregator] that calls its Add method.
 type Summable interface {
 	Number | Decimal[Places0] | Decimal[Places2] | Decimal[Places3] | Decimal[Places4] | Decimal[Places6] | Decimal[Places8]
 }
@@ -28,16 +28,34 @@ type Orderable interface {
 
 // Sum returns the sum of each key's values. It fails the job if V overflows, even in a partial sum. Map small integers to int64 first, and
 // large ones to Decimal[Places0].
+//
+// Sum is the older form, and keeps working. In new code, use [Summarize] with [agg.Sum]:
+//
+//	engine.Summarize(sales, func(s *sale, r *report) agg.Columns {
+//		return agg.Columns{agg.Key(&r.Country, &s.Country), agg.Sum(&r.Revenue, &s.Total)}
+//	})
 func Sum[K any, V Summable](in Dataset[KV[K, V]], opts ...Option) Dataset[KV[K, V]] {
 	return Dataset[KV[K, V]]{d: in.d.foldValues("Sum", reflect.TypeFor[KV[K, V]](), opts)}
 }
 
 // Min returns the smallest of each key's values.
+//
+// Min is the older form, and keeps working. In new code, use [Summarize] with [agg.Min]:
+//
+//	engine.Summarize(sales, func(s *sale, r *report) agg.Columns {
+//		return agg.Columns{agg.Key(&r.Country, &s.Country), agg.Min(&r.Smallest, &s.Total)}
+//	})
 func Min[K any, V Orderable](in Dataset[KV[K, V]], opts ...Option) Dataset[KV[K, V]] {
 	return Dataset[KV[K, V]]{d: in.d.foldValues("Min", reflect.TypeFor[KV[K, V]](), opts)}
 }
 
 // Max returns the greatest of each key's values. NaN is greater than any number.
+//
+// Max is the older form, and keeps working. In new code, use [Summarize] with [agg.Max]:
+//
+//	engine.Summarize(sales, func(s *sale, r *report) agg.Columns {
+//		return agg.Columns{agg.Key(&r.Country, &s.Country), agg.Max(&r.Largest, &s.Total)}
+//	})
 func Max[K any, V Orderable](in Dataset[KV[K, V]], opts ...Option) Dataset[KV[K, V]] {
 	return Dataset[KV[K, V]]{d: in.d.foldValues("Max", reflect.TypeFor[KV[K, V]](), opts)}
 }
@@ -51,6 +69,12 @@ func (in dataset) foldValues(op string, kv reflect.Type, opts []Option) dataset 
 }
 
 // Mean returns the arithmetic mean of each key's values. The mean is a float64, even for Decimals.
+//
+// Mean is the older form, and keeps working. In new code, use [Summarize] with [agg.Mean]:
+//
+//	engine.Summarize(sales, func(s *sale, r *report) agg.Columns {
+//		return agg.Columns{agg.Key(&r.Country, &s.Country), agg.Mean(&r.Average, &s.Total)}
+//	})
 func Mean[K any, V Summable](in Dataset[KV[K, V]], opts ...Option) Dataset[KV[K, float64]] {
 	return Dataset[KV[K, float64]]{d: in.d.mean(reflect.TypeFor[KV[K, V]](), reflect.TypeFor[KV[K, float64]](), opts)}
 }

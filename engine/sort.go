@@ -13,7 +13,7 @@ import (
 // and so of a part file, come before those of the next one. Equal records keep their order in the input.
 //
 // A sample decides how the records are spread over the partitions. If the input files have more than 64 MiB, the operators between the last
-// shuffle and SortBy may run a second time on the sampled part, which is less than a quarter: see docs/guide/data.md#sort.
+// shuffle and SortBy may run a second time on the sampled part, which is less than a quarter: see docs/reference/execution.md#sort.
 // A long run of equal records may span several partitions.
 func SortBy[T any](in Dataset[T], orders ...Order[T]) Dataset[T] {
 	return Dataset[T]{d: in.d.sortBy(reflect.TypeFor[T](), criteriaOf(orders))}

@@ -14,7 +14,7 @@ import (
 )
 
 // Duplicates groups texts that match, directly or through other texts. It returns each key but the smallest of its group, with that
-// smallest key as the value. So engine.AntiJoin with the result keeps one record of each group. Different texts need different keys,
+// smallest key as the value. So engine.AntiJoinOn with the result's Key keeps one record of each group. Different texts need different keys,
 // which may be of any type, and are ordered as by engine.Asc.
 //
 // No text is shuffled, only its key, once for each band. The work is linear in the size of a group, which need not fit into memory.

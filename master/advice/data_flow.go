@@ -54,7 +54,7 @@ func (a *analysis) grouped(f *figures, taskTime float64) *report.Advice {
 	for _, id := range f.inputs() {
 		if group := a.operators[id]; group.Op == "GroupByKey" {
 			return say("fold", f.ID, 0, "%s sends %s records through the shuffle, and %s come out. If its function adds them up, counts them or keeps a few, "+
-				"use Reduce, Aggregate or Count, which fold most of them before the shuffle.", named(&group), units.Count(f.sum.rowsIn), units.Count(f.sum.rowsOut))
+				"use Summarize or Count, which fold most of them before the shuffle.", named(&group), units.Count(f.sum.rowsIn), units.Count(f.sum.rowsOut))
 		}
 	}
 	return nil

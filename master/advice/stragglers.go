@@ -97,7 +97,7 @@ func (a *analysis) oneKey(f *figures) *report.Advice {
 				percent(key.Share), key.Key, f.plan.Stripes, f.took(), f.ID, duration(f.medianTime), named(&f.root))
 		}
 		if f.lags || f.size() == 1 && f.elapsed > 2*matters*a.total && key.Share > 0.4 {
-			remedy := fmt.Sprintf("If they can be folded, use Reduce, Aggregate or Count in place of %s: they fold before the shuffle. "+
+			remedy := fmt.Sprintf("If they can be folded, use Summarize or Count in place of %s: they fold before the shuffle. "+
 				"Otherwise add something to the key that divides its records", named(&exchange))
 			if f.root.Kind == "join" && f.root.Op != "CoGroup" {
 				remedy = fmt.Sprintf("Several tasks share a key of %s, unless --partitions is set, a Checkpoint or a Sample follows, one task has written all "+

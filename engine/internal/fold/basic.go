@@ -250,5 +250,5 @@ func tooLarge[E number](sum, v E) {
 	if unsafe.Sizeof(v) < 8 {
 		wider = "int64"
 	}
-	panic(fmt.Sprintf("the sum of %v and %v does not fit in %T: Map the values to a wider type first, such as %s, or use Reduce with a function of your own", sum, v, v, wider))
+	panic(fmt.Sprintf("the sum of %v and %v does not fit in %T: Map the values to a wider type first, such as %s, or use agg.Fold with your own aggregator", sum, v, v, wider))
 }
