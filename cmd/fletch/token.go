@@ -22,7 +22,7 @@ func tokenCreateCommand() *cli.Command {
 		Description: `NAME is the person or program that gets the token. Write the token to a file that only its user
 can read, and name the file with --secret or FLETCH_SECRET:
 
-  fletch token create ann --role submit > token`,
+  (umask 077; fletch token create ann --role submit > token)`,
 	}, func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
 		text, err := cluster.CreateToken(ctx, c.Args().First(), role, valid)
 		if err == nil {

@@ -56,7 +56,8 @@ func exists(mode plan.Mode) Option {
 
 // CopyOf says that the output is a copy of another one, all of which the job reads: for example, in fewer and larger files. The copy takes
 // over the original's consumed files, positions and names of runs, so the jobs that have appended to the original can continue with it. With
-// Replace, original may be the output itself. The job then fails if anything is appended while it runs.
+// Replace, original may be the output itself. The job then fails if anything is appended while it runs, and columns that the record type
+// omits are lost.
 func CopyOf(original string) Option {
 	return func(o *options) {
 		if original == "" {

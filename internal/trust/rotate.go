@@ -13,7 +13,7 @@ func (s *Secret) Rotated() (after *Secret, done string, err error) {
 	}
 	if i := slices.IndexFunc(others, func(k *key) bool { return k.state == next }); i >= 0 {
 		keys := append([]*key{others[i].as("")}, slices.Delete(slices.Clone(others), i, i+1)...)
-		return &Secret{append(keys, first.as(old)), s.ca}, "made the new key prove, while the old one is still accepted", nil
+		return &Secret{append(keys, first.as(old)), s.ca}, "switched to the new key; the old one is still accepted", nil
 	}
 	k, err := randomKey()
 	if err != nil {
