@@ -2,7 +2,7 @@ package dashboard
 
 import "net/http"
 
-// Page serves the page's files. The page asks for everything else below api/v1/, as docs/guide/api.md describes it.
+// Page serves the page's files. The page asks for everything else below api/v1/, as docs/reference/api.md describes it.
 func Page() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /{$}", file("text/html; charset=utf-8", func() ([]byte, error) {

@@ -29,7 +29,7 @@ import (
 	"fletch/serve"
 )
 
-// web serves the dashboard and its API, which docs/guide/api.md describes. Each request corresponds to a gRPC method, and has
+// web serves the dashboard and its API, which docs/reference/api.md describes. Each request corresponds to a gRPC method, and has
 // the same access rules. A follower forwards requests to the leader.
 type web struct {
 	*clusterServer

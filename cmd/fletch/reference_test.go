@@ -19,14 +19,14 @@ import (
 	"fletch/plugins/build"
 )
 
-var update = flag.Bool("update", false, "write docs/reference.md and the chart's settings.yaml again")
+var update = flag.Bool("update", false, "write docs/reference/settings.md and the chart's settings.yaml again")
 
 const (
 	repository    = "../.."
-	referencePage = repository + "/docs/reference.md"
+	referencePage = repository + "/docs/reference/settings.md"
 )
 
-// TestReference generates docs/reference.md from the commands' flags and the metrics' declarations, and fails if the
+// TestReference generates docs/reference/settings.md from the commands' flags and the metrics' declarations, and fails if the
 // page in the repository differs.
 func TestReference(t *testing.T) {
 	var page strings.Builder
@@ -45,7 +45,7 @@ func TestReference(t *testing.T) {
 	if string(stored) == page.String() {
 		return
 	}
-	t.Error("docs/reference.md is out of date: run go generate ./cmd/fletch")
+	t.Error("docs/reference/settings.md is out of date: run go generate ./cmd/fletch")
 	for line := range strings.Lines(page.String()) {
 		if !strings.Contains(string(stored), line) {
 			t.Logf("it lacks: %s", line)
@@ -62,7 +62,7 @@ This page lists every flag, environment variable, configuration key and Promethe
 A flag overrides its variable, and a variable overrides the configuration file. The file is TOML or YAML, depending on its suffix. The key
 ` + "`worker.memory` is `memory` in the section `[worker]`. Sizes are written like `512MiB` or `2GB`, and durations like `500ms`, `10s` or `2h`." + `
 Lists are separated by commas; in the file they may also be arrays. If ` + "`$XDG_STATE_HOME` is unset, it is `~/.local/state`." + `
-[Records that fail](guide/jobs.md#records-that-fail) explains the quarantine.
+[Records that fail](../guide/jobs.md#records-that-fail) explains the quarantine.
 `
 
 // sectionTitles has the heading for each section of the configuration file.
@@ -73,7 +73,7 @@ var sectionTitles = map[string]string{
 // flaglessVariables describes the variables that have no flag, and so no help text.
 var flaglessVariables = map[string]string{
 	build.RootEnv:      "build jobs with Fletch's sources from this directory, whatever the job's `go.mod` says",
-	failpoint.Variable: "for tests only: a directory of [failpoints](testing.md) that can crash a master or worker",
+	failpoint.Variable: "for tests only: a directory of [failpoints](../internals/testing.md#failpoints) that can crash a master or worker",
 	local.StatusEnv:    "set by `fletch run`: the file descriptor to which the job's process reports its outputs and its exit code",
 }
 
@@ -159,8 +159,8 @@ func writeSettings(t *testing.T, page *strings.Builder, a *cli.App) {
 			t.Errorf("%s has no flag: describe it in flaglessVariables", name)
 		}
 	}
-	page.WriteString("\nFletch also reads the standard variables of [object stores](guide/stores.md#credentials), " +
-		"[proxies](guide/files.md#files-on-web-servers) and\n[OpenTelemetry](guide/dashboard.md#for-other-tools).\n")
+	page.WriteString("\nFletch also reads the standard variables of [object stores](../guide/stores.md#credentials), " +
+		"[proxies](../guide/files.md#files-on-web-servers) and\n[OpenTelemetry](../guide/dashboard.md#for-other-tools).\n")
 }
 
 func writeRun(page *strings.Builder, run *cli.Command) {
