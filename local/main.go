@@ -216,10 +216,7 @@ func (p *prepared) explain(w io.Writer) error {
 	if p.config.JSON {
 		e := json.NewEncoder(terminal.JSON(w))
 		e.SetIndent("", "  ")
-		return e.Encode(struct {
-			Graph  *plan.Graph  `json:"graph"`
-			Stages []plan.Stage `json:"stages"`
-		}{p.graph, p.stages})
+		return e.Encode(report.Plan{Graph: p.graph, Stages: p.stages})
 	}
 	_, err := io.WriteString(w, terminal.Lines(planner.Explain(p.graph, p.plan, plan.Facts{Splits: p.splits, Partitions: p.config.Partitions})))
 	return err

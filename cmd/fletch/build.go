@@ -67,11 +67,14 @@ func buildJob(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return printJSON(c.App.Writer, struct {
-		File   string `json:"file"`
-		Bytes  int64  `json:"bytes"`
-		SHA256 string `json:"sha256"`
-	}{out, size, sum})
+	return printJSON(c.App.Writer, buildJSON{File: out, Bytes: size, SHA256: sum})
+}
+
+// buildJSON is what fletch build --json prints.
+type buildJSON struct {
+	File   string `json:"file"`
+	Bytes  int64  `json:"bytes"`
+	SHA256 string `json:"sha256"`
 }
 
 // pack writes a built job to a file, which appears only when it is complete.

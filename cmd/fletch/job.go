@@ -124,6 +124,12 @@ func jobLogsCommand() *cli.Command {
 		}})
 }
 
+// explainJSON is what fletch job explain --json prints.
+type explainJSON struct {
+	ID   string `json:"id"`
+	Plan string `json:"plan"`
+}
+
 func jobExplainCommand() *cli.Command {
 	var out output
 	return clientCommand(&cli.Command{Name: "explain", Usage: "print a job's plan", ArgsUsage: "ID", Description: abbreviated},
@@ -137,7 +143,7 @@ func jobExplainCommand() *cli.Command {
 				return err
 			}
 			if out.json {
-				return printJSON(c.App.Writer, map[string]string{"id": j.ID, "plan": text})
+				return printJSON(c.App.Writer, explainJSON{ID: j.ID, Plan: text})
 			}
 			_, err = fmt.Fprint(c.App.Writer, terminal.Lines(text))
 			return err

@@ -59,6 +59,11 @@ func (s *submitSettings) section() config.Section {
 	}}
 }
 
+// detachJSON is what fletch submit --detach --json prints.
+type detachJSON struct {
+	ID string `json:"id"`
+}
+
 func submitCommand() *cli.Command {
 	var s submitSettings
 	var v viewer
@@ -101,7 +106,7 @@ Example:
 			case err != nil:
 				return err
 			case detach && v.json:
-				return printJSON(c.App.Writer, map[string]string{"id": id})
+				return printJSON(c.App.Writer, detachJSON{ID: id})
 			case detach:
 				_, err := fmt.Fprintln(c.App.Writer, id)
 				return err

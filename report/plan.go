@@ -1,0 +1,9 @@
+package report
+
+import "fletch/internal/plan"
+
+// Plan is what a job prints with --explain and --json.
+type Plan struct {
+	Graph  *plan.Graph  `json:"graph"`
+	Stages []plan.Stage `json:"stages"`
+}
