@@ -201,8 +201,8 @@ linters:
             - { pkg: "net", desc: "storage/object and the packages of the stores have the network: every job's plugin carries this package" }
         format:
           list-mode: lax
-          files: ["${config-path}/format/**", "!$test"]
-          allow: [fletch/connector$, fletch/internal/subprocess, fletch/internal/backoff, fletch/internal/dirstore, fletch/internal/plan$, fletch/internal/convert, fletch/internal/keyset, fletch/internal/mask, fletch/internal/vended, fletch/internal/stamps, fletch/internal/timetext, fletch/internal/units, fletch/fault, fletch/engine, fletch/storage, fletch/format]
+          files: ["${config-path}/format/**", "${config-path}/internal/probe/**", "!$test"]
+          allow: [fletch/internal/probe, fletch/connector$, fletch/internal/subprocess, fletch/internal/backoff, fletch/internal/dirstore, fletch/internal/plan$, fletch/internal/convert, fletch/internal/keyset, fletch/internal/mask, fletch/internal/vended, fletch/internal/stamps, fletch/internal/timetext, fletch/internal/units, fletch/fault, fletch/engine, fletch/storage, fletch/format]
           deny:
             - { pkg: fletch, desc: "a format is built on engine and storage" }
         connector:
@@ -210,7 +210,7 @@ linters:
           files: ["${config-path}/connector/*.go", "!$test"]
           allow: [fletch/internal/lease, fletch/internal/plan$, fletch/fault, fletch/engine]
           deny:
-            - { pkg: fletch, desc: "package connector is built on the engine alone; worker/steps calls what it declares" }
+            - { pkg: fletch, desc: "package connector is built on the engine alone; internal/steps calls what it declares" }
         connectortest:
           list-mode: lax
           files: ["${config-path}/connector/connectortest/**", "!$test"]
@@ -226,34 +226,34 @@ linters:
             - { pkg: "net", desc: "the packages of the stores have the network" }
         checkpoint:
           list-mode: lax
-          files: ["${config-path}/worker/internal/checkpoint/**", "!$test"]
+          files: ["${config-path}/internal/checkpoint/**", "!$test"]
           allow: [fletch/fault, fletch/engine/batch, fletch/internal/plan$, fletch/storage$]
           deny:
             - { pkg: fletch, desc: "checkpoints are frames in a folder: every job's plugin carries this package" }
         attempt:
           list-mode: lax
           files: ["${config-path}/worker/attempt/**", "!$test"]
-          allow: [fletch/worker/internal/checkpoint, fletch/internal/ratelimit, fletch/internal/readcount, fletch/worker/internal/saved, fletch/internal/failpoint, fletch/internal/machine, fletch/internal/plan$, fletch/internal/planner$, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
+          allow: [fletch/internal/checkpoint, fletch/internal/ratelimit, fletch/internal/readcount, fletch/worker/internal/saved, fletch/internal/failpoint, fletch/internal/machine, fletch/internal/plan$, fletch/internal/planner$, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
           deny:
             - { pkg: fletch, desc: "an attempt joins engine, shuffle and storage, and knows nothing above" }
         worker:
           list-mode: lax
-          files: ["${config-path}/worker/**", "!$test"]
-          allow: [fletch/internal/dirstore, fletch/internal/lease, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/readcount, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/durable, fletch/internal/queue, fletch/internal/trust, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planner/current, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped, fletch/internal/credentials, fletch/internal/units]
+          files: ["${config-path}/worker/**", "${config-path}/internal/steps/**", "${config-path}/internal/runs/**", "${config-path}/internal/checkpoint/**", "${config-path}/cmd/fletch/internal/checkpoints/**", "!$test"]
+          allow: [fletch/internal/steps, fletch/internal/runs, fletch/internal/checkpoint, fletch/internal/dirstore, fletch/internal/lease, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/readcount, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/durable, fletch/internal/queue, fletch/internal/trust, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planner/current, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped, fletch/internal/credentials, fletch/internal/units]
           deny:
             - { pkg: fletch, desc: "master and worker meet in api" }
         master:
           list-mode: lax
-          files: ["${config-path}/master/**", "!$test"]
-          allow: [fletch/internal/kube, fletch/internal/machine, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/internal/backoff, fletch/internal/flock, fletch/internal/durable, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/internal/plan$, fletch/internal/planner, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
+          files: ["${config-path}/master/**", "${config-path}/internal/advice/**", "${config-path}/internal/planning/**", "!$test"]
+          allow: [fletch/internal/advice, fletch/internal/planning, fletch/internal/kube, fletch/internal/machine, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/internal/backoff, fletch/internal/flock, fletch/internal/durable, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/internal/plan$, fletch/internal/planner, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
           deny:
             - { pkg: fletch, desc: "the master sees plans, never a worker's code or a record" }
             - { pkg: "plugin", desc: "the master never opens a plugin" }
             - { pkg: "github.com/apache/arrow", desc: "the master never sees a record" }
         decisions:
           list-mode: lax
-          files: ["${config-path}/master/state/**", "${config-path}/master/schedule/**", "${config-path}/master/lead/**", "${config-path}/master/planning/**", "!$test"]
-          allow: [fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/fault, fletch/internal/plan$, fletch/internal/planner, fletch/master/planning, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/api]
+          files: ["${config-path}/master/state/**", "${config-path}/master/schedule/**", "${config-path}/master/lead/**", "${config-path}/internal/planning/**", "!$test"]
+          allow: [fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/fault, fletch/internal/plan$, fletch/internal/planner, fletch/internal/planning, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/api]
           deny:
             - { pkg: fletch, desc: "the replicated state and the scheduler know no other part of the master" }
             - { pkg: "net", desc: "this package is pure: facts and time arrive as arguments" }
@@ -265,20 +265,20 @@ linters:
             - { pkg: "golang.org/x/sync", desc: "this package is pure: facts and time arrive as arguments" }
         one-planner:
           list-mode: lax
-          files: ["${config-path}/master/**", "!${config-path}/master/planning/**", "!${config-path}/master/state/legacy.go", "!$test"]
+          files: ["${config-path}/master/**", "${config-path}/internal/advice/**", "!${config-path}/master/state/legacy.go", "!$test"]
           deny:
-            - { pkg: fletch/internal/planner, desc: "the leader plans in master/planning, and its commands carry the results" }
+            - { pkg: fletch/internal/planner, desc: "the leader plans in internal/planning, and its commands carry the results" }
         no-planner:
           list-mode: lax
           files: ["${config-path}/master/state/**", "${config-path}/master/schedule/**", "${config-path}/master/replica/**", "${config-path}/master/journal/**", "!$test"]
           allow: [fletch/internal/planner/frozen]
           deny:
-            - { pkg: fletch/master/planning, desc: "applying a command must not depend on the build" }
+            - { pkg: fletch/internal/planning, desc: "applying a command must not depend on the build" }
             - { pkg: fletch/internal/planner, desc: "only the frozen rules may decide what a command does" }
         local:
           list-mode: lax
           files: ["${config-path}/local/**", "!$test"]
-          allow: [fletch/internal/rerun, fletch/internal/lease, fletch/internal/failpoint, fletch/master/advice, fletch/internal/outage, fletch/internal/units, fletch/internal/ratelimit, fletch/internal/plan$, fletch/internal/planner$, fletch/master/planning, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/worker/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/flock]
+          allow: [fletch/internal/rerun, fletch/internal/lease, fletch/internal/failpoint, fletch/internal/advice, fletch/internal/outage, fletch/internal/units, fletch/internal/ratelimit, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planning, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/internal/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/flock]
           deny:
             - { pkg: fletch, desc: "local is the engine without a cluster" }
             - { pkg: "github.com/urfave/cli", desc: "local stays small, as every job's plugin carries it" }
@@ -287,7 +287,7 @@ linters:
         simulator:
           list-mode: lax
           files: ["${config-path}/test/sim/**", "!$test"]
-          allow: [fletch/internal/ratelimit, fletch/fault, fletch/internal/plan$, fletch/master/planning, fletch/master/state, fletch/master/schedule, fletch/master/lead, fletch/master/journal, fletch/api]
+          allow: [fletch/internal/ratelimit, fletch/fault, fletch/internal/plan$, fletch/internal/planning, fletch/master/state, fletch/master/schedule, fletch/master/lead, fletch/master/journal, fletch/api]
           deny:
             - { pkg: fletch, desc: "the simulator runs what decides, and simulates the rest" }
             - { pkg: "net", desc: "a schedule follows from its seed alone" }
@@ -295,13 +295,13 @@ linters:
             - { pkg: "sync", desc: "a schedule follows from its seed alone" }
         plugins:
           list-mode: lax
-          files: ["${config-path}/plugins/**", "!${config-path}/plugins/open/**", "!${config-path}/plugins/host/**", "!${config-path}/plugins/describe/**", "!$test"]
+          files: ["${config-path}/plugins/**", "!${config-path}/plugins/open/**", "!${config-path}/plugins/host/**", "!$test"]
           allow: [fletch/internal/failpoint, fletch/internal/durable, fletch$, fletch/fault, fletch/plugins$, fletch/plugins/source]
           deny:
-            - { pkg: fletch, desc: "plugins knows how jobs are built, not what they do; plugins/open, plugins/host and plugins/describe run their code" }
+            - { pkg: fletch, desc: "plugins knows how jobs are built, not what they do; plugins/open, plugins/host and internal/describe run their code" }
         describe:
           list-mode: lax
-          files: ["${config-path}/plugins/describe/**", "!$test"]
+          files: ["${config-path}/internal/describe/**", "!$test"]
           allow: [fletch/internal/credentials, fletch/internal/machine, fletch/internal/mask, fletch/internal/plan$, fletch/fault, fletch/engine$, fletch/storage$, fletch/api]
           deny:
             - { pkg: fletch, desc: "describe asks a job for its graph, and knows nothing of clients, masters or workers" }
@@ -330,8 +330,8 @@ linters:
             - { pkg: fletch, desc: "a report is made from facts, not by what runs the job" }
         client:
           list-mode: lax
-          files: ["${config-path}/client/**", "!$test"]
-          allow: [fletch/internal/rerun, fletch/internal/backoff, fletch/internal/trust, fletch/internal/plan$, fletch/fault, fletch/engine/plan, fletch/report, fletch/client, fletch/api, fletch/internal/shipped, fletch/internal/mask, fletch/plugins/describe, fletch/plugins$, fletch/storage$]
+          files: ["${config-path}/client/**", "${config-path}/internal/upload/**", "!$test"]
+          allow: [fletch/internal/upload, fletch/internal/rerun, fletch/internal/backoff, fletch/internal/trust, fletch/internal/plan$, fletch/fault, fletch/engine/plan, fletch/report, fletch/client, fletch/api, fletch/internal/shipped, fletch/internal/mask, fletch/internal/describe, fletch/plugins$, fletch/storage$]
           deny:
             - { pkg: fletch, desc: "a client knows the masters' api and the files of jobs, not how masters and workers work" }
 
@@ -402,7 +402,7 @@ linters:
       - linters: [errcheck]
         source: defer .*\.Close\(\)
       - linters: [forbidigo]
-        path-except: ^(master/(state|schedule|lead|planning)|test/sim)/
+        path-except: ^(master/(state|schedule|lead)|internal/planning|test/sim)/
       - linters: [forbidigo]
         text: the plan describes the stages
         path-except: ^master/(state|schedule)/

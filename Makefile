@@ -71,7 +71,7 @@ fmt: ## Format the code
 
 lint: ## Check formatting, the linters' rules and that go.mod is tidy
 	for module in $(MODULES); do (cd $$module && $(LINTER) run && go mod tidy -diff); done
-	! grep -rnE '^\s*go (func\b|[[:alnum:]_.]+\()' --include='*.go' --exclude='*_test.go' master/state master/planning master/schedule master/lead test/sim || \
+	! grep -rnE '^\s*go (func\b|[[:alnum:]_.]+\()' --include='*.go' --exclude='*_test.go' master/state internal/planning master/schedule master/lead test/sim || \
 		{ echo 'state, planning, schedule, lead and the simulator start no goroutines'; exit 1; }
 
 # Randomized tests get a fixed seed, so that they fail only because of a change.
@@ -135,7 +135,7 @@ race-cluster:
 
 race-services: engine/call_test.go connector/postgres/locks_test.go
 	@$(RACE) -p=1 -skip=$(BULK) -run $(call TESTS_IN,engine/call*_test.go internal/ratelimit/*_test.go) ./engine ./internal/ratelimit
-	$(RACE) -p=1 -skip=$(BULK) ./worker/internal/saved ./worker/steps ./engine/httpcall ./connector ./connector/connectortest
+	$(RACE) -p=1 -skip=$(BULK) ./worker/internal/saved ./internal/steps ./engine/httpcall ./connector ./connector/connectortest
 	@$(RACE) -tags=integration -run $(call TESTS_IN,connector/postgres/locks_test.go) ./connector/postgres
 
 safeguards: ## Show for each safeguard which test fails without it

@@ -8,11 +8,11 @@ import (
 	"path/filepath"
 
 	"fletch/api"
-	"fletch/client/upload"
 	"fletch/fault"
+	"fletch/internal/describe"
 	"fletch/internal/mask"
+	"fletch/internal/upload"
 	"fletch/plugins"
-	"fletch/plugins/describe"
 	"fletch/report"
 )
 

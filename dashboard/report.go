@@ -12,7 +12,7 @@ import (
 	"html/template"
 	"io"
 
-	"fletch/master/advice"
+	"fletch/internal/advice"
 )
 
 // place is where the journal goes into the page.

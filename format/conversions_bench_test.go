@@ -11,7 +11,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 	"fletch/storage/storagetest"
 )
 

@@ -19,7 +19,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 	"fletch/storage/storagetest"
 )
 

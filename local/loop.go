@@ -14,11 +14,11 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/fault"
+	"fletch/internal/advice"
 	"fletch/internal/machine"
 	"fletch/internal/mask"
 	"fletch/internal/plan"
-	"fletch/master/advice"
-	"fletch/master/planning"
+	"fletch/internal/planning"
 	"fletch/master/schedule"
 	"fletch/master/state"
 	"fletch/report"

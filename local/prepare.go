@@ -18,12 +18,12 @@ import (
 	"fletch/internal/lease"
 	"fletch/internal/mask"
 	"fletch/internal/plan"
+	"fletch/internal/planning"
 	"fletch/internal/rerun"
-	"fletch/master/planning"
+	"fletch/internal/steps"
 	"fletch/master/state"
 	"fletch/report"
 	"fletch/storage"
-	"fletch/worker/steps"
 )
 
 // prepared is a job that is planned as far as its graph and inputs allow. No output is open yet.

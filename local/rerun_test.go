@@ -25,7 +25,7 @@ import (
 	"fletch/format/arrowio"
 	"fletch/format/textio"
 	"fletch/internal/plan"
-	"fletch/master/planning"
+	"fletch/internal/planning"
 	"fletch/master/state"
 	"fletch/shuffle"
 	"fletch/storage"

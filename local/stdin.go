@@ -13,8 +13,8 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/plan"
+	"fletch/internal/steps"
 	"fletch/storage"
-	"fletch/worker/steps"
 )
 
 // stdinUse lets only one job read standard input. A second one would silently find it empty.

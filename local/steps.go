@@ -13,11 +13,11 @@ import (
 	"fletch/internal/backoff"
 	"fletch/internal/mask"
 	"fletch/internal/plan"
+	"fletch/internal/planning"
+	"fletch/internal/steps"
 	"fletch/internal/terminal"
-	"fletch/master/planning"
 	"fletch/master/state"
 	"fletch/storage"
-	"fletch/worker/steps"
 )
 
 // ownFiles makes a job's outputs of files belong to this process. The map gets each of them, by sink, when it has begun. The part for standard

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"fletch/master/advice"
+	"fletch/internal/advice"
 	"fletch/master/archive"
 	"fletch/master/journal"
 	"fletch/master/state"

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/master/advice"
+	"fletch/internal/advice"
 	"fletch/master/archive"
 	"fletch/report"
 )

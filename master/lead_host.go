@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"fletch/internal/failpoint"
+	"fletch/internal/planning"
 	"fletch/master/lead"
-	"fletch/master/planning"
 	"fletch/master/state"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/planning"
 	"fletch/internal/trust"
-	"fletch/master/planning"
 	"fletch/master/replica"
 	"fletch/master/state"
 	"fletch/master/view"

@@ -14,8 +14,8 @@ import (
 	"fletch/api"
 	"fletch/fault"
 	"fletch/internal/plan"
+	"fletch/internal/planning"
 	"fletch/internal/trust"
-	"fletch/master/planning"
 	"fletch/master/state"
 )
 

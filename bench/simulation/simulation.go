@@ -23,13 +23,13 @@ import (
 	"fletch/engine/coro"
 	"fletch/internal/machine"
 	"fletch/internal/plan"
-	"fletch/master/planning"
+	"fletch/internal/planning"
+	"fletch/internal/steps"
 	"fletch/master/schedule"
 	"fletch/master/state"
 	"fletch/shuffle"
 	"fletch/storage"
 	"fletch/worker/attempt"
-	"fletch/worker/steps"
 )
 
 const (

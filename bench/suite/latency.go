@@ -12,8 +12,8 @@ import (
 
 	"fletch/bench/report"
 	"fletch/client"
+	"fletch/internal/describe"
 	"fletch/plugins"
-	"fletch/plugins/describe"
 	rep "fletch/report"
 )
 

@@ -15,8 +15,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/fletch/launch"
+	"fletch/internal/describe"
 	"fletch/local"
-	"fletch/plugins/describe"
 )
 
 func runCommand() *cli.Command {

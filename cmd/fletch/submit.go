@@ -11,18 +11,18 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/client/upload"
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/launch"
 	"fletch/cmd/fletch/userdir"
 	"fletch/fault"
+	"fletch/internal/describe"
 	"fletch/internal/mask"
 	"fletch/internal/plan"
 	"fletch/internal/terminal"
+	"fletch/internal/upload"
 	"fletch/local"
 	"fletch/master/state"
 	"fletch/plugins"
-	"fletch/plugins/describe"
 	"fletch/report"
 )
 

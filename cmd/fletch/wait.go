@@ -12,9 +12,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/client/upload"
 	"fletch/cmd/fletch/config"
 	"fletch/internal/terminal"
+	"fletch/internal/upload"
 	"fletch/local"
 	"fletch/report"
 )

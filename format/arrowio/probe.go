@@ -11,7 +11,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/input"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 	"fletch/storage"
 )
 

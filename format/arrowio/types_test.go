@@ -11,7 +11,7 @@ import (
 	flatbuffers "github.com/google/flatbuffers/go"
 
 	"fletch/format/internal/input/inputtest"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 	"fletch/storage/storagetest"
 )
 

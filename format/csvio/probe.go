@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 // Open implements probe.Format. The options must include Delimiter.

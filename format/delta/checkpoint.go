@@ -15,7 +15,7 @@ import (
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/table"
 	"fletch/format/parquetio"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 // maxOpenParts is how many files of a checkpoint are read at once. Each may take probe.Share.

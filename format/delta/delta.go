@@ -14,8 +14,8 @@ import (
 	"fletch/engine"
 	"fletch/engine/plan/where"
 	"fletch/format/internal/table"
-	"fletch/format/probe"
 	"fletch/format/source"
+	"fletch/internal/probe"
 )
 
 // Read returns the rows of the latest version of a table. name is the path or the URL of the directory that contains _delta_log. The fields

@@ -17,7 +17,7 @@ import (
 
 	"fletch/engine"
 	"fletch/format/parquetio"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 	"fletch/local"
 )
 

@@ -16,8 +16,8 @@ import (
 	"fletch/engine/plan/where"
 	"fletch/format/iceberg/internal/catalog"
 	"fletch/format/internal/table"
-	"fletch/format/probe"
 	"fletch/format/source"
+	"fletch/internal/probe"
 )
 
 // Read returns the rows of a table. The fields of T find their columns as in parquetio.Read, by the names in the table's schema. name is one of:

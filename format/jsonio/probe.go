@@ -4,7 +4,7 @@ import (
 	"fletch/engine"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/lines"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 // Open implements probe.Format.

@@ -6,7 +6,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/plan"
 	"fletch/format/internal/parquet"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 // Open implements probe.Format.

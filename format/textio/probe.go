@@ -7,7 +7,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 // Open implements probe.Format.

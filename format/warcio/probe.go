@@ -3,7 +3,7 @@ package warcio
 import (
 	"fletch/engine"
 	"fletch/format/internal/lines"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 // Open implements probe.Format.

@@ -15,7 +15,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 	"fletch/storage/storagetest"
 )
 

@@ -15,8 +15,8 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/internal/plan"
+	"fletch/internal/planning"
 	"fletch/master/journal"
-	"fletch/master/planning"
 	"fletch/master/state"
 )
 

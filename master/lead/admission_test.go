@@ -7,7 +7,7 @@ import (
 
 	"fletch/api"
 	"fletch/internal/plan"
-	"fletch/master/planning"
+	"fletch/internal/planning"
 	"fletch/master/state"
 )
 

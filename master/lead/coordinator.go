@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/internal/planning"
 	"fletch/internal/ratelimit"
-	"fletch/master/planning"
 	"fletch/master/schedule"
 	"fletch/master/state"
 )

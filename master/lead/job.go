@@ -9,8 +9,8 @@ import (
 	"fletch/fault"
 	"fletch/internal/outage"
 	"fletch/internal/plan"
+	"fletch/internal/planning"
 	"fletch/internal/ratelimit"
-	"fletch/master/planning"
 	"fletch/master/state"
 )
 

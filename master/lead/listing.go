@@ -10,7 +10,7 @@ import (
 	"fletch/api"
 	"fletch/fault"
 	"fletch/internal/plan"
-	"fletch/master/planning"
+	"fletch/internal/planning"
 	"fletch/master/state"
 )
 

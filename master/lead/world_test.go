@@ -13,7 +13,7 @@ import (
 
 	"fletch/api"
 	"fletch/internal/plan"
-	"fletch/master/planning"
+	"fletch/internal/planning"
 	"fletch/master/state"
 )
 

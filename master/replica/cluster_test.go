@@ -16,7 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/internal/plan"
-	"fletch/master/planning"
+	"fletch/internal/planning"
 	"fletch/master/state"
 	"fletch/test/loopback"
 )

@@ -11,7 +11,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/plan"
-	"fletch/master/planning"
+	"fletch/internal/planning"
 	"fletch/master/state"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"fletch/internal/plan"
-	"fletch/master/planning"
+	"fletch/internal/planning"
 	"fletch/master/state"
 )
 

@@ -1,7 +1,7 @@
 package state_test
 
 import (
-	"fletch/master/planning"
+	"fletch/internal/planning"
 	"fletch/master/state"
 )
 

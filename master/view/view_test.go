@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"fletch/internal/plan"
-	"fletch/master/planning"
+	"fletch/internal/planning"
 	"fletch/master/state"
 	"fletch/report"
 )

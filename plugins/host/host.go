@@ -15,10 +15,10 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
+	"fletch/internal/describe"
 	"fletch/internal/failpoint"
 	"fletch/local"
 	"fletch/plugins"
-	"fletch/plugins/describe"
 	"fletch/plugins/open"
 	"fletch/worker/executor"
 )

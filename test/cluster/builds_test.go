@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"fletch/client"
-	"fletch/plugins/describe"
+	"fletch/internal/describe"
 	"fletch/report"
 	"fletch/test/harness"
 )

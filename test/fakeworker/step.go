@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"fletch/api"
+	"fletch/internal/steps"
 	"fletch/worker/executor"
-	"fletch/worker/steps"
 )
 
 // Perform performs a step with files in this process, as an executor does.

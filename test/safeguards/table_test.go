@@ -63,54 +63,54 @@ var table = []file{
 			"TestEveryFlippedBitIsFound shuffle.TestEveryFlippedByteIsFound shuffle.TestDamagedMemory shuffle/spill.TestFlippedBits"},
 		{"a stream that lacks frames", `if «wantFrames != uint64(frames) || wantRows != uint64(rows)» {`, "false", "TestStreamThatIsNotWhatWasWritten"},
 	}},
-	{"worker/internal/checkpoint/dir.go", []safeguard{
+	{"internal/checkpoint/dir.go", []safeguard{
 		{"a damaged index, seal or record", `case «crc32.Checksum(text, castagnoli) != sum»:`, "false", "TestEveryDamageIsFound"},
 	}},
-	{"worker/internal/checkpoint/piece.go", []safeguard{
+	{"internal/checkpoint/piece.go", []safeguard{
 		{"a piece under another name", `return «x.Name == name» && `, "true", "TestEveryDamageIsFound"},
 		{"a piece that only its own run may use", `«!p.index.Reusable»`, "false", "TestPieceThatIsNotReusable"},
 	}},
-	{"worker/internal/checkpoint/seal.go", []safeguard{
+	{"internal/checkpoint/seal.go", []safeguard{
 		{"a damaged copy of a quarantine", `«sum != part.CRC32C»`, "false", "TestDamagedQuarantine"},
 	}},
-	{"worker/internal/checkpoint/begin.go", []safeguard{
+	{"internal/checkpoint/begin.go", []safeguard{
 		{"an append after the resumed job was listed", `if «published» {`, "false", "TestAppendAfterListing"},
 		{"a commit while the resumed job begins", `«d.checkAsListed(ctx, &r)»; err != nil { // again`, "nil", "TestCommitDuringBegin"},
 	}},
-	{"worker/internal/checkpoint/commit.go", []safeguard{
+	{"internal/checkpoint/commit.go", []safeguard{
 		{"a resumed job that begins during a commit", `if err = «d.checkNotResumed(ctx, job)»; err == nil {`, "nil", "TestBeginDuringCommit"},
 		{"a late begin after a later run", `case «found.owner() == *r.Replaces» ||`, "true", "TestLateBeginSparesALaterRun"},
-		{"a commit that has failed in doubt", `} else if «refused(err)» {`, "true", "worker/steps.TestResumeAfterAFailedCommit"},
+		{"a commit that has failed in doubt", `} else if «refused(err)» {`, "true", "internal/steps.TestResumeAfterAFailedCommit"},
 	}},
-	{"worker/internal/checkpoint/cleanup.go", []safeguard{
+	{"internal/checkpoint/cleanup.go", []safeguard{
 		{"a resumed job that begins during a clean-up", `err != nil || «found.owner().Run == job» {`, "true", "TestRunDuringRemovalOfTheRecord"},
 		{"outputs count as published after a success", `«r.Runs = nil» //`, skipped, "TestRunAfterASuccessCommits"},
 	}},
-	{"worker/internal/runs/hold.go", []safeguard{
+	{"internal/runs/hold.go", []safeguard{
 		{"a decision after the listing", `if «r.decisions(c, t) != t.Seen» ||`, "false", "TestDecisionAfterTheListing"},
 		{"the removal of decided data", `if i >= 0 && «o.protected()» {`, "false", "local.TestLaterRunCompletesTheCommit"},
 		{"a run that another command has completed", `|| «r.Graph.Run.Finishes» && mine.Name`, "false", "local.TestRetryOfARunThatAnotherCommandHasCompleted"},
 		{"a complete run with leftovers", `r.Holder = nil; «r.Name != ""» ||`, "true", "local.TestResumeAfterAFailedCleanup"},
 	}},
-	{"worker/internal/runs/choose.go", []safeguard{
+	{"internal/runs/choose.go", []safeguard{
 		{"a second try beside a live one", `if «other == own || h.Turns && g.TakesTurns() || other.pendingIn(r.sinks())» ||`, "false", "TestTakeoverEndsTheOldHoldersSay"},
 		{"a second append without a name", "if «appended» {\n\t\t\treturn", "false", "local.TestCommandWithoutAName"},
 		{"a retry after a later result", `if «!named» && n.Replaces()`, "false", "local.TestRetryWithARecordOfItsOwn"},
 		{"a retry with another address", `if «mayBeOwn» &&`, "false", "local.TestTwoDestinationsUnderOneName"},
 	}},
-	{"worker/internal/runs/files.go", []safeguard{
+	{"internal/runs/files.go", []safeguard{
 		{"new files for only some outputs", `if «partial» &&`, "false", "local.TestPatternChangesDuringACommit"},
 	}},
-	{"worker/internal/runs/probe.go", []safeguard{
+	{"internal/runs/probe.go", []safeguard{
 		{"two outputs with one history", `if «len(stores) < 2» {`, "true", "local.TestOneDestinationUnderTwoNames"},
 	}},
 	{"engine/internal/operator/call/markers.go", []safeguard{
 		{"a new failure after the failures are written", `if «written» {`, "false", "local.TestFailuresAreCommittedFirst"},
 	}},
 	{"internal/dirstore/dirstore.go", []safeguard{
-		{"a swap of another value", `if err == nil && «!bytes.Equal(is, old)» {`, "false", "worker/internal/runs.TestSwapsInAFolder"},
+		{"a swap of another value", `if err == nil && «!bytes.Equal(is, old)» {`, "false", "internal/runs.TestSwapsInAFolder"},
 	}},
-	{"worker/steps/history.go", []safeguard{
+	{"internal/steps/history.go", []safeguard{
 		{"a commit whose answer was lost", `case err != nil || «h.Has(s.to.Update)»:`, "false", "local.TestOutageAtEachCall"},
 	}},
 	{"storage/new_files.go", []safeguard{
@@ -321,10 +321,10 @@ var table = []file{
 	{"master/plugins.go", []safeguard{
 		{"a link to a program that may change", `api.LeavePlugin(f, path, «f.Name() != plugins.ThisFile»)`, "true", "TestProgramIsNotLinked"},
 	}},
-	{"worker/steps/files.go", []safeguard{
+	{"internal/steps/files.go", []safeguard{
 		{"an output with hidden files", `if «contains(path, hidden) || contains(hidden, path)» {`, "false", "TestOutputsAvoidHiddenFiles"},
 	}},
-	{"worker/steps/commit.go", []safeguard{
+	{"internal/steps/commit.go", []safeguard{
 		{"a refusal after a try that may have committed", `return «!repeated» && `, "true", "TestResumeAfterAFailedCommit"},
 		{"new records without the list of their files", `&& «r.Graph.Consumes() == ""») {`, "false", "TestCommitNeedsTheConsumedFiles"},
 	}},
@@ -339,7 +339,7 @@ var table = []file{
 		{"a quarantine that another pass misses", `«alignPasses(p.Stages)»`, skipped, "master/state.TestPassesHaveTheSameTasks"},
 	}},
 	{"internal/planner/reuse.go", []safeguard{
-		{"a checkpoint of other rules", `if «r.rulesID != ""» {`, "false", "master/planning.TestCheckpointNamesItsRules"},
+		{"a checkpoint of other rules", `if «r.rulesID != ""» {`, "false", "internal/planning.TestCheckpointNamesItsRules"},
 		{"pieces of other slices or runs", `if «s.Grain != ""» {`, "false", "TestPiecesOfRuns"},
 		{"a checkpoint of other stages", `«seal.Layout != r.Layout(c)»`, "false", "TestCheckpointMustFit"},
 		{"checkpoints of two results of a volatile stage", `«r.Used[other].Origin != seal.Origin»`, "false", "TestCheckpointsMustAgree"},

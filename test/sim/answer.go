@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"fletch/internal/plan"
-	"fletch/master/planning"
+	"fletch/internal/planning"
 )
 
 // answer is the right result of a job.

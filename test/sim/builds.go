@@ -2,7 +2,7 @@ package sim
 
 import (
 	"fletch/internal/plan"
-	"fletch/master/planning"
+	"fletch/internal/planning"
 )
 
 // newPlanner returns the planner of a master's process. Half of them have rules of their own, as another build would. So a job is often planned

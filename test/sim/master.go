@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/internal/planning"
 	"fletch/master/lead"
-	"fletch/master/planning"
 	"fletch/master/state"
 )
 

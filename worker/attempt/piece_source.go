@@ -7,8 +7,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/coro"
+	"fletch/internal/checkpoint"
 	"fletch/internal/plan"
-	"fletch/worker/internal/checkpoint"
 )
 
 // pieceReader reads the pieces of some partitions. While its caller works on some frames, it already reads the next ones.

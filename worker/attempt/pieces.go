@@ -14,10 +14,10 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
+	"fletch/internal/checkpoint"
 	"fletch/internal/plan"
 	"fletch/internal/planner"
 	"fletch/shuffle"
-	"fletch/worker/internal/checkpoint"
 )
 
 // checkpoints is what the attempts of a job share about its checkpoint directory.

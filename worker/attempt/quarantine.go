@@ -14,9 +14,9 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/checkpoint"
 	"fletch/internal/plan"
 	"fletch/storage"
-	"fletch/worker/internal/checkpoint"
 )
 
 // findings is what the earlier runs of an attempt have found, and the next one leaves out.

@@ -15,7 +15,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/internal/ratelimit"
-	"fletch/worker/steps"
+	"fletch/internal/steps"
 )
 
 // description is the job as the agent has described it.

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"fletch/api"
-	"fletch/plugins/describe"
+	"fletch/internal/describe"
 	"fletch/test/harness"
 )
 

@@ -16,9 +16,9 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/plan"
+	"fletch/internal/steps"
 	"fletch/storage"
 	"fletch/worker/confine"
-	"fletch/worker/steps"
 )
 
 // listTimeout is how long listing a job's files may take.

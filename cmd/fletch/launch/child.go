@@ -18,8 +18,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/internal/credentials"
+	"fletch/internal/describe"
 	"fletch/local"
-	"fletch/plugins/describe"
 )
 
 // child is the running program of a job.

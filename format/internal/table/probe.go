@@ -9,7 +9,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/plan"
 	"fletch/format/internal/tablescan"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 // Probe implements probe.Table for a format. Its Snapshot.Scan is called several times.

@@ -20,8 +20,8 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/tablescan"
 	"fletch/format/parquetio"
-	"fletch/format/probe"
 	"fletch/format/source"
+	"fletch/internal/probe"
 	"fletch/storage"
 )
 

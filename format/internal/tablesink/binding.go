@@ -12,7 +12,7 @@ import (
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablescan"
 	"fletch/format/parquetio"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 // binding writes records as the columns of a table. The files lack the columns that the records lack. Only one task may use it.

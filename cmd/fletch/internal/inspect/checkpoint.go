@@ -9,11 +9,11 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"fletch/cmd/fletch/internal/checkpoints"
 	"fletch/engine/plan"
-	"fletch/format/probe"
 	"fletch/internal/convert"
+	"fletch/internal/probe"
 	"fletch/internal/units"
-	"fletch/worker/checkpoints"
 )
 
 // splitName returns the directory of a file, with the options of a store, and its name.

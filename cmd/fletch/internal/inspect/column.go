@@ -6,8 +6,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/format/probe"
 	"fletch/internal/convert"
+	"fletch/internal/probe"
 )
 
 // fieldOf returns what package batch makes of a column's Go type, which exists only as text.

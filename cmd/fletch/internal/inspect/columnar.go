@@ -10,7 +10,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 // describe finds the columns and rows of Parquet or Arrow files in their metadata.

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 
 	"fletch/format/csvio"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 // Config overrides what would be detected. Each field up to Records has the flag of its name.

@@ -10,7 +10,7 @@ import (
 	"strconv"
 
 	"fletch/format/csvio"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 	"fletch/internal/units"
 )
 

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"fletch/format/csvio"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 	"fletch/storage/content"
 )
 

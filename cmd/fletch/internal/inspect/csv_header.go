@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 // This file tells the rows of a table from comments, titles and headers.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"fletch/format/csvio"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 // databaseNull is the only word for no value that is hardly ever meant as text.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"fletch/format/csvio"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 // maxIntegerDigits is how many digits a spreadsheet or a float64 keeps. A longer number is more often an ID than an amount.

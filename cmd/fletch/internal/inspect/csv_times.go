@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"fletch/format/csvio"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 // timeTypeOf returns the type of values that are all dates or times, and otherwise that of strings.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"fletch/engine/plan/where"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 // addDirectories adds the columns whose values are in the names of directories, such as year=2026.

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
-	"fletch/format/probe"
 	"fletch/format/textio"
+	"fletch/internal/probe"
 	"fletch/storage"
 	"fletch/storage/content"
 )

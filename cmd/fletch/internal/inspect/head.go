@@ -14,8 +14,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/engine/batch/decimal"
-	"fletch/format/probe"
 	"fletch/internal/convert"
+	"fletch/internal/probe"
 )
 
 // Value is a record, or a value in one.

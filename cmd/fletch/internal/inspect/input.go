@@ -13,12 +13,12 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"fletch/cmd/fletch/internal/checkpoints"
 	"fletch/engine/plan"
-	"fletch/format/probe"
 	"fletch/format/textio"
 	"fletch/format/warcio"
+	"fletch/internal/probe"
 	"fletch/storage"
-	"fletch/worker/checkpoints"
 )
 
 // Input is what is known about a table, or about the files of a pattern.

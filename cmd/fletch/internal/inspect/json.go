@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"fletch/format/jsonio"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 	"fletch/storage/content"
 )
 

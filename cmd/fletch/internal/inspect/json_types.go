@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 const (

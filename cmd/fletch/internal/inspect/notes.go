@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/format/probe"
+	"fletch/internal/probe"
 	"fletch/internal/units"
 )
 

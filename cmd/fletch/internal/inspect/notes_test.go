@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 // values returns all records as JSON without the names of the columns.

@@ -12,7 +12,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/plan"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 )
 
 const (

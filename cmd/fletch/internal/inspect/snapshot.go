@@ -11,7 +11,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/delta"
 	"fletch/format/iceberg"
-	"fletch/format/probe"
+	"fletch/internal/probe"
 	"fletch/storage"
 )
 

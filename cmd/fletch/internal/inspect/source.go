@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"fletch/format/probe"
+	"fletch/internal/probe"
 	"fletch/internal/units"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"golang.org/x/text/width"
 
-	"fletch/format/probe"
+	"fletch/internal/probe"
 	"fletch/internal/units"
 )
 

@@ -3,8 +3,8 @@ package inspect
 import (
 	"reflect"
 
-	"fletch/format/probe"
 	"fletch/format/warcio"
+	"fletch/internal/probe"
 )
 
 // warcRecord returns the columns of warcio.Record.

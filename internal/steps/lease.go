@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"fletch/internal/plan"
+	"fletch/internal/runs"
 	"fletch/storage"
-	"fletch/worker/internal/runs"
 )
 
 // Hold is how a job holds what it has staged.

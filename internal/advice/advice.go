@@ -3,8 +3,6 @@
 // and terminals agree.
 //
 // The package is pure. Times are in microseconds after the job's submission, as in docs/format/journal.md.
-//
-// This package is not an API.
 package advice
 
 import (

@@ -7,8 +7,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/runs"
 	"fletch/storage"
-	"fletch/worker/internal/runs"
 )
 
 // stateKey is the key under which a connector stores the history of its destination.

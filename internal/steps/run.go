@@ -11,8 +11,8 @@ import (
 	"fletch/internal/dirstore"
 	"fletch/internal/failpoint"
 	"fletch/internal/plan"
+	"fletch/internal/runs"
 	"fletch/storage"
-	"fletch/worker/internal/runs"
 )
 
 // try is what the list step has chosen for the other steps. It travels as plan.Progress.State.

@@ -1,7 +1,5 @@
 // Package upload submits a built job: it asks the plugin for the job's graph, sends the plugin and its program to a cluster, and adds the jobs
 // that the command needs. The command line and package client share it.
-//
-// This package is not an API.
 package upload
 
 import (
@@ -13,8 +11,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"fletch/internal/describe"
 	"fletch/plugins"
-	"fletch/plugins/describe"
 )
 
 // Cluster takes files: see client.Client.

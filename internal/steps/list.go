@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"fletch/fault"
+	"fletch/internal/checkpoint"
 	"fletch/internal/plan"
 	"fletch/internal/planner"
 	"fletch/internal/planner/current"
 	"fletch/storage"
-	"fletch/worker/internal/checkpoint"
 )
 
 // List lists the sources that lead to a sink, and looks for what earlier runs have left. partitions is the job's setting. The warnings are

@@ -9,10 +9,10 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/checkpoint"
 	"fletch/internal/plan"
 	"fletch/internal/plan/plantest"
 	"fletch/storage"
-	"fletch/worker/internal/checkpoint"
 )
 
 // resumed lists and begins a run with --resume that copies between two connectors. Its commit returns commitErr.

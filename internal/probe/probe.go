@@ -2,8 +2,6 @@
 //
 // Each format implements the interfaces here on the unexported type that its options configure, in its file probe.go. With reaches that
 // type. So the formats export nothing for it, register nothing, and the linker leaves it out of jobs.
-//
-// This package is not an API.
 package probe
 
 import (

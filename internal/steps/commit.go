@@ -9,11 +9,11 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/checkpoint"
 	"fletch/internal/failpoint"
 	"fletch/internal/plan"
+	"fletch/internal/runs"
 	"fletch/storage"
-	"fletch/worker/internal/checkpoint"
-	"fletch/worker/internal/runs"
 )
 
 // Each sink commits atomically, but a job's sinks do not commit together, and a commit is never undone. Invariants:

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
+	"fletch/internal/checkpoint"
 	"fletch/internal/dirstore"
 	"fletch/internal/plan"
+	"fletch/internal/runs"
 	"fletch/storage"
-	"fletch/worker/internal/checkpoint"
-	"fletch/worker/internal/runs"
 )
 
 // lister is the part of the list step that concerns the job's run.

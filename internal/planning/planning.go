@@ -1,5 +1,5 @@
 // Package planning is where the owner of a state machine plans: the leader of a cluster, or package local. It asks the planner about a
-// snapshot of a job, and returns the command that carries the answer. It is pure. The commands: docs/format/plan.md. This package is not an API.
+// snapshot of a job, and returns the command that carries the answer. It is pure. The commands: docs/format/plan.md.
 package planning
 
 import (

@@ -8,8 +8,6 @@
 //  1. No attempt starts before a call of Begin has succeeded.
 //  2. Commit is called only once the winners can't change any more. So all its calls have the same parts.
 //  3. Cleanup is called only when no further Commit of what is staged will be ordered. An earlier one may still be running.
-//
-// This package is not an API.
 package steps
 
 import (
@@ -21,11 +19,11 @@ import (
 	"sync/atomic"
 
 	"fletch/engine/exec"
+	"fletch/internal/checkpoint"
 	"fletch/internal/failpoint"
 	"fletch/internal/plan"
+	"fletch/internal/runs"
 	"fletch/storage"
-	"fletch/worker/internal/checkpoint"
-	"fletch/worker/internal/runs"
 )
 
 // Job performs the steps of one job. Its methods may be called concurrently.

@@ -1,5 +1,5 @@
 // Package checkpoints reads the records of a checkpoint without its job, for fletch head and fletch schema. Package checkpoint finds the
-// pieces, and this one rebuilds their schema and decodes them. Jobs don't link it. This package is not an API.
+// pieces, and this one rebuilds their schema and decodes them. Jobs don't link it.
 package checkpoints
 
 import (
@@ -12,9 +12,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"fletch/internal/checkpoint"
 	"fletch/internal/plan"
 	"fletch/storage"
-	"fletch/worker/internal/checkpoint"
 )
 
 // Checkpoint is a checkpoint, as far as it is stored, or one piece.

@@ -9,7 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/batch/frame"
-	"fletch/worker/internal/checkpoint"
+	"fletch/internal/checkpoint"
 )
 
 // FuzzColumns decodes an intact frame with columns that need not be its own.

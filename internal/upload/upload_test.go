@@ -17,8 +17,8 @@ import (
 	"fletch/api"
 	"fletch/engine"
 	"fletch/format/textio"
+	"fletch/internal/describe"
 	"fletch/plugins"
-	"fletch/plugins/describe"
 )
 
 func TestMain(m *testing.M) {

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/internal/describe"
 	"fletch/internal/plan"
 	"fletch/internal/rerun"
 	"fletch/plugins"
-	"fletch/plugins/describe"
 	"fletch/report"
 )
 
