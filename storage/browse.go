@@ -8,6 +8,8 @@ import (
 )
 
 // Resolve checks the name of an input, and returns it as an absolute path or as a URL without the options of its store, and these options.
+//
+// Resolve is not an API: it is exported for Fletch's own packages.
 func Resolve(name string) (bare, options string, err error) {
 	if err := checkName("input", name); err != nil {
 		return "", "", err
@@ -25,6 +27,8 @@ func Resolve(name string) (bare, options string, err error) {
 
 // Browse returns the files of one directory whose names begin with a prefix and come after a name, in order. Unlike the listing of an input, it
 // has hidden files too, and may be empty. prefix and options are as Resolve returns them. More than about most files are an error.
+//
+// Browse is not an API: it is exported for Fletch's own packages.
 func Browse(ctx context.Context, prefix, options, after string, most int) (found []Object, err error) {
 	p, err := providerOf("input", prefix)
 	if err != nil {

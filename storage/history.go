@@ -14,6 +14,8 @@ import (
 
 // History is what an output has stored besides its records, at one moment: the names of runs, and the positions of sources. A directory has it in
 // its manifest and its list of consumed files. A connector stores the same two as one value. Its opener closes it.
+//
+// History is not an API: it is exported for Fletch's own packages.
 type History struct {
 	manifest.State
 	name   string
@@ -25,12 +27,16 @@ type History struct {
 var ErrConflict = manifest.ErrConflict
 
 // OpenHistory reads the history of an output of files.
+//
+// OpenHistory is not an API: it is exported for Fletch's own packages.
 func OpenHistory(ctx context.Context, loc plan.Location) (*History, error) {
 	output, err := openConsumed(ctx, loc)
 	return &History{State: output.Manifest.State, name: loc.Path, output: output}, err
 }
 
 // ParseHistory returns the history in the value of a connector. That is empty, or a manifest without parts on one line, followed by the list.
+//
+// ParseHistory is not an API: it is exported for Fletch's own packages.
 func ParseHistory(name string, value []byte) (*History, error) {
 	h := &History{name: name}
 	if len(value) == 0 {
@@ -91,4 +97,6 @@ func (h *History) Next(id string, loc plan.Location) (_ []byte, err error) {
 func (h *History) Base() []byte { return consumed.Head(h.output.Manifest, h.list != nil) }
 
 // Rebase returns plan.Found.Consumes for another one of the job's outputs, with the Base of its history.
+//
+// Rebase is not an API: it is exported for Fletch's own packages.
 func Rebase(consumes string, base []byte) string { return consumed.Rebase(consumes, base) }

@@ -9,6 +9,8 @@ import (
 )
 
 // Scope says which files a job's sources leave out.
+//
+// Scope is not an API: it is exported for Fletch's own packages.
 type Scope struct {
 	// Outputs are the histories of the outputs that the job writes. Sources with plan.Input.OnlyNew leave out the files that they have consumed.
 	Outputs []*History
@@ -28,6 +30,8 @@ func (s *Scope) keeps(source *plan.Node, name string) bool {
 }
 
 // InputsIn splits the files of the sources that stages read, and returns the splits by node. It records in the graph what was found.
+//
+// InputsIn is not an API: it is exported for Fletch's own packages.
 func InputsIn(ctx context.Context, g *plan.Graph, stages []plan.Stage, scope *Scope) (map[int][]plan.Split, error) {
 	splits := map[int][]plan.Split{}
 	var onlyNew, others []*plan.Node

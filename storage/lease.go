@@ -13,6 +13,8 @@ import (
 )
 
 // Leased is an Output whose location has a Lease. Those of NewOutput and AdoptOutput are, except outputs in memory.
+//
+// Leased is not an API: it is exported for Fletch's own packages.
 type Leased interface {
 	// Renew renews the lease. It may be called at any time from another goroutine. If the job has ended, it does nothing.
 	Renew(ctx context.Context) error
@@ -32,6 +34,8 @@ type leasedPlace interface {
 
 // TakeOver watches the lease of the job that has reserved an output, and revokes the reservation if the lease expires. It reports whether the
 // output may be free now. A reservation without a lease stays, and so does one that is pinned.
+//
+// TakeOver is not an API: it is exported for Fletch's own packages.
 func TakeOver(ctx context.Context, loc plan.Location) (free bool, err error) {
 	if o, err := storeOutput("takeover", loc); o != nil || err != nil {
 		if place, ok := o.(leasedPlace); ok && err == nil {
@@ -72,6 +76,8 @@ func takeOver(ctx context.Context, place leasedPlace) (free bool, err error) {
 
 // Revoke removes what a job has staged, wherever the job runs and even if it is pinned. Once it has returned nil, the job's commit has happened
 // or never will.
+//
+// Revoke is not an API: it is exported for Fletch's own packages.
 func Revoke(jobID string, loc plan.Location) error {
 	if o, err := sharedInStore(jobID, loc); o != nil || err != nil || strings.HasPrefix(loc.Path, memScheme) {
 		if o != nil && err == nil {

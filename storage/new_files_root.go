@@ -50,6 +50,8 @@ func (n *newFiles) noteRoots(in *plan.Input, files []file) (moves []move) {
 }
 
 // ReadsRoot reports whether any source of new files has a root.
+//
+// ReadsRoot is not an API: it is exported for Fletch's own packages.
 func ReadsRoot(g *plan.Graph, root string) bool {
 	return slices.ContainsFunc(g.Nodes, func(node plan.Node) bool {
 		return node.Source != nil && node.Source.OnlyNew && !node.ReadsTable() &&

@@ -17,6 +17,8 @@ func QuarantineOf(output string) string { return (&plan.Location{Path: output}).
 
 // ReadQuarantine copies a part of the quarantine that an attempt has committed, and verifies its checksum. The output must not be published yet,
 // and needs a method like this function, as all of Fletch's have.
+//
+// ReadQuarantine is not an API: it is exported for Fletch's own packages.
 func ReadQuarantine(ctx context.Context, o Output, w io.Writer, p plan.Part) error {
 	if joined, ok := o.(executorOutput); ok {
 		o = joined.StoreOutput

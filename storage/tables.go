@@ -16,6 +16,8 @@ import (
 )
 
 // TableFormat returns "delta" or "iceberg" if a name is that of the directory of such a table, and otherwise an empty string.
+//
+// TableFormat is not an API: it is exported for Fletch's own packages.
 func TableFormat(ctx context.Context, name string) (string, error) {
 	root, _, err := Resolve(name)
 	if err != nil {

@@ -124,6 +124,8 @@ func (c *RowCodec) Scalar() bool { return c.scalar }
 func (c *RowCodec) Converts() bool { return c.converts }
 
 // ZeroesNulls reports whether a null may become a zero that is in no Optional, as in a sql.Null. Operators take that for a value.
+//
+// ZeroesNulls is not an API: it is exported for Fletch's own packages.
 func (c *RowCodec) ZeroesNulls() bool { return c.zeroesNulls }
 
 // Size returns the bytes of a record in memory, without what it points to.

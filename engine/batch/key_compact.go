@@ -9,6 +9,8 @@ import (
 
 // Compact returns a keyer whose keys have the same order, but other bytes and hashes. It is faster for keys that may have more than 15
 // bytes: signed integers take only the bytes that matter, so that most such keys fit into their Words, and a string in a struct of its own is not copied.
+//
+// Compact is not an API: it is exported for Fletch's own packages.
 func (e *RowKeyer) Compact() RowKeyer {
 	p, fields := e.keyPlan, e.layout.fields
 	if p.kind != kindCoded || len(fields) == 0 || p.layout.integerBytes > 0 && p.layout.integerBytes < 16 {

@@ -7,6 +7,8 @@ import (
 
 // Leaves calls visit with each field inside f that is a part of its key as it is, and is no struct or array. Valid has the offsets of the flags of the Optionals
 // between the two. It leaves out types that encode themselves, and all but the first two elements of an array.
+//
+// Leaves is not an API: it is exported for Fletch's own packages.
 func (f KeyField) Leaves(visit func(leaf KeyField, valid []uintptr)) { f.leaves(nil, visit) }
 
 func (f KeyField) leaves(valid []uintptr, visit func(KeyField, []uintptr)) {

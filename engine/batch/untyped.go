@@ -41,6 +41,8 @@ func RowsApart(t reflect.Type, a, b unsafe.Pointer, magnitude float64) bool {
 func (c *RowCodec) Type() reflect.Type { return c.typ }
 
 // Renamed returns a codec whose columns have other names, one for each.
+//
+// Renamed is not an API: it is exported for Fletch's own packages.
 func (c *RowCodec) Renamed(names []string) *RowCodec {
 	renamed := *c
 	renamed.fields = slices.Clone(c.fields)
@@ -53,6 +55,8 @@ func (c *RowCodec) Renamed(names []string) *RowCodec {
 
 // ColumnAt returns the number of the column that holds the field at an offset of the records, or the value of the Optional there. It returns
 // false unless that is a number, a string, a date or a time that is stored without a conversion.
+//
+// ColumnAt is not an API: it is exported for Fletch's own packages.
 func (c *RowCodec) ColumnAt(offset uintptr) (column int, ok bool) {
 	for i, f := range c.fields {
 		value := f.column

@@ -122,7 +122,7 @@ func (s *surface) add(format string, args ...any) {
 
 // object adds a name of a package, and the types of Fletch that its own type names.
 func (s *surface) object(o types.Object) {
-	if !o.Exported() || s.seen[o] {
+	if !o.Exported() || s.seen[o] || slices.Contains(notAPI[o.Pkg().Path()], o.Name()) {
 		return
 	}
 	s.seen[o] = true
@@ -178,7 +178,19 @@ func (s *surface) declared(name *types.TypeName) {
 }
 
 // unstable are methods, and structs with fields, for Fletch's own packages, whose types programs have no use for.
-var unstable = map[string]bool{"engine.Job.Program": true, "engine/internal/fold.Column": true}
+var unstable = map[string]bool{
+	"engine.Job.Program": true, "engine/internal/fold.Column": true,
+	"engine/batch.KeyField.Leaves": true, "engine/batch.RowKeyer.Compact": true,
+	"engine/batch.RowCodec.ColumnAt": true, "engine/batch.RowCodec.Renamed": true, "engine/batch.RowCodec.ZeroesNulls": true,
+}
+
+// notAPI lists, by package, the functions and types whose doc comments say that they are not an API. A release does not record them.
+var notAPI = map[string][]string{
+	"fletch/storage": {
+		"Browse", "History", "InputsIn", "Leased", "OpenHistory", "ParseHistory", "ReadQuarantine", "ReadsRoot", "Rebase", "Resolve", "Revoke",
+		"Scope", "TableFormat", "TakeOver",
+	},
+}
 
 // follow adds the types of Fletch that a type names.
 func (s *surface) follow(t types.Type) {
