@@ -108,9 +108,6 @@ const submittedEnv = "_FLETCH_SUBMITTED"
 // verifiedEnv likewise passes Config.Verified.
 const verifiedEnv = "_FLETCH_VERIFIED"
 
-// answerFD is the descriptor on which the child answers: the first one of ExtraFiles.
-const answerFD = 3
-
 func startDescriber(config Config) (*describer, error) {
 	r, w, err := os.Pipe()
 	if err != nil {

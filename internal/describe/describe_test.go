@@ -28,6 +28,9 @@ import (
 	"fletch/internal/plan"
 )
 
+// answerFD is the descriptor on which the child answers: the first one of ExtraFiles.
+const answerFD = 3
+
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == "executor" {
 		os.Exit(child(os.Args[2:]))
