@@ -186,6 +186,27 @@ func ExampleSummarize_groupingSets() {
 	// {3  30}
 }
 
+// longestText is an aggregator that keeps the first of the longest strings.
+type longestText struct{}
+
+func (longestText) Add(acc *string, s string) {
+	if len(s) > len(*acc) {
+		*acc = s
+	}
+}
+
+func (l longestText) Merge(acc *string, other string) { l.Add(acc, other) }
+
+func (longestText) Finish(acc string) string { return acc }
+
+func ExampleSummarize_fold() {
+	words := engine.Words(engine.FromSlice(engine.NewJob("example"), poem))
+	show(engine.Summarize(words, func(word, longest *string) agg.Columns {
+		return agg.Columns{agg.Fold(longest, word, longestText{})}
+	}))
+	// Output: violet
+}
+
 func ExampleSummarize_withTies() {
 	visits, _ := visitsAndUsers()
 	show(engine.Summarize(visits, func(v *visit, pages *[]string) agg.Columns {

@@ -16,6 +16,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/engine/batch"
 	"fletch/engine/plan"
 	"fletch/local"
@@ -397,26 +398,25 @@ func ExampleJob_Err() {
 	job := engine.NewJob("example")
 	engine.Distinct(engine.Map(engine.Range(job, 0, 3), func(n int64) struct{ F func() } { return struct{ F func() }{} }))
 	fmt.Println(strings.Split(job.Err().Error(), "\n")[0])
-	// Output: Map (engine/example_test.go:398): type struct { F func() }: field F has type func(), which is not supported, because its values mean nothing in another process; leave it out with the tag `fletch:"-"`
+	// Output: Map (engine/example_test.go:399): type struct { F func() }: field F has type func(), which is not supported, because its values mean nothing in another process; leave it out with the tag `fletch:"-"`
 }
 
+// Broadcast suits lookups that are not by equal keys. For equal keys, use JoinOn.
 func ExampleBroadcast() {
 	job := engine.NewJob("example")
-	orders := engine.FromSlice(job, []engine.KV[string, int64]{engine.Pair("de", int64(100)), engine.Pair("fr", int64(50)), engine.Pair("de", int64(10))})
-	rates := engine.FromSlice(job, []engine.KV[string, int64]{engine.Pair("de", int64(19)), engine.Pair("fr", int64(20))})
-	show(engine.Broadcast(orders, rates, func(order engine.KV[string, int64], rates []engine.KV[string, int64]) iter.Seq[string] {
+	lines, colours := engine.FromSlice(job, poem), engine.FromSlice(job, []string{"red", "blue"})
+	show(engine.Broadcast(lines, colours, func(line string, colours []string) iter.Seq[string] {
 		return func(yield func(string) bool) {
-			for _, rate := range rates {
-				if rate.Key == order.Key {
-					yield(fmt.Sprintf("%s: %d + %d%%", order.Key, order.Value, rate.Value))
+			for _, colour := range colours {
+				if strings.Contains(line, colour) && !yield(colour+": "+line) {
+					return
 				}
 			}
 		}
 	}))
 	// Output:
-	// de: 100 + 19%
-	// fr: 50 + 20%
-	// de: 10 + 19%
+	// red: the rose is red
+	// blue: the violet is blue
 }
 
 func ExampleSortBy() {
@@ -545,17 +545,23 @@ func ExampleAntiJoin() {
 func ExampleDecimal() {
 	type Money = engine.Decimal[engine.Places2]
 	type Rate = engine.Decimal[engine.Places4]
-	amounts := engine.Map(
+	type payment struct {
+		Name   string
+		Amount Money
+	}
+	payments := engine.Map(
 		engine.FromSlice(engine.NewJob("example"), []string{"ann 0.10", "ann 0.20", "bob 12.5"}),
-		func(line string) engine.KV[string, Money] {
+		func(line string) payment {
 			name, text, _ := strings.Cut(line, " ")
 			amount, err := engine.ParseDecimal[Money](text)
 			if err != nil {
 				panic(err) // the error of the job names the line
 			}
-			return engine.Pair(name, amount)
+			return payment{name, amount}
 		})
-	show(engine.Sum(amounts))
+	show(engine.Summarize(payments, func(p, total *payment) agg.Columns {
+		return agg.Columns{agg.Key(&total.Name, &p.Name), agg.Sum(&total.Amount, &p.Amount)}
+	}))
 
 	price, rate := engine.DecimalOf[Money](5), engine.DecimalOf[Rate](1).Div(engine.DecimalOf[Rate](8))
 	fmt.Println(rate, engine.RoundDecimal[Money](rate), price.Times(3))
@@ -572,12 +578,11 @@ func ExampleMulExact() {
 	type Amount = engine.Decimal[engine.Places6] // 2 + 4 places
 	net, withTax := engine.MustDecimal[Money]("0.99"), engine.MustDecimal[Rate]("1.1975")
 
-	gross := engine.Map(engine.FromSlice(engine.NewJob("example"), []Money{net, net, net}), func(net Money) engine.KV[string, Amount] {
-		return engine.Pair("total", engine.MulExact[Amount](net, withTax))
+	gross := engine.Map(engine.FromSlice(engine.NewJob("example"), []Money{net, net, net}), func(net Money) Amount {
+		return engine.MulExact[Amount](net, withTax)
 	})
-	show(engine.Map(engine.Sum(gross), func(total engine.KV[string, Amount]) string {
-		return fmt.Sprint(total.Value, " ", engine.RoundDecimal[Money](total.Value))
-	}))
+	total := engine.Summarize(gross, func(amount, sum *Amount) agg.Columns { return agg.Columns{agg.Sum(sum, amount)} })
+	show(engine.Map(total, func(sum Amount) string { return fmt.Sprint(sum, " ", engine.RoundDecimal[Money](sum)) }))
 	// Output: 3.556575 3.56
 }
 

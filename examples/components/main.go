@@ -7,21 +7,23 @@ import (
 	"strings"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/format/csvio"
 	"fletch/format/textio"
 	"fletch/local"
 )
 
-// edge leads from its key to its value.
-type edge = engine.KV[string, string]
+type edge struct{ From, To string }
 
-// label is what a node knows about its component.
-type label struct {
-	Smallest string // of the names that it has heard of
-	New      bool   // its neighbours have yet to hear of it
+// node is the state of the loop.
+type node struct {
+	Name    string
+	Label   string // the smallest name that has reached the node
+	Changed bool   // its neighbours have not seen this label yet
 }
 
-type node = engine.KV[string, label]
+// offer proposes a label to a node.
+type offer struct{ To, Label string }
 
 // row is a row of the result.
 type row struct {
@@ -38,28 +40,33 @@ func parse(_ *engine.Task, line string, emit func(edge)) error {
 	if len(names) != 2 {
 		return fmt.Errorf("%.100q is not an edge: write the names of two nodes", line)
 	}
-	emit(engine.Pair(names[0], names[1]))
-	emit(engine.Pair(names[1], names[0]))
+	emit(edge{names[0], names[1]})
+	emit(edge{names[1], names[0]})
 	return nil
 }
 
-// smaller returns the label with the smaller name. A name that a node already has is not new.
-func smaller(a, b label) label {
-	if b.Smallest < a.Smallest || b.Smallest == a.Smallest && !b.New {
-		return b
-	}
-	return a
+// best returns the smallest offer to each node.
+func best(offers engine.Dataset[offer]) engine.Dataset[offer] {
+	return engine.Summarize(offers, func(o, smallest *offer) agg.Columns {
+		return agg.Columns{agg.Key(&smallest.To, &o.To), agg.Min(&smallest.Label, &o.Label)}
+	}, engine.Unordered())
 }
 
-// spread is one round: each node with a new label offers it to its neighbours.
+// accept gives a node the offered label if that is smaller than its own.
+func accept(n node, o engine.Optional[offer]) node {
+	if o.Valid && o.Value.Label < n.Label {
+		return node{Name: n.Name, Label: o.Value.Label, Changed: true}
+	}
+	return node{Name: n.Name, Label: n.Label}
+}
+
+// spread is one round: each node whose label has changed offers it to its neighbours.
 func spread(nodes engine.Dataset[node], edges engine.Dataset[edge]) (engine.Dataset[node], engine.Dataset[bool]) {
-	news := engine.Filter(nodes, func(n node) bool { return n.Value.New })
-	offers := engine.Map(engine.Join(news, edges), func(j engine.KV[string, engine.Joined[label, string]]) node {
-		return engine.Pair(j.Value.Right, j.Value.Left)
-	})
-	known := engine.MapValues(nodes, func(l label) label { return label{Smallest: l.Smallest} })
-	next := engine.Reduce(engine.Union(known, offers), smaller, engine.Unordered())
-	return next, engine.Map(next, func(n node) bool { return !n.Value.New })
+	offers := engine.JoinOn(engine.Filter(nodes, func(n node) bool { return n.Changed }), edges,
+		func(n *node, e *edge) engine.Match { return engine.Equal(&n.Name, &e.From) },
+		func(n node, e edge) offer { return offer{e.To, n.Label} })
+	next := engine.LeftJoinOn(nodes, best(offers), func(n *node, o *offer) engine.Match { return engine.Equal(&n.Name, &o.To) }, accept)
+	return next, engine.Map(next, func(n node) bool { return !n.Changed })
 }
 
 // Job declares the work.
@@ -73,7 +80,8 @@ func Job(args []string) (*engine.Job, error) {
 	}
 	job := engine.NewJob("components")
 	edges := engine.Process(textio.Read(job, *input), parse)
-	nodes := engine.Reduce(engine.Map(edges, func(e edge) node { return engine.Pair(e.Key, label{min(e.Key, e.Value), true}) }), smaller)
+	first := best(engine.Map(edges, func(e edge) offer { return offer{e.To, min(e.From, e.To)} }))
+	nodes := engine.Map(first, func(o offer) node { return node{Name: o.To, Label: o.Label, Changed: true} })
 	nodes, end := engine.Iterate(nodes, *rounds, func(nodes engine.Dataset[node]) (engine.Dataset[node], engine.Dataset[bool]) {
 		return spread(nodes, edges)
 	})
@@ -84,7 +92,7 @@ func Job(args []string) (*engine.Job, error) {
 		emit(c)
 		return nil
 	})
-	rows := engine.MapWith(nodes, end, func(n node, _ engine.Convergence) row { return row{n.Key, n.Value.Smallest} })
+	rows := engine.MapWith(nodes, end, func(n node, _ engine.Convergence) row { return row{n.Name, n.Label} })
 	csvio.Write(engine.SortBy(rows, engine.Asc(func(r row) string { return r.Node })), *output)
 	return job, nil
 }

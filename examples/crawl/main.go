@@ -28,16 +28,9 @@ func (p page) visited() bool { return p.Status != 0 || p.Error != "" }
 
 func urlOf(p page) string { return p.URL }
 
-// merge combines what is known about one URL.
-func merge(a, b page) page {
-	if b.visited() {
-		a, b = b, a
-	}
-	a.Depth = min(a.Depth, b.Depth)
-	return a
-}
+func sameURL(a, b *page) engine.Match { return engine.Equal(&a.URL, &b.URL) }
 
-// crawler has what all rounds share.
+// crawler holds what all rounds share.
 type crawler struct {
 	sites   engine.Dataset[site]
 	options engine.CallOptions[string]
@@ -46,15 +39,16 @@ type crawler struct {
 
 // round fetches the pages that are not visited yet, and adds those that they link to.
 func (c *crawler) round(pages engine.Dataset[page]) (engine.Dataset[page], engine.Dataset[bool]) {
-	open := engine.KeyBy(engine.Filter(pages, func(p page) bool { return !p.visited() }), urlOf)
-	responses, failures := engine.Call(engine.Keys(open), fetch, c.options)
+	open := engine.Filter(pages, func(p page) bool { return !p.visited() })
+	responses, failures := engine.Call(engine.Map(open, urlOf), fetch, c.options)
 	failed := engine.Map(failures, func(f engine.Failure[string]) page { return page{URL: f.Request, Error: f.Error} })
-	fetched := engine.Map(engine.Join(engine.KeyBy(engine.Union(responses, failed), urlOf), open), func(j engine.KV[string, engine.Joined[page, page]]) page {
-		j.Value.Left.Depth = j.Value.Right.Depth
-		return j.Value.Left
+	fetched := engine.JoinOn(engine.Union(responses, failed), open, sameURL, func(response, request page) page {
+		response.Depth = request.Depth
+		return response
 	})
-	found := engine.Broadcast(engine.FlatMap(fetched, c.follow), c.sites, admit)
-	next := engine.Values(engine.Reduce(engine.KeyBy(engine.Union(pages, fetched, found), urlOf), merge))
+	found := engine.AntiJoinOn(admit(engine.FlatMap(fetched, c.follow), c.sites), pages, sameURL)
+	// All pages found in one round have the same depth, so Distinct leaves one record for each URL.
+	next := engine.Distinct(engine.Union(engine.Filter(pages, page.visited), fetched, found))
 	return next, engine.Map(next, page.visited)
 }
 
@@ -101,7 +95,7 @@ func Job(args []string) (*engine.Job, error) {
 	robots.Name, robots.MaxFailed = "robots", 0 // a site whose rules are unknown must not be crawled
 	slices.Sort(origins)
 	c.sites, _ = engine.Call(engine.FromSlice(job, slices.Compact(origins)), fetchRobots, robots)
-	pages := engine.Distinct(engine.Broadcast(engine.FromSlice(job, starts), c.sites, admit))
+	pages := engine.Distinct(admit(engine.FromSlice(job, starts), c.sites))
 	pages, _ = engine.Iterate(pages, *depth+1, c.round)
 	jsonio.Write(engine.SortBy(pages, engine.Asc(urlOf)), *output)
 	return job, nil

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"iter"
 	"net/http"
 	"strings"
 
@@ -98,17 +97,19 @@ func matches(pattern, path string) bool {
 	return ok && (!toEnd || path == "")
 }
 
-// admit yields a page if it is on one of the sites. One that its site forbids is marked, and so never fetched.
-func admit(p page, sites []site) iter.Seq[page] {
-	return func(yield func(page) bool) {
-		for i := range sites {
-			if s := &sites[i]; s.Origin == originOf(p.URL) {
-				if !s.allows(strings.TrimPrefix(p.URL, s.Origin)) {
-					p.Error = "robots.txt forbids it"
-				}
-				yield(p)
-				return
-			}
-		}
+// admit returns the pages that are on one of the sites. A page that its site forbids gets an error, so it is never fetched.
+func admit(pages engine.Dataset[page], sites engine.Dataset[site]) engine.Dataset[page] {
+	type candidate struct {
+		Origin string
+		Page   page
 	}
+	candidates := engine.Map(pages, func(p page) candidate { return candidate{originOf(p.URL), p} })
+	return engine.JoinOn(candidates, sites,
+		func(c *candidate, s *site) engine.Match { return engine.Equal(&c.Origin, &s.Origin) },
+		func(c candidate, s site) page {
+			if !s.allows(strings.TrimPrefix(c.Page.URL, s.Origin)) {
+				c.Page.Error = "robots.txt forbids it"
+			}
+			return c.Page
+		})
 }

@@ -5,11 +5,11 @@ import (
 	"hash/fnv"
 	"iter"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 )
 
 // cluster is the state of the loop, and a row of the result.
@@ -45,25 +45,38 @@ func shuffled(point []float64) uint64 {
 
 func newCluster(point []float64) cluster { return cluster{ID: shuffled(point), Centre: point} }
 
-// share is what a cluster gets in a round.
-type share struct {
-	Sum    []float64 // of its points
-	Points int64
-	Centre []float64 // where it was
-	Mixed  bool      // the points differ in their number of coordinates
+// member is a point with its cluster.
+type member struct {
+	Cluster    uint64
+	Point      []float64
+	Dimensions int // the number of coordinates that every point must have
 }
 
-// nearest gives a point to the cluster with the nearest centre.
-func nearest(point []float64, clusters []cluster) iter.Seq[engine.KV[uint64, share]] {
+// total sums up the members of a cluster.
+type total struct {
+	Cluster uint64
+	Points  int64
+	Sum     []float64
+}
+
+// step is one round: it assigns the points to clusters, and returns the clusters with their new centres.
+func step(clusters engine.Dataset[cluster], points engine.Dataset[[]float64]) engine.Dataset[cluster] {
+	members := engine.Process(engine.Broadcast(points, clusters, nearest), checkDimensions)
+	totals := engine.Summarize(members, func(m *member, t *total) agg.Columns {
+		return agg.Columns{agg.Key(&t.Cluster, &m.Cluster), agg.Count(&t.Points), agg.Fold(&t.Sum, &m.Point, vectorSum{})}
+	})
+	return engine.LeftJoinOn(clusters, totals, func(c *cluster, t *total) engine.Match { return engine.Equal(&c.ID, &t.Cluster) }, move)
+}
+
+// nearest assigns a point to the cluster with the nearest centre.
+func nearest(point []float64, clusters []cluster) iter.Seq[member] {
 	best, least := 0, math.Inf(1)
 	for i := range clusters {
 		if d := squaredDistance(point, clusters[i].Centre); d < least || d == least && clusters[i].ID < clusters[best].ID {
 			best, least = i, d
 		}
 	}
-	return func(yield func(engine.KV[uint64, share]) bool) {
-		yield(engine.Pair(clusters[best].ID, share{Sum: point, Points: 1, Mixed: len(point) != len(clusters[0].Centre)}))
-	}
+	return func(yield func(member) bool) { yield(member{clusters[best].ID, point, len(clusters[0].Centre)}) }
 }
 
 func squaredDistance(a, b []float64) (sum float64) {
@@ -73,35 +86,38 @@ func squaredDistance(a, b []float64) (sum float64) {
 	return sum
 }
 
-// keep gives a cluster its own centre, so that it stays even if it gets no point.
-func keep(c cluster) engine.KV[uint64, share] { return engine.Pair(c.ID, share{Centre: c.Centre}) }
-
-func (s share) plus(t share) share {
-	if s.Points == 0 {
-		s, t = t, s
+func checkDimensions(_ *engine.Task, m member, emit func(member)) error {
+	if len(m.Point) != m.Dimensions {
+		return fmt.Errorf("all points must have the same number of coordinates, but one has %d and another %d", len(m.Point), m.Dimensions)
 	}
-	s.Sum = slices.Clone(s.Sum) // it may be a point, which other functions read
-	for i := range min(len(s.Sum), len(t.Sum)) {
-		s.Sum[i] += t.Sum[i]
-	}
-	if len(t.Centre) > 0 {
-		s.Centre = t.Centre
-	}
-	s.Points, s.Mixed = s.Points+t.Points, s.Mixed || t.Mixed
-	return s
+	emit(m)
+	return nil
 }
 
-// move moves a cluster's centre to the mean of its points.
-func move(_ *engine.Task, got engine.KV[uint64, share], emit func(cluster)) error {
-	s := got.Value
-	if s.Mixed {
-		return fmt.Errorf("all points must have the same number of coordinates, and one has %d", len(s.Centre))
+// vectorSum is an aggregator that adds vectors of equal length.
+type vectorSum struct{}
+
+func (vectorSum) Add(sum *[]float64, vector []float64) {
+	if len(*sum) == 0 {
+		*sum = make([]float64, len(vector))
 	}
-	c := cluster{ID: got.Key, Centre: slices.Clone(s.Centre), Points: s.Points}
-	for i, sum := range s.Sum {
-		c.Centre[i] = sum / float64(s.Points)
+	for i, x := range vector {
+		(*sum)[i] += x
 	}
-	c.Moved = math.Sqrt(squaredDistance(c.Centre, s.Centre))
-	emit(c)
-	return nil
+}
+
+func (v vectorSum) Merge(sum *[]float64, other []float64) { v.Add(sum, other) }
+
+func (vectorSum) Finish(sum []float64) []float64 { return sum }
+
+// move moves a cluster's centre to the mean of its points. A cluster without points stays where it is.
+func move(c cluster, t engine.Optional[total]) cluster {
+	if !t.Valid {
+		return cluster{ID: c.ID, Centre: c.Centre}
+	}
+	centre := make([]float64, len(t.Value.Sum))
+	for i, sum := range t.Value.Sum {
+		centre[i] = sum / float64(t.Value.Points)
+	}
+	return cluster{ID: c.ID, Centre: centre, Points: t.Value.Points, Moved: math.Sqrt(squaredDistance(centre, c.Centre))}
 }

@@ -29,8 +29,7 @@ func Job(args []string) (*engine.Job, error) {
 	points := engine.Process(textio.Read(job, *input), parse)
 	clusters := engine.Map(engine.TopN(engine.Distinct(points), *k, engine.Asc(shuffled)), newCluster)
 	clusters, _ = engine.Iterate(clusters, *rounds, func(clusters engine.Dataset[cluster]) (engine.Dataset[cluster], engine.Dataset[bool]) {
-		shares := engine.Union(engine.Broadcast(points, clusters, nearest), engine.Map(clusters, keep))
-		next := engine.Process(engine.Reduce(shares, share.plus), move)
+		next := step(clusters, points)
 		return next, engine.Map(next, func(c cluster) bool { return c.Moved <= *tolerance })
 	})
 	jsonio.Write(engine.SortBy(clusters, engine.Asc(func(c cluster) []float64 { return c.Centre })), *output)

@@ -53,10 +53,11 @@ func TestFixedPoint(t *testing.T) {
 		c.ID, clusters = uint64(len(clusters)), append(clusters, c)
 		clusters[c.ID].ID = c.ID
 	}
-	sums := make([]share, len(clusters))
+	sums := make([]total, len(clusters))
 	for _, p := range points {
 		for got := range nearest(p, clusters) {
-			sums[got.Key] = sums[got.Key].plus(got.Value)
+			sums[got.Cluster].Points++
+			vectorSum{}.Add(&sums[got.Cluster].Sum, p)
 		}
 	}
 	for i, c := range clusters {

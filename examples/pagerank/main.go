@@ -34,12 +34,11 @@ func Job(args []string) (*engine.Job, error) {
 	}
 	job := engine.NewJob("pagerank")
 	links := engine.Process(textio.Read(job, *input), parse)
-	pages := engine.GroupByKey(links, newPage)
+	pages := engine.GroupByKey(engine.KeyBy(links, func(l link) string { return l.From }), newPage)
 	pages = engine.MapWith(pages, total(pages), firstRank)
-	pages, _ = engine.Iterate(pages, *iterations, func(pages engine.Dataset[named]) (engine.Dataset[named], engine.Dataset[bool]) {
-		received := engine.Reduce(engine.FlatMap(pages, passOn), page.plus)
-		next := engine.MapWith(received, total(pages), nextRank)
-		return next, engine.Map(next, func(p named) bool { return math.Abs(p.Value.Rank-p.Value.Before) < *tolerance })
+	pages, _ = engine.Iterate(pages, *iterations, func(pages engine.Dataset[page]) (engine.Dataset[page], engine.Dataset[bool]) {
+		next := step(pages)
+		return next, engine.Map(next, func(p page) bool { return math.Abs(p.Rank-p.Before) < *tolerance })
 	})
 	csvio.Write(engine.SortBy(engine.Map(pages, roundRank), engine.Desc(rankOf), engine.Asc(nameOf)), *output)
 	return job, nil

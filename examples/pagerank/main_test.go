@@ -13,7 +13,6 @@ import (
 
 	"go.uber.org/goleak"
 
-	"fletch/engine"
 	"fletch/examples/internal/exampletest"
 	"fletch/local"
 )
@@ -139,8 +138,8 @@ func TestRandom(t *testing.T) {
 // results.
 func TestRoundRank(t *testing.T) {
 	for _, rank := range []float64{1. / 1024, 0.1234565, 1. / 3, 2.5e-7} {
-		below := roundRank(engine.Pair("p", page{Rank: math.Nextafter(rank, 0)}))
-		above := roundRank(engine.Pair("p", page{Rank: math.Nextafter(rank, 1)}))
+		below := roundRank(page{Rank: math.Nextafter(rank, 0)})
+		above := roundRank(page{Rank: math.Nextafter(rank, 1)})
 		if below != above || math.Abs(below.Rank-rank) > 0.51e-5*rank {
 			t.Errorf("%v becomes %v and %v", rank, below.Rank, above.Rank)
 		}

@@ -7,6 +7,7 @@ import (
 	"math"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/format/textio"
 	"fletch/local"
 )
@@ -14,7 +15,7 @@ import (
 // validate declares a job that counts and sums records, and fails if any record is out of order. It writes its results
 // to the output and, as counters, into the summary.
 //
-// Tasks read the parts of the input in parallel. Each makes a summary of its records, and Reduce combines the summaries
+// Tasks read the parts of the input in parallel. Each makes a summary of its records, and Summarize merges the summaries
 // in the order of the input. So neighbours are compared even if the input was split between them.
 func validate(args []string) (*engine.Job, error) {
 	flags := flag.NewFlagSet("terasort validate", flag.ContinueOnError)
@@ -25,11 +26,10 @@ func validate(args []string) (*engine.Job, error) {
 		return nil, err
 	}
 	job := engine.NewJob("terasort-validate")
-	lines := engine.Map(textio.ReadLines(job, *input), func(l textio.Line) engine.KV[int, summary] { return engine.Pair(0, summaryOf(l)) })
-	none := engine.FromSlice(job, []engine.KV[int, summary]{{}}) // an empty input also has a report
-	whole := engine.Reduce(engine.Union(lines, none), summary.followedBy)
-	report := engine.Process(whole, func(t *engine.Task, kv engine.KV[int, summary], emit func(string)) error {
-		s := kv.Value
+	whole := engine.Summarize(textio.ReadLines(job, *input), func(l *textio.Line, s *summary) agg.Columns {
+		return agg.Columns{agg.Fold(s, l, checker{})}
+	})
+	report := engine.Process(whole, func(t *engine.Task, s summary, emit func(string)) error {
 		if s.Disorders > 0 && !*unsorted {
 			return s.disorder()
 		}
@@ -44,9 +44,16 @@ func validate(args []string) (*engine.Job, error) {
 		}
 		return nil
 	})
-	textio.Write(engine.Repartition(report, 1), *output) // one part, for any number of partitions
+	textio.Write(report, *output)
 	return job, nil
 }
+
+// checker is an aggregator that folds lines into their summary.
+type checker struct{}
+
+func (checker) Add(s *summary, l textio.Line)  { *s = s.followedBy(summaryOf(l)) }
+func (checker) Merge(s *summary, next summary) { *s = s.followedBy(next) }
+func (checker) Finish(s summary) summary       { return s }
 
 // summary describes successive records.
 type summary struct {
