@@ -1,0 +1,2 @@
+// Package cookbook holds the recipes of docs/cookbook.md, as examples that go test runs.
+package cookbook
