@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -62,7 +63,7 @@ func permit(who trust.Identity, method string) error {
 	} else if slices.Contains(callers[method], trust.Admin) {
 		remedy = ": use a token with the role admin"
 	}
-	return fault.WithClass(fault.Permanent, fmt.Errorf("%v may not do that%s", who, remedy))
+	return fault.WithClass(fault.Permanent, fmt.Errorf("%s has the role %s, which may not do that%s", cmp.Or(who.Name, "the caller"), who.Role, remedy))
 }
 
 // ErrUnproven means that the caller is not authenticated.

@@ -83,13 +83,17 @@ func (c *Client) refused(err error) error {
 	if isFinal(err) {
 		return err
 	}
+	remedy := "name its secret with --secret or FLETCH_SECRET"
+	if c.creds.Token() != "" {
+		remedy = "check the address, or ask for a new token if the cluster's key was rotated"
+	}
 	var foreign error
 	for _, address := range c.masters() {
 		why := c.creds.Foreign(address)
 		if why == nil {
 			return nil // another cluster may have taken over the address of one master, or its file with the secret is out of date
 		}
-		foreign = fault.WithClass(fault.Permanent, fmt.Errorf("the master at %s: %w: name its secret with --secret or FLETCH_SECRET", address, why))
+		foreign = fault.WithClass(fault.Permanent, fmt.Errorf("the master at %s: %w: %s", address, why, remedy))
 	}
 	return foreign
 }

@@ -76,7 +76,7 @@ func TestForwardIdentity(t *testing.T) {
 		t.Error("the leader lacks the plugin")
 	}
 	_, err = bob.Audit(ctx, 0)
-	refused(t, err, "submit bob may not do that")
+	refused(t, err, "bob has the role submit, which may not do that")
 
 	parsed, _ := trust.ParseToken(bobs)
 	harness.Must(t, ann.RevokeToken(ctx, parsed.ID))

@@ -63,7 +63,11 @@ func run(args []string, stdout, stderr io.Writer) int {
 	}
 	fmt.Fprintf(stderr, "error: %s\n", terminal.Lines(err.Error()))
 	if _, noLeader := errors.AsType[*client.NoLeaderError](err); noLeader {
-		fmt.Fprint(stderr, "\nmost masters must be running: fletch cluster status shows which ones answer; name other masters with --master or FLETCH_MASTER\n")
+		check := "fletch cluster status shows which ones answer"
+		if len(args) > 2 && args[1] == "cluster" && args[2] == "status" {
+			check = "start those that don't answer"
+		}
+		fmt.Fprintf(stderr, "\nmost masters must be running: %s; name other masters with --master or FLETCH_MASTER\n", check)
 	}
 	return codeOf(err)
 }
@@ -130,12 +134,13 @@ func usageError(c *cli.Context, err error, _ bool) error {
 	hint := ""
 	if name := spelling.UnknownFlag(err); name != "" {
 		err = fmt.Errorf("there is no flag --%s", name)
-		hint = cli.SuggestFlag(c.Command.Flags, name, false)
-		if takesJobFlags(c.Command) && "--"+spelling.Similar(name, flagNames(c.Command)) != hint {
+		closest := cli.SuggestFlag(c.Command.Flags, name, false)
+		misspelt := closest == "--"+spelling.Similar(name, flagNames(c.Command))
+		if takesJobFlags(c.Command) && !misspelt {
 			return usagef("%w for %[2]s; flags of the job must follow the job: %[2]s JOB --%[3]s ...\n\n%[4]s lists the flags", err, c.Command.HelpName, name, help)
 		}
-		if hint != "" {
-			hint = fmt.Sprintf("Did you mean %q?", hint)
+		if misspelt || strings.Contains(closest, name) || strings.HasPrefix(closest, "--"+name[:1]) { // otherwise it is unrelated
+			hint = fmt.Sprintf("Did you mean %q?", closest)
 		}
 	}
 	return usagef("%w%s\n\n%s lists the flags", err, suggestion(hint), help)

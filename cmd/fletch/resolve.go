@@ -2,12 +2,16 @@ package main
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
 )
+
+// randomSuffix matches what follows a job's name in its ID, even if that is abbreviated.
+var randomSuffix = regexp.MustCompile(`-[0-9a-f]+$`)
 
 // resolve returns the ID of the only job whose ID begins with id.
 func resolve(id string, jobs []client.Job) (string, error) {
@@ -27,6 +31,8 @@ func resolve(id string, jobs []client.Job) (string, error) {
 		return "", fmt.Errorf("%d jobs have IDs that begin with %q: %s", len(found), id, strings.Join(found[:min(shown, len(found))], ", "))
 	case len(jobs) == 0:
 		return "", fmt.Errorf("there is no job %q: the cluster has none yet", id)
+	case randomSuffix.MatchString(id): // a job with a similar suffix is unrelated, and the user might cancel it
+		return "", fmt.Errorf("there is no job %q\n\nfletch job list lists the jobs", id)
 	}
 	return "", fmt.Errorf("there is no job %q%s\n\nfletch job list lists the jobs", id, suggestion(cli.SuggestCommand(known, id)))
 }

@@ -2,11 +2,13 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"fletch/api"
 	"fletch/client"
 	"fletch/cmd/fletch/config"
 )
@@ -61,6 +63,14 @@ func tokenListCommand() *cli.Command {
 func tokenRevokeCommand() *cli.Command {
 	return clientCommand(&cli.Command{Name: "revoke", Usage: "revoke a token immediately", ArgsUsage: "TOKEN"},
 		func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
-			return cluster.RevokeToken(ctx, c.Args().First())
+			id := c.Args().First()
+			err := cluster.RevokeToken(ctx, id)
+			if _, unknown := errors.AsType[*api.NotFound](err); unknown {
+				return fmt.Errorf("%w: use an ID from the TOKEN column of fletch token list", err)
+			}
+			if err == nil {
+				_, err = fmt.Fprintf(c.App.ErrWriter, "token %s was revoked\n", id)
+			}
+			return err
 		})
 }

@@ -12,7 +12,7 @@ import (
 // each is looked up and sent by itself.
 const maxBlocks = 1 << 30
 
-// clusterPlan returns the plan to log, or an error if the job is beyond the limits of a cluster: see docs/guide/scale.md. A legacy job has
+// clusterPlan returns the plan to log, or an error if the job is beyond the limits of a cluster: see docs/reference/cluster.md. A legacy job has
 // no plan to log. It has these limits too, and fails later if its tasks don't fit into a command.
 func (p *Planner) clusterPlan(g *plan.Graph, splits map[int][]plan.Split, settings state.Settings, legacy bool) (*plan.Plan, error) {
 	planned, err := p.Plan(g, splits, settings)

@@ -73,11 +73,14 @@ type Conn struct {
 	stillTrusted func() bool // whether the peer's authority is still accepted; nil if that can't change
 }
 
+// ErrKeyRemoved ends a connection that is older than a key rotation. A peer that has the new key reconnects.
+var ErrKeyRemoved = errors.New("the connection's key was removed from the cluster's secret")
+
 // Read implements net.Conn. It fails once the peer's key was removed, so that a stolen key does not keep a connection open.
 func (c *Conn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if err == nil && c.stillTrusted != nil && !c.stillTrusted() {
-		return 0, errForeign
+		return 0, ErrKeyRemoved
 	}
 	return n, err
 }

@@ -117,7 +117,7 @@ func TestRemovedKey(t *testing.T) {
 	for range 4 {
 		go client.Write([]byte("x")) // the server says what has arrived
 		n, err := server.Read(make([]byte, 1))
-		if want := now.key(first.ServerName()) != nil; want != (err == nil && n == 1) || !want && !errors.Is(err, errForeign) {
+		if want := now.key(first.ServerName()) != nil; want != (err == nil && n == 1) || !want && !errors.Is(err, ErrKeyRemoved) {
 			t.Errorf("%v: %d bytes, %v", now, n, err)
 		}
 		if now, _, err = now.Rotated(); err != nil {

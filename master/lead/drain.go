@@ -24,7 +24,7 @@ import (
 func (l *Coordinator) Drain(id string, within time.Duration) (leaving bool, err error) {
 	w := l.workers[id]
 	if w == nil || w.connection == nil {
-		return false, fault.WithClass(fault.Permanent, fmt.Errorf("worker %.100s is not connected: fletch node list shows those that are", id))
+		return false, fault.WithClass(fault.Permanent, fmt.Errorf("no connected worker is named %.100q: fletch node list shows the names", id))
 	}
 	w.connection.send(&api.MasterMessage{Message: &api.MasterMessage_Leave{Leave: &api.Leave{ForMillis: within.Milliseconds()}}})
 	return w.leaving, nil

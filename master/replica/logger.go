@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"fletch/internal/trust"
 )
 
 // raftLog writes the messages of raft and its stores to a slog.Logger. Warnings and errors keep their level, and
@@ -45,6 +47,8 @@ func (l *raftLog) Accept(name string, level hclog.Level, msg string, args ...any
 	case level < hclog.Info:
 		return
 	case msg == "failed to accept connection" && slices.ContainsFunc(args, isClosed): // the master stops, and its port is closed first
+	case slices.ContainsFunc(args, isKeyRemoved): // expected in the last step of a key rotation
+		to = slog.LevelInfo
 	case level >= hclog.Error:
 		to = slog.LevelError
 	case level == hclog.Warn:
@@ -74,6 +78,11 @@ func (l *raftLog) Accept(name string, level hclog.Level, msg string, args ...any
 func isClosed(arg any) bool {
 	err, ok := arg.(error)
 	return ok && errors.Is(err, net.ErrClosed)
+}
+
+func isKeyRemoved(arg any) bool {
+	err, ok := arg.(error)
+	return ok && errors.Is(err, trust.ErrKeyRemoved)
 }
 
 // allow reports whether a text may be logged again, and how many lines were hidden since the last logged one.

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"fletch/internal/trust"
 )
 
 // Messages that raft repeats do not fill the disk.
@@ -27,6 +29,15 @@ func TestRepeatedLines(t *testing.T) {
 			t.Errorf("the last line does not say what is missing:\n%s", out.String()[strings.LastIndex(out.String(), "time="):])
 		}
 	})
+}
+
+// The last step of a key rotation closes connections, which is no error.
+func TestRemovedKey(t *testing.T) {
+	var out strings.Builder
+	newRaftLog(slog.New(slog.NewTextHandler(&out, nil))).Error("failed to decode incoming command", "error", trust.ErrKeyRemoved)
+	if !strings.Contains(out.String(), "level=INFO") {
+		t.Errorf("logged %q", out.String())
+	}
 }
 
 // A master that stops logs no error, but one that can't accept connections does.

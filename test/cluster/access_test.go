@@ -102,10 +102,10 @@ func TestTokens(t *testing.T) {
 	for _, test := range []struct{ who, line, want string }{
 		{"ann", "job status " + id, "^unruly"}, {"bob", "job status " + id, "there is no job"}, {"eve", "job status " + id, "^unruly"}, {"sue", "job status " + id, "^unruly"},
 		{"ann", "job list", id}, {"eve", "job list", id + ".*ann from 127"},
-		{"bob", "job cancel " + id, "there is no job"}, {"eve", "job cancel " + id, "read eve may not do that"}, {"bob", "job logs " + id, "there is no job"},
-		{"eve", "submit " + job + " --output " + dir + "/none", "read eve may not do that"},
-		{"ann", "node drain w1", "submit ann may not do that"}, {"ann", "token list", "submit ann may not do that"}, {"sue", "token list", "ann +submit"},
-		{"sue", "user set anm --weight 2", "no token has the name"}, {"ann", "master audit", "submit ann may not do that: use a token with the role admin"},
+		{"bob", "job cancel " + id, "there is no job"}, {"eve", "job cancel " + id, "eve has the role read"}, {"bob", "job logs " + id, "there is no job"},
+		{"eve", "submit " + job + " --output " + dir + "/none", "eve has the role read"},
+		{"ann", "node drain w1", "ann has the role submit"}, {"ann", "token list", "ann has the role submit"}, {"sue", "token list", "ann +submit"},
+		{"sue", "user set anm --weight 2", "no token has the name"}, {"ann", "master audit", "which may not do that: use a token with the role admin"},
 		{"sue", "master audit", "ann from 127.*submit"},
 		{"ann", "job cancel " + id, ""},
 	} {
@@ -139,7 +139,7 @@ func TestTokens(t *testing.T) {
 		})
 	}
 	foreign := fletch.Cluster(t, harness.Size{Masters: 1, Workers: 1, Environment: []string{"HOME=" + home}})
-	if code, said := as(t, foreign, home, tokens["bob"], "job", "list"); code != 1 || !strings.Contains(said, "does not belong to this cluster") {
+	if code, said := as(t, foreign, home, tokens["bob"], "job", "list"); code != 1 || !strings.Contains(said, "has another secret: check the address, or ask for a new token") {
 		t.Errorf("another cluster: exit code %d: %s", code, said)
 	}
 }
