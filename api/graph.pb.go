@@ -84,7 +84,7 @@ func (x Step_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Step_Kind.Descriptor instead.
 func (Step_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{28, 0}
+	return file_graph_proto_rawDescGZIP(), []int{29, 0}
 }
 
 type StepResult_Published int32
@@ -136,7 +136,7 @@ func (x StepResult_Published) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StepResult_Published.Descriptor instead.
 func (StepResult_Published) EnumDescriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{29, 0}
+	return file_graph_proto_rawDescGZIP(), []int{30, 0}
 }
 
 type Graph struct {
@@ -410,6 +410,7 @@ type RunProgress struct {
 	Notes         []string               `protobuf:"bytes,2,rep,name=notes,proto3" json:"notes,omitempty"`
 	State         []byte                 `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
 	Files         []byte                 `protobuf:"bytes,4,opt,name=files,proto3" json:"files,omitempty"`
+	Staged        []*StagedTotals        `protobuf:"bytes,5,rep,name=staged,proto3" json:"staged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -472,6 +473,89 @@ func (x *RunProgress) GetFiles() []byte {
 	return nil
 }
 
+func (x *RunProgress) GetStaged() []*StagedTotals {
+	if x != nil {
+		return x.Staged
+	}
+	return nil
+}
+
+type StagedTotals struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sink          int32                  `protobuf:"varint,1,opt,name=sink,proto3" json:"sink,omitempty"`
+	Parts         int64                  `protobuf:"varint,2,opt,name=parts,proto3" json:"parts,omitempty"`
+	Rows          int64                  `protobuf:"varint,3,opt,name=rows,proto3" json:"rows,omitempty"`
+	Bytes         int64                  `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Quarantined   int64                  `protobuf:"varint,5,opt,name=quarantined,proto3" json:"quarantined,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StagedTotals) Reset() {
+	*x = StagedTotals{}
+	mi := &file_graph_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StagedTotals) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StagedTotals) ProtoMessage() {}
+
+func (x *StagedTotals) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StagedTotals.ProtoReflect.Descriptor instead.
+func (*StagedTotals) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *StagedTotals) GetSink() int32 {
+	if x != nil {
+		return x.Sink
+	}
+	return 0
+}
+
+func (x *StagedTotals) GetParts() int64 {
+	if x != nil {
+		return x.Parts
+	}
+	return 0
+}
+
+func (x *StagedTotals) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *StagedTotals) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *StagedTotals) GetQuarantined() int64 {
+	if x != nil {
+		return x.Quarantined
+	}
+	return 0
+}
+
 type Checkpoints struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Dir           []byte                 `protobuf:"bytes,1,opt,name=dir,proto3" json:"dir,omitempty"`
@@ -484,7 +568,7 @@ type Checkpoints struct {
 
 func (x *Checkpoints) Reset() {
 	*x = Checkpoints{}
-	mi := &file_graph_proto_msgTypes[3]
+	mi := &file_graph_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -496,7 +580,7 @@ func (x *Checkpoints) String() string {
 func (*Checkpoints) ProtoMessage() {}
 
 func (x *Checkpoints) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[3]
+	mi := &file_graph_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -509,7 +593,7 @@ func (x *Checkpoints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoints.ProtoReflect.Descriptor instead.
 func (*Checkpoints) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{3}
+	return file_graph_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Checkpoints) GetDir() []byte {
@@ -553,7 +637,7 @@ type Earlier struct {
 
 func (x *Earlier) Reset() {
 	*x = Earlier{}
-	mi := &file_graph_proto_msgTypes[4]
+	mi := &file_graph_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -565,7 +649,7 @@ func (x *Earlier) String() string {
 func (*Earlier) ProtoMessage() {}
 
 func (x *Earlier) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[4]
+	mi := &file_graph_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -578,7 +662,7 @@ func (x *Earlier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Earlier.ProtoReflect.Descriptor instead.
 func (*Earlier) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{4}
+	return file_graph_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Earlier) GetRecord() []byte {
@@ -628,7 +712,7 @@ type Stored struct {
 
 func (x *Stored) Reset() {
 	*x = Stored{}
-	mi := &file_graph_proto_msgTypes[5]
+	mi := &file_graph_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -640,7 +724,7 @@ func (x *Stored) String() string {
 func (*Stored) ProtoMessage() {}
 
 func (x *Stored) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[5]
+	mi := &file_graph_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -653,7 +737,7 @@ func (x *Stored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stored.ProtoReflect.Descriptor instead.
 func (*Stored) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{5}
+	return file_graph_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Stored) GetNode() int32 {
@@ -696,7 +780,7 @@ type Seal struct {
 
 func (x *Seal) Reset() {
 	*x = Seal{}
-	mi := &file_graph_proto_msgTypes[6]
+	mi := &file_graph_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -708,7 +792,7 @@ func (x *Seal) String() string {
 func (*Seal) ProtoMessage() {}
 
 func (x *Seal) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[6]
+	mi := &file_graph_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -721,7 +805,7 @@ func (x *Seal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seal.ProtoReflect.Descriptor instead.
 func (*Seal) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{6}
+	return file_graph_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Seal) GetLayout() string {
@@ -762,7 +846,7 @@ type Checkpoint struct {
 
 func (x *Checkpoint) Reset() {
 	*x = Checkpoint{}
-	mi := &file_graph_proto_msgTypes[7]
+	mi := &file_graph_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -774,7 +858,7 @@ func (x *Checkpoint) String() string {
 func (*Checkpoint) ProtoMessage() {}
 
 func (x *Checkpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[7]
+	mi := &file_graph_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -787,7 +871,7 @@ func (x *Checkpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoint.ProtoReflect.Descriptor instead.
 func (*Checkpoint) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{7}
+	return file_graph_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Checkpoint) GetName() []byte {
@@ -815,7 +899,7 @@ type Loop struct {
 
 func (x *Loop) Reset() {
 	*x = Loop{}
-	mi := &file_graph_proto_msgTypes[8]
+	mi := &file_graph_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -827,7 +911,7 @@ func (x *Loop) String() string {
 func (*Loop) ProtoMessage() {}
 
 func (x *Loop) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[8]
+	mi := &file_graph_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -840,7 +924,7 @@ func (x *Loop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Loop.ProtoReflect.Descriptor instead.
 func (*Loop) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{8}
+	return file_graph_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Loop) GetRounds() int32 {
@@ -894,7 +978,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_graph_proto_msgTypes[9]
+	mi := &file_graph_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -906,7 +990,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[9]
+	mi := &file_graph_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -919,7 +1003,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{9}
+	return file_graph_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Node) GetId() int32 {
@@ -1086,7 +1170,7 @@ type Needs struct {
 
 func (x *Needs) Reset() {
 	*x = Needs{}
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_graph_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1098,7 +1182,7 @@ func (x *Needs) String() string {
 func (*Needs) ProtoMessage() {}
 
 func (x *Needs) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_graph_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1111,7 +1195,7 @@ func (x *Needs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Needs.ProtoReflect.Descriptor instead.
 func (*Needs) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{10}
+	return file_graph_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Needs) GetLabels() []string {
@@ -1139,7 +1223,7 @@ type Sort struct {
 
 func (x *Sort) Reset() {
 	*x = Sort{}
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_graph_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1151,7 +1235,7 @@ func (x *Sort) String() string {
 func (*Sort) ProtoMessage() {}
 
 func (x *Sort) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_graph_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1164,7 +1248,7 @@ func (x *Sort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sort.ProtoReflect.Descriptor instead.
 func (*Sort) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{11}
+	return file_graph_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Sort) GetSample() int32 {
@@ -1202,7 +1286,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_graph_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1214,7 +1298,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_graph_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1227,7 +1311,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{12}
+	return file_graph_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Connector) GetName() []byte {
@@ -1275,7 +1359,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_graph_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1287,7 +1371,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_graph_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1300,7 +1384,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{13}
+	return file_graph_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Calls) GetConcurrency() int32 {
@@ -1335,7 +1419,7 @@ type Input struct {
 
 func (x *Input) Reset() {
 	*x = Input{}
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_graph_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1347,7 +1431,7 @@ func (x *Input) String() string {
 func (*Input) ProtoMessage() {}
 
 func (x *Input) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_graph_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1360,7 +1444,7 @@ func (x *Input) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Input.ProtoReflect.Descriptor instead.
 func (*Input) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{14}
+	return file_graph_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Input) GetPatterns() [][]byte {
@@ -1453,7 +1537,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_graph_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1465,7 +1549,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_graph_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1478,7 +1562,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{15}
+	return file_graph_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Found) GetFiles() int64 {
@@ -1572,7 +1656,7 @@ type Shuffle struct {
 
 func (x *Shuffle) Reset() {
 	*x = Shuffle{}
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_graph_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1584,7 +1668,7 @@ func (x *Shuffle) String() string {
 func (*Shuffle) ProtoMessage() {}
 
 func (x *Shuffle) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_graph_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1597,7 +1681,7 @@ func (x *Shuffle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shuffle.ProtoReflect.Descriptor instead.
 func (*Shuffle) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{16}
+	return file_graph_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Shuffle) GetPartitioning() uint32 {
@@ -1659,7 +1743,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_graph_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1671,7 +1755,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_graph_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1684,7 +1768,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{17}
+	return file_graph_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Location) GetPath() []byte {
@@ -1768,7 +1852,7 @@ type FileRange struct {
 
 func (x *FileRange) Reset() {
 	*x = FileRange{}
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_graph_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1780,7 +1864,7 @@ func (x *FileRange) String() string {
 func (*FileRange) ProtoMessage() {}
 
 func (x *FileRange) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_graph_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1793,7 +1877,7 @@ func (x *FileRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileRange.ProtoReflect.Descriptor instead.
 func (*FileRange) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{18}
+	return file_graph_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *FileRange) GetPath() []byte {
@@ -1880,7 +1964,7 @@ type Split struct {
 
 func (x *Split) Reset() {
 	*x = Split{}
-	mi := &file_graph_proto_msgTypes[19]
+	mi := &file_graph_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1892,7 +1976,7 @@ func (x *Split) String() string {
 func (*Split) ProtoMessage() {}
 
 func (x *Split) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[19]
+	mi := &file_graph_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1905,7 +1989,7 @@ func (x *Split) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Split.ProtoReflect.Descriptor instead.
 func (*Split) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{19}
+	return file_graph_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Split) GetFiles() []*FileRange {
@@ -1961,7 +2045,7 @@ type NodeSplits struct {
 
 func (x *NodeSplits) Reset() {
 	*x = NodeSplits{}
-	mi := &file_graph_proto_msgTypes[20]
+	mi := &file_graph_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1973,7 +2057,7 @@ func (x *NodeSplits) String() string {
 func (*NodeSplits) ProtoMessage() {}
 
 func (x *NodeSplits) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[20]
+	mi := &file_graph_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1986,7 +2070,7 @@ func (x *NodeSplits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSplits.ProtoReflect.Descriptor instead.
 func (*NodeSplits) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{20}
+	return file_graph_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *NodeSplits) GetNode() int32 {
@@ -2028,7 +2112,7 @@ type Stage struct {
 
 func (x *Stage) Reset() {
 	*x = Stage{}
-	mi := &file_graph_proto_msgTypes[21]
+	mi := &file_graph_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2040,7 +2124,7 @@ func (x *Stage) String() string {
 func (*Stage) ProtoMessage() {}
 
 func (x *Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[21]
+	mi := &file_graph_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2053,7 +2137,7 @@ func (x *Stage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stage.ProtoReflect.Descriptor instead.
 func (*Stage) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{21}
+	return file_graph_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Stage) GetId() int32 {
@@ -2185,7 +2269,7 @@ type KeyFilter struct {
 
 func (x *KeyFilter) Reset() {
 	*x = KeyFilter{}
-	mi := &file_graph_proto_msgTypes[22]
+	mi := &file_graph_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2197,7 +2281,7 @@ func (x *KeyFilter) String() string {
 func (*KeyFilter) ProtoMessage() {}
 
 func (x *KeyFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[22]
+	mi := &file_graph_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2210,7 +2294,7 @@ func (x *KeyFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyFilter.ProtoReflect.Descriptor instead.
 func (*KeyFilter) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{22}
+	return file_graph_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *KeyFilter) GetExchange() int32 {
@@ -2237,7 +2321,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_graph_proto_msgTypes[23]
+	mi := &file_graph_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2249,7 +2333,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[23]
+	mi := &file_graph_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2262,7 +2346,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{23}
+	return file_graph_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Condition) GetExchange() int32 {
@@ -2290,7 +2374,7 @@ type Skew struct {
 
 func (x *Skew) Reset() {
 	*x = Skew{}
-	mi := &file_graph_proto_msgTypes[24]
+	mi := &file_graph_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2302,7 +2386,7 @@ func (x *Skew) String() string {
 func (*Skew) ProtoMessage() {}
 
 func (x *Skew) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[24]
+	mi := &file_graph_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2315,7 +2399,7 @@ func (x *Skew) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Skew.ProtoReflect.Descriptor instead.
 func (*Skew) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{24}
+	return file_graph_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Skew) GetPartition() int32 {
@@ -2358,7 +2442,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_graph_proto_msgTypes[25]
+	mi := &file_graph_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2370,7 +2454,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[25]
+	mi := &file_graph_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2383,7 +2467,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{25}
+	return file_graph_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Task) GetStage() int32 {
@@ -2475,7 +2559,7 @@ type Coalesced struct {
 
 func (x *Coalesced) Reset() {
 	*x = Coalesced{}
-	mi := &file_graph_proto_msgTypes[26]
+	mi := &file_graph_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2487,7 +2571,7 @@ func (x *Coalesced) String() string {
 func (*Coalesced) ProtoMessage() {}
 
 func (x *Coalesced) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[26]
+	mi := &file_graph_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2500,7 +2584,7 @@ func (x *Coalesced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Coalesced.ProtoReflect.Descriptor instead.
 func (*Coalesced) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{26}
+	return file_graph_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Coalesced) GetCuts() []int32 {
@@ -2556,7 +2640,7 @@ type Orders struct {
 
 func (x *Orders) Reset() {
 	*x = Orders{}
-	mi := &file_graph_proto_msgTypes[27]
+	mi := &file_graph_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2568,7 +2652,7 @@ func (x *Orders) String() string {
 func (*Orders) ProtoMessage() {}
 
 func (x *Orders) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[27]
+	mi := &file_graph_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2581,7 +2665,7 @@ func (x *Orders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orders.ProtoReflect.Descriptor instead.
 func (*Orders) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{27}
+	return file_graph_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Orders) GetOmit() []int32 {
@@ -2721,7 +2805,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_graph_proto_msgTypes[28]
+	mi := &file_graph_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2733,7 +2817,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[28]
+	mi := &file_graph_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2746,7 +2830,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{28}
+	return file_graph_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Step) GetKind() Step_Kind {
@@ -2833,7 +2917,7 @@ type StepResult struct {
 
 func (x *StepResult) Reset() {
 	*x = StepResult{}
-	mi := &file_graph_proto_msgTypes[29]
+	mi := &file_graph_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2845,7 +2929,7 @@ func (x *StepResult) String() string {
 func (*StepResult) ProtoMessage() {}
 
 func (x *StepResult) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[29]
+	mi := &file_graph_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2858,7 +2942,7 @@ func (x *StepResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepResult.ProtoReflect.Descriptor instead.
 func (*StepResult) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{29}
+	return file_graph_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StepResult) GetListing() *Listing {
@@ -2950,7 +3034,7 @@ type Listing struct {
 
 func (x *Listing) Reset() {
 	*x = Listing{}
-	mi := &file_graph_proto_msgTypes[30]
+	mi := &file_graph_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2962,7 +3046,7 @@ func (x *Listing) String() string {
 func (*Listing) ProtoMessage() {}
 
 func (x *Listing) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[30]
+	mi := &file_graph_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2975,7 +3059,7 @@ func (x *Listing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listing.ProtoReflect.Descriptor instead.
 func (*Listing) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{30}
+	return file_graph_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Listing) GetSplits() []*NodeSplits {
@@ -3016,7 +3100,7 @@ type NodeFound struct {
 
 func (x *NodeFound) Reset() {
 	*x = NodeFound{}
-	mi := &file_graph_proto_msgTypes[31]
+	mi := &file_graph_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3028,7 +3112,7 @@ func (x *NodeFound) String() string {
 func (*NodeFound) ProtoMessage() {}
 
 func (x *NodeFound) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[31]
+	mi := &file_graph_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3041,7 +3125,7 @@ func (x *NodeFound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeFound.ProtoReflect.Descriptor instead.
 func (*NodeFound) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{31}
+	return file_graph_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *NodeFound) GetNode() int32 {
@@ -3082,7 +3166,7 @@ type Metrics struct {
 
 func (x *Metrics) Reset() {
 	*x = Metrics{}
-	mi := &file_graph_proto_msgTypes[32]
+	mi := &file_graph_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3094,7 +3178,7 @@ func (x *Metrics) String() string {
 func (*Metrics) ProtoMessage() {}
 
 func (x *Metrics) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[32]
+	mi := &file_graph_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3107,7 +3191,7 @@ func (x *Metrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metrics.ProtoReflect.Descriptor instead.
 func (*Metrics) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{32}
+	return file_graph_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Metrics) GetRowsIn() int64 {
@@ -3237,7 +3321,7 @@ type CallCounts struct {
 
 func (x *CallCounts) Reset() {
 	*x = CallCounts{}
-	mi := &file_graph_proto_msgTypes[33]
+	mi := &file_graph_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3249,7 +3333,7 @@ func (x *CallCounts) String() string {
 func (*CallCounts) ProtoMessage() {}
 
 func (x *CallCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[33]
+	mi := &file_graph_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3262,7 +3346,7 @@ func (x *CallCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallCounts.ProtoReflect.Descriptor instead.
 func (*CallCounts) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{33}
+	return file_graph_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CallCounts) GetDone() int64 {
@@ -3324,7 +3408,7 @@ type ShuffleOutput struct {
 
 func (x *ShuffleOutput) Reset() {
 	*x = ShuffleOutput{}
-	mi := &file_graph_proto_msgTypes[34]
+	mi := &file_graph_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3336,7 +3420,7 @@ func (x *ShuffleOutput) String() string {
 func (*ShuffleOutput) ProtoMessage() {}
 
 func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[34]
+	mi := &file_graph_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3349,7 +3433,7 @@ func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShuffleOutput.ProtoReflect.Descriptor instead.
 func (*ShuffleOutput) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{34}
+	return file_graph_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ShuffleOutput) GetExchange() int32 {
@@ -3382,7 +3466,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_graph_proto_msgTypes[35]
+	mi := &file_graph_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3394,7 +3478,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[35]
+	mi := &file_graph_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3407,7 +3491,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{35}
+	return file_graph_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Part) GetSink() int32 {
@@ -3482,7 +3566,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_graph_proto_msgTypes[36]
+	mi := &file_graph_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3494,7 +3578,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[36]
+	mi := &file_graph_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3507,7 +3591,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{36}
+	return file_graph_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Result) GetShuffles() []*ShuffleOutput {
@@ -3578,7 +3662,7 @@ type Folded struct {
 
 func (x *Folded) Reset() {
 	*x = Folded{}
-	mi := &file_graph_proto_msgTypes[37]
+	mi := &file_graph_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3590,7 +3674,7 @@ func (x *Folded) String() string {
 func (*Folded) ProtoMessage() {}
 
 func (x *Folded) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[37]
+	mi := &file_graph_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3603,7 +3687,7 @@ func (x *Folded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Folded.ProtoReflect.Descriptor instead.
 func (*Folded) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{37}
+	return file_graph_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Folded) GetExchange() int32 {
@@ -3645,7 +3729,7 @@ type Frequent struct {
 
 func (x *Frequent) Reset() {
 	*x = Frequent{}
-	mi := &file_graph_proto_msgTypes[38]
+	mi := &file_graph_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3657,7 +3741,7 @@ func (x *Frequent) String() string {
 func (*Frequent) ProtoMessage() {}
 
 func (x *Frequent) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[38]
+	mi := &file_graph_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3670,7 +3754,7 @@ func (x *Frequent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frequent.ProtoReflect.Descriptor instead.
 func (*Frequent) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{38}
+	return file_graph_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Frequent) GetExchange() int32 {
@@ -3708,7 +3792,7 @@ type Quarantine struct {
 
 func (x *Quarantine) Reset() {
 	*x = Quarantine{}
-	mi := &file_graph_proto_msgTypes[39]
+	mi := &file_graph_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3720,7 +3804,7 @@ func (x *Quarantine) String() string {
 func (*Quarantine) ProtoMessage() {}
 
 func (x *Quarantine) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[39]
+	mi := &file_graph_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3733,7 +3817,7 @@ func (x *Quarantine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quarantine.ProtoReflect.Descriptor instead.
 func (*Quarantine) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{39}
+	return file_graph_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Quarantine) GetRecords() []byte {
@@ -3785,7 +3869,7 @@ type LostInput struct {
 
 func (x *LostInput) Reset() {
 	*x = LostInput{}
-	mi := &file_graph_proto_msgTypes[40]
+	mi := &file_graph_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3797,7 +3881,7 @@ func (x *LostInput) String() string {
 func (*LostInput) ProtoMessage() {}
 
 func (x *LostInput) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[40]
+	mi := &file_graph_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3810,7 +3894,7 @@ func (x *LostInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostInput.ProtoReflect.Descriptor instead.
 func (*LostInput) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{40}
+	return file_graph_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *LostInput) GetFiles() int64 {
@@ -3883,12 +3967,19 @@ const file_graph_proto_rawDesc = "" +
 	"\tmax_bytes\x18\b \x01(\x03R\bmaxBytes\x122\n" +
 	"\bprogress\x18\t \x01(\v2\x16.fletch.v1.RunProgressR\bprogress\x12\x1c\n" +
 	"\trecompute\x18\n" +
-	" \x01(\bR\trecompute\"m\n" +
+	" \x01(\bR\trecompute\"\x9e\x01\n" +
 	"\vRunProgress\x12\x1c\n" +
 	"\tpublished\x18\x01 \x03(\x05R\tpublished\x12\x14\n" +
 	"\x05notes\x18\x02 \x03(\tR\x05notes\x12\x14\n" +
 	"\x05state\x18\x03 \x01(\fR\x05state\x12\x14\n" +
-	"\x05files\x18\x04 \x01(\fR\x05files\"j\n" +
+	"\x05files\x18\x04 \x01(\fR\x05files\x12/\n" +
+	"\x06staged\x18\x05 \x03(\v2\x17.fletch.v1.StagedTotalsR\x06staged\"\x84\x01\n" +
+	"\fStagedTotals\x12\x12\n" +
+	"\x04sink\x18\x01 \x01(\x05R\x04sink\x12\x14\n" +
+	"\x05parts\x18\x02 \x01(\x03R\x05parts\x12\x12\n" +
+	"\x04rows\x18\x03 \x01(\x03R\x04rows\x12\x14\n" +
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12 \n" +
+	"\vquarantined\x18\x05 \x01(\x03R\vquarantined\"j\n" +
 	"\vCheckpoints\x12\x10\n" +
 	"\x03dir\x18\x01 \x01(\fR\x03dir\x12\x16\n" +
 	"\x06resume\x18\x02 \x01(\bR\x06resume\x12\x12\n" +
@@ -4261,111 +4352,113 @@ func file_graph_proto_rawDescGZIP() []byte {
 }
 
 var file_graph_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_graph_proto_goTypes = []any{
 	(Step_Kind)(0),            // 0: fletch.v1.Step.Kind
 	(StepResult_Published)(0), // 1: fletch.v1.StepResult.Published
 	(*Graph)(nil),             // 2: fletch.v1.Graph
 	(*RunSpec)(nil),           // 3: fletch.v1.RunSpec
 	(*RunProgress)(nil),       // 4: fletch.v1.RunProgress
-	(*Checkpoints)(nil),       // 5: fletch.v1.Checkpoints
-	(*Earlier)(nil),           // 6: fletch.v1.Earlier
-	(*Stored)(nil),            // 7: fletch.v1.Stored
-	(*Seal)(nil),              // 8: fletch.v1.Seal
-	(*Checkpoint)(nil),        // 9: fletch.v1.Checkpoint
-	(*Loop)(nil),              // 10: fletch.v1.Loop
-	(*Node)(nil),              // 11: fletch.v1.Node
-	(*Needs)(nil),             // 12: fletch.v1.Needs
-	(*Sort)(nil),              // 13: fletch.v1.Sort
-	(*Connector)(nil),         // 14: fletch.v1.Connector
-	(*Calls)(nil),             // 15: fletch.v1.Calls
-	(*Input)(nil),             // 16: fletch.v1.Input
-	(*Found)(nil),             // 17: fletch.v1.Found
-	(*Shuffle)(nil),           // 18: fletch.v1.Shuffle
-	(*Location)(nil),          // 19: fletch.v1.Location
-	(*FileRange)(nil),         // 20: fletch.v1.FileRange
-	(*Split)(nil),             // 21: fletch.v1.Split
-	(*NodeSplits)(nil),        // 22: fletch.v1.NodeSplits
-	(*Stage)(nil),             // 23: fletch.v1.Stage
-	(*KeyFilter)(nil),         // 24: fletch.v1.KeyFilter
-	(*Condition)(nil),         // 25: fletch.v1.Condition
-	(*Skew)(nil),              // 26: fletch.v1.Skew
-	(*Task)(nil),              // 27: fletch.v1.Task
-	(*Coalesced)(nil),         // 28: fletch.v1.Coalesced
-	(*Orders)(nil),            // 29: fletch.v1.Orders
-	(*Step)(nil),              // 30: fletch.v1.Step
-	(*StepResult)(nil),        // 31: fletch.v1.StepResult
-	(*Listing)(nil),           // 32: fletch.v1.Listing
-	(*NodeFound)(nil),         // 33: fletch.v1.NodeFound
-	(*Metrics)(nil),           // 34: fletch.v1.Metrics
-	(*CallCounts)(nil),        // 35: fletch.v1.CallCounts
-	(*ShuffleOutput)(nil),     // 36: fletch.v1.ShuffleOutput
-	(*Part)(nil),              // 37: fletch.v1.Part
-	(*Result)(nil),            // 38: fletch.v1.Result
-	(*Folded)(nil),            // 39: fletch.v1.Folded
-	(*Frequent)(nil),          // 40: fletch.v1.Frequent
-	(*Quarantine)(nil),        // 41: fletch.v1.Quarantine
-	(*LostInput)(nil),         // 42: fletch.v1.LostInput
-	nil,                       // 43: fletch.v1.Result.CountersEntry
+	(*StagedTotals)(nil),      // 5: fletch.v1.StagedTotals
+	(*Checkpoints)(nil),       // 6: fletch.v1.Checkpoints
+	(*Earlier)(nil),           // 7: fletch.v1.Earlier
+	(*Stored)(nil),            // 8: fletch.v1.Stored
+	(*Seal)(nil),              // 9: fletch.v1.Seal
+	(*Checkpoint)(nil),        // 10: fletch.v1.Checkpoint
+	(*Loop)(nil),              // 11: fletch.v1.Loop
+	(*Node)(nil),              // 12: fletch.v1.Node
+	(*Needs)(nil),             // 13: fletch.v1.Needs
+	(*Sort)(nil),              // 14: fletch.v1.Sort
+	(*Connector)(nil),         // 15: fletch.v1.Connector
+	(*Calls)(nil),             // 16: fletch.v1.Calls
+	(*Input)(nil),             // 17: fletch.v1.Input
+	(*Found)(nil),             // 18: fletch.v1.Found
+	(*Shuffle)(nil),           // 19: fletch.v1.Shuffle
+	(*Location)(nil),          // 20: fletch.v1.Location
+	(*FileRange)(nil),         // 21: fletch.v1.FileRange
+	(*Split)(nil),             // 22: fletch.v1.Split
+	(*NodeSplits)(nil),        // 23: fletch.v1.NodeSplits
+	(*Stage)(nil),             // 24: fletch.v1.Stage
+	(*KeyFilter)(nil),         // 25: fletch.v1.KeyFilter
+	(*Condition)(nil),         // 26: fletch.v1.Condition
+	(*Skew)(nil),              // 27: fletch.v1.Skew
+	(*Task)(nil),              // 28: fletch.v1.Task
+	(*Coalesced)(nil),         // 29: fletch.v1.Coalesced
+	(*Orders)(nil),            // 30: fletch.v1.Orders
+	(*Step)(nil),              // 31: fletch.v1.Step
+	(*StepResult)(nil),        // 32: fletch.v1.StepResult
+	(*Listing)(nil),           // 33: fletch.v1.Listing
+	(*NodeFound)(nil),         // 34: fletch.v1.NodeFound
+	(*Metrics)(nil),           // 35: fletch.v1.Metrics
+	(*CallCounts)(nil),        // 36: fletch.v1.CallCounts
+	(*ShuffleOutput)(nil),     // 37: fletch.v1.ShuffleOutput
+	(*Part)(nil),              // 38: fletch.v1.Part
+	(*Result)(nil),            // 39: fletch.v1.Result
+	(*Folded)(nil),            // 40: fletch.v1.Folded
+	(*Frequent)(nil),          // 41: fletch.v1.Frequent
+	(*Quarantine)(nil),        // 42: fletch.v1.Quarantine
+	(*LostInput)(nil),         // 43: fletch.v1.LostInput
+	nil,                       // 44: fletch.v1.Result.CountersEntry
 }
 var file_graph_proto_depIdxs = []int32{
-	11, // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
-	5,  // 1: fletch.v1.Graph.checkpoints:type_name -> fletch.v1.Checkpoints
-	6,  // 2: fletch.v1.Graph.earlier:type_name -> fletch.v1.Earlier
+	12, // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
+	6,  // 1: fletch.v1.Graph.checkpoints:type_name -> fletch.v1.Checkpoints
+	7,  // 2: fletch.v1.Graph.earlier:type_name -> fletch.v1.Earlier
 	3,  // 3: fletch.v1.Graph.run:type_name -> fletch.v1.RunSpec
 	4,  // 4: fletch.v1.RunSpec.progress:type_name -> fletch.v1.RunProgress
-	7,  // 5: fletch.v1.Earlier.stored:type_name -> fletch.v1.Stored
-	8,  // 6: fletch.v1.Stored.seal:type_name -> fletch.v1.Seal
-	37, // 7: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
-	37, // 8: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
-	16, // 9: fletch.v1.Node.source:type_name -> fletch.v1.Input
-	18, // 10: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
-	19, // 11: fletch.v1.Node.sink:type_name -> fletch.v1.Location
-	15, // 12: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
-	14, // 13: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
-	9,  // 14: fletch.v1.Node.checkpoint:type_name -> fletch.v1.Checkpoint
-	10, // 15: fletch.v1.Node.loop:type_name -> fletch.v1.Loop
-	13, // 16: fletch.v1.Node.sort:type_name -> fletch.v1.Sort
-	12, // 17: fletch.v1.Node.needs:type_name -> fletch.v1.Needs
-	17, // 18: fletch.v1.Input.found:type_name -> fletch.v1.Found
-	20, // 19: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
-	21, // 20: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
-	25, // 21: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
-	24, // 22: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
-	21, // 23: fletch.v1.Task.split:type_name -> fletch.v1.Split
-	30, // 24: fletch.v1.Task.step:type_name -> fletch.v1.Step
-	29, // 25: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
-	28, // 26: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
-	37, // 27: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
-	37, // 28: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
-	37, // 29: fletch.v1.Orders.skip:type_name -> fletch.v1.Part
-	0,  // 30: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
-	37, // 31: fletch.v1.Step.parts:type_name -> fletch.v1.Part
-	37, // 32: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
-	32, // 33: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
-	1,  // 34: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
-	22, // 35: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
-	33, // 36: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
-	6,  // 37: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
-	4,  // 38: fletch.v1.Listing.progress:type_name -> fletch.v1.RunProgress
-	17, // 39: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
-	35, // 40: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
-	36, // 41: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
-	37, // 42: fletch.v1.Result.parts:type_name -> fletch.v1.Part
-	43, // 43: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
-	34, // 44: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
-	41, // 45: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
-	40, // 46: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
-	31, // 47: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
-	39, // 48: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
-	37, // 49: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
-	37, // 50: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
-	42, // 51: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
-	52, // [52:52] is the sub-list for method output_type
-	52, // [52:52] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	5,  // 5: fletch.v1.RunProgress.staged:type_name -> fletch.v1.StagedTotals
+	8,  // 6: fletch.v1.Earlier.stored:type_name -> fletch.v1.Stored
+	9,  // 7: fletch.v1.Stored.seal:type_name -> fletch.v1.Seal
+	38, // 8: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
+	38, // 9: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
+	17, // 10: fletch.v1.Node.source:type_name -> fletch.v1.Input
+	19, // 11: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
+	20, // 12: fletch.v1.Node.sink:type_name -> fletch.v1.Location
+	16, // 13: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
+	15, // 14: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
+	10, // 15: fletch.v1.Node.checkpoint:type_name -> fletch.v1.Checkpoint
+	11, // 16: fletch.v1.Node.loop:type_name -> fletch.v1.Loop
+	14, // 17: fletch.v1.Node.sort:type_name -> fletch.v1.Sort
+	13, // 18: fletch.v1.Node.needs:type_name -> fletch.v1.Needs
+	18, // 19: fletch.v1.Input.found:type_name -> fletch.v1.Found
+	21, // 20: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
+	22, // 21: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
+	26, // 22: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
+	25, // 23: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
+	22, // 24: fletch.v1.Task.split:type_name -> fletch.v1.Split
+	31, // 25: fletch.v1.Task.step:type_name -> fletch.v1.Step
+	30, // 26: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
+	29, // 27: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
+	38, // 28: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
+	38, // 29: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
+	38, // 30: fletch.v1.Orders.skip:type_name -> fletch.v1.Part
+	0,  // 31: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
+	38, // 32: fletch.v1.Step.parts:type_name -> fletch.v1.Part
+	38, // 33: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
+	33, // 34: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
+	1,  // 35: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
+	23, // 36: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
+	34, // 37: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
+	7,  // 38: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
+	4,  // 39: fletch.v1.Listing.progress:type_name -> fletch.v1.RunProgress
+	18, // 40: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
+	36, // 41: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
+	37, // 42: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
+	38, // 43: fletch.v1.Result.parts:type_name -> fletch.v1.Part
+	44, // 44: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
+	35, // 45: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
+	42, // 46: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
+	41, // 47: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
+	32, // 48: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
+	40, // 49: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
+	38, // 50: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
+	38, // 51: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
+	43, // 52: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
+	53, // [53:53] is the sub-list for method output_type
+	53, // [53:53] is the sub-list for method input_type
+	53, // [53:53] is the sub-list for extension type_name
+	53, // [53:53] is the sub-list for extension extendee
+	0,  // [0:53] is the sub-list for field type_name
 }
 
 func init() { file_graph_proto_init() }
@@ -4379,7 +4472,7 @@ func file_graph_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_graph_proto_rawDesc), len(file_graph_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   42,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -31,12 +31,27 @@ func progressOf(p *plan.Progress) *RunProgress {
 	if p == nil {
 		return nil
 	}
-	return &RunProgress{Published: narrowAll(p.Published), Notes: Each(p.Notes, Text), State: []byte(p.State), Files: []byte(p.Files)}
+	return &RunProgress{
+		Published: narrowAll(p.Published), Notes: Each(p.Notes, Text), State: []byte(p.State), Files: []byte(p.Files),
+		Staged: Each(p.Staged, stagedTotalsOf),
+	}
 }
 
 func (c *checker) progress(m *RunProgress) *plan.Progress {
 	if m == nil {
 		return nil
 	}
-	return &plan.Progress{Published: c.nodes("sinks", m.GetPublished()), Notes: m.GetNotes(), State: string(m.GetState()), Files: string(m.GetFiles())}
+	return &plan.Progress{
+		Published: c.nodes("sinks", m.GetPublished()), Notes: m.GetNotes(), State: string(m.GetState()), Files: string(m.GetFiles()),
+		Staged: Each(m.GetStaged(), stagedTotals),
+	}
+}
+
+func stagedTotalsOf(t plan.StagedTotals) *StagedTotals {
+	return &StagedTotals{Sink: narrow(t.Sink), Parts: int64(t.Parts), Rows: t.Rows, Bytes: t.Bytes, Quarantined: t.Quarantined}
+}
+
+// stagedTotals checks nothing, because a wrong figure for a report must not stop a commit.
+func stagedTotals(m *StagedTotals) plan.StagedTotals {
+	return plan.StagedTotals{Sink: int(m.GetSink()), Parts: int(m.GetParts()), Rows: m.GetRows(), Bytes: m.GetBytes(), Quarantined: m.GetQuarantined()}
 }

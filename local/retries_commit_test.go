@@ -36,6 +36,30 @@ func TestLaterRunCompletesTheCommit(t *testing.T) {
 	}
 }
 
+func TestCompletedCommitReportsWhatWasStaged(t *testing.T) {
+	p := newPipeline(t, true, "table", "table2", "lake")
+	p.add("bad")
+	p.each = func(_ *engine.Job, line string) (string, error) { return line, map[string]error{"bad": errBug}[line] }
+	config := named(monday)
+	config.MaxFailedRecords = 1
+	p.tables["table2"].refuse(errBug)
+	p.run(config, "repeat the command to complete the commit")
+	p.tables["table2"].refuse(nil)
+	p.run(config, "")
+	p.expect("a b")
+
+	got, lake := p.last, filepath.Join(p.dir, "lake")
+	if o := got.Outputs; len(o) != 2 || o[0].Path != "table2" || o[0].Rows != 2 || o[1].Path != lake || o[1].Rows != 2 || o[1].Bytes != 4 || o[1].Parts == 0 {
+		t.Errorf("the outputs are %+v, want table2 and the lake with 2 rows each", o)
+	}
+	if got.FailedRecords != 1 || filepath.Dir(got.Quarantine) != lake {
+		t.Errorf("%d records are quarantined in %q, want 1 in the lake", got.FailedRecords, got.Quarantine)
+	}
+	if p.run(config, ""); len(p.last.Outputs) > 0 || p.last.FailedRecords > 0 {
+		t.Errorf("a try that publishes nothing reports %+v", p.last)
+	}
+}
+
 func TestLostStagingIsComputedAgain(t *testing.T) {
 	p := newPipeline(t, true, "lake", "table")
 	p.tables["table"].refuse(errBug)

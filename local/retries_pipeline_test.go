@@ -21,6 +21,7 @@ import (
 	option "fletch/format/source"
 	"fletch/format/textio"
 	"fletch/local"
+	"fletch/report"
 )
 
 // database is a destination in memory, whose sink stores state.
@@ -114,6 +115,7 @@ type pipeline struct {
 	tables  map[string]*database
 	each    func(job *engine.Job, line string) (string, error) // may be nil
 	log     bytes.Buffer
+	last    report.Job // of the latest try
 }
 
 func newPipeline(t *testing.T, onlyNew bool, outputs ...string) *pipeline {
@@ -170,7 +172,7 @@ func (p *pipeline) try(config local.Config, args ...string) error {
 		if config.Log == nil {
 			config.Log = slog.New(slog.NewTextHandler(&p.log, nil))
 		}
-		_, err = local.Run(p.t.Context(), job, config)
+		p.last, err = local.Run(p.t.Context(), job, config)
 	}
 	return err
 }

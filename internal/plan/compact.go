@@ -86,7 +86,7 @@ func GraphBytes(g *Graph) int64 {
 		n += int64(len(g.Earlier.Record)) + TextBytes(g.Earlier.Notes) + recordBytes*int64(len(g.Earlier.Stored))
 	}
 	if g.Run != nil && g.Run.Progress != nil {
-		n += int64(len(g.Run.Progress.State)) + TextBytes(g.Run.Progress.Notes)
+		n += int64(len(g.Run.Progress.State)) + TextBytes(g.Run.Progress.Notes) + recordBytes*int64(len(g.Run.Progress.Staged))
 	}
 	for i := range g.Nodes {
 		node := &g.Nodes[i]

@@ -37,9 +37,17 @@ type RunSpec struct {
 type Progress struct {
 	// Published are the sinks that the job need not write: they are published, or their staged parts only wait for the commit.
 	Published []int
-	Notes     []string // for people
+	Notes     []string       // for people
+	Staged    []StagedTotals // for reports; no step depends on them
 	// Only the job's program reads these two. The clean-up needs only State.
 	State, Files string
+}
+
+// StagedTotals counts what an earlier try has staged for a sink whose commit the job completes.
+type StagedTotals struct {
+	Sink, Parts int
+	Rows, Bytes int64
+	Quarantined int64 // records in the sink's quarantine
 }
 
 // The terms of leases.

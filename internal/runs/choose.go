@@ -37,7 +37,8 @@ type Choice struct {
 	Partial bool // and it has decided outputs that the job does not compute again
 	// Published are the sinks that need no records of the run, and Staged those whose commit the job completes.
 	Published, Staged []int
-	Files             Files // nil unless the job reads the files of an earlier try
+	Totals            []plan.StagedTotals // of Staged
+	Files             Files               // nil unless the job reads the files of an earlier try
 	// Entry is what outputs store of the run. Before has, by sink, that of the failed runs that began before it.
 	Entry  string
 	Before map[int][]string
@@ -246,6 +247,7 @@ func (s Snapshot) chooseOutputs(c *Choice, own *run, outputs Outputs) error {
 			// If the sink refuses again, that job fails, and the command's own one computes the output with the new code.
 			return fault.WithClass(fault.Permanent, &plan.UnfinishedError{})
 		case o.pending():
+			c.Totals = append(c.Totals, o.totals(n.ID))
 			if c.Staged = append(c.Staged, n.ID); o.State == Committing {
 				c.InDoubt = append(c.InDoubt, o.ID)
 			}

@@ -100,6 +100,20 @@ func (o Output) protected() bool { return o.pending() && o.State != Lost }
 // bare returns an output in a state that needs no arguments for a commit.
 func (o Output) bare(state State) Output { return Output{Key: o.Key, ID: o.ID, State: state} }
 
+// totals counts what is staged for a pending output.
+func (o Output) totals(sink int) plan.StagedTotals {
+	t := plan.StagedTotals{Sink: sink}
+	for _, p := range o.Parts {
+		t.Parts += p.Count()
+		t.Rows += p.Rows
+		t.Bytes += p.Bytes
+	}
+	for _, p := range o.Quarantine {
+		t.Quarantined += p.Rows
+	}
+	return t
+}
+
 // Key identifies a sink in all tries: its destination, and its place among the sinks with that destination.
 func Key(g *plan.Graph, sink *plan.Node) string {
 	namesakes := slices.DeleteFunc(g.Sinks(), func(n *plan.Node) bool { return n.Destination() != sink.Destination() })

@@ -235,7 +235,7 @@ func (l *lister) progress() (*plan.Progress, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &plan.Progress{Published: slices.Concat(c.Published, c.Staged), State: string(state)}
+	p := &plan.Progress{Published: slices.Concat(c.Published, c.Staged), Staged: c.Totals, State: string(state)}
 	if l.files != nil {
 		files, err := json.Marshal(l.files)
 		if p.Files = string(files); err != nil {

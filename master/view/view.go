@@ -62,10 +62,7 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 	}
 	if j.Status == state.Succeeded {
 		out = out.WithCounters(j.Counters())
-		out.Outputs = outputs(j)
-		if i := slices.IndexFunc(j.Graph.Nodes, func(n plan.Node) bool { return n.WritesFiles() }); out.FailedRecords > 0 && i >= 0 {
-			out.Quarantine = j.Graph.Nodes[i].Sink.Quarantine()
-		}
+		addOutputs(&out, j)
 	}
 	if err := j.Err(); err != nil {
 		out.Error = err.Error()
@@ -175,10 +172,29 @@ func isBookkeeping(op string) bool {
 	return (call == "Call" || call == "CallBatch") && (part == "count" || part == "tally" || part == "check")
 }
 
-func outputs(j *state.Job) []report.Output {
-	var out []report.Output
-	for _, o := range j.Outputs() {
-		out = append(out, report.Output{Path: j.Graph.Nodes[o.Sink].Sink.Path, Parts: o.Parts, Rows: o.Rows, Bytes: o.Bytes})
+// addOutputs adds what a successful job has published: what it has written itself, and what an earlier try has staged.
+func addOutputs(out *report.Job, j *state.Job) {
+	written := j.Outputs()
+	var staged []plan.StagedTotals
+	if run := j.Graph.Run; run != nil && run.Progress != nil {
+		staged = run.Progress.Staged
 	}
-	return out
+	for id := range j.Graph.Nodes {
+		n := &j.Graph.Nodes[id]
+		if n.Sink == nil {
+			continue
+		}
+		if i := slices.IndexFunc(staged, func(t plan.StagedTotals) bool { return t.Sink == id }); i >= 0 {
+			t := staged[i]
+			out.Outputs = append(out.Outputs, report.Output{Path: n.Sink.Path, Parts: t.Parts, Rows: t.Rows, Bytes: t.Bytes})
+			// Not a sum: a job that computes other outputs again quarantines the same records again.
+			out.FailedRecords = max(out.FailedRecords, t.Quarantined)
+		} else if i := slices.IndexFunc(written, func(o state.Output) bool { return o.Sink == id }); i >= 0 {
+			o := written[i]
+			out.Outputs = append(out.Outputs, report.Output{Path: n.Sink.Path, Parts: o.Parts, Rows: o.Rows, Bytes: o.Bytes})
+		}
+		if out.Quarantine == "" && out.FailedRecords > 0 && n.WritesFiles() {
+			out.Quarantine = n.Sink.Quarantine()
+		}
+	}
 }
