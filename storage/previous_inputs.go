@@ -35,7 +35,8 @@ func checkReplaced(g *plan.Graph, splits map[int][]plan.Split) error {
 				}
 				for dir, n := range replaced {
 					if strings.HasPrefix(target, dir) {
-						return permanentf("%v: the job may not replace %s, because it reads %s there: choose another output", n, n.Sink.Path, f.Path)
+						return permanentf("%v: the job may not replace %s, because it reads %s there: choose another output, or add sink.CopyOf to compact it",
+							n, n.Sink.Path, f.Path)
 					}
 				}
 			}

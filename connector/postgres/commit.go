@@ -158,7 +158,7 @@ func (t *target) move(ctx context.Context, tx session, from staging, tags []int6
 	}
 	_, err := tx.Exec(ctx, t.insert(from), tags)
 	if code(err) == codeCardinality && t.keys != nil {
-		return fmt.Errorf("several records have the same key %q: keep one of them, for example with engine.DistinctBy or agg.MaxBy: %w", t.keys, err)
+		return fmt.Errorf("several records have the same key %q: keep one of them, for example with postgres.KeepNewer or engine.DistinctBy: %w", t.keys, err)
 	}
 	return err
 }

@@ -15,6 +15,7 @@ import (
 const (
 	classData         = "22"
 	codeForeignKey    = "23503"
+	codeBadPassword   = "28P01"
 	codeNoPrivilege   = "42501"
 	codeCardinality   = "21000"
 	codeSyntax        = "42601"
@@ -62,6 +63,9 @@ func classify(err error) error {
 				err = fmt.Errorf("%w: %.300s", err, detail)
 			}
 		}
+	}
+	if code(err) == codeBadPassword {
+		err = fmt.Errorf("%w: check PGPASSWORD (on a cluster, pass --secret-env PGPASSWORD) or ~/.pgpass", err)
 	}
 	if code(err) == codeNoConnection {
 		return fmt.Errorf("%w: the job needs at least two connections for each Read and one for each Write", err)

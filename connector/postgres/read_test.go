@@ -255,7 +255,7 @@ func TestPlanRefuses(t *testing.T) {
 		{d.url, Query("DELETE FROM items RETURNING *"), nil, "syntax error"},
 		{d.user("GRANT SELECT (id) ON items TO USER"), Table("items"), nil, `needs SELECT on column "name"`},
 		{d.user(), Query("SELECT * FROM items"), nil, "permission denied for table items"},
-		{d.user("ALTER ROLE USER PASSWORD 'another'"), Table("items"), nil, "password authentication failed"},
+		{d.user("ALTER ROLE USER PASSWORD 'another'"), Table("items"), nil, "(SQLSTATE 28P01): check PGPASSWORD"},
 	} {
 		_, err := newSource[item](c.url, c.from, c.options...).Plan(t.Context())
 		if refused(t, err, c.want); strings.Contains(fmt.Sprint(err), server.Password) {
