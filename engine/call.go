@@ -69,7 +69,7 @@ func Final(err error) error {
 // then made again, which does not count as an attempt. It fails for good once it has been told to wait for more than an hour in all.
 //
 // A request that the service keeps refusing while others succeed stops pausing them, and fails alone. If the service refuses all calls
-// for more than an hour, or says that it will, the job fails; with a key, only the requests of that key do. docs/guide/calls.md has the
+// for more than an hour, or says that it will, the job fails; with a key, only the requests of that key do. docs/reference/calls.md has the
 // details. RetryAfter returns nil if err is nil.
 func RetryAfter(err error, d time.Duration) error {
 	if err == nil {

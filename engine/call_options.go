@@ -22,7 +22,7 @@ type CallOptions[T any] struct {
 	// Attempts is how often a call is made before it fails for good. The pauses begin at about 0.2 s and double, up to 30 s. Default: 6.
 	Attempts int
 	// MaxFailed is the share of the different requests that may fail for good, up to 1. If more do, the job fails, as soon as that is
-	// clear. Unless it is 1, the job also fails if all requests without a saved result do and that looks like an outage: see docs/guide/calls.md.
+	// clear. Unless it is 1, the job also fails if all requests without a saved result do and that looks like an outage: see docs/reference/calls.md.
 	// Default: 0.5 if the failures reach an output, and otherwise none. A job that reads only what is new allows none unless they do.
 	MaxFailed float64
 
@@ -30,7 +30,7 @@ type CallOptions[T any] struct {
 	// whose results are there are not made again. Default: nothing is saved.
 	Saved string
 	// MaxAge is how old a saved result may be at the job's time, Job.Submitted. The calls for older ones are made again. Results are removed
-	// at twice that age, unless other jobs that use them have a longer one or none: see docs/guide/calls.md. Default: no limit.
+	// at twice that age, unless other jobs that use them have a longer one or none: see docs/reference/calls.md. Default: no limit.
 	MaxAge time.Duration
 	// Name and Version identify the function, for saved results and for idempotency keys. Change Version when the same request should get a new
 	// answer. Both consist of letters, digits and the signs ._- and begin with a letter or a digit. Saved requires a Name. Default Version: 1.
