@@ -18,16 +18,16 @@ import (
 
 // LedgerSink appends orders to a database.
 func LedgerSink(db DB) connector.Sink[Order, string] {
-	sink := plainSink(db)
-	sink.Effect = connector.Appends
-	sink.Load = db.Get
-	sink.Save = func(ctx context.Context, c connector.Change) error {
+	ledger := plainSink(db)
+	ledger.Effect = connector.Appends
+	ledger.Load = db.Get
+	ledger.Save = func(ctx context.Context, c connector.Change) error {
 		return db.Transact(ctx, func(tx *Tx) error { return swap(tx, c) })
 	}
-	sink.CommitWith = func(ctx context.Context, id string, receipts []string, c connector.Change) error {
+	ledger.CommitWith = func(ctx context.Context, id string, receipts []string, c connector.Change) error {
 		return db.Transact(ctx, func(tx *Tx) error { return cmp.Or(swap(tx, c), commit(tx, id, receipts)) })
 	}
-	return sink
+	return ledger
 }
 
 func swap(tx *Tx, c connector.Change) error {
