@@ -1,5 +1,5 @@
 // Package graph finds the connected components of a graph of any size. It is built from the public operators of package engine.
-// See docs/guide/training.md#connected-components.
+// See docs/reference/training.md#connected-components.
 package graph
 
 import (

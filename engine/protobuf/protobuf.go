@@ -5,7 +5,7 @@
 //
 // A shuffle carries a message in the wire format, with its unknown fields. JSON files have it as protojson writes it. CSV, Parquet and Arrow
 // files have a column for each field. Unknown fields fit into neither, so writing a message that has any is an error. Required fields are
-// never checked. docs/guide/records.md describes the columns and the order of keys.
+// never checked. docs/reference/records.md describes the columns and the order of keys.
 package protobuf
 
 import (

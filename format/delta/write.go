@@ -10,7 +10,7 @@ const writeOp = "delta.Write"
 
 // Write appends the records to the table in a directory, in one commit. Fields find their columns by name, and the rows are partitioned as
 // the table says. The options are Create, ReplacePartitions, and from package sink, Replace, By, FileSize and Natural.
-// See docs/guide/table-writes.md.
+// See docs/reference/tables.md#writing.
 func Write[T any](in engine.Dataset[T], name string, options ...sink.Option) {
 	format := func(name string) tablesink.Format { return destination(name) }
 	tablesink.Write(in, tablesink.Target{Op: writeOp, Name: name, Format: format}, options)

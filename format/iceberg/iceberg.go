@@ -62,7 +62,7 @@ func (o *options) OpenTable(ctx context.Context, name string) (*probe.Snapshot, 
 }
 
 // Catalog finds the table in the REST catalog at a URL, such as https://example.com/catalog?warehouse=sales. Credentials come from the
-// environment: see docs/guide/catalogs.md.
+// environment: see docs/reference/catalogs.md.
 func Catalog(url string) Option { return source.Own(func(o *options) { o.catalog = &url }) }
 
 // Where reads only the rows that match a condition, like parquetio.Where. It also skips manifests and files by their partitions and statistics.

@@ -11,7 +11,7 @@ const writeOp = "iceberg.Write"
 
 // Write appends the records to a table of format version 2, such as sales.orders, in one commit. catalogURL is as for Catalog. Fields find their
 // columns by name, and the rows are partitioned as the table says. The options are Create, ReplacePartitions, and from package sink, Replace,
-// By, FileSize and Natural. See docs/guide/table-writes.md.
+// By, FileSize and Natural. See docs/reference/tables.md#writing.
 func Write[T any](in engine.Dataset[T], catalogURL, name string, options ...sink.Option) {
 	tablesink.Write(in, target(catalogURL, name), options)
 }

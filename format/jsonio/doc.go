@@ -24,7 +24,7 @@
 // ignores its json tag.
 //
 // Fletch 1.7 ignored json tags and methods. Its files are still read: a member may have the exact Go name of its field, and a value
-// the form that its structure gives it. docs/guide/json.md lists all differences from encoding/json.
+// the form that its structure gives it. docs/reference/json.md lists all differences from encoding/json.
 //
 // # Writing
 //

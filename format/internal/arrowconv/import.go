@@ -3,7 +3,7 @@
 // causes a panic, never an invalid result.
 //
 // Package cast converts the values. This package handles Arrow's layouts: nulls, dictionaries, the forms of strings, lists, maps and structs.
-// docs/guide/types.md says what each field is read from.
+// docs/reference/types.md says what each field is read from.
 package arrowconv
 
 import (

@@ -1,5 +1,5 @@
 // Package cast converts the values that Parquet and Arrow files store to the types of the records' fields. It is the only implementation
-// of "Columns of other types" in docs/guide/types.md. A conversion loses nothing: it reports each value that its field can't hold.
+// of "Columns of other types" in docs/reference/types.md. A conversion loses nothing: it reports each value that its field can't hold.
 //
 // A reader describes a column as a Type, and Find returns its Conversion. The package sees only flat values. Nulls, dictionaries, lists and
 // structs are left to the readers, because the two formats store them in different ways. Package exact converts single numbers.

@@ -1,5 +1,5 @@
 // Package form has the forms that Go types take in files: which columns a struct has, and which methods encode a value. The readers and
-// writers see only the resulting Arrow schema. docs/guide/types.md describes the forms.
+// writers see only the resulting Arrow schema. docs/reference/types.md describes the forms.
 package form
 
 import (
