@@ -14,7 +14,7 @@ export function spreadTable(journal, stage) {
   });
   const done = spread(journal, stage, 'busy').values.length;
   return done > 0 && h('table', { class: 'spread' },
-    h('caption', null, `${several(done, 'finished task')} of stage ${stage.id}, without the time that they waited for memory and a core. Each bar is how many tasks took so much.`),
+    h('caption', null, `${several(done, 'finished task')} of stage ${stage.id}, without the time that they waited for memory and a core. Each bar counts the tasks in one range.`),
     h('thead', null, h('tr', null, h('td', null), ...['least', 'median', 'most'].map((t) => h('th', { scope: 'col' }, t)), h('th', { scope: 'col', class: 'wide' }, 'spread'))),
     h('tbody', null, rows));
 }
