@@ -44,7 +44,7 @@ func newSource(typ reflect.Type, patterns []string, set []Option) form.Source {
 // Write makes dir a directory of Arrow files, part-00000.arrow and so on.
 func Write[T any](in engine.Dataset[T], dir string) { WriteWith(in, dir) }
 
-// WriteWith is Write with options: AsBytes, and those of package sink. The files can't be compressed.
+// WriteWith is Write with options: AsBytes, and those of package sink except Zstd and Gzip. The files are not compressed.
 func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) {
 	engine.To(in, engine.Sink[T](newSink(reflect.TypeFor[T](), dir, options)))
 }

@@ -39,10 +39,13 @@ func newOptions(set []Option) *options {
 }
 
 // Replace atomically replaces an existing output when the job succeeds: readers see all of the old output or all of the new
-// one. Part names contain the job's ID, so that readers can't mix the parts of two jobs.
+// one. Part names contain the job's ID, so that readers can't mix the parts of two jobs. Like [Append], it does not work on NFS.
 func Replace() Option { return exists(plan.Replace) }
 
 // Append atomically adds the parts to an existing output. Their names contain the job's ID.
+//
+// On a file system, it swaps two directories atomically. NFS can't do that, so there the job fails at once if the output exists. Object
+// stores and tables have no such limit.
 func Append() Option { return exists(plan.Append) }
 
 func exists(mode plan.Mode) Option {
@@ -187,7 +190,7 @@ func Gzip() Option {
 	}})
 }
 
-// ApplyPacked is Apply for formats that compress their files themselves.
+// ApplyPacked is Apply for formats whose files can't be compressed as a whole, such as Parquet and Arrow. It rejects Zstd and Gzip.
 func ApplyPacked[T any](s engine.Sink[T], set ...Option) engine.Sink[T] {
 	if newOptions(set).pack != nil {
 		s.Err = errors.Join(s.Err, fmt.Errorf("the files of %s are compressed in any case, and other programs could not read them if they were compressed as a whole: "+

@@ -3,7 +3,7 @@
 //	csvio.Read[sale](job, "sales/", source.InDirectories("year", "=", 2026), csvio.Delimiter(';'))
 //
 // Each format has its own type of option, so the compiler refuses csvio.Delimiter in parquetio.Read. The options of this package can be
-// assigned to all of these types. Formats of your own can have the same options: see Apply. docs/guide/files.md describes the options.
+// assigned to all of these types. Formats of your own can have the same options: see Apply. docs/reference/inputs.md describes the options.
 package source
 
 import (
@@ -88,7 +88,7 @@ func FileName(field string) Option {
 func OnlyNewFiles() Option { return func(o *options) { o.onlyNew = true } }
 
 // KeepBeforeDamage keeps the whole records before the damage of a file that --max-failed-records quarantines. Without it, such a file
-// contributes no records. See "Damaged files" in docs/guide/files.md.
+// contributes no records. See "Damaged files" in docs/reference/inputs.md.
 func KeepBeforeDamage() Option { return func(o *options) { o.keepBeforeDamage = true } }
 
 // TablesAsFiles reads the files of a Delta Lake, Iceberg or Hudi table, or of a Spark streaming output, as they are, with any deleted,

@@ -2,7 +2,7 @@
 // Read returns their records, and Record.Response decodes the HTTP response in one.
 //
 // Files may be compressed as a whole or record by record. One task reads all of a file, because only the lengths of the earlier records
-// show where a record begins: an archive may contain another one. docs/guide/files.md says what is accepted.
+// show where a record begins: an archive may contain another one. docs/reference/formats.md says what is accepted.
 package warcio
 
 import (
