@@ -128,7 +128,7 @@ func (l *links) tpch(ctx context.Context, c Config) ([]report.Row, error) {
 	last := len(added) - 1
 	best := fastestOf(added[:last])
 	added[last].Targets = []report.Target{report.AtMost("that of "+best.Contestant, added[last].Seconds/best.Seconds, 1, "times")}
-	return append(rows, added...), nil
+	return slices.Concat(rows, db.means(rows), added), nil
 }
 
 // parquetFiles answers query 6 from a table that is in many small files.
