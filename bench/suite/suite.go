@@ -73,10 +73,7 @@ func inTurn(ctx context.Context, c Config, all ...measurement) (rows []report.Ro
 
 // headline measures what the README shows. The join from Parquet is the worst of the ten, compared with the fastest peer.
 func headline(ctx context.Context, c Config) ([]report.Row, error) {
-	if err := findJava(); err != nil {
-		return nil, err
-	}
-	return inTurn(ctx, c, headlineSuites, wordCount, sortInMemory, fromParquet.joinNumber(5), rivals)
+	return inTurn(ctx, c, headlineSuites, wordCount, sortInMemory, fromParquet.joinNumber(5))
 }
 
 // headlineSuites takes at most three rounds, because the mean of many queries is steadier than a single contest.
@@ -87,7 +84,7 @@ func headlineSuites(ctx context.Context, c Config) ([]report.Row, error) {
 }
 
 var benchmarks = map[string]benchmark{
-	"headline":         {"the rows of the README: four suites of queries, a word count, a sort, a join, TPC-H from a store, and rivals; needs Java; slow", headline},
+	"headline":         {"the rows of the README: four suites of queries, TPC-H from a store, a word count, a sort and a join; slow", headline},
 	"wordcount":        {"word count of Zipf text", wordCount},
 	"terasort":         {"2 GB of lines sorted by 10-byte keys in little memory, against GNU sort, which compares whole lines", teraSort},
 	"sort":             {"1 GB sorted by whole lines in plenty of memory, against GNU sort, DuckDB, Polars and DataFusion", sortInMemory},
