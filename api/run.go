@@ -41,9 +41,11 @@ func (c *checker) progress(m *RunProgress) *plan.Progress {
 	if m == nil {
 		return nil
 	}
+	staged := m.GetStaged()
+	staged = staged[:min(len(staged), maxNodes)] // plan.GraphBytes does not count them
 	return &plan.Progress{
 		Published: c.nodes("sinks", m.GetPublished()), Notes: m.GetNotes(), State: string(m.GetState()), Files: string(m.GetFiles()),
-		Staged: Each(m.GetStaged(), stagedTotals),
+		Staged: Each(staged, stagedTotals),
 	}
 }
 

@@ -79,14 +79,15 @@ func Outline(g *Graph) *Graph {
 	return out
 }
 
-// GraphBytes estimates the memory that a graph takes.
+// GraphBytes estimates the memory that a graph takes. Masters decide by it which jobs to forget, so it must not count new fields: a master
+// that drops them would decide differently.
 func GraphBytes(g *Graph) int64 {
 	n := int64(len(g.Job))
 	if g.Earlier != nil {
 		n += int64(len(g.Earlier.Record)) + TextBytes(g.Earlier.Notes) + recordBytes*int64(len(g.Earlier.Stored))
 	}
 	if g.Run != nil && g.Run.Progress != nil {
-		n += int64(len(g.Run.Progress.State)) + TextBytes(g.Run.Progress.Notes) + recordBytes*int64(len(g.Run.Progress.Staged))
+		n += int64(len(g.Run.Progress.State)) + TextBytes(g.Run.Progress.Notes)
 	}
 	for i := range g.Nodes {
 		node := &g.Nodes[i]
