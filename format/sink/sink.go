@@ -193,7 +193,7 @@ func Gzip() Option {
 // ApplyPacked is Apply for formats whose files can't be compressed as a whole, such as Parquet and Arrow. It rejects Zstd and Gzip.
 func ApplyPacked[T any](s engine.Sink[T], set ...Option) engine.Sink[T] {
 	if newOptions(set).pack != nil {
-		s.Err = errors.Join(s.Err, fmt.Errorf("the files of %s are compressed in any case, and other programs could not read them if they were compressed as a whole: "+
+		s.Err = errors.Join(s.Err, fmt.Errorf("other programs could not read the files of %s if they were compressed as a whole: "+
 			"leave out sink.Zstd or sink.Gzip", s.Op))
 	}
 	return Apply(s, set...)
