@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -27,11 +28,11 @@ func TestNamesExist(t *testing.T) {
 	}
 }
 
-// declarations returns the top-level names of the packages that jobs import, each as package.Name.
+// declarations returns the top-level names of the packages that jobs import and of their tests, each as package.Name.
 func declarations(t *testing.T) map[string]bool {
 	t.Helper()
 	declared := map[string]bool{}
-	for name, text := range files(t, "engine/*.go", "format/*.go", "connector/*.go", "local/*.go", "fault/*.go", ":!*_test.go", ":!*/internal/*") {
+	for name, text := range files(t, "engine/*.go", "format/*.go", "connector/*.go", "local/*.go", "fault/*.go", ":!*/internal/*") {
 		file, err := parser.ParseFile(token.NewFileSet(), name, text, parser.SkipObjectResolution)
 		if err != nil {
 			t.Fatal(err)
@@ -51,7 +52,7 @@ func declarations(t *testing.T) map[string]bool {
 				return true
 			}
 			for _, n := range names {
-				declared[file.Name.Name+"."+n.Name] = true
+				declared[strings.TrimSuffix(file.Name.Name, "_test")+"."+n.Name] = true
 			}
 			return false
 		})

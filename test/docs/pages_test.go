@@ -74,6 +74,7 @@ func TestIndexIsComplete(t *testing.T) {
 		delete(pages, index)
 		for _, to := range links(index, text) {
 			delete(pages, to.file)
+			delete(pages, to.file+"/README.md") // a link to its directory
 		}
 	}
 	for page := range pages {
