@@ -2,7 +2,7 @@
 //
 // A job reads one version of a table. The table's log says which Parquet files that version has, and which of their rows are deleted. The
 // package supports all kinds of checkpoint, column mapping, deletion vectors and type widening. It refuses a table that needs a feature that it
-// does not know, and names the feature. See docs/guide/tables.md, and PROTOCOL.md in github.com/delta-io/delta for the format.
+// does not know, and names the feature. See docs/reference/tables.md, and PROTOCOL.md in github.com/delta-io/delta for the format.
 package delta
 
 import (

@@ -1,6 +1,6 @@
 // Package iceberg reads Apache Iceberg tables of the format versions 1 to 3 whose data is in Parquet files. A job reads one snapshot, without
 // the rows that position deletes, equality deletes and deletion vectors remove. It writes tables of version 2 through a REST catalog.
-// docs/guide/tables.md has the details.
+// docs/reference/tables.md has the details.
 //
 // The package only interprets metadata: the metadata file, a snapshot's manifest list, and its manifests. Package parquetio reads and writes
 // the data.

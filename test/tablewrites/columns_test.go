@@ -145,7 +145,7 @@ func TestMistakes(t *testing.T) {
 		l.outcome(l.run(write(l, engine.FromSlice(newJob(), rows("a1"))), local.Config{RunID: "monday"}), "add the option Create()")
 		l.outcome(put(l, rows("a1"), sink.By("nope")), `no column "nope"`)
 		l.outcome(put(l, rows("a1"), sink.By("day(part)")), "transform")
-		l.outcome(put(l, rows("a1"), l.partitions), "has no partitions")
+		l.outcome(put(l, rows("a1"), l.partitions), "partition a new table with sink.By")
 		l.outcome(put(l, rows("a1"), l.partitions, sink.Replace()), "only one of")
 		l.outcome(put(l, []struct{ Ab, AB int }{}), "only in case")
 		twice := engine.FromSlice(newJob(), rows("a1"))
@@ -156,6 +156,7 @@ func TestMistakes(t *testing.T) {
 		}
 		l.add("a1")
 		l.outcome(put(l, rows("a1"), sink.By("n")), `partitioned by ["Part"]`)
+		l.outcome(put(l, []one[int]{{1}}, sink.By("v")), `already exists, and Create() does not alter it: sink.By("v")`)
 		l.outcome(put(l, []one[int]{{1}}), `no column for the field "V", only Part, N`)
 		l.outcome(put(l, []struct{ N int }{{1}}), `lack the column "Part"`)
 		l.expect("a1")

@@ -112,7 +112,7 @@ func (d *Definition) parse(by []string) (partitions []Partition, _ error) {
 		}
 		i := slices.IndexFunc(columns, func(c Column) bool { return strings.EqualFold(c.Path, path) })
 		if i < 0 {
-			return nil, table.Errorf("sink.By(%q): there is no column %q with single values among %.500s", text, path, namesOf(d.Fields))
+			return nil, table.Errorf("sink.By(%q): there is no column %q of a primitive type; the columns are %.500s", text, path, namesOf(d.Fields))
 		}
 		if p.Source = columns[i].ID; slices.Contains(partitions, p) {
 			return nil, table.Errorf("sink.By has %q twice", text)

@@ -172,9 +172,19 @@ func (s *sink) check(d *Definition) error {
 	case len(given) > 0 && !slices.Equal(d.by(given), has):
 		return table.Errorf("the table is partitioned by %q, not by %q: leave out sink.By, correct it, or write to a new table", has, s.by)
 	case s.mode == ReplacePartitions && len(has) == 0:
-		return table.Errorf("the table has no partitions, so %s would remove all its rows: if you want that, use sink.Replace()", PartitionsOption)
+		return table.Errorf("the table has no partitions, so %s would remove all its rows: partition a new table with sink.By, "+
+			"or use sink.Replace() if each run should replace the whole table", PartitionsOption)
 	}
 	_, _, err = s.bind(d)
+	return err
+}
+
+// checkExisting is check for a table that exists. A job with Create may not expect that, as when a failed run has left an empty table.
+func (s *sink) checkExisting(d *Definition) error {
+	err := s.check(d)
+	if err != nil && s.create {
+		return fmt.Errorf("the table already exists, and %s does not alter it: %w", CreateOption, err)
+	}
 	return err
 }
 

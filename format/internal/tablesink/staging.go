@@ -149,7 +149,7 @@ func (s *sink) begin(ctx context.Context, id string) error {
 	}
 	d, err := head.Define(s.mode)
 	if err == nil {
-		err = cmp.Or(table.CheckFields(d.Fields, 1), s.check(d))
+		err = cmp.Or(table.CheckFields(d.Fields, 1), s.checkExisting(d))
 	}
 	if err != nil {
 		return err

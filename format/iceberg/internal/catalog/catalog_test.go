@@ -110,6 +110,7 @@ func TestName(t *testing.T) {
 func TestParseRefuses(t *testing.T) {
 	for address, want := range map[string]string{
 		"c:8181":                      "name the catalog",
+		"sqlite:///ice.db":            "only REST catalogs",
 		"https://me:" + secret + "@c": "without a user",
 		"https://c?token=" + secret:   "its options are warehouse, scope",
 		"https://c?warehouse=":        "one value",

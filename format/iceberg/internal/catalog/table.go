@@ -34,6 +34,9 @@ var (
 // process understand the options that Load returns in any process. Its errors don't repeat the URL, in case that has a secret.
 func Parse(catalogURL, table string) (*Table, error) {
 	base, query, _ := strings.Cut(catalogURL, "?")
+	if scheme, _, _ := strings.Cut(strings.ToLower(base), "://"); scheme != "http" && scheme != "https" {
+		return nil, retry.Permanentf("only REST catalogs are supported: name the catalog as in https://example.com/catalog?warehouse=NAME")
+	}
 	options, err := url.ParseQuery(query)
 	if err != nil || origin(base) == "" {
 		return nil, retry.Permanentf("name the catalog as in https://example.com/catalog?warehouse=NAME, without a user or a password: " +
