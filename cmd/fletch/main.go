@@ -139,6 +139,9 @@ func usageError(c *cli.Context, err error, _ bool) error {
 		if takesJobFlags(c.Command) && !misspelt {
 			return usagef("%w for %[2]s; flags of the job must follow the job: %[2]s JOB --%[3]s ...\n\n%[4]s lists the flags", err, c.Command.HelpName, name, help)
 		}
+		if name == "version" && slices.Contains(flagNames(c.Command), "snapshot") { // Delta Lake's word for it
+			closest, misspelt = "--snapshot", true
+		}
 		if misspelt || strings.Contains(closest, name) || strings.HasPrefix(closest, "--"+name[:1]) { // otherwise it is unrelated
 			hint = fmt.Sprintf("Did you mean %q?", closest)
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"fletch/cmd/fletch/internal/inspect"
 	"fletch/plugins/source"
 )
 
@@ -42,6 +43,21 @@ func TestTidy(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+	}
+}
+
+func TestURLIsRequired(t *testing.T) {
+	from, err := inspect.Open(t.Context(), "../../../examples/lakehouse/orders", inspect.Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	from.Pattern = "s3://lake/orders" // Job only prints it
+	dir := filepath.Join(t.TempDir(), "orders")
+	if _, err := Job(t.Context(), dir, "", from); err != nil {
+		t.Fatal(err)
+	}
+	if code := read(t, filepath.Join(dir, "main.go")); !strings.Contains(code, `"--input is required"`) || !strings.Contains(code, `"errors"`) {
+		t.Errorf("main.go is\n%s", code)
 	}
 }
 

@@ -176,7 +176,8 @@ func (in *Input) Basis() string {
 	case in.Format == Parquet || in.Format == Arrow:
 		return "The types are those of the files. A column is Optional unless their metadata proves that it has no nulls."
 	case in.IsTable():
-		return "The types are those of the table's schema, at " + escape(in.Snapshot) + "."
+		version, _, _ := strings.Cut(in.Snapshot, " of ") // the rest is the table's UUID
+		return "The types come from the table's schema at " + escape(version) + "."
 	case in.Format == Checkpoint:
 		return "The types are those of the job's records, as they are stored."
 	case in.Estimated:
