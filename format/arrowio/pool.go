@@ -10,7 +10,8 @@ import (
 )
 
 // Program describes the processes of a Pool. Each reads an Arrow stream from its standard input, and writes one to its standard output: for
-// each batch, one batch with the same number of rows. docs/guide/models.md has an example in Python, and says what happens after failures.
+// each batch, one batch with the same number of rows. docs/guide/models.md has an example in Python, and docs/reference/models.md says
+// what happens after failures.
 type Program struct {
 	// Command is the program with its arguments. No shell is involved. On a cluster, ship scripts with fletch submit --file.
 	Command []string

@@ -11,16 +11,26 @@ import (
 	"fletch/internal/plan"
 )
 
-// resend follows a batch that has crashed programs before the pool's first answer. It unwinds the run unless another one has been answered.
-func (s *stream) resend(f *flight, why error) []reply {
-	for i := range min(len(s.flights), maxUnproven-int(f.requests.NumRows())) { // so few records prove nothing
-		s.await(s.flights[i].replies)
+// settle returns the final replies to a batch whose records crashed programs before the pool's first answer. It unwinds the run if the program
+// seems broken. A task with too few records to tell blames them: it can't wait for other tasks' answers, because they may need its slot.
+func (s *stream) settle(f *flight, unproven []reply) []reply {
+	crashed := len(unproven)
+	for i := range min(len(s.flights), maxUnproven-crashed) { // so few records prove nothing
+		crashed += len(s.await(s.flights[i].replies))
 	}
-	if s.pool.proof.Load() == nil {
-		failed := s.failure(f, 0, fmt.Errorf("the program has answered no record so far: %w", why))
+	if s.pool.proof.Load() != nil {
+		return s.await(s.pool.send(s, f.requests))
+	}
+	records := s.decoder(s.in, f.records)
+	for row := range unproven {
+		records.Read(s.rec, row, 1)
+		crashed = max(crashed, s.pool.suspect(s.id(s.rec)))
+	}
+	if crashed >= maxUnproven || s.task.MaxFailed == 0 {
+		failed := s.failure(f, 0, fmt.Errorf("the program has answered no record so far: %w", unproven[0].crash))
 		s.task.AbortOn(fault.WithClass(fault.User, failed.Failure))
 	}
-	return s.await(s.pool.send(s, f.requests))
+	return unproven
 }
 
 // reject quarantines a record that has no valid answer, or unwinds the run. Nothing of it has gone downstream, so the run can go on.

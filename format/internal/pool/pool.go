@@ -13,6 +13,7 @@ import (
 
 	"fletch/engine/budget"
 	"fletch/engine/coro"
+	"fletch/internal/plan"
 )
 
 var errClosed = errors.New("the pool is closed")
@@ -30,6 +31,7 @@ type pool struct {
 	slots    atomic.Int64
 	indexes  [maxProcesses]bool // that slots have
 	threads  atomic.Int64       // for each new program
+	suspects []plan.RecordID    // that crashed programs before the first answer; at most maxUnproven
 	closed   atomic.Bool
 	requests sync.WaitGroup
 }
@@ -65,6 +67,17 @@ func (p *pool) send(from *stream, request arrow.Record) *coro.Future[[]reply] {
 		}
 	})
 	return done
+}
+
+// suspect notes a record that crashed programs before the first answer, and returns how many all tasks have noted. A task may run again, so
+// each record counts once.
+func (p *pool) suspect(id plan.RecordID) int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.suspects) < maxUnproven && !slices.Contains(p.suspects, id) {
+		p.suspects = append(p.suspects, id)
+	}
+	return len(p.suspects)
 }
 
 func (p *pool) followsMemory() bool { return p.Processes == 0 && p.MemoryBytes > 0 }

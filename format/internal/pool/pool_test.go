@@ -172,7 +172,7 @@ func TestFailures(t *testing.T) {
 		{texts: strings.Repeat("a ", 20) + "print", want: `"debugging.*standard error`},
 		{texts: strings.Repeat("twice ", 100), want: "before it had read a request"},
 		{texts: "hang", want: "did not answer within 1ms.*flush"},
-		{texts: "a", script: "echo ImportError >&2; exit 3", maxFailed: 9, want: `\): sh failed: exit status 3.*ImportError`},
+		{texts: "a", script: "echo ImportError >&2; exit 3", maxFailed: 9, want: `\): sh failed: exit status 3.*ImportError\nsh is /\S+/sh`},
 		{texts: "a", script: "cat", want: "must have one column Text, but has these: value"},
 	} {
 		p := model(t, 1, 2)
@@ -224,6 +224,50 @@ func TestBrokenProgramIsReportedSoon(t *testing.T) {
 func TestFirstBatchesAreQuarantined(t *testing.T) {
 	if got := collect(t, answers(model(t, 1, 1), "poison1", "poison2", "a", "poison3"), local.Config{MaxFailedRecords: 3}); len(got) != 1 || got[0].Text != "a" {
 		t.Errorf("got %v", got)
+	}
+}
+
+// TestFirstTasksAreQuarantined has one task for each word, so a task can end before the pool has answered anything.
+func TestFirstTasksAreQuarantined(t *testing.T) {
+	for files, want := range map[string]string{
+		"poison":                  "[] <nil>",
+		"poison a":                "[a] <nil>",
+		"poison1\npoison2 a":      "[a] <nil>",
+		"poison poison poison a":  "[a] <nil>",
+		"poison1 poison2 poison3": "has answered no record",
+	} {
+		job, dir := engine.NewJob("pool"), t.TempDir()
+		pool := arrowio.NewPool[string, answer](job, model(t, 1, 5))
+		var inputs []engine.Dataset[string]
+		for i, text := range strings.Split(files, " ") {
+			name := filepath.Join(dir, strconv.Itoa(i))
+			if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			inputs = append(inputs, textio.Read(job, name))
+		}
+		out := engine.Map(arrowio.Pipe(engine.Union(inputs[0], inputs[1:]...), pool), func(a answer) string { return a.Text })
+		got := fmt.Sprint(local.CollectWith(t.Context(), out, local.Config{MaxFailedRecords: 9, Parallelism: 1}))
+		if !strings.Contains(got, want) {
+			t.Errorf("%q: got %s, want %s", files, got, want)
+		}
+	}
+}
+
+func TestLoneRecordOfAPartitionIsQuarantined(t *testing.T) {
+	for i := range 3 {
+		job := engine.NewJob("pool")
+		texts := engine.Repartition(engine.FromSlice(job, slices.Insert([]string{"a", "b"}, i, "poison")), 4)
+		if got := collect(t, arrowio.Pipe(texts, arrowio.NewPool[string, answer](job, model(t, 1, 5))), local.Config{MaxFailedRecords: 1}); len(got) != 2 {
+			t.Errorf("with record %d crashing, got %v", i, got)
+		}
+	}
+}
+
+func TestMissingScript(t *testing.T) {
+	_, err := local.Collect(t.Context(), answers(arrowio.Program{Command: []string{"sh", "missing.sh"}}, "a"))
+	if !strings.Contains(fmt.Sprint(err), "fletch submit --file missing.sh") {
+		t.Errorf("got %v", err)
 	}
 }
 

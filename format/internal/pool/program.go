@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	osexec "os/exec"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -37,11 +39,12 @@ var errLate = errors.New("the deadline has passed")
 type crash struct {
 	what    string
 	tail    string // of its standard error
+	advice  string // a further line, if it exited before reading
 	late    bool   // it was killed at its deadline
 	hasRead bool   // it has read some input, so that may be the cause
 }
 
-func (c *crash) Error() string { return c.what + c.tail }
+func (c *crash) Error() string { return c.what + c.tail + c.advice }
 
 // brief has only the last line of standard error, where a traceback names its exception.
 func (c *crash) brief() string {
@@ -172,8 +175,23 @@ func (p *program) explain(err error) error {
 		return fault.WithClass(fault.Permanent, fmt.Errorf("the answer of %s: %w", name, err))
 	}
 	p.log.Flush()
-	c.tail = p.log.Tail()
+	if c.tail = p.log.Tail(); !c.hasRead && !c.late {
+		c.advice = startAdvice(p.pool.Command, c.tail)
+	}
 	return c
+}
+
+// startAdvice points to the usual reasons why a program exits at once: its script was not shipped, or PATH leads to the wrong interpreter.
+func startAdvice(command []string, stderr string) string {
+	if len(command) > 1 && filepath.IsLocal(command[1]) && filepath.Ext(command[1]) != "" && strings.Contains(stderr, command[1]) {
+		if _, err := os.Stat(command[1]); errors.Is(err, os.ErrNotExist) {
+			return fmt.Sprintf("\n%[1]s is not in the working directory: on a cluster, ship it with fletch submit --file %[1]s", command[1])
+		}
+	}
+	if path, err := osexec.LookPath(command[0]); err == nil && path != command[0] {
+		return fmt.Sprintf("\n%s is %s in the job's PATH", command[0], path)
+	}
+	return ""
 }
 
 // awaitExit ends the program's input, and reports whether it exits in time.

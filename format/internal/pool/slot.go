@@ -47,11 +47,15 @@ func (s *slot) serve(from *stream, request arrow.Record) (replies []reply, err e
 			return nil, err
 		}
 	}
+	var unproven []reply
 	for i := 0; s.pool.proof.Load() == nil; i++ {
 		if i == min(len(rows), maxUnproven) {
-			return []reply{whole}, nil
+			return unproven, nil
 		}
-		if _, err := s.try(from, rows[i]); err != nil && !errors.As(err, new(*crash)) {
+		_, err := s.try(from, rows[i])
+		if c, crashed := errors.AsType[*crash](err); crashed && c.hasRead {
+			unproven = append(unproven, reply{crash: c, unproven: true})
+		} else if err != nil {
 			return nil, err
 		}
 	}

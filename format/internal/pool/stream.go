@@ -194,7 +194,7 @@ func (s *stream) receive() {
 	defer s.hold(-f.bytes)
 	replies := s.await(f.replies)
 	if replies[0].unproven {
-		replies = s.resend(f, replies[0].crash)
+		replies = s.settle(f, replies)
 	}
 	for i, r := range replies {
 		s.emit(f, i, r)
