@@ -72,7 +72,10 @@ func clusterUpCommand() *cli.Command {
 		Description: `The command waits until the cluster is ready and prints the addresses. All other commands
 find the cluster by themselves, unless you start it with another --dir. Processes that are already
 running continue. After a down, the cluster continues with its jobs' history. All processes
-accept connections only from this machine.`,
+accept connections only from this machine.
+
+To add a worker with labels, run fletch worker --labels LABELS --master ADDRESSES, with the
+addresses of the masters.`,
 	},
 		func(c *cli.Context) error {
 			if err := s.defaults(); err != nil {
@@ -127,7 +130,7 @@ func printUp(c *cli.Context, r *cluster.Result) error {
 		return err
 	}
 	if r.Started == 0 {
-		fmt.Fprintln(c.App.ErrWriter, "\nthe cluster was already running")
+		fmt.Fprintln(c.App.ErrWriter, "\nthe cluster was already running; its processes keep their settings until you restart it")
 	}
 	page, err := localDashboardURL(r.Addresses())
 	if err != nil {

@@ -68,6 +68,6 @@ func (l *Ledger) Warning() string {
 	if free >= 0 {
 		return ""
 	}
-	return fmt.Sprintf("resources and programs declare %s, but the job's memory has room for only %s of them, so it uses more than it was given: raise --memory",
-		units.Memory(most-free), units.Memory(most))
+	return fmt.Sprintf("resources and programs declare %s, but the job's memory has room for only %s of them, so it uses more than it was given: "+
+		"raise --memory (on a cluster, the workers' --memory)", units.Memory(most-free), units.Memory(most))
 }

@@ -53,7 +53,7 @@ func TestDemandByKind(t *testing.T) {
 	w.submitAs("ann", "c", 7, plan.Needs{MemoryBytes: 4 << 30})
 	w.submitAs("ann", "d", 6, plan.Needs{Labels: []string{"tpu"}, MemoryBytes: 2 << 30})
 	want("[] 3 [large] 4 [a100,gpu] 1 [tpu] 1 ")
-	w.wantWaits("d", "the label tpu and 2.0 GiB for each task, and there is none: start one with --labels tpu --memory 3GiB or more")
+	w.wantWaits("d", "the label tpu and 2.0 GiB for each task, and there is none: start one with fletch worker --labels tpu --memory 3GiB or more")
 	w.connect(&api.Hello{Id: "w2", Slots: 1, Labels: gpu, Dedicated: true})
 	want("[] 3 [large] 4 [a100,gpu] 6 [tpu] 1 ")
 	w.submitAs("bob", "e", 1, plan.Needs{Labels: gpu[1:]})

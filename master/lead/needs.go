@@ -47,7 +47,7 @@ func (l *Coordinator) whyUnmet(j *job) string {
 		case l.hasConnected(meets):
 			return fmt.Sprintf("stage %d needs a worker with %v, but those are leaving, suspended or can't run the job (fletch node list says why)", s.ID, needs)
 		default:
-			return fmt.Sprintf("stage %d needs a worker with %v, and there is none: start one with %s", s.ID, needs, flagsFor(needs))
+			return fmt.Sprintf("stage %d needs a worker with %v, and there is none: start one with fletch worker %s", s.ID, needs, flagsFor(needs))
 		}
 	}
 	return ""
