@@ -50,7 +50,7 @@ func (h *History) Advise(live *Live) ([]report.Advice, []report.TimePart) {
 	}
 	outages := a.outages()
 	stores, cost := a.stores(outages), a.costs(outages)
-	for _, advice := range slices.Concat(stores, a.delays(cost), a.calls(), a.stragglers(len(stores) > 0), a.dataFlow()) {
+	for _, advice := range slices.Concat(stores, a.delays(cost), a.calls(), a.stragglers(len(stores) > 0), a.slowFunctions(), a.dataFlow()) {
 		if advice != nil {
 			list = append(list, *advice)
 		}

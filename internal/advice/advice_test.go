@@ -106,8 +106,9 @@ func expand(script string) (string, *Live) {
 				more = fmt.Sprintf(",%q,{%s}", args["error"], args["calls"])
 			}
 			for i := range n("tasks", 1) {
-				fmt.Fprintf(&text, `[%d,%d,"0.1.0",%q,%d,%d,%q,%d,0,%d,0,%d,%d,%d,0,0,%d,64000000%s]`+"\n",
-					stage, n("task", 1)+i, args["on"], at, took, words[0], n("wait", 1e6), n("spill", 1e6), n("rows", 1), n("mb", 1e6), n("out", 1), n("spilled", 1e6), more)
+				fmt.Fprintf(&text, `[%d,%d,"0.1.0",%q,%d,%d,%q,%d,%d,%d,%d,%d,%d,%d,0,0,%d,64000000%s]`+"\n",
+					stage, n("task", 1)+i, args["on"], at, took, words[0], n("wait", 1e6), n("read", 1e6), n("spill", 1e6), n("write", 1e6),
+					n("rows", 1), n("mb", 1e6), n("out", 1), n("spilled", 1e6), more)
 			}
 		}
 	}

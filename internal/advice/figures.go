@@ -54,6 +54,7 @@ func (f *figures) count(a *attempt) {
 	f.sum.time += a.time
 	f.sum.wait += a.wait
 	f.sum.spill += a.spill
+	f.sum.work += a.work
 	f.sum.rowsIn += a.rowsIn
 	f.sum.bytesIn += a.bytesIn
 	f.sum.rowsOut += a.rowsOut

@@ -49,7 +49,7 @@ func (s *stage) unfinished() bool { return !s.plan.Skipped && len(s.tasks) < max
 type attempt struct {
 	task, round                                       int
 	worker, outcome                                   string
-	start, time, wait, spill                          float64
+	start, time, wait, spill, work                    float64
 	rowsIn, bytesIn, rowsOut, shuffled, spilled, peak int64
 
 	failure   string // the first line of its error
@@ -187,11 +187,13 @@ func (h *History) add(line *journal.Attempt) {
 
 func (s *stage) attemptOf(l *journal.Attempt) *attempt {
 	before := s.tasks[l.Task]
-	return &attempt{
+	a := &attempt{
 		task: l.Task, worker: l.Worker, outcome: l.Outcome, repeats: s.owed > 0 || before != nil && before.undone,
 		start: float64(l.Start), time: float64(max(l.Time, 0)), wait: float64(max(min(l.Wait, l.Time), 0)), spill: float64(l.Spill),
 		rowsIn: l.RowsIn, bytesIn: l.BytesIn, rowsOut: l.RowsOut, shuffled: l.ShuffledBytes, spilled: l.SpilledBytes, peak: l.PeakBytes,
 	}
+	a.work = min(max(a.busy()-float64(l.Read)-a.spill-float64(l.Write), 0), a.busy())
+	return a
 }
 
 // undoFrom is called before the first winner of a round is added. If that round or later ones have winners already, the loop has gone back.

@@ -34,7 +34,7 @@ func (a *analysis) stragglers(outage bool) (list []*report.Advice) {
 		if a.usesLocalPool(f) {
 			continue
 		}
-		cause := cmp.Or(a.oneFile(f), a.oneKey(f), unevenInput(f))
+		cause := cmp.Or(a.oneFile(f, cores), a.oneKey(f), unevenInput(f))
 		if cause == nil && !outage && (worker == nil || worker.Stage != f.ID) {
 			cause = slowTask(f)
 		}
@@ -71,13 +71,17 @@ func (a *analysis) fewFiles(f *figures, cores int) *report.Advice {
 }
 
 // oneFile finds a file that one task reads from its beginning to its end.
-func (a *analysis) oneFile(f *figures) *report.Advice {
+func (a *analysis) oneFile(f *figures, cores int) *report.Advice {
 	whole := f.plan.Whole
 	if whole == nil || f.most < 2*matters*a.total || f.size() > 1 && !f.lags {
 		return nil
 	}
+	repartition := ""
+	if cores > 1 && len(a.suspects(f)) > 0 {
+		repartition = fmt.Sprintf(" If you can't, put Repartition(records, %d) directly after the read.", 2*cores)
+	}
 	return say("file", f.ID, f.lag(), "One task reads %s (%s) alone, and %s. A compressed file can't be divided, nor can an archive or a JSON wrapper: "+
-		"store it as several files, or as Parquet.", whole.File, units.Bytes(whole.Bytes), f.took())
+		"store it as several files, or as Parquet.%s", whole.File, units.Bytes(whole.Bytes), f.took(), repartition)
 }
 
 // oneKey finds a key with many of the records.
