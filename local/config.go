@@ -42,7 +42,7 @@ type Config struct {
 	// MaxLineBytes is the length of the longest text line that is accepted. Default: 16 MiB.
 	MaxLineBytes int
 	// MaxFailedRecords is how many records may be quarantined because the job's functions fail on them, or their source
-	// can't read them. One more fails the job. The records are written to _quarantine.jsonl in the first output, but
+	// can't read them. One more fails the job. The records are written to _quarantine.jsonl in the first output of files, but
 	// Collect does not return them. If that output is standard output, they go to standard error. Default: 0.
 	MaxFailedRecords int
 	// MaxFailedShare replaces MaxFailedRecords by a share of each input, from 0 to 1.

@@ -16,7 +16,7 @@ import (
 // The summary shortens stage names so that its lines fit into summaryColumns, but never below minName.
 const (
 	summaryColumns = 140
-	minName        = 24
+	minName        = 40
 )
 
 // minWait is how long the attempts of a stage must have waited for spilled data before the summary shows it.

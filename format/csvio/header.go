@@ -290,7 +290,7 @@ func (r *settings) suggestOptions(text []byte, names []string) string {
 			if s.delimiter != r.delimiter {
 				options = append(options, fmt.Sprintf("csvio.Delimiter(%q)", s.delimiter))
 			}
-			return fmt.Sprintf("line %d has it: give Read %s", line+1, strings.Join(options, " and "))
+			return fmt.Sprintf("to find it in line %d, give Read %s", line+1, strings.Join(options, " and "))
 		}
 		i := bytes.IndexByte(text[at:], '\n')
 		if i < 0 {

@@ -202,7 +202,7 @@ func TestAdvice(t *testing.T) {
 	}{
 		{"id;item;price\n1;rope;4\n", nil, "give Read csvio.Delimiter(';')", []Option{Delimiter(';')}},
 		{"id,item,price\n1,rope,4\n", []Option{Delimiter(';')}, "give Read csvio.Delimiter(',')", []Option{Delimiter(',')}},
-		{"Parts,\n,\nid,item,price\n1,rope,4\n", nil, "line 3 has it: give Read csvio.SkipLines(2)", []Option{SkipLines(2)}},
+		{"Parts,\n,\nid,item,price\n1,rope,4\n", nil, "to find it in line 3, give Read csvio.SkipLines(2)", []Option{SkipLines(2)}},
 		{"Parts\n\nid\titem\tprice\n1\trope\t4\n", nil, "give Read csvio.SkipLines(2) and csvio.Delimiter('\\t')", []Option{SkipLines(2), Delimiter('\t')}},
 		{"1,rope,4\n", nil, "give Read the option csvio.NoHeader()", []Option{NoHeader()}},
 		{"1|rope|4\n", []Option{NoHeader()}, "give Read the option csvio.Delimiter('|')", []Option{NoHeader(), Delimiter('|')}},
