@@ -120,7 +120,7 @@ func TestPublishedOutputsAreSkipped(t *testing.T) {
 		t.Error(err)
 	}
 	done, err := run(local.Config{Resume: true})
-	if err != nil || first.commits != 1 || last.commits != 2 || len(filesOf(t, dir+"/log")) != 1 || len(done.Outputs) != 0 {
+	if err != nil || first.commits != 1 || last.commits != 2 || len(filesOf(t, dir+"/log")) != 1 || len(done.Outputs) != 1 || done.Outputs[0].Path != "last" {
 		t.Errorf("%d and %d commits, %+v: %v", first.commits, last.commits, done.Outputs, err)
 	}
 }
