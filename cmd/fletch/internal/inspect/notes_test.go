@@ -190,7 +190,7 @@ func TestWithFlags(t *testing.T) {
 	for message, want := range map[string]string{
 		`"NA" is not a valid int64: if that means no value, make the column an Optional and give Read the option csvio.Null("NA")`: `"NA" is not a valid int64: if that means no value, give --null 'NA'`,
 		`it may also mean more: name the decimal mark with the option csvio.DecimalMark('.') or csvio.DecimalMark(',')`:            "it may also mean more: give --decimal-mark",
-		`to find it in line 3, give Read csvio.SkipLines(2) and csvio.Delimiter('\t')`:                                                    `to find it in line 3, give --skip-lines 2 and --delimiter '\t'`,
+		`to find it in line 3, give Read csvio.SkipLines(2) and csvio.Delimiter('\t')`:                                             `to find it in line 3, give --skip-lines 2 and --delimiter '\t'`,
 		`has no column "a", only "b": if files may lack it, give Read the option csvio.Partial()`:                                  `has no column "a", only "b"`,
 		`row 3: column "a" has no value: make the field an engine.Optional (--max-failed-records quarantines such records)`:        `row 3: column "a" has no value`,
 		`"" is empty, but only strings, bytes, slices and an Optional may be empty`:                                                `"" is empty`,
