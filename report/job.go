@@ -2,8 +2,11 @@
 // owner of the job calls Update with a snapshot several times a second. The package starts no goroutine and reads no
 // clock. It knows jobs as the plain values below, whether the embedded engine or a cluster runs them.
 //
+// local.Run returns a [Job], and package client reports the same for a cluster. Releases keep the names of this package
+// compatible, but may reword the text that it prints for people.
+//
 // On a terminal, Progress redraws a line for each stage in place; elsewhere it prints plain lines. Sizes are decimal: 1
-// MB is 10^6 bytes. This package is not an API.
+// MB is 10^6 bytes.
 package report
 
 import (

@@ -2,6 +2,9 @@
 //
 // They are aliases, and `go doc fletch/internal/plan Input` shows the fields and methods of one. The functions that plan do so as version 1.8
 // did. A job does not need them, because the engine plans it. The package gains no more names.
+//
+// The fields and methods that these types had in version 1.9 stay compatible, and so do those of the types that they
+// lead to. Members that were added later are not an API, although the aliases expose them.
 package plan
 
 import "fletch/internal/plan"

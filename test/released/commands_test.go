@@ -35,19 +35,27 @@ func TestCommands(t *testing.T) {
 	t.Run("configuration", func(t *testing.T) { configuration(t, filepath.Join(bin, "fletch")) })
 }
 
-// recorded checks that each line of a file is still there.
+// recorded checks that each line of a file is still there. With -add, it then records the new lines.
 func recorded(t *testing.T, file string, have []string) {
 	t.Helper()
 	if *record {
-		if err := os.WriteFile(file, []byte(strings.Join(have, "\n")+"\n"), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		writeLines(t, file, have)
 		return
 	}
 	for _, want := range lines(t, file) {
 		if !slices.Contains(have, want) {
 			t.Errorf("%q is gone: released scripts use it", want)
 		}
+	}
+	if *add && !t.Failed() {
+		writeLines(t, file, have)
+	}
+}
+
+func writeLines(t *testing.T, file string, lines []string) {
+	t.Helper()
+	if err := os.WriteFile(file, []byte(strings.Join(lines, "\n")+"\n"), 0o644); err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -23,7 +23,7 @@ import (
 
 var (
 	record = flag.Bool("record", false, "write testdata/results, commands.txt and codes.txt anew: only in a tree with the sources of the release that a test names")
-	add    = flag.Bool("add", false, "record new exported names")
+	add    = flag.Bool("add", false, "record new exported names, commands, flags, keys, metrics and JSON fields")
 )
 
 // TestResults runs each job on fixed input. Its outputs have to be those that commit 70b1589 made, byte for byte.

@@ -18,7 +18,7 @@ import (
 
 // public are the packages that the compatibility promise covers.
 var public = []string{
-	"fletch/client", "fletch/fault", "fletch/local",
+	"fletch/client", "fletch/fault", "fletch/local", "fletch/report",
 	"fletch/engine", "fletch/engine/batch", "fletch/engine/coro", "fletch/engine/plan",
 	"fletch/format/arrowio", "fletch/format/csvio", "fletch/format/jsonio", "fletch/format/parquetio", "fletch/format/sink", "fletch/format/textio",
 	"fletch/engine/agg", "fletch/engine/agg/sketch", "fletch/engine/graph", "fletch/engine/httpcall", "fletch/engine/minhash", "fletch/engine/protobuf",
@@ -30,7 +30,8 @@ var public = []string{
 // TestSurface checks that all that the public packages have exported in a release is still there, with the same types. The commit that
 // is released records its new names: run the test with -add.
 func TestSurface(t *testing.T) {
-	s := &surface{packages: load(t), seen: map[types.Object]bool{}}
+	const file = "testdata/surface.txt"
+	s := &surface{packages: load(t), released: lines(t, file), seen: map[types.Object]bool{}}
 	for _, path := range public {
 		scope := s.packages[path].Scope()
 		for _, name := range scope.Names() {
@@ -40,38 +41,19 @@ func TestSurface(t *testing.T) {
 	slices.Sort(s.lines)
 	have := slices.Compact(s.lines)
 
-	const file = "testdata/surface.txt"
-	text, err := os.ReadFile(file)
-	if err != nil && !*add {
-		t.Fatal(err)
-	}
-	recorded := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
-	if len(text) == 0 {
-		recorded = nil
-	}
-	for _, want := range recorded {
+	for _, want := range s.released {
 		if !slices.Contains(have, want) {
 			t.Errorf("released programs may use what is gone or has changed: %s", want)
 		}
 	}
 	if *add && !t.Failed() {
-		if err := os.WriteFile(file, []byte(strings.Join(have, "\n")+"\n"), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		writeLines(t, file, have)
 	}
 }
 
 // TestPlanHasItsReleasedNames checks that engine/plan declares each released name itself, and no other.
 func TestPlanHasItsReleasedNames(t *testing.T) {
-	text, err := os.ReadFile("testdata/surface.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var want []string
-	for _, m := range regexp.MustCompile(`(?m)^(?:const|func|type|var) engine/plan\.(\w+)`).FindAllSubmatch(text, -1) {
-		want = append(want, string(m[1]))
-	}
-	slices.Sort(want)
+	want := lines(t, "testdata/plan_names.txt")
 	have := slices.DeleteFunc(load(t)["fletch/engine/plan"].Scope().Names(), func(name string) bool { return !token.IsExported(name) })
 	if !slices.Equal(have, want) {
 		t.Errorf("engine/plan declares\n%v\nand has released\n%v", have, want)
@@ -112,12 +94,23 @@ func load(t *testing.T) map[string]*types.Package {
 // surface lists exported names with their types, a line each.
 type surface struct {
 	packages map[string]*types.Package
+	released []string // the recorded lines
 	seen     map[types.Object]bool
 	lines    []string
 }
 
 func (s *surface) add(format string, args ...any) {
 	s.lines = append(s.lines, fmt.Sprintf(format, args...))
+}
+
+// member adds the line of a field or a method, and the types that it names. Of the types behind engine/plan, only the
+// members of version 1.9 are an API, so later ones are never recorded.
+func (s *surface) member(o types.Object, line string) {
+	if isPlan(o.Pkg()) && !slices.Contains(s.released, line) {
+		return
+	}
+	s.add("%s", line)
+	s.follow(o.Type())
 }
 
 // object adds a name of a package, and the types of Fletch that its own type names.
@@ -128,7 +121,7 @@ func (s *surface) object(o types.Object) {
 	s.seen[o] = true
 	name, isType := o.(*types.TypeName)
 	if !isType {
-		s.add("%s", types.ObjectString(o, qualify))
+		s.add("%s", declaration(o))
 		s.follow(o.Type())
 		return
 	}
@@ -137,7 +130,7 @@ func (s *surface) object(o types.Object) {
 		return
 	}
 	if name.IsAlias() {
-		s.add("%s", types.ObjectString(o, qualify))
+		s.add("%s", declaration(o))
 		s.follow(types.Unalias(o.Type()))
 		return
 	}
@@ -156,8 +149,7 @@ func (s *surface) declared(name *types.TypeName) {
 		}
 		for f := range u.Fields() {
 			if f.Exported() && !unstable[id] {
-				s.add("field %s.%s %s", id, f.Name(), types.TypeString(f.Type(), qualify))
-				s.follow(f.Type())
+				s.member(f, fmt.Sprintf("field %s.%s %s", id, f.Name(), types.TypeString(f.Type(), qualify)))
 			}
 		}
 	default: // of an interface the line has all methods: one more breaks those who implement it
@@ -166,9 +158,11 @@ func (s *surface) declared(name *types.TypeName) {
 	}
 	for m := range named.Methods() {
 		if m.Exported() && !unstable[id+"."+m.Name()] {
-			s.add("%s", types.ObjectString(m, qualify))
-			s.follow(m.Type())
+			s.member(m, declaration(m))
 		}
+	}
+	if isPlan(name.Pkg()) {
+		return // programs can name only the constants that engine/plan declares itself
 	}
 	for _, other := range name.Pkg().Scope().Names() {
 		if c, ok := name.Pkg().Scope().Lookup(other).(*types.Const); ok && types.Identical(c.Type(), named) {
@@ -223,6 +217,15 @@ func (s *surface) follow(t types.Type) {
 	}
 }
 
+// The compiler names the results of a function that ranges over an iterator #rv1, #rv2 and so on.
+var onlyResult, resultName = regexp.MustCompile(`\(#rv1 ([^#]+)\)$`), regexp.MustCompile(`#rv\d+ `)
+
+// declaration returns the line of an object, which must not depend on a function's body.
+func declaration(o types.Object) string {
+	line := onlyResult.ReplaceAllString(types.ObjectString(o, qualify), "$1")
+	return resultName.ReplaceAllString(line, "")
+}
+
 // parameters returns a type's list of type parameters.
 func parameters(t *types.Named) string {
 	if t.TypeParams().Len() == 0 {
@@ -237,8 +240,13 @@ func parameters(t *types.Named) string {
 
 // qualify names a package by its path within Fletch. Those for whose types engine/plan has aliases have its name: see TestPlanHasItsReleasedNames.
 func qualify(p *types.Package) string {
-	if p.Path() == "fletch/internal/plan" || p.Path() == "fletch/internal/planner" {
+	if isPlan(p) {
 		return "engine/plan"
 	}
 	return strings.TrimPrefix(p.Path(), "fletch/")
+}
+
+// isPlan reports whether engine/plan has aliases for types of a package.
+func isPlan(p *types.Package) bool {
+	return p.Path() == "fletch/internal/plan" || p.Path() == "fletch/internal/planner"
 }
