@@ -1,0 +1,125 @@
+package stored
+
+import (
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"testing"
+)
+
+var finished = []pipeline{
+	{source: "objects", outputs: []string{"directory"}},
+	{source: "objects", outputs: []string{"store"}},
+	{source: "objects", outputs: []string{"delta"}},
+	{source: "objects", outputs: []string{"iceberg"}},
+	{source: "delta", outputs: []string{"iceberg", "directory"}},
+	{source: "iceberg", outputs: []string{"delta", "store"}},
+}
+
+// In killed, each kind of output is committed once, and only staged once.
+var killed = []pipeline{
+	{source: "objects", outputs: []string{"directory", "store"}, killed: true},
+	{source: "objects", outputs: []string{"store", "directory"}, killed: true},
+	{source: "objects", outputs: []string{"delta", "iceberg"}, killed: true},
+	{source: "delta", outputs: []string{"iceberg", "delta"}, killed: true},
+}
+
+func TestFinishedRuns(t *testing.T) {
+	for _, p := range finished {
+		withFixtures(t, p.name(), p.writeFixture, func(t *testing.T) {
+			wantDays(t, 2, p.outputs...)
+			p.repeatAndContinue(t)
+		})
+	}
+}
+
+func TestInputOnDisk(t *testing.T) {
+	p := pipeline{source: "files", outputs: []string{"directory"}}
+	withFixtures(t, p.name(), p.writeFixture, func(t *testing.T) {
+		relocate(t)
+		wantDays(t, 2, p.outputs...)
+		p.repeatAndContinue(t)
+	})
+}
+
+func TestRetryFinishesKilledRun(t *testing.T) {
+	for _, p := range killed {
+		withFixtures(t, p.name(), p.writeFixture, func(t *testing.T) {
+			p.wantHalfCommitted(t)
+			p.repeatAndContinue(t)
+		})
+	}
+}
+
+func TestNextRunFinishesKilledRun(t *testing.T) {
+	for _, p := range killed {
+		withFixtures(t, p.name(), p.writeFixture, func(t *testing.T) {
+			p.wantHalfCommitted(t)
+			p.deliver(t, 3)
+			p.run(t, "day-3")
+			wantDays(t, 3, p.outputs...)
+
+			p.deliver(t, 4)
+			p.run(t, "day-2")
+			wantDays(t, 3, p.outputs...)
+			wantNothingStaged(t)
+		})
+	}
+}
+
+// repeatAndContinue repeats the release's runs, and adds new ones. New input arrives before each repetition, because
+// the position alone would otherwise hide that a run's name was forgotten.
+func (p pipeline) repeatAndContinue(t *testing.T) {
+	p.deliver(t, 3)
+	p.run(t, "day-2")
+	wantDays(t, 2, p.outputs...)
+
+	p.run(t, "day-3")
+	wantDays(t, 3, p.outputs...)
+
+	p.deliver(t, 4)
+	p.run(t, "day-1") // the commit of day-3 has kept the release's names
+	wantDays(t, 3, p.outputs...)
+
+	p.run(t, "")
+	wantDays(t, 4, p.outputs...)
+	wantNothingStaged(t)
+}
+
+func (p pipeline) wantHalfCommitted(t *testing.T) {
+	t.Helper()
+	wantDays(t, 2, p.outputs[0])
+	wantDays(t, 1, p.outputs[1])
+	if len(staged(t)) == 0 {
+		t.Fatal("the killed run has staged nothing")
+	}
+}
+
+func wantNothingStaged(t *testing.T) {
+	t.Helper()
+	if left := staged(t); len(left) > 0 {
+		t.Errorf("staged data is left: %q", left)
+	}
+}
+
+// stagedName matches staging directories, reservations, the staging files of tables, and records of unfinished runs.
+var stagedName = regexp.MustCompile(`\.fletch-|_temporary/|_fletch/(job|fletch)-|/runs[.-]`)
+
+// staged returns the files, objects and uploads of unfinished runs.
+func staged(t *testing.T) []string {
+	t.Helper()
+	state, err := new(bucket).load()
+	must(t, err)
+	names := slices.Collect(maps.Keys(state.Objects))
+	must(t, filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
+		names = append(names, path)
+		return err
+	}))
+	names = slices.DeleteFunc(names, func(name string) bool { return !stagedName.MatchString(name) })
+	for _, u := range state.Uploads {
+		names = append(names, "upload of "+u.Key)
+	}
+	return names
+}
