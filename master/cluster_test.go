@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/connectivity"
 
 	"fletch/api"
 	"fletch/internal/plan"
@@ -112,7 +113,22 @@ func (c *cluster) dial(m *member) *grpc.ClientConn {
 		c.t.Fatal(err)
 	}
 	c.t.Cleanup(func() { connection.Close() })
+	c.awaitReady(connection)
 	return connection
+}
+
+// awaitReady waits until a connection is established. A stall can time out a handshake. gRPC then connects again, but fails the calls
+// that were waiting.
+func (c *cluster) awaitReady(connection *grpc.ClientConn) {
+	c.t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
+	defer cancel()
+	for state := connection.GetState(); state != connectivity.Ready; state = connection.GetState() {
+		connection.Connect()
+		if !connection.WaitForStateChange(ctx, state) {
+			c.t.Fatalf("after %v the connection to %s is still %v", testTimeout, connection.Target(), state)
+		}
+	}
 }
 
 // client returns a client of the leading master. An overloaded machine may cause an election at any time, so unary calls follow the
@@ -300,11 +316,8 @@ var errTest = errors.New("the test wants this attempt to fail")
 // connect opens a worker's stream to the leader.
 func (c *cluster) connect() (stream api.Workers_ConnectClient, end func()) {
 	c.t.Helper()
-	connection, err := grpc.NewClient("passthrough:///"+c.leader().config.Listen, api.DialOptions(nil)...)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	stream, err = api.NewWorkersClient(connection).Connect(c.t.Context())
+	connection := c.dial(c.leader())
+	stream, err := api.NewWorkersClient(connection).Connect(c.t.Context())
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -32,7 +32,7 @@ func (c *cluster) depose() *member {
 // A master that has a successor without knowing it answers no request from its old state.
 func TestDeposedLeaderAnswersNothing(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3)
+	c := newSteadyCluster(t)
 	c.submit(&api.SubmitRequest{Id: "job-1", Graph: twoStages(filepath.Join(t.TempDir(), "out"), 10)})
 	old := c.depose()
 	defer old.master.leading.Store(nil)

@@ -42,7 +42,7 @@ func TestForwardIdentity(t *testing.T) {
 	credentials := func(role trust.Role, name string) *trust.Credentials {
 		return trust.NewCredentials(trust.Identity{Role: role, Name: name}, func() *trust.Secret { return secret })
 	}
-	c := newCluster(t, 3, func(config *Config) { config.Credentials = credentials(trust.Master, config.ID) })
+	c := newSteadyCluster(t, func(config *Config) { config.Credentials = credentials(trust.Master, config.ID) })
 	tunnel := loopback.Balancer(t, c.follower().config.Listen)
 	file := func(text string) string {
 		path := filepath.Join(t.TempDir(), "file")
@@ -100,6 +100,7 @@ func TestForwardIdentity(t *testing.T) {
 	} {
 		conn, err := grpc.NewClient("passthrough:///"+c.leader().config.Listen, api.DialOptions(test.sender)...)
 		harness.Must(t, err)
+		c.awaitReady(conn)
 		as, _ := api.As(ctx, trust.Identity{Role: test.origin}, "")
 		_, err = api.NewClusterClient(conn).Audit(api.Forward(as), &api.AuditRequest{})
 		refused(t, err, test.refusal)
@@ -110,7 +111,7 @@ func TestForwardIdentity(t *testing.T) {
 // TestForwardFailover watches a job through a follower while the leader ends.
 func TestForwardFailover(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3)
+	c := newSteadyCluster(t)
 	c.idleWorker()
 	c.submit(&api.SubmitRequest{Id: "a", Graph: twoStages(filepath.Join(t.TempDir(), "out"), 2)})
 	follower, job, ctx := api.NewClusterClient(c.dial(c.follower())), &api.GetJobRequest{Id: "a"}, api.AllowForwarding(t.Context())
@@ -142,7 +143,7 @@ func TestForwardToOpenLeader(t *testing.T) {
 	credentials := func(role trust.Role, name string) *trust.Credentials {
 		return trust.NewCredentials(trust.Identity{Role: role, Name: name}, func() *trust.Secret { return secret })
 	}
-	c := newCluster(t, 3)
+	c := newSteadyCluster(t)
 	follower := c.follower()
 	follower.stop()
 	follower.config.Credentials = credentials(trust.Master, follower.config.ID).AllowPlaintext()

@@ -41,7 +41,7 @@ func TestUnknownJobs(t *testing.T) {
 // asks them later.
 func TestGapIsFilled(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3)
+	c := newSteadyCluster(t)
 	c.submit(&api.SubmitRequest{Id: "gap", Graph: twoStages(t.TempDir()+"/out", 4)})
 	leader := c.leader().master
 	leader.archive.Restored()
@@ -61,7 +61,7 @@ func TestGapIsFilled(t *testing.T) {
 // TestPageOfAFollower cancels a job on the page of a master that does not lead, with a browser that only says from which page the request comes.
 func TestPageOfAFollower(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3)
+	c := newSteadyCluster(t)
 	c.submit(&api.SubmitRequest{Id: "life", Graph: twoStages(t.TempDir()+"/out", 4)})
 	leader := c.leader()
 	for _, m := range c.masters {
@@ -82,11 +82,20 @@ func TestPageOfAFollower(t *testing.T) {
 	}
 }
 
-// answerCode returns the status of the answer to a request. It asks again while the master knows no leader.
+// slowClientTime is how long package serve waits for a connection's first bytes, its handshake or its headers before it hangs up.
+const slowClientTime = 5 * time.Second
+
+// answerCode returns the status of the answer to a request. It asks again while the master knows no leader, and if the master has hung up
+// because this process was stalled.
 func answerCode(t *testing.T, transport http.RoundTripper, r *http.Request) (code int) {
 	t.Helper()
 	eventually(t, r.URL.String()+" is available", func() bool {
+		began := time.Now()
 		answer, err := transport.RoundTrip(r)
+		if err != nil && time.Since(began) >= slowClientTime {
+			t.Logf("asking again after a stall: %v", err)
+			return false
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -107,14 +116,9 @@ func TestFollowerPassesOnWhoAsks(t *testing.T) {
 	creds := func(who trust.Identity) *trust.Credentials {
 		return trust.NewCredentials(who, func() *trust.Secret { return secret })
 	}
-	c := newCluster(t, 3)
-	for _, m := range c.masters {
-		m.stop()
-	}
-	for _, m := range c.masters {
-		m.config.Credentials = creds(trust.Identity{Role: trust.Master, Name: m.config.ID})
-		c.start(m)
-	}
+	c := newSteadyCluster(t, func(config *Config) {
+		config.Credentials = creds(trust.Identity{Role: trust.Master, Name: config.ID})
+	})
 	leader := c.leader()
 	for _, who := range []trust.Identity{{Role: trust.Owner, Name: "ann"}, {Role: trust.Submitter, Name: "bob"}, {Role: trust.Worker, Name: "w1"}} {
 		transport := &http.Transport{DialContext: creds(who).Dialer(testTimeout), DisableKeepAlives: true}

@@ -275,7 +275,7 @@ func TestIdleWorkersHearOfTheirLeader(t *testing.T) {
 // missing plugins from each other.
 func TestPluginIsOnAQuorum(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3)
+	c := newSteadyCluster(t)
 	down := c.masters[0]
 	if c.leader() == down {
 		down = c.masters[1]
@@ -318,7 +318,7 @@ func TestPluginIsOnAQuorum(t *testing.T) {
 // TestPluginWithoutAQuorum checks that a plugin is not acknowledged if only a minority can store it.
 func TestPluginWithoutAQuorum(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3)
+	c := newSteadyCluster(t)
 	leader := c.leader()
 	for _, m := range c.masters {
 		if m != leader {
@@ -365,7 +365,7 @@ func TestRemovedDirectory(t *testing.T) {
 // TestDamagedPluginIsRefused checks that no master stores a plugin whose SHA-256 is wrong.
 func TestDamagedPluginIsRefused(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3)
+	c := newSteadyCluster(t)
 	for _, size := range []int64{100, maxRelayed + 1} {
 		stream, err := c.client().PutPlugin(t.Context())
 		if err != nil {
@@ -390,7 +390,7 @@ func TestDamagedPluginIsRefused(t *testing.T) {
 // checked it.
 func TestPluginOnThisMachine(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3)
+	c := newSteadyCluster(t)
 	const text = "a plugin"
 	path := filepath.Join(t.TempDir(), "job.so")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {

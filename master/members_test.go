@@ -47,7 +47,7 @@ func TestHistorySurvivesRestarts(t *testing.T) {
 // TestMembers removes a master that is gone and adds another one.
 func TestMembers(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3)
+	c := newSteadyCluster(t)
 	leader := c.leader()
 	gone := c.masters[0]
 	if gone == leader {
@@ -142,7 +142,7 @@ func TestMovedAlone(t *testing.T) {
 // address, and a user can tell them.
 func TestMovedMasterSaysSo(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3)
+	c := newSteadyCluster(t)
 	leader := c.leader()
 	i := slices.IndexFunc(c.masters, func(m *member) bool { return m != leader })
 	moved := c.masters[i]

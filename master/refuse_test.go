@@ -95,7 +95,7 @@ func TestSubmitAgainAfterTheEnd(t *testing.T) {
 // TestSubmitSpreadsThePlugin submits with a plugin that only the leader has.
 func TestSubmitSpreadsThePlugin(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3)
+	c := newSteadyCluster(t)
 	leader := c.leader()
 	const text = "a plugin"
 	sum := sha256.Sum256([]byte(text))
