@@ -17,7 +17,7 @@ func TestKills(t *testing.T) {
 	t.Parallel()
 	unruly := plugin(t, "unruly")
 	usual := size
-	usual.Environment = []string{"FLETCH_ELECTION_TIMEOUT=500ms"} // takeMastersAway gives a leader a second to step down
+	usual.Environment = []string{"FLETCH_ELECTION_TIMEOUT=500ms"} // the test waits for several elections
 	c := fletch.Cluster(t, usual)
 	dir := t.TempDir()
 	c.Run(t, 0, "submit", "--quiet", "--partitions", "3", unruly, "--output", dir+"/quiet")
@@ -74,7 +74,7 @@ func takeMastersAway(t *testing.T, c *harness.Cluster, dir string) {
 	for _, gone := range [][]int{{c.Masters[0].PID, c.Masters[1].PID}, {c.Masters[2].PID}} {
 		fletch.Kill(t, gone...)
 		c.Complains(t, 3, `lead`, "submit", "--timeout", "1s", plugin(t, "unruly"), "--output", dir+"/none")
-		c.Complains(t, 3, `lead`, "job", "list", "--timeout", "1s") // by now a former leader knows that it does not lead
+		c.Complains(t, 3, `lead`, "job", "list", "--timeout", "1s") // a leader that has not stepped down yet needs a quorum to answer
 	}
 	harness.Must(t, c.Up())
 	if after := c.Run(t, 0, "job", "list", "--json").Stdout; after != before || strings.Count(after, `"succeeded"`) != 4 {
