@@ -39,7 +39,7 @@ func TestOtherRules(t *testing.T) {
 	for i, next := range builds[1:] {
 		j := startPlanned(t, c, plugin(t, "planned"))
 		j.reach(t, "join") // the other build has decided differently whether that is a lookup
-		c = leadWith(t, c, next, builds[i])
+		c = leadWith(t, c, next)
 		j.finish(t, c)
 		if state, again := c.Job(t, counted).State, c.Run(t, 0, "job", "explain", counted).Stdout; state != "succeeded" || again != explained {
 			t.Errorf("the first job is now %s, with the plan\n%s\nIt was\n%s", state, again, explained)
@@ -50,6 +50,7 @@ func TestOtherRules(t *testing.T) {
 			}
 			resumePlanned(t, c)
 		}
+		c = upWith(t, c, builds[i])
 	}
 	wantEqualSnapshots(t, c)
 }
@@ -67,20 +68,25 @@ func resumePlanned(t *testing.T, c *harness.Cluster) {
 	}
 }
 
-// leadWith restarts the followers with one build, and then the leader with another one, as a follower.
-func leadWith(t *testing.T, c *harness.Cluster, leading, following *harness.Program) *harness.Cluster {
+// leadWith restarts the followers with a build, and kills the leader. Until that master is started again, the build wins
+// every election, including those that a stall causes.
+func leadWith(t *testing.T, c *harness.Cluster, build *harness.Program) *harness.Cluster {
 	t.Helper()
 	leader := c.Leader(t)
 	for _, m := range slices.Clone(c.Masters) {
 		if m.ID != leader.ID {
 			fletch.Kill(t, m.PID)
-			c = c.By(leading)
-			harness.Must(t, c.Up())
+			c = upWith(t, c, build)
 		}
 	}
 	fletch.Kill(t, leader.PID)
-	harness.Eventually(t, "another master leads", func() bool { return c.By(fletch).Leader(t).ID != leader.ID })
-	c = c.By(following)
+	return c
+}
+
+// upWith starts the missing processes with a build.
+func upWith(t *testing.T, c *harness.Cluster, build *harness.Program) *harness.Cluster {
+	t.Helper()
+	c = c.By(build)
 	harness.Must(t, c.Up())
 	return c.By(fletch)
 }
@@ -113,11 +119,11 @@ func wantEqualSnapshots(t *testing.T, c *harness.Cluster) {
 	})
 }
 
-// TestUpgradeOfPlans replaces the masters of the last release, one at each gate of two jobs whose plugins are of both versions. Each master
+// TestUpgradeOfPlans replaces the masters of version 1.8, one at each gate of two jobs whose plugins are of both versions. Each master
 // first replays what the release has logged. The last leader finishes the legacy jobs, and logs the plan of the released plugin's next one.
 func TestUpgradeOfPlans(t *testing.T) {
 	t.Parallel()
-	released, sources := fletch.Released(t, lastRelease)
+	released, sources := fletch.Released(t, release18)
 	source, err := os.ReadFile(packages["planned"] + "/main.go")
 	harness.Must(t, err)
 	pkg, old := filepath.Join(sources, "test/cluster", packages["planned"]), t.TempDir()+"/released.so"

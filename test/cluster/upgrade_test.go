@@ -14,10 +14,18 @@ import (
 	"fletch/test/harness"
 )
 
-// The commits of versions 1.7.0 and 1.8.0. make soak tests the earlier one.
-const release17, lastRelease = "e85ef1ec", "39442aeb"
+// The commits of the releases. make soak repeats the tests of the last one with the earlier ones.
+const (
+	release17   = "e85ef1ec"
+	release18   = "39442aeb"
+	lastRelease = "d64a6445" // 1.9
+)
 
 var release = flag.String("release", lastRelease, "the commit of the release that tests mix with this tree")
+
+// steadyLeader are the variables of a cluster that keeps its leader through a stall, because only the leader knows that
+// a worker restarts. A leader that is shut down hands over at once, but the first election takes the whole timeout.
+var steadyLeader = []string{"FLETCH_ELECTION_TIMEOUT=8s", "FLETCH_LEAVE_WITHIN=" + harness.Timeout.String()}
 
 // TestUpgrade is a rolling upgrade from the last release: one process after the other is shut down gracefully and started from this tree, the
 // workers first. Each time a job is half done, and it must end before the next process stops, so it waits for at most one restart. A second
@@ -31,7 +39,7 @@ func TestUpgrade(t *testing.T) {
 	dir := t.TempDir()
 	harness.Must(t, released.Build(filepath.Join(sources, "test/cluster/testdata/jobs/unruly"), dir+"/released.so"))
 	current := plugin(t, "unruly")
-	before := released.Cluster(t, harness.Size{Masters: 3, Workers: 3, Memory: "768MiB", Slots: 3})
+	before := released.Cluster(t, harness.Size{Masters: 3, Workers: 3, Memory: "768MiB", Slots: 3, Environment: steadyLeader})
 	after := before.By(fletch)
 	if old, now := before.Run(t, 0, "version").Stdout, after.Run(t, 0, "version").Stdout; strings.Fields(old)[1] == strings.Fields(now)[1] {
 		t.Fatalf("this is no upgrade:\n%s%s", old, now)
@@ -47,6 +55,10 @@ func TestUpgrade(t *testing.T) {
 		output := filepath.Join(dir, p.ID)
 		id := one.Detach(t, "--single-attempts", "--partitions", "3", one.job, "--wait", p.ID, "--output", output)
 		harness.Eventually(t, "the job is half done", func() bool { return halfDone(one.Job(t, id)) })
+		// An attempt counts as running from its order on, when its executor may have no directory yet.
+		harness.Eventually(t, "all tasks have begun", func() bool {
+			return strings.Count(one.Run(t, 0, "job", "logs", id).Stdout, "number=") >= 8
+		})
 		harness.Must(t, syscall.Kill(p.PID, syscall.SIGTERM))
 		touchInExecutors(t, filepath.Join(before.Dir, p.ID), p.ID) // a worker finishes what it runs
 		fletch.Gone(t, p.PID)
@@ -86,10 +98,20 @@ func touchInExecutors(t *testing.T, workers, name string) {
 }
 
 // TestRollback passes through the mixtures that TestUpgrade does not: a new master with a worker of the last release, and the master's return
-// to that release. It can return with a legacy job that is still running. After a job with a logged plan, it has to be idle and shut down cleanly.
+// to that release. It can return while a job of the release is still running. To return to a release before 1.9 after a
+// job with a logged plan, it has to be idle and shut down cleanly.
 func TestRollback(t *testing.T) {
 	t.Parallel()
-	released, sources := fletch.Released(t, *release)
+	for _, commit := range slices.Compact([]string{release18, *release}) {
+		t.Run(commit, func(t *testing.T) {
+			t.Parallel()
+			rollBackTo(t, commit)
+		})
+	}
+}
+
+func rollBackTo(t *testing.T, commit string) {
+	released, sources := fletch.Released(t, commit)
 	dir := t.TempDir()
 	harness.Must(t, released.Build(filepath.Join(sources, "test/cluster/testdata/jobs/unruly"), dir+"/released.so"))
 	before := released.Cluster(t, harness.Size{Masters: 1, Workers: 1, Memory: "512MiB", Slots: 8})
@@ -102,7 +124,7 @@ func TestRollback(t *testing.T) {
 		harness.Eventually(t, "nothing is staged", func() bool { return len(staged(t, dir)) == 0 })
 	}
 	turns := []*harness.Cluster{before, after, before, after}
-	output := dir + "/legacy"
+	output := dir + "/running"
 	id := before.Detach(t, "--single-attempts", "--partitions", "3", dir+"/released.so", "--wait", output+".free", "--output", output)
 	for i, next := range turns[1:] {
 		harness.Eventually(t, "the job is half done", func() bool { return halfDone(before.Job(t, id)) })
@@ -116,13 +138,15 @@ func TestRollback(t *testing.T) {
 	jobs := before.Run(t, 0, "job", "list", "--json").Stdout
 
 	fletch.Kill(t, after.Masters[0].PID)
-	if err := before.Up(); err == nil || !strings.Contains(err.Error()+before.Logs(), "run the newer version") {
-		t.Fatalf("the release has started with a logged plan in its log: %v", err)
+	if commit == release17 || commit == release18 {
+		if err := before.Up(); err == nil || !strings.Contains(err.Error()+before.Logs(), "run the newer version") {
+			t.Fatalf("the release has started with a logged plan in its log: %v", err)
+		}
+		harness.Must(t, after.Up())
+		after.Run(t, 0, "job", "list") // it has applied its log
+		harness.Must(t, syscall.Kill(after.Masters[0].PID, syscall.SIGTERM))
+		fletch.Gone(t, after.Masters[0].PID)
 	}
-	harness.Must(t, after.Up())
-	after.Run(t, 0, "job", "list") // it has applied its log
-	harness.Must(t, syscall.Kill(after.Masters[0].PID, syscall.SIGTERM))
-	fletch.Gone(t, after.Masters[0].PID)
 	harness.Must(t, before.Up())
 	if kept := before.Run(t, 0, "job", "list", "--json").Stdout; strings.Count(kept, `"id"`) != strings.Count(jobs, `"id"`) || strings.Count(kept, `"succeeded"`) != 2 {
 		t.Errorf("the release has the jobs\n%s\nof\n%s", kept, jobs)
