@@ -26,6 +26,7 @@ func (l *loop) view() report.Job {
 		out.Checkpoints = ""
 	}
 	out.Parallelism, out.Seconds = l.config.Parallelism, time.Since(l.started).Seconds()
-	out.CPUSeconds, out.PeakMemoryBytes = l.meter.CPU.Seconds(), l.meter.PeakBytes
+	cpu, peakBytes := l.meter.Read()
+	out.CPUSeconds, out.PeakMemoryBytes = cpu.Seconds(), peakBytes
 	return out
 }

@@ -10,28 +10,33 @@ import (
 
 // Meter measures this process together with the programs that it starts.
 type Meter struct {
-	CPU       time.Duration // between NewMeter and the last Sample
-	PeakBytes int64         // the most that was resident; programs count only if they run during a Sample
-
-	before time.Duration
+	before     time.Duration // the CPU time at NewMeter
+	programCPU time.Duration
+	peakBytes  int64
 }
 
 // NewMeter returns a meter that has counted no CPU time yet.
 func NewMeter() *Meter {
 	m := new(Meter)
 	m.Sample()
-	m.before, m.CPU = m.CPU, 0
+	m.before, _ = m.Read()
 	return m
 }
 
-// Sample updates the meter.
+// Sample measures the programs that are running. The kernel keeps the other totals, so they can wait until Read.
 func (m *Meter) Sample() {
-	programs := cpuTimeOf(unix.RUSAGE_CHILDREN)
 	if hasChildren() {
 		tree := TreeUsage(os.Getpid(), 1)
-		programs, m.PeakBytes = max(programs, tree.ProgramCPU), max(m.PeakBytes, Resident(os.Getpid())+tree.ProgramBytes)
+		m.programCPU = max(m.programCPU, tree.ProgramCPU)
+		m.peakBytes = max(m.peakBytes, Resident(os.Getpid())+tree.ProgramBytes)
 	}
-	m.CPU, m.PeakBytes = max(m.CPU, CPUTime()+programs-m.before), max(m.PeakBytes, PeakMemory())
+}
+
+// Read returns the CPU time since NewMeter, and the peak of resident memory. A program's memory counts only if it ran during a Sample.
+func (m *Meter) Read() (cpu time.Duration, peakBytes int64) {
+	m.programCPU = max(m.programCPU, cpuTimeOf(unix.RUSAGE_CHILDREN))
+	m.peakBytes = max(m.peakBytes, PeakMemory())
+	return CPUTime() + m.programCPU - m.before, m.peakBytes
 }
 
 // hasChildren is much cheaper than asking each thread in /proc. It neither waits nor reaps a child.

@@ -20,7 +20,8 @@ func TestTreeUsage(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := bufio.NewReader(out).ReadByte()
-	if meter.Sample(); meter.CPU < 9*clockTick || TreeUsage(os.Getpid(), 1).ProgramBytes == 0 {
+	meter.Sample()
+	if cpu, _ := meter.Read(); cpu < 9*clockTick || TreeUsage(os.Getpid(), 1).ProgramBytes == 0 {
 		t.Errorf("the programs are not counted: %+v", meter)
 	}
 	used := TreeUsage(cmd.Process.Pid, 0).ProgramCPU
