@@ -41,7 +41,7 @@ func (l *Coordinator) stopSteps(now time.Time, j *job) (wait bool) {
 		}
 	}
 	if writesLate(j.state) {
-		wait = wait || !l.graceOver(now)
+		wait = wait || !l.graceOver()
 		for id, a := range l.running {
 			wait = wait || id.Job == j.state.ID && a.worker.connection != nil
 		}

@@ -114,7 +114,7 @@ func New(config Config, host Host, now time.Time) *Coordinator {
 	}
 	l := &Coordinator{
 		config: config, host: host, scheduler: schedule.New(), workers: map[string]*worker{}, running: map[state.AttemptID]*attempt{},
-		jobs: map[string]*job{}, drafts: map[string]*job{}, cleaning: map[string]*job{}, faults: faults{}, gracePeriod: newGracePeriod(now), began: now, ticked: now,
+		jobs: map[string]*job{}, drafts: map[string]*job{}, cleaning: map[string]*job{}, faults: faults{}, gracePeriod: newGracePeriod(), began: now, ticked: now,
 		sizes: map[string]workerSize{},
 	}
 	var ended, active []*state.Job
@@ -180,8 +180,8 @@ func (l *Coordinator) Advance(now time.Time) time.Time {
 
 // assign starts and stops attempts of the jobs that activeJobs returned.
 func (l *Coordinator) assign(now time.Time, active []*state.Job) (wake time.Time) {
-	if !l.graceOver(now) {
-		return l.until
+	if !l.graceOver() {
+		return time.Time{}
 	}
 	l.informed = true
 	if l.excluded == nil {
@@ -206,6 +206,7 @@ func (l *Coordinator) Tick(now time.Time) {
 	if l.ticked = now; late {
 		return // this process was held up: handle what the workers have sent meanwhile first
 	}
+	l.ticksLeft = max(l.ticksLeft-1, 0)
 	for _, id := range sorted(l.workers) {
 		l.watch(now, l.workers[id])
 	}

@@ -220,7 +220,7 @@ func formatExclusions(by map[string][]string) string {
 // WhyNoneCompatible returns why no worker can run a job's code. It returns "" if one can, or if it is too early to
 // tell: there is no worker, a missing one may come back, or some have not reported yet.
 func (l *Coordinator) WhyNoneCompatible(now time.Time, code state.Code, env *state.Environment) string {
-	if !l.graceOver(now) || len(l.workers) == 0 || l.wasLostRecently(now, func(string) bool { return true }) {
+	if !l.graceOver() || len(l.workers) == 0 || l.wasLostRecently(now, func(string) bool { return true }) {
 		return ""
 	}
 	by := map[string][]string{}

@@ -153,7 +153,7 @@ func (l *Coordinator) advanceSteps(now time.Time) (wake time.Time) {
 // advanceStep orders a try, or ends the cycle.
 func (l *Coordinator) advanceStep(now time.Time, s *step) {
 	// The first worker that reports to a new leader may lack a mount, so it must not decide alone.
-	files, settled := !s.needsCode(), l.graceOver(now)
+	files, settled := !s.needsCode(), l.graceOver()
 	if !settled && s.order.GetKind() == api.Step_BEGIN || l.awaitsCleanUp(now, s) {
 		return
 	}
