@@ -52,7 +52,7 @@ func buildJob(c *cli.Context) error {
 	if info, err := os.Stat(out); err == nil && !info.Mode().IsRegular() {
 		return usagef("%s is not a regular file: name the plugin's file, such as job.so", out)
 	}
-	job, release, err := buildPackage(ctx, c, pkg)
+	job, release, err := buildPackage(ctx, c, pkg, false)
 	if err == nil {
 		err = pack(job, out)
 	}

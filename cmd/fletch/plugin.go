@@ -17,7 +17,7 @@ import (
 // builtJob returns the plugin of the job that the first argument names, and the program that opens it. If the argument is a package,
 // builtJob builds it, and locks the files until release, so that the plugin that is described is the one that is sent. release is
 // valid even if there is an error.
-func builtJob(ctx context.Context, c *cli.Context) (job *build.Job, release func() error, err error) {
+func builtJob(ctx context.Context, c *cli.Context, quiet bool) (job *build.Job, release func() error, err error) {
 	name, release := c.Args().First(), func() error { return nil }
 	switch isPlugin, err := launch.IsPlugin(name); {
 	case err != nil:
@@ -25,11 +25,11 @@ func builtJob(ctx context.Context, c *cli.Context) (job *build.Job, release func
 	case isPlugin:
 		return launch.Unpack(name)
 	}
-	return buildPackage(ctx, c, name)
+	return buildPackage(ctx, c, name, quiet)
 }
 
 // buildPackage builds a job's package.
-func buildPackage(ctx context.Context, c *cli.Context, name string) (job *build.Job, release func() error, err error) {
+func buildPackage(ctx context.Context, c *cli.Context, name string, quiet bool) (job *build.Job, release func() error, err error) {
 	release = func() error { return nil }
 	at, importPath := name, ""
 	if _, err := os.Stat(name); err != nil {
@@ -42,7 +42,14 @@ func buildPackage(ctx context.Context, c *cli.Context, name string) (job *build.
 	if err != nil {
 		return nil, release, err
 	}
-	job, err = build.Build(ctx, build.Config{Package: name, Dir: dir.Dir, Log: c.App.ErrWriter, Variables: variableNames(c), HasFiles: c.IsSet("file")})
+	job, err = build.Build(ctx, build.Config{
+		Package:   name,
+		Dir:       dir.Dir,
+		Log:       c.App.ErrWriter,
+		Quiet:     quiet,
+		Variables: variableNames(c),
+		HasFiles:  c.IsSet("file"),
+	})
 	if err != nil {
 		return nil, dir.Unlock, err
 	}

@@ -74,7 +74,7 @@ func runJob(c *cli.Context) error {
 	names := append(slices.Clip(config.Args), config.Local.Checkpoints)
 	if isPlugin, err := launch.IsPlugin(config.Job); err == nil && !isPlugin && (slices.ContainsFunc(names, remoteURL.MatchString) || namesRemoteTable(config.Job)) {
 		var file string
-		file, remove, err = pluginFor(c, config.Job)
+		file, remove, err = pluginFor(c, config.Job, config.Local.Quiet)
 		switch {
 		case err == nil:
 			config.Job = file
@@ -162,7 +162,7 @@ func namesRemoteTable(dir string) bool {
 }
 
 // pluginFor builds a job as a plugin in a temporary directory, which remove deletes. Call remove even after an error.
-func pluginFor(c *cli.Context, job string) (file string, remove func() error, err error) {
+func pluginFor(c *cli.Context, job string, quiet bool) (file string, remove func() error, err error) {
 	remove = func() error { return nil }
 	dir, err := os.MkdirTemp("", "fletch-job-")
 	if err != nil {
@@ -171,7 +171,7 @@ func pluginFor(c *cli.Context, job string) (file string, remove func() error, er
 	remove = func() error { return os.RemoveAll(dir) }
 	ctx, stop := interruptible(c)
 	defer stop()
-	built, release, err := buildPackage(ctx, c, job)
+	built, release, err := buildPackage(ctx, c, job, quiet)
 	if err == nil {
 		file = filepath.Join(dir, filepath.Base(built.Plugin))
 		err = pack(built, file)

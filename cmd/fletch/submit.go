@@ -130,7 +130,7 @@ func (s *submitSettings) submit(ctx context.Context, c *cli.Context, cluster *cl
 	}
 	out := s.Submission
 	out.Args, out.User, out.Env, out.Secrets, out.Files = c.Args().Tail(), userName(), byName(env.variables), byName(env.secrets), env.files
-	job, release, err := builtJob(ctx, c)
+	job, release, err := builtJob(ctx, c, quiet)
 	if err == nil {
 		files := describe.Config{Executable: job.Program, Path: job.Plugin, Args: out.Args, Env: env.process(), Mask: mask.New(env.secrets), Stderr: c.App.ErrWriter}
 		known := upload.Known{Final: job.Final, PluginSum: userdir.PluginSum, ProgramSum: func() (string, error) { return programSum(job) }}

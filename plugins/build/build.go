@@ -28,6 +28,8 @@ type Config struct {
 	// Log receives two kinds of messages: that the first build takes long because it compiles everything, and warnings about calls
 	// that may return another value on each worker.
 	Log io.Writer
+	// Quiet leaves only the warnings.
+	Quiet bool
 	// Variables are the names of the variables and secrets that the job will have on each worker, and HasFiles says that it ships files.
 	// Reading these causes no warning.
 	Variables []string
@@ -51,9 +53,7 @@ func Build(ctx context.Context, config Config) (job *Job, err error) {
 	if err != nil {
 		return nil, err
 	}
-	slow := time.AfterFunc(2*time.Second, func() {
-		fmt.Fprintf(config.Log, "building %s (the first time takes about a minute) ...\n", config.Package)
-	})
+	slow := announceIfSlow(config)
 	defer slow.Stop()
 	b := &builder{config: config, tool: tool}
 	if job, err = b.build(ctx); err != nil {
@@ -62,6 +62,15 @@ func Build(ctx context.Context, config Config) (job *Job, err error) {
 	slow.Stop()
 	warnNondeterminism(b.job, config)
 	return job, nil
+}
+
+// announceIfSlow tells the user that a build is running, unless the timer is stopped soon.
+func announceIfSlow(config Config) *time.Timer {
+	return time.AfterFunc(2*time.Second, func() {
+		if !config.Quiet {
+			fmt.Fprintf(config.Log, "building %s (the first time takes about a minute) ...\n", config.Package)
+		}
+	})
 }
 
 // builder builds one job.

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"go.uber.org/goleak"
 
@@ -233,4 +235,17 @@ func TestFinishMakesANewFile(t *testing.T) {
 			t.Errorf("%s has %q, %v, want %q", path, text, err, want)
 		}
 	}
+}
+
+func TestQuietBuildIsNotAnnounced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var loud, quiet strings.Builder
+		announceIfSlow(Config{Package: "./job", Log: &loud})
+		announceIfSlow(Config{Package: "./job", Log: &quiet, Quiet: true})
+		<-time.After(time.Minute)
+		synctest.Wait()
+		if !strings.HasPrefix(loud.String(), "building ./job") || quiet.Len() > 0 {
+			t.Errorf("a slow build prints %q, and a quiet one %q", &loud, &quiet)
+		}
+	})
 }
