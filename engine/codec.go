@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"unsafe"
 
+	"fletch/engine/internal/callsite"
 	"fletch/internal/convert"
 )
 
@@ -40,6 +41,6 @@ func RegisterCodec[T, S any](encode func(T) (S, error), decode func(S) (T, error
 		err = errNilFunction
 	}
 	if err != nil {
-		panic(fmt.Sprintf("engine.RegisterCodec (%s): %v", caller(), err))
+		panic(fmt.Sprintf("engine.RegisterCodec (%s): %v", callsite.Caller(), err))
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
+	"fletch/engine/internal/callsite"
 	"fletch/engine/internal/operator/call"
 	"fletch/engine/internal/operator/check"
 	"fletch/engine/plan"
@@ -27,7 +28,7 @@ type Job struct {
 	name      string
 	submitted time.Time
 	ops       exec.Program
-	origins   []origin // by node
+	origins   []callsite.Origin // by node
 	errs      []error
 	running   atomic.Int64 // see exec.Operator
 	resources exec.Resources
@@ -47,7 +48,7 @@ type Job struct {
 func NewJob(name string) *Job {
 	j := &Job{name: name, submitted: submission()}
 	if name == "" {
-		j.errs = append(j.errs, fmt.Errorf("NewJob (%s): a job needs a name", caller()))
+		j.errs = append(j.errs, fmt.Errorf("NewJob (%s): a job needs a name", callsite.Caller()))
 	}
 	return j
 }
@@ -171,13 +172,13 @@ func (d dataset) require(ok bool, format string, args ...any) {
 // mistake. An error about its type counts only if there is no other, because it often follows from one.
 func (j *Job) add(op *exec.Operator, out reflect.Type, wrong ...error) dataset {
 	if j == nil {
-		panic(fmt.Sprintf("engine: %s (%s) is given the zero value of a dataset or a job", op.Op, caller()))
+		panic(fmt.Sprintf("engine: %s (%s) is given the zero value of a dataset or a job", op.Op, callsite.Caller()))
 	}
 	if j.running.Load() > 0 && inTask() {
 		panic(fmt.Sprintf("%s (%s) is called while the job runs, where it has no effect: call operators in the function that makes the job, "+
-			"not in those that the job runs", op.Op, caller()))
+			"not in those that the job runs", op.Op, callsite.Caller()))
 	}
-	op.ID, op.Site, op.Running, op.Resources, op.Check = len(j.ops), caller(), &j.running, &j.resources, check.Slices
+	op.ID, op.Site, op.Running, op.Resources, op.Check = len(j.ops), callsite.Caller(), &j.running, &j.resources, check.Slices
 	var err error
 	var nulls string
 	if op.Out, err = exec.TypeOf(out); err == nil {
@@ -186,7 +187,7 @@ func (j *Job) add(op *exec.Operator, out reflect.Type, wrong ...error) dataset {
 	if err = cmp.Or(cmp.Or(wrong...), err); err != nil {
 		j.mistype(op, err)
 	}
-	j.ops, j.origins = append(j.ops, op), append(j.origins, currentOrigin())
+	j.ops, j.origins = append(j.ops, op), append(j.origins, callsite.CurrentOrigin())
 	return dataset{j, op.ID, op.Out}.withOptions(nulls)
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"fletch/engine/internal/callsite"
 	"fletch/internal/plan"
 )
 
@@ -27,7 +28,7 @@ func RunOn[T any](d Dataset[T], needs Needs) Dataset[T] {
 }
 
 func (d dataset) runOn(needs plan.Needs) {
-	name := fmt.Sprintf("RunOn (%s)", caller())
+	name := fmt.Sprintf("RunOn (%s)", callsite.Caller())
 	switch j, err := d.job, needs.Check(); {
 	case j == nil:
 		panic("engine: " + name + " is given the zero value of a dataset")
@@ -55,7 +56,7 @@ func (d dataset) parts() []int {
 		}
 		for _, in := range slices.Concat(op.Inputs, op.Sides) {
 			// An input of another job, which is a mistake, may have any number.
-			if in < op.ID && origins[in].call == origins[d.node].call && origins[in] != origins[d.node] && !slices.Contains(parts, in) {
+			if in < op.ID && origins[in].Call == origins[d.node].Call && origins[in] != origins[d.node] && !slices.Contains(parts, in) {
 				parts = append(parts, in)
 			}
 		}

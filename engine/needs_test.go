@@ -56,7 +56,7 @@ func TestRunOn(t *testing.T) {
 	} {
 		d := c.job(engine.Range(engine.NewJob("needs"), 0, 10))
 		var got []string
-		for _, s := range engine.StagesOf(t, d, plan.Location{}) {
+		for _, s := range stagesOf(t, d, plan.Location{}) {
 			if !s.Policy.Needs.IsZero() {
 				got = append(got, d.Job().Program()[s.Root].Op)
 			}
@@ -72,7 +72,7 @@ func TestNeedsOfFusedOperators(t *testing.T) {
 	second := engine.Sample(first, 1, 0)
 	engine.RunOn(first, engine.Needs{Labels: []string{"ssd", "gpu"}, MemoryBytes: 2 << 30})
 	engine.RunOn(onGPU(second), engine.Needs{MemoryBytes: 1 << 30})
-	if got := engine.StagesOf(t, second, plan.Location{})[0].Policy.Needs; got.MemoryBytes != 2<<30 || !slices.Equal(got.Labels, []string{"gpu", "ssd"}) {
+	if got := stagesOf(t, second, plan.Location{})[0].Policy.Needs; got.MemoryBytes != 2<<30 || !slices.Equal(got.Labels, []string{"gpu", "ssd"}) {
 		t.Errorf("the stage needs %v", got)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"fletch/engine/budget"
 	"fletch/engine/exec"
+	"fletch/engine/internal/callsite"
 )
 
 // Resource is a value that all functions of a job share within a process: a client, a pool of connections, a model. They use it
@@ -30,7 +31,7 @@ func NewResource[T any](job *Job, open func(ctx context.Context) (T, error)) Res
 }
 
 func (j *Job) resource(open func(context.Context) (any, error), isGiven bool) *exec.Resource {
-	name := fmt.Sprintf("NewResource (%s)", caller())
+	name := fmt.Sprintf("NewResource (%s)", callsite.Caller())
 	switch {
 	case j == nil:
 		panic("engine: " + name + " is given no job")

@@ -10,6 +10,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/engine/internal/callsite"
 	"fletch/engine/plan"
 	internalplan "fletch/internal/plan"
 )
@@ -97,7 +98,7 @@ func Only[T any](in Dataset[T], sink Sink[T]) *Job {
 
 func (in dataset) only(typ reflect.Type, sink anySink) *Job {
 	if in.job == nil {
-		panic(fmt.Sprintf("engine: %s (%s) is given the zero value of a dataset", sink.Op, caller()))
+		panic(fmt.Sprintf("engine: %s (%s) is given the zero value of a dataset", sink.Op, callsite.Caller()))
 	}
 	job := &Job{name: in.job.name, errs: slices.Clone(in.job.errs), untyped: maps.Clone(in.job.untyped), submitted: in.job.submitted, args: in.job.args, sums: in.job.sums}
 	job.calls, job.origins = slices.Clone(in.job.calls), slices.Clone(in.job.origins)

@@ -1,73 +1,7 @@
 package engine
 
-import (
-	"path/filepath"
-	"runtime"
-	"slices"
-	"strconv"
-	"strings"
-	"sync"
-)
-
-// helpers holds the line at which each function has first called Helper, by the function's name. All instances of a generic function
-// have one name.
-var helpers sync.Map
+import "fletch/engine/internal/callsite"
 
 // Helper marks the function that calls it as a helper, as testing.T.Helper does. Errors, plans and profiles then name the operators that
 // the function adds by the file and line of its caller. Call it first in the function, and not under a condition.
-func Helper() {
-	var pc [1]uintptr
-	f, _ := runtime.CallersFrames(pc[:runtime.Callers(2, pc[:])]).Next()
-	helpers.LoadOrStore(f.Function, f.Line)
-}
-
-// caller returns the file and line of the nearest caller that is neither a helper nor part of Fletch. If the job's function is a helper
-// itself, it returns the line in that function.
-func caller() string {
-	pcs := make([]uintptr, 256)
-	frames := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs)])
-	site := "unknown"
-	for more := true; more; {
-		var f runtime.Frame
-		f, more = frames.Next()
-		if hasPrefix(f.Function, "runtime.", "testing.", "fletch/plugins/host.") { // they call the job's function, and differ between processes
-			break
-		}
-		if inFletch(&f) {
-			continue
-		}
-		site = filepath.Join(filepath.Base(filepath.Dir(f.File)), filepath.Base(f.File)) + ":" + strconv.Itoa(f.Line)
-		// An operator above the call of Helper must have the same site when the function runs for the first time and later.
-		if line, marked := helpers.Load(f.Function); !marked || f.Line < line.(int) {
-			break
-		}
-	}
-	return site
-}
-
-// origin has hashes of the stack on which a node was added: of the call in the job's code, and of the frames within Fletch. Unlike caller, it
-// tells apart the calls on one line.
-type origin struct{ call, within uint64 }
-
-func currentOrigin() (o origin) {
-	pcs := make([]uintptr, 256)
-	frames := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs)])
-	for f, more := frames.Next(); more; f, more = frames.Next() {
-		hash := &o.call
-		if o.call == 0 && inFletch(&f) {
-			hash = &o.within
-		}
-		*hash = *hash*0x9e3779b97f4a7c15 + uint64(f.PC)
-	}
-	return o
-}
-
-// inFletch reports whether a frame belongs to a package that adds operators on behalf of a job.
-func inFletch(f *runtime.Frame) bool {
-	return hasPrefix(f.Function, "fletch/engine.", "fletch/format/", "fletch/local.") ||
-		hasPrefix(f.Function, "fletch/engine/", "fletch/connector.", "fletch/connector/") && !strings.HasSuffix(f.File, "_test.go")
-}
-
-func hasPrefix(s string, prefixes ...string) bool {
-	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(s, p) })
-}
+func Helper() { callsite.MarkHelper() }

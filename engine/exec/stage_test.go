@@ -23,6 +23,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
 	"fletch/engine/plan"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

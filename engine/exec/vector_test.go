@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"fletch/engine"
 	"fletch/engine/exec"
 )
@@ -130,5 +132,33 @@ func TestLargeAggregatesEndVector(t *testing.T) {
 	}
 	if keys := slices.Compact(rowsOf[int64](t, b.ports[out])); len(keys) != n || !slices.IsSorted(keys) {
 		t.Errorf("got the keys %v", keys)
+	}
+}
+
+// TestBatchesOfSourceDoNotShow writes the same records from batches of two sizes.
+func TestBatchesOfSourceDoNotShow(t *testing.T) {
+	const n = 20_000
+	lengths := func(width int) (lengths []int64) {
+		job := engine.NewJob("test")
+		in := engine.FromSlice(job, slices.Repeat([]string{strings.Repeat("x", width)}, n))
+		seen := 0
+		some := engine.Filter(in, func(string) bool { seen++; return seen%7 > 1 })
+		inner := engine.MapBatches[string, string](engine.Map(some, func(s string) string { return s[:100] }), func(_ *engine.Task, rec arrow.Record) (arrow.Record, error) {
+			lengths = append(lengths, -rec.NumRows())
+			return nil, nil
+		})
+		write(inner)
+		out := write(engine.Map(some, func(s string) string { return s[:100] }))
+		b := newJobRunner(t, job)
+		if err := b.source(0, n); err != nil {
+			t.Fatal(err)
+		}
+		for _, rec := range b.ports[out].records {
+			lengths = append(lengths, rec.NumRows())
+		}
+		return lengths
+	}
+	if got, want := lengths(100), lengths(700); len(want) < 10 || !slices.Equal(got, want) {
+		t.Errorf("batches have %v rows, and %v from a source with smaller batches", got, want)
 	}
 }
