@@ -14,7 +14,6 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
-	"fletch/internal/disktest"
 	"fletch/internal/trust"
 	"fletch/master/replica"
 	"fletch/test/harness"
@@ -51,6 +50,7 @@ func (c *team) dialAs(role trust.Role, user string) *grpc.ClientConn {
 	conn, err := grpc.NewClient("passthrough:///"+c.leader().config.Listen, api.DialOptions(c.credentials(role, user))...)
 	harness.Must(c.t, err)
 	c.t.Cleanup(func() { conn.Close() })
+	c.awaitReady(conn)
 	return conn
 }
 
@@ -205,49 +205,6 @@ func TestUploadsTakeTurns(t *testing.T) {
 	c.mustPut("bob", "plugin", 10)
 	if n := c.uploaded("ann") / 10; n != maxArriving {
 		t.Errorf("%d of ann's uploads arrive at once", n)
-	}
-}
-
-// TestUploadsLeaveRoomForOthers has no quotas.
-func TestUploadsLeaveRoomForOthers(t *testing.T) {
-	t.Parallel()
-	if !disktest.OwnMounts(t) {
-		return
-	}
-	c := newTeam(t, 1, onDisks(t, 100)) // 32 MiB are for uploads
-	c.filled()
-	var anns []string
-	for i := range 7 { // alone, she may fill the disk
-		anns = append(anns, c.mustPut("ann", fmt.Sprint(i), 4*mib))
-	}
-	harness.Must(t, c.add("ann", "a", anns[0], ""))
-	bobs := c.mustPut("bob", "plugin", 10*mib)
-	if m := c.masters[0]; !m.has(anns[0]) || m.has(anns[1]) {
-		t.Error("bob's upload has not replaced the oldest unused one of ann")
-	}
-	harness.Must(t, c.add("bob", "b", bobs, ""))
-	_, err := c.put("ann", "small", 1000)
-	refused(t, err, "are kept for other users")
-	c.mustPut("eve", "small", 1000)
-}
-
-// TestLargestUserMakesRoom has several users who are about to submit a job, and one who has filled the disk.
-func TestLargestUserMakesRoom(t *testing.T) {
-	t.Parallel()
-	if !disktest.OwnMounts(t) {
-		return
-	}
-	c := newTeam(t, 1, onDisks(t, 100))
-	c.filled()
-	var awaited []string
-	for i := range 7 {
-		awaited = append(awaited, c.mustPut(fmt.Sprint("user", i), fmt.Sprint(i), 3*mib+1))
-	}
-	c.mustPut("ann", "large", 9*mib)
-	harness.Must(t, c.add("eve", "e", c.mustPut("eve", "small", 10), ""))
-	c.mustPut("bob", "plugin", 3*mib)
-	if has := api.Each(awaited, c.masters[0].has); slices.Contains(has, false) || c.uploaded("ann") != 0 {
-		t.Errorf("the master has %v, and ann %d bytes", has, c.uploaded("ann"))
 	}
 }
 

@@ -1,3 +1,5 @@
+//go:build integration
+
 package worker
 
 import (
@@ -12,6 +14,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/disktest"
+	"fletch/internal/kerneltest"
 )
 
 // newConfinedBench starts a worker in dir that confines its executors.
@@ -22,6 +25,7 @@ func newConfinedBench(t *testing.T, dir string) *bench {
 
 // TestSandboxBelowLink has a data directory with a symbolic link in its path.
 func TestSandboxBelowLink(t *testing.T) {
+	kerneltest.NeedNamespaces(t)
 	dir := t.TempDir()
 	if err := os.Symlink(t.TempDir(), dir+"/link"); err != nil {
 		t.Fatal(err)
@@ -38,6 +42,7 @@ func TestSandboxBelowLink(t *testing.T) {
 
 // TestNoProgramInSandbox can't start executors. That is no fault of the job.
 func TestNoProgramInSandbox(t *testing.T) {
+	kerneltest.NeedNamespaces(t)
 	b := newBench(t, func(c *Config) { c.Unconfined, c.Executable = false, "/nonexistent/fletch" })
 	s := b.master.session()
 	s.job("words", b.plugin, "ok", "ok")
@@ -47,6 +52,7 @@ func TestNoProgramInSandbox(t *testing.T) {
 
 // TestLateSecret makes a secret after the worker has started.
 func TestLateSecret(t *testing.T) {
+	kerneltest.NeedNamespaces(t)
 	dir := t.TempDir()
 	b := newBench(t, func(c *Config) { c.Unconfined, c.Hide = false, []string{dir + "/fletch"} })
 	if err := os.Mkdir(dir+"/fletch", 0o700); err != nil {
@@ -64,23 +70,9 @@ func TestLateSecret(t *testing.T) {
 	want(t, s.end("second_0"), fault.User, "no such file or directory")
 }
 
-// TestNoSandbox has a worker on a machine that can't confine executors. It says so once, and runs jobs.
-func TestNoSandbox(t *testing.T) {
-	var b *bench
-	disktest.Refusing(t, unix.ENOSYS, []uint32{unix.SYS_MOUNT_SETATTR, unix.SYS_LANDLOCK_CREATE_RULESET}, func() {
-		b = newBench(t, func(c *Config) { c.Unconfined = false })
-	})
-	s := b.master.session()
-	s.job("words", b.plugin, "ok", "ok")
-	s.start("words", "words_0", 0)
-	succeeded(t, s.end("words_0"))
-	if n := strings.Count(b.log.String(), "jobs can read the cluster's secret"); n != 1 || !strings.Contains(s.hello.GetUnconfined(), "function not implemented") {
-		t.Errorf("%d warnings, and it tells the master %q", n, s.hello.GetUnconfined())
-	}
-}
-
 // TestLandlock has a worker on a machine that refuses namespaces, as a container does.
 func TestLandlock(t *testing.T) {
+	kerneltest.NeedLandlock(t)
 	dir := t.TempDir()
 	create := func(name string) {
 		t.Helper()
@@ -120,19 +112,9 @@ func TestLandlock(t *testing.T) {
 	succeeded(t, s.end("third_0"))
 }
 
-// TestOnlyNamespaces does not fall back to Landlock.
-func TestOnlyNamespaces(t *testing.T) {
-	var b *bench
-	disktest.Refusing(t, unix.EPERM, []uint32{unix.SYS_MOUNT_SETATTR}, func() {
-		b = newBench(t, func(c *Config) { c.Unconfined, c.Sandbox = false, Namespaces })
-	})
-	if hello := b.master.session().hello; hello.GetConfined() || hello.GetLandlock() != 0 {
-		t.Errorf("it tells the master %v", hello)
-	}
-}
-
 // TestLateMount mounts a file system after the spare executor has started, on a machine that does not share its mounts.
 func TestLateMount(t *testing.T) {
+	kerneltest.NeedNamespaces(t)
 	if os.Getenv("LATE_MOUNT") == "" {
 		inside := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.run=^TestLateMount$")
 		inside.Env = append(os.Environ(), "LATE_MOUNT=yes")
@@ -167,4 +149,32 @@ func TestLateMount(t *testing.T) {
 	s.job("words", b.plugin, "ok", "read "+dir+"/late")
 	s.start("words", "words_0", 0)
 	succeeded(t, s.end("words_0"))
+}
+
+// TestNoSandbox has a worker on a machine that can't confine executors. It says so once, and runs jobs.
+func TestNoSandbox(t *testing.T) {
+	kerneltest.NeedNamespaces(t)
+	var b *bench
+	disktest.Refusing(t, unix.ENOSYS, []uint32{unix.SYS_MOUNT_SETATTR, unix.SYS_LANDLOCK_CREATE_RULESET}, func() {
+		b = newBench(t, func(c *Config) { c.Unconfined = false })
+	})
+	s := b.master.session()
+	s.job("words", b.plugin, "ok", "ok")
+	s.start("words", "words_0", 0)
+	succeeded(t, s.end("words_0"))
+	if n := strings.Count(b.log.String(), "jobs can read the cluster's secret"); n != 1 || !strings.Contains(s.hello.GetUnconfined(), "function not implemented") {
+		t.Errorf("%d warnings, and it tells the master %q", n, s.hello.GetUnconfined())
+	}
+}
+
+// TestOnlyNamespaces does not fall back to Landlock.
+func TestOnlyNamespaces(t *testing.T) {
+	kerneltest.NeedLandlock(t)
+	var b *bench
+	disktest.Refusing(t, unix.EPERM, []uint32{unix.SYS_MOUNT_SETATTR}, func() {
+		b = newBench(t, func(c *Config) { c.Unconfined, c.Sandbox = false, Namespaces })
+	})
+	if hello := b.master.session().hello; hello.GetConfined() || hello.GetLandlock() != 0 {
+		t.Errorf("it tells the master %v", hello)
+	}
 }

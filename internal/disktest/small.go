@@ -1,3 +1,5 @@
+//go:build integration
+
 package disktest
 
 import (
@@ -11,6 +13,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/kerneltest"
 )
 
 // mountsVariable names the test that a child process runs with mounts of its own.
@@ -23,6 +27,7 @@ func OwnMounts(t *testing.T) bool {
 	if os.Getenv(mountsVariable) == t.Name() {
 		return true
 	}
+	kerneltest.NeedNamespaces(t)
 	child := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.run=^"+regexp.QuoteMeta(t.Name())+"$", "-test.timeout=5m")
 	child.Env = append(os.Environ(), mountsVariable+"="+t.Name())
 	child.SysProcAttr = &syscall.SysProcAttr{

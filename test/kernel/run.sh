@@ -9,7 +9,7 @@ mkdir -p "$dir"/root/{bin,proc,sys,dev,tmp}
 
 CGO_ENABLED=0 go test -tags=kernel -c -o "$dir/root/confine.test" ./worker/confine
 install /bin/busybox "$dir/root/bin/busybox"
-for name in sh mount sleep true cat chmod; do ln -s busybox "$dir/root/bin/$name"; done
+for name in sh mount unshare sleep true cat chmod; do ln -s busybox "$dir/root/bin/$name"; done
 cat >"$dir/root/init" <<'END'
 #!/bin/sh
 mount -t proc proc /proc && mount -t sysfs sys /sys && mount -t devtmpfs dev /dev && mount -t tmpfs tmp /tmp && chmod 1777 /tmp

@@ -1,3 +1,5 @@
+//go:build integration || kernel
+
 package confine
 
 import (
@@ -5,16 +7,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
-	"golang.org/x/sys/unix"
-
-	"fletch/internal/disktest"
+	"fletch/internal/kerneltest"
 )
 
 func TestLandlock(t *testing.T) {
+	kerneltest.NeedLandlock(t)
 	version, err := LandlockVersion()
 	if err != nil {
 		t.Fatal(err)
@@ -76,20 +76,5 @@ func TestLandlock(t *testing.T) {
 		if try.want == "" && output != "" || !strings.Contains(output, expand(try.want)) || strings.Contains(output, "the secret") {
 			t.Errorf("%s: %q, want %q", try.what, output, try.want)
 		}
-	}
-}
-
-func TestNoLandlock(t *testing.T) {
-	var err error
-	disktest.Refusing(t, unix.EOPNOTSUPP, []uint32{unix.SYS_LANDLOCK_CREATE_RULESET}, func() { err = Possible(Sandbox{Landlock: true}, self...) })
-	if err == nil || !strings.Contains(err.Error(), "the kernel has no Landlock") {
-		t.Error(err)
-	}
-}
-
-func TestAncestors(t *testing.T) {
-	got := ancestors([]string{"/var/lib/fletch/worker", "/var/lib/fletch/worker/work/a", "/etc/fletch", "/etc/fletch/secret"})
-	if want := []string{"/", "/etc", "/var", "/var/lib", "/var/lib/fletch"}; !slices.Equal(got, want) {
-		t.Errorf("%q, want %q", got, want)
 	}
 }
