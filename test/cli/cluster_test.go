@@ -15,25 +15,9 @@ import (
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"fletch/test/internal/clitest"
 )
-
-// stopCluster stops the cluster that a script may have left.
-func stopCluster(e *testscript.Env) func() {
-	return func() {
-		if out, err := clusterDown(e.Vars); err != nil {
-			e.T().Log(string(out))
-			e.T().Fatal("the script's cluster could not be stopped: ", err)
-		}
-	}
-}
-
-func clusterDown(env []string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*timeout)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, filepath.Join(bin, "fletch"), "cluster", "down")
-	cmd.Env = env
-	return cmd.CombinedOutput()
-}
 
 // latestJob is the command
 //
@@ -79,7 +63,7 @@ func clusterLeader(ts *testscript.TestScript, _ bool, args []string) {
 func ask(ts *testscript.TestScript, answer any, args ...string) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, filepath.Join(bin, "fletch"), args...)
+	cmd := exec.CommandContext(ctx, clitest.Fletch(), args...)
 	cmd.Env = []string{"XDG_STATE_HOME=" + ts.Getenv("XDG_STATE_HOME"), "HOME=" + ts.MkAbs("."), "FLETCH_TIMEOUT=1m"}
 	out, err := cmd.Output()
 	ts.Check(err)
@@ -96,9 +80,9 @@ func interruptFletch(ts *testscript.TestScript, _ bool, args []string) {
 	if len(args) < 2 {
 		ts.Fatalf("usage: interrupt CODE ARGUMENT...")
 	}
-	cmd := exec.Command(filepath.Join(bin, "fletch"), args[1:]...)
+	cmd := exec.Command(clitest.Fletch(), args[1:]...)
 	cmd.Dir = ts.MkAbs(".")
-	cmd.Env = append(ts.Value(environment{}).([]string), "XDG_STATE_HOME="+ts.Getenv("XDG_STATE_HOME"))
+	cmd.Env = append(clitest.ScriptEnvironment(ts), "XDG_STATE_HOME="+ts.Getenv("XDG_STATE_HOME"))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	r, w, err := os.Pipe()
 	ts.Check(err)
@@ -126,7 +110,7 @@ func interruptFletch(ts *testscript.TestScript, _ bool, args []string) {
 		ts.Fatalf("it has not ended %v after the interrupt", timeout)
 	}
 	ts.Logf("%v", err)
-	wantCode(ts, args[0], cmd.ProcessState.ExitCode())
+	clitest.WantCode(ts, args[0], cmd.ProcessState.ExitCode())
 }
 
 // fletchUntil is the command

@@ -12,6 +12,8 @@ import (
 
 	"golang.org/x/mod/module"
 	"golang.org/x/mod/zip"
+
+	"fletch/test/internal/clitest"
 )
 
 // TestHosted has teams host a copy of Fletch's repository, and a job whose go.mod names it instead of its own copy of the sources: in git,
@@ -79,7 +81,7 @@ func TestHosted(t *testing.T) {
 			environment := append([]string{
 				"GOPROXY=" + proxies, "GOMODCACHE=" + fetched, "GOFLAGS=-modcacherw", "GOSUMDB=off",
 			}, test.host(t, dir)...)
-			run(t, dir, nil, filepath.Join(bin, "fletch"), "init", "mine")
+			run(t, dir, nil, clitest.Fletch(), "init", "mine")
 			job := filepath.Join(dir, "mine")
 			if err := os.RemoveAll(filepath.Join(job, "third_party")); err != nil {
 				t.Fatal(err)
@@ -102,8 +104,8 @@ func TestHosted(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(job, "hosted.go"), []byte("package main\n\nimport \"fletch/format/textio\"\n\nvar _ = textio.Hosted\n"), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			run(t, job, environment, filepath.Join(bin, "fletch"), "build", ".", "-o", "mine.so")
-			run(t, job, nil, filepath.Join(bin, "fletch"), "run", "--quiet", "mine.so", "--input", "data", "--output", filepath.Join(dir, "out"))
+			run(t, job, environment, clitest.Fletch(), "build", ".", "-o", "mine.so")
+			run(t, job, nil, clitest.Fletch(), "run", "--quiet", "mine.so", "--input", "data", "--output", filepath.Join(dir, "out"))
 		})
 	}
 }
@@ -118,4 +120,9 @@ func run(t *testing.T, dir string, environment []string, name string, args ...st
 		t.Fatalf("%s %s: %v\n%s", name, strings.Join(args, " "), err, out)
 	}
 	return string(out)
+}
+
+func goEnv(name string) (string, error) {
+	out, err := exec.Command("go", "env", name).Output()
+	return strings.TrimSpace(string(out)), err
 }

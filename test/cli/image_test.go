@@ -14,7 +14,9 @@ import (
 	"strings"
 	"testing"
 
+	"fletch/internal/kerneltest"
 	"fletch/test/harness"
+	"fletch/test/internal/clitest"
 )
 
 // descriptor refers to a blob of an OCI image.
@@ -53,11 +55,9 @@ func outputOf(t *testing.T, name string, args ...string) []byte {
 
 // TestImage unpacks the container image as a runtime would, and runs a plugin with nothing but its files.
 func TestImage(t *testing.T) {
-	goCache, err := goEnv("GOCACHE")
-	harness.Must(t, err)
-	t.Setenv("GOCACHE", goCache)
-	t.Setenv("XDG_CACHE_HOME", cache)
-	layout, root, fletch := t.TempDir(), t.TempDir(), filepath.Join(bin, "fletch")
+	kerneltest.NeedNamespaces(t)
+	t.Parallel()
+	layout, root, fletch := t.TempDir(), t.TempDir(), clitest.Fletch()
 	outputOf(t, "../../packaging/image.sh", fletch, layout+"/image.tar")
 	outputOf(t, "tar", "-C", layout, "-xf", layout+"/image.tar")
 
@@ -91,7 +91,7 @@ func TestImage(t *testing.T) {
 		t.Error("the image has no CA certificates")
 	}
 
-	outputOf(t, fletch, "build", "../../examples/wordcount", "-o", root+"/job.so")
+	run(t, ".", clitest.Environment, fletch, "build", "../../examples/wordcount", "-o", root+"/job.so")
 	const enter = `cd "$0" && mkdir proc dev && mount --rbind /proc proc && mount --rbind /dev dev && exec unshare --root . "$@"`
 	counts := outputOf(t, "env", slices.Concat([]string{"-i"}, image.Config.Env, []string{"unshare", "-rm", "sh", "-c", enter, root},
 		[]string{"/bin/sh", "-c", `echo a b a | "$0" run --quiet /job.so --input - --output -`}, image.Config.Entrypoint)...)

@@ -6,13 +6,15 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"fletch/test/internal/clitest"
 )
 
 // TestLibraries builds and runs the plugin of a job that imports the latest versions of popular libraries. Some have assembly code that works
 // in a program but not in a plugin, and some raise the versions of modules that Fletch uses. The result depends on what has been published, so
 // only make libraries runs this test.
 func TestLibraries(t *testing.T) {
-	dir, fletch := t.TempDir(), filepath.Join(bin, "fletch")
+	dir, fletch := t.TempDir(), clitest.Fletch()
 	run(t, dir, nil, fletch, "init", "job")
 	job := filepath.Join(dir, "job")
 	const imports = `package main

@@ -1,3 +1,5 @@
+//go:build integration
+
 package cli
 
 import (
@@ -10,7 +12,9 @@ import (
 	"syscall"
 	"testing"
 
+	"fletch/internal/kerneltest"
 	"fletch/test/harness"
+	"fletch/test/internal/clitest"
 	"fletch/test/loopback"
 )
 
@@ -19,7 +23,7 @@ func startAsPID1(t *testing.T, args string) (cmd *exec.Cmd, log string) {
 	t.Helper()
 	dir := t.TempDir()
 	log = filepath.Join(dir, "log")
-	cmd = exec.CommandContext(t.Context(), "sh", "-c", `sleep 1000 & exec "$0" `+args+` 2> "$1"`, filepath.Join(bin, "fletch"), log)
+	cmd = exec.CommandContext(t.Context(), "sh", "-c", `sleep 1000 & exec "$0" `+args+` 2> "$1"`, clitest.Fletch(), log)
 	cmd.Env = []string{"HOME=" + dir, "PATH=" + os.Getenv("PATH")}
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWPID,
@@ -47,6 +51,7 @@ func childNamed(t *testing.T, parent int, name string) int {
 }
 
 func TestPID1(t *testing.T) {
+	kerneltest.NeedNamespaces(t)
 	const master, worker = "master --id m --listen %[1]s --peers m=%[1]s", "worker --unconfined --master %s"
 	for _, test := range []struct {
 		name, args, ready string
@@ -78,6 +83,7 @@ func TestPID1(t *testing.T) {
 }
 
 func TestPID1KeepsExitCode(t *testing.T) {
+	kerneltest.NeedNamespaces(t)
 	cmd, _ := startAsPID1(t, "worker --no-such-flag")
 	if err := cmd.Wait(); cmd.ProcessState.ExitCode() != 2 {
 		t.Errorf("%v, want exit code 2", err)

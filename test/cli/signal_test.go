@@ -6,7 +6,6 @@ import (
 	"errors"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -14,6 +13,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 	"golang.org/x/sys/unix"
+
+	"fletch/test/internal/clitest"
 )
 
 // timeout is how long the effect of a signal, or a command that compiles nothing, may take. Only something that hangs takes that long.
@@ -38,8 +39,8 @@ func signalFletch(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(err)
 	defer started.Close()
 
-	cmd := exec.Command(filepath.Join(bin, "fletch"), args[3:]...)
-	cmd.Dir, cmd.Env = ts.MkAbs("."), ts.Value(environment{}).([]string)
+	cmd := exec.Command(clitest.Fletch(), args[3:]...)
+	cmd.Dir, cmd.Env = ts.MkAbs("."), clitest.ScriptEnvironment(ts)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr // the job has them, too: Wait returns when both processes have ended
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -65,14 +66,11 @@ func signalFletch(ts *testscript.TestScript, _ bool, args []string) {
 	if readErr != nil {
 		ts.Fatalf("the job did not start\n%s", stderr.String())
 	}
-	wantCode(ts, args[2], cmd.ProcessState.ExitCode())
+	clitest.WantCode(ts, args[2], cmd.ProcessState.ExitCode())
 }
 
 // apart is how long after the first signal the second one counts separately: see local.Main.
 const apart = 700 * time.Millisecond
-
-// environment is the key of the script's environment among its values.
-type environment struct{}
 
 func send(ts *testscript.TestScript, name, target string, fletch int, line string) {
 	signal := unix.SignalNum("SIG" + name)

@@ -61,7 +61,7 @@ func (p *Program) Up(dir string, size Size) (*Cluster, error) {
 	c := &Cluster{Dir: dir, program: p, size: size, environment: size.Environment}
 	if size.Failpoints {
 		// A confined executor is the first process of its namespace, which can neither kill nor stop itself.
-		c.environment = append(c.environment[:len(c.environment):len(c.environment)], failpoint.Variable+"="+c.failpoints(), "FLETCH_UNCONFINED=true")
+		c.environment = append([]string{failpoint.Variable + "=" + c.failpoints(), "FLETCH_UNCONFINED=true"}, c.environment...)
 		if err := os.MkdirAll(c.failpoints(), 0o700); err != nil {
 			return nil, err
 		}
@@ -269,15 +269,15 @@ func (c *Cluster) Logs() string {
 	return all.String()
 }
 
-// Leader returns the master that leads.
+// Leader waits until a master leads, and returns it.
 func (c *Cluster) Leader(t *testing.T) *Process {
 	t.Helper()
-	s := c.Status(t)
-	i := slices.IndexFunc(s.Masters, func(m client.Master) bool { return m.Leader })
-	if i < 0 {
-		t.Fatalf("no master leads: %+v", s.Masters)
-	}
-	return &Process{s.Masters[i].ID, s.Masters[i].Address, s.Masters[i].PID}
+	var leaders []client.Master
+	Eventually(t, "a master leads", func() bool { // a stall may cause an election at any time
+		leaders = slices.DeleteFunc(c.Status(t).Masters, func(m client.Master) bool { return !m.Leader })
+		return len(leaders) > 0
+	})
+	return &Process{leaders[0].ID, leaders[0].Address, leaders[0].PID}
 }
 
 // Busy returns a worker that runs an attempt.

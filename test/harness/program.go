@@ -21,7 +21,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -102,42 +101,6 @@ func (p *Program) Another(t *testing.T) *Program {
 	return p.another.program
 }
 
-// BuildFletch builds the command fletch into a file. It has go run copy the program, because that keeps what it has linked in Go's build
-// cache and go build does not: of all packages whose tests need a fletch, one links it.
-func BuildFletch(path string, flags ...string) error {
-	dir, err := moduleDir()
-	if err != nil {
-		return err
-	}
-	return buildFletch(dir, path, flags...)
-}
-
-func buildFletch(sources, path string, flags ...string) error {
-	args := slices.Concat([]string{"-C", sources, "run", "-exec=cp", "-ldflags=-s -w"}, flags, []string{"fletch/cmd/fletch", path})
-	cmd := exec.Command("go", args...) //nolint:noctx // go test has a deadline
-	cmd.Env = append(os.Environ(), "GOGC=400")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("build fletch: %w\n%s", err, out)
-	}
-	return nil
-}
-
-// moduleDir returns the root of the repository, also in the tests of its other modules.
-func moduleDir() (string, error) {
-	dir, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "fletch").Output() //nolint:noctx // go test has a deadline
-	if err != nil {
-		return "", fmt.Errorf("find the module fletch: %w", err)
-	}
-	return strings.TrimSpace(string(dir)), nil
-}
-
-// Cache returns the directory in which fletch keeps the jobs that tests have built, as Go's build cache keeps packages. So a job that many
-// tests need is linked once, and again when it has changed. fletch removes what was built from packages that are gone.
-func Cache() (string, error) {
-	dir, err := os.UserCacheDir()
-	return filepath.Join(dir, "fletch-tests"), err
-}
-
 // own makes the secret of the user whose home the commands have. Clients in the test program use it as well.
 func (p *Program) own() error {
 	secret, err := trust.New()
@@ -191,18 +154,11 @@ func (p *Program) build() (err error) {
 	if err := BuildFletch(p.path); err != nil {
 		return err
 	}
-	for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOFLAGS"} {
-		out, err := exec.Command("go", "env", name).Output() //nolint:noctx // go test has a deadline
-		if err != nil {
-			return err
-		}
-		p.environment = append(p.environment, name+"="+strings.TrimSpace(string(out)))
-	}
-	cache, err := Cache()
+	caches, err := CacheEnvironment()
 	if err != nil {
 		return err
 	}
-	p.environment = append(p.environment, "XDG_CACHE_HOME="+cache,
+	p.environment = append(slices.Concat(p.environment, caches),
 		"PATH="+os.Getenv("PATH"), "HOME="+filepath.Join(p.dir, "home"), "TMPDIR="+filepath.Join(p.dir, "tmp"))
 	return nil
 }

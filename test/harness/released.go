@@ -16,7 +16,7 @@ func (p *Program) Released(t *testing.T, commit string) (released *Program, sour
 	t.Helper()
 	p.releases.Lock()
 	defer p.releases.Unlock()
-	root, err := moduleDir()
+	root, err := ModuleDir()
 	Must(t, err)
 	cache, err := Cache()
 	Must(t, err)

@@ -12,7 +12,7 @@ import (
 // WithRules builds fletch with other numbers in its planner: values has Go expressions, by the fields of planner.Rules and planner.Scale.
 func (p *Program) WithRules(t *testing.T, values map[string]string) *Program {
 	t.Helper()
-	root, err := moduleDir()
+	root, err := ModuleDir()
 	Must(t, err)
 	file := filepath.Join(root, "internal/planner/current/current.go")
 	source, err := os.ReadFile(file)

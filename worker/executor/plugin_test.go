@@ -24,7 +24,11 @@ func built(t *testing.T) (program, plugin string) {
 	if err := harness.BuildFletch(program); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := exec.Command(program, "build", "-o", plugin, "../../examples/wordcount").CombinedOutput(); err != nil {
+	caches, err := harness.CacheEnvironment() // other tests have linked the same plugin
+	harness.Must(t, err)
+	build := exec.Command(program, "build", "-o", plugin, "../../examples/wordcount")
+	build.Env = append(os.Environ(), caches...)
+	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build the plugin: %v\n%s", err, out)
 	}
 	return program, plugin

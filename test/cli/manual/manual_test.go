@@ -1,4 +1,5 @@
-package cli
+// Package manual runs the commands and the code of the README and the tutorial.
+package manual
 
 import (
 	"os"
@@ -7,12 +8,15 @@ import (
 	"testing"
 
 	"fletch/test/harness"
+	"fletch/test/internal/clitest"
 )
+
+func TestMain(m *testing.M) { clitest.Main(m) }
 
 // codeBlocks returns the fenced blocks of a page: the language at index 1, and the text at index 2.
 func codeBlocks(t *testing.T, page string) [][]string {
 	t.Helper()
-	text, err := os.ReadFile("../../" + page)
+	text, err := os.ReadFile("../../../" + page)
 	harness.Must(t, err)
 	return regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$").FindAllStringSubmatch(string(text), -1)
 }
@@ -21,7 +25,7 @@ func codeBlocks(t *testing.T, page string) [][]string {
 func TestReadme(t *testing.T) {
 	t.Parallel()
 	r := newReader(t)
-	r.dir = "../.."
+	r.dir = "../../.."
 	for _, block := range codeBlocks(t, "README.md") {
 		if commands, ok := strings.CutPrefix(block[2], "make build\n"); ok {
 			r.run(strings.NewReplacer("./fletch ", "fletch ", "/tmp/", "~/").Replace(commands))

@@ -1,14 +1,16 @@
-package cli
+package manual
 
 import (
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"fletch/test/harness"
+	"fletch/test/internal/clitest"
 )
 
 // declaration matches a struct or a function as gofmt writes it, with its name.
@@ -23,21 +25,10 @@ type reader struct {
 
 func newReader(t *testing.T) *reader {
 	t.Helper()
-	goCache, err := goEnv("GOCACHE")
-	harness.Must(t, err)
-	flags, err := goEnv("GOFLAGS")
-	harness.Must(t, err)
 	home := t.TempDir()
-	r := &reader{t: t, home: home, dir: home, env: append(os.Environ(),
-		"PATH="+bin+":"+os.Getenv("PATH"), "XDG_STATE_HOME="+filepath.Join(home, "state"), "FLETCH_TIMEOUT=1m",
-		// With these, Go reuses the packages that other tests have compiled.
-		"XDG_CACHE_HOME="+cache, "GOCACHE="+goCache, "GOFLAGS="+flags+" -trimpath",
-	)}
-	t.Cleanup(func() {
-		if out, err := clusterDown(r.env); err != nil {
-			t.Errorf("stop the cluster: %v\n%s", err, out)
-		}
-	})
+	own := []string{"XDG_STATE_HOME=" + filepath.Join(home, "state"), "FLETCH_TIMEOUT=1m"}
+	r := &reader{t: t, home: home, dir: home, env: slices.Concat(os.Environ(), clitest.Environment, own)}
+	t.Cleanup(func() { harness.Must(t, clitest.StopCluster(r.env)) })
 	return r
 }
 
