@@ -16,6 +16,7 @@ import (
 	"fletch/engine/plan/where"
 	"fletch/internal/plan"
 	"fletch/report"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // pair is one type of the engine with its conversions.

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/plan"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // TestLogsAreWhole lets several goroutines write a log, one of them piece by piece, while the job continues.

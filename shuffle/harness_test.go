@@ -19,6 +19,7 @@ import (
 	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/plan"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

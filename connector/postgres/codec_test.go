@@ -10,6 +10,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgtype"
 	"pgregory.net/rapid"
+
+	_ "fletch/test/seed" // seeds rapid
 )
 
 func TestNumericRoundTrip(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/batch/decimal"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/coro"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 var errCause = errors.New("somebody asked for the end")

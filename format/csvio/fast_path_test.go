@@ -60,7 +60,7 @@ func checkScan(t interface {
 func TestFastPath(t *testing.T) {
 	r := seed.Rand(t)
 	odd := []string{"\n", "\r\n", "a\n", "a,b\n", ",,,,,,,\n", "\ufeffa,b,c\n", "\"a\",b,c\n", "a,\"b\nb\",c\n", "a\nb,c,d,e\n", "a,b\"\",c\n", "a,b,\"c\"\r\n", "\",b,\"\n", "a,\"b\",c\"\n", "a,b\",\"c\n", "#a,b,c\n"}
-	for range 2000 {
+	for range seed.Cases(2000) {
 		wanted := [][]int{{0, 1, 2}, {ignored, 0, ignored}, {ignored, ignored, 0}, {1, ignored, 0}, {0, 1, surplus}, {0, surplus, surplus}, {0}, {0, 1}}[r.IntN(8)]
 		quote := r.IntN(8) // a bit for each column in quotes
 		var text []byte

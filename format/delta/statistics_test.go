@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 func TestPruningNeverChangesAResult(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 
 	"fletch/engine/plan/where"
 	"fletch/format/internal/table"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // cents is a decimal with two places.

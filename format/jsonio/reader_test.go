@@ -22,6 +22,7 @@ import (
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
 	"fletch/storage/storagetest"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // now reads immediately instead of in parallel.

@@ -34,7 +34,7 @@ func TestRandomPlans(t *testing.T) {
 	for name, check := range map[string]func(*trial){
 		"scan": (*trial).scan, "join": (*trial).join, "top": (*trial).top, "summary": (*trial).summary, "totals": (*trial).totals, "top groups": (*trial).topGroups,
 	} {
-		for i := range *randomPlans {
+		for i := range seed.Cases(*randomPlans) {
 			t.Run(fmt.Sprint(name, " ", i), func(t *testing.T) {
 				r := rand.New(rand.NewPCG(seed.Get(t), uint64(crc32.ChecksumIEEE([]byte(t.Name())))))
 				config := local.Config{

@@ -20,6 +20,7 @@ import (
 	"fletch/format/internal/input/inputtest"
 	"fletch/local"
 	"fletch/storage/storagetest"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // readPlaced returns all records of a reader and checks that Position agrees with them.

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "fletch/test/seed" // seeds rapid
 )
 
 func TestItemSplitsCoverTheItems(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"fletch/internal/plan"
 	"fletch/internal/plan/plantest"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // The following define by recursion over inputs what Stages computes by walking along users.

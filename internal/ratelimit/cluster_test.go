@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // cluster is an Arbiter and Gates, in simulated time. Messages take a millisecond.

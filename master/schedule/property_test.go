@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/master/state"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // never is later than any retry.

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "fletch/test/seed" // seeds rapid
 )
 
 func TestAttemptIDRoundTrip(t *testing.T) {

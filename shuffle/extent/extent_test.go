@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/batch/frame"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // TestCursor reads extents from anywhere in a file: every frame once and in order. Pieces are no larger than requested, unless a single

@@ -15,6 +15,7 @@ import (
 	"fletch/engine/batch/frame"
 	"fletch/engine/coro"
 	"fletch/fault"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // TestRunsComeBack writes several runs at once, drops some and reads the others, several times, in any order.

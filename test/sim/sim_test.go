@@ -12,9 +12,9 @@ var schedules = flag.Int("schedules", 170, "how many schedules to simulate; with
 
 // TestSchedules simulates schedules with consecutive seeds.
 func TestSchedules(t *testing.T) {
-	first := seed.Get(t)
+	first, count := seed.Get(t), seed.Cases(*schedules)
 	var stats Stats
-	for i := range uint64(*schedules) {
+	for i := range uint64(count) {
 		config := Config{Seed: first + i}
 		if *schedules == 1 {
 			config.Print = os.Stdout
@@ -28,8 +28,8 @@ func TestSchedules(t *testing.T) {
 		}
 		stats.Add(r.Stats)
 	}
-	t.Logf("%d schedules from seed %d on: %+v", *schedules, first, stats)
-	if *schedules >= 100 && min(stats.Moves, stats.Refusals, stats.Redirects, stats.Extra, stats.Needs, stats.Releases, stats.Withdrawn, stats.Stripes) == 0 {
+	t.Logf("%d schedules from seed %d on: %+v", count, first, stats)
+	if count >= 100 && min(stats.Moves, stats.Refusals, stats.Redirects, stats.Extra, stats.Needs, stats.Releases, stats.Withdrawn, stats.Stripes) == 0 {
 		t.Error("no schedule has had a handover, a receiver that leaves, a redirected reader, an extra attempt, one with needs, a released plan, or a withdrawn commit")
 	}
 }
@@ -37,7 +37,7 @@ func TestSchedules(t *testing.T) {
 // TestSameSeed runs schedules twice. The events must be the same, or failures could not be repeated.
 func TestSameSeed(t *testing.T) {
 	first := seed.Get(t)/largeEvery*largeEvery + 1 // the seeds that follow it make small worlds
-	for s := first; s < first+30; s++ {
+	for s := first; s < first+uint64(seed.Cases(30)); s++ {
 		a, b := Run(Config{Seed: s}), Run(Config{Seed: s})
 		if a.Hash != b.Hash || a.Steps != b.Steps {
 			t.Errorf("seed %d: trace %016x of %d steps, then %016x of %d", s, a.Hash, a.Steps, b.Hash, b.Steps)

@@ -16,6 +16,7 @@ import (
 	"fletch/format/csvio"
 	"fletch/format/sink"
 	"fletch/local"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 type money = engine.Decimal[engine.Places2]

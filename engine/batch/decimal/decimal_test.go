@@ -14,6 +14,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 	"pgregory.net/rapid"
+
+	_ "fletch/test/seed" // seeds rapid
 )
 
 type places18 struct{}

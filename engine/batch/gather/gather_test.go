@@ -16,6 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/batch/gather"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

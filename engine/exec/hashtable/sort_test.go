@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/batch"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // TestSort sorts keys that have long beginnings in common, of about the lengths at which the sort changes its method.

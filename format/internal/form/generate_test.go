@@ -19,6 +19,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/batch/decimal"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // The types with methods. Each can write and read all of its values.

@@ -19,6 +19,7 @@ import (
 	"fletch/fault/faulttest"
 	"fletch/local"
 	"fletch/storage/object/objecttest"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 type position struct {

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/batch"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // compare compares the warning about a part of a batch with what plain Go says of its records.

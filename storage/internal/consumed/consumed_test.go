@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/storage/internal/manifest"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // apply commits entries as a job does.

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // TestCallRanges checks that the tasks divide keys and permits without gaps, as the writers of requests do.

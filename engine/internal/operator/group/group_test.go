@@ -18,6 +18,7 @@ import (
 	"fletch/engine/internal/operator/optest"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // TestGroupSpills compares with a map. It ranges over all values of some groups, over the first values of others, and over none of

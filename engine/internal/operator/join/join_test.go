@@ -15,6 +15,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // joinInputs are the records of a join with float keys. Some keys are equal without being identical.

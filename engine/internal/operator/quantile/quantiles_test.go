@@ -16,6 +16,7 @@ import (
 	"fletch/engine/internal/operator/group"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 var probabilities = []float64{0.5, 0, 1, 0.5, 0.25, 0.999, 1.0 / 3}

@@ -12,6 +12,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // TestGroupByDirectory compares with a stable sort, in so little memory that records are spilled, and in plenty.

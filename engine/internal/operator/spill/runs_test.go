@@ -20,6 +20,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
 	"fletch/fault"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // keyed is a record of the runs in these tests.
