@@ -23,16 +23,25 @@ SIZE     ?= 1GB
 MEMORY   ?= 256MiB
 ROUNDS   ?= 3
 RUN      ?=
+FULL     ?=
 SEED     ?=
 SCALE    ?= 1
 PREFIX   ?= /usr/local
 DESTDIR  ?=
 
-.PHONY: help example build install uninstall dist image fmt lint test test-integration test-peers test-browser test-bench race race-core race-cluster race-services
+.PHONY: help example build install uninstall dist image fmt lint test test-all test-rest test-integration test-peers test-browser test-bench race race-core race-cluster race-services
 .PHONY: safeguards libraries machines kernel packages kubernetes fuzz soak bench generate check
 
-help: ## Show this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+# Prints a heading, and the description of each of some targets.
+DESCRIBE = @echo '$(1)'; for target in $(2); do \
+	printf '  make %-17s %s\n' $$target "$$(sed -n "s/^$$target:.*\#\# //p" Makefile)"; done; echo
+
+help:
+	$(call DESCRIBE,Start here,example build test fmt lint)
+	$(call DESCRIBE,Before you send a change,test-all generate check)
+	$(call DESCRIBE,Parts of make check,test-rest test-integration race-core test-bench safeguards)
+	$(call DESCRIBE,Long runs and special machines,bench soak fuzz race libraries machines kernel packages kubernetes)
+	$(call DESCRIBE,Shipping,install uninstall dist image)
 
 example: ## Count the words of two texts, into /tmp/counts
 	FLETCH_OVERWRITE=1 $(GO) run $(EXEC) ./examples/wordcount --input examples/wordcount/texts --output /tmp/counts
@@ -74,17 +83,32 @@ lint: ## Check formatting, the linters' rules and that go.mod is tidy
 	! grep -rnE '^\s*go (func\b|[[:alnum:]_.]+\()' --include='*.go' --exclude='*_test.go' master/state internal/planning master/schedule master/lead test/sim || \
 		{ echo 'state, planning, schedule, lead and the simulator start no goroutines'; exit 1; }
 
-# Randomized tests get a fixed seed, so that they fail only because of a change.
-test test-integration test-peers test-browser test-bench race race-cluster race-services safeguards: export RAPID_SEED ?= 1
-
 # lint runs vet. Go's cache of test results does not see the sources of programs that a test builds, hence -count=1. Tests wait for timers
-# and processes half of the time, so two packages share a core. Those in test/ wait the longest, so they start first.
+# and processes half of the time, so two packages share a core.
 TEST = $(GO) test $(EXEC) -count=1 -vet=off -p=$$((2 * $$(nproc))) -timeout=30m
 
-test: ## Run the quick tests, which need only Go, gcc, make and git
-	$(TEST) ./test/... ./...
-	cd test/released && $(TEST) ./...
-	@echo 'Not run: the tests that break clusters, or need a browser, Python or a server. Run them with: make test-integration'
+# Ends a command with $(TEST), to print each result as it arrives, and then the counts.
+TALLY = -json | $(GO) run -C $(CURDIR) ./test/internal/tally
+
+# The packages of make test. The cluster test is last, so that its build of fletch reuses what the others have compiled.
+CORE = ./shuffle/... ./master/state ./master/schedule ./internal/planner \
+	./engine/batch/... ./engine/budget ./engine/coro ./engine/exec/... ./engine/internal/operator/... ./engine ./engine/agg \
+	./format/textio ./format/csvio ./format/parquetio ./master/lead ./test/sim ./test/smoke
+
+LONG = "$$(sed -n 's/^Test.*/^&$$/p' test/long.txt | paste -sd'|')"
+
+test: ## Test the core, and a cluster whose leader is killed; FULL=1 adds the long cases
+	@echo 'Testing the core. The first run also compiles fletch and a plugin, which takes a few minutes.'
+	@$(TEST) $(if $(FULL),,-short -skip=$(LONG)) $(CORE) $(TALLY)
+	@$(if $(FULL),,echo 'To run the rest: make test-all')
+
+test-all: ## Run test FULL=1, test-rest and test-integration; installs what is missing
+	@$(MAKE) --no-print-directory --keep-going FULL=1 test test-rest test-integration
+
+# The packages in test/ wait the longest, so they start first.
+test-rest: ## Test the other packages that need only Go, gcc and git
+	@$(TEST) $$(go list ./test/... ./... | grep -vxF "$$(go list $(CORE))") $(TALLY)
+	@cd test/released && $(TEST) ./... $(TALLY)
 
 # The files with this tag. Some share their package with quick tests, so their tests are selected by name.
 INTEGRATION = $(shell grep -rl --include='*_test.go' --exclude-dir=bench '^//go:build integration' .)
@@ -93,9 +117,9 @@ INTEGRATION = $(shell grep -rl --include='*_test.go' --exclude-dir=bench '^//go:
 TESTS_IN = "^($$(grep -ohP '^func \KTest\w+' $(1) | sort -u | paste -sd'|'))$$"
 
 # A package here runs whole clusters, so each gets a core, and the longest start first.
-test-integration: ## Run the tests that break clusters, or need a browser, Python or a server; installs what is missing
+test-integration: ## Run the tests that break clusters, or need namespaces, a browser, Python or a server; installs what is missing
 	test/install-tools.sh
-	@$(TEST) -p=$$(nproc) -tags=integration -run $(call TESTS_IN,$(INTEGRATION)) ./test/chaos ./test/cluster $(sort $(dir $(INTEGRATION)))
+	@$(TEST) -p=$$(nproc) -tags=integration -run $(call TESTS_IN,$(INTEGRATION)) ./test/chaos ./test/cluster $(sort $(dir $(INTEGRATION))) $(TALLY)
 	$(TOGETHER) test-peers test-browser
 
 # Runs targets that each keep only about one core busy.
@@ -130,7 +154,7 @@ race-core: ## Run the tests of the concurrent core with the race detector; insta
 	$(TOGETHER) race-cluster race-services
 
 race-cluster:
-	$(RACE) -p=$$(nproc) -skip=$(BULK) ./worker ./master ./master/replica ./worker/attempt ./shuffle/... ./engine/coro ./engine/budget ./client \
+	$(RACE) -p=$$(nproc) -tags=integration -skip=$(BULK) ./worker ./master ./master/replica ./worker/attempt ./shuffle/... ./engine/coro ./engine/budget ./client \
 		./serve ./internal/queue ./format/internal/pool
 
 race-services: engine/call_test.go connector/postgres/locks_test.go
@@ -169,7 +193,6 @@ RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing 
 STORMS = $(filter-out schedules history jobs properties upgrade tables table-writes,$(RUNS))
 
 soak: NEW_SEED := $(or $(SEED),$(shell date +%s))
-soak: export RAPID_SEED = $(NEW_SEED)
 soak: export FLETCH_TEST_SEED = $(NEW_SEED)
 soak: ## Run the randomized tests for several hours, with a new seed: RUN=kills,failover,schedules,... SEED=1 SCALE=1, or JOBS=1 in place of SCALE
 	@echo 'SEED=$(NEW_SEED) repeats this run'
@@ -179,7 +202,8 @@ soak: ## Run the randomized tests for several hours, with a new seed: RUN=kills,
 	$(if $(filter schedules,$(RUNS)),go test ./test/sim -count=1 -timeout=0 -v -run='^TestSchedules$$' -schedules=10000)
 	$(if $(filter history,$(RUNS)),go test ./test/history -count=1 -timeout=0 -v -duration=10m)
 	$(if $(filter jobs,$(RUNS)),go test ./local -count=1 -timeout=0 -v -run='^TestRandom(Jobs|JobsWithAnySlots|JobsQuarantine|Resume)$$' -jobs=200)
-	$(if $(filter upgrade,$(RUNS)),go test -tags=integration ./test/cluster -count=1 -timeout=0 -v -run='^Test(Upgrade|Rollback|EnvironmentAndLastRelease)$$' -release=e85ef1ec)
+	$(if $(filter upgrade,$(RUNS)),for release in 39442aeb e85ef1ec; do \
+		go test -tags=integration ./test/cluster -count=1 -timeout=0 -v -run='^Test(Upgrade|Rollback|EnvironmentAndLastRelease)$$' -release=$$release; done)
 	$(if $(filter tables,$(RUNS)),test/install-tools.sh spark && go test -tags=spark ./test/tables -count=1 -vet=off -timeout=0 -v -run='^TestHistories$$' -scale=$(SCALE))
 	$(if $(filter table-writes,$(RUNS)),test/install-tools.sh spark && go test -tags=spark ./test/tables -count=1 -vet=off -timeout=0 -v -run='^TestWrites$$' -scale=$(SCALE))
 	$(if $(filter properties,$(RUNS)),RAPID_CHECKS=1000 go test -count=1 -vet=off -timeout=0 \
@@ -198,4 +222,4 @@ SUMS = git ls-files -z --cached --others --exclude-standard | sort -zu | xargs -
 check: lint ## Run what continuous integration runs, and generate, test-bench and safeguards
 	before=$$($(SUMS)); $(MAKE) generate; \
 	diff <(echo "$$before") <($(SUMS)) || { echo 'generated code was out of date: commit what changed'; exit 1; }
-	$(MAKE) test test-integration race-core test-bench safeguards
+	$(MAKE) test-all race-core test-bench safeguards
