@@ -15,9 +15,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Namespaces returns an error unless this user may create a user namespace and mount file systems in it.
+// probeNamespaces returns an error unless this user may create a user namespace and mount file systems in it.
 // The probe mounts something, because Ubuntu grants the namespace but no capabilities in it.
-var Namespaces = sync.OnceValue(func() error {
+var probeNamespaces = sync.OnceValue(func() error {
 	//nolint:noctx // go test has a deadline
 	probe := exec.Command("unshare", "--map-root-user", "--mount", "--pid", "--fork", "mount", "-t", "tmpfs", "none", "/tmp")
 	if out, err := probe.CombinedOutput(); err != nil {
@@ -26,10 +26,10 @@ var Namespaces = sync.OnceValue(func() error {
 	return nil
 })
 
-// NeedNamespaces fails the test if Namespaces returns an error.
+// NeedNamespaces fails the test unless this user may create namespaces.
 func NeedNamespaces(t testing.TB) {
 	t.Helper()
-	if err := Namespaces(); err != nil {
+	if err := probeNamespaces(); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"fletch/internal/failpoint"
+	"fletch/internal/kerneltest"
 	"fletch/test/harness"
 )
 
@@ -39,6 +40,7 @@ func (r *trial) killProcess(s step) launch {
 
 // killPod kills a process in a PID namespace of its own. The next one can't see that it has ended, and has to wait for its leases.
 func (r *trial) killPod(s step) launch {
+	kerneltest.NeedNamespaces(r.t)
 	c := r.process("monday")
 	c.Path, c.Args = "/bin/sh", append([]string{"sh", "-c", `"$@"; exit $?`, "sh"}, c.Args...) // the first process of a namespace can't kill itself
 	c.SysProcAttr = &syscall.SysProcAttr{

@@ -24,6 +24,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
+	"fletch/internal/kerneltest"
 	"fletch/internal/trust"
 	"fletch/test/harness"
 )
@@ -331,6 +332,7 @@ func TestOtherSites(t *testing.T) {
 
 // TestConfined runs jobs that try to reach what is not theirs. Each of them fails alone, and its error says what has stopped it.
 func TestConfined(t *testing.T) {
+	kerneltest.NeedNamespaces(t)
 	t.Parallel()
 	c := ownCluster(t)
 	job, dir := plugin(t, "unruly"), t.TempDir()

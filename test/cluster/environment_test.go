@@ -16,6 +16,7 @@ import (
 	"strings"
 	"testing"
 
+	"fletch/internal/kerneltest"
 	"fletch/internal/trust"
 	"fletch/test/harness"
 )
@@ -106,6 +107,7 @@ func wantNoneBelow(t *testing.T, secrets []string, dirs ...string) {
 
 // TestSecretStaysHidden runs a job that succeeds, fails, quarantines a record, has a failed call and crashes, and looks for its secret everywhere.
 func TestSecretStaysHidden(t *testing.T) {
+	kerneltest.NeedNamespaces(t)
 	t.Parallel()
 	u := newCarelessUser(t, ownCluster(t))
 	for _, test := range []struct {
@@ -156,6 +158,7 @@ func TestSecretStaysHidden(t *testing.T) {
 
 // TestEnvironmentOfOneJob runs a job without an environment while another one with an environment waits on the same workers.
 func TestEnvironmentOfOneJob(t *testing.T) {
+	kerneltest.NeedNamespaces(t)
 	t.Parallel()
 	u := newCarelessUser(t, ownCluster(t))
 	id := u.start(t, 0, "submit --detach", "out", "--wait", u.dir+"/free")
@@ -198,6 +201,7 @@ func TestEnvironmentOfOneJob(t *testing.T) {
 // TestSecretOutlastsRotation replaces the cluster's key while a job waits, and then restarts all masters. Its calls have started an executor on
 // each worker. These keep running, so they also need new tickets for the blocks of the other worker.
 func TestSecretOutlastsRotation(t *testing.T) {
+	kerneltest.NeedNamespaces(t)
 	t.Parallel()
 	state := t.TempDir()
 	path := state + "/fletch/secret"
@@ -273,6 +277,7 @@ func TestSecretsNeedProtection(t *testing.T) {
 
 // TestEnvironmentAndLastRelease gives an environment to a plugin of the last release, and to a cluster of that release. One of 1.7 must refuse it.
 func TestEnvironmentAndLastRelease(t *testing.T) {
+	kerneltest.NeedNamespaces(t)
 	t.Parallel()
 	released, sources := fletch.Released(t, *release)
 	module := t.TempDir()

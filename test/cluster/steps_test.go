@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"fletch/internal/kerneltest"
 	"fletch/test/harness"
 )
 
@@ -136,6 +137,7 @@ func TestWithoutWorkers(t *testing.T) {
 
 // TestListingIsConfined checks that a job can't learn the names of hidden files as those of its input.
 func TestListingIsConfined(t *testing.T) {
+	kerneltest.NeedNamespaces(t)
 	t.Parallel()
 	c := sharedCluster(t)
 	pattern := filepath.Join(c.Dir, c.Masters[0].ID, "raft", "*.json")

@@ -1,5 +1,5 @@
 // Package docs checks the manual against itself and against the source: links, the index, its length, and the Go names that it uses.
-// The code of the tutorial runs in test/cli, and that of the cookbook in examples/cookbook.
+// The code of the tutorial runs in test/cli/manual, and that of the cookbook in examples/cookbook.
 package docs
 
 import (
