@@ -21,6 +21,7 @@ import (
 	"fletch/internal/failpoint"
 	"fletch/local"
 	"fletch/test/harness"
+	"fletch/test/internal/gobuild"
 )
 
 // TestIngest runs a job that reads only new files again and again, while files arrive and consumed ones are deleted. Two local processes run
@@ -30,9 +31,7 @@ func TestIngest(t *testing.T) { t.Run("ingest", ingestStorms) }
 func ingestStorms(t *testing.T) {
 	const pkg = "../../examples/ingest"
 	program := filepath.Join(t.TempDir(), "ingest")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, pkg).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	harness.Must(t, gobuild.Program(".", pkg, program))
 	plugin := fletch.Plugin(t, pkg)
 	c := fletch.Cluster(t, harness.Size{Masters: 3, Workers: 2, Memory: "512MiB", Slots: 2, Failpoints: true})
 	s := storm{name: "ingest", short: 1, long: 30}

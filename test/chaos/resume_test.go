@@ -19,6 +19,7 @@ import (
 
 	"fletch/report"
 	"fletch/test/harness"
+	"fletch/test/internal/gobuild"
 )
 
 // TestResume kills everything that runs a job with two checkpoints, a loop and two outputs, and resumes the job until it succeeds: in one
@@ -28,9 +29,7 @@ func TestResume(t *testing.T) { t.Run("resume", resumeStorms) }
 func resumeStorms(t *testing.T) {
 	const pkg = "./testdata/jobs/storm"
 	quiet := resumption{t: t, program: filepath.Join(t.TempDir(), "storm"), plugin: fletch.Plugin(t, pkg), dir: t.TempDir()}
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", quiet.program, pkg).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	harness.Must(t, gobuild.Program(".", pkg, quiet.program))
 	quiet.Cluster = fletch.Cluster(t, harness.Size{Masters: 3, Workers: 3, Memory: "512MiB", Slots: 4, Failpoints: true})
 	quiet.Run(t, 0, append([]string{"submit", "--quiet"}, quiet.submission()...)...)
 	s := storm{name: "resume", short: 1, long: 30}

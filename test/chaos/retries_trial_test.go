@@ -23,6 +23,7 @@ import (
 
 	"fletch/internal/failpoint"
 	"fletch/test/harness"
+	"fletch/test/internal/gobuild"
 	"fletch/test/loopback"
 	"fletch/test/mockapi"
 	"fletch/test/servers"
@@ -35,9 +36,7 @@ func buildRetried(t *testing.T, sources string) (program string) {
 	main, err := filepath.Abs(filepath.Join(retriedJob, "main.go"))
 	harness.Must(t, err)
 	program = filepath.Join(t.TempDir(), "retried")
-	if out, err := exec.CommandContext(t.Context(), "go", "-C", sources, "run", "-exec=cp", "-ldflags=-s -w", main, program).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	harness.Must(t, gobuild.Program(sources, main, program))
 	return program
 }
 

@@ -32,6 +32,7 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/internal/trust"
+	"fletch/test/internal/gobuild"
 )
 
 // Program is the fletch program of a package's tests, with everything that they create.
@@ -93,7 +94,7 @@ func (p *Program) Another(t *testing.T) *Program {
 	t.Helper()
 	p.another.Do(func() {
 		path := filepath.Join(p.dir, "bin", "another")
-		cache, err := Cache()
+		cache, err := gobuild.Cache()
 		p.another.program = &Program{path: path, dir: p.dir, environment: append(slices.Clone(p.environment), "XDG_CACHE_HOME="+filepath.Join(cache, "another"))}
 		p.another.err = errors.Join(err, BuildFletch(path, "-tags=another"))
 	})

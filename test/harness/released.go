@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"fletch/test/internal/gobuild"
 )
 
 // Released builds fletch from a commit of this repository. It returns the program and the directory with that commit's sources. It is
@@ -18,7 +20,7 @@ func (p *Program) Released(t *testing.T, commit string) (released *Program, sour
 	defer p.releases.Unlock()
 	root, err := ModuleDir()
 	Must(t, err)
-	cache, err := Cache()
+	cache, err := gobuild.Cache()
 	Must(t, err)
 	// The directory is always the same, so that fletch finds the jobs that it has built there.
 	sources = filepath.Join(cache, "released-"+commit)
@@ -27,7 +29,7 @@ func (p *Program) Released(t *testing.T, commit string) (released *Program, sour
 	}
 	released = &Program{path: filepath.Join(p.dir, "bin", commit), dir: p.dir, environment: slices.Clone(p.environment), released: true}
 	if !slices.Contains(p.releases.built, commit) {
-		Must(t, buildFletch(sources, released.path))
+		Must(t, gobuild.Program(sources, "fletch/cmd/fletch", released.path))
 		p.releases.built = append(p.releases.built, commit)
 	}
 	return released, sources

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"fletch/internal/flock"
+	"fletch/test/internal/gobuild"
 )
 
 // install runs commands in a copy of the directory name of files, and returns that copy. It is made once, in the user's directory for caches,
@@ -34,9 +35,9 @@ func install(t testing.TB, files fs.FS, name string, commands ...string) string 
 		must(err)
 		recipe = append(recipe, text...)
 	}
-	caches, err := os.UserCacheDir()
+	cache, err := gobuild.Cache()
 	must(err)
-	dir := filepath.Join(caches, "fletch-tests", fmt.Sprintf("%s-%.8x", name, sha256.Sum256(recipe)))
+	dir := filepath.Join(cache, fmt.Sprintf("%s-%.8x", name, sha256.Sum256(recipe)))
 	must(os.MkdirAll(filepath.Dir(dir), 0o755))
 	lock, err := os.OpenFile(dir+".lock", os.O_CREATE|os.O_RDWR, 0o644)
 	must(err)

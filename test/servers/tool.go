@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"fletch/test/internal/gobuild"
 )
 
 // tool returns a server's program, of the version that tools/NAME/go.mod pins. Go compiles it once, which takes minutes, and keeps it in its cache.
@@ -13,7 +15,11 @@ func tool(t testing.TB, name string) string {
 	t.Helper()
 	// Modules that replace this one may start the server, too.
 	root := output(t, "go", "list", "-m", "-f", "{{.Dir}}", "fletch")
-	return output(t, "env", "GOGC=400", "go", "tool", "-modfile="+filepath.Join(root, "tools", name, "go.mod"), "-n", name)
+	path, err := gobuild.Tool(filepath.Join(root, "tools", name, "go.mod"), name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
 }
 
 // output returns what a command prints, without what it says about its work, such as downloads.
