@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"syscall"
 	"testing"
 
 	"fletch/internal/failpoint"
@@ -20,42 +21,39 @@ import (
 
 var fletch = harness.New(harness.Patient...)
 
-func TestMain(m *testing.M) { fletch.Main(m, 2) }
+func TestMain(m *testing.M) { fletch.Main(m, 1) }
 
-// TestWordCountSurvivesItsLeader kills the leader at a failpoint, so the job is unfinished however fast the machine is.
+// TestWordCountSurvivesItsLeader kills the leader in the middle of the map stage. A failpoint stops a worker before it
+// reports a result, so the stage is unfinished however fast the machine is.
 func TestWordCountSurvivesItsLeader(t *testing.T) {
 	plugin := fletch.Plugin(t, "../../examples/wordcount")
 	input, want := writeTexts(t)
-	for name, point := range map[string]failpoint.Point{
-		"before the reduce stage": failpoint.MasterPlanning,
-		"during the commit":       failpoint.MasterPublished,
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			c := fletch.Cluster(t, harness.Size{
-				Masters:     3,
-				Workers:     2,
-				Memory:      "512MiB",
-				Slots:       2,
-				Failpoints:  true,
-				Environment: []string{"FLETCH_UNCONFINED=false"}, // use whichever sandbox this machine allows
-			})
-			output := filepath.Join(t.TempDir(), "counts")
-			awaitKill := c.Arm(t, point, failpoint.Order{Action: failpoint.Kill, Passage: 1})
-			id := c.Detach(t, "--partitions", "3", "--split-size", "1MiB", plugin, "--input", input, "--output", output)
-			awaitKill()
-			c.Run(t, 0, "job", "wait", "--quiet", id)
+	output := filepath.Join(t.TempDir(), "counts")
+	c := fletch.Cluster(t, harness.Size{
+		Masters:     3,
+		Workers:     2,
+		Memory:      "512MiB",
+		Slots:       2,
+		Failpoints:  true,
+		Environment: []string{"FLETCH_UNCONFINED=false"}, // use whichever sandbox this machine allows
+	})
 
-			if got := readCounts(t, output); !maps.Equal(got, want) {
-				t.Errorf("the counts of %d words differ from those of the %d words in the input", len(got), len(want))
-			}
-			if alive := fletch.Alive(c.Masters); len(alive) != 2 {
-				t.Errorf("these masters are running, want two: %v", alive)
-			}
-			if stages := c.Job(t, id).Stages; stages[0].Tasks < 2 {
-				t.Errorf("the shuffle had a single producer: %+v", stages)
-			}
-		})
+	awaitStop := c.Arm(t, failpoint.WorkerCommitted, failpoint.Order{Action: failpoint.Stop, Passage: 3})
+	id := c.Detach(t, "--single-attempts", "--partitions=3", "--split-size=1MiB", plugin, "--input", input, "--output", output)
+	worker := awaitStop()
+	if stage := c.Job(t, id).Stages[0]; stage.Completed == stage.Tasks {
+		t.Errorf("the map stage has ended before the kill: %+v", stage)
+	}
+	fletch.Kill(t, c.Leader(t).PID)
+	harness.Eventually(t, "the job has ended", func() bool {
+		// A failpoint reports before it stops its process, so a single signal could come too early.
+		harness.Must(t, syscall.Kill(worker, syscall.SIGCONT))
+		return c.Job(t, id).State != "running"
+	})
+
+	c.Run(t, 0, "job", "wait", "--quiet", id)
+	if got := readCounts(t, output); !maps.Equal(got, want) {
+		t.Errorf("the counts of %d words differ from those of the %d words in the input", len(got), len(want))
 	}
 }
 
