@@ -29,7 +29,7 @@ SCALE    ?= 1
 PREFIX   ?= /usr/local
 DESTDIR  ?=
 
-.PHONY: help example build install uninstall dist image fmt lint test test-all test-rest test-integration test-peers test-browser test-bench race race-core race-cluster race-services
+.PHONY: help example build install uninstall dist image fmt lint test test-all test-integration test-released test-peers test-browser test-bench race race-core race-cluster race-services
 .PHONY: safeguards libraries machines kernel packages kubernetes fuzz soak bench generate check
 
 # Prints a heading, and the description of each of some targets.
@@ -39,7 +39,7 @@ DESCRIBE = @echo '$(1)'; for target in $(2); do \
 help:
 	$(call DESCRIBE,Start here,example build test fmt lint)
 	$(call DESCRIBE,Before you send a change,test-all generate check)
-	$(call DESCRIBE,Parts of make check,test-rest test-integration race-core test-bench safeguards)
+	$(call DESCRIBE,Parts of make check,test-integration race-core test-bench safeguards)
 	$(call DESCRIBE,Long runs and special machines,bench soak fuzz race libraries machines kernel packages kubernetes)
 	$(call DESCRIBE,Shipping,install uninstall dist image)
 
@@ -78,14 +78,19 @@ image: build ## Make a container image for machines like this one, as dist/fletc
 fmt: ## Format the code
 	for module in $(MODULES); do (cd $$module && $(LINTER) fmt); done
 
+# The linters and make test-integration set build tags, so lint also checks that the tests compile without them.
 lint: ## Check formatting, the linters' rules and that go.mod is tidy
 	for module in $(MODULES); do (cd $$module && $(LINTER) run && go mod tidy -diff); done
+	@untagged=$$(go list -e -f '{{if .TestGoFiles}}{{.ImportPath}}{{end}}' $(INTEGRATION)); $(GO) list -test -export $$untagged >/dev/null
 	! grep -rnE '^\s*go (func\b|[[:alnum:]_.]+\()' --include='*.go' --exclude='*_test.go' master/state internal/planning master/schedule master/lead test/sim || \
 		{ echo 'state, planning, schedule, lead and the simulator start no goroutines'; exit 1; }
 
+# The cap limits the memory that linkers and clusters take.
+CORES = $$(($$(nproc) > 8 ? 8 : $$(nproc)))
+
 # lint runs vet. Go's cache of test results does not see the sources of programs that a test builds, hence -count=1. Tests wait for timers
 # and processes half of the time, so two packages share a core.
-TEST = $(GO) test $(EXEC) -count=1 -vet=off -p=$$((2 * $$(nproc))) -timeout=30m
+TEST = $(GO) test $(EXEC) -count=1 -vet=off -p=$$((2 * $(CORES))) -timeout=30m
 
 # Ends a command with $(TEST), to print each result as it arrives, and then the counts.
 TALLY = -json | $(GO) run -C $(CURDIR) ./test/internal/tally
@@ -93,34 +98,28 @@ TALLY = -json | $(GO) run -C $(CURDIR) ./test/internal/tally
 # The packages of make test. The cluster test is last, so that its build of fletch reuses what the others have compiled.
 CORE = ./shuffle/... ./master/state ./master/schedule ./internal/planner \
 	./engine/batch/... ./engine/budget ./engine/coro ./engine/exec/... ./engine/internal/operator/... ./engine ./engine/agg \
-	./format/textio ./format/csvio ./format/parquetio ./master/lead ./test/sim ./test/smoke
+	./format/textio ./format/csvio ./format/parquetio ./format/internal/lines ./format/internal/parquet \
+	./master/lead ./test/sim ./test/smoke
 
 LONG = "$$(sed -n 's/^Test.*/^&$$/p' test/long.txt | paste -sd'|')"
 
 test: ## Test the core, and a cluster whose leader is killed; FULL=1 adds the long cases
 	@echo 'Testing the core. The first run also compiles fletch and a plugin, which takes a few minutes.'
-	@$(TEST) $(if $(FULL),,-short -skip=$(LONG)) $(CORE) $(TALLY)
-	@$(if $(FULL),,echo 'To run the rest: make test-all')
+	@$(TEST) $(if $(filter 1,$(FULL)),,-short -skip=$(LONG)) $(CORE) $(TALLY)
+	@$(if $(filter 1,$(FULL)),,echo 'To run the rest: make test-all')
 
-test-all: ## Run test FULL=1, test-rest and test-integration; installs what is missing
-	@$(MAKE) --no-print-directory --keep-going FULL=1 test test-rest test-integration
+test-all: ## Run make test FULL=1 and make test-integration; installs what is missing
+	@$(MAKE) --no-print-directory --keep-going FULL=1 test test-integration
 
-# The packages in test/ wait the longest, so they start first.
-test-rest: ## Test the other packages that need only Go, gcc and git
-	@$(TEST) $$(go list ./test/... ./... | grep -vxF "$$(go list $(CORE))") $(TALLY)
-	@cd test/released && $(TEST) ./... $(TALLY)
+# The packages that have tests with this tag.
+INTEGRATION = $(sort $(dir $(shell grep -rl --include='*_test.go' --exclude-dir=bench '^//go:build integration' .)))
 
-# The files with this tag. Some share their package with quick tests, so their tests are selected by name.
-INTEGRATION = $(shell grep -rl --include='*_test.go' --exclude-dir=bench '^//go:build integration' .)
-
-# The names of the tests in some files, as a pattern for -run.
-TESTS_IN = "^($$(grep -ohP '^func \KTest\w+' $(1) | sort -u | paste -sd'|'))$$"
-
-# A package here runs whole clusters, so each gets a core, and the longest start first.
-test-integration: ## Run the tests that break clusters, or need namespaces, a browser, Python or a server; installs what is missing
+# Some packages run whole clusters, so fewer run at once than in make test. Those in test/ take the longest, and start first.
+test-integration: ## Test all packages outside the core; needs namespaces, and installs a browser, Python and servers
 	test/install-tools.sh
-	@$(TEST) -p=$$(nproc) -tags=integration -run $(call TESTS_IN,$(INTEGRATION)) ./test/chaos ./test/cluster $(sort $(dir $(INTEGRATION))) $(TALLY)
-	$(TOGETHER) test-peers test-browser
+	@others=$$(go list ./test/... ./... | grep -vxF "$$(go list $(CORE))"); \
+	$(TEST) -p=$$(($(CORES) + 1)) -timeout=1h -tags=integration ./test/chaos ./test/cluster $$others $(INTEGRATION) $(TALLY)
+	$(TOGETHER) test-peers test-browser test-released
 
 # Runs targets that each keep only about one core busy.
 TOGETHER = +@$(MAKE) --no-print-directory --keep-going --output-sync --jobs=$$(nproc)
@@ -130,6 +129,9 @@ test-peers:
 
 test-browser:
 	cd test/browser && $(TEST) -tags=integration ./...
+
+test-released:
+	cd test/released && $(TEST) ./...
 
 # These check that the benchmarks run. TestTPCH is not among them, because it checks the engine's answers against DuckDB's.
 CONTESTS = '^Test(SmallContests|Iterate|Sweep|WordCount|TPCDS)$$'
@@ -156,6 +158,9 @@ race-core: ## Run the tests of the concurrent core with the race detector; insta
 race-cluster:
 	$(RACE) -p=$$(nproc) -tags=integration -skip=$(BULK) ./worker ./master ./master/replica ./worker/attempt ./shuffle/... ./engine/coro ./engine/budget ./client \
 		./serve ./internal/queue ./format/internal/pool
+
+# The names of the tests in some files, as a pattern for -run.
+TESTS_IN = "^($$(grep -ohP '^func \KTest\w+' $(1) | sort -u | paste -sd'|'))$$"
 
 race-services: engine/call_test.go connector/postgres/locks_test.go
 	@$(RACE) -p=1 -skip=$(BULK) -run $(call TESTS_IN,engine/call*_test.go internal/ratelimit/*_test.go) ./engine ./internal/ratelimit

@@ -238,8 +238,8 @@ func TestMisuse(t *testing.T) {
 	}
 }
 
-// TestTooLarge checks that a batch which fits into no frame is an error of the job.
-func TestTooLarge(t *testing.T) {
+// TestBatchTooLarge checks that a batch which fits into no frame is an error of the job.
+func TestBatchTooLarge(t *testing.T) {
 	b := newBench(t, coro.Config{Runners: 1})
 	err := b.run(func(f *File) error {
 		_, err := spill(f, [][]string{{strings.Repeat("x", frame.MaxBytes)}})

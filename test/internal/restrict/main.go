@@ -1,5 +1,5 @@
 // Restrict runs a command as on a restrictive machine: as an ordinary user, without namespaces, mounts, Landlock or pidfds.
-// That covers Docker's default seccomp profile, Ubuntu's AppArmor rules and old kernels. It is a test fixture, not a sandbox.
+// That is a Docker container on an old kernel, where Fletch has no sandbox. The filter is no security boundary.
 //
 //	go run ./test/internal/restrict make test
 package main
