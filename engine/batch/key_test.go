@@ -302,3 +302,18 @@ func TestDecodedStringIsAView(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+// TestEqualFloatsAreOneKey has the pairs that random draws rarely hit.
+func TestEqualFloatsAreOneKey(t *testing.T) {
+	k := keyer[float64](t)
+	for _, pair := range [][2]float64{
+		{0, math.Copysign(0, -1)},
+		{math.NaN(), math.Copysign(math.NaN(), -1)},
+		{math.NaN(), math.Float64frombits(math.Float64bits(math.NaN()) + 1)},
+	} {
+		a, b := k.Append(nil, &pair[0]), k.Append(nil, &pair[1])
+		if !bytes.Equal(a, b) || hash(k, pair[0]) != hash(k, pair[1]) {
+			t.Errorf("%v have different keys or hashes: the keys are %x and %x", pair, a, b)
+		}
+	}
+}

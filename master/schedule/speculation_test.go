@@ -15,6 +15,7 @@ type slowCluster struct {
 	b       *Scheduler
 	now     time.Time
 	next    uint64
+	quotas  map[string]state.Quota
 	running []Start
 }
 
@@ -37,7 +38,7 @@ func newSlowChain(t *testing.T, partitions []int, splits int, settings state.Set
 
 // assign returns the attempts that are started and stopped now.
 func (c *slowCluster) assign() Decision {
-	d := c.b.Assign(c.m.Active(), Args{Now: c.now, Term: 1, Next: c.next})
+	d := c.b.Assign(c.m.Active(), Args{Now: c.now, Term: 1, Next: c.next, Quotas: c.quotas})
 	c.next += uint64(len(d.Starts))
 	c.running = append(c.running, d.Starts...)
 	return d
@@ -149,5 +150,18 @@ func TestNoSecondAttemptWithoutInput(t *testing.T) {
 	c.now = c.now.Add(time.Hour)
 	if d := c.assign(); len(d.Starts) != 1 || d.Starts[0].Task.Stage != 0 {
 		t.Errorf("started %+v, want only the task whose output is lost", d.Starts)
+	}
+}
+
+func TestSecondAttemptsRespectQuota(t *testing.T) {
+	for spare := range 2 {
+		c := newSlowCluster(t, 6, state.Settings{}, "w1", "w2", "w3")
+		c.pass(time.Second, "w3")
+		c.assign() // it learns how long the others took
+		c.quotas = map[string]state.Quota{c.m.Job("a").Owner(): {MaxSlots: len(c.running) + spare}}
+		c.now = c.now.Add(time.Minute)
+		if d := c.assign(); len(d.Starts) != spare {
+			t.Errorf("%d second attempts, and the user's quota has room for %d", len(d.Starts), spare)
+		}
 	}
 }

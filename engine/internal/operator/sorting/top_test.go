@@ -81,3 +81,31 @@ func TestTopKeepsNoBatchAlive(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestTopAdmitsLateRecord sends one more record after the cutoff is set, for each place in the result and just beyond it.
+func TestTopAdmitsLateRecord(t *testing.T) {
+	const n = 3
+	codec, err := batch.CodecOf[word]()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for late := range 2*n + 1 { // the odd ones tie with an earlier record
+		var in, got []word
+		for i := range int64(2 * trimRows) {
+			in = append(in, word{fmt.Sprintf("%05d", 2*i+1), i})
+		}
+		in = append(in, word{fmt.Sprintf("%05d", late), int64(len(in))})
+		collect := optest.Consuming(func(w word) bool {
+			got = append(got, word{strings.Clone(w.Text), w.Seq})
+			return true
+		})
+		err := optest.RunOnCoroutine(t, &exec.Task{}, 1<<30, func(task *exec.Task) error {
+			source := optest.NewSource(optest.Arriving(task), codec, in, 300)
+			return PullTop(task, 0, source, optest.TypeOf(codec), topOf(n, wordOrder), collect)
+		})
+		slices.SortStableFunc(in, func(a, b word) int { return cmp.Compare(a.Text, b.Text) })
+		if err != nil || !slices.Equal(got, in[:n]) {
+			t.Errorf("with %d last: got %v, want %v; error %v", late, got, in[:n], err)
+		}
+	}
+}
