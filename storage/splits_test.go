@@ -161,6 +161,7 @@ func TestUnreadable(t *testing.T) {
 	}
 	must(t, os.Chmod(root+"/open/closed.txt", 0))
 	must(t, os.Chmod(root+"/closed", 0))
+	t.Cleanup(func() { must(t, os.Chmod(root+"/closed", 0o700)) }) // or only root could remove it
 	asNobody(t, func() {
 		_, err := Splits(context.Background(), []string{root + "/open"})
 		faulttest.Want(t, err, fault.Permanent, "closed.txt", "permission")
