@@ -6,12 +6,13 @@ import (
 	"encoding/hex"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"sync"
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"fletch/internal/gobuild"
 )
 
 // scratch is the directory of what the tests build.
@@ -33,10 +34,9 @@ func TestMain(m *testing.M) {
 // would not do: it may be run with the race detector.
 var wordcount = sync.OnceValues(func() (sharedObject, error) {
 	path := filepath.Join(scratch, "wordcount.so")
-	// go run keeps in Go's build cache what it has linked, here and in package open; go build does not.
-	out, err := exec.Command("go", "run", "-exec=cp", "-buildmode=plugin", "-race=false", "-cover=false", "-buildvcs=false", "fletch/examples/wordcount", path).CombinedOutput()
-	if err != nil {
-		return sharedObject{}, fmt.Errorf("build a plugin: %w\n%s", err, out)
+	flags := []string{"-buildmode=plugin", "-race=false", "-cover=false", "-buildvcs=false"}
+	if err := gobuild.Program(".", "fletch/examples/wordcount", path, flags...); err != nil {
+		return sharedObject{}, err
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {

@@ -6,11 +6,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"fletch/internal/gobuild"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -22,13 +23,12 @@ func run(t *testing.T, name string, args ...string) (string, error) {
 	return string(out), err
 }
 
-// build builds a program or a plugin. A test binary can't open plugins: the program does. It has go run copy the file, because that keeps
-// what it has linked in Go's build cache, for the next run, and go build does not.
-func build(t *testing.T, args ...string) (path string) {
+// build builds a program or a plugin. A test binary can't open plugins: the program does.
+func build(t *testing.T, pkg string, flags ...string) (path string) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "built.so")
-	if out, err := run(t, "go", slices.Concat([]string{"run", "-exec=cp", "-race=false", "-cover=false", "-buildvcs=false"}, args, []string{path})...); err != nil {
-		t.Fatalf("go run %v: %v\n%s", args, err, out)
+	if err := gobuild.Program(".", pkg, path, append(flags, "-race=false", "-cover=false", "-buildvcs=false")...); err != nil {
+		t.Fatal(err)
 	}
 	return path
 }
@@ -36,7 +36,7 @@ func build(t *testing.T, args ...string) (path string) {
 func TestOpen(t *testing.T) {
 	host := build(t, "./testdata/host")
 	tests := []struct{ plugin, want string }{
-		{"../../examples/wordcount", `^wordcount <nil>\n$`},
+		{"fletch/examples/wordcount", `^wordcount <nil>\n$`},
 		{"./testdata/nojob", `^user: the plugin .* has no function Job: declare func Job\(args \[\]string\) \(\*engine.Job, error\) in its package\n$`},
 		{"./testdata/variable", `^user: the plugin .* has a Job of type map\[string\]int: it must be func\(args \[\]string\) \(\*engine.Job, error\)\n$`},
 		{"./testdata/panics", `^user: the plugin's initialisation: panic: runtime error: index out of range \[0\] with length 0\n` +
@@ -45,14 +45,14 @@ func TestOpen(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(filepath.Base(test.plugin), func(t *testing.T) {
-			out, err := run(t, host, build(t, "-buildmode=plugin", test.plugin), "--input", "x", "--output", "y")
+			out, err := run(t, host, build(t, test.plugin, "-buildmode=plugin"), "--input", "x", "--output", "y")
 			if err != nil || !regexp.MustCompile(test.want).MatchString(out) {
 				t.Errorf("%v, printed\n%swant %s", err, out, test.want)
 			}
 		})
 	}
 	t.Run("another version", func(t *testing.T) {
-		out, err := run(t, host, build(t, "-buildmode=plugin", "-gcflags=fletch/fault=-l", "./testdata/version"))
+		out, err := run(t, host, build(t, "./testdata/version", "-buildmode=plugin", "-gcflags=fletch/fault=-l"))
 		want := `^permanent: open the plugin .*: plugin was built with a different version of package fletch/fault; rebuild it with this fletch: fletch build JOB -o FILE.so\n$`
 		if err != nil || !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("%v, printed\n%swant %s", err, out, want)
@@ -100,7 +100,7 @@ func TestInterfaces(t *testing.T) {
 	if err := os.WriteFile(overlay, files, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	fletch := build(t, "-overlay", overlay, "-ldflags=-checklinkname=0", "fletch/cmd/fletch")
+	fletch := build(t, "fletch/cmd/fletch", "-overlay", overlay, "-ldflags=-checklinkname=0")
 	plugin := filepath.Join(temp, "wordcount.so")
 	if out, err := run(t, fletch, "build", "../../examples/wordcount", "-o", plugin); err != nil {
 		t.Fatalf("%v\n%s", err, out)

@@ -19,9 +19,9 @@ import (
 	"fletch/engine"
 	"fletch/format/parquetio"
 	"fletch/internal/failpoint"
+	"fletch/internal/gobuild"
 	"fletch/local"
 	"fletch/test/harness"
-	"fletch/test/internal/gobuild"
 )
 
 // TestIngest runs a job that reads only new files again and again, while files arrive and consumed ones are deleted. Two local processes run

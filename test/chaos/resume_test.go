@@ -17,9 +17,9 @@ import (
 	"testing"
 	"time"
 
+	"fletch/internal/gobuild"
 	"fletch/report"
 	"fletch/test/harness"
-	"fletch/test/internal/gobuild"
 )
 
 // TestResume kills everything that runs a job with two checkpoints, a loop and two outputs, and resumes the job until it succeeds: in one

@@ -22,8 +22,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"fletch/internal/failpoint"
+	"fletch/internal/gobuild"
 	"fletch/test/harness"
-	"fletch/test/internal/gobuild"
 	"fletch/test/loopback"
 	"fletch/test/mockapi"
 	"fletch/test/servers"

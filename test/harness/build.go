@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"strings"
 
-	"fletch/test/internal/gobuild"
+	"fletch/internal/gobuild"
 )
 
 // BuildFletch builds the command fletch into a file.

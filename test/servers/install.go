@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"fletch/internal/flock"
-	"fletch/test/internal/gobuild"
+	"fletch/internal/gobuild"
 )
 
 // install runs commands in a copy of the directory name of files, and returns that copy. It is made once, in the user's directory for caches,
