@@ -1,4 +1,5 @@
 // Package cli tests the command fletch as a user meets it: a built binary, real jobs, real signals and full disks.
+// The packages below it have more such tests, so that none takes over three minutes.
 package cli
 
 import (
@@ -10,11 +11,9 @@ import (
 func TestMain(m *testing.M) { clitest.Main(m) }
 
 var commands = clitest.Commands{
-	"compress": compress,
-	"damage":   damage,
-	"plugin":   linkPlugin,
-	"signal":   signalFletch,
-	"samples":  printSamples,
+	"plugin":  linkPlugin,
+	"signal":  signalFletch,
+	"samples": printSamples,
 
 	"until":     fletchUntil,
 	"latest":    latestJob,
