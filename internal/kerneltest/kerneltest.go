@@ -18,7 +18,6 @@ import (
 // probeNamespaces returns an error unless this user may create a user namespace and mount file systems in it.
 // The probe mounts something, because Ubuntu grants the namespace but no capabilities in it.
 var probeNamespaces = sync.OnceValue(func() error {
-	//nolint:noctx // go test has a deadline
 	probe := exec.Command("unshare", "--map-root-user", "--mount", "--pid", "--fork", "mount", "-t", "tmpfs", "none", "/tmp")
 	if out, err := probe.CombinedOutput(); err != nil {
 		return fmt.Errorf("this test needs user namespaces; see docs/internals/testing.md#kernel-features: %w: %s", err, out)
