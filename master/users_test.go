@@ -16,6 +16,7 @@ import (
 	"fletch/api"
 	"fletch/internal/trust"
 	"fletch/master/replica"
+	"fletch/test/fakeworker"
 	"fletch/test/harness"
 	"fletch/test/loopback"
 )
@@ -244,12 +245,7 @@ func TestStatusHidesJobs(t *testing.T) {
 		Id: "takeover", Graph: twoStages("/nowhere", 1), Plugin: c.mustPut("ann", "plugin", 10), Environment: &api.Environment{},
 	})
 	harness.Must(t, err)
-	stream, err := api.NewWorkersClient(c.dialAs(trust.Worker, "w1")).Connect(t.Context())
-	harness.Must(t, err)
-	hello := &api.Hello{Id: "w1", Incarnation: "first", Address: loopback.Address(), Slots: 1, Protocol: api.BaseProtocol}
-	harness.Must(t, stream.Send(&api.WorkerMessage{Message: &api.WorkerMessage_Hello{Hello: hello}}))
-	_, err = stream.Recv()
-	harness.Must(t, err)
+	c.worker(&fakeworker.Worker{ID: "w1", Slots: 1, Protocol: api.BaseProtocol, Credentials: c.credentials(trust.Worker, "w1")})
 	sees := func(user string) bool {
 		status, err := c.as(user).Status(t.Context(), &api.StatusRequest{})
 		harness.Must(t, err)

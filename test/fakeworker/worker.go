@@ -28,6 +28,7 @@ type Worker struct {
 	Credentials *trust.Credentials // nil if the cluster has no secret
 	Slots       int
 	Address     string // of its HTTP server, which is optional
+	Protocol    uint32 // default: api.Protocol
 	// Attempt runs an attempt and returns its end, or nil to leave it running until it is stopped. It is called on the worker's receiving
 	// goroutine if Inline is set, and otherwise on a new goroutine. Its ctx ends with a StopOrder.
 	Attempt func(ctx context.Context, job *api.JobOrder, start *api.StartOrder) *api.AttemptEnded
@@ -136,7 +137,10 @@ func (w *Worker) connect(ctx context.Context, address string, attempts *sync.Wai
 func (w *Worker) hello() *api.Hello {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	h := &api.Hello{Id: w.ID, Incarnation: w.Incarnation, Address: w.address, Slots: int32(w.Slots), Protocol: api.Protocol, Mounts: "fake", Epoch: w.mu.epoch}
+	h := &api.Hello{
+		Id: w.ID, Incarnation: w.Incarnation, Address: w.address, Slots: int32(w.Slots),
+		Protocol: cmp.Or(w.Protocol, api.Protocol), Mounts: "fake", Epoch: w.mu.epoch,
+	}
 	for name := range w.mu.stops {
 		h.Running = append(h.Running, name)
 	}
