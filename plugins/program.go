@@ -35,17 +35,6 @@ var thisProgram = sync.OnceValue(func() []byte {
 	return text
 })
 
-// ThisFile is the file of this program, even if it was replaced or removed meanwhile.
-const ThisFile = "/proc/self/exe"
-
-// ThisSum returns the SHA-256 of this program's file. The first call takes as long as reading the file.
-func ThisSum() (string, error) { return thisSum() }
-
-var thisSum = sync.OnceValues(func() (string, error) {
-	sum, _, err := Sum(ThisFile)
-	return sum, err
-})
-
 // ParseProgram parses a description that ThisProgram has returned, in this or another build.
 func ParseProgram(text []byte) (*Program, error) {
 	var p Program

@@ -18,9 +18,11 @@ import (
 	"fletch/client"
 	"fletch/cmd/fletch/cluster"
 	"fletch/cmd/fletch/config"
+	"fletch/cmd/fletch/userdir"
 	"fletch/internal/machine"
 	"fletch/internal/terminal"
 	"fletch/internal/units"
+	"fletch/plugins"
 )
 
 func clusterCommand() *cli.Command {
@@ -85,11 +87,15 @@ addresses of the masters.`,
 			if err != nil {
 				return err
 			}
+			var env []string
+			if variable, err := plugins.SumVariable(plugins.ThisFile, userdir.ProgramSum); err == nil {
+				env = append(env, variable) // without it, each process hashes the program
+			}
 			ctx, stop := interruptible(c)
 			defer stop()
 			r, err := cluster.Up(ctx, cluster.Config{
 				Dir: s.dir, Masters: s.masters, Workers: s.workers, MemoryBytes: s.memory, Cores: runtime.GOMAXPROCS(0), Slots: s.slots, Parallelism: s.parallelism,
-				Program: program, Wait: upTimeout,
+				Program: program, Env: env, Wait: upTimeout,
 			})
 			if usage, ok := errors.AsType[*cluster.UsageError](err); ok {
 				return usagef("%w", usage)

@@ -200,9 +200,9 @@ func savePlan(t *testing.T, config Config) *state {
 func TestUpNamesTheDeadProcess(t *testing.T) {
 	config := Config{Dir: t.TempDir(), Masters: 1, Workers: 2, Wait: time.Hour, Program: script(t, `
 case $3 in
-w2) echo first; echo the disk is full >&2; exit 7;;
+w2) echo $WORD; echo the disk is full >&2; exit 7;;
 *) exec sleep 1000;;
-esac`)}
+esac`), Env: []string{"WORD=first"}}
 	savePlan(t, config)
 	_, err := Up(t.Context(), config)
 	if err == nil || !strings.HasPrefix(err.Error(), "w2 did not start (exit status 7); the last lines of its log, ") || !strings.HasSuffix(err.Error(), "\n\nfirst\nthe disk is full") {

@@ -22,8 +22,8 @@ type daemon struct {
 
 // startDaemon starts a program in the background. It runs in a new session, so it continues when this process and its
 // terminal end.
-func startDaemon(dir, program string, p *Process, args ...string) (*daemon, error) {
-	logs := filepath.Join(dir, "logs")
+func startDaemon(config Config, p *Process, args ...string) (*daemon, error) {
+	logs := filepath.Join(config.Dir, "logs")
 	if err := os.MkdirAll(logs, 0o700); err != nil {
 		return nil, err
 	}
@@ -38,8 +38,9 @@ func startDaemon(dir, program string, p *Process, args ...string) (*daemon, erro
 		return nil, err
 	}
 	d.from = info.Size()
-	cmd := exec.Command(program, args...) //nolint:noctx // the program outlives this process
-	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, f, f
+	cmd := exec.Command(config.Program, args...) //nolint:noctx // the program outlives this process
+	cmd.Dir, cmd.Stdout, cmd.Stderr = config.Dir, f, f
+	cmd.Env = append(cmd.Environ(), config.Env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", p.ID, err)

@@ -34,6 +34,7 @@ type Config struct {
 	Slots       int   // of each worker; zero: as at the last Up, or the worker's default
 	Parallelism int   // of each worker; zero: as at the last Up, or its share of Cores
 	Program     string
+	Env         []string      // further variables for the processes, as NAME=value
 	Wait        time.Duration // how long the cluster may take to become ready
 }
 
@@ -183,7 +184,7 @@ func (s *state) up(ctx context.Context, config Config) (*Result, error) {
 		if err := p.awaitEnd(); err != nil {
 			return err
 		}
-		d, err := startDaemon(config.Dir, config.Program, p, args...)
+		d, err := startDaemon(config, p, args...)
 		if d != nil {
 			started = append(started, d)
 		}
