@@ -4,6 +4,7 @@ package gobuild
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -33,27 +34,37 @@ func Tool(modFile, name string) (string, error) {
 	return run(name, "tool", "-modfile="+modFile, "-n", name)
 }
 
-// run runs the go command and returns its output. Commands with the same key take turns, also across processes: at the
-// same time, each would compile everything that is not in the cache yet. Only the timeout of go test limits the wait.
-func run(key string, args ...string) (string, error) {
+// lock waits until no other process or goroutine holds a key. Closing the file releases it. Only the timeout of go test
+// limits the wait.
+func lock(key string) (*os.File, error) {
 	cache, err := Cache()
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	if err := os.MkdirAll(cache, 0o755); err != nil {
-		return "", err
+		return nil, err
 	}
-	lock, err := os.Create(filepath.Join(cache, fmt.Sprintf("build-%.8x.lock", sha256.Sum256([]byte(key)))))
+	f, err := os.Create(filepath.Join(cache, fmt.Sprintf("build-%.8x.lock", sha256.Sum256([]byte(key)))))
+	if err != nil {
+		return nil, err
+	}
+	if err := flock.Wait(context.Background(), f); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// run runs the go command and returns its output. Commands with the same key take turns: at the same time, each would
+// compile everything that is not in the cache yet.
+func run(key string, args ...string) (string, error) {
+	held, err := lock(key)
 	if err != nil {
 		return "", err
 	}
-	defer lock.Close()
-	if err := flock.Wait(context.Background(), lock); err != nil {
-		return "", err
-	}
+	defer held.Close()
 
 	var messages strings.Builder
-	cmd := exec.Command("go", args...) //nolint:noctx // see above
+	cmd := exec.Command("go", args...) //nolint:noctx // go test has a deadline
 	cmd.Env, cmd.Stderr = append(os.Environ(), "GOGC=400"), &messages
 	out, err := cmd.Output()
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 func TestMain(m *testing.M) { clitest.Main(m) }
 
 var commands = clitest.Commands{
-	"plugin":  linkPlugin,
+	"plugin":  cachedPlugin,
 	"signal":  signalFletch,
 	"samples": printSamples,
 

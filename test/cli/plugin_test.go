@@ -1,32 +1,23 @@
 package cli
 
 import (
-	"os"
-	"path/filepath"
-	"sync"
-
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"fletch/internal/gobuild"
 	"fletch/test/internal/clitest"
 )
 
-// building is held while a script looks for a shared plugin or builds it.
-var building sync.Mutex
-
-// linkPlugin is the command
+// cachedPlugin is the command
 //
-//	plugin PACKAGE FILE
+//	plugin DIRECTORY FILE
 //
-// which stands in for fletch build PACKAGE -o FILE, but builds each package once for all scripts. FILE is a symbolic link.
-func linkPlugin(ts *testscript.TestScript, _ bool, args []string) {
+// which stands in for fletch build DIRECTORY -o FILE, but builds only if the job or fletch has changed.
+func cachedPlugin(ts *testscript.TestScript, _ bool, args []string) {
 	if len(args) != 2 {
-		ts.Fatalf("usage: plugin PACKAGE FILE")
+		ts.Fatalf("usage: plugin DIRECTORY FILE")
 	}
-	building.Lock()
-	defer building.Unlock()
-	shared := filepath.Join(clitest.Bin, filepath.Base(args[0])+".so")
-	if _, err := os.Stat(shared); err != nil {
-		ts.Check(ts.Exec("fletch", "build", args[0], "-o", shared))
-	}
-	ts.Check(os.Symlink(shared, ts.MkAbs(args[1])))
+	dir, path := ts.MkAbs(args[0]), ts.MkAbs(args[1])
+	ts.Check(gobuild.Plugin(dir, path, clitest.Fletch(), func() error {
+		return ts.Exec("fletch", "build", dir, "-o", path)
+	}))
 }

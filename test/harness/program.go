@@ -177,7 +177,7 @@ func (p *Program) nothingLeft() error {
 	return errors.Join(append(errs, err)...)
 }
 
-// Plugin returns the plugin of a job's package. It is built once.
+// Plugin returns the plugin of a job's package. It is built only if the job or the program has changed.
 func (p *Program) Plugin(t *testing.T, pkg string) string {
 	t.Helper()
 	pkg, err := filepath.Abs(pkg)
@@ -187,7 +187,7 @@ func (p *Program) Plugin(t *testing.T, pkg string) string {
 	path := filepath.Join(p.dir, "plugins", strings.ReplaceAll(strings.Trim(pkg, "/"), "/", "-")+".so")
 	err, built := p.plugins.built[path]
 	if !built {
-		err = p.Build(pkg, path)
+		err = gobuild.Plugin(pkg, path, p.path, func() error { return p.Build(pkg, path) })
 		if p.plugins.built == nil {
 			p.plugins.built = map[string]error{}
 		}

@@ -22,8 +22,9 @@ var (
 // configuration files.
 func TestCommands(t *testing.T) {
 	bin := t.TempDir()
-	for name, args := range map[string][]string{"fletch": {"-C", "../..", "-exec=cp", "./cmd/fletch"}, "wordcount": {"-exec=cp", "./wordcount"}} {
-		build := exec.Command("go", append(append([]string{"run"}, args...), filepath.Join(bin, name))...) // unlike go build, go run caches what it links
+	for name, dir := range map[string]string{"fletch": "../../cmd/fletch", "wordcount": "wordcount"} {
+		// Unlike go build, go run caches what it links. With these flags, it finds the fletch of the other tests.
+		build := exec.Command("go", "run", "-C", dir, "-exec=cp", "-ldflags=-s -w", ".", filepath.Join(bin, name))
 		if out, err := build.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
