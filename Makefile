@@ -16,7 +16,7 @@ export AWS_EC2_METADATA_DISABLED := true
 export NO_GCE_CHECK := true
 
 MODULES := . bench test/released test/browser
-LINTER = GOMEMLIMIT=6GiB $(GO) tool -modfile=$(CURDIR)/tools/go.mod golangci-lint
+LINTER = GOMEMLIMIT=6GiB GOGC=400 "$$(GOWORK=off $(GO) tool -modfile=$(CURDIR)/tools/go.mod -n golangci-lint)"
 
 FUZZTIME ?= 10s
 SIZE     ?= 1GB
@@ -78,9 +78,15 @@ image: build ## Make a container image for machines like this one, as dist/fletc
 fmt: ## Format the code
 	for module in $(MODULES); do (cd $$module && $(LINTER) fmt); done
 
+# Each module is linted in a workspace with the main module. As a replaced dependency, that would be analysed again for each clone.
 # The linters and make test-integration set build tags, so lint also checks that the tests compile without them.
 lint: ## Check formatting, the linters' rules and that go.mod is tidy
-	for module in $(MODULES); do (cd $$module && $(LINTER) run && go mod tidy -diff); done
+	@work=$$(mktemp -d); trap 'rm -r "$$work"' EXIT; \
+	for module in $(MODULES); do ( \
+		echo "lint $$module"; cd $$module; go mod tidy -diff; \
+		export GOWORK=$$(mktemp -d -p "$$work")/go.work; go work init; go work use $(CURDIR) "$$PWD"; \
+		$(LINTER) run \
+	); done
 	@untagged=$$(go list -e -f '{{if .TestGoFiles}}{{.ImportPath}}{{end}}' $(INTEGRATION)); $(GO) list -test -export $$untagged >/dev/null
 	! grep -rnE '^\s*go (func\b|[[:alnum:]_.]+\()' --include='*.go' --exclude='*_test.go' master/state internal/planning master/schedule master/lead test/sim || \
 		{ echo 'state, planning, schedule, lead and the simulator start no goroutines'; exit 1; }
