@@ -78,14 +78,15 @@ image: build ## Make a container image for machines like this one, as dist/fletc
 fmt: ## Format the code
 	for module in $(MODULES); do (cd $$module && $(LINTER) fmt); done
 
-# Each module is linted in a workspace with the main module. As a replaced dependency, that would be analysed again for each clone.
+# Each module is linted in a workspace with the main module. Otherwise the linter would analyse the main module again in each clone.
 # The linters and make test-integration set build tags, so lint also checks that the tests compile without them.
 lint: ## Check formatting, the linters' rules and that go.mod is tidy
 	@work=$$(mktemp -d); trap 'rm -r "$$work"' EXIT; \
 	for module in $(MODULES); do ( \
-		echo "lint $$module"; cd $$module; go mod tidy -diff; \
-		export GOWORK=$$(mktemp -d -p "$$work")/go.work; go work init; go work use $(CURDIR) "$$PWD"; \
-		$(LINTER) run \
+		echo "lint $$module"; cd -P $$module; \
+		rm -f "$$work"/go.work*; export GOWORK=$$work/go.work; go work init; go work use '$(CURDIR)' "$$PWD"; \
+		$(LINTER) run; \
+		GOWORK=off go mod tidy -diff \
 	); done
 	@untagged=$$(go list -e -f '{{if .TestGoFiles}}{{.ImportPath}}{{end}}' $(INTEGRATION)); $(GO) list -test -export $$untagged >/dev/null
 	! grep -rnE '^\s*go (func\b|[[:alnum:]_.]+\()' --include='*.go' --exclude='*_test.go' master/state internal/planning master/schedule master/lead test/sim || \

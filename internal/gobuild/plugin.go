@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// Plugin writes the plugin of the package in a directory to a path. It calls build, unless the cache has a plugin that
-// the same builder has made from the same sources, in any clone. builder is the path of the fletch that build runs.
+// Plugin writes the plugin of the package in a directory to a path. It calls build to do so, unless the cache has a
+// plugin that the same builder has made from the same sources, in any clone. builder is the fletch that build runs.
 //
 // Go's build cache keeps neither the link of a plugin nor what fletch build adds, and these take seconds for each job.
 // This cache keeps the latest plugin of each package.
@@ -45,15 +45,28 @@ func Plugin(dir, path, builder string, build func() error) error {
 		return err
 	}
 	if _, now, err := sourceVersion(dir); err != nil || now != version {
-		return err // after an edit during the build, it is unknown which sources the plugin has
+		return err // after an edit during the build, use the plugin, but don't cache it
 	}
 	if err := errors.Join(os.RemoveAll(versions), os.MkdirAll(versions, 0o755)); err != nil {
 		return err
 	}
-	if err := copyFile(path, entry+".new"); err != nil {
+	return store(path, entry)
+}
+
+// store copies a plugin into the cache. Not even a crash of the machine leaves an incomplete entry.
+func store(path, entry string) error {
+	unfinished := entry + ".new"
+	if err := copyFile(path, unfinished); err != nil {
 		return err
 	}
-	return os.Rename(entry+".new", entry)
+	f, err := os.Open(unfinished)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(unfinished, entry)
 }
 
 // checksum returns the CRC of a program. That is enough to tell it from the previous one, and much faster than SHA-256.
@@ -73,13 +86,14 @@ func checksum(path string) (uint32, error) {
 const inputs = `{{define "names"}}{{range .}}{{"\t"}}{{.}}{{end}}{{end -}}
 {{.ImportPath}}{{"\t"}}{{with .Module}}{{.Version}}{{end}}{{"\t"}}{{.Dir}}
 {{- if and .Module (or .Module.Main .Module.Replace)}}
-	{{- template "names" .GoFiles}}{{template "names" .EmbedFiles}}{{template "names" .SFiles}}
-	{{- template "names" .CgoFiles}}{{template "names" .CFiles}}{{template "names" .HFiles}}
+	{{- template "names" .GoFiles}}{{template "names" .IgnoredGoFiles}}{{template "names" .EmbedFiles}}
+	{{- template "names" .CgoFiles}}{{template "names" .CFiles}}{{template "names" .HFiles}}{{template "names" .SFiles}}
 {{- end}}`
 
-// sourceVersion returns the import path of the package in a directory, and a hash of it and of all that it imports.
+// sourceVersion returns the import path of the package in a directory, and a hash of it and of what it imports.
+// Fletch's go.mod is left to the builder's checksum, because the builder embeds it.
 func sourceVersion(dir string) (pkg, version string, err error) {
-	list, err := run("list", "-C", dir, "list", "-deps", "-f", inputs)
+	list, err := run(dir, "-C", dir, "list", "-deps", "-f", inputs)
 	if err != nil {
 		return "", "", err
 	}
@@ -107,7 +121,7 @@ func copyFile(from, to string) error {
 		return err
 	}
 	defer in.Close()
-	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o755)
+	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o755)
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -69,6 +70,10 @@ func TestPluginIsRebuiltOnlyAfterAChange(t *testing.T) {
 		must(t, edit(dir, name))
 		expectPlugin(t, dir, "b", name, name)
 	}
+	upgraded := strings.Replace(sources["go.mod"], "v0.0.0", "v0.1.0", 1)
+	must(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte(upgraded), 0o600))
+	expectPlugin(t, dir, "b", "another version", "another version")
+
 	if kept, err := filepath.Glob(cache + "/*/plugins/job/*"); err != nil || len(kept) != 1 {
 		t.Errorf("the cache has %q (%v), want only the latest plugin", kept, err)
 	}

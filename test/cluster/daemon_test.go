@@ -3,12 +3,14 @@
 package cluster
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"fletch/internal/durable"
+	"fletch/plugins"
 	"fletch/test/harness"
 	"fletch/test/loopback"
 )
@@ -67,4 +69,22 @@ func TestWorkerOfAnotherCluster(t *testing.T) {
 	t.Parallel()
 	c := sharedCluster(t)
 	c.Complains(t, 1, `belongs to cluster "?other`, "worker", "--cluster", "other", "--dir", t.TempDir(), "--master", c.Addresses())
+}
+
+// TestProgramIsHashedOnce checks that fletch cluster up gives each process the right SHA-256 of its program.
+func TestProgramIsHashedOnce(t *testing.T) {
+	t.Parallel()
+	c := sharedCluster(t)
+	want, err := plugins.SumVariable(fmt.Sprintf("/proc/%d/exe", c.Masters[0].PID), func(path string) (string, error) {
+		sum, _, err := plugins.Sum(path)
+		return sum, err
+	})
+	harness.Must(t, err)
+	for _, p := range c.Processes() {
+		environment, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", p.PID))
+		harness.Must(t, err)
+		if !strings.Contains(string(environment), want) {
+			t.Errorf("%s lacks %s", p.ID, want)
+		}
+	}
 }

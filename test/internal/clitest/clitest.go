@@ -15,22 +15,21 @@ import (
 
 // Main sets these variables.
 var (
-	// Bin is a temporary directory that contains the built fletch.
-	Bin string
-	// Environment puts Bin first in PATH, and shares compiled packages and built jobs with other tests.
+	// Environment puts the built fletch first in PATH, and shares compiled packages and built jobs with other tests.
 	Environment []string
 
+	bin        string // a temporary directory that contains the built fletch
 	repository string
 )
 
 // Main is the body of a package's TestMain.
 func Main(m *testing.M) {
 	if err := build(); err != nil {
-		fmt.Fprintln(os.Stderr, errors.Join(err, os.RemoveAll(Bin)))
+		fmt.Fprintln(os.Stderr, errors.Join(err, os.RemoveAll(bin)))
 		os.Exit(1)
 	}
 	goleak.VerifyTestMain(m, goleak.Cleanup(func(code int) {
-		if err := os.RemoveAll(Bin); err != nil {
+		if err := os.RemoveAll(bin); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			code = 1
 		}
@@ -39,7 +38,7 @@ func Main(m *testing.M) {
 }
 
 func build() (err error) {
-	if Bin, err = os.MkdirTemp("", "fletch-cli-"); err != nil {
+	if bin, err = os.MkdirTemp("", "fletch-cli-"); err != nil {
 		return err
 	}
 	if repository, err = harness.ModuleDir(); err != nil {
@@ -48,9 +47,9 @@ func build() (err error) {
 	if Environment, err = harness.CacheEnvironment(); err != nil {
 		return err
 	}
-	Environment = append(Environment, "PATH="+Bin+string(filepath.ListSeparator)+os.Getenv("PATH"))
+	Environment = append(Environment, "PATH="+bin+string(filepath.ListSeparator)+os.Getenv("PATH"))
 	return harness.BuildFletch(Fletch())
 }
 
 // Fletch returns the path of the built program.
-func Fletch() string { return filepath.Join(Bin, "fletch") }
+func Fletch() string { return filepath.Join(bin, "fletch") }
