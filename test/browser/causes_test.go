@@ -13,7 +13,7 @@ import (
 	"fletch/test/harness"
 )
 
-const causes = "testdata/jobs/causes"
+const causes = "../cluster/testdata/jobs/causes"
 
 // TestCauses runs jobs that are slow for a reason, and reads on their reports what that is.
 func TestCauses(t *testing.T) {
