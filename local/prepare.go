@@ -225,6 +225,6 @@ func (p *prepared) lockCheckpoints() (unlock func(), _ error) {
 		if missing != nil {
 			syscall.Rmdir(c.Dir) //nolint:errcheck // it is empty only if the job has not begun
 		}
-		dir.Close() //nolint:errcheck // nothing was written
+		flock.Release(dir) //nolint:errcheck // nothing was written
 	}, nil
 }

@@ -202,7 +202,7 @@ func (d *directory) close() error {
 	if _, missing := os.Stat(restartFile(d.work())); d.claimed && missing != nil {
 		err = os.RemoveAll(d.work())
 	}
-	return errors.Join(err, d.lock.Close())
+	return errors.Join(err, flock.Release(d.lock))
 }
 
 // lowerText returns unique random text of lower-case letters and digits.

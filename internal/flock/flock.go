@@ -25,6 +25,13 @@ func Try(f *os.File) (bool, error) {
 	return true, nil
 }
 
+// Release unlocks f and closes it. Use it if the next holder does not wait for the lock: after Close alone, a child
+// process that another goroutine is starting keeps the lock until it calls exec.
+func Release(f *os.File) error {
+	unix.Flock(int(f.Fd()), unix.LOCK_UN) //nolint:errcheck // it fails on a file system without locks
+	return f.Close()
+}
+
 // Wait locks f, or returns the cause of ctx's end. It polls, because a blocking flock can't be cancelled.
 func Wait(ctx context.Context, f *os.File) error {
 	pauses := backoff.Backoff{First: time.Millisecond, Max: 20 * time.Millisecond}

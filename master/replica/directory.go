@@ -7,8 +7,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"golang.org/x/sys/unix"
-
 	"fletch/internal/durable"
 	"fletch/internal/flock"
 )
@@ -126,10 +124,8 @@ func (d *directory) setGeneration(number uint64) error {
 	return durable.Write(filepath.Join(d.path, identityName), next)
 }
 
-// close unlocks explicitly, because a child process that is starting shares the lock until it calls exec.
 func (d *directory) close() error {
-	unlockErr := unix.Flock(int(d.lock.Fd()), unix.LOCK_UN)
-	if err := errors.Join(unlockErr, d.lock.Close()); err != nil {
+	if err := flock.Release(d.lock); err != nil {
 		return fmt.Errorf("unlock the replica's directory: %w", err)
 	}
 	return nil

@@ -1,32 +1,22 @@
 package replica
 
 import (
-	"os"
+	"path/filepath"
 	"testing"
 
-	"golang.org/x/sys/unix"
+	"fletch/internal/flock/flocktest"
 )
 
-// TestCloseUnlocksDuringFork keeps a copy of the lock's descriptor, as a child process does between fork and exec.
 func TestCloseUnlocksDuringFork(t *testing.T) {
-	name := t.TempDir() + "/lock"
-	lock, err := lockFile(name)
-	if err != nil {
-		t.Fatal(err)
+	dir := t.TempDir()
+	for range 2 {
+		d, err := openDirectory(dir, identity{Format: format, Cluster: "c", ID: "m1"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		flocktest.Inherit(t, filepath.Join(dir, lockName))
+		if err := d.close(); err != nil {
+			t.Fatal(err)
+		}
 	}
-	fd, err := unix.Dup(int(lock.Fd()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	inherited := os.NewFile(uintptr(fd), name)
-	defer inherited.Close()
-
-	if err := (&directory{lock: lock}).close(); err != nil {
-		t.Fatal(err)
-	}
-	again, err := lockFile(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer again.Close()
 }

@@ -1,0 +1,21 @@
+package local
+
+import (
+	"testing"
+
+	"fletch/internal/flock/flocktest"
+	"fletch/internal/plan"
+)
+
+func TestCheckpointsUnlockDuringFork(t *testing.T) {
+	dir := t.TempDir()
+	p := &prepared{graph: &plan.Graph{Checkpoints: &plan.Checkpoints{Dir: dir}}}
+	for range 2 {
+		unlock, err := p.lockCheckpoints()
+		if err != nil {
+			t.Fatal(err)
+		}
+		flocktest.Inherit(t, dir)
+		unlock()
+	}
+}
