@@ -30,7 +30,7 @@ PREFIX   ?= /usr/local
 DESTDIR  ?=
 
 .PHONY: help example build install uninstall dist image fmt lint test test-all test-integration test-released test-peers test-browser test-bench race race-core race-cluster race-services
-.PHONY: safeguards libraries machines kernel packages kubernetes fuzz soak bench generate check
+.PHONY: test-main-module test-other-modules safeguards libraries machines kernel packages kubernetes fuzz soak bench generate check
 
 # Prints a heading, and the description of each of some targets.
 DESCRIBE = @echo '$(1)'; for target in $(2); do \
@@ -121,11 +121,16 @@ test-all: ## Run make test FULL=1 and make test-integration; installs what is mi
 # The packages that have tests with this tag.
 INTEGRATION = $(sort $(dir $(shell grep -rl --include='*_test.go' --exclude-dir=bench '^//go:build integration' .)))
 
-# Some packages run whole clusters, so fewer run at once than in make test. Those in test/ take the longest, and start first.
 test-integration: ## Test all packages outside the core; needs namespaces, and installs a browser, Python and servers
 	test/install-tools.sh
+	@$(MAKE) --no-print-directory --keep-going --jobs=1 test-main-module test-other-modules
+
+# Some packages run whole clusters, so fewer run at once than in make test. Those in test/ take the longest, and start first.
+test-main-module:
 	@others=$$(go list ./test/... ./... | grep -vxF "$$(go list $(CORE))"); \
 	$(TEST) -p=$$(($(CORES) + 1)) -timeout=1h -tags=integration ./test/chaos ./test/cluster $$others $(INTEGRATION) $(TALLY)
+
+test-other-modules:
 	$(TOGETHER) test-peers test-browser test-released
 
 # Runs targets that each keep only about one core busy.
