@@ -110,6 +110,22 @@ func storeOutput(jobID string, loc plan.Location) (StoreOutput, error) {
 	return s.Output(jobID, loc)
 }
 
+// IgnoresConditions reports whether an output is in a store that ignores the conditions of writes. The error matches
+// errors.ErrUnsupported if the store refuses them.
+//
+// IgnoresConditions is not an API: it is exported for Fletch's own packages.
+func IgnoresConditions(ctx context.Context, loc plan.Location) (bool, error) {
+	o, err := storeOutput("probe", loc)
+	if o, ok := o.(prober); ok && err == nil {
+		return o.IgnoresConditions(ctx)
+	}
+	return false, err
+}
+
+type prober interface {
+	IgnoresConditions(ctx context.Context) (bool, error)
+}
+
 // executorOutput is an output in a store for an executor, which only creates parts.
 type executorOutput struct{ StoreOutput }
 

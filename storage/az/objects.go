@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"net/url"
 	"strings"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
@@ -17,7 +18,10 @@ import (
 )
 
 // Limits implements object.Client.
-func (*client) Limits() object.Limits { return object.Limits{TokensOnly: true} }
+func (c *client) Limits() object.Limits {
+	u, err := url.Parse(c.endpoint)
+	return object.Limits{TokensOnly: true, ThirdParty: err != nil || !isAzure(u)}
+}
 
 // List implements object.Client. Azure can't begin after a key.
 func (c *client) List(ctx context.Context, prefix string, from object.Cursor) (object.Page, error) {

@@ -31,7 +31,9 @@ const fields = "name,size,generation"
 func (c *client) objects() string { return "/storage/v1/b/" + escape(c.bucket) + "/o" }
 
 // Limits implements object.Client.
-func (*client) Limits() object.Limits { return object.Limits{} }
+func (c *client) Limits() object.Limits {
+	return object.Limits{ThirdParty: c.endpoint != defaultEndpoint}
+}
 
 // List implements object.Client.
 func (c *client) List(ctx context.Context, prefix string, from object.Cursor) (object.Page, error) {

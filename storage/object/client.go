@@ -16,7 +16,7 @@ import (
 //
 // Each method retries with backoff while the store throttles, fails or can't be reached. So an error is either permanent or has lasted as
 // long as a job should wait. Errors say which permission or setting is missing, and what to do. They wrap one of the errors below if it
-// applies, and never contain credentials.
+// applies, or errors.ErrUnsupported if the store accepts no such request. They never contain credentials.
 type Client interface {
 	// Limits says how the bucket differs from most others. It sends no request.
 	Limits() Limits
@@ -81,6 +81,8 @@ type Limits struct {
 	TokensOnly bool
 	// ChunkBytes is the size that all chunks but the last one must have. 0: sizes may differ.
 	ChunkBytes int
+	// ThirdParty means that the server is not that of the cloud whose protocol it speaks, so its conditional writes are probed.
+	ThirdParty bool
 }
 
 // Object is an object as a listing shows it.

@@ -48,6 +48,8 @@ func (c *contents) add(name string, f Object, own string) {
 	case strings.HasSuffix(name, "/") || name == "": // consoles make such objects to show directories
 	case !isStaged:
 		c.files[name] = f
+	case !ofJob && strings.HasPrefix(below, probePrefix):
+		c.others = append(c.others, f.Key)
 	case !ofJob: // the reservation
 	case job == own:
 		c.staged[part] = f

@@ -96,27 +96,37 @@ func (f folder) PutIf(ctx context.Context, name string, content []byte, check fu
 // Load returns the content of a small file, or nil. It takes one request if this value has loaded or swapped that content before.
 func (f folder) Load(ctx context.Context, name string) ([]byte, error) {
 	text, _, err := f.small.read(ctx, f.key+name)
-	return text, Failed(Ignore(err, ErrNotFound))
+	if errors.Is(err, ErrNotFound) {
+		f.small.seen.Delete(f.key + name)
+		return nil, nil
+	}
+	return text, Failed(err)
 }
 
-// Swap replaces the content of a file if it is old, which this value has loaded last. Empty content means that there is no file.
+// Swap replaces the content of a file if it is old, which this value has loaded last. Empty content means that there is
+// no file. In a store that deletes nothing, an empty file stands for that.
 func (f folder) Swap(ctx context.Context, name string, old, next []byte) (swapped bool, err error) {
-	key, when := f.key+name, Condition{Absent: len(old) == 0}
-	if !when.Absent {
-		last, ok := f.small.seen.Load(key)
-		if !ok || !bytes.Equal(last.(content).text, old) {
-			return false, nil
+	key, when := f.key+name, Condition{Absent: true}
+	if last, ok := f.small.seen.Load(key); ok && bytes.Equal(last.(content).text, old) {
+		when = Condition{Version: last.(content).version}
+	} else if len(old) > 0 {
+		return false, nil
+	}
+	if len(next) == 0 {
+		if err = f.client.DeleteVersion(ctx, key, when.Version); err == nil {
+			_, err = f.client.Stat(ctx, key) // the removal does not say whether the version has matched
 		}
-		when.Version = last.(content).version
+		if !errors.Is(err, errors.ErrUnsupported) {
+			return errors.Is(err, ErrNotFound), Ignore(err, ErrNotFound)
+		}
 	}
-	if len(next) > 0 {
-		err = f.small.write(ctx, key, next, when)
-		return err == nil, Ignore(Ignore(err, ErrChanged), ErrNotFound)
-	}
-	if err = f.client.DeleteVersion(ctx, key, when.Version); err == nil {
-		_, err = f.client.Stat(ctx, key) // the removal does not say whether the version has matched
-	}
-	return errors.Is(err, ErrNotFound), Ignore(err, ErrNotFound)
+	err = f.small.write(ctx, key, next, when)
+	return err == nil, Ignore(Ignore(err, ErrChanged), ErrNotFound)
+}
+
+// IgnoresConditions reports whether the store ignores the conditions of Swap and PutIf.
+func (f folder) IgnoresConditions(ctx context.Context) (bool, error) {
+	return ignoresConditions(ctx, f.client, f.key)
 }
 
 func (f folder) Delete(ctx context.Context, names ...string) error {

@@ -67,6 +67,11 @@ func (o *output) key(name string) string { return o.name.key + "/" + name }
 // staged returns the key of what an attempt has committed under a name.
 func (o *output) staged(name string) string { return o.key(stagingName + o.jobID + "/" + name) }
 
+// IgnoresConditions is storage.IgnoresConditions.
+func (o *output) IgnoresConditions(ctx context.Context) (bool, error) {
+	return ignoresConditions(ctx, o.client, o.key(stagingName))
+}
+
 // Create implements storage.Output.
 func (o *output) Create(attempt string, partition int) (*storage.PartWriter, error) {
 	if strings.HasSuffix(attempt, quarantineMark) {

@@ -40,6 +40,7 @@ func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 		return retry.Permanentf("publish output %s: it has no parts: an empty result has one empty part", o.name)
 	}
 	ctx := context.Background()
+	unguarded, _ := o.IgnoresConditions(ctx) //nolint:errcheck // the commit meets the same problem, and knows what it means
 	m, after, err := o.commit(ctx, parts, quarantine)
 	if err != nil {
 		return o.explain(ctx, err)
@@ -51,12 +52,32 @@ func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	if err != nil {
 		return fmt.Errorf("output %s %w, but its %s may lack the job's records: %w", o.name, storage.ErrPublished, manifest.QuarantineName, err)
 	}
-	if err := o.cleanFrom(ctx, after); err != nil && o.loc.Mode == plan.Replace {
+	err = o.cleanFrom(ctx, after)
+	if unguarded {
+		if lost := o.checkNotOverwritten(ctx); lost != nil {
+			return lost
+		}
+	}
+	if err != nil && o.loc.Mode == plan.Replace {
 		return fmt.Errorf("output %s %w, but parts that %s no longer names may still be there: %w", o.name, storage.ErrPublished, manifestName, err)
 	} else if err != nil {
 		return fmt.Errorf("output %s %w: %w", o.name, storage.ErrLeftovers, err)
 	}
 	o.ended.Store(true)
+	return nil
+}
+
+// checkNotOverwritten reads the manifest back from a store that ignores conditions. It follows the clean-up: without the
+// staged records, a job that overwrites the manifest later does not take this job's parts for orphans.
+func (o *output) checkNotOverwritten(ctx context.Context) error {
+	m, _, err := o.readManifest(ctx)
+	switch {
+	case err != nil:
+		return fmt.Errorf("output %s %w: %w", o.name, storage.ErrMaybePublished, err)
+	case !o.isPublished(m):
+		return retry.Permanentf("publish output %s: the commit is lost, because the store ignores conditions and another job "+
+			"has overwritten %s: run the job again, alone (%w)", o.name, manifestName, storage.ErrNotStaged)
+	}
 	return nil
 }
 

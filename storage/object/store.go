@@ -75,6 +75,7 @@ func (s *store) client(ctx context.Context, n name) (Client, error) {
 		o.client = nil
 		return nil, fmt.Errorf("%s://%s: %w", n.scheme, n.bucket, err)
 	}
+	o.client = withProbe(o.client)
 	return o.client, nil
 }
 

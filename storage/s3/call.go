@@ -80,6 +80,11 @@ func markTransient(err error) error {
 	return err
 }
 
+// isUnsupported reports whether an answer says that the store accepts no such request from anybody.
+func isUnsupported(err error) bool {
+	return status(err) == http.StatusMethodNotAllowed || status(err) == http.StatusNotImplemented || code(err) == "NotImplemented"
+}
+
 // code returns the store's error code, or an empty string.
 func code(err error) string {
 	if e, ok := errors.AsType[smithy.APIError](err); ok {

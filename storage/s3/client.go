@@ -35,11 +35,15 @@ type client struct {
 	directory        bool         // see isDirectoryBucket
 	pays             bool         // requests accept the charges of a bucket with Requester Pays
 	chunkBytes       int          // see object.Limits
+	thirdParty       bool         // likewise
+	encryption       encryption
+
+	getForm, putForm matchForm
 }
 
 // Limits implements object.Client.
 func (c *client) Limits() object.Limits {
-	return object.Limits{Unordered: c.directory, ChunkBytes: c.chunkBytes}
+	return object.Limits{Unordered: c.directory, ChunkBytes: c.chunkBytes, ThirdParty: c.thirdParty}
 }
 
 // List implements object.Client.
@@ -116,8 +120,12 @@ func (c *client) Get(ctx context.Context, key, version string, offset, length in
 	if length <= 0 {
 		return http.NoBody, nil
 	}
-	found, err := send(ctx, c, "s3:GetObject", key, c.s3.GetObject, &s3.GetObjectInput{
-		Bucket: &c.bucket, Key: &key, IfMatch: etag(version), Range: aws.String(fmt.Sprintf("bytes=%d-%d", offset, offset+length-1)),
+	var found *s3.GetObjectOutput
+	err := c.ifMatch(ctx, &c.getForm, key, version, func(match *string) (err error) {
+		found, err = send(ctx, c, "s3:GetObject", key, c.s3.GetObject, &s3.GetObjectInput{
+			Bucket: &c.bucket, Key: &key, IfMatch: match, Range: aws.String(fmt.Sprintf("bytes=%d-%d", offset, offset+length-1)),
+		})
+		return err
 	})
 	if status(err) == http.StatusRequestedRangeNotSatisfiable {
 		return http.NoBody, nil // it ends before the range
@@ -172,20 +180,25 @@ func (c *client) Stat(ctx context.Context, key string) (object.Object, error) {
 // Put implements object.Client.
 func (c *client) Put(ctx context.Context, key string, content []byte, when object.Condition) (string, error) {
 	var stored *s3.PutObjectOutput
-	err := c.upload(ctx, key, content, func(ctx context.Context, sum *string) (err error) {
-		request := &s3.PutObjectInput{Bucket: &c.bucket, Key: &key, Body: bytes.NewReader(content), ContentMD5: sum, IfMatch: etag(when.Version)}
-		if when.Absent {
-			request.IfNoneMatch = aws.String("*")
-		}
-		stored, err = c.s3.PutObject(ctx, request)
-		return err
+	err := c.ifMatch(ctx, &c.putForm, key, when.Version, func(match *string) error {
+		return c.upload(ctx, key, content, func(ctx context.Context, sum *string) (err error) {
+			request := &s3.PutObjectInput{
+				Bucket: &c.bucket, Key: &key, Body: bytes.NewReader(content), ContentMD5: sum, IfMatch: match,
+				ServerSideEncryption: c.encryption.algorithm, SSEKMSKeyId: c.encryption.key,
+			}
+			if when.Absent {
+				request.IfNoneMatch = aws.String("*")
+			}
+			stored, err = c.s3.PutObject(ctx, request)
+			return err
+		})
 	})
 	if when.Version != "" && errors.Is(err, object.ErrNotFound) {
 		return "", c.fail(key, object.ErrChanged)
 	}
-	if when != (object.Condition{}) && status(err) == http.StatusNotImplemented {
-		return "", c.fail(key, retry.Permanentf("%s has no conditional writes (If-None-Match and If-Match), which outputs need: "+
-			"upgrade it, or write the output elsewhere", c.store()))
+	if when != (object.Condition{}) && isUnsupported(err) {
+		return "", c.unsupported(key, "has no conditional writes (If-None-Match and If-Match), which outputs need: "+
+			"upgrade it, or write the output elsewhere"+c.storeMessage(ctx, err))
 	}
 	if err != nil {
 		return "", err

@@ -75,11 +75,16 @@ func (c *client) deleteEach(ctx context.Context, keys []string) error {
 
 // DeleteVersion implements object.Client. A store that does not know the condition removes what is there.
 func (c *client) DeleteVersion(ctx context.Context, key, version string) error {
-	_, err := send(ctx, c, "s3:DeleteObject", key, c.s3.DeleteObject, &s3.DeleteObjectInput{Bucket: &c.bucket, Key: &key, IfMatch: etag(version)})
+	// The removal of a missing object succeeds with either form of the ETag, so nothing is learnt for the next request.
+	err := c.ifMatch(ctx, new(matchForm), key, version, func(match *string) error {
+		request := &s3.DeleteObjectInput{Bucket: &c.bucket, Key: &key, IfMatch: match}
+		_, err := send(ctx, c, "s3:DeleteObject", key, c.s3.DeleteObject, request)
+		return err
+	})
 	if errors.Is(err, object.ErrChanged) || errors.Is(err, object.ErrNotFound) {
 		return nil
 	}
-	if status(err) == http.StatusNotImplemented {
+	if errors.Is(err, errors.ErrUnsupported) {
 		return c.Delete(ctx, key)
 	}
 	return err

@@ -85,6 +85,10 @@ func (c *client) explain(ctx context.Context, action, key string, err error) err
 		return c.fail(key, &callError{object.ErrNotFound.Error(), errors.Join(object.ErrNotFound, err)})
 	case status == http.StatusPreconditionFailed:
 		return c.fail(key, &callError{object.ErrChanged.Error(), errors.Join(object.ErrChanged, err)})
+	case isUnsupported(err):
+		err = errors.Join(errors.ErrUnsupported, err)
+		return permanent("%s does not support this use of %s%s: use another kind of bucket, or name an Iceberg table by its catalog",
+			c.store(), action, c.storeMessage(ctx, err))
 	case code != "":
 		return c.fail(key, &callError{fmt.Sprintf("%s failed%s", action, c.storeMessage(ctx, err)), err})
 	}

@@ -12,6 +12,8 @@
 //   - anonymous: true to use no credentials, for a bucket that is open to everybody
 //   - requester_pays: true to accept the charges of a bucket with Requester Pays
 //   - piece_mib: the size of all chunks of an upload, from 5 to 4096 MiB; an object has at most 10,000
+//   - encryption: s3, kms or dsse-kms, to encrypt new objects otherwise than by the bucket's default
+//   - kms_key: the ID or ARN of the KMS key for new objects
 package s3
 
 import (
@@ -21,6 +23,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -40,12 +43,17 @@ import (
 func init() {
 	object.Register("s3", func(ctx context.Context, bucket string, options url.Values) (object.Client, error) {
 		return open(ctx, bucket, options)
-	}, "endpoint", "region", "path_style", "profile", "anonymous", "requester_pays", "piece_mib", vended.Option)
+	}, "endpoint", "region", "path_style", "profile", "anonymous", "requester_pays", "piece_mib", "encryption", "kms_key", vended.Option)
 	vended.SignV4 = signV4
 }
 
 // defaultRegion answers requests for buckets of all regions: it says where they are.
 const defaultRegion = "us-east-1"
+
+// knownHost matches the endpoints that need no probe: those of S3 itself, but not of other servers in AWS, and R2's.
+// R2 documents its conditional writes, and allows an object only one write a second, which would delay each job.
+var knownHost = regexp.MustCompile(`(?i)(^|\.)(s3[a-z0-9-]*(\.dualstack)?(\.[a-z0-9-]+)?(\.vpce)?\.amazonaws\.com(\.cn)?|` +
+	`r2\.cloudflarestorage\.com)$`)
 
 func open(ctx context.Context, bucket string, options url.Values) (*client, error) {
 	byPath, wrongStyle := flag(options, "path_style", true)
@@ -97,7 +105,10 @@ func open(ctx context.Context, bucket string, options url.Values) (*client, erro
 			return nil, retry.Permanentf("the endpoint %q, from an option, AWS_ENDPOINT_URL or the profile, is not the URL of a "+
 				"store: give one like https://store.example.com:9000, without credentials", shown)
 		}
-		c.endpoint = endpoint
+		c.endpoint, c.thirdParty = endpoint, !knownHost.MatchString(u.Hostname())
+	}
+	if c.encryption, err = encryptionOf(options); err != nil {
+		return nil, err
 	}
 	if c.chunkBytes, err = chunkBytes(options.Get("piece_mib"), endpoint); err != nil {
 		return nil, err

@@ -17,7 +17,9 @@ import (
 
 // Begin implements object.Client.
 func (c *client) Begin(ctx context.Context, key string) (string, error) {
-	begun, err := send(ctx, c, "s3:PutObject", key, c.s3.CreateMultipartUpload, &s3.CreateMultipartUploadInput{Bucket: &c.bucket, Key: &key})
+	begun, err := send(ctx, c, "s3:PutObject", key, c.s3.CreateMultipartUpload, &s3.CreateMultipartUploadInput{
+		Bucket: &c.bucket, Key: &key, ServerSideEncryption: c.encryption.algorithm, SSEKMSKeyId: c.encryption.key,
+	})
 	if err != nil {
 		return "", err
 	}
@@ -74,6 +76,9 @@ func (c *client) Unfinished(ctx context.Context, prefix string) (uploads []objec
 	}
 	for {
 		found, err := send(ctx, c, "s3:ListBucketMultipartUploads", prefix, c.s3.ListMultipartUploads, request)
+		if code(err) == "NoSuchUpload" || isUnsupported(err) { // the first is rclone's answer until a bucket has had an upload
+			return uploads, nil
+		}
 		if err != nil {
 			return nil, err
 		}

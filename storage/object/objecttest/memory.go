@@ -24,6 +24,10 @@ type Memory struct {
 	Hashes bool
 	// LongPages gives a page 1,000 keys, as in real stores.
 	LongPages bool
+	// ThirdParty is that of object.Limits.
+	ThirdParty bool
+	// IgnoresAbsent and IgnoresVersion make Put ignore that part of its condition.
+	IgnoresAbsent, IgnoresVersion bool
 
 	mu       sync.Mutex
 	objects  map[string]stored
@@ -113,7 +117,7 @@ func (m *Memory) store(key string, content []byte) (version string) {
 func hash(content []byte) string { return fmt.Sprintf("%.8x", sha256.Sum256(content)) }
 
 // Limits implements object.Client.
-func (*Memory) Limits() object.Limits { return object.Limits{} }
+func (m *Memory) Limits() object.Limits { return object.Limits{ThirdParty: m.ThirdParty} }
 
 // List implements object.Client.
 func (m *Memory) List(_ context.Context, prefix string, from object.Cursor) (object.Page, error) {
@@ -197,7 +201,7 @@ func (m *Memory) Put(_ context.Context, key string, content []byte, when object.
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	s, there := m.objects[key]
-	if when.Absent && there || when.Version != "" && s.version != when.Version {
+	if when.Absent && there && !m.IgnoresAbsent || when.Version != "" && s.version != when.Version && !m.IgnoresVersion {
 		return "", fmt.Errorf("%s: %w", key, object.ErrChanged)
 	}
 	return m.store(key, slices.Clone(content)), nil
