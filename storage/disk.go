@@ -3,7 +3,6 @@ package storage
 import (
 	"errors"
 	"os"
-	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -71,14 +70,11 @@ func rename(from, to string) error {
 // that. On these it checks the name first and renames then. The worst that can happen is that it replaces an empty
 // directory that appears in between.
 func renameNoReplace(from, to string) error {
-	err := unix.Renameat2(unix.AT_FDCWD, from, unix.AT_FDCWD, to, unix.RENAME_NOREPLACE)
-	switch {
-	case err == nil:
-		return nil
-	case errors.Is(err, unix.EINVAL), errors.Is(err, unix.EPERM), errors.Is(err, errors.ErrUnsupported): // seccomp returns EPERM
+	err := durable.RenameNoReplace(from, to)
+	if errors.Is(err, errors.ErrUnsupported) {
 		return renameIfAbsent(from, to)
 	}
-	return &os.LinkError{Op: "rename", Old: from, New: to, Err: err}
+	return err
 }
 
 func renameIfAbsent(from, to string) error {
@@ -93,11 +89,4 @@ func exchange(a, b string) error {
 		return &os.LinkError{Op: "exchange", Old: a, New: b, Err: err}
 	}
 	return nil
-}
-
-// isLinkless reports whether err says that the file system has no hard links, has none between directories, or allows
-// too few of them.
-func isLinkless(err error) bool {
-	causes := []error{unix.EPERM, unix.EACCES, unix.EINVAL, unix.EXDEV, unix.EMLINK, errors.ErrUnsupported}
-	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
 }

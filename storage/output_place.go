@@ -10,6 +10,7 @@ import (
 	"regexp"
 
 	"fletch/engine/plan"
+	"fletch/internal/durable"
 	"fletch/internal/regular"
 )
 
@@ -48,7 +49,7 @@ func (o *dirOutput) move(p plan.Part, from, to string) error {
 		return permanentf("part %s has %d bytes, but %d were committed", p.Name, found.Size(), p.Bytes)
 	}
 	err = o.disk.link(from, to)
-	if isLinkless(err) {
+	if durable.IsLinkless(err) {
 		err = o.disk.renameNoReplace(from, to)
 	}
 	return err

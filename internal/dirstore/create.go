@@ -2,11 +2,9 @@ package dirstore
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 
 	"fletch/internal/durable"
 	"fletch/storage"
@@ -16,23 +14,6 @@ import (
 func (f Folder) Make(ctx context.Context) error {
 	_, err := storage.OpenFolder(ctx, f.path, "")
 	return err
-}
-
-// PutNew makes a file atomically and durably, unless it exists. Unlike Swap, it also excludes other programs. In a store, the file may exist
-// because the answer to an earlier request of this call was lost.
-func (f Folder) PutNew(ctx context.Context, name string, content []byte) (made bool, err error) {
-	if v, ok := f.Folder.(versioned); ok {
-		return v.Swap(ctx, name, nil, content)
-	}
-	draft := "." + name + "." + rand.Text() + ".tmp"
-	if err := f.Put(ctx, draft, content); err != nil {
-		return false, err
-	}
-	defer f.Delete(ctx, draft) //nolint:errcheck // readers ignore it
-	if err = os.Link(filepath.Join(f.String(), draft), filepath.Join(f.String(), name)); err != nil && !errors.Is(err, fs.ErrExist) {
-		return false, err
-	}
-	return err == nil, durable.SyncDir(f.String())
 }
 
 // CreateDurable is Create for a file that is durable after its Commit, and whose upload ends with the context.

@@ -33,6 +33,16 @@ type versioned interface {
 	Load(ctx context.Context, name string) ([]byte, error)
 	Swap(ctx context.Context, name string, old, next []byte) (swapped bool, err error)
 	Some(ctx context.Context) ([]string, error)
+	IgnoresConditions(ctx context.Context) (bool, error)
+}
+
+// IgnoresConditions reports whether the folder is in a store where overlapping calls of Swap or PutNew can both succeed.
+// The first call for a bucket may write a scratch file. The error matches errors.ErrUnsupported if no call can succeed.
+func (f Folder) IgnoresConditions(ctx context.Context) (bool, error) {
+	if v, ok := f.Folder.(versioned); ok {
+		return v.IgnoresConditions(ctx)
+	}
+	return false, nil
 }
 
 // Load returns the content of a file, which is empty if there is none.
