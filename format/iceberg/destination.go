@@ -35,7 +35,7 @@ func (d *destination) Store(ctx context.Context) (table.Store, error) {
 func (d *destination) Open(ctx context.Context) (tablesink.Head, error) { return d.load(ctx) }
 
 func (d *destination) load(ctx context.Context) (*head, error) {
-	loaded, err := d.table.Load(ctx)
+	loaded, err := d.table.LoadToWrite(ctx)
 	if errors.As(err, new(catalog.NotFoundError)) {
 		return nil, tablesink.ErrNoTable
 	} else if err != nil {
@@ -69,9 +69,11 @@ func (d *destination) Create(ctx context.Context, def *tablesink.Definition) err
 		}
 		fields = append(fields, fmt.Sprintf(`{"field-id":%d,"source-id":%d,"name":%s,"transform":%q}`, firstPartitionID+i, p.Source, quote(name), p.Transform))
 	}
-	return d.table.Create(ctx, fmt.Appendf(nil,
-		`{"name":%s,"schema":{"type":"struct","schema-id":0,"fields":%s},"partition-spec":{"spec-id":0,"fields":[%s]},"stage-create":false,"properties":{"format-version":"2"}}`,
-		quote(d.table.Identifier().Name), fieldsText(def.Fields), strings.Join(fields, ",")))
+	return d.table.Create(ctx, catalog.NewTable{
+		Schema:     fmt.Appendf(nil, `{"type":"struct","schema-id":0,"fields":%s}`, fieldsText(def.Fields)),
+		Spec:       fmt.Appendf(nil, `{"spec-id":0,"fields":[%s]}`, strings.Join(fields, ",")),
+		Properties: map[string]string{"format-version": "2"},
+	})
 }
 
 func fieldsText(fields []*table.Field) string {

@@ -67,6 +67,7 @@ func serve(t *testing.T, given routes, variables ...string) (address string, req
 		io.WriteString(w, cmp.Or(usual[last], `{"metadata-location": "s3://b/t/1.json", `+inS3+`}`))
 	}))
 	t.Cleanup(server.Close)
+	t.Cleanup(sessions.Clear) // a later server may get the same port
 	return server.URL, func() []string {
 		mu.Lock()
 		defer mu.Unlock()
@@ -210,7 +211,7 @@ func TestLoadRefuses(t *testing.T) {
 	}
 }
 
-func TestRetriesWithNewToken(t *testing.T) {
+func TestRetriesWithTheSameToken(t *testing.T) {
 	var failed atomic.Bool
 	address, requests := serve(t, routes{"orders": func(w http.ResponseWriter, r *http.Request) {
 		if !failed.Swap(true) {
@@ -219,7 +220,7 @@ func TestRetriesWithNewToken(t *testing.T) {
 		io.WriteString(w, "{"+inS3+"}")
 	}}, "ICEBERG_CREDENTIAL=a:b")
 	_, err := parsed(t, address, "sales.orders").Load(t.Context())
-	if got := requests(); err != nil || len(got) != 6 || !strings.Contains(got[5], "token4") {
+	if got := requests(); err != nil || len(got) != 5 || !strings.Contains(got[4], "token1") {
 		t.Errorf("%v after %q", err, got)
 	}
 }

@@ -10,8 +10,6 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"net/url"
-	"os"
 	"strings"
 
 	"fletch/fault"
@@ -34,32 +32,40 @@ const (
 // web is used without an http.Client, so no redirect takes a secret elsewhere.
 var web = transport.New("catalog", nil)
 
-// exchange is one try at a request: log in, get the configuration, send the request. A process makes few, so nothing is kept for the next
-// one, and no token is held until it expires.
+// exchange is one try at a request: log in, get the configuration, send the request.
 type exchange struct {
 	*Table
 	token, clientSecret string
+	reused              bool // an earlier exchange has got the token
 	settings            properties
 	route               string // of the table
 }
 
 // do calls request with a new exchange until that has no transient error.
 func (t *Table) do(ctx context.Context, request func(context.Context, *exchange) error) error {
-	return retry.Do(ctx, t.base, func(ctx context.Context) (err error) {
+	return retry.Do(ctx, t.base, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, retry.MaxElapsed)
 		defer cancel()
 		e := &exchange{Table: t}
-		if err := e.logIn(ctx); err != nil {
-			return err
+		err := e.run(ctx, "", request)
+		if e.reused && isUnauthorized(statusOf(err)) {
+			return e.run(ctx, e.token, request)
 		}
-		if e.settings, err = e.config(ctx); err != nil {
-			return err
-		}
-		if e.route, err = t.route(e.settings); err != nil {
-			return err
-		}
-		return request(ctx, e)
+		return err
 	})
+}
+
+func (e *exchange) run(ctx context.Context, refusedToken string, request func(context.Context, *exchange) error) (err error) {
+	if err := e.logIn(ctx, refusedToken); err != nil {
+		return err
+	}
+	if e.settings, err = e.config(ctx); err != nil {
+		return err
+	}
+	if e.route, err = e.Table.route(e.settings); err != nil {
+		return err
+	}
+	return request(ctx, e)
 }
 
 // load gets the table. query is appended to its route.
@@ -95,56 +101,6 @@ func (e statusError) Unwrap() error { return e.error }
 func statusOf(err error) int {
 	e, _ := errors.AsType[statusError](err)
 	return e.status
-}
-
-// variable returns the name of the variable with the TOKEN or the CREDENTIAL. Its fixed prefix keeps a URL from choosing an unrelated secret.
-func (e *exchange) variable(kind string) string {
-	if env := e.options.Get("env"); env != "" {
-		kind = strings.ToUpper(strings.ReplaceAll(env, "-", "_")) + "_" + kind
-	}
-	return "ICEBERG_" + kind
-}
-
-// logIn sets the token, if there is to be one.
-func (e *exchange) logIn(ctx context.Context) error {
-	if e.options.Has("sigv4") {
-		return nil
-	}
-	e.token = strings.TrimSpace(os.Getenv(e.variable("TOKEN")))
-	credential := strings.TrimSpace(os.Getenv(e.variable("CREDENTIAL")))
-	id, secret, ok := strings.Cut(credential, ":")
-	switch {
-	case credential == "":
-		return nil
-	case e.token != "":
-		return retry.Permanentf("both %s and %s are set: unset one", e.variable("TOKEN"), e.variable("CREDENTIAL"))
-	case !ok: // some servers take a secret alone
-		id, secret = "", credential
-	}
-	e.clientSecret = secret
-	form := url.Values{"grant_type": {"client_credentials"}, "client_id": {id}, "client_secret": {secret}, "scope": {cmp.Or(e.options.Get("scope"), "catalog")}}
-	if id == "" {
-		form.Del("client_id")
-	}
-	server := cmp.Or(e.options.Get("oauth2_server"), e.base+"/v1/oauth/tokens")
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, server, strings.NewReader(form.Encode()))
-	if err != nil {
-		return err
-	}
-	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	advice := "check " + e.variable("CREDENTIAL") + " and the options scope and oauth2_server"
-	body, err := e.send(r, maxOtherBytes, advice)
-	if err != nil {
-		return fmt.Errorf("get a token from %s: %w", server, err)
-	}
-	var answer struct {
-		Token string `json:"access_token"`
-	}
-	if json.Unmarshal(body, &answer) != nil || answer.Token == "" {
-		return retry.Permanentf("%s answers without a token: %s", server, advice)
-	}
-	e.token = answer.Token
-	return nil
 }
 
 // config returns the catalog's defaults with its overrides.
@@ -256,7 +212,7 @@ func (e *exchange) explain(r *http.Request, answer *http.Response, advice string
 		return retry.Transient(errors.New(text), retry.After(answer.Header))
 	case status/100 == 3:
 		advice = "redirects are not followed, because requests carry credentials: name the final URL"
-	case r.Method == http.MethodPost, status != http.StatusUnauthorized && status != http.StatusForbidden && status != statusExpired:
+	case r.Method == http.MethodPost, !isUnauthorized(status):
 	case e.options.Has("sigv4"): // another machine may have other credentials
 		return fault.OfMachine(retry.Permanentf("%s: check the options sigv4 and region, and that this machine's AWS credentials may read the table", text))
 	case e.token == "":
