@@ -38,7 +38,8 @@ type prepared struct {
 	steps      *steps.Job
 	tries      steps.Tries // of the commit
 	storeWatch *storeWatch
-	warnings   []string // of the listing
+	probe      *steps.Probe
+	warnings   []string // of the listing and the probe
 	finishes   bool     // as in plan.RunSpec
 	temporary  bool     // its checkpoint directory ends with it
 	closers    []func() // release standard input, the plans of connectors, the job's resources, and that directory
@@ -104,7 +105,8 @@ func (p *prepared) listAndPlan(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	p.closers = append(p.closers, closeStdin)
+	p.probe = p.steps.StartProbe(ctx)
+	p.closers = append(p.closers, closeStdin, p.probe.Stop)
 	var listing plan.Listing
 	var warnings []string
 	err = p.retry(ctx, "plan a source", 0, func() (err error) {
@@ -114,10 +116,7 @@ func (p *prepared) listAndPlan(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	for _, warning := range warnings {
-		p.config.warn(warning)
-	}
-	p.warnings = warnings
+	p.warn(warnings)
 	p.graph, p.splits = listing.Graph(p.graph), listing.Splits
 	p.steps = p.steps.Listed(p.graph)
 	if p.plan, err = planning.New().ForSlots(p.config.Parallelism).Plan(p.graph, p.splits, p.settings()); err != nil {
@@ -125,6 +124,14 @@ func (p *prepared) listAndPlan(ctx context.Context) (err error) {
 	}
 	p.stages = plan.Executed(p.plan.Stages)
 	return nil
+}
+
+// warn shows warnings at once, and keeps them for the job's result.
+func (p *prepared) warn(warnings []string) {
+	for _, text := range warnings {
+		p.config.warn(text)
+	}
+	p.warnings = append(p.warnings, warnings...)
 }
 
 func (p *prepared) settings() state.Settings {

@@ -42,7 +42,7 @@ func (c *Config) blockBytes() int64 {
 // Run runs a job. It returns once the job's outputs are published, or an error that says why they are not. No output is
 // published before every task has succeeded. If publishing fails, the outputs that are already visible stay, and the error
 // names them. When ctx ends, the job is cancelled, and the error wraps the cause. The report has the warnings of the job's
-// tasks, which the caller should show.
+// tasks and stores, which the caller should show.
 //
 // The input - is os.Stdin, which only one job of a process can read. The output - is os.Stdout. It is printed after the
 // other outputs are published. If its reader has closed the pipe, the error wraps syscall.EPIPE.
@@ -68,7 +68,8 @@ func run(ctx context.Context, job *engine.Job, config Config, onProgress func(re
 	var out report.Job
 	var warnings []string
 	err = eachTry(ctx, job, config, func(p *prepared) (err error) {
-		p.storeWatch, warnings = watch, append(warnings, p.warnings...)
+		p.storeWatch = watch
+		defer func() { warnings = append(warnings, p.warnings...) }()
 		if out, err = p.run(ctx, onProgress); p.finishes && err == nil {
 			out = report.Job{} // the command's own job follows
 		}
@@ -124,6 +125,14 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 	defer fetchFooters(ctx, p.stages, p.splits)()
 	if err := p.retry(ctx, "begin the outputs", 0, func() error { return p.steps.Begin(ctx) }); err != nil {
 		return report.Job{}, err
+	}
+	switch warnings, err := p.probe.Wait(); {
+	case err != nil:
+		return report.Job{}, err
+	case p.config.progress != nil:
+		p.warn(warnings)
+	default: // the caller of Run may have no log
+		defer func() { out.Warnings = append(warnings, out.Warnings...) }()
 	}
 	if p.graph.Resumable() && !p.temporary {
 		p.config.status.checkpoints(p.graph.Checkpoints.Dir)

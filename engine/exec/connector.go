@@ -35,6 +35,8 @@ type Connector struct {
 	In func(g *plan.Graph) *Connector
 	// Route returns the port of the exchange before such a sink. Its Finish has no receipt.
 	Route func(t *Task, output string, to Shuffled) (Transfer, error)
+	// IgnoresConditions probes the store of such a sink, as storage.IgnoresConditions does for a directory.
+	IgnoresConditions func(ctx context.Context) (bool, error)
 }
 
 // Shuffled is where a task writes an exchange.

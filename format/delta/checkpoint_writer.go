@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"slices"
 	"strings"
 	"time"
 	"unsafe"
@@ -21,25 +20,46 @@ import (
 	"fletch/format/sink"
 )
 
-// checkpointIfDue writes a classic checkpoint of the version after the head. A table that asks for another kind leaves that to its other writers.
-func (h head) checkpointIfDue(ctx context.Context, committed *draft) error {
-	m, last := h.Metadata, int64(0)
-	if h.segment.checkpoint != nil {
-		last = h.segment.checkpoint[0].version
+// Checkpoint writes a classic checkpoint of a try's version, if one is due. It leaves out later versions, because their
+// writers may still find them overwritten.
+func (h head) Checkpoint(ctx context.Context, landed tablesink.Try) (err error) {
+	base, _ := parsePosition(landed.Base)
+	version := base.version + 1
+	if version != h.version && h.isCheckpointDue(version) {
+		h.snapshot, err = h.log.snapshot(ctx, version)
 	}
-	if committed.version-last < numberOr(m.property("delta.checkpointInterval"), 10) || h.Protocol.has("v2Checkpoint") ||
-		m.property("delta.checkpoint.writeStatsAsStruct") == "true" || m.property("delta.checkpoint.writeStatsAsJson") == "false" {
-		return nil
+	if err != nil || !h.isCheckpointDue(version) {
+		return err
 	}
+	return h.writeCheckpoint(ctx)
+}
+
+// isCheckpointDue is false for a table that asks for another kind of checkpoint, which is left to its other writers.
+func (h head) isCheckpointDue(version int64) bool {
+	m := h.Metadata
+	otherKind := h.Protocol.has("v2Checkpoint") ||
+		m.property("delta.checkpoint.writeStatsAsStruct") == "true" ||
+		m.property("delta.checkpoint.writeStatsAsJson") == "false"
+	return !otherKind && version-h.lastCheckpoint() >= numberOr(m.property("delta.checkpointInterval"), 10)
+}
+
+func (h head) lastCheckpoint() int64 {
+	if h.segment.checkpoint == nil {
+		return 0
+	}
+	return h.segment.checkpoint[0].version
+}
+
+func (h head) writeCheckpoint(ctx context.Context) error {
 	w, err := newCheckpointWriter(h)
 	if err != nil {
 		return err
 	}
-	store, commits := h.log.store, slices.Concat([]logFile{{version: committed.version, content: committed.text.Bytes()}}, h.segment.commits)
+	store, commits := h.log.store, h.segment.commits
 	if err := cmp.Or(
 		eachCommit(ctx, store, commits, func(f logFile) error { return readJSON(ctx, store, f, w.from(f.version)) }),
 		readCheckpoint(ctx, store, h.segment.checkpoint, nil, refuseSidecar),
-		readCheckpoint(ctx, store, h.segment.checkpoint, nil, w.from(last)),
+		readCheckpoint(ctx, store, h.segment.checkpoint, nil, w.from(h.lastCheckpoint())),
 		w.flush(), w.file.Close(),
 	); err != nil {
 		return err
@@ -48,12 +68,12 @@ func (h head) checkpointIfDue(ctx context.Context, committed *draft) error {
 	if err != nil {
 		return err
 	}
-	if made, err := log.PutNew(ctx, fmt.Sprintf("%020d.checkpoint.parquet", committed.version), w.content.Bytes()); err != nil || !made {
+	if made, err := log.PutNew(ctx, fmt.Sprintf("%020d.checkpoint.parquet", h.version), w.content.Bytes()); err != nil || !made {
 		return err
 	}
 	// On a disk, Hadoop would verify the new file by the checksum of its own.
 	return cmp.Or(log.DeleteOnDisk(ctx, "._last_checkpoint.crc"),
-		log.Put(ctx, "_last_checkpoint", fmt.Appendf(nil, `{"version":%d,"size":%d,"sizeInBytes":%d}`, committed.version, w.rows, w.content.Len())))
+		log.Put(ctx, "_last_checkpoint", fmt.Appendf(nil, `{"version":%d,"size":%d,"sizeInBytes":%d}`, h.version, w.rows, w.content.Len())))
 }
 
 func refuseSidecar(row *struct{ Sidecar *struct{ Path string } }) error {

@@ -96,6 +96,16 @@ func (h head) State(ctx context.Context, key string) (tablesink.State, error) {
 	return tablesink.State{File: orZero(m.Txn).Version}, err
 }
 
+func (head) NextSequence() int64 { return 0 }
+
+func (h head) CheckCommit(ctx context.Context) error {
+	log, err := h.log.store.Folder(ctx, h.log.store.Root+logDir)
+	if err != nil {
+		return err
+	}
+	return log.CheckPutNew(ctx)
+}
+
 func txnID(t tablesink.Try) string { return fmt.Sprint("fletch-", t.ID) }
 
 func (h head) Outcome(ctx context.Context, t tablesink.Try) (tablesink.Outcome, error) {

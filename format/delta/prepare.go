@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -46,13 +45,7 @@ func (h head) Prepare(ctx context.Context, c *tablesink.Commit) (tablesink.Publi
 }
 
 func (s *successor) publish(ctx context.Context) (bool, error) {
-	won, err := s.draft.put(ctx, s.log.store)
-	if won && err == nil {
-		if err := s.checkpointIfDue(ctx, &s.draft); err != nil {
-			slog.Warn("the rows are committed, but the table's checkpoint is left to a later commit", "table", s.log.store.Root, "error", err)
-		}
-	}
-	return won, err
+	return s.draft.put(ctx, s.log.store)
 }
 
 // describe adds the commit's first action.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -18,9 +19,18 @@ type commit struct {
 
 // appended returns the manifests that have the files which were appended after Since.
 func (s *scan) appended(ctx context.Context) (list []*manifest, _ error) {
-	commits, err := s.commits(ctx)
-	if err != nil {
+	since, when, ok := s.parsePosition(s.Since)
+	if !ok {
+		return nil, s.Lost("another table has taken its place")
+	}
+	commits, err := s.commits(ctx, since, when)
+	switch {
+	case err != nil:
 		return nil, err
+	case commits == nil && s.hidesHistory():
+		return s.addedManifests(ctx, since)
+	case commits == nil:
+		return nil, s.Lost("that snapshot has expired")
 	}
 	reads, ctx := errgroup.WithContext(ctx)
 	reads.SetLimit(maxRequests)
@@ -42,12 +52,9 @@ func (s *scan) appended(ctx context.Context) (list []*manifest, _ error) {
 	return slices.DeleteFunc(list, func(m *manifest) bool { return m.Content != ofData || m.counted() && *m.Added == 0 }), nil
 }
 
-// commits returns the snapshot and its ancestors after Since, from the newest on. The snapshot of Since itself may have expired.
-func (s *scan) commits(ctx context.Context) (commits []*commit, _ error) {
-	since, when, ok := s.parsePosition(s.Since)
-	if !ok {
-		return nil, s.Lost("another table has taken its place")
-	}
+// commits returns the snapshot and its ancestors after since, from the newest on, or nil if nothing links them to it.
+// That snapshot itself may have expired.
+func (s *scan) commits(ctx context.Context, since snapshotID, when time.Time) (commits []*commit, _ error) {
 	at := s.snapshot
 	for ; at.Parent != nil && *at.Parent != noSnapshot && len(commits) < len(s.Snapshots); at = s.byID[*at.Parent] {
 		if commits = append(commits, &commit{snapshot: at}); *at.Parent == since {
@@ -74,7 +81,7 @@ func (s *scan) commits(ctx context.Context) (commits []*commit, _ error) {
 		at.Parent = &since
 		return append(commits, &commit{snapshot: at}), err
 	}
-	return nil, cmp.Or(err, s.Lost("that snapshot has expired"))
+	return nil, err
 }
 
 // inspect finds out what a commit has done.

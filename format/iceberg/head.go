@@ -76,17 +76,45 @@ func (h *head) State(_ context.Context, key string) (s tablesink.State, err erro
 	return s, nil
 }
 
+func (h *head) NextSequence() int64 { return h.settings.Sequence + 1 }
+
+// CheckCommit has nothing to check, because the catalog commits.
+func (*head) CheckCommit(context.Context) error { return nil }
+
+// Checkpoint has nothing to write, because each snapshot is complete.
+func (*head) Checkpoint(context.Context, tablesink.Try) error { return nil }
+
 // Outcome relies on the try's ID being that of its snapshot.
-func (h *head) Outcome(_ context.Context, t tablesink.Try) (tablesink.Outcome, error) {
+func (h *head) Outcome(ctx context.Context, t tablesink.Try) (tablesink.Outcome, error) {
 	switch later, complete := h.after(t.Base); {
 	case h.byID[snapshotID(t.ID)] != nil:
 		return tablesink.Landed, nil
 	case !complete:
-		return tablesink.Unknown, nil
+		return h.outcomeWithoutHistory(ctx, t)
 	case len(later) == 0:
 		return tablesink.Pending, nil
 	}
 	return tablesink.Lost, nil
+}
+
+// outcomeWithoutHistory is for expired snapshots, and for catalogs that show only the current one, as Nessie does. Each
+// manifest names the snapshot that has added it, and only one snapshot can have the try's sequence number.
+func (h *head) outcomeWithoutHistory(ctx context.Context, t tablesink.Try) (tablesink.Outcome, error) {
+	list, err := h.manifests(ctx, h.snapshot)
+	if err != nil {
+		return tablesink.Unknown, err
+	}
+	taken := h.snapshot.Sequence == t.Sequence
+	for _, m := range list {
+		if m.Snapshot != nil && *m.Snapshot == snapshotID(t.ID) {
+			return tablesink.Landed, nil
+		}
+		taken = taken || m.Snapshot != nil && m.Sequence == t.Sequence
+	}
+	if taken && t.Sequence != 0 {
+		return tablesink.Lost, nil
+	}
+	return tablesink.Unknown, nil
 }
 
 // after returns the snapshots of main that follow a version. It returns false if some have expired, or if main does not descend from it.

@@ -118,7 +118,7 @@ func (s *scan) parseList(ctx context.Context, data []byte) (list []*manifest, _ 
 		case len(list) == maxElements:
 			return fmt.Errorf("it has more than %d manifests", maxElements)
 		}
-		if m.pruned = m.counted() && *m.Added == 0 && *m.Existing == 0; !m.pruned { // otherwise its spec may have been removed
+		if m.pruned = m.isEmpty(); !m.pruned { // otherwise its spec may have been removed
 			spec, err := s.spec(*m.SpecID)
 			if err != nil {
 				return err

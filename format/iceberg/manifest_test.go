@@ -132,7 +132,7 @@ func FuzzMetadata(f *testing.F) {
 			s := newScan(v, &table.Scan{Since: v.position(1), Tested: v.schema.Fields})
 			ended, end := context.WithCancel(t.Context()) // so that no file is opened
 			end()
-			s.commits(ended)
+			s.appended(ended)
 			for _, p := range v.Specs {
 				s.spec(p.SpecID)
 			}

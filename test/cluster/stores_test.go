@@ -4,9 +4,14 @@ package cluster
 
 import (
 	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"fletch/internal/failpoint"
@@ -74,4 +79,30 @@ func TestStore(t *testing.T) {
 	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 4 {
 		t.Errorf("on the disk there is %v, %v", entries, err)
 	}
+}
+
+// TestStoreIgnoresConditions puts a proxy before the store that answers as if each condition of a probe held.
+func TestStoreIgnoresConditions(t *testing.T) {
+	t.Parallel()
+	store := servers.S3At(t, loopback.Address())
+	target, err := url.Parse(store.Endpoint)
+	harness.Must(t, err)
+	forward := httputil.NewSingleHostReverseProxy(target)
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !strings.Contains(r.URL.Path, "/probe-") || r.Header.Get("If-None-Match") == "" {
+			forward.ServeHTTP(w, r)
+		}
+	}))
+	t.Cleanup(proxy.Close)
+	within := size
+	within.Environment = store.Environment
+	c := fletch.Cluster(t, within)
+	for _, command := range []string{"run", "submit"} {
+		output := "s3://" + store.Bucket + "/" + command + "?endpoint=" + proxy.URL
+		shown := c.Run(t, 0, command, "--quiet", plugin(t, "terasort"), "gen", "--records", "10", "--output", output)
+		if strings.Count(shown.Stderr, "overlapping jobs and retries can lose commits") != 1 {
+			t.Errorf("%s says:\n%s", command, shown.Stderr)
+		}
+	}
+	harness.Await(t, store.Left)
 }

@@ -17,6 +17,7 @@ type jsonObject = map[string]any
 type catalog struct {
 	lake         *lake
 	hasNamespace atomic.Bool
+	hidesHistory bool // as Nessie does
 
 	mu   sync.Mutex
 	meta jsonObject // nil until the table is created
@@ -60,8 +61,18 @@ func (c *catalog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case c.meta == nil:
 		w.WriteHeader(http.StatusNotFound)
 	default:
-		fmt.Fprintf(w, `{"metadata": %s}`, must(json.Marshal(c.meta)))
+		fmt.Fprintf(w, `{"metadata": %s}`, must(json.Marshal(c.shownLocked())))
 	}
+}
+
+func (c *catalog) shownLocked() jsonObject {
+	shown, all := maps.Clone(c.meta), c.meta["snapshots"].([]any)
+	if c.hidesHistory && len(all) > 0 {
+		last := maps.Clone(all[len(all)-1].(jsonObject))
+		delete(last, "parent-snapshot-id")
+		shown["snapshots"] = []any{last}
+	}
+	return shown
 }
 
 func (c *catalog) create(schema, spec jsonObject) error {
@@ -91,6 +102,7 @@ func (c *catalog) commit(requirements, updates []jsonObject) error {
 		switch u["action"] {
 		case "add-snapshot":
 			c.meta["snapshots"], c.meta["last-sequence-number"] = append(c.meta["snapshots"].([]any), u["snapshot"]), u["snapshot"].(jsonObject)["sequence-number"]
+			c.meta["last-updated-ms"] = u["snapshot"].(jsonObject)["timestamp-ms"]
 		case "set-snapshot-ref":
 			c.meta["current-snapshot-id"] = u["snapshot-id"]
 		case "set-properties":

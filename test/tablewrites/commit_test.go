@@ -154,7 +154,12 @@ func TestOutcomeHasExpired(t *testing.T) {
 		inBoth(t, func(t *testing.T, l *lake) {
 			commit, cleanup := stage(l)
 			l.aroundCommit(func(commit func() error) error { must(0, commit()); l.expire(); return answer })
-			l.outcome(errors.Join(commit(), commit()), "may be published")
+			commit()
+			if l.catalog == nil {
+				l.outcome(commit(), "may be published")
+			} else {
+				l.outcome(commit(), "") // its manifest is still there
+			}
 			l.outcome(cleanup(), "")
 			l.expect("a1 a2 z0")
 		})

@@ -90,20 +90,31 @@ func list(ctx context.Context, job *steps.Job, partitions int, result *api.StepR
 		ctx, cancel = context.WithTimeoutCause(ctx, limit, fmt.Errorf("the inputs could not be listed within %v", limit))
 		defer cancel()
 	}
+	probe := job.StartProbe(ctx)
+	defer probe.Stop()
 	listing, warnings, err := job.List(ctx, partitions)
 	if err != nil {
 		return err
 	}
-	for _, warning := range warnings {
-		result.Warnings = append(result.Warnings, api.Text(warning))
-	}
+	addWarnings(result, warnings)
 	listed := listing.Graph(job.Graph)
 	result.Listing = api.ListingOf(listing)
 	if err := checkSize(result.GetListing()); err != nil {
 		result.Listing, result.Conclusive = nil, true
 		return fault.WithClass(fault.Permanent, err)
 	}
-	return job.Listed(listed).CheckVacant()
+	if err := job.Listed(listed).CheckVacant(); err != nil {
+		return err
+	}
+	warnings, err = probe.Wait()
+	addWarnings(result, warnings)
+	return err
+}
+
+func addWarnings(result *api.StepResult, warnings []string) {
+	for _, text := range warnings {
+		result.Warnings = append(result.Warnings, api.Text(text))
+	}
 }
 
 // classify says in a result what the leader has to know about an error.

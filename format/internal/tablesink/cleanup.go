@@ -3,12 +3,14 @@ package tablesink
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
 
 	"fletch/fault"
+	"fletch/internal/dirstore"
 )
 
 func (s *sink) cleanup(ctx context.Context, id string) error {
@@ -19,6 +21,26 @@ func (s *sink) cleanup(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
+	unguarded, err := st.side.IgnoresConditions(ctx)
+	if err != nil {
+		return err
+	}
+	var removals errgroup.Group
+	removals.Go(func() error { return st.remove(ctx, s.sideDir(st.store), st.prefix(), nil) })
+	removals.Go(func() error { return st.abandonUploads(ctx) })
+	// Without conditions, nothing can stop a late commit or protect an earlier one. So any file that a commit may name is
+	// left to the table's maintenance.
+	if !unguarded && !st.Overwritten {
+		removals.Go(func() error { return s.removeUncommitted(ctx, st) })
+	}
+	if err := removals.Wait(); err != nil {
+		return err
+	}
+	return deleteFiles(ctx, st.side, st.name)
+}
+
+// removeUncommitted removes the data, metadata and states that the table does not need.
+func (s *sink) removeUncommitted(ctx context.Context, st *staging) error {
 	outcomes, err := s.settle(ctx, st)
 	if err != nil {
 		return err
@@ -29,22 +51,22 @@ func (s *sink) cleanup(ctx context.Context, id string) error {
 		if outcomes[i] == Lost {
 			removals.Go(func() error { return st.discard(ctx, t) })
 		} else if keep = st.Files; outcomes[i] == Landed && t.Supersedes != 0 {
-			removals.Go(func() error { return st.side.Delete(ctx, stateName(t.Supersedes)) })
+			removals.Go(func() error { return deleteFiles(ctx, st.side, stateName(t.Supersedes)) })
 		}
 	}
 	removals.Go(func() error { return st.remove(ctx, st.DataDir, st.prefix(), keep) })
-	removals.Go(func() error { return st.remove(ctx, s.sideDir(st.store), st.prefix(), nil) })
-	removals.Go(func() error { return st.abandonUploads(ctx) })
-	if err := removals.Wait(); err != nil {
-		return err
-	}
-	return st.side.Delete(ctx, st.name)
+	return removals.Wait()
 }
 
 // settle returns the outcomes of a closed record. The request of a pending try may still be on its way, so an empty commit takes its place.
 func (s *sink) settle(ctx context.Context, st *staging) (outcomes []Outcome, err error) {
 	if len(st.Tries) == 0 {
 		return nil, nil
+	}
+	if i := slices.IndexFunc(st.Tries, func(t Try) bool { return t.ID == st.Accepted }); i >= 0 {
+		outcomes = slices.Repeat([]Outcome{Lost}, len(st.Tries))
+		outcomes[i] = Landed
+		return outcomes, nil
 	}
 	err = racing(ctx, func() (err error) {
 		var head Head
@@ -65,7 +87,7 @@ func (s *sink) settle(ctx context.Context, st *staging) (outcomes []Outcome, err
 
 // discard removes the files of a try that is lost.
 func (st *staging) discard(ctx context.Context, t Try) error {
-	if err := st.side.Delete(ctx, stateName(t.ID)); err != nil || st.MetadataDir == "" {
+	if err := deleteFiles(ctx, st.side, stateName(t.ID)); err != nil || st.MetadataDir == "" {
 		return err
 	}
 	return st.remove(ctx, st.MetadataDir, t.Prefix(), nil)
@@ -78,13 +100,18 @@ func (st *staging) remove(ctx context.Context, dir, prefix string, keep []string
 		delete(found, name)
 	}
 	if err != nil || len(found) == 0 {
-		return err
+		return ignore(err, errors.ErrUnsupported) // see deleteFiles
 	}
 	folder, err := st.store.Folder(ctx, dir)
 	if err != nil {
 		return err
 	}
-	return folder.Delete(ctx, slices.Collect(maps.Keys(found))...)
+	return deleteFiles(ctx, folder, slices.Collect(maps.Keys(found))...)
+}
+
+// deleteFiles succeeds in a table bucket, which allows neither listing nor deleting, and removes unreferenced files itself.
+func deleteFiles(ctx context.Context, folder dirstore.Folder, names ...string) error {
+	return ignore(folder.Delete(ctx, names...), errors.ErrUnsupported)
 }
 
 func (st *staging) abandonUploads(ctx context.Context) error {

@@ -3,22 +3,20 @@ package tablesink
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
+	"log/slog"
 	"math"
 	"math/rand/v2"
 	"slices"
-	"strings"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"fletch/fault"
 	"fletch/format/internal/table"
+	"fletch/internal/backoff"
 	"fletch/storage"
 )
-
-const maxRequests = 32 // at once
 
 // committer is one call of a commit. Others may overlap with it.
 type committer struct {
@@ -27,6 +25,8 @@ type committer struct {
 	receipts []string
 	change   change
 	files    []File // nil until they are read
+	// unguarded means that the store ignores conditions.
+	unguarded bool
 }
 
 func (s *sink) commit(ctx context.Context, id string, receipts []string, ch change) error {
@@ -38,6 +38,9 @@ func (c *committer) try(ctx context.Context) error {
 	st, err := c.load(ctx, c.id)
 	if err != nil {
 		return err
+	}
+	if st.Accepted != 0 {
+		return st.verdict()
 	}
 	var missing error // it does not matter if a try has landed
 	if c.files == nil {
@@ -56,6 +59,9 @@ func (c *committer) try(ctx context.Context) error {
 	case len(c.files) == 0 && st.Mode != Replace && c.change.key == "":
 		return nil
 	}
+	if c.unguarded, err = st.side.IgnoresConditions(ctx); err != nil {
+		return err
+	}
 	next, err := c.next(ctx, st, head)
 	if err != nil {
 		return err
@@ -68,40 +74,6 @@ func (c *committer) try(ctx context.Context) error {
 		return raced(err)
 	}
 	return c.publish(ctx, st, head, next)
-}
-
-// readReceipts returns their files. It checks that these still exist, because maintenance takes old ones for orphans.
-func (st *staging) readReceipts(ctx context.Context, receipts []string) ([]File, error) {
-	lists := make([][]File, len(receipts))
-	var sizes map[string]int64
-	reads, ctx := errgroup.WithContext(ctx)
-	reads.SetLimit(maxRequests)
-	reads.Go(func() (err error) {
-		sizes, err = st.sizes(ctx, st.DataDir, st.prefix())
-		return err
-	})
-	for i, name := range receipts {
-		reads.Go(func() error {
-			if !strings.HasPrefix(name, st.prefix()) || strings.Contains(name, "/") {
-				return errNotStaged
-			}
-			text, err := st.side.Load(ctx, name)
-			if err == nil && json.Unmarshal(text, &lists[i]) != nil {
-				return errNotStaged
-			}
-			return err
-		})
-	}
-	if err := reads.Wait(); err != nil {
-		return nil, err
-	}
-	files := slices.Concat(lists...)
-	for _, f := range files {
-		if size, found := sizes[f.Name]; !found || size != f.Size || len(f.Partition) != len(st.Partitions) {
-			return nil, fmt.Errorf("%w: %s is missing or has changed; did the table's maintenance take it for an orphan?", errNotStaged, f.Name)
-		}
-	}
-	return files, nil
 }
 
 // outcomes returns the head, and the outcome of each try. If the table is gone, the head is nil. It may have been renamed, so the outcomes are unknown.
@@ -117,7 +89,9 @@ func (s *sink) outcomes(ctx context.Context, st *staging) (_ Head, outcomes []Ou
 	return head, outcomes, err
 }
 
-func newTry(head Head) Try { return Try{ID: rand.Int64N(math.MaxInt64) + 1, Base: head.Version()} }
+func newTry(head Head) Try {
+	return Try{ID: rand.Int64N(math.MaxInt64) + 1, Base: head.Version(), Sequence: head.NextSequence()}
+}
 
 // next returns the commit that follows a head.
 func (c *committer) next(ctx context.Context, st *staging, head Head) (*Commit, error) {
@@ -144,7 +118,10 @@ func (c *committer) publish(ctx context.Context, st *staging, head Head, next *C
 		return errors.Join(err, c.withdraw(ctx, st, next.Try))
 	}
 	won, refusal := publish(ctx)
-	if won && refusal == nil || refusal != nil && fault.ClassOf(refusal) != fault.Permanent {
+	if won && refusal == nil {
+		return c.confirm(ctx, st, next.Try)
+	}
+	if refusal != nil && fault.ClassOf(refusal) != fault.Permanent {
 		return refusal
 	}
 	// A client or a proxy may have sent the request twice, so that it has lost against itself.
@@ -160,6 +137,45 @@ func (c *committer) publish(ctx context.Context, st *staging, head Head, next *C
 		return cmp.Or(refusal, errRaced)
 	}
 	return cmp.Or(refusal, c.withdraw(ctx, st, next.Try), errRaced)
+}
+
+// overwriteWindow is how long another writer probably takes from checking a condition itself to its write.
+const overwriteWindow = 250 * time.Millisecond
+
+// confirm reads an accepted try back, because some stores and catalogs accept two commits on one base. It closes the
+// record with the result. If it can do neither, the table's answer stands.
+func (c *committer) confirm(ctx context.Context, st *staging, t Try) error {
+	if c.unguarded {
+		backoff.Sleep(ctx, overwriteWindow) //nolint:errcheck // the next request fails then
+	}
+	head, outcomes, err := c.outcomes(ctx, st)
+	own := outcomes[len(outcomes)-1]
+	if err == nil && own == Pending { // it is dropped, or not yet visible; at most one try on this base can land
+		return errRaced
+	}
+	overwritten := err == nil && own == Lost
+	record := func(st *staging) { st.Closed, st.Accepted, st.Overwritten = true, t.ID, overwritten }
+	record(st)
+	if errors.Is(raced(st.save(ctx)), errRaced) {
+		c.update(ctx, c.id, record) //nolint:errcheck // without it, the clean-up asks the table
+	}
+	if err == nil && own == Landed {
+		if err := head.Checkpoint(ctx, t); err != nil {
+			slog.Warn("the rows are committed, but the table's checkpoint is left to a later commit",
+				"table", st.store.Root, "error", err)
+		}
+	}
+	return st.verdict()
+}
+
+// verdict returns the result of the commit that the table has accepted.
+func (st *staging) verdict() error {
+	if !st.Overwritten {
+		return nil
+	}
+	return conflict{table.Errorf("the commit is lost: the table accepted it, but its store or catalog ignored a condition "+
+		"and let another writer overwrite it. The files %s/%s* are kept, but are not part of the table: run the job again, "+
+		"and let only one job at a time write there", st.DataDir, st.prefix())}
 }
 
 // withdraw forgets a try that can't take effect, so that nobody has to prove that from the table's history.

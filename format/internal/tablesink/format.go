@@ -39,6 +39,10 @@ type Transform func(dst, v table.Value) (table.Value, error)
 type Head interface {
 	// Version is as table.Snapshot.ID.
 	Version() string
+	// NextSequence is the sequence number of the next commit, or zero if the format has none.
+	NextSequence() int64
+	// CheckCommit returns an error if the table's place lacks an operation that only a Publish needs.
+	CheckCommit(ctx context.Context) error
 	// Define returns an error if the table has rules that Fletch can't keep.
 	Define(mode Mode) (*Definition, error)
 	// State returns what the last commit with a key has stored.
@@ -47,6 +51,8 @@ type Head interface {
 	Outcome(ctx context.Context, t Try) (Outcome, error)
 	// Prepare writes what the next version needs.
 	Prepare(ctx context.Context, c *Commit) (Publish, error)
+	// Checkpoint writes what speeds up the readers of a try that has landed.
+	Checkpoint(ctx context.Context, landed Try) error
 }
 
 // Publish commits, and returns false if the table has another head by now. After an error that is not permanent, it may still take effect.
@@ -66,6 +72,8 @@ const (
 type Try struct {
 	ID   int64  `json:"id"`   // random and positive
 	Base string `json:"base"` // a Head.Version
+	// Sequence is the base's NextSequence. It is zero in the records of version 1.9.
+	Sequence int64 `json:"sequence,omitzero"`
 	// Supersedes is the State.File that is no longer needed if it has landed.
 	Supersedes int64 `json:"supersedes,omitzero"`
 }

@@ -111,7 +111,7 @@ type sink struct {
 
 func (s *sink) steps() *exec.Connector {
 	return &exec.Connector{
-		Begin: s.begin, Cleanup: s.cleanup, Load: s.loadValue, Swap: s.swapValue,
+		Begin: s.begin, Cleanup: s.cleanup, Load: s.loadValue, Swap: s.swapValue, IgnoresConditions: s.ignoresConditions,
 		Commit: func(ctx context.Context, id string, receipts []string) error {
 			return s.commit(ctx, id, receipts, change{})
 		},

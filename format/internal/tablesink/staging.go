@@ -1,6 +1,7 @@
 package tablesink
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -38,6 +39,7 @@ var (
 //  1. A try is recorded before it can take effect, and only while the record is not closed.
 //  2. A try is recorded only if none has landed up to its base. All pending tries have the same base, so at most one lands.
 //  3. The clean-up closes the record first, and removes Files only if all tries are lost.
+//  4. A try that the table has accepted keeps its files, even if the table loses it.
 type staging struct {
 	Format int `json:"format"`
 	// Token is in the names of all data files and receipts. A late Begin chooses another one, so its clean-up can't find committed files.
@@ -50,6 +52,9 @@ type staging struct {
 	Tries  []Try    `json:"tries,omitzero"`
 	Files  []string `json:"files,omitzero"` // that the tries commit
 	Closed bool     `json:"closed,omitzero"`
+	// Accepted is the ID of the try that the table has accepted. Overwritten says that it was then found lost.
+	Accepted    int64 `json:"accepted,omitzero"`
+	Overwritten bool  `json:"overwritten,omitzero"`
 
 	store  table.Store
 	side   dirstore.Folder
@@ -70,6 +75,14 @@ func (s *sink) sideFolder(ctx context.Context) (store table.Store, side dirstore
 		side, err = store.Folder(ctx, s.sideDir(store))
 	}
 	return store, side, err
+}
+
+func (s *sink) ignoresConditions(ctx context.Context) (bool, error) {
+	_, side, err := s.sideFolder(ctx)
+	if err != nil {
+		return false, err
+	}
+	return side.IgnoresConditions(ctx)
 }
 
 // read returns a record that is not decoded, and may not exist.
@@ -96,10 +109,13 @@ func (s *sink) load(ctx context.Context, id string) (*staging, error) {
 // save returns exec.ErrConflict if the record has changed since it was read.
 func (st *staging) save(ctx context.Context) error {
 	next, err := json.Marshal(st)
-	if err != nil {
-		return err
+	if err == nil && !bytes.Equal(next, st.stored) {
+		err = st.side.Swap(ctx, st.name, st.stored, next)
 	}
-	return st.side.Swap(ctx, st.name, st.stored, next)
+	if err == nil {
+		st.stored = next
+	}
+	return err
 }
 
 // maxRaces is how often a step loses a race before the engine gets to show that, and repeats the step.
@@ -149,7 +165,7 @@ func (s *sink) begin(ctx context.Context, id string) error {
 	}
 	d, err := head.Define(s.mode)
 	if err == nil {
-		err = cmp.Or(table.CheckFields(d.Fields, 1), s.checkExisting(d))
+		err = cmp.Or(table.CheckFields(d.Fields, 1), s.checkExisting(d), head.CheckCommit(ctx))
 	}
 	if err != nil {
 		return err
@@ -162,6 +178,9 @@ func (s *sink) begin(ctx context.Context, id string) error {
 		data, err := st.store.Folder(ctx, d.DataDir)
 		if err == nil {
 			err = data.Make(ctx)
+		}
+		if err == nil { // a catalog's new table had no place yet when the job's probe began
+			_, err = st.side.IgnoresConditions(ctx)
 		}
 		if err != nil {
 			return err

@@ -1,0 +1,198 @@
+package tablewrites
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"fletch/connector"
+	"fletch/engine"
+	"fletch/fault"
+	"fletch/format/jsonio"
+	"fletch/format/sink"
+	"fletch/internal/disktest"
+	"fletch/local"
+)
+
+func (l *lake) ignoreConditions() { l.ThirdParty, l.IgnoresAbsent, l.IgnoresVersion = true, true, true }
+
+var errUnsupported = fault.WithClass(fault.Permanent, errors.ErrUnsupported)
+
+// refuse makes the store refuse all calls of some methods.
+func (l *lake) refuse(methods ...string) {
+	l.Fail = func(method, _ string) error {
+		if slices.Contains(methods, method) {
+			return errUnsupported
+		}
+		return nil
+	}
+}
+
+// dropLastCommit makes the table forget a commit that it has accepted.
+func (l *lake) dropLastCommit() {
+	if l.catalog == nil {
+		commits := l.names(".json")
+		must(0, l.Delete(l.t.Context(), commits[len(commits)-1]))
+		return
+	}
+	l.catalog.edit(func(meta jsonObject) {
+		all := meta["snapshots"].([]any)
+		meta["snapshots"], meta["current-snapshot-id"] = all[:len(all)-1], all[len(all)-2].(jsonObject)["snapshot-id"]
+		meta["properties"] = jsonObject{}
+	})
+}
+
+func TestWarningOfIgnoredConditions(t *testing.T) {
+	for ignores, want := range map[bool]int{false: 0, true: 2} {
+		inBoth(t, func(t *testing.T, l *lake) {
+			l.ThirdParty, l.IgnoresAbsent = true, ignores
+			l.add("")
+			in := engine.FromSlice(newJob(), rows("a1"))
+			jsonio.Write(in, l.root+"-directory")
+			result := must(local.Run(t.Context(), write(l, in), local.Config{}))
+			if l.expect("a1"); strings.Count(fmt.Sprint(result.Warnings), "can lose commits") != want || len(l.staged()) > 0 {
+				t.Errorf("the job says %q, and leaves %q", result.Warnings, l.staged())
+			}
+		})
+	}
+}
+
+func TestRefusedConditionsStopAJobBeforeItsWork(t *testing.T) {
+	for _, format := range []string{"delta", "iceberg", "directory"} {
+		l := newLake(t, format)
+		l.ThirdParty, l.Fail = true, func(method, key string) error {
+			if method == "Put" && l.Has(key) {
+				return errUnsupported
+			}
+			return nil
+		}
+		var worked atomic.Bool
+		in := engine.Map(engine.FromSlice(newJob(), rows("a1")), func(r row) row { worked.Store(true); return r })
+		if format == "directory" {
+			jsonio.Write(in, l.root)
+		} else {
+			write(l, in, l.create)
+		}
+		if l.outcome(l.run(in.Job(), local.Config{}), "unsupported"); worked.Load() {
+			t.Errorf("%s: the job has done its work", format)
+		}
+	}
+}
+
+func TestLostCommitIsAnErrorAndKeepsItsFiles(t *testing.T) {
+	for _, runID := range []string{"", "monday"} {
+		inBoth(t, func(t *testing.T, l *lake) {
+			l.add("a1")
+			run := func() error {
+				return l.run(write(l, engine.FromSlice(engine.NewJob("nightly"), rows("a2"))), local.Config{RunID: runID})
+			}
+			l.aroundCommit(func(commit func() error) error {
+				defer l.add("b1")
+				defer l.dropLastCommit()
+				return commit()
+			})
+			l.outcome(run(), "the commit is lost")
+			l.expect("a1 b1")
+			l.outcome(run(), "") // as the error advises
+			if l.expect("a1 a2 b1"); len(l.names(".parquet")) != 4 {
+				t.Errorf("the data files are %q", l.names(".parquet"))
+			}
+		})
+	}
+}
+
+func TestDroppedCommitIsRepeated(t *testing.T) {
+	inBoth(t, func(t *testing.T, l *lake) {
+		l.add("a1")
+		l.aroundCommit(func(commit func() error) error { defer l.dropLastCommit(); return commit() })
+		l.add("a2")
+		l.expect("a1 a2")
+	})
+}
+
+func TestCommitThatIsLostLaterKeepsItsFiles(t *testing.T) {
+	inBoth(t, func(t *testing.T, l *lake) {
+		commit, cleanup := stage(l)
+		l.outcome(commit(), "")
+		l.dropLastCommit()
+		l.add("b1")
+		if l.outcome(cleanup(), ""); len(l.staged()) != 1 {
+			t.Errorf("the clean-up leaves %q", l.staged())
+		}
+	})
+}
+
+func TestLostCommitIsInNoCheckpoint(t *testing.T) {
+	l := newLake(t, "delta")
+	l.add("a1")
+	for range 8 {
+		l.log(`{"commitInfo":{}}`)
+	}
+	l.aroundCommit(func(commit func() error) error {
+		defer l.log(`{"commitInfo":{}}`)
+		defer l.dropLastCommit()
+		return commit()
+	})
+	l.outcome(put(l, rows("a2")), "the commit is lost")
+	l.aroundCommit(func(commit func() error) error { defer l.log(`{"commitInfo":{}}`); return commit() })
+	l.add("a3")
+	if l.expect("a1 a3"); len(l.names(".checkpoint")) != 1 || len(l.names("11.checkpoint")) != 1 {
+		t.Errorf("the checkpoints are %q, want that of version 11", l.names(".checkpoint"))
+	}
+}
+
+func TestLateCommitWithoutConditionsFindsItsFiles(t *testing.T) {
+	l := newLake(t, "delta")
+	l.ignoreConditions()
+	commit, cleanup := stage(l)
+	l.aroundCommit(func(commit func() error) error { return errors.Join(cleanup(), commit()) })
+	l.outcome(commit(), "")
+	l.expect("a1 a2")
+}
+
+func TestTableBucket(t *testing.T) {
+	l := newLake(t, "iceberg")
+	l.ThirdParty = true
+	l.refuse("List", "Unfinished", "Delete", "DeleteVersion")
+	for _, day := range []string{"a2", "a3", "a2"} {
+		l.outcome(l.run(write(l, engine.FromSlice(newJob(), rows(day)), l.create, sink.By("part")), local.Config{RunID: day}), "")
+	}
+	l.expect("a2 a3")
+	l.add("b1", sink.Replace())
+	commit, cleanup := stage(l)
+	l.aroundCommit(func(commit func() error) error { l.add("c1"); return commit() })
+	l.outcome(errors.Join(commit(), cleanup(), cleanup()), "")
+	l.expect("a1 a2 b1 c1")
+	l.refuse()
+	if records := l.names("_fletch/runs"); len(records) != 1 || l.text(records[0]) != "" {
+		t.Errorf("the records of runs are %q, want an empty one", records)
+	}
+}
+
+func TestMissingFileIsFoundWithoutAListing(t *testing.T) {
+	l := newLake(t, "iceberg")
+	commit, _ := stage(l)
+	must(0, l.Delete(t.Context(), l.staged()[0]))
+	if l.refuse("List"); !errors.Is(commit(), connector.ErrNotStaged) {
+		t.Errorf("got %v", commit())
+	}
+}
+
+func TestFileSystemWithoutHardLinks(t *testing.T) {
+	l := newLake(t, "disk")
+	commit, _ := stage(l)
+	begin := func() error { return asConnector(l).Begin(t.Context(), "next") }
+	disktest.Refusing(t, unix.EOPNOTSUPP, []uint32{unix.SYS_LINKAT}, func() { l.outcome(errors.Join(begin(), commit()), "") })
+	l.expect("a1 a2")
+	disktest.Refusing(t, unix.EINVAL, []uint32{unix.SYS_LINKAT, unix.SYS_RENAMEAT2}, func() {
+		l.outcome(begin(), "neither hard links nor renames")
+	})
+	if left := l.names(".tmp"); len(left) > 0 {
+		t.Errorf("%q is left", left)
+	}
+}
