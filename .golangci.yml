@@ -2,7 +2,7 @@ version: "2"
 
 run:
   timeout: 90m # in .ci/run, the linters get processor time only when the tests leave some
-  build-tags: [machines, integration, libraries, spark]
+  build-tags: [machines, integration, libraries, spark, stores]
 
 linters:
   default: none

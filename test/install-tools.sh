@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the programs that make test-integration needs and this machine lacks. The tests themselves install Azurite, an Iceberg catalog
-# and the Python packages, in pinned versions. With the argument postgres, kubernetes or spark, it installs only what those tests need.
+# and the Python packages, in pinned versions. With the argument postgres, kubernetes, stores or spark, it installs only what those tests need.
 set -euo pipefail
 
 missing=()
@@ -10,6 +10,9 @@ if [[ ${1:-} == kubernetes ]]; then
 	done
 	command -v ip >/dev/null || missing+=(iproute2)
 	[[ -d /usr/lib/cni ]] || missing+=(containernetworking-plugins)
+elif [[ ${1:-} == stores ]]; then
+	command -v micromamba >/dev/null || { echo 'install micromamba, which fetches the servers from conda-forge' >&2; exit 1; }
+	command -v mvn >/dev/null || missing+=(maven)
 elif [[ ${1:-} == spark ]]; then
 	command -v javac >/dev/null || missing+=(default-jdk-headless)
 	command -v mvn >/dev/null || missing+=(maven)

@@ -31,6 +31,11 @@ type S3Server struct {
 func S3(t testing.TB) S3Server {
 	t.Helper()
 	s := S3At(t, loopback.Address())
+	s.setEnvironment(t)
+	return s
+}
+
+func (s *S3Server) setEnvironment(t testing.TB) {
 	for _, v := range os.Environ() {
 		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "AWS_") {
 			t.Setenv(name, "")
@@ -40,7 +45,6 @@ func S3(t testing.TB) S3Server {
 		name, value, _ := strings.Cut(v, "=")
 		t.Setenv(name, value)
 	}
-	return s
 }
 
 // S3At starts versitygw with an empty bucket at a HOST:PORT of this machine. Unlike S3 it leaves the test's environment alone, so parallel tests
@@ -57,11 +61,15 @@ func S3At(t testing.TB, address string) S3Server {
 	server := exec.Command(program, "--access", s3KeyID, "--secret", S3Secret, "--port", address, "--quiet", "--keep-alive", "posix", dir)
 	server.Env = []string{} // it reads many variables
 	start(t, server, address)
-	s.Environment = []string{
-		"AWS_ENDPOINT_URL=" + s.Endpoint, "AWS_ACCESS_KEY_ID=" + s3KeyID, "AWS_SECRET_ACCESS_KEY=" + S3Secret, "AWS_REGION=us-east-1",
+	s.Environment = s3Environment(s.Endpoint, s3KeyID, S3Secret)
+	return s
+}
+
+func s3Environment(endpoint, keyID, secret string) []string {
+	return []string{
+		"AWS_ENDPOINT_URL=" + endpoint, "AWS_ACCESS_KEY_ID=" + keyID, "AWS_SECRET_ACCESS_KEY=" + secret, "AWS_REGION=us-east-1",
 		"AWS_EC2_METADATA_DISABLED=true", "AWS_CONFIG_FILE=/dev/null", "AWS_SHARED_CREDENTIALS_FILE=/dev/null",
 	}
-	return s
 }
 
 // Left returns an error if there is something in the bucket that jobs have to remove: an upload that is neither completed nor abandoned, or a file that
