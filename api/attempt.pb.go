@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: attempt.proto
+// source: fletch/v1/attempt.proto
 
 package api
 
@@ -33,7 +33,7 @@ type AttemptEnded struct {
 
 func (x *AttemptEnded) Reset() {
 	*x = AttemptEnded{}
-	mi := &file_attempt_proto_msgTypes[0]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -45,7 +45,7 @@ func (x *AttemptEnded) String() string {
 func (*AttemptEnded) ProtoMessage() {}
 
 func (x *AttemptEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_attempt_proto_msgTypes[0]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -58,7 +58,7 @@ func (x *AttemptEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptEnded.ProtoReflect.Descriptor instead.
 func (*AttemptEnded) Descriptor() ([]byte, []int) {
-	return file_attempt_proto_rawDescGZIP(), []int{0}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *AttemptEnded) GetAttempt() string {
@@ -102,7 +102,7 @@ type AttemptProgress struct {
 
 func (x *AttemptProgress) Reset() {
 	*x = AttemptProgress{}
-	mi := &file_attempt_proto_msgTypes[1]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -114,7 +114,7 @@ func (x *AttemptProgress) String() string {
 func (*AttemptProgress) ProtoMessage() {}
 
 func (x *AttemptProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_attempt_proto_msgTypes[1]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -127,7 +127,7 @@ func (x *AttemptProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptProgress.ProtoReflect.Descriptor instead.
 func (*AttemptProgress) Descriptor() ([]byte, []int) {
-	return file_attempt_proto_rawDescGZIP(), []int{1}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *AttemptProgress) GetAttempt() string {
@@ -179,7 +179,7 @@ type RateRequests struct {
 
 func (x *RateRequests) Reset() {
 	*x = RateRequests{}
-	mi := &file_attempt_proto_msgTypes[2]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -191,7 +191,7 @@ func (x *RateRequests) String() string {
 func (*RateRequests) ProtoMessage() {}
 
 func (x *RateRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_attempt_proto_msgTypes[2]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -204,7 +204,7 @@ func (x *RateRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RateRequests.ProtoReflect.Descriptor instead.
 func (*RateRequests) Descriptor() ([]byte, []int) {
-	return file_attempt_proto_rawDescGZIP(), []int{2}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RateRequests) GetJob() string {
@@ -254,7 +254,7 @@ type RateRequest struct {
 
 func (x *RateRequest) Reset() {
 	*x = RateRequest{}
-	mi := &file_attempt_proto_msgTypes[3]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -266,7 +266,7 @@ func (x *RateRequest) String() string {
 func (*RateRequest) ProtoMessage() {}
 
 func (x *RateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_attempt_proto_msgTypes[3]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -279,7 +279,7 @@ func (x *RateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RateRequest.ProtoReflect.Descriptor instead.
 func (*RateRequest) Descriptor() ([]byte, []int) {
-	return file_attempt_proto_rawDescGZIP(), []int{3}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *RateRequest) GetId() uint64 {
@@ -313,7 +313,7 @@ type RatePause struct {
 
 func (x *RatePause) Reset() {
 	*x = RatePause{}
-	mi := &file_attempt_proto_msgTypes[4]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -325,7 +325,7 @@ func (x *RatePause) String() string {
 func (*RatePause) ProtoMessage() {}
 
 func (x *RatePause) ProtoReflect() protoreflect.Message {
-	mi := &file_attempt_proto_msgTypes[4]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -338,7 +338,7 @@ func (x *RatePause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RatePause.ProtoReflect.Descriptor instead.
 func (*RatePause) Descriptor() ([]byte, []int) {
-	return file_attempt_proto_rawDescGZIP(), []int{4}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RatePause) GetBucket() uint64 {
@@ -370,7 +370,7 @@ type RateGrants struct {
 
 func (x *RateGrants) Reset() {
 	*x = RateGrants{}
-	mi := &file_attempt_proto_msgTypes[5]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -382,7 +382,7 @@ func (x *RateGrants) String() string {
 func (*RateGrants) ProtoMessage() {}
 
 func (x *RateGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_attempt_proto_msgTypes[5]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -395,7 +395,7 @@ func (x *RateGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RateGrants.ProtoReflect.Descriptor instead.
 func (*RateGrants) Descriptor() ([]byte, []int) {
-	return file_attempt_proto_rawDescGZIP(), []int{5}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RateGrants) GetJob() string {
@@ -452,7 +452,7 @@ type Epochs struct {
 
 func (x *Epochs) Reset() {
 	*x = Epochs{}
-	mi := &file_attempt_proto_msgTypes[6]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -464,7 +464,7 @@ func (x *Epochs) String() string {
 func (*Epochs) ProtoMessage() {}
 
 func (x *Epochs) ProtoReflect() protoreflect.Message {
-	mi := &file_attempt_proto_msgTypes[6]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -477,7 +477,7 @@ func (x *Epochs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Epochs.ProtoReflect.Descriptor instead.
 func (*Epochs) Descriptor() ([]byte, []int) {
-	return file_attempt_proto_rawDescGZIP(), []int{6}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Epochs) GetStanding() []uint64 {
@@ -505,7 +505,7 @@ type ExchangeProducers struct {
 
 func (x *ExchangeProducers) Reset() {
 	*x = ExchangeProducers{}
-	mi := &file_attempt_proto_msgTypes[7]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -517,7 +517,7 @@ func (x *ExchangeProducers) String() string {
 func (*ExchangeProducers) ProtoMessage() {}
 
 func (x *ExchangeProducers) ProtoReflect() protoreflect.Message {
-	mi := &file_attempt_proto_msgTypes[7]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -530,7 +530,7 @@ func (x *ExchangeProducers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeProducers.ProtoReflect.Descriptor instead.
 func (*ExchangeProducers) Descriptor() ([]byte, []int) {
-	return file_attempt_proto_rawDescGZIP(), []int{7}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ExchangeProducers) GetExchange() int32 {
@@ -560,7 +560,7 @@ type StoreStatus struct {
 
 func (x *StoreStatus) Reset() {
 	*x = StoreStatus{}
-	mi := &file_attempt_proto_msgTypes[8]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -572,7 +572,7 @@ func (x *StoreStatus) String() string {
 func (*StoreStatus) ProtoMessage() {}
 
 func (x *StoreStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_attempt_proto_msgTypes[8]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -585,7 +585,7 @@ func (x *StoreStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreStatus.ProtoReflect.Descriptor instead.
 func (*StoreStatus) Descriptor() ([]byte, []int) {
-	return file_attempt_proto_rawDescGZIP(), []int{8}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StoreStatus) GetJob() string {
@@ -616,11 +616,11 @@ func (x *StoreStatus) GetWaitedMillis() int64 {
 	return 0
 }
 
-var File_attempt_proto protoreflect.FileDescriptor
+var File_fletch_v1_attempt_proto protoreflect.FileDescriptor
 
-const file_attempt_proto_rawDesc = "" +
+const file_fletch_v1_attempt_proto_rawDesc = "" +
 	"\n" +
-	"\rattempt.proto\x12\tfletch.v1\x1a\verror.proto\x1a\vgraph.proto\"\x91\x01\n" +
+	"\x17fletch/v1/attempt.proto\x12\tfletch.v1\x1a\x15fletch/v1/error.proto\x1a\x15fletch/v1/graph.proto\"\x91\x01\n" +
 	"\fAttemptEnded\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12)\n" +
 	"\x06result\x18\x02 \x01(\v2\x11.fletch.v1.ResultR\x06result\x12&\n" +
@@ -671,19 +671,19 @@ const file_attempt_proto_rawDesc = "" +
 	"fletch/apib\x06proto3"
 
 var (
-	file_attempt_proto_rawDescOnce sync.Once
-	file_attempt_proto_rawDescData []byte
+	file_fletch_v1_attempt_proto_rawDescOnce sync.Once
+	file_fletch_v1_attempt_proto_rawDescData []byte
 )
 
-func file_attempt_proto_rawDescGZIP() []byte {
-	file_attempt_proto_rawDescOnce.Do(func() {
-		file_attempt_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_attempt_proto_rawDesc), len(file_attempt_proto_rawDesc)))
+func file_fletch_v1_attempt_proto_rawDescGZIP() []byte {
+	file_fletch_v1_attempt_proto_rawDescOnce.Do(func() {
+		file_fletch_v1_attempt_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_fletch_v1_attempt_proto_rawDesc), len(file_fletch_v1_attempt_proto_rawDesc)))
 	})
-	return file_attempt_proto_rawDescData
+	return file_fletch_v1_attempt_proto_rawDescData
 }
 
-var file_attempt_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
-var file_attempt_proto_goTypes = []any{
+var file_fletch_v1_attempt_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_fletch_v1_attempt_proto_goTypes = []any{
 	(*AttemptEnded)(nil),      // 0: fletch.v1.AttemptEnded
 	(*AttemptProgress)(nil),   // 1: fletch.v1.AttemptProgress
 	(*RateRequests)(nil),      // 2: fletch.v1.RateRequests
@@ -697,7 +697,7 @@ var file_attempt_proto_goTypes = []any{
 	(*Error)(nil),             // 10: fletch.v1.Error
 	(*CallCounts)(nil),        // 11: fletch.v1.CallCounts
 }
-var file_attempt_proto_depIdxs = []int32{
+var file_fletch_v1_attempt_proto_depIdxs = []int32{
 	9,  // 0: fletch.v1.AttemptEnded.result:type_name -> fletch.v1.Result
 	10, // 1: fletch.v1.AttemptEnded.error:type_name -> fletch.v1.Error
 	11, // 2: fletch.v1.AttemptProgress.calls:type_name -> fletch.v1.CallCounts
@@ -711,28 +711,28 @@ var file_attempt_proto_depIdxs = []int32{
 	0,  // [0:6] is the sub-list for field type_name
 }
 
-func init() { file_attempt_proto_init() }
-func file_attempt_proto_init() {
-	if File_attempt_proto != nil {
+func init() { file_fletch_v1_attempt_proto_init() }
+func file_fletch_v1_attempt_proto_init() {
+	if File_fletch_v1_attempt_proto != nil {
 		return
 	}
-	file_error_proto_init()
-	file_graph_proto_init()
+	file_fletch_v1_error_proto_init()
+	file_fletch_v1_graph_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_attempt_proto_rawDesc), len(file_attempt_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_attempt_proto_rawDesc), len(file_fletch_v1_attempt_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_attempt_proto_goTypes,
-		DependencyIndexes: file_attempt_proto_depIdxs,
-		MessageInfos:      file_attempt_proto_msgTypes,
+		GoTypes:           file_fletch_v1_attempt_proto_goTypes,
+		DependencyIndexes: file_fletch_v1_attempt_proto_depIdxs,
+		MessageInfos:      file_fletch_v1_attempt_proto_msgTypes,
 	}.Build()
-	File_attempt_proto = out.File
-	file_attempt_proto_goTypes = nil
-	file_attempt_proto_depIdxs = nil
+	File_fletch_v1_attempt_proto = out.File
+	file_fletch_v1_attempt_proto_goTypes = nil
+	file_fletch_v1_attempt_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@ version: v2
 plugins:
   - local: [go, tool, -modfile=../tools/go.mod, protoc-gen-go]
     out: .
-    opt: paths=source_relative
+    opt: module=fletch/api
   - local: [go, tool, -modfile=../tools/go.mod, protoc-gen-go-grpc]
     out: .
-    opt: paths=source_relative
+    opt: module=fletch/api

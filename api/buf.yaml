@@ -4,7 +4,6 @@ lint:
   except:
     - ENUM_VALUE_PREFIX # enums are nested in messages, whose names they get in Go
     - ENUM_ZERO_VALUE_SUFFIX
-    - PACKAGE_DIRECTORY_MATCH # the .proto files stand beside what is generated from them
     - SERVICE_SUFFIX
     - RPC_REQUEST_STANDARD_NAME
     - RPC_RESPONSE_STANDARD_NAME

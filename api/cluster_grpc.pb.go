@@ -2,7 +2,7 @@
 // versions:
 // - protoc-gen-go-grpc v1.6.2
 // - protoc             (unknown)
-// source: cluster.proto
+// source: fletch/v1/cluster.proto
 
 package api
 
@@ -1070,5 +1070,5 @@ var Cluster_ServiceDesc = grpc.ServiceDesc{
 			ServerStreams: true,
 		},
 	},
-	Metadata: "cluster.proto",
+	Metadata: "fletch/v1/cluster.proto",
 }

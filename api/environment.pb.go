@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: environment.proto
+// source: fletch/v1/environment.proto
 
 package api
 
@@ -33,7 +33,7 @@ type Environment struct {
 
 func (x *Environment) Reset() {
 	*x = Environment{}
-	mi := &file_environment_proto_msgTypes[0]
+	mi := &file_fletch_v1_environment_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -45,7 +45,7 @@ func (x *Environment) String() string {
 func (*Environment) ProtoMessage() {}
 
 func (x *Environment) ProtoReflect() protoreflect.Message {
-	mi := &file_environment_proto_msgTypes[0]
+	mi := &file_fletch_v1_environment_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -58,7 +58,7 @@ func (x *Environment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Environment.ProtoReflect.Descriptor instead.
 func (*Environment) Descriptor() ([]byte, []int) {
-	return file_environment_proto_rawDescGZIP(), []int{0}
+	return file_fletch_v1_environment_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *Environment) GetVariables() [][]byte {
@@ -82,11 +82,11 @@ func (x *Environment) GetFiles() string {
 	return ""
 }
 
-var File_environment_proto protoreflect.FileDescriptor
+var File_fletch_v1_environment_proto protoreflect.FileDescriptor
 
-const file_environment_proto_rawDesc = "" +
+const file_fletch_v1_environment_proto_rawDesc = "" +
 	"\n" +
-	"\x11environment.proto\x12\tfletch.v1\"[\n" +
+	"\x1bfletch/v1/environment.proto\x12\tfletch.v1\"[\n" +
 	"\vEnvironment\x12\x1c\n" +
 	"\tvariables\x18\x01 \x03(\fR\tvariables\x12\x18\n" +
 	"\asecrets\x18\x02 \x03(\fR\asecrets\x12\x14\n" +
@@ -94,22 +94,22 @@ const file_environment_proto_rawDesc = "" +
 	"fletch/apib\x06proto3"
 
 var (
-	file_environment_proto_rawDescOnce sync.Once
-	file_environment_proto_rawDescData []byte
+	file_fletch_v1_environment_proto_rawDescOnce sync.Once
+	file_fletch_v1_environment_proto_rawDescData []byte
 )
 
-func file_environment_proto_rawDescGZIP() []byte {
-	file_environment_proto_rawDescOnce.Do(func() {
-		file_environment_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_environment_proto_rawDesc), len(file_environment_proto_rawDesc)))
+func file_fletch_v1_environment_proto_rawDescGZIP() []byte {
+	file_fletch_v1_environment_proto_rawDescOnce.Do(func() {
+		file_fletch_v1_environment_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_fletch_v1_environment_proto_rawDesc), len(file_fletch_v1_environment_proto_rawDesc)))
 	})
-	return file_environment_proto_rawDescData
+	return file_fletch_v1_environment_proto_rawDescData
 }
 
-var file_environment_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
-var file_environment_proto_goTypes = []any{
+var file_fletch_v1_environment_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
+var file_fletch_v1_environment_proto_goTypes = []any{
 	(*Environment)(nil), // 0: fletch.v1.Environment
 }
-var file_environment_proto_depIdxs = []int32{
+var file_fletch_v1_environment_proto_depIdxs = []int32{
 	0, // [0:0] is the sub-list for method output_type
 	0, // [0:0] is the sub-list for method input_type
 	0, // [0:0] is the sub-list for extension type_name
@@ -117,26 +117,26 @@ var file_environment_proto_depIdxs = []int32{
 	0, // [0:0] is the sub-list for field type_name
 }
 
-func init() { file_environment_proto_init() }
-func file_environment_proto_init() {
-	if File_environment_proto != nil {
+func init() { file_fletch_v1_environment_proto_init() }
+func file_fletch_v1_environment_proto_init() {
+	if File_fletch_v1_environment_proto != nil {
 		return
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_environment_proto_rawDesc), len(file_environment_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_environment_proto_rawDesc), len(file_fletch_v1_environment_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   1,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_environment_proto_goTypes,
-		DependencyIndexes: file_environment_proto_depIdxs,
-		MessageInfos:      file_environment_proto_msgTypes,
+		GoTypes:           file_fletch_v1_environment_proto_goTypes,
+		DependencyIndexes: file_fletch_v1_environment_proto_depIdxs,
+		MessageInfos:      file_fletch_v1_environment_proto_msgTypes,
 	}.Build()
-	File_environment_proto = out.File
-	file_environment_proto_goTypes = nil
-	file_environment_proto_depIdxs = nil
+	File_fletch_v1_environment_proto = out.File
+	file_fletch_v1_environment_proto_goTypes = nil
+	file_fletch_v1_environment_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: error.proto
+// source: fletch/v1/error.proto
 
 package api
 
@@ -57,11 +57,11 @@ func (x Error_Disk) String() string {
 }
 
 func (Error_Disk) Descriptor() protoreflect.EnumDescriptor {
-	return file_error_proto_enumTypes[0].Descriptor()
+	return file_fletch_v1_error_proto_enumTypes[0].Descriptor()
 }
 
 func (Error_Disk) Type() protoreflect.EnumType {
-	return &file_error_proto_enumTypes[0]
+	return &file_fletch_v1_error_proto_enumTypes[0]
 }
 
 func (x Error_Disk) Number() protoreflect.EnumNumber {
@@ -70,7 +70,7 @@ func (x Error_Disk) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Error_Disk.Descriptor instead.
 func (Error_Disk) EnumDescriptor() ([]byte, []int) {
-	return file_error_proto_rawDescGZIP(), []int{0, 0}
+	return file_fletch_v1_error_proto_rawDescGZIP(), []int{0, 0}
 }
 
 // Error is a failure with what its receiver needs to react. It is the detail of a gRPC status, and part of messages that report
@@ -112,7 +112,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_error_proto_msgTypes[0]
+	mi := &file_fletch_v1_error_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -124,7 +124,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_error_proto_msgTypes[0]
+	mi := &file_fletch_v1_error_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -137,7 +137,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_error_proto_rawDescGZIP(), []int{0}
+	return file_fletch_v1_error_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *Error) GetClass() uint32 {
@@ -252,11 +252,11 @@ func (x *Error) GetDisk() Error_Disk {
 	return Error_UNRELATED
 }
 
-var File_error_proto protoreflect.FileDescriptor
+var File_fletch_v1_error_proto protoreflect.FileDescriptor
 
-const file_error_proto_rawDesc = "" +
+const file_fletch_v1_error_proto_rawDesc = "" +
 	"\n" +
-	"\verror.proto\x12\tfletch.v1\"\xa3\x04\n" +
+	"\x15fletch/v1/error.proto\x12\tfletch.v1\"\xa3\x04\n" +
 	"\x05Error\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\rR\x05class\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -287,24 +287,24 @@ const file_error_proto_rawDesc = "" +
 	"fletch/apib\x06proto3"
 
 var (
-	file_error_proto_rawDescOnce sync.Once
-	file_error_proto_rawDescData []byte
+	file_fletch_v1_error_proto_rawDescOnce sync.Once
+	file_fletch_v1_error_proto_rawDescData []byte
 )
 
-func file_error_proto_rawDescGZIP() []byte {
-	file_error_proto_rawDescOnce.Do(func() {
-		file_error_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_error_proto_rawDesc), len(file_error_proto_rawDesc)))
+func file_fletch_v1_error_proto_rawDescGZIP() []byte {
+	file_fletch_v1_error_proto_rawDescOnce.Do(func() {
+		file_fletch_v1_error_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_fletch_v1_error_proto_rawDesc), len(file_fletch_v1_error_proto_rawDesc)))
 	})
-	return file_error_proto_rawDescData
+	return file_fletch_v1_error_proto_rawDescData
 }
 
-var file_error_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_error_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
-var file_error_proto_goTypes = []any{
+var file_fletch_v1_error_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_fletch_v1_error_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
+var file_fletch_v1_error_proto_goTypes = []any{
 	(Error_Disk)(0), // 0: fletch.v1.Error.Disk
 	(*Error)(nil),   // 1: fletch.v1.Error
 }
-var file_error_proto_depIdxs = []int32{
+var file_fletch_v1_error_proto_depIdxs = []int32{
 	0, // 0: fletch.v1.Error.disk:type_name -> fletch.v1.Error.Disk
 	1, // [1:1] is the sub-list for method output_type
 	1, // [1:1] is the sub-list for method input_type
@@ -313,27 +313,27 @@ var file_error_proto_depIdxs = []int32{
 	0, // [0:1] is the sub-list for field type_name
 }
 
-func init() { file_error_proto_init() }
-func file_error_proto_init() {
-	if File_error_proto != nil {
+func init() { file_fletch_v1_error_proto_init() }
+func file_fletch_v1_error_proto_init() {
+	if File_fletch_v1_error_proto != nil {
 		return
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_error_proto_rawDesc), len(file_error_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_error_proto_rawDesc), len(file_fletch_v1_error_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   1,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_error_proto_goTypes,
-		DependencyIndexes: file_error_proto_depIdxs,
-		EnumInfos:         file_error_proto_enumTypes,
-		MessageInfos:      file_error_proto_msgTypes,
+		GoTypes:           file_fletch_v1_error_proto_goTypes,
+		DependencyIndexes: file_fletch_v1_error_proto_depIdxs,
+		EnumInfos:         file_fletch_v1_error_proto_enumTypes,
+		MessageInfos:      file_fletch_v1_error_proto_msgTypes,
 	}.Build()
-	File_error_proto = out.File
-	file_error_proto_goTypes = nil
-	file_error_proto_depIdxs = nil
+	File_fletch_v1_error_proto = out.File
+	file_fletch_v1_error_proto_goTypes = nil
+	file_fletch_v1_error_proto_depIdxs = nil
 }

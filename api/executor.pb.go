@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: executor.proto
+// source: fletch/v1/executor.proto
 
 package api
 
@@ -40,7 +40,7 @@ type ExecutorMessage struct {
 
 func (x *ExecutorMessage) Reset() {
 	*x = ExecutorMessage{}
-	mi := &file_executor_proto_msgTypes[0]
+	mi := &file_fletch_v1_executor_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -52,7 +52,7 @@ func (x *ExecutorMessage) String() string {
 func (*ExecutorMessage) ProtoMessage() {}
 
 func (x *ExecutorMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[0]
+	mi := &file_fletch_v1_executor_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -65,7 +65,7 @@ func (x *ExecutorMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorMessage.ProtoReflect.Descriptor instead.
 func (*ExecutorMessage) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{0}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ExecutorMessage) GetMessage() isExecutorMessage_Message {
@@ -210,7 +210,7 @@ type ExecutorHello struct {
 
 func (x *ExecutorHello) Reset() {
 	*x = ExecutorHello{}
-	mi := &file_executor_proto_msgTypes[1]
+	mi := &file_fletch_v1_executor_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -222,7 +222,7 @@ func (x *ExecutorHello) String() string {
 func (*ExecutorHello) ProtoMessage() {}
 
 func (x *ExecutorHello) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[1]
+	mi := &file_fletch_v1_executor_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -235,7 +235,7 @@ func (x *ExecutorHello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorHello.ProtoReflect.Descriptor instead.
 func (*ExecutorHello) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{1}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ExecutorHello) GetPid() int64 {
@@ -269,7 +269,7 @@ type Opened struct {
 
 func (x *Opened) Reset() {
 	*x = Opened{}
-	mi := &file_executor_proto_msgTypes[2]
+	mi := &file_fletch_v1_executor_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -281,7 +281,7 @@ func (x *Opened) String() string {
 func (*Opened) ProtoMessage() {}
 
 func (x *Opened) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[2]
+	mi := &file_fletch_v1_executor_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -294,7 +294,7 @@ func (x *Opened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Opened.ProtoReflect.Descriptor instead.
 func (*Opened) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{2}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Opened) GetProtocol() uint32 {
@@ -314,7 +314,7 @@ type Loaded struct {
 
 func (x *Loaded) Reset() {
 	*x = Loaded{}
-	mi := &file_executor_proto_msgTypes[3]
+	mi := &file_fletch_v1_executor_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -326,7 +326,7 @@ func (x *Loaded) String() string {
 func (*Loaded) ProtoMessage() {}
 
 func (x *Loaded) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[3]
+	mi := &file_fletch_v1_executor_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -339,7 +339,7 @@ func (x *Loaded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Loaded.ProtoReflect.Descriptor instead.
 func (*Loaded) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{3}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Loaded) GetError() *Error {
@@ -358,7 +358,7 @@ type ProgressReport struct {
 
 func (x *ProgressReport) Reset() {
 	*x = ProgressReport{}
-	mi := &file_executor_proto_msgTypes[4]
+	mi := &file_fletch_v1_executor_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -370,7 +370,7 @@ func (x *ProgressReport) String() string {
 func (*ProgressReport) ProtoMessage() {}
 
 func (x *ProgressReport) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[4]
+	mi := &file_fletch_v1_executor_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -383,7 +383,7 @@ func (x *ProgressReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProgressReport.ProtoReflect.Descriptor instead.
 func (*ProgressReport) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{4}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ProgressReport) GetAttempts() []*AttemptProgress {
@@ -405,7 +405,7 @@ type TrafficReport struct {
 
 func (x *TrafficReport) Reset() {
 	*x = TrafficReport{}
-	mi := &file_executor_proto_msgTypes[5]
+	mi := &file_fletch_v1_executor_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -417,7 +417,7 @@ func (x *TrafficReport) String() string {
 func (*TrafficReport) ProtoMessage() {}
 
 func (x *TrafficReport) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[5]
+	mi := &file_fletch_v1_executor_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -430,7 +430,7 @@ func (x *TrafficReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrafficReport.ProtoReflect.Descriptor instead.
 func (*TrafficReport) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{5}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *TrafficReport) GetTotals() map[string]*StoreTraffic {
@@ -467,7 +467,7 @@ type StoreTraffic struct {
 
 func (x *StoreTraffic) Reset() {
 	*x = StoreTraffic{}
-	mi := &file_executor_proto_msgTypes[6]
+	mi := &file_fletch_v1_executor_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -479,7 +479,7 @@ func (x *StoreTraffic) String() string {
 func (*StoreTraffic) ProtoMessage() {}
 
 func (x *StoreTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[6]
+	mi := &file_fletch_v1_executor_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -492,7 +492,7 @@ func (x *StoreTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreTraffic.ProtoReflect.Descriptor instead.
 func (*StoreTraffic) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{6}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StoreTraffic) GetRequests() int64 {
@@ -539,7 +539,7 @@ type StackRequest struct {
 
 func (x *StackRequest) Reset() {
 	*x = StackRequest{}
-	mi := &file_executor_proto_msgTypes[7]
+	mi := &file_fletch_v1_executor_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -551,7 +551,7 @@ func (x *StackRequest) String() string {
 func (*StackRequest) ProtoMessage() {}
 
 func (x *StackRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[7]
+	mi := &file_fletch_v1_executor_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -564,7 +564,7 @@ func (x *StackRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StackRequest.ProtoReflect.Descriptor instead.
 func (*StackRequest) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{7}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StackRequest) GetAttempt() string {
@@ -585,7 +585,7 @@ type Stack struct {
 
 func (x *Stack) Reset() {
 	*x = Stack{}
-	mi := &file_executor_proto_msgTypes[8]
+	mi := &file_fletch_v1_executor_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -597,7 +597,7 @@ func (x *Stack) String() string {
 func (*Stack) ProtoMessage() {}
 
 func (x *Stack) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[8]
+	mi := &file_fletch_v1_executor_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -610,7 +610,7 @@ func (x *Stack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stack.ProtoReflect.Descriptor instead.
 func (*Stack) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{8}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Stack) GetAttempt() string {
@@ -639,7 +639,7 @@ type LogRecord struct {
 
 func (x *LogRecord) Reset() {
 	*x = LogRecord{}
-	mi := &file_executor_proto_msgTypes[9]
+	mi := &file_fletch_v1_executor_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -651,7 +651,7 @@ func (x *LogRecord) String() string {
 func (*LogRecord) ProtoMessage() {}
 
 func (x *LogRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[9]
+	mi := &file_fletch_v1_executor_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -664,7 +664,7 @@ func (x *LogRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogRecord.ProtoReflect.Descriptor instead.
 func (*LogRecord) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{9}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *LogRecord) GetAttempt() string {
@@ -714,7 +714,7 @@ type AgentMessage struct {
 
 func (x *AgentMessage) Reset() {
 	*x = AgentMessage{}
-	mi := &file_executor_proto_msgTypes[10]
+	mi := &file_fletch_v1_executor_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -726,7 +726,7 @@ func (x *AgentMessage) String() string {
 func (*AgentMessage) ProtoMessage() {}
 
 func (x *AgentMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[10]
+	mi := &file_fletch_v1_executor_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -739,7 +739,7 @@ func (x *AgentMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentMessage.ProtoReflect.Descriptor instead.
 func (*AgentMessage) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{10}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AgentMessage) GetMessage() isAgentMessage_Message {
@@ -900,7 +900,7 @@ type Load struct {
 
 func (x *Load) Reset() {
 	*x = Load{}
-	mi := &file_executor_proto_msgTypes[11]
+	mi := &file_fletch_v1_executor_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -912,7 +912,7 @@ func (x *Load) String() string {
 func (*Load) ProtoMessage() {}
 
 func (x *Load) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[11]
+	mi := &file_fletch_v1_executor_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -925,7 +925,7 @@ func (x *Load) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Load.ProtoReflect.Descriptor instead.
 func (*Load) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{11}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Load) GetJob() string {
@@ -1055,7 +1055,7 @@ type SetLimits struct {
 
 func (x *SetLimits) Reset() {
 	*x = SetLimits{}
-	mi := &file_executor_proto_msgTypes[12]
+	mi := &file_fletch_v1_executor_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1067,7 +1067,7 @@ func (x *SetLimits) String() string {
 func (*SetLimits) ProtoMessage() {}
 
 func (x *SetLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[12]
+	mi := &file_fletch_v1_executor_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1080,7 +1080,7 @@ func (x *SetLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLimits.ProtoReflect.Descriptor instead.
 func (*SetLimits) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{12}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetLimits) GetMemoryBytes() int64 {
@@ -1134,7 +1134,7 @@ type Producers struct {
 
 func (x *Producers) Reset() {
 	*x = Producers{}
-	mi := &file_executor_proto_msgTypes[13]
+	mi := &file_fletch_v1_executor_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1146,7 +1146,7 @@ func (x *Producers) String() string {
 func (*Producers) ProtoMessage() {}
 
 func (x *Producers) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[13]
+	mi := &file_fletch_v1_executor_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1159,7 +1159,7 @@ func (x *Producers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Producers.ProtoReflect.Descriptor instead.
 func (*Producers) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{13}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Producers) GetStage() int32 {
@@ -1230,7 +1230,7 @@ type StartAttempt struct {
 
 func (x *StartAttempt) Reset() {
 	*x = StartAttempt{}
-	mi := &file_executor_proto_msgTypes[14]
+	mi := &file_fletch_v1_executor_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1242,7 +1242,7 @@ func (x *StartAttempt) String() string {
 func (*StartAttempt) ProtoMessage() {}
 
 func (x *StartAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[14]
+	mi := &file_fletch_v1_executor_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1255,7 +1255,7 @@ func (x *StartAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartAttempt.ProtoReflect.Descriptor instead.
 func (*StartAttempt) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{14}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *StartAttempt) GetAttempt() string {
@@ -1296,7 +1296,7 @@ type StopAttempt struct {
 
 func (x *StopAttempt) Reset() {
 	*x = StopAttempt{}
-	mi := &file_executor_proto_msgTypes[15]
+	mi := &file_fletch_v1_executor_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1308,7 +1308,7 @@ func (x *StopAttempt) String() string {
 func (*StopAttempt) ProtoMessage() {}
 
 func (x *StopAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[15]
+	mi := &file_fletch_v1_executor_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1321,7 +1321,7 @@ func (x *StopAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopAttempt.ProtoReflect.Descriptor instead.
 func (*StopAttempt) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{15}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *StopAttempt) GetAttempt() string {
@@ -1348,7 +1348,7 @@ type ReserveRequest struct {
 
 func (x *ReserveRequest) Reset() {
 	*x = ReserveRequest{}
-	mi := &file_executor_proto_msgTypes[16]
+	mi := &file_fletch_v1_executor_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1360,7 +1360,7 @@ func (x *ReserveRequest) String() string {
 func (*ReserveRequest) ProtoMessage() {}
 
 func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[16]
+	mi := &file_fletch_v1_executor_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1373,7 +1373,7 @@ func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveRequest.ProtoReflect.Descriptor instead.
 func (*ReserveRequest) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{16}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReserveRequest) GetAttempt() string {
@@ -1399,7 +1399,7 @@ type ReserveReply struct {
 
 func (x *ReserveReply) Reset() {
 	*x = ReserveReply{}
-	mi := &file_executor_proto_msgTypes[17]
+	mi := &file_fletch_v1_executor_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1411,7 +1411,7 @@ func (x *ReserveReply) String() string {
 func (*ReserveReply) ProtoMessage() {}
 
 func (x *ReserveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[17]
+	mi := &file_fletch_v1_executor_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1424,7 +1424,7 @@ func (x *ReserveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveReply.ProtoReflect.Descriptor instead.
 func (*ReserveReply) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{17}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ReserveReply) GetGranted() bool {
@@ -1443,7 +1443,7 @@ type OpenOutputRequest struct {
 
 func (x *OpenOutputRequest) Reset() {
 	*x = OpenOutputRequest{}
-	mi := &file_executor_proto_msgTypes[18]
+	mi := &file_fletch_v1_executor_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1455,7 +1455,7 @@ func (x *OpenOutputRequest) String() string {
 func (*OpenOutputRequest) ProtoMessage() {}
 
 func (x *OpenOutputRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[18]
+	mi := &file_fletch_v1_executor_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1468,7 +1468,7 @@ func (x *OpenOutputRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenOutputRequest.ProtoReflect.Descriptor instead.
 func (*OpenOutputRequest) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{18}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *OpenOutputRequest) GetAttempt() string {
@@ -1487,7 +1487,7 @@ type OpenOutputReply struct {
 
 func (x *OpenOutputReply) Reset() {
 	*x = OpenOutputReply{}
-	mi := &file_executor_proto_msgTypes[19]
+	mi := &file_fletch_v1_executor_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1499,7 +1499,7 @@ func (x *OpenOutputReply) String() string {
 func (*OpenOutputReply) ProtoMessage() {}
 
 func (x *OpenOutputReply) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[19]
+	mi := &file_fletch_v1_executor_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1512,7 +1512,7 @@ func (x *OpenOutputReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenOutputReply.ProtoReflect.Descriptor instead.
 func (*OpenOutputReply) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{19}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *OpenOutputReply) GetFound() bool {
@@ -1531,7 +1531,7 @@ type PutProfileRequest struct {
 
 func (x *PutProfileRequest) Reset() {
 	*x = PutProfileRequest{}
-	mi := &file_executor_proto_msgTypes[20]
+	mi := &file_fletch_v1_executor_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1543,7 +1543,7 @@ func (x *PutProfileRequest) String() string {
 func (*PutProfileRequest) ProtoMessage() {}
 
 func (x *PutProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[20]
+	mi := &file_fletch_v1_executor_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1556,7 +1556,7 @@ func (x *PutProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutProfileRequest.ProtoReflect.Descriptor instead.
 func (*PutProfileRequest) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{20}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PutProfileRequest) GetData() []byte {
@@ -1574,7 +1574,7 @@ type PutProfileReply struct {
 
 func (x *PutProfileReply) Reset() {
 	*x = PutProfileReply{}
-	mi := &file_executor_proto_msgTypes[21]
+	mi := &file_fletch_v1_executor_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1586,7 +1586,7 @@ func (x *PutProfileReply) String() string {
 func (*PutProfileReply) ProtoMessage() {}
 
 func (x *PutProfileReply) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[21]
+	mi := &file_fletch_v1_executor_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1599,14 +1599,14 @@ func (x *PutProfileReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutProfileReply.ProtoReflect.Descriptor instead.
 func (*PutProfileReply) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{21}
+	return file_fletch_v1_executor_proto_rawDescGZIP(), []int{21}
 }
 
-var File_executor_proto protoreflect.FileDescriptor
+var File_fletch_v1_executor_proto protoreflect.FileDescriptor
 
-const file_executor_proto_rawDesc = "" +
+const file_fletch_v1_executor_proto_rawDesc = "" +
 	"\n" +
-	"\x0eexecutor.proto\x12\tfletch.v1\x1a\rattempt.proto\x1a\verror.proto\x1a\vgraph.proto\"\xa0\x03\n" +
+	"\x18fletch/v1/executor.proto\x12\tfletch.v1\x1a\x17fletch/v1/attempt.proto\x1a\x15fletch/v1/error.proto\x1a\x15fletch/v1/graph.proto\"\xa0\x03\n" +
 	"\x0fExecutorMessage\x120\n" +
 	"\x05hello\x18\x01 \x01(\v2\x18.fletch.v1.ExecutorHelloH\x00R\x05hello\x12+\n" +
 	"\x06loaded\x18\x02 \x01(\v2\x11.fletch.v1.LoadedH\x00R\x06loaded\x12/\n" +
@@ -1726,19 +1726,19 @@ const file_executor_proto_rawDesc = "" +
 	"fletch/apib\x06proto3"
 
 var (
-	file_executor_proto_rawDescOnce sync.Once
-	file_executor_proto_rawDescData []byte
+	file_fletch_v1_executor_proto_rawDescOnce sync.Once
+	file_fletch_v1_executor_proto_rawDescData []byte
 )
 
-func file_executor_proto_rawDescGZIP() []byte {
-	file_executor_proto_rawDescOnce.Do(func() {
-		file_executor_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_executor_proto_rawDesc), len(file_executor_proto_rawDesc)))
+func file_fletch_v1_executor_proto_rawDescGZIP() []byte {
+	file_fletch_v1_executor_proto_rawDescOnce.Do(func() {
+		file_fletch_v1_executor_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_fletch_v1_executor_proto_rawDesc), len(file_fletch_v1_executor_proto_rawDesc)))
 	})
-	return file_executor_proto_rawDescData
+	return file_fletch_v1_executor_proto_rawDescData
 }
 
-var file_executor_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
-var file_executor_proto_goTypes = []any{
+var file_fletch_v1_executor_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_fletch_v1_executor_proto_goTypes = []any{
 	(*ExecutorMessage)(nil),   // 0: fletch.v1.ExecutorMessage
 	(*ExecutorHello)(nil),     // 1: fletch.v1.ExecutorHello
 	(*Opened)(nil),            // 2: fletch.v1.Opened
@@ -1774,7 +1774,7 @@ var file_executor_proto_goTypes = []any{
 	(*ExchangeProducers)(nil), // 32: fletch.v1.ExchangeProducers
 	(*Task)(nil),              // 33: fletch.v1.Task
 }
-var file_executor_proto_depIdxs = []int32{
+var file_fletch_v1_executor_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.ExecutorMessage.hello:type_name -> fletch.v1.ExecutorHello
 	3,  // 1: fletch.v1.ExecutorMessage.loaded:type_name -> fletch.v1.Loaded
 	23, // 2: fletch.v1.ExecutorMessage.ended:type_name -> fletch.v1.AttemptEnded
@@ -1816,15 +1816,15 @@ var file_executor_proto_depIdxs = []int32{
 	0,  // [0:26] is the sub-list for field type_name
 }
 
-func init() { file_executor_proto_init() }
-func file_executor_proto_init() {
-	if File_executor_proto != nil {
+func init() { file_fletch_v1_executor_proto_init() }
+func file_fletch_v1_executor_proto_init() {
+	if File_fletch_v1_executor_proto != nil {
 		return
 	}
-	file_attempt_proto_init()
-	file_error_proto_init()
-	file_graph_proto_init()
-	file_executor_proto_msgTypes[0].OneofWrappers = []any{
+	file_fletch_v1_attempt_proto_init()
+	file_fletch_v1_error_proto_init()
+	file_fletch_v1_graph_proto_init()
+	file_fletch_v1_executor_proto_msgTypes[0].OneofWrappers = []any{
 		(*ExecutorMessage_Hello)(nil),
 		(*ExecutorMessage_Loaded)(nil),
 		(*ExecutorMessage_Ended)(nil),
@@ -1834,7 +1834,7 @@ func file_executor_proto_init() {
 		(*ExecutorMessage_Traffic)(nil),
 		(*ExecutorMessage_Stack)(nil),
 	}
-	file_executor_proto_msgTypes[10].OneofWrappers = []any{
+	file_fletch_v1_executor_proto_msgTypes[10].OneofWrappers = []any{
 		(*AgentMessage_Load)(nil),
 		(*AgentMessage_Limits)(nil),
 		(*AgentMessage_Producers)(nil),
@@ -1848,17 +1848,17 @@ func file_executor_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_executor_proto_rawDesc), len(file_executor_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_executor_proto_rawDesc), len(file_fletch_v1_executor_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_executor_proto_goTypes,
-		DependencyIndexes: file_executor_proto_depIdxs,
-		MessageInfos:      file_executor_proto_msgTypes,
+		GoTypes:           file_fletch_v1_executor_proto_goTypes,
+		DependencyIndexes: file_fletch_v1_executor_proto_depIdxs,
+		MessageInfos:      file_fletch_v1_executor_proto_msgTypes,
 	}.Build()
-	File_executor_proto = out.File
-	file_executor_proto_goTypes = nil
-	file_executor_proto_depIdxs = nil
+	File_fletch_v1_executor_proto = out.File
+	file_fletch_v1_executor_proto_goTypes = nil
+	file_fletch_v1_executor_proto_depIdxs = nil
 }

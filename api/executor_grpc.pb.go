@@ -2,7 +2,7 @@
 // versions:
 // - protoc-gen-go-grpc v1.6.2
 // - protoc             (unknown)
-// source: executor.proto
+// source: fletch/v1/executor.proto
 
 package api
 
@@ -240,5 +240,5 @@ var Executors_ServiceDesc = grpc.ServiceDesc{
 			ClientStreams: true,
 		},
 	},
-	Metadata: "executor.proto",
+	Metadata: "fletch/v1/executor.proto",
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: graph.proto
+// source: fletch/v1/graph.proto
 
 // What a job is made of: the messages mirror package internal/plan, whose comments say what each field means.
 
@@ -71,11 +71,11 @@ func (x Step_Kind) String() string {
 }
 
 func (Step_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_graph_proto_enumTypes[0].Descriptor()
+	return file_fletch_v1_graph_proto_enumTypes[0].Descriptor()
 }
 
 func (Step_Kind) Type() protoreflect.EnumType {
-	return &file_graph_proto_enumTypes[0]
+	return &file_fletch_v1_graph_proto_enumTypes[0]
 }
 
 func (x Step_Kind) Number() protoreflect.EnumNumber {
@@ -84,7 +84,7 @@ func (x Step_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Step_Kind.Descriptor instead.
 func (Step_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{29, 0}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{29, 0}
 }
 
 type StepResult_Published int32
@@ -123,11 +123,11 @@ func (x StepResult_Published) String() string {
 }
 
 func (StepResult_Published) Descriptor() protoreflect.EnumDescriptor {
-	return file_graph_proto_enumTypes[1].Descriptor()
+	return file_fletch_v1_graph_proto_enumTypes[1].Descriptor()
 }
 
 func (StepResult_Published) Type() protoreflect.EnumType {
-	return &file_graph_proto_enumTypes[1]
+	return &file_fletch_v1_graph_proto_enumTypes[1]
 }
 
 func (x StepResult_Published) Number() protoreflect.EnumNumber {
@@ -136,7 +136,7 @@ func (x StepResult_Published) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StepResult_Published.Descriptor instead.
 func (StepResult_Published) EnumDescriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{30, 0}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{30, 0}
 }
 
 type Graph struct {
@@ -162,7 +162,7 @@ type Graph struct {
 
 func (x *Graph) Reset() {
 	*x = Graph{}
-	mi := &file_graph_proto_msgTypes[0]
+	mi := &file_fletch_v1_graph_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -174,7 +174,7 @@ func (x *Graph) String() string {
 func (*Graph) ProtoMessage() {}
 
 func (x *Graph) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[0]
+	mi := &file_fletch_v1_graph_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -187,7 +187,7 @@ func (x *Graph) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Graph.ProtoReflect.Descriptor instead.
 func (*Graph) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{0}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *Graph) GetJob() string {
@@ -306,7 +306,7 @@ type RunSpec struct {
 
 func (x *RunSpec) Reset() {
 	*x = RunSpec{}
-	mi := &file_graph_proto_msgTypes[1]
+	mi := &file_fletch_v1_graph_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -318,7 +318,7 @@ func (x *RunSpec) String() string {
 func (*RunSpec) ProtoMessage() {}
 
 func (x *RunSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[1]
+	mi := &file_fletch_v1_graph_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -331,7 +331,7 @@ func (x *RunSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunSpec.ProtoReflect.Descriptor instead.
 func (*RunSpec) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{1}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *RunSpec) GetId() string {
@@ -417,7 +417,7 @@ type RunProgress struct {
 
 func (x *RunProgress) Reset() {
 	*x = RunProgress{}
-	mi := &file_graph_proto_msgTypes[2]
+	mi := &file_fletch_v1_graph_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -429,7 +429,7 @@ func (x *RunProgress) String() string {
 func (*RunProgress) ProtoMessage() {}
 
 func (x *RunProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[2]
+	mi := &file_fletch_v1_graph_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -442,7 +442,7 @@ func (x *RunProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunProgress.ProtoReflect.Descriptor instead.
 func (*RunProgress) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{2}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RunProgress) GetPublished() []int32 {
@@ -493,7 +493,7 @@ type StagedTotals struct {
 
 func (x *StagedTotals) Reset() {
 	*x = StagedTotals{}
-	mi := &file_graph_proto_msgTypes[3]
+	mi := &file_fletch_v1_graph_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -505,7 +505,7 @@ func (x *StagedTotals) String() string {
 func (*StagedTotals) ProtoMessage() {}
 
 func (x *StagedTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[3]
+	mi := &file_fletch_v1_graph_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -518,7 +518,7 @@ func (x *StagedTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedTotals.ProtoReflect.Descriptor instead.
 func (*StagedTotals) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{3}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *StagedTotals) GetSink() int32 {
@@ -568,7 +568,7 @@ type Checkpoints struct {
 
 func (x *Checkpoints) Reset() {
 	*x = Checkpoints{}
-	mi := &file_graph_proto_msgTypes[4]
+	mi := &file_fletch_v1_graph_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -580,7 +580,7 @@ func (x *Checkpoints) String() string {
 func (*Checkpoints) ProtoMessage() {}
 
 func (x *Checkpoints) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[4]
+	mi := &file_fletch_v1_graph_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -593,7 +593,7 @@ func (x *Checkpoints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoints.ProtoReflect.Descriptor instead.
 func (*Checkpoints) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{4}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Checkpoints) GetDir() []byte {
@@ -637,7 +637,7 @@ type Earlier struct {
 
 func (x *Earlier) Reset() {
 	*x = Earlier{}
-	mi := &file_graph_proto_msgTypes[5]
+	mi := &file_fletch_v1_graph_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -649,7 +649,7 @@ func (x *Earlier) String() string {
 func (*Earlier) ProtoMessage() {}
 
 func (x *Earlier) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[5]
+	mi := &file_fletch_v1_graph_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -662,7 +662,7 @@ func (x *Earlier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Earlier.ProtoReflect.Descriptor instead.
 func (*Earlier) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{5}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Earlier) GetRecord() []byte {
@@ -712,7 +712,7 @@ type Stored struct {
 
 func (x *Stored) Reset() {
 	*x = Stored{}
-	mi := &file_graph_proto_msgTypes[6]
+	mi := &file_fletch_v1_graph_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -724,7 +724,7 @@ func (x *Stored) String() string {
 func (*Stored) ProtoMessage() {}
 
 func (x *Stored) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[6]
+	mi := &file_fletch_v1_graph_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -737,7 +737,7 @@ func (x *Stored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stored.ProtoReflect.Descriptor instead.
 func (*Stored) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{6}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Stored) GetNode() int32 {
@@ -780,7 +780,7 @@ type Seal struct {
 
 func (x *Seal) Reset() {
 	*x = Seal{}
-	mi := &file_graph_proto_msgTypes[7]
+	mi := &file_fletch_v1_graph_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -792,7 +792,7 @@ func (x *Seal) String() string {
 func (*Seal) ProtoMessage() {}
 
 func (x *Seal) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[7]
+	mi := &file_fletch_v1_graph_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -805,7 +805,7 @@ func (x *Seal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seal.ProtoReflect.Descriptor instead.
 func (*Seal) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{7}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Seal) GetLayout() string {
@@ -846,7 +846,7 @@ type Checkpoint struct {
 
 func (x *Checkpoint) Reset() {
 	*x = Checkpoint{}
-	mi := &file_graph_proto_msgTypes[8]
+	mi := &file_fletch_v1_graph_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -858,7 +858,7 @@ func (x *Checkpoint) String() string {
 func (*Checkpoint) ProtoMessage() {}
 
 func (x *Checkpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[8]
+	mi := &file_fletch_v1_graph_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -871,7 +871,7 @@ func (x *Checkpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoint.ProtoReflect.Descriptor instead.
 func (*Checkpoint) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{8}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Checkpoint) GetName() []byte {
@@ -899,7 +899,7 @@ type Loop struct {
 
 func (x *Loop) Reset() {
 	*x = Loop{}
-	mi := &file_graph_proto_msgTypes[9]
+	mi := &file_fletch_v1_graph_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -911,7 +911,7 @@ func (x *Loop) String() string {
 func (*Loop) ProtoMessage() {}
 
 func (x *Loop) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[9]
+	mi := &file_fletch_v1_graph_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -924,7 +924,7 @@ func (x *Loop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Loop.ProtoReflect.Descriptor instead.
 func (*Loop) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{9}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Loop) GetRounds() int32 {
@@ -978,7 +978,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_fletch_v1_graph_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -990,7 +990,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_fletch_v1_graph_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1003,7 +1003,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{10}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Node) GetId() int32 {
@@ -1170,7 +1170,7 @@ type Needs struct {
 
 func (x *Needs) Reset() {
 	*x = Needs{}
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_fletch_v1_graph_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1182,7 +1182,7 @@ func (x *Needs) String() string {
 func (*Needs) ProtoMessage() {}
 
 func (x *Needs) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_fletch_v1_graph_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1195,7 +1195,7 @@ func (x *Needs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Needs.ProtoReflect.Descriptor instead.
 func (*Needs) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{11}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Needs) GetLabels() []string {
@@ -1223,7 +1223,7 @@ type Sort struct {
 
 func (x *Sort) Reset() {
 	*x = Sort{}
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_fletch_v1_graph_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1235,7 +1235,7 @@ func (x *Sort) String() string {
 func (*Sort) ProtoMessage() {}
 
 func (x *Sort) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_fletch_v1_graph_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1248,7 +1248,7 @@ func (x *Sort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sort.ProtoReflect.Descriptor instead.
 func (*Sort) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{12}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Sort) GetSample() int32 {
@@ -1286,7 +1286,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_fletch_v1_graph_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1298,7 +1298,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_fletch_v1_graph_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1311,7 +1311,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{13}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Connector) GetName() []byte {
@@ -1359,7 +1359,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_fletch_v1_graph_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1371,7 +1371,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_fletch_v1_graph_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1384,7 +1384,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{14}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Calls) GetConcurrency() int32 {
@@ -1419,7 +1419,7 @@ type Input struct {
 
 func (x *Input) Reset() {
 	*x = Input{}
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_fletch_v1_graph_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1431,7 +1431,7 @@ func (x *Input) String() string {
 func (*Input) ProtoMessage() {}
 
 func (x *Input) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_fletch_v1_graph_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1444,7 +1444,7 @@ func (x *Input) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Input.ProtoReflect.Descriptor instead.
 func (*Input) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{15}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Input) GetPatterns() [][]byte {
@@ -1537,7 +1537,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_fletch_v1_graph_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1549,7 +1549,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_fletch_v1_graph_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1562,7 +1562,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{16}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Found) GetFiles() int64 {
@@ -1656,7 +1656,7 @@ type Shuffle struct {
 
 func (x *Shuffle) Reset() {
 	*x = Shuffle{}
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_fletch_v1_graph_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1668,7 +1668,7 @@ func (x *Shuffle) String() string {
 func (*Shuffle) ProtoMessage() {}
 
 func (x *Shuffle) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_fletch_v1_graph_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1681,7 +1681,7 @@ func (x *Shuffle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shuffle.ProtoReflect.Descriptor instead.
 func (*Shuffle) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{17}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Shuffle) GetPartitioning() uint32 {
@@ -1743,7 +1743,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_fletch_v1_graph_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1755,7 +1755,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_fletch_v1_graph_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1768,7 +1768,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{18}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Location) GetPath() []byte {
@@ -1852,7 +1852,7 @@ type FileRange struct {
 
 func (x *FileRange) Reset() {
 	*x = FileRange{}
-	mi := &file_graph_proto_msgTypes[19]
+	mi := &file_fletch_v1_graph_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1864,7 +1864,7 @@ func (x *FileRange) String() string {
 func (*FileRange) ProtoMessage() {}
 
 func (x *FileRange) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[19]
+	mi := &file_fletch_v1_graph_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1877,7 +1877,7 @@ func (x *FileRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileRange.ProtoReflect.Descriptor instead.
 func (*FileRange) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{19}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *FileRange) GetPath() []byte {
@@ -1964,7 +1964,7 @@ type Split struct {
 
 func (x *Split) Reset() {
 	*x = Split{}
-	mi := &file_graph_proto_msgTypes[20]
+	mi := &file_fletch_v1_graph_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1976,7 +1976,7 @@ func (x *Split) String() string {
 func (*Split) ProtoMessage() {}
 
 func (x *Split) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[20]
+	mi := &file_fletch_v1_graph_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1989,7 +1989,7 @@ func (x *Split) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Split.ProtoReflect.Descriptor instead.
 func (*Split) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{20}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Split) GetFiles() []*FileRange {
@@ -2045,7 +2045,7 @@ type NodeSplits struct {
 
 func (x *NodeSplits) Reset() {
 	*x = NodeSplits{}
-	mi := &file_graph_proto_msgTypes[21]
+	mi := &file_fletch_v1_graph_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2057,7 +2057,7 @@ func (x *NodeSplits) String() string {
 func (*NodeSplits) ProtoMessage() {}
 
 func (x *NodeSplits) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[21]
+	mi := &file_fletch_v1_graph_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2070,7 +2070,7 @@ func (x *NodeSplits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSplits.ProtoReflect.Descriptor instead.
 func (*NodeSplits) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{21}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *NodeSplits) GetNode() int32 {
@@ -2112,7 +2112,7 @@ type Stage struct {
 
 func (x *Stage) Reset() {
 	*x = Stage{}
-	mi := &file_graph_proto_msgTypes[22]
+	mi := &file_fletch_v1_graph_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2124,7 +2124,7 @@ func (x *Stage) String() string {
 func (*Stage) ProtoMessage() {}
 
 func (x *Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[22]
+	mi := &file_fletch_v1_graph_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2137,7 +2137,7 @@ func (x *Stage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stage.ProtoReflect.Descriptor instead.
 func (*Stage) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{22}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Stage) GetId() int32 {
@@ -2269,7 +2269,7 @@ type KeyFilter struct {
 
 func (x *KeyFilter) Reset() {
 	*x = KeyFilter{}
-	mi := &file_graph_proto_msgTypes[23]
+	mi := &file_fletch_v1_graph_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2281,7 +2281,7 @@ func (x *KeyFilter) String() string {
 func (*KeyFilter) ProtoMessage() {}
 
 func (x *KeyFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[23]
+	mi := &file_fletch_v1_graph_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2294,7 +2294,7 @@ func (x *KeyFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyFilter.ProtoReflect.Descriptor instead.
 func (*KeyFilter) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{23}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *KeyFilter) GetExchange() int32 {
@@ -2321,7 +2321,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_graph_proto_msgTypes[24]
+	mi := &file_fletch_v1_graph_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2333,7 +2333,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[24]
+	mi := &file_fletch_v1_graph_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2346,7 +2346,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{24}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Condition) GetExchange() int32 {
@@ -2374,7 +2374,7 @@ type Skew struct {
 
 func (x *Skew) Reset() {
 	*x = Skew{}
-	mi := &file_graph_proto_msgTypes[25]
+	mi := &file_fletch_v1_graph_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2386,7 +2386,7 @@ func (x *Skew) String() string {
 func (*Skew) ProtoMessage() {}
 
 func (x *Skew) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[25]
+	mi := &file_fletch_v1_graph_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2399,7 +2399,7 @@ func (x *Skew) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Skew.ProtoReflect.Descriptor instead.
 func (*Skew) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{25}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Skew) GetPartition() int32 {
@@ -2442,7 +2442,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_graph_proto_msgTypes[26]
+	mi := &file_fletch_v1_graph_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2454,7 +2454,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[26]
+	mi := &file_fletch_v1_graph_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2467,7 +2467,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{26}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Task) GetStage() int32 {
@@ -2559,7 +2559,7 @@ type Coalesced struct {
 
 func (x *Coalesced) Reset() {
 	*x = Coalesced{}
-	mi := &file_graph_proto_msgTypes[27]
+	mi := &file_fletch_v1_graph_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2571,7 +2571,7 @@ func (x *Coalesced) String() string {
 func (*Coalesced) ProtoMessage() {}
 
 func (x *Coalesced) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[27]
+	mi := &file_fletch_v1_graph_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2584,7 +2584,7 @@ func (x *Coalesced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Coalesced.ProtoReflect.Descriptor instead.
 func (*Coalesced) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{27}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Coalesced) GetCuts() []int32 {
@@ -2640,7 +2640,7 @@ type Orders struct {
 
 func (x *Orders) Reset() {
 	*x = Orders{}
-	mi := &file_graph_proto_msgTypes[28]
+	mi := &file_fletch_v1_graph_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2652,7 +2652,7 @@ func (x *Orders) String() string {
 func (*Orders) ProtoMessage() {}
 
 func (x *Orders) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[28]
+	mi := &file_fletch_v1_graph_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2665,7 +2665,7 @@ func (x *Orders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orders.ProtoReflect.Descriptor instead.
 func (*Orders) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{28}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Orders) GetOmit() []int32 {
@@ -2805,7 +2805,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_graph_proto_msgTypes[29]
+	mi := &file_fletch_v1_graph_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2817,7 +2817,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[29]
+	mi := &file_fletch_v1_graph_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2830,7 +2830,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{29}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Step) GetKind() Step_Kind {
@@ -2917,7 +2917,7 @@ type StepResult struct {
 
 func (x *StepResult) Reset() {
 	*x = StepResult{}
-	mi := &file_graph_proto_msgTypes[30]
+	mi := &file_fletch_v1_graph_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2929,7 +2929,7 @@ func (x *StepResult) String() string {
 func (*StepResult) ProtoMessage() {}
 
 func (x *StepResult) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[30]
+	mi := &file_fletch_v1_graph_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2942,7 +2942,7 @@ func (x *StepResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepResult.ProtoReflect.Descriptor instead.
 func (*StepResult) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{30}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StepResult) GetListing() *Listing {
@@ -3034,7 +3034,7 @@ type Listing struct {
 
 func (x *Listing) Reset() {
 	*x = Listing{}
-	mi := &file_graph_proto_msgTypes[31]
+	mi := &file_fletch_v1_graph_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3046,7 +3046,7 @@ func (x *Listing) String() string {
 func (*Listing) ProtoMessage() {}
 
 func (x *Listing) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[31]
+	mi := &file_fletch_v1_graph_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3059,7 +3059,7 @@ func (x *Listing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listing.ProtoReflect.Descriptor instead.
 func (*Listing) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{31}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Listing) GetSplits() []*NodeSplits {
@@ -3100,7 +3100,7 @@ type NodeFound struct {
 
 func (x *NodeFound) Reset() {
 	*x = NodeFound{}
-	mi := &file_graph_proto_msgTypes[32]
+	mi := &file_fletch_v1_graph_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3112,7 +3112,7 @@ func (x *NodeFound) String() string {
 func (*NodeFound) ProtoMessage() {}
 
 func (x *NodeFound) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[32]
+	mi := &file_fletch_v1_graph_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3125,7 +3125,7 @@ func (x *NodeFound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeFound.ProtoReflect.Descriptor instead.
 func (*NodeFound) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{32}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *NodeFound) GetNode() int32 {
@@ -3166,7 +3166,7 @@ type Metrics struct {
 
 func (x *Metrics) Reset() {
 	*x = Metrics{}
-	mi := &file_graph_proto_msgTypes[33]
+	mi := &file_fletch_v1_graph_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3178,7 +3178,7 @@ func (x *Metrics) String() string {
 func (*Metrics) ProtoMessage() {}
 
 func (x *Metrics) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[33]
+	mi := &file_fletch_v1_graph_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3191,7 +3191,7 @@ func (x *Metrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metrics.ProtoReflect.Descriptor instead.
 func (*Metrics) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{33}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Metrics) GetRowsIn() int64 {
@@ -3321,7 +3321,7 @@ type CallCounts struct {
 
 func (x *CallCounts) Reset() {
 	*x = CallCounts{}
-	mi := &file_graph_proto_msgTypes[34]
+	mi := &file_fletch_v1_graph_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3333,7 +3333,7 @@ func (x *CallCounts) String() string {
 func (*CallCounts) ProtoMessage() {}
 
 func (x *CallCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[34]
+	mi := &file_fletch_v1_graph_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3346,7 +3346,7 @@ func (x *CallCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallCounts.ProtoReflect.Descriptor instead.
 func (*CallCounts) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{34}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CallCounts) GetDone() int64 {
@@ -3408,7 +3408,7 @@ type ShuffleOutput struct {
 
 func (x *ShuffleOutput) Reset() {
 	*x = ShuffleOutput{}
-	mi := &file_graph_proto_msgTypes[35]
+	mi := &file_fletch_v1_graph_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3420,7 +3420,7 @@ func (x *ShuffleOutput) String() string {
 func (*ShuffleOutput) ProtoMessage() {}
 
 func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[35]
+	mi := &file_fletch_v1_graph_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3433,7 +3433,7 @@ func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShuffleOutput.ProtoReflect.Descriptor instead.
 func (*ShuffleOutput) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{35}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ShuffleOutput) GetExchange() int32 {
@@ -3466,7 +3466,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_graph_proto_msgTypes[36]
+	mi := &file_fletch_v1_graph_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3478,7 +3478,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[36]
+	mi := &file_fletch_v1_graph_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3491,7 +3491,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{36}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Part) GetSink() int32 {
@@ -3566,7 +3566,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_graph_proto_msgTypes[37]
+	mi := &file_fletch_v1_graph_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3578,7 +3578,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[37]
+	mi := &file_fletch_v1_graph_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3591,7 +3591,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{37}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Result) GetShuffles() []*ShuffleOutput {
@@ -3662,7 +3662,7 @@ type Folded struct {
 
 func (x *Folded) Reset() {
 	*x = Folded{}
-	mi := &file_graph_proto_msgTypes[38]
+	mi := &file_fletch_v1_graph_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3674,7 +3674,7 @@ func (x *Folded) String() string {
 func (*Folded) ProtoMessage() {}
 
 func (x *Folded) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[38]
+	mi := &file_fletch_v1_graph_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3687,7 +3687,7 @@ func (x *Folded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Folded.ProtoReflect.Descriptor instead.
 func (*Folded) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{38}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Folded) GetExchange() int32 {
@@ -3729,7 +3729,7 @@ type Frequent struct {
 
 func (x *Frequent) Reset() {
 	*x = Frequent{}
-	mi := &file_graph_proto_msgTypes[39]
+	mi := &file_fletch_v1_graph_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3741,7 +3741,7 @@ func (x *Frequent) String() string {
 func (*Frequent) ProtoMessage() {}
 
 func (x *Frequent) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[39]
+	mi := &file_fletch_v1_graph_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3754,7 +3754,7 @@ func (x *Frequent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frequent.ProtoReflect.Descriptor instead.
 func (*Frequent) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{39}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Frequent) GetExchange() int32 {
@@ -3792,7 +3792,7 @@ type Quarantine struct {
 
 func (x *Quarantine) Reset() {
 	*x = Quarantine{}
-	mi := &file_graph_proto_msgTypes[40]
+	mi := &file_fletch_v1_graph_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3804,7 +3804,7 @@ func (x *Quarantine) String() string {
 func (*Quarantine) ProtoMessage() {}
 
 func (x *Quarantine) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[40]
+	mi := &file_fletch_v1_graph_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3817,7 +3817,7 @@ func (x *Quarantine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quarantine.ProtoReflect.Descriptor instead.
 func (*Quarantine) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{40}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Quarantine) GetRecords() []byte {
@@ -3869,7 +3869,7 @@ type LostInput struct {
 
 func (x *LostInput) Reset() {
 	*x = LostInput{}
-	mi := &file_graph_proto_msgTypes[41]
+	mi := &file_fletch_v1_graph_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3881,7 +3881,7 @@ func (x *LostInput) String() string {
 func (*LostInput) ProtoMessage() {}
 
 func (x *LostInput) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[41]
+	mi := &file_fletch_v1_graph_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3894,7 +3894,7 @@ func (x *LostInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostInput.ProtoReflect.Descriptor instead.
 func (*LostInput) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{41}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *LostInput) GetFiles() int64 {
@@ -3932,11 +3932,11 @@ func (x *LostInput) GetLongBytes() int64 {
 	return 0
 }
 
-var File_graph_proto protoreflect.FileDescriptor
+var File_fletch_v1_graph_proto protoreflect.FileDescriptor
 
-const file_graph_proto_rawDesc = "" +
+const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\n" +
-	"\vgraph.proto\x12\tfletch.v1\"\xd4\x03\n" +
+	"\x15fletch/v1/graph.proto\x12\tfletch.v1\"\xd4\x03\n" +
 	"\x05Graph\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12%\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x0f.fletch.v1.NodeR\x05nodes\x120\n" +
@@ -4340,20 +4340,20 @@ const file_graph_proto_rawDesc = "" +
 	"fletch/apib\x06proto3"
 
 var (
-	file_graph_proto_rawDescOnce sync.Once
-	file_graph_proto_rawDescData []byte
+	file_fletch_v1_graph_proto_rawDescOnce sync.Once
+	file_fletch_v1_graph_proto_rawDescData []byte
 )
 
-func file_graph_proto_rawDescGZIP() []byte {
-	file_graph_proto_rawDescOnce.Do(func() {
-		file_graph_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_graph_proto_rawDesc), len(file_graph_proto_rawDesc)))
+func file_fletch_v1_graph_proto_rawDescGZIP() []byte {
+	file_fletch_v1_graph_proto_rawDescOnce.Do(func() {
+		file_fletch_v1_graph_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_fletch_v1_graph_proto_rawDesc), len(file_fletch_v1_graph_proto_rawDesc)))
 	})
-	return file_graph_proto_rawDescData
+	return file_fletch_v1_graph_proto_rawDescData
 }
 
-var file_graph_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
-var file_graph_proto_goTypes = []any{
+var file_fletch_v1_graph_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_fletch_v1_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_fletch_v1_graph_proto_goTypes = []any{
 	(Step_Kind)(0),            // 0: fletch.v1.Step.Kind
 	(StepResult_Published)(0), // 1: fletch.v1.StepResult.Published
 	(*Graph)(nil),             // 2: fletch.v1.Graph
@@ -4400,7 +4400,7 @@ var file_graph_proto_goTypes = []any{
 	(*LostInput)(nil),         // 43: fletch.v1.LostInput
 	nil,                       // 44: fletch.v1.Result.CountersEntry
 }
-var file_graph_proto_depIdxs = []int32{
+var file_fletch_v1_graph_proto_depIdxs = []int32{
 	12, // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
 	6,  // 1: fletch.v1.Graph.checkpoints:type_name -> fletch.v1.Checkpoints
 	7,  // 2: fletch.v1.Graph.earlier:type_name -> fletch.v1.Earlier
@@ -4461,27 +4461,27 @@ var file_graph_proto_depIdxs = []int32{
 	0,  // [0:53] is the sub-list for field type_name
 }
 
-func init() { file_graph_proto_init() }
-func file_graph_proto_init() {
-	if File_graph_proto != nil {
+func init() { file_fletch_v1_graph_proto_init() }
+func file_fletch_v1_graph_proto_init() {
+	if File_fletch_v1_graph_proto != nil {
 		return
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_graph_proto_rawDesc), len(file_graph_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_graph_proto_rawDesc), len(file_fletch_v1_graph_proto_rawDesc)),
 			NumEnums:      2,
 			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_graph_proto_goTypes,
-		DependencyIndexes: file_graph_proto_depIdxs,
-		EnumInfos:         file_graph_proto_enumTypes,
-		MessageInfos:      file_graph_proto_msgTypes,
+		GoTypes:           file_fletch_v1_graph_proto_goTypes,
+		DependencyIndexes: file_fletch_v1_graph_proto_depIdxs,
+		EnumInfos:         file_fletch_v1_graph_proto_enumTypes,
+		MessageInfos:      file_fletch_v1_graph_proto_msgTypes,
 	}.Build()
-	File_graph_proto = out.File
-	file_graph_proto_goTypes = nil
-	file_graph_proto_depIdxs = nil
+	File_fletch_v1_graph_proto = out.File
+	file_fletch_v1_graph_proto_goTypes = nil
+	file_fletch_v1_graph_proto_depIdxs = nil
 }

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: plan.proto
+// source: fletch/v1/plan.proto
 
 // What the leader has decided for a job: docs/format/plan.md. The messages mirror package internal/plan, whose comments say what each field means.
 
@@ -36,7 +36,7 @@ type JobPlan struct {
 
 func (x *JobPlan) Reset() {
 	*x = JobPlan{}
-	mi := &file_plan_proto_msgTypes[0]
+	mi := &file_fletch_v1_plan_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -48,7 +48,7 @@ func (x *JobPlan) String() string {
 func (*JobPlan) ProtoMessage() {}
 
 func (x *JobPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[0]
+	mi := &file_fletch_v1_plan_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -61,7 +61,7 @@ func (x *JobPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobPlan.ProtoReflect.Descriptor instead.
 func (*JobPlan) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{0}
+	return file_fletch_v1_plan_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *JobPlan) GetStages() []*Stage {
@@ -110,7 +110,7 @@ type LoopSpec struct {
 
 func (x *LoopSpec) Reset() {
 	*x = LoopSpec{}
-	mi := &file_plan_proto_msgTypes[1]
+	mi := &file_fletch_v1_plan_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -122,7 +122,7 @@ func (x *LoopSpec) String() string {
 func (*LoopSpec) ProtoMessage() {}
 
 func (x *LoopSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[1]
+	mi := &file_fletch_v1_plan_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -135,7 +135,7 @@ func (x *LoopSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoopSpec.ProtoReflect.Descriptor instead.
 func (*LoopSpec) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{1}
+	return file_fletch_v1_plan_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *LoopSpec) GetLoop() *Loop {
@@ -182,7 +182,7 @@ type StageSpec struct {
 
 func (x *StageSpec) Reset() {
 	*x = StageSpec{}
-	mi := &file_plan_proto_msgTypes[2]
+	mi := &file_fletch_v1_plan_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -194,7 +194,7 @@ func (x *StageSpec) String() string {
 func (*StageSpec) ProtoMessage() {}
 
 func (x *StageSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[2]
+	mi := &file_fletch_v1_plan_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -207,7 +207,7 @@ func (x *StageSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StageSpec.ProtoReflect.Descriptor instead.
 func (*StageSpec) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{2}
+	return file_fletch_v1_plan_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *StageSpec) GetRule() *TaskRule {
@@ -322,7 +322,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_plan_proto_msgTypes[3]
+	mi := &file_fletch_v1_plan_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -334,7 +334,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[3]
+	mi := &file_fletch_v1_plan_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -347,7 +347,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{3}
+	return file_fletch_v1_plan_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Policy) GetSlotless() bool {
@@ -414,7 +414,7 @@ type TaskRule struct {
 
 func (x *TaskRule) Reset() {
 	*x = TaskRule{}
-	mi := &file_plan_proto_msgTypes[4]
+	mi := &file_fletch_v1_plan_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -426,7 +426,7 @@ func (x *TaskRule) String() string {
 func (*TaskRule) ProtoMessage() {}
 
 func (x *TaskRule) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[4]
+	mi := &file_fletch_v1_plan_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -439,7 +439,7 @@ func (x *TaskRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskRule.ProtoReflect.Descriptor instead.
 func (*TaskRule) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{4}
+	return file_fletch_v1_plan_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *TaskRule) GetKind() uint32 {
@@ -559,7 +559,7 @@ type Division struct {
 
 func (x *Division) Reset() {
 	*x = Division{}
-	mi := &file_plan_proto_msgTypes[5]
+	mi := &file_fletch_v1_plan_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -571,7 +571,7 @@ func (x *Division) String() string {
 func (*Division) ProtoMessage() {}
 
 func (x *Division) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[5]
+	mi := &file_fletch_v1_plan_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -584,7 +584,7 @@ func (x *Division) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Division.ProtoReflect.Descriptor instead.
 func (*Division) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{5}
+	return file_fletch_v1_plan_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Division) GetStage() int32 {
@@ -667,7 +667,7 @@ type Policy_Limit struct {
 
 func (x *Policy_Limit) Reset() {
 	*x = Policy_Limit{}
-	mi := &file_plan_proto_msgTypes[6]
+	mi := &file_fletch_v1_plan_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -679,7 +679,7 @@ func (x *Policy_Limit) String() string {
 func (*Policy_Limit) ProtoMessage() {}
 
 func (x *Policy_Limit) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[6]
+	mi := &file_fletch_v1_plan_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -692,7 +692,7 @@ func (x *Policy_Limit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy_Limit.ProtoReflect.Descriptor instead.
 func (*Policy_Limit) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{3, 0}
+	return file_fletch_v1_plan_proto_rawDescGZIP(), []int{3, 0}
 }
 
 func (x *Policy_Limit) GetNode() int32 {
@@ -721,7 +721,7 @@ type TaskRule_Grain struct {
 
 func (x *TaskRule_Grain) Reset() {
 	*x = TaskRule_Grain{}
-	mi := &file_plan_proto_msgTypes[7]
+	mi := &file_fletch_v1_plan_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -733,7 +733,7 @@ func (x *TaskRule_Grain) String() string {
 func (*TaskRule_Grain) ProtoMessage() {}
 
 func (x *TaskRule_Grain) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[7]
+	mi := &file_fletch_v1_plan_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -746,7 +746,7 @@ func (x *TaskRule_Grain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskRule_Grain.ProtoReflect.Descriptor instead.
 func (*TaskRule_Grain) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{4, 0}
+	return file_fletch_v1_plan_proto_rawDescGZIP(), []int{4, 0}
 }
 
 func (x *TaskRule_Grain) GetSingleBytes() int64 {
@@ -789,7 +789,7 @@ type TaskRule_Folding struct {
 
 func (x *TaskRule_Folding) Reset() {
 	*x = TaskRule_Folding{}
-	mi := &file_plan_proto_msgTypes[8]
+	mi := &file_fletch_v1_plan_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -801,7 +801,7 @@ func (x *TaskRule_Folding) String() string {
 func (*TaskRule_Folding) ProtoMessage() {}
 
 func (x *TaskRule_Folding) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[8]
+	mi := &file_fletch_v1_plan_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -814,7 +814,7 @@ func (x *TaskRule_Folding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskRule_Folding.ProtoReflect.Descriptor instead.
 func (*TaskRule_Folding) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{4, 1}
+	return file_fletch_v1_plan_proto_rawDescGZIP(), []int{4, 1}
 }
 
 func (x *TaskRule_Folding) GetCopies() int64 {
@@ -856,7 +856,7 @@ type Division_Stripes struct {
 
 func (x *Division_Stripes) Reset() {
 	*x = Division_Stripes{}
-	mi := &file_plan_proto_msgTypes[9]
+	mi := &file_fletch_v1_plan_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -868,7 +868,7 @@ func (x *Division_Stripes) String() string {
 func (*Division_Stripes) ProtoMessage() {}
 
 func (x *Division_Stripes) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[9]
+	mi := &file_fletch_v1_plan_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -881,7 +881,7 @@ func (x *Division_Stripes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Division_Stripes.ProtoReflect.Descriptor instead.
 func (*Division_Stripes) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{5, 0}
+	return file_fletch_v1_plan_proto_rawDescGZIP(), []int{5, 0}
 }
 
 func (x *Division_Stripes) GetShare() int32 {
@@ -920,7 +920,7 @@ type Division_Sample struct {
 
 func (x *Division_Sample) Reset() {
 	*x = Division_Sample{}
-	mi := &file_plan_proto_msgTypes[10]
+	mi := &file_fletch_v1_plan_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -932,7 +932,7 @@ func (x *Division_Sample) String() string {
 func (*Division_Sample) ProtoMessage() {}
 
 func (x *Division_Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[10]
+	mi := &file_fletch_v1_plan_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -945,7 +945,7 @@ func (x *Division_Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Division_Sample.ProtoReflect.Descriptor instead.
 func (*Division_Sample) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{5, 1}
+	return file_fletch_v1_plan_proto_rawDescGZIP(), []int{5, 1}
 }
 
 func (x *Division_Sample) GetTask() int32 {
@@ -990,12 +990,11 @@ func (x *Division_Sample) GetLengths() []int64 {
 	return nil
 }
 
-var File_plan_proto protoreflect.FileDescriptor
+var File_fletch_v1_plan_proto protoreflect.FileDescriptor
 
-const file_plan_proto_rawDesc = "" +
+const file_fletch_v1_plan_proto_rawDesc = "" +
 	"\n" +
-	"\n" +
-	"plan.proto\x12\tfletch.v1\x1a\vgraph.proto\"\xbb\x01\n" +
+	"\x14fletch/v1/plan.proto\x12\tfletch.v1\x1a\x15fletch/v1/graph.proto\"\xbb\x01\n" +
 	"\aJobPlan\x12(\n" +
 	"\x06stages\x18\x01 \x03(\v2\x10.fletch.v1.StageR\x06stages\x12*\n" +
 	"\x05specs\x18\x02 \x03(\v2\x14.fletch.v1.StageSpecR\x05specs\x12\x14\n" +
@@ -1091,19 +1090,19 @@ const file_plan_proto_rawDesc = "" +
 	"fletch/apib\x06proto3"
 
 var (
-	file_plan_proto_rawDescOnce sync.Once
-	file_plan_proto_rawDescData []byte
+	file_fletch_v1_plan_proto_rawDescOnce sync.Once
+	file_fletch_v1_plan_proto_rawDescData []byte
 )
 
-func file_plan_proto_rawDescGZIP() []byte {
-	file_plan_proto_rawDescOnce.Do(func() {
-		file_plan_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)))
+func file_fletch_v1_plan_proto_rawDescGZIP() []byte {
+	file_fletch_v1_plan_proto_rawDescOnce.Do(func() {
+		file_fletch_v1_plan_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_fletch_v1_plan_proto_rawDesc), len(file_fletch_v1_plan_proto_rawDesc)))
 	})
-	return file_plan_proto_rawDescData
+	return file_fletch_v1_plan_proto_rawDescData
 }
 
-var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
-var file_plan_proto_goTypes = []any{
+var file_fletch_v1_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_fletch_v1_plan_proto_goTypes = []any{
 	(*JobPlan)(nil),          // 0: fletch.v1.JobPlan
 	(*LoopSpec)(nil),         // 1: fletch.v1.LoopSpec
 	(*StageSpec)(nil),        // 2: fletch.v1.StageSpec
@@ -1120,7 +1119,7 @@ var file_plan_proto_goTypes = []any{
 	(*Needs)(nil),            // 13: fletch.v1.Needs
 	(*Skew)(nil),             // 14: fletch.v1.Skew
 }
-var file_plan_proto_depIdxs = []int32{
+var file_fletch_v1_plan_proto_depIdxs = []int32{
 	11, // 0: fletch.v1.JobPlan.stages:type_name -> fletch.v1.Stage
 	2,  // 1: fletch.v1.JobPlan.specs:type_name -> fletch.v1.StageSpec
 	1,  // 2: fletch.v1.JobPlan.loops:type_name -> fletch.v1.LoopSpec
@@ -1141,27 +1140,27 @@ var file_plan_proto_depIdxs = []int32{
 	0,  // [0:13] is the sub-list for field type_name
 }
 
-func init() { file_plan_proto_init() }
-func file_plan_proto_init() {
-	if File_plan_proto != nil {
+func init() { file_fletch_v1_plan_proto_init() }
+func file_fletch_v1_plan_proto_init() {
+	if File_fletch_v1_plan_proto != nil {
 		return
 	}
-	file_graph_proto_init()
+	file_fletch_v1_graph_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_plan_proto_rawDesc), len(file_fletch_v1_plan_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_plan_proto_goTypes,
-		DependencyIndexes: file_plan_proto_depIdxs,
-		MessageInfos:      file_plan_proto_msgTypes,
+		GoTypes:           file_fletch_v1_plan_proto_goTypes,
+		DependencyIndexes: file_fletch_v1_plan_proto_depIdxs,
+		MessageInfos:      file_fletch_v1_plan_proto_msgTypes,
 	}.Build()
-	File_plan_proto = out.File
-	file_plan_proto_goTypes = nil
-	file_plan_proto_depIdxs = nil
+	File_fletch_v1_plan_proto = out.File
+	file_fletch_v1_plan_proto_goTypes = nil
+	file_fletch_v1_plan_proto_depIdxs = nil
 }

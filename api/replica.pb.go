@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: replica.proto
+// source: fletch/v1/replica.proto
 
 // What a master's replica writes: the commands in the entries of its log, and the records of its snapshots. They mirror
 // package master/state, whose comments say what each field means; docs/format/raft.md has the frames around them.
@@ -34,7 +34,7 @@ type LogEntry struct {
 
 func (x *LogEntry) Reset() {
 	*x = LogEntry{}
-	mi := &file_replica_proto_msgTypes[0]
+	mi := &file_fletch_v1_replica_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -46,7 +46,7 @@ func (x *LogEntry) String() string {
 func (*LogEntry) ProtoMessage() {}
 
 func (x *LogEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[0]
+	mi := &file_fletch_v1_replica_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -59,7 +59,7 @@ func (x *LogEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogEntry.ProtoReflect.Descriptor instead.
 func (*LogEntry) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{0}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *LogEntry) GetCommands() []*LogCommand {
@@ -107,7 +107,7 @@ type LogCommand struct {
 
 func (x *LogCommand) Reset() {
 	*x = LogCommand{}
-	mi := &file_replica_proto_msgTypes[1]
+	mi := &file_fletch_v1_replica_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -119,7 +119,7 @@ func (x *LogCommand) String() string {
 func (*LogCommand) ProtoMessage() {}
 
 func (x *LogCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[1]
+	mi := &file_fletch_v1_replica_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -132,7 +132,7 @@ func (x *LogCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand.ProtoReflect.Descriptor instead.
 func (*LogCommand) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *LogCommand) GetCommand() isLogCommand_Command {
@@ -564,7 +564,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_replica_proto_msgTypes[2]
+	mi := &file_fletch_v1_replica_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -576,7 +576,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[2]
+	mi := &file_fletch_v1_replica_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -589,7 +589,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{2}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Token) GetId() string {
@@ -656,7 +656,7 @@ type ReplicatedAttempt struct {
 
 func (x *ReplicatedAttempt) Reset() {
 	*x = ReplicatedAttempt{}
-	mi := &file_replica_proto_msgTypes[3]
+	mi := &file_fletch_v1_replica_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -668,7 +668,7 @@ func (x *ReplicatedAttempt) String() string {
 func (*ReplicatedAttempt) ProtoMessage() {}
 
 func (x *ReplicatedAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[3]
+	mi := &file_fletch_v1_replica_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -681,7 +681,7 @@ func (x *ReplicatedAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicatedAttempt.ProtoReflect.Descriptor instead.
 func (*ReplicatedAttempt) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{3}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ReplicatedAttempt) GetJob() string {
@@ -746,7 +746,7 @@ type ReplicatedSettings struct {
 
 func (x *ReplicatedSettings) Reset() {
 	*x = ReplicatedSettings{}
-	mi := &file_replica_proto_msgTypes[4]
+	mi := &file_fletch_v1_replica_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -758,7 +758,7 @@ func (x *ReplicatedSettings) String() string {
 func (*ReplicatedSettings) ProtoMessage() {}
 
 func (x *ReplicatedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[4]
+	mi := &file_fletch_v1_replica_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -771,7 +771,7 @@ func (x *ReplicatedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicatedSettings.ProtoReflect.Descriptor instead.
 func (*ReplicatedSettings) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{4}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ReplicatedSettings) GetPartitions() int32 {
@@ -863,7 +863,7 @@ type ReplicatedEnvironment struct {
 
 func (x *ReplicatedEnvironment) Reset() {
 	*x = ReplicatedEnvironment{}
-	mi := &file_replica_proto_msgTypes[5]
+	mi := &file_fletch_v1_replica_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -875,7 +875,7 @@ func (x *ReplicatedEnvironment) String() string {
 func (*ReplicatedEnvironment) ProtoMessage() {}
 
 func (x *ReplicatedEnvironment) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[5]
+	mi := &file_fletch_v1_replica_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -888,7 +888,7 @@ func (x *ReplicatedEnvironment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicatedEnvironment.ProtoReflect.Descriptor instead.
 func (*ReplicatedEnvironment) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{5}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ReplicatedEnvironment) GetVariables() [][]byte {
@@ -925,7 +925,7 @@ type SnapshotMeta struct {
 
 func (x *SnapshotMeta) Reset() {
 	*x = SnapshotMeta{}
-	mi := &file_replica_proto_msgTypes[6]
+	mi := &file_fletch_v1_replica_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -937,7 +937,7 @@ func (x *SnapshotMeta) String() string {
 func (*SnapshotMeta) ProtoMessage() {}
 
 func (x *SnapshotMeta) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[6]
+	mi := &file_fletch_v1_replica_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -950,7 +950,7 @@ func (x *SnapshotMeta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotMeta.ProtoReflect.Descriptor instead.
 func (*SnapshotMeta) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{6}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SnapshotMeta) GetIndex() uint64 {
@@ -1009,7 +1009,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_replica_proto_msgTypes[7]
+	mi := &file_fletch_v1_replica_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1021,7 +1021,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[7]
+	mi := &file_fletch_v1_replica_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1034,7 +1034,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SnapshotRecord) GetRecord() isSnapshotRecord_Record {
@@ -1289,7 +1289,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_replica_proto_msgTypes[8]
+	mi := &file_fletch_v1_replica_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1301,7 +1301,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[8]
+	mi := &file_fletch_v1_replica_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1314,7 +1314,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{8}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Quota) GetUser() string {
@@ -1388,7 +1388,7 @@ type LogCommand_Submit struct {
 
 func (x *LogCommand_Submit) Reset() {
 	*x = LogCommand_Submit{}
-	mi := &file_replica_proto_msgTypes[9]
+	mi := &file_fletch_v1_replica_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1400,7 +1400,7 @@ func (x *LogCommand_Submit) String() string {
 func (*LogCommand_Submit) ProtoMessage() {}
 
 func (x *LogCommand_Submit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[9]
+	mi := &file_fletch_v1_replica_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1413,7 +1413,7 @@ func (x *LogCommand_Submit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Submit.ProtoReflect.Descriptor instead.
 func (*LogCommand_Submit) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 0}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 0}
 }
 
 func (x *LogCommand_Submit) GetId() string {
@@ -1518,7 +1518,7 @@ type LogCommand_Listed struct {
 
 func (x *LogCommand_Listed) Reset() {
 	*x = LogCommand_Listed{}
-	mi := &file_replica_proto_msgTypes[10]
+	mi := &file_fletch_v1_replica_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1530,7 +1530,7 @@ func (x *LogCommand_Listed) String() string {
 func (*LogCommand_Listed) ProtoMessage() {}
 
 func (x *LogCommand_Listed) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[10]
+	mi := &file_fletch_v1_replica_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1543,7 +1543,7 @@ func (x *LogCommand_Listed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Listed.ProtoReflect.Descriptor instead.
 func (*LogCommand_Listed) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 1}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 1}
 }
 
 func (x *LogCommand_Listed) GetJob() string {
@@ -1579,7 +1579,7 @@ type LogCommand_Replan struct {
 
 func (x *LogCommand_Replan) Reset() {
 	*x = LogCommand_Replan{}
-	mi := &file_replica_proto_msgTypes[11]
+	mi := &file_fletch_v1_replica_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1591,7 +1591,7 @@ func (x *LogCommand_Replan) String() string {
 func (*LogCommand_Replan) ProtoMessage() {}
 
 func (x *LogCommand_Replan) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[11]
+	mi := &file_fletch_v1_replica_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1604,7 +1604,7 @@ func (x *LogCommand_Replan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Replan.ProtoReflect.Descriptor instead.
 func (*LogCommand_Replan) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 2}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 2}
 }
 
 func (x *LogCommand_Replan) GetJob() string {
@@ -1647,7 +1647,7 @@ type LogCommand_Move struct {
 
 func (x *LogCommand_Move) Reset() {
 	*x = LogCommand_Move{}
-	mi := &file_replica_proto_msgTypes[12]
+	mi := &file_fletch_v1_replica_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1659,7 +1659,7 @@ func (x *LogCommand_Move) String() string {
 func (*LogCommand_Move) ProtoMessage() {}
 
 func (x *LogCommand_Move) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[12]
+	mi := &file_fletch_v1_replica_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1672,7 +1672,7 @@ func (x *LogCommand_Move) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Move.ProtoReflect.Descriptor instead.
 func (*LogCommand_Move) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 3}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 3}
 }
 
 func (x *LogCommand_Move) GetJob() string {
@@ -1714,7 +1714,7 @@ type LogCommand_Recover struct {
 
 func (x *LogCommand_Recover) Reset() {
 	*x = LogCommand_Recover{}
-	mi := &file_replica_proto_msgTypes[13]
+	mi := &file_fletch_v1_replica_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1726,7 +1726,7 @@ func (x *LogCommand_Recover) String() string {
 func (*LogCommand_Recover) ProtoMessage() {}
 
 func (x *LogCommand_Recover) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[13]
+	mi := &file_fletch_v1_replica_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1739,7 +1739,7 @@ func (x *LogCommand_Recover) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Recover.ProtoReflect.Descriptor instead.
 func (*LogCommand_Recover) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 4}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 4}
 }
 
 func (x *LogCommand_Recover) GetId() string {
@@ -1773,7 +1773,7 @@ type LogCommand_Reseal struct {
 
 func (x *LogCommand_Reseal) Reset() {
 	*x = LogCommand_Reseal{}
-	mi := &file_replica_proto_msgTypes[14]
+	mi := &file_fletch_v1_replica_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1785,7 +1785,7 @@ func (x *LogCommand_Reseal) String() string {
 func (*LogCommand_Reseal) ProtoMessage() {}
 
 func (x *LogCommand_Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[14]
+	mi := &file_fletch_v1_replica_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1798,7 +1798,7 @@ func (x *LogCommand_Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Reseal.ProtoReflect.Descriptor instead.
 func (*LogCommand_Reseal) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 5}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 5}
 }
 
 func (x *LogCommand_Reseal) GetJob() string {
@@ -1828,7 +1828,7 @@ type LogCommand_Plan struct {
 
 func (x *LogCommand_Plan) Reset() {
 	*x = LogCommand_Plan{}
-	mi := &file_replica_proto_msgTypes[15]
+	mi := &file_fletch_v1_replica_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1840,7 +1840,7 @@ func (x *LogCommand_Plan) String() string {
 func (*LogCommand_Plan) ProtoMessage() {}
 
 func (x *LogCommand_Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[15]
+	mi := &file_fletch_v1_replica_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1853,7 +1853,7 @@ func (x *LogCommand_Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Plan.ProtoReflect.Descriptor instead.
 func (*LogCommand_Plan) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 6}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 6}
 }
 
 func (x *LogCommand_Plan) GetJob() string {
@@ -1904,7 +1904,7 @@ type LogCommand_Commit struct {
 
 func (x *LogCommand_Commit) Reset() {
 	*x = LogCommand_Commit{}
-	mi := &file_replica_proto_msgTypes[16]
+	mi := &file_fletch_v1_replica_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1916,7 +1916,7 @@ func (x *LogCommand_Commit) String() string {
 func (*LogCommand_Commit) ProtoMessage() {}
 
 func (x *LogCommand_Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[16]
+	mi := &file_fletch_v1_replica_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1929,7 +1929,7 @@ func (x *LogCommand_Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Commit.ProtoReflect.Descriptor instead.
 func (*LogCommand_Commit) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 7}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 7}
 }
 
 func (x *LogCommand_Commit) GetAttempt() *ReplicatedAttempt {
@@ -1988,7 +1988,7 @@ type LogCommand_Fail struct {
 
 func (x *LogCommand_Fail) Reset() {
 	*x = LogCommand_Fail{}
-	mi := &file_replica_proto_msgTypes[17]
+	mi := &file_fletch_v1_replica_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2000,7 +2000,7 @@ func (x *LogCommand_Fail) String() string {
 func (*LogCommand_Fail) ProtoMessage() {}
 
 func (x *LogCommand_Fail) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[17]
+	mi := &file_fletch_v1_replica_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2013,7 +2013,7 @@ func (x *LogCommand_Fail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Fail.ProtoReflect.Descriptor instead.
 func (*LogCommand_Fail) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 8}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 8}
 }
 
 func (x *LogCommand_Fail) GetAttempt() *ReplicatedAttempt {
@@ -2109,7 +2109,7 @@ type LogCommand_Publish struct {
 
 func (x *LogCommand_Publish) Reset() {
 	*x = LogCommand_Publish{}
-	mi := &file_replica_proto_msgTypes[18]
+	mi := &file_fletch_v1_replica_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2121,7 +2121,7 @@ func (x *LogCommand_Publish) String() string {
 func (*LogCommand_Publish) ProtoMessage() {}
 
 func (x *LogCommand_Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[18]
+	mi := &file_fletch_v1_replica_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2134,7 +2134,7 @@ func (x *LogCommand_Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Publish.ProtoReflect.Descriptor instead.
 func (*LogCommand_Publish) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 9}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 9}
 }
 
 func (x *LogCommand_Publish) GetJob() string {
@@ -2155,7 +2155,7 @@ type LogCommand_Published struct {
 
 func (x *LogCommand_Published) Reset() {
 	*x = LogCommand_Published{}
-	mi := &file_replica_proto_msgTypes[19]
+	mi := &file_fletch_v1_replica_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2167,7 +2167,7 @@ func (x *LogCommand_Published) String() string {
 func (*LogCommand_Published) ProtoMessage() {}
 
 func (x *LogCommand_Published) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[19]
+	mi := &file_fletch_v1_replica_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2180,7 +2180,7 @@ func (x *LogCommand_Published) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Published.ProtoReflect.Descriptor instead.
 func (*LogCommand_Published) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 10}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 10}
 }
 
 func (x *LogCommand_Published) GetJob() string {
@@ -2215,7 +2215,7 @@ type LogCommand_Abort struct {
 
 func (x *LogCommand_Abort) Reset() {
 	*x = LogCommand_Abort{}
-	mi := &file_replica_proto_msgTypes[20]
+	mi := &file_fletch_v1_replica_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2227,7 +2227,7 @@ func (x *LogCommand_Abort) String() string {
 func (*LogCommand_Abort) ProtoMessage() {}
 
 func (x *LogCommand_Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[20]
+	mi := &file_fletch_v1_replica_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2240,7 +2240,7 @@ func (x *LogCommand_Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Abort.ProtoReflect.Descriptor instead.
 func (*LogCommand_Abort) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 11}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 11}
 }
 
 func (x *LogCommand_Abort) GetJob() string {
@@ -2276,7 +2276,7 @@ type LogCommand_Cancel struct {
 
 func (x *LogCommand_Cancel) Reset() {
 	*x = LogCommand_Cancel{}
-	mi := &file_replica_proto_msgTypes[21]
+	mi := &file_fletch_v1_replica_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2288,7 +2288,7 @@ func (x *LogCommand_Cancel) String() string {
 func (*LogCommand_Cancel) ProtoMessage() {}
 
 func (x *LogCommand_Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[21]
+	mi := &file_fletch_v1_replica_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2301,7 +2301,7 @@ func (x *LogCommand_Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Cancel.ProtoReflect.Descriptor instead.
 func (*LogCommand_Cancel) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 12}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 12}
 }
 
 func (x *LogCommand_Cancel) GetJob() string {
@@ -2343,7 +2343,7 @@ type LogCommand_Register struct {
 
 func (x *LogCommand_Register) Reset() {
 	*x = LogCommand_Register{}
-	mi := &file_replica_proto_msgTypes[22]
+	mi := &file_fletch_v1_replica_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2355,7 +2355,7 @@ func (x *LogCommand_Register) String() string {
 func (*LogCommand_Register) ProtoMessage() {}
 
 func (x *LogCommand_Register) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[22]
+	mi := &file_fletch_v1_replica_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2368,7 +2368,7 @@ func (x *LogCommand_Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Register.ProtoReflect.Descriptor instead.
 func (*LogCommand_Register) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 13}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 13}
 }
 
 func (x *LogCommand_Register) GetWorker() string {
@@ -2404,7 +2404,7 @@ type LogCommand_Lose struct {
 
 func (x *LogCommand_Lose) Reset() {
 	*x = LogCommand_Lose{}
-	mi := &file_replica_proto_msgTypes[23]
+	mi := &file_fletch_v1_replica_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2416,7 +2416,7 @@ func (x *LogCommand_Lose) String() string {
 func (*LogCommand_Lose) ProtoMessage() {}
 
 func (x *LogCommand_Lose) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[23]
+	mi := &file_fletch_v1_replica_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2429,7 +2429,7 @@ func (x *LogCommand_Lose) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Lose.ProtoReflect.Descriptor instead.
 func (*LogCommand_Lose) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 14}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 14}
 }
 
 func (x *LogCommand_Lose) GetWorker() string {
@@ -2474,7 +2474,7 @@ type LogCommand_Ordered struct {
 
 func (x *LogCommand_Ordered) Reset() {
 	*x = LogCommand_Ordered{}
-	mi := &file_replica_proto_msgTypes[24]
+	mi := &file_fletch_v1_replica_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2486,7 +2486,7 @@ func (x *LogCommand_Ordered) String() string {
 func (*LogCommand_Ordered) ProtoMessage() {}
 
 func (x *LogCommand_Ordered) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[24]
+	mi := &file_fletch_v1_replica_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2499,7 +2499,7 @@ func (x *LogCommand_Ordered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Ordered.ProtoReflect.Descriptor instead.
 func (*LogCommand_Ordered) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 15}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 15}
 }
 
 func (x *LogCommand_Ordered) GetAttempt() *ReplicatedAttempt {
@@ -2559,7 +2559,7 @@ type LogCommand_Note struct {
 
 func (x *LogCommand_Note) Reset() {
 	*x = LogCommand_Note{}
-	mi := &file_replica_proto_msgTypes[25]
+	mi := &file_fletch_v1_replica_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2571,7 +2571,7 @@ func (x *LogCommand_Note) String() string {
 func (*LogCommand_Note) ProtoMessage() {}
 
 func (x *LogCommand_Note) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[25]
+	mi := &file_fletch_v1_replica_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2584,7 +2584,7 @@ func (x *LogCommand_Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Note.ProtoReflect.Descriptor instead.
 func (*LogCommand_Note) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 16}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 16}
 }
 
 func (x *LogCommand_Note) GetJob() string {
@@ -2639,7 +2639,7 @@ type LogCommand_Expire struct {
 
 func (x *LogCommand_Expire) Reset() {
 	*x = LogCommand_Expire{}
-	mi := &file_replica_proto_msgTypes[26]
+	mi := &file_fletch_v1_replica_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2651,7 +2651,7 @@ func (x *LogCommand_Expire) String() string {
 func (*LogCommand_Expire) ProtoMessage() {}
 
 func (x *LogCommand_Expire) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[26]
+	mi := &file_fletch_v1_replica_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2664,7 +2664,7 @@ func (x *LogCommand_Expire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Expire.ProtoReflect.Descriptor instead.
 func (*LogCommand_Expire) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 17}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 17}
 }
 
 func (x *LogCommand_Expire) GetJob() string {
@@ -2692,7 +2692,7 @@ type LogCommand_Audit struct {
 
 func (x *LogCommand_Audit) Reset() {
 	*x = LogCommand_Audit{}
-	mi := &file_replica_proto_msgTypes[27]
+	mi := &file_fletch_v1_replica_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2704,7 +2704,7 @@ func (x *LogCommand_Audit) String() string {
 func (*LogCommand_Audit) ProtoMessage() {}
 
 func (x *LogCommand_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[27]
+	mi := &file_fletch_v1_replica_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2717,7 +2717,7 @@ func (x *LogCommand_Audit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Audit.ProtoReflect.Descriptor instead.
 func (*LogCommand_Audit) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 18}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 18}
 }
 
 func (x *LogCommand_Audit) GetUser() string {
@@ -2752,7 +2752,7 @@ type LogCommand_SetQuota struct {
 
 func (x *LogCommand_SetQuota) Reset() {
 	*x = LogCommand_SetQuota{}
-	mi := &file_replica_proto_msgTypes[28]
+	mi := &file_fletch_v1_replica_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2764,7 +2764,7 @@ func (x *LogCommand_SetQuota) String() string {
 func (*LogCommand_SetQuota) ProtoMessage() {}
 
 func (x *LogCommand_SetQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[28]
+	mi := &file_fletch_v1_replica_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2777,7 +2777,7 @@ func (x *LogCommand_SetQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_SetQuota.ProtoReflect.Descriptor instead.
 func (*LogCommand_SetQuota) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 19}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 19}
 }
 
 func (x *LogCommand_SetQuota) GetQuota() *Quota {
@@ -2811,7 +2811,7 @@ type LogCommand_RevokeToken struct {
 
 func (x *LogCommand_RevokeToken) Reset() {
 	*x = LogCommand_RevokeToken{}
-	mi := &file_replica_proto_msgTypes[29]
+	mi := &file_fletch_v1_replica_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2823,7 +2823,7 @@ func (x *LogCommand_RevokeToken) String() string {
 func (*LogCommand_RevokeToken) ProtoMessage() {}
 
 func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[29]
+	mi := &file_fletch_v1_replica_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2836,7 +2836,7 @@ func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_RevokeToken.ProtoReflect.Descriptor instead.
 func (*LogCommand_RevokeToken) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 20}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 20}
 }
 
 func (x *LogCommand_RevokeToken) GetId() string {
@@ -2864,7 +2864,7 @@ type SnapshotRecord_Head struct {
 
 func (x *SnapshotRecord_Head) Reset() {
 	*x = SnapshotRecord_Head{}
-	mi := &file_replica_proto_msgTypes[30]
+	mi := &file_fletch_v1_replica_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2876,7 +2876,7 @@ func (x *SnapshotRecord_Head) String() string {
 func (*SnapshotRecord_Head) ProtoMessage() {}
 
 func (x *SnapshotRecord_Head) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[30]
+	mi := &file_fletch_v1_replica_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2889,7 +2889,7 @@ func (x *SnapshotRecord_Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Head.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Head) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 0}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 0}
 }
 
 func (x *SnapshotRecord_Head) GetEpoch() uint64 {
@@ -2927,7 +2927,7 @@ type SnapshotRecord_Worker struct {
 
 func (x *SnapshotRecord_Worker) Reset() {
 	*x = SnapshotRecord_Worker{}
-	mi := &file_replica_proto_msgTypes[31]
+	mi := &file_fletch_v1_replica_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2939,7 +2939,7 @@ func (x *SnapshotRecord_Worker) String() string {
 func (*SnapshotRecord_Worker) ProtoMessage() {}
 
 func (x *SnapshotRecord_Worker) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[31]
+	mi := &file_fletch_v1_replica_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2952,7 +2952,7 @@ func (x *SnapshotRecord_Worker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Worker.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Worker) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 1}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 1}
 }
 
 func (x *SnapshotRecord_Worker) GetId() string {
@@ -3009,7 +3009,7 @@ type SnapshotRecord_Audit struct {
 
 func (x *SnapshotRecord_Audit) Reset() {
 	*x = SnapshotRecord_Audit{}
-	mi := &file_replica_proto_msgTypes[32]
+	mi := &file_fletch_v1_replica_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3021,7 +3021,7 @@ func (x *SnapshotRecord_Audit) String() string {
 func (*SnapshotRecord_Audit) ProtoMessage() {}
 
 func (x *SnapshotRecord_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[32]
+	mi := &file_fletch_v1_replica_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3034,7 +3034,7 @@ func (x *SnapshotRecord_Audit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Audit.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Audit) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 2}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 2}
 }
 
 func (x *SnapshotRecord_Audit) GetUser() string {
@@ -3107,7 +3107,7 @@ type SnapshotRecord_Job struct {
 
 func (x *SnapshotRecord_Job) Reset() {
 	*x = SnapshotRecord_Job{}
-	mi := &file_replica_proto_msgTypes[33]
+	mi := &file_fletch_v1_replica_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3119,7 +3119,7 @@ func (x *SnapshotRecord_Job) String() string {
 func (*SnapshotRecord_Job) ProtoMessage() {}
 
 func (x *SnapshotRecord_Job) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[33]
+	mi := &file_fletch_v1_replica_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3132,7 +3132,7 @@ func (x *SnapshotRecord_Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Job.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Job) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 3}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 3}
 }
 
 func (x *SnapshotRecord_Job) GetId() string {
@@ -3362,7 +3362,7 @@ type SnapshotRecord_Loop struct {
 
 func (x *SnapshotRecord_Loop) Reset() {
 	*x = SnapshotRecord_Loop{}
-	mi := &file_replica_proto_msgTypes[34]
+	mi := &file_fletch_v1_replica_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3374,7 +3374,7 @@ func (x *SnapshotRecord_Loop) String() string {
 func (*SnapshotRecord_Loop) ProtoMessage() {}
 
 func (x *SnapshotRecord_Loop) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[34]
+	mi := &file_fletch_v1_replica_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3387,7 +3387,7 @@ func (x *SnapshotRecord_Loop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Loop.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Loop) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 4}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 4}
 }
 
 func (x *SnapshotRecord_Loop) GetHead() int32 {
@@ -3468,7 +3468,7 @@ type SnapshotRecord_LoopState struct {
 
 func (x *SnapshotRecord_LoopState) Reset() {
 	*x = SnapshotRecord_LoopState{}
-	mi := &file_replica_proto_msgTypes[35]
+	mi := &file_fletch_v1_replica_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3480,7 +3480,7 @@ func (x *SnapshotRecord_LoopState) String() string {
 func (*SnapshotRecord_LoopState) ProtoMessage() {}
 
 func (x *SnapshotRecord_LoopState) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[35]
+	mi := &file_fletch_v1_replica_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3493,7 +3493,7 @@ func (x *SnapshotRecord_LoopState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_LoopState.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_LoopState) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 5}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 5}
 }
 
 func (x *SnapshotRecord_LoopState) GetRound() int32 {
@@ -3556,7 +3556,7 @@ type SnapshotRecord_Quarantined struct {
 
 func (x *SnapshotRecord_Quarantined) Reset() {
 	*x = SnapshotRecord_Quarantined{}
-	mi := &file_replica_proto_msgTypes[36]
+	mi := &file_fletch_v1_replica_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3568,7 +3568,7 @@ func (x *SnapshotRecord_Quarantined) String() string {
 func (*SnapshotRecord_Quarantined) ProtoMessage() {}
 
 func (x *SnapshotRecord_Quarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[36]
+	mi := &file_fletch_v1_replica_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3581,7 +3581,7 @@ func (x *SnapshotRecord_Quarantined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Quarantined.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Quarantined) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 6}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 6}
 }
 
 func (x *SnapshotRecord_Quarantined) GetStage() int32 {
@@ -3615,7 +3615,7 @@ type SnapshotRecord_Event struct {
 
 func (x *SnapshotRecord_Event) Reset() {
 	*x = SnapshotRecord_Event{}
-	mi := &file_replica_proto_msgTypes[37]
+	mi := &file_fletch_v1_replica_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3627,7 +3627,7 @@ func (x *SnapshotRecord_Event) String() string {
 func (*SnapshotRecord_Event) ProtoMessage() {}
 
 func (x *SnapshotRecord_Event) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[37]
+	mi := &file_fletch_v1_replica_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3640,7 +3640,7 @@ func (x *SnapshotRecord_Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Event.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Event) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 7}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 7}
 }
 
 func (x *SnapshotRecord_Event) GetAtUnixNanos() int64 {
@@ -3669,7 +3669,7 @@ type SnapshotRecord_Output struct {
 
 func (x *SnapshotRecord_Output) Reset() {
 	*x = SnapshotRecord_Output{}
-	mi := &file_replica_proto_msgTypes[38]
+	mi := &file_fletch_v1_replica_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3681,7 +3681,7 @@ func (x *SnapshotRecord_Output) String() string {
 func (*SnapshotRecord_Output) ProtoMessage() {}
 
 func (x *SnapshotRecord_Output) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[38]
+	mi := &file_fletch_v1_replica_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3694,7 +3694,7 @@ func (x *SnapshotRecord_Output) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Output.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Output) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 8}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 8}
 }
 
 func (x *SnapshotRecord_Output) GetSink() int32 {
@@ -3739,7 +3739,7 @@ type SnapshotRecord_Failure struct {
 
 func (x *SnapshotRecord_Failure) Reset() {
 	*x = SnapshotRecord_Failure{}
-	mi := &file_replica_proto_msgTypes[39]
+	mi := &file_fletch_v1_replica_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3751,7 +3751,7 @@ func (x *SnapshotRecord_Failure) String() string {
 func (*SnapshotRecord_Failure) ProtoMessage() {}
 
 func (x *SnapshotRecord_Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[39]
+	mi := &file_fletch_v1_replica_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3764,7 +3764,7 @@ func (x *SnapshotRecord_Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Failure.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Failure) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 9}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 9}
 }
 
 func (x *SnapshotRecord_Failure) GetAttempt() *ReplicatedAttempt {
@@ -3831,7 +3831,7 @@ type SnapshotRecord_Stage struct {
 
 func (x *SnapshotRecord_Stage) Reset() {
 	*x = SnapshotRecord_Stage{}
-	mi := &file_replica_proto_msgTypes[40]
+	mi := &file_fletch_v1_replica_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3843,7 +3843,7 @@ func (x *SnapshotRecord_Stage) String() string {
 func (*SnapshotRecord_Stage) ProtoMessage() {}
 
 func (x *SnapshotRecord_Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[40]
+	mi := &file_fletch_v1_replica_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3856,7 +3856,7 @@ func (x *SnapshotRecord_Stage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Stage.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Stage) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 10}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 10}
 }
 
 func (x *SnapshotRecord_Stage) GetStage() *Stage {
@@ -3968,7 +3968,7 @@ type SnapshotRecord_Exchange struct {
 
 func (x *SnapshotRecord_Exchange) Reset() {
 	*x = SnapshotRecord_Exchange{}
-	mi := &file_replica_proto_msgTypes[41]
+	mi := &file_fletch_v1_replica_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3980,7 +3980,7 @@ func (x *SnapshotRecord_Exchange) String() string {
 func (*SnapshotRecord_Exchange) ProtoMessage() {}
 
 func (x *SnapshotRecord_Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[41]
+	mi := &file_fletch_v1_replica_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3993,7 +3993,7 @@ func (x *SnapshotRecord_Exchange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Exchange.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Exchange) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 11}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 11}
 }
 
 func (x *SnapshotRecord_Exchange) GetNode() int32 {
@@ -4019,7 +4019,7 @@ type SnapshotRecord_Tasks struct {
 
 func (x *SnapshotRecord_Tasks) Reset() {
 	*x = SnapshotRecord_Tasks{}
-	mi := &file_replica_proto_msgTypes[42]
+	mi := &file_fletch_v1_replica_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4031,7 +4031,7 @@ func (x *SnapshotRecord_Tasks) String() string {
 func (*SnapshotRecord_Tasks) ProtoMessage() {}
 
 func (x *SnapshotRecord_Tasks) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[42]
+	mi := &file_fletch_v1_replica_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4044,7 +4044,7 @@ func (x *SnapshotRecord_Tasks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Tasks.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Tasks) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 12}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 12}
 }
 
 func (x *SnapshotRecord_Tasks) GetTasks() []*SnapshotRecord_Task {
@@ -4075,7 +4075,7 @@ type SnapshotRecord_Task struct {
 
 func (x *SnapshotRecord_Task) Reset() {
 	*x = SnapshotRecord_Task{}
-	mi := &file_replica_proto_msgTypes[43]
+	mi := &file_fletch_v1_replica_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4087,7 +4087,7 @@ func (x *SnapshotRecord_Task) String() string {
 func (*SnapshotRecord_Task) ProtoMessage() {}
 
 func (x *SnapshotRecord_Task) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[43]
+	mi := &file_fletch_v1_replica_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4100,7 +4100,7 @@ func (x *SnapshotRecord_Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Task.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Task) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 13}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 13}
 }
 
 func (x *SnapshotRecord_Task) GetTask() *Task {
@@ -4204,7 +4204,7 @@ type SnapshotRecord_Holder struct {
 
 func (x *SnapshotRecord_Holder) Reset() {
 	*x = SnapshotRecord_Holder{}
-	mi := &file_replica_proto_msgTypes[44]
+	mi := &file_fletch_v1_replica_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4216,7 +4216,7 @@ func (x *SnapshotRecord_Holder) String() string {
 func (*SnapshotRecord_Holder) ProtoMessage() {}
 
 func (x *SnapshotRecord_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[44]
+	mi := &file_fletch_v1_replica_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4229,7 +4229,7 @@ func (x *SnapshotRecord_Holder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Holder.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Holder) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 14}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 14}
 }
 
 func (x *SnapshotRecord_Holder) GetWorker() string {
@@ -4256,7 +4256,7 @@ type SnapshotRecord_End struct {
 
 func (x *SnapshotRecord_End) Reset() {
 	*x = SnapshotRecord_End{}
-	mi := &file_replica_proto_msgTypes[45]
+	mi := &file_fletch_v1_replica_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4268,7 +4268,7 @@ func (x *SnapshotRecord_End) String() string {
 func (*SnapshotRecord_End) ProtoMessage() {}
 
 func (x *SnapshotRecord_End) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[45]
+	mi := &file_fletch_v1_replica_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4281,7 +4281,7 @@ func (x *SnapshotRecord_End) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_End.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_End) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 15}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 15}
 }
 
 func (x *SnapshotRecord_End) GetRecords() uint64 {
@@ -4291,12 +4291,11 @@ func (x *SnapshotRecord_End) GetRecords() uint64 {
 	return 0
 }
 
-var File_replica_proto protoreflect.FileDescriptor
+var File_fletch_v1_replica_proto protoreflect.FileDescriptor
 
-const file_replica_proto_rawDesc = "" +
+const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\n" +
-	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\x1a\n" +
-	"plan.proto\"=\n" +
+	"\x17fletch/v1/replica.proto\x12\tfletch.v1\x1a\x15fletch/v1/graph.proto\x1a\x14fletch/v1/plan.proto\"=\n" +
 	"\bLogEntry\x121\n" +
 	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xf1$\n" +
 	"\n" +
@@ -4657,19 +4656,19 @@ const file_replica_proto_rawDesc = "" +
 	"fletch/apib\x06proto3"
 
 var (
-	file_replica_proto_rawDescOnce sync.Once
-	file_replica_proto_rawDescData []byte
+	file_fletch_v1_replica_proto_rawDescOnce sync.Once
+	file_fletch_v1_replica_proto_rawDescData []byte
 )
 
-func file_replica_proto_rawDescGZIP() []byte {
-	file_replica_proto_rawDescOnce.Do(func() {
-		file_replica_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_replica_proto_rawDesc), len(file_replica_proto_rawDesc)))
+func file_fletch_v1_replica_proto_rawDescGZIP() []byte {
+	file_fletch_v1_replica_proto_rawDescOnce.Do(func() {
+		file_fletch_v1_replica_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_fletch_v1_replica_proto_rawDesc), len(file_fletch_v1_replica_proto_rawDesc)))
 	})
-	return file_replica_proto_rawDescData
+	return file_fletch_v1_replica_proto_rawDescData
 }
 
-var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
-var file_replica_proto_goTypes = []any{
+var file_fletch_v1_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
+var file_fletch_v1_replica_proto_goTypes = []any{
 	(*LogEntry)(nil),                   // 0: fletch.v1.LogEntry
 	(*LogCommand)(nil),                 // 1: fletch.v1.LogCommand
 	(*Token)(nil),                      // 2: fletch.v1.Token
@@ -4734,7 +4733,7 @@ var file_replica_proto_goTypes = []any{
 	(*Skew)(nil),                       // 61: fletch.v1.Skew
 	(*StageSpec)(nil),                  // 62: fletch.v1.StageSpec
 }
-var file_replica_proto_depIdxs = []int32{
+var file_fletch_v1_replica_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
 	9,  // 1: fletch.v1.LogCommand.submit:type_name -> fletch.v1.LogCommand.Submit
 	15, // 2: fletch.v1.LogCommand.plan:type_name -> fletch.v1.LogCommand.Plan
@@ -4841,14 +4840,14 @@ var file_replica_proto_depIdxs = []int32{
 	0,  // [0:99] is the sub-list for field type_name
 }
 
-func init() { file_replica_proto_init() }
-func file_replica_proto_init() {
-	if File_replica_proto != nil {
+func init() { file_fletch_v1_replica_proto_init() }
+func file_fletch_v1_replica_proto_init() {
+	if File_fletch_v1_replica_proto != nil {
 		return
 	}
-	file_graph_proto_init()
-	file_plan_proto_init()
-	file_replica_proto_msgTypes[1].OneofWrappers = []any{
+	file_fletch_v1_graph_proto_init()
+	file_fletch_v1_plan_proto_init()
+	file_fletch_v1_replica_proto_msgTypes[1].OneofWrappers = []any{
 		(*LogCommand_Submit_)(nil),
 		(*LogCommand_Plan_)(nil),
 		(*LogCommand_Commit_)(nil),
@@ -4876,7 +4875,7 @@ func file_replica_proto_init() {
 		(*LogCommand_SubmitWithPlan)(nil),
 		(*LogCommand_SetQuota_)(nil),
 	}
-	file_replica_proto_msgTypes[7].OneofWrappers = []any{
+	file_fletch_v1_replica_proto_msgTypes[7].OneofWrappers = []any{
 		(*SnapshotRecord_Head_)(nil),
 		(*SnapshotRecord_Worker_)(nil),
 		(*SnapshotRecord_Audit_)(nil),
@@ -4893,22 +4892,22 @@ func file_replica_proto_init() {
 		(*SnapshotRecord_Quota)(nil),
 		(*SnapshotRecord_End_)(nil),
 	}
-	file_replica_proto_msgTypes[8].OneofWrappers = []any{}
+	file_fletch_v1_replica_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_replica_proto_rawDesc), len(file_replica_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_replica_proto_rawDesc), len(file_fletch_v1_replica_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   48,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_replica_proto_goTypes,
-		DependencyIndexes: file_replica_proto_depIdxs,
-		MessageInfos:      file_replica_proto_msgTypes,
+		GoTypes:           file_fletch_v1_replica_proto_goTypes,
+		DependencyIndexes: file_fletch_v1_replica_proto_depIdxs,
+		MessageInfos:      file_fletch_v1_replica_proto_msgTypes,
 	}.Build()
-	File_replica_proto = out.File
-	file_replica_proto_goTypes = nil
-	file_replica_proto_depIdxs = nil
+	File_fletch_v1_replica_proto = out.File
+	file_fletch_v1_replica_proto_goTypes = nil
+	file_fletch_v1_replica_proto_depIdxs = nil
 }

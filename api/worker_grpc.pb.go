@@ -2,7 +2,7 @@
 // versions:
 // - protoc-gen-go-grpc v1.6.2
 // - protoc             (unknown)
-// source: worker.proto
+// source: fletch/v1/worker.proto
 
 package api
 
@@ -117,5 +117,5 @@ var Workers_ServiceDesc = grpc.ServiceDesc{
 			ClientStreams: true,
 		},
 	},
-	Metadata: "worker.proto",
+	Metadata: "fletch/v1/worker.proto",
 }
