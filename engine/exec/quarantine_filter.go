@@ -3,23 +3,40 @@ package exec
 import (
 	"cmp"
 	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
+
+	"github.com/zeebo/xxh3"
 
 	"fletch/engine/batch"
 	"fletch/engine/plan"
 	"fletch/fault"
+	internalplan "fletch/internal/plan"
 )
 
 // When a function fails on a record, some of the record's results may already have gone downstream and can't be recalled, so the
 // run is discarded. A separate run, the search, finds the records to quarantine. Its output is dropped, so it can continue after a
 // failure and find all failing records. The final run skips them, so its result is that of an input without them.
+//
+// A record is identified by its content, because its position may differ between runs, as after a join. But equal
+// records can fare differently: Enumerate and Sample tell them apart, and a function can tell -0 from 0. So the ID also
+// says which occurrence of the content it is. A search can't count all contents, only the watched ones. For others it
+// guesses that all equal records fail. If the next run can't confirm that, the search is repeated, and watches them.
 
-// RecordSet is a multiset of records.
+// ErrWrongGuess ends a run that may have skipped other records than those that have failed.
+var ErrWrongGuess = errors.New("only some of several equal records fail")
+
+// RecordSet is a multiset of records. It watches their contents, and possibly others.
 type RecordSet interface {
 	Len() int64
 	// Take removes one occurrence of a record, and reports whether there was one.
 	Take(plan.RecordID) (bool, error)
+	// Watches reports whether any content is watched.
+	Watches() bool
+	// Count counts a record, and returns how many have had its content so far, or 0 if that is not watched.
+	Count(content plan.RecordID) (uint32, error)
 }
 
 // SearchIsOver reports whether the run is a search that has found more records than the job may quarantine.
@@ -39,7 +56,7 @@ func filterQuarantined(t *Task, typ *Type, out Stream) Stream {
 		if s.current = one; t.Search != nil {
 			return s.search()
 		}
-		return s.skips() || s.out(one)
+		return s.skips() || s.pass()
 	})}
 }
 
@@ -50,19 +67,50 @@ type quarantineFilter struct {
 	out     func(Vector) bool
 	current Vector // one record
 
-	number  int64 // of records so far
-	scratch []byte
+	number     int64  // of records so far
+	occurrence uint32 // of the current record's content; zero unless that is watched
+	scratch    []byte
 }
 
 // skips reports whether the current record is quarantined.
 func (s *quarantineFilter) skips() bool {
 	s.number++
-	return s.task.HasQuarantined() && s.task.Skips(s.id())
+	t := s.task
+	if t.Quarantined == nil || !t.Quarantined.Watches() {
+		return false
+	}
+	content := s.content()
+	n, err := t.Quarantined.Count(content)
+	t.AbortOn(err)
+	s.occurrence = n
+	return n > 0 && (t.Skips(internalplan.Occurrence(content, n)) || t.Skips(content))
 }
 
-func (s *quarantineFilter) id() plan.RecordID {
-	s.scratch = s.keyer.Append(s.scratch[:0], s.current.First)
-	return IDOf(s.scratch)
+// content returns the ID of any record that equals the current one. It includes the partition, because each pass may
+// stop reading the earlier partitions at another place, and so count other records there.
+func (s *quarantineFilter) content() plan.RecordID {
+	s.scratch = binary.LittleEndian.AppendUint32(s.scratch[:0], uint32(s.task.Ordinal))
+	s.scratch = s.keyer.Append(s.scratch, s.current.First)
+	return internalplan.Occurrence(xxh3.Hash128(s.scratch).Bytes(), 0)
+}
+
+// pass feeds out with the current record, in a run that is no search.
+func (s *quarantineFilter) pass() bool {
+	t := s.task
+	if t.VerifiesGuess && s.occurrence > 0 {
+		t.AbortOn(ErrWrongGuess)
+	}
+	more := s.out(s.current)
+	// A wrong guess shifts a sample, so a Limit may end the run before the record that has failed.
+	if t.VerifiesGuess && !more && slices.ContainsFunc(t.stage.Nodes, t.program.usesPositions) {
+		t.AbortOn(ErrWrongGuess)
+	}
+	return more
+}
+
+// usesPositions reports whether a node is a narrow operator whose results depend on the positions of its records.
+func (p Program) usesPositions(node int) bool {
+	return p[node].Kind == plan.Narrow && p[node].Order == plan.UsesOrder
 }
 
 // IDOf returns the identity of a record from its bytes.
@@ -158,7 +206,8 @@ func OfRecord(err error) *OperatorError {
 // found adds the current record to the failing ones.
 func (s *quarantineFilter) found(failure *OperatorError) {
 	t := s.task
-	f := NewFailedRecord(s.id(), failure, s.typ.shown(s.current.First))
+	t.Search.Guessed = t.Search.Guessed || s.occurrence == 0
+	f := NewFailedRecord(internalplan.Occurrence(s.content(), s.occurrence), failure, s.typ.shown(s.current.First))
 	if failure.Position == "" { // the operator had collected the record, or the source did not have it
 		failure.Position = cmp.Or(t.position(), fmt.Sprintf("%d of partition %d", s.number-1, t.Ordinal))
 	}

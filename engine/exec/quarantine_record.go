@@ -46,6 +46,8 @@ type Failures struct {
 	Count int
 	First []error                   // of up to shownFailed records
 	Keep  func(*FailedRecord) error // gets each record; may be nil
+	// Guessed is set if an ID does not say which of the records with its content has failed.
+	Guessed bool
 }
 
 func (s *Failures) add(f *FailedRecord) error {

@@ -94,6 +94,9 @@ type Task struct {
 	Progress *Progress
 	// Quarantined is how many occurrences of each record to skip in the input. Skipping one decrements its count. It may be nil.
 	Quarantined RecordSet
+	// VerifiesGuess makes the run end with ErrWrongGuess unless it skips all records with a watched content. A search
+	// ignores it.
+	VerifiesGuess bool
 	// Search makes the run a search for records on which functions fail. It is nil for other runs.
 	Search *Failures
 	// Rejected are the records that the run has left out before they had any effect, except those in Quarantined.

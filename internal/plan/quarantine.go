@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"encoding/binary"
 	"fmt"
 	"strconv"
 	"strings"
@@ -42,8 +43,15 @@ func MaxFailed(records int, share float64) (int, error) {
 	return 0, fmt.Errorf("the job may quarantine a share of %v: use 0 to 1", share)
 }
 
-// RecordID identifies a record by its content, independently of its position. Equal records have equal IDs.
+// RecordID identifies a record by its content, independently of its position. Equal records have equal IDs,
+// unless Occurrence tells them apart.
 type RecordID [16]byte
+
+// Occurrence returns the ID of the nth of the records with one content, from 1 on. Zero stands for any of them.
+func Occurrence(content RecordID, n uint32) RecordID {
+	binary.LittleEndian.PutUint32(content[12:], n)
+	return content
+}
 
 // Quarantine lists the records that a task skipped because the job's functions fail on them or its source can't read them.
 type Quarantine struct {

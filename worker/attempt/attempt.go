@@ -81,7 +81,7 @@ func (j *Job) Run(ctx context.Context, c *coro.Coroutine, spec Spec, done func(p
 	defer func() {
 		leaveResources()
 		j.leave(spec.Task.Stage)
-		a.found.list.stored.close()
+		a.found.close()
 		done(a.result, a.err)
 	}()
 	a.found.forgetFailures(j.TempDir)
@@ -121,15 +121,19 @@ func (a *attempt) run() {
 			a.err = fault.WithClass(fault.Permanent, a.err) // a search or another attempt would repeat the calls
 			return
 		}
-		if failure == nil || a.maxFailed == 0 && failure.Record != "" {
+		wrongGuess := errors.Is(a.err, exec.ErrWrongGuess)
+		if !wrongGuess && (failure == nil || a.maxFailed == 0 && failure.Record != "") {
 			return
+		}
+		if a.found.mayRetract() { // a wrong guess can also make another record fail
+			a.found.retract(a.job.TempDir)
 		}
 		failed, search, before := a.err, &a.found.Failures, a.found.Count
 		a.runOnce(a.newRun(search))
 		switch {
 		case a.err != nil && (fault.ClassOf(a.err) != fault.User || exec.DamageOf(a.err) != nil): // the search did not finish
 			return
-		case search.Count == before: // no single record causes the failure, or it was temporary
+		case search.Count == before && !wrongGuess: // no single record causes the failure, or it was temporary
 			a.err = failed
 			return
 		case a.maxFailed == 0:

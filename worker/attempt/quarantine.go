@@ -24,12 +24,35 @@ type findings struct {
 	exec.Failures // of functions
 	list          failedList
 	damage        map[int]*exec.Damage // by the index of the file in the split; nil until the files were inspected
+
+	retracted      []failedList // of the searches whose guesses were not confirmed; later runs watch these contents
+	retractedCount int64        // of their records
+}
+
+// maxRetractions ends the searches for records that differ in each run. Others need one retraction, or two with a pool.
+const maxRetractions = 3
+
+// mayRetract reports whether the failures rest on a guess that another search can replace: see exec.ErrWrongGuess.
+func (f *findings) mayRetract() bool { return f.Guessed && len(f.retracted) < maxRetractions }
+
+// retract makes the next search find the failures again, and tell them from equal records.
+func (f *findings) retract(dir string) {
+	f.retracted, f.list = append(f.retracted, f.list), failedList{}
+	f.retractedCount += int64(f.Count)
+	f.forgetFailures(dir)
 }
 
 // forgetFailures empties the list.
 func (f *findings) forgetFailures(dir string) {
 	f.list.stored.close()
 	f.Failures, f.list = exec.Failures{Keep: f.list.add}, failedList{stored: scratch{dir: dir}}
+}
+
+func (f *findings) close() {
+	f.list.stored.close()
+	for i := range f.retracted {
+		f.retracted[i].stored.close()
+	}
 }
 
 // block runs f, which may block. Unlike exec.Task.Do, it waits for f even if the attempt is cancelled, so f may use the run's state.
@@ -49,7 +72,8 @@ func (r *run) openQuarantine() error {
 	for _, p := range r.orders.Skip {
 		n += p.Rows
 	}
-	if err := r.skip.reserve(r.job.TempDir, n); err != nil || n == 0 {
+	t.VerifiesGuess = r.found.mayRetract()
+	if err := r.skip.reserve(r.job.TempDir, n, r.found.retractedCount); err != nil || n+r.found.retractedCount == 0 {
 		return err
 	}
 	return r.block(func() error {
@@ -63,12 +87,17 @@ func (r *run) openQuarantine() error {
 				return err
 			}
 		}
+		for i := range r.found.retracted {
+			if err := r.found.retracted[i].each(t, func(e entry) error { return r.skip.watch(e.id()) }); err != nil {
+				return err
+			}
+		}
 		return r.found.list.each(t, func(e entry) error { return r.skip.add(e.id()) })
 	})
 }
 
 func (r *run) closeQuarantine() {
-	r.skip.table.close()
+	r.skip.close()
 	r.rejected.stored.close()
 }
 

@@ -50,7 +50,7 @@ type run struct {
 
 	found    *findings
 	inspects bool // it only looks for damaged files
-	skip     recordSet
+	skip     skipList
 	rejected failedList
 }
 
