@@ -108,7 +108,7 @@ linters:
         operators:
           list-mode: lax
           files: ["${config-path}/engine/internal/operator/**", "!$test"]
-          allow: [fletch/internal/subprocess, fletch/internal/backoff, fletch/internal/ratelimit, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/internal/plan$, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/exec, fletch/engine/internal/operator]
+          allow: [fletch/internal/subprocess, fletch/internal/backoff, fletch/internal/ratelimit, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/internal/plan$, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/internal/field, fletch/engine/exec, fletch/engine/internal/operator]
           deny:
             - { pkg: fletch, desc: "operators are built on exec and what is below it; package engine declares them" }
         optest:

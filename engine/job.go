@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -32,6 +33,7 @@ type Job struct {
 	errs      []error
 	running   atomic.Int64 // see exec.Operator
 	resources exec.Resources
+	naming    sync.Mutex // see check.Naming
 
 	declare  func(args []string) (*Job, error) // has made the job; nil unless Declare has called it
 	args     []string

@@ -135,8 +135,9 @@ type inputs struct {
 	keyed bool  // the records are KVs, and so are the results
 	wrong error // why there are no keys
 
-	residual  func(left, right unsafe.Pointer) bool // see join.Operator
-	signature string                                // of its fields
+	on        func(left, right unsafe.Pointer) Match // nil for KVs
+	residual  func(left, right unsafe.Pointer) bool  // see join.Operator
+	signature string                                 // of its fields
 }
 
 func pairsOf(left, right dataset, leftKV, rightKV reflect.Type) inputs {
@@ -155,14 +156,26 @@ func (in inputs) join(name string, kind joinKind, typ reflect.Type, result func(
 	}
 	j := &join.Operator{Node: out.node, In: sides, Out: out.typ, Result: result, Keyed: in.keyed, Pairs: kind.pairs, Matched: kind.matched, Alone: kind.alone}
 	j.RightFromSource, j.Residual = in.sides[1].fromSource(), in.residual
-	op := out.withOptions(field.Signature(in.sides[0].key...) + field.Signature(in.sides[1].key...) + in.signature).op()
+	op := out.withOptions(in.fields()).op()
 	op.Join, op.Probe, op.Lookup, op.Filtered = j.Run, j.Probe, j.Lookups(), j.Filtered()
 	for side, exchange := range op.Inputs {
 		out.job.ops[exchange].Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
 			return j.Scatter(t, side, port, partitions)
 		}
 	}
+	if in.on != nil {
+		naming := in.naming(out)
+		j.Inspect = naming.Pairs
+		for side, exchange := range op.Inputs {
+			out.job.ops[exchange].Inspect = naming.Input(side)
+		}
+	}
 	return out
+}
+
+// fields identifies the fields that a join compares.
+func (in inputs) fields() string {
+	return field.Signature(in.sides[0].key...) + field.Signature(in.sides[1].key...) + in.signature
 }
 
 // fromSource reports whether the records come from a source, without a shuffle or a side input in between.

@@ -34,7 +34,7 @@ func Equal[K any](left, right *K) Match {
 //
 // As in SQL's ON, it decides what counts as a match, so an outer join keeps a record for which it is never true. It is false if a field is the
 // value inside an empty Optional. The function may be called for each pair of records with equal keys.
-// The function must use only its parameters: the pointers around it are placeholders.
+// The function must use only its parameters: the pointers around it are placeholders. local.Config.Check tests that.
 func If[L, R any](left *L, right *R, test func(L, R) bool) Match {
 	untyped := func(l, r unsafe.Pointer) bool { return test(*(*L)(l), *(*R)(r)) }
 	return Match{[]term{{[2]field.Pointer{field.To(left), field.To(right)}, untyped, given(test != nil)}}}
@@ -46,17 +46,17 @@ func (m Match) And(other Match) Match { return Match{slices.Concat(m.terms, othe
 //go:noinline
 func matching[L, R any](left Dataset[L], right Dataset[R], on func(*L, *R) Match, hasResult bool) inputs {
 	in := inputs{sides: [2]input{{dataset: left.d, records: reflect.TypeFor[L]()}, {dataset: right.d, records: reflect.TypeFor[R]()}}}
-	in.findKeys(on != nil && hasResult, func(l, r unsafe.Pointer) Match { return on((*L)(l), (*R)(r)) })
+	in.on = func(l, r unsafe.Pointer) Match { return on((*L)(l), (*R)(r)) }
+	if in.wrong = given(on != nil && hasResult); in.wrong == nil {
+		in.findKeys([2]field.Record{field.New(in.sides[0].records), field.New(in.sides[1].records)})
+	}
 	return in
 }
 
-// findKeys sets the keys of both inputs to the fields that on names, or sets in.wrong.
-func (in *inputs) findKeys(isGiven bool, on func(l, r unsafe.Pointer) Match) {
-	recs := [2]field.Record{field.New(in.sides[0].records), field.New(in.sides[1].records)}
+// findKeys sets the keys of both inputs to the fields that in.on names in two placeholders, or sets in.wrong.
+func (in *inputs) findKeys(recs [2]field.Record) {
 	var m Match
-	if in.wrong = given(isGiven); isGiven {
-		in.wrong = field.Describe(func() { m = on(recs[0].Address, recs[1].Address) }, recs[:]...)
-	}
+	in.wrong = field.Describe(func() { m = in.on(recs[0].Address, recs[1].Address) }, recs[:]...)
 	if len(m.terms) == 0 {
 		in.wrong = cmp.Or(in.wrong, errors.New("the condition is empty: return engine.Equal of two fields"))
 	}

@@ -22,26 +22,44 @@ import (
 //	})
 //
 // The function only names fields. It is called once, with placeholders, and must name each field of the result. To aggregate a computed
-// value, Map the records first. Package agg has the aggregates.
+// value, Map the records first. Package agg has the aggregates. local.Config.Check calls the function again, to test
+// that it reads no placeholder.
 func Summarize[T, R any](in Dataset[T], columns func(in *T, result *R) agg.Columns, opts ...Option) Dataset[R] {
 	describe := func(in, result unsafe.Pointer) agg.Columns { return columns((*T)(in), (*R)(result)) }
 	return Dataset[R]{d: in.d.summarize(reflect.TypeFor[T](), reflect.TypeFor[R](), columns != nil, describe, opts)}
 }
 
-func (in dataset) summarize(records, result reflect.Type, isGiven bool, describe func(in, result unsafe.Pointer) agg.Columns, opts []Option) dataset {
-	from, to := field.New(records), field.New(result)
+// columnsFunc is the function of a Summarize of any types.
+type columnsFunc func(in, result unsafe.Pointer) agg.Columns
+
+// summary calls the function with placeholders.
+func (f columnsFunc) summary(from, to field.Record) (*fold.Summary, error) {
 	var columns agg.Columns
+	if err := field.Describe(func() { columns = f(from.Address, to.Address) }, from, to); err != nil {
+		return nil, err
+	}
+	return fold.NewSummary(from, to, columns)
+}
+
+func (in dataset) summarize(records, result reflect.Type, isGiven bool, describe columnsFunc, opts []Option) dataset {
 	var s *fold.Summary
 	err := given(isGiven)
 	if err == nil {
-		err = field.Describe(func() { columns = describe(from.Address, to.Address) }, from, to)
-	}
-	if err == nil {
-		s, err = fold.NewSummary(from, to, columns)
+		s, err = describe.summary(field.New(records), field.New(result))
 	}
 	if err != nil || in.typ == nil {
 		return in.aggregate(aggregation{op: "Summarize", wrong: err, acc: noValue.Type, out: result}, new(aggregate.Keyed), nil)
 	}
+	first := len(in.job.ops) // of the new operators, so it reads the input
+	out := in.addSummary(s, result, opts)
+	if out.typ != nil {
+		in.job.ops[first].Inspect = describe.naming(in, out).Input(0)
+	}
+	return out
+}
+
+// addSummary adds all operators of a summary.
+func (in dataset) addSummary(s *fold.Summary, result reflect.Type, opts []Option) dataset {
 	if s.Conditions != nil {
 		if in = in.flagged(s.Conditions); in.typ == nil {
 			return in
@@ -55,16 +73,21 @@ func (in dataset) summarize(records, result reflect.Type, isGiven bool, describe
 
 // flagged returns the records, each followed by the results of the conditions.
 func (in dataset) flagged(conditions []fold.Condition) dataset {
-	types := append([]reflect.Type{in.typ.Type}, slices.Repeat([]reflect.Type{reflect.TypeFor[bool]()}, len(conditions))...)
-	typ := fold.StructOf(types...)
-	return in.mapTo("Summarize.if", typ, exec.MappingRows(in.typ, typ.Size(), func(out, rec unsafe.Pointer) {
-		in.typ.Copy(out, rec)
-		flags := unsafe.Slice((*bool)(unsafe.Add(out, in.typ.Size)), len(conditions))
+	typ, flag := flagging(in.typ, conditions)
+	return in.mapTo("Summarize.if", typ, exec.MappingRows(in.typ, typ.Size(), flag), true)
+}
+
+// flagging returns the type of flagged records, and the function that makes one.
+func flagging(in *exec.Type, conditions []fold.Condition) (reflect.Type, func(out, rec unsafe.Pointer)) {
+	types := append([]reflect.Type{in.Type}, slices.Repeat([]reflect.Type{reflect.TypeFor[bool]()}, len(conditions))...)
+	return fold.StructOf(types...), func(out, rec unsafe.Pointer) {
+		in.Copy(out, rec)
+		flags := unsafe.Slice((*bool)(unsafe.Add(out, in.Size)), len(conditions))
 		for i := range conditions {
 			c := &conditions[i]
 			flags[i] = keyed.Present(out, c.Valid) && c.Test(unsafe.Add(rec, c.Offset))
 		}
-	}), true)
+	}
 }
 
 // summary adds the operators of a summary without grouping sets.

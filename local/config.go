@@ -72,7 +72,8 @@ type Config struct {
 	Adopt bool
 	// Check finds bugs that may stay hidden on small inputs: functions that modify shared slices, such as those of a record that two
 	// operators read; functions of Map, KeyBy, Filter and FlatMap that return a different result when they are called again for the same
-	// record; and folds, such as agg.Fold, whose results depend on which task folds which values. The job then fails, and the error
+	// record; folds, such as agg.Fold, whose results depend on which task folds which values; and functions of joins
+	// and Summarize that read their placeholders instead of only naming fields. The job then fails, and the error
 	// names the operator. Check makes a job many times slower, so it is meant for tests.
 	Check bool
 	// Journal is the path of a file that gets one line for each event of the job and each log message. It is replaced if it exists. fletch
@@ -164,7 +165,7 @@ var Settings = []Setting{
 		on(func(c *Config) *bool { return &c.KeepCheckpoints })},
 	{"FLETCH_ADOPT", "adopt", true, "with OnlyNewFiles or OnlyNewRows: count what the job would refuse as read, and skip it",
 		on(func(c *Config) *bool { return &c.Adopt })},
-	{"FLETCH_CHECK", "check", true, "fail if a function changes what others read, or returns something else when it is called again; slow",
+	{"FLETCH_CHECK", "check", true, "fail if a function changes what others read, reads a placeholder, or is nondeterministic; slow",
 		on(func(c *Config) *bool { return &c.Check })},
 	{"FLETCH_JOURNAL", "journal", false, "write what happens to the job to `FILE`, which fletch job report reads",
 		func(c *Config, value string) error { c.Journal = value; return nil }},

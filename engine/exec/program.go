@@ -4,6 +4,7 @@ import (
 	"io"
 	"slices"
 	"sync/atomic"
+	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -55,6 +56,8 @@ type Operator struct {
 	Write func(t *Task, port Port, partitions int) Stream
 	// Check returns the stream that passes the records of a node to out, the stream of the node reader, in a checked run.
 	Check func(t *Task, node, reader int, out Stream) Stream
+	// Inspect returns a function that a checked run calls with each record before the operator gets it. It may be nil.
+	Inspect func(t *Task) func(rec unsafe.Pointer)
 }
 
 // Program is a job's graph in executable form: Program[i] is node i.

@@ -7,11 +7,9 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
-	"time"
 	"unsafe"
 
 	"fletch/engine/batch"
-	"fletch/engine/batch/decimal"
 	"fletch/internal/convert"
 )
 
@@ -44,38 +42,7 @@ func Signature(fields ...batch.KeyField) string {
 type Record Pointer
 
 // New returns a record of a type.
-func New(t reflect.Type) Record {
-	v := reflect.New(t)
-	fill(v.Elem())
-	return Record{v.UnsafePointer(), t}
-}
-
-// fill stores values that most computations change, such as trimming and rounding, so that Describe notices an assignment.
-func fill(v reflect.Value) {
-	switch {
-	case v.Type() == reflect.TypeFor[time.Time]() && v.CanSet():
-		v.Set(reflect.ValueOf(time.Date(2001, 2, 3, 4, 5, 6, 7, time.FixedZone("", 60))))
-	case decimal.Is(v.Type()):
-		*(*int64)(v.Addr().UnsafePointer()) = 11706257
-	case v.Kind() == reflect.Array:
-		for i := range v.Len() {
-			fill(v.Index(i))
-		}
-	case v.Kind() == reflect.Struct:
-		for _, f := range v.Fields() {
-			fill(f)
-		}
-	case !v.CanSet():
-	case v.Kind() == reflect.String:
-		v.SetString(" A placeholder/1.é ")
-	case v.CanInt():
-		v.SetInt(-117)
-	case v.CanUint():
-		v.SetUint(117)
-	case v.CanFloat():
-		v.SetFloat(-117.0625)
-	}
-}
+func New(t reflect.Type) Record { return filled(t, func() *values { return &usual }) }
 
 func (r Record) bytes() []byte { return unsafe.Slice((*byte)(r.Address), r.Type.Size()) }
 

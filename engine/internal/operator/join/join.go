@@ -24,6 +24,8 @@ type Operator struct {
 	Result func(out, left, right unsafe.Pointer)
 	// Residual is a further condition without which two records with equal keys don't match. It may be nil.
 	Residual func(left, right unsafe.Pointer) bool
+	// Inspect returns a function that a checked run calls with each pair before Residual. It may be nil.
+	Inspect func(t *exec.Task) func(left, right unsafe.Pointer)
 	// Keyed is set if results begin with their key. Equal keys may differ, such as 0 and -0, so that of a pair is normalised.
 	Keyed bool
 	// RightFromSource is set if each task gets the same right records in every run, in the same order.

@@ -24,6 +24,8 @@ type prober struct {
 	matched []bool          // by group, or with a residual condition by row; nil if no result depends on it
 	pending int             // how many of these have no match so far
 
+	residual func(left, right unsafe.Pointer) bool // see Operator.residualOf
+
 	unfiltered int // how many more vectors skip the sets, because these have dropped few records
 
 	decoders []*batch.RowDecoder // of batches
@@ -50,7 +52,7 @@ func (j *Operator) newProber(t *exec.Task, table *joinTable, out *exec.Output) (
 		p.hashed = *table.table
 	}
 	if j.Residual != nil {
-		p.pending = len(table.group)
+		p.residual, p.pending = j.residualOf(t), len(table.group)
 	}
 	if j.marks(table.side) {
 		p.matched = make([]bool, p.pending)

@@ -6,6 +6,18 @@ import (
 	"fletch/engine/exec"
 )
 
+// residualOf returns the residual condition as a task calls it.
+func (j *Operator) residualOf(t *exec.Task) func(left, right unsafe.Pointer) bool {
+	if !t.Check || j.Inspect == nil {
+		return j.Residual
+	}
+	inspect := j.Inspect(t)
+	return func(left, right unsafe.Pointer) bool {
+		inspect(left, right)
+		return j.Residual(left, right)
+	}
+}
+
 // probeResidual is the rest of probe for a join with a residual condition. The keys of n records are in the table.
 func (p *prober) probeResidual(v exec.Vector, n int) bool {
 	if p.starts == nil {
@@ -41,7 +53,7 @@ func (p *prober) matchRows(streamed unsafe.Pointer, origin int32, rows []uint32)
 		if p.side == leftSide {
 			left, right = held, streamed
 		}
-		if p.task.SetRow(int(origin)); !p.join.Residual(left, right) {
+		if p.task.SetRow(int(origin)); !p.residual(left, right) {
 			continue
 		}
 		if found = true; p.matched != nil && !p.matched[row] {
