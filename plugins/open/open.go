@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"os"
 	"plugin"
 	"runtime"
 	"runtime/debug"
@@ -28,7 +29,7 @@ func Open(path string, args []string) (job func(args []string) (*engine.Job, err
 	if this, err := plugins.ThisBuild(); err == nil && this.Settings["CGO_ENABLED"] != "1" {
 		return nil, fault.WithClass(fault.Permanent, plugins.ErrNoCgo)
 	}
-	p, err := load(path)
+	p, err := loadWithDuplicates(path)
 	if err != nil {
 		return nil, err
 	}
@@ -46,6 +47,16 @@ func Open(path string, args []string) (job func(args []string) (*engine.Job, err
 
 func userf(format string, args ...any) error {
 	return fault.WithClass(fault.User, fmt.Errorf(format, args...))
+}
+
+// loadWithDuplicates lets the plugin register protobuf names that this program has too, as a job does that generates
+// its own code for one of gRPC's or Google's files. As a separate program, the job has no such conflict.
+func loadWithDuplicates(path string) (*plugin.Plugin, error) {
+	const policy = "GOLANG_PROTOBUF_REGISTRATION_CONFLICT"
+	if _, chosen := os.LookupEnv(policy); !chosen && os.Setenv(policy, "warn") == nil {
+		defer os.Unsetenv(policy) //nolint:errcheck // it never fails on Linux
+	}
+	return load(path)
 }
 
 // errExited means that the initialisation ended its goroutine.
