@@ -35,8 +35,8 @@ master:
     # Default: the cluster's default class.
     className: ""
   # Let the leader annotate the workers' pods, so that scaling down removes those first that hold nothing. The masters may then patch all
-  # pods of the namespace.
-  podDeletionCost: true
+  # pods of the namespace. Default: false, but an upgrade keeps what is installed.
+  podDeletionCost: null
   # Flags of fletch master, without the dashes.
   settings:
     election-timeout: 1s

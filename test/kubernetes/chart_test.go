@@ -107,6 +107,21 @@ func TestChartObjects(t *testing.T) {
 	}
 }
 
+func TestChartPatchesPodsOnlyIfAsked(t *testing.T) {
+	for values, want := range map[string]bool{
+		"":                                  false,
+		"--is-upgrade":                      false,
+		"--set master.podDeletionCost=true": true,
+	} {
+		objects := run(t, template+" --show-only templates/master.yaml %s", values)
+		for _, part := range []string{"resources: [pods]", "FLETCH_WORKER_PODS", "automountServiceAccountToken: true"} {
+			if got := strings.Contains(objects, part); got != want {
+				t.Errorf("with %q, the masters have %q: %t", values, part, got)
+			}
+		}
+	}
+}
+
 func TestChartErrors(t *testing.T) {
 	for _, c := range []struct{ values, want string }{
 		{"image.repository=", "set image.repository"},

@@ -61,7 +61,7 @@ func rights(t *testing.T) {
 	if _, err := try("kubectl exec deployment/fletch-worker -- fletch token create bob --role admin"); err == nil || !strings.Contains(err.Error(), "it is a worker credential") {
 		t.Errorf("a worker asks for a token: %v", err)
 	}
-	for question, want := range map[string]string{"master patch pods": "yes", "master get secrets": "no", "worker patch pods": "no"} {
+	for question, want := range map[string]string{"master patch pods": "no", "master get secrets": "no", "worker patch pods": "no"} {
 		if got, _ := try("kubectl auth can-i --as system:serviceaccount:default:fletch-%s", question); got != want {
 			t.Errorf("may a %s: %q", question, got)
 		}
@@ -93,6 +93,10 @@ func (r *release) deleteWorker(t *testing.T) {
 // shrink scales down to one worker while a job runs. The worker with the blocks must stay.
 func (r *release) shrink(t *testing.T) {
 	const holders = `kubectl get pods -o jsonpath={.items[?(@.metadata.annotations.controller\.kubernetes\.io/pod-deletion-cost=="2")].metadata.name}`
+	upgrade(t, "master.podDeletionCost=true")
+	// An upgrade without the value keeps the right.
+	run(t, "helm upgrade fletch %s --values testdata/values.yaml --set worker.replicas=3 --wait", chart)
+	awaitWorkers(t, 3)
 	harness.Eventually(t, "no pod is marked as a holder", func() bool { return run(t, holders) == "" })
 	j := r.hold(t)
 	harness.Eventually(t, "one pod is marked as a holder", func() bool { return len(strings.Fields(run(t, holders))) == 1 })

@@ -46,6 +46,16 @@ namespace: {{ (last .).Release.Namespace | quote }}
 {{ if or .Values.metrics.enabled .Values.metrics.serviceMonitor.enabled (include "fletch.kinds" .) }}true{{ end }}
 {{- end }}
 
+{{/* Not empty if the masters may patch pods. Installed masters have a token only for that purpose. */}}
+{{- define "fletch.patchesPods" -}}
+{{- $on := .Values.master.podDeletionCost -}}
+{{- if kindIs "invalid" $on -}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (print (include "fletch.name" .) "-master") -}}
+{{- $on = dig "spec" "template" "spec" "automountServiceAccountToken" false $installed -}}
+{{- end -}}
+{{ if $on }}true{{ end }}
+{{- end }}
+
 {{/* The fields that the pods of both daemons have. Takes the values of the daemon, its component, and the root. */}}
 {{- define "fletch.pod" -}}
 {{- $own := first . }}{{ $selector := include "fletch.selector" (rest .) | fromJson }}{{ $ := last . -}}

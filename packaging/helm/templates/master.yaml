@@ -1,5 +1,6 @@
 {{- $name := print (include "fletch.name" .) "-master" }}
 {{- $own := .Values.master }}
+{{- $patchesPods := include "fletch.patchesPods" . }}
 {{- include "fletch.checkSettings" (list $own.settings "master" "master" .) }}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "metadata" "annotations" "fletch/masters" $own.replicas }}
 {{- if ne (int $installed) (int $own.replicas) }}
@@ -20,7 +21,7 @@ spec:
     spec:
       {{- include "fletch.pod" (list $own "master" .) | nindent 6 }}
       serviceAccountName: {{ $name }}
-      automountServiceAccountToken: {{ $own.podDeletionCost | default false }}
+      automountServiceAccountToken: {{ $patchesPods | default false }}
       {{- if not $own.affinity }}
       affinity:
         podAntiAffinity:
@@ -47,7 +48,7 @@ spec:
             {{- with include "fletch.kinds" . }}
             - {name: FLETCH_WORKER_KINDS, value: {{ quote . }}}
             {{- end }}
-            {{- if $own.podDeletionCost }}
+            {{- if $patchesPods }}
             - {name: FLETCH_WORKER_PODS, value: {{ include "fletch.name" . }}-worker-}
             {{- end }}
             {{- with $own.env }}{{ toYaml . | nindent 12 }}{{ end }}
@@ -80,7 +81,7 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata: {{- include "fletch.metadata" (list $name "master" dict $) | nindent 2 }}
-{{- if $own.podDeletionCost }}
+{{- if $patchesPods }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
