@@ -675,10 +675,11 @@ type Worker struct {
 	DiskFreeBytes int64                  `protobuf:"varint,18,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
 	Landlock      uint32                 `protobuf:"varint,19,opt,name=landlock,proto3" json:"landlock,omitempty"` // the version of Landlock if jobs are confined with it; zero for namespaces
 	// Since 1.9, as in Hello:
-	Labels        []string `protobuf:"bytes,20,rep,name=labels,proto3" json:"labels,omitempty"`
-	Dedicated     bool     `protobuf:"varint,21,opt,name=dedicated,proto3" json:"dedicated,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Labels            []string `protobuf:"bytes,20,rep,name=labels,proto3" json:"labels,omitempty"`
+	Dedicated         bool     `protobuf:"varint,21,opt,name=dedicated,proto3" json:"dedicated,omitempty"`
+	UnconfinedSecrets bool     `protobuf:"varint,22,opt,name=unconfined_secrets,json=unconfinedSecrets,proto3" json:"unconfined_secrets,omitempty"` // since 1.10, as in Hello
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Worker) Reset() {
@@ -854,6 +855,13 @@ func (x *Worker) GetLabels() []string {
 func (x *Worker) GetDedicated() bool {
 	if x != nil {
 		return x.Dedicated
+	}
+	return false
+}
+
+func (x *Worker) GetUnconfinedSecrets() bool {
+	if x != nil {
+		return x.UnconfinedSecrets
 	}
 	return false
 }
@@ -3631,7 +3639,7 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
 	"\x03pid\x18\x03 \x01(\x03R\x03pid\x12\x16\n" +
 	"\x06leader\x18\x04 \x01(\bR\x06leader\x12\x1c\n" +
-	"\treachable\x18\x05 \x01(\bR\treachable\"\xc6\x04\n" +
+	"\treachable\x18\x05 \x01(\bR\treachable\"\xf5\x04\n" +
 	"\x06Worker\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
@@ -3657,7 +3665,8 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\x0fdisk_free_bytes\x18\x12 \x01(\x03R\rdiskFreeBytes\x12\x1a\n" +
 	"\blandlock\x18\x13 \x01(\rR\blandlock\x12\x16\n" +
 	"\x06labels\x18\x14 \x03(\tR\x06labels\x12\x1c\n" +
-	"\tdedicated\x18\x15 \x01(\bR\tdedicated\"A\n" +
+	"\tdedicated\x18\x15 \x01(\bR\tdedicated\x12-\n" +
+	"\x12unconfined_secrets\x18\x16 \x01(\bR\x11unconfinedSecrets\"A\n" +
 	"\x11HavePluginRequest\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x14\n" +
 	"\x05local\x18\x02 \x01(\bR\x05local\"9\n" +

@@ -60,6 +60,8 @@ type Worker struct {
 	// Labels are what the worker offers to tasks. If it is Dedicated, it runs only tasks that ask for a label.
 	Labels    Labels `json:"labels,omitempty"`
 	Dedicated bool   `json:"dedicated,omitempty"`
+	// UnconfinedSecrets says that the worker runs jobs with secrets even if it is not Confined.
+	UnconfinedSecrets bool `json:"unconfined_secrets,omitempty"`
 }
 
 // Labels are sorted and separated by commas, such as "a100,gpu". They are not a slice, so that a Worker can be compared.
@@ -209,7 +211,8 @@ func statusOf(m *api.StatusReply) (s Status, err error) {
 			ID: x.GetId(), Address: x.GetAddress(), PID: int(x.GetPid()), Epoch: x.GetEpoch(), Slots: int(x.GetSlots()),
 			Running: int(x.GetRunning()), MemoryBytes: x.GetMemoryBytes(), Version: x.GetVersion(), HeardSeconds: x.GetHeardSeconds(), State: x.GetState(), Build: x.GetBuild(), Reason: x.GetReason(),
 			Confined: x.GetConfined(), Unconfined: x.GetUnconfined(), Landlock: int(x.GetLandlock()), Limited: x.GetLimited(),
-			ResidentBytes: x.GetResidentBytes(), DiskBytes: x.GetDiskBytes(), DiskFreeBytes: x.GetDiskFreeBytes(), Labels: Labels(strings.Join(x.GetLabels(), ",")), Dedicated: x.GetDedicated(),
+			UnconfinedSecrets: x.GetUnconfinedSecrets(),
+			ResidentBytes:     x.GetResidentBytes(), DiskBytes: x.GetDiskBytes(), DiskFreeBytes: x.GetDiskFreeBytes(), Labels: Labels(strings.Join(x.GetLabels(), ",")), Dedicated: x.GetDedicated(),
 		})
 	}
 	s.Jobs, err = jobsOf(m.GetJobs())

@@ -77,6 +77,8 @@ type (
 		DiskFreeBytes int64    `json:"disk_free_bytes"`
 		Labels        []string `json:"labels,omitempty"`
 		Dedicated     bool     `json:"dedicated,omitempty"`
+
+		UnconfinedSecrets bool `json:"unconfined_secrets,omitempty"`
 	}
 )
 
@@ -102,7 +104,7 @@ func clusterOf(m *api.StatusReply, decisions []decision) clusterResponse {
 		out.Workers = append(out.Workers, workerResponse{
 			w.GetId(), w.GetAddress(), w.GetPid(), w.GetEpoch(), w.GetSlots(), w.GetRunning(), w.GetMemoryBytes(), w.GetVersion(), w.GetHeardSeconds(), w.GetState(),
 			w.GetBuild(), w.GetReason(), w.GetConfined(), w.GetUnconfined(), w.GetLandlock(), w.GetLimited(), w.GetResidentBytes(),
-			w.GetDiskBytes(), w.GetDiskFreeBytes(), w.GetLabels(), w.GetDedicated(),
+			w.GetDiskBytes(), w.GetDiskFreeBytes(), w.GetLabels(), w.GetDedicated(), w.GetUnconfinedSecrets(),
 		})
 	}
 	return out

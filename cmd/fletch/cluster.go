@@ -109,6 +109,7 @@ addresses of the masters.`,
 			if outdated, err := cluster.Outdated(s.dir); err == nil && outdated {
 				fmt.Fprintf(c.App.ErrWriter, "warning: the cluster runs another build of fletch than this one: restart it with %s\n", restart(s.dir))
 			}
+			warnUnconfined(c.App.ErrWriter, r)
 			if out.json {
 				return printJSON(c.App.Writer, r)
 			}
@@ -116,12 +117,13 @@ addresses of the masters.`,
 		}, s.section(), out.section())
 }
 
-// restart returns the commands that restart a local cluster with this program.
-func restart(dir string) string {
+// restart returns the commands that restart a local cluster with this program, and with variables given as NAME=value.
+func restart(dir string, variables ...string) string {
+	up := strings.Join(append(variables, "fletch cluster up"), " ")
 	if usual, err := cluster.DefaultDir(); err == nil && dir == usual {
-		return "fletch cluster down && fletch cluster up"
+		return "fletch cluster down && " + up
 	}
-	return fmt.Sprintf("fletch cluster down --dir %[1]s && fletch cluster up --dir %[1]s", dir)
+	return fmt.Sprintf("fletch cluster down --dir %[1]s && %[2]s --dir %[1]s", dir, up)
 }
 
 func printUp(c *cli.Context, r *cluster.Result) error {

@@ -3,9 +3,12 @@ package main
 import (
 	"fmt"
 	"io"
+	"os"
 	"slices"
 
 	"fletch/client"
+	"fletch/cmd/fletch/cluster"
+	"fletch/internal/terminal"
 	"fletch/worker/confine"
 )
 
@@ -62,4 +65,34 @@ func checkSandbox() (landlock string, err error) {
 		return "", fmt.Errorf("%w; %w", refused, err)
 	}
 	return landlockHides(version), nil
+}
+
+// warnUnconfined says if the workers of a local cluster have no sandbox, and how jobs can get secrets all the same.
+func warnUnconfined(out io.Writer, r *cluster.Result) {
+	if len(r.Unconfined) == 0 {
+		return
+	}
+	all, which := len(r.Unconfined) == len(r.Workers), "some"
+	if all {
+		which = "the"
+	}
+	fmt.Fprintf(out, "warning: %s workers have no sandbox, so jobs can read each other's data and the cluster's secret\n",
+		which)
+	fmt.Fprintf(out, "  reason: %s\n", terminal.Line(r.Unconfined[0].Unconfined))
+	if !all || slices.ContainsFunc(r.Unconfined, func(w client.Worker) bool { return w.UnconfinedSecrets }) {
+		return
+	}
+	fmt.Fprint(out, "  They refuse jobs with --secret-env. --env works, but its values are not encrypted or masked.\n")
+	fmt.Fprint(out, "  If you trust all jobs, allow secrets without a sandbox:\n")
+	fmt.Fprintf(out, "    %s\n", restart(r.Dir, "FLETCH_UNCONFINED_SECRETS=true"))
+	if landlockWouldWork() {
+		fmt.Fprint(out, "  Or use Landlock, and put outputs in an existing directory that is not above the cluster's:\n")
+		fmt.Fprintf(out, "    %s\n", restart(r.Dir, "FLETCH_SANDBOX=landlock"))
+	}
+}
+
+// landlockWouldWork tells whether Landlock is this machine's only sandbox, and the user has not turned sandboxes off.
+func landlockWouldWork() bool {
+	landlock, err := checkSandbox()
+	return err == nil && landlock != "" && os.Getenv("FLETCH_UNCONFINED") == ""
 }

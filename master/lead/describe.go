@@ -107,7 +107,7 @@ func (w *worker) describe(now time.Time) *api.Worker {
 	if c := w.connection; c != nil {
 		out.Pid, out.Slots, out.Version, out.MemoryBytes = c.hello.GetPid(), c.hello.GetSlots(), c.hello.GetVersion(), c.hello.GetMemoryBytes()
 		out.Build, out.Confined, out.Unconfined = string(c.hello.GetBuild()), c.hello.GetConfined(), c.hello.GetUnconfined()
-		out.Landlock = c.hello.GetLandlock()
+		out.Landlock, out.UnconfinedSecrets = c.hello.GetLandlock(), c.hello.GetUnconfinedSecrets()
 		out.Limited, out.ResidentBytes = c.hello.GetLimited(), c.last.GetResidentBytes()
 		out.DiskBytes, out.DiskFreeBytes = c.last.GetDiskBytes(), c.last.GetDiskFreeBytes()
 		out.HeardSeconds = now.Sub(c.heard).Seconds()

@@ -114,7 +114,7 @@ func readyz(ctx context.Context, p *Process) error {
 // plainHTTP ignores proxies, because the processes are on this machine.
 var plainHTTP = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 
-// awaitMembers waits until the masters see each other and all workers.
+// awaitMembers waits until the masters see each other and all workers. It sets r.Unconfined.
 func awaitMembers(ctx context.Context, r *Result) (err error) {
 	c, err := client.New(client.Config{Masters: r.Addresses()})
 	if err != nil {
@@ -126,8 +126,19 @@ func awaitMembers(ctx context.Context, r *Result) (err error) {
 		if err != nil {
 			return err
 		}
+		r.Unconfined = unconfined(&s, r)
 		return missing(&s, r)
 	})
+}
+
+// unconfined returns the cluster's own workers that have no sandbox.
+func unconfined(s *client.Status, r *Result) (workers []client.Worker) {
+	for _, w := range s.Workers {
+		if w.Unconfined != "" && slices.ContainsFunc(r.Workers, func(p *Process) bool { return p.PID == w.PID }) {
+			workers = append(workers, w)
+		}
+	}
+	return workers
 }
 
 // missing returns an error that names a process that the leader does not know yet.

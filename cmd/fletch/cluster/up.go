@@ -20,6 +20,7 @@ import (
 
 	mathrand "math/rand/v2"
 
+	"fletch/client"
 	"fletch/cmd/fletch/flock"
 	"fletch/internal/machine"
 )
@@ -51,6 +52,8 @@ type Result struct {
 	Masters []*Process `json:"masters"`
 	Workers []*Process `json:"workers"`
 	Started int        `json:"started"` // the number of processes that were not running before
+	// Unconfined are the Workers that have no sandbox.
+	Unconfined []client.Worker `json:"-"`
 }
 
 // Addresses returns the addresses of the masters.
