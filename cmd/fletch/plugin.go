@@ -43,12 +43,13 @@ func buildPackage(ctx context.Context, c *cli.Context, name string, quiet bool) 
 		return nil, release, err
 	}
 	job, err = build.Build(ctx, build.Config{
-		Package:   name,
-		Dir:       dir.Dir,
-		Log:       c.App.ErrWriter,
-		Quiet:     quiet,
-		Variables: variableNames(c),
-		HasFiles:  c.IsSet("file"),
+		Package:    name,
+		Dir:        dir.Dir,
+		Log:        c.App.ErrWriter,
+		Quiet:      quiet,
+		Variables:  variableNames(c),
+		HasFiles:   c.IsSet("file"),
+		OpenedHere: c.Command.Name != "build",
 	})
 	if err != nil {
 		return nil, dir.Unlock, err

@@ -12,6 +12,9 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
 	"time"
 
 	"fletch"
@@ -26,7 +29,7 @@ type Config struct {
 	// Dir keeps what was built, so that an unchanged job is not linked again. Only one Build may use it at a time.
 	Dir string
 	// Log receives two kinds of messages: that the first build takes long because it compiles everything, and warnings about calls
-	// that may return another value on each worker.
+	// that may return another value on each worker, or about code that differs from what go build compiles.
 	Log io.Writer
 	// Quiet leaves only the warnings.
 	Quiet bool
@@ -34,6 +37,8 @@ type Config struct {
 	// Reading these causes no warning.
 	Variables []string
 	HasFiles  bool
+	// OpenedHere says that the plugin has to be for this machine anyway. Another GOOS or GOARCH is then only a warning.
+	OpenedHere bool
 }
 
 // Job is a built job.
@@ -60,6 +65,9 @@ func Build(ctx context.Context, config Config) (job *Job, err error) {
 		return nil, err
 	}
 	slow.Stop()
+	for _, warning := range b.warnings {
+		fmt.Fprintln(config.Log, "warning:", warning)
+	}
 	warnNondeterminism(b.job, config)
 	return job, nil
 }
@@ -80,6 +88,12 @@ type builder struct {
 	work   *workspace
 	job    *source.Package
 	linked *linked // what the job links
+
+	user     *settings
+	linker   linkerFlags
+	packages listing // what the plugin is compiled from
+	godebug  string  // the job's defaults for GODEBUG
+	warnings []string
 }
 
 func (b *builder) build(ctx context.Context) (*Job, error) {
@@ -87,7 +101,7 @@ func (b *builder) build(ctx context.Context) (*Job, error) {
 		return nil, err
 	}
 	engine := b.work.engine
-	if this, err := plugins.ThisBuild(); err == nil && b.fits(this) {
+	if this, err := plugins.ThisBuild(); err == nil && b.fits(this) && b.sameSettings(ctx, this) {
 		job, err := b.forThisProgram(ctx, this)
 		if _, mismatch := errors.AsType[*plugins.Mismatch](err); !mismatch {
 			return job, err
@@ -96,38 +110,102 @@ func (b *builder) build(ctx context.Context) (*Job, error) {
 	return b.withItsProgram(ctx, engine)
 }
 
-// prepare finds the job and what it links.
+// prepare finds the job and what it links, and checks that go build would compile the same.
 func (b *builder) prepare(ctx context.Context) (err error) {
-	b.tool.Env = commonEnv
-	if b.work, err = findWorkspace(ctx, b.tool, b.config.Package); err != nil {
+	dir, pattern := "", b.config.Package
+	if info, err := os.Stat(pattern); err == nil && info.IsDir() {
+		dir, pattern = pattern, "."
+	}
+	if b.user, err = readSettings(ctx, b.tool, dir, b.config.Dir); err != nil {
+		return fmt.Errorf("find the module of %s: %w", b.config.Package, err)
+	}
+	if err := b.checkMachine(); err != nil {
 		return err
 	}
+	var ordinary listing
+	var listed sync.WaitGroup
+	listed.Go(func() { ordinary = listOrdinary(ctx, b.tool.Path, b.user, dir, pattern) })
+	defer listed.Wait()
+	if err := b.findJob(ctx, dir); err != nil {
+		return err
+	}
+	unlisted := b.list(ctx)
+	listed.Wait()
+	if b.pinVersions(ordinary) {
+		if err := b.enter(b.work.engine); err != nil {
+			return err
+		}
+		unlisted = b.list(ctx)
+	}
+	if unlisted != nil {
+		return unlisted
+	}
+	b.godebug = cmp.Or(ordinary[b.job.Path], b.packages[b.job.Path]).DefaultGODEBUG
+	if err := b.compare(ordinary); err != nil {
+		return err
+	}
+	b.linked, err = b.findLinked(ctx)
+	return err
+}
+
+// checkMachine reports that GOOS or GOARCH ask for another kind of machine.
+func (b *builder) checkMachine() error {
+	const here = runtime.GOOS + "/" + runtime.GOARCH
+	asked := b.user.env["GOOS"] + "/" + b.user.env["GOARCH"]
+	if asked == here {
+		return nil
+	}
+	problem := fmt.Sprintf("GOOS and GOARCH ask for %s, but this fletch builds plugins only for %s", asked, here)
+	if !b.config.OpenedHere {
+		return source.Mistakef("%s: build on a machine like the workers, or set GOOS=%s GOARCH=%s",
+			problem, runtime.GOOS, runtime.GOARCH)
+	}
+	b.warnings = append(b.warnings, problem)
+	return nil
+}
+
+// findJob finds the job's package, its modules and Fletch's sources. The go tool runs in dir.
+func (b *builder) findJob(ctx context.Context, dir string) (err error) {
+	b.tool.Env = b.user.pluginEnv()
+	if b.work, err = findWorkspace(ctx, b.tool, b.user, dir); err != nil {
+		return err
+	}
+	named := b.work.engine
 	if err := b.findSources(); err != nil {
 		return err
 	}
-	if err := b.enter(b.work.engine, commonEnv); err != nil {
+	b.work.otherEngine = b.work.engine != named
+	if err := b.enter(b.work.engine); err != nil {
 		return err
 	}
 	if b.job, err = source.Find(ctx, b.tool, b.config.Package); err != nil {
 		return err
 	}
-	b.linked, err = b.list(ctx)
+	b.linker, err = b.readLinkerFlags(ctx)
 	return err
 }
 
-// enter makes the go tool take Fletch from a directory, in an environment.
-func (b *builder) enter(engine string, env []string) error {
-	b.work.engine, b.tool.Env = engine, env
+// list asks the go tool what the plugin is compiled from.
+func (b *builder) list(ctx context.Context) (err error) {
+	if b.packages, err = listPackages(ctx, b.tool, b.job.WorkDir, b.job.Pattern); err != nil && ctx.Err() == nil {
+		return b.work.vendored(b.job.Failed(err))
+	}
+	return err
+}
+
+// enter makes the go tool take Fletch from a directory.
+func (b *builder) enter(engine string) error {
+	b.work.engine, b.tool.Env = engine, b.user.pluginEnv()
 	path, err := b.work.write(b.config.Dir)
 	if err == nil && path != "" {
-		b.tool.Env = append(env[:len(env):len(env)], "GOWORK="+path)
+		b.tool.Env = append(b.tool.Env, "GOWORK="+path)
 	}
 	return err
 }
 
 // forThisProgram builds a plugin that this program opens.
 func (b *builder) forThisProgram(ctx context.Context, this *plugins.Build) (*Job, error) {
-	if err := b.enter(cmp.Or(this.Root, b.work.engine), environment(this)); err != nil {
+	if err := b.enter(cmp.Or(this.Root, b.work.engine)); err != nil {
 		return nil, err
 	}
 	path, err := b.plugin(ctx, flags(this), &plugins.Manifest{Root: this.Root, ModuleCache: this.ModuleCache})
@@ -143,10 +221,12 @@ func (b *builder) forThisProgram(ctx context.Context, this *plugins.Build) (*Job
 // withItsProgram builds a plugin and the program that opens it, with the sources in a directory. Both are the same wherever they are
 // built.
 func (b *builder) withItsProgram(ctx context.Context, engine string) (*Job, error) {
-	if err := b.enter(engine, commonEnv); err != nil {
+	if err := b.enter(engine); err != nil {
 		return nil, err
 	}
 	flags := []string{"-trimpath", "-gcflags=all=-dwarf=false"} // as the Makefile compiles fletch, so that the build cache serves both
+	flags = append(flags, "-tags="+strings.Join(append(b.user.tags(), ownProgramTag), ","))
+	flags = append(flags, b.user.compilerFlags()...)
 	program := filepath.Join(b.config.Dir, "program")
 	if err := b.compile(ctx, flags, program, programPackage); err != nil {
 		return nil, b.linked.blame(fmt.Errorf("build the program that runs the job: %w", err))
@@ -154,6 +234,10 @@ func (b *builder) withItsProgram(ctx context.Context, engine string) (*Job, erro
 	path, err := b.plugin(ctx, flags, &plugins.Manifest{})
 	return &Job{Plugin: path, Program: program, Final: true}, err
 }
+
+// ownProgramTag selects no files. It keeps a plugin from fitting any fletch, which would open the plugin without the
+// settings that only its own program has.
+const ownProgramTag = "fletch_own_program"
 
 // programPackage is the package of the program that opens a plugin.
 const programPackage = "fletch/cmd/executor"
@@ -179,7 +263,12 @@ func (b *builder) plugin(ctx context.Context, flags []string, m *plugins.Manifes
 // compile runs go build. It leaves out debugging information, which makes the file a third smaller. Stack traces do not need it. The
 // go tool links nothing if the file is up to date.
 func (b *builder) compile(ctx context.Context, flags []string, out, pkg string) error {
-	args := append([]string{"build", "-ldflags=-s -w", "-o", out}, flags...)
+	ldflags := append([]string{"-s", "-w"}, b.linker...)
+	if pkg == programPackage {
+		// A plugin uses the program's runtime. This is how the go tool passes the defaults of a main package to it.
+		ldflags = append(ldflags, "-X=runtime.godebugDefault="+b.godebug)
+	}
+	args := append([]string{"build", "-ldflags=" + joinQuoted(ldflags), "-o", out}, flags...)
 	_, err := b.tool.Run(ctx, b.job.WorkDir, append(args, "--", pkg)...)
 	return err
 }

@@ -45,7 +45,6 @@ func prepared(t *testing.T, dir string) (*builder, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tool.Env = commonEnv
 	b := &builder{config: Config{Package: dir, Dir: t.TempDir()}, tool: tool}
 	return b, b.prepare(t.Context())
 }

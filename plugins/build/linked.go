@@ -23,30 +23,23 @@ type linked struct {
 	unshared bool
 }
 
-// list asks the go tool what the job links.
-func (b *builder) list(ctx context.Context) (*linked, error) {
-	const format = "{{.ImportPath}} {{with .Module}}{{.Path}} {{if not .Replace}}{{.Version}}{{end}}{{end}}"
-	out, err := b.tool.Run(ctx, b.job.WorkDir, "list", "-deps", "-f", format, "--", b.job.Pattern)
-	if err != nil {
-		if ctx.Err() != nil {
-			return nil, err
-		}
-		return nil, b.work.vendored(b.job.Failed(err))
-	}
-	l := &linked{modules: map[string]string{}, owners: map[string]string{}}
+// findLinked sorts the plugin's packages into Fletch's and those of other modules.
+func (b *builder) findLinked(ctx context.Context) (l *linked, err error) {
+	l = &linked{modules: map[string]string{}, owners: map[string]string{}}
 	shared := map[string]string{}
 	var unknown []string // packages of Fletch that this program does not carry; a later version may
-	for line := range strings.Lines(string(out)) {
-		fields := strings.Fields(line)
-		_, known := plugins.Shared()[fields[0]]
+	for name, p := range b.packages {
+		_, known := plugins.Shared()[name]
 		switch {
-		case len(fields) == 1: // the standard library
-		case fields[1] == engineModule && known:
-			shared[fields[0]] = ""
-		case fields[1] == engineModule && !b.work.main: // in Fletch's own module, others are the job's
-			unknown = append(unknown, fields[0])
+		case p.Module == nil: // the standard library
+		case p.inEngine() && known:
+			shared[name] = ""
+		case p.inEngine() && !b.work.main: // in Fletch's own module, others are the job's
+			unknown = append(unknown, name)
+		case p.Module.Replace != nil:
+			l.modules[p.Module.Path], l.owners[name] = "", p.Module.Path
 		default:
-			l.modules[fields[1]], l.owners[fields[0]] = strings.Join(fields[2:], ""), fields[1]
+			l.modules[p.Module.Path], l.owners[name] = p.Module.Version, p.Module.Path
 		}
 	}
 	if len(unknown) > 0 {

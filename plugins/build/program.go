@@ -1,21 +1,15 @@
 package build
 
 import (
+	"context"
 	"maps"
 	"path/filepath"
-	"runtime"
+	"runtime/debug"
+	"slices"
 	"strings"
 
 	"fletch/plugins"
-	"fletch/plugins/source"
 )
-
-// commonEnv makes the go tool build a plugin whatever the user's settings are. It replaces the user's GOFLAGS, which may contain
-// other flags. Without version stamps, the same source gives the same bytes.
-var commonEnv = []string{
-	"GO111MODULE=on", "GOFLAGS=-mod=readonly -buildvcs=false", "CGO_ENABLED=1", "GOOS=" + runtime.GOOS, "GOARCH=" + runtime.GOARCH,
-	source.FewerCollections,
-}
 
 // fits tells whether a program with these sources of Fletch, which is built as this is, can open the job's plugin. It can if both are built
 // from the same sources, by the same Go, with the same versions of other modules.
@@ -45,20 +39,53 @@ func (b *builder) fits(this *plugins.Build) bool {
 	return err == nil && maps.Equal(there, b.linked.shared) && filepath.Clean(b.work.moduleCache) == this.ModuleCache && (!b.work.main || b.work.engine == this.Root)
 }
 
-// environment returns the variables with which the go tool compiles as this program was compiled.
-func environment(this *plugins.Build) []string {
-	env := commonEnv
-	for _, key := range []string{"GOEXPERIMENT", "GOFIPS140"} {
-		env = append(env[:len(env):len(env)], key+"="+this.Settings[key])
+// sameSettings tells whether this program would run the job as the user's settings say. A plugin uses the program's
+// runtime, and its copy of each package that both have.
+func (b *builder) sameSettings(ctx context.Context, this *plugins.Build) bool {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return false
 	}
-	return env
+	ours := map[string]string{"GOFIPS140": "off"}
+	for _, s := range info.Settings {
+		ours[s.Key] = s.Value
+	}
+	for _, name := range compilerVariables {
+		if b.user.env[name] != ours[name] {
+			return false
+		}
+	}
+	if b.godebug != ours["DefaultGODEBUG"] || len(b.user.compilerFlags()) > 0 {
+		return false
+	}
+	for _, p := range b.packages {
+		if b.isShared(p, this) && (b.linker.setsVariableOf(p.ImportPath) || b.user.overlay.changes(p.Dir)) {
+			return false
+		}
+	}
+	return b.selectsSameFiles(ctx, this.Settings["-tags"])
+}
+
+// isShared tells whether a program may have its own copy of one of the plugin's packages.
+func (b *builder) isShared(p *listedPackage, program *plugins.Build) bool {
+	return p.Module == nil || program.Modules[p.Module.Path] != "" || b.linked.shared[p.ImportPath] != ""
+}
+
+// selectsSameFiles tells whether a list of tags is as good for this job as the user's.
+func (b *builder) selectsSameFiles(ctx context.Context, tags string) bool {
+	if tags == strings.Join(b.user.tags(), ",") {
+		return true
+	}
+	other, err := listPackages(ctx, b.tool, b.job.WorkDir, b.job.Pattern, "-tags="+tags)
+	sameFiles := func(p, q *listedPackage) bool { return slices.Equal(p.files(), q.files()) }
+	return err == nil && maps.EqualFunc(b.packages, other, sameFiles)
 }
 
 // flags returns the flags of go build that determine how a package is compiled.
 func flags(this *plugins.Build) []string {
 	var flags []string
 	for _, key := range []string{"-race", "-msan", "-asan", "-trimpath", "-tags", "-gcflags", "-asmflags", "-pgo"} {
-		if value := this.Settings[key]; value != "" {
+		if value := this.Settings[key]; value != "" || key == "-tags" { // an empty list overrides the user's
 			flags = append(flags, key+"="+value)
 		}
 	}

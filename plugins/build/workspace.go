@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"golang.org/x/mod/modfile"
+	"golang.org/x/mod/module"
 
 	"fletch/plugins/source"
 )
@@ -25,25 +26,24 @@ type workspace struct {
 	moduleCache   string // where the go tool keeps other modules
 	engine        string // the directory of Fletch's module
 	main          bool   // Fletch's module is one of the job's own: no other workspace is needed
+	otherEngine   bool   // engine is not the directory that the job's go.mod names
+
+	overlay overlay
+	pinned  map[string]module.Version // replacements, by module path
 }
 
 var release = regexp.MustCompile(`^go(1\.\d+(\.\d+|rc\d+|beta\d+)?)`)
 
-// findWorkspace finds the modules that the go tool uses for a package, which is given as a directory or an import path.
-func findWorkspace(ctx context.Context, tool *source.Tool, pkg string) (*workspace, error) {
-	dir := ""
-	if info, err := os.Stat(pkg); err == nil && info.IsDir() {
-		dir = pkg
+// findWorkspace finds the modules that the go tool uses in a directory.
+func findWorkspace(ctx context.Context, tool *source.Tool, user *settings, dir string) (*workspace, error) {
+	w := &workspace{
+		goMod:       file(user.env["GOMOD"]),
+		goWork:      file(user.env["GOWORK"]),
+		goVersion:   user.env["GOVERSION"],
+		moduleCache: user.env["GOMODCACHE"],
+		overlay:     user.overlay,
+		pinned:      map[string]module.Version{},
 	}
-	var env struct{ GOMOD, GOWORK, GOVERSION, GOMODCACHE string }
-	out, err := tool.Run(ctx, dir, "env", "-json", "GOMOD", "GOWORK", "GOVERSION", "GOMODCACHE")
-	if err == nil {
-		err = json.Unmarshal(out, &env)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("find the module of %s: %w", pkg, err)
-	}
-	w := &workspace{goMod: file(env.GOMOD), goWork: file(env.GOWORK), goVersion: env.GOVERSION, moduleCache: env.GOMODCACHE}
 	return w, w.findEngine(ctx, tool, dir)
 }
 
@@ -100,11 +100,11 @@ func (w *workspace) write(dir string) (path string, err error) {
 	}
 	versions := map[string]bool{}
 	for _, dir := range modules {
-		version, err := requiredVersion(dir)
+		required, err := w.requirements(dir)
 		if err != nil {
 			return "", err
 		}
-		if version != "" && !versions[version] {
+		if version := required[engineModule]; version != "" && !versions[version] {
 			versions[version] = true
 			// The directory that the job's go.mod names may be missing.
 			if err := work.AddReplace("fletch", version, w.engine, ""); err != nil {
@@ -118,12 +118,16 @@ func (w *workspace) write(dir string) (path string, err error) {
 		language = m[1]
 	}
 	err = work.AddGoStmt(language)
+	for path, origin := range w.pinned {
+		err = errors.Join(err, work.AddReplace(path, "", origin.Path, origin.Version))
+	}
 	for _, dir := range append(modules, w.engine) {
 		err = errors.Join(err, work.AddUse(dir, ""))
 	}
 	if err != nil {
 		return "", fmt.Errorf("make a workspace: %w", err)
 	}
+	work.Cleanup()
 	path = filepath.Join(dir, "go.work")
 	if err := os.WriteFile(path, modfile.Format(work.Syntax), 0o644); err != nil {
 		return "", fmt.Errorf("make a workspace: %w", err)
@@ -174,23 +178,22 @@ func (w *workspace) own(dir string) (work *modfile.WorkFile, modules []string, e
 	return work, modules, err
 }
 
-// requiredVersion returns the version of Fletch that a module requires, or an empty text.
-func requiredVersion(dir string) (string, error) {
-	path := filepath.Join(dir, "go.mod")
+// requirements returns the versions that the module in a directory requires, by module path.
+func (w *workspace) requirements(dir string) (map[string]string, error) {
+	path := w.overlay.actual(filepath.Join(dir, "go.mod"))
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	mod, err := modfile.ParseLax(path, text, nil)
 	if err != nil {
-		return "", source.Mistakef("%w", err)
+		return nil, source.Mistakef("%w", err)
 	}
+	versions := map[string]string{}
 	for _, r := range mod.Require {
-		if r.Mod.Path == "fletch" {
-			return r.Mod.Version, nil
-		}
+		versions[r.Mod.Path] = r.Mod.Version
 	}
-	return "", nil
+	return versions, nil
 }
 
 // vendored adds an explanation to an error of the go tool if the job has a vendor directory.
