@@ -23,7 +23,7 @@ import (
 const (
 	// A call takes many microseconds, so after the first namingRecords records of a stage, only one in namingStride is
 	// checked.
-	namingRecords = 50_000
+	namingRecords = 20_000
 	namingStride  = 101
 	// The first variedRecords records of a stage are checked with invented placeholders too.
 	variedRecords = 32
