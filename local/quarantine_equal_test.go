@@ -42,6 +42,11 @@ func linesOf[T any](t *testing.T, d engine.Dataset[T], config local.Config) ([]s
 
 func asLine[T any](record T) string { return strings.ReplaceAll(fmt.Sprint(record), " ", ",") }
 
+// secondPass reads the records again, in another stage.
+func secondPass[T any](in engine.Dataset[T]) engine.Dataset[T] {
+	return engine.Broadcast(in, engine.Limit(in, 1), func(r T, _ []T) iter.Seq[T] { return slices.Values([]T{r}) })
+}
+
 // TestEqualRecordsAfterEnumerate fails on random numbers. Only their records may be missing, and all others must keep
 // the numbers that they have without failures.
 func TestEqualRecordsAfterEnumerate(t *testing.T) {
@@ -76,16 +81,43 @@ func TestEqualRecordsAfterEnumerate(t *testing.T) {
 			})
 		}
 		records = failing(records, 0)
-		if r.IntN(2) == 0 { // a second pass follows one that may end early
-			first := engine.Limit(records, 1+r.IntN(len(values)/2))
-			records = engine.Broadcast(records, first, func(n withNumber, _ []withNumber) iter.Seq[withNumber] {
-				return slices.Values([]withNumber{n})
-			})
+		if r.IntN(2) == 0 {
+			records = secondPass(records)
 		}
 		got, failed := linesOf(t, failing(records, 1), config)
 		if !slices.Equal(got, want) || len(failed) != len(bad) {
 			t.Fatalf("case %d: %d records and %d quarantined, want the %d without the numbers %v",
 				i, len(got), len(failed), len(want), slices.Sorted(maps.Keys(bad)))
+		}
+	}
+}
+
+// TestEqualRecordsInSeveralPartitions has a task whose second pass sees only some records of each of its partitions.
+func TestEqualRecordsInSeveralPartitions(t *testing.T) {
+	groups := engine.KeyBy(engine.Range(engine.NewJob("partitions"), 0, 10), itself)
+	zeros := engine.GroupByKey(groups, func(int64, iter.Seq[int64]) iter.Seq[float64] {
+		return slices.Values([]float64{1: math.Copysign(0, -1), 9: 0})
+	})
+	good := engine.Map(zeros, func(zero float64) int64 { return unless(math.Signbit(zero), 1) })
+	config := local.Config{Partitions: 16, Parallelism: 1, MaxFailedRecords: 100}
+	got, failed := linesOf(t, engine.Limit(secondPass(good), 2), config)
+	if len(got) != 2 || len(failed) != 10 {
+		t.Errorf("%d records and %d quarantined, want 2 and 10", len(got), len(failed))
+	}
+}
+
+// TestEqualRecordThatIsNotSampled fails on the second record of a sample, which equals the first one of the input.
+// Skipping that one instead would shift the sample, and nothing would fail again.
+func TestEqualRecordThatIsNotSampled(t *testing.T) {
+	places := recordsWith(t, engine.Sample(engine.Range(engine.NewJob("places"), 0, 200), 0.05, 1), local.Config{})
+	values := recordsWith(t, engine.Range(engine.NewJob("values"), 0, 200), local.Config{})
+	values[places[1]] = 0
+	for _, limit := range []int{1, len(values)} {
+		sampled := engine.Sample(engine.FromSlice(engine.NewJob("sample"), values), 0.05, 1)
+		later := engine.Filter(sampled, func(v int64) bool { return unless(v == 0, v) != places[0] })
+		got := recordsWith(t, engine.Limit(later, limit), local.Config{MaxFailedRecords: 1})
+		if want := places[1] + 1; got[0] != want {
+			t.Errorf("with a limit of %d: got %v, want %d first", limit, got, want)
 		}
 	}
 }
@@ -141,7 +173,7 @@ func TestRecordsThatAreEqualOnlyAsKeys(t *testing.T) {
 	}
 }
 
-// TestEqualRecordsInAnyOrder fails on all records with one value, whose places differ in each run. One search is enough.
+// TestEqualRecordsInAnyOrder fails on all records with one value, whose places differ in each run.
 func TestEqualRecordsInAnyOrder(t *testing.T) {
 	r, runs := seed.Rand(t), 0
 	group := engine.KeyBy(engine.Range(engine.NewJob("orders"), 0, 1), itself)

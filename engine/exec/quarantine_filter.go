@@ -21,7 +21,7 @@ import (
 // failure and find all failing records. The final run skips them, so its result is that of an input without them.
 //
 // A record is identified by its content, because its position may differ between runs, as after a join. But equal
-// records can fare differently: Enumerate and Sample tell them apart, and a function can tell -0 from 0. So the ID also
+// records can fare differently: Enumerate and Sample tell them apart, and a function can tell -0 from 0. So the ID
 // says which occurrence of the content it is. A search can't count all contents, only the watched ones. For others it
 // guesses that all equal records fail. If the next run can't confirm that, the search is repeated, and watches them.
 

@@ -29,7 +29,7 @@ type findings struct {
 	retractedCount int64        // of their records
 }
 
-// maxRetractions ends the searches for records that differ in each run. Others need one retraction, or two with a pool.
+// maxRetractions ends the searches for records that differ in each run. Others need one, or two with a pool.
 const maxRetractions = 3
 
 // mayRetract reports whether the failures rest on a guess that another search can replace: see exec.ErrWrongGuess.
