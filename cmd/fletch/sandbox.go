@@ -76,8 +76,8 @@ func warnUnconfined(out io.Writer, r *cluster.Result) {
 	if all {
 		which = "the"
 	}
-	fmt.Fprintf(out, "warning: %s workers have no sandbox, so jobs can read each other's data and the cluster's secret\n",
-		which)
+	const effect = "jobs can read each other's data and the cluster's secret"
+	fmt.Fprintf(out, "warning: %s workers have no sandbox, so %s\n", which, effect)
 	fmt.Fprintf(out, "  reason: %s\n", terminal.Line(r.Unconfined[0].Unconfined))
 	if !all || slices.ContainsFunc(r.Unconfined, func(w client.Worker) bool { return w.UnconfinedSecrets }) {
 		return

@@ -63,7 +63,7 @@ func (b *builder) compare(ordinary listing) error {
 			indented(patched))
 	}
 	b.warnAbout(versions, "the plugin's Fletch requires other modules than go build uses")
-	b.warnAbout(selected, "the plugin has other files than go build uses, because it is built with cgo and without -race")
+	b.warnAbout(selected, "the plugin has other files than go build uses, as it is built with cgo and without -race")
 	return nil
 }
 

@@ -27,7 +27,8 @@ var compilerVariables = []string{"GOEXPERIMENT", "GOFIPS140", "GO" + strings.ToU
 func readSettings(ctx context.Context, tool *source.Tool, dir, buildDir string) (*settings, error) {
 	s := &settings{}
 	read := func(env []string, names ...string) error {
-		out, err := (&source.Tool{Path: tool.Path, Env: env}).Run(ctx, dir, append([]string{"env", "-json"}, names...)...)
+		withEnv := source.Tool{Path: tool.Path, Env: env}
+		out, err := withEnv.Run(ctx, dir, append([]string{"env", "-json"}, names...)...)
 		if err != nil {
 			return err
 		}
