@@ -84,3 +84,21 @@ func TestUnknownZone(t *testing.T) {
 		t.Errorf("the error is %v", err)
 	}
 }
+
+func TestWrittenFooterStatesItsCalendar(t *testing.T) {
+	for _, column := range []*Node{
+		{Name: "date", Type: Int32, Logical: Logical{Kind: Date}},
+		{Name: "micros", Type: Int64, Logical: Logical{Kind: Timestamp, Nanos: 1e3, UTC: true}},
+	} {
+		group := &Node{Name: "group", Column: -1, Children: []*Node{column}}
+		data := AppendFooter(nil, &Node{Column: -1, Children: []*Node{group}}, nil, "Fletch", "")
+		if text := string(data); !strings.Contains(text, sparkVersionKey) || !strings.Contains(text, hiveProlepticKey) {
+			t.Errorf("the footer is %q", text)
+		}
+		none, hold := func(*Footer) []int { return nil }, func(int64) error { return nil }
+		f, err := ReadFooter(data[:len(data)-TailBytes], 0, none, hold)
+		if err != nil || f.Root.Children[0].Children[0].Calendar != nil {
+			t.Errorf("%s is rebased, or can't be read: %v", column.Name, err)
+		}
+	}
+}

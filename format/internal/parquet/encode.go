@@ -50,11 +50,11 @@ func AppendFooter(dst []byte, root *Node, groups []GroupPages, createdBy, arrowS
 		e.list(2, thriftStruct, len(all), func(i int) { e.schemaElement(all[i], i == 0) })
 		e.i64(3, rows)
 		e.list(4, thriftStruct, len(groups), func(i int) { e.group(&groups[i], leaves, paths) })
-		if arrowSchema != "" {
-			e.list(5, thriftStruct, 1, func(int) {
+		if pairs := pairsOf(leaves, arrowSchema); len(pairs) > 0 {
+			e.list(5, thriftStruct, len(pairs), func(i int) {
 				e.fields(func() {
-					e.binary(1, []byte(arrowSchemaKey))
-					e.binary(2, []byte(arrowSchema))
+					e.binary(1, []byte(pairs[i].key))
+					e.binary(2, []byte(pairs[i].value))
 				})
 			})
 		}

@@ -6,7 +6,26 @@ import (
 	"slices"
 )
 
-const arrowSchemaKey = "ARROW:schema"
+const (
+	arrowSchemaKey   = "ARROW:schema"
+	hiveProlepticKey = "writer.date.proleptic"
+	sparkVersionKey  = "org.apache.spark.version"
+)
+
+type pair struct{ key, value string }
+
+// pairsOf returns the key-value pairs for the footer of a new file. arrowSchema may be empty.
+func pairsOf(columns []*Node, arrowSchema string) (pairs []pair) {
+	if arrowSchema != "" {
+		pairs = append(pairs, pair{arrowSchemaKey, arrowSchema})
+	}
+	if slices.ContainsFunc(columns, func(n *Node) bool { return n.Logical.Kind == Date || n.Logical.Kind == Timestamp }) {
+		// Spark 3 and Hive refuse or shift early dates unless the file says that its calendar is Gregorian. The only
+		// way to tell Spark is to name a version of it that writes all types in that calendar.
+		pairs = append(pairs, pair{sparkVersionKey, "3.1.0"}, pair{hiveProlepticKey, "true"})
+	}
+	return pairs
+}
 
 // metadata is what the key-value pairs of a footer say about the meaning of its columns.
 type metadata struct {
@@ -32,11 +51,11 @@ func (d *decoder) keyValue(m *metadata) {
 	switch string(key) {
 	case arrowSchemaKey:
 		m.arrowSchema = true
-	case "writer.date.proleptic":
+	case hiveProlepticKey:
 		m.hiveHybrid = string(value) == "false"
 	case "org.apache.spark.sql.parquet.row.metadata":
 		m.sparkSchema = value
-	case "org.apache.spark.version":
+	case sparkVersionKey:
 		m.sparkVersion = string(value)
 	case "org.apache.spark.timeZone":
 		m.sparkZone = string(value)
