@@ -115,6 +115,7 @@ func ReadFooter(data []byte, size int64, want func(*Footer) []int, hold func(byt
 	meta.apply(f)
 	wanted := want(f)
 	r := &groupReader{decoder: groups, size: size, places: make(map[int][]int, len(wanted)), wanted: len(wanted), columns: f.Columns}
+	r.categoricals = f.mayHaveCategoricals()
 	for place, column := range wanted {
 		r.places[column] = append(r.places[column], place)
 	}
@@ -157,6 +158,8 @@ type groupReader struct {
 	places  map[int][]int // by column: where it belongs in Group.Columns
 	wanted  int
 	columns int // of the file
+
+	categoricals bool // see Footer.mayHaveCategoricals
 }
 
 func (r *groupReader) group() (g Group) {
@@ -229,9 +232,17 @@ func (r *groupReader) chunk(wanted bool) (c Chunk) {
 
 func (r *groupReader) columnData(c *Chunk, wanted bool) {
 	var dictionary, data int64
+	var indexed bool // some pages refer to a dictionary
 	c.Stats.Nulls = -1
 	r.structure(func(id int) {
 		switch id {
+		case 2:
+			if wanted {
+				r.list(func() {
+					e := Encoding(r.int32())
+					indexed = indexed || e == PlainDictionary || e == RLEDictionary
+				})
+			}
 		case 4:
 			c.Codec = Codec(r.int32())
 		case 5:
@@ -252,6 +263,9 @@ func (r *groupReader) columnData(c *Chunk, wanted bool) {
 			c.Bloom.Bytes = r.count()
 		}
 	})
+	if r.categoricals && indexed && c.Stats.Old {
+		c.Stats.Min, c.Stats.Max = nil, nil
+	}
 	c.Start = data
 	if dictionary > 0 && dictionary < data { // some writers say zero although there is a dictionary
 		c.Start = dictionary

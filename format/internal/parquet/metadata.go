@@ -19,7 +19,8 @@ func pairsOf(columns []*Node, arrowSchema string) (pairs []pair) {
 	if arrowSchema != "" {
 		pairs = append(pairs, pair{arrowSchemaKey, arrowSchema})
 	}
-	if slices.ContainsFunc(columns, func(n *Node) bool { return n.Logical.Kind == Date || n.Logical.Kind == Timestamp }) {
+	dated := func(n *Node) bool { return n.Logical.Kind == Date || n.Logical.Kind == Timestamp }
+	if slices.ContainsFunc(columns, dated) {
 		// Spark 3 and Hive refuse or shift early dates unless the file says that its calendar is Gregorian. The only
 		// way to tell Spark is to name a version of it that writes all types in that calendar.
 		pairs = append(pairs, pair{sparkVersionKey, "3.1.0"}, pair{hiveProlepticKey, "true"})

@@ -45,6 +45,8 @@ func (f *Footer) Trust(n *Node) Trust {
 		decimal && n.Type == ByteArray,
 		// Each byte of a decimal is compared as a signed number (PARQUET-1655).
 		decimal && w.name == "parquet-cpp",
+		// In a required column, a missing time is stored as the least number, which the bounds leave out.
+		w.name == fastparquet && n.MaxDef == 0 && (n.Logical.Kind == Timestamp || n.Logical.Kind == Time),
 		// Polars merges the bounds of pages incorrectly: all maxima while it used Arrow2, later these types.
 		w.name == "Arrow2", w.before("Polars", 2, 2) && (float || unsigned || decimal):
 		return Trust{Nulls: true}
@@ -54,6 +56,15 @@ func (f *Footer) Trust(n *Node) Trust {
 		return Trust{Nulls: true, Bounds: signed, OldBounds: signed}
 	}
 	return Trust{Nulls: true, Bounds: true, OldBounds: signed}
+}
+
+const fastparquet = "fastparquet-python"
+
+// mayHaveCategoricals reports whether a chunk with a dictionary and Statistics.Old may be a categorical of fastparquet.
+// Its bounds are then the first and the last category that occur, which need not be the extremes. fastparquet also
+// appends to the files of other programs, and keeps their names. Those that state column orders write the newer bounds.
+func (f *Footer) mayHaveCategoricals() bool {
+	return writerOf(f.CreatedBy).name == fastparquet || len(f.Orders) > 0
 }
 
 // writer is the program that wrote a file.
