@@ -65,8 +65,10 @@ func bound(f *table.Field, value []byte, direction int) table.Value {
 	switch {
 	case text == "" || f.Kind == table.Binary || f.Kind == table.String && !quoted || quoted && json.Unmarshal(value, &text) != nil:
 		return nil
+	case f.Kind == table.String && direction == down:
+		return table.StringBelow(text)
 	case f.Kind == table.String:
-		return stringBound(text, direction)
+		return table.StringAbove(text)
 	case f.Kind == table.Decimal:
 		return decimalBound(text, f.Scale, direction)
 	}
@@ -88,24 +90,6 @@ func bound(f *table.Field, value []byte, direction int) table.Value {
 			return f.Float(narrow)
 		}
 	}
-	return v
-}
-
-// stringBound treats every bound as a prefix. U+FFFD stands for invalid bytes, or marks a truncated maximum, as DEL does. Neither is the
-// greatest character. A question mark may be half of a surrogate pair.
-func stringBound(text string, direction int) table.Value {
-	prefix, _, replaced := strings.Cut(text, "\ufffd")
-	if direction == down {
-		return append(table.Value{}, prefix...)
-	}
-	v := table.Value(strings.TrimRight(prefix, "?\x7f"))
-	switch {
-	case !replaced:
-		return append(v, 0xff)
-	case len(v) == 0:
-		return nil
-	}
-	v[len(v)-1]++ // UTF-8 has no byte 0xff
 	return v
 }
 

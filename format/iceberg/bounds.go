@@ -19,8 +19,44 @@ func (f *contentFile) bounds(field *table.Field) (b table.Bounds) {
 	}
 	lower, _ := f.Lower.get(field.ID)
 	upper, _ := f.Upper.get(field.ID)
-	b.Min, b.Max = promoteBounds(field, lower, upper)
+	b.Min, b.Max = safeBounds(field, lower, upper)
 	return b
+}
+
+// safeBounds is promoteBounds, widened by what a writer may have cut off. The specification forbids that, but bounds
+// that were converted from Delta Lake's statistics have only milliseconds, and prefixes of strings.
+func safeBounds(f *table.Field, lower, upper []byte) (_, _ table.Value) {
+	lower, upper = promoteBounds(f, lower, upper)
+	if lower == nil || upper == nil || !f.Fits(lower) || !f.Fits(upper) || compare(f, lower, upper) > 0 {
+		return nil, nil // widening must not hide a contradiction
+	}
+	switch f.Kind {
+	case table.String:
+		return table.StringBelow(string(lower)), table.StringAbove(string(upper))
+	case table.Binary:
+		return lower, table.BytesAfter(upper)
+	case table.Time, table.Timestamp, table.TimestampNanos:
+		first, _ := table.Integer(lower)
+		last, _ := table.Integer(upper)
+		if first <= 0 { // a division rounds towards zero
+			first -= cutTicks(f, first)
+		}
+		return f.Int(first), f.Int(last + cutTicks(f, last))
+	default:
+		return lower, upper
+	}
+}
+
+// cutTicks returns the most that a time has lost, if it was cut to milliseconds or microseconds.
+func cutTicks(f *table.Field, ticks int64) int64 {
+	switch {
+	case ticks < math.MinInt64+1e6 || ticks > math.MaxInt64-1e6: // widening would overflow
+	case f.Kind == table.TimestampNanos && ticks%1e6 == 0:
+		return 1e6 - 1
+	case ticks%1e3 == 0:
+		return 1e3 - 1
+	}
+	return 0
 }
 
 // promoteBounds returns nil for bounds that are not in the order of the values. Those of shapes are corners, and Java compares UUIDs as signed.

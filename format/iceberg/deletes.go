@@ -81,7 +81,9 @@ func (x *deleteIndex) add(f *contentFile) error {
 // target returns the only data file that position deletes concern, or "".
 func (f *contentFile) target() string {
 	lower, _ := f.Lower.get(filePathID)
-	if upper, _ := f.Upper.get(filePathID); f.Referenced == "" && bytes.Equal(lower, upper) {
+	upper, _ := f.Upper.get(filePathID)
+	whole := bytes.HasSuffix(lower, []byte(".parquet")) // bounds that were cut may be equal too
+	if f.Referenced == "" && whole && bytes.Equal(lower, upper) {
 		return string(lower)
 	}
 	return strings.Clone(f.Referenced)

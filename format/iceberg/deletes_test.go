@@ -50,8 +50,9 @@ func TestDeleteScopes(t *testing.T) {
 	spec, other, voided := l.spec(by("identity", 2)), l.spec(by("truncate[9]", 2)), l.spec(by("void", 2))
 	old := l.manifest(spec, object{"path": "/a", "p0": ""}, object{"path": "/null"}, object{"path": "/v", "p0": ""})
 	l.commit("append", old)
+	whole, cut := pair(filePathID, "/same.parquet"), pair(filePathID, "/")
 	l.commit("overwrite", old,
-		l.manifest(spec, object{"path": "/same", "p0": ""}, object{"path": "/later", "p0": "", "seq": 3}),
+		l.manifest(spec, object{"path": "/same.parquet", "p0": ""}, object{"path": "/later", "p0": "", "seq": 3}),
 		l.manifest(other, object{"path": "/other", "p0": "", "seq": 1}),
 		l.manifest(voided, object{"path": "all", "content": 2, "ids": []int{1}}),
 		l.manifest(spec,
@@ -59,11 +60,11 @@ func TestDeleteScopes(t *testing.T) {
 			object{"path": "dv", "content": 1, "p0": "", "of": "/v", "format": "puffin", "length": 9},
 			object{"path": "replaced", "content": 1, "p0": "", "of": "/v"},
 			object{"path": "early", "content": 1, "p0": "", "of": "/later"},
-			object{"path": "own", "content": 1, "p0": "", "lower": pair(filePathID, "/same"), "upper": pair(filePathID, "/same")},
-			object{"path": "pos", "content": 1, "p0": ""},
+			object{"path": "own", "content": 1, "p0": "", "lower": whole, "upper": whole},
+			object{"path": "pos", "content": 1, "p0": "", "lower": cut, "upper": cut},
 			object{"path": "gone", "content": 1, "p0": "", "status": deleted}))
 	expect(t, fmt.Sprint(deletesOf(must(listing(l.save(), "", "")))),
-		"map[/a:[pos eq all] /later:[] /null:[all] /other:[all] /same:[own pos] /v:[dv eq all]]")
+		"map[/a:[pos eq all] /later:[] /null:[all] /other:[all] /same.parquet:[own pos] /v:[dv eq all]]")
 }
 
 // withRows writes the file of an entry, without field IDs.

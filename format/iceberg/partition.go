@@ -106,6 +106,9 @@ func (s *spec) summariesMayMatch(scan *table.Scan, summaries []fieldSummary) boo
 		if f := summaries[i]; f.Lower != nil && f.Upper != nil {
 			b = table.Bounds{Min: *f.Lower, Max: *f.Upper, NoNulls: f.Nulls != nil && !*f.Nulls}
 		}
+		if f := s.fields[i]; f.kind == identity {
+			b.Min, b.Max = safeBounds(f.source, b.Min, b.Max)
+		}
 		return b
 	})
 }

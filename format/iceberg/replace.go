@@ -103,8 +103,8 @@ func (s fieldSummary) excludes(f *table.Field, v table.Value) bool {
 	if v == nil || f.Kind == table.Float32 || f.Kind == table.Float64 || s.Lower == nil || s.Upper == nil {
 		return false
 	}
-	lower, upper := promoteBounds(f, *s.Lower, *s.Upper)
-	return lower != nil && upper != nil && f.Fits(lower) && f.Fits(upper) && (compare(f, v, lower) < 0 || compare(f, v, upper) > 0)
+	lower, upper := safeBounds(f, *s.Lower, *s.Upper)
+	return lower != nil && upper != nil && (compare(f, v, lower) < 0 || compare(f, v, upper) > 0)
 }
 
 func (s *successor) rewrite(ctx context.Context, m *manifest) (*manifest, error) {

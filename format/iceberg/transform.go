@@ -88,11 +88,7 @@ func (t transform) truncatedMax(v table.Value) table.Value {
 	case kind == table.String: // no byte of UTF-8 is as great
 		return append(slices.Clip(v), 0xff)
 	case kind == table.Binary:
-		for i, c := range slices.Backward(v) {
-			if c != 0xff {
-				return append(v[:i:i], c+1)
-			}
-		}
+		return table.BytesAfter(v)
 	}
 	return nil
 }
