@@ -24,6 +24,7 @@ import (
 //go:embed engine/graph/*.go engine/httpcall/*.go engine/minhash/*.go engine/protobuf/*.go
 //go:embed format/fileio/*.go format/warcio/*.go format/delta/*.go
 //go:embed format/internal/table/*.go format/internal/tablescan/*.go format/internal/tablesink/*.go internal/dirstore/*.go
+//go:embed format/internal/javazone/*.go internal/fileurl/*.go
 //go:embed connector/*.go connector/postgres/*.go connector/connectortest/*.go internal/steps/*.go
 //go:embed internal/subprocess/*.go format/internal/pool/*.go
 //go:embed internal/probe/*.go worker/internal/saved/*.go internal/checkpoint/*.go internal/runs/*.go internal/describe/*.go internal/upload/*.go

@@ -15,26 +15,6 @@ import (
 	"fletch/storage/internal/table"
 )
 
-// TableFormat returns "delta" or "iceberg" if a name is that of the directory of such a table, and otherwise an empty string.
-//
-// TableFormat is not an API: it is exported for Fletch's own packages.
-func TableFormat(ctx context.Context, name string) (string, error) {
-	root, _, err := Resolve(name)
-	if err != nil {
-		return "", err
-	}
-	p, err := providerOf("input", name)
-	c := table.Checker{Tree: providedTree{p, name}}
-	switch p.(type) {
-	case local:
-		c.Tree, root = diskTree{}, strings.TrimPrefix(root, "file://")
-	case browser:
-	default: // such as a web server, which has no directories
-		return "", err
-	}
-	return c.PackageAt(ctx, strings.TrimRight(root, "/")+"/")
-}
-
 // tables checks the patterns of one source for tables, such as those of Delta Lake.
 type tables struct {
 	in *plan.Input

@@ -1,6 +1,7 @@
 package delta
 
 import (
+	"bytes"
 	"encoding/json"
 	"net/url"
 	"path"
@@ -50,12 +51,24 @@ type fileAction struct {
 	Size                               int64
 	PartitionValues                    map[string]*string
 	Stats                              *string
+	Tags                               ownTags
 	DeletionVector                     *vector
 	BaseRowID, DefaultRowCommitVersion *int64
 	DataChange                         *bool `fletch:"-"`
 }
 
 func (a *fileAction) changesData() bool { return a.DataChange == nil || *a.DataChange }
+
+// ownTags has a file's tags, at least if Fletch has written any.
+type ownTags map[string]*string
+
+// UnmarshalJSON skips the tags of other writers, which would slow down planning.
+func (t *ownTags) UnmarshalJSON(text []byte) error {
+	if !bytes.Contains(text, []byte(timeTag)) {
+		return nil
+	}
+	return json.Unmarshal(text, (*map[string]*string)(t))
+}
 
 type commitInfo struct {
 	InCommitTimestamp   int64             `json:"inCommitTimestamp,omitzero"`

@@ -8,7 +8,8 @@ import (
 )
 
 // scanAppended adds the files that were appended after Scan.Since.
-func (s *snapshot) scanAppended(ctx context.Context, scan *table.Scan) (err error) {
+func (s *scanner) scanAppended(ctx context.Context) (err error) {
+	scan := s.scan
 	since, ok := parsePosition(scan.Since)
 	switch {
 	case !ok || since.tableID != s.tableID:
@@ -40,7 +41,7 @@ func (s *snapshot) scanAppended(ctx context.Context, scan *table.Scan) (err erro
 // follower goes through the commits after a position, from the oldest on. The version at the position itself may have expired. Then it starts
 // without that version's header and files.
 type follower struct {
-	target   *snapshot
+	target   *scanner
 	scan     *table.Scan
 	header   header
 	known    *fileSet // all files so far
@@ -56,6 +57,7 @@ func (f *follower) start(ctx context.Context, base *segment, version int64) (err
 		return err
 	}
 	return base.replay(ctx, nil, func(a *fileAction) error {
+		f.target.times.observe(a)
 		_, err := f.known.add(a, version)
 		return err
 	})
@@ -109,7 +111,7 @@ func (f *follower) note(e *effect, a *action, version int64) error {
 		return err
 	}
 	e.adds, e.changes = true, e.changes || !isNew || a.Add.DeletionVector != nil
-	return f.target.offer(a.Add, f.scan, func(file table.File) error {
+	return f.target.offer(a.Add, func(file table.File) error {
 		e.files = append(e.files, file)
 		return nil
 	})

@@ -32,10 +32,13 @@ type options struct {
 	table.Options
 	version *int64
 	asOf    *time.Time
+	zone    *time.Location
+	probing bool // the command line can't name a zone, so it shows the values as they are
 }
 
 // OpenTable implements probe.Table.
 func (o *options) OpenTable(ctx context.Context, name string) (*probe.Snapshot, error) {
+	o.probing = true
 	return table.Probe(ctx, name, o.open, &o.Options)
 }
 
@@ -74,6 +77,17 @@ func AsOf(t time.Time) Option {
 	return source.Own(func(o *options) {
 		o.Select("the version as of " + t.UTC().Format(time.RFC3339Nano))
 		o.asOf = &t
+	})
+}
+
+// ReadZone names the time zone of the partition values of the type timestamp that have none, such as "Europe/Berlin",
+// "UTC" or "+08:00". Before Delta Lake 3.3, Spark writes them in its spark.sql.session.timeZone. Without this option, a
+// job that depends on such values assumes UTC and warns, or fails if the table shows another zone.
+// See docs/reference/tables.md#time-zones-of-delta-lake-partitions.
+func ReadZone(name string) Option {
+	return source.Own(func(o *options) {
+		zone, err := loadZone(name)
+		o.zone, o.Settings, o.Err = zone, " zone "+name, errors.Join(o.Err, err)
 	})
 }
 

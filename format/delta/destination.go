@@ -19,10 +19,15 @@ import (
 // engineName is in the commits of Write.
 const engineName = "Fletch"
 
-// destination is the name of a table, as a tablesink.Format.
-type destination string
+// destination is a tablesink.Format.
+type destination struct {
+	name string
+	zone *time.Location // see snapshot
+}
 
-func (d destination) Store(context.Context) (table.Store, error) { return table.OpenStore(string(d)) }
+func (d destination) Store(ctx context.Context) (table.Store, error) {
+	return table.OpenStore(ctx, d.name)
+}
 
 func (d destination) Open(ctx context.Context) (tablesink.Head, error) {
 	store, err := d.Store(ctx)
@@ -33,7 +38,7 @@ func (d destination) Open(ctx context.Context) (tablesink.Head, error) {
 	if err != nil || l.latest < 0 {
 		return nil, cmp.Or(err, tablesink.ErrNoTable)
 	}
-	s, err := l.snapshot(ctx, l.latest)
+	s, err := l.snapshot(ctx, l.latest, d.zone)
 	return head{s}, err
 }
 

@@ -33,6 +33,10 @@ func (h head) Define(mode tablesink.Mode) (*tablesink.Definition, error) {
 	for _, f := range s.partitions {
 		d.Partitions = append(d.Partitions, tablesink.Partition{Source: f.ID, Transform: tablesink.Identity})
 	}
+	d.Described = map[string]tablesink.Detail{}
+	for _, key := range h.indexed(d) {
+		d.Described[key] = tablesink.ShortBounds
+	}
 	return d, nil
 }
 

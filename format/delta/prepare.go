@@ -25,10 +25,15 @@ type successor struct {
 	draft   draft
 	now     int64
 	written map[string]bool
+
+	survey  *survey
+	doubted *doubt          // one that decides whether a file is replaced
+	weighed map[string]bool // the partitions whose doubts were looked at, by table.Key
 }
 
 func (h head) Prepare(ctx context.Context, c *tablesink.Commit) (tablesink.Publish, error) {
 	s := &successor{head: h, Commit: c, draft: draft{version: h.version + 1}, now: time.Now().UnixMilli(), written: c.Written()}
+	s.survey, s.weighed = newSurvey(h.snapshot), map[string]bool{}
 	steps := []func(context.Context) error{s.describe, s.addFiles}
 	if c.Mode != tablesink.Append {
 		steps = append(steps, s.checkUnchanged, s.removeFiles)
@@ -37,6 +42,9 @@ func (h head) Prepare(ctx context.Context, c *tablesink.Commit) (tablesink.Publi
 		if err := step(ctx); err != nil {
 			return nil, err
 		}
+	}
+	if err := s.checkZone(); err != nil {
+		return nil, err
 	}
 	if c.Key != "" {
 		s.draft.add(record{Txn: &transaction{AppID: appID(c.Key), Version: c.State.File, LastUpdated: new(int64(forever))}})
@@ -86,14 +94,16 @@ func (s *successor) addFiles(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := s.survey.read(ctx, surveyedFiles); err != nil {
+		return err
+	}
+	spelling := s.survey.spelling()
 	for _, f := range s.Files {
 		add := &addRecord{
 			Path: f.Name, Size: f.Size, ModificationTime: s.now, DataChange: true, PartitionValues: map[string]*string{}, Stats: new(statsText(d.Fields, indexed, f)),
 		}
 		for i, column := range s.schema.partitions {
-			if add.PartitionValues[column.Stored[0]] = nil; f.Partition[i] != nil {
-				add.PartitionValues[column.Stored[0]] = new(textOf(column, f.Partition[i]))
-			}
+			spelling.set(add, column, f.Partition[i])
 		}
 		if rowID != nil {
 			add.BaseRowID, add.DefaultRowCommitVersion, rowID = rowID, &s.draft.version, new(*rowID+f.Rows)
@@ -129,58 +139,6 @@ func (s *successor) nextRowID(ctx context.Context) (*int64, error) {
 		return nil, damaged("the domain %s is not valid JSON", rowTracking)
 	}
 	return new(last.RowIDHighWaterMark + 1), err
-}
-
-// replaces reports whether the commit removes the rows of a file.
-func (s *successor) replaces(a *fileAction) (bool, error) {
-	if s.Mode == tablesink.Replace {
-		return true, nil
-	}
-	var values []table.Value
-	for _, c := range s.schema.constants(a.PartitionValues) {
-		if values = append(values, c.Value); c.Value != nil && len(c.Value) == 0 {
-			return false, damaged("the file %.200q has an invalid partition value", a.Path)
-		}
-	}
-	return s.written[table.Key(values)], nil
-}
-
-// checkUnchanged returns a conflict if other writers have changed the rows that the commit removes. A compaction is no change.
-func (s *successor) checkUnchanged(ctx context.Context) error {
-	since, _ := parsePosition(s.Since)
-	commits, err := s.commitsAfter(ctx, since.version, s.version)
-	if err != nil || commits == nil && since.version != s.version {
-		return cmp.Or(err, s.Overtaken("or around versions that have expired"))
-	}
-	return eachCommit(ctx, s.log.store, commits, func(f logFile) error {
-		changed, superseded := false, false
-		err := readJSON(ctx, s.log.store, f, func(a *action) (err error) {
-			if info := a.CommitInfo; info != nil {
-				superseded = s.Blind && info.EngineInfo == engineName && info.OperationParameters["mode"] == overwrite
-			} else if file := cmp.Or(a.Add, a.Remove); file != nil && file.changesData() && !changed {
-				changed, err = s.replaces(file)
-				changed = changed || len(file.PartitionValues) == 0 // a remove action need not have them
-			}
-			return err
-		})
-		if err == nil && changed && !superseded {
-			return s.Overtaken(fmt.Sprint("version ", f.version))
-		}
-		return err
-	})
-}
-
-func (s *successor) removeFiles(ctx context.Context) error {
-	return s.segment.replay(ctx, nil, func(a *fileAction) error {
-		replaced, err := s.replaces(a)
-		if replaced {
-			s.draft.add(record{Remove: &removeRecord{
-				Path: a.Path, DeletionTimestamp: &s.now, DataChange: true, ExtendedFileMetadata: new(true), PartitionValues: orEmpty(a.PartitionValues),
-				Size: &a.Size, DeletionVector: a.DeletionVector, BaseRowID: a.BaseRowID, DefaultRowCommitVersion: a.DefaultRowCommitVersion,
-			}})
-		}
-		return err
-	})
 }
 
 func orEmpty(m map[string]*string) map[string]*string {

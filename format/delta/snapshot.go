@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"time"
 
 	"fletch/format/internal/table"
 )
@@ -16,6 +17,7 @@ type snapshot struct {
 	log     *log
 	segment *segment
 	schema  *schema
+	zone    *time.Location // that the job has named, or nil
 }
 
 // position is a parsed table.Snapshot.ID.
@@ -34,29 +36,30 @@ func parsePosition(text string) (p position, ok bool) {
 
 // open is a table.Format.
 func (o *options) open(ctx context.Context, name, at string) (*table.Snapshot, error) {
-	store, err := table.OpenStore(name)
+	store, err := table.OpenStore(ctx, name)
 	if err != nil {
 		return nil, err
 	}
 	if p, ok := parsePosition(at); ok {
-		o = &options{version: &p.version}
+		o = &options{version: &p.version, zone: o.zone}
 	}
 	l, version, err := o.find(ctx, store)
 	if err != nil {
 		return nil, err
 	}
-	s, err := l.snapshot(ctx, version)
+	s, err := l.snapshot(ctx, version, o.zone)
 	if err != nil {
 		return nil, err
 	}
 	if at != "" && at != s.String() {
 		return nil, table.Errorf("the job has begun with %s, but the table was replaced since: start a new run", at)
 	}
-	return &table.Snapshot{ID: s.String(), Schema: s.schema.Schema, Store: store, Scan: s.scan}, nil
+	scan := func(ctx context.Context, out *table.Scan) error { return newScanner(s, out).run(ctx, o.probing) }
+	return &table.Snapshot{ID: s.String(), Schema: s.schema.Schema, Store: store, Scan: scan}, nil
 }
 
-func (l *log) snapshot(ctx context.Context, version int64) (_ *snapshot, err error) {
-	s := &snapshot{log: l}
+func (l *log) snapshot(ctx context.Context, version int64, zone *time.Location) (_ *snapshot, err error) {
+	s := &snapshot{log: l, zone: zone}
 	if s.segment, err = l.segment(version); err != nil {
 		return nil, err
 	}
@@ -88,42 +91,4 @@ func (o *options) find(ctx context.Context, store table.Store) (l *log, version 
 		version = l.latest
 	}
 	return l, version, err
-}
-
-func (s *snapshot) scan(ctx context.Context, scan *table.Scan) error {
-	if scan.Since != "" {
-		return s.scanAppended(ctx, scan)
-	}
-	stats, err := s.schema.statsType(scan.Tested)
-	if err != nil {
-		return err
-	}
-	return s.segment.replay(ctx, stats, func(a *fileAction) error { return s.offer(a, scan, scan.Add) })
-}
-
-// offer calls add with the file of an action, unless none of its rows can match.
-func (s *snapshot) offer(a *fileAction, scan *table.Scan, add func(table.File) error) (err error) {
-	stats := newStatistics(orZero(a.Stats))
-	f := table.File{Size: a.Size, Rows: stats.rows, Constants: s.schema.constants(a.PartitionValues)}
-	if !scan.MayMatch(func(field *table.Field) table.Bounds {
-		for _, c := range f.Constants {
-			if c.ID == field.ID {
-				return table.Exactly(c.Value)
-			}
-		}
-		return stats.bounds(field, s.schema.statsPaths[field])
-	}) {
-		return nil
-	}
-	if a.Size <= 0 {
-		return damaged("the file %.200q has no size", a.Path)
-	}
-	root := s.log.store.Root
-	if f.Location, err = locate(root, a.Path); err == nil && a.DeletionVector != nil {
-		f.Vector, err = a.DeletionVector.resolve(root)
-	}
-	if err != nil {
-		return err
-	}
-	return add(f)
 }

@@ -36,13 +36,13 @@ func (destination) Transform(name string, f *table.Field) (tablesink.Transform, 
 
 func hasText(t time.Time) bool { return t.Year() >= 1 && t.Year() <= 9999 }
 
-// textOf returns a partition value.
+// textOf returns a partition value as Spark 4 spells it.
 func textOf(f *table.Field, v table.Value) string {
 	switch n, _ := table.Integer(v); f.Kind {
 	case table.Bool:
 		return strconv.FormatBool(v[0] != 0)
 	case table.Float32, table.Float64:
-		return strings.Replace(strings.TrimPrefix(strconv.FormatFloat(table.FloatOf(v), 'g', -1, 8*len(v)), "+"), "Inf", "Infinity", 1)
+		return javaFloat(table.FloatOf(v), 8*len(v))
 	case table.Decimal:
 		return cast.DecimalText(cast.BigInt(v), f.Scale)
 	case table.String:
@@ -51,9 +51,9 @@ func textOf(f *table.Field, v table.Value) string {
 		return f.Time(v).Format(time.DateOnly)
 	case table.Timestamp:
 		if f.Local {
-			return f.Time(v).Format("2006-01-02 15:04:05.000000")
+			return f.Time(v).Format(localLayout)
 		}
-		return f.Time(v).Format("2006-01-02T15:04:05.000000Z")
+		return f.Time(v).Format(utcLayout)
 	default:
 		return strconv.FormatInt(n, 10)
 	}

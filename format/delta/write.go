@@ -1,19 +1,39 @@
 package delta
 
 import (
+	"fmt"
+	"strings"
+	"time"
+
 	"fletch/engine"
 	"fletch/format/internal/tablesink"
 	"fletch/format/sink"
+	"fletch/internal/fileurl"
 )
 
 const writeOp = "delta.Write"
 
 // Write appends the records to the table in a directory, in one commit. Fields find their columns by name, and the rows are partitioned as
-// the table says. The options are Create, ReplacePartitions, and from package sink, Replace, By, FileSize and Natural.
-// See docs/reference/tables.md#writing.
+// the table says. The options are Create, ReplacePartitions, WriteZone, and from package sink, Replace, By, FileSize
+// and Natural. See docs/reference/tables.md#writing.
 func Write[T any](in engine.Dataset[T], name string, options ...sink.Option) {
-	format := func(name string) tablesink.Format { return destination(name) }
-	tablesink.Write(in, tablesink.Target{Op: writeOp, Name: name, Format: format}, options)
+	tablesink.Write(in, target(name, options), options)
+}
+
+func target(name string, options []sink.Option) tablesink.Target {
+	to := tablesink.Target{Op: writeOp, Name: name}
+	if path, ok := fileurl.Path(name); ok && !strings.HasPrefix(name, "file://") {
+		to.Name = "file://" + path // Spark's file:/a would pass for a relative path
+	}
+	var zone *time.Location
+	for _, option := range sink.Given(writeOp, options...) {
+		var given string
+		if _, other := fmt.Sscanf(option, writeZone+"(%q)", &given); other == nil {
+			zone, to.Err = loadZone(given)
+		}
+	}
+	to.Format = func(name string) tablesink.Format { return destination{name, zone} }
+	return to
 }
 
 // Create makes the table if it does not exist, with a column for each field. sink.By names its partition columns.
@@ -21,3 +41,9 @@ func Create() sink.Option { return sink.Own(writeOp, tablesink.CreateOption) }
 
 // ReplacePartitions removes the earlier rows of each partition for which the job has a record.
 func ReplacePartitions() sink.Option { return sink.Own(writeOp, tablesink.PartitionsOption) }
+
+// WriteZone is ReadZone for Write. ReplacePartitions needs it to find the partitions that Spark has written in local
+// time. New values are written in that time too, so that Spark's dynamic overwrite finds them.
+func WriteZone(name string) sink.Option {
+	return sink.Own(writeOp, fmt.Sprintf("%s(%q)", writeZone, name))
+}

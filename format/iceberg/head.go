@@ -46,6 +46,7 @@ func (h *head) Define(tablesink.Mode) (*tablesink.Definition, error) {
 	for _, f := range spec.fields {
 		d.Partitions = append(d.Partitions, tablesink.Partition{Source: f.source.ID, Transform: strings.ToLower(withoutSpace(f.spelled))})
 	}
+	d.Described = h.described(d)
 	return d, nil
 }
 

@@ -40,6 +40,9 @@ type metadata struct {
 	Schema   *part           // version 1 may have only this
 	Spec     json.RawMessage `json:"partition-spec"` // and this
 
+	SortOrderID json.RawMessage `json:"default-sort-order-id"`
+	SortOrders  json.RawMessage `json:"sort-orders"`
+
 	Current   snapshotID `json:"current-snapshot-id"`
 	Snapshots array[snapshot]
 	Refs      map[string]ref

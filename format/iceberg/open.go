@@ -37,7 +37,7 @@ func (s selection) openCatalog(ctx context.Context, t *catalog.Table, at string)
 
 // openPath is the table.Format for metadata files and directories.
 func (s selection) openPath(ctx context.Context, name, at string) (*table.Snapshot, error) {
-	store, err := table.OpenStore(name)
+	store, err := table.OpenStore(ctx, name)
 	if err != nil {
 		return nil, err
 	}

@@ -1,12 +1,10 @@
 package iceberg
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -17,8 +15,12 @@ import (
 	"fletch/internal/dirstore"
 )
 
-// entriesPerManifest lets readers skip parts of a large commit.
-const entriesPerManifest = 5000
+const (
+	// entriesPerManifest lets readers skip parts of a large commit.
+	entriesPerManifest = 5000
+	// metricsPerManifest keeps the manifests of wide tables far below maxManifestBytes.
+	metricsPerManifest = 32 << 20
+)
 
 // successor is the snapshot that follows a head.
 type successor struct {
@@ -34,6 +36,8 @@ type successor struct {
 	removedBytes  atomic.Int64
 	storedSchemas avroSchemas[storedEntry]
 }
+
+func (*head) Warning(context.Context, tablesink.Mode) (string, error) { return "", nil }
 
 func (h *head) Prepare(ctx context.Context, c *tablesink.Commit) (_ tablesink.Publish, err error) {
 	s := &successor{head: h, commit: c, id: snapshotID(c.ID), sequence: h.settings.Sequence + 1, written: c.Written()}
@@ -99,10 +103,12 @@ func (s *successor) addFiles(ctx context.Context) (list []*manifest, _ error) {
 	}
 	columns := s.definition.Columns()
 	sorted := slices.SortedStableFunc(slices.Values(s.commit.Files), func(a, b tablesink.File) int { return spec.compare(a.Partition, b.Partition) })
-	for files := range slices.Chunk(sorted, entriesPerManifest) {
-		entries := make([]*storedEntry, len(files))
-		for i, f := range files {
-			entries[i] = &storedEntry{Status: added, Snapshot: &s.id, File: s.describe(f, columns), partition: f.Partition}
+	for len(sorted) > 0 {
+		var entries []*storedEntry
+		for size := 0; len(sorted) > 0 && len(entries) < entriesPerManifest && size < metricsPerManifest; {
+			f := sorted[0]
+			e := &storedEntry{Status: added, Snapshot: &s.id, File: s.describe(f, columns), partition: f.Partition}
+			entries, sorted, size = append(entries, e), sorted[1:], size+e.File.metricsBytes()
 		}
 		m, err := s.writeManifest(ctx, spec, entries)
 		if err != nil {
@@ -111,33 +117,6 @@ func (s *successor) addFiles(ctx context.Context) (list []*manifest, _ error) {
 		list = append(list, m)
 	}
 	return list, nil
-}
-
-func (s *successor) describe(f tablesink.File, columns []tablesink.Column) storedFile {
-	out, p := storedFile{Location: s.commit.DataDir + "/" + f.Name, Format: "PARQUET", Rows: f.Rows, Size: f.Size}, s.settings.Properties
-	for _, c := range columns {
-		stats, known := f.Columns[c.Key]
-		mode := strings.ToLower(cmp.Or(p["write.metadata.metrics.column."+c.Path], p["write.metadata.metrics.default"]))
-		if !known || mode == "none" {
-			continue
-		}
-		out.Values.add(c.ID, f.Rows)
-		if out.Nulls.add(c.ID, stats.Nulls); mode == "counts" || !ordered(c.Field, stats.Min, stats.Max) {
-			continue
-		}
-		out.Lower.add(c.ID, serialized(c.Field, stats.Min))
-		out.Upper.add(c.ID, serialized(c.Field, stats.Max))
-		if c.Kind == table.Float32 || c.Kind == table.Float64 {
-			out.NaNs.add(c.ID, 0)
-		}
-	}
-	return out
-}
-
-// ordered reports whether there are bounds on whose order all readers agree.
-func ordered(f *table.Field, lower, upper table.Value) bool {
-	lower, _ = promoteBounds(f, lower, upper)
-	return lower != nil
 }
 
 func (s *successor) summary(list []*manifest) map[string]string {

@@ -15,9 +15,9 @@ import (
 // maxBoundBytes is the length to which bounds of strings are cut.
 const maxBoundBytes = 64
 
-// boundsOf returns the least and the greatest of the values, as statistics have them. They are nil if the values have no order, or none
-// that readers agree on. used says which values count; nil: all.
-func boundsOf(n *parquet.Node, v *flat.Values, used []bool) (lo, hi []byte) {
+// extremesOf returns the least and the greatest of the values. They are nil if the values have no order that readers
+// agree on. Strings are views of the values. used says which values count; nil: all.
+func extremesOf(n *parquet.Node, v *flat.Values, used []bool) (lo, hi []byte) {
 	unsigned := n.Logical.Kind == parquet.Integer && !n.Logical.Signed
 	switch {
 	case v.Len() == 0:
@@ -25,11 +25,7 @@ func boundsOf(n *parquet.Node, v *flat.Values, used []bool) (lo, hi []byte) {
 	case n.Logical.Kind == parquet.Decimal && n.Type == parquet.FixedLenByteArray:
 		return decimalBounds(v, used)
 	case n.Type == parquet.ByteArray || n.Type == parquet.FixedLenByteArray:
-		lo, hi = textBounds(v, used)
-		if n.Logical.Kind == parquet.String && (!utf8.Valid(lo) || !utf8.Valid(hi)) { // readers would refuse the other columns, too
-			return nil, nil
-		}
-		return lo, hi
+		return textBounds(v, used)
 	case n.Type == parquet.Boolean:
 		return numberBounds[uint8](v, used)
 	case n.Type == parquet.Int32 && unsigned:
@@ -44,6 +40,31 @@ func boundsOf(n *parquet.Node, v *flat.Values, used []bool) (lo, hi []byte) {
 		return numberBounds[float32](v, used)
 	}
 	return numberBounds[float64](v, used)
+}
+
+// extremesAmong is extremesOf for single values, of which some may be nil.
+func extremesAmong(n *parquet.Node, values ...[]byte) (lo, hi []byte) {
+	all := flat.NewValues(n.Width())
+	for _, v := range values {
+		if all.Width > 0 {
+			all.Fixed = append(all.Fixed, v...)
+		} else if v != nil {
+			all.Append(v)
+		}
+	}
+	return extremesOf(n, all, nil)
+}
+
+// boundsOf returns the results of extremesOf as a file's statistics have them.
+func boundsOf(n *parquet.Node, lo, hi []byte) (_, _ []byte) {
+	if n.Type != parquet.ByteArray || lo == nil {
+		return lo, hi
+	}
+	lo, hi = below(lo), above(hi)
+	if n.Logical.Kind == parquet.String && (!utf8.Valid(lo) || !utf8.Valid(hi)) {
+		return nil, nil // readers would refuse the other columns, too
+	}
+	return lo, hi
 }
 
 // numberBounds returns no bounds if there is a NaN. DuckDB, Spark and Polars sort it above all numbers, and would skip its row by bounds
@@ -116,7 +137,10 @@ func textBounds(v *flat.Values, used []bool) (lo, hi []byte) {
 	if v.Width > 0 {
 		return bytes.Clone(lo), bytes.Clone(hi)
 	}
-	return below(lo), above(hi)
+	if lo == nil { // all strings are empty, so they have no buffer
+		return []byte{}, []byte{}
+	}
+	return lo, hi
 }
 
 // below returns the beginning of s. It does not end within a character, as Polars and others refuse a file whose bounds are not valid UTF-8.

@@ -22,6 +22,7 @@ type chunkWriter struct {
 	node   *parquet.Node
 	encode encode
 	zstd   *zstd.Encoder
+	tally  *tally // of all row groups; nil unless the file belongs to a table
 
 	// The page that is being filled:
 	values   *flat.Values
@@ -41,7 +42,10 @@ type chunkWriter struct {
 }
 
 func (c *chunkWriter) reset() {
-	*c = chunkWriter{node: c.node, encode: c.encode, zstd: c.zstd, values: c.values, def: c.def, rep: c.rep, dict: newDictionary(c.node.Width()), buffer: c.buffer}
+	*c = chunkWriter{
+		node: c.node, encode: c.encode, zstd: c.zstd, tally: c.tally,
+		values: c.values, def: c.def, rep: c.rep, dict: newDictionary(c.node.Width()), buffer: c.buffer,
+	}
 	if c.node.Type == parquet.Boolean {
 		c.dict = nil
 	}
@@ -111,13 +115,17 @@ func (c *chunkWriter) endPage(rows int64) {
 	numbers, ok := c.numbers()
 	if ok {
 		h.Encoding = parquet.RLEDictionary
-		stats.Min, stats.Max = boundsOf(c.node, c.dict.values, c.dict.used)
+		stats.Min, stats.Max = extremesOf(c.node, c.dict.values, c.dict.used)
 		width := max(bits.Len(uint(c.dict.values.Len()-1)), 1)
 		body = parquet.AppendHybrid(append(body, byte(width)), numbers, width)
 	} else {
-		stats.Min, stats.Max = boundsOf(c.node, c.values, nil)
+		stats.Min, stats.Max = extremesOf(c.node, c.values, nil)
 		body = parquet.AppendPlain(body, c.values, c.node.Type)
 	}
+	if c.tally != nil {
+		c.tally.add(c.values, stats)
+	}
+	stats.Min, stats.Max = boundsOf(c.node, stats.Min, stats.Max)
 	if c.values.Size() > 2*pageBytes { // the buffers of a large record are not kept
 		c.values, c.def, c.rep = flat.NewValues(c.node.Width()), nil, nil
 	} else {
@@ -181,10 +189,10 @@ func (c *chunkWriter) write(out io.Writer, at int64) (parquet.ChunkPages, error)
 	return c.done, c.data.write(out)
 }
 
-// total combines the statistics of a column's pages or row groups.
+// total combines the statistics of a column's pages.
 func total(n *parquet.Node, parts []parquet.Statistics) parquet.Statistics {
 	all := parquet.Statistics{AllNull: true}
-	bounds := flat.NewValues(n.Width())
+	var bounds [][]byte
 	known := true
 	for _, s := range parts {
 		all.Nulls, all.AllNull = all.Nulls+s.Nulls, all.AllNull && s.AllNull
@@ -192,16 +200,10 @@ func total(n *parquet.Node, parts []parquet.Statistics) parquet.Statistics {
 			known = known && s.AllNull
 			continue
 		}
-		for _, b := range [][]byte{s.Min, s.Max} {
-			if bounds.Width == 0 {
-				bounds.Append(b)
-			} else {
-				bounds.Fixed = append(bounds.Fixed, b...)
-			}
-		}
+		bounds = append(bounds, s.Min, s.Max)
 	}
 	if known {
-		all.Min, all.Max = boundsOf(n, bounds, nil)
+		all.Min, all.Max = extremesAmong(n, bounds...)
 	}
 	return all
 }

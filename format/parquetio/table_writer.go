@@ -7,7 +7,6 @@ import (
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
-	"fletch/format/internal/parquet"
 	"fletch/format/internal/tablescan"
 )
 
@@ -26,7 +25,11 @@ func (*options) Encoding(records *arrow.Schema) (*tablescan.Encoding, error) {
 	e.NewShredder = func() tablescan.Shredder { return newShredder(root, e.Encode) }
 	idle := new(compressors)
 	e.NewWriter = func(out io.Writer) (tablescan.Writer, error) {
-		return newShredder(root, e.Encode).writeTo(out, idle)
+		s := newShredder(root, e.Encode)
+		for _, c := range s.columns {
+			c.tally = &tally{node: c.node}
+		}
+		return s.writeTo(out, idle)
 	}
 	return e, nil
 }
@@ -35,12 +38,8 @@ func (*options) Encoding(records *arrow.Schema) (*tablescan.Encoding, error) {
 func (w *writer) Size() int64 { return w.out.n }
 
 // Statistics implements tablescan.Writer.
-func (w *writer) Statistics(column int) parquet.Statistics {
-	parts := make([]parquet.Statistics, len(w.groups))
-	for i, g := range w.groups {
-		parts[i] = g.Columns[column].Stats
-	}
-	return total(w.shred.columns[column].node, parts)
+func (w *writer) Statistics(column int) tablescan.Statistics {
+	return w.shred.columns[column].tally.result()
 }
 
 // Shred implements tablescan.Shredder.

@@ -52,6 +52,7 @@ type Snapshot struct {
 	ID          string
 	Files       int
 	Bytes       int64
+	Assumption  string // a guess on which the rows depend, or empty
 	// Format reads all rows that match the options' conditions. It ignores Request.File.
 	Format
 }

@@ -12,6 +12,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/fileurl"
 	"fletch/internal/plan"
 	"fletch/storage"
 )
@@ -63,7 +64,7 @@ func (l *lister) listTables(ctx context.Context, read []*plan.Node) (map[int][]p
 // outputs of a run should get the same position. A job that replaces rows of the table gives it up too, or one conflict would fail all its tries.
 func (l *lister) pinned(t *tableSource) string {
 	if !l.choice.Partial && slices.ContainsFunc(l.graph.Sinks(), func(n *plan.Node) bool {
-		return n.WritesTable() && !n.Appends() && withoutLinks(tableAt(n.Sink.Path)) == withoutLinks(tableName(t.Node))
+		return n.WritesTable() && !n.Appends() && placeOf(tableAt(n.Sink.Path)) == placeOf(tableName(t.Node))
 	}) {
 		return ""
 	}
@@ -125,6 +126,14 @@ func tableAt(name string) string {
 		name = name[:i]
 	}
 	return strings.TrimRight(name, "/")
+}
+
+// placeOf returns the same text for all spellings of a table's name.
+func placeOf(name string) string {
+	if path, ok := fileurl.Path(name); ok {
+		name = path
+	}
+	return withoutLinks(fileurl.Unescape(withoutLinks(name)))
 }
 
 func withoutLinks(name string) string {

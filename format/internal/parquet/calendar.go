@@ -1,14 +1,13 @@
 package parquet
 
 import (
-	"cmp"
 	"encoding/binary"
 	"fmt"
-	"regexp"
 	"sync"
 	"time"
 
 	"fletch/format/internal/flat"
+	"fletch/format/internal/javazone"
 )
 
 // HybridCalendar is the calendar of java.util, which is Julian before 15 October 1582. Spark calls it legacy. Parquet and Go are
@@ -127,27 +126,9 @@ func (c *HybridCalendar) shift(second int64) (int64, error) {
 	return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), 0, c.zone).Unix() - second, nil
 }
 
-// fixedZone matches the names of Java for zones with one offset, such as GMT+08:00.
-var fixedZone = regexp.MustCompile(`^(?:UTC|GMT|UT)?([+-])(\d\d?)(?::?(\d\d))?(?::?(\d\d))?$`)
-
-// javaZones has the common names that mean another zone to Java: its abbreviations, and zones that the time zone database has merged, although
-// some systems keep their own history.
-var javaZones = map[string]string{
-	"AET": "Australia/Sydney", "BET": "America/Sao_Paulo", "CST": "America/Chicago", "CTT": "Asia/Shanghai", "ECT": "Europe/Paris", //nolint:misspell // Java's name
-	"IST": "Asia/Kolkata", "JST": "Asia/Tokyo", "PST": "America/Los_Angeles", "UT": "UTC", "Z": "UTC",
-
-	"Europe/Amsterdam": "Europe/Brussels", "Europe/Luxembourg": "Europe/Brussels", "Europe/Copenhagen": "Europe/Berlin", "Europe/Oslo": "Europe/Berlin",
-	"Europe/Stockholm": "Europe/Berlin", "Europe/Ljubljana": "Europe/Belgrade", "Europe/Zagreb": "Europe/Belgrade", "Asia/Kuala_Lumpur": "Asia/Singapore",
-}
-
 func (c *HybridCalendar) loadZone() error {
-	if m := fixedZone.FindStringSubmatch(c.zoneName); m != nil {
-		offset, err := time.ParseDuration(fmt.Sprintf("%s%sh0%sm0%ss", m[1], m[2], m[3], m[4]))
-		c.zone, c.standard = time.FixedZone(c.zoneName, int(offset.Seconds())), int64(offset.Seconds())
-		return err
-	}
-	zone, err := time.LoadLocation(cmp.Or(javaZones[c.zoneName], c.zoneName))
-	if err != nil || zone == time.Local {
+	zone, known := javazone.Load(c.zoneName)
+	if !known {
 		return fmt.Errorf("timestamps before 1900 are in Spark's legacy calendar and the time zone %.60q, which this machine does not know: "+
 			"install tzdata, or write the file again with the rebase mode CORRECTED", c.zoneName)
 	}

@@ -11,7 +11,8 @@ import (
 type Options struct {
 	OnlyNew     bool
 	SkipChanges bool
-	Err         error // from invalid options
+	Settings    string // the format's other options that change the rows
+	Err         error  // from invalid options
 
 	conditions where.Tree // all parts have to match
 	selected   string

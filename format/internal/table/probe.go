@@ -21,12 +21,13 @@ func Probe(ctx context.Context, name string, format Format, o *Options) (_ *prob
 	if err != nil {
 		return nil, named(name, err)
 	}
-	files, err := (&Scan{options: o}).run(ctx, snapshot)
+	scan := &Scan{options: o}
+	files, err := scan.run(ctx, snapshot)
 	if err != nil {
 		return nil, named(name, err)
 	}
 	out := &probe.Snapshot{ID: snapshot.ID, Files: len(files), Format: probed{name, snapshot, o}}
-	out.Columns = describe(snapshot.Schema.Fields)
+	out.Columns, out.Assumption = describe(snapshot.Schema.Fields), scan.assumption
 	for _, f := range files {
 		if out.Rows, out.Bytes = out.Rows+max(f.Rows, 0), out.Bytes+f.Size; f.Vector != nil && f.Rows >= 0 {
 			out.Rows -= f.Vector.Rows

@@ -39,6 +39,7 @@ type Scan struct {
 	skipped      int // commits
 	firstSkipped string
 	warning      string
+	assumption   string
 	gap          string // what --adopt has skipped
 }
 
@@ -68,6 +69,11 @@ func (s *Scan) bind(schema Schema, scanner tablescan.Scanner) (err error) {
 		return !used
 	})
 	return nil
+}
+
+// Uses reports whether the job may read or test a column at the top level of the schema.
+func (s *Scan) Uses(f *Field) bool {
+	return s.columns == nil || slices.Contains(s.used, f) || slices.Contains(s.Tested, f)
 }
 
 // run returns the files of a snapshot.
@@ -136,11 +142,18 @@ func (s *Scan) Warn(text string) {
 	s.warning = max(s.warning, text)
 }
 
+// Assume tells the user of a guess on which the rows depend. No call of Warn displaces it.
+func (s *Scan) Assume(text string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.assumption = text
+}
+
 func (s *Scan) warnings(name string) (all []string) {
 	if s.skipped > 0 {
 		all = append(all, fmt.Sprintf("%s: the run skips %d of the new commits, because they change or delete rows; the first is %.100s", name, s.skipped, s.firstSkipped))
 	}
-	for _, text := range []string{s.gap, s.warning} {
+	for _, text := range []string{s.gap, s.assumption, s.warning} {
 		if text != "" {
 			all = append(all, name+": "+text)
 		}

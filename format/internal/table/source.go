@@ -21,6 +21,7 @@ import (
 	"fletch/format/internal/tablescan"
 	"fletch/format/parquetio"
 	"fletch/format/source"
+	"fletch/internal/fileurl"
 	"fletch/internal/probe"
 	"fletch/storage"
 )
@@ -69,6 +70,8 @@ type tableSource struct {
 	format  Format
 	options *Options
 	records *arrow.Schema
+	// fileURL is the table's name, if that is such a URL. The graph has its path, in which escapes would be literal.
+	fileURL string
 
 	// The tasks share the layout, and the footers in its scanner.
 	mu      sync.Mutex
@@ -78,14 +81,15 @@ type tableSource struct {
 }
 
 func (s *tableSource) declare(name string) form.Source {
-	if path, ok := localPath(name); ok {
-		name = path
+	if path, ok := fileurl.Path(name); ok {
+		s.fileURL, name = name, path
 	}
 	o := s.options
 	in := form.Source{
 		Op: s.op, Input: plan.Input{Patterns: []string{name}, Cut: plan.CutBlocks, Table: cmp.Or(o.selected, Latest)}, Open: s.open,
 		Conditions: len(o.conditions.Parts), Options: fmt.Sprint(o.SkipChanges, o.conditions.Signature()), Err: o.Err,
 	}
+	in.Options += o.Settings
 	if o.SkipChanges && !o.OnlyNew {
 		in.Err = errors.Join(in.Err, errors.New("SkipChanges() needs OnlyNewRows(): add that option, or leave out this one"))
 	}
@@ -103,9 +107,10 @@ func (s *tableSource) scannerFor(schema Schema) tablescan.Scanner {
 // list is exec.ListTable.
 func (s *tableSource) list(ctx context.Context, r exec.TableRequest) (out exec.TableListing, err error) {
 	defer func() { err = named(r.Name, err) }()
-	snapshot, err := s.format.open(ctx, r.Name, r.At)
+	name := cmp.Or(s.fileURL, r.Name)
+	snapshot, err := s.format.open(ctx, name, r.At)
 	if fault.ClassOf(err) == fault.Permanent {
-		if is, unknown := storage.TableFormat(ctx, r.Name); unknown == nil && is != "" && is+".Read" != s.op {
+		if is, unknown := storage.TableFormat(ctx, name); unknown == nil && is != "" && is+".Read" != s.op {
 			err = fmt.Errorf("%w; the directory has a table for %s.Read", err, is)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/internal/dirstore"
+	"fletch/internal/fileurl"
 	"fletch/internal/stamps"
 	"fletch/internal/units"
 	"fletch/storage"
@@ -27,11 +28,8 @@ type Store struct {
 }
 
 // OpenStore returns the store for a name that a user has given.
-func OpenStore(name string) (s Store, err error) {
-	if local, ok := localPath(name); ok {
-		name = local
-	}
-	if s.Root, s.Options, err = storage.Resolve(name); err == nil {
+func OpenStore(ctx context.Context, name string) (s Store, err error) {
+	if s.Root, s.Options, err = storage.ResolveTable(ctx, name); err == nil {
 		return StoreAt(s.Root, s.Options)
 	}
 	return s, err
@@ -46,17 +44,11 @@ func StoreAt(location, options string) (Store, error) {
 	return s, err
 }
 
-// localPath returns the path in file:/a, file:///a or file://localhost/a.
-func localPath(location string) (string, bool) {
-	path, ok := strings.CutPrefix(location, "file:")
-	return "/" + strings.TrimLeft(strings.TrimPrefix(path, "//localhost/"), "/"), ok
-}
-
 var schemes = map[string]string{"s3a": "s3", "s3n": "s3", "gcs": "gs", "abfs": "az", "abfss": "az", "wasb": "az", "wasbs": "az"}
 
 // normalize spells a location as Fletch does. host is set for Hadoop's form of Azure's names, container@account.dfs.core.windows.net.
 func normalize(location string) (name, host string) {
-	if path, ok := localPath(location); ok {
+	if path, ok := fileurl.Path(location); ok {
 		return path, ""
 	}
 	scheme, rest, _ := strings.Cut(location, "://")

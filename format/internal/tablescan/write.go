@@ -32,7 +32,18 @@ type Writer interface {
 	// Size returns how many bytes it has written.
 	Size() int64
 	// Statistics returns those of a column, after Close.
-	Statistics(column int) parquet.Statistics
+	Statistics(column int) Statistics
+}
+
+// MaxExactBytes limits the strings in Statistics. A longer one is cut to one byte more.
+const MaxExactBytes = 4 << 10
+
+// Statistics describe the values of a column in one file.
+type Statistics struct {
+	Nulls, NaNs int64
+	// Min and Max are values of the column, encoded as in parquet.Statistics; -0.0 is less than 0.0. They are nil if
+	// there is a NaN, which other engines sort above all numbers.
+	Min, Max []byte
 }
 
 // Shredder encodes batches without writing them.

@@ -20,6 +20,8 @@ type Definition struct {
 	// IDs says that the files have field IDs, except for negative ones.
 	IDs        bool        `json:"ids,omitzero"`
 	Partitions []Partition `json:"partitions,omitzero"`
+	// Described has the Key of each column that gets Statistics.
+	Described map[string]Detail `json:"described,omitzero"`
 
 	DataDir     string `json:"data_dir"`
 	MetadataDir string `json:"metadata_dir,omitzero"`

@@ -45,6 +45,8 @@ type Head interface {
 	CheckCommit(ctx context.Context) error
 	// Define returns an error if the table has rules that Fletch can't keep.
 	Define(mode Mode) (*Definition, error)
+	// Warning returns what the user should know if the job writes any rows, or "".
+	Warning(ctx context.Context, mode Mode) (string, error)
 	// State returns what the last commit with a key has stored.
 	State(ctx context.Context, key string) (State, error)
 	// Outcome says what has become of a try on this table, whose base is not later than the head.
@@ -125,15 +127,8 @@ type File struct {
 	Size      int64         `json:"size"`
 	Rows      int64         `json:"rows"`
 	Partition []table.Value `json:"partition,omitzero"`
-	// Columns has the first columns that are in no list or map, by Definition.Key.
+	// Columns has those of Definition.Described.
 	Columns map[string]Statistics `json:"columns"`
-}
-
-// Statistics describe the values of a column. The bounds are nil if there is a NaN. Those of long strings are shortened.
-type Statistics struct {
-	Nulls int64       `json:"nulls,omitzero"`
-	Min   table.Value `json:"min,omitzero"`
-	Max   table.Value `json:"max,omitzero"`
 }
 
 // conflict makes a later run compute the records again.

@@ -17,12 +17,8 @@ import (
 	"fletch/storage"
 )
 
-const (
-	// maxStoring is how many files of a task may be syncing or uploading while it writes the next one.
-	maxStoring = 16
-	// maxDescribed is how many columns have statistics in the table's metadata.
-	maxDescribed = 100
-)
+// maxStoring is how many files of a task may be syncing or uploading while it writes the next one.
+const maxStoring = 16
 
 // output makes the data files of one attempt. They have their final names, but no reader knows these before the commit.
 type output struct {
@@ -138,7 +134,7 @@ type fileWriter struct {
 
 func (w *fileWriter) write(rec arrow.Record) (err error) {
 	if o := w.out; w.file == nil {
-		w.File = File{Name: o.staging.newName(".parquet"), Partition: table.SplitKey(w.key), Columns: map[string]Statistics{}}
+		w.File = File{Name: o.staging.newName(".parquet"), Partition: table.SplitKey(w.key)}
 		if w.file, err = o.dir.CreateDurable(o.ctx, w.Name); err != nil {
 			return err
 		}
@@ -147,6 +143,7 @@ func (w *fileWriter) write(rec arrow.Record) (err error) {
 			return err
 		}
 		w.encoder.SpillTo(o.task)
+		o.task.Warnings.Add(o.exchange.ID, o.staging.Warning)
 	}
 	w.Rows += rec.NumRows()
 	w.out.task.MaybeYield()
@@ -165,16 +162,7 @@ func (w *fileWriter) close() error {
 		return err
 	}
 	o := w.out
-	for _, c := range o.staging.Columns() {
-		if l, written := o.binding.leaves[c.Field]; written && len(w.Columns) < maxDescribed {
-			s := w.encoder.Statistics(l.Column)
-			if s.Min == nil || s.Max == nil {
-				s.Min, s.Max = nil, nil
-			}
-			w.Columns[c.Key] = Statistics{Nulls: s.Nulls, Min: l.value(s.Min), Max: l.value(s.Max)}
-		}
-	}
-	w.Size = w.encoder.Size()
+	w.Size, w.Columns = w.encoder.Size(), w.statistics()
 	o.background(w.file.Commit)
 	o.files, w.file, w.buffer, w.encoder = append(o.files, w.File), nil, nil, nil
 	return o.await(maxStoring)

@@ -20,6 +20,7 @@ import (
 	"fletch/format/internal/table"
 	"fletch/internal/backoff"
 	"fletch/internal/dirstore"
+	"fletch/internal/fileurl"
 )
 
 // sideDir has Fletch's own files. VACUUM and Spark's removal of orphan files skip names that begin with an underscore. The files' names have no
@@ -48,6 +49,7 @@ type staging struct {
 	Mode        Mode   `json:"mode"`
 	Since       string `json:"since"` // see Commit
 	Blind       bool   `json:"blind,omitzero"`
+	Warning     string `json:"warning,omitzero"` // of the Head; the tasks pass it on to the job's summary
 
 	Tries  []Try    `json:"tries,omitzero"`
 	Files  []string `json:"files,omitzero"` // that the tries commit
@@ -185,18 +187,21 @@ func (s *sink) begin(ctx context.Context, id string) error {
 		if err != nil {
 			return err
 		}
+		if st.Warning, err = head.Warning(ctx, s.mode); err != nil {
+			return err
+		}
 		st.Format, st.Token, st.Definition, st.Mode = stagingFormat, newToken(), d, s.mode
-		st.Since, st.Blind = s.versionRead(head, st.store)
+		st.Since, st.Blind = s.versionRead(ctx, head, st.store)
 		return raced(st.save(ctx))
 	})
 }
 
 // versionRead returns Commit.Since and Commit.Blind. A job that selects an old version means to discard the later ones.
-func (s *sink) versionRead(head Head, store table.Store) (version string, blind bool) {
+func (s *sink) versionRead(ctx context.Context, head Head, store table.Store) (version string, blind bool) {
 	for _, n := range s.graph.Nodes {
 		in := n.Source
 		if in != nil && (in.Table == table.Latest || in.Table == `ref "main"`) && in.Found != nil &&
-			sameTable(in.Found.To, head.Version()) && !isElsewhere(in.Patterns[0], store) {
+			sameTable(in.Found.To, head.Version()) && !isElsewhere(ctx, in.Patterns[0], store) {
 			return in.Found.To, false
 		}
 	}
@@ -204,13 +209,14 @@ func (s *sink) versionRead(head Head, store table.Store) (version string, blind 
 }
 
 // isElsewhere recognises the path of a table's copy, which has the same ID but a history of its own.
-func isElsewhere(name string, store table.Store) bool {
+func isElsewhere(ctx context.Context, name string, store table.Store) bool {
 	resolved := func(root string) string {
 		target, _ := filepath.EvalSymlinks(root) //nolint:errcheck // it may be a URL
 		return cmp.Or(target, root) + "/"
 	}
-	other, err := table.OpenStore(name)
-	return err == nil && !strings.HasPrefix(resolved(other.Root), resolved(store.Root))
+	within := func(root string) bool { return strings.HasPrefix(resolved(root), resolved(store.Root)) }
+	other, err := table.OpenStore(ctx, name)
+	return err == nil && !within(other.Root) && !within(fileurl.Unescape(other.Root)) // a file URL has become a path
 }
 
 func sameTable(a, b string) bool {

@@ -6,6 +6,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"fletch/internal/dirstore"
 )
 
 // transfer takes what the routers have shuffled, in batches whose rows have the same label. Its receipt names a file that lists the data
@@ -46,12 +48,24 @@ func (x *transfer) Finish(needed bool) (receipt string, err error) {
 	if err := x.finish(); err != nil || len(x.files) == 0 && !needed {
 		return "", err
 	}
-	list, err := json.Marshal(x.files)
+	list, err := receiptOf(x.files)
 	if err != nil {
 		return "", err
 	}
 	name := x.staging.newName("")
 	return name, x.task.Do(func() error { return x.staging.side.Put(x.ctx, name, list) })
+}
+
+// receiptOf encodes a list of files. It takes the statistics from as many as necessary for the commit to load it.
+func receiptOf(files []File) ([]byte, error) {
+	for kept := len(files); ; kept /= 2 {
+		for i := kept; i < len(files); i++ {
+			files[i].Columns = nil
+		}
+		if list, err := json.Marshal(files); err != nil || len(list) <= dirstore.MaxBytes || kept == 0 {
+			return list, err
+		}
+	}
 }
 
 // Staged returns the totals for the job's summary.

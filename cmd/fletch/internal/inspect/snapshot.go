@@ -69,6 +69,9 @@ func (in *Input) describeSnapshot(ctx context.Context) error {
 	in.reader, in.files = s.Format, []plan.FileRange{{Path: in.Pattern}} // one reader has all rows
 	in.Record = &probe.Column{Type: probe.Struct, Inner: s.Columns}
 	in.settle(in.Record, false)
+	if s.Assumption != "" {
+		in.note("In this table, %s.", s.Assumption)
+	}
 	return in.checkReadable()
 }
 
