@@ -20,6 +20,9 @@ var (
 	keep  = flag.String("keep", "", "absolute path of a directory that keeps the tables; those that it has are not written again")
 )
 
+// The versions that spark/run.sh takes.
+const spark3, spark4 = "3.5", "4.1"
+
 // historiesPerFormat is a multiple of 6: consecutive seeds cycle through the format versions, column mappings and checkpoint policies.
 const historiesPerFormat = 12
 
@@ -38,7 +41,7 @@ func TestHistories(t *testing.T) {
 		}
 	}
 	if len(missing) > 0 {
-		run(t, "spark/run.sh", append([]string{"main.py", dir}, missing...)...)
+		run(t, "spark/run.sh", append([]string{spark4, "main.py", dir}, missing...)...)
 	}
 	for _, name := range names {
 		t.Run(name, func(t *testing.T) {

@@ -24,13 +24,17 @@ import (
 
 // TestWrites has other engines read and change what Fletch writes. Its parts share one Spark. With -artifacts, the tables are kept.
 func TestWrites(t *testing.T) {
-	e := startEngines(t)
+	e := startEngines(t, spark4)
 	t.Run("state", e.testState)
 	t.Run("race", e.testRace)
 	t.Run("types", e.testTypes)
 	t.Run("foreign", e.testForeign)
 	t.Run("rules", e.testRules)
+	e.testValues(t)
 }
+
+// TestWritesForSpark3 has the parts in which that version differs.
+func TestWritesForSpark3(t *testing.T) { startEngines(t, spark3).testValues(t) }
 
 func must[T any](v T, err error) T {
 	if err != nil {
@@ -46,12 +50,12 @@ type engines struct {
 	answers      *json.Decoder
 }
 
-func startEngines(t *testing.T) *engines {
+func startEngines(t *testing.T, spark string) *engines {
 	e := &engines{dir: t.ArtifactDir()}
 	e.catalog = servers.IcebergOnDisk(t, e.dir)
 	answers, theirs, err := os.Pipe()
 	must(0, err)
-	cmd := exec.Command("spark/run.sh", "engines.py", e.dir, e.catalog)
+	cmd := exec.Command("spark/run.sh", spark, "engines.py", e.dir, e.catalog)
 	cmd.Stderr, cmd.ExtraFiles = t.Output(), []*os.File{theirs}
 	calls := must(cmd.StdinPipe())
 	must(0, errors.Join(cmd.Start(), theirs.Close()))

@@ -1,6 +1,7 @@
 """Random values as SQL, and the form in which rows are compared."""
 
 import datetime
+import decimal
 import math
 import struct
 
@@ -86,6 +87,8 @@ def canonical(value):
             return str(value).lower()
         case float():
             return "NaN" if math.isnan(value) else struct.pack(">d", value).hex()
+        case decimal.Decimal():
+            return f"{value:f}"
         case bytes() | bytearray():
             return value.hex()
         case datetime.datetime():
