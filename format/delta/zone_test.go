@@ -71,6 +71,11 @@ func (l lake) put(t *testing.T, hours string, options ...sink.Option) string {
 	return strings.Join(result.Warnings, "\n")
 }
 
+// firstWrite returns the text of commit 1.
+func (l lake) firstWrite() string {
+	return string(must(os.ReadFile(filepath.Join(string(l), inLog(1, "json")))))
+}
+
 // says is expect, but an empty want allows no text.
 func says(t *testing.T, got, want string) {
 	t.Helper()
@@ -145,7 +150,7 @@ func TestWrittenTimes(t *testing.T) {
 			}
 			l := newLake(t, byTime+c.log)
 			says(t, l.put(t, "05-01 10", options...), c.says)
-			expect(t, string(must(os.ReadFile(filepath.Join(string(l), inLog(1, "json"))))), at(c.want))
+			expect(t, l.firstWrite(), at(c.want))
 		})
 	}
 }
@@ -175,6 +180,21 @@ func TestReplaceLocalTimes(t *testing.T) {
 	replace("10-25 01", berlin, "with rows of both times", "1@0")
 	replace("10-25 00,10-25 01", berlin, "", "9@0 9@1")
 	replace("10-25 00", berlin, "", "9@0 9@1")
+	expect(t, l.firstWrite(), at("2026-10-25 02:00:00"))
+	expect(t, l.firstWrite(), at("2026-10-25T01:00:00.000000Z")) // Spark would take its local time for the hour before
+}
+
+func TestNamedRunIsRepeatedWithTheZone(t *testing.T) {
+	l := newLake(t, byTime+add("a", at("2026-05-01 12:00:00"), fromBerlin))
+	run := func(options ...sink.Option) error {
+		job := engine.NewJob("write")
+		Write(engine.FromSlice(job, []timed{{9, utc("05-01 10")}}), string(l), append(options, ReplacePartitions())...)
+		_, err := local.Run(t.Context(), job, local.Config{RunID: "monday"})
+		return err
+	}
+	expect(t, fmt.Sprint(run()), writeZone)
+	check(run(WriteZone(berlin)))
+	expect(t, l.ids(), "[9]")
 }
 
 func TestOwnLocalTimesNeedNoZone(t *testing.T) {
