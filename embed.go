@@ -22,7 +22,7 @@ import (
 //go:embed engine/internal/operator/*.go engine/internal/operator/aggregate/*.go engine/internal/operator/call/*.go engine/internal/operator/check/*.go engine/internal/operator/group/*.go engine/internal/operator/join/*.go engine/internal/operator/keyed/*.go engine/internal/operator/pipe/*.go engine/internal/operator/quantile/*.go engine/internal/operator/sequence/*.go engine/internal/operator/sorting/*.go engine/internal/operator/spill/*.go
 //go:embed format/iceberg/*.go format/iceberg/internal/catalog/*.go internal/vended/*.go
 //go:embed engine/graph/*.go engine/httpcall/*.go engine/minhash/*.go engine/protobuf/*.go
-//go:embed format/fileio/*.go format/warcio/*.go format/delta/*.go
+//go:embed format/fileio/*.go format/warcio/*.go format/delta/*.go internal/suspect/*.go
 //go:embed format/internal/table/*.go format/internal/tablescan/*.go format/internal/tablesink/*.go internal/dirstore/*.go
 //go:embed format/internal/javazone/*.go internal/fileurl/*.go
 //go:embed connector/*.go connector/postgres/*.go connector/connectortest/*.go internal/steps/*.go

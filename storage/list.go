@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -112,7 +113,7 @@ func (local) list(ctx context.Context, pattern string, conditions []where.Condit
 	case !isMissing(err):
 		return listing{}, listError(err)
 	case !glob.Is(path):
-		return listing{}, permanentf("input %s does not exist", pattern)
+		return listing{}, cmp.Or(refuseAnnexLink(path), permanentf("input %s does not exist", pattern))
 	}
 	return listGlob(ctx, pattern, path, conditions, filter)
 }
@@ -283,6 +284,9 @@ func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {
 		if err != nil {
 			if !wanted {
 				return nil // a dangling link that the glob does not name
+			}
+			if isMissing(err) {
+				return cmp.Or(refuseAnnexLink(in.path), err)
 			}
 			return err
 		}

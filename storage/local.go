@@ -44,6 +44,9 @@ func (local) Open(_ context.Context, name string) (File, error) {
 	f, err := openLocal(name, path)
 	switch {
 	case isMissing(err):
+		if err := refuseAnnexLink(path); err != nil {
+			return nil, err
+		}
 		return nil, fault.OfMachine(fault.WithClass(fault.User,
 			fmt.Errorf("input %s does not exist on this machine: all machines need it under this name until the job has ended%.0w", path, fs.ErrNotExist)))
 	case errors.Is(err, fs.ErrPermission):

@@ -7,6 +7,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -97,12 +98,12 @@ func OpenRange(ctx context.Context, r plan.FileRange) (File, error) {
 		if err := listed.check(opened.Size(), stampOf(opened.opened)); err != nil {
 			return nil, errors.Join(err, opened.Close())
 		}
-		return counted(ctx, asListed(listed, r), r), nil
+		return watched(ctx, counted(ctx, asListed(listed, r), r), r), nil
 	}
 	if f.Size() < r.Size {
-		return nil, errors.Join(shorter(r.Path, r.Size, f.Size()), f.Close())
+		return nil, errors.Join(cmp.Or(refusePointer(r.Path, f), shorter(r.Path, r.Size, f.Size())), f.Close())
 	}
-	return counted(ctx, f, r), nil
+	return watched(ctx, counted(ctx, f, r), r), nil
 }
 
 func shorter(name string, was, is int64) error {
