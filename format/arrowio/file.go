@@ -115,6 +115,9 @@ func (f *file) begin() error {
 	case bytes.HasPrefix([]byte(magic), bytes.TrimRight(head, "\x00")), bytes.HasPrefix([]byte(continuation), head):
 		return errIncomplete
 	default:
+		if err := content.PointerError(f.in.Path, head); err != nil {
+			return fault.WithClass(fault.Permanent, err)
+		}
 		return notArrow(whatIs(head))
 	}
 	f.swapped = f.columns.swapped
@@ -260,7 +263,7 @@ func (f *file) records(m *message, n int) (arrow.Record, []arrowconv.BadRow, err
 
 // explain says what is wrong with the file.
 func (f *file) explain(err error) error {
-	if fault.ClassOf(err) != fault.Retryable { // from package dirs
+	if fault.ClassOf(err) != fault.Retryable { // it names the file already
 		return err
 	}
 	if _, ok := errors.AsType[*arrowconv.Error](err); ok {

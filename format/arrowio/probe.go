@@ -46,16 +46,22 @@ func (*options) Describe(r *probe.Request, batches int) (d probe.Description, er
 
 func (f *file) describe(d *probe.Description, batches int) error {
 	nulls := map[*column]bool{}
+	unended := f.in.DamagedAt == probe.Unended
+	d.Estimated = unended
 	for ; ; f.index++ {
 		f.mem.begin()
 		m, _, err := f.find()
 		if errors.Is(err, io.EOF) {
 			break
 		}
+		if unended && (errors.Is(err, errIncomplete) || f.index == batches) {
+			break
+		}
 		if err != nil {
 			return err
 		}
-		if d.Estimated = f.index == batches; d.Estimated {
+		if f.index == batches {
+			d.Estimated = true
 			d.Rows = int64(float64(d.Rows) * float64(f.size) / float64(f.at))
 			break
 		}

@@ -23,7 +23,7 @@ type storedFile struct {
 	err   error // why the file could not be read, whatever its content
 }
 
-var errIncomplete = errors.New("a part of it is missing")
+var errIncomplete = fmt.Errorf("a part of it is missing%.0w", io.ErrUnexpectedEOF)
 
 // bytes returns a part of the file.
 func (s *storedFile) bytes(at, n int64) ([]byte, error) {

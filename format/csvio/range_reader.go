@@ -185,7 +185,7 @@ func (s *rangeReader) close() error {
 	}
 	f := s.file
 	s.file = nil
-	s.zip.Release()
+	defer s.zip.Release()
 	if s.beginning != nil {
 		s.beginning.hold.Release()
 	}

@@ -135,6 +135,7 @@ func (s *entries) read(f func(File, io.Reader) error) (err error) {
 	var content io.Reader = io.NewSectionReader(s.file, 0, s.size)
 	if s.archives {
 		content, err = s.archive.open()
+		content = s.watched(content)
 	}
 	if err == nil && s.decompress {
 		content, err = s.decompressed(s.visitHold, cmp.Or(s.at.Member, s.at.Path), content)
@@ -146,7 +147,7 @@ func (s *entries) read(f func(File, io.Reader) error) (err error) {
 	defer r.close() //nolint:errcheck // in case f panics
 	err = f(File{Path: s.at.Path, Member: s.at.Member, Size: s.size}, r)
 	begun, damage := r.close()
-	if err == nil && damage == nil && begun && (s.archives || s.decompress) {
+	if damage == nil && begun && (s.archives || s.decompress) { // even after an error, which damage may explain
 		_, damage = io.Copy(io.Discard, &reader{task: s.task, content: content}) // checksums are at the end
 	}
 	return cmp.Or(damage, err)
@@ -164,10 +165,14 @@ func (s *entries) reserve(h *input.Hold, n int64, purpose string) error {
 
 // Verify implements exec.Indirect. Closing the file shows whether it has changed.
 func (s *entries) Verify() error {
-	if s.file == nil || s.file.close() == nil {
+	if s.file == nil {
 		return nil
 	}
-	return s.closeFile() // so that Close does not return the error again
+	damage := s.findDamage()
+	if damage == nil && s.file.close() == nil {
+		return nil
+	}
+	return cmp.Or(s.closeFile(), damage) // closed now, so that Close does not return the error again
 }
 
 // FileSize implements exec.Indirect.
@@ -199,6 +204,7 @@ func (s *entries) BytesRead() int64 {
 
 // Close implements engine.Reader. It returns what visit has left for a call of Next that did not come.
 func (s *entries) Close() error {
+	s.checkRest()
 	s.closed()
 	s.builder.Release()
 	s.entryHold.Release()

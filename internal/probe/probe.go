@@ -7,6 +7,7 @@ package probe
 import (
 	"context"
 	"fmt"
+	"math"
 	"sync"
 	"sync/atomic"
 
@@ -83,6 +84,9 @@ const (
 	Share = 64 << 20
 	// MaxLine is the size of the longest record, as in a job by default.
 	MaxLine = 16 << 20
+	// Unended is the DamagedAt of a file that holds only the beginning of a pipe. A reader returns its whole records,
+	// and then an error that wraps io.ErrUnexpectedEOF.
+	Unended = math.MaxInt64
 	// maxBytes is the memory that a reader may take if a file leaves it no choice.
 	maxBytes = 2 << 30
 )

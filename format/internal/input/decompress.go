@@ -134,5 +134,5 @@ func explainPacked(err error) error {
 	case errors.Is(err, zstd.ErrUnknownDictionary), errors.Is(err, xz.ErrOptions), errors.Is(err, xz.ErrUnsupportedCheck):
 		return errUnsupported
 	}
-	return fmt.Errorf("the compressed file is damaged: %w", err)
+	return fmt.Errorf("the compressed file is damaged: %w: copy or write it again", err)
 }

@@ -14,6 +14,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/probe"
 	"fletch/storage"
 	"fletch/storage/content"
 )
@@ -28,12 +29,14 @@ const (
 
 // File is an open input file. Its offsets are those of the text in it. Only one goroutine may use it at a time.
 type File struct {
+	ctx    context.Context //nolint:containedctx // that of Open
 	in     plan.FileRange
 	file   storage.File
 	text   *stream // nil: the text is the file's bytes after a byte order mark
 	head   []byte  // the beginning of the file if it was examined; nil once it has been read
 	back   []byte  // the text at pos that was already read
 	damage error   // follows the text that was read
+	ended  bool    // the stream was read to its end
 	pos    int64
 	size   int64
 }
@@ -47,7 +50,7 @@ func Open(ctx context.Context, in plan.FileRange) (*File, error) {
 		return nil, err
 	}
 	// If the file has grown since it was listed, the range may end within a record, which the added bytes complete.
-	f := &File{in: in, file: file, size: file.Size()}
+	f := &File{ctx: ctx, in: in, file: file, size: file.Size()}
 	if in.Plain && in.Offset > 0 {
 		return f, nil
 	}
@@ -62,7 +65,8 @@ func Open(ctx context.Context, in plan.FileRange) (*File, error) {
 	}
 	f.head = head[:n]
 	look := head[:min(n, content.HeadBytes)]
-	if in.Plain || content.Plain(look, in.Size > int64(len(look))) && !content.NamedCompressed(in.Path) {
+	plain := in.Plain || content.Plain(look, in.Size > int64(len(look))) && !content.NamedCompressed(in.Path)
+	if plain && in.DamagedAt != probe.Unended {
 		return f, nil
 	}
 	end, err := endOfLine(file, in.Size, look)
@@ -127,6 +131,21 @@ func (f *File) Window() int {
 	return f.text.window()
 }
 
+// TrackMembers enables MemberEnds. It must be called before the first read.
+func (f *File) TrackMembers() {
+	if f.text != nil {
+		f.text.tracksMembers = true
+	}
+}
+
+// MemberEnds returns the offsets at which gzip members have ended since the last call. Some may be beyond Pos.
+func (f *File) MemberEnds() (ends []int64) {
+	if f.text != nil {
+		ends, f.text.memberEnds = f.text.memberEnds, nil
+	}
+	return ends
+}
+
 // Pos returns the offset of the next byte.
 func (f *File) Pos() int64 { return f.pos }
 
@@ -148,8 +167,10 @@ func (f *File) Fill(p []byte) (n int, eof bool, err error) {
 	} else if err = f.damage; err == nil {
 		n, eof, err = f.fillText(p[back:])
 	}
-	if n += back; n > 0 && exec.DamageOf(err) != nil {
-		f.damage, err = err, nil
+	if n += back; exec.DamageOf(err) != nil {
+		if f.damage = err; n > 0 {
+			err = nil
+		}
 	}
 	return n, eof, err
 }
@@ -157,10 +178,10 @@ func (f *File) Fill(p []byte) (n int, eof bool, err error) {
 func (f *File) fillText(p []byte) (n int, eof bool, err error) {
 	left := cmp.Or(f.in.DamagedAt, math.MaxInt64) - f.pos
 	n, err = fill(f.text, p[:min(int64(len(p)), left)])
-	if f.pos += int64(n); int64(n) == left {
+	f.ended = err == io.EOF //nolint:errorlint // a wrapped io.EOF means damage, not the end of the text
+	if f.pos += int64(n); int64(n) == left || f.ended && f.in.DamagedAt == probe.Unended {
 		err = io.ErrUnexpectedEOF
-	}
-	if err == io.EOF { //nolint:errorlint // a wrapped io.EOF means damage, not the end of the text
+	} else if f.ended {
 		return n, true, nil
 	}
 	return n, false, f.explain(err)
@@ -204,7 +225,7 @@ func (f *File) explain(err error) error {
 	where := Position(f.in.Path, f.pos)
 	switch {
 	case f.text != nil:
-		return f.text.explain(err, f.pos, f.pos == f.in.DamagedAt)
+		return f.text.explain(err, f.pos, f.pos == f.in.DamagedAt || f.ended)
 	case errors.Is(err, io.EOF):
 		return fault.WithClass(fault.User, fmt.Errorf("%s: the file was truncated while the job ran, it had %d bytes: run the job again once nothing writes to the file", where, f.in.Size))
 	}
@@ -212,7 +233,10 @@ func (f *File) explain(err error) error {
 }
 
 // Close releases everything that is open. It must not be called while the file is read.
-func (f *File) Close() error { return f.file.Close() }
+func (f *File) Close() error {
+	f.checkRest()
+	return f.file.Close()
+}
 
 // Position returns the name of a place in a file, for messages.
 func Position(path string, offset int64) string { return fmt.Sprintf("%s byte %d", path, offset) }

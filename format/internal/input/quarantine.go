@@ -27,7 +27,7 @@ func Verify(t *engine.Task, in plan.FileRange) (err error) {
 	hold, buf := NewHold(t), Unzeroed(headBytes)
 	defer hold.Release()
 	err = hold.Await(hold.Grow(f.Window()), in.Path+": to decompress it")
-	for eof := f.text == nil; !eof && err == nil; t.Alive() {
+	for eof := f.text == nil || f.text.packed.open == nil; !eof && err == nil; t.Alive() {
 		eof, err = coro.Join(c, coro.Go(c, func() (bool, error) {
 			_, eof, err := f.Fill(buf)
 			return eof, cmp.Or(context.Cause(t.Context()), err)

@@ -29,6 +29,9 @@ type stream struct {
 	windowFits bool
 	// verified is where the last member with a correct checksum ends, in the decompressed bytes and in the file.
 	verified struct{ plain, stored int64 }
+	// memberEnds: see File.MemberEnds
+	memberEnds    []int64
+	tracksMembers bool
 }
 
 // bufferBytes is how much is read at once from a file that is decompressed or decoded.
@@ -87,7 +90,11 @@ func (s *stream) open() error {
 	decoder := &countingReader{r: plain}
 	if m, ok := plain.(*members); ok {
 		m.onEnd = func(n int) {
-			s.verified.plain, s.verified.stored = decoder.n+int64(n), s.file.n-int64(s.buf.Buffered())
+			end := decoder.n + int64(n)
+			if s.tracksMembers && end > s.verified.plain {
+				s.memberEnds = append(s.memberEnds, end)
+			}
+			s.verified.plain, s.verified.stored = end, s.file.n-int64(s.buf.Buffered())
 		}
 	}
 	buf := bufio.NewReaderSize(decoder, content.HeadBytes)

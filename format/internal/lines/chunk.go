@@ -23,6 +23,9 @@ type Range struct {
 
 // beginChunks finds the first chunk.
 func (in *rangeReader) beginChunks(from, first int64) error {
+	if in.Members {
+		in.file.TrackMembers()
+	}
 	head, err := in.file.Peek(headBytes)
 	if err != nil {
 		return err
@@ -48,7 +51,7 @@ func (in *rangeReader) nextChunk(rest []byte, hold *input.Hold) (Block, error) {
 	if err != nil && (len(rest) == 0 || exec.DamageOf(err) == nil) { // rest may have whole records, and the damage comes again
 		return Block{}, err
 	}
-	b := Block{Range: in.span, Start: start, Text: buf, Last: last, hold: hold}
+	b := Block{Range: in.span, Start: start, Text: buf, Last: last, MemberEnds: in.file.MemberEnds(), hold: hold}
 	if !last && bytes.IndexByte(buf, '\n') >= 0 { // which is much faster than LastIndexByte if there is none
 		n := bytes.LastIndexByte(buf, '\n') + 1
 		b.Text, b.rest = buf[:n:n], buf[n:]

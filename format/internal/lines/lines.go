@@ -36,6 +36,8 @@ type Config struct {
 	// Chunked makes the blocks chunks of the file, of about Chunk bytes. A chunk ends with a line if one ends in it. The first
 	// begins BeforeBytes before the range. They continue until the file ends or the caller calls SkipFile. The last may be empty.
 	Chunked bool
+	// Members makes the chunks have MemberEnds.
+	Members bool
 }
 
 // Block is a part of a file. Nothing else ever uses the buffer of its text.
@@ -46,6 +48,8 @@ type Block struct {
 	Text  []byte
 	Range Range // only in chunks
 	Last  bool  // the file's last block
+	// MemberEnds has the offsets at which gzip members end. Each comes no later than the text that follows it.
+	MemberEnds []int64
 
 	long *input.Long // replaces the text
 	rest []byte      // the beginning of a line that the next block completes

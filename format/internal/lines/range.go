@@ -159,6 +159,6 @@ func (in *rangeReader) close() error {
 	}
 	f := in.file
 	in.file = nil
-	in.zip.Release()
+	defer in.zip.Release()
 	return f.Close()
 }
