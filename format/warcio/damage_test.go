@@ -39,13 +39,16 @@ func TestQuarantine(t *testing.T) {
 	for i, text := range []string{
 		gz(t, resources("cut")) + lost[:20],
 		gz(t, resources("checksum")) + lost[:len(lost)-1] + "x" + lost,
-		gz(t, resources("length")+strings.Replace(resources("lost", "lost"), ": 4", ": 2", 1)),
+		gz(t, resources("length")+strings.Replace(resources("lost", "next"), ": 4", ": 2", 1)),
 		resources("plain") + "WARC/1",
 		resources("before", strings.Repeat("long", 1000), "after"),
 	} {
 		os.WriteFile(filepath.Join(in, fmt.Sprint(i)), []byte(text), 0o644)
 	}
-	for want, option := range map[string]Option{"before after": nil, "cut checksum length plain before after": source.KeepBeforeDamage()} {
+	for want, option := range map[string]Option{
+		"length next before after":                    nil,
+		"cut checksum length next plain before after": source.KeepBeforeDamage(),
+	} {
 		job, out := engine.NewJob("test"), filepath.Join(t.TempDir(), "out")
 		textio.Write(engine.Map(Read(job, in, option), func(r Record) string { return r.Content }), out)
 		result, err := local.Run(t.Context(), job, local.Config{MaxFailedRecords: 5, MaxLineBytes: 2000})
@@ -58,8 +61,13 @@ func TestQuarantine(t *testing.T) {
 
 func TestWarnings(t *testing.T) {
 	in := filepath.Join(t.TempDir(), "in")
-	os.WriteFile(in, []byte(strings.Replace(resources("a"), "05-01", "03-65", 1)), 0o644)
-	for typ, want := range map[string]string{"resource": "no valid WARC-Date", "response": `one of the types ["response"]`} {
+	short := strings.Replace(record("metadata", "a\n"), ": 2\r", ": 1\r", 1)
+	long := strings.Replace(record("request", "a"), ": 1", ": 2", 1)
+	os.WriteFile(in, []byte(strings.Replace(resources("a"), "05-01", "03-65", 1)+short+long), 0o644)
+	for typ, want := range map[string]string{
+		"metadata": "may be too small", "request": "include the line ends",
+		"resource": "no valid WARC-Date", "response": `one of the types ["response"]`,
+	} {
 		job := engine.NewJob("test")
 		textio.Write(engine.Map(Read(job, in, Types(typ)), func(r Record) string { return r.Content }), in+typ)
 		if result, err := local.Run(t.Context(), job, local.Config{}); err != nil || len(result.Warnings) != 1 || !strings.Contains(result.Warnings[0], want) {

@@ -20,6 +20,8 @@ func (t probeTask) Reject(file string, offset int64, record []byte, why error) (
 	return t.Request.Reject(file, offset, record, why)
 }
 
+func (probeTask) Sampled() bool { return true }
+
 func (probeTask) Warn(string) {}
 
 func (probeTask) WarnIfAll(_, _ string) {}

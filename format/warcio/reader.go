@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -14,7 +15,6 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/plan"
-	"fletch/fault"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
 	"fletch/storage"
@@ -26,6 +26,7 @@ const batchBytes = 256 << 10
 // task is the part of engine.Task that a reader uses.
 type task interface {
 	Alive()
+	Sampled() bool
 	Reject(file string, offset int64, record []byte, why error) (quarantined bool, err error)
 	Warn(text string)
 	WarnIfAll(topic, text string)
@@ -54,9 +55,9 @@ func newReader(t task, types []string, files []plan.FileRange, c lines.Config) (
 	if err != nil {
 		return nil, err
 	}
-	c.Chunked, c.MaxLine = true, min(c.MaxLine, lines.MaxLineLimit)
+	c.Chunked, c.Members, c.MaxLine = true, true, min(c.MaxLine, lines.MaxLineLimit)
 	return &reader{
-		task: t, types: types, in: scanner{chunks: lines.NewReader(files, c), alive: t.Alive},
+		task: t, types: types, in: scanner{files: files, chunks: lines.NewReader(files, c), alive: t.Alive},
 		builder: codec.NewBuilder(memory.DefaultAllocator), hold: input.NewHold(c.Memory),
 	}, nil
 }
@@ -71,8 +72,13 @@ func (r *reader) Next() (arrow.Record, error) {
 			r.pending, r.err = false, r.add()
 		case r.in.ended():
 			r.err = r.nextFile()
+		case len(r.in.malformed) > 0 && r.in.malformed[0].start == r.in.offset():
+			r.err = r.skipMalformed()
 		default:
 			r.pending, r.err = r.begin()
+		}
+		if why, ok := r.err.(malformedError); ok { //nolint:errorlint // a wrapped one is final
+			r.err = r.resume(why)
 		}
 	}
 	if len(r.offsets) == 0 {
@@ -107,7 +113,7 @@ func (r *reader) nextFile() (err error) {
 
 // begin reads the headers of a record, and reports whether it belongs into a batch. Otherwise it skips the content.
 func (r *reader) begin() (wanted bool, err error) {
-	if err := r.in.header(); err != nil {
+	if err := r.in.header(math.MaxInt64); err != nil {
 		return false, err
 	}
 	rec, most := &r.in.record, r.in.chunks.MaxLine
@@ -119,10 +125,7 @@ func (r *reader) begin() (wanted bool, err error) {
 		return false, err
 	}
 	why := &exec.LongRecord{Bytes: r.in.length, Err: fmt.Errorf("the record has %d bytes, and the limit is %d: raise --max-line", r.in.length, most)}
-	if quarantined, err := r.task.Reject(r.in.chunk.In.Path, rec.Offset, []byte(rec.Header), why); quarantined || err != nil {
-		return false, err
-	}
-	return false, fault.WithClass(fault.User, fmt.Errorf("%s: %w (--max-failed-records quarantines such records)", r.current(), why))
+	return false, r.reject(why)
 }
 
 // current returns the position of the scanner's record.
@@ -131,7 +134,7 @@ func (r *reader) current() string { return input.Position(r.in.chunk.In.Path, r.
 // add reads the content of a record into the batch.
 func (r *reader) add() error {
 	start, end := len(r.contents), len(r.contents)+int(r.in.length)
-	if r.contents == nil {
+	if len(r.offsets) == 0 {
 		size := max(end, batchBytes)
 		if err := r.hold.Await(r.hold.Grow(size), r.current()+": to read the record"); err != nil {
 			return err
@@ -145,6 +148,7 @@ func (r *reader) add() error {
 	if rec.File = r.file; rec.Date.IsZero() {
 		r.task.Warn("warcio.Read: some records have no valid WARC-Date, so their Date is zero")
 	}
+	r.checkSeparator(r.contents[start:end])
 	if err := r.builder.Append([]Record{rec}); err != nil {
 		r.offsets = nil // the builder is unusable
 		return err

@@ -36,12 +36,18 @@ func gz(t testing.TB, text string) string { return string(storagetest.Zip(t, ".g
 
 // contentsOf reads the resources of some files in chunks of a size.
 func contentsOf(t testing.TB, chunk int, m *inputtest.Memory, texts ...string) (contents []string, err error) {
+	return readContents(t, chunk, m, texts, func(int64) bool { return false })
+}
+
+func readContents(
+	t testing.TB, chunk int, m *inputtest.Memory, texts []string, quarantine func(offset int64) bool,
+) (contents []string, err error) {
 	var files []plan.FileRange
 	for i, text := range texts {
 		files = append(files, storagetest.Put(fmt.Sprint(i), []byte(text)))
 	}
-	strict := probeTask{&probe.Request{Reject: func(string, int64, []byte, error) (bool, error) { return false, nil }}}
-	r, _ := newReader(strict, []string{"resource"}, files, lines.Config{
+	reject := func(_ string, offset int64, _ []byte, _ error) (bool, error) { return quarantine(offset), nil }
+	r, _ := newReader(probeTask{&probe.Request{Reject: reject}}, []string{"resource"}, files, lines.Config{
 		Context: t.Context(), Chunk: chunk, MaxLine: 4 << 20, Memory: m, Start: probe.Lazily[lines.Block],
 	})
 	for {
@@ -99,9 +105,10 @@ func TestForms(t *testing.T) {
 		"another format":   {text: "{}\n", err: "not a WARC file"},
 		"short length":     {a + strings.Replace(b, ": 3", ": 2", 1) + a, "a", "byte 90: the record does not end"},
 		"long length":      {a + strings.Replace(b, ": 3", ": 30", 1) + a, "a", "does not end"},
-		"huge length":      {a + strings.Replace(b, ": 3", ": 3000000000000", 1), "a", "ends within"},
+		"huge length":      {a + strings.Replace(b, ": 3", ": 3000000000000", 1), "a", "quarantines such records"},
+		"cut":              {a + b[:len(b)-5], "a", "ends within"},
 		"negative length":  {a + strings.Replace(b, ": 3", ": -3", 1), "a", "valid Content-Length"},
-		"interrupted":      {a + a[:45] + b, "a", "WARC-Type twice"},
+		"interrupted":      {a + a[:45] + b, "a", "do not end"},
 		"endless headers":  {a + a[:45] + strings.Repeat("a: b\n", maxHeaderBytes/4), "a", "do not end"},
 		"overlong content": {a + resources(strings.Repeat("x", 4<<20+1)), "a", "raise --max-line"},
 	} {

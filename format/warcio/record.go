@@ -2,6 +2,7 @@ package warcio
 
 import (
 	"iter"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -18,6 +19,40 @@ type Record struct {
 	Header  Header `fletch:"header"` // all WARC headers
 	File    string `fletch:"file"`   // the absolute path, the URL, or "standard input"
 	Offset  int64  `fletch:"offset"` // of its first byte; in a compressed file, the offset in the text
+}
+
+// parseHeaders fills the record from the lines before its content, and returns the length of that.
+func (r *Record) parseHeaders(text string) (int64, error) {
+	_, text, _ = strings.Cut(text, "\n") // all versions have the same syntax
+	length := ""
+	r.Header = Header(text)
+	for name, value := range r.Header.All() {
+		switch {
+		case sameName(name, "WARC-Type") && r.Type != "",
+			sameName(name, "Content-Length") && length != "" && length != value:
+			// A crawler was interrupted within the headers, and has appended another record.
+			return 0, malformedError("the record has " + name + " twice")
+		case sameName(name, "WARC-Type"):
+			r.Type = strings.ToLower(value)
+		case sameName(name, "WARC-Target-URI"):
+			if r.URL = value; strings.HasPrefix(value, "<") {
+				r.URL = strings.TrimSuffix(value[1:], ">")
+			}
+		case sameName(name, "WARC-Date"):
+			r.Date = parseDate(value)
+		case sameName(name, "WARC-Record-ID"):
+			r.ID = value
+		case sameName(name, "Content-Type"):
+			r.ContentType = value
+		case sameName(name, "Content-Length"):
+			length = value
+		}
+	}
+	n, err := strconv.ParseUint(length, 10, 62)
+	if err != nil || r.Type == "" {
+		return 0, malformedError("the record lacks WARC-Type or a valid Content-Length")
+	}
+	return int64(n), nil
 }
 
 // Header holds the header lines of a record or of an HTTP response, as the file has them. They are parsed only on demand.

@@ -6,12 +6,9 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
-	"strings"
 
-	"fletch/engine"
+	"fletch/engine/plan"
 	"fletch/fault"
-	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
 	"fletch/storage/content"
 )
@@ -19,8 +16,13 @@ import (
 // maxHeaderBytes limits the headers of one record.
 const maxHeaderBytes = 1 << 20
 
+// blanks may separate records. The standard demands two CRLF, but programs also write more, fewer, or padding.
+const blanks = "\r\n \x00"
+
 // scanner finds the records in the chunks of a split's files. Calls of header and content alternate.
 type scanner struct {
+	files  []plan.FileRange
+	begun  int // how many of them
 	chunks *lines.Reader
 	alive  func()
 	chunk  lines.Block
@@ -29,8 +31,16 @@ type scanner struct {
 	bytes  int64  // of all chunks so far
 	lines  []byte // the buffer for headers
 
+	members   []int64 // where the next gzip members begin in the text
+	passed    int     // counts the earlier ones
+	surveyed  bool    // the file has had its survey
+	malformed []span  // what that has found, from the current record on
+
 	record Record // the current one, without Content and File
 	length int64  // of its content
+	gap    int64  // between its content and the next record
+
+	previousGap int64 // zero at the first record of a file
 }
 
 // nextFile begins the next file, or returns io.EOF.
@@ -40,7 +50,12 @@ func (s *scanner) nextFile() error {
 			return err
 		}
 	}
-	s.text, s.chunk.Last = nil, false
+	s.begun, s.surveyed, s.malformed, s.gap = s.begun+1, false, nil, 0
+	return s.beginFile()
+}
+
+func (s *scanner) beginFile() error {
+	s.text, s.chunk.Last, s.members = nil, false, []int64{0}
 	s.skipBlank()
 	return s.err
 }
@@ -51,16 +66,17 @@ func (s *scanner) more() bool {
 		var next lines.Block
 		if next, s.err = s.chunks.Next(); s.err == nil {
 			s.chunk, s.text, s.bytes = next, next.Text, s.bytes+int64(len(next.Text))
+			s.members = append(s.members, next.MemberEnds...)
 			s.alive()
 		}
 	}
 	return len(s.text) > 0
 }
 
-// skipBlank skips what separates records. The standard demands two CRLF, but programs also write more, fewer, or padding.
+// skipBlank skips what separates records.
 func (s *scanner) skipBlank() {
 	for s.more() {
-		if s.text = bytes.TrimLeft(s.text, "\r\n \x00"); len(s.text) > 0 {
+		if s.text = bytes.TrimLeft(s.text, blanks); len(s.text) > 0 {
 			return
 		}
 	}
@@ -83,25 +99,30 @@ func (s *scanner) atRecord() bool {
 		}
 		s.text = append(start, s.text...)
 	}
-	return strings.HasPrefix(content.WARC, string(s.text[:min(len(s.text), len(content.WARC))])) //nolint:gocritic // the text may end within the magic
+	return beginsRecord(s.text)
 }
 
-// header reads the headers of the next record.
-func (s *scanner) header() error {
+func beginsRecord(text []byte) bool {
+	return mayBegin(string(text[:min(len(text), len(content.WARC))]), content.WARC)
+}
+
+// header reads the headers of the next record, which must end before an offset.
+func (s *scanner) header(limit int64) (err error) {
 	s.record, s.lines = Record{Offset: s.offset()}, s.lines[:0]
 	if !s.atRecord() { // content has checked all records but the first
 		return fault.WithClass(fault.User, fmt.Errorf("%s is not a WARC file, because it begins with %.20q: name only WARC, WET and WAT files", s.chunk.In.Path, s.text))
 	}
 	for start := 0; s.more(); { // of the last line
 		line, rest, complete := bytes.Cut(s.text, []byte("\n"))
-		if len(s.lines)+len(line) > maxHeaderBytes {
-			return s.damaged("the headers of the record do not end: write the file again")
+		if len(s.lines)+len(line) > maxHeaderBytes || s.offset()+int64(len(line)) > limit {
+			return malformedError("the headers of the record do not end")
 		}
 		if s.lines, s.text = append(s.lines, line...), rest; !complete {
 			continue
 		}
 		if len(bytes.TrimRight(s.lines[start:], "\r")) == 0 {
-			return s.parse(string(s.lines[:start]))
+			s.length, err = s.record.parseHeaders(string(s.lines[:start]))
+			return err
 		}
 		s.lines = append(s.lines, '\n')
 		start = len(s.lines)
@@ -109,42 +130,11 @@ func (s *scanner) header() error {
 	return s.truncated()
 }
 
-// parse fills the record from the lines before its content.
-func (s *scanner) parse(text string) error {
-	_, text, _ = strings.Cut(text, "\n") // all versions have the same syntax
-	r, length := &s.record, ""
-	r.Header = Header(text)
-	for name, value := range r.Header.All() {
-		switch {
-		case sameName(name, "WARC-Type") && r.Type != "", sameName(name, "Content-Length") && length != "" && length != value:
-			// A crawler was interrupted within the headers, and has appended another record.
-			return s.damaged("the record has " + name + " twice: write the file again")
-		case sameName(name, "WARC-Type"):
-			r.Type = strings.ToLower(value)
-		case sameName(name, "WARC-Target-URI"):
-			if r.URL = value; strings.HasPrefix(value, "<") {
-				r.URL = strings.TrimSuffix(value[1:], ">")
-			}
-		case sameName(name, "WARC-Date"):
-			r.Date = parseDate(value)
-		case sameName(name, "WARC-Record-ID"):
-			r.ID = value
-		case sameName(name, "Content-Type"):
-			r.ContentType = value
-		case sameName(name, "Content-Length"):
-			length = value
-		}
-	}
-	n, err := strconv.ParseUint(length, 10, 62)
-	if s.length = int64(n); err != nil || r.Type == "" {
-		return s.damaged("the record lacks WARC-Type or a valid Content-Length: write the file again")
-	}
-	return nil
-}
-
 // content copies as much of the record's content as fits into dst, and advances to the next record. Reaching that one confirms the
 // length, and the checksum if the record was compressed on its own.
 func (s *scanner) content(dst []byte) error {
+	beginsMember := s.passMembers(s.record.Offset)
+	passed := s.passed
 	for left := s.length; left > 0; {
 		if !s.more() {
 			return s.truncated()
@@ -152,8 +142,16 @@ func (s *scanner) content(dst []byte) error {
 		n := min(left, int64(len(s.text)))
 		dst, s.text, left = dst[copy(dst, s.text[:n]):], s.text[n:], left-n
 	}
+	end := s.offset()
 	if s.skipBlank(); !s.atRecord() {
-		return s.damaged("the record does not end where its Content-Length says, as after a change of the line ends: copy or write the file again")
+		return errLength
+	}
+	s.previousGap, s.gap = s.gap, s.offset()-end
+	// A wrong length may lead to a record all the same: past the gzip members of others, or into an inner archive.
+	skipsMembers := beginsMember && s.passMembers(s.offset()) && s.passed > passed+1
+	unseparated := s.gap == 0 && len(s.text) > 0
+	if (skipsMembers || unseparated) && !s.surveyed {
+		return errLength // the survey decides
 	}
 	if errors.Is(s.err, io.ErrUnexpectedEOF) { // the record is whole, and header returns the error
 		return nil
@@ -161,16 +159,47 @@ func (s *scanner) content(dst []byte) error {
 	return s.err
 }
 
+// passMembers forgets the gzip members that begin before an offset, and reports whether one begins there.
+func (s *scanner) passMembers(offset int64) bool {
+	for len(s.members) > 0 && s.members[0] < offset {
+		s.members = s.members[1:]
+		s.passed++
+	}
+	return len(s.members) > 0 && s.members[0] == offset
+}
+
 // truncated returns why the text has ended within a record.
 func (s *scanner) truncated() error {
 	if s.err != nil {
 		return s.err
 	}
-	return s.damaged("the file ends within the record: copy or write it again")
+	return errCut
 }
 
-// damaged returns the error for a file in which the current record and the later ones can't be found.
-func (s *scanner) damaged(why string) error {
-	path, at := s.chunk.In.Path, s.record.Offset
-	return engine.Damaged(path, at, fmt.Errorf("%s: %s", input.Position(path, at), why))
+// rewind returns to the beginning of the file.
+func (s *scanner) rewind() error {
+	if err := s.chunks.Close(); err != nil {
+		return err
+	}
+	s.chunks, s.err = lines.NewReader(s.files[s.begun-1:], s.chunks.Config), nil
+	s.bytes -= s.chunk.Start + int64(len(s.chunk.Text))
+	return s.beginFile()
+}
+
+// skipTo advances to an offset, or to the end of the text.
+func (s *scanner) skipTo(offset int64) {
+	for s.more() && s.offset() < offset {
+		s.text = s.text[min(offset-s.offset(), int64(len(s.text))):]
+		s.passMembers(s.offset())
+	}
+}
+
+// Read returns the rest of the file's text. An error that ends it is left in s.err.
+func (s *scanner) Read(p []byte) (int, error) {
+	if !s.more() {
+		return 0, io.EOF
+	}
+	n := copy(p, s.text)
+	s.text = s.text[n:]
+	return n, nil
 }

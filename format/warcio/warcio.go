@@ -42,6 +42,7 @@ func Types(types ...string) Option {
 
 // Read returns the records of the files that the pattern names. The pattern is a path, a directory (all files below it) or a glob, in which
 // ** matches any directories. Records come in the order of the files' names. A record whose content is longer than --max-line fails.
+// So does one with a wrong Content-Length. If the job quarantines it, reading continues at the next record.
 func Read(job *engine.Job, pattern string, set ...Option) engine.Dataset[Record] {
 	o := &options{}
 	source.Configure(o, set...)

@@ -1,0 +1,101 @@
+package warcio
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+
+	"fletch/engine"
+	"fletch/fault"
+	"fletch/format/internal/input"
+)
+
+// A length shows to be wrong only after the scanner has passed it, perhaps by many records, and a compressed file
+// can't be read backwards. So at the first malformed record of a file, the reader surveys the whole file, and then
+// returns to that record with a list of all malformed ones. It reads a file at most three times.
+
+// malformedError says why the scanner can't find the end of a record.
+type malformedError string
+
+func (e malformedError) Error() string { return string(e) }
+
+const (
+	errLength malformedError = "the record does not end where its Content-Length says"
+	errCut    malformedError = "the file ends within the record"
+)
+
+// sampleSurveyBytes is how far a sample looks beyond its first malformed record.
+const sampleSurveyBytes = 64 << 20
+
+// resume prepares the reader to continue at the current record, which seems malformed.
+func (r *reader) resume(why malformedError) error {
+	in, offset := &r.in, r.in.record.Offset
+	if in.surveyed { // and has found no end of this record
+		return engine.Damaged(in.chunk.In.Path, offset, fmt.Errorf("%s: %w: %s", r.current(), why, rewriteAdvice))
+	}
+	limit := int64(math.MaxInt64)
+	if r.task.Sampled() {
+		limit = offset + sampleSurveyBytes
+	}
+	s := survey{in: in, hold: input.NewHold(in.chunks.Memory)}
+	defer s.hold.Release()
+	if err := in.rewind(); err != nil {
+		return err
+	}
+	if err := s.run(limit); err != nil {
+		return err
+	}
+	if err := in.rewind(); err != nil {
+		return err
+	}
+	in.surveyed, in.malformed = true, s.outline.malformed(offset)
+	in.skipTo(offset)
+	return in.err
+}
+
+const rewriteAdvice = "copy or write the file again"
+
+// skipMalformed quarantines the record that the survey has listed next.
+func (r *reader) skipMalformed() error {
+	bad := r.in.malformed[0]
+	r.in.malformed = r.in.malformed[1:]
+	why := r.in.header(bad.end)
+	if why == nil {
+		why = errLength
+	} else if _, ok := errors.AsType[malformedError](why); !ok {
+		return why
+	}
+	if r.in.skipTo(bad.end); r.in.offset() < bad.end && r.in.err != nil {
+		return r.in.err
+	}
+	return r.reject(fmt.Errorf("%w, which makes %d bytes unreadable: %s", why, bad.end-bad.start, rewriteAdvice))
+}
+
+// reject quarantines the current record, or returns its error.
+func (r *reader) reject(why error) error {
+	rec := &r.in.record
+	quarantined, err := r.task.Reject(r.in.chunk.In.Path, rec.Offset, []byte(rec.Header), why)
+	if quarantined || err != nil {
+		return err
+	}
+	err = fmt.Errorf("%s: %w (--max-failed-records quarantines such records)", r.current(), why)
+	return fault.WithClass(fault.User, err)
+}
+
+// checkSeparator warns if the line ends after the content of the current record suggest a wrong length. That is no
+// error, because some programs write other separators.
+func (r *reader) checkSeparator(content []byte) {
+	separator := "\r\n\r\n"
+	if !strings.HasSuffix(string(r.in.record.Header), "\r\n") {
+		separator = "\n\n"
+	}
+	switch gap, size := r.in.gap, int64(len(separator)); {
+	case gap < size && bytes.HasSuffix(content, []byte(separator[:size-gap])):
+		r.task.Warn("warcio.Read: the Content-Length of some records seems to include the line ends after them")
+	case size < gap && gap <= 2*size && r.in.previousGap == size:
+		r.task.Warn("warcio.Read: extra line ends follow some records: their Content-Length may be too small, " +
+			"or that of a record that contains them")
+	}
+}
