@@ -64,6 +64,9 @@ func initFrom(c *cli.Context, dir string, how *lookSettings) error {
 	if err := config.Read(c, sections(), how.section()); err != nil {
 		return err
 	}
+	if inspect.IsPipe(c.String("from")) {
+		return usagef("the new job needs an input that it can read again: give --from a file, a directory or a glob")
+	}
 	ctx, stop := interruptible(c)
 	defer stop()
 	in, err := how.open(ctx, c, c.String("from"))

@@ -16,7 +16,8 @@ import (
 	"fletch/internal/terminal"
 )
 
-const pathHelp = `PATH is a file, a directory or a glob in quotes, on a disk or in a store. It may be a table:
+const pathHelp = `PATH is a file, a directory or a glob in quotes, on a disk or in a store. It may be a pipe,
+such as - for standard input, of which only the beginning is read. It may also be a table:
 a Delta Lake or Iceberg directory, a metadata file, or a name in --catalog. The format and its
 options are detected from the content and the name. A note states each guess that drops or
 changes data, and the flag that overrides it.`
@@ -45,7 +46,7 @@ Example:
 		if err != nil {
 			return err
 		}
-		read := source.Read(strconv.Quote(c.Args().First()))
+		read := source.Read(strconv.Quote(in.JobPattern()))
 		switch {
 		case asGo && read == "":
 			_, err = io.WriteString(c.App.Writer, source.Code(in.Notes()))

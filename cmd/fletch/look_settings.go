@@ -54,8 +54,8 @@ func (s *lookSettings) checkpointSection() config.Section {
 
 // open examines an input.
 func (s *lookSettings) open(ctx context.Context, c *cli.Context, pattern string) (*inspect.Input, error) {
-	if pattern == "" || pattern == "-" {
-		return nil, usagef("%s reads its input more than once: name a file, a directory or a glob", c.Command.HelpName)
+	if pattern == "" {
+		return nil, usagef("%s needs an input: name a file, a directory or a glob", c.Command.HelpName)
 	}
 	if err := s.complete(c); err != nil {
 		return nil, err

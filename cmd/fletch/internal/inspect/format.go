@@ -67,7 +67,7 @@ func readHead(ctx context.Context, f plan.FileRange, n int) (h head, err error) 
 	n = int(min(f.Size+1, int64(n/maxRatio))) * maxRatio
 	h.file, f.Length = f, min(f.Size, int64(n)) // a store reads ahead to the end of the range
 	h.text, h.stored, err = probe.With[textio.Option]().Head(ctx, f, n)
-	h.eof = len(h.text) < n
+	h.eof = len(h.text) < n && f.DamagedAt != probe.Unended
 	if len(h.text) > 0 && ctx.Err() == nil { // the reader reports damage if it gets there
 		return h, nil
 	}
@@ -114,6 +114,8 @@ func (in *Input) namedFormat(name string) string {
 		return CSV
 	case c.RecordsAt != nil:
 		return JSON
+	case in.piped && name != "":
+		name = in.Pattern
 	}
 	return suffixes[suffixOf(name)]
 }
@@ -156,6 +158,12 @@ func readMagic(ctx context.Context, f plan.FileRange) ([]byte, error) {
 	}
 	magic, err := io.ReadAll(io.NewSectionReader(opened, 0, f.Length))
 	return magic, errors.Join(err, opened.Close())
+}
+
+// isLargeAndCompressed reports whether a reader that stops early may leave a checksum unchecked.
+func isLargeAndCompressed(ctx context.Context, f plan.FileRange) bool {
+	magic, err := readMagic(ctx, f)
+	return err == nil && f.Size > headBytes && content.CompressionOf(magic) != content.Uncompressed
 }
 
 // suffixOf returns the suffix of a file's name in lower case, without that of its compression.

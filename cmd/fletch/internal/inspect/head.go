@@ -32,6 +32,8 @@ func (in *Input) Head(ctx context.Context, n int) (records []Value, skipped stri
 		batches, err := in.checkpoint.Head(ctx, int64(n))
 		return in.appendRecords(nil, batches, n), "", err
 	}
+	var d doubts
+	ctx = d.watch(ctx)
 	for i := 0; i < len(in.files) && len(records) < n && err == nil; i++ {
 		f := in.files[i]
 		f.Blocks = in.Format == Parquet || in.Format == Arrow || in.IsTable()
@@ -41,6 +43,12 @@ func (in *Input) Head(ctx context.Context, n int) (records []Value, skipped stri
 		if p.escapes && !slices.Contains(in.Guesses, escapesNote) {
 			in.note("%s", escapesNote)
 		}
+	}
+	if d.damage != nil { // no record is to blame
+		if err != nil {
+			return records, "", d.damage
+		}
+		return records, failureNote(d.damage), nil
 	}
 	if skipped != "" && in.Failure == "" && (in.Format == CSV || in.Format == JSON) {
 		skipped += ". The types are those of a sample: to read a column as text, name it with --strings."

@@ -46,20 +46,33 @@ type Input struct {
 	arrays   bool     // see probe.Request.Arrays
 	partial  bool     // some files lack columns
 	inferred []string // the names of the columns whose types were inferred
+	piped    bool     // see IsPipe
+	unended  bool     // only the beginning of the pipe was read, so Rows and Bytes are lower bounds
 
 	checkpoint *checkpoints.Checkpoint // nil unless that is the format
 }
 
-// Open examines the table or the files that a pattern names.
-func Open(ctx context.Context, pattern string, config Config) (*Input, error) {
-	in := &Input{Pattern: pattern, config: config}
-	if err := in.examine(ctx); err != nil {
+// Open examines the table, the files or the pipe that a pattern names.
+func Open(ctx context.Context, pattern string, config Config) (in *Input, err error) {
+	if IsPipe(pattern) {
+		in, err = openPipe(ctx, pattern, config)
+	} else {
+		in = &Input{Pattern: pattern, config: config}
+		err = in.examine(ctx)
+	}
+	if err != nil {
 		return nil, advise(err)
 	}
 	return in, in.checkStrings()
 }
 
 func (in *Input) examine(ctx context.Context) (err error) {
+	var d doubts
+	ctx = d.watch(ctx)
+	defer func() { err = in.weigh(&d, err) }()
+	if in.piped {
+		return in.examineFiles(ctx)
+	}
 	if in.Format, err = in.tableFormat(ctx); err != nil {
 		return err
 	}
@@ -110,7 +123,8 @@ func (in *Input) sampleFixed(ctx context.Context, reader probe.Format, record *p
 // source returns a graph that reads the input. Without knowing the format, it assumes the one for which tables are looked for most
 // thoroughly, and whose files are not opened.
 func (in *Input) source() *plan.Graph {
-	return &plan.Graph{Nodes: []plan.Node{{Kind: plan.Source, Op: "parquetio.Read", Source: &plan.Input{Patterns: []string{in.Pattern}, Cut: plan.CutBlocks}}}}
+	files := &plan.Input{Patterns: []string{in.JobPattern()}, Cut: plan.CutBlocks}
+	return &plan.Graph{Nodes: []plan.Node{{Kind: plan.Source, Op: "parquetio.Read", Source: files}}}
 }
 
 // list finds the files as a job does. So it also refuses a URL with a secret, which messages and generated code would repeat.
@@ -123,6 +137,9 @@ func (in *Input) list(ctx context.Context) error {
 		for _, f := range split.Files {
 			if f.Offset == 0 {
 				f.Length, f.Blocks = f.Size, false
+				if in.unended {
+					f.DamagedAt = probe.Unended
+				}
 				in.files = append(in.files, f)
 			}
 		}

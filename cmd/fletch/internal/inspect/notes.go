@@ -35,6 +35,9 @@ func listOf(noun string, names []string) string {
 // Notes returns the guesses and the failure.
 func (in *Input) Notes() []string {
 	notes := append([]string{}, in.Guesses...)
+	if in.unended {
+		notes = append(notes, "The pipe was not read to its end, so its size and its rows are lower bounds.")
+	}
 	if in.Failure != "" {
 		notes = append(notes, in.Failure)
 	}

@@ -67,12 +67,18 @@ func (in *Input) read(ctx context.Context, format probe.Format, record *probe.Co
 		}
 		p.batches, p.rows = append(p.batches, rec), p.rows+int(rec.NumRows())
 	}
+	if in.isSpoolEnd(p.err) {
+		p.err = nil
+	}
 	if p.complete = p.err == io.EOF; p.complete { //nolint:errorlint // a wrapped io.EOF is damage
 		p.stored, p.err = float64(h.file.Size), nil
 	} else if bytes > 0 {
 		p.stored = float64(reader.(exec.Measured).BytesRead()) * float64(h.stored) / float64(max(len(h.text), 1))
 	}
 	p.err = errors.Join(p.err, reader.Close())
+	if p.rejected != nil && p.err == nil && !p.complete && isLargeAndCompressed(ctx, h.file) {
+		p.rejected = fmt.Errorf("%w (or the compressed file is damaged: its end was not checked)", advise(p.rejected))
+	}
 	p.escapes = request.Escapes
 	return p
 }
@@ -154,7 +160,9 @@ func (in *Input) count(parts []part) {
 	for _, p := range parts {
 		stored, whole = stored+p.stored, whole && p.complete
 	}
-	if in.Rows = in.Sampled; !whole {
+	if in.Rows = in.Sampled; in.unended {
+		in.Estimated = true
+	} else if !whole {
 		in.estimate(stored)
 	}
 }

@@ -90,7 +90,9 @@ func (v Value) cell() string {
 // Summary returns the input's size, columns and notes for a terminal.
 func (s *Source) Summary(read string) string {
 	count := units.Plural(s.Rows, "row")
-	if s.Estimated {
+	if s.unended {
+		count = "at least " + count
+	} else if s.Estimated {
 		count = "about " + count + " (estimated)"
 	}
 	rows := [][]string{{"COLUMN", "TYPE", ""}}
