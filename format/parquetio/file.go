@@ -94,6 +94,9 @@ func (f *file) whatIs(read func(at int64, n int) ([]byte, error), err error) err
 	if readErr != nil {
 		return readErr
 	}
+	if err := content.PointerError("the file", head); err != nil {
+		return err
+	}
 	is := content.NotText(head)
 	switch {
 	case bytes.HasPrefix(head, []byte("PAR")), bytes.HasPrefix([]byte("PAR"), bytes.TrimRight(head, "\x00")): //nolint:gocritic // it was not written to its end, or is encrypted

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -82,7 +83,7 @@ func (j *Job) Run(ctx context.Context, c *coro.Coroutine, spec Spec, done func(p
 		leaveResources()
 		j.leave(spec.Task.Stage)
 		a.found.close()
-		done(a.result, a.err)
+		done(a.result, a.explain(a.err))
 	}()
 	a.found.forgetFailures(j.TempDir)
 	if a.run(); a.findsDamage() {
@@ -100,6 +101,7 @@ type attempt struct {
 	spec      Spec
 	shared    *sharedState
 	maxFailed int
+	pointer   atomic.Pointer[error] // describes the first input file that is a pointer, as of Git LFS
 
 	runs   int       // so far
 	since  time.Time // when its last run ended, or when it was asked for
@@ -167,6 +169,7 @@ func (a *attempt) newRun(search *exec.Failures) *run {
 	if r.task.Origin = spec.Task.Index; spec.Task.Hi > 0 {
 		r.task.Origin = spec.Task.Lo
 	}
+	r.task.Context = a.watchFiles(r)
 	r.task.RealignBytes = j.realignBytes(stage.Root, spec.Task.SliceBytes)
 	r.storing, r.stopStoring = context.WithCancel(a.ctx)
 	if plan.IsRemote(spec.Task.Split) {

@@ -25,9 +25,7 @@ func (a *attempt) findsDamage() bool {
 		return false
 	}
 	if a.maxFailed == 0 {
-		if exec.DamageOf(failed) != nil && stage.Loop == 0 {
-			a.err = fmt.Errorf("%w (--max-failed-records quarantines such files)", failed)
-		}
+		a.err = a.blameDamage(stage, failed)
 		return false
 	}
 	a.found.forgetFailures(a.job.TempDir) // they may be records of damaged files
@@ -39,8 +37,42 @@ func (a *attempt) findsDamage() bool {
 	return a.err == nil
 }
 
+// blameDamage returns the error of a task that quarantines nothing. A wrong checksum takes the place of a bad record.
+func (a *attempt) blameDamage(stage *plan.Stage, failed error) error {
+	damage := failed
+	if exec.DamageOf(failed) == nil && a.job.Program[stage.Root].Verify != nil {
+		inspection := a.newRun(&exec.Failures{})
+		inspection.inspects = true
+		a.runOnce(inspection)
+		damage = a.err
+	}
+	if exec.DamageOf(damage) == nil {
+		return failed
+	}
+	if stage.Loop == 0 {
+		damage = fmt.Errorf("%w (--max-failed-records quarantines such files)", damage)
+	}
+	if exec.OfRecord(failed) != nil { // the function may have a fault of its own
+		return fmt.Errorf("%w\nthe damage may have caused this failure: %w", damage, failed)
+	}
+	return damage
+}
+
+// verify returns the first error in the checksums of a split.
+func (r *run) verify(root *exec.Operator, split plan.Split) error {
+	for _, file := range split.Files {
+		if err := root.Verify(r.task, file); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // inspect finds the damaged files of a split.
 func (r *run) inspect(root *exec.Operator, split plan.Split) error {
+	if r.task.MaxFailed == 0 {
+		return r.verify(root, split)
+	}
 	r.task.MaxFailed = math.MaxInt // bad records must not hide the damage after them
 	for i, file := range split.Files {
 		damage, err := r.inspectFile(root, file)

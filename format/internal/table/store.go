@@ -160,7 +160,7 @@ func (s Store) Open(ctx context.Context, location string, size int64) (storage.F
 	case err != nil:
 		return nil, err
 	case schemeOf(r.Path) == "":
-		return storage.Open(ctx, r.Path)
+		return openLocal(ctx, r.Path)
 	case size > 0:
 		r.Blocks = false
 		return storage.OpenRange(ctx, r)

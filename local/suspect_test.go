@@ -1,0 +1,148 @@
+package local_test
+
+import (
+	"archive/tar"
+	"archive/zip"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"fletch/engine"
+	"fletch/format/delta"
+	"fletch/format/fileio"
+	"fletch/format/parquetio"
+	input "fletch/format/source"
+	"fletch/local"
+)
+
+var lfsPointer = "version https://git-lfs.github.com/spec/v1\noid sha256:" + strings.Repeat("5e", 32) + "\nsize 1234\n"
+
+func (c copied) wantWarning(t *testing.T, part string) {
+	t.Helper()
+	if c.err != nil || !strings.Contains(fmt.Sprint(c.Warnings), part) {
+		t.Errorf("warnings %q and error %v, want a warning with %q", c.Warnings, c.err, part)
+	}
+}
+
+func zipStored(text string) string {
+	var b strings.Builder
+	z := zip.NewWriter(&b)
+	w, _ := z.CreateHeader(&zip.FileHeader{Name: "m"})
+	io.WriteString(w, text)
+	z.Close()
+	return b.String()
+}
+
+func tarStored(texts ...string) string {
+	var b strings.Builder
+	w := tar.NewWriter(&b)
+	for _, text := range texts {
+		w.WriteHeader(&tar.Header{Name: "m", Size: int64(len(text))})
+		io.WriteString(w, text)
+	}
+	w.Close()
+	return gzipStored(b.String())
+}
+
+// firstWords reads the first word of each file. It fails on "error" and "panic".
+func firstWords(option fileio.Option) wordReader {
+	return func(job *engine.Job, pattern string, _ input.Option) engine.Dataset[string] {
+		return fileio.Process(job, pattern, func(_ *engine.Task, _ fileio.File, r io.Reader, emit func(string)) error {
+			head := make([]byte, 200)
+			r.Read(head)
+			word := strings.Fields(string(head))[0]
+			if unless(word == "panic", 0); word == "error" {
+				return os.ErrInvalid
+			}
+			emit(word)
+			return nil
+		}, option)
+	}
+}
+
+func onlyFirst(read wordReader) wordReader {
+	return func(job *engine.Job, pattern string, o input.Option) engine.Dataset[string] {
+		return engine.Limit(read(job, pattern, o), 1)
+	}
+}
+
+func TestPointers(t *testing.T) {
+	dir, config := t.TempDir(), local.Config{}
+	path := dir + "/a.gz"
+	write(t, path, lfsPointer)
+	c := copyWords(t, textWords, path, nil, config)
+	c.want(t, strings.Fields(lfsPointer), 0)
+	c.wantWarning(t, "a.gz is a Git LFS pointer")
+	copyWords(t, firstWords(nil), path, nil, config).wantWarning(t, "Git LFS")
+	copyWords(t, jsonWords, path, nil, local.Config{MaxFailedRecords: 3}).wantWarning(t, "Git LFS")
+	parquetWords := func(job *engine.Job, pattern string, _ input.Option) engine.Dataset[string] {
+		return wordsIn(parquetio.Read[wordRow](job, pattern))
+	}
+	for _, read := range []wordReader{csvWords, jsonWords, parquetWords, firstWords(fileio.Members())} {
+		copyWords(t, read, path, nil, config).wantError(t, "Git LFS")
+	}
+	write(t, path, zipStored(lfsPointer))
+	copyWords(t, firstWords(fileio.Members()), path, nil, config).wantWarning(t, `member "m" is a Git LFS pointer`)
+
+	os.Symlink(".git/annex/objects/Xk/2p/MD5E-s12--5e/MD5E-s12--5e", dir+"/link")
+	copyWords(t, textWords, dir, nil, config).wantError(t, "git annex get")
+	copyWords(t, textWords, dir+"/link", nil, config).wantError(t, "git annex get")
+}
+
+func TestPointersInATable(t *testing.T) {
+	job, table := engine.NewJob("table"), t.TempDir()+"/table"
+	delta.Write(engine.FromSlice(job, []wordRow{{"a"}}), table, delta.Create())
+	if _, err := local.Run(t.Context(), job, local.Config{}); err != nil {
+		t.Fatal(err)
+	}
+	for _, glob := range []string{"/*.parquet", "/_delta_log/*.json"} {
+		paths, _ := filepath.Glob(table + glob)
+		write(t, paths[0], lfsPointer)
+		copyWords(t, func(job *engine.Job, pattern string, _ input.Option) engine.Dataset[string] {
+			return wordsIn(delta.Read[wordRow](job, pattern))
+		}, table, nil, local.Config{}).wantError(t, "is a Git LFS pointer")
+	}
+}
+
+func TestWrongChecksumIsNotBlamedOnARecord(t *testing.T) {
+	path, words := t.TempDir()+"/a.gz", numberedWords("w", 80_000)
+	for _, name := range []string{"csv", "jsonl"} {
+		form := textForms[name]
+		write(t, path, strings.Replace(gzipStored(form.of(words...)), "w0001", `",x,"`, 1))
+		c := copyWords(t, form.read, path, nil, local.Config{})
+		if c.wantError(t, "the compressed file is damaged"); strings.Contains(fmt.Sprint(c.err), "such records") {
+			t.Errorf("%s: %v", name, c.err)
+		}
+	}
+	write(t, path, gzipStored("{}\nnot JSON\n"))
+	copyWords(t, jsonWords, path, nil, local.Config{}).wantError(t, "such records")
+
+	text := "sound" + strings.Repeat(" word", 20_000)
+	for file, option := range map[string]fileio.Option{
+		gzipStored(text): fileio.Decompress(), zipStored(text): fileio.Members(), tarStored(text): fileio.Members(),
+	} {
+		for _, garbled := range []string{"error", "panic"} {
+			write(t, path, strings.Replace(file, "sound", garbled, 1))
+			copyWords(t, firstWords(option), path, nil, local.Config{}).wantError(t, "is damaged")
+		}
+	}
+}
+
+func TestLimitBeforeAWrongChecksum(t *testing.T) {
+	path := t.TempDir() + "/a.gz"
+	for _, n := range []int{3, 70_000} {
+		for _, name := range []string{"text", "csv", "jsonl"} {
+			form := textForms[name]
+			whole := gzipStored(form.of(numberedWords("w", n)...))
+			write(t, path, strings.Replace(whole, "w0", "x0", 1))
+			copyWords(t, onlyFirst(form.read), path, nil, local.Config{}).wantWarning(t, "may be garbled")
+			write(t, path, whole[:len(whole)-9])
+			copyWords(t, onlyFirst(form.read), path, nil, local.Config{}).wantWarning(t, "[]")
+		}
+	}
+	write(t, path, strings.Replace(tarStored("sound ", "other ", strings.Repeat("word ", 20_000)), "sound", "wrong", 1))
+	copyWords(t, onlyFirst(firstWords(fileio.Members())), path, nil, local.Config{}).wantWarning(t, "may be garbled")
+}
