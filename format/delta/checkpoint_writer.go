@@ -26,7 +26,7 @@ func (h head) Checkpoint(ctx context.Context, landed tablesink.Try) (err error) 
 	base, _ := parsePosition(landed.Base)
 	version := base.version + 1
 	if version != h.version && h.isCheckpointDue(version) {
-		h.snapshot, err = h.log.snapshot(ctx, version)
+		h.snapshot, err = h.log.snapshot(ctx, version, nil) // a checkpoint copies partition values as text
 	}
 	if err != nil || !h.isCheckpointDue(version) {
 		return err
