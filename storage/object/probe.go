@@ -7,12 +7,14 @@ import (
 	"errors"
 	"sync/atomic"
 	"time"
+
+	"fletch/storage/object/retry"
 )
 
-// probePrefix begins the name of the scratch object of a probe.
+// probePrefix begins the names of the scratch objects of a probe.
 const probePrefix = "probe-"
 
-// probeGrace is how long a cancelled probe may go on, so that it can remove its object.
+// probeGrace is how long a cancelled probe may go on, so that it can remove its objects.
 const probeGrace = 2 * time.Second
 
 // compatible is the Client for a bucket with Limits.ThirdParty. Some of these stores accept a conditional request
@@ -34,8 +36,8 @@ func withProbe(c Client) Client {
 	return &compatible{Client: c, lock: make(chan struct{}, 1)}
 }
 
-// ignoresConditions reports whether a store ignores the conditions of writes. A process probes each bucket once, with a
-// scratch object in dir, which ends in a slash.
+// ignoresConditions reports whether a store ignores the conditions of writes. A process probes each bucket once, with
+// scratch objects in dir, which ends in a slash.
 func ignoresConditions(ctx context.Context, client Client, dir string) (bool, error) {
 	c, ok := client.(*compatible)
 	if !ok {
@@ -51,7 +53,7 @@ func ignoresConditions(ctx context.Context, client Client, dir string) (bool, er
 		return c.ignores.Load(), nil
 	}
 	ignores, err := probe(ctx, c.Client, dir)
-	if ignores { // or another job's clean-up has removed the scratch object meanwhile
+	if ignores { // or another job's clean-up has removed a scratch object meanwhile
 		ignores, err = probe(ctx, c.Client, dir)
 	}
 	c.probed = err == nil
@@ -65,29 +67,38 @@ func probe(parent context.Context, c Client, dir string) (ignores bool, _ error)
 	defer cancel()
 	defer context.AfterFunc(parent, func() { time.AfterFunc(probeGrace, cancel) })()
 
+	// Each condition gets an object of its own, because some stores refuse writes that overlap.
+	absent := trial{when: func(string) Condition { return Condition{Absent: true} }}
+	other := trial{when: func(version string) Condition { return Condition{Version: otherVersion(version)} }}
+	same := trial{when: func(version string) Condition { return Condition{Version: version} }}
+	err := together(
+		func() error { return absent.run(ctx, c, dir) },
+		func() error { return other.run(ctx, c, dir) },
+		func() error { return same.run(ctx, c, dir) })
+	if err = cmp.Or(err, Ignore(same.answer, ErrChanged), ctx.Err()); err != nil {
+		return false, err
+	}
+	return absent.answer == nil || other.answer == nil, nil // stores refuse a false condition with various errors
+}
+
+// trial is one conditional write of a probe.
+type trial struct {
+	when   func(version string) Condition
+	answer error
+}
+
+// run makes an object, overwrites it on a condition for its version, and removes it.
+func (t *trial) run(ctx context.Context, c Client, dir string) error {
 	key, content := dir+probePrefix+rand.Text(), []byte("Fletch tests conditional writes with this file.\n")
 	version, err := c.Put(ctx, key, content, Condition{})
 	if err != nil {
-		return false, err
+		return err
 	}
 	defer c.Delete(ctx, key) //nolint:errcheck // readers ignore it, and some stores delete nothing
-
-	var absent, other, same bool
-	accepts := func(accepted *bool, when Condition) func() error {
-		return func() error {
-			_, err := c.Put(ctx, key, content, when)
-			*accepted = err == nil
-			return Ignore(err, ErrChanged)
-		}
+	if _, t.answer = c.Put(ctx, key, content, t.when(version)); errors.Is(t.answer, errors.ErrUnsupported) {
+		return t.answer
 	}
-	err = together(
-		accepts(&absent, Condition{Absent: true}),
-		accepts(&other, Condition{Version: otherVersion(version)}),
-		accepts(&same, Condition{Version: version})) // for its error, if the store refuses a condition that holds
-	if errors.Is(err, errors.ErrUnsupported) || !absent && !other {
-		return false, err
-	}
-	return true, nil // such a store may also fail writes that overlap
+	return nil
 }
 
 // otherVersion returns a different version of the same form, because a store may refuse a malformed one.
@@ -103,10 +114,11 @@ func otherVersion(version string) string {
 
 // Put implements Client.
 func (c *compatible) Put(ctx context.Context, key string, content []byte, when Condition) (string, error) {
-	if err := c.check(ctx, key, when); err != nil {
+	check := func() error { return c.check(ctx, key, when) }
+	if err := check(); err != nil {
 		return "", err
 	}
-	return c.Client.Put(ctx, key, content, when)
+	return c.Client.Put(retry.Guarded(ctx, check), key, content, when)
 }
 
 // check returns ErrChanged if a condition is false, and the store would not notice that.

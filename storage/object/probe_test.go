@@ -54,7 +54,7 @@ func TestProbeWhoseObjectIsRemoved(t *testing.T) {
 	b := thirdParty(false, false)
 	var puts atomic.Int32
 	b.Fail = func(method, key string) error {
-		if method == "Put" && slices.Contains([]int32{2, 3, 4}, puts.Add(1)) {
+		if method == "Put" && puts.Add(1) <= 6 {
 			return b.Memory.Delete(t.Context(), key)
 		}
 		return nil

@@ -10,8 +10,10 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/dirstore"
 	"fletch/storage"
 	"fletch/storage/object"
+	"fletch/storage/object/objecttest"
 )
 
 // refusing returns a rule that gives one answer to the requests that match.
@@ -123,5 +125,35 @@ func TestWhichEndpointsAreProbed(t *testing.T) {
 		if must(t, err); c.Limits().ThirdParty != want {
 			t.Errorf("%q is probed: %t", endpoint, !want)
 		}
+	}
+}
+
+// TestConditionIsCheckedBeforeARetry lets another writer come between two tries of a write.
+func TestConditionIsCheckedBeforeARetry(t *testing.T) {
+	m := &mock{bucket: "b", Memory: objecttest.Memory{IgnoresAbsent: true}}
+	m.rule = refusing(500, "InternalError", func(r *http.Request) bool {
+		if r.Method != http.MethodPut || r.URL.Path != "/b/commit" || m.Has("commit") {
+			return false
+		}
+		_, err := m.Put(r.Context(), "commit", []byte("theirs"), object.Condition{})
+		return err == nil
+	})
+	endpoint := m.serve(t)
+	dir, err := dirstore.Open(t.Context(), "s3://b/?endpoint="+endpoint)
+	must(t, err)
+	_, err = dir.IgnoresConditions(t.Context())
+	must(t, err)
+	if made, err := dir.PutNew(t.Context(), "commit", []byte("ours")); made || err != nil {
+		t.Errorf("got %t, %v", made, err)
+	}
+}
+
+func TestProbeTakesAnyRefusalOfAFalseCondition(t *testing.T) {
+	endpoint := serveMock(t, "b", refusing(409, "FileAlreadyExists", func(r *http.Request) bool {
+		return r.Header.Get("If-None-Match") != ""
+	}))
+	loc := plan.Location{Path: "s3://b/out?endpoint=" + endpoint}
+	if ignores, err := storage.IgnoresConditions(t.Context(), loc); ignores || err != nil {
+		t.Errorf("the probe says %t, %v", ignores, err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -17,6 +18,7 @@ import (
 
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"
+	"fletch/test/loopback"
 )
 
 // rule is what a kind of bucket demands. It returns the store's refusal of a request, or nil.
@@ -41,8 +43,17 @@ const mockPage = 3
 // serveMock serves a bucket on the loopback interface, and returns its endpoint.
 func serveMock(t *testing.T, bucket string, rule rule) string {
 	t.Helper()
+	return (&mock{bucket: bucket, rule: rule}).serve(t)
+}
+
+// serve uses a new address, because a process remembers what it has learnt about an endpoint.
+func (m *mock) serve(t *testing.T) string {
+	t.Helper()
 	environment(t)
-	server := httptest.NewServer(&mock{bucket: bucket, rule: rule})
+	listener, err := net.Listen("tcp", loopback.Address())
+	must(t, err)
+	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: m}}
+	server.Start()
 	t.Cleanup(server.Close)
 	return server.URL
 }

@@ -81,6 +81,13 @@ func Slow(ctx context.Context) context.Context { return context.WithValue(ctx, s
 // IsSlow reports whether a context comes from Slow.
 func IsSlow(ctx context.Context) bool { return ctx.Value(slowKey{}) != nil }
 
+type guardKey struct{}
+
+// Guarded returns a context with which Do calls guard before each retry, and ends with its error.
+func Guarded(ctx context.Context, guard func() error) context.Context {
+	return context.WithValue(ctx, guardKey{}, guard)
+}
+
 // Do calls try until it succeeds, fails with an error that is not marked Transient, or MaxElapsed has passed. It gives up sooner on a
 // NeverReached error. It backs off exponentially with jitter, so that many tasks do not retry at once. store is the name under which
 // an outage is reported, such as s3://bucket. For that, try must send its request with the context that it gets.
@@ -108,6 +115,11 @@ func Do(ctx context.Context, store string, try func(context.Context) error) erro
 		request.Retry(begin)
 		if cause := backoff.Sleep(ctx, wait); cause != nil {
 			return fmt.Errorf("%w: %w", cause, err)
+		}
+		if guard, ok := ctx.Value(guardKey{}).(func() error); ok {
+			if err := guard(); err != nil {
+				return err
+			}
 		}
 	}
 }
