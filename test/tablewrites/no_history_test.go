@@ -73,9 +73,9 @@ func TestNewRowsWithoutHistory(t *testing.T) {
 	l.outcome(follow(local.Config{Adopt: true}), "")
 	source.add("f1")
 	source.add("f2")
-	source.refuse("List")
+	source.refuse(errUnsupported, "List")
 	l.outcome(follow(local.Config{}), "can't find its manifest list")
-	source.refuse()
+	source.refuse(nil)
 	l.outcome(follow(local.Config{}), "")
 	l.expect("a1 b1 c1 c2 d1 f1 f2")
 }

@@ -24,10 +24,10 @@ func (l *lake) ignoreConditions() { l.ThirdParty, l.IgnoresAbsent, l.IgnoresVers
 var errUnsupported = fault.WithClass(fault.Permanent, errors.ErrUnsupported)
 
 // refuse makes the store refuse all calls of some methods.
-func (l *lake) refuse(methods ...string) {
+func (l *lake) refuse(with error, methods ...string) {
 	l.Fail = func(method, _ string) error {
 		if slices.Contains(methods, method) {
-			return errUnsupported
+			return with
 		}
 		return nil
 	}
@@ -115,6 +115,22 @@ func TestDroppedCommitIsRepeated(t *testing.T) {
 	})
 }
 
+func TestCommitIsReplacedByItsEarlierTry(t *testing.T) {
+	inBoth(t, func(t *testing.T, l *lake) {
+		l.add("a1")
+		l.aroundCommit(func(first func() error) error {
+			l.aroundCommit(func(second func() error) error {
+				must(0, second())
+				l.dropLastCommit()
+				return first()
+			})
+			return errLost
+		})
+		l.add("a2")
+		l.expect("a1 a2")
+	})
+}
+
 func TestCommitThatIsLostLaterKeepsItsFiles(t *testing.T) {
 	inBoth(t, func(t *testing.T, l *lake) {
 		commit, cleanup := stage(l)
@@ -155,10 +171,19 @@ func TestLateCommitWithoutConditionsFindsItsFiles(t *testing.T) {
 	l.expect("a1 a2")
 }
 
+func TestCredentialsMayNotListOrDelete(t *testing.T) {
+	l := newLake(t, "iceberg")
+	l.refuse(fault.WithClass(fault.User, errForbidden), "List", "Unfinished", "Delete")
+	commit, cleanup := stage(l)
+	l.aroundCommit(func(commit func() error) error { l.add("c1"); return commit() })
+	l.outcome(errors.Join(commit(), cleanup()), "")
+	l.expect("a1 a2 c1")
+}
+
 func TestTableBucket(t *testing.T) {
 	l := newLake(t, "iceberg")
 	l.ThirdParty = true
-	l.refuse("List", "Unfinished", "Delete", "DeleteVersion")
+	l.refuse(errUnsupported, "List", "Unfinished", "Delete", "DeleteVersion")
 	for _, day := range []string{"a2", "a3", "a2"} {
 		l.outcome(l.run(write(l, engine.FromSlice(newJob(), rows(day)), l.create, sink.By("part")), local.Config{RunID: day}), "")
 	}
@@ -168,7 +193,7 @@ func TestTableBucket(t *testing.T) {
 	l.aroundCommit(func(commit func() error) error { l.add("c1"); return commit() })
 	l.outcome(errors.Join(commit(), cleanup(), cleanup()), "")
 	l.expect("a1 a2 b1 c1")
-	l.refuse()
+	l.refuse(nil)
 	if records := l.names("_fletch/runs"); len(records) != 1 || l.text(records[0]) != "" {
 		t.Errorf("the records of runs are %q, want an empty one", records)
 	}
@@ -178,7 +203,7 @@ func TestMissingFileIsFoundWithoutAListing(t *testing.T) {
 	l := newLake(t, "iceberg")
 	commit, _ := stage(l)
 	must(0, l.Delete(t.Context(), l.staged()[0]))
-	if l.refuse("List"); !errors.Is(commit(), connector.ErrNotStaged) {
+	if l.refuse(errUnsupported, "List"); !errors.Is(commit(), connector.ErrNotStaged) {
 		t.Errorf("got %v", commit())
 	}
 }

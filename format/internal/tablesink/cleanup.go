@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"maps"
 	"slices"
 
@@ -15,6 +16,9 @@ import (
 
 func (s *sink) cleanup(ctx context.Context, id string) error {
 	st, err := s.update(ctx, id, func(st *staging) { st.Closed = true })
+	if st != nil && errors.Is(err, errors.ErrUnsupported) { // the store refuses the conditions, so Begin has failed
+		return deleteFiles(ctx, st.side, st.name)
+	}
 	if st == nil && fault.ClassOf(err) == fault.Permanent { // there is no record, or Begin has reported why it can't be read
 		return nil
 	}
@@ -100,7 +104,7 @@ func (st *staging) remove(ctx context.Context, dir, prefix string, keep []string
 		delete(found, name)
 	}
 	if err != nil || len(found) == 0 {
-		return ignore(err, errors.ErrUnsupported) // see deleteFiles
+		return unlessForbidden(err)
 	}
 	folder, err := st.store.Folder(ctx, dir)
 	if err != nil {
@@ -109,9 +113,18 @@ func (st *staging) remove(ctx context.Context, dir, prefix string, keep []string
 	return deleteFiles(ctx, folder, slices.Collect(maps.Keys(found))...)
 }
 
-// deleteFiles succeeds in a table bucket, which allows neither listing nor deleting, and removes unreferenced files itself.
 func deleteFiles(ctx context.Context, folder dirstore.Folder, names ...string) error {
-	return ignore(folder.Delete(ctx, names...), errors.ErrUnsupported)
+	return unlessForbidden(folder.Delete(ctx, names...))
+}
+
+// unlessForbidden leaves files to the table's maintenance if the store or the credentials allow no listing or deleting.
+// A table bucket allows neither, and removes unreferenced files itself.
+func unlessForbidden(err error) error {
+	if err != nil && fault.ClassOf(err) == fault.User {
+		slog.Warn("unneeded files are left to the table's maintenance", "error", err)
+		return nil
+	}
+	return ignore(err, errors.ErrUnsupported)
 }
 
 func (st *staging) abandonUploads(ctx context.Context) error {
@@ -119,7 +132,7 @@ func (st *staging) abandonUploads(ctx context.Context) error {
 	if err == nil {
 		err = folder.Abandon(ctx, st.prefix())
 	}
-	if fault.ClassOf(err) == fault.Permanent { // vended credentials rarely allow listing uploads
+	if class := fault.ClassOf(err); class == fault.Permanent || class == fault.User { // vended credentials rarely allow listing uploads
 		return nil
 	}
 	return err

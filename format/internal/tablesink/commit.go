@@ -130,7 +130,7 @@ func (c *committer) publish(ctx context.Context, st *staging, head Head, next *C
 	case err != nil:
 		return fault.WithClass(fault.Retryable, errors.Join(refusal, err))
 	case own == Landed:
-		return nil
+		return c.confirm(ctx, st, next.Try)
 	case own == Unknown:
 		return errRaced
 	case own == Pending: // the first request may still be on its way
@@ -150,6 +150,9 @@ func (c *committer) confirm(ctx context.Context, st *staging, t Try) error {
 	}
 	head, outcomes, err := c.outcomes(ctx, st)
 	own := outcomes[len(outcomes)-1]
+	if i := slices.Index(outcomes, Landed); err == nil && i >= 0 { // an earlier try with the same files may have replaced it
+		t, own = st.Tries[i], Landed
+	}
 	if err == nil && own == Pending { // it is dropped, or not yet visible; at most one try on this base can land
 		return errRaced
 	}

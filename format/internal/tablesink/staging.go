@@ -181,9 +181,6 @@ func (s *sink) begin(ctx context.Context, id string) error {
 		if err == nil {
 			err = data.Make(ctx)
 		}
-		if err == nil { // a catalog's new table had no place yet when the job's probe began
-			_, err = st.side.IgnoresConditions(ctx)
-		}
 		if err != nil {
 			return err
 		}
@@ -192,7 +189,11 @@ func (s *sink) begin(ctx context.Context, id string) error {
 		}
 		st.Format, st.Token, st.Definition, st.Mode = stagingFormat, newToken(), d, s.mode
 		st.Since, st.Blind = s.versionRead(ctx, head, st.store)
-		return raced(st.save(ctx))
+		if err := st.save(ctx); err != nil {
+			return raced(err)
+		}
+		_, err = st.side.IgnoresConditions(ctx) // a catalog's new table had no place yet when the job's probe began
+		return err
 	})
 }
 

@@ -48,7 +48,7 @@ func (x *transfer) Finish(needed bool) (receipt string, err error) {
 	if err := x.finish(); err != nil || len(x.files) == 0 && !needed {
 		return "", err
 	}
-	list, err := receiptOf(x.files)
+	list, err := receiptOf(x.files, dirstore.MaxBytes)
 	if err != nil {
 		return "", err
 	}
@@ -57,12 +57,12 @@ func (x *transfer) Finish(needed bool) (receipt string, err error) {
 }
 
 // receiptOf encodes a list of files. It takes the statistics from as many as necessary for the commit to load it.
-func receiptOf(files []File) ([]byte, error) {
+func receiptOf(files []File, maxBytes int) ([]byte, error) {
 	for kept := len(files); ; kept /= 2 {
 		for i := kept; i < len(files); i++ {
 			files[i].Columns = nil
 		}
-		if list, err := json.Marshal(files); err != nil || len(list) <= dirstore.MaxBytes || kept == 0 {
+		if list, err := json.Marshal(files); err != nil || len(list) <= maxBytes || kept == 0 {
 			return list, err
 		}
 	}
