@@ -102,15 +102,15 @@ func (s *survey) wantsLocalTimes() bool {
 	return !s.foreignZoned && (s.localTimes || s.of.zone != nil && s.spark == 0)
 }
 
-// spelling follows Spark. It guesses no zone for a table that has unambiguous times: the jobs that write these are
-// right in any zone, and must stay so.
-func (s *survey) spelling() spelling {
+// spelling follows Spark. Only ReplacePartitions guesses a zone, as it must for the old values anyway, and not in a
+// table that has unambiguous times. Other jobs write such times, which are right in any zone.
+func (s *survey) spelling(mode tablesink.Mode) spelling {
 	out := spelling{exponents: s.spark < 4 && (s.spark > 0 || s.exponents)}
 	switch {
 	case !s.wantsLocalTimes():
 	case s.of.zone != nil:
 		out.zone = s.of.zone
-	case s.times.evidence == "" && !s.zonedTimes:
+	case mode == tablesink.ReplacePartitions && s.times.evidence == "" && !s.zonedTimes:
 		out.zone = time.UTC
 	}
 	return out
@@ -134,7 +134,7 @@ func (h head) Warning(ctx context.Context, mode tablesink.Mode) (string, error) 
 	case replaces && s.doubted != nil:
 		problem = fmt.Sprintf("%v, and %s takes such values for UTC (if that is wrong, restore version %d)",
 			s.doubted, tablesink.PartitionsOption, h.version)
-	case s.spelling().zone != nil:
+	case s.spelling(mode).zone != nil:
 		problem = local + ", which is assumed to be UTC"
 	case s.wantsLocalTimes():
 		problem = local + ", so its dynamic overwrite may miss the new rows"

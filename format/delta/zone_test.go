@@ -132,10 +132,10 @@ func TestWrittenTimes(t *testing.T) {
 	for name, c := range map[string]struct{ log, zone, want, says string }{
 		"no other writer":   {"", "", zoned, ""},
 		"only the option":   {"", berlin, inBerlin, ""},
-		"Spark 3":           {spark3, "", inUTC, "assumed to be UTC"},
+		"Spark 3":           {spark3, "", zoned, "may miss the new rows"},
 		"Spark 3 in UTC":    {spark3, "UTC", inUTC, ""},
 		"Spark 4":           {spark4, berlin, zoned, ""},
-		"local values":      {add("a", old), "", inUTC, "assumed to be UTC"},
+		"local values":      {add("a", old), "", zoned, "may miss the new rows"},
 		"evidence":          {add("a", old, fromBerlin), "", zoned, "may miss the new rows"},
 		"overruled":         {add("a", old, fromBerlin), "UTC", inUTC, "does not fit"},
 		"upgraded":          {add("a", old) + add("b", at(zoned)), "", zoned, ""},
@@ -153,6 +153,9 @@ func TestWrittenTimes(t *testing.T) {
 			expect(t, l.firstWrite(), at(c.want))
 		})
 	}
+	l := newLake(t, byTime+spark3)
+	says(t, l.put(t, "05-01 10", ReplacePartitions()), "assumed to be UTC")
+	expect(t, l.firstWrite(), at(inUTC))
 }
 
 func TestReplaceLocalTimes(t *testing.T) {
