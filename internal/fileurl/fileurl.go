@@ -4,6 +4,7 @@ package fileurl
 import (
 	"net/url"
 	"strings"
+	"unicode/utf8"
 )
 
 // Path returns the path in file:/a, file:///a or file://localhost/a. It leaves percent escapes as they are.
@@ -12,15 +13,16 @@ func Path(name string) (path string, ok bool) {
 	return "/" + strings.TrimLeft(strings.TrimPrefix(path, "//localhost/"), "/"), ok
 }
 
-// Unescape decodes the percent escapes in a path, or after the bucket of a URL without options. If any is invalid, the
-// name was not escaped, and stays as it is.
+// Unescape decodes the percent escapes in a path, or after the bucket of a URL without options. A name stays as it is
+// if an escape is invalid, or if no table could have the result as its name.
 func Unescape(name string) string {
-	path := name
+	path, forbidden := name, "\x00"
 	if _, rest, isURL := strings.Cut(name, "://"); isURL && name[0] != '/' {
 		_, path, _ = strings.Cut(rest, "/")
+		forbidden += "?"
 	}
 	plain, err := url.PathUnescape(path)
-	if err != nil {
+	if err != nil || !utf8.ValidString(plain) || strings.ContainsAny(plain, forbidden) {
 		return name
 	}
 	return strings.TrimSuffix(name, path) + plain
