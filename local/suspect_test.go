@@ -3,14 +3,18 @@ package local_test
 import (
 	"archive/tar"
 	"archive/zip"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"fletch/engine"
+	"fletch/engine/plan"
+	"fletch/fault"
 	"fletch/format/delta"
 	"fletch/format/fileio"
 	"fletch/format/parquetio"
@@ -129,6 +133,25 @@ func TestWrongChecksumIsNotBlamedOnARecord(t *testing.T) {
 			copyWords(t, firstWords(option), path, nil, local.Config{}).wantError(t, "is damaged")
 		}
 	}
+}
+
+func TestFailureDoesNotWaitForADistantChecksum(t *testing.T) {
+	path := t.TempDir() + "/a.gz"
+	write(t, path, gzipStored("text"))
+	synctest.Test(t, func(t *testing.T) {
+		bad := fault.WithClass(fault.User, errors.New("a bad record"))
+		_, err := local.Collect(t.Context(), engine.From(engine.NewJob("endless"), engine.Source[string]{
+			Op: "Read", Input: plan.Input{Patterns: []string{path}},
+			Open: func(*engine.Task, plan.Split) (engine.Reader, error) { return nil, bad },
+			Verify: func(t *engine.Task, _ plan.FileRange) error {
+				<-t.Context().Done()
+				return t.Context().Err()
+			},
+		}))
+		if !errors.Is(err, bad) || !strings.Contains(err.Error(), "gzip -t") {
+			t.Errorf("got %v", err)
+		}
+	})
 }
 
 func TestLimitBeforeAWrongChecksum(t *testing.T) {

@@ -2,11 +2,13 @@ package attempt
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math"
 	"strings"
+	"time"
 
 	"fletch/engine/exec"
 	"fletch/fault"
@@ -37,14 +39,22 @@ func (a *attempt) findsDamage() bool {
 	return a.err == nil
 }
 
+// verifyTimeout limits how long a failure waits for the checksums of its input.
+const verifyTimeout = 10 * time.Second
+
 // blameDamage returns the error of a task that quarantines nothing. A wrong checksum takes the place of a bad record.
 func (a *attempt) blameDamage(stage *plan.Stage, failed error) error {
 	damage := failed
 	if exec.DamageOf(failed) == nil && a.job.Program[stage.Root].Verify != nil {
 		inspection := a.newRun(&exec.Failures{})
-		inspection.inspects = true
+		ctx, cancel := context.WithTimeout(inspection.task.Context, verifyTimeout)
+		defer cancel()
+		inspection.inspects, inspection.task.Context = true, ctx
 		a.runOnce(inspection)
-		damage = a.err
+		if damage = a.err; errors.Is(damage, context.DeadlineExceeded) {
+			return fmt.Errorf("%w\nthe input's checksums were not reached in %v: to rule out damage, test it, as with gzip -t",
+				failed, verifyTimeout)
+		}
 	}
 	if exec.DamageOf(damage) == nil {
 		return failed
