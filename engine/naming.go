@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"strconv"
+	"strings"
 	"sync"
 	"unsafe"
 
@@ -24,6 +25,9 @@ const (
 		"to choose or compute a value, use a Map before or after Summarize"
 )
 
+// inJob spells a type as a job's main package does.
+func inJob(t reflect.Type) string { return strings.TrimPrefix(t.String(), "main.") }
+
 // naming describes the condition of the join out.
 func (in inputs) naming(out dataset) *check.Naming {
 	left, right := in.sides[0].records, in.sides[1].records
@@ -43,7 +47,7 @@ func (in inputs) naming(out dataset) *check.Naming {
 		Types:   [2]reflect.Type{left, right},
 		Declare: declare,
 		Lock:    &out.job.naming,
-		Advice:  fmt.Sprintf(joinAdvice, left, right),
+		Advice:  fmt.Sprintf(joinAdvice, inJob(left), inJob(right)),
 	}
 }
 
@@ -70,7 +74,7 @@ func (f columnsFunc) naming(in, out dataset) *check.Naming {
 		Types:   [2]reflect.Type{in.typ.Type, out.typ.Type},
 		Declare: declare,
 		Lock:    &out.job.naming,
-		Advice:  fmt.Sprintf(summarizeAdvice, in.typ.Type),
+		Advice:  fmt.Sprintf(summarizeAdvice, inJob(in.typ.Type)),
 	}
 }
 

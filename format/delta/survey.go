@@ -124,7 +124,7 @@ func (h head) Warning(ctx context.Context, mode tablesink.Mode) (string, error) 
 	if err := s.read(ctx, files); err != nil {
 		return "", err
 	}
-	const local = "Spark writes the partition values in its local time"
+	const local = "the table's partition values are in local time"
 	var problem string
 	switch {
 	case s.times.contradictsOption():
@@ -137,7 +137,7 @@ func (h head) Warning(ctx context.Context, mode tablesink.Mode) (string, error) 
 	case s.spelling(mode).zone != nil:
 		problem = local + ", which is assumed to be UTC"
 	case s.wantsLocalTimes():
-		problem = local + ", so its dynamic overwrite may miss the new rows"
+		problem = local + ", so Spark's dynamic overwrite may miss the new rows"
 	default:
 		return "", nil
 	}

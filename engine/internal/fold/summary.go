@@ -64,7 +64,8 @@ func NewSummary(in, out field.Record, columns []Column) (*Summary, error) {
 		return nil, err
 	}
 	if name := out.Unset(s.set); name != "" {
-		return nil, fmt.Errorf("no column sets the field %s of %v: add one, or remove the field", name, out.Type)
+		return nil, fmt.Errorf("no column sets the field %s of %v: add one, or remove the field "+
+			"(for a column of only some records, use agg.If: an if statement here sees only placeholders)", name, out.Type)
 	}
 	types := make([]reflect.Type, len(s.States))
 	for i := range s.States {
