@@ -24,7 +24,7 @@ func (s *entries) findDamage() error {
 		return err
 	})
 	if err = cmp.Or(s.damage, err); err == nil || s.task.Context().Err() != nil {
-		return nil
+		return nil //nolint:nilerr // a cancelled read shows no damage
 	}
 	return fault.WithClass(fault.User, fmt.Errorf("%s: %w", s.Position(0), err))
 }
