@@ -18,7 +18,7 @@ func unchunk(body string) (string, error) {
 	}
 	joined, rest, err := joinChunks(body)
 	wellFormed := err == nil && (rest == "\r\n" || trailer.MatchString(rest))
-	if wellFormed || isFlawedChunking(line, size, data, err) {
+	if wellFormed || err == nil && endsWithLastChunk(body, rest) || isFlawedChunking(line, size, data, err) {
 		return joined, err
 	}
 	return body, nil
@@ -26,6 +26,15 @@ func unchunk(body string) (string, error) {
 
 // trailer matches what follows the last chunk.
 var trailer = regexp.MustCompile(`^([A-Za-z][\w-]*:.*\n)*(\r?\n)+$`)
+
+// endsWithLastChunk reports whether the sizes of chunks have led to a regular last chunk, whatever rest follows it.
+// Only in a list of numbers is that likely to be chance.
+func endsWithLastChunk(body, rest string) bool {
+	chunks := trim(body[:len(body)-len(rest)])
+	line, _, _ := strings.Cut(rest, "\n")
+	_, number := chunkSize(line)
+	return !number && strings.HasSuffix(chunks, "\r\n0")
+}
 
 // isFlawedChunking tells chunks that are cut or malformed from a text whose first line happens to be a number.
 // size is the number in that line, data follows the line, and err is the error of joinChunks.

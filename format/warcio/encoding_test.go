@@ -28,6 +28,19 @@ func TestBodiesThatAreDecodedAlready(t *testing.T) {
 	}
 }
 
+func TestChunksWithIrregularEnds(t *testing.T) {
+	for _, want := range []string{"7", "hello", "1;2"} {
+		for _, extension := range []string{"", ";x", ";x=y"} {
+			for _, end := range []string{"", "\r\n", "\r\n\x00", "\r\n\r\n\x00", "\r\nA: b", "\r\n\r\nHTTP/1.1"} {
+				body := fmt.Sprintf("%x%s\r\n%s\r\n0%s", len(want), extension, want, end)
+				if got, err := decode(body, "chunked"); err != nil || got != want {
+					t.Errorf("%q becomes %q, %v", body, got, err)
+				}
+			}
+		}
+	}
+}
+
 func TestUnknownBinaryBody(t *testing.T) {
 	body := strings.Repeat("\x07\x12\x00\x00value", 30)
 	for _, encoding := range []string{"deflate", "br"} {

@@ -41,16 +41,16 @@ func (r *reader) resume(why malformedError) error {
 	}
 	s := survey{in: in, hold: input.NewHold(in.chunks.Memory)}
 	defer s.hold.Release()
-	if err := in.rewind(); err != nil {
+	if err := in.rewind(true); err != nil {
 		return err
 	}
 	if err := s.run(limit); err != nil {
 		return err
 	}
-	if err := in.rewind(); err != nil {
+	if err := in.rewind(false); err != nil {
 		return err
 	}
-	in.surveyed, in.malformed = true, s.outline.malformed(offset)
+	in.surveyed, in.malformed = true, s.outline.malformed(offset, s.breaks >= 2)
 	in.skipTo(offset)
 	return in.err
 }
@@ -61,7 +61,7 @@ const rewriteAdvice = "copy or write the file again"
 func (r *reader) skipMalformed() error {
 	bad := r.in.malformed[0]
 	r.in.malformed = r.in.malformed[1:]
-	why := r.in.header(bad.end)
+	why := r.in.header(int(min(bad.end-bad.start-1, maxHeaderBytes))) // without the last newline
 	if why == nil {
 		why = errLength
 	} else if _, ok := errors.AsType[malformedError](why); !ok {
@@ -69,6 +69,10 @@ func (r *reader) skipMalformed() error {
 	}
 	if r.in.skipTo(bad.end); r.in.offset() < bad.end && r.in.err != nil {
 		return r.in.err
+	}
+	if bad.guessed {
+		r.task.Warn("warcio.Read: the end of a malformed record had to be guessed: if it contains an archive, " +
+			"check the output for records of that archive, and the quarantine for the number of bytes skipped")
 	}
 	return r.reject(fmt.Errorf("%w, which makes %d bytes unreadable: %s", why, bad.end-bad.start, rewriteAdvice))
 }
@@ -87,12 +91,12 @@ func (r *reader) reject(why error) error {
 // checkSeparator warns if the line ends after the content of the current record suggest a wrong length. That is no
 // error, because some programs write other separators.
 func (r *reader) checkSeparator(content []byte) {
-	separator := "\r\n\r\n"
+	want := separator
 	if !strings.HasSuffix(string(r.in.record.Header), "\r\n") {
-		separator = "\n\n"
+		want = "\n\n"
 	}
-	switch gap, size := r.in.gap, int64(len(separator)); {
-	case gap < size && bytes.HasSuffix(content, []byte(separator[:size-gap])):
+	switch gap, size := r.in.gap, int64(len(want)); {
+	case gap < size && bytes.HasSuffix(content, []byte(want[:size-gap])):
 		r.task.Warn("warcio.Read: the Content-Length of some records seems to include the line ends after them")
 	case size < gap && gap <= 2*size && r.in.previousGap == size:
 		r.task.Warn("warcio.Read: extra line ends follow some records: their Content-Length may be too small, " +

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"math"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -55,7 +54,7 @@ func newReader(t task, types []string, files []plan.FileRange, c lines.Config) (
 	if err != nil {
 		return nil, err
 	}
-	c.Chunked, c.Members, c.MaxLine = true, true, min(c.MaxLine, lines.MaxLineLimit)
+	c.Chunked, c.MaxLine = true, min(c.MaxLine, lines.MaxLineLimit)
 	return &reader{
 		task: t, types: types, in: scanner{files: files, chunks: lines.NewReader(files, c), alive: t.Alive},
 		builder: codec.NewBuilder(memory.DefaultAllocator), hold: input.NewHold(c.Memory),
@@ -113,7 +112,7 @@ func (r *reader) nextFile() (err error) {
 
 // begin reads the headers of a record, and reports whether it belongs into a batch. Otherwise it skips the content.
 func (r *reader) begin() (wanted bool, err error) {
-	if err := r.in.header(math.MaxInt64); err != nil {
+	if err := r.in.header(maxHeaderBytes); err != nil {
 		return false, err
 	}
 	rec, most := &r.in.record, r.in.chunks.MaxLine

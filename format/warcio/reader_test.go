@@ -36,18 +36,16 @@ func gz(t testing.TB, text string) string { return string(storagetest.Zip(t, ".g
 
 // contentsOf reads the resources of some files in chunks of a size.
 func contentsOf(t testing.TB, chunk int, m *inputtest.Memory, texts ...string) (contents []string, err error) {
-	return readContents(t, chunk, m, texts, func(int64) bool { return false })
+	strict := func(string, int64, []byte, error) (bool, error) { return false, nil }
+	return readContents(t, chunk, m, texts, probeTask{&probe.Request{Reject: strict}})
 }
 
-func readContents(
-	t testing.TB, chunk int, m *inputtest.Memory, texts []string, quarantine func(offset int64) bool,
-) (contents []string, err error) {
+func readContents(t testing.TB, chunk int, m *inputtest.Memory, texts []string, as task) (contents []string, _ error) {
 	var files []plan.FileRange
 	for i, text := range texts {
 		files = append(files, storagetest.Put(fmt.Sprint(i), []byte(text)))
 	}
-	reject := func(_ string, offset int64, _ []byte, _ error) (bool, error) { return quarantine(offset), nil }
-	r, _ := newReader(probeTask{&probe.Request{Reject: reject}}, []string{"resource"}, files, lines.Config{
+	r, _ := newReader(as, []string{"resource"}, files, lines.Config{
 		Context: t.Context(), Chunk: chunk, MaxLine: 4 << 20, Memory: m, Start: probe.Lazily[lines.Block],
 	})
 	for {

@@ -16,7 +16,10 @@ import (
 // maxHeaderBytes limits the headers of one record.
 const maxHeaderBytes = 1 << 20
 
-// blanks may separate records. The standard demands two CRLF, but programs also write more, fewer, or padding.
+// separator follows each record, according to the standard.
+const separator = "\r\n\r\n"
+
+// blanks may separate records, because programs also write more line ends, fewer, or padding.
 const blanks = "\r\n \x00"
 
 // scanner finds the records in the chunks of a split's files. Calls of header and content alternate.
@@ -31,8 +34,7 @@ type scanner struct {
 	bytes  int64  // of all chunks so far
 	lines  []byte // the buffer for headers
 
-	members   []int64 // where the next gzip members begin in the text
-	passed    int     // counts the earlier ones
+	members   []int64 // where the next gzip members begin in the text; only during a survey
 	surveyed  bool    // the file has had its survey
 	malformed []span  // what that has found, from the current record on
 
@@ -106,15 +108,15 @@ func beginsRecord(text []byte) bool {
 	return mayBegin(string(text[:min(len(text), len(content.WARC))]), content.WARC)
 }
 
-// header reads the headers of the next record, which must end before an offset.
-func (s *scanner) header(limit int64) (err error) {
+// header reads the headers of the next record, up to a limit on their size.
+func (s *scanner) header(maxBytes int) (err error) {
 	s.record, s.lines = Record{Offset: s.offset()}, s.lines[:0]
 	if !s.atRecord() { // content has checked all records but the first
 		return fault.WithClass(fault.User, fmt.Errorf("%s is not a WARC file, because it begins with %.20q: name only WARC, WET and WAT files", s.chunk.In.Path, s.text))
 	}
 	for start := 0; s.more(); { // of the last line
 		line, rest, complete := bytes.Cut(s.text, []byte("\n"))
-		if len(s.lines)+len(line) > maxHeaderBytes || s.offset()+int64(len(line)) > limit {
+		if len(s.lines)+len(line) > maxBytes {
 			return malformedError("the headers of the record do not end")
 		}
 		if s.lines, s.text = append(s.lines, line...), rest; !complete {
@@ -133,8 +135,6 @@ func (s *scanner) header(limit int64) (err error) {
 // content copies as much of the record's content as fits into dst, and advances to the next record. Reaching that one confirms the
 // length, and the checksum if the record was compressed on its own.
 func (s *scanner) content(dst []byte) error {
-	beginsMember := s.passMembers(s.record.Offset)
-	passed := s.passed
 	for left := s.length; left > 0; {
 		if !s.more() {
 			return s.truncated()
@@ -147,25 +147,10 @@ func (s *scanner) content(dst []byte) error {
 		return errLength
 	}
 	s.previousGap, s.gap = s.gap, s.offset()-end
-	// A wrong length may lead to a record all the same: past the gzip members of others, or into an inner archive.
-	skipsMembers := beginsMember && s.passMembers(s.offset()) && s.passed > passed+1
-	unseparated := s.gap == 0 && len(s.text) > 0
-	if (skipsMembers || unseparated) && !s.surveyed {
-		return errLength // the survey decides
-	}
 	if errors.Is(s.err, io.ErrUnexpectedEOF) { // the record is whole, and header returns the error
 		return nil
 	}
 	return s.err
-}
-
-// passMembers forgets the gzip members that begin before an offset, and reports whether one begins there.
-func (s *scanner) passMembers(offset int64) bool {
-	for len(s.members) > 0 && s.members[0] < offset {
-		s.members = s.members[1:]
-		s.passed++
-	}
-	return len(s.members) > 0 && s.members[0] == offset
 }
 
 // truncated returns why the text has ended within a record.
@@ -176,12 +161,14 @@ func (s *scanner) truncated() error {
 	return errCut
 }
 
-// rewind returns to the beginning of the file.
-func (s *scanner) rewind() error {
+// rewind returns to the beginning of the file, and turns the tracking of gzip members on or off.
+func (s *scanner) rewind(members bool) error {
 	if err := s.chunks.Close(); err != nil {
 		return err
 	}
-	s.chunks, s.err = lines.NewReader(s.files[s.begun-1:], s.chunks.Config), nil
+	config := s.chunks.Config
+	config.Members = members
+	s.chunks, s.err = lines.NewReader(s.files[s.begun-1:], config), nil
 	s.bytes -= s.chunk.Start + int64(len(s.chunk.Text))
 	return s.beginFile()
 }
@@ -190,7 +177,6 @@ func (s *scanner) rewind() error {
 func (s *scanner) skipTo(offset int64) {
 	for s.more() && s.offset() < offset {
 		s.text = s.text[min(offset-s.offset(), int64(len(s.text))):]
-		s.passMembers(s.offset())
 	}
 }
 

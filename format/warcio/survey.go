@@ -21,17 +21,17 @@ type survey struct {
 
 	pos    int64
 	blank  int64 // the bytes before pos that may separate records
-	breaks int   // the newlines among them
+	breaks int   // the newlines among them, except those that end headers
 
 	open    []mark // the first and the last version line since the last empty line
 	headers []byte // from the first of them on
-	inHTTP  bool   // pos is within the HTTP headers of the last record
-	payload int64  // where the content of the last record begins, or its HTTP body
+
+	unaligned bool // a gzip member begins within a record, so the members say nothing about records
 }
 
 // run reads the scanner's file from its beginning, up to a limit.
 func (s *survey) run(limit int64) error {
-	s.pos, s.payload = s.in.offset(), -1
+	s.pos, s.blank = s.in.offset(), s.in.offset()
 	lines := bufio.NewScanner(io.LimitReader(s.in, limit))
 	lines.Split(splitLines)
 	for lines.Scan() {
@@ -48,13 +48,18 @@ func (s *survey) run(limit int64) error {
 		s.outline = append(s.outline, s.open[0])
 	}
 	last := s.mark()
+	if s.unaligned {
+		for i := range s.outline {
+			s.outline[i].member = false
+		}
+	}
 	last.member, last.headed = true, true
 	s.outline = append(s.outline, last)
 	return nil
 }
 
-// maxVersionBytes limits a line such as WARC/1.1.
-const maxVersionBytes = 16
+// maxVersionBytes limits a line such as WARC/1.1, together with an interrupted one before it.
+const maxVersionBytes = 20
 
 // splitLines returns lines with their ends. It divides long ones, but not within a version at their end.
 func splitLines(text []byte, eof bool) (n int, line []byte, _ error) {
@@ -75,21 +80,10 @@ func (s *survey) addLine(line []byte) {
 		s.pass(line[:at])
 		s.open, line = append(s.open[:min(len(s.open), 1)], s.mark()), line[at:]
 	}
-	first := s.pos == s.payload
 	s.pass(line)
 	empty := len(bytes.TrimRight(line, "\r\n")) == 0
-	switch {
-	case len(s.open) > 0:
-		if empty || len(s.headers) > maxHeaderBytes {
-			s.endHeaders(len(line))
-		}
-	case first && bytes.HasPrefix(line, []byte("HTTP/")):
-		s.inHTTP = true
-	case empty && s.inHTTP:
-		s.inHTTP, s.payload = false, s.pos
-	case empty && len(s.outline) > 0:
-		last := &s.outline[len(s.outline)-1]
-		last.terminated = last.terminated || s.pos == last.end+last.separator && s.blank >= last.separator
+	if len(s.open) > 0 && (empty || len(s.headers) > maxHeaderBytes) {
+		s.endHeaders()
 	}
 }
 
@@ -98,7 +92,7 @@ var versionAtEnd = regexp.MustCompile(`WARC/\d\.\d+\r*\n$`)
 // versionIn returns where a record may begin in a line, or -1. After a crash, a crawler may append one anywhere.
 func versionIn(line []byte) int {
 	tail := max(len(line)-maxVersionBytes, 0)
-	if at := bytes.LastIndex(line[tail:], []byte(content.WARC)); at >= 0 && versionAtEnd.Match(line[tail:]) {
+	if at := bytes.Index(line[tail:], []byte(content.WARC)); at >= 0 && versionAtEnd.Match(line[tail:]) {
 		return tail + at
 	}
 	if beginsRecord(line) {
@@ -125,30 +119,26 @@ func (s *survey) pass(text []byte) {
 
 // mark returns a mark for the current position.
 func (s *survey) mark() mark {
-	inPayload := s.pos == s.payload
-	return mark{
-		start: s.pos, end: unknown, blank: s.blank, breaks: s.breaks,
-		inHeaders: len(s.open) > 0, inPayload: inPayload, member: s.in.passMembers(s.pos) && !inPayload,
+	m := mark{start: s.pos, end: unknown, blank: s.blank}
+	for in := s.in; len(in.members) > 0 && in.members[0] <= s.pos; in.members = in.members[1:] {
+		m.member = in.members[0] >= s.pos-s.blank
+		s.unaligned = s.unaligned || !m.member
 	}
+	return m
 }
 
-// endHeaders adds the open marks to the outline. The second counts only if the headers of the first are not valid.
-func (s *survey) endHeaders(newlineBytes int) {
+// endHeaders adds the open marks to the outline.
+func (s *survey) endHeaders() {
 	for _, m := range s.open {
 		var r Record
-		length, err := r.parseHeaders(string(s.headers[m.start-s.open[0].start:]))
-		m.headed, m.separator = r.Type != "" || r.ID != "", 2*int64(newlineBytes)
-		if m.headed {
-			s.inHTTP, s.payload = false, s.pos
+		headers := s.headers[m.start-s.open[0].start:]
+		if length, err := r.parseHeaders(string(headers)); err == nil && len(headers) <= maxHeaderBytes {
+			m.end = s.pos + length
 		}
-		if err == nil && len(s.headers) <= maxHeaderBytes {
-			m.length, m.end = length, s.pos+length
-		}
-		if s.outline = append(s.outline, m); m.end != unknown {
-			break
-		}
+		m.headed = r.Type != "" || r.ID != ""
+		s.outline = append(s.outline, m)
 	}
-	s.open, s.headers = s.open[:0], s.headers[:0]
+	s.open, s.headers, s.breaks = s.open[:0], s.headers[:0], 0
 }
 
 // reserve makes room for the two marks that a line may add.
