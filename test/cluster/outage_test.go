@@ -20,11 +20,15 @@ import (
 )
 
 // outages are the requests that fail in turn, each with another status: those of the list step, the begin step, a task and the commit.
+// The writes of the probe are spared. They overlap with the first two steps, and would join their outages into one.
 var outages = []struct {
 	request *regexp.Regexp
 	status  int
 }{
-	{regexp.MustCompile(`.`), 503}, {regexp.MustCompile(`^PUT `), 500}, {regexp.MustCompile(`^GET .*/in.txt`), 429}, {regexp.MustCompile(`^PUT .*/_SUCCESS`), 502},
+	{regexp.MustCompile(`^(GET|HEAD) `), 503},
+	{regexp.MustCompile(`^PUT .*/_temporary/fletch`), 500},
+	{regexp.MustCompile(`^GET .*/in.txt`), 429},
+	{regexp.MustCompile(`^PUT .*/_SUCCESS`), 502},
 }
 
 // TestOutage ends each outage only when it is shown.
