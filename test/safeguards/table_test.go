@@ -165,7 +165,7 @@ var table = []file{
 		{"fsync of a reservation", `if err := «syncUp(r.outer, synced, d)»; err != nil {`, "nil", "TestOutputIsSyncedStepByStep"},
 	}},
 	{"storage/disk.go", []safeguard{
-		{"an output that appeared", `err := «unix.Renameat2(unix.AT_FDCWD, from, unix.AT_FDCWD, to, unix.RENAME_NOREPLACE)»`, "unix.Rename(from, to)",
+		{"an output that appeared", `err := «durable.RenameNoReplace(from, to)»`, "unix.Rename(from, to)",
 			"TestOutput/directory_replaces_nothing_that_appeared"},
 		{"a part that is there, where renames replace", `if _, err := os.Lstat(to); «err == nil» {`, "false", "TestPublishReplacesNoPart/no_hard_links"},
 	}},
