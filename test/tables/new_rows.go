@@ -35,7 +35,10 @@ func (c *checker) checkAppended(ctx context.Context, i, j int) {
 	want := keysOf(c.States[j].Rows)
 	got, refusal, err := runTwice(ctx, c.table.onlyNewRows(), c.States[i], c.States[j])
 	kind := "increments"
-	if refusal != nil && strings.Contains(refusal.Error(), "to new outputs") && slices.ContainsFunc(c.States[i+1:j+1], state.mayRemove) {
+	says := func(text string, after func(state) bool) bool {
+		return refusal != nil && strings.Contains(refusal.Error(), text) && slices.ContainsFunc(c.States[i+1:j+1], after)
+	}
+	if says("to new outputs", state.mayRemove) || says("selects the earlier", state.rollsBack) {
 		kind, refusal, want = "refusals", nil, keysOf(c.States[i].Rows)
 	}
 	c.record(kind, j, errors.Join(err, refusal, got.between(want, want)), "since", i)
