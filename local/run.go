@@ -123,20 +123,11 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 	defer func() { p.logLeftovers(temp, store.Close()) }()
 	defer p.renewLeases(ctx)()
 	defer fetchFooters(ctx, p.stages, p.splits)()
-	if err := p.retry(ctx, "begin the outputs", 0, func() error { return p.steps.Begin(ctx) }); err != nil {
+	unshown, err := p.begin(ctx)
+	if err != nil {
 		return report.Job{}, err
 	}
-	switch warnings, err := p.probe.Wait(); {
-	case err != nil:
-		return report.Job{}, err
-	case p.config.progress != nil:
-		p.warn(warnings)
-	default: // the caller of Run may have no log
-		defer func() { out.Warnings = append(warnings, out.Warnings...) }()
-	}
-	if p.graph.Resumable() && !p.temporary {
-		p.config.status.checkpoints(p.graph.Checkpoints.Dir)
-	}
+	defer func() { out.Warnings = append(unshown, out.Warnings...) }()
 
 	// One attempt per core computes. Sources read ahead anyway, and the tables of more attempts would compete for
 	// memory and caches. If each would have too little memory, there are fewer. There are slots for twice as many

@@ -82,6 +82,26 @@ func (o *ownOutput) Cleanup(context.Context) error {
 	return nil
 }
 
+// begin begins the outputs, and waits for the probe of their stores. Main shows its warnings at once. Otherwise they
+// are returned for the report, because the caller of Run may have no log.
+func (p *prepared) begin(ctx context.Context) (unshown []string, _ error) {
+	if err := p.retry(ctx, "begin the outputs", 0, func() error { return p.steps.Begin(ctx) }); err != nil {
+		return nil, err
+	}
+	warnings, err := p.probe.Wait()
+	if err != nil {
+		return nil, err
+	}
+	if p.graph.Resumable() && !p.temporary {
+		p.config.status.checkpoints(p.graph.Checkpoints.Dir)
+	}
+	if p.config.progress == nil {
+		return warnings, nil
+	}
+	p.warn(warnings)
+	return nil, nil
+}
+
 // renewLeases renews the job's leases until stop is called. If that fails, the job goes on, and only its commit may fail.
 func (p *prepared) renewLeases(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // a cancelled job may still be committing
