@@ -4,7 +4,8 @@ package backoff
 
 import (
 	"context"
-	"math/rand/v2"
+	"crypto/rand"
+	"encoding/binary"
 	"time"
 )
 
@@ -19,7 +20,14 @@ type Backoff struct {
 // Next returns the next pause.
 func (b *Backoff) Next() time.Duration {
 	b.limit = min(max(2*b.limit, b.First), b.Max)
-	return b.limit - rand.N(b.limit/2+1)
+	return b.limit - Jitter(b.limit/2+1)
+}
+
+// Jitter returns a random duration below a positive limit. It uses crypto/rand, whose global source tests can seed.
+func Jitter(limit time.Duration) time.Duration {
+	var b [8]byte
+	rand.Read(b[:]) // never fails
+	return time.Duration(binary.LittleEndian.Uint64(b[:]) % uint64(limit))
 }
 
 // Reset starts the sequence again.

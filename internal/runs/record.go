@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"regexp"
 	"slices"
 	"sync"
@@ -227,7 +226,7 @@ func retryConflicts(ctx context.Context, f func() error) error {
 		if err := f(); !errors.Is(err, exec.ErrConflict) || tries == maxSwaps {
 			return err
 		}
-		if err := backoff.Sleep(ctx, rand.N(time.Duration(tries)*5*time.Millisecond)); err != nil {
+		if err := backoff.Sleep(ctx, backoff.Jitter(time.Duration(tries)*5*time.Millisecond)); err != nil {
 			return err
 		}
 	}

@@ -3,10 +3,11 @@ package tablesink
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
+	"encoding/binary"
 	"errors"
 	"log/slog"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -90,7 +91,10 @@ func (s *sink) outcomes(ctx context.Context, st *staging) (_ Head, outcomes []Ou
 }
 
 func newTry(head Head) Try {
-	return Try{ID: rand.Int64N(math.MaxInt64) + 1, Base: head.Version(), Sequence: head.NextSequence()}
+	var random [8]byte
+	rand.Read(random[:]) // never fails
+	id := int64(binary.LittleEndian.Uint64(random[:])%math.MaxInt64) + 1
+	return Try{ID: id, Base: head.Version(), Sequence: head.NextSequence()}
 }
 
 // next returns the commit that follows a head.
