@@ -191,7 +191,7 @@ linters:
         storage:
           list-mode: lax
           files: ["${config-path}/storage/**", "!$test"]
-          allow: [fletch/internal/lease, fletch/internal/plan$, fletch/internal/outage, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/regular, fletch/internal/durable, fletch/internal/readcount, fletch/internal/stamps, fletch/internal/fileurl, fletch/internal/suspect, fletch/internal/vended, fletch/fault, fletch/engine/plan, fletch/storage]
+          allow: [fletch/internal/lease, fletch/internal/plan$, fletch/internal/outage, fletch/internal/backoff, fletch/internal/vfs$, fletch/internal/failpoint, fletch/internal/durable, fletch/internal/readcount, fletch/internal/stamps, fletch/internal/fileurl, fletch/internal/suspect, fletch/internal/vended, fletch/fault, fletch/engine/plan, fletch/storage]
           deny:
             - { pkg: fletch, desc: "storage moves bytes: it knows no records and nothing that is built on it" }
         storage-small:
@@ -202,7 +202,7 @@ linters:
         format:
           list-mode: lax
           files: ["${config-path}/format/**", "${config-path}/internal/probe/**", "!$test"]
-          allow: [fletch/internal/probe, fletch/connector$, fletch/internal/subprocess, fletch/internal/backoff, fletch/internal/dirstore, fletch/internal/plan$, fletch/internal/convert, fletch/internal/keyset, fletch/internal/mask, fletch/internal/vended, fletch/internal/stamps, fletch/internal/fileurl, fletch/internal/suspect, fletch/internal/timetext, fletch/internal/units, fletch/fault, fletch/engine, fletch/storage, fletch/format]
+          allow: [fletch/internal/probe, fletch/connector$, fletch/internal/subprocess, fletch/internal/backoff, fletch/internal/dirstore, fletch/internal/vfs$, fletch/internal/plan$, fletch/internal/convert, fletch/internal/keyset, fletch/internal/mask, fletch/internal/vended, fletch/internal/stamps, fletch/internal/fileurl, fletch/internal/suspect, fletch/internal/timetext, fletch/internal/units, fletch/fault, fletch/engine, fletch/storage, fletch/format]
           deny:
             - { pkg: fletch, desc: "a format is built on engine and storage" }
         connector:
@@ -239,7 +239,7 @@ linters:
         worker:
           list-mode: lax
           files: ["${config-path}/worker/**", "${config-path}/internal/steps/**", "${config-path}/internal/runs/**", "${config-path}/internal/checkpoint/**", "${config-path}/cmd/fletch/internal/checkpoints/**", "!$test"]
-          allow: [fletch/internal/steps, fletch/internal/runs, fletch/internal/checkpoint, fletch/internal/dirstore, fletch/internal/fileurl, fletch/internal/suspect, fletch/internal/lease, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/readcount, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/durable, fletch/internal/queue, fletch/internal/trust, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planner/current, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped, fletch/internal/credentials, fletch/internal/units]
+          allow: [fletch/internal/steps, fletch/internal/runs, fletch/internal/checkpoint, fletch/internal/dirstore, fletch/internal/vfs$, fletch/internal/fileurl, fletch/internal/suspect, fletch/internal/lease, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/readcount, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/durable, fletch/internal/queue, fletch/internal/trust, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planner/current, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped, fletch/internal/credentials, fletch/internal/units]
           deny:
             - { pkg: fletch, desc: "master and worker meet in api" }
         master:
@@ -278,7 +278,7 @@ linters:
         local:
           list-mode: lax
           files: ["${config-path}/local/**", "!$test"]
-          allow: [fletch/internal/rerun, fletch/internal/lease, fletch/internal/failpoint, fletch/internal/advice, fletch/internal/outage, fletch/internal/units, fletch/internal/ratelimit, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planning, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/internal/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/flock]
+          allow: [fletch/internal/rerun, fletch/internal/lease, fletch/internal/failpoint, fletch/internal/advice, fletch/internal/outage, fletch/internal/units, fletch/internal/ratelimit, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planning, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/internal/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/vfs$]
           deny:
             - { pkg: fletch, desc: "local is the engine without a cluster" }
             - { pkg: "github.com/urfave/cli", desc: "local stays small, as every job's plugin carries it" }

@@ -28,7 +28,7 @@ import (
 //go:embed connector/*.go connector/postgres/*.go connector/connectortest/*.go internal/steps/*.go
 //go:embed internal/subprocess/*.go format/internal/pool/*.go
 //go:embed internal/probe/*.go worker/internal/saved/*.go internal/checkpoint/*.go internal/runs/*.go internal/describe/*.go internal/upload/*.go
-//go:embed internal/advice/*.go internal/credentials/*.go internal/mask/*.go internal/outage/*.go internal/shipped/*.go internal/lease/*.go internal/rerun/*.go
+//go:embed internal/advice/*.go internal/credentials/*.go internal/mask/*.go internal/outage/*.go internal/shipped/*.go internal/lease/*.go internal/rerun/*.go internal/vfs/*.go
 //go:embed api/*.go client/*.go plugins/*.go plugins/host/*.go plugins/open/*.go cmd/executor/*.go
 var Sources embed.FS
 

@@ -4,9 +4,11 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io"
-	"os"
+	"math"
 	"slices"
 	"strings"
+
+	"fletch/internal/vfs"
 )
 
 // headBytes is how much of a program or a plugin has its build ID.
@@ -14,7 +16,7 @@ const headBytes = 8 << 10
 
 // codeVersion returns a text that changes with the code of this process, which may be in a plugin. It does not depend on the names of files.
 func codeVersion() string {
-	maps, err := os.ReadFile("/proc/self/maps")
+	maps, err := vfs.ReadRegular("/proc/self/maps", math.MaxInt64)
 	if err != nil {
 		return ""
 	}
@@ -24,7 +26,7 @@ func codeVersion() string {
 		if !isFile || !strings.Contains(line, " r-xp ") {
 			continue
 		}
-		if f, err := os.Open("/" + path); err == nil {
+		if f, err := vfs.Open("/" + path); err == nil {
 			sum := sha256.New()
 			io.CopyN(sum, f, headBytes) //nolint:errcheck // another version only permits computing an output again
 			f.Close()                   //nolint:errcheck // nothing was written

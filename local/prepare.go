@@ -14,13 +14,13 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/internal/flock"
 	"fletch/internal/lease"
 	"fletch/internal/mask"
 	"fletch/internal/plan"
 	"fletch/internal/planning"
 	"fletch/internal/rerun"
 	"fletch/internal/steps"
+	"fletch/internal/vfs"
 	"fletch/master/state"
 	"fletch/report"
 	"fletch/storage"
@@ -218,20 +218,21 @@ func (p *prepared) lockCheckpoints() (unlock func(), _ error) {
 	if c == nil || !filepath.IsAbs(c.Dir) || p.graph.TakesTurns() || p.config.tookOver { // then the lease does that
 		return func() {}, nil
 	}
-	_, missing := os.Stat(c.Dir)
-	os.MkdirAll(c.Dir, 0o777) //nolint:errcheck // the begin step explains why it can't be made
-	dir, err := os.OpenFile(c.Dir, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	_, missing := vfs.Stat(c.Dir)
+	vfs.MkdirAll(c.Dir, 0o777) //nolint:errcheck // the begin step explains why it can't be made
+	dir, err := vfs.OpenFile(c.Dir, os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if err != nil {
 		return func() {}, nil //nolint:nilerr // likewise
 	}
-	if locked, err := flock.Try(dir); !locked && err == nil {
+	if locked, err := dir.TryLock(); !locked && err == nil {
 		return nil, errors.Join(fault.WithClass(fault.Permanent,
 			fmt.Errorf("another job is running, and keeps its checkpoints in %s: wait for it, or choose another directory (--checkpoints)", c.Dir)), dir.Close())
 	}
 	return func() {
 		if missing != nil {
-			syscall.Rmdir(c.Dir) //nolint:errcheck // it is empty only if the job has not begun
+			vfs.Rmdir(c.Dir) //nolint:errcheck // it is empty only if the job has not begun
 		}
-		flock.Release(dir) //nolint:errcheck // nothing was written
+		dir.Unlock() //nolint:errcheck // it fails on a file system without locks
+		dir.Close()  //nolint:errcheck // nothing was written
 	}, nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
+	"fletch/internal/vfs"
 	"fletch/storage/internal/glob"
 )
 
@@ -145,7 +146,7 @@ func isAbsolute(name string) bool {
 // directory's name are escaped.
 func below(dir, pattern string) string {
 	path := filepath.Join(dir, pattern)
-	if _, err := os.Lstat(path); err == nil || !glob.Is(pattern) {
+	if _, err := vfs.Lstat(path); err == nil || !glob.Is(pattern) {
 		return path
 	}
 	// Resolve ../ here, because afterwards it is no longer clear which part of the path is the directory's.

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/regular"
+	"fletch/internal/vfs"
 	"fletch/storage/internal/manifest"
 )
 
@@ -36,12 +36,12 @@ func AbsoluteDirectory(path string) (string, error) {
 }
 
 type localFolderFile struct {
-	*os.File
+	vfs.File
 	folder localFolder
 }
 
 func (f localFolder) Create(name string) (FolderFile, error) {
-	file, err := os.OpenFile(f.path(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+	file, err := vfs.OpenFile(f.path(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 	if err != nil {
 		return nil, f.explain(err)
 	}
@@ -57,14 +57,14 @@ func (f localFolderFile) Commit() error { return f.folder.explain(f.Close()) }
 
 func (f localFolderFile) Discard() error {
 	f.Close() //nolint:errcheck // its content is not needed, and Commit may have closed it
-	if err := os.Remove(f.Name()); !isGone(err) {
+	if err := vfs.Remove(f.Name()); !isGone(err) {
 		return f.folder.explain(err)
 	}
 	return nil
 }
 
 func (f localFolder) Open(_ context.Context, name string) (File, error) {
-	file, err := regular.Open(f.path(name))
+	file, err := vfs.OpenRegular(f.path(name))
 	if isGone(err) {
 		return nil, ErrGone
 	} else if err != nil {
@@ -81,7 +81,7 @@ func (f localFolder) Remove(context.Context, string) error {
 	if err := f.removeUnfinished(unfinishedPrefix, ""); err != nil && !isGone(err) {
 		return err
 	}
-	if err := unix.Rmdir(string(f)); err != nil && !isGone(err) && !errors.Is(err, fs.ErrExist) && !errors.Is(err, unix.EBUSY) && !errors.Is(err, unix.ENOTDIR) {
+	if err := vfs.Rmdir(string(f)); err != nil && !isGone(err) && !errors.Is(err, fs.ErrExist) && !errors.Is(err, unix.EBUSY) && !errors.Is(err, unix.ENOTDIR) {
 		return f.explain(err)
 	}
 	return nil

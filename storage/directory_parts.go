@@ -12,7 +12,7 @@ import (
 	"sync"
 
 	"fletch/engine/plan"
-	"fletch/internal/regular"
+	"fletch/internal/vfs"
 )
 
 // DirectoryParts writes one part of an output as several files. Each is in a directory such as country=DE, or in "." for the output itself.
@@ -177,7 +177,7 @@ func (o *dirOutput) checkEmptyList(p plan.Part) error {
 }
 
 func readList(path string, sum uint32) (listed []directoryPart, err error) {
-	text, err := regular.Read(path, maxList)
+	text, err := vfs.ReadRegular(path, maxList)
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/internal/durable"
-	"fletch/internal/flock"
+	"fletch/internal/vfs"
 )
 
 // disk holds the operations of an output that may fail on a full or broken disk, or during which a process may die. Tests
@@ -22,7 +22,7 @@ type disk struct {
 	exchange        func(a, b string) error // swaps two directories atomically
 	syncDir         func(path string) error
 	remove          func(path string) error      // removes a directory with its content
-	tryLock         func(*os.File) (bool, error) // also succeeds if this file has the lock already
+	tryLock         func(vfs.File) (bool, error) // also succeeds if this file has the lock already
 	listed          func()                       // waits for readers to finish listing a replaced directory
 }
 
@@ -32,36 +32,28 @@ const listTime = 200 * time.Millisecond
 
 var systemDisk = disk{
 	create: func(path string) (PartFile, error) {
-		f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o666)
+		f, err := vfs.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o666)
 		if err != nil {
 			return nil, err
 		}
 		return diskFile{f}, nil
 	},
-	mkdir:           func(path string) error { return os.Mkdir(path, 0o777) },
-	link:            os.Link,
-	rename:          rename,
+	mkdir:           func(path string) error { return vfs.Mkdir(path, 0o777) },
+	link:            vfs.Link,
+	rename:          func(from, to string) error { return vfs.Rename(from, to, vfs.Replace) },
 	renameNoReplace: renameNoReplace,
-	exchange:        exchange,
+	exchange:        func(a, b string) error { return vfs.Rename(a, b, vfs.Exchange) },
 	syncDir:         durable.SyncDir,
-	remove:          os.RemoveAll,
-	tryLock:         flock.Try,
+	remove:          vfs.RemoveAll,
+	tryLock:         vfs.File.TryLock,
 	listed:          func() { time.Sleep(listTime) },
 }
 
-type diskFile struct{ *os.File }
+type diskFile struct{ vfs.File }
 
 func (f diskFile) Remove() error {
-	if err := os.Remove(f.Name()); err != nil && !isMissing(err) {
+	if err := vfs.Remove(f.Name()); err != nil && !isMissing(err) {
 		return err
-	}
-	return nil
-}
-
-// rename is like os.Rename, but also replaces empty directories.
-func rename(from, to string) error {
-	if err := unix.Rename(from, to); err != nil {
-		return &os.LinkError{Op: "rename", Old: from, New: to, Err: err}
 	}
 	return nil
 }
@@ -70,7 +62,7 @@ func rename(from, to string) error {
 // that. On these it checks the name first and renames then. The worst that can happen is that it replaces an empty
 // directory that appears in between.
 func renameNoReplace(from, to string) error {
-	err := durable.RenameNoReplace(from, to)
+	err := vfs.Rename(from, to, vfs.NoReplace)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return renameIfAbsent(from, to)
 	}
@@ -78,15 +70,8 @@ func renameNoReplace(from, to string) error {
 }
 
 func renameIfAbsent(from, to string) error {
-	if _, err := os.Lstat(to); err == nil {
+	if _, err := vfs.Lstat(to); err == nil {
 		return &os.LinkError{Op: "rename", Old: from, New: to, Err: unix.EEXIST}
 	}
-	return os.Rename(from, to)
-}
-
-func exchange(a, b string) error {
-	if err := unix.Renameat2(unix.AT_FDCWD, a, unix.AT_FDCWD, b, unix.RENAME_EXCHANGE); err != nil {
-		return &os.LinkError{Op: "exchange", Old: a, New: b, Err: err}
-	}
-	return nil
+	return vfs.Rename(from, to, vfs.Replace)
 }

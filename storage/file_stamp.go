@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"strings"
 	"syscall"
+	"time"
 
 	"fletch/engine/plan"
 )
@@ -27,11 +28,15 @@ type stamp struct {
 }
 
 func stampOf(info fs.FileInfo) stamp {
-	s := stamp{written: info.ModTime().Unix(), nanos: int64(info.ModTime().Nanosecond())}
+	s := stampAt(info.ModTime())
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
 		s.inode, s.at = stat.Ino, stat.Ctim.Sec
 	}
 	return s
+}
+
+func stampAt(modified time.Time) stamp {
+	return stamp{written: modified.Unix(), nanos: int64(modified.Nanosecond())}
 }
 
 // String returns an empty string for the zero stamp.

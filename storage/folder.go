@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"iter"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -17,7 +16,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/durable"
-	"fletch/internal/regular"
+	"fletch/internal/vfs"
 )
 
 // Folder is a directory, or a prefix in a store, whose files never change. Any number of goroutines, processes and
@@ -92,7 +91,7 @@ func (local) Folder(_ context.Context, root, below string) (Folder, error) {
 }
 
 func (f localFolder) make() error {
-	err := os.MkdirAll(string(f), 0o777)
+	err := vfs.MkdirAll(string(f), 0o777)
 	// Another process may have made any of the directories, and died before it synced them.
 	for dir := string(f); err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if err = durable.SyncDir(filepath.Dir(dir)); errors.Is(err, unix.EROFS) {
@@ -109,7 +108,7 @@ func (f localFolder) path(name string) string { return filepath.Join(string(f), 
 // List also removes the abandoned files of Put, if the prefix is empty.
 func (f localFolder) List(ctx context.Context, prefix string, wanted func(string) bool) iter.Seq2[Info, error] {
 	return func(yield func(Info, error) bool) {
-		dir, err := os.Open(string(f))
+		dir, err := vfs.Open(string(f))
 		if err == nil {
 			defer dir.Close()
 		}
@@ -121,13 +120,13 @@ func (f localFolder) List(ctx context.Context, prefix string, wanted func(string
 				if !strings.HasPrefix(name, prefix) || !unfinished && !wanted(name) {
 					continue
 				}
-				switch info, err := os.Lstat(f.path(name)); {
+				switch info, err := vfs.Lstat(f.path(name)); {
 				case isGone(err):
 				case err != nil:
 					yield(Info{}, f.explain(err))
 					return
 				case unfinished && time.Since(info.ModTime()) > abandonedAfter:
-					os.Remove(f.path(name)) //nolint:errcheck // it may be another user's, and does no harm
+					vfs.Remove(f.path(name)) //nolint:errcheck // it may be another user's, and does no harm
 				case !unfinished && info.Mode().IsRegular() && !yield(Info{name, info.Size()}, nil):
 					return
 				}
@@ -143,7 +142,7 @@ func (f localFolder) List(ctx context.Context, prefix string, wanted func(string
 }
 
 func (f localFolder) Get(_ context.Context, file Info) (content []byte, err error) {
-	opened, err := regular.Open(f.path(file.Name))
+	opened, err := vfs.OpenRegular(f.path(file.Name))
 	if err == nil {
 		defer opened.Close()
 		content = make([]byte, file.Size)
@@ -183,25 +182,25 @@ func (f localFolder) PutIf(_ context.Context, name string, content []byte, check
 	if content != nil {
 		return f.put(own, name, content, ready)
 	}
-	if err := os.Mkdir(f.path(own), 0o777); err != nil { // a directory, into which the file is moved
+	if err := vfs.Mkdir(f.path(own), 0o777); err != nil { // a directory, into which the file is moved
 		return f.explain(err)
 	}
 	err := ready()
 	if err == nil {
-		if err = os.Rename(f.path(name), filepath.Join(f.path(own), name)); err == nil {
+		if err = vfs.Rename(f.path(name), filepath.Join(f.path(own), name), vfs.Replace); err == nil {
 			err = f.sync()
 		}
 		err = f.explain(err)
 	}
-	return errors.Join(err, f.explain(os.RemoveAll(f.path(own))))
+	return errors.Join(err, f.explain(vfs.RemoveAll(f.path(own))))
 }
 
 // removeUnfinished removes what is unfinished and has a prefix, except the one with a name.
 func (f localFolder) removeUnfinished(prefix, except string) error {
-	entries, err := os.ReadDir(string(f))
+	entries, err := vfs.ReadDir(string(f))
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), prefix) && e.Name() != except {
-			err = errors.Join(err, os.RemoveAll(f.path(e.Name())))
+			err = errors.Join(err, vfs.RemoveAll(f.path(e.Name())))
 		}
 	}
 	return f.explain(err)
@@ -220,7 +219,7 @@ func (f localFolder) put(unfinished, name string, content []byte, ready func() e
 		if err := ready(); err != nil {
 			return errors.Join(err, file.Remove())
 		}
-		if err = os.Rename(file.Name(), f.path(name)); isGone(err) {
+		if err = vfs.Rename(file.Name(), f.path(name), vfs.Replace); isGone(err) {
 			err = fmt.Errorf("another process has removed the unfinished file: %w", err)
 		}
 	}
@@ -240,7 +239,7 @@ func (f localFolder) sync() error {
 
 func (f localFolder) Delete(_ context.Context, names ...string) error {
 	for _, name := range names {
-		if err := os.Remove(f.path(name)); err != nil && !isGone(err) {
+		if err := vfs.Remove(f.path(name)); err != nil && !isGone(err) {
 			return f.explain(err)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/internal/disktest"
+	"fletch/internal/vfs"
 )
 
 // Outputs are published as a whole, and nothing remains, also on file systems and kernels that lack features of most
@@ -157,7 +158,7 @@ func TestSweepsWithoutRenames(t *testing.T) {
 func heldIn(t *testing.T, dir string) *os.File {
 	t.Helper()
 	for key := range locks.Range {
-		lock := key.(*os.File)
+		lock := key.(vfs.OSFile).File
 		if filepath.Dir(lock.Name()) == dir {
 			return lock
 		}

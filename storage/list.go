@@ -17,6 +17,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
+	"fletch/internal/vfs"
 	"fletch/storage/internal/glob"
 	"fletch/storage/internal/manifest"
 )
@@ -104,7 +105,7 @@ func (local) list(ctx context.Context, pattern string, conditions []where.Condit
 	if err != nil {
 		return listing{}, err
 	}
-	info, err := os.Stat(path)
+	info, err := vfs.Stat(path)
 	switch {
 	case err == nil && info.IsDir():
 		return listDir(ctx, pattern, path, conditions, filter)
@@ -125,7 +126,7 @@ func listFile(pattern, path string, info fs.FileInfo, filter *consumedFilter) (l
 	if err := checkReadable(path); err != nil {
 		return listing{}, listError(err)
 	}
-	self, err := os.Lstat(path)
+	self, err := vfs.Lstat(path)
 	if err != nil {
 		return listing{}, listError(err)
 	}
@@ -142,7 +143,7 @@ func listFile(pattern, path string, info fs.FileInfo, filter *consumedFilter) (l
 
 // realPath returns the absolute path without symbolic links. It is the same for all names of a file, except hard links.
 func realPath(path string) (string, error) {
-	target, err := filepath.EvalSymlinks(path)
+	target, err := vfs.EvalSymlinks(path)
 	if err != nil || filepath.IsAbs(target) {
 		return target, err
 	}
@@ -150,7 +151,7 @@ func realPath(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if dir, err = filepath.EvalSymlinks(dir); err != nil { // the shell may have set a name with links
+	if dir, err = vfs.EvalSymlinks(dir); err != nil { // the shell may have set a name with links
 		return "", err
 	}
 	return filepath.Join(dir, target), nil
@@ -173,7 +174,7 @@ func listGlob(ctx context.Context, pattern, path string, conditions []where.Cond
 	}
 	base, rest := doublestar.SplitPattern(path)
 	w := walk{listing: listing{base: base, glob: rest}, ctx: ctx, where: conditions, filter: filter, named: glob.New(rest)}
-	if _, err := os.Stat(base); isMissing(err) {
+	if _, err := vfs.Stat(base); isMissing(err) {
 		return listing{}, permanentf("input %s: directory %s does not exist", pattern, base)
 	}
 	if err := w.begin(base); err != nil {
@@ -239,18 +240,18 @@ func (w *walk) dir(d directory, parents []fs.FileInfo) error {
 	if err := context.Cause(w.ctx); err != nil {
 		return err
 	}
-	self, err := os.Stat(d.path)
+	self, err := vfs.Stat(d.path)
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(parents, func(p fs.FileInfo) bool { return os.SameFile(p, self) }) {
+	if slices.ContainsFunc(parents, func(p fs.FileInfo) bool { return vfs.SameFile(p, self) }) {
 		return nil
 	}
 	parents = append(parents, self)
 	if w.filter != nil {
 		return w.stream(d, parents)
 	}
-	entries, err := os.ReadDir(d.path)
+	entries, err := vfs.ReadDir(d.path)
 	if err != nil {
 		return err
 	}
@@ -277,7 +278,7 @@ func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {
 	var info fs.FileInfo
 	if isLink || mode.IsRegular() {
 		var err error
-		if info, err = os.Stat(in.path); err == nil && isLink {
+		if info, err = vfs.Stat(in.path); err == nil && isLink {
 			in.linked = true
 			in.target, err = realPath(in.path)
 		}
@@ -314,13 +315,7 @@ func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {
 
 // checkReadable finds missing permissions now, instead of in the middle of the job.
 func checkReadable(path string) error {
-	err := unix.Faccessat2(unix.AT_FDCWD, path, unix.R_OK, unix.AT_EACCESS)
-	if errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM) {
-		// The kernel is older than Linux 5.8, or seccomp forbids the call. unix.Faccessat would check only the mode and
-		// ignore access control lists.
-		err = unix.Access(path, unix.R_OK)
-	}
-	if err != nil {
+	if err := vfs.Access(path, unix.R_OK); err != nil {
 		return &fs.PathError{Op: "open", Path: path, Err: err}
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/vfs"
 	"fletch/storage/internal/consumed"
 )
 
@@ -22,7 +23,7 @@ const statsAtOnce = 8
 
 // stream walks a directory that may have millions of consumed files, without holding its entries. Users remove such files at any time.
 func (w *walk) stream(d directory, parents []fs.FileInfo) error {
-	dir, err := os.OpenFile(d.path, os.O_RDONLY|unix.O_DIRECTORY, 0)
+	dir, err := vfs.OpenFile(d.path, os.O_RDONLY|unix.O_DIRECTORY, 0)
 	if err != nil {
 		return err
 	}
@@ -35,7 +36,7 @@ func (w *walk) stream(d directory, parents []fs.FileInfo) error {
 		if err = cmp.Or(err, context.Cause(w.ctx)); err != nil {
 			return err
 		}
-		for _, e := range w.dropConsumed(int(dir.Fd()), d, entries) {
+		for _, e := range w.dropConsumed(dir, d, entries) {
 			if err := w.entry(d, e, parents); err != nil && (!isMissing(err) || !isRemoved(filepath.Join(d.path, e.Name()))) {
 				return err
 			}
@@ -45,7 +46,7 @@ func (w *walk) stream(d directory, parents []fs.FileInfo) error {
 
 // dropConsumed returns the entries of an open directory without the regular files that are consumed. It spares them most of the
 // work of entry.
-func (w *walk) dropConsumed(dir int, d directory, entries []fs.DirEntry) []fs.DirEntry {
+func (w *walk) dropConsumed(dir vfs.File, d directory, entries []fs.DirEntry) []fs.DirEntry {
 	if w.filter.list.Len() == 0 {
 		return entries
 	}
@@ -55,14 +56,16 @@ func (w *walk) dropConsumed(dir int, d directory, entries []fs.DirEntry) []fs.Di
 	for n := range min(statsAtOnce, len(entries)) {
 		stats.Go(func() {
 			for i := n; i < len(entries); i += statsAtOnce {
-				var stat unix.Stat_t
+				queries[i].Index = -1
 				name := entries[i].Name()
-				wanted := entries[i].Type().IsRegular() && (w.glob == "" || w.named.Matches(filepath.Join(d.rel, name)))
-				if !wanted || unix.Fstatat(dir, name, &stat, unix.AT_SYMLINK_NOFOLLOW) != nil { // entry reports the error
-					queries[i].Index = -1
+				if !entries[i].Type().IsRegular() || w.glob != "" && !w.named.Matches(filepath.Join(d.rel, name)) {
 					continue
 				}
-				f := file{Info: Info{Size: stat.Size}, target: target + name, stamp: stamp{written: stat.Mtim.Sec, nanos: stat.Mtim.Nsec}}
+				size, modified, err := dir.StatEntry(name)
+				if err != nil { // entry reports it
+					continue
+				}
+				f := file{Info: Info{Size: size}, target: target + name, stamp: stampAt(modified)}
 				queries[i] = consumed.Query{Entry: f.entry(), Index: i}
 			}
 		})
@@ -80,6 +83,6 @@ func (w *walk) dropConsumed(dir int, d directory, entries []fs.DirEntry) []fs.Di
 
 // isRemoved reports whether nothing has a name, not even a dangling link.
 func isRemoved(path string) bool {
-	_, err := os.Lstat(path)
+	_, err := vfs.Lstat(path)
 	return isMissing(err)
 }

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"fletch/fault"
+	"fletch/internal/vfs"
 )
 
 // local is the Provider for the local file system.
@@ -29,7 +29,7 @@ func localPath(name string) (string, error) {
 
 // openFile is an open regular file.
 type openFile struct {
-	*os.File
+	vfs.File
 	opened fs.FileInfo // when the file was opened
 }
 

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/flock"
+	"fletch/internal/vfs"
 )
 
 // A directory that must not outlive its process contains a file that the process keeps locked (flock). The kernel
@@ -34,12 +34,12 @@ const (
 // lockedDir is a directory that exists as long as its lock is held.
 type lockedDir struct {
 	dir  string
-	lock *os.File
+	lock vfs.File
 }
 
 // locks holds the lock files of this process. Without it, the garbage collector would close the file of an owner that
 // nothing refers to any more, and so release the lock.
-var locks sync.Map // the keys are *os.File
+var locks sync.Map // the keys are vfs.File
 
 // maxClaims is how often claim tries. Even among eight processes that only claim and sweep, just one try in a few
 // fails.
@@ -67,19 +67,19 @@ func claim(mkdir func() (dir string, err error)) (*lockedDir, error) {
 // mkdirRandom makes a directory named prefix followed by random digits.
 func mkdirRandom(prefix string) (string, error) {
 	dir := prefix + randomHex()
-	return dir, os.Mkdir(dir, 0o700)
+	return dir, vfs.Mkdir(dir, 0o700)
 }
 
 var errSwept = errors.New("removed by another process while it was being made")
 
 // lockNewDir locks a directory that was just made.
 func lockNewDir(dir string) (*lockedDir, error) {
-	lock, err := os.OpenFile(filepath.Join(dir, lockName), os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
+	lock, err := vfs.OpenFile(filepath.Join(dir, lockName), os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
 	if isMissing(err) {
 		return nil, fmt.Errorf("directory %s: %w", dir, errSwept)
 	}
 	if err != nil {
-		return nil, errors.Join(err, os.Remove(dir))
+		return nil, errors.Join(err, vfs.Remove(dir))
 	}
 	taken, err := takeLock(lock)
 	if isLockless(err) {
@@ -87,7 +87,7 @@ func lockNewDir(dir string) (*lockedDir, error) {
 		taken = true
 	}
 	if err != nil {
-		return nil, errors.Join(err, lock.Close(), os.RemoveAll(dir))
+		return nil, errors.Join(err, lock.Close(), vfs.RemoveAll(dir))
 	}
 	if !taken {
 		return nil, errors.Join(fmt.Errorf("directory %s: %w", dir, errSwept), lock.Close())
@@ -102,28 +102,28 @@ func isLockless(err error) bool {
 }
 
 // unlocked replaces a lock file that can't be locked with another file.
-func unlocked(lock *os.File) (*os.File, error) {
-	mark, err := os.OpenFile(filepath.Join(filepath.Dir(lock.Name()), unlockedName), os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
+func unlocked(lock vfs.File) (vfs.File, error) {
+	mark, err := vfs.OpenFile(filepath.Join(filepath.Dir(lock.Name()), unlockedName), os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
 	if err != nil {
 		return lock, err
 	}
-	return mark, errors.Join(lock.Close(), os.Remove(lock.Name()))
+	return mark, errors.Join(lock.Close(), vfs.Remove(lock.Name()))
 }
 
 // takeLock locks an open lock file. It returns false if the file is already locked or is no longer at its path.
-func takeLock(lock *os.File) (bool, error) {
-	if locked, err := flock.Try(lock); !locked {
+func takeLock(lock vfs.File) (bool, error) {
+	if locked, err := lock.TryLock(); !locked {
 		return false, err
 	}
 	held, err := lock.Stat()
 	if err != nil {
 		return false, err
 	}
-	found, err := os.Lstat(lock.Name())
+	found, err := vfs.Lstat(lock.Name())
 	if isMissing(err) {
 		return false, nil
 	}
-	return err == nil && os.SameFile(held, found), err
+	return err == nil && vfs.SameFile(held, found), err
 }
 
 // remove releases the lock and removes the directory. A second call does nothing. The lock file must be closed first,
@@ -135,10 +135,10 @@ func (o *lockedDir) remove() error {
 	}
 	err := o.unlock()
 	dead := o.dir + deadSuffix
-	if os.Rename(o.dir, dead) != nil {
+	if vfs.Rename(o.dir, dead, vfs.Replace) != nil {
 		dead = o.dir
 	}
-	return errors.Join(err, os.RemoveAll(dead))
+	return errors.Join(err, vfs.RemoveAll(dead))
 }
 
 // unlock releases the lock. Unless its file was removed before, the next sweep removes the directory.
@@ -155,7 +155,7 @@ func (o *lockedDir) unlock() error {
 // sweep removes the directories in parent whose names isOurs accepts and whose owners are dead. It skips those that it
 // can't remove.
 func sweep(parent string, isOurs func(name string) bool) {
-	dir, err := os.Open(parent)
+	dir, err := vfs.Open(parent)
 	if err != nil {
 		return
 	}
@@ -174,15 +174,15 @@ func sweep(parent string, isOurs func(name string) bool) {
 }
 
 func sweepDir(path string) error {
-	if info, err := os.Lstat(path); err != nil || !info.IsDir() {
+	if info, err := vfs.Lstat(path); err != nil || !info.IsDir() {
 		return err
 	}
 	if strings.HasSuffix(path, deadSuffix) {
-		return os.RemoveAll(path)
+		return vfs.RemoveAll(path)
 	}
-	lock, err := os.OpenFile(filepath.Join(path, lockName), os.O_RDWR|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
+	lock, err := vfs.OpenFile(filepath.Join(path, lockName), os.O_RDWR|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 	if errors.Is(err, fs.ErrNotExist) {
-		return os.Remove(path) // fails unless it is empty
+		return vfs.Remove(path) // fails unless it is empty
 	}
 	if err != nil {
 		return err
@@ -191,17 +191,17 @@ func sweepDir(path string) error {
 		return errors.Join(err, lock.Close())
 	}
 	dead := path + deadSuffix
-	if os.Rename(path, dead) != nil {
+	if vfs.Rename(path, dead, vfs.Replace) != nil {
 		// Some file systems can't rename a directory that contains an open file. Once the lock file is removed, no
 		// process can claim the directory.
 		dead = path
-		err = os.Remove(lock.Name())
+		err = vfs.Remove(lock.Name())
 	}
 	if err = errors.Join(err, lock.Close()); err != nil {
 		return err
 	}
-	if dead == path && os.Rename(path, path+deadSuffix) == nil { // another process may be publishing from it
+	if dead == path && vfs.Rename(path, path+deadSuffix, vfs.Replace) == nil { // another process may be publishing from it
 		dead += deadSuffix
 	}
-	return os.RemoveAll(dead)
+	return vfs.RemoveAll(dead)
 }

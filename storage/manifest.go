@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"math"
 	"path"
 	"path/filepath"
@@ -14,7 +13,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
-	"fletch/internal/regular"
+	"fletch/internal/vfs"
 	"fletch/storage/internal/manifest"
 )
 
@@ -68,14 +67,19 @@ func newManifest(jobID string, names partNames, parts, quarantine []plan.Part) m
 
 // nextPart returns the number that follows those of the parts below a directory.
 func nextPart(dir string) (next int, err error) {
-	err = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
-		if err == nil {
-			if n, _, ok := manifest.PartNumber(e.Name()); ok && n < math.MaxInt32 {
-				next = max(next, n+1)
-			}
+	entries, err := vfs.ReadDir(dir)
+	for _, e := range entries {
+		if n, _, ok := manifest.PartNumber(e.Name()); ok && n < math.MaxInt32 {
+			next = max(next, n+1)
 		}
-		return err
-	})
+		if e.IsDir() {
+			below, err := nextPart(filepath.Join(dir, e.Name()))
+			if err != nil {
+				return 0, err
+			}
+			next = max(next, below)
+		}
+	}
 	return next, err
 }
 
@@ -98,7 +102,7 @@ func directoriesOf(m manifest.Manifest) (all []string) {
 
 // readManifest returns the manifest of a directory. It is empty if there is none, or if another program has written it.
 func readManifest(dir string) (m manifest.Manifest, err error) {
-	text, err := regular.Read(filepath.Join(dir, manifestName), manifest.MaxBytes)
+	text, err := vfs.ReadRegular(filepath.Join(dir, manifestName), manifest.MaxBytes)
 	if isMissing(err) {
 		return manifest.Manifest{}, nil
 	}

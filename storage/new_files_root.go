@@ -2,13 +2,13 @@ package storage
 
 import (
 	"cmp"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"unicode"
 
 	"fletch/internal/plan"
+	"fletch/internal/vfs"
 	"fletch/storage/internal/consumed"
 	"fletch/storage/internal/glob"
 )
@@ -77,7 +77,7 @@ func rootOf(pattern string, files []file) string {
 	if err != nil {
 		return ""
 	}
-	if info, err := os.Stat(path); err != nil {
+	if info, err := vfs.Stat(path); err != nil {
 		path, _ = glob.Split(path)
 	} else if !info.IsDir() {
 		path = filepath.Dir(path)

@@ -16,6 +16,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/vfs"
 	"fletch/storage/internal/consumed"
 	"fletch/storage/internal/manifest"
 )
@@ -338,7 +339,7 @@ func (j *ingest) watch(before func() error) (selection, error) {
 	o, err := openConsumed(j.t.Context(), appending(j.out))
 	must(j.t, err)
 	defer o.File.Close()
-	w := &watchedList{o.File.(*os.File), func() error { return nil }}
+	w := &watchedList{o.File.(vfs.OSFile).File, func() error { return nil }}
 	list, err := consumed.Open(w, o.Manifest.Consumed)
 	must(j.t, err)
 	w.before = before

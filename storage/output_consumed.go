@@ -7,12 +7,11 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 
 	"fletch/engine/plan"
-	"fletch/internal/regular"
+	"fletch/internal/vfs"
 	"fletch/storage/internal/consumed"
 	"fletch/storage/internal/manifest"
 )
@@ -47,7 +46,7 @@ func openConsumed(ctx context.Context, loc plan.Location) (consumed.Output, erro
 		return consumed.Output{}, err
 	}
 	for ctx.Err() == nil {
-		dir, err := regular.OpenDir(path)
+		dir, err := vfs.OpenDir(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			return consumed.Output{}, nil
 		}
@@ -64,7 +63,7 @@ func openConsumed(ctx context.Context, loc plan.Location) (consumed.Output, erro
 
 // consumedIn reads a directory that was at a path. If it has been swapped out since, it is being emptied, so what is missing in it means
 // nothing. current is false then.
-func consumedIn(dir *os.File, path string) (o consumed.Output, current bool, err error) {
+func consumedIn(dir vfs.File, path string) (o consumed.Output, current bool, err error) {
 	if o, err = readConsumed(dir); o.File == nil && !isNamed(dir, path) {
 		return consumed.Output{}, false, nil
 	}
@@ -74,8 +73,8 @@ func consumedIn(dir *os.File, path string) (o consumed.Output, current bool, err
 	return o, true, err
 }
 
-func readConsumed(dir *os.File) (o consumed.Output, err error) {
-	if o.Manifest, err = readManifest(regular.PathOf(dir)); err != nil {
+func readConsumed(dir vfs.File) (o consumed.Output, err error) {
+	if o.Manifest, err = readManifest(dir.StablePath()); err != nil {
 		return o, err
 	}
 	d := o.Manifest.Consumed
@@ -87,7 +86,7 @@ func readConsumed(dir *os.File) (o consumed.Output, err error) {
 	if consumed.Check(d) != nil {
 		return o, nil //nolint:nilerr // Output.List reports it, unless the user adopts the present files
 	}
-	f, err := regular.Open(filepath.Join(regular.PathOf(dir), d.Name))
+	f, err := vfs.OpenRegular(filepath.Join(dir.StablePath(), d.Name))
 	if err == nil {
 		o.File = f
 	} else if isMissing(err) {
@@ -97,18 +96,18 @@ func readConsumed(dir *os.File) (o consumed.Output, err error) {
 }
 
 // isNamed reports whether an open directory is at a path.
-func isNamed(dir *os.File, path string) bool {
+func isNamed(dir vfs.File, path string) bool {
 	opened, failed := dir.Stat()
-	named, missing := os.Lstat(path)
-	return failed == nil && missing == nil && os.SameFile(opened, named)
+	named, missing := vfs.Lstat(path)
+	return failed == nil && missing == nil && vfs.SameFile(opened, named)
 }
 
 // writeConsumed writes the next list into the directory that becomes the output. That has links to the files of the present output, whose
 // manifest is m. The list always has the same name, so that keepLateFiles does not bring back the old one. It returns its description.
 func (o *dirOutput) writeConsumed(ready string, change *consumed.Change, m manifest.Manifest) (next *manifest.Consumed, err error) {
-	var old *os.File
+	var old vfs.File
 	if change.Extends {
-		if old, err = regular.Open(filepath.Join(ready, m.Consumed.Name)); isMissing(err) {
+		if old, err = vfs.OpenRegular(filepath.Join(ready, m.Consumed.Name)); isMissing(err) {
 			return nil, consumed.Damaged(m.Consumed, "does not exist")
 		} else if err != nil {
 			return nil, err

@@ -16,6 +16,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/vfs"
 	"fletch/storage/internal/manifest"
 )
 
@@ -161,7 +162,7 @@ func TestConsumeNeedsTheLock(t *testing.T) {
 					faulttest.Want(t, publish(), fault.Retryable, "locked", "published nothing")
 				}
 			}
-			return exchange(a, b)
+			return systemDisk.exchange(a, b)
 		}
 		must(t, j.begin(l, d)())
 		j.wantParts("a", "b")
@@ -173,8 +174,8 @@ func TestConsumeLocksTooLate(t *testing.T) {
 	j, _ := histories["later job"](t)
 	winner := j.begin(j.list(), systemDisk)
 	d := systemDisk
-	d.tryLock = func(dir *os.File) (bool, error) {
-		must(t, errors.Join(unix.Flock(int(dir.Fd()), unix.LOCK_UN), winner()))
+	d.tryLock = func(dir vfs.File) (bool, error) {
+		must(t, errors.Join(dir.Unlock(), winner()))
 		return systemDisk.tryLock(dir)
 	}
 	faulttest.Want(t, j.begin(j.list(), d)(), fault.Retryable, "published nothing")
@@ -183,7 +184,7 @@ func TestConsumeLocksTooLate(t *testing.T) {
 
 func TestConsumeWithoutLocks(t *testing.T) {
 	d := systemDisk
-	d.tryLock = func(*os.File) (bool, error) { return false, unix.ENOLCK }
+	d.tryLock = func(vfs.File) (bool, error) { return false, unix.ENOLCK }
 	j, _ := histories["later job"](t)
 	faulttest.Want(t, j.begin(j.list(), d)(), fault.Permanent, j.out, "has no locks")
 
@@ -199,7 +200,7 @@ func TestConsumeWithoutLocks(t *testing.T) {
 // A listing has opened the output just before another job replaced the directory and emptied it.
 func TestListSwappedOutput(t *testing.T) {
 	j, _ := histories["later job"](t)
-	dir, err := os.Open(j.out)
+	dir, err := vfs.Open(j.out)
 	must(t, err)
 	defer dir.Close()
 	j.run("b")

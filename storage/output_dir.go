@@ -14,6 +14,7 @@ import (
 	"fletch/internal/failpoint"
 	"fletch/internal/lease"
 	"fletch/internal/plan"
+	"fletch/internal/vfs"
 	"fletch/storage/internal/consumed"
 	"fletch/storage/internal/manifest"
 )
@@ -99,7 +100,7 @@ func prepare(path string, mode plan.Mode) error {
 	if err := checkPrevious(path, mode); err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
+	if err := vfs.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 		return fmt.Errorf("output %s: make its parent directory: %w", path, err)
 	}
 	sweepStaging(path, true)
@@ -163,7 +164,7 @@ func claimStaging(dir string, d disk) (*lockedDir, error) {
 			return "", err
 		}
 		if err := d.renameNoReplace(empty, dir); err != nil {
-			return "", errors.Join(fmt.Errorf("%w: publishing an output needs such a rename: choose a file system that supports it", err), os.Remove(empty))
+			return "", errors.Join(fmt.Errorf("%w: publishing an output needs such a rename: choose a file system that supports it", err), vfs.Remove(empty))
 		}
 		return dir, nil
 	})
@@ -177,7 +178,7 @@ func isStaging(name string) bool { return stagingForm.MatchString(name) }
 // existingAbove returns dir, or the closest existing directory above it.
 func existingAbove(dir string) string {
 	for {
-		if _, err := os.Stat(dir); err == nil || dir == filepath.Dir(dir) {
+		if _, err := vfs.Stat(dir); err == nil || dir == filepath.Dir(dir) {
 			return dir
 		}
 		dir = filepath.Dir(dir)
@@ -224,7 +225,7 @@ func (o *dirOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 
 // explain adds to an error that the output is published, or may be, by this process or another one, or why it never will be.
 func (o *dirOutput) explain(err error) error {
-	_, gone := os.Lstat(o.staging.dir) // before the manifest is read, because a publisher removes the directory after its commit
+	_, gone := vfs.Lstat(o.staging.dir) // before the manifest is read, because a publisher removes the directory after its commit
 	missing, _ := errors.AsType[*os.PathError](err)
 	lost := isMissing(gone) || missing != nil && isMissing(missing) && filepath.Dir(missing.Path) == o.staging.dir && stagedForm.MatchString(missing.Path)
 	m, unread := readManifest(o.path)
@@ -296,7 +297,7 @@ func (o *dirOutput) isPublished(own manifest.Manifest) bool {
 
 // makeVisible assembles the output and gives it its name.
 func (o *dirOutput) makeVisible(names partNames, parts, quarantine []plan.Part) error {
-	if _, err := os.Lstat(o.path); err == nil && o.loc.Mode != plan.Create {
+	if _, err := vfs.Lstat(o.path); err == nil && o.loc.Mode != plan.Create {
 		return o.wrap(o.swap(names, parts, quarantine))
 	}
 	ready := filepath.Join(o.staging.dir, publishName)
@@ -326,7 +327,7 @@ func (o *dirOutput) wrap(err error) error {
 }
 
 // fill makes the directory that follows the output previous, which has the manifest m. For a new output, these are nil and empty.
-func (o *dirOutput) fill(ready string, previous *os.File, m manifest.Manifest, names partNames, parts, quarantine []plan.Part) error {
+func (o *dirOutput) fill(ready string, previous vfs.File, m manifest.Manifest, names partNames, parts, quarantine []plan.Part) error {
 	next, change, err := consumed.Next(m, o.loc)
 	if err == nil && previous != nil {
 		err = o.checkSwappable(previous, m.Consumed != nil || change != nil || len(next.Runs)+len(next.Positions) > 0)
@@ -342,7 +343,7 @@ func (o *dirOutput) fill(ready string, previous *os.File, m manifest.Manifest, n
 	}
 	added := newManifest(o.jobID, names, parts, quarantine)
 	next = next.Extended(added, func(name string) bool {
-		_, err := os.Lstat(filepath.Join(ready, name))
+		_, err := vfs.Lstat(filepath.Join(ready, name))
 		return err == nil
 	})
 	return o.assemble(ready, added, parts, quarantine, next.Encode())

@@ -4,19 +4,18 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 
 	"fletch/engine/plan"
-	"fletch/internal/regular"
+	"fletch/internal/vfs"
 )
 
 // keepLateFiles links the files that others have added to the old directory since it was copied. If that fails, it moves the directory out of
 // the staging directory, where it would be removed.
 func (o *dirOutput) keepLateFiles(old string) error {
 	err := errors.Join(o.linkLateFiles(old), o.disk.syncDir(o.path))
-	if info, gone := os.Lstat(old); err == nil || isMissing(gone) || gone == nil && !info.IsDir() { // another process may have cleaned up
+	if info, gone := vfs.Lstat(old); err == nil || isMissing(gone) || gone == nil && !info.IsDir() { // another process may have cleaned up
 		return nil
 	}
 	if old != o.kept() {
@@ -54,20 +53,20 @@ func (o *dirOutput) kept() string {
 func (o *dirOutput) resumeAppend() error {
 	swaps, err := o.staging.swaps()
 	maps.DeleteFunc(swaps, func(_ string, swapped bool) bool { return !swapped })
-	if _, none := os.Lstat(o.kept()); o.loc.Mode != plan.Append || err == nil && len(swaps) == 0 && isMissing(none) {
+	if _, none := vfs.Lstat(o.kept()); o.loc.Mode != plan.Append || err == nil && len(swaps) == 0 && isMissing(none) {
 		return nil
 	} else if err != nil {
 		return err
 	}
 	current, _, err := o.takeTurn()
-	if _, gone := os.Lstat(o.staging.dir); err != nil && isMissing(gone) { // another process has finished or aborted the job
+	if _, gone := vfs.Lstat(o.staging.dir); err != nil && isMissing(gone) { // another process has finished or aborted the job
 		return nil
 	} else if err != nil {
 		return err
 	}
 	defer current.Close()
 	// Another job may have replaced the output before this turn, which isIn does not tell.
-	if m, err := readManifest(regular.PathOf(current)); err != nil || m.Job != o.jobID && !o.names().among(m.Parts) {
+	if m, err := readManifest(current.StablePath()); err != nil || m.Job != o.jobID && !o.names().among(m.Parts) {
 		return err
 	}
 	for _, old := range append(slices.Collect(maps.Keys(swaps)), o.kept()) {

@@ -6,13 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
-	"fletch/internal/flock"
-	"fletch/internal/regular"
+	"fletch/internal/backoff"
+	"fletch/internal/vfs"
 )
 
 // An exchange has no condition. So a publisher needs the turn at the old directory from its checks until its exchange, or it could undo another
@@ -38,7 +37,7 @@ var errLocked = errors.New("another process keeps the output locked, so this job
 func inodeSuffix(old fs.FileInfo) string { return fmt.Sprint("-", stampOf(old).inode) }
 
 // takeTurn opens the existing output directory, and makes the empty one that may be exchanged with it until it is closed.
-func (o *dirOutput) takeTurn() (previous *os.File, ready string, err error) {
+func (o *dirOutput) takeTurn() (previous vfs.File, ready string, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), lockPatience)
 	defer cancel()
 	for ctx.Err() == nil {
@@ -59,7 +58,7 @@ func (o *dirOutput) takeTurn() (previous *os.File, ready string, err error) {
 			return nil, "", errors.Join(err, previous.Close())
 		}
 		// The name comes last, because another job may just have published and ended.
-		if len(rivals) == 0 && (!locked || !flock.Bypassed(previous)) && isNamed(previous, o.path) {
+		if len(rivals) == 0 && (!locked || !previous.Marked()) && isNamed(previous, o.path) {
 			return previous, ready, nil
 		}
 		if err := errors.Join(o.disk.remove(ready), previous.Close()); err != nil {
@@ -78,7 +77,7 @@ func (o *dirOutput) takeTurn() (previous *os.File, ready string, err error) {
 func (o *dirOutput) rivals() (rivals []*staging, _ error) {
 	parent, prefix := stagingOf(o.path)
 	sweepStaging(o.path, false)
-	entries, err := os.ReadDir(parent)
+	entries, err := vfs.ReadDir(parent)
 	all := []*staging{reservedPath(o.path).staging(o.disk)}
 	for _, e := range entries {
 		if id, ok := strings.CutPrefix(e.Name(), prefix); ok && nameForm.MatchString(id) && !strings.HasSuffix(id, deadSuffix) {
@@ -98,7 +97,7 @@ func (o *dirOutput) rivals() (rivals []*staging, _ error) {
 
 // swaps returns the directories that were made for an exchange, and for each of them whether that has happened.
 func (s *staging) swaps() (swapped map[string]bool, _ error) {
-	entries, err := os.ReadDir(s.dir)
+	entries, err := vfs.ReadDir(s.dir)
 	if err != nil && !isMissing(err) {
 		return nil, err
 	}
@@ -118,7 +117,7 @@ func (s *staging) swaps() (swapped map[string]bool, _ error) {
 
 // fence makes the exchanges of the job's other publishers fail, and then checks that none of them was faster. It renames their directories
 // instead of removing them, because one may just have been swapped, and have late files.
-func (o *dirOutput) fence(previous *os.File, ready string) error {
+func (o *dirOutput) fence(previous vfs.File, ready string) error {
 	swaps, err := o.staging.swaps()
 	if err != nil {
 		return err
@@ -139,16 +138,29 @@ func (o *dirOutput) fence(previous *os.File, ready string) error {
 }
 
 // lockDir opens a directory, and waits for its lock up to lockWait. If the file system has no locks, the directory counts as locked.
-func lockDir(path string) (_ *os.File, locked bool, _ error) {
-	dir, err := regular.OpenDir(path)
+func lockDir(path string) (_ vfs.File, locked bool, _ error) {
+	dir, err := vfs.OpenDir(path)
 	if err != nil {
 		return nil, false, err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), lockWait)
 	defer cancel()
-	locked, err = withTimeout(path, lockHangs, func() (bool, error) { return flock.WaitOrBypass(ctx, dir) }, func(bool) {})
+	locked, err = withTimeout(path, lockHangs, func() (bool, error) { return lockOrBypass(ctx, dir) }, func(bool) {})
 	if err != nil && !isLockless(err) {
 		return nil, false, errors.Join(err, dir.Close())
 	}
 	return dir, locked || err != nil, nil
+}
+
+// lockOrBypass waits for the lock of a directory. If ctx ends first, it returns false and marks the directory as
+// bypassed until it is closed. It also waits for such marks of others, so whoever gets the lock later notices them.
+func lockOrBypass(ctx context.Context, dir vfs.File) (bool, error) {
+	pauses := backoff.Backoff{First: time.Millisecond, Max: 20 * time.Millisecond}
+	for waiting := true; waiting; waiting = pauses.Wait(ctx) == nil {
+		if locked, err := dir.TryLock(); err != nil || locked && !dir.Marked() {
+			return locked, err
+		}
+	}
+	dir.Mark()
+	return false, nil
 }

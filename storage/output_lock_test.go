@@ -32,7 +32,7 @@ func beginRun(t *testing.T, path, job string, stall func()) (*dirOutput, []plan.
 		if b == path && stall != nil {
 			stall()
 		}
-		return exchange(a, b)
+		return systemDisk.exchange(a, b)
 	}
 	o, err := newDirOutput(job, namedRun(path, job), d)
 	must(t, err)

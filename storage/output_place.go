@@ -10,8 +10,7 @@ import (
 	"regexp"
 
 	"fletch/engine/plan"
-	"fletch/internal/durable"
-	"fletch/internal/regular"
+	"fletch/internal/vfs"
 )
 
 // place also gives a committed part its final name: by a link, or by a rename if the file system has no links. It
@@ -41,7 +40,7 @@ func (o *dirOutput) staged(name string) (string, error) {
 }
 
 func (o *dirOutput) move(p plan.Part, from, to string) error {
-	found, err := os.Lstat(from)
+	found, err := vfs.Lstat(from)
 	if err != nil {
 		return err
 	}
@@ -49,7 +48,7 @@ func (o *dirOutput) move(p plan.Part, from, to string) error {
 		return permanentf("part %s has %d bytes, but %d were committed", p.Name, found.Size(), p.Bytes)
 	}
 	err = o.disk.link(from, to)
-	if durable.IsLinkless(err) {
+	if vfs.IsLinkless(err) {
 		err = o.disk.renameNoReplace(from, to)
 	}
 	return err
@@ -57,17 +56,17 @@ func (o *dirOutput) move(p plan.Part, from, to string) error {
 
 // placed checks whether a part that could not be placed, because of err, is already at its place.
 func (o *dirOutput) placed(p plan.Part, from, to string, err error) error {
-	there, missing := os.Lstat(to)
+	there, missing := vfs.Lstat(to)
 	if missing != nil {
 		return err
 	}
-	part, gone := os.Lstat(from)
+	part, gone := vfs.Lstat(from)
 	switch {
 	case isMissing(gone): // probably renamed by a process that may have died since: check the content
 		return copyContent(io.Discard, to, p)
 	case gone != nil:
 		return gone
-	case os.SameFile(part, there):
+	case vfs.SameFile(part, there):
 		return nil
 	default:
 		return permanentf("%s was already made from another part, not from %s", filepath.Base(to), p.Name)
@@ -76,7 +75,7 @@ func (o *dirOutput) placed(p plan.Part, from, to string, err error) error {
 
 // copyContent copies a file and checks that it holds what was committed.
 func copyContent(w io.Writer, path string, p plan.Part) error {
-	f, err := regular.Open(path)
+	f, err := vfs.OpenRegular(path)
 	if err != nil {
 		return err
 	}

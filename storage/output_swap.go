@@ -3,18 +3,14 @@ package storage
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"fletch/engine/plan"
 	"fletch/internal/failpoint"
-	"fletch/internal/flock"
-	"fletch/internal/regular"
+	"fletch/internal/vfs"
 	"fletch/storage/internal/manifest"
 )
 
@@ -80,7 +76,7 @@ func checkCompatible(path string, loc plan.Location) error {
 func probeSwap(staging, path string, mode plan.Mode, d disk) error {
 	a, b := filepath.Join(staging, "try-a"), filepath.Join(staging, "try-b")
 	file, link := filepath.Join(a, "file"), filepath.Join(a, "link")
-	err := errors.Join(d.mkdir(a), d.mkdir(b), os.WriteFile(file, nil, 0o600))
+	err := errors.Join(d.mkdir(a), d.mkdir(b), vfs.WriteFile(file, nil, 0o600))
 	if err == nil {
 		if err = errors.Join(d.link(file, link), d.exchange(a, b)); err != nil {
 			return permanentf("this file system can't exchange directories atomically, or has no hard links: remove the output first, or choose another: %w", err)
@@ -96,12 +92,12 @@ func probeSwap(staging, path string, mode plan.Mode, d disk) error {
 // probeLinks links the output's files into a scratch directory. It takes the lock if that is free, because another append could remove them
 // meanwhile. That shows no lack of permission, so the trial ends then.
 func probeLinks(path, scratch string, d disk) error {
-	previous, err := regular.OpenDir(path)
+	previous, err := vfs.OpenDir(path)
 	if err != nil {
 		return err
 	}
 	defer previous.Close()
-	flock.Try(previous)                           //nolint:errcheck // see above
+	previous.TryLock()                            //nolint:errcheck // see above
 	d.syncDir = func(string) error { return nil } // the links are only a trial
 	if err := linkDirectory(path, scratch, d); err != nil && isNamed(previous, path) {
 		return permanentf("this user can't keep the files that are there, because they can't be linked: %w", err)
@@ -118,7 +114,7 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 		return err
 	}
 	defer previous.Close()
-	m, err := readManifest(regular.PathOf(previous))
+	m, err := readManifest(previous.StablePath())
 	if err != nil || o.loc.Mode == plan.Append && o.isIn(m) {
 		return cmp.Or(err, errFaster)
 	}
@@ -152,14 +148,14 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 
 // checkSwappable returns an error if the output directory was replaced since the job began, or has gained a file that is not part
 // of an output. If it has a position or names of runs, it also needs locks, or a race could bring back earlier ones.
-func (o *dirOutput) checkSwappable(previous *os.File, needsLocks bool) error {
+func (o *dirOutput) checkSwappable(previous vfs.File, needsLocks bool) error {
 	if _, err := o.disk.tryLock(previous); needsLocks && isLockless(err) {
 		return permanentf("this file system has no locks, which an output with consumed files or names of runs needs: choose another output: %w", err)
 	}
 	if err := checkPrevious(o.path, o.loc.Mode); err != nil || o.loc.Mode == plan.Append {
 		return err
 	}
-	was, err := regular.Read(filepath.Join(o.staging.dir, previousName), maxIdentity)
+	was, err := vfs.ReadRegular(filepath.Join(o.staging.dir, previousName), maxIdentity)
 	if err != nil {
 		return err
 	}
@@ -172,8 +168,8 @@ func (o *dirOutput) checkSwappable(previous *os.File, needsLocks bool) error {
 
 // extend links everything in the directory old into the new one. It returns the number of the first new part, and the quarantine
 // with that of the old directory before it.
-func (o *dirOutput) extend(old *os.File, ready string, quarantine []plan.Part) (first int, _ []plan.Part, err error) {
-	if err := linkAll(regular.PathOf(old), ready, o.disk); err != nil {
+func (o *dirOutput) extend(old vfs.File, ready string, quarantine []plan.Part) (first int, _ []plan.Part, err error) {
+	if err := linkAll(old.StablePath(), ready, o.disk); err != nil {
 		return 0, nil, err
 	}
 	if first, err = nextPart(ready); err != nil {
@@ -185,21 +181,21 @@ func (o *dirOutput) extend(old *os.File, ready string, quarantine []plan.Part) (
 
 // linkDirectory is linkAll for a directory that a job could replace with a symbolic link to a path outside its sandbox.
 func linkDirectory(from, to string, d disk) error {
-	dir, err := regular.OpenDir(from)
+	dir, err := vfs.OpenDir(from)
 	if err != nil {
 		return err
 	}
 	defer dir.Close()
-	err = linkAll(regular.PathOf(dir), to, d)
+	err = linkAll(dir.StablePath(), to, d)
 	if link, ok := errors.AsType[*os.LinkError](err); ok {
-		link.Old = strings.Replace(link.Old, regular.PathOf(dir)+"/", from+"/", 1) // not the /proc path
+		link.Old = strings.Replace(link.Old, dir.StablePath()+"/", from+"/", 1) // not the /proc path
 	}
 	return err
 }
 
 // linkAll links the files below one directory into another one, except those whose names are taken.
 func linkAll(from, to string, d disk) error {
-	entries, err := os.ReadDir(from)
+	entries, err := vfs.ReadDir(from)
 	if err != nil {
 		return err
 	}
@@ -225,32 +221,11 @@ func linkAll(from, to string, d disk) error {
 	return nil
 }
 
-// accessLists are the attributes with the access control lists of a directory: its own, and the one for new files in it.
-var accessLists = []string{"system.posix_acl_access", "system.posix_acl_default"}
-
-// copyPermissions gives a directory the group and the permissions of another one, and its owner if this user may do that.
 func copyPermissions(from, to string) error {
-	var stat unix.Stat_t
-	if err := unix.Stat(from, &stat); err != nil {
-		return &os.PathError{Op: "stat", Path: from, Err: err}
+	err := vfs.CopyPermissions(from, to)
+	if errors.Is(err, vfs.ErrGroup) {
+		return permanentf("the new directory can't have the group of the old one, so others could lose access: "+
+			"remove the old one first: %w", err)
 	}
-	if unix.Chown(to, int(stat.Uid), int(stat.Gid)) != nil {
-		if err := os.Chown(to, -1, int(stat.Gid)); err != nil {
-			return permanentf("the new directory can't have the group of the old one, so others could lose access: remove the old one first: %w", err)
-		}
-	}
-	for _, name := range accessLists {
-		list := make([]byte, 64<<10)
-		n, err := unix.Getxattr(from, name, list)
-		if err != nil { // there is none
-			continue
-		}
-		if err := unix.Setxattr(to, name, list[:n], 0); err != nil {
-			return fmt.Errorf("copy the access control list of %s: %w", from, err)
-		}
-	}
-	if err := unix.Chmod(to, stat.Mode&0o7777); err != nil {
-		return &os.PathError{Op: "chmod", Path: to, Err: err}
-	}
-	return nil
+	return err
 }

@@ -19,6 +19,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/vfs"
 )
 
 func replacing(path string) plan.Location {
@@ -287,7 +288,7 @@ func TestStalledJobKeepsTheLock(t *testing.T) {
 					if b == loc.Path {
 						faulttest.Want(t, waiting(), fault.Retryable, "locked", "published nothing")
 					}
-					return exchange(a, b)
+					return systemDisk.exchange(a, b)
 				}
 				if shared[0] { // a process can't begin once a cluster has the reservation
 					waiting, stalled = begin("waiting", false, systemDisk), begin("stalled", true, d)
@@ -329,7 +330,7 @@ func TestAppendBypassesAScriptsLock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		loc := appending(filepath.Join(t.TempDir(), "out"))
 		publish(t, "job-0", loc, "old")
-		var script *os.File
+		var script vfs.File
 		var next func() error
 		d := systemDisk
 		d.exchange = func(a, b string) error {
@@ -341,7 +342,7 @@ func TestAppendBypassesAScriptsLock(t *testing.T) {
 				next = func() error { return o.Publish(parts) }
 				faulttest.Want(t, next(), fault.Retryable, "locked", "published nothing")
 			}
-			return exchange(a, b)
+			return systemDisk.exchange(a, b)
 		}
 		script, _, err := lockDir(loc.Path)
 		must(t, err)
@@ -384,7 +385,7 @@ func TestAppendKeepsWhatOthersAdd(t *testing.T) {
 			must(t, os.WriteFile(filepath.Join(path, "day=1", "late.txt"), nil, 0o666))
 			must(t, os.WriteFile(filepath.Join(path, "day=2", "late.txt"), nil, 0o666))
 		}
-		return exchange(a, b)
+		return systemDisk.exchange(a, b)
 	}
 	o, err := newDirOutput("job-1", appending(path), d)
 	must(t, err)
@@ -404,7 +405,7 @@ func TestAppendedOutputIsLocked(t *testing.T) {
 	appended, links := false, 0
 	d.exchange = func(a, b string) error {
 		appended = strings.HasPrefix(filepath.Base(a), swapName)
-		return exchange(a, b)
+		return systemDisk.exchange(a, b)
 	}
 	d.link = func(from, to string) error {
 		if appended {
@@ -619,7 +620,7 @@ func TestAppendLinksNothingHidden(t *testing.T) {
 	must(t, os.WriteFile(filepath.Join(hidden, "secret"), nil, 0o600))
 	d := systemDisk
 	d.exchange = func(a, b string) error {
-		return errors.Join(os.Rename(path, path+".old"), os.Symlink(hidden, path), exchange(a, b))
+		return errors.Join(os.Rename(path, path+".old"), os.Symlink(hidden, path), systemDisk.exchange(a, b))
 	}
 	o, err := adoptOutput("job-1", appending(path), d)
 	must(t, err)

@@ -2,11 +2,11 @@ package storage
 
 import (
 	"context"
-	"os"
 
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/suspect"
+	"fletch/internal/vfs"
 	"fletch/storage/content"
 )
 
@@ -46,6 +46,6 @@ func refusePointer(name string, f File) error {
 
 // refuseAnnexLink returns an error if a missing file is a symbolic link of git-annex.
 func refuseAnnexLink(path string) error {
-	target, _ := os.Readlink(path) //nolint:errcheck // then it is no link
+	target, _ := vfs.Readlink(path) //nolint:errcheck // then it is no link
 	return fault.WithClass(fault.Permanent, content.PointerError(path, []byte(target)))
 }

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/engine/plan"
-	"fletch/internal/regular"
+	"fletch/internal/vfs"
 	"fletch/storage/internal/manifest"
 )
 
@@ -21,7 +21,7 @@ import (
 // Replacing removes a directory with everything in it, so all of that must look like an output. Appending removes
 // nothing, but the directory may hold only files, and directories such as country=DE.
 func checkPrevious(path string, mode plan.Mode) error {
-	info, err := os.Lstat(path)
+	info, err := vfs.Lstat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
@@ -52,7 +52,7 @@ func whyNotSwappable(path string, info fs.FileInfo) (reason string) {
 	case !info.IsDir():
 		return "it is not a directory: remove it or choose another output"
 	}
-	if isMounted(path) {
+	if vfs.IsMountPoint(path) {
 		return "it is the root of a file system: name a directory below it"
 	}
 	for _, find := range []func() (string, error){os.Getwd, os.UserHomeDir} {
@@ -60,30 +60,23 @@ func whyNotSwappable(path string, info fs.FileInfo) (reason string) {
 		if err != nil {
 			continue
 		}
-		if other, err := os.Stat(dir); err == nil && os.SameFile(info, other) {
+		if other, err := vfs.Stat(dir); err == nil && vfs.SameFile(info, other) {
 			return "it is the working directory or the home directory: name a directory below it"
 		}
 	}
-	if refusal := unix.Access(path, unix.W_OK|unix.X_OK); refusal != nil {
+	if refusal := vfs.Access(path, unix.W_OK|unix.X_OK); refusal != nil {
 		return "this user can't write to it: " + refusal.Error()
 	}
 	return ""
 }
 
-// isMounted reports whether a directory is the root of a mounted file system.
-func isMounted(path string) bool {
-	var stat unix.Statx_t
-	err := unix.Statx(unix.AT_FDCWD, path, unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BASIC_STATS, &stat)
-	return err == nil && stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
-}
-
 // unexpectedEntry describes the first entry of a directory that does not belong to an output. It returns an empty string if there is none.
 func unexpectedEntry(path string, mode plan.Mode) (reason string, err error) {
-	entries, err := os.ReadDir(path)
+	entries, err := vfs.ReadDir(path)
 	if err != nil || len(entries) == 0 {
 		return "", err
 	}
-	if _, err := os.Lstat(filepath.Join(path, manifestName)); mode == plan.Replace && isMissing(err) {
+	if _, err := vfs.Lstat(filepath.Join(path, manifestName)); mode == plan.Replace && isMissing(err) {
 		return "it has no file " + manifestName + ", so it is not the output of a job: remove it or choose another output", nil
 	}
 	return unexpectedAmong(entries, path, mode)
@@ -93,8 +86,8 @@ func unexpectedAmong(entries []fs.DirEntry, path string, mode plan.Mode) (reason
 	for _, e := range entries {
 		inner := filepath.Join(path, e.Name())
 		switch {
-		case e.IsDir() && strings.Contains(e.Name(), "=") && !isMounted(inner):
-			below, err := os.ReadDir(inner)
+		case e.IsDir() && strings.Contains(e.Name(), "=") && !vfs.IsMountPoint(inner):
+			below, err := vfs.ReadDir(inner)
 			if err == nil {
 				reason, err = unexpectedAmong(below, inner, mode)
 			}
@@ -111,14 +104,14 @@ func unexpectedAmong(entries []fs.DirEntry, path string, mode plan.Mode) (reason
 // identity distinguishes a directory from others that had its name before, or get it later. It is the same on all
 // machines that see the directory, and empty if there is none.
 func identity(path string) (string, error) {
-	info, err := os.Lstat(path)
+	info, err := vfs.Lstat(path)
 	if isMissing(err) {
 		return "", nil
 	}
 	if err != nil {
 		return "", err
 	}
-	text, err := regular.Read(filepath.Join(path, manifestName), manifest.MaxBytes)
+	text, err := vfs.ReadRegular(filepath.Join(path, manifestName), manifest.MaxBytes)
 	if isMissing(err) {
 		return fmt.Sprint(stampOf(info).inode), nil
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
+	"fletch/internal/vfs"
 )
 
 // checkReplaced returns an error if a job reads files from a directory that it replaces. If the job were repeated, its input would be
@@ -54,7 +55,7 @@ func realFile(name string, targets map[string]string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if info, err := os.Lstat(path); err != nil || info.Mode()&os.ModeSymlink != 0 {
+	if info, err := vfs.Lstat(path); err != nil || info.Mode()&os.ModeSymlink != 0 {
 		if err != nil {
 			return "", err
 		}

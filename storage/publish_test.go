@@ -77,7 +77,7 @@ func TestLateFilesAreKept(t *testing.T) {
 		if b == path {
 			must(t, os.WriteFile(filepath.Join(path, "late.txt"), nil, 0o666))
 		}
-		return exchange(a, b)
+		return systemDisk.exchange(a, b)
 	}
 	d.link = func(from, to string) error {
 		if filepath.Base(to) == "late.txt" {
@@ -103,7 +103,7 @@ func TestLateFilesAfterRetry(t *testing.T) {
 		broken := systemDisk
 		broken.exchange = func(a, b string) error {
 			must(t, os.WriteFile(filepath.Join(path, "late.txt"), nil, 0o666))
-			return exchange(a, b)
+			return systemDisk.exchange(a, b)
 		}
 		broken.link = func(from, to string) error {
 			if filepath.Base(to) == "late.txt" {

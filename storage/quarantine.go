@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"fletch/engine/plan"
-	"fletch/internal/regular"
+	"fletch/internal/vfs"
 )
 
 // QuarantineOf returns the path of an output's quarantine file. For standard output it returns "standard error".
@@ -63,7 +63,7 @@ func (o *dirOutput) previousQuarantine(dir string) ([]plan.Part, error) {
 		}
 		return nil, err
 	}
-	f, err := regular.Open(path)
+	f, err := vfs.OpenRegular(path)
 	if err != nil {
 		return nil, err
 	}

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/vfs"
 )
 
 // Several processes share the output of a cluster's job, on one machine or on several that have the same file system
@@ -110,7 +110,7 @@ func ReleaseOutput(jobID string, loc plan.Location) error {
 	}
 	sweepStaging(path, false)
 	staging := processStaging(path, jobID, systemDisk).dir
-	if _, err = os.Lstat(staging); isMissing(err) {
+	if _, err = vfs.Lstat(staging); isMissing(err) {
 		return nil
 	} else if err != nil {
 		return fmt.Errorf("output %s: %w", path, err)

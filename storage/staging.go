@@ -4,13 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"fletch/fault"
+	"fletch/internal/vfs"
 )
 
 // staging is the directory in which a job's parts wait for its commit. That of a job in one process has a lock, until it is pinned: see
@@ -62,7 +60,7 @@ func reservationOf(path, job string, d disk) *staging {
 
 // holder returns the job that has the reservation, or an empty string.
 func (s *staging) holder() string {
-	entries, err := os.ReadDir(s.outer)
+	entries, err := vfs.ReadDir(s.outer)
 	if err != nil || len(entries) == 0 {
 		return ""
 	}
@@ -74,11 +72,11 @@ func (s *staging) holder() string {
 func (s *staging) make(path string, fill func(dir string) error) error {
 	var err error
 	for range maxClaims {
-		if _, there := os.Lstat(s.dir); there == nil {
+		if _, there := vfs.Lstat(s.dir); there == nil {
 			return nil
 		}
 		partial := s.partial + randomHex()
-		if err = os.MkdirAll(filepath.Join(partial, s.job), 0o700); err == nil {
+		if err = vfs.MkdirAll(filepath.Join(partial, s.job), 0o700); err == nil {
 			err = fill(filepath.Join(partial, s.job))
 		}
 		if err == nil {
@@ -93,7 +91,7 @@ func (s *staging) make(path string, fill func(dir string) error) error {
 		if holder := s.holder(); holder != "" && holder != s.job {
 			return reservedError(path, holder)
 		}
-		if unix.Rmdir(s.outer) == nil { // it was empty, and some file systems can't replace a directory
+		if vfs.Rmdir(s.outer) == nil { // it was empty, and some file systems can't replace a directory
 			continue
 		}
 		if !errors.Is(err, fs.ErrExist) && !isMissing(err) { // missing: a sweep removed it while it was empty
@@ -121,7 +119,7 @@ func (s *staging) remove() error {
 	if s.outer == "" {
 		return nil
 	}
-	if err := unix.Rmdir(s.outer); !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrExist) { // another job may have it by now
+	if err := vfs.Rmdir(s.outer); !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrExist) { // another job may have it by now
 		return err
 	}
 	return nil
@@ -144,7 +142,7 @@ func (s *staging) release(pinned bool) error {
 // removePartial cleans up after processes that died while making the reservation.
 func (s *staging) removePartial() error {
 	parent, prefix := filepath.Split(s.partial)
-	entries, err := os.ReadDir(parent)
+	entries, err := vfs.ReadDir(parent)
 	if isMissing(err) {
 		return nil
 	}
@@ -163,7 +161,7 @@ var ErrNotVisible = errors.New("is not visible on this machine: all workers need
 // check explains why something in the staging directory is missing or can't be used. A file system that is not mounted
 // looks like an empty directory, so another machine may see the files.
 func (s *staging) check() error {
-	info, err := os.Lstat(s.dir)
+	info, err := vfs.Lstat(s.dir)
 	switch {
 	case err == nil && info.IsDir():
 		return nil

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/internal/lease"
-	"fletch/internal/regular"
+	"fletch/internal/vfs"
 )
 
 // A lease on a disk is a file in the staging directory. Pinning and a takeover both begin by renaming it, so only one of them succeeds.
@@ -40,7 +40,7 @@ func writeLease(dir string, l lease.Lease, d disk) error {
 
 // readLease returns the lease in a file. It is zero if this process can't read one.
 func readLease(path string) (l lease.Lease) {
-	if text, err := regular.Read(path, maxLease); err != nil || json.Unmarshal(text, &l) != nil {
+	if text, err := vfs.ReadRegular(path, maxLease); err != nil || json.Unmarshal(text, &l) != nil {
 		return lease.Lease{}
 	}
 	return l
@@ -48,13 +48,13 @@ func readLease(path string) (l lease.Lease) {
 
 // has reports whether this process sees a name in the staging directory.
 func (s *staging) has(name string) bool {
-	_, err := os.Lstat(filepath.Join(s.dir, name))
+	_, err := vfs.Lstat(filepath.Join(s.dir, name))
 	return err == nil
 }
 
 // renew overwrites the lease with one of the same length. It makes no file, which could get in the way of the directory's removal.
 func (s *staging) renew() error {
-	f, err := os.OpenFile(filepath.Join(s.dir, leaseName), os.O_RDWR|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
+	f, err := vfs.OpenFile(filepath.Join(s.dir, leaseName), os.O_RDWR|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 	if isMissing(err) {
 		return nil
 	} else if err != nil {
@@ -96,7 +96,7 @@ func (s *staging) Holder(context.Context) (job string, l lease.Lease, _ error) {
 	if l = readLease(filepath.Join(s.dir, leaseName)); l.Term == 0 {
 		l = readLease(filepath.Join(s.dir, expiredName))
 	}
-	if _, err := os.Lstat(s.dir); isMissing(err) {
+	if _, err := vfs.Lstat(s.dir); isMissing(err) {
 		return "", lease.Lease{}, nil
 	}
 	return s.job, l, nil
@@ -119,7 +119,7 @@ type reservedPath string
 // staging returns the present reservation. Its job is empty if there is none, and a placeholder if this process can't read it.
 func (p reservedPath) staging(d disk) *staging {
 	job := ""
-	if entries, err := os.ReadDir(reservationOf(string(p), "", d).outer); len(entries) > 0 {
+	if entries, err := vfs.ReadDir(reservationOf(string(p), "", d).outer); len(entries) > 0 {
 		job = entries[0].Name()
 	} else if err != nil && !isMissing(err) {
 		job = "another user's"

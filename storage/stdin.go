@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/vfs"
 )
 
 // stdinName stands for standard input wherever a file is named: in ranges, in errors and in the quarantine.
@@ -41,14 +43,14 @@ func listStdin() (listing, error) {
 }
 
 // openLocal opens the file at path, unless name stands for standard input.
-func openLocal(name, path string) (*os.File, error) {
+func openLocal(name, path string) (vfs.File, error) {
 	f := stdinOf(name)
 	if f == nil {
-		return os.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0)
+		return vfs.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0)
 	}
 	fd, err := unix.FcntlInt(f.Fd(), unix.F_DUPFD_CLOEXEC, 0) // the file may have no path
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", name, err)
 	}
-	return os.NewFile(uintptr(fd), name), nil
+	return vfs.OSFile{File: os.NewFile(uintptr(fd), name)}, nil
 }

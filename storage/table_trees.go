@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"io"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"fletch/engine/plan"
+	"fletch/internal/vfs"
 	"fletch/storage/internal/glob"
 	"fletch/storage/internal/table"
 )
@@ -21,7 +21,7 @@ const entriesAtOnce = 1000
 
 func (diskTree) List(ctx context.Context, prefix string, enough int) (files []table.File, more bool, err error) {
 	dir, begin := filepath.Split(prefix) // dir ends in a slash, so a named pipe is not opened
-	d, err := os.Open(dir)
+	d, err := vfs.Open(dir)
 	if isMissing(err) {
 		return nil, false, nil
 	}
@@ -42,7 +42,7 @@ func (diskTree) List(ctx context.Context, prefix string, enough int) (files []ta
 				continue
 			}
 			seen++
-			info, err := os.Stat(dir + name)
+			info, err := vfs.Stat(dir + name)
 			if err != nil && !isMissing(err) { // writers remove their temporary files
 				return nil, false, listError(err)
 			}

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 
 	"fletch/engine/plan"
+	"fletch/internal/vfs"
 	"fletch/storage/internal/glob"
 	"fletch/storage/internal/table"
 )
@@ -43,7 +43,7 @@ func (t *tables) checkDisk(ctx context.Context, pattern string, l *listing) erro
 		return filepath.Join(wd, path)
 	}
 	has := func(dir string) (exists, known bool) {
-		_, err := os.Stat(dir)
+		_, err := vfs.Stat(dir)
 		return err == nil, true
 	}
 	named, targets := &table.Input{Glob: l.glob, Has: has}, &table.Input{Has: has}

@@ -11,6 +11,8 @@ import (
 	"regexp"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/vfs"
 )
 
 var tempName = regexp.MustCompile(`^fletch-[0-9a-f]{16}(\.dead)?$`)
@@ -43,16 +45,16 @@ func TempDir(parent string) (dir string, release func() error, err error) {
 
 // makeAll makes a directory and the missing directories above it. It returns those it made, the outermost first.
 func makeAll(dir string) (made []string, err error) {
-	_, err = os.Stat(dir)
+	_, err = vfs.Stat(dir)
 	if !errors.Is(err, fs.ErrNotExist) {
-		return nil, os.MkdirAll(dir, 0o777) // returns the reason if dir is not a directory
+		return nil, vfs.MkdirAll(dir, 0o777) // returns the reason if dir is not a directory
 	}
 	if above := filepath.Dir(dir); above != dir {
 		if made, err = makeAll(above); err != nil {
 			return made, err
 		}
 	}
-	if err := os.MkdirAll(dir, 0o777); err != nil { // another process may have made it in the meantime
+	if err := vfs.MkdirAll(dir, 0o777); err != nil { // another process may have made it in the meantime
 		return made, err
 	}
 	return append(made, dir), nil
@@ -60,7 +62,7 @@ func makeAll(dir string) (made []string, err error) {
 
 // removeEmpty removes directories from the last to the first, and stops at one that is in use.
 func removeEmpty(dirs []string) {
-	for i := len(dirs) - 1; i >= 0 && os.Remove(dirs[i]) == nil; i-- {
+	for i := len(dirs) - 1; i >= 0 && vfs.Remove(dirs[i]) == nil; i-- {
 	}
 }
 
@@ -85,7 +87,7 @@ func SystemTemp() string {
 // onDisk returns the first writable directory that is not in memory, or else the first one.
 func onDisk(inMemory func(dir string) bool, dirs ...string) string {
 	for _, dir := range dirs {
-		if !inMemory(dir) && unix.Access(dir, unix.W_OK|unix.X_OK) == nil {
+		if !inMemory(dir) && vfs.Access(dir, unix.W_OK|unix.X_OK) == nil {
 			return dir
 		}
 	}

@@ -3,10 +3,9 @@ package dirstore
 import (
 	"context"
 	"errors"
-	"io/fs"
-	"os"
 
 	"fletch/internal/durable"
+	"fletch/internal/vfs"
 	"fletch/storage"
 )
 
@@ -63,5 +62,10 @@ func (f Folder) Some(ctx context.Context) ([]string, error) {
 	if v, ok := f.Folder.(versioned); ok {
 		return v.Some(ctx)
 	}
-	return fs.Glob(os.DirFS(f.String()), "*")
+	entries, _ := vfs.ReadDir(f.String()) //nolint:errcheck // it may be missing, and a write explains other errors better
+	var names []string
+	for _, e := range entries {
+		names = append(names, e.Name())
+	}
+	return names, nil
 }

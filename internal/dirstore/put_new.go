@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"fletch/fault"
 	"fletch/internal/durable"
+	"fletch/internal/vfs"
 )
 
 // PutNew makes a file atomically and durably, unless it exists. Unlike Swap, it also excludes other programs. In a
@@ -49,9 +49,9 @@ func draftName(name string) string { return "." + name + "." + rand.Text() + ".t
 // file systems only by a rename.
 func (f Folder) publish(draft, name string) error {
 	from, to := filepath.Join(f.String(), draft), filepath.Join(f.String(), name)
-	err := os.Link(from, to)
-	if durable.IsLinkless(err) {
-		err = durable.RenameNoReplace(from, to)
+	err := vfs.Link(from, to)
+	if vfs.IsLinkless(err) {
+		err = vfs.Rename(from, to, vfs.NoReplace)
 	}
 	if errors.Is(err, errors.ErrUnsupported) {
 		return fault.WithClass(fault.Permanent, fmt.Errorf("the file system of %s has neither hard links nor renames that "+

@@ -15,6 +15,8 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"fletch/internal/vfs"
 )
 
 // ErrDamaged means that a file's bytes are not those that were written.
@@ -71,7 +73,7 @@ func Write(path string, value any) error {
 // SyncDir makes the names in a directory durable, if that is possible. Some file systems can't sync directories, and a
 // directory that may be written but not read can't be opened.
 func SyncDir(path string) error {
-	d, err := os.Open(path)
+	d, err := vfs.Open(path)
 	if errors.Is(err, fs.ErrPermission) {
 		return nil
 	}

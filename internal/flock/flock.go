@@ -44,24 +44,3 @@ func Wait(ctx context.Context, f *os.File) error {
 		}
 	}
 }
-
-// WaitOrBypass is Wait for a caller that may go on without the lock. If ctx ends first, it returns false and marks f as bypassed until f is
-// closed. It also waits for such marks of others, so whoever gets the lock later notices a caller that has gone on. f must be open for reading.
-//
-// A mark is a shared lock of fcntl, which is independent of flock. If the file system has no such locks, there are no marks.
-func WaitOrBypass(ctx context.Context, f *os.File) (bool, error) {
-	pauses := backoff.Backoff{First: time.Millisecond, Max: 20 * time.Millisecond}
-	for waiting := true; waiting; waiting = pauses.Wait(ctx) == nil {
-		if locked, err := Try(f); err != nil || locked && !Bypassed(f) {
-			return locked, err
-		}
-	}
-	unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_RDLCK}) //nolint:errcheck // see above
-	return false, nil
-}
-
-// Bypassed reports whether another open file has the mark of WaitOrBypass.
-func Bypassed(f *os.File) bool {
-	mark := unix.Flock_t{Type: unix.F_WRLCK}
-	return unix.FcntlFlock(f.Fd(), unix.F_OFD_GETLK, &mark) == nil && mark.Type == unix.F_RDLCK
-}

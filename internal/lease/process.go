@@ -8,10 +8,15 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/vfs"
 )
 
 // A process is named by its number and its machine, for people, and by what distinguishes it from all others: when the machine was started, the
 // namespace of the number, and when the process was started.
+
+// maxProcBytes is more than the files in /proc have that are read here.
+const maxProcBytes = 4 << 10
 
 // ThisProcess names this process.
 func ThisProcess() string {
@@ -24,8 +29,8 @@ func ThisProcess() string {
 
 // place names the space in which a process has its number.
 func place() string {
-	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	namespace, failed := os.Readlink("/proc/self/ns/pid")
+	boot, err := vfs.ReadRegular("/proc/sys/kernel/random/boot_id", maxProcBytes)
+	namespace, failed := vfs.Readlink("/proc/self/ns/pid")
 	if errors.Join(err, failed) != nil {
 		return "?"
 	}
@@ -35,7 +40,7 @@ func place() string {
 // started returns when a process was started, in ticks since the start of the machine. It returns "?" if that can't be seen, and "ended" if
 // only its parent has not noticed its end.
 func started(pid int) string {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	stat, err := vfs.ReadRegular(fmt.Sprintf("/proc/%d/stat", pid), maxProcBytes)
 	_, fields, ok := strings.Cut(string(stat[max(0, strings.LastIndexByte(string(stat), ')')):]), ") ")
 	after := strings.Fields(fields)
 	const startTime = 22 - 3 // the name is the second field, and the state the first one after it

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"fletch/fault"
 	"fletch/internal/plan"
+	"fletch/internal/vfs"
 	"fletch/storage"
 )
 
@@ -63,7 +63,7 @@ func (s Shared) Cleanup(context.Context) error {
 func (j *Job) Staged() (some, missing bool) {
 	for _, n := range j.sinks() {
 		if dir, ok := storage.Directory(n.Sink.Path); ok && n.WritesFiles() {
-			_, err := os.Lstat(storage.StagingDirectory(storage.OutputID(j.ID, n.ID), dir))
+			_, err := vfs.Lstat(storage.StagingDirectory(storage.OutputID(j.ID, n.ID), dir))
 			some, missing = some || err == nil, missing || err != nil
 		}
 	}
@@ -98,15 +98,15 @@ func (s Shared) checkHidden() error {
 
 // contains reports whether a path leads to a directory or below it, through any links or mounts. Both have to exist.
 func contains(directory, path string) bool {
-	dir, err := os.Stat(directory)
+	dir, err := vfs.Stat(directory)
 	if err == nil {
 		path, err = filepath.Abs(path)
 	}
 	if err == nil {
-		path, err = filepath.EvalSymlinks(path)
+		path, err = vfs.EvalSymlinks(path)
 	}
 	for ; err == nil && path != "/"; path = filepath.Dir(path) {
-		if info, err := os.Stat(path); err == nil && os.SameFile(dir, info) {
+		if info, err := vfs.Stat(path); err == nil && vfs.SameFile(dir, info) {
 			return true
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/fileurl"
 	"fletch/internal/plan"
+	"fletch/internal/vfs"
 	"fletch/storage"
 )
 
@@ -137,7 +137,7 @@ func placeOf(name string) string {
 }
 
 func withoutLinks(name string) string {
-	if target, err := filepath.EvalSymlinks(name); err == nil {
+	if target, err := vfs.EvalSymlinks(name); err == nil {
 		return target
 	}
 	return name

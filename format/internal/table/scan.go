@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"sync"
 
 	"fletch/format/internal/tablescan"
+	"fletch/internal/vfs"
 )
 
 // Bounds is what metadata says about the values of a field. Min and Max are of the type Value.
@@ -103,7 +103,7 @@ func (s *Scan) checkSize(store Store, f *File) error {
 	if err != nil || schemeOf(name) != "" {
 		return err
 	}
-	if info, err := os.Stat(name); err == nil && info.Size() != f.Size { // a task reports a missing file
+	if info, err := vfs.Stat(name); err == nil && info.Size() != f.Size { // a task reports a missing file
 		if f.Vector != nil || len(f.Positions) > 0 || slices.ContainsFunc(f.Shared, func(d *Deletes) bool { return d.Keys == nil }) {
 			return Errorf("%s has %d bytes, but %d were committed, so it is unknown which of its rows are deleted: restore the file", name, info.Size(), f.Size)
 		}

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -21,6 +20,7 @@ import (
 	"fletch/internal/backoff"
 	"fletch/internal/dirstore"
 	"fletch/internal/fileurl"
+	"fletch/internal/vfs"
 )
 
 // sideDir has Fletch's own files. VACUUM and Spark's removal of orphan files skip names that begin with an underscore. The files' names have no
@@ -212,7 +212,7 @@ func (s *sink) versionRead(ctx context.Context, head Head, store table.Store) (v
 // isElsewhere recognises the path of a table's copy, which has the same ID but a history of its own.
 func isElsewhere(ctx context.Context, name string, store table.Store) bool {
 	resolved := func(root string) string {
-		target, _ := filepath.EvalSymlinks(root) //nolint:errcheck // it may be a URL
+		target, _ := vfs.EvalSymlinks(root) //nolint:errcheck // it may be a URL
 		return cmp.Or(target, root) + "/"
 	}
 	within := func(root string) bool { return strings.HasPrefix(resolved(root), resolved(store.Root)) }
