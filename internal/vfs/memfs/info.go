@@ -1,0 +1,31 @@
+package memfs
+
+import (
+	"io/fs"
+	"syscall"
+	"time"
+)
+
+// info implements fs.FileInfo with a copy of a node.
+type info struct {
+	name string
+	node node
+}
+
+func (n *node) info(name string) fs.FileInfo { return &info{name, *n} }
+
+func (i *info) Name() string       { return i.name }
+func (i *info) Size() int64        { return int64(len(i.node.content)) }
+func (i *info) ModTime() time.Time { return i.node.modified }
+func (i *info) IsDir() bool        { return i.node.isDir() }
+
+func (i *info) Mode() fs.FileMode {
+	if i.IsDir() {
+		return fs.ModeDir | 0o777
+	}
+	return 0o666
+}
+
+func (i *info) Sys() any {
+	return &syscall.Stat_t{Ino: uint64(i.node.inode), Ctim: syscall.NsecToTimespec(i.node.changed.UnixNano())}
+}

@@ -1,0 +1,67 @@
+package memfs
+
+import (
+	"path"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+// byInode begins the paths that name a directory by its number: see vfs.File.StablePath.
+const byInode = "/.inode/"
+
+// find returns the node at a path.
+func (d *Disk) find(name string) (*node, error) {
+	if !path.IsAbs(name) {
+		return nil, syscall.ENOENT
+	}
+	n, rest := d.nodes[0], path.Clean(name)
+	if after, ok := strings.CutPrefix(rest, byInode); ok {
+		var number string
+		number, rest, _ = strings.Cut(after, "/")
+		inode, err := strconv.ParseUint(number, 10, 31)
+		if err != nil || int(inode) >= len(d.nodes) {
+			return nil, syscall.ENOENT
+		}
+		n = d.nodes[inode]
+	}
+	for element := range strings.SplitSeq(rest, "/") {
+		switch {
+		case element == "":
+		case !n.isDir():
+			return nil, syscall.ENOTDIR
+		case n.entries[element] == nil:
+			return nil, syscall.ENOENT
+		default:
+			n = n.entries[element]
+		}
+	}
+	return n, nil
+}
+
+// locate returns the entry for a path, and its node, which is nil if the name is free.
+func (d *Disk) locate(name string) (entry, *node, error) {
+	parent, base := path.Split(path.Clean(name))
+	dir, err := d.find(parent)
+	switch {
+	case err != nil:
+		return entry{}, nil, err
+	case base == "":
+		return entry{}, nil, syscall.EBUSY
+	case !dir.isDir():
+		return entry{}, nil, syscall.ENOTDIR
+	case dir.removed:
+		return entry{}, nil, syscall.ENOENT
+	}
+	return entry{dir, base}, dir.entries[base], nil
+}
+
+// contains reports whether a directory is n or below it.
+func (n *node) contains(dir *node) bool {
+	for _, child := range n.entries {
+		if child.contains(dir) {
+			return true
+		}
+	}
+	return n == dir
+}
