@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 
 	"fletch/engine/plan"
 	"fletch/fault"
@@ -44,19 +45,19 @@ func wantDirectories(t *testing.T, path string, directories ...string) {
 }
 
 func TestDirectoriesAfterDeath(t *testing.T) {
-	deaths(t, func(t *testing.T, d disk, m *mortal) {
+	deaths(t, func(t *testing.T, m *mortal) {
 		path := filepath.Join(t.TempDir(), "out")
 		must(t, Stage("job-1", at(path)))
 		o, err := JoinOutput("job-1", at(path))
 		must(t, err)
 		parts := []plan.Part{writeDirectories(t, o, "a", 0, "x=1/y=1", "x=2/y=1"), writeDirectories(t, o, "b", 1, "x=1/y=2"), writeDirectories(t, o, "a", 2)}
 		writeDirectories(t, o, "loser", 1, "x=1/y=2")
-		first, err := adoptOutput("job-1", at(path), m.disk(d))
+		first, err := AdoptOutput("job-1", at(path))
 		must(t, err)
-		if err := first.Publish(parts); err != nil && !errors.Is(err, errDied) {
+		if err := m.publish(first, parts); err != nil && !errors.Is(err, errDied) {
 			t.Fatalf("published with %v", err)
 		}
-		second, err := adoptOutput("job-1", at(path), d)
+		second, err := AdoptOutput("job-1", at(path))
 		must(t, err)
 		for range 2 { // the lists are gone the second time
 			must(t, second.Publish(parts))
@@ -110,46 +111,51 @@ func TestTooManyDirectories(t *testing.T) {
 
 // TestNothingAppended publishes an output without files twice, as two masters may do.
 func TestNothingAppended(t *testing.T) {
-	loc := at(filepath.Join(t.TempDir(), "out"))
-	loc.Mode, loc.By = plan.Append, []string{"x"}
-	for i, directories := range [][]string{{"x=1"}, nil} {
-		job := fmt.Sprint("job-", i)
-		must(t, Stage(job, loc))
-		o, err := JoinOutput(job, loc)
-		must(t, err)
-		part := writeDirectories(t, o, "a", 0, directories...)
-		if part.Count() != len(directories) {
-			t.Errorf("%d files, want %d", part.Count(), len(directories))
-		}
-		for range 2 {
-			o, err := AdoptOutput(job, loc)
+	synctest.Test(t, func(t *testing.T) {
+		loc := at(filepath.Join(t.TempDir(), "out"))
+		loc.Mode, loc.By = plan.Append, []string{"x"}
+		for i, directories := range [][]string{{"x=1"}, nil} {
+			job := fmt.Sprint("job-", i)
+			must(t, Stage(job, loc))
+			o, err := JoinOutput(job, loc)
 			must(t, err)
-			must(t, o.Publish([]plan.Part{part}))
-			if m, err := readManifest(loc.Path); err != nil || len(m.Parts) != 1 || m.Job != job {
-				t.Errorf("after %s: %+v, %v", job, m, err)
+			part := writeDirectories(t, o, "a", 0, directories...)
+			if part.Count() != len(directories) {
+				t.Errorf("%d files, want %d", part.Count(), len(directories))
+			}
+			for range 2 {
+				o, err := AdoptOutput(job, loc)
+				must(t, err)
+				must(t, o.Publish([]plan.Part{part}))
+				if m, err := readManifest(loc.Path); err != nil || len(m.Parts) != 1 || m.Job != job {
+					t.Errorf("after %s: %+v, %v", job, m, err)
+				}
 			}
 		}
-	}
+	})
 }
 
 // A publisher of an empty result stalls until a later job has replaced the output, and a late begin has staged the job again.
 func TestStalePublisherOfNothing(t *testing.T) {
-	loc := replacing(filepath.Join(t.TempDir(), "out"))
-	publish(t, "job-0", loc, "old")
-	must(t, Stage("job-1", loc))
-	attempt, err := JoinOutput("job-1", loc)
-	must(t, err)
-	parts := []plan.Part{writeDirectories(t, attempt, "a", 0), writeDirectories(t, attempt, "a", 1)}
-	stale, err := adoptOutput("job-1", loc, systemDisk)
-	must(t, err)
-	parts, _, err = stale.expandLists(parts)
-	must(t, errors.Join(err, stale.Abort()))
-	publish(t, "job-2", loc, "later")
-	must(t, Stage("job-1", loc))
-	if stale.ensureVisible(stale.names(), parts, nil) == nil {
-		t.Error("the aborted job is published")
-	}
-	wantParts(t, kinds[0], loc.Path, "later")
+	synctest.Test(t, func(t *testing.T) {
+		loc := replacing(filepath.Join(t.TempDir(), "out"))
+		publish(t, "job-0", loc, "old")
+		must(t, Stage("job-1", loc))
+		attempt, err := JoinOutput("job-1", loc)
+		must(t, err)
+		parts := []plan.Part{writeDirectories(t, attempt, "a", 0), writeDirectories(t, attempt, "a", 1)}
+		o, err := AdoptOutput("job-1", loc)
+		must(t, err)
+		stale := o.(*adoptedOutput)
+		parts, _, err = stale.expandLists(parts)
+		must(t, errors.Join(err, stale.Abort()))
+		publish(t, "job-2", loc, "later")
+		must(t, Stage("job-1", loc))
+		if stale.ensureVisible(stale.names(), parts, nil) == nil {
+			t.Error("the aborted job is published")
+		}
+		wantParts(t, kinds[0], loc.Path, "later")
+	})
 }
 
 // An attempt of 1.8 writes no list for a part without files.

@@ -208,7 +208,7 @@ func (f localFolder) removeUnfinished(prefix, except string) error {
 
 // put writes a file under the name unfinished, and renames it unless ready fails.
 func (f localFolder) put(unfinished, name string, content []byte, ready func() error) error {
-	file, err := systemDisk.create(f.path(unfinished))
+	file, err := createFile(f.path(unfinished))
 	if err != nil {
 		return f.explain(err)
 	}

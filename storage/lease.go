@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
+	"fletch/internal/durable"
 	"fletch/internal/lease"
 )
 
@@ -89,9 +90,9 @@ func Revoke(jobID string, loc plan.Location) error {
 	if err != nil {
 		return err
 	}
-	err = errors.Join(reservationOf(path, jobID, systemDisk).remove(), processStaging(path, jobID, systemDisk).remove())
+	err = errors.Join(reservationOf(path, jobID).remove(), processStaging(path, jobID).remove())
 	if err == nil { // the job may have been stopped between its commit and this sync
-		err = systemDisk.syncDir(filepath.Dir(path))
+		err = durable.SyncDir(filepath.Dir(path))
 	}
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("output %s: remove what job %s has staged: %w", path, jobID, err)

@@ -121,17 +121,16 @@ func TestUnlockedDirectoryIsNotSwept(t *testing.T) {
 func TestStagingWithoutRenamesOfOpenFiles(t *testing.T) {
 	parent := t.TempDir()
 	path := filepath.Join(parent, "out")
-	d := systemDisk
-	d.renameNoReplace = func(from, to string) error {
-		if exists(filepath.Join(from, lockName)) {
-			return &os.LinkError{Op: "rename", Old: from, New: to, Err: unix.EBUSY}
+	use(t, hook(vfs.OS{}, opRenameNoReplace, func(c call) error {
+		if exists(filepath.Join(c.from, lockName)) {
+			return &os.LinkError{Op: "rename", Old: c.from, New: c.path, Err: unix.EBUSY}
 		}
-		return renameNoReplace(from, to)
-	}
+		return c.perform()
+	}))
 	loc := plan.Location{Path: path, Suffix: ".txt"}
-	o, err := newDirOutput("job-1", loc, d)
+	o, err := newDirOutput("job-1", loc)
 	must(t, err)
-	if _, err := newDirOutput("job-1", loc, d); err == nil {
+	if _, err := newDirOutput("job-1", loc); err == nil {
 		t.Error("one job has begun an output twice")
 	}
 	must(t, o.Publish([]plan.Part{writePart(t, o, "a", 0, "zero")}))

@@ -3,6 +3,7 @@ package storage
 import (
 	"os"
 	"testing"
+	"testing/synctest"
 
 	"go.uber.org/goleak"
 )
@@ -11,11 +12,10 @@ func TestMain(m *testing.M) {
 	if dir := os.Getenv(ownerEnv); dir != "" {
 		ownUntilKilled(dir)
 	}
-	// Tests with a concurrent reader wait for that reader instead of sleeping.
-	systemDisk.listed = func() {}
-	for name, d := range disks {
-		d.listed = systemDisk.listed
-		disks[name] = d
-	}
 	goleak.VerifyTestMain(m)
+}
+
+// runOnFakeClock is t.Run for a test that swaps outputs, each of which would take listTime.
+func runOnFakeClock(t *testing.T, name string, test func(t *testing.T)) {
+	t.Run(name, func(t *testing.T) { synctest.Test(t, test) })
 }

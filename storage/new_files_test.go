@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"fletch/engine/plan"
@@ -89,11 +90,10 @@ func (j *ingest) list(patterns ...string) listed {
 }
 
 // begin returns a function that publishes one part with the names of the new files, or none if there are none.
-func (j *ingest) begin(l listed, d disk) (publish func() error) {
+func (j *ingest) begin(l listed) (publish func() error) {
 	j.t.Helper()
 	j.jobs++
-	d.listed = func() {}
-	o, err := newDirOutput(fmt.Sprint("ingest-", j.jobs), l.loc, d)
+	o, err := newDirOutput(fmt.Sprint("ingest-", j.jobs), l.loc)
 	must(j.t, err)
 	var parts []plan.Part
 	if l.names[0] != "" {
@@ -110,7 +110,7 @@ func (j *ingest) run(want string, patterns ...string) plan.Found {
 		j.t.Fatalf("the job reads %q, want %q", got, want)
 	}
 	if l.loc.Consumes != "" {
-		must(j.t, j.begin(l, systemDisk)())
+		must(j.t, j.begin(l)())
 	}
 	return l.found[0]
 }
@@ -132,30 +132,32 @@ func (j *ingest) wantParts(want ...string) {
 }
 
 func TestOnlyNew(t *testing.T) {
-	j := newIngest(t)
-	for _, pattern := range []string{j.in, j.in + "/*.txt"} {
-		if found := j.run("", pattern); found != (plan.Found{}) || exists(filepath.Dir(j.out)) {
-			t.Errorf("without files, the job has found %+v, or written something", found)
+	synctest.Test(t, func(t *testing.T) {
+		j := newIngest(t)
+		for _, pattern := range []string{j.in, j.in + "/*.txt"} {
+			if found := j.run("", pattern); found != (plan.Found{}) || exists(filepath.Dir(j.out)) {
+				t.Errorf("without files, the job has found %+v, or written something", found)
+			}
 		}
-	}
-	j.put("text", "m", "sub/n", ".partial")
-	j.run("m n")
-	if found := j.run(""); found.Consumed != 2 || found.Consumes != "" || found.LeftOut != 1 {
-		t.Errorf("found %+v", found)
-	}
-	j.put("late", "a")
-	must(t, os.Chtimes(filepath.Join(j.in, "a"), time.Time{}, time.Unix(1, 0)))
-	must(t, os.Remove(filepath.Join(j.in, "m")))
-	if found := j.run("a"); found.Files != 1 || found.Bytes != 4 || found.Consumed != 1 {
-		t.Errorf("found %+v", found)
-	}
-	if found := j.run("", j.in+"/a*"); found.Consumed != 1 {
-		t.Errorf("a glob has found %+v", found)
-	}
-	j.wantParts("m n", "a")
-	wantAlone(t, filepath.Join(j.out, manifestName), manifest.ConsumedName, manifestName, "part-00000-ingest-1.txt", "part-00001-ingest-2.txt")
-	_, err := j.tryList(j.in + "-misspelt")
-	faulttest.Want(t, err, fault.Permanent, "does not exist")
+		j.put("text", "m", "sub/n", ".partial")
+		j.run("m n")
+		if found := j.run(""); found.Consumed != 2 || found.Consumes != "" || found.LeftOut != 1 {
+			t.Errorf("found %+v", found)
+		}
+		j.put("late", "a")
+		must(t, os.Chtimes(filepath.Join(j.in, "a"), time.Time{}, time.Unix(1, 0)))
+		must(t, os.Remove(filepath.Join(j.in, "m")))
+		if found := j.run("a"); found.Files != 1 || found.Bytes != 4 || found.Consumed != 1 {
+			t.Errorf("found %+v", found)
+		}
+		if found := j.run("", j.in+"/a*"); found.Consumed != 1 {
+			t.Errorf("a glob has found %+v", found)
+		}
+		j.wantParts("m n", "a")
+		wantAlone(t, filepath.Join(j.out, manifestName), manifest.ConsumedName, manifestName, "part-00000-ingest-1.txt", "part-00001-ingest-2.txt")
+		_, err := j.tryList(j.in + "-misspelt")
+		faulttest.Want(t, err, fault.Permanent, "does not exist")
+	})
 }
 
 func TestConsumedUnderAnyName(t *testing.T) {
@@ -184,7 +186,7 @@ func TestConsumedFileChanges(t *testing.T) {
 		text string
 		time time.Time
 	}{"size": {"longer", then}, "time": {"TEXT", then.Add(time.Millisecond)}} {
-		t.Run(name, func(t *testing.T) {
+		runOnFakeClock(t, name, func(t *testing.T) {
 			j := newIngest(t)
 			set := func(text string, at time.Time) {
 				j.put(text, "a")
@@ -229,7 +231,7 @@ func TestAdopt(t *testing.T) {
 		"missing":     {func(j *ingest) { must(t, os.Remove(list(j))) }, "does not exist"},
 		"damaged":     {func(j *ingest) { must(t, os.Truncate(list(j), 16)) }, "damaged"},
 	} {
-		t.Run(name, func(t *testing.T) {
+		runOnFakeClock(t, name, func(t *testing.T) {
 			j := newIngest(t, "a", ".hidden")
 			c.spoil(j)
 			_, err := j.tryList()
@@ -248,23 +250,25 @@ func TestAdopt(t *testing.T) {
 
 // Adopting needs neither input files nor an output.
 func TestAdoptNothing(t *testing.T) {
-	j := newIngest(t)
-	publish(t, "plain", at(j.out), "old")
-	j.adopt = true
-	j.run("")
-	j.adopt = false
-	j.put("text", "a")
-	j.run("a")
+	synctest.Test(t, func(t *testing.T) {
+		j := newIngest(t)
+		publish(t, "plain", at(j.out), "old")
+		j.adopt = true
+		j.run("")
+		j.adopt = false
+		j.put("text", "a")
+		j.run("a")
 
-	must(t, os.RemoveAll(j.out))
-	j.adopt = true
-	j.run("")
-	j.adopt = false
-	j.run("")
-	j.wantParts()
-	must(t, os.Remove(filepath.Join(j.out, manifestName)))
-	_, err := j.tryList()
-	faulttest.Want(t, err, fault.Permanent, "--adopt")
+		must(t, os.RemoveAll(j.out))
+		j.adopt = true
+		j.run("")
+		j.adopt = false
+		j.run("")
+		j.wantParts()
+		must(t, os.Remove(filepath.Join(j.out, manifestName)))
+		_, err := j.tryList()
+		faulttest.Want(t, err, fault.Permanent, "--adopt")
+	})
 }
 
 // arrivals is a provider whose directory has other files in each listing. A file's size is the length of its word, in which + is not part of the name.
@@ -285,18 +289,20 @@ func (a arrivals) List(context.Context, string) (files []Info, _ error) {
 func (arrivals) Open(context.Context, string) (File, error) { return nil, os.ErrNotExist }
 
 func TestSourcesShareFiles(t *testing.T) {
-	j := newIngest(t, "a.x", "b.y")
-	j.run("a.x, a.x b.y", j.in+"/*.x", j.in)
-	j.run(", ", j.in+"/*.x", j.in)
+	synctest.Test(t, func(t *testing.T) {
+		j := newIngest(t, "a.x", "b.y")
+		j.run("a.x, a.x b.y", j.in+"/*.x", j.in)
+		j.run(", ", j.in+"/*.x", j.in)
 
-	// b arrives after the first source was listed, and c after the second.
-	*arriving.listings = []string{"a", "a b", "a b c"}
-	j.run("a b, a b", "arriving://in", "arriving://in")
-	*arriving.listings = []string{"a b c", "a b c"}
-	j.run("c, c", "arriving://in", "arriving://in")
-	*arriving.listings = []string{"d", "d+"}
-	_, err := j.tryList("arriving://in", "arriving://in")
-	faulttest.Want(t, err, fault.User, "in/d has changed while the job ran")
+		// b arrives after the first source was listed, and c after the second.
+		*arriving.listings = []string{"a", "a b", "a b c"}
+		j.run("a b, a b", "arriving://in", "arriving://in")
+		*arriving.listings = []string{"a b c", "a b c"}
+		j.run("c, c", "arriving://in", "arriving://in")
+		*arriving.listings = []string{"d", "d+"}
+		_, err := j.tryList("arriving://in", "arriving://in")
+		faulttest.Want(t, err, fault.User, "in/d has changed while the job ran")
+	})
 }
 
 // What is appended to a file after its listing would be lost, so the job must not record it.

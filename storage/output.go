@@ -41,7 +41,7 @@ func NewOutput(jobID string, loc plan.Location) (Output, error) {
 		}
 		return o, err
 	}
-	return newDirOutput(jobID, loc, systemDisk)
+	return newDirOutput(jobID, loc)
 }
 
 // OutputID returns the ID under which one sink of a job is written.

@@ -36,9 +36,7 @@ func TestConsumeAfterDeath(t *testing.T) {
 	for name, history := range histories {
 		for _, then := range []string{"publish", "abort", "adopt"} {
 			t.Run(name+", "+then, func(t *testing.T) {
-				t.Parallel()
-				deathsOn(t, map[string]disk{"": systemDisk}, func(t *testing.T, d disk, m *mortal) {
-					d.listed = func() {}
+				deathsOn(t, vfs.OS{}, func(t *testing.T, m *mortal) {
 					j, want := history(t)
 					if j.adopt = then == "adopt"; j.adopt {
 						must(t, os.RemoveAll(filepath.Join(j.out, manifest.ConsumedName)))
@@ -51,18 +49,18 @@ func TestConsumeAfterDeath(t *testing.T) {
 						must(t, err)
 						parts, want = append(parts, writePart(t, attempt, "a", 0, "b")), append(want, "b")
 					}
-					first, err := adoptOutput("job-1", loc, m.disk(d))
+					first, err := AdoptOutput("job-1", loc)
 					must(t, err)
-					if err := first.Publish(parts); err != nil && !errors.Is(err, errDied) {
+					if err := m.publish(first, parts); err != nil && !errors.Is(err, errDied) {
 						t.Fatalf("published with %v", err)
 					}
-					second, err := adoptOutput("job-1", loc, d)
+					second, err := AdoptOutput("job-1", loc)
 					must(t, err)
 					if then != "abort" {
 						must(t, second.Publish(parts))
 					}
 					must(t, second.Abort())
-					if j.adopt = false; then == "abort" && !second.isComplete() {
+					if j.adopt = false; then == "abort" && !second.(*adoptedOutput).isComplete() {
 						j.run("b")
 					}
 					j.run("")
@@ -77,12 +75,13 @@ func TestConsumeAfterDeath(t *testing.T) {
 // Of jobs that have found the same files, one publishes them.
 func TestConsumeAtOnce(t *testing.T) {
 	for name, history := range histories {
-		t.Run(name, func(t *testing.T) {
-			for range 10 {
+		runOnFakeClock(t, name, func(t *testing.T) {
+			for round := range 10 {
+				use(t, races[round%len(races)])
 				j, want := history(t)
 				var jobs []func() error
 				for range 4 {
-					jobs = append(jobs, j.begin(j.list(), systemDisk))
+					jobs = append(jobs, j.begin(j.list()))
 				}
 				var wg sync.WaitGroup
 				var winners atomic.Int32
@@ -107,19 +106,19 @@ func TestConsumeAtOnce(t *testing.T) {
 
 // Another job creates the output just before the rename.
 func TestConsumeLosesTheRename(t *testing.T) {
-	j := newIngest(t, "a")
-	winner := j.begin(j.list(), systemDisk)
-	j.put("text", "b")
-	d := systemDisk
-	d.renameNoReplace = func(from, to string) error {
-		if to == j.out {
-			must(t, winner())
-		}
-		return renameNoReplace(from, to)
-	}
-	faulttest.Want(t, j.begin(j.list(), d)(), fault.Permanent, j.out, "published nothing")
-	j.run("b")
-	j.wantParts("a", "b")
+	synctest.Test(t, func(t *testing.T) {
+		j := newIngest(t, "a")
+		winner := j.begin(j.list())
+		j.put("text", "b")
+		losing := before(opRenameNoReplace, func(c call) {
+			if c.path == j.out {
+				must(t, winner())
+			}
+		})
+		faulttest.Want(t, runOn(losing, j.begin(j.list())), fault.Permanent, j.out, "published nothing")
+		j.run("b")
+		j.wantParts("a", "b")
+	})
 }
 
 func TestOutputChangesBeforeCommit(t *testing.T) {
@@ -132,9 +131,9 @@ func TestOutputChangesBeforeCommit(t *testing.T) {
 		"removed":  {func(j *ingest) { must(t, os.RemoveAll(j.out)) }, "published nothing"},
 		"damaged":  {func(j *ingest) { must(t, os.Truncate(filepath.Join(j.out, manifest.ConsumedName), 16)) }, "damaged"},
 	} {
-		t.Run(name, func(t *testing.T) {
+		runOnFakeClock(t, name, func(t *testing.T) {
 			j, _ := histories["later job"](t)
-			commit := j.begin(j.list(), systemDisk)
+			commit := j.begin(j.list())
 			if c.change(j); c.says != "" {
 				faulttest.Want(t, commit(), fault.Permanent, j.out, c.says)
 				return
@@ -151,70 +150,74 @@ func TestConsumeNeedsTheLock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		j, _ := histories["later job"](t)
 		l := j.list()
-		others := []func() error{j.begin(l, systemDisk)}
+		others := []func() error{j.begin(l)}
 		for _, loc := range []plan.Location{appending(j.out), replacing(j.out)} {
-			others = append(others, j.begin(listed{loc: loc, names: []string{"plain"}}, systemDisk))
+			others = append(others, j.begin(listed{loc: loc, names: []string{"plain"}}))
 		}
-		d := systemDisk
-		d.exchange = func(a, b string) error {
-			if b == j.out {
-				for _, publish := range others {
-					faulttest.Want(t, publish(), fault.Retryable, "locked", "published nothing")
-				}
+		use(t, beforeSwap(j.out, func() {
+			for _, publish := range others {
+				faulttest.Want(t, publish(), fault.Retryable, "locked", "published nothing")
 			}
-			return systemDisk.exchange(a, b)
-		}
-		must(t, j.begin(l, d)())
+		}))
+		must(t, j.begin(l)())
 		j.wantParts("a", "b")
 	})
 }
 
 // A job has given up waiting for the lock, and gets it later, when the directory is no longer the output.
 func TestConsumeLocksTooLate(t *testing.T) {
-	j, _ := histories["later job"](t)
-	winner := j.begin(j.list(), systemDisk)
-	d := systemDisk
-	d.tryLock = func(dir vfs.File) (bool, error) {
-		must(t, errors.Join(dir.Unlock(), winner()))
-		return systemDisk.tryLock(dir)
-	}
-	faulttest.Want(t, j.begin(j.list(), d)(), fault.Retryable, "published nothing")
-	j.wantParts("a", "b")
+	synctest.Test(t, func(t *testing.T) {
+		j, _ := histories["later job"](t)
+		winner := j.begin(j.list())
+		tries := 0
+		late := before(opLock, func(c call) {
+			if tries++; tries == 2 { // the first one takes the turn
+				must(t, errors.Join(c.file.Unlock(), winner()))
+			}
+		})
+		faulttest.Want(t, runOn(late, j.begin(j.list())), fault.Retryable, "published nothing")
+		j.wantParts("a", "b")
+	})
 }
 
 func TestConsumeWithoutLocks(t *testing.T) {
-	d := systemDisk
-	d.tryLock = func(vfs.File) (bool, error) { return false, unix.ENOLCK }
-	j, _ := histories["later job"](t)
-	faulttest.Want(t, j.begin(j.list(), d)(), fault.Permanent, j.out, "has no locks")
+	synctest.Test(t, func(t *testing.T) {
+		j, _ := histories["later job"](t)
+		use(t, failing(vfs.OS{}, opLock, unix.ENOLCK))
+		faulttest.Want(t, j.begin(j.list())(), fault.Permanent, j.out, "has no locks")
 
-	must(t, os.RemoveAll(j.out))
-	for i := range 2 { // an output without a list needs none
-		must(t, j.begin(listed{loc: appending(j.out), names: []string{fmt.Sprint(i)}}, d)())
-	}
-	if text, err := os.ReadFile(filepath.Join(j.out, manifestName)); err != nil || strings.Contains(string(text), "consumed") {
-		t.Errorf("its manifest is %s, %v", text, err)
-	}
+		must(t, os.RemoveAll(j.out))
+		for i := range 2 { // an output without a list needs none
+			must(t, j.begin(listed{loc: appending(j.out), names: []string{fmt.Sprint(i)}})())
+		}
+		if text, err := os.ReadFile(filepath.Join(j.out, manifestName)); err != nil || strings.Contains(string(text), "consumed") {
+			t.Errorf("its manifest is %s, %v", text, err)
+		}
+	})
 }
 
 // A listing has opened the output just before another job replaced the directory and emptied it.
 func TestListSwappedOutput(t *testing.T) {
-	j, _ := histories["later job"](t)
-	dir, err := vfs.Open(j.out)
-	must(t, err)
-	defer dir.Close()
-	j.run("b")
-	if o, current, err := consumedIn(dir, j.out); current || err != nil {
-		t.Errorf("it takes %+v for the output: %v", o, err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		j, _ := histories["later job"](t)
+		dir, err := vfs.Open(j.out)
+		must(t, err)
+		defer dir.Close()
+		j.run("b")
+		if o, current, err := consumedIn(dir, j.out); current || err != nil {
+			t.Errorf("it takes %+v for the output: %v", o, err)
+		}
+	})
 }
 
 // A job without parts recognises its own commit by the list, also after another job has appended.
 func TestAdoptTwice(t *testing.T) {
-	j := newIngest(t, "a")
-	j.adopt = true
-	commit := j.begin(j.list(), systemDisk)
-	must(t, commit())
-	publish(t, "plain", appending(j.out), "plain")
-	must(t, commit())
+	synctest.Test(t, func(t *testing.T) {
+		j := newIngest(t, "a")
+		j.adopt = true
+		commit := j.begin(j.list())
+		must(t, commit())
+		publish(t, "plain", appending(j.out), "plain")
+		must(t, commit())
+	})
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"fletch/internal/durable"
 	"fletch/internal/failpoint"
 	"fletch/internal/lease"
 	"fletch/internal/plan"
@@ -51,7 +52,6 @@ type dirOutput struct {
 	loc     plan.Location
 	synced  string // the closest directory above path that existed before; those made below it need a sync
 	staging *staging
-	disk    disk
 }
 
 const (
@@ -59,39 +59,43 @@ const (
 	publishName = "publish"
 )
 
-func newDirOutput(jobID string, loc plan.Location, d disk) (*dirOutput, error) {
+// listTime is how long a reader may take to list a directory after it was replaced. Then its files are removed one by
+// one, and the reader would see only some of them.
+const listTime = 200 * time.Millisecond
+
+func newDirOutput(jobID string, loc plan.Location) (*dirOutput, error) {
 	path, err := localPath(loc.Path)
 	if err != nil {
 		return nil, err
 	}
-	o := dirOutputAt(path, loc, processStaging(path, jobID, d))
+	o := dirOutputAt(path, loc, processStaging(path, jobID))
 	o.synced = existingAbove(filepath.Dir(path))
 	if err := prepare(path, loc.Mode); err != nil {
 		return nil, err
 	}
-	if o.staging.lock, err = claimStaging(o.staging.dir, d); err != nil {
+	if o.staging.lock, err = claimStaging(o.staging.dir); err != nil {
 		return nil, fmt.Errorf("output %s: %w", path, err)
 	}
 	// After the claim, so that either this process sees the reservation, or its job sees the staging directory: see rivals.
-	if holder := reservationOf(path, jobID, d).holder(); holder != "" {
+	if holder := reservationOf(path, jobID).holder(); holder != "" {
 		return nil, errors.Join(reservedError(path, holder), o.Abort())
 	}
-	if err := fillStaging(o.staging.dir, path, loc, lease.ThisProcess(), d); err != nil {
+	if err := fillStaging(o.staging.dir, path, loc, lease.ThisProcess()); err != nil {
 		return nil, errors.Join(fmt.Errorf("output %s: %w", path, explainFull(err)), o.Abort())
 	}
 	return o, nil
 }
 
 func dirOutputAt(path string, loc plan.Location, s *staging) *dirOutput {
-	return &dirOutput{jobID: s.job, path: path, loc: loc, synced: filepath.Dir(path), staging: s, disk: s.disk}
+	return &dirOutput{jobID: s.job, path: path, loc: loc, synced: filepath.Dir(path), staging: s}
 }
 
 // fillStaging writes what a staging directory has from its beginning. The process is empty for a cluster's job.
-func fillStaging(dir, path string, loc plan.Location, process string, d disk) error {
-	if err := writeLease(dir, lease.New(loc.Lease, process), d); err != nil {
+func fillStaging(dir, path string, loc plan.Location, process string) error {
+	if err := writeLease(dir, lease.New(loc.Lease, process)); err != nil {
 		return err
 	}
-	return recordPrevious(dir, path, loc, d)
+	return recordPrevious(dir, path, loc)
 }
 
 // prepare makes the directory for the staging directory of an output. It returns an error if the output's path holds something
@@ -117,7 +121,7 @@ func sweepStaging(path string, begins bool) {
 	parent, prefix := stagingOf(path)
 	sweep(parent, func(name string) bool {
 		id, ok := strings.CutPrefix(name, prefix)
-		return ok && nameForm.MatchString(id) && (begins || strings.HasSuffix(id, deadSuffix) || !processStaging(path, id, systemDisk).has(keptName))
+		return ok && nameForm.MatchString(id) && (begins || strings.HasSuffix(id, deadSuffix) || !processStaging(path, id).has(keptName))
 	})
 }
 
@@ -139,13 +143,13 @@ func SweepOutput(name string) {
 
 // claimStaging makes a staging directory. The directory gets its name only after its lock is held. So a directory with
 // that name whose lock is free always belongs to a dead process.
-func claimStaging(dir string, d disk) (*lockedDir, error) {
+func claimStaging(dir string) (*lockedDir, error) {
 	half := dir + ".new-"
 	o, err := claim(func() (string, error) { return mkdirRandom(half) })
 	if err != nil {
 		return nil, err
 	}
-	err = d.renameNoReplace(o.dir, dir)
+	err = renameNoReplace(o.dir, dir)
 	if err == nil {
 		o.dir = dir
 		return o, nil
@@ -163,7 +167,7 @@ func claimStaging(dir string, d disk) (*lockedDir, error) {
 		if err != nil {
 			return "", err
 		}
-		if err := d.renameNoReplace(empty, dir); err != nil {
+		if err := renameNoReplace(empty, dir); err != nil {
 			return "", errors.Join(fmt.Errorf("%w: publishing an output needs such a rename: choose a file system that supports it", err), vfs.Remove(empty))
 		}
 		return dir, nil
@@ -186,11 +190,15 @@ func existingAbove(dir string) string {
 }
 
 func (o *dirOutput) Create(attempt string, partition int) (*PartWriter, error) {
+	return o.createPart(attempt, partition, createFile)
+}
+
+func (o *dirOutput) createPart(attempt string, partition int, create createFunc) (*PartWriter, error) {
 	if err := checkPartName(attempt, partition); err != nil {
 		return nil, err
 	}
 	name := partName(attempt, partition)
-	file, err := o.disk.create(filepath.Join(o.staging.dir, name))
+	file, err := create(filepath.Join(o.staging.dir, name))
 	if err != nil {
 		return nil, fmt.Errorf("output %s: begin a part: %w", o.path, err)
 	}
@@ -212,11 +220,11 @@ func (o *dirOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	if err != nil {
 		return o.explain(err)
 	}
-	if err := syncUp(filepath.Dir(o.path), o.synced, o.disk); err != nil {
+	if err := syncUp(filepath.Dir(o.path), o.synced); err != nil {
 		return fmt.Errorf("output %s %w, but may not survive a crash of the machine: %w", o.path, ErrPublished, err)
 	}
 	if swaps, err := o.staging.swaps(); err == nil && len(swaps) > 0 {
-		o.disk.listed()
+		time.Sleep(listTime)
 	}
 	// Only now: until the sync, a crash of the machine may undo the commit point, and the next call would need the staged parts.
 	o.staging.remove() //nolint:errcheck // the output is complete; the next output with this name removes what remains
@@ -301,7 +309,7 @@ func (o *dirOutput) makeVisible(names partNames, parts, quarantine []plan.Part) 
 		return o.wrap(o.swap(names, parts, quarantine))
 	}
 	ready := filepath.Join(o.staging.dir, publishName)
-	err := o.disk.mkdir(ready)
+	err := vfs.Mkdir(ready, 0o777)
 	if err == nil || errors.Is(err, os.ErrExist) {
 		err = o.fill(ready, nil, manifest.Manifest{}, names, parts, quarantine)
 	}
@@ -309,7 +317,7 @@ func (o *dirOutput) makeVisible(names partNames, parts, quarantine []plan.Part) 
 		err = failpoint.Check(failpoint.OutputLinked)
 	}
 	if err == nil {
-		err = o.disk.renameNoReplace(ready, o.path)
+		err = renameNoReplace(ready, o.path)
 		if errors.Is(err, os.ErrExist) && o.loc.Mode == plan.Append { // another job was faster
 			err = o.swap(names, parts, quarantine)
 		} else if errors.Is(err, os.ErrExist) {
@@ -354,7 +362,7 @@ func (o *dirOutput) fill(ready string, previous vfs.File, m manifest.Manifest, n
 func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantine []plan.Part, text []byte) error {
 	directories := directoriesOf(m)
 	for _, dir := range directories {
-		if err := o.disk.mkdir(filepath.Join(ready, dir)); err != nil && !errors.Is(err, os.ErrExist) {
+		if err := vfs.Mkdir(filepath.Join(ready, dir), 0o777); err != nil && !errors.Is(err, os.ErrExist) {
 			return err
 		}
 	}
@@ -370,7 +378,7 @@ func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantin
 		}
 	}
 	for _, dir := range directories {
-		if err := o.disk.syncDir(filepath.Join(ready, dir)); err != nil {
+		if err := durable.SyncDir(filepath.Join(ready, dir)); err != nil {
 			return err
 		}
 	}
@@ -386,13 +394,13 @@ func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantin
 	if err != nil {
 		return err
 	}
-	return o.disk.syncDir(ready)
+	return durable.SyncDir(ready)
 }
 
 // writeAtomically writes a file next to the directory that becomes the output, and then moves it there. So the directory
 // never contains an incomplete file.
 func (o *dirOutput) writeAtomically(path string, write func(io.Writer) error) error {
-	f, err := o.disk.create(filepath.Join(o.staging.dir, "new-"+randomHex()))
+	f, err := createFile(filepath.Join(o.staging.dir, "new-"+randomHex()))
 	if err != nil {
 		return err
 	}
@@ -401,7 +409,7 @@ func (o *dirOutput) writeAtomically(path string, write func(io.Writer) error) er
 		err = f.Sync()
 	}
 	if err = errors.Join(err, f.Close()); err == nil {
-		err = o.disk.rename(f.Name(), path)
+		err = vfs.Rename(f.Name(), path, vfs.Replace)
 	}
 	if err != nil {
 		return errors.Join(err, f.Remove())
@@ -410,9 +418,9 @@ func (o *dirOutput) writeAtomically(path string, write func(io.Writer) error) er
 }
 
 // syncUp makes the names in dir durable, and those in the directories above it, up to and including synced.
-func syncUp(dir, synced string, d disk) error {
+func syncUp(dir, synced string) error {
 	for ; ; dir = filepath.Dir(dir) {
-		if err := d.syncDir(dir); err != nil {
+		if err := durable.SyncDir(dir); err != nil {
 			return err
 		}
 		if dir == synced || dir == filepath.Dir(dir) {

@@ -8,18 +8,19 @@ import (
 	"slices"
 
 	"fletch/engine/plan"
+	"fletch/internal/durable"
 	"fletch/internal/vfs"
 )
 
 // keepLateFiles links the files that others have added to the old directory since it was copied. If that fails, it moves the directory out of
 // the staging directory, where it would be removed.
 func (o *dirOutput) keepLateFiles(old string) error {
-	err := errors.Join(o.linkLateFiles(old), o.disk.syncDir(o.path))
+	err := errors.Join(o.linkLateFiles(old), durable.SyncDir(o.path))
 	if info, gone := vfs.Lstat(old); err == nil || isMissing(gone) || gone == nil && !info.IsDir() { // another process may have cleaned up
 		return nil
 	}
 	if old != o.kept() {
-		if failed := o.disk.renameNoReplace(old, o.kept()); failed != nil {
+		if failed := renameNoReplace(old, o.kept()); failed != nil {
 			return fmt.Errorf("output %s %w, but may lack files that others have just added: %w", o.path, ErrPublished, errors.Join(err, failed))
 		}
 	}
@@ -32,17 +33,11 @@ func (o *dirOutput) linkLateFiles(old string) error {
 	if err != nil {
 		return err
 	}
-	d, named := o.disk, map[string]bool{}
+	named := map[string]bool{}
 	for _, p := range m.Parts {
 		named[filepath.Join(o.path, p.Name)] = true
 	}
-	d.link = func(from, to string) error {
-		if named[to] {
-			return nil
-		}
-		return o.disk.link(from, to)
-	}
-	return linkDirectory(old, o.path, d)
+	return linkDirectory(old, o.path, linkOptions{skip: named})
 }
 
 func (o *dirOutput) kept() string {
@@ -74,6 +69,6 @@ func (o *dirOutput) resumeAppend() error {
 			return err
 		}
 	}
-	o.disk.remove(o.kept()) //nolint:errcheck // the output has all its files
+	vfs.RemoveAll(o.kept()) //nolint:errcheck // the output has all its files
 	return nil
 }

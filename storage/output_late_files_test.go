@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"fletch/internal/vfs"
 )
 
 // A job dies just after its swap, and the output changes before another process completes its commit.
@@ -24,11 +26,14 @@ func TestResumedAppendRestoresNothing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withOutput(t, func(t *testing.T, path string) {
 				late := filepath.Join(path, "part-late.txt")
-				o, parts := beginRun(t, path, "killed", func() { must(t, os.WriteFile(late, nil, 0o666)) })
-				swap := o.disk.exchange
-				o.disk.exchange = func(a, b string) error { return errors.Join(swap(a, b), errDied) }
+				o, parts := beginRun(t, path, "killed", nil)
+				dying := hook(vfs.OS{}, opExchange, func(c call) error {
+					must(t, errors.Join(os.WriteFile(late, nil, 0o666), c.perform()))
+					return errDied
+				})
 				must(t, o.Keep(true))
-				if err := o.swap(o.names(), parts, nil); !errors.Is(err, errDied) {
+				err := runOn(dying, func() error { return o.swap(o.names(), parts, nil) })
+				if !errors.Is(err, errDied) {
 					t.Fatal(err)
 				}
 				change(t, path)

@@ -48,7 +48,7 @@ func (o *dirOutput) takeTurn() (previous vfs.File, ready string, err error) {
 		old, err := previous.Stat()
 		if err == nil {
 			ready = filepath.Join(o.staging.dir, swapName+randomHex()+inodeSuffix(old))
-			err = o.disk.mkdir(ready)
+			err = vfs.Mkdir(ready, 0o777)
 		}
 		var rivals []*staging
 		if err == nil && !locked {
@@ -61,7 +61,7 @@ func (o *dirOutput) takeTurn() (previous vfs.File, ready string, err error) {
 		if len(rivals) == 0 && (!locked || !previous.Marked()) && isNamed(previous, o.path) {
 			return previous, ready, nil
 		}
-		if err := errors.Join(o.disk.remove(ready), previous.Close()); err != nil {
+		if err := errors.Join(vfs.RemoveAll(ready), previous.Close()); err != nil {
 			return nil, "", err
 		}
 		for _, r := range rivals {
@@ -78,10 +78,10 @@ func (o *dirOutput) rivals() (rivals []*staging, _ error) {
 	parent, prefix := stagingOf(o.path)
 	sweepStaging(o.path, false)
 	entries, err := vfs.ReadDir(parent)
-	all := []*staging{reservedPath(o.path).staging(o.disk)}
+	all := []*staging{reservedPath(o.path).staging()}
 	for _, e := range entries {
 		if id, ok := strings.CutPrefix(e.Name(), prefix); ok && nameForm.MatchString(id) && !strings.HasSuffix(id, deadSuffix) {
-			all = append(all, processStaging(o.path, id, o.disk))
+			all = append(all, processStaging(o.path, id))
 		}
 	}
 	for _, s := range all {
@@ -127,7 +127,7 @@ func (o *dirOutput) fence(previous vfs.File, ready string) error {
 			continue
 		}
 		fenced := filepath.Join(o.staging.dir, swapName+randomHex()+dir[strings.LastIndexByte(dir, '-'):])
-		if err := o.disk.rename(dir, fenced); err != nil && !isMissing(err) {
+		if err := vfs.Rename(dir, fenced, vfs.Replace); err != nil && !isMissing(err) {
 			return err
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/internal/plan"
+	"fletch/internal/vfs"
 )
 
 const term = time.Minute
@@ -25,17 +26,13 @@ func namedRun(path, job string) plan.Location {
 	return loc
 }
 
-// beginRun stages a job's name. Its commit calls stall just before the exchange.
+// beginRun stages a job's name. Unless stall is nil, the job calls it just before its first exchange.
 func beginRun(t *testing.T, path, job string, stall func()) (*dirOutput, []plan.Part) {
-	d := systemDisk
-	d.exchange = func(a, b string) error {
-		if b == path && stall != nil {
-			stall()
-		}
-		return systemDisk.exchange(a, b)
-	}
-	o, err := newDirOutput(job, namedRun(path, job), d)
+	o, err := newDirOutput(job, namedRun(path, job))
 	must(t, err)
+	if stall != nil {
+		use(t, stallOnce(opExchange, o.staging.dir, stall))
+	}
 	return o, []plan.Part{writePart(t, o, "a", 0, job)}
 }
 
@@ -115,10 +112,10 @@ func TestFrozenPublisherIsFenced(t *testing.T) {
 	withOutput(t, func(t *testing.T, path string) {
 		var parts []plan.Part
 		frozen, parts := beginRun(t, path, "kept", func() {
-			dying := systemDisk
-			dying.remove = func(string) error { return errDied }
-			finisher, err := adoptOutput("kept", namedRun(path, "kept"), dying)
-			must(t, errors.Join(err, finisher.Publish(parts)))
+			dying := failing(vfs.OS{}, opRemoveAll, errDied)
+			finisher, err := AdoptOutput("kept", namedRun(path, "kept"))
+			must(t, err)
+			must(t, runOn(dying, func() error { return finisher.Publish(parts) }))
 			publish(t, "next", namedRun(path, "next"), "next")
 		})
 		must(t, errors.Join(frozen.Keep(true), frozen.Publish(parts)))
@@ -131,12 +128,7 @@ func TestLockHolderNoticesABypass(t *testing.T) {
 	withOutput(t, func(t *testing.T, path string) {
 		holder, parts := beginRun(t, path, "holder", nil)
 		locked, bypassed, ended := make(chan struct{}), make(chan struct{}), make(chan error)
-		holder.disk.mkdir = func(dir string) error {
-			holder.disk.mkdir = systemDisk.mkdir
-			close(locked)
-			<-bypassed
-			return systemDisk.mkdir(dir)
-		}
+		use(t, stallOnce(opMkdir, holder.staging.dir, func() { close(locked); <-bypassed }))
 		go func() { ended <- holder.Publish(parts) }()
 		<-locked
 		next, later := beginRun(t, path, "next", func() { close(bypassed); time.Sleep(term / 2) })
@@ -162,8 +154,8 @@ func TestKeepOrEvict(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "out")
 		o, parts := beginRun(t, path, "job", nil)
 		var kept error
-		m := &mortal{steps: steps, stall: func() { kept = o.Keep(true) }}
-		must(t, processStaging(path, "job", m.disk(systemDisk)).Evict("job"))
+		m := &mortal{fsys: vfs.OS{}, steps: steps, stall: func() { kept = o.Keep(true) }}
+		must(t, m.run(func() error { return processStaging(path, "job").Evict("job") }))
 		if err := o.Publish(parts); (kept == nil) != (steps == 0) || (kept == nil) != (err == nil) {
 			t.Errorf("step %d: kept with %v, published with %v", steps, kept, err)
 		}
@@ -186,8 +178,8 @@ func TestLostPart(t *testing.T) {
 // The reservation of another user's cluster can't be read, so its job may have the turn.
 func TestUnreadableReservationIsARival(t *testing.T) {
 	t.Chdir(t.TempDir()) // the other user may not enter the directory above
-	o := dirOutputAt("out", appending("out"), processStaging("out", "job", systemDisk))
-	must(t, errors.Join(os.Chmod(".", 0o755), os.Mkdir(reservationOf("out", "", systemDisk).outer, 0)))
+	o := dirOutputAt("out", appending("out"), processStaging("out", "job"))
+	must(t, errors.Join(os.Chmod(".", 0o755), os.Mkdir(reservationOf("out", "").outer, 0)))
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	must(t, syscall.Setfsuid(65534)) // root may read everything; for others this does nothing

@@ -47,9 +47,9 @@ func (o *dirOutput) move(p plan.Part, from, to string) error {
 	if found.Size() != p.Bytes {
 		return permanentf("part %s has %d bytes, but %d were committed", p.Name, found.Size(), p.Bytes)
 	}
-	err = o.disk.link(from, to)
+	err = vfs.Link(from, to)
 	if vfs.IsLinkless(err) {
-		err = o.disk.renameNoReplace(from, to)
+		err = renameNoReplace(from, to)
 	}
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
+	"fletch/internal/durable"
 	"fletch/internal/failpoint"
 	"fletch/internal/vfs"
 	"fletch/storage/internal/manifest"
@@ -41,20 +42,20 @@ const (
 
 // recordPrevious records in a new staging directory the identity of the existing output. If there is one, it checks that the file
 // system can exchange directories, before any work is done.
-func recordPrevious(staging, path string, loc plan.Location, d disk) error {
+func recordPrevious(staging, path string, loc plan.Location) error {
 	if loc.Mode == plan.Create {
 		return nil
 	}
 	was, err := identity(path)
 	if err == nil && was != "" {
 		if err = checkCompatible(path, loc); err == nil {
-			err = probeSwap(staging, path, loc.Mode, d)
+			err = probeSwap(staging, path, loc.Mode)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	f, err := d.create(filepath.Join(staging, previousName))
+	f, err := createFile(filepath.Join(staging, previousName))
 	if err != nil {
 		return err
 	}
@@ -73,33 +74,32 @@ func checkCompatible(path string, loc plan.Location) error {
 
 // probeSwap tries the operations of swap on scratch directories. The kernel lets users link only the files that they own or may
 // write to (fs.protected_hardlinks), so it also links all files that are to stay.
-func probeSwap(staging, path string, mode plan.Mode, d disk) error {
+func probeSwap(staging, path string, mode plan.Mode) error {
 	a, b := filepath.Join(staging, "try-a"), filepath.Join(staging, "try-b")
 	file, link := filepath.Join(a, "file"), filepath.Join(a, "link")
-	err := errors.Join(d.mkdir(a), d.mkdir(b), vfs.WriteFile(file, nil, 0o600))
+	err := errors.Join(vfs.Mkdir(a, 0o777), vfs.Mkdir(b, 0o777), vfs.WriteFile(file, nil, 0o600))
 	if err == nil {
-		if err = errors.Join(d.link(file, link), d.exchange(a, b)); err != nil {
+		if err = errors.Join(vfs.Link(file, link), vfs.Rename(a, b, vfs.Exchange)); err != nil {
 			return permanentf("this file system can't exchange directories atomically, or has no hard links: remove the output first, or choose another: %w", err)
 		}
 		err = copyPermissions(path, a)
 	}
 	if err == nil && mode == plan.Append {
-		err = probeLinks(path, b, d)
+		err = probeLinks(path, b)
 	}
-	return errors.Join(err, d.remove(a), d.remove(b))
+	return errors.Join(err, vfs.RemoveAll(a), vfs.RemoveAll(b))
 }
 
 // probeLinks links the output's files into a scratch directory. It takes the lock if that is free, because another append could remove them
 // meanwhile. That shows no lack of permission, so the trial ends then.
-func probeLinks(path, scratch string, d disk) error {
+func probeLinks(path, scratch string) error {
 	previous, err := vfs.OpenDir(path)
 	if err != nil {
 		return err
 	}
 	defer previous.Close()
-	previous.TryLock()                            //nolint:errcheck // see above
-	d.syncDir = func(string) error { return nil } // the links are only a trial
-	if err := linkDirectory(path, scratch, d); err != nil && isNamed(previous, path) {
+	previous.TryLock() //nolint:errcheck // see above
+	if err := linkDirectory(path, scratch, linkOptions{trial: true}); err != nil && isNamed(previous, path) {
 		return permanentf("this user can't keep the files that are there, because they can't be linked: %w", err)
 	}
 	return nil
@@ -133,14 +133,14 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 		return err
 	}
 	if o.loc.Mode == plan.Replace {
-		return o.disk.exchange(ready, o.path)
+		return vfs.Rename(ready, o.path, vfs.Exchange)
 	}
 	next, _, err := lockDir(ready) // or another append could swap it out before the late files below are linked
 	if err != nil {
 		return err
 	}
 	defer next.Close()
-	if err := o.disk.exchange(ready, o.path); err != nil {
+	if err := vfs.Rename(ready, o.path, vfs.Exchange); err != nil {
 		return err
 	}
 	return o.keepLateFiles(ready)
@@ -149,7 +149,7 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 // checkSwappable returns an error if the output directory was replaced since the job began, or has gained a file that is not part
 // of an output. If it has a position or names of runs, it also needs locks, or a race could bring back earlier ones.
 func (o *dirOutput) checkSwappable(previous vfs.File, needsLocks bool) error {
-	if _, err := o.disk.tryLock(previous); needsLocks && isLockless(err) {
+	if _, err := previous.TryLock(); needsLocks && isLockless(err) {
 		return permanentf("this file system has no locks, which an output with consumed files or names of runs needs: choose another output: %w", err)
 	}
 	if err := checkPrevious(o.path, o.loc.Mode); err != nil || o.loc.Mode == plan.Append {
@@ -169,7 +169,7 @@ func (o *dirOutput) checkSwappable(previous vfs.File, needsLocks bool) error {
 // extend links everything in the directory old into the new one. It returns the number of the first new part, and the quarantine
 // with that of the old directory before it.
 func (o *dirOutput) extend(old vfs.File, ready string, quarantine []plan.Part) (first int, _ []plan.Part, err error) {
-	if err := linkAll(old.StablePath(), ready, o.disk); err != nil {
+	if err := linkAll(old.StablePath(), ready, linkOptions{}); err != nil {
 		return 0, nil, err
 	}
 	if first, err = nextPart(ready); err != nil {
@@ -179,14 +179,20 @@ func (o *dirOutput) extend(old vfs.File, ready string, quarantine []plan.Part) (
 	return first, append(before, quarantine...), err
 }
 
+// linkOptions say what linkAll leaves out.
+type linkOptions struct {
+	skip  map[string]bool // the new paths of files that get no link
+	trial bool            // the links will be removed, so their directories need no sync
+}
+
 // linkDirectory is linkAll for a directory that a job could replace with a symbolic link to a path outside its sandbox.
-func linkDirectory(from, to string, d disk) error {
+func linkDirectory(from, to string, opts linkOptions) error {
 	dir, err := vfs.OpenDir(from)
 	if err != nil {
 		return err
 	}
 	defer dir.Close()
-	err = linkAll(dir.StablePath(), to, d)
+	err = linkAll(dir.StablePath(), to, opts)
 	if link, ok := errors.AsType[*os.LinkError](err); ok {
 		link.Old = strings.Replace(link.Old, dir.StablePath()+"/", from+"/", 1) // not the /proc path
 	}
@@ -194,7 +200,7 @@ func linkDirectory(from, to string, d disk) error {
 }
 
 // linkAll links the files below one directory into another one, except those whose names are taken.
-func linkAll(from, to string, d disk) error {
+func linkAll(from, to string, opts linkOptions) error {
 	entries, err := vfs.ReadDir(from)
 	if err != nil {
 		return err
@@ -202,19 +208,26 @@ func linkAll(from, to string, d disk) error {
 	for _, e := range entries {
 		source, target := filepath.Join(from, e.Name()), filepath.Join(to, e.Name())
 		if !e.IsDir() {
-			if err := d.link(source, target); err != nil && !errors.Is(err, fs.ErrExist) {
+			if opts.skip[target] {
+				continue
+			}
+			if err := vfs.Link(source, target); err != nil && !errors.Is(err, fs.ErrExist) {
 				return err
 			}
 			continue
 		}
-		err := d.mkdir(target)
+		err := vfs.Mkdir(target, 0o777)
 		if err == nil {
 			err = copyPermissions(source, target)
 		}
 		if err != nil && !errors.Is(err, fs.ErrExist) {
 			return err
 		}
-		if err := errors.Join(linkDirectory(source, target, d), d.syncDir(target)); err != nil {
+		err = linkDirectory(source, target, opts)
+		if !opts.trial {
+			err = errors.Join(err, durable.SyncDir(target))
+		}
+		if err != nil {
 			return err
 		}
 	}

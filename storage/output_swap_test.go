@@ -68,18 +68,17 @@ func TestSwapAfterDeath(t *testing.T) {
 	for name, mode := range modes {
 		for _, abort := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, abort %t", name, abort), func(t *testing.T) {
-				t.Parallel()
-				deathsOn(t, map[string]disk{"": systemDisk}, func(t *testing.T, d disk, m *mortal) {
+				deathsOn(t, vfs.OS{}, func(t *testing.T, m *mortal) {
 					path, parts, quarantine := stagedOver(t, mode.loc)
-					first, err := adoptOutput("job-1", mode.loc(path), m.disk(d))
+					first, err := AdoptOutput("job-1", mode.loc(path))
 					must(t, err)
-					if err := first.Publish(parts, quarantine...); err != nil && !errors.Is(err, errDied) {
+					if err := m.publish(first, parts, quarantine...); err != nil && !errors.Is(err, errDied) {
 						t.Fatalf("published with %v", err)
 					}
 					if got, ok := readDir(t, path); !ok || !slices.Equal(got, []string{"old"}) && !slices.Equal(got, mode.after) {
 						t.Errorf("the output is %q", got)
 					}
-					second, err := adoptOutput("job-1", mode.loc(path), d)
+					second, err := AdoptOutput("job-1", mode.loc(path))
 					must(t, err)
 					if !abort {
 						must(t, second.Publish(parts, quarantine...))
@@ -97,24 +96,27 @@ func TestSwapAfterDeath(t *testing.T) {
 }
 
 func TestAppendedQuarantine(t *testing.T) {
-	path, parts, quarantine := stagedOver(t, appending)
-	o, err := AdoptOutput("job-1", appending(path))
-	must(t, err)
-	must(t, o.Publish(parts, quarantine...))
-	text, err := os.ReadFile(filepath.Join(path, quarantineName))
-	must(t, err)
-	m, err := readManifest(path)
-	must(t, err)
-	if want := "bad\nworse\n"; string(text) != want || m.Quarantine.Rows != 2 || m.Quarantine.Bytes != int64(len(want)) {
-		t.Errorf("the quarantine is %q, its manifest %+v", text, m.Quarantine)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		path, parts, quarantine := stagedOver(t, appending)
+		o, err := AdoptOutput("job-1", appending(path))
+		must(t, err)
+		must(t, o.Publish(parts, quarantine...))
+		text, err := os.ReadFile(filepath.Join(path, quarantineName))
+		must(t, err)
+		m, err := readManifest(path)
+		must(t, err)
+		if want := "bad\nworse\n"; string(text) != want || m.Quarantine.Rows != 2 || m.Quarantine.Bytes != int64(len(want)) {
+			t.Errorf("the quarantine is %q, its manifest %+v", text, m.Quarantine)
+		}
+	})
 }
 
 // Masters that publish the same parts at the same time leave the new output, with each part once.
 func TestSwapInParallel(t *testing.T) {
 	for name, mode := range modes {
-		t.Run(name, func(t *testing.T) {
-			for range 10 {
+		runOnFakeClock(t, name, func(t *testing.T) {
+			for round := range 10 {
+				use(t, races[round%len(races)])
 				path, parts, _ := stagedOver(t, mode.loc)
 				var wg sync.WaitGroup
 				for range 4 {
@@ -138,24 +140,22 @@ func TestSwapInParallel(t *testing.T) {
 
 // A master that found the output unpublished gets the lock only after another master has appended the same parts.
 func TestAppendAfterAnotherMaster(t *testing.T) {
-	mode := modes["append"]
-	path, parts, _ := stagedOver(t, mode.loc)
-	late, err := adoptOutput("job-1", mode.loc(path), systemDisk)
-	must(t, err)
-	d, swapped := systemDisk, false
-	d.listed = func() { // the first master has swapped, and the staged parts are still there
-		swapped = true
-		if err := late.swap(late.names(), parts, nil); !errors.Is(err, errFaster) {
+	synctest.Test(t, func(t *testing.T) {
+		mode := modes["append"]
+		path, parts, _ := stagedOver(t, mode.loc)
+		o, err := AdoptOutput("job-1", mode.loc(path))
+		must(t, err)
+		late, swapped := o.(*adoptedOutput), make(chan error)
+		// The first master has swapped by then, and the staged parts are still there.
+		time.AfterFunc(listTime/2, func() { swapped <- late.swap(late.names(), parts, nil) })
+		first, err := AdoptOutput("job-1", mode.loc(path))
+		must(t, err)
+		must(t, first.Publish(parts))
+		if err := <-swapped; !errors.Is(err, errFaster) {
 			t.Errorf("the late master: %v", err)
 		}
-	}
-	first, err := adoptOutput("job-1", mode.loc(path), d)
-	must(t, err)
-	must(t, first.Publish(parts))
-	if !swapped {
-		t.Error("the late master did not swap")
-	}
-	wantParts(t, kinds[0], path, mode.after...)
+		wantParts(t, kinds[0], path, mode.after...)
+	})
 }
 
 // A reader that lists a directory and then reads its files gets all files of one state, or misses some. It never gets a mixture.
@@ -166,10 +166,15 @@ func TestReadersSeeOneState(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "out")
 			publish(t, "job-0", at(path), "0", "0", "0")
 			var listing sync.RWMutex
-			d := systemDisk
-			d.listed = func() { listing.Lock(); listing.Unlock() } //nolint:staticcheck // it waits for the reader
+			use(t, hook(vfs.OS{}, opRemoveAll, func(c call) error {
+				listing.Lock()
+				listing.Unlock() //nolint:staticcheck // it waits for the reader, which the fake clock does not
+				return c.perform()
+			}))
 			var done atomic.Bool
 			var wg sync.WaitGroup
+			defer wg.Wait()
+			defer done.Store(true)
 			wg.Go(func() {
 				for whole := 0; !done.Load() || whole == 0; {
 					listing.RLock()
@@ -196,14 +201,12 @@ func TestReadersSeeOneState(t *testing.T) {
 					}
 				}
 			})
-			for i := range rounds {
-				text := fmt.Sprint(i + 1)
-				o, err := newDirOutput("job-"+text, mode.loc(path), d)
-				must(t, err)
-				must(t, o.Publish([]plan.Part{writePart(t, o, "a", 0, text), writePart(t, o, "a", 1, text), writePart(t, o, "a", 2, text)}))
-			}
-			done.Store(true)
-			wg.Wait()
+			synctest.Test(t, func(t *testing.T) {
+				for i := range rounds {
+					text := fmt.Sprint(i + 1)
+					publish(t, "job-"+text, mode.loc(path), text, text, text)
+				}
+			})
 			wantAlone(t, path, "out")
 		})
 	}
@@ -211,53 +214,56 @@ func TestReadersSeeOneState(t *testing.T) {
 
 // A reader has opened a directory before another one takes its place. Its files stay until the reader has had time to list them.
 func TestReaderFinishesItsList(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "out")
-	publish(t, "job-0", at(path), "zero", "one")
-	dir, err := os.Open(path)
-	must(t, err)
-	defer dir.Close()
-	var names []string
-	d := systemDisk
-	d.listed = func() { names, err = dir.Readdirnames(-1) }
-	o, err := newDirOutput("job-1", appending(path), d)
-	must(t, err)
-	must(t, o.Publish([]plan.Part{writePart(t, o, "a", 0, "new")}))
-	if len(names) != 3 {
-		t.Errorf("the reader has listed %v", names)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "out")
+		publish(t, "job-0", at(path), "zero", "one")
+		dir, err := os.Open(path)
+		must(t, err)
+		defer dir.Close()
+		listed := make(chan []string)
+		time.AfterFunc(listTime-time.Millisecond, func() {
+			names, _ := dir.Readdirnames(-1)
+			listed <- names
+		})
+		publish(t, "job-1", appending(path), "new")
+		if names := <-listed; len(names) != 3 {
+			t.Errorf("the reader has listed %v", names)
+		}
+	})
 }
 
 // Jobs that append at the same time lose nothing, whether or not the directory was there before.
 func TestAppendInParallel(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "out")
-	const jobs, rounds = 4, 5
+	const jobs, atOnce = 20, 4
 	// A job that begins reads the manifest without a lock, so no replaced directory is removed until all jobs have swapped.
-	var loops, publishers sync.WaitGroup
-	allSwapped := make(chan struct{})
+	swapped, allSwapped := make(chan struct{}, 2*jobs), make(chan struct{})
+	use(t, hook(vfs.OS{}, opSyncDir, func(c call) error {
+		if c.path == filepath.Dir(path) {
+			swapped <- struct{}{}
+			<-allSwapped
+		}
+		return c.perform()
+	}))
+	var publishers sync.WaitGroup
 	for i := range jobs {
-		loops.Go(func() {
-			for k := range rounds {
-				swapped := make(chan struct{})
-				next := sync.OnceFunc(func() { close(swapped) })
-				d := systemDisk
-				d.listed = func() { next(); <-allSwapped }
-				publishers.Go(func() {
-					defer next()
-					o, err := newDirOutput(fmt.Sprintf("job-%d-%d", i, k), appending(path), d)
-					must(t, err)
-					must(t, o.Publish([]plan.Part{writePart(t, o, "a", 0, fmt.Sprint(i, " ", k)), writePart(t, o, "a", 1, "")}))
-				})
-				<-swapped
-			}
+		if i >= atOnce {
+			<-swapped
+		}
+		publishers.Go(func() {
+			defer func() { swapped <- struct{}{} }() // it may fail before its swap
+			publish(t, fmt.Sprint("job-", i), appending(path), fmt.Sprint(i), "")
 		})
 	}
-	loops.Wait()
+	for range atOnce {
+		<-swapped
+	}
 	close(allSwapped)
 	publishers.Wait()
 	got, _ := readDir(t, path)
 	slices.Sort(got)
-	if got = slices.Compact(got); len(got) != jobs*rounds+1 {
-		t.Errorf("there are %d different parts, want %d", len(got), jobs*rounds+1)
+	if got = slices.Compact(got); len(got) != jobs+1 {
+		t.Errorf("there are %d different parts, want %d", len(got), jobs+1)
 	}
 	wantAlone(t, path, "out")
 }
@@ -269,33 +275,29 @@ func TestStalledJobKeepsTheLock(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				loc := appending(filepath.Join(t.TempDir(), "out"))
 				publish(t, "job-0", loc, "old")
-				begin := func(job string, shared bool, d disk) func() error {
+				begin := func(job string, shared bool) func() error {
 					var o Output
 					var err error
 					if shared {
 						must(t, Stage(job, loc))
-						o, err = adoptOutput(job, loc, d)
+						o, err = AdoptOutput(job, loc)
 					} else {
-						o, err = newDirOutput(job, loc, d)
+						o, err = newDirOutput(job, loc)
 					}
 					must(t, err)
 					parts := []plan.Part{writePart(t, o, "a", 0, job)}
 					return func() error { return o.Publish(parts) }
 				}
 				var stalled, waiting func() error
-				d := systemDisk
-				d.exchange = func(a, b string) error {
-					if b == loc.Path {
-						faulttest.Want(t, waiting(), fault.Retryable, "locked", "published nothing")
-					}
-					return systemDisk.exchange(a, b)
-				}
+				stalling := beforeSwap(loc.Path, func() {
+					faulttest.Want(t, waiting(), fault.Retryable, "locked", "published nothing")
+				})
 				if shared[0] { // a process can't begin once a cluster has the reservation
-					waiting, stalled = begin("waiting", false, systemDisk), begin("stalled", true, d)
+					waiting, stalled = begin("waiting", false), begin("stalled", true)
 				} else {
-					stalled, waiting = begin("stalled", false, d), begin("waiting", shared[1], systemDisk)
+					stalled, waiting = begin("stalled", false), begin("waiting", shared[1])
 				}
-				must(t, stalled())
+				must(t, runOn(stalling, stalled))
 				must(t, waiting())
 				wantParts(t, kinds[0], loc.Path, "old", "stalled", "waiting")
 			})
@@ -332,23 +334,18 @@ func TestAppendBypassesAScriptsLock(t *testing.T) {
 		publish(t, "job-0", loc, "old")
 		var script vfs.File
 		var next func() error
-		d := systemDisk
-		d.exchange = func(a, b string) error {
-			if b == loc.Path {
-				must(t, script.Close())
-				o, err := NewOutput("job-2", loc)
-				must(t, err)
-				parts := []plan.Part{writePart(t, o, "a", 0, "next")}
-				next = func() error { return o.Publish(parts) }
-				faulttest.Want(t, next(), fault.Retryable, "locked", "published nothing")
-			}
-			return systemDisk.exchange(a, b)
-		}
+		stalling := beforeSwap(loc.Path, func() {
+			must(t, script.Close())
+			o, err := NewOutput("job-2", loc)
+			must(t, err)
+			parts := []plan.Part{writePart(t, o, "a", 0, "next")}
+			next = func() error { return o.Publish(parts) }
+			faulttest.Want(t, next(), fault.Retryable, "locked", "published nothing")
+		})
 		script, _, err := lockDir(loc.Path)
 		must(t, err)
-		o, err := newDirOutput("job-1", loc, d)
-		must(t, err)
-		must(t, o.Publish([]plan.Part{writePart(t, o, "a", 0, "new")}))
+		o, parts := withPart(t, loc, false)
+		must(t, runOn(stalling, func() error { return o.Publish(parts) }))
 		must(t, next())
 		wantParts(t, kinds[0], loc.Path, "old", "new", "next")
 	})
@@ -356,84 +353,81 @@ func TestAppendBypassesAScriptsLock(t *testing.T) {
 
 // Parts that nothing could read together are refused when the job begins.
 func TestAppendOtherParts(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "out")
-	publish(t, "job-0", appending(path), "text", "")
-	for name, change := range map[string]func(*plan.Location){
-		"format":      func(loc *plan.Location) { loc.Suffix = ".other" },
-		"directories": func(loc *plan.Location) { loc.By = []string{"day"} },
-	} {
-		loc := appending(path)
-		change(&loc)
-		_, err := NewOutput("job-1", loc)
-		faulttest.Want(t, err, fault.Permanent, path+" has parts such as part-00000", "choose another output")
-		if err := Stage("job-1", loc); err == nil {
-			t.Errorf("%s: a cluster's job may begin", name)
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "out")
+		publish(t, "job-0", appending(path), "text", "")
+		for name, change := range map[string]func(*plan.Location){
+			"format":      func(loc *plan.Location) { loc.Suffix = ".other" },
+			"directories": func(loc *plan.Location) { loc.By = []string{"day"} },
+		} {
+			loc := appending(path)
+			change(&loc)
+			_, err := NewOutput("job-1", loc)
+			faulttest.Want(t, err, fault.Permanent, path+" has parts such as part-00000", "choose another output")
+			if err := Stage("job-1", loc); err == nil {
+				t.Errorf("%s: a cluster's job may begin", name)
+			}
 		}
-	}
-	publish(t, "job-2", appending(path), "more", "")
+		publish(t, "job-2", appending(path), "more", "")
+	})
 }
 
 // Another program adds a file just before the directories change places.
 func TestAppendKeepsWhatOthersAdd(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "out")
-	must(t, os.MkdirAll(filepath.Join(path, "day=1"), 0o777))
-	must(t, os.WriteFile(filepath.Join(path, "day=1", "data_0.txt"), []byte("one"), 0o666))
-	d := systemDisk
-	d.exchange = func(a, b string) error {
-		if strings.HasPrefix(filepath.Base(a), swapName) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "out")
+		must(t, os.MkdirAll(filepath.Join(path, "day=1"), 0o777))
+		must(t, os.WriteFile(filepath.Join(path, "day=1", "data_0.txt"), []byte("one"), 0o666))
+		use(t, beforeSwap(path, func() {
 			must(t, os.Mkdir(filepath.Join(path, "day=2"), 0o777))
 			must(t, os.WriteFile(filepath.Join(path, "day=1", "late.txt"), nil, 0o666))
 			must(t, os.WriteFile(filepath.Join(path, "day=2", "late.txt"), nil, 0o666))
+		}))
+		o, err := newDirOutput("job-1", appending(path))
+		must(t, err)
+		must(t, o.Publish([]plan.Part{writePart(t, o, "a", 0, "new")}))
+		for _, name := range []string{"day=1/data_0.txt", "day=1/late.txt", "day=2/late.txt", "part-00000-job-1.txt", manifestName} {
+			if !exists(filepath.Join(path, name)) {
+				t.Errorf("%s is missing", name)
+			}
 		}
-		return systemDisk.exchange(a, b)
-	}
-	o, err := newDirOutput("job-1", appending(path), d)
-	must(t, err)
-	must(t, o.Publish([]plan.Part{writePart(t, o, "a", 0, "new")}))
-	for _, name := range []string{"day=1/data_0.txt", "day=1/late.txt", "day=2/late.txt", "part-00000-job-1.txt", manifestName} {
-		if !exists(filepath.Join(path, name)) {
-			t.Errorf("%s is missing", name)
-		}
-	}
+	})
 }
 
 // While the files that others have added are linked into an output, no other job may take its place: it would get the files of this one.
 func TestAppendedOutputIsLocked(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "out")
-	publish(t, "job-0", at(path), "old")
-	d := systemDisk
-	appended, links := false, 0
-	d.exchange = func(a, b string) error {
-		appended = strings.HasPrefix(filepath.Base(a), swapName)
-		return systemDisk.exchange(a, b)
-	}
-	d.link = func(from, to string) error {
-		if appended {
-			links++
-			dir, err := os.Open(path)
-			must(t, err)
-			defer dir.Close()
-			if err := unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB); !errors.Is(err, unix.EWOULDBLOCK) {
-				t.Errorf("another job could lock the output: %v", err)
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "out")
+		publish(t, "job-0", at(path), "old")
+		appended, links := false, 0
+		use(t, hook(beforeSwap(path, func() { appended = true }), opLink, func(c call) error {
+			if appended {
+				links++
+				dir, err := os.Open(path)
+				must(t, err)
+				defer dir.Close()
+				if err := unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB); !errors.Is(err, unix.EWOULDBLOCK) {
+					t.Errorf("another job could lock the output: %v", err)
+				}
 			}
+			return c.perform()
+		}))
+		o, err := newDirOutput("job-1", appending(path))
+		must(t, err)
+		must(t, o.Publish([]plan.Part{writePart(t, o, "a", 0, "added")}))
+		if links == 0 {
+			t.Error("nothing was linked after the directories had changed places")
 		}
-		return os.Link(from, to)
-	}
-	o, err := newDirOutput("job-1", appending(path), d)
-	must(t, err)
-	must(t, o.Publish([]plan.Part{writePart(t, o, "a", 0, "added")}))
-	if links == 0 {
-		t.Error("nothing was linked after the directories had changed places")
-	}
+	})
 }
 
 // A job that begins links the output's files as a trial. Without the lock, another append could remove them meanwhile.
 func TestProbeHoldsTheLock(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "out")
 	publish(t, "job-0", appending(path), "first")
-	d, links := systemDisk, 0
-	d.link = func(from, to string) error {
-		if strings.HasPrefix(filepath.Base(from), "part-") {
+	links := 0
+	use(t, hook(vfs.OS{}, opLink, func(c call) error {
+		if strings.HasPrefix(filepath.Base(c.from), "part-") {
 			links++
 			dir, err := os.Open(path)
 			must(t, err)
@@ -442,9 +436,9 @@ func TestProbeHoldsTheLock(t *testing.T) {
 				t.Errorf("another job could lock the output: %v", err)
 			}
 		}
-		return os.Link(from, to)
-	}
-	o, err := newDirOutput("job-1", appending(path), d)
+		return c.perform()
+	}))
+	o, err := newDirOutput("job-1", appending(path))
 	must(t, err)
 	must(t, o.Abort())
 	if links == 0 {
@@ -507,7 +501,7 @@ func TestReplacesWhatWasThere(t *testing.T) {
 		"another output": func(path string) { publish(t, "job-2", replacing(path), "other") },
 		"a strange file": func(path string) { must(t, os.WriteFile(filepath.Join(path, "notes.txt"), nil, 0o666)) },
 	} {
-		t.Run(name, func(t *testing.T) {
+		runOnFakeClock(t, name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "out")
 			publish(t, "job-0", at(path), "old")
 			o, err := NewOutput("job-1", replacing(path))
@@ -524,21 +518,23 @@ func TestReplacesWhatWasThere(t *testing.T) {
 }
 
 func TestReplacesNothingThatAppeared(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "out")
-	o, err := NewOutput("job-1", replacing(path))
-	must(t, err)
-	part := writePart(t, o, "a", 0, "new")
-	publish(t, "job-0", at(path), "old")
-	faulttest.Want(t, o.Publish([]plan.Part{part}), fault.Permanent, path, "appeared")
-	wantParts(t, kinds[0], path, "old")
-	must(t, os.RemoveAll(path))
-	must(t, o.Publish([]plan.Part{part}))
-	wantParts(t, kinds[0], path, "new")
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "out")
+		o, err := NewOutput("job-1", replacing(path))
+		must(t, err)
+		part := writePart(t, o, "a", 0, "new")
+		publish(t, "job-0", at(path), "old")
+		faulttest.Want(t, o.Publish([]plan.Part{part}), fault.Permanent, path, "appeared")
+		wantParts(t, kinds[0], path, "old")
+		must(t, os.RemoveAll(path))
+		must(t, o.Publish([]plan.Part{part}))
+		wantParts(t, kinds[0], path, "new")
+	})
 }
 
 func TestSwapKeepsPermissions(t *testing.T) {
 	for name, mode := range modes {
-		t.Run(name, func(t *testing.T) {
+		runOnFakeClock(t, name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "out")
 			publish(t, "job-0", at(path), "old")
 			must(t, os.Chmod(path, 0o750|fs.ModeSetgid))
@@ -555,19 +551,14 @@ func TestSwapKeepsPermissions(t *testing.T) {
 }
 
 func TestSwapOnSimpleFileSystem(t *testing.T) {
-	unsupported := func(string, string) error { return unix.EINVAL }
-	for name, spoil := range map[string]func(*disk){
-		"exchange": func(d *disk) { d.exchange = unsupported },
-		"links":    func(d *disk) { d.link = unsupported },
-	} {
+	for name, unsupported := range map[string]op{"exchange": opExchange, "links": opLink} {
 		t.Run(name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "out")
 			publish(t, "job-0", at(path), "old")
-			d := systemDisk
-			spoil(&d)
-			_, err := newDirOutput("job-1", replacing(path), d)
+			use(t, failing(vfs.OS{}, unsupported, unix.EINVAL))
+			_, err := newDirOutput("job-1", replacing(path))
 			faulttest.Want(t, err, fault.Permanent, path, "can't exchange directories", "remove the output first")
-			faulttest.Want(t, stage("job-1", replacing(path), d), fault.Permanent, path, "can't exchange directories")
+			faulttest.Want(t, Stage("job-1", replacing(path)), fault.Permanent, path, "can't exchange directories")
 			wantAlone(t, path, "out")
 		})
 	}
@@ -576,56 +567,58 @@ func TestSwapOnSimpleFileSystem(t *testing.T) {
 func TestAppendToFilesOfOthers(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "out")
 	publish(t, "job-0", at(path), "old")
-	d := systemDisk
-	d.link = func(from, to string) error {
-		if filepath.Base(from) == "part-00000.txt" {
-			return &os.LinkError{Op: "link", Old: from, New: to, Err: unix.EPERM}
+	use(t, hook(vfs.OS{}, opLink, func(c call) error {
+		if filepath.Base(c.from) == "part-00000.txt" {
+			return &os.LinkError{Op: "link", Old: c.from, New: c.path, Err: unix.EPERM}
 		}
-		return os.Link(from, to)
-	}
-	_, err := newDirOutput("job-1", appending(path), d)
+		return c.perform()
+	}))
+	_, err := newDirOutput("job-1", appending(path))
 	faulttest.Want(t, err, fault.Permanent, path+"/part-00000.txt", "can't be linked")
 	wantAlone(t, path, "out")
 }
 
 // The code of a job can leave pipes and links where the master publishes. The master neither waits at them nor follows them.
 func TestPublishFollowsNothing(t *testing.T) {
-	pipe := func(path string) error { return errors.Join(os.RemoveAll(path), unix.Mkfifo(path, 0o600)) }
-	link := func(path string) error {
-		return errors.Join(os.Rename(path, path+".old"), os.Symlink(filepath.Base(path)+".old", path))
-	}
-	for name, mode := range modes {
-		for what, leave := range map[string]func(output string) error{
-			"a pipe as manifest": func(output string) error { return pipe(filepath.Join(output, manifestName)) },
-			"a link as manifest": func(output string) error { return link(filepath.Join(output, manifestName)) },
-			"a link as output":   link,
-			"a pipe as note":     func(output string) error { return pipe(filepath.Join(StagingDirectory("job-1", output), previousName)) },
-		} {
-			path, parts, quarantine := stagedOver(t, mode.loc)
-			must(t, leave(path))
-			o, err := AdoptOutput("job-1", mode.loc(path))
-			must(t, err)
-			unread := what == "a pipe as note" && name == "append"
-			if err := o.Publish(parts, quarantine...); (err == nil) != unread {
-				t.Errorf("%s, with %s: %v", name, what, err)
+	synctest.Test(t, func(t *testing.T) {
+		pipe := func(path string) error { return errors.Join(os.RemoveAll(path), unix.Mkfifo(path, 0o600)) }
+		link := func(path string) error {
+			return errors.Join(os.Rename(path, path+".old"), os.Symlink(filepath.Base(path)+".old", path))
+		}
+		for name, mode := range modes {
+			for what, leave := range map[string]func(output string) error{
+				"a pipe as manifest": func(output string) error { return pipe(filepath.Join(output, manifestName)) },
+				"a link as manifest": func(output string) error { return link(filepath.Join(output, manifestName)) },
+				"a link as output":   link,
+				"a pipe as note":     func(output string) error { return pipe(filepath.Join(StagingDirectory("job-1", output), previousName)) },
+			} {
+				path, parts, quarantine := stagedOver(t, mode.loc)
+				must(t, leave(path))
+				o, err := AdoptOutput("job-1", mode.loc(path))
+				must(t, err)
+				unread := what == "a pipe as note" && name == "append"
+				if err := o.Publish(parts, quarantine...); (err == nil) != unread {
+					t.Errorf("%s, with %s: %v", name, what, err)
+				}
 			}
 		}
-	}
+	})
 }
 
 // In the last moment before the exchange, the output becomes a link to a directory that jobs must not see.
 func TestAppendLinksNothingHidden(t *testing.T) {
-	path, parts, quarantine := stagedOver(t, appending)
-	hidden := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(hidden, "secret"), nil, 0o600))
-	d := systemDisk
-	d.exchange = func(a, b string) error {
-		return errors.Join(os.Rename(path, path+".old"), os.Symlink(hidden, path), systemDisk.exchange(a, b))
-	}
-	o, err := adoptOutput("job-1", appending(path), d)
-	must(t, err)
-	must(t, o.Publish(parts, quarantine...))
-	if _, err := os.Lstat(filepath.Join(path, "secret")); !isMissing(err) {
-		t.Errorf("the output has the hidden file: %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		path, parts, quarantine := stagedOver(t, appending)
+		hidden := t.TempDir()
+		must(t, os.WriteFile(filepath.Join(hidden, "secret"), nil, 0o600))
+		use(t, beforeSwap(path, func() {
+			must(t, errors.Join(os.Rename(path, path+".old"), os.Symlink(hidden, path)))
+		}))
+		o, err := AdoptOutput("job-1", appending(path))
+		must(t, err)
+		must(t, o.Publish(parts, quarantine...))
+		if _, err := os.Lstat(filepath.Join(path, "secret")); !isMissing(err) {
+			t.Errorf("the output has the hidden file: %v", err)
+		}
+	})
 }

@@ -12,11 +12,10 @@ import (
 	"sync"
 	"testing"
 
-	"golang.org/x/sys/unix"
-
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/vfs"
 	"fletch/storage/internal/manifest"
 )
 
@@ -373,36 +372,23 @@ func TestOutputTwiceByOneJob(t *testing.T) {
 // published once the disk works again.
 func TestOutputOnFailingDisk(t *testing.T) {
 	broken := errors.New("broken disk")
-	fail := func(string, string) error { return broken }
-	for name, failing := range map[string]func(*disk){
-		"link":     func(d *disk) { d.link = fail },
-		"rename":   func(d *disk) { d.renameNoReplace = fail },
-		"sync":     func(d *disk) { d.syncDir = func(string) error { return broken } },
-		"manifest": func(d *disk) { d.create = func(string) (PartFile, error) { return nil, broken } },
-		"manifest sync": func(d *disk) {
-			d.create = func(path string) (PartFile, error) {
-				f, err := systemDisk.create(path)
-				return &failingFile{PartFile: f, syncErr: broken}, err
-			}
-		},
-		"manifest write": func(d *disk) {
-			d.create = func(path string) (PartFile, error) {
-				f, err := systemDisk.create(path)
-				return &failingFile{PartFile: f, room: 10, writeErr: broken}, err
-			}
-		},
+	for name, fsys := range map[string]vfs.FS{
+		"link":           failing(vfs.OS{}, opLink, broken),
+		"rename":         failing(vfs.OS{}, opRenameNoReplace, broken),
+		"sync":           failing(vfs.OS{}, opSyncDir, broken),
+		"manifest":       failing(vfs.OS{}, opCreate, broken),
+		"manifest sync":  withFailingFile{file: &failingFile{syncErr: broken}},
+		"manifest write": withFailingFile{file: &failingFile{room: 10, writeErr: broken}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "out")
-			o, err := newDirOutput("job-1", plan.Location{Path: path, Suffix: ".txt"}, systemDisk)
+			o, err := newDirOutput("job-1", plan.Location{Path: path, Suffix: ".txt"})
 			must(t, err)
 			parts := []plan.Part{writePart(t, o, "a", 0, "zero"), writePart(t, o, "a", 1, "one")}
-			failing(&o.disk)
-			if err := o.Publish(parts); !errors.Is(err, broken) {
+			if err := runOn(fsys, func() error { return o.Publish(parts) }); !errors.Is(err, broken) {
 				t.Fatalf("published with %v", err)
 			}
 			wantNothing(t, kinds[0], path)
-			o.disk = systemDisk
 			must(t, o.Publish(parts))
 			wantParts(t, kinds[0], path, "zero", "one")
 		})
@@ -410,11 +396,9 @@ func TestOutputOnFailingDisk(t *testing.T) {
 }
 
 func TestOutputWithoutHardLinksAndNoReplace(t *testing.T) {
-	d := systemDisk
-	d.link = func(string, string) error { return &os.LinkError{Op: "link", Err: unix.EPERM} }
-	d.renameNoReplace = renameIfAbsent
+	use(t, linkless)
 	path := filepath.Join(t.TempDir(), "out")
-	o, err := newDirOutput("job-1", plan.Location{Path: path, Suffix: ".txt"}, d)
+	o, err := newDirOutput("job-1", plan.Location{Path: path, Suffix: ".txt"})
 	must(t, err)
 	parts := []plan.Part{writePart(t, o, "a", 0, "zero"), writePart(t, o, "a", 1, "one")}
 	must(t, os.MkdirAll(filepath.Join(path, "of another"), 0o777))

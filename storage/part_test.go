@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"io"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -10,34 +11,49 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/vfs"
 )
 
 // failingFile has limited room, in bytes, and fails after that. It also fails in each step for which an error is set.
 type failingFile struct {
-	PartFile
-	room               int
-	short              bool // Write accepts fewer bytes than it is given, without an error
-	writeErr           error
-	syncErr, closeErr  error
-	closed, wasRemoved bool
+	vfs.File
+	room              int
+	short             bool // Write accepts fewer bytes than it is given, without an error
+	writeErr          error
+	syncErr, closeErr error
+	closed            bool
 }
 
 func (f *failingFile) Write(p []byte) (int, error) {
 	if f.writeErr == nil && !f.short {
-		return f.PartFile.Write(p)
+		return f.File.Write(p)
 	}
 	n := min(f.room, len(p))
 	f.room -= n
-	n, err := f.PartFile.Write(p[:n])
+	n, err := f.File.Write(p[:n])
 	return n, errors.Join(err, f.writeErr)
 }
 
-func (f *failingFile) Sync() error { return errors.Join(f.PartFile.Sync(), f.syncErr) }
+func (f *failingFile) Sync() error { return errors.Join(f.File.Sync(), f.syncErr) }
 func (f *failingFile) Close() error {
 	f.closed = true
-	return errors.Join(f.PartFile.Close(), f.closeErr)
+	return errors.Join(f.File.Close(), f.closeErr)
 }
-func (f *failingFile) Remove() error { f.wasRemoved = true; return f.PartFile.Remove() }
+
+// withFailingFile is a file system in which the one file that a test creates fails.
+type withFailingFile struct {
+	vfs.OS
+	file *failingFile
+}
+
+func (w withFailingFile) OpenFile(path string, flag int, perm os.FileMode) (vfs.File, error) {
+	f, err := w.OS.OpenFile(path, flag, perm)
+	if err != nil || flag&os.O_CREATE == 0 {
+		return f, err
+	}
+	w.file.File = f
+	return w.file, nil
+}
 
 func TestPartOnFailingDisk(t *testing.T) {
 	broken := errors.New("broken disk")
@@ -53,14 +69,11 @@ func TestPartOnFailingDisk(t *testing.T) {
 		"close":       {failingFile{closeErr: broken}, broken},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o, err := newDirOutput("job-1", plan.Location{Path: filepath.Join(t.TempDir(), "out")}, systemDisk)
+			o, err := newDirOutput("job-1", plan.Location{Path: filepath.Join(t.TempDir(), "out")})
 			must(t, err)
 			defer func() { must(t, o.Abort()) }()
 			file := &c.file
-			o.disk.create = func(path string) (PartFile, error) {
-				file.PartFile, err = systemDisk.create(path)
-				return file, err
-			}
+			use(t, withFailingFile{file: file})
 			w, err := o.Create("a", 0)
 			must(t, err)
 			var writeErr error
@@ -80,8 +93,8 @@ func TestPartOnFailingDisk(t *testing.T) {
 			if full := file.writeErr != nil; full != (fault.ClassOf(err) == fault.Permanent) {
 				t.Errorf("Commit: class %v of %v", fault.ClassOf(err), err)
 			}
-			if !file.closed || !file.wasRemoved {
-				t.Errorf("closed %v, removed %v", file.closed, file.wasRemoved)
+			if removed := !exists(file.Name()); !file.closed || !removed {
+				t.Errorf("closed %v, removed %v", file.closed, removed)
 			}
 			must(t, w.Discard())
 		})

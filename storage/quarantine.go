@@ -57,7 +57,7 @@ func (o *dirOutput) writeQuarantine(path string, parts []plan.Part) error {
 func (o *dirOutput) previousQuarantine(dir string) ([]plan.Part, error) {
 	part := plan.Part{Name: partName("quarantine-"+randomHex(), 0)}
 	path := filepath.Join(o.staging.dir, part.Name)
-	if err := o.disk.link(filepath.Join(dir, quarantineName), path); err != nil {
+	if err := vfs.Link(filepath.Join(dir, quarantineName), path); err != nil {
 		if isMissing(err) {
 			err = nil
 		}

@@ -20,7 +20,7 @@ import (
 // continues.
 func TestQuarantineAfterDeath(t *testing.T) {
 	texts := []string{"{}\n", "", strings.Repeat("x", 100_000) + "\n"}
-	deaths(t, func(t *testing.T, d disk, m *mortal) {
+	deaths(t, func(t *testing.T, m *mortal) {
 		path, parts := staged(t)
 		o, err := JoinOutput("job-1", at(path))
 		must(t, err)
@@ -28,12 +28,12 @@ func TestQuarantineAfterDeath(t *testing.T) {
 		for i, text := range texts {
 			quarantine = append(quarantine, writePart(t, o, "q", i, text))
 		}
-		first, err := adoptOutput("job-1", at(path), m.disk(d))
+		first, err := AdoptOutput("job-1", at(path))
 		must(t, err)
-		if err := first.Publish(parts, quarantine...); err != nil && !errors.Is(err, errDied) {
+		if err := m.publish(first, parts, quarantine...); err != nil && !errors.Is(err, errDied) {
 			t.Fatalf("published with %v", err)
 		}
-		second, err := adoptOutput("job-1", at(path), d)
+		second, err := AdoptOutput("job-1", at(path))
 		must(t, err)
 		must(t, second.Publish(parts, quarantine...))
 		must(t, second.Publish(parts, quarantine...))

@@ -9,6 +9,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/durable"
 	"fletch/internal/vfs"
 )
 
@@ -25,11 +26,7 @@ func Stage(jobID string, loc plan.Location) error {
 		}
 		return err
 	}
-	return stage(jobID, loc, systemDisk)
-}
-
-func stage(jobID string, loc plan.Location, d disk) error {
-	o, err := sharedOutput(jobID, loc, d)
+	o, err := sharedOutput(jobID, loc)
 	if err != nil {
 		return err
 	}
@@ -38,14 +35,14 @@ func stage(jobID string, loc plan.Location, d disk) error {
 	if err := prepare(o.path, o.loc.Mode); err != nil {
 		return err
 	}
-	if err := r.make(o.path, func(dir string) error { return fillStaging(dir, o.path, loc, "", d) }); err != nil {
+	if err := r.make(o.path, func(dir string) error { return fillStaging(dir, o.path, loc, "") }); err != nil {
 		return fmt.Errorf("output %s: %w", o.path, explainFull(err))
 	}
 	// The masters record commits of parts in this directory, so its name must be durable first. An earlier call may have died before its sync.
-	if err := syncUp(r.outer, synced, d); err != nil {
+	if err := syncUp(r.outer, synced); err != nil {
 		return fmt.Errorf("output %s: %w", o.path, err)
 	}
-	syncUp(filepath.Dir(synced), "", d) //nolint:errcheck // these directories are older, unless an earlier call died before its sync
+	syncUp(filepath.Dir(synced), "") //nolint:errcheck // these directories are older, unless an earlier call died before its sync
 	return nil
 }
 
@@ -55,23 +52,12 @@ func JoinOutput(jobID string, loc plan.Location) (Output, error) {
 	if o, err := sharedInStore(jobID, loc); o != nil || err != nil {
 		return executorOutput{o}, err
 	}
-	return joinOutput(jobID, loc, systemDisk)
-}
-
-func joinOutput(jobID string, loc plan.Location, d disk) (*joinedOutput, error) {
-	o, err := sharedOutput(jobID, loc, d)
+	o, err := sharedOutput(jobID, loc)
 	if err != nil {
 		return nil, err
 	}
 	if _, err := withTimeout(o.path, openTimeout, func() (struct{}, error) { return struct{}{}, o.staging.check() }, func(struct{}) {}); err != nil {
 		return nil, fmt.Errorf("output %s: %w", o.path, err)
-	}
-	o.disk.create = func(path string) (PartFile, error) {
-		file, err := d.create(path)
-		if err != nil {
-			return nil, err
-		}
-		return &durableFile{PartFile: file, disk: d}, nil
 	}
 	return &joinedOutput{o}, nil
 }
@@ -83,15 +69,11 @@ func AdoptOutput(jobID string, loc plan.Location) (Output, error) {
 	if o, err := sharedInStore(jobID, loc); o != nil || err != nil {
 		return o, err
 	}
-	return adoptOutput(jobID, loc, systemDisk)
-}
-
-func adoptOutput(jobID string, loc plan.Location, d disk) (*adoptedOutput, error) {
-	o, err := sharedOutput(jobID, loc, d)
+	o, err := sharedOutput(jobID, loc)
 	if err != nil {
 		return nil, err
 	}
-	if own := processStaging(o.path, jobID, d); own.has(keptName) {
+	if own := processStaging(o.path, jobID); own.has(keptName) {
 		o.staging = own
 	}
 	return &adoptedOutput{o}, nil
@@ -109,7 +91,7 @@ func ReleaseOutput(jobID string, loc plan.Location) error {
 		return err
 	}
 	sweepStaging(path, false)
-	staging := processStaging(path, jobID, systemDisk).dir
+	staging := processStaging(path, jobID).dir
 	if _, err = vfs.Lstat(staging); isMissing(err) {
 		return nil
 	} else if err != nil {
@@ -125,7 +107,7 @@ func Directory(name string) (dir string, ok bool) {
 }
 
 // StagingDirectory returns the staging directory that Stage creates for the output directory dir.
-func StagingDirectory(jobID, dir string) string { return reservationOf(dir, jobID, systemDisk).dir }
+func StagingDirectory(jobID, dir string) string { return reservationOf(dir, jobID).dir }
 
 // sharedInStore returns an output in a store, or nil for a path in the file system.
 func sharedInStore(jobID string, loc plan.Location) (StoreOutput, error) {
@@ -135,7 +117,7 @@ func sharedInStore(jobID string, loc plan.Location) (StoreOutput, error) {
 	return storeOutput(jobID, loc)
 }
 
-func sharedOutput(jobID string, loc plan.Location, d disk) (*dirOutput, error) {
+func sharedOutput(jobID string, loc plan.Location) (*dirOutput, error) {
 	if err := checkOutput(jobID, loc); err != nil {
 		return nil, err
 	}
@@ -149,14 +131,15 @@ func sharedOutput(jobID string, loc plan.Location, d disk) (*dirOutput, error) {
 	if !filepath.IsAbs(path) {
 		return nil, permanentf("output %s: a cluster needs an absolute path", path)
 	}
-	return dirOutputAt(path, loc, reservationOf(path, jobID, d)), nil
+	return dirOutputAt(path, loc, reservationOf(path, jobID)), nil
 }
 
 // joinedOutput is a shared output for attempts.
 type joinedOutput struct{ *dirOutput }
 
 func (o *joinedOutput) Create(attempt string, partition int) (*PartWriter, error) {
-	w, err := withTimeout(o.path, openTimeout, func() (*PartWriter, error) { return o.dirOutput.Create(attempt, partition) }, func(w *PartWriter) {
+	create := func() (*PartWriter, error) { return o.createPart(attempt, partition, createDurableFile) }
+	w, err := withTimeout(o.path, openTimeout, create, func(w *PartWriter) {
 		w.Discard() //nolint:errcheck // the part is no longer needed; it is removed with the staging directory
 	})
 	if isMissing(err) {
@@ -195,16 +178,21 @@ func (o *adoptedOutput) Publish(parts []plan.Part, quarantine ...plan.Part) erro
 
 // durableFile is a part whose name must survive a crash of the machine, like the commit of its attempt. The masters do not run a task again
 // for its parts, so a lost name would fail the job. In one process, the job ends with the machine, and the name needs no sync.
-type durableFile struct {
-	PartFile
-	disk disk
+type durableFile struct{ PartFile }
+
+func createDurableFile(path string) (PartFile, error) {
+	file, err := createFile(path)
+	if err != nil {
+		return nil, err
+	}
+	return &durableFile{file}, nil
 }
 
 func (f *durableFile) Sync() error {
 	if err := f.PartFile.Sync(); err != nil {
 		return err
 	}
-	return f.disk.syncDir(filepath.Dir(f.Name()))
+	return durable.SyncDir(filepath.Dir(f.Name()))
 }
 
 // Vacant returns an error if a cluster's job can't begin an output: because its path holds something that the job may

@@ -18,6 +18,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/vfs"
 	"fletch/test/seed"
 )
 
@@ -46,112 +47,12 @@ func (p *pair) Abort() error { return p.adopted.Abort() }
 
 func at(path string) plan.Location { return plan.Location{Path: path, Suffix: ".txt"} }
 
-// linkless is a file system without hard links and without renames that refuse to replace a file.
-func linkless() disk {
-	d := systemDisk
-	d.link = func(string, string) error { return &os.LinkError{Op: "link", Err: unix.EPERM} }
-	d.renameNoReplace = renameIfAbsent
-	return d
-}
-
-var disks = map[string]disk{"hard links": systemDisk, "no hard links": linkless()}
-
-var errDied = errors.New("the process died")
-
 // A cluster's job reserves the output while a process claims its staging directory. The cluster may have overlooked that directory.
 func TestReservedDuringClaim(t *testing.T) {
 	loc := appending(filepath.Join(t.TempDir(), "out"))
-	d := systemDisk
-	d.renameNoReplace = func(from, to string) error {
-		must(t, Stage("job-1", loc))
-		return renameNoReplace(from, to)
-	}
-	if _, err := newDirOutput("job-2", loc, d); !errors.As(err, new(*ReservedError)) {
+	use(t, before(opRenameNoReplace, func(call) { must(t, Stage("job-1", loc)) }))
+	if _, err := newDirOutput("job-2", loc); !errors.As(err, new(*ReservedError)) {
 		t.Errorf("the process begins with %v", err)
-	}
-}
-
-// mortal is a process that dies at one of its steps on a disk. That step fails, whether it had its effect or not, and
-// so do all later ones.
-type mortal struct {
-	steps int  // before its death
-	done  bool // the last step still has its effect
-	died  bool
-	stall func() // if it is set, the process calls it before that step, and lives on
-}
-
-func (m *mortal) step(do func() error) error {
-	if m.died {
-		return errDied
-	}
-	if m.steps--; m.steps == -1 && m.stall != nil {
-		m.stall()
-	}
-	if m.steps >= 0 || m.stall != nil {
-		return do()
-	}
-	m.died = true
-	if m.done {
-		if err := do(); err != nil {
-			return err
-		}
-	}
-	return errDied
-}
-
-func (m *mortal) disk(d disk) disk {
-	one := func(do func(string) error) func(string) error {
-		return func(path string) error { return m.step(func() error { return do(path) }) }
-	}
-	two := func(do func(_, _ string) error) func(_, _ string) error {
-		return func(from, to string) error { return m.step(func() error { return do(from, to) }) }
-	}
-	return disk{
-		create: func(path string) (f PartFile, err error) {
-			err = m.step(func() error { f, err = d.create(path); return err })
-			if err != nil && f != nil {
-				f.Close()
-			}
-			return &mortalFile{f, m}, err
-		},
-		mkdir: one(d.mkdir), link: two(d.link), rename: two(d.rename), renameNoReplace: two(d.renameNoReplace),
-		exchange: two(d.exchange),
-		syncDir:  one(d.syncDir), remove: one(d.remove), tryLock: d.tryLock, listed: func() {},
-	}
-}
-
-type mortalFile struct {
-	PartFile
-	m *mortal
-}
-
-func (f *mortalFile) Write(p []byte) (n int, err error) {
-	err = f.m.step(func() error { n, err = f.PartFile.Write(p); return err })
-	return n, err
-}
-func (f *mortalFile) Sync() error   { return f.m.step(f.PartFile.Sync) }
-func (f *mortalFile) Remove() error { return f.m.step(f.PartFile.Remove) }
-func (f *mortalFile) Close() error  { return f.PartFile.Close() } // the kernel closes the files of a dead process, too
-
-// deaths runs a test with a death at each step, once with and once without the effect of that step, until there are no
-// more steps.
-func deaths(t *testing.T, test func(t *testing.T, d disk, m *mortal)) { deathsOn(t, disks, test) }
-
-func deathsOn(t *testing.T, disks map[string]disk, test func(t *testing.T, d disk, m *mortal)) {
-	for name, d := range disks {
-		for _, done := range []bool{false, true} {
-			steps := 0
-			for died := true; died; steps++ {
-				t.Run(fmt.Sprintf("%s, step %d, done %t", name, steps, done), func(t *testing.T) {
-					m := &mortal{steps: steps, done: done}
-					test(t, d, m)
-					died = m.died
-				})
-			}
-			if steps < 3 {
-				t.Errorf("there were only %d steps", steps)
-			}
-		}
 	}
 }
 
@@ -181,14 +82,14 @@ func wantAlone(t *testing.T, path string, names ...string) {
 }
 
 func TestPublishAfterDeath(t *testing.T) {
-	deaths(t, func(t *testing.T, d disk, m *mortal) {
+	deaths(t, func(t *testing.T, m *mortal) {
 		path, parts := staged(t)
-		first, err := adoptOutput("job-1", at(path), m.disk(d))
+		first, err := AdoptOutput("job-1", at(path))
 		must(t, err)
-		if err := first.Publish(parts); err != nil && !errors.Is(err, errDied) {
+		if err := m.publish(first, parts); err != nil && !errors.Is(err, errDied) {
 			t.Fatalf("published with %v", err)
 		}
-		second, err := adoptOutput("job-1", at(path), d)
+		second, err := AdoptOutput("job-1", at(path))
 		must(t, err)
 		must(t, second.Publish(parts))
 		wantParts(t, kinds[0], path, "zero", "one")
@@ -201,12 +102,12 @@ func TestPublishAfterDeath(t *testing.T) {
 
 // An output is complete or absent after its publishing was interrupted and aborted.
 func TestAbortAfterDeathInPublish(t *testing.T) {
-	deaths(t, func(t *testing.T, d disk, m *mortal) {
+	deaths(t, func(t *testing.T, m *mortal) {
 		path, parts := staged(t)
-		first, err := adoptOutput("job-1", at(path), m.disk(d))
+		first, err := AdoptOutput("job-1", at(path))
 		must(t, err)
-		first.Publish(parts)
-		second, err := adoptOutput("job-1", at(path), d)
+		m.publish(first, parts)
+		second, err := AdoptOutput("job-1", at(path))
 		must(t, err)
 		must(t, second.Abort())
 		if _, err := os.Lstat(path); err == nil {
@@ -219,14 +120,14 @@ func TestAbortAfterDeathInPublish(t *testing.T) {
 }
 
 func TestAbortAfterDeath(t *testing.T) {
-	deaths(t, func(t *testing.T, d disk, m *mortal) {
+	deaths(t, func(t *testing.T, m *mortal) {
 		path, _ := staged(t)
-		first, err := adoptOutput("job-1", at(path), m.disk(d))
+		first, err := AdoptOutput("job-1", at(path))
 		must(t, err)
-		if err := first.Abort(); (err == nil) == m.died {
+		if err := m.run(first.Abort); (err == nil) == m.died {
 			t.Errorf("died %t: %v", m.died, err)
 		}
-		second, err := adoptOutput("job-1", at(path), d)
+		second, err := AdoptOutput("job-1", at(path))
 		must(t, err)
 		must(t, second.Abort())
 		wantAlone(t, path)
@@ -237,9 +138,10 @@ func TestAbortAfterDeath(t *testing.T) {
 }
 
 func TestStageAfterDeath(t *testing.T) {
-	deaths(t, func(t *testing.T, d disk, m *mortal) {
+	deaths(t, func(t *testing.T, m *mortal) {
 		path := filepath.Join(t.TempDir(), "above", "out")
-		if err := stage("job-1", at(path), m.disk(d)); err != nil && !errors.Is(err, errDied) {
+		err := m.run(func() error { return Stage("job-1", at(path)) })
+		if err != nil && !errors.Is(err, errDied) {
 			t.Fatalf("staged with %v", err)
 		}
 		must(t, Stage("job-1", at(path)))
@@ -251,9 +153,9 @@ func TestStageAfterDeath(t *testing.T) {
 }
 
 func TestAbortAfterDeathInStage(t *testing.T) {
-	deaths(t, func(t *testing.T, d disk, m *mortal) {
+	deaths(t, func(t *testing.T, m *mortal) {
 		path := filepath.Join(t.TempDir(), "above", "out")
-		stage("job-1", at(path), m.disk(d))
+		m.run(func() error { return Stage("job-1", at(path)) })
 		o, err := AdoptOutput("job-1", at(path))
 		must(t, err)
 		must(t, o.Abort())
@@ -267,8 +169,9 @@ func TestAbortAfterDeathInStage(t *testing.T) {
 // Masters that publish the same parts at the same time all succeed. Every observer sees either no output or a complete
 // one.
 func TestPublishInParallel(t *testing.T) {
-	for name, d := range disks {
+	for name, fsys := range fileSystems {
 		t.Run(name, func(t *testing.T) {
+			use(t, fsys)
 			for range 15 {
 				path, parts := staged(t)
 				var wg sync.WaitGroup
@@ -277,11 +180,12 @@ func TestPublishInParallel(t *testing.T) {
 				for range 4 {
 					wg.Go(func() {
 						defer left.Add(-1)
-						o, err := adoptOutput("job-1", at(path), d)
+						o, err := AdoptOutput("job-1", at(path))
 						if err == nil {
 							err = o.Publish(parts)
 						}
-						if _, late := o.holds(newManifest("job-1", partNames{suffix: ".txt"}, parts, nil)); err != nil || late != nil {
+						own := newManifest("job-1", partNames{suffix: ".txt"}, parts, nil)
+						if _, late := o.(*adoptedOutput).holds(own); err != nil || late != nil {
 							t.Errorf("published with %v", err)
 						}
 					})
@@ -393,10 +297,10 @@ func TestStagingIsNotSwept(t *testing.T) {
 // If an abort was interrupted and never repeated, the next output with the same name removes what remains.
 func TestDeadStagingIsSwept(t *testing.T) {
 	path, _ := staged(t)
-	m := &mortal{steps: 2}
-	o, err := adoptOutput("job-1", at(path), m.disk(systemDisk))
+	m := &mortal{fsys: vfs.OS{}, steps: 2}
+	o, err := AdoptOutput("job-1", at(path))
 	must(t, err)
-	if err := o.Abort(); !errors.Is(err, errDied) {
+	if err := m.run(o.Abort); !errors.Is(err, errDied) {
 		t.Fatal(err)
 	}
 	wantAlone(t, path, ".out.fletch-.cluster", ".out.fletch-job-1.dead")
@@ -444,9 +348,8 @@ func TestSharedOutputOutOfReach(t *testing.T) {
 
 	must(t, Stage("job-1", at(filepath.Join(dir, "out"))))
 	for _, refusal := range []unix.Errno{unix.EROFS, unix.EACCES, unix.ESTALE} {
-		d := systemDisk
-		d.create = func(path string) (PartFile, error) { return nil, &os.PathError{Op: "open", Path: path, Err: refusal} }
-		o, err := joinOutput("job-1", at(filepath.Join(dir, "out")), d)
+		use(t, failing(vfs.OS{}, opCreate, refusal))
+		o, err := JoinOutput("job-1", at(filepath.Join(dir, "out")))
 		must(t, err)
 		_, err = o.Create("a", 0)
 		wantElsewhere(err, fault.Retryable, refusal.Error())
@@ -481,17 +384,17 @@ func TestJoinedPartIsDurableWithItsName(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "out")
 	must(t, Stage("job-1", at(path)))
 	broken := errors.New("broken disk")
-	d := systemDisk
 	var synced []string
-	d.syncDir = func(path string) error { synced = append(synced, path); return broken }
-	o, err := joinOutput("job-1", at(path), d)
+	use(t, hook(vfs.OS{}, opSyncDir, func(c call) error { synced = append(synced, c.path); return broken }))
+	o, err := JoinOutput("job-1", at(path))
 	must(t, err)
 	w, err := o.Create("a", 0)
 	must(t, err)
 	if _, err := w.Commit(); !errors.Is(err, broken) {
 		t.Errorf("committed with %v", err)
 	}
-	if !slices.Equal(synced, []string{o.staging.dir}) || exists(filepath.Join(o.staging.dir, "a.00000")) {
+	dir := StagingDirectory("job-1", path)
+	if !slices.Equal(synced, []string{dir}) || exists(filepath.Join(dir, "a.00000")) {
 		t.Errorf("synced %v", synced)
 	}
 }
@@ -504,14 +407,14 @@ func TestPublishChecksWhatItFinds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			path, parts := staged(t)
-			m := &mortal{steps: 4} // mkdir, no link, a rename, no link
-			o, err := adoptOutput("job-1", at(path), m.disk(linkless()))
+			use(t, linkless)
+			m := &mortal{fsys: linkless, steps: 5} // mkdir, no link, a refused rename, a rename, no link
+			o, err := AdoptOutput("job-1", at(path))
 			must(t, err)
-			if err := o.Publish(parts); !errors.Is(err, errDied) {
+			if err := m.publish(o, parts); !errors.Is(err, errDied) {
 				t.Fatal(err)
 			}
-			must(t, spoil(filepath.Join(o.staging.dir, publishName, "part-00000.txt")))
-			o.disk = linkless()
+			must(t, spoil(filepath.Join(StagingDirectory("job-1", path), publishName, "part-00000.txt")))
 			faulttest.Want(t, o.Publish(parts), fault.Permanent, "part a.00000 was committed with 4 and")
 			wantNothing(t, kinds[0], path)
 		})
@@ -519,11 +422,11 @@ func TestPublishChecksWhatItFinds(t *testing.T) {
 }
 
 func TestPublishReplacesNoPart(t *testing.T) {
-	for name, d := range disks {
+	for name, fsys := range fileSystems {
 		t.Run(name, func(t *testing.T) {
 			path, parts := staged(t)
-			d.syncDir = func(string) error { return errDied }
-			o, err := adoptOutput("job-1", at(path), d)
+			use(t, failing(fsys, opSyncDir, errDied))
+			o, err := AdoptOutput("job-1", at(path))
 			must(t, err)
 			if err := o.Publish(parts); !errors.Is(err, errDied) {
 				t.Fatal(err)

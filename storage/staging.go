@@ -41,18 +41,17 @@ type staging struct {
 	lock    *lockedDir // nil unless this process holds it
 	partial string     // the path while it is being made, without the digits, which differ for each process
 	dead    string     // the path while it is being removed
-	disk    disk
 }
 
-func processStaging(path, job string, d disk) *staging {
+func processStaging(path, job string) *staging {
 	parent, prefix := stagingOf(path)
 	dir := filepath.Join(parent, prefix+job)
-	return &staging{job: job, dir: dir, partial: dir + ".new-", dead: dir + deadSuffix, disk: d}
+	return &staging{job: job, dir: dir, partial: dir + ".new-", dead: dir + deadSuffix}
 }
 
-func reservationOf(path, job string, d disk) *staging {
+func reservationOf(path, job string) *staging {
 	parent, prefix := stagingOf(path)
-	r := processStaging(path, job, d)
+	r := processStaging(path, job)
 	r.outer = filepath.Join(parent, prefix+".cluster")
 	r.dir = filepath.Join(r.outer, job)
 	return r
@@ -80,12 +79,12 @@ func (s *staging) make(path string, fill func(dir string) error) error {
 			err = fill(filepath.Join(partial, s.job))
 		}
 		if err == nil {
-			err = s.disk.rename(partial, s.outer)
+			err = vfs.Rename(partial, s.outer, vfs.Replace)
 		}
 		if err == nil {
 			return nil
 		}
-		if left := s.disk.remove(partial); left != nil {
+		if left := vfs.RemoveAll(partial); left != nil {
 			return errors.Join(err, left)
 		}
 		if holder := s.holder(); holder != "" && holder != s.job {
@@ -107,13 +106,13 @@ func (s *staging) remove() error {
 	if s.lock != nil {
 		return s.lock.remove()
 	}
-	if err := s.disk.remove(s.dead); err != nil {
+	if err := vfs.RemoveAll(s.dead); err != nil {
 		return err
 	}
-	if err := s.disk.rename(s.dir, s.dead); err != nil && !isMissing(err) {
+	if err := vfs.Rename(s.dir, s.dead, vfs.Replace); err != nil && !isMissing(err) {
 		return err
 	}
-	if err := errors.Join(s.disk.remove(s.dead), s.removePartial()); err != nil {
+	if err := errors.Join(vfs.RemoveAll(s.dead), s.removePartial()); err != nil {
 		return err
 	}
 	if s.outer == "" {
@@ -148,7 +147,7 @@ func (s *staging) removePartial() error {
 	}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), prefix) {
-			err = errors.Join(err, s.disk.remove(filepath.Join(parent, e.Name())))
+			err = errors.Join(err, vfs.RemoveAll(filepath.Join(parent, e.Name())))
 		}
 	}
 	return err
@@ -209,7 +208,7 @@ func (e *ReservedError) Error() string {
 func (*ReservedError) Is(target error) bool { return target == fs.ErrExist }
 
 func reservedError(path, holder string) error {
-	r := reservationOf(path, holder, systemDisk)
+	r := reservationOf(path, holder)
 	err := &ReservedError{Holder: holder, Output: path}
 	if !r.has(leaseName) && !r.has(expiredName) {
 		err.Remove, err.Pinned = r.outer, r.has(keptName)

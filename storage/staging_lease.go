@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/durable"
 	"fletch/internal/lease"
 	"fletch/internal/vfs"
 )
@@ -24,16 +25,16 @@ const (
 )
 
 // writeLease puts a lease into a new staging directory. That of a cluster is synced, because no lock tells of its end after a crash.
-func writeLease(dir string, l lease.Lease, d disk) error {
+func writeLease(dir string, l lease.Lease) error {
 	if l.Term <= 0 {
 		return nil
 	}
-	f, err := d.create(filepath.Join(dir, leaseName))
+	f, err := createFile(filepath.Join(dir, leaseName))
 	if err != nil {
 		return err
 	}
 	if err = json.NewEncoder(f).Encode(l); err == nil && l.Process == "" {
-		err = errors.Join(f.Sync(), d.syncDir(dir))
+		err = errors.Join(f.Sync(), durable.SyncDir(dir))
 	}
 	return errors.Join(err, f.Close())
 }
@@ -70,11 +71,11 @@ func (s *staging) renew() error {
 func (s *staging) keep(pin bool) error {
 	kept, err := filepath.Join(s.dir, keptName), os.ErrNotExist
 	if pin {
-		err = s.disk.rename(filepath.Join(s.dir, leaseName), kept)
+		err = vfs.Rename(filepath.Join(s.dir, leaseName), kept, vfs.Replace)
 	}
 	if isMissing(err) && !s.has(expiredName) { // no lease has become the mark
 		var f PartFile
-		if f, err = s.disk.create(kept); err == nil {
+		if f, err = createFile(kept); err == nil {
 			err = f.Close()
 		} else if errors.Is(err, os.ErrExist) {
 			err = nil
@@ -88,7 +89,7 @@ func (s *staging) keep(pin bool) error {
 	} else if err != nil || !pin {
 		return err
 	}
-	return s.disk.remove(filepath.Join(s.dir, lockName))
+	return vfs.RemoveAll(filepath.Join(s.dir, lockName))
 }
 
 // Holder implements leasedPlace. A takeover that has not finished leaves a lease that nobody renews.
@@ -104,7 +105,8 @@ func (s *staging) Holder(context.Context) (job string, l lease.Lease, _ error) {
 
 // Evict implements leasedPlace.
 func (s *staging) Evict(string) error {
-	if err := s.disk.rename(filepath.Join(s.dir, leaseName), filepath.Join(s.dir, expiredName)); !s.has(expiredName) {
+	err := vfs.Rename(filepath.Join(s.dir, leaseName), filepath.Join(s.dir, expiredName), vfs.Replace)
+	if !s.has(expiredName) {
 		if isMissing(err) {
 			return nil
 		}
@@ -117,22 +119,22 @@ func (s *staging) Evict(string) error {
 type reservedPath string
 
 // staging returns the present reservation. Its job is empty if there is none, and a placeholder if this process can't read it.
-func (p reservedPath) staging(d disk) *staging {
+func (p reservedPath) staging() *staging {
 	job := ""
-	if entries, err := vfs.ReadDir(reservationOf(string(p), "", d).outer); len(entries) > 0 {
+	if entries, err := vfs.ReadDir(reservationOf(string(p), "").outer); len(entries) > 0 {
 		job = entries[0].Name()
 	} else if err != nil && !isMissing(err) {
 		job = "another user's"
 	}
-	return reservationOf(string(p), job, d)
+	return reservationOf(string(p), job)
 }
 
 func (p reservedPath) Holder(ctx context.Context) (string, lease.Lease, error) {
-	return p.staging(systemDisk).Holder(ctx)
+	return p.staging().Holder(ctx)
 }
 
 func (p reservedPath) Evict(job string) error {
-	return reservationOf(string(p), job, systemDisk).Evict(job)
+	return reservationOf(string(p), job).Evict(job)
 }
 
 // Renew implements Leased.
@@ -147,7 +149,7 @@ func (o *dirOutput) Renew(context.Context) error {
 func (o *dirOutput) Keep(pin bool) error {
 	err := o.staging.keep(pin)
 	if err == nil {
-		err = errors.Join(o.staging.release(pin), syncUp(o.staging.dir, o.synced, o.disk))
+		err = errors.Join(o.staging.release(pin), syncUp(o.staging.dir, o.synced))
 	}
 	if err != nil {
 		return fmt.Errorf("output %s: keep what is staged: %w", o.path, err)

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 
 	"fletch/engine/plan"
+	"fletch/internal/vfs"
 )
 
 // TestStalePublisher stalls a publisher at each of its steps on a disk. Meanwhile another process aborts or publishes the job, and the next
@@ -34,41 +35,41 @@ func TestStalePublisher(t *testing.T) {
 
 // stallPublisher returns false if the publisher has fewer steps.
 func stallPublisher(t *testing.T, loc, next plan.Location, abort bool, steps int) (stalled bool) {
-	fast := systemDisk
-	fast.syncDir, fast.listed = func(string) error { return nil }, func() {}
+	fast := withoutSyncs(vfs.OS{})
+	use(t, fast)
 	// A job writes its name into its part and into the quarantine.
-	begin := func(job string, loc plan.Location) func(disk) error {
-		must(t, stage(job, loc, fast))
-		o, err := joinOutput(job, loc, fast)
+	begin := func(job string, loc plan.Location) func() error {
+		must(t, Stage(job, loc))
+		o, err := JoinOutput(job, loc)
 		must(t, err)
 		part, quarantine := writePart(t, o, "a", 0, job), writePart(t, o, "q", 0, job)
-		return func(d disk) error {
-			o, err := adoptOutput(job, loc, d)
+		return func() error {
+			o, err := AdoptOutput(job, loc)
 			must(t, err)
 			return o.Publish([]plan.Part{part}, quarantine)
 		}
 	}
 	if loc.Mode != plan.Create {
-		must(t, begin("job-0", at(loc.Path))(fast))
+		must(t, begin("job-0", at(loc.Path))())
 	}
 	publish := begin("job-1", loc)
 	var want []string
 	var published bool
-	m := &mortal{steps: steps, stall: func() {
+	m := &mortal{fsys: fast, steps: steps, stall: func() {
 		if stalled = true; abort {
-			o, err := adoptOutput("job-1", loc, fast)
+			o, err := AdoptOutput("job-1", loc)
 			must(t, errors.Join(err, o.Abort()))
 		} else {
-			must(t, publish(fast))
+			must(t, publish())
 		}
 		want, _ = readDir(t, loc.Path)
 		if published = slices.Contains(want, "job-1"); next.Mode == plan.Replace {
 			want = nil
 		}
 		want = append(want, "job-2")
-		must(t, begin("job-2", next)(fast))
+		must(t, begin("job-2", next)())
 	}}
-	err := publish(m.disk(fast))
+	err := m.run(publish)
 	if !stalled {
 		return false
 	}

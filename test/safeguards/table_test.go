@@ -161,36 +161,36 @@ var table = []file{
 		{"results of other types", `case «p.types != s.types»:`, "false", "TestRefusesOtherSegments"},
 	}},
 	{"storage/shared.go", []safeguard{
-		{"fsync of a part's name", `return «f.disk.syncDir(filepath.Dir(f.Name()))»`, "nil", "TestOutputIsSyncedStepByStep"},
-		{"fsync of a reservation", `if err := «syncUp(r.outer, synced, d)»; err != nil {`, "nil", "TestOutputIsSyncedStepByStep"},
+		{"fsync of a part's name", `return «durable.SyncDir(filepath.Dir(f.Name()))»`, "nil", "TestOutputIsSyncedStepByStep"},
+		{"fsync of a reservation", `if err := «syncUp(r.outer, synced)»; err != nil {`, "nil", "TestOutputIsSyncedStepByStep"},
 	}},
 	{"storage/disk.go", []safeguard{
-		{"an output that appeared", `err := «durable.RenameNoReplace(from, to)»`, "unix.Rename(from, to)",
+		{"an output that appeared", `err := «vfs.Rename(from, to, vfs.NoReplace)»`, "vfs.Rename(from, to, vfs.Replace)",
 			"TestOutput/directory_replaces_nothing_that_appeared"},
-		{"a part that is there, where renames replace", `if _, err := os.Lstat(to); «err == nil» {`, "false", "TestPublishReplacesNoPart/no_hard_links"},
+		{"a part that is there, where renames replace", `if _, err := vfs.Lstat(to); «err == nil» {`, "false", "TestPublishReplacesNoPart/no_hard_links"},
 	}},
 	{"storage/output_dir.go", []safeguard{
 		{"fsync of the manifest", `err = «f.Sync()»`, "nil", "TestOutputIsSyncedStepByStep"},
-		{"fsync of an output before it appears", `return «o.disk.syncDir(ready)»`, "nil", "TestOutputIsSyncedStepByStep"},
-		{"fsync of an output's name", `if err := «syncUp(filepath.Dir(o.path), o.synced, o.disk)»; err != nil {`, "nil", "TestOutputIsSyncedStepByStep"},
+		{"fsync of an output before it appears", `return «durable.SyncDir(ready)»`, "nil", "TestOutputIsSyncedStepByStep"},
+		{"fsync of an output's name", `if err := «syncUp(filepath.Dir(o.path), o.synced)»; err != nil {`, "nil", "TestOutputIsSyncedStepByStep"},
 		{"readers that still list what was replaced", `err == nil && «len(swaps) > 0» {`, "false", "TestReaderFinishesItsList"},
 		{"another job's output", `return «bytes.Equal(m.Encode(), own.Encode())», err`, "true", "TestOutput/directory_lets_one_of_two_jobs_win"},
-		{"an output that a cluster's job has reserved", `if holder := reservationOf(path, jobID, d).holder(); «holder != ""» {`, "false", "TestStageReserves"},
+		{"an output that a cluster's job has reserved", `if holder := reservationOf(path, jobID).holder(); «holder != ""» {`, "false", "TestStageReserves"},
 	}},
 	{"storage/output_swap.go", []safeguard{
 		{"another output than when the job began", `if err == nil && «is != string(was)» {`, "false", "TestReplacesWhatWasThere/another_output"},
 		{"parts that another process has added", `o.loc.Mode == plan.Append && «o.isIn(m)» {`, "false", "TestAppendAfterAnotherMaster"},
 		{"parts of another format", `if err = «checkCompatible(path, loc)»; err == nil {`, "nil", "TestAppendOtherParts"},
-		{"a file system that can't exchange directories", `err = «probeSwap(staging, path, loc.Mode, d)»`, "nil", "TestSwapOnSimpleFileSystem"},
+		{"a file system that can't exchange directories", `err = «probeSwap(staging, path, loc.Mode)»`, "nil", "TestSwapOnSimpleFileSystem"},
 	}},
 	{"storage/output_lock.go", []safeguard{
 		{"a job that stalls with the lock", `if «len(rivals) == 0» && `, "true", "TestStalledJobKeepsTheLock"},
-		{"a job that has gone on while another one had the lock", `«!flock.Bypassed(previous)»`, "true", "TestLockHolderNoticesABypass"},
+		{"a job that has gone on while another one had the lock", `«!previous.Marked()»`, "true", "TestLockHolderNoticesABypass"},
 		{"a frozen publisher of the same job", `if «swapped || dir == ready» {`, "true", "TestFrozenPublisherIsFenced"},
 	}},
 	{"storage/staging_lease.go", []safeguard{
 		{"keeping what is being taken over", `if isMissing(err) && «!s.has(expiredName)» {`, "true", "TestKeepOrEvict"},
-		{"a sweep of what is pinned", `return «s.disk.remove(filepath.Join(s.dir, lockName))»`, "nil", "TestKeptByADeadProcess"},
+		{"a sweep of what is pinned", `return «vfs.RemoveAll(filepath.Join(s.dir, lockName))»`, "nil", "TestKeptByADeadProcess"},
 	}},
 	{"storage/object/abort.go", []safeguard{
 		{"a takeover of what is pinned", `if «holder.Pinned && o.evicts» {`, "false", "TestInterleavings/keeper,evictor"},
@@ -198,14 +198,14 @@ var table = []file{
 	{"storage/object/lease.go", []safeguard{
 		{"a renewal after the end of its job", `return o.wrap(«o.client.Delete(ctx, key)»)`, "nil", "TestInterleavings/publisher,renewer,clean-up"},
 	}},
-	{"internal/flock/flock.go", []safeguard{
+	{"internal/vfs/os_file.go", []safeguard{
 		{"a job that has gone on without the lock", `«mark.Type == unix.F_RDLCK»`, "false", "storage.TestAppendBypassesAScriptsLock"},
 	}},
 	{"storage/internal/consumed/change.go", []safeguard{
 		{"a list that another job has changed", `case «BaseOf(m) != c.Base» || `, "false", "storage.TestConsumeLosesTheRename"},
 	}},
 	{"storage/output_late_files.go", []safeguard{
-		{"files that others add meanwhile", `err := errors.Join(«o.linkLateFiles(old)», o.disk.syncDir(o.path))`, "nil", "TestAppendKeepsWhatOthersAdd"},
+		{"files that others add meanwhile", `err := errors.Join(«o.linkLateFiles(old)», durable.SyncDir(o.path))`, "nil", "TestAppendKeepsWhatOthersAdd"},
 		{"files of an output that was replaced since", `«m.Job != o.jobID» && `, "false", "TestResumedAppendRestoresNothing/replaced"},
 	}},
 	{"storage/directory_parts.go", []safeguard{
@@ -214,8 +214,8 @@ var table = []file{
 		{"a directory outside of the output", `if !nameForm.MatchString(p.Part.Name) || «!filepath.IsLocal(p.Directory)» {`, "false", "TestDirectoriesAreChecked"},
 	}},
 	{"storage/previous.go", []safeguard{
-		{"the root of a file system", `return err == nil && «stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0»`, "false", "TestSwapRefuses"},
-		{"a directory that no job has written", `if _, err := os.Lstat(filepath.Join(path, manifestName)); «mode == plan.Replace && isMissing(err)» {`, "false", "TestSwapRefuses"},
+		{"the root of a file system", `if «vfs.IsMountPoint(path)» {`, "false", "TestSwapRefuses"},
+		{"a directory that no job has written", `if _, err := vfs.Lstat(filepath.Join(path, manifestName)); «mode == plan.Replace && isMissing(err)» {`, "false", "TestSwapRefuses"},
 		{"a file that no job has written", `case !e.Type().IsRegular(), «mode == plan.Replace && !manifest.IsWritten(e.Name())»:`, "false",
 			"TestSwapRefuses TestReplacesWhatWasThere/a_strange_file"},
 	}},
@@ -247,11 +247,11 @@ var table = []file{
 	{"storage/output_place.go", []safeguard{
 		{"a part of another length", `if «found.Size() != p.Bytes» {`, "false", "TestOutput/directory_refuses_wrong_parts"},
 		{"a damaged part", `if «n != p.Bytes || sum.Sum32() != p.CRC32C» {`, "false", "TestPublishChecksWhatItFinds"},
-		{"another attempt's part", `case «os.SameFile(part, there)»:`, "true", "TestPublishReplacesNoPart"},
+		{"another attempt's part", `case «vfs.SameFile(part, there)»:`, "true", "TestPublishReplacesNoPart"},
 	}},
 	{"storage/locked_dir.go", []safeguard{
-		{"a living owner's directory", `if locked, err := flock.Try(lock); «!locked» {`, "false", "TestOutputSweepsTheDead"},
-		{"a directory that was half removed", `if «os.Rename(o.dir, dead) != nil» {`, "true", "TestHalfRemoved"},
+		{"a living owner's directory", `if locked, err := lock.TryLock(); «!locked» {`, "false", "TestOutputSweepsTheDead"},
+		{"a directory that was half removed", `if «vfs.Rename(o.dir, dead, vfs.Replace) != nil» {`, "true", "TestHalfRemoved"},
 	}},
 	{"internal/durable/durable.go", []safeguard{
 		{"a damaged identity, term or vote", `if «sum != checksumLine(text)» {`, "false",
