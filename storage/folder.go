@@ -258,6 +258,8 @@ func (f localFolder) explain(err error) error {
 		return fault.OfMachine(permanentf("the job may not read and write %s: grant the permission, or name another directory: %w", f, err))
 	case errors.Is(err, unix.ENOTDIR), errors.Is(err, fs.ErrExist), errors.Is(err, unix.ENAMETOOLONG):
 		return permanentf("%s can't be a directory: name another one: %w", f, err)
+	case errors.Is(err, unix.EISDIR):
+		return permanentf("%s has a directory in the place of a file: remove that directory: %w", f, err)
 	}
 	return ofMachine(fmt.Errorf("use the directory %s: %w", f, err))
 }
