@@ -46,7 +46,8 @@ func WriteFile(path string, content []byte, perm fs.FileMode) error {
 
 // ReadDir is like os.ReadDir.
 func ReadDir(path string) ([]fs.DirEntry, error) {
-	dir, err := OpenFile(path, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	// Without O_NONBLOCK, package os spends four system calls on setting and clearing that flag.
+	dir, err := OpenFile(path, os.O_RDONLY|syscall.O_DIRECTORY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return nil, err
 	}

@@ -61,7 +61,9 @@ func (OS) Link(from, to string) error { return os.Link(from, to) }
 // Rename implements FS.
 func (OS) Rename(from, to string, mode RenameMode) error {
 	err := rename(from, to, mode)
-	for errors.Is(err, unix.EINTR) { // FUSE and SMB return it for the signals of Go's runtime
+	// FUSE and SMB return EINTR for the signals of Go's runtime, perhaps after the server has renamed. A second
+	// exchange would undo the first one, and a second NoReplace could mistake its own file for another process's.
+	for mode == Replace && errors.Is(err, unix.EINTR) {
 		err = rename(from, to, mode)
 	}
 	switch {
@@ -108,7 +110,10 @@ func (OS) CopyPermissions(from, to string) error {
 		return &os.PathError{Op: "stat", Path: from, Err: err}
 	}
 	if unix.Chown(to, int(stat.Uid), int(stat.Gid)) != nil {
-		if err := os.Chown(to, -1, int(stat.Gid)); err != nil {
+		switch err := os.Chown(to, -1, int(stat.Gid)); {
+		case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR):
+			return err
+		case err != nil:
 			return fmt.Errorf("%w: %w", ErrGroup, err)
 		}
 	}
