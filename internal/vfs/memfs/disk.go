@@ -1,18 +1,19 @@
 // Package memfs is a file system in memory that loses unsynced writes when its machine crashes. It is for tests.
 //
 // A Disk has the files, and each Process is a vfs.FS with its own open files and locks. All paths are absolute. There
-// are no symbolic links, mount points or permissions.
+// are no symbolic links, mount points or permissions, and "." and ".." are resolved lexically.
 //
 // Durability follows POSIX, which promises less than most real file systems give:
 //
 //  1. Syncing a file makes its content durable, but not its name.
 //  2. Syncing a directory makes the changes to its names durable, but not its own name.
 //  3. A crash keeps or loses a rename as a whole, and never keeps a change without the earlier ones that it relies on.
+//     These are the changes to the same names, those that emptied a directory that it removes, and, if it moves a
+//     directory, the moves of the directories above the new name.
 package memfs
 
 import (
 	"maps"
-	"slices"
 	"sync"
 	"time"
 )
@@ -22,8 +23,8 @@ type Disk struct {
 	now func() time.Time
 
 	mu       sync.Mutex
-	nodes    []*node  // by inode number; the root is the first
-	unsynced []change // in the order in which they were made
+	nodes    []*node   // by inode number; the root is the first
+	unsynced []pending // in the order in which they were made
 	open     map[*file]bool
 }
 
@@ -37,15 +38,6 @@ type node struct {
 }
 
 func (n *node) isDir() bool { return n.entries != nil }
-
-// entry is a name in a directory, which may be free.
-type entry struct {
-	dir  *node
-	name string
-}
-
-// change sets some entries atomically. A nil node frees the name.
-type change map[entry]*node
 
 // New returns an empty disk whose files get their times from now.
 func New(now func() time.Time) *Disk {
@@ -64,55 +56,6 @@ func (d *Disk) newDir() *node {
 	n := d.newFile()
 	n.entries, n.durable = map[string]*node{}, map[string]*node{}
 	return n
-}
-
-// apply makes a change visible, but not durable.
-func (d *Disk) apply(c change) {
-	for e, n := range c {
-		set(e.dir.entries, e.name, n)
-		if n != nil {
-			n.changed = d.now()
-		}
-	}
-	d.unsynced = append(d.unsynced, c)
-}
-
-func set(entries map[string]*node, name string, n *node) {
-	if n == nil {
-		delete(entries, name)
-	} else {
-		entries[name] = n
-	}
-}
-
-// syncDir makes the changes to a directory durable. If one is a rename from or to another directory, that includes
-// the earlier changes to the other name.
-func (d *Disk) syncDir(dir *node) {
-	var due, rest []change
-	needed := map[entry]bool{}
-	for _, c := range slices.Backward(d.unsynced) {
-		entries := slices.Collect(maps.Keys(c))
-		if !slices.ContainsFunc(entries, func(e entry) bool { return e.dir == dir || needed[e] }) {
-			rest = append(rest, c)
-			continue
-		}
-		due = append(due, c)
-		for _, e := range entries {
-			needed[e] = true
-		}
-	}
-	slices.Reverse(due)
-	slices.Reverse(rest)
-	persist(due)
-	d.unsynced = rest
-}
-
-func persist(changes []change) {
-	for _, c := range changes {
-		for e, n := range c {
-			set(e.dir.durable, e.name, n)
-		}
-	}
 }
 
 // Flush makes everything durable, as the kernel does after some seconds.

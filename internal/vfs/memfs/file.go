@@ -1,7 +1,6 @@
 package memfs
 
 import (
-	"bytes"
 	"errors"
 	"io"
 	"io/fs"
@@ -26,6 +25,7 @@ type file struct {
 	locked, marked bool
 }
 
+func (f *file) readable() bool { return f.flag&os.O_WRONLY == 0 }
 func (f *file) writable() bool { return f.flag&(os.O_WRONLY|os.O_RDWR) != 0 }
 
 func (f *file) open() error {
@@ -38,7 +38,7 @@ func (f *file) open() error {
 	switch {
 	case err != nil:
 		return err
-	case n.isDir() && (f.writable() || creates):
+	case n.isDir() && (f.writable() || f.flag&(os.O_CREATE|os.O_TRUNC) != 0):
 		return syscall.EISDIR
 	case !n.isDir() && f.flag&syscall.O_DIRECTORY != 0:
 		return syscall.ENOTDIR
@@ -63,35 +63,54 @@ func (f *file) Name() string { return f.path }
 func (f *file) StablePath() string { return byInode + strconv.Itoa(f.node.inode) }
 
 func (f *file) Read(p []byte) (int, error) {
-	n, err := f.ReadAt(p, int64(f.offset))
-	if f.offset += n; n > 0 {
-		return n, nil
+	n, err := f.read(p, &f.offset)
+	if err == nil && n == 0 && len(p) > 0 {
+		return 0, io.EOF
 	}
-	return 0, err
+	return n, err
 }
 
 func (f *file) ReadAt(p []byte, offset int64) (int, error) {
-	var content []byte
+	n, err := f.read(p, new(int(offset)))
+	if err == nil && n < len(p) {
+		return n, io.EOF
+	}
+	return n, err
+}
+
+// read advances the offset.
+func (f *file) read(p []byte, offset *int) (n int, _ error) {
 	err := f.call("read", false, func() error {
 		switch {
-		case f.flag&os.O_WRONLY != 0:
+		case *offset < 0:
+			return syscall.EINVAL
+		case len(p) == 0:
+		case !f.readable():
 			return syscall.EBADF
 		case f.node.isDir():
 			return syscall.EISDIR
+		case *offset < len(f.node.content):
+			n = copy(p, f.node.content[*offset:])
+			*offset += n
 		}
-		content = f.node.content
 		return nil
 	})
-	if err != nil || len(p) == 0 {
+	if err != nil {
 		return 0, err
 	}
-	return bytes.NewReader(content).ReadAt(p, offset)
+	return n, nil
 }
 
 func (f *file) Write(p []byte) (int, error) {
 	err := f.call("write", true, func() error {
 		if !f.writable() {
 			return syscall.EBADF
+		}
+		if len(p) == 0 {
+			return nil
+		}
+		if f.flag&os.O_APPEND != 0 {
+			f.offset = len(f.node.content)
 		}
 		n, now := f.node, f.process.disk.now()
 		next := make([]byte, max(len(n.content), f.offset+len(p)))
@@ -149,7 +168,7 @@ func (f *file) ReadDir(limit int) (entries []fs.DirEntry, err error) {
 		}
 		for _, name := range slices.Sorted(maps.Keys(f.node.entries)) {
 			if name > f.lastName && (limit <= 0 || len(entries) < limit) {
-				entries, f.lastName = append(entries, fs.FileInfoToDirEntry(f.node.entries[name].info(name))), name
+				entries, f.lastName = append(entries, dirEntry{f, name, f.node.entries[name].isDir()}), name
 			}
 		}
 		return nil
@@ -174,7 +193,7 @@ func (f *file) TryLock() (locked bool, err error) {
 		f.locked = locked
 		return nil
 	})
-	return locked, err
+	return locked && err == nil, err
 }
 
 func (f *file) Unlock() error {
@@ -186,7 +205,7 @@ func (f *file) Unlock() error {
 
 func (f *file) Mark() {
 	f.call("mark", false, func() error { //nolint:errcheck // vfs.File has no error for it
-		f.marked = true
+		f.marked = f.readable() // a mark is a read lock
 		return nil
 	})
 }

@@ -2,6 +2,7 @@ package memfs
 
 import (
 	"io/fs"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -28,4 +29,26 @@ func (i *info) Mode() fs.FileMode {
 
 func (i *info) Sys() any {
 	return &syscall.Stat_t{Ino: uint64(i.node.inode), Ctim: syscall.NsecToTimespec(i.node.changed.UnixNano())}
+}
+
+// dirEntry implements fs.DirEntry.
+type dirEntry struct {
+	parent *file
+	name   string
+	isDir  bool
+}
+
+func (e dirEntry) Name() string { return e.name }
+func (e dirEntry) IsDir() bool  { return e.isDir }
+
+func (e dirEntry) Type() fs.FileMode {
+	if e.isDir {
+		return fs.ModeDir
+	}
+	return 0
+}
+
+// Info describes what has the entry's path now, as in package os.
+func (e dirEntry) Info() (fs.FileInfo, error) {
+	return e.parent.process.Lstat(strings.TrimSuffix(e.parent.path, "/") + "/" + e.name)
 }

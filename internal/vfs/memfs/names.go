@@ -11,9 +11,15 @@ import (
 
 // add gives a node another name, which must be free.
 func (d *Disk) add(path string, n *node) error {
+	if path == "/" {
+		return syscall.EEXIST
+	}
 	e, there, err := d.locate(path)
 	if err != nil || there != nil {
 		return cmp.Or[error](err, syscall.EEXIST)
+	}
+	if e.dir.removed {
+		return syscall.ENOENT
 	}
 	d.apply(change{e: n})
 	return nil
@@ -24,7 +30,7 @@ func (d *Disk) link(from, to string) error {
 	if err != nil {
 		return err
 	}
-	if _, there, err := d.locate(to); err == nil && there == nil && n.isDir() {
+	if e, there, err := d.locate(to); err == nil && there == nil && !e.dir.removed && n.isDir() {
 		return syscall.EPERM
 	}
 	return d.add(to, n)
@@ -36,7 +42,7 @@ func (d *Disk) rename(from, to string, mode vfs.RenameMode) error {
 	switch err := cmp.Or(errFrom, errTo); {
 	case err != nil:
 		return err
-	case moved == nil, mode == vfs.Exchange && there == nil:
+	case moved == nil, target.dir.removed, mode == vfs.Exchange && there == nil:
 		return syscall.ENOENT
 	case mode == vfs.NoReplace && there != nil:
 		return syscall.EEXIST

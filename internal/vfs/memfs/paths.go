@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// byInode begins the paths that name a directory by its number: see vfs.File.StablePath.
+// byInode begins the paths that name an open directory by its number: see vfs.File.StablePath.
 const byInode = "/.inode/"
 
 // find returns the node at a path.
@@ -20,7 +20,7 @@ func (d *Disk) find(name string) (*node, error) {
 		var number string
 		number, rest, _ = strings.Cut(after, "/")
 		inode, err := strconv.ParseUint(number, 10, 31)
-		if err != nil || int(inode) >= len(d.nodes) {
+		if err != nil || int(inode) >= len(d.nodes) || !d.isOpen(d.nodes[inode]) {
 			return nil, syscall.ENOENT
 		}
 		n = d.nodes[inode]
@@ -36,22 +36,30 @@ func (d *Disk) find(name string) (*node, error) {
 			n = n.entries[element]
 		}
 	}
+	if strings.HasSuffix(name, "/") && !n.isDir() {
+		return nil, syscall.ENOTDIR
+	}
 	return n, nil
+}
+
+func (d *Disk) isOpen(n *node) bool {
+	for f := range d.open {
+		if f.node == n {
+			return true
+		}
+	}
+	return false
 }
 
 // locate returns the entry for a path, and its node, which is nil if the name is free.
 func (d *Disk) locate(name string) (entry, *node, error) {
 	parent, base := path.Split(path.Clean(name))
-	dir, err := d.find(parent)
+	dir, err := d.find(parent) // it ends in a slash, so it is a directory
 	switch {
 	case err != nil:
 		return entry{}, nil, err
 	case base == "":
 		return entry{}, nil, syscall.EBUSY
-	case !dir.isDir():
-		return entry{}, nil, syscall.ENOTDIR
-	case dir.removed:
-		return entry{}, nil, syscall.ENOENT
 	}
 	return entry{dir, base}, dir.entries[base], nil
 }
