@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/cryptotest"
 	"testing/synctest"
 	"time"
 )
@@ -23,6 +24,29 @@ func TestNext(t *testing.T) {
 	}
 	if len(seen) < 100 {
 		t.Errorf("500 pauses have only %d lengths", len(seen))
+	}
+}
+
+func TestJitter(t *testing.T) {
+	cryptotest.SetGlobalRandom(t, 1)
+	for _, quarter := range []time.Duration{1, time.Hour} {
+		seen := map[time.Duration]int{}
+		for range 1000 {
+			seen[Jitter(4*quarter)/quarter]++
+		}
+		if len(seen) != 4 || min(seen[0], seen[1], seen[2], seen[3]) < 150 {
+			t.Errorf("the quarters of %v are drawn %v times", 4*quarter, seen)
+		}
+	}
+}
+
+func TestJitterFollowsTheSeed(t *testing.T) {
+	draw := func(seed uint64) time.Duration {
+		cryptotest.SetGlobalRandom(t, seed)
+		return Jitter(time.Hour)
+	}
+	if first, again, other := draw(1), draw(1), draw(2); first != again || first == other {
+		t.Errorf("one seed gives %v and %v, and another one %v", first, again, other)
 	}
 }
 
