@@ -345,7 +345,8 @@ linters:
     errorlint:
       errorf-multi: true
 
-    # The clock, for the packages that take time as an argument; the operators of a graph, for the state and the scheduler (see exclusions).
+    # The clock, for the packages that take time as an argument; the operators of a graph, for the state and the scheduler;
+    # file operations, for the code of inputs and commits (see exclusions).
     forbidigo:
       analyze-types: true
       forbid:
@@ -353,6 +354,18 @@ linters:
           msg: time arrives as an argument
         - pattern: ^(plan\.(Graph\.\w+|Node\b.*|Stage\.(Inputs|Reads))|(plan\.Stage|plan\.Spec|state\.Stage)\.(MakesCalls|Without))$
           msg: the plan describes the stages
+        - pattern: ^os\.(Open\w*|Create\w*|Mkdir\w*|Read(File|Dir|link)|WriteFile|Stat|Lstat|SameFile|DirFS|CopyFS)$
+          msg: use internal/vfs
+        - pattern: ^os\.(Link|Symlink|Rename|Remove|RemoveAll|Truncate|Chmod|Chown|Lchown|Chtimes)$
+          msg: use internal/vfs
+        - pattern: ^(unix|syscall)\.(Open|Creat|Mkdir|Link|Symlink|Readlink|Rename|Unlink|Rmdir|Access|Faccess)(at2?)?$
+          msg: use internal/vfs
+        - pattern: ^(unix|syscall)\.(Statx?|[FL]stat(at)?|(C|[FL]c)h(mod|own)(at)?|(T|Ft)runcate|Utime\w*|\w+xattr)$
+          msg: use internal/vfs
+        - pattern: ^(unix|syscall)\.(Flock|FcntlFlock|Fsync|Fdatasync|Sync\w*|Getdents|ReadDirent)$
+          msg: use internal/vfs
+        - pattern: ^(filepath\.(Walk|WalkDir|Glob|EvalSymlinks)|regular\.Open|flock\.\w+|durable\.(Read|Write))$
+          msg: use internal/vfs
 
     gocritic:
       disabled-checks:
@@ -402,6 +415,10 @@ linters:
       - linters: [errcheck]
         source: defer .*\.Close\(\)
       - linters: [forbidigo]
+        text: use internal/vfs
+        path-except: ^(storage/[^/]+$|internal/(steps|runs|checkpoint|dirstore|lease)/|format/internal/table(sink)?/)
+      - linters: [forbidigo]
+        text: time arrives as an argument
         path-except: ^(master/(state|schedule|lead)|internal/planning|test/sim)/
       - linters: [forbidigo]
         text: the plan describes the stages
