@@ -110,7 +110,7 @@ func (st *staging) remove(ctx context.Context, dir, prefix string, keep []string
 	if err != nil {
 		return err
 	}
-	return deleteFiles(ctx, folder, slices.Collect(maps.Keys(found))...)
+	return deleteFiles(ctx, folder, slices.Sorted(maps.Keys(found))...)
 }
 
 func deleteFiles(ctx context.Context, folder dirstore.Folder, names ...string) error {

@@ -40,15 +40,18 @@ type output struct {
 
 // loaded has the staging records that the tasks of a stage share in one process, by their IDs.
 type loaded struct {
-	mu   sync.Mutex
+	init sync.Once
+	turn chan struct{} // guards byID during a request, so the wait for it must be cancellable; capacity 1, never closed
 	byID map[string]*staging
 }
 
 func (l *loaded) get(ctx context.Context, s *sink, id string) (_ *staging, err error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.byID == nil {
-		l.byID = map[string]*staging{}
+	l.init.Do(func() { l.turn, l.byID = make(chan struct{}, 1), map[string]*staging{} })
+	select {
+	case l.turn <- struct{}{}:
+		defer func() { <-l.turn }()
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
 	}
 	if l.byID[id] == nil {
 		l.byID[id], err = s.load(ctx, id)
