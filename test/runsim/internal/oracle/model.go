@@ -1,0 +1,175 @@
+// Package oracle says which rows the outputs of a pipeline must have. It imports nothing of Fletch, and knows only what
+// a user can see: the rows of inputs and outputs, when commands start and end, and what they print.
+//
+// At all times:
+//
+//  1. An output has each record at most once, and only rows that some command was asked to copy there.
+//  2. A row stays in an output, unless the output is replaced and the row has left its source.
+//  3. A row that another program has deleted stays deleted.
+//
+// When a command has succeeded:
+//
+//  4. Each output has the rows that were in the source for the whole run, from its first try on.
+//  5. A retry also has the rows that arrived since. If it leaves them out, it names their files, or a later run reads
+//     them. If files were rewritten before any try could decide to commit, it leaves out nothing.
+//  6. A replaced output has no row that had left the source before the run.
+//  7. It has warned about a surprise in an output that it has added to, and about nothing but the permitted things.
+//
+// The user can give up rows with --adopt, but only those whose files Fletch has named.
+package oracle
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// Row is a version of a record. Jobs copy rows unchanged.
+type Row struct {
+	ID      int64  `fletch:"id" json:"id"`
+	Version int64  `fletch:"version" json:"version"` // rises when the supplier corrects the record
+	Night   int64  `fletch:"night" json:"night"`
+	Region  string `fletch:"region" json:"region"`
+	Note    string `fletch:"note" json:"note"`
+}
+
+// Stored is a row in a file. The file is empty in a table or a database.
+type Stored struct {
+	Row
+	File string
+}
+
+// Model follows the inputs, outputs and runs of one pipeline.
+type Model struct {
+	now    tick
+	places map[string]*place
+	runs   map[string]*run
+	tries  []*Try
+}
+
+// tick orders the calls of a model. The first is 1.
+type tick int
+
+// place is an input or an output.
+type place struct {
+	files    map[Row]string // of the present rows
+	appeared map[Row]tick   // the last time for each row that was ever there
+	left     map[Row]tick   // of the rows that are gone
+	reported map[Row]bool   // a command that wanted them has succeeded
+	deleted  map[Row]bool   // by another program
+	givenUp  map[Row]bool   // by the user
+
+	rewritten tick // when one of its files last changed
+	surprise  tick // since when a warning is due; zero if none is
+}
+
+// New returns a model in which all places are empty.
+func New() *Model { return &Model{places: map[string]*place{}, runs: map[string]*run{}} }
+
+func (m *Model) tick() tick {
+	m.now++
+	return m.now
+}
+
+func (m *Model) place(name string) *place {
+	if m.places[name] == nil {
+		m.places[name] = &place{
+			appeared: map[Row]tick{},
+			left:     map[Row]tick{},
+			reported: map[Row]bool{},
+			deleted:  map[Row]bool{},
+			givenUp:  map[Row]bool{},
+		}
+	}
+	return m.places[name]
+}
+
+func (p *place) has(r Row) bool {
+	_, ok := p.files[r]
+	return ok
+}
+
+// rows returns the present rows in order, so that the first violation is always the same.
+func (p *place) rows() []Row {
+	return slices.SortedFunc(maps.Keys(p.files), func(a, b Row) int { return cmp.Compare(a.ID, b.ID) })
+}
+
+// Has reports whether a place has a row.
+func (m *Model) Has(name string, r Row) bool { return m.place(name).has(r) }
+
+// Set records the rows of a place after a change that was not Fletch's.
+func (m *Model) Set(name string, rows []Stored) {
+	p, now, files := m.place(name), m.tick(), map[Row]string{}
+	for _, r := range rows {
+		if files[r.Row] = r.File; !p.has(r.Row) {
+			p.appeared[r.Row] = now
+			delete(p.left, r.Row)
+		}
+	}
+	for r := range p.files {
+		if _, stays := files[r]; !stays {
+			p.left[r] = now
+			delete(p.reported, r)
+		}
+	}
+	p.files = files
+}
+
+// Reset is Set for an output that was removed or restored. It is owed all rows again.
+func (m *Model) Reset(name string, rows []Stored) {
+	p := m.place(name)
+	maps.Copy(p.givenUp, p.deleted) // the backup may be from before or after their deletion
+	clear(p.deleted)
+	p.surprise = 0
+	m.Set(name, rows)
+}
+
+// Truncate records that another program has deleted all rows of an output on purpose.
+func (m *Model) Truncate(name string) {
+	p := m.place(name)
+	for r := range p.files {
+		p.deleted[r] = true
+	}
+	m.Set(name, nil)
+}
+
+// PowerCut records the rows that an output has after one. It may undo a commit until a command has reported it.
+func (m *Model) PowerCut(name string, rows []Stored) {
+	p := m.place(name)
+	maps.DeleteFunc(p.files, func(r Row, _ string) bool {
+		return !p.reported[r] && !slices.ContainsFunc(rows, func(kept Stored) bool { return kept.Row == r })
+	})
+}
+
+// Rewrite records that an existing file of an input has changed.
+func (m *Model) Rewrite(name string) { m.place(name).rewritten = m.tick() }
+
+// Surprise records a change that may be intended, and that the next run has to warn about if the output has rows.
+func (m *Model) Surprise(name string) {
+	if p := m.place(name); len(p.files) > 0 {
+		p.surprise = m.tick()
+	}
+}
+
+// Observe checks the rows of an output against rules 1 to 3, and records them.
+func (m *Model) Observe(name string, rows []Stored) *Violation {
+	p, byID := m.place(name), map[int64]Row{}
+	for _, r := range rows {
+		switch _, twice := byID[r.ID]; {
+		case twice:
+			return violation(Doubled, name, r.Row)
+		case p.deleted[r.Row]:
+			return violation(Resurrected, name, r.Row)
+		case !p.has(r.Row) && !slices.ContainsFunc(m.tries, func(t *Try) bool { return t.mayAdd(name, r.Row) }):
+			return violation(Corrupt, name, r.Row)
+		}
+		byID[r.ID] = r.Row
+	}
+	for _, r := range p.rows() {
+		if byID[r.ID] != r && !slices.ContainsFunc(m.tries, func(t *Try) bool { return t.mayRemove(name, r) }) {
+			return violation(Erased, name, r)
+		}
+	}
+	m.Set(name, rows)
+	return nil
+}

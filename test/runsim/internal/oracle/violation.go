@@ -1,0 +1,46 @@
+package oracle
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Violation is a broken rule.
+type Violation struct {
+	Kind   Kind
+	Place  string // may be empty
+	Detail string
+}
+
+// Kind is a kind of violation.
+type Kind string
+
+// The violations that the model finds.
+const (
+	Doubled     Kind = "doubled"     // an output has a record twice
+	Corrupt     Kind = "corrupt"     // it has a row that no source had, or can't be read
+	Erased      Kind = "erased"      // a committed row is gone
+	Resurrected Kind = "resurrected" // a deleted row is back
+	Missing     Kind = "missing"     // a command has succeeded without a row
+	Unmentioned Kind = "unmentioned" // a retry has left out a late file without naming it
+	Stale       Kind = "stale"       // a replaced output has kept an outdated row
+	Silent      Kind = "silent"      // a warning is missing
+	Noisy       Kind = "noisy"       // a warning is not permitted
+)
+
+// The violations that the simulated user finds.
+const (
+	Undone  Kind = "undone"  // another program's change to a file is undone
+	Stray   Kind = "stray"   // an output keeps a part that is not committed
+	Refused Kind = "refused" // a command asks for the user's help without a reason
+	Stuck   Kind = "stuck"   // neither repeating a command nor following its advice helps
+	Hung    Kind = "hung"    // a command does not end
+)
+
+func violation(kind Kind, place string, r Row) *Violation {
+	return &Violation{kind, place, fmt.Sprintf("%+v", r)}
+}
+
+func (v *Violation) String() string {
+	return strings.Join(strings.Fields(fmt.Sprint(v.Kind, " ", v.Place, " ", v.Detail)), " ")
+}
