@@ -1,0 +1,150 @@
+package runsim
+
+import (
+	"fmt"
+	"slices"
+
+	"fletch/test/runsim/internal/oracle"
+	"fletch/test/runsim/internal/script"
+)
+
+// The jobs, by the verb that starts them.
+const (
+	mainJob       = "run"
+	secondJob     = "second"
+	siblingJob    = "sibling"
+	downstreamJob = "downstream"
+	compactJob    = "compact"
+)
+
+// command is what a scheduler repeats until it succeeds.
+type command struct {
+	job   string
+	night int64
+	name  string   // of the run, even if it has no --id
+	first pipeline // at its first try
+	tried bool
+	done  bool // its last try has succeeded
+}
+
+// commandFor returns the command of a job for a night. Only the main job has named runs.
+func (w *world) commandFor(job string, night int64) *command {
+	for _, c := range slices.Backward(w.commands) {
+		retries := w.isNamed(job) && c.night == night
+		resumes := job == mainJob && w.setup.Has("resume") && !c.done && !readsNewFiles(w.setup)
+		if c.job == job && (retries || resumes) {
+			return c
+		}
+	}
+	c := &command{job: job, night: night, name: fmt.Sprint("night", night), first: w.pipeline}
+	if !w.isNamed(job) {
+		c.name = fmt.Sprint(job, len(w.commands))
+	}
+	if job == secondJob {
+		w.supplySecond()
+	}
+	w.commands = append(w.commands, c)
+	return c
+}
+
+func (w *world) isNamed(job string) bool { return job == mainJob && !w.setup.Has("unnamed") }
+
+// run plays an event that tries a job's command once.
+func (w *world) run(e script.Event) {
+	night := w.supplier.night
+	if e.Has("yesterday") {
+		night = max(night-1, 1)
+	}
+	if e.Has("overlap") {
+		w.scheduler.Thaw()
+	}
+	w.try(invocation{command: w.commandFor(e.Verb(), night), pipeline: w.pipeline, options: e})
+}
+
+// finish insists on each command that has not succeeded. A compaction is not worth that.
+func (w *world) finish(e script.Event) {
+	for _, c := range w.commands {
+		if !c.done && c.job != compactJob {
+			w.insist(c, e.Value("advice"))
+		}
+	}
+}
+
+func (w *world) thaw(script.Event) { w.drain() }
+
+func (w *world) cutPower(e script.Event) {
+	kept := 0.0
+	if e.Has("half") {
+		kept = 0.5
+	} else if e.Has("all") {
+		kept = 1
+	}
+	w.disk.Crash(kept)
+	w.scheduler.KillAll()
+	for _, o := range w.outputs {
+		w.model.PowerCut(o.URL(), o.rows())
+	}
+	w.observe()
+}
+
+// invocation is one try of a command.
+type invocation struct {
+	*command
+	pipeline
+	options     script.Event
+	checkpoints string // the flag
+}
+
+// jobFor returns the job of an invocation. It is nil if there is nothing to read.
+func (w *world) jobFor(in invocation) *job {
+	j := &job{
+		name:     in.job,
+		setup:    w.setup,
+		options:  in.options,
+		night:    in.night,
+		input:    w.supplier.volume.URL(w.supplier.root),
+		onlyNew:  true,
+		regions:  mainRegions,
+		outputs:  in.outputs,
+		wide:     in.wide,
+		argument: in.argument,
+	}
+	switch in.job {
+	case mainJob:
+		j.onlyNew = readsNewFiles(w.setup) && (in.night > 1 || !w.setup.Has("full-load"))
+		if j.oneNight = readsByNight(w.setup); j.oneNight {
+			j.input += fmt.Sprint("/n", in.night)
+		}
+	case secondJob:
+		j.input, j.regions = w.supplier.volume.URL(secondRoot), []string{secondRegion}
+	case siblingJob:
+		j.regions = []string{siblingRegion}
+	case downstreamJob:
+		return j.reading(w.outputs[0], in.mart)
+	case compactJob:
+		j.onlyNew, j.compacts = false, true
+		return j.reading(w.output(in.options), w.output(in.options))
+	}
+	return j
+}
+
+// describe tells the oracle what a job is meant to do.
+func (j *job) describe(run string) oracle.Command {
+	c := oracle.Command{
+		Run:         run,
+		Source:      input,
+		Wants:       func(r oracle.Row) bool { return j.keeps(r) && (!j.oneNight || r.Night == j.night) },
+		Replaces:    j.setup.Has("replace"),
+		Incremental: j.onlyNew && !j.oneNight,
+		Limited:     j.onlyNew && j.options.Has("limit"),
+		Adopts:      j.options.Has("adopt"),
+		Broken:      j.options.Has("bug"),
+	}
+	if j.upstream != nil {
+		c.Source = j.input
+	}
+	for _, o := range j.outputs {
+		c.Outputs = append(c.Outputs, o.URL())
+	}
+	return c
+}

@@ -1,0 +1,54 @@
+package runsim
+
+import (
+	"flag"
+	"fmt"
+	"hash/crc32"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"fletch/test/runsim/internal/sched"
+	"fletch/test/runsim/internal/script"
+	"fletch/test/seed"
+)
+
+var stride = flag.Int("stride", 200, "TestEachCall injects a fault at one in so many calls")
+
+// TestEachCall injects each kind of fault at each call of a run. Random histories rarely hit any one given call.
+func TestEachCall(t *testing.T) {
+	pipelines := []string{
+		"dir", "store", "table", "disk-table", "db",
+		"unnamed dir", "unnamed store", "unnamed store db dir",
+		"daily checkpoint partitioned dir db", "daily fresh dir store",
+		"replace store dir", "replace unnamed store", "replace table db",
+	}
+	// FAULT hits the commit that creates the outputs, or a later one.
+	stories := map[string]string{
+		"first":     "run FAULT; run pod; night; run",
+		"later":     "run; night; run FAULT; run; power-cut",
+		"power-cut": "run; night; run FAULT; power-cut",
+	}
+	for i := *shard - 1; i < len(pipelines); i += *shards {
+		for name, story := range stories {
+			t.Run(pipelines[i]+"/"+name, func(t *testing.T) {
+				injectAtEachCall(t, strings.ReplaceAll("pipeline "+pipelines[i]+";"+story, ";", "\n"))
+			})
+		}
+	}
+}
+
+func injectAtEachCall(t *testing.T, text string) {
+	p, known := newPlayer(t), loadKnown(t)
+	random := rand.New(rand.NewPCG(seed.Get(t), uint64(crc32.ChecksumIEEE([]byte(text)))))
+	for _, kind := range sched.Kinds {
+		for call, hit := random.IntN(*stride), true; hit; call += *stride {
+			s := script.Parse(strings.Replace(text, "FAULT", fmt.Sprintf("%s=0+%d", kind, call), 1))
+			r := p.play(s)
+			if hit = r.faultsHit > 0; r.violation != nil && known.explain(r) == "" {
+				t.Errorf("\n%s", p.transcript(s))
+				break
+			}
+		}
+	}
+}

@@ -1,0 +1,117 @@
+package runsim
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"fletch/test/runsim/internal/sched"
+	"fletch/test/runsim/internal/script"
+)
+
+// verb is a kind of event. An event does nothing if it does not apply to the pipeline, or names none of its outputs.
+type verb struct {
+	play    func(*world, script.Event)
+	applies condition
+	outputs []string // the kinds of output that it may name
+	options []string
+	starts  bool // it starts a job, and so takes tryOptions and a fault
+}
+
+// tryOptions are the options of all events that start a job.
+var tryOptions = []string{
+	"bug",       // the job's code panics
+	"reject",    // the database refuses the rows
+	"limit",     // --max-new-files 1
+	"recompute", // --recompute
+	"pod",       // no other process can see whether it has ended
+	"overlap",   // the frozen processes continue, and race with it
+}
+
+var verbs = map[string]verb{
+	"pipeline": {play: (*world).setUp, outputs: outputKinds},
+
+	// Jobs.
+	mainJob:       {play: (*world).run, starts: true, options: []string{"yesterday"}},
+	secondJob:     {play: (*world).run, starts: true, applies: readsOneInbox},
+	siblingJob:    {play: (*world).run, starts: true, applies: readsOneInbox},
+	downstreamJob: {play: (*world).run, starts: true, applies: appendsInPlace},
+	compactJob: {
+		play: (*world).run, starts: true, applies: appendsInPlace, outputs: directoryKinds, options: []string{"narrow"},
+	},
+	"finish":    {play: (*world).finish, options: []string{"advice"}},
+	"thaw":      {play: (*world).thaw},
+	"power-cut": {play: (*world).cutPower, options: []string{"half", "all"}},
+
+	// The input.
+	"night":   {play: (*world).night},
+	"arrive":  {play: (*world).arrive},
+	"grow":    {play: (*world).grow},
+	"correct": {play: (*world).correct},
+	"rewrite": {play: (*world).rewrite},
+	"expire":  {play: (*world).expire, applies: lacks("daily", "dated")},
+	"archive": {play: (*world).archive, applies: readsOneInbox},
+	"gzip":    {play: (*world).gzip, applies: readsOneInbox},
+	"remount": {play: (*world).remount, applies: readsOneInbox},
+
+	// The outputs.
+	"remove":   {play: maintenance((*world).remove), outputs: outputKinds},
+	"backup":   {play: maintenance((*world).backUp), outputs: outputKinds},
+	"restore":  {play: maintenance((*world).restore), outputs: outputKinds},
+	"rollback": {play: maintenance((*world).rollBack), outputs: tableKinds},
+	"vacuum":   {play: maintenance((*world).vacuum), outputs: tableKinds},
+	"truncate": {play: maintenance((*world).truncate), outputs: append(tableKinds, "db"), applies: lacks("replace")},
+	"optimize": {play: (*world).optimize, outputs: tableKinds},
+	"meddle":   {play: (*world).meddle, outputs: directoryKinds, applies: appendsInPlace},
+
+	// The code and the arguments.
+	"deploy":      {play: (*world).deploy},
+	"argument":    {play: (*world).changeArgument},
+	"widen":       {play: (*world).widen, applies: appendsInPlace},
+	"add-output":  {play: (*world).addOutput, outputs: outputKinds},
+	"drop-output": {play: (*world).dropOutput, outputs: outputKinds},
+}
+
+// validate returns an error if a script can't be played.
+func validate(s script.Script) error {
+	if len(s) == 0 || s[0].Verb() != "pipeline" || !has(outputKinds...)(s[0]) {
+		return errors.New("a script begins with a pipeline that has an output, as in: pipeline dir")
+	}
+	for i, e := range s {
+		v, known := verbs[e.Verb()]
+		if !known || i > 0 && e.Verb() == "pipeline" {
+			return fmt.Errorf("%v: unexpected verb", e)
+		}
+		for _, word := range e.Words()[1:] {
+			if !v.takes(word) && (i > 0 || !isTraitOf(e, word)) {
+				return fmt.Errorf("%v: %s does not apply", e, word)
+			}
+		}
+		if _, err := faultOf(e); err != nil {
+			return fmt.Errorf("%v: %w", e, err)
+		}
+		if name := e.Value("advice"); name != "" && !slices.Contains(remedyNames(), name) {
+			return fmt.Errorf("%v: the advice is none of %v", e, remedyNames())
+		}
+	}
+	return nil
+}
+
+func (v verb) takes(word string) bool {
+	ofTry := slices.Contains(tryOptions, word) || slices.Contains(sched.Kinds, sched.Kind(word))
+	return v.starts && ofTry || slices.Contains(v.outputs, word) || slices.Contains(v.options, word)
+}
+
+// faultOf parses an event's fault, such as kill=2+7: see sched.Fault.
+func faultOf(e script.Event) (f sched.Fault, _ error) {
+	for _, word := range e.Words() {
+		if !slices.Contains(sched.Kinds, sched.Kind(word)) {
+			continue
+		}
+		if _, err := fmt.Sscanf(e.Value(word), "%d+%d", &f.Commit, &f.Offset); err != nil || f.Kind != "" {
+			return f, fmt.Errorf("give one fault, as in %s=COMMIT+CALLS", word)
+		}
+		f.Kind = sched.Kind(word)
+	}
+	return f, nil
+}

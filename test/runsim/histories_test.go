@@ -1,0 +1,83 @@
+package runsim
+
+import (
+	"flag"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"fletch/test/runsim/internal/script"
+	"fletch/test/seed"
+)
+
+var (
+	histories = flag.Int("histories", 200, "how many histories TestHistories plays, in all shards together")
+	shards    = flag.Int("shards", 1, "how many programs share the histories")
+	shard     = flag.Int("shard", 1, "which of them this is, from 1")
+)
+
+func newPlayer(t *testing.T) player { return player{t: t, temp: t.TempDir(), log: io.Discard} }
+
+// firstSeed returns the seed of a test's first history. Different seeds of tests share no history.
+func firstSeed(t *testing.T) uint64 { return seed.Get(t) << 24 }
+
+// transcript plays a script, and returns what its user sees.
+func (p player) transcript(s script.Script) string {
+	var log strings.Builder
+	p.log = &log
+	p.play(s)
+	return log.String()
+}
+
+func TestHistories(t *testing.T) {
+	p, known, first := newPlayer(t), loadKnown(t), firstSeed(t)
+	played, tries, faults, ends := 0, 0, 0, map[string]int{}
+	for i := *shard - 1; i < *histories; i += *shards {
+		s := generate(first + uint64(i))
+		if err := validate(s); err != nil {
+			t.Fatalf("history %d: %v", i, err)
+		}
+		r := p.play(s)
+		played, tries, faults = played+1, tries+r.tries, faults+r.faultsHit
+		if name := known.explain(r); name != "" {
+			ends[name]++
+		} else if r.violation != nil {
+			s = p.shrink(s, func(o result) bool { return o.violation.Kind == r.violation.Kind && known.explain(o) == "" })
+			t.Fatalf("history %d shrinks to this script, which you can save in testdata/right:\n\n%v\nIts user sees:\n\n%s",
+				i, s, p.transcript(s))
+		}
+	}
+	passed := played
+	for _, name := range slices.Sorted(maps.Keys(ends)) {
+		passed -= ends[name]
+		t.Logf("%6d ended at the known failure %s", ends[name], name)
+	}
+	t.Logf("%6d of %d histories passed; %d commands, of which a fault hit %d", passed, played, tries, faults)
+	if played >= 100 && (passed < played/2 || faults < tries/4) {
+		t.Error("too few histories reach their end, or too few faults hit")
+	}
+}
+
+// TestDeterminism plays histories twice, and compares all their calls, times and messages.
+func TestDeterminism(t *testing.T) {
+	p, first := newPlayer(t), firstSeed(t)
+	for i := range *histories / 20 {
+		s := generate(first + uint64(i))
+		var lines [2][]string
+		for k := range lines {
+			var log strings.Builder
+			p.log, p.trace = &log, &log
+			p.play(s)
+			lines[k] = strings.Split(log.String()+"end", "\n")
+		}
+		for n, line := range lines[0] {
+			if line != lines[1][n] {
+				t.Errorf("history %d, after\n%s\ngoes on with either of\n%s\n%s",
+					i, strings.Join(lines[0][max(n-5, 0):n], "\n"), line, lines[1][n])
+				break
+			}
+		}
+	}
+}

@@ -1,0 +1,42 @@
+package backend
+
+import (
+	"context"
+	"io"
+	"strings"
+
+	"fletch/storage/object"
+	"fletch/storage/object/objecttest"
+)
+
+// Bucket is a bucket of an object store. It implements Volume.
+type Bucket struct{ memory objecttest.Memory }
+
+// NewBucket returns an empty bucket. As in S3, a version is a hash of the content.
+func NewBucket() *Bucket { return &Bucket{objecttest.Memory{Hashes: true, LongPages: true}} }
+
+// URL implements Volume.
+func (*Bucket) URL(name string) string { return scheme + "://bucket/" + name }
+
+// Files implements Volume.
+func (b *Bucket) Files(name string) map[string]File {
+	ctx, files := context.Background(), map[string]File{}
+	for _, o := range must(b.memory.List(ctx, name, object.Cursor{})).Objects {
+		if o.Key == name || strings.HasPrefix(o.Key, name+"/") {
+			files[o.Key] = File{Content: must(io.ReadAll(must(b.memory.Get(ctx, o.Key, "", 0, o.Size))))}
+		}
+	}
+	return files
+}
+
+// Put implements Volume.
+func (b *Bucket) Put(name string, f File) {
+	must(b.memory.Put(context.Background(), name, f.Content, object.Condition{}))
+}
+
+// Remove implements Volume.
+func (b *Bucket) Remove(name string) {
+	for key := range b.Files(name) {
+		check(b.memory.Delete(context.Background(), key))
+	}
+}

@@ -1,0 +1,45 @@
+package backend
+
+import (
+	"maps"
+	"slices"
+
+	"fletch/test/runsim/internal/oracle"
+)
+
+// Output is a Directory, a Table or a Database, as other programs use it.
+type Output interface {
+	// URL returns the name that a job uses.
+	URL() string
+	// Rows returns the rows that a reader sees.
+	Rows() ([]oracle.Stored, error)
+	// Remove removes the output, with all that Fletch has stored in it.
+	Remove()
+	// Backup copies all of that, and returns a function that puts the copy in its place.
+	Backup() (restore func())
+}
+
+// Tree is a directory in a volume.
+type Tree struct {
+	Volume Volume
+	Name   string
+}
+
+// URL implements Output.
+func (t Tree) URL() string { return t.Volume.URL(t.Name) }
+
+// Remove implements Output.
+func (t Tree) Remove() { t.Volume.Remove(t.Name) }
+
+// Backup implements Output.
+func (t Tree) Backup() (restore func()) {
+	files := t.Volume.Files(t.Name)
+	return func() {
+		t.Remove()
+		for _, name := range sortedKeys(files) {
+			t.Volume.Put(name, files[name])
+		}
+	}
+}
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

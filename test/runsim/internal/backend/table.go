@@ -1,0 +1,162 @@
+package backend
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"fletch/test/runsim/internal/oracle"
+)
+
+// Table is a Delta Lake table, as another engine reads and maintains it. It implements Output.
+type Table struct{ Tree }
+
+// action is a line of the table's log.
+type action struct {
+	CommitInfo *commitInfo `json:"commitInfo,omitempty"`
+	Add        *dataFile   `json:"add,omitempty"`
+	Remove     *dataFile   `json:"remove,omitempty"`
+}
+
+type commitInfo struct {
+	Operation  string          `json:"operation"`
+	Parameters json.RawMessage `json:"operationParameters,omitempty"`
+}
+
+type dataFile struct {
+	Path            string            `json:"path"`
+	Size            int64             `json:"size"`
+	PartitionValues map[string]string `json:"partitionValues"`
+	DataChange      bool              `json:"dataChange"`
+}
+
+// snapshot has the data files of a version, by path.
+type snapshot map[string]dataFile
+
+// isTableCommit reports whether a file is a commit after the one that creates its table.
+func isTableCommit(name string) bool {
+	return strings.Contains(name, "/_delta_log/0") && path.Ext(name) == ".json" && !strings.HasSuffix(name, logName(0))
+}
+
+func logName(version int) string { return fmt.Sprintf("/_delta_log/%020d.json", version) }
+
+// versions replays the log.
+func (t Table) versions(files map[string]File) (all []snapshot, _ error) {
+	live := snapshot{}
+	for {
+		commit, ok := files[t.Name+logName(len(all))]
+		if !ok {
+			return all, nil
+		}
+		for line := range bytes.SplitSeq(bytes.TrimSpace(commit.Content), []byte("\n")) {
+			var a action
+			switch err := json.Unmarshal(line, &a); {
+			case err != nil:
+				return nil, fmt.Errorf("version %d: %w", len(all), err)
+			case a.Add != nil:
+				live[a.Add.Path] = *a.Add
+			case a.Remove != nil:
+				delete(live, a.Remove.Path)
+			}
+		}
+		all = append(all, maps.Clone(live))
+	}
+}
+
+func latest(versions []snapshot) snapshot {
+	if len(versions) == 0 {
+		return nil
+	}
+	return versions[len(versions)-1]
+}
+
+// Rows implements Output.
+func (t Table) Rows() (rows []oracle.Stored, _ error) {
+	files := t.Volume.Files(t.Name)
+	versions, err := t.versions(files)
+	live := latest(versions)
+	for _, name := range sortedKeys(live) {
+		records, err := decodeParquet(files[t.Name+"/"+name].Content)
+		if err != nil {
+			return nil, fmt.Errorf("%s is missing or damaged", name)
+		}
+		for _, r := range records {
+			region := live[name].PartitionValues["region"]
+			row := oracle.Row{ID: r.ID, Version: r.Version, Night: r.Night, Region: region, Note: r.Note}
+			rows = append(rows, oracle.Stored{Row: row})
+		}
+	}
+	return rows, err
+}
+
+// Truncate deletes all rows.
+func (t Table) Truncate() { t.commit(commitInfo{Operation: "DELETE"}, nil) }
+
+// Rollback restores the last version with other files than the present one, like RESTORE.
+func (t Table) Rollback() {
+	versions := must(t.versions(t.Volume.Files(t.Name)))
+	for number, earlier := range slices.Backward(versions) {
+		if !slices.Equal(sortedKeys(earlier), sortedKeys(latest(versions))) {
+			t.commit(commitInfo{"RESTORE", fmt.Appendf(nil, `{"version":"%d"}`, number)}, earlier)
+			return
+		}
+	}
+}
+
+// Optimize moves all rows to new files.
+func (t Table) Optimize() {
+	files, next := t.Volume.Files(t.Name), snapshot{}
+	versions := must(t.versions(files))
+	for i, name := range sortedKeys(latest(versions)) {
+		f := latest(versions)[name]
+		f.Path = fmt.Sprintf("optimized-%d-%d.parquet", len(versions), i)
+		t.Volume.Put(t.Name+"/"+f.Path, File{Content: files[t.Name+"/"+name].Content})
+		next[f.Path] = f
+	}
+	t.commit(commitInfo{Operation: "OPTIMIZE"}, next)
+}
+
+// Vacuum removes the files that no version names, even hidden ones, as Trino does.
+func (t Table) Vacuum() {
+	files := t.Volume.Files(t.Name)
+	for _, version := range must(t.versions(files)) {
+		for name := range version {
+			delete(files, t.Name+"/"+name)
+		}
+	}
+	for name := range files {
+		if !strings.Contains(name, "/_delta_log/") {
+			t.Volume.Remove(name)
+		}
+	}
+}
+
+// commit adds a version with the files of next, unless the table has just these.
+func (t Table) commit(info commitInfo, next snapshot) {
+	versions := must(t.versions(t.Volume.Files(t.Name)))
+	actions, changesRows := []action{{CommitInfo: &info}}, info.Operation != "OPTIMIZE"
+	for _, f := range latest(versions).without(next, changesRows) {
+		actions = append(actions, action{Remove: &f})
+	}
+	for _, f := range next.without(latest(versions), changesRows) {
+		actions = append(actions, action{Add: &f})
+	}
+	if len(actions) > 1 {
+		t.Volume.Put(t.Name+logName(len(versions)), File{Content: JSONLines(actions)})
+	}
+}
+
+func (s snapshot) without(other snapshot, dataChange bool) (files []dataFile) {
+	for _, name := range sortedKeys(s) {
+		if _, shared := other[name]; !shared {
+			f := s[name]
+			f.DataChange = dataChange
+			files = append(files, f)
+		}
+	}
+	return files
+}

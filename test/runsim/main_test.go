@@ -1,0 +1,42 @@
+package runsim
+
+import (
+	"log/slog"
+	"os"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"strings"
+	"testing"
+
+	"go.uber.org/goleak"
+
+	"fletch/test/runsim/internal/script"
+)
+
+func TestMain(m *testing.M) {
+	// Only one process runs at a time, and handing over between threads would take longer than its calls.
+	runtime.GOMAXPROCS(1)
+	// The live heap is tiny, but each job allocates buffers.
+	debug.SetGCPercent(800)
+	slog.SetDefault(slog.New(slog.DiscardHandler))
+	goleak.VerifyTestMain(m)
+}
+
+func filesIn(t *testing.T, dir string) []string {
+	files, err := filepath.Glob(dir + "/*.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+func nameOf(file string) string { return strings.TrimSuffix(filepath.Base(file), ".txt") }
+
+func readScript(t *testing.T, file string) script.Script {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return script.Parse(string(text))
+}

@@ -1,0 +1,107 @@
+package runsim
+
+import (
+	"slices"
+
+	"fletch/test/runsim/internal/script"
+)
+
+// pipeline is what the team has deployed.
+type pipeline struct {
+	outputs  []*output
+	mart     *output // of the downstream job
+	build    int     // the version of the code
+	argument int     // one that does not affect the rows
+	wide     bool    // directories get one more column
+}
+
+// traits are the options of a script's first line, besides its outputs. By default, the pipeline has named runs that
+// append the new files of one directory on the disk.
+var traits = []trait{
+	{"daily", 4, nil},                           // a run reads all files in its night's directory
+	{"replace", 4, lacks("daily")},              // a run reads all files, and replaces the outputs
+	{"dated", 20, readsNewFiles},                // a run reads the new files in its night's directory, where names repeat
+	{"full-load", 15, readsOneInbox},            // the first night's run lacks OnlyNewFiles
+	{"fresh", 3, has("daily")},                  // it creates a directory for its night
+	{"stamped", 8, has("fresh")},                // which is named by job.Submitted
+	{"unnamed", 3, lacks("daily", "full-load")}, // there is no --id
+	{"resume", 3, has("unnamed")},               // but retries have --resume
+	{"state-dir", 5, nil},                       // there is --checkpoints
+	{"checkpoint", 4, nil},                      // the job has a checkpoint
+	{"partitioned", 3, nil},                     // directories have sink.By, and tables replace only partitions
+	{"shuffle", 4, nil},                         // two tasks write
+	{"remote-input", 3, nil},                    // the input is in the bucket
+	{"output-args", 2, nil},                     // the arguments name the outputs
+}
+
+type trait struct {
+	name    string
+	oneIn   int // of the generated pipelines to which it applies
+	applies condition
+}
+
+func isTraitOf(setup script.Event, word string) bool {
+	return slices.ContainsFunc(traits, func(t trait) bool { return t.name == word && t.applies.holds(setup) })
+}
+
+// condition is a condition on a script's first line. nil always holds.
+type condition func(setup script.Event) bool
+
+func (c condition) holds(setup script.Event) bool { return c == nil || c(setup) }
+
+func has(anyOf ...string) condition {
+	return func(setup script.Event) bool { return slices.ContainsFunc(anyOf, setup.Has) }
+}
+
+func lacks(allOf ...string) condition {
+	return func(setup script.Event) bool { return !has(allOf...)(setup) }
+}
+
+var (
+	readsNewFiles  = lacks("daily", "replace")
+	readsOneInbox  = lacks("daily", "replace", "dated")
+	readsByNight   = has("daily", "dated")
+	appendsInPlace = lacks("replace", "fresh")
+)
+
+// setUp plays a script's first line, which also begins the first night.
+func (w *world) setUp(e script.Event) {
+	w.supplier = supplier{volume: w.disk, root: "in"}
+	if e.Has("remote-input") {
+		w.supplier.volume = w.bucket
+	}
+	w.addOutput(e)
+	w.pipeline.mart = w.newOutput("mart")
+	w.night(nil)
+}
+
+func (w *world) addOutput(e script.Event) {
+	for _, kind := range e {
+		if slices.Contains(outputKinds, kind) && len(w.pipeline.outputs) < maxOutputs {
+			w.pipeline.outputs = append(slices.Clip(w.pipeline.outputs), w.newOutput(kind))
+		}
+	}
+	w.pipeline.build++
+}
+
+func (w *world) dropOutput(e script.Event) {
+	if dropped := w.output(e); len(w.pipeline.outputs) > 1 {
+		w.pipeline.outputs = slices.DeleteFunc(slices.Clone(w.pipeline.outputs), func(o *output) bool { return o == dropped })
+	}
+	w.pipeline.build++
+}
+
+func (w *world) deploy(script.Event) { w.pipeline.build++ }
+
+func (w *world) changeArgument(script.Event) { w.pipeline.argument++ }
+
+func (w *world) widen(script.Event) {
+	w.drain()
+	for _, o := range w.pipeline.outputs {
+		if _, ok := o.directory(); ok && !w.pipeline.wide {
+			w.model.Surprise(o.URL())
+		}
+	}
+	w.pipeline.wide = true
+	w.pipeline.build++
+}

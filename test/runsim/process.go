@@ -1,0 +1,167 @@
+package runsim
+
+import (
+	"context"
+	"fmt"
+	"hash/crc32"
+	"log/slog"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"fletch/engine"
+	"fletch/internal/vfs"
+	"fletch/internal/vfs/memfs"
+	"fletch/local"
+	"fletch/report"
+	"fletch/test/runsim/internal/backend"
+	"fletch/test/runsim/internal/oracle"
+	"fletch/test/runsim/internal/sched"
+)
+
+// leaseTerm is shorter than sched.FaultTime, and a job takes long enough to renew it.
+const leaseTerm = 2 * time.Second
+
+// process runs one try. It implements sched.Program.
+type process struct {
+	world   *world
+	number  int
+	command *command
+	job     *job
+	config  local.Config
+	try     *oracle.Try
+
+	self  *sched.Process
+	mount *memfs.Process
+	fs    vfs.FS
+
+	logging sync.Mutex // several goroutines of the job may warn at once
+	report  report.Job
+	err     error
+}
+
+// try starts a process, and waits until it has ended, or is frozen or stalled. It returns its error, if it has one.
+func (w *world) try(in invocation) error {
+	j := w.jobFor(in)
+	if j == nil {
+		return nil
+	}
+	w.observe()
+	w.tries++
+	p := &process{world: w, number: w.tries, command: in.command, job: j, try: w.model.Start(j.describe(in.name))}
+	p.configure(in)
+	in.tried, in.done = true, false
+	fault, _ := faultOf(in.options) //nolint:errcheck // the script is valid
+	// The seed does not depend on other events, so that removing them changes little.
+	seed := uint64(crc32.ChecksumIEEE([]byte(in.options.String())))
+	if !w.scheduler.Wait(w.scheduler.Start(p, fault, seed)) {
+		w.report(&oracle.Violation{Kind: oracle.Hung})
+	}
+	w.observe()
+	return p.err
+}
+
+func (p *process) configure(in invocation) {
+	w := p.world
+	p.config = local.Config{
+		Parallelism: 1,
+		MemoryBytes: 256 << 20,
+		TempDir:     fmt.Sprint(w.temp, "/", p.number),
+		Lease:       leaseTerm,
+		Resume:      in.job == mainJob && w.setup.Has("resume") && in.tried,
+		Recompute:   in.options.Has("recompute"),
+		Adopt:       in.options.Has("adopt"),
+		Checkpoints: in.checkpoints,
+		Log:         slog.New(warnings{slog.DiscardHandler, p}),
+	}
+	if w.isNamed(in.job) {
+		p.config.RunID = in.name
+	}
+	if in.job == mainJob && has("state-dir", "resume")(w.setup) {
+		p.config.Checkpoints = w.disk.URL("state")
+	}
+	if p.try.Limited {
+		p.config.MaxNewFiles = 1
+	}
+	id := backend.Identity{Namespace: "host", Started: p.number, Build: fmt.Sprint(in.build, p.try.Broken)}
+	if in.options.Has("pod") || !w.scheduler.Idle() {
+		id.Namespace = fmt.Sprint("pod", p.number)
+	}
+	p.mount = w.disk.Mount(p.call, p.config.TempDir)
+	p.fs = backend.WithProc(p.mount, id)
+}
+
+func (p *process) call(c sched.Call, perform func() error) error { return p.self.Do(c, perform) }
+
+func (p *process) Enter() (leave func()) {
+	p.world.bucket.Connect(p.call)
+	return vfs.Use(p.fs)
+}
+
+func (p *process) Main(ctx context.Context, self *sched.Process) {
+	p.self = self
+	job, err := engine.Declare(func([]string) (*engine.Job, error) { return p.job.declare(p.call), nil }, p.job.args())
+	if err == nil {
+		p.report, err = local.Run(ctx, job, p.config)
+	}
+	p.err = err
+}
+
+func (p *process) Ended(killed bool) {
+	w := p.world
+	p.mount.Exit()
+	if err := os.RemoveAll(p.config.TempDir); err != nil {
+		w.t.Error(err)
+	}
+	if p.self.Hit() {
+		w.faultsHit++
+	}
+	if killed {
+		p.logf("killed")
+		return
+	}
+	for _, text := range p.report.Warnings {
+		p.warn(text)
+	}
+	for _, text := range p.report.Notes {
+		p.logf("note: %s", text)
+		p.try.Print(text)
+	}
+	if p.err != nil {
+		p.logf("failed: %v", p.err)
+		p.try.Print(p.err.Error())
+		return
+	}
+	p.logf("succeeded")
+	p.command.done = true
+	w.observe()
+	w.report(p.try.Succeed())
+}
+
+func (p *process) warn(text string) {
+	p.logf("warning: %s", text)
+	p.world.report(p.try.Warn(text))
+}
+
+func (p *process) logf(format string, args ...any) {
+	text, _, _ := strings.Cut(fmt.Sprintf(format, args...), "\n\n") // a stack trace may follow
+	p.world.logf("  p%d (%s) %s", p.number, p.command.name, text)
+}
+
+// warnings is a log that passes on the warnings of a living process.
+type warnings struct {
+	slog.Handler
+	process *process
+}
+
+func (h warnings) Enabled(_ context.Context, level slog.Level) bool {
+	return level >= slog.LevelWarn && h.process.self.Alive()
+}
+
+func (h warnings) Handle(_ context.Context, r slog.Record) error {
+	h.process.logging.Lock()
+	defer h.process.logging.Unlock()
+	h.process.warn(r.Message)
+	return nil
+}

@@ -1,0 +1,41 @@
+package runsim
+
+import (
+	"flag"
+	"testing"
+
+	"fletch/test/runsim/internal/script"
+)
+
+var trace = flag.Bool("calls", false, "with -v: show each call that the processes of a script make")
+
+// playScript plays a script that a person has written or saved. Its faults must hit, or it would test nothing.
+func playScript(t *testing.T, s script.Script) result {
+	if err := validate(s); err != nil {
+		t.Fatal(err)
+	}
+	p := newPlayer(t)
+	if p.log = t.Output(); *trace {
+		p.trace = p.log
+	}
+	r, faults := p.play(s), 0
+	for _, e := range s {
+		if f, _ := faultOf(e); f.Kind != "" {
+			faults++
+		}
+	}
+	if r.faultsHit != faults {
+		t.Errorf("%d of the script's %d faults have hit", r.faultsHit, faults)
+	}
+	return r
+}
+
+func TestScripts(t *testing.T) {
+	for _, file := range filesIn(t, "testdata/right") {
+		t.Run(nameOf(file), func(t *testing.T) {
+			if r := playScript(t, readScript(t, file)); r.violation != nil {
+				t.Error(r.violation)
+			}
+		})
+	}
+}

@@ -1,0 +1,188 @@
+package runsim
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"fletch/test/runsim/internal/backend"
+	"fletch/test/runsim/internal/oracle"
+	"fletch/test/runsim/internal/script"
+)
+
+// input is the oracle's name for all input files.
+const input = "input"
+
+// The second job has an input directory of its own, and the sibling job shares the files of the main one.
+const (
+	secondRoot    = "second"
+	secondRegion  = "africa"
+	siblingRegion = "asia"
+)
+
+var mainRegions = []string{"eu", "us"}
+
+// supplier writes the input files.
+type supplier struct {
+	volume backend.Volume
+	root   string
+	night  int64
+	files  []*inputFile // below root, the newest last
+	second []*inputFile
+	lastID int64
+	count  int // of the night's files
+}
+
+type inputFile struct {
+	name     string
+	rows     []oracle.Row
+	modified time.Time
+	previous *inputFile // before its last change
+}
+
+func (s *supplier) newRows(regions ...string) (rows []oracle.Row) {
+	for _, region := range regions {
+		s.lastID++
+		rows = append(rows, oracle.Row{ID: s.lastID, Night: s.night, Region: region, Note: "note"})
+	}
+	return rows
+}
+
+func (s *supplier) newest() *inputFile { return s.files[len(s.files)-1] }
+
+// store writes a file, and tells the oracle.
+func (w *world) store(f *inputFile) {
+	w.awaitUnordered()
+	content := backend.JSONLines(f.rows)
+	if path.Ext(f.name) == ".gz" {
+		content = backend.Gzip(content)
+	}
+	w.supplier.volume.Put(f.name, backend.File{Content: content, Modified: f.modified})
+	w.observeInput()
+}
+
+// awaitUnordered keeps the input still while unnamed runs replace outputs. They have no order, so the last commit wins.
+func (w *world) awaitUnordered() {
+	if w.setup.Has("replace") && w.setup.Has("unnamed") {
+		w.drain()
+	}
+}
+
+func (w *world) observeInput() {
+	var rows []oracle.Stored
+	for _, f := range slices.Concat(w.supplier.files, w.supplier.second) {
+		for _, r := range f.rows {
+			rows = append(rows, oracle.Stored{Row: r, File: w.supplier.volume.URL(f.name)})
+		}
+	}
+	w.model.Set(input, rows)
+}
+
+// newFile adds a file to the present night. The caller stores it.
+func (w *world) newFile(rows []oracle.Row) *inputFile {
+	s, separator := &w.supplier, "-"
+	if s.count++; readsByNight(w.setup) {
+		separator = "/"
+	}
+	name := fmt.Sprintf("%s/n%d%s%d.jsonl", s.root, s.night, separator, s.count)
+	s.files = append(s.files, &inputFile{name: name, rows: rows, modified: w.scheduler.Now()})
+	return s.newest()
+}
+
+func (w *world) night(script.Event) {
+	w.supplier.night++
+	w.supplier.count = 0
+	w.arrive(nil)
+}
+
+func (w *world) arrive(script.Event) {
+	w.store(w.newFile(w.supplier.newRows(append(mainRegions, siblingRegion)...)))
+}
+
+// supplySecond gives the second job a new file.
+func (w *world) supplySecond() {
+	s := &w.supplier
+	f := &inputFile{name: fmt.Sprintf("%s/%d.jsonl", secondRoot, len(s.second)), rows: s.newRows(secondRegion)}
+	s.second = append(s.second, f)
+	w.store(f)
+}
+
+// change gives a file other rows.
+func (w *world) change(f *inputFile, rows []oracle.Row) {
+	*f = inputFile{name: f.name, rows: rows, modified: w.scheduler.Now(), previous: new(*f)}
+	w.store(f)
+	w.model.Rewrite(input)
+}
+
+func (w *world) grow(script.Event) {
+	f := w.supplier.newest()
+	w.change(f, slices.Concat(f.rows, w.supplier.newRows(mainRegions...)))
+}
+
+func (w *world) correct(script.Event) {
+	f := w.supplier.newest()
+	rows := slices.Clone(f.rows)
+	for i := range rows {
+		rows[i].Version++
+	}
+	w.change(f, rows)
+}
+
+// rewrite spreads the rows of the newest file over two, as an upstream job does that is run again. No reader can
+// expect a consistent view of several files meanwhile, so it waits for them.
+func (w *world) rewrite(script.Event) {
+	w.drain()
+	if f := w.supplier.newest(); len(f.rows) > 1 {
+		w.store(w.newFile(f.rows[1:]))
+		w.change(f, f.rows[:1])
+		f.previous = nil // it can't be restored by itself
+	}
+}
+
+// consumed returns the files whose rows are in all outputs.
+func (w *world) consumed() []*inputFile {
+	return slices.DeleteFunc(slices.Clone(w.supplier.files), func(f *inputFile) bool {
+		return slices.ContainsFunc(w.pipeline.outputs, func(o *output) bool { return !w.model.Has(o.URL(), f.rows[0]) })
+	})
+}
+
+func (w *world) expire(script.Event) {
+	w.awaitUnordered()
+	s := &w.supplier
+	if oldest := s.files[0]; oldest != s.newest() && slices.Contains(w.consumed(), oldest) {
+		s.volume.Remove(oldest.name)
+		s.files = s.files[1:]
+		w.observeInput()
+	}
+}
+
+// move renames a file, which keeps its time.
+func (w *world) move(f *inputFile, name string) {
+	if f.name != name {
+		w.supplier.volume.Remove(f.name)
+		f.name, f.previous = name, nil
+		w.store(f)
+	}
+}
+
+func (w *world) archive(script.Event) {
+	for _, f := range w.consumed() {
+		w.move(f, path.Join(w.supplier.root, "done", path.Base(f.name)))
+	}
+}
+
+func (w *world) gzip(script.Event) {
+	for _, f := range w.consumed() {
+		w.move(f, strings.TrimSuffix(f.name, ".gz")+".gz")
+	}
+}
+
+func (w *world) remount(script.Event) {
+	w.drain()
+	w.supplier.root = "mnt/" + w.supplier.root
+	for _, f := range w.supplier.files {
+		w.move(f, "mnt/"+f.name)
+	}
+}

@@ -1,0 +1,168 @@
+package runsim
+
+import (
+	"fmt"
+	"io"
+	"runtime/debug"
+	"slices"
+	"testing"
+	"time"
+
+	"fletch/test/runsim/internal/backend"
+	"fletch/test/runsim/internal/oracle"
+	"fletch/test/runsim/internal/sched"
+	"fletch/test/runsim/internal/script"
+)
+
+// world is the state of one history.
+type world struct {
+	player
+	scheduler *sched.Scheduler
+	disk      *backend.Disk
+	bucket    *backend.Bucket
+	model     *oracle.Model
+
+	setup    script.Event // the script's first line
+	supplier supplier
+	outputs  []*output // all that were ever used
+	pipeline pipeline
+	commands []*command // one for each run, in the order of their first tries
+
+	result
+}
+
+// player plays scripts.
+type player struct {
+	t    *testing.T
+	temp string    // a real directory for the intermediate data of jobs
+	log  io.Writer // gets the events, and what commands print
+	// trace gets each call of each process. It may be nil.
+	trace io.Writer
+}
+
+// result is the outcome of a history.
+type result struct {
+	violation *oracle.Violation // the first one; nil if there is none
+	// facts has the words of the events that took place, the advice that was followed, the kind of the violation, and
+	// "in-" followed by the kind of its output.
+	facts            []string
+	tries, faultsHit int
+}
+
+// eventPause is the time between two events.
+const eventPause = time.Second
+
+// play plays a valid script up to its first violation. If there is none, the pipeline has to recover afterwards.
+func (p player) play(s script.Script) result {
+	defer watch(s).Stop()
+	w := &world{player: p, scheduler: sched.New(p.t, p.trace), model: oracle.New(), setup: s[0]}
+	w.disk, w.bucket = backend.NewDisk(w.scheduler.Now), backend.NewBucket()
+	for _, e := range s {
+		w.event(e)
+	}
+	w.recover()
+	w.scheduler.KillAll()
+	return w.result
+}
+
+// blockedAfter is thousands of times as long as a history takes.
+const blockedAfter = 20 * time.Second
+
+// watch ends the program if the simulation itself is blocked, which its own clocks can't notice.
+func watch(s script.Script) *time.Timer {
+	return time.AfterFunc(blockedAfter, func() {
+		debug.SetTraceback("all")
+		panic(fmt.Sprintf("the simulation is blocked; look for a sync.Mutex that is held during I/O:\n%v", s))
+	})
+}
+
+// shrink returns a short script that also ends in a violation, with a result that is alike.
+func (p player) shrink(s script.Script, alike func(result) bool) script.Script {
+	return script.Shrink(s, func(shorter script.Script) bool {
+		if validate(shorter) != nil {
+			return false
+		}
+		r := p.play(shorter)
+		return r.violation != nil && alike(r)
+	})
+}
+
+func (w *world) event(e script.Event) {
+	v := verbs[e.Verb()]
+	if w.violation != nil || !v.applies.holds(w.setup) {
+		return
+	}
+	w.logf("%v", e)
+	if e.Verb() != "power-cut" { // which has to find unsynced writes
+		w.scheduler.Sleep(eventPause)
+		w.disk.Flush()
+	}
+	if w.violation == nil {
+		w.facts = append(w.facts, e.Words()...)
+		v.play(w, e)
+	}
+}
+
+// recover completes all runs, and then one more night of each job.
+func (w *world) recover() {
+	if w.violation != nil {
+		return
+	}
+	w.logf("# recovery")
+	w.drain()
+	w.finish(nil)
+	w.night(nil)
+	for _, job := range []string{mainJob, secondJob, siblingJob, downstreamJob} {
+		if job == mainJob || w.happened(job) {
+			w.insist(w.commandFor(job, w.supplier.night), "")
+		}
+	}
+	w.checkStrays()
+}
+
+// drain waits until no process is left.
+func (w *world) drain() {
+	if !w.scheduler.Drain() {
+		w.report(&oracle.Violation{Kind: oracle.Hung})
+	}
+	w.observe()
+}
+
+// observe shows all outputs to the oracle.
+func (w *world) observe() {
+	for _, o := range w.outputs {
+		rows, err := o.Rows()
+		if err != nil {
+			w.report(&oracle.Violation{Kind: oracle.Corrupt, Place: o.URL(), Detail: err.Error()})
+		}
+		w.report(w.model.Observe(o.URL(), rows))
+		if w.scheduler.Idle() {
+			w.report(o.checkNote())
+		}
+	}
+}
+
+// report records a violation, unless it is nil or not the first.
+func (w *world) report(v *oracle.Violation) {
+	if v == nil || w.violation != nil {
+		return
+	}
+	w.logf("VIOLATION: %v", v)
+	w.violation, w.facts = v, append(w.facts, string(v.Kind))
+	for _, o := range w.outputs {
+		if o.URL() == v.Place {
+			w.facts = append(w.facts, "in-"+o.kind)
+		}
+	}
+}
+
+// happened reports whether any of some words is among the facts.
+func (r *result) happened(words ...string) bool {
+	return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(r.facts, word) })
+}
+
+func (w *world) logf(format string, args ...any) {
+	if w.violation == nil {
+		fmt.Fprintf(w.log, format+"\n", args...)
+	}
+}
