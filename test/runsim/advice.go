@@ -7,61 +7,7 @@ import (
 	"fletch/test/runsim/internal/oracle"
 )
 
-// maxTries is how often the user tries a command before giving up.
-const maxTries = 8
-
-// insist tries a command without faults until it succeeds. After an error, the user follows a piece of its advice:
-// the preferred one if that is on offer. Without any, the user waits for all other jobs and tries again.
-func (w *world) insist(c *command, preferred string) {
-	in := invocation{command: c, pipeline: w.pipeline}
-	var err error
-	followed := map[string]bool{}
-	for range maxTries {
-		if w.violation != nil {
-			return
-		}
-		if err = w.try(in); err == nil {
-			c.done = true
-			return
-		}
-		in.options = nil // each flag is to be given once
-		if !w.scheduler.Idle() {
-			w.drain()
-		} else {
-			w.follow(&stop{world: w, message: err.Error(), next: &in}, preferred, followed)
-		}
-	}
-	w.report(&oracle.Violation{Kind: oracle.Stuck, Detail: err.Error()})
-}
-
-// stop is an error that the user acts on.
-type stop struct {
-	*world
-	message string
-	match   []string // of the remedy's phrase
-	next    *invocation
-}
-
-// follow applies a remedy that the message offers, unless that was tried for the same message.
-func (w *world) follow(s *stop, preferred string, followed map[string]bool) {
-	first := max(slices.Index(remedyNames(), preferred), 0)
-	for _, r := range slices.Concat(remedies[first:], remedies[:first]) {
-		if s.match = r.phrase.FindStringSubmatch(s.message); s.match == nil || followed[r.name+s.message] {
-			continue
-		}
-		if r.reasons != nil && !w.happened(r.reasons...) {
-			w.report(&oracle.Violation{Kind: oracle.Refused, Detail: s.message})
-		}
-		if apply := r.plan(s); apply != nil && w.violation == nil {
-			w.logf("  the user follows the advice %s", r.name)
-			w.facts, followed[r.name+s.message] = append(w.facts, r.name), true
-			apply()
-			return
-		}
-	}
-}
-
-// remedy is a piece of advice.
+// remedy is a piece of advice in an error message.
 type remedy struct {
 	name   string
 	phrase *regexp.Regexp
@@ -71,9 +17,69 @@ type remedy struct {
 	plan func(*stop) func()
 }
 
-func remedyNames() (names []string) {
-	for _, r := range remedies {
-		names = append(names, r.name)
+// stop is an error that the user acts on.
+type stop struct {
+	*world
+	message string
+	match   []string    // of the remedy's phrase
+	next    *invocation // the next try of the stopped command
+}
+
+// insist requires that a command succeeds if its user follows its advice, the preferred one whenever that is offered.
+func (w *world) insist(c *command, preferred string) {
+	first := max(slices.Index(remedyNames(), preferred), 0)
+	order := slices.Concat(remedies[first:], remedies[:first])
+	if err := w.pursue(invocation{command: c, pipeline: w.pipeline}, order); err != nil {
+		w.report(&oracle.Violation{Kind: oracle.Stuck, Detail: err.Error()})
 	}
-	return names
+}
+
+// maxIdleTries is how often the user repeats a command that gives no new advice, and maxTries how often in all.
+const maxIdleTries, maxTries = 3, 20
+
+// pursue tries a command without faults until it succeeds. After an error, the user waits for the other jobs if there
+// are any, and otherwise follows the first remedy on offer that was not yet tried for that message.
+func (w *world) pursue(in invocation, known []remedy) (err error) {
+	untried := map[string][]remedy{}
+	for tries, idle := 0, 0; tries < maxTries && idle < maxIdleTries && w.violation == nil; tries++ {
+		if err = w.try(in); err == nil {
+			return nil
+		}
+		if !w.scheduler.Idle() {
+			w.drain()
+			continue
+		}
+		s := &stop{world: w, message: err.Error(), next: &in}
+		key := varying.ReplaceAllString(s.message, "")
+		if _, seen := untried[key]; !seen {
+			untried[key] = known
+		}
+		if i := slices.IndexFunc(untried[key], s.follow); i < 0 {
+			idle++
+		} else if untried[key] = untried[key][i+1:]; in.done {
+			return nil
+		}
+	}
+	return err
+}
+
+// varying matches the part of a message that differs each time.
+var varying = regexp.MustCompile(`\(\S+ ago\)`)
+
+// follow applies a remedy, and reports whether it was offered and possible.
+func (s *stop) follow(r remedy) bool {
+	if s.match = r.phrase.FindStringSubmatch(s.message); s.match == nil {
+		return false
+	}
+	if r.reasons != nil && !s.happened(r.reasons...) {
+		s.report(&oracle.Violation{Kind: oracle.Refused, Detail: s.message})
+	}
+	apply := r.plan(s)
+	if apply == nil || s.violation != nil {
+		return false
+	}
+	s.logf("  the user follows the advice %s", r.name)
+	s.facts = append(s.facts, r.name)
+	apply()
+	return true
 }

@@ -19,12 +19,19 @@ const (
 
 // command is what a scheduler repeats until it succeeds.
 type command struct {
-	job   string
-	night int64
-	name  string   // of the run, even if it has no --id
-	first pipeline // at its first try
-	tried bool
-	done  bool // its last try has succeeded
+	job      string
+	night    int64
+	name     string     // of the run, even if it has no --id
+	versions []pipeline // with which it was tried
+	doubtful bool       // it may have left something unfinished, even if it is done
+	done     bool       // its last try has succeeded, or its user has given it up
+}
+
+func (c *command) begin(p pipeline) {
+	c.done = false
+	if !slices.ContainsFunc(c.versions, p.sameCommand) {
+		c.versions = append(c.versions, p)
+	}
 }
 
 // commandFor returns the command of a job for a night. Only the main job has named runs.
@@ -36,7 +43,7 @@ func (w *world) commandFor(job string, night int64) *command {
 			return c
 		}
 	}
-	c := &command{job: job, night: night, name: fmt.Sprint("night", night), first: w.pipeline}
+	c := &command{job: job, night: night, name: fmt.Sprint("night", night)}
 	if !w.isNamed(job) {
 		c.name = fmt.Sprint(job, len(w.commands))
 	}

@@ -31,6 +31,7 @@ type generator struct {
 	verbs, options []string
 	faults         []sched.Kind
 	advice         string
+	atCommits      bool // all faults hit just before or after a commit
 }
 
 // generate returns the history of a seed.
@@ -40,7 +41,7 @@ func generate(seed uint64) script.Script {
 	g.verbs = slices.Concat(some(g, g.applicable(routine), g.IntN(4)), some(g, g.applicable(upheavals), g.IntN(3)))
 	g.options = some(g, append(tryOptions, "yesterday", "narrow"), g.IntN(5))
 	g.faults = append(some(g, sched.Kinds, 1+g.IntN(3)), pick(g, sched.Kill, sched.Freeze))
-	g.advice = pick(g, remedyNames()...)
+	g.advice, g.atCommits = pick(g, remedyNames()...), g.oneIn(4)
 	for length := minEvents + g.IntN(maxEvents-minEvents); len(g.script) < length; {
 		g.night()
 	}
@@ -134,7 +135,9 @@ func (g *generator) fault() string {
 		}
 	}
 	commit, offset := 0, g.IntN(calls)
-	if g.oneIn(2) {
+	if g.atCommits {
+		commit, offset = 1+g.IntN(outputs), g.IntN(2)
+	} else if g.oneIn(3) {
 		commit, offset = 1+g.IntN(outputs), g.IntN(1<<g.IntN(7))
 	}
 	return fmt.Sprintf("%s=%d+%d", pick(g, g.faults...), commit, offset)

@@ -36,11 +36,12 @@ type job struct {
 type (
 	narrowRow struct {
 		ID, Version, Night int64
-		Region             string
+		Region             string `fletch:"region"`
 	}
 	wideRow struct {
-		ID, Version, Night    int64
-		Region, Note, Channel string
+		ID, Version, Night int64
+		Region             string `fletch:"region"`
+		Note, Channel      string
 	}
 )
 

@@ -8,11 +8,13 @@ import (
 	"fletch/test/runsim/internal/script"
 )
 
-// knownFailure is a file in testdata/known: a line that begins with "fails", and then a script that does.
+// knownFailure is a file in testdata/known: a line that begins with "fails", perhaps one that begins with "saying",
+// and then a script that fails in that way.
 type knownFailure struct {
 	name string
 	// signature has the facts of all histories that fail in this way. Each term lists alternatives, as in a|b.
 	signature []string
+	phrase    string // of the error, if the command is refused or stuck
 	script    script.Script
 }
 
@@ -21,16 +23,24 @@ type knownFailures []knownFailure
 func loadKnown(t *testing.T) (all knownFailures) {
 	for _, file := range filesIn(t, "testdata/known") {
 		s := readScript(t, file)
-		if len(s) == 0 || s[0].Verb() != "fails" || len(s[0]) < 3 {
+		if len(s) < 2 || s[0].Verb() != "fails" || len(s[0]) < 3 {
 			t.Fatalf("%s must begin with: fails VIOLATION CAUSE...", file)
 		}
-		all = append(all, knownFailure{nameOf(file), s[0][1:], s[1:]})
+		k := knownFailure{name: nameOf(file), signature: s[0][1:], script: s[1:]}
+		if s[1].Verb() == "saying" {
+			k.phrase, k.script = s[1][1:].String(), s[2:]
+		}
+		all = append(all, k)
 	}
 	return all
 }
 
 func (k knownFailure) matches(r result) bool {
-	return !slices.ContainsFunc(k.signature, func(term string) bool { return !r.happened(strings.Split(term, "|")...) })
+	lacks := func(term string) bool { return !r.happened(strings.Split(term, "|")...) }
+	if r.violation == nil || slices.ContainsFunc(k.signature, lacks) {
+		return false
+	}
+	return !r.happened("refused", "stuck") || k.phrase != "" && strings.Contains(r.violation.Detail, k.phrase)
 }
 
 // explain returns the name of a known failure that a result matches, if any.

@@ -72,6 +72,8 @@ func maintenance(change func(*world, *output)) func(*world, script.Event) {
 		w.drain()
 		if o := w.output(e); o != nil && w.violation == nil {
 			change(w, o)
+		} else {
+			w.skip()
 		}
 	}
 }
@@ -84,10 +86,12 @@ func (w *world) remove(o *output) {
 func (*world) backUp(o *output) { o.restore = o.Backup() }
 
 func (w *world) restore(o *output) {
-	if o.restore != nil {
-		o.restore()
-		w.reset(o)
+	if o.restore == nil {
+		w.skip()
+		return
 	}
+	o.restore()
+	w.reset(o)
 }
 
 func (w *world) rollBack(o *output) {
@@ -149,6 +153,9 @@ func (o *output) checkNote() *oracle.Violation {
 }
 
 func (w *world) checkStrays() {
+	if w.happened("delay") { // a part may arrive after its job has cleaned up
+		return
+	}
 	for _, o := range w.pipeline.outputs {
 		if d, ok := o.directory(); ok && w.violation == nil && len(d.Strays()) > 0 {
 			w.report(&oracle.Violation{Kind: oracle.Stray, Place: o.URL(), Detail: d.Strays()[0]})

@@ -15,6 +15,10 @@ type pipeline struct {
 	wide     bool    // directories get one more column
 }
 
+func (p pipeline) sameCommand(other pipeline) bool {
+	return p.argument == other.argument && slices.Equal(p.outputs, other.outputs)
+}
+
 // traits are the options of a script's first line, besides its outputs. By default, the pipeline has named runs that
 // append the new files of one directory on the disk.
 var traits = []trait{
@@ -85,9 +89,13 @@ func (w *world) addOutput(e script.Event) {
 }
 
 func (w *world) dropOutput(e script.Event) {
-	if dropped := w.output(e); len(w.pipeline.outputs) > 1 {
-		w.pipeline.outputs = slices.DeleteFunc(slices.Clone(w.pipeline.outputs), func(o *output) bool { return o == dropped })
+	outputs := w.pipeline.outputs
+	i := slices.Index(outputs, w.output(e))
+	if i < 0 || len(outputs) == 1 {
+		w.skip()
+		return
 	}
+	w.pipeline.outputs = slices.Concat(outputs[:i], outputs[i+1:])
 	w.pipeline.build++
 }
 

@@ -45,13 +45,14 @@ type process struct {
 func (w *world) try(in invocation) error {
 	j := w.jobFor(in)
 	if j == nil {
+		in.done = true
 		return nil
 	}
 	w.observe()
 	w.tries++
 	p := &process{world: w, number: w.tries, command: in.command, job: j, try: w.model.Start(j.describe(in.name))}
 	p.configure(in)
-	in.tried, in.done = true, false
+	in.command.begin(in.pipeline)
 	fault, _ := faultOf(in.options) //nolint:errcheck // the script is valid
 	// The seed does not depend on other events, so that removing them changes little.
 	seed := uint64(crc32.ChecksumIEEE([]byte(in.options.String())))
@@ -69,7 +70,7 @@ func (p *process) configure(in invocation) {
 		MemoryBytes: 256 << 20,
 		TempDir:     fmt.Sprint(w.temp, "/", p.number),
 		Lease:       leaseTerm,
-		Resume:      in.job == mainJob && w.setup.Has("resume") && in.tried,
+		Resume:      in.job == mainJob && w.setup.Has("resume") && len(in.versions) > 0,
 		Recompute:   in.options.Has("recompute"),
 		Adopt:       in.options.Has("adopt"),
 		Checkpoints: in.checkpoints,
@@ -79,7 +80,7 @@ func (p *process) configure(in invocation) {
 		p.config.RunID = in.name
 	}
 	if in.job == mainJob && has("state-dir", "resume")(w.setup) {
-		p.config.Checkpoints = w.disk.URL("state")
+		p.config.Checkpoints = w.disk.URL(".state")
 	}
 	if p.try.Limited {
 		p.config.MaxNewFiles = 1
@@ -114,8 +115,12 @@ func (p *process) Ended(killed bool) {
 	if err := os.RemoveAll(p.config.TempDir); err != nil {
 		w.t.Error(err)
 	}
+	if !p.try.Broken {
+		w.supplier.exposed = w.supplier.newest()
+	}
 	if p.self.Hit() {
 		w.faultsHit++
+		p.command.doubtful = true
 	}
 	if killed {
 		p.logf("killed")

@@ -1,64 +1,82 @@
 package runsim
 
 import (
+	"fmt"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
 
 	"fletch/test/runsim/internal/backend"
-	"fletch/test/runsim/internal/script"
 )
 
 // The reasons for which a command may ask for help.
 var (
 	changedFiles   = []string{"grow", "correct", "rewrite"}
 	movedFiles     = []string{"archive", "gzip", "remount"}
-	changedOutputs = []string{"remove", "restore", "rollback", "truncate", "add-output", "drop-output", "full-load"}
+	changedOutputs = []string{"remove", "restore", "rollback", "truncate", "vacuum", "add-output", "drop-output"}
 	changedCommand = []string{"argument", "remount", "add-output", "drop-output", "start-over"}
-	anyChange      = slices.Concat(changedFiles, movedFiles, changedOutputs)
+	anyChange      = slices.Concat(changedFiles, movedFiles, changedOutputs, []string{"full-load"})
 )
 
 // remedies has all advice that the user understands, the most cautious first. A new message needs an entry here.
-var remedies = []remedy{
-	{"repeat-other", phrase(`repeat its command|repeat it first`), nil, (*stop).repeatOthers},
-	{"name-record", phrase(`add --checkpoints (\S+)`), changedCommand, (*stop).nameRecord},
-	{"revert", phrase(`repeat the command as it was|undo th\w+ change`), changedCommand, (*stop).revert},
-	{"restore-file", phrase(`input (\S+) has changed .* restore it`), changedFiles, (*stop).restoreFile},
+var remedies = slices.Concat(detours, repairs, lastResorts)
+
+// detours run other commands first.
+var detours = []remedy{
+	{"repeat-earlier", phrase(`repeat its command|repeat it first`), nil, (*stop).repeatEarlier},
+	{"revert", phrase(`repeat the command as it was|undo th\w+ change`), changedCommand, (*stop).repeatEarlier},
 	{"fill-output", phrase(`write the missing records in a job that has only`), anyChange, (*stop).fillOutputs},
+}
+
+// repairs are also followed for the commands of a detour.
+var repairs = []remedy{
+	{"name-record", phrase(`add --checkpoints (\S+)`), changedCommand, (*stop).nameRecord},
+	{"restore-file", phrase(`input (\S+) has changed .* restore it`), changedFiles, (*stop).restoreFile},
 	{"use-recompute", phrase(`once with --recompute`), append(anyChange, "expire"), withFlag("recompute")},
 	{"use-adopt", phrase(`once with --adopt`), anyChange, (*stop).adopt},
+	{"unreserve", phrase(`if the record of its run is gone .* and remove (\S+)`), nil, (*stop).removeReservation},
+	{"empty-state", phrase(`(\S+) is missing, .* create an empty file`), []string{"vacuum"}, (*stop).createEmpty},
+}
+
+var lastResorts = []remedy{
 	{"start-over", phrase(`otherwise choose another output|to new outputs`), anyChange, (*stop).startOver},
 	{"rename-file", phrase(`input (\S+) has changed .* rename it`), changedFiles, (*stop).renameFile},
 	{"rename-run", phrase(`give this run another name`), changedCommand, (*stop).renameRun},
-	{"empty-state", phrase(`(\S+) is missing, .* create an empty file`), []string{"vacuum"}, (*stop).createEmpty},
+}
+
+func remedyNames() (names []string) {
+	for _, r := range remedies {
+		names = append(names, r.name)
+	}
+	return names
 }
 
 var phrase = regexp.MustCompile
 
 func withFlag(flag string) func(*stop) func() {
-	return func(s *stop) func() { return func() { s.next.options = script.Event{flag} } }
+	return func(s *stop) func() { return func() { s.next.options = append(slices.Clip(s.next.options), flag) } }
 }
 
-// repeatOthers repeats the other unfinished commands as they were.
-func (s *stop) repeatOthers() func() {
+// repeatEarlier repeats the commands that may be unfinished, as they were. The stopped one is among them.
+func (s *stop) repeatEarlier() func() {
 	return func() {
 		for _, c := range s.commands {
-			if !c.done && c != s.next.command {
-				s.try(invocation{command: c, pipeline: c.first}) //nolint:errcheck // the next try shows whether it has helped
+			if !c.done || c.doubtful || len(c.versions) > 1 {
+				s.repeatVersions(c)
 			}
 		}
 	}
 }
 
-func (s *stop) nameRecord() func() { return func() { s.next.checkpoints = s.match[1] } }
-
-func (s *stop) revert() func() {
-	return func() {
-		s.repeatOthers()()
-		s.next.pipeline = s.next.first
+func (w *world) repeatVersions(c *command) {
+	for _, was := range c.versions {
+		done := c.done
+		c.done = w.pursue(invocation{command: c, pipeline: was}, repairs) == nil || done
 	}
 }
+
+func (s *stop) nameRecord() func() { return func() { s.next.checkpoints = s.match[1] } }
 
 // file returns the input file that the message names, or nil.
 func (s *stop) file() *inputFile {
@@ -104,25 +122,32 @@ func (s *stop) renameFile() func() {
 	return func() { s.move(f, path.Join(path.Dir(f.name), "new-"+path.Base(f.name))) }
 }
 
-// fillOutputs runs the job for each output by itself.
+// fillOutputs runs the job for each output that lacks rows. If that succeeds, the stopped command is done.
 func (s *stop) fillOutputs() func() {
 	return func() {
+		filled := true
 		for _, o := range s.next.outputs {
 			in := *s.next
-			in.outputs = []*output{o}
-			s.try(in) //nolint:errcheck // the next try shows whether it has helped
+			if in.outputs = []*output{o}; !s.upToDate(in) {
+				in.command = &command{job: in.job, night: in.night, name: fmt.Sprint("fill", s.tries)}
+				filled = s.pursue(in, repairs) == nil && filled
+			}
 		}
+		s.next.done = filled && strings.Contains(s.message, "has published") // otherwise it has not begun
 	}
 }
 
 func (s *stop) adopt() func() {
-	if strings.Contains(s.message, "if it has the records of all present input files") && !s.upToDate() {
+	if strings.Contains(s.message, "if it has the records of all present input files") && !s.upToDate(*s.next) {
+		return nil
+	}
+	if strings.Contains(s.message, "if the input has moved") && !s.happened("remount") {
 		return nil
 	}
 	return withFlag("adopt")(s)
 }
 
-func (s *stop) upToDate() bool { return s.model.UpToDate(s.jobFor(*s.next).describe("")) }
+func (w *world) upToDate(in invocation) bool { return w.model.UpToDate(w.jobFor(in).describe("")) }
 
 // startOver gives the job new outputs.
 func (s *stop) startOver() func() {
@@ -141,16 +166,30 @@ func (s *stop) startOver() func() {
 
 func (s *stop) renameRun() func() {
 	return func() {
-		s.next.name += "b"
-		s.next.first = s.next.pipeline
+		old := s.next.command
+		old.done, old.doubtful = true, true
+		s.next.command = &command{job: old.job, night: old.night, name: old.name + "b"}
+		s.commands = append(s.commands, s.next.command)
 	}
 }
 
+// volume returns the volume of the path or URL that the message names, and the name there.
+func (s *stop) volume() (backend.Volume, string) {
+	if name, ok := strings.CutPrefix(s.match[1], s.disk.URL("")); ok {
+		return s.disk, name
+	}
+	return s.bucket, strings.TrimPrefix(s.match[1], s.bucket.URL(""))
+}
+
 func (s *stop) createEmpty() func() {
-	for _, v := range []backend.Volume{s.disk, s.bucket} {
-		if name, ok := strings.CutPrefix(s.match[1], v.URL("")); ok {
-			return func() { v.Put(name, backend.File{}) }
-		}
+	v, name := s.volume()
+	return func() { v.Put(name, backend.File{}) }
+}
+
+// removeReservation applies if the record was in a removed output, or a backup has brought back the reservation.
+func (s *stop) removeReservation() func() {
+	if v, name := s.volume(); s.happened("remove", "restore") {
+		return func() { v.Remove(name) }
 	}
 	return nil
 }

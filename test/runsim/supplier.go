@@ -26,13 +26,14 @@ var mainRegions = []string{"eu", "us"}
 
 // supplier writes the input files.
 type supplier struct {
-	volume backend.Volume
-	root   string
-	night  int64
-	files  []*inputFile // below root, the newest last
-	second []*inputFile
-	lastID int64
-	count  int // of the night's files
+	volume  backend.Volume
+	root    string
+	night   int64
+	files   []*inputFile // below root, the newest last
+	second  []*inputFile
+	lastID  int64
+	exposed *inputFile // the newest one that a job without a bug may have read
+	count   int        // of the night's files
 }
 
 type inputFile struct {
@@ -113,7 +114,7 @@ func (w *world) supplySecond() {
 func (w *world) change(f *inputFile, rows []oracle.Row) {
 	*f = inputFile{name: f.name, rows: rows, modified: w.scheduler.Now(), previous: new(*f)}
 	w.store(f)
-	w.model.Rewrite(input)
+	w.model.Rewrite(input, f.previous.rows)
 }
 
 func (w *world) grow(script.Event) {
@@ -130,15 +131,17 @@ func (w *world) correct(script.Event) {
 	w.change(f, rows)
 }
 
-// rewrite spreads the rows of the newest file over two, as an upstream job does that is run again. No reader can
-// expect a consistent view of several files meanwhile, so it waits for them.
+// rewrite spreads the rows of the newest file over two, as an upstream job does that is run again. It leaves out what
+// no engine could get right: it waits for readers, and puts no consumed rows into a new file.
 func (w *world) rewrite(script.Event) {
 	w.drain()
-	if f := w.supplier.newest(); len(f.rows) > 1 {
-		w.store(w.newFile(f.rows[1:]))
-		w.change(f, f.rows[:1])
-		f.previous = nil // it can't be restored by itself
+	f := w.supplier.newest()
+	if len(f.rows) == 1 || f == w.supplier.exposed && readsNewFiles(w.setup) {
+		w.skip()
+		return
 	}
+	w.store(w.newFile(f.rows[1:]))
+	w.change(f, f.rows[:1])
 }
 
 // consumed returns the files whose rows are in all outputs.

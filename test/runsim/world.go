@@ -1,6 +1,7 @@
 package runsim
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"runtime/debug"
@@ -29,6 +30,8 @@ type world struct {
 	commands []*command // one for each run, in the order of their first tries
 
 	result
+	factsBefore int               // the present event
+	omission    *oracle.Violation // the first one
 }
 
 // player plays scripts.
@@ -62,7 +65,7 @@ func (p player) play(s script.Script) result {
 	}
 	w.recover()
 	w.scheduler.KillAll()
-	return w.result
+	return w.conclude()
 }
 
 // blockedAfter is thousands of times as long as a history takes.
@@ -98,10 +101,13 @@ func (w *world) event(e script.Event) {
 		w.disk.Flush()
 	}
 	if w.violation == nil {
-		w.facts = append(w.facts, e.Words()...)
+		w.factsBefore, w.facts = len(w.facts), append(w.facts, e.Words()...)
 		v.play(w, e)
 	}
 }
+
+// skip says that the present event has changed nothing, so that it can neither justify a stop nor explain a failure.
+func (w *world) skip() { w.facts = w.facts[:w.factsBefore] }
 
 // recover completes all runs, and then one more night of each job.
 func (w *world) recover() {
@@ -142,18 +148,30 @@ func (w *world) observe() {
 	}
 }
 
-// report records a violation, unless it is nil or not the first.
+// report records a violation, which may be nil. The history goes on after an omission, in search of wrong rows.
 func (w *world) report(v *oracle.Violation) {
-	if v == nil || w.violation != nil {
+	if v == nil {
 		return
 	}
 	w.logf("VIOLATION: %v", v)
-	w.violation, w.facts = v, append(w.facts, string(v.Kind))
+	if v.Kind.IsOmission() {
+		w.omission = cmp.Or(w.omission, v)
+	} else {
+		w.violation = cmp.Or(w.violation, v)
+	}
+}
+
+func (w *world) conclude() result {
+	if w.violation = cmp.Or(w.violation, w.omission); w.violation == nil {
+		return w.result
+	}
+	w.facts = append(w.facts, string(w.violation.Kind))
 	for _, o := range w.outputs {
-		if o.URL() == v.Place {
+		if o.URL() == w.violation.Place {
 			w.facts = append(w.facts, "in-"+o.kind)
 		}
 	}
+	return w.result
 }
 
 // happened reports whether any of some words is among the facts.

@@ -4,7 +4,8 @@
 // At all times:
 //
 //  1. An output has each record at most once, and only rows that some command was asked to copy there.
-//  2. A row stays in an output, unless the output is replaced and the row has left its source.
+//  2. A row stays in an output. A run that replaces the output may drop it if it has left the source. Until a run that
+//     owed it has succeeded, so may a run that began before it arrived, and a power cut.
 //  3. A row that another program has deleted stays deleted.
 //
 // When a command has succeeded:
@@ -52,15 +53,15 @@ type tick int
 
 // place is an input or an output.
 type place struct {
-	files    map[Row]string // of the present rows
-	appeared map[Row]tick   // the last time for each row that was ever there
-	left     map[Row]tick   // of the rows that are gone
-	reported map[Row]bool   // a command that wanted them has succeeded
-	deleted  map[Row]bool   // by another program
-	givenUp  map[Row]bool   // by the user
+	files     map[Row]string // of the present rows
+	appeared  map[Row]tick   // the last time for each row that was ever there
+	left      map[Row]tick   // of the rows that are gone
+	rewritten map[Row]tick   // when their files last changed
+	reported  map[Row]bool   // a run that owed them has succeeded
+	deleted   map[Row]bool   // by another program
+	givenUp   map[Row]bool   // by the user
 
-	rewritten tick // when one of its files last changed
-	surprise  tick // since when a warning is due; zero if none is
+	surprise tick // since when a warning is due; zero if none is
 }
 
 // New returns a model in which all places are empty.
@@ -74,11 +75,12 @@ func (m *Model) tick() tick {
 func (m *Model) place(name string) *place {
 	if m.places[name] == nil {
 		m.places[name] = &place{
-			appeared: map[Row]tick{},
-			left:     map[Row]tick{},
-			reported: map[Row]bool{},
-			deleted:  map[Row]bool{},
-			givenUp:  map[Row]bool{},
+			appeared:  map[Row]tick{},
+			left:      map[Row]tick{},
+			rewritten: map[Row]tick{},
+			reported:  map[Row]bool{},
+			deleted:   map[Row]bool{},
+			givenUp:   map[Row]bool{},
 		}
 	}
 	return m.places[name]
@@ -141,8 +143,12 @@ func (m *Model) PowerCut(name string, rows []Stored) {
 	})
 }
 
-// Rewrite records that an existing file of an input has changed.
-func (m *Model) Rewrite(name string) { m.place(name).rewritten = m.tick() }
+// Rewrite records that a file of an input has changed, which had some rows.
+func (m *Model) Rewrite(name string, rows []Row) {
+	for _, r := range rows {
+		m.place(name).rewritten[r] = m.tick()
+	}
+}
 
 // Surprise records a change that may be intended, and that the next run has to warn about if the output has rows.
 func (m *Model) Surprise(name string) {

@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -29,9 +30,11 @@ type Try struct {
 }
 
 type run struct {
+	began tick
 	// listed is the earliest time at which the run may have taken its view of the source.
 	listed         tick
 	mayHaveDecided bool
+	succeeded      bool
 	limited        bool
 	adopts         bool
 	printed        string // by all its tries
@@ -48,17 +51,32 @@ func (m *Model) UpToDate(c Command) bool {
 func (m *Model) Start(c Command) *Try {
 	t := &Try{Command: c, model: m, source: m.place(c.Source), started: m.tick()}
 	if m.runs[c.Run] == nil {
-		m.runs[c.Run] = &run{listed: t.started}
+		m.runs[c.Run] = &run{began: t.started, listed: t.started}
 	}
 	r := m.runs[c.Run]
-	if !r.mayHaveDecided && t.source.rewritten > r.listed {
+	t.run, m.tries = r, append(m.tries, t)
+	if !r.mayHaveDecided && t.filesChanged() && !t.mayBeOvertaken() {
 		r.listed = t.started
 	}
 	r.mayHaveDecided = r.mayHaveDecided || !c.Broken || c.Incremental // with nothing new, even broken code succeeds
 	r.limited = r.limited || c.Limited
 	r.adopts = r.adopts || c.Adopts
-	t.run, m.tries = r, append(m.tries, t)
 	return t
+}
+
+// filesChanged reports whether a file that the run has listed was rewritten since.
+func (t *Try) filesChanged() bool {
+	for r, at := range t.source.rewritten {
+		if t.Wants(r) && t.source.appeared[r] < t.run.listed && at > t.run.listed {
+			return true
+		}
+	}
+	return false
+}
+
+// mayBeOvertaken reports whether a later run may have replaced the outputs, which the try must then leave alone.
+func (t *Try) mayBeOvertaken() bool {
+	return t.Replaces && slices.ContainsFunc(t.model.tries, func(other *Try) bool { return other.run.began > t.run.began })
 }
 
 func (t *Try) mayAdd(output string, r Row) bool {
@@ -66,7 +84,8 @@ func (t *Try) mayAdd(output string, r Row) bool {
 }
 
 func (t *Try) mayRemove(output string, r Row) bool {
-	return slices.Contains(t.Outputs, output) && t.Replaces && !t.source.has(r)
+	late := t.source.appeared[r] > t.run.listed && !t.model.place(output).reported[r]
+	return slices.Contains(t.Outputs, output) && t.Replaces && (late || !t.source.has(r))
 }
 
 // Print records an error or a note of the command.
@@ -89,40 +108,59 @@ func (t *Try) Warn(text string) *Violation {
 
 // Succeed checks rules 4 to 7. The outputs must have been observed since the command has ended.
 func (t *Try) Succeed() *Violation {
+	var rows, messages *Violation
 	for _, name := range t.Outputs {
-		if v := t.checkOutput(name); v != nil {
-			return v
+		rows = cmp.Or(rows, t.checkRows(name))
+		if !t.run.succeeded { // or this try may only have waited for another
+			messages = cmp.Or(messages, t.checkMessages(name))
+		}
+	}
+	t.run.succeeded = true
+	return cmp.Or(rows, messages)
+}
+
+func (t *Try) checkRows(name string) *Violation {
+	output := t.model.place(name)
+	for _, r := range output.rows() {
+		if left := t.source.left[r]; t.Replaces && left != 0 && left < t.run.listed {
+			return violation(Stale, name, r)
+		}
+		if t.Wants(r) && t.source.appeared[r] < t.run.began {
+			output.reported[r] = true
+		}
+	}
+	for _, r := range t.leftOut(output) {
+		if t.run.adopts && t.named(r) {
+			output.givenUp[r] = true
+		} else if t.source.appeared[r] < t.run.listed && !t.run.limited {
+			return violation(Missing, name, r)
 		}
 	}
 	return nil
 }
 
-func (t *Try) checkOutput(name string) *Violation {
-	output, gained := t.model.place(name), false
-	for _, r := range output.rows() {
-		if left := t.source.left[r]; t.Replaces && left != 0 && left < t.run.listed {
-			return violation(Stale, name, r)
-		}
-		output.reported[r] = output.reported[r] || t.Wants(r) && t.source.appeared[r] < t.run.listed
-		gained = gained || t.Wants(r) && output.appeared[r] > t.started
+func (t *Try) checkMessages(name string) *Violation {
+	output := t.model.place(name)
+	if !slices.ContainsFunc(output.rows(), func(r Row) bool { return t.Wants(r) && output.appeared[r] > t.started }) {
+		return nil // an earlier try has done the work
 	}
-	for _, r := range t.source.rows() {
-		if !t.Wants(r) || output.has(r) || output.deleted[r] || output.givenUp[r] {
-			continue
-		}
-		named := strings.Contains(t.run.printed, t.source.files[r])
-		switch arrived := t.source.appeared[r]; {
-		case t.run.adopts && named:
-			output.givenUp[r] = true
-		case t.run.limited:
-		case arrived < t.run.listed:
-			return violation(Missing, name, r)
-		case arrived < t.started && gained && !t.Incremental && !named:
+	for _, r := range t.leftOut(output) {
+		if t.source.appeared[r] < t.started && !t.Incremental && !t.run.limited && !t.named(r) {
 			return violation(Unmentioned, name, r)
 		}
 	}
-	if gained && output.surprise != 0 && output.surprise < t.run.listed {
+	if output.surprise != 0 && output.surprise < t.run.began {
 		return &Violation{Kind: Silent, Place: name}
 	}
 	return nil
 }
+
+// leftOut returns the rows of the source that belong in an output, but are not there.
+func (t *Try) leftOut(output *place) []Row {
+	return slices.DeleteFunc(t.source.rows(), func(r Row) bool {
+		return !t.Wants(r) || output.has(r) || output.deleted[r] || output.givenUp[r]
+	})
+}
+
+// named reports whether the run has printed the name of a row's file.
+func (t *Try) named(r Row) bool { return strings.Contains(t.run.printed, t.source.files[r]) }

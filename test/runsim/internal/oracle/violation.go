@@ -37,6 +37,9 @@ const (
 	Hung    Kind = "hung"    // a command does not end
 )
 
+// IsOmission reports whether only a message is missing.
+func (k Kind) IsOmission() bool { return k == Unmentioned || k == Silent }
+
 func violation(kind Kind, place string, r Row) *Violation {
 	return &Violation{kind, place, fmt.Sprintf("%+v", r)}
 }

@@ -26,6 +26,7 @@ var permitted = []string{
 	"--resume has no effect",
 	"this run can't be resumed",
 	"--adopt skips",
+	"because they change or delete rows",
 }
 
 func isPermitted(warning string) bool {
