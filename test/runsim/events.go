@@ -9,7 +9,7 @@ import (
 	"fletch/test/runsim/internal/script"
 )
 
-// verb is a kind of event. An event does nothing if it does not apply to the pipeline, or names none of its outputs.
+// verb is a kind of event. docs/internals/run-simulator.md describes each.
 type verb struct {
 	play    func(*world, script.Event)
 	applies condition
@@ -78,23 +78,33 @@ func validate(s script.Script) error {
 		return errors.New("a script begins with a pipeline that has an output, as in: pipeline dir")
 	}
 	for i, e := range s {
-		v, known := verbs[e.Verb()]
-		if !known || i > 0 && e.Verb() == "pipeline" {
-			return fmt.Errorf("%v: unexpected verb", e)
-		}
-		for _, word := range e.Words()[1:] {
-			if !v.takes(word) && (i > 0 || !isTraitOf(e, word)) {
-				return fmt.Errorf("%v: %s does not apply", e, word)
-			}
-		}
-		if _, err := faultOf(e); err != nil {
+		if err := validateEvent(e, s[0], i == 0); err != nil {
 			return fmt.Errorf("%v: %w", e, err)
-		}
-		if name := e.Value("advice"); name != "" && !slices.Contains(remedyNames(), name) {
-			return fmt.Errorf("%v: the advice is none of %v", e, remedyNames())
 		}
 	}
 	return nil
+}
+
+func validateEvent(e, setup script.Event, first bool) error {
+	v, known := verbs[e.Verb()]
+	if !known || first != (e.Verb() == "pipeline") {
+		return errors.New("unexpected verb")
+	}
+	for _, word := range e.Words()[1:] {
+		if !v.takes(word) && (!first || !isTraitOf(e, word)) {
+			return fmt.Errorf("%s does not apply", word)
+		}
+	}
+	switch advice := e.Value("advice"); {
+	case !v.applies.holds(setup):
+		return errors.New("it does not apply to this pipeline")
+	case v.outputs != nil && !has(v.outputs...)(e):
+		return fmt.Errorf("name a kind of output: %v", v.outputs)
+	case advice != "" && !slices.Contains(remedyNames(), advice):
+		return fmt.Errorf("the advice is none of %v", remedyNames())
+	}
+	_, err := faultOf(e)
+	return err
 }
 
 func (v verb) takes(word string) bool {

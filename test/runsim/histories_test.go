@@ -63,7 +63,7 @@ func TestHistories(t *testing.T) {
 // TestDeterminism plays histories twice, and compares all their calls, times and messages.
 func TestDeterminism(t *testing.T) {
 	p, first := newPlayer(t), firstSeed(t)
-	for i := range *histories / 20 {
+	for i := *shard - 1; i < *histories/20; i += *shards {
 		s := generate(first + uint64(i))
 		var lines [2][]string
 		for k := range lines {

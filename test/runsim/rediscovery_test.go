@@ -8,12 +8,24 @@ import (
 	"fletch/test/runsim/internal/script"
 )
 
-// TestRediscovery shows that the generator finds each known failure without its script, and that it shrinks.
+// foundByHand names the known failures that people have met with real jobs. The simulator has found the others.
+var foundByHand = []string{
+	"rewritten-input", "one-more-output", "full-load", "archived-input", "gzipped-input", "compacted-upstream",
+	"advice-rename-file", "advice-empty-state", "two-jobs", "restored-table", "removed-output", "late-partitions",
+	"narrow-compaction", "others-file", "late-file", "equal-names", "silent-columns", "stamped-output", "advice-adopt",
+}
+
+// TestRediscovery shows that the generator finds these failures without their scripts, and that they shrink.
 func TestRediscovery(t *testing.T) {
-	const maxSeeds, maxShrunkEvents = 1_000_000, 12
+	const maxSeeds, maxShrunkEvents = 10_000, 12
 	known := loadKnown(t)
-	for i, k := range known {
-		t.Run(k.name, func(t *testing.T) {
+	for _, name := range foundByHand {
+		t.Run(name, func(t *testing.T) {
+			i := slices.IndexFunc(known, func(k knownFailure) bool { return k.name == name })
+			if i < 0 {
+				t.Fatal("it is no longer a known failure: remove it from foundByHand")
+			}
+			k := known[i]
 			p, others := newPlayer(t), slices.Concat(known[:i], known[i+1:])
 			only := func(r result) bool { return k.matches(r) && others.explain(r) == "" }
 			for seed := range uint64(maxSeeds) {

@@ -91,8 +91,7 @@ func (p player) shrink(s script.Script, alike func(result) bool) script.Script {
 }
 
 func (w *world) event(e script.Event) {
-	v := verbs[e.Verb()]
-	if w.violation != nil || !v.applies.holds(w.setup) {
+	if w.violation != nil {
 		return
 	}
 	w.logf("%v", e)
@@ -102,7 +101,7 @@ func (w *world) event(e script.Event) {
 	}
 	if w.violation == nil {
 		w.factsBefore, w.facts = len(w.facts), append(w.facts, e.Words()...)
-		v.play(w, e)
+		verbs[e.Verb()].play(w, e)
 	}
 }
 

@@ -61,7 +61,8 @@ type place struct {
 	deleted   map[Row]bool   // by another program
 	givenUp   map[Row]bool   // by the user
 
-	surprise tick // since when a warning is due; zero if none is
+	surprise tick // when it last had one: see Surprise
+	warned   bool // about that
 }
 
 // New returns a model in which all places are empty.
@@ -122,7 +123,7 @@ func (m *Model) Reset(name string, rows []Stored) {
 	p := m.place(name)
 	maps.Copy(p.givenUp, p.deleted) // the backup may be from before or after their deletion
 	clear(p.deleted)
-	p.surprise = 0
+	p.warned = true
 	m.Set(name, rows)
 }
 
@@ -153,7 +154,7 @@ func (m *Model) Rewrite(name string, rows []Row) {
 // Surprise records a change that may be intended, and that the next run has to warn about if the output has rows.
 func (m *Model) Surprise(name string) {
 	if p := m.place(name); len(p.files) > 0 {
-		p.surprise = m.tick()
+		p.surprise, p.warned = m.tick(), false
 	}
 }
 

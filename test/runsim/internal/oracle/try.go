@@ -91,21 +91,6 @@ func (t *Try) mayRemove(output string, r Row) bool {
 // Print records an error or a note of the command.
 func (t *Try) Print(text string) { t.run.printed += text + "\n" }
 
-// Warn records a warning of the command, and checks that it is permitted.
-func (t *Try) Warn(text string) *Violation {
-	t.Print(text)
-	if isPermitted(text) {
-		return nil
-	}
-	for _, name := range t.Outputs {
-		if p := t.model.place(name); p.surprise != 0 && strings.Contains(text, name) {
-			p.surprise = 0
-			return nil
-		}
-	}
-	return &Violation{Kind: Noisy, Detail: text}
-}
-
 // Succeed checks rules 4 to 7. The outputs must have been observed since the command has ended.
 func (t *Try) Succeed() *Violation {
 	var rows, messages *Violation
@@ -149,7 +134,7 @@ func (t *Try) checkMessages(name string) *Violation {
 			return violation(Unmentioned, name, r)
 		}
 	}
-	if output.surprise != 0 && output.surprise < t.run.began {
+	if output.surprise != 0 && output.surprise < t.run.began && !output.warned {
 		return &Violation{Kind: Silent, Place: name}
 	}
 	return nil

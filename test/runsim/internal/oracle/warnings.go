@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// permitted has a phrase of each warning that a command may print. None of them excuses wrong rows.
+// permitted has a phrase of each warning that any command may print. None of them excuses wrong rows.
 var permitted = []string{
 	// A fault, or another job, holds it up.
 	"waiting ",
@@ -29,6 +29,25 @@ var permitted = []string{
 	"because they change or delete rows",
 }
 
-func isPermitted(warning string) bool {
-	return slices.ContainsFunc(permitted, func(phrase string) bool { return strings.Contains(warning, phrase) })
+// Warn records a warning of the command. Besides those above, it may warn about a surprise in an output that it names,
+// and about a file that it may leave out.
+func (t *Try) Warn(text string) *Violation {
+	t.Print(text)
+	mentions := func(phrase string) bool { return phrase != "" && strings.Contains(text, phrase) }
+	if slices.ContainsFunc(permitted, mentions) {
+		return nil
+	}
+	justified := false
+	for _, name := range t.Outputs {
+		if p := t.model.place(name); p.surprise != 0 && mentions(name) {
+			p.warned, justified = true, true
+		}
+	}
+	for r, file := range t.source.files {
+		justified = justified || mentions(file) && (t.Adopts || t.source.appeared[r] > t.run.began)
+	}
+	if justified {
+		return nil
+	}
+	return &Violation{Kind: Noisy, Detail: text}
 }
