@@ -2,7 +2,7 @@ version: "2"
 
 run:
   timeout: 90m # in .ci/run, the linters get processor time only when the tests leave some
-  build-tags: [machines, integration, libraries, spark, stores]
+  build-tags: [machines, integration, libraries, soak, spark, stores]
 
 linters:
   default: none
@@ -57,6 +57,11 @@ linters:
           allow: [fletch/fault]
           deny:
             - { pkg: fletch, desc: "fault imports the standard library alone" }
+        oracle:
+          list-mode: lax
+          files: ["${config-path}/test/runsim/internal/oracle/**"]
+          deny:
+            - { pkg: fletch, desc: "the oracle must share no mistake with the code that it judges" }
         failpoint:
           list-mode: lax
           files: ["${config-path}/internal/failpoint/**", "!$test"]
@@ -154,7 +159,7 @@ linters:
             - { pkg: github.com/jackc, desc: "only jobs that use PostgreSQL link its driver" }
         tables:
           list-mode: lax
-          files: ["!${config-path}/format/iceberg/**", "!${config-path}/format/delta/**", "!${config-path}/format/internal/table/**", "!${config-path}/format/internal/tablesink/**", "!${config-path}/cmd/fletch/internal/inspect/**", "!${config-path}/examples/**", "!${config-path}/bench/**", "!${config-path}/test/tables/**", "!$test"]
+          files: ["!${config-path}/format/iceberg/**", "!${config-path}/format/delta/**", "!${config-path}/format/internal/table/**", "!${config-path}/format/internal/tablesink/**", "!${config-path}/cmd/fletch/internal/inspect/**", "!${config-path}/examples/**", "!${config-path}/bench/**", "!${config-path}/test/tables/**", "!${config-path}/test/runsim/**", "!$test"]
           deny:
             - { pkg: fletch/format/iceberg, desc: "only jobs that use tables link their code" }
             - { pkg: fletch/format/delta, desc: "only jobs that use tables link their code" }

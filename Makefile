@@ -106,7 +106,7 @@ TALLY = -json | $(GO) run -C $(CURDIR) ./test/internal/tally
 CORE = ./shuffle/... ./master/state ./master/schedule ./internal/planner \
 	./engine/batch/... ./engine/budget ./engine/coro ./engine/exec/... ./engine/internal/operator/... ./engine ./engine/agg \
 	./format/textio ./format/csvio ./format/parquetio ./format/internal/lines ./format/internal/parquet \
-	./master/lead ./test/sim ./test/smoke
+	./master/lead ./test/sim ./internal/vfs/... ./test/runsim/... ./test/smoke
 
 LONG = "$$(sed -n 's/^Test.*/^&$$/p' test/long.txt | paste -sd'|')"
 
@@ -206,8 +206,11 @@ fuzz: ## Fuzz each decoder for FUZZTIME=10s
 
 COMMA := ,
 SPACE := $(subst ,, )
-RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing slow restarts divided flips store calls postgres resume ingest retries schedules history jobs properties upgrade real-stores tables table-writes)
-STORMS = $(filter-out schedules history jobs properties upgrade real-stores tables table-writes,$(RUNS))
+RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing slow restarts divided flips store calls postgres resume ingest retries schedules runs each-call planted history jobs properties upgrade real-stores tables table-writes)
+STORMS = $(filter-out schedules runs each-call planted history jobs properties upgrade real-stores tables table-writes,$(RUNS))
+
+# The run simulator uses one core, so this starts a shard of it on each.
+SIMULATE = seq $$(nproc) | xargs -P0 -I{} go test ./test/runsim -count=1 -vet=off -timeout=0 -v -shard={} -shards=$$(nproc)
 
 soak: NEW_SEED := $(or $(SEED),$(shell date +%s))
 soak: export FLETCH_TEST_SEED = $(NEW_SEED)
@@ -217,6 +220,10 @@ soak: ## Run the randomized tests for several hours, with a new seed: RUN=kills,
 	$(if $(STORMS),go test -tags=integration ./test/chaos -count=1 -timeout=0 -v -run='^Test(Storms|Divided|Flips|Store|Calls|Postgres|Resume|Ingest|Retries)$$/^($(subst $(SPACE),|,$(strip $(STORMS))))$$' \
 		-seed=$(NEW_SEED) -scale=$(SCALE) $(if $(JOBS),-jobs=$(JOBS)))
 	$(if $(filter schedules,$(RUNS)),go test ./test/sim -count=1 -timeout=0 -v -run='^TestSchedules$$' -schedules=10000)
+	$(if $(filter runs,$(RUNS)),$(SIMULATE) -run='^Test(Histories|Determinism)$$' -histories=$$(awk 'BEGIN { print int(100000 * $(SCALE)) }'))
+	$(if $(filter each-call,$(RUNS)),$(SIMULATE) -run='^TestEachCall$$' -stride=1)
+	$(if $(filter planted,$(RUNS)),FLETCH_TEST_SEED=1 go test -tags=integration ./test/safeguards -count=1 -timeout=0 -v -run=Planted -plant)
+	$(if $(filter planted,$(RUNS)),go test -tags=soak ./test/runsim -count=1 -timeout=0 -v -run=Rediscovery)
 	$(if $(filter history,$(RUNS)),go test ./test/history -count=1 -timeout=0 -v -duration=10m)
 	$(if $(filter jobs,$(RUNS)),go test ./local -count=1 -timeout=0 -v -run='^TestRandom(Jobs|JobsWithAnySlots|JobsQuarantine|Resume)$$' -jobs=200)
 	$(if $(filter upgrade,$(RUNS)),for release in 39442aeb e85ef1ec; do \

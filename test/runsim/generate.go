@@ -43,6 +43,9 @@ func generate(seed uint64) script.Script {
 	g.faults = append(some(g, sched.Kinds, 1+g.IntN(3)), pick(g, sched.Kill, sched.Freeze))
 	g.advice, g.atCommits = pick(g, remedyNames()...), g.oneIn(4)
 	for length := minEvents + g.IntN(maxEvents-minEvents); len(g.script) < length; {
+		if g.oneIn(3) {
+			g.race()
+		}
 		g.night()
 	}
 	return g.script
@@ -99,24 +102,51 @@ func (g *generator) night() {
 	g.add("night")
 }
 
-func (g *generator) event(name string, faulty bool) {
+// race stops a job, often just before a commit, and lets it continue after one other event.
+func (g *generator) race() {
+	names := append([]string{mainJob}, g.verbs...)
+	first, second := pick(g, names...), pick(g, names...)
+	if !verbs[first].starts {
+		first, second = mainJob, first
+	}
+	fault := g.fault(pick(g, sched.Freeze, sched.Freeze, sched.Stall), g.oneIn(2))
+	g.add(append(g.target(first), fault)...)
+	if g.oneIn(3) {
+		g.add("night")
+	}
+	if second = pick(g, second, second, first); verbs[second].starts && g.oneIn(3) {
+		g.add(append(g.target(second), "overlap")...)
+	} else {
+		g.add(g.target(second)...)
+	}
+	g.add("thaw")
+	g.add("night")
+}
+
+// target returns an event with nothing but its output.
+func (g *generator) target(name string) script.Event {
 	if name == "restore" && g.oneIn(2) {
 		name = "backup"
 	}
-	v, e := verbs[name], script.Event{name}
-	if kinds := slices.Clone(v.outputs); kinds != nil {
-		if name != "add-output" {
-			kinds = slices.DeleteFunc(kinds, func(kind string) bool { return !g.script[0].Has(kind) })
-		}
-		e = append(e, pick(g, kinds...))
+	kinds := slices.Clone(verbs[name].outputs)
+	if kinds == nil {
+		return script.Event{name}
 	}
+	if name != "add-output" {
+		kinds = slices.DeleteFunc(kinds, func(kind string) bool { return !g.script[0].Has(kind) })
+	}
+	return script.Event{name, pick(g, kinds...)}
+}
+
+func (g *generator) event(name string, faulty bool) {
+	v, e := verbs[name], g.target(name)
 	for _, option := range g.options {
 		if v.takes(option) && g.oneIn(3) {
 			e = append(e, option)
 		}
 	}
 	if v.starts && faulty {
-		e = append(e, g.fault())
+		e = append(e, g.fault(pick(g, g.faults...), g.atCommits))
 	}
 	if g.add(e...); v.starts && g.oneIn(6) {
 		g.add(pick(g, []string{"power-cut"}, []string{"power-cut", "half"}, []string{"power-cut", "all"})...)
@@ -127,7 +157,7 @@ func (g *generator) event(name string, faulty bool) {
 var callsPerOutput = map[string]int{"dir": 200, "store": 60, "table": 80, "disk-table": 400, "db": 30}
 
 // fault aims at any call of a job, or at those at and after a commit.
-func (g *generator) fault() string {
+func (g *generator) fault(kind sched.Kind, atCommit bool) string {
 	outputs, calls := 0, 0
 	for _, word := range g.script[0] {
 		if n, isOutput := callsPerOutput[word]; isOutput {
@@ -135,10 +165,10 @@ func (g *generator) fault() string {
 		}
 	}
 	commit, offset := 0, g.IntN(calls)
-	if g.atCommits {
-		commit, offset = 1+g.IntN(outputs), g.IntN(2)
+	if atCommit {
+		commit, offset = 1+g.IntN(outputs), pick(g, 0, 0, 1)
 	} else if g.oneIn(3) {
 		commit, offset = 1+g.IntN(outputs), g.IntN(1<<g.IntN(7))
 	}
-	return fmt.Sprintf("%s=%d+%d", pick(g, g.faults...), commit, offset)
+	return fmt.Sprintf("%s=%d+%d", kind, commit, offset)
 }

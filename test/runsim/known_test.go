@@ -1,6 +1,7 @@
 package runsim
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -14,7 +15,7 @@ type knownFailure struct {
 	name string
 	// signature has the facts of all histories that fail in this way. Each term lists alternatives, as in a|b.
 	signature []string
-	phrase    string // of the error, if the command is refused or stuck
+	phrase    *regexp.Regexp // of the error, if the command is refused or stuck
 	script    script.Script
 }
 
@@ -28,7 +29,7 @@ func loadKnown(t *testing.T) (all knownFailures) {
 		}
 		k := knownFailure{name: nameOf(file), signature: s[0][1:], script: s[1:]}
 		if s[1].Verb() == "saying" {
-			k.phrase, k.script = s[1][1:].String(), s[2:]
+			k.phrase, k.script = regexp.MustCompile(s[1][1:].String()), s[2:]
 		}
 		all = append(all, k)
 	}
@@ -40,7 +41,7 @@ func (k knownFailure) matches(r result) bool {
 	if r.violation == nil || slices.ContainsFunc(k.signature, lacks) {
 		return false
 	}
-	return !r.happened("refused", "stuck") || k.phrase != "" && strings.Contains(r.violation.Detail, k.phrase)
+	return !r.happened("refused", "stuck") || k.phrase != nil && k.phrase.MatchString(r.violation.Detail)
 }
 
 // explain returns the name of a known failure that a result matches, if any.

@@ -1,3 +1,5 @@
+//go:build soak
+
 package runsim
 
 import (
@@ -8,11 +10,11 @@ import (
 	"fletch/test/runsim/internal/script"
 )
 
-// foundByHand names the known failures that people have met with real jobs. The simulator has found the others.
+// foundByHand names known failures that people have met with real jobs.
 var foundByHand = []string{
 	"rewritten-input", "one-more-output", "full-load", "archived-input", "gzipped-input", "compacted-upstream",
 	"advice-rename-file", "advice-empty-state", "two-jobs", "restored-table", "removed-output", "late-partitions",
-	"narrow-compaction", "others-file", "late-file", "equal-names", "silent-columns", "stamped-output", "advice-adopt",
+	"narrow-compaction", "others-file",
 }
 
 // TestRediscovery shows that the generator finds these failures without their scripts, and that they shrink.

@@ -11,6 +11,7 @@ var permitted = []string{
 	"waiting ",
 	"trying again",
 	"an attempt failed",
+	"functions did not return",
 	"could not remove all intermediate data",
 	"their temporary files or tables could not be removed",
 
