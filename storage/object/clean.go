@@ -41,7 +41,8 @@ func (o *output) survey(ctx context.Context) (s *survey, err error) {
 // The order lets the next call continue after a crash at any request:
 //
 //  1. A decided commit and the quarantine are finished first, because they need the parts and the staged file.
-//  2. An abort fences the manifest before it removes parts. Otherwise a stale publisher could still commit a manifest that names them.
+//  2. An abort fences the manifest before it removes parts. Otherwise a stale publisher or a late request could still
+//     commit a manifest that names them.
 //  3. Staged records go after the parts, because they tell which other jobs may have left parts.
 //  4. The reservation goes last. Without it, readers take every file for published, and the next job may begin.
 func (o *output) clean(ctx context.Context) error { return o.cleanFrom(ctx, nil) }
@@ -86,7 +87,8 @@ func (o *output) cleanFrom(ctx context.Context, s *survey) (err error) {
 		mode = holder.Mode
 	}
 	left := o.orphanedParts(there, m, mode, reserved)
-	aborted := holder.Aborted && !o.isPublished(m) && (len(left) > 0 || holder.Empty)
+	mayLand := holder.Aborted || reserved && o.inFlight.Load()
+	aborted := mayLand && !o.isPublished(m) && (len(left) > 0 || holder.Empty)
 	if aborted && version != "" {
 		if err := o.fence(ctx, version); errors.Is(err, ErrChanged) || errors.Is(err, ErrNotFound) {
 			return o.clean(ctx) // another process was faster: the output is published

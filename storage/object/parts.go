@@ -73,7 +73,8 @@ func (o *output) completeParts(ctx context.Context, records map[string]Object, f
 				return err
 			}
 			defer memory.Release(size)
-			names[i], err = o.completePart(ctx, records[p.Name], p)
+			// A write that another part's failure has cancelled could land after the clean-up.
+			names[i], err = o.completePart(context.WithoutCancel(ctx), records[p.Name], p)
 			return err
 		})
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"fletch/engine/plan"
+	"fletch/fault"
 	"fletch/internal/failpoint"
 	"fletch/storage"
 	"fletch/storage/internal/consumed"
@@ -29,7 +30,7 @@ import (
 //
 // They rest on one rule. A request for a key that all jobs share (the reservation, the manifest, the quarantine) is conditional on a version,
 // or belongs to an upload. The process gets that version or begins that upload before it checks that the job still has the output.
-// docs/format/output.md has the two limits.
+// docs/format/output.md has the limits.
 
 // Parallel is how many small requests a process makes at once while it publishes an output.
 const Parallel = 256
@@ -122,7 +123,7 @@ func (o *output) commit(ctx context.Context, parts, quarantine []plan.Part) (m m
 		m, version, err = o.readManifest(ctx) // another process may have been faster, or an answer was lost
 		outdated := errors.Is(failed, ErrChanged) || o.unpublished.Load() && version != tried
 		if err == nil && !o.isPublished(m) && (tries == maxReads || !outdated) {
-			if o.giveUp(ctx, version == "") {
+			if !o.inFlight.Load() && o.giveUp(ctx, version == "") {
 				return m, nil, fmt.Errorf("publish output %s: %w", o.name, failed)
 			}
 			err = failed
@@ -219,7 +220,19 @@ func (o *output) writeManifest(ctx context.Context, m manifest.Manifest, version
 	if errors.Is(err, ErrChanged) {
 		return errLate
 	}
+	o.noteInFlight(err)
 	return err
+}
+
+// noteInFlight takes the result of a write that can publish the job. Unless the store has refused it, a failed write
+// may still land, so no read proves that the job is unpublished. Only an abort settles that.
+func (o *output) noteInFlight(err error) {
+	if err == nil || errors.Is(err, ErrChanged) || errors.Is(err, ErrNotFound) {
+		return
+	}
+	if class := fault.ClassOf(err); class != fault.Permanent && class != fault.User {
+		o.inFlight.Store(true)
+	}
 }
 
 // confirm retracts the manifest if the job has lost its parts. holder was read after the manifest was written.
