@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -38,6 +39,14 @@ func (d destination) Open(ctx context.Context) (tablesink.Head, error) {
 	if err != nil || l.latest < 0 {
 		return nil, cmp.Or(err, tablesink.ErrNoTable)
 	}
+	// The writer of the latest commit may have failed or died before its sync.
+	log, err := store.Folder(ctx, store.Root+logDir)
+	if err == nil {
+		err = log.Sync()
+	}
+	if err != nil {
+		return nil, err
+	}
 	s, err := l.snapshot(ctx, l.latest, d.zone)
 	return head{s}, err
 }
@@ -60,10 +69,10 @@ func (d destination) Create(ctx context.Context, def *tablesink.Definition) erro
 		return err
 	}
 	if others = slices.DeleteFunc(others, func(name string) bool { return name == "" || name[0] == '_' || name[0] == '.' }); len(others) > 0 {
-		if _, missing := d.Open(ctx); missing != nil { // otherwise another job was faster
+		if _, err = d.Open(ctx); errors.Is(err, tablesink.ErrNoTable) { // otherwise another job was faster
 			return table.Errorf("the directory has files such as %s, which the table would hide and VACUUM would delete: name an empty one", others[0])
 		}
-		return nil
+		return err
 	}
 	var first draft
 	first.add(record{CommitInfo: &commitInfo{Timestamp: *m.CreatedTime, Operation: "CREATE TABLE", OperationParameters: map[string]string{}, EngineInfo: engineName}})

@@ -1,8 +1,10 @@
 package dirstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"io/fs"
 
 	"fletch/internal/durable"
 	"fletch/internal/vfs"
@@ -62,7 +64,10 @@ func (f Folder) Some(ctx context.Context) ([]string, error) {
 	if v, ok := f.Folder.(versioned); ok {
 		return v.Some(ctx)
 	}
-	entries, _ := vfs.ReadDir(f.String()) //nolint:errcheck // it may be missing, and a write explains other errors better
+	entries, err := vfs.ReadDir(f.String())
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, cmp.Or(f.Make(ctx), err) // Make has the better message
+	}
 	var names []string
 	for _, e := range entries {
 		names = append(names, e.Name())

@@ -30,6 +30,14 @@ func (f Folder) PutNew(ctx context.Context, name string, content []byte) (made b
 	return err == nil, durable.SyncDir(f.String())
 }
 
+// Sync makes the folder's visible files durable. A PutNew that fails or is killed may leave one that is not.
+func (f Folder) Sync() error {
+	if _, inStore := f.Folder.(versioned); inStore {
+		return nil
+	}
+	return durable.SyncDir(f.String())
+}
+
 // CheckPutNew returns an error if the folder is in a file system where PutNew can't work.
 func (f Folder) CheckPutNew(ctx context.Context) error {
 	if _, inStore := f.Folder.(versioned); inStore {

@@ -19,7 +19,8 @@ import (
 
 // Format reaches one table. Errors need not name it.
 type Format interface {
-	// Open returns the latest version, or ErrNoTable.
+	// Open returns the latest version, or ErrNoTable. That version is durable, because callers report its commits as
+	// done, and remove what these have superseded.
 	Open(ctx context.Context) (Head, error)
 	// Store is called often, so it should be cheaper than Open. It may return ErrNoTable.
 	Store(ctx context.Context) (table.Store, error)

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 	"strings"
 	"time"
@@ -209,15 +210,23 @@ func (s *sink) versionRead(ctx context.Context, head Head, store table.Store) (v
 	return head.Version(), true
 }
 
-// isElsewhere recognises the path of a table's copy, which has the same ID but a history of its own.
+// isElsewhere recognises the path of a table's copy, which has the same ID but a history of its own. In doubt it
+// returns false, because a blind commit would overlook conflicts.
 func isElsewhere(ctx context.Context, name string, store table.Store) bool {
+	certain := true
 	resolved := func(root string) string {
-		target, _ := vfs.EvalSymlinks(root) //nolint:errcheck // it may be a URL
+		target, err := vfs.EvalSymlinks(root)
+		if err != nil && path.IsAbs(root) && !errors.Is(err, fs.ErrNotExist) {
+			certain = false
+		}
 		return cmp.Or(target, root) + "/"
 	}
 	within := func(root string) bool { return strings.HasPrefix(resolved(root), resolved(store.Root)) }
 	other, err := table.OpenStore(ctx, name)
-	return err == nil && !within(other.Root) && !within(fileurl.Unescape(other.Root)) // a file URL has become a path
+	if err != nil || within(other.Root) || within(fileurl.Unescape(other.Root)) { // a file URL has become a path
+		return false
+	}
+	return certain
 }
 
 func sameTable(a, b string) bool {
