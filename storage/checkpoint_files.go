@@ -93,6 +93,9 @@ func PublishedBy(ctx context.Context, path, id string) (bool, error) {
 		return false, nil
 	}
 	m, err := manifestAt(ctx, path)
+	if err == nil && m.Job != "" {
+		err = syncPublished(path)
+	}
 	if err != nil {
 		return false, err
 	}

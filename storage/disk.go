@@ -30,6 +30,18 @@ func (f diskFile) Remove() error {
 	return nil
 }
 
+// isTaken reports whether something has a name. The error means that the file system could not tell.
+func isTaken(path string) (bool, error) {
+	_, err := vfs.Lstat(path)
+	if isMissing(err) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// isUnseen reports whether err says that a name is missing, or is hidden from this user.
+func isUnseen(err error) bool { return isMissing(err) || errors.Is(err, os.ErrPermission) }
+
 // renameNoReplace renames a directory unless the new name is taken. Some network and FUSE file systems can't guarantee
 // that. On these it checks the name first and renames then. The worst that can happen is that it replaces an empty
 // directory that appears in between.
@@ -42,7 +54,9 @@ func renameNoReplace(from, to string) error {
 }
 
 func renameIfAbsent(from, to string) error {
-	if _, err := vfs.Lstat(to); err == nil {
+	if taken, err := isTaken(to); err != nil {
+		return err
+	} else if taken {
 		return &os.LinkError{Op: "rename", Old: from, New: to, Err: unix.EEXIST}
 	}
 	return vfs.Rename(from, to, vfs.Replace)

@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path/filepath"
 
+	"fletch/internal/durable"
 	"fletch/internal/plan"
 	"fletch/storage/internal/consumed"
 	"fletch/storage/internal/manifest"
@@ -31,7 +33,27 @@ var ErrConflict = manifest.ErrConflict
 // OpenHistory is not an API: it is exported for Fletch's own packages.
 func OpenHistory(ctx context.Context, loc plan.Location) (*History, error) {
 	output, err := openConsumed(ctx, loc)
-	return &History{State: output.Manifest.State, name: loc.Path, output: output}, err
+	h := &History{State: output.Manifest.State, name: loc.Path, output: output}
+	if err == nil && output.Manifest.Job != "" {
+		err = syncPublished(loc.Path)
+	}
+	if err != nil {
+		return nil, errors.Join(err, h.Close())
+	}
+	return h, nil
+}
+
+// syncPublished makes an output's visible commit durable before a job skips work because of it. Its publisher may have
+// failed or died before its own sync.
+func syncPublished(output string) error {
+	if scheme := schemeOf(output); scheme != "" && scheme != "file" {
+		return nil
+	}
+	path, err := localPath(output)
+	if err != nil {
+		return err
+	}
+	return durable.SyncDir(filepath.Dir(path))
 }
 
 // ParseHistory returns the history in the value of a connector. That is empty, or a manifest without parts on one line, followed by the list.

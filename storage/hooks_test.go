@@ -38,6 +38,7 @@ const (
 	opRemove // a file or an empty directory
 	opRemoveAll
 	opLock
+	opLookUp // Lstat or EvalSymlinks
 )
 
 // call is an operation that a hook has intercepted.
@@ -138,6 +139,16 @@ func (h *hookedFS) OpenFile(path string, flag int, perm os.FileMode) (vfs.File, 
 		f.Close()
 	}
 	return nil, err
+}
+
+func (h *hookedFS) Lstat(path string) (info os.FileInfo, err error) {
+	err = h.do(opLookUp, call{path: path}, func() error { info, err = h.FS.Lstat(path); return err })
+	return info, err
+}
+
+func (h *hookedFS) EvalSymlinks(path string) (target string, err error) {
+	err = h.do(opLookUp, call{path: path}, func() error { target, err = h.FS.EvalSymlinks(path); return err })
+	return target, err
 }
 
 func (h *hookedFS) Mkdir(path string, perm os.FileMode) error {

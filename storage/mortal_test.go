@@ -22,7 +22,9 @@ type mortal struct {
 }
 
 // run calls a function as this process.
-func (m *mortal) run(do func() error) error { return runOn(hook(m.fsys, ^opLock, m.step), do) }
+func (m *mortal) run(do func() error) error {
+	return runOn(hook(m.fsys, ^(opLock|opLookUp), m.step), do)
+}
 
 func (m *mortal) publish(o Output, parts []plan.Part, quarantine ...plan.Part) error {
 	return m.run(func() error { return o.Publish(parts, quarantine...) })

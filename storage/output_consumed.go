@@ -64,8 +64,10 @@ func openConsumed(ctx context.Context, loc plan.Location) (consumed.Output, erro
 // consumedIn reads a directory that was at a path. If it has been swapped out since, it is being emptied, so what is missing in it means
 // nothing. current is false then.
 func consumedIn(dir vfs.File, path string) (o consumed.Output, current bool, err error) {
-	if o, err = readConsumed(dir); o.File == nil && !isNamed(dir, path) {
-		return consumed.Output{}, false, nil
+	if o, err = readConsumed(dir); o.File == nil {
+		if moved, err := hasMoved(dir, path); moved || err != nil {
+			return consumed.Output{}, false, err
+		}
 	}
 	if err != nil {
 		err = fmt.Errorf("output %s: look for its list of consumed files: %w", path, err)
@@ -95,11 +97,15 @@ func readConsumed(dir vfs.File) (o consumed.Output, err error) {
 	return o, err
 }
 
-// isNamed reports whether an open directory is at a path.
-func isNamed(dir vfs.File, path string) bool {
+// hasMoved reports whether an open directory is no longer at a path.
+func hasMoved(dir vfs.File, path string) (bool, error) {
 	opened, failed := dir.Stat()
 	named, missing := vfs.Lstat(path)
-	return failed == nil && missing == nil && vfs.SameFile(opened, named)
+	err := cmp.Or(failed, missing)
+	if isGone(err) {
+		return true, nil
+	}
+	return err == nil && !vfs.SameFile(opened, named), err
 }
 
 // writeConsumed writes the next list into the directory that becomes the output. That has links to the files of the present output, whose

@@ -40,8 +40,12 @@ func findCopied(ctx context.Context, g *plan.Graph, splits map[int][]plan.Split)
 	if original.Manifest.Job == "" {
 		return permanentf("it is not the output of a job, because it has no %s of Fletch: give sink.CopyOf the directory that the job reads", manifestName)
 	}
-	source, err := checkReadsAll(g, splits, realDirectory(sink.Sink.CopyOf), original.Manifest)
-	if err == nil && copiesInPlace(sink.Sink) {
+	from, to, err := realDirectories(sink.Sink)
+	if err != nil {
+		return err
+	}
+	source, err := checkReadsAll(g, splits, from, original.Manifest)
+	if err == nil && from == to {
 		err = checkNoQuarantine(ctx, sink.Sink)
 	}
 	if err != nil {
@@ -107,22 +111,27 @@ func checkNoQuarantine(ctx context.Context, loc *plan.Location) error {
 }
 
 // realDirectory returns what the results of realFile begin with for the files of an output. It is empty if the output does not exist.
-func realDirectory(output string) string {
+func realDirectory(output string) (string, error) {
 	if scheme := schemeOf(output); scheme != "" && scheme != "file" {
 		name, _, _ := strings.Cut(output, "?") // options, or a part of the name: then it also covers some other directories
-		return strings.TrimRight(name, "/") + "/"
+		return strings.TrimRight(name, "/") + "/", nil
 	}
 	path, err := localPath(output)
 	if err == nil {
 		path, err = realPath(path)
 	}
-	if err != nil {
-		return ""
+	if isUnseen(err) {
+		return "", nil
+	} else if err != nil {
+		return "", fmt.Errorf("output %s: %w", output, err)
 	}
-	return path + "/"
+	return path + "/", nil
 }
 
-// copiesInPlace reports whether a sink replaces the output that it copies.
-func copiesInPlace(to *plan.Location) bool {
-	return to.CopyOf != "" && realDirectory(to.CopyOf) == realDirectory(to.Path)
+// realDirectories returns the realDirectory of the output that a sink copies, if any, and of the one that it writes.
+func realDirectories(sink *plan.Location) (from, to string, err error) {
+	if to, err = realDirectory(sink.Path); err == nil && sink.CopyOf != "" {
+		from, err = realDirectory(sink.CopyOf)
+	}
+	return from, to, err
 }

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -77,7 +78,9 @@ func newDirOutput(jobID string, loc plan.Location) (*dirOutput, error) {
 		return nil, fmt.Errorf("output %s: %w", path, err)
 	}
 	// After the claim, so that either this process sees the reservation, or its job sees the staging directory: see rivals.
-	if holder := reservationOf(path, jobID).holder(); holder != "" {
+	if holder, err := reservationOf(path, jobID).holder(); err != nil {
+		return nil, errors.Join(fmt.Errorf("output %s: %w", path, err), o.Abort())
+	} else if holder != "" {
 		return nil, errors.Join(reservedError(path, holder), o.Abort())
 	}
 	if err := fillStaging(o.staging.dir, path, loc, lease.ThisProcess()); err != nil {
@@ -121,7 +124,10 @@ func sweepStaging(path string, begins bool) {
 	parent, prefix := stagingOf(path)
 	sweep(parent, func(name string) bool {
 		id, ok := strings.CutPrefix(name, prefix)
-		return ok && nameForm.MatchString(id) && (begins || strings.HasSuffix(id, deadSuffix) || !processStaging(path, id).has(keptName))
+		if !ok || !nameForm.MatchString(id) {
+			return false
+		}
+		return begins || strings.HasSuffix(id, deadSuffix) || isUnseen(processStaging(path, id).find(keptName))
 	})
 }
 
@@ -220,14 +226,22 @@ func (o *dirOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	if err != nil {
 		return o.explain(err)
 	}
-	if err := syncUp(filepath.Dir(o.path), o.synced); err != nil {
-		return fmt.Errorf("output %s %w, but may not survive a crash of the machine: %w", o.path, ErrPublished, err)
+	if err := o.syncName(); err != nil {
+		return err
 	}
 	if swaps, err := o.staging.swaps(); err == nil && len(swaps) > 0 {
 		time.Sleep(listTime)
 	}
 	// Only now: until the sync, a crash of the machine may undo the commit point, and the next call would need the staged parts.
 	o.staging.remove() //nolint:errcheck // the output is complete; the next output with this name removes what remains
+	return nil
+}
+
+// syncName makes the commit durable (invariant 3).
+func (o *dirOutput) syncName() error {
+	if err := syncUp(filepath.Dir(o.path), o.synced); err != nil {
+		return fmt.Errorf("output %s %w, but may not survive a crash of the machine: %w", o.path, ErrPublished, err)
+	}
 	return nil
 }
 
@@ -245,6 +259,9 @@ func (o *dirOutput) explain(err error) error {
 	case o.isIn(m):
 		return fmt.Errorf("output %s %w: %w", o.path, ErrPublished, err)
 	case m.HasRun(o.loc.Update):
+		if err := o.syncName(); err != nil { // the caller takes a duplicate for a success
+			return err
+		}
 		err = o.wrap(permanentf("%w", ErrDuplicate))
 	}
 	if lost {
@@ -305,11 +322,15 @@ func (o *dirOutput) isPublished(own manifest.Manifest) bool {
 
 // makeVisible assembles the output and gives it its name.
 func (o *dirOutput) makeVisible(names partNames, parts, quarantine []plan.Part) error {
-	if _, err := vfs.Lstat(o.path); err == nil && o.loc.Mode != plan.Create {
+	taken, err := isTaken(o.path)
+	if err != nil {
+		return o.wrap(err)
+	}
+	if taken && o.loc.Mode != plan.Create {
 		return o.wrap(o.swap(names, parts, quarantine))
 	}
 	ready := filepath.Join(o.staging.dir, publishName)
-	err := vfs.Mkdir(ready, 0o777)
+	err = vfs.Mkdir(ready, 0o777)
 	if err == nil || errors.Is(err, os.ErrExist) {
 		err = o.fill(ready, nil, manifest.Manifest{}, names, parts, quarantine)
 	}
@@ -351,9 +372,13 @@ func (o *dirOutput) fill(ready string, previous vfs.File, m manifest.Manifest, n
 	}
 	added := newManifest(o.jobID, names, parts, quarantine)
 	next = next.Extended(added, func(name string) bool {
-		_, err := vfs.Lstat(filepath.Join(ready, name))
-		return err == nil
+		there, failed := isTaken(filepath.Join(ready, name))
+		err = cmp.Or(err, failed)
+		return there
 	})
+	if err != nil {
+		return err
+	}
 	return o.assemble(ready, added, parts, quarantine, next.Encode())
 }
 

@@ -54,12 +54,15 @@ func (o *dirOutput) takeTurn() (previous vfs.File, ready string, err error) {
 		if err == nil && !locked {
 			rivals, err = o.rivals()
 		}
+		if len(rivals) == 0 && err == nil && (!locked || !previous.Marked()) {
+			// The name comes last, because another job may just have published and ended.
+			var moved bool
+			if moved, err = hasMoved(previous, o.path); err == nil && !moved {
+				return previous, ready, nil
+			}
+		}
 		if err != nil {
 			return nil, "", errors.Join(err, previous.Close())
-		}
-		// The name comes last, because another job may just have published and ended.
-		if len(rivals) == 0 && (!locked || !previous.Marked()) && isNamed(previous, o.path) {
-			return previous, ready, nil
 		}
 		if err := errors.Join(vfs.RemoveAll(ready), previous.Close()); err != nil {
 			return nil, "", err
@@ -88,7 +91,8 @@ func (o *dirOutput) rivals() (rivals []*staging, _ error) {
 		if s.job == "" || s.job == o.jobID || strings.HasPrefix(s.job, o.jobID+".new-") {
 			continue
 		}
-		if swaps, err := s.swaps(); err != nil || len(swaps) > 0 || !s.has(leaseName) && !s.has(keptName) {
+		swaps, err := s.swaps()
+		if err != nil || len(swaps) > 0 || s.find(leaseName) != nil && s.find(keptName) != nil {
 			rivals = append(rivals, s)
 		}
 	}
@@ -131,10 +135,11 @@ func (o *dirOutput) fence(previous vfs.File, ready string) error {
 			return err
 		}
 	}
-	if !isNamed(previous, o.path) {
+	moved, err := hasMoved(previous, o.path)
+	if moved {
 		return errLocked
 	}
-	return nil
+	return err
 }
 
 // lockDir opens a directory, and waits for its lock up to lockWait. If the file system has no locks, the directory counts as locked.

@@ -57,8 +57,10 @@ func (o *dirOutput) move(p plan.Part, from, to string) error {
 // placed checks whether a part that could not be placed, because of err, is already at its place.
 func (o *dirOutput) placed(p plan.Part, from, to string, err error) error {
 	there, missing := vfs.Lstat(to)
-	if missing != nil {
+	if isMissing(missing) {
 		return err
+	} else if missing != nil {
+		return missing
 	}
 	part, gone := vfs.Lstat(from)
 	switch {

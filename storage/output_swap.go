@@ -99,7 +99,10 @@ func probeLinks(path, scratch string) error {
 	}
 	defer previous.Close()
 	previous.TryLock() //nolint:errcheck // see above
-	if err := linkDirectory(path, scratch, linkOptions{trial: true}); err != nil && isNamed(previous, path) {
+	if err := linkDirectory(path, scratch, linkOptions{trial: true}); err != nil {
+		if moved, err := hasMoved(previous, path); moved || err != nil {
+			return err
+		}
 		return permanentf("this user can't keep the files that are there, because they can't be linked: %w", err)
 	}
 	return nil
@@ -118,9 +121,10 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	if err != nil || o.loc.Mode == plan.Append && o.isIn(m) {
 		return cmp.Or(err, errFaster)
 	}
-	if err := o.fill(ready, previous, m, names, parts, quarantine); err != nil && !isNamed(previous, o.path) { // it is being emptied
-		return errLocked
-	} else if err != nil {
+	if err := o.fill(ready, previous, m, names, parts, quarantine); err != nil {
+		if moved, err := hasMoved(previous, o.path); moved || err != nil { // it is being emptied
+			return cmp.Or(err, errLocked)
+		}
 		return err
 	}
 	if err := copyPermissions(o.path, ready); err != nil {

@@ -76,7 +76,9 @@ func unexpectedEntry(path string, mode plan.Mode) (reason string, err error) {
 	if err != nil || len(entries) == 0 {
 		return "", err
 	}
-	if _, err := vfs.Lstat(filepath.Join(path, manifestName)); mode == plan.Replace && isMissing(err) {
+	if complete, err := isTaken(filepath.Join(path, manifestName)); err != nil {
+		return "", err
+	} else if mode == plan.Replace && !complete {
 		return "it has no file " + manifestName + ", so it is not the output of a job: remove it or choose another output", nil
 	}
 	return unexpectedAmong(entries, path, mode)

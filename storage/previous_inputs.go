@@ -19,7 +19,11 @@ func checkReplaced(g *plan.Graph, splits map[int][]plan.Split) error {
 		if n.Sink == nil || n.Sink.Mode != plan.Replace || n.WritesStdout() || strings.HasPrefix(n.Sink.Path, memScheme) {
 			continue
 		}
-		if dir := realDirectory(n.Sink.Path); dir != "" && !copiesInPlace(n.Sink) {
+		copied, dir, err := realDirectories(n.Sink)
+		if err != nil {
+			return fmt.Errorf("%v: %w", n, err)
+		}
+		if dir != "" && dir != copied {
 			replaced[dir] = n
 		}
 	}

@@ -73,8 +73,11 @@ func AdoptOutput(jobID string, loc plan.Location) (Output, error) {
 	if err != nil {
 		return nil, err
 	}
-	if own := processStaging(o.path, jobID); own.has(keptName) {
+	own := processStaging(o.path, jobID)
+	if err := own.find(keptName); err == nil {
 		o.staging = own
+	} else if !isUnseen(err) {
+		return nil, ofMachine(fmt.Errorf("output %s: %w", o.path, err))
 	}
 	return &adoptedOutput{o}, nil
 }

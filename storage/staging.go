@@ -58,12 +58,15 @@ func reservationOf(path, job string) *staging {
 }
 
 // holder returns the job that has the reservation, or an empty string.
-func (s *staging) holder() string {
+func (s *staging) holder() (string, error) {
 	entries, err := vfs.ReadDir(s.outer)
-	if err != nil || len(entries) == 0 {
-		return ""
+	if isUnseen(err) {
+		return "", nil
 	}
-	return entries[0].Name()
+	if len(entries) == 0 {
+		return "", err
+	}
+	return entries[0].Name(), nil
 }
 
 // make reserves the output. It may be called repeatedly, and by several processes at once. fill begins the staging directory
@@ -87,7 +90,9 @@ func (s *staging) make(path string, fill func(dir string) error) error {
 		if left := vfs.RemoveAll(partial); left != nil {
 			return errors.Join(err, left)
 		}
-		if holder := s.holder(); holder != "" && holder != s.job {
+		if holder, err := s.holder(); err != nil {
+			return err
+		} else if holder != "" && holder != s.job {
 			return reservedError(path, holder)
 		}
 		if vfs.Rmdir(s.outer) == nil { // it was empty, and some file systems can't replace a directory
@@ -169,7 +174,7 @@ func (s *staging) check() error {
 	case err != nil && !isMissing(err):
 		return fault.OfMachine(fmt.Errorf("staging directory: %w", err))
 	}
-	if holder := s.holder(); holder != "" {
+	if holder, err := s.holder(); err == nil && holder != "" {
 		return permanentf("staging directory %s is gone, and job %s writes there now: this job has ended", s.dir, holder)
 	}
 	return fault.OfMachine(fmt.Errorf("staging directory %s %w", s.dir, ErrNotVisible))
@@ -210,8 +215,8 @@ func (*ReservedError) Is(target error) bool { return target == fs.ErrExist }
 func reservedError(path, holder string) error {
 	r := reservationOf(path, holder)
 	err := &ReservedError{Holder: holder, Output: path}
-	if !r.has(leaseName) && !r.has(expiredName) {
-		err.Remove, err.Pinned = r.outer, r.has(keptName)
+	if isUnseen(r.find(leaseName)) && isUnseen(r.find(expiredName)) {
+		err.Remove, err.Pinned = r.outer, !isUnseen(r.find(keptName))
 	}
 	return fault.WithClass(fault.Permanent, err)
 }

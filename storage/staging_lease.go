@@ -47,10 +47,10 @@ func readLease(path string) (l lease.Lease) {
 	return l
 }
 
-// has reports whether this process sees a name in the staging directory.
-func (s *staging) has(name string) bool {
+// find returns nil if the staging directory has a name. An error proves nothing unless isUnseen accepts it.
+func (s *staging) find(name string) error {
 	_, err := vfs.Lstat(filepath.Join(s.dir, name))
-	return err == nil
+	return err
 }
 
 // renew overwrites the lease with one of the same length. It makes no file, which could get in the way of the directory's removal.
@@ -67,13 +67,18 @@ func (s *staging) renew() error {
 	return errors.Join(err, f.Close())
 }
 
+var errTakenOver = permanentf("%w: another job has taken over", ErrNotStaged)
+
 // keep marks the directory as kept. With pin, it also ends the lease and removes the lock. No release sweeps a directory that has files but no lock.
 func (s *staging) keep(pin bool) error {
 	kept, err := filepath.Join(s.dir, keptName), os.ErrNotExist
 	if pin {
 		err = vfs.Rename(filepath.Join(s.dir, leaseName), kept, vfs.Replace)
 	}
-	if isMissing(err) && !s.has(expiredName) { // no lease has become the mark
+	if isMissing(err) { // no lease has become the mark
+		if expired, err := isTaken(filepath.Join(s.dir, expiredName)); expired || err != nil {
+			return cmp.Or(err, errTakenOver)
+		}
 		var f PartFile
 		if f, err = createFile(kept); err == nil {
 			err = f.Close()
@@ -82,10 +87,10 @@ func (s *staging) keep(pin bool) error {
 		}
 	}
 	if isMissing(err) {
-		if s.outer != "" && !s.has(expiredName) { // this machine may lack the file system
+		if s.outer != "" { // this machine may lack the file system
 			return fmt.Errorf("%w: %w", ErrNotStaged, cmp.Or(s.check(), err))
 		}
-		return permanentf("%w: another job has taken over", ErrNotStaged)
+		return errTakenOver
 	} else if err != nil || !pin {
 		return err
 	}
@@ -106,7 +111,9 @@ func (s *staging) Holder(context.Context) (job string, l lease.Lease, _ error) {
 // Evict implements leasedPlace.
 func (s *staging) Evict(string) error {
 	err := vfs.Rename(filepath.Join(s.dir, leaseName), filepath.Join(s.dir, expiredName), vfs.Replace)
-	if !s.has(expiredName) {
+	if expired, failed := isTaken(filepath.Join(s.dir, expiredName)); failed != nil {
+		return failed
+	} else if !expired {
 		if isMissing(err) {
 			return nil
 		}

@@ -44,7 +44,7 @@ func (t *tables) checkDisk(ctx context.Context, pattern string, l *listing) erro
 	}
 	has := func(dir string) (exists, known bool) {
 		_, err := vfs.Stat(dir)
-		return err == nil, true
+		return err == nil, err == nil || isUnseen(err)
 	}
 	named, targets := &table.Input{Glob: l.glob, Has: has}, &table.Input{Has: has}
 	if l.base != "" {

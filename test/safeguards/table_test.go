@@ -167,7 +167,8 @@ var table = []file{
 	{"storage/disk.go", []safeguard{
 		{"an output that appeared", `err := «vfs.Rename(from, to, vfs.NoReplace)»`, "vfs.Rename(from, to, vfs.Replace)",
 			"TestOutput/directory_replaces_nothing_that_appeared"},
-		{"a part that is there, where renames replace", `if _, err := vfs.Lstat(to); «err == nil» {`, "false", "TestPublishReplacesNoPart/no_hard_links"},
+		{"a part that is there, where renames replace", `} else if «taken» {`, "false",
+			"TestPublishReplacesNoPart/no_hard_links"},
 	}},
 	{"storage/output_dir.go", []safeguard{
 		{"fsync of the manifest", `err = «f.Sync()»`, "nil", "TestOutputIsSyncedStepByStep"},
@@ -175,7 +176,7 @@ var table = []file{
 		{"fsync of an output's name", `if err := «syncUp(filepath.Dir(o.path), o.synced)»; err != nil {`, "nil", "TestOutputIsSyncedStepByStep"},
 		{"readers that still list what was replaced", `err == nil && «len(swaps) > 0» {`, "false", "TestReaderFinishesItsList"},
 		{"another job's output", `return «bytes.Equal(m.Encode(), own.Encode())», err`, "true", "TestOutput/directory_lets_one_of_two_jobs_win"},
-		{"an output that a cluster's job has reserved", `if holder := reservationOf(path, jobID).holder(); «holder != ""» {`, "false", "TestStageReserves"},
+		{"an output that a cluster's job has reserved", `} else if «holder != ""» {`, "false", "TestStageReserves"},
 	}},
 	{"storage/output_swap.go", []safeguard{
 		{"another output than when the job began", `if err == nil && «is != string(was)» {`, "false", "TestReplacesWhatWasThere/another_output"},
@@ -189,7 +190,7 @@ var table = []file{
 		{"a frozen publisher of the same job", `if «swapped || dir == ready» {`, "true", "TestFrozenPublisherIsFenced"},
 	}},
 	{"storage/staging_lease.go", []safeguard{
-		{"keeping what is being taken over", `if isMissing(err) && «!s.has(expiredName)» {`, "true", "TestKeepOrEvict"},
+		{"keeping what is being taken over", `«expired» || err != nil {`, "false", "TestKeepOrEvict"},
 		{"a sweep of what is pinned", `return «vfs.RemoveAll(filepath.Join(s.dir, lockName))»`, "nil", "TestKeptByADeadProcess"},
 	}},
 	{"storage/object/abort.go", []safeguard{
@@ -215,7 +216,7 @@ var table = []file{
 	}},
 	{"storage/previous.go", []safeguard{
 		{"the root of a file system", `if «vfs.IsMountPoint(path)» {`, "false", "TestSwapRefuses"},
-		{"a directory that no job has written", `if _, err := vfs.Lstat(filepath.Join(path, manifestName)); «mode == plan.Replace && isMissing(err)» {`, "false", "TestSwapRefuses"},
+		{"a directory that no job has written", `if «mode == plan.Replace && !complete» {`, "false", "TestSwapRefuses"},
 		{"a file that no job has written", `case !e.Type().IsRegular(), «mode == plan.Replace && !manifest.IsWritten(e.Name())»:`, "false",
 			"TestSwapRefuses TestReplacesWhatWasThere/a_strange_file"},
 	}},
@@ -242,7 +243,8 @@ var table = []file{
 		{"a part of another length", `if «c.Bytes != p.Bytes» {`, "false", "TestWrongParts"},
 	}},
 	{"storage/staging.go", []safeguard{
-		{"an output that another job has reserved", `if holder := s.holder(); «holder != "" && holder != s.job» {`, "false", "TestStageReserves"},
+		{"an output that another job has reserved", `} else if «holder != "" && holder != s.job» {`, "false",
+			"TestStageReserves"},
 	}},
 	{"storage/output_place.go", []safeguard{
 		{"a part of another length", `if «found.Size() != p.Bytes» {`, "false", "TestOutput/directory_refuses_wrong_parts"},

@@ -1,0 +1,88 @@
+package storage
+
+import (
+	"errors"
+	"path/filepath"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"fletch/internal/plan"
+	"fletch/internal/vfs"
+)
+
+// unreadable is a file system that can't tell whether the files with a name exist.
+func unreadable(name string) vfs.FS {
+	return hook(vfs.OS{}, opLookUp, func(c call) error {
+		if filepath.Base(c.path) == name {
+			return unix.EIO
+		}
+		return c.perform()
+	})
+}
+
+func wantIOError(t *testing.T, fsys vfs.FS, do func() error) {
+	t.Helper()
+	if err := runOn(fsys, do); !errors.Is(err, unix.EIO) {
+		t.Errorf("got %v, want the I/O error", err)
+	}
+}
+
+func TestCommitSurvivesFailedLookUps(t *testing.T) {
+	for _, name := range []string{"part-00000-old.txt", keptName, manifestName, "out"} {
+		t.Run(name, func(t *testing.T) {
+			withOutput(t, func(t *testing.T, path string) {
+				o, parts := beginRun(t, path, "new", nil)
+				must(t, errors.Join(o.Keep(false), o.staging.lock.unlock())) // its process dies
+				commit := func() error {
+					SweepOutput(path)
+					finisher, err := AdoptOutput("new", namedRun(path, "new"))
+					if err != nil {
+						return err
+					}
+					return finisher.Publish(parts)
+				}
+				wantIOError(t, unreadable(name), commit)
+				must(t, commit())
+				wantRuns(t, path, "old", "new")
+			})
+		})
+	}
+}
+
+func TestFailedLookUpPassesNoCheck(t *testing.T) {
+	withOutput(t, func(t *testing.T, path string) {
+		g := &plan.Graph{Nodes: []plan.Node{{Sink: new(replacing(path))}}}
+		wantIOError(t, unreadable("out"), func() error { return checkReplaced(g, nil) })
+
+		o, _ := beginRun(t, path, "new", nil)
+		defer o.Abort()
+		wantIOError(t, unreadable("out"), func() error { _, _, err := o.takeTurn(); return err })
+		wantIOError(t, unreadable("out"), func() error { _, err := OpenHistory(t.Context(), o.loc); return err })
+		wantIOError(t, unreadable(expiredName), func() error { return o.staging.Evict("new") })
+		wantIOError(t, unreadable(expiredName), func() error { return o.Keep(true) })
+
+		wantIOError(t, unreadable("b"), func() error { return renameIfAbsent(path+"/a", path+"/b") })
+	})
+}
+
+// The publisher of a visible commit may have died before its sync.
+func TestFoundCommitIsSynced(t *testing.T) {
+	withOutput(t, func(t *testing.T, path string) {
+		loc := namedRun(path, "retry")
+		loc.Update.Run = "old"
+		o, err := newDirOutput("retry", loc)
+		must(t, err)
+		defer o.Abort()
+		parts := []plan.Part{writePart(t, o, "a", 0, "again")}
+		noSync := hook(vfs.OS{}, opSyncDir, func(c call) error {
+			if c.path == filepath.Dir(path) {
+				return unix.EIO
+			}
+			return nil
+		})
+		wantIOError(t, noSync, func() error { return o.Publish(parts) })
+		wantIOError(t, noSync, func() error { _, err := OpenHistory(t.Context(), loc); return err })
+		wantIOError(t, noSync, func() error { _, err := PublishedBy(t.Context(), path, "old"); return err })
+	})
+}
