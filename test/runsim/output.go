@@ -153,9 +153,6 @@ func (o *output) checkNote() *oracle.Violation {
 }
 
 func (w *world) checkStrays() {
-	if w.happened("delay") { // a part may arrive after its job has cleaned up
-		return
-	}
 	for _, o := range w.pipeline.outputs {
 		if d, ok := o.directory(); ok && w.violation == nil && len(d.Strays()) > 0 {
 			w.report(&oracle.Violation{Kind: oracle.Stray, Place: o.URL(), Detail: d.Strays()[0]})
