@@ -113,9 +113,10 @@ func (b *binaries) build(ctx context.Context, table []file) error {
 }
 
 // run runs a test without one of the safeguards.
-func (b *binaries) run(ctx context.Context, test test, off string) (string, error) {
+func (b *binaries) run(ctx context.Context, test test, off string, flags ...string) (string, error) {
 	pattern := "^" + strings.ReplaceAll(test.name, "/", "$/^") + "$"
 	c := exec.CommandContext(ctx, filepath.Join(b.dir, path.Base(test.folder)+".test"), "-test.run="+pattern, "-test.failfast", "-test.timeout=2m")
+	c.Args = append(c.Args, flags...)
 	c.Dir = filepath.Join(b.root, test.folder)
 	c.Env = append(os.Environ(), variable+"="+off, "TMPDIR="+b.dir) // a test that panics leaves its files
 	out, err := c.CombinedOutput()

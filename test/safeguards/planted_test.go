@@ -1,0 +1,129 @@
+//go:build integration
+
+package safeguards
+
+import (
+	"flag"
+	"path/filepath"
+	"regexp"
+	"testing"
+)
+
+const simulator = "test/runsim.TestHistories"
+
+// planted has faults in the decisions and the commits, which random histories must find.
+var planted = []file{
+	{"internal/runs/choose.go", []safeguard{
+		{"a commit is not completed first", `case «g.OnlyNew() || g.TakesTurns() && (other.Name != "" || other.Args != g.Args)»:`,
+			"false", simulator},
+		{"a run's name is not recognised", `named := «c.Entry != ""» &&`, "false", simulator},
+		{"a lost output is not computed again", `(«o.State == Lost» || stale`, "false", simulator},
+		{"a decided output counts as published", `case o.pending() && «named»:`, "true", simulator},
+		{"a dead holder is waited for", `|| «slices.Contains(dead, h.Job)» {`, "false", simulator},
+		{"a name with other arguments is accepted", `&& «namesakes == len(g.Sinks())»:`, "false", simulator},
+	}},
+	{"internal/runs/hold.go", []safeguard{
+		{"an unfinished commit is forgotten", `unfinished := r.Holder != nil || «r.has(Decided, Committing, Refused, Lost)»`,
+			"false", simulator},
+	}},
+	{"internal/runs/files.go", []safeguard{
+		{"half a commit goes on with later files", `return «!known» ||`, "true", simulator},
+	}},
+	{"internal/steps/commit.go", []safeguard{
+		{"a failed commit is marked as published", `case «err == nil» || errors.Is(err, storage.ErrLeftovers):`,
+			"true", simulator},
+	}},
+	{"internal/steps/run.go", []safeguard{
+		{"half a commit is withdrawn", `if refused && «abandoned» {`, "true", simulator},
+	}},
+	{"internal/steps/history.go", []safeguard{
+		{"a connector's commit is not recognised", `case err != nil || «h.Has(s.to.Update)»:`, "false", simulator},
+	}},
+	{"internal/dirstore/put_new.go", []safeguard{
+		{"a table's commit is not synced again", `return «durable.SyncDir(f.String())»`, "nil", simulator},
+	}},
+	{"internal/dirstore/create.go", []safeguard{
+		{"a table's data is not synced", `errors.Join(«f.Sync()»,`, "nil", simulator},
+	}},
+	{"format/internal/tablesink/cleanup.go", []safeguard{
+		{"a commit in doubt loses its files", `if «outcomes[i] == Lost» {`, "true", simulator},
+	}},
+	{"format/internal/tablesink/state.go", []safeguard{
+		{"a table's state is overwritten", `|| «!bytes.Equal(value, ch.old)» {`, "false", simulator},
+	}},
+	{"storage/new_files.go", []safeguard{
+		{"a changed file is read again", `case «differs != ""»:`, "false", simulator},
+		{"a file that only some outputs have is read again", `case «has != ""»:`, "false", simulator},
+	}},
+	{"storage/internal/consumed/change.go", []safeguard{
+		{"two jobs consume one file", `case «BaseOf(m) != c.Base» || `, "false", simulator},
+	}},
+	{"storage/internal/manifest/state.go", []safeguard{
+		{"a run commits twice", `if «s.HasRun(u)» {`, "false", simulator},
+		{"two jobs advance one position", `if «s.Positions[a.Source] != a.From» {`, "false", simulator},
+	}},
+	{"storage/internal/consumed/copy.go", []safeguard{
+		{"a compaction undoes an append", `case «head.Replaces != hashOf(m)»:`, "false", simulator},
+	}},
+	{"storage/part.go", []safeguard{
+		{"a part is not synced", `err = «w.file.Sync()»`, "nil", simulator},
+	}},
+	{"storage/folder.go", []safeguard{
+		{"the record is not synced", `err = «file.Sync()»`, "nil", simulator},
+	}},
+	{"storage/output_dir.go", []safeguard{
+		{"the manifest is not synced", `err = «f.Sync()»`, "nil", simulator},
+		{"the names of parts are not synced", `return «durable.SyncDir(ready)»`, "nil", simulator},
+		{"the output's name is not synced", `«syncUp(filepath.Dir(o.path), o.synced)»`, "nil", simulator},
+	}},
+	{"storage/output_lock.go", []safeguard{
+		{"a frozen publisher is not fenced", `if «len(rivals) == 0» && `, "true", simulator},
+	}},
+	{"storage/object/publish.go", []safeguard{
+		{"a first manifest replaces another", `Condition{Absent: «version == ""», Version`, "false", simulator},
+	}},
+	{"storage/object/clean.go", []safeguard{
+		{"a first commit is aborted", `«holder.Decided != nil» && version == ""`, "false", simulator},
+	}},
+}
+
+var plant = flag.Bool("plant", false, "plant each fault, which takes minutes; otherwise only check that it still fits")
+
+func TestSimulatorFindsPlantedFaults(t *testing.T) {
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := binaries{root: root, dir: t.TempDir()}
+	if !*plant {
+		if _, err := overlay(root, b.dir, planted); err != nil {
+			t.Error(err)
+		}
+		return
+	}
+	if err := b.build(t.Context(), planted); err != nil {
+		t.Fatal(err)
+	}
+	simulate := func(t *testing.T, fault string) (string, error) {
+		t.Parallel()
+		return b.run(t.Context(), test{"test/runsim", "TestHistories"}, fault, "-histories=600", "-test.timeout=30m")
+	}
+	t.Run("none", func(t *testing.T) {
+		if out, err := simulate(t, ""); err != nil {
+			t.Errorf("%v\n%s", err, out)
+		}
+	})
+	found := regexp.MustCompile(`(?s)(history \d+) shrinks to .*(VIOLATION: \w+)`)
+	for _, f := range planted {
+		for _, s := range f.safeguards {
+			t.Run(s.name, func(t *testing.T) {
+				out, err := simulate(t, f.id(&s))
+				match := found.FindStringSubmatch(out)
+				if match == nil {
+					t.Fatalf("no history shows it: %v\n%s", err, complaint(out))
+				}
+				t.Log(match[1], match[2])
+			})
+		}
+	}
+}
