@@ -26,10 +26,10 @@ type stop struct {
 }
 
 // insist requires that a command succeeds if its user follows its advice, the preferred one whenever that is offered.
-func (w *world) insist(c *command, preferred string) {
+func (w *world) insist(in invocation, preferred string) {
 	first := max(slices.Index(remedyNames(), preferred), 0)
 	order := slices.Concat(remedies[first:], remedies[:first])
-	if err := w.pursue(invocation{command: c, pipeline: w.pipeline}, order); err != nil {
+	if err := w.pursue(in, order); err != nil {
 		w.report(&oracle.Violation{Kind: oracle.Stuck, Detail: err.Error()})
 	}
 }
@@ -54,10 +54,14 @@ func (w *world) pursue(in invocation, known []remedy) (err error) {
 		if _, seen := untried[key]; !seen {
 			untried[key] = known
 		}
-		if i := slices.IndexFunc(untried[key], s.follow); i < 0 {
-			idle++
-		} else if untried[key] = untried[key][i+1:]; in.done {
+		rest, followed := s.followFirst(untried[key])
+		switch {
+		case followed && in.done:
 			return nil
+		case followed:
+			untried[key] = rest
+		default:
+			idle++
 		}
 	}
 	return err
@@ -65,6 +69,16 @@ func (w *world) pursue(in invocation, known []remedy) (err error) {
 
 // varying matches the part of a message that differs each time.
 var varying = regexp.MustCompile(`\(\S+ ago\)`)
+
+// followFirst follows the first remedy that is offered and possible, and returns those after it.
+func (s *stop) followFirst(candidates []remedy) (rest []remedy, followed bool) {
+	for i, r := range candidates {
+		if s.follow(r) {
+			return candidates[i+1:], true
+		}
+	}
+	return nil, false
+}
 
 // follow applies a remedy, and reports whether it was offered and possible.
 func (s *stop) follow(r remedy) bool {

@@ -65,14 +65,25 @@ func (w *world) run(e script.Event) {
 	if e.Has("overlap") {
 		w.scheduler.Thaw()
 	}
-	w.try(invocation{command: w.commandFor(e.Verb(), night), pipeline: w.pipeline, options: e})
+	in := w.invoke(w.commandFor(e.Verb(), night), e)
+	if w.jobFor(in) == nil {
+		w.skip()
+	}
+	w.try(in) //nolint:errcheck // the command stays unfinished
 }
 
-// finish insists on each command that has not succeeded. A compaction is not worth that.
+// compactAll insists on a compaction of each kind of directory.
+func (w *world) compactAll() {
+	for _, kind := range directoryKinds {
+		w.insist(w.invoke(w.commandFor(compactJob, w.supplier.night), script.Event{compactJob, kind}), "")
+	}
+}
+
+// finish insists on each command that has not succeeded. Compactions can wait.
 func (w *world) finish(e script.Event) {
 	for _, c := range w.commands {
 		if !c.done && c.job != compactJob {
-			w.insist(c, e.Value("advice"))
+			w.insist(w.invoke(c, nil), e.Value("advice"))
 		}
 	}
 }
@@ -100,6 +111,10 @@ type invocation struct {
 	pipeline
 	options     script.Event
 	checkpoints string // the flag
+}
+
+func (w *world) invoke(c *command, options script.Event) invocation {
+	return invocation{command: c, pipeline: w.pipeline, options: options}
 }
 
 // jobFor returns the job of an invocation. It is nil if there is nothing to read.
@@ -143,9 +158,8 @@ func (j *job) describe(run string) oracle.Command {
 		Wants:       func(r oracle.Row) bool { return j.keeps(r) && (!j.oneNight || r.Night == j.night) },
 		Replaces:    j.setup.Has("replace"),
 		Incremental: j.onlyNew && !j.oneNight,
-		Limited:     j.onlyNew && j.options.Has("limit"),
+		Limited:     j.onlyNew && j.upstream == nil && j.options.Has("limit"),
 		Adopts:      j.options.Has("adopt"),
-		Broken:      j.options.Has("bug"),
 	}
 	if j.upstream != nil {
 		c.Source = j.input

@@ -6,6 +6,7 @@
 //	generate.go       makes a script from a seed
 //	events.go         the verbs of scripts
 //	world.go          plays a script, and shows the oracle what happens
+//	facts.go          the outcome, by which known failures are recognised
 //	job.go            the pipeline's jobs
 //	advice.go         the user, who does what error messages say
 //	internal/oracle   the rules

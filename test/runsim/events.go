@@ -1,13 +1,6 @@
 package runsim
 
-import (
-	"errors"
-	"fmt"
-	"slices"
-
-	"fletch/test/runsim/internal/sched"
-	"fletch/test/runsim/internal/script"
-)
+import "fletch/test/runsim/internal/script"
 
 // verb is a kind of event. docs/internals/run-simulator.md describes each.
 type verb struct {
@@ -70,58 +63,4 @@ var verbs = map[string]verb{
 	"widen":       {play: (*world).widen, applies: appendsInPlace},
 	"add-output":  {play: (*world).addOutput, outputs: outputKinds},
 	"drop-output": {play: (*world).dropOutput, outputs: outputKinds},
-}
-
-// validate returns an error if a script can't be played.
-func validate(s script.Script) error {
-	if len(s) == 0 || s[0].Verb() != "pipeline" || !has(outputKinds...)(s[0]) {
-		return errors.New("a script begins with a pipeline that has an output, as in: pipeline dir")
-	}
-	for i, e := range s {
-		if err := validateEvent(e, s[0], i == 0); err != nil {
-			return fmt.Errorf("%v: %w", e, err)
-		}
-	}
-	return nil
-}
-
-func validateEvent(e, setup script.Event, first bool) error {
-	v, known := verbs[e.Verb()]
-	if !known || first != (e.Verb() == "pipeline") {
-		return errors.New("unexpected verb")
-	}
-	for _, word := range e.Words()[1:] {
-		if !v.takes(word) && (!first || !isTraitOf(e, word)) {
-			return fmt.Errorf("%s does not apply", word)
-		}
-	}
-	switch advice := e.Value("advice"); {
-	case !v.applies.holds(setup):
-		return errors.New("it does not apply to this pipeline")
-	case v.outputs != nil && !has(v.outputs...)(e):
-		return fmt.Errorf("name a kind of output: %v", v.outputs)
-	case advice != "" && !slices.Contains(remedyNames(), advice):
-		return fmt.Errorf("the advice is none of %v", remedyNames())
-	}
-	_, err := faultOf(e)
-	return err
-}
-
-func (v verb) takes(word string) bool {
-	ofTry := slices.Contains(tryOptions, word) || slices.Contains(sched.Kinds, sched.Kind(word))
-	return v.starts && ofTry || slices.Contains(v.outputs, word) || slices.Contains(v.options, word)
-}
-
-// faultOf parses an event's fault, such as kill=2+7: see sched.Fault.
-func faultOf(e script.Event) (f sched.Fault, _ error) {
-	for _, word := range e.Words() {
-		if !slices.Contains(sched.Kinds, sched.Kind(word)) {
-			continue
-		}
-		if _, err := fmt.Sscanf(e.Value(word), "%d+%d", &f.Commit, &f.Offset); err != nil || f.Kind != "" {
-			return f, fmt.Errorf("give one fault, as in %s=COMMIT+CALLS", word)
-		}
-		f.Kind = sched.Kind(word)
-	}
-	return f, nil
 }

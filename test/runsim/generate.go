@@ -141,7 +141,7 @@ func (g *generator) target(name string) script.Event {
 func (g *generator) event(name string, faulty bool) {
 	v, e := verbs[name], g.target(name)
 	for _, option := range g.options {
-		if v.takes(option) && g.oneIn(3) {
+		if slices.Contains(v.allOptions(), option) && g.oneIn(3) {
 			e = append(e, option)
 		}
 	}

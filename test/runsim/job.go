@@ -41,7 +41,8 @@ type (
 	wideRow struct {
 		ID, Version, Night int64
 		Region             string `fletch:"region"`
-		Note, Channel      string
+		Note               string
+		Channel            engine.Optional[string]
 	}
 )
 
@@ -50,7 +51,8 @@ func (j *job) reading(from, to *output) *job {
 	if from == nil || from.kind == "db" || len(from.rows()) == 0 {
 		return nil
 	}
-	j.input, j.upstream, j.outputs, j.regions, j.wide = from.URL(), from, []*output{to}, nil, false
+	j.input, j.upstream, j.outputs, j.regions = from.URL(), from, []*output{to}, nil
+	j.wide = j.wide && j.compacts
 	return j
 }
 
@@ -69,10 +71,14 @@ func (j *job) args() []string {
 	return args
 }
 
-func (j *job) declare(call backend.Caller) *engine.Job {
+func (j *job) declare(p *process) *engine.Job {
 	job := engine.NewJob(j.name)
 	if j.compacts && j.options.Has("narrow") {
 		writeDirectory(j, jsonio.Read[narrowRow](job, j.input), j.input)
+		return job
+	}
+	if j.compacts && j.wide {
+		writeDirectory(j, jsonio.Read[wideRow](job, j.input), j.input)
 		return job
 	}
 	rows := j.read(job)
@@ -86,10 +92,11 @@ func (j *job) declare(call backend.Caller) *engine.Job {
 		if j.options.Has("bug") {
 			panic("a bug")
 		}
+		p.noteRow()
 		return j.keeps(r)
 	})
 	for _, o := range j.outputs {
-		j.write(rows, o, call)
+		j.write(rows, o, p.call)
 	}
 	return job
 }
@@ -131,7 +138,9 @@ func (j *job) write(rows engine.Dataset[oracle.Row], o *output, call backend.Cal
 	}
 }
 
-func widened(r oracle.Row) wideRow { return wideRow{r.ID, r.Version, r.Night, r.Region, r.Note, "web"} }
+func widened(r oracle.Row) wideRow {
+	return wideRow{r.ID, r.Version, r.Night, r.Region, r.Note, engine.Some("web")}
+}
 
 func writeDirectory[T any](j *job, rows engine.Dataset[T], dir string) {
 	var options []sink.Option

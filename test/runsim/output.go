@@ -22,11 +22,14 @@ const maxOutputs = 4
 type output struct {
 	backend.Output
 	kind    string
-	restore func() // of its backup; nil if there is none
-	note    string // the content of another program's file in it; empty if there is none
+	facts   []string // see result
+	restore func()   // of its backup; nil if there is none
+	note    string   // the content of another program's file in it; empty if there is none
 }
 
 const noteName = "/.note"
+
+var nextNote = map[string]string{"": "first", "first": "second", "second": ""}
 
 func (w *world) newOutput(kind string) *output {
 	o := &output{kind: kind}
@@ -42,6 +45,7 @@ func (w *world) newOutput(kind string) *output {
 	default:
 		o.Output = backend.Directory{Tree: tree}
 	}
+	w.touchOutput(o)
 	w.outputs = append(w.outputs, o)
 	return o
 }
@@ -95,16 +99,25 @@ func (w *world) restore(o *output) {
 }
 
 func (w *world) rollBack(o *output) {
-	o.Output.(backend.Table).Rollback()
+	if !o.Output.(backend.Table).Rollback() {
+		w.skip()
+		return
+	}
 	w.reset(o)
 }
 
 func (w *world) reset(o *output) {
+	w.touchOutput(o)
 	o.note = o.readNote()
 	w.model.Reset(o.URL(), o.rows())
 }
 
 func (w *world) truncate(o *output) {
+	if len(o.rows()) == 0 {
+		w.skip()
+		return
+	}
+	w.touchOutput(o)
 	switch table := o.Output.(type) {
 	case backend.Table:
 		w.model.Surprise(o.URL())
@@ -115,11 +128,16 @@ func (w *world) truncate(o *output) {
 	w.model.Truncate(o.URL())
 }
 
-func (*world) vacuum(o *output) { o.Output.(backend.Table).Vacuum() }
+func (w *world) vacuum(o *output) {
+	w.touchOutput(o)
+	o.Output.(backend.Table).Vacuum()
+}
 
 func (w *world) optimize(e script.Event) {
-	if o := w.output(e); o != nil {
+	if o := w.output(e); o != nil && len(o.rows()) > 0 {
 		o.Output.(backend.Table).Optimize()
+	} else {
+		w.skip()
 	}
 }
 
@@ -127,10 +145,12 @@ func (w *world) optimize(e script.Event) {
 func (w *world) meddle(e script.Event) {
 	o := w.output(e)
 	if o == nil || len(o.rows()) == 0 {
+		w.skip()
 		return
 	}
 	d, _ := o.directory()
-	if o.note = map[string]string{"": "first", "first": "second"}[o.note]; o.note == "" {
+	o.note = nextNote[o.note]
+	if o.note == "" {
 		d.Volume.Remove(d.Name + noteName)
 	} else {
 		d.Volume.Put(d.Name+noteName, backend.File{Content: []byte(o.note)})

@@ -44,8 +44,14 @@ type trait struct {
 	applies condition
 }
 
-func isTraitOf(setup script.Event, word string) bool {
-	return slices.ContainsFunc(traits, func(t trait) bool { return t.name == word && t.applies.holds(setup) })
+// traitsFor returns the traits that go with those of a pipeline.
+func traitsFor(setup script.Event) (names []string) {
+	for _, t := range traits {
+		if t.applies.holds(setup) {
+			names = append(names, t.name)
+		}
+	}
+	return names
 }
 
 // condition is a condition on a script's first line. nil always holds.
@@ -80,8 +86,12 @@ func (w *world) setUp(e script.Event) {
 }
 
 func (w *world) addOutput(e script.Event) {
+	if len(w.pipeline.outputs) >= maxOutputs {
+		w.skip()
+		return
+	}
 	for _, kind := range e {
-		if slices.Contains(outputKinds, kind) && len(w.pipeline.outputs) < maxOutputs {
+		if slices.Contains(outputKinds, kind) {
 			w.pipeline.outputs = append(slices.Clip(w.pipeline.outputs), w.newOutput(kind))
 		}
 	}

@@ -36,9 +36,10 @@ type process struct {
 	mount *memfs.Process
 	fs    vfs.FS
 
-	logging sync.Mutex // several goroutines of the job may warn at once
-	report  report.Job
-	err     error
+	mu       sync.Mutex // serialises what the goroutines of the job report
+	computed bool       // a row has passed its code
+	report   report.Job
+	err      error
 }
 
 // try starts a process, and waits until it has ended, or is frozen or stalled. It returns its error, if it has one.
@@ -52,12 +53,20 @@ func (w *world) try(in invocation) error {
 	w.tries++
 	p := &process{world: w, number: w.tries, command: in.command, job: j, try: w.model.Start(j.describe(in.name))}
 	p.configure(in)
+	if in.job == mainJob {
+		w.noteOrder(in.night)
+	}
+	w.processes = append(w.processes, p)
 	in.command.begin(in.pipeline)
 	fault, _ := faultOf(in.options) //nolint:errcheck // the script is valid
 	// The seed does not depend on other events, so that removing them changes little.
 	seed := uint64(crc32.ChecksumIEEE([]byte(in.options.String())))
 	if !w.scheduler.Wait(w.scheduler.Start(p, fault, seed)) {
 		w.report(&oracle.Violation{Kind: oracle.Hung})
+	}
+	if p.self.Hit() {
+		w.faultsHit++
+		w.facts, in.doubtful = append(w.facts, string(fault.Kind)), true
 	}
 	w.observe()
 	return p.err
@@ -85,7 +94,7 @@ func (p *process) configure(in invocation) {
 	if p.try.Limited {
 		p.config.MaxNewFiles = 1
 	}
-	id := backend.Identity{Namespace: "host", Started: p.number, Build: fmt.Sprint(in.build, p.try.Broken)}
+	id := backend.Identity{Namespace: "host", Started: p.number, Build: fmt.Sprint(in.build, in.options.Has("bug"))}
 	if in.options.Has("pod") || !w.scheduler.Idle() {
 		id.Namespace = fmt.Sprint("pod", p.number)
 	}
@@ -95,6 +104,13 @@ func (p *process) configure(in invocation) {
 
 func (p *process) call(c sched.Call, perform func() error) error { return p.self.Do(c, perform) }
 
+// noteRow is called by the job's code for each row.
+func (p *process) noteRow() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.computed = p.computed || p.self.Alive()
+}
+
 func (p *process) Enter() (leave func()) {
 	p.world.bucket.Connect(p.call)
 	return vfs.Use(p.fs)
@@ -102,7 +118,7 @@ func (p *process) Enter() (leave func()) {
 
 func (p *process) Main(ctx context.Context, self *sched.Process) {
 	p.self = self
-	job, err := engine.Declare(func([]string) (*engine.Job, error) { return p.job.declare(p.call), nil }, p.job.args())
+	job, err := engine.Declare(func([]string) (*engine.Job, error) { return p.job.declare(p), nil }, p.job.args())
 	if err == nil {
 		p.report, err = local.Run(ctx, job, p.config)
 	}
@@ -115,13 +131,11 @@ func (p *process) Ended(killed bool) {
 	if err := os.RemoveAll(p.config.TempDir); err != nil {
 		w.t.Error(err)
 	}
-	if !p.try.Broken {
-		w.supplier.exposed = w.supplier.newest()
+	if p.computed {
+		w.supplier.maybeRead = w.supplier.newest()
 	}
-	if p.self.Hit() {
-		w.faultsHit++
-		p.command.doubtful = true
-	}
+	p.try.End(p.computed)
+	defer p.checkExpectation(killed)
 	if killed {
 		p.logf("killed")
 		return
@@ -142,6 +156,13 @@ func (p *process) Ended(killed bool) {
 	p.command.done = true
 	w.observe()
 	w.report(p.try.Succeed())
+}
+
+func (p *process) checkExpectation(killed bool) {
+	succeeded := p.err == nil && !killed
+	if e := p.job.options; e.Has("succeeds") && !succeeded || e.Has("stops") && succeeded {
+		p.world.report(&oracle.Violation{Kind: oracle.Unexpected, Detail: e.String()})
+	}
 }
 
 func (p *process) warn(text string) {
@@ -165,8 +186,8 @@ func (h warnings) Enabled(_ context.Context, level slog.Level) bool {
 }
 
 func (h warnings) Handle(_ context.Context, r slog.Record) error {
-	h.process.logging.Lock()
-	defer h.process.logging.Unlock()
+	h.process.mu.Lock()
+	defer h.process.mu.Unlock()
 	h.process.warn(r.Message)
 	return nil
 }

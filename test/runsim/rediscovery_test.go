@@ -49,7 +49,7 @@ func TestRediscovery(t *testing.T) {
 func (k knownFailure) mayMatch(s script.Script) bool {
 	needed, present := result{facts: k.script.Words()}, result{facts: s.Words()}
 	return !slices.ContainsFunc(k.signature, func(term string) bool {
-		words := strings.Split(term, "|")
+		words := strings.Split(strings.NewReplacer("output-args", "output-args", "row-", "", "output-", "").Replace(term), "|")
 		return needed.happened(words...) && !present.happened(words...)
 	})
 }

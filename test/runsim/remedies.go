@@ -13,10 +13,11 @@ import (
 // The reasons for which a command may ask for help.
 var (
 	changedFiles   = []string{"grow", "correct", "rewrite"}
-	movedFiles     = []string{"archive", "gzip", "remount"}
-	changedOutputs = []string{"remove", "restore", "rollback", "truncate", "vacuum", "add-output", "drop-output"}
+	movedFiles     = []string{"gzip", "remount"}
+	changedOutputs = []string{"remove", "restore", "rollback", "truncate", "empty-state", "add-output", "drop-output"}
 	changedCommand = []string{"argument", "remount", "add-output", "drop-output", "start-over"}
 	anyChange      = slices.Concat(changedFiles, movedFiles, changedOutputs, []string{"full-load"})
+	lostFiles      = slices.Concat(anyChange, []string{"expire", "archive"})
 )
 
 // remedies has all advice that the user understands, the most cautious first. A new message needs an entry here.
@@ -33,8 +34,9 @@ var detours = []remedy{
 var repairs = []remedy{
 	{"name-record", phrase(`add --checkpoints (\S+)`), changedCommand, (*stop).nameRecord},
 	{"restore-file", phrase(`input (\S+) has changed .* restore it`), changedFiles, (*stop).restoreFile},
-	{"use-recompute", phrase(`once with --recompute`), append(anyChange, "expire"), withFlag("recompute")},
+	{"use-recompute", phrase(`once with --recompute`), lostFiles, withFlag("recompute")},
 	{"use-adopt", phrase(`once with --adopt`), anyChange, (*stop).adopt},
+	{"move-away", phrase(`(\S+) is not part of an output: move it away`), []string{"meddle"}, (*stop).removeNote},
 	{"unreserve", phrase(`if the record of its run is gone .* and remove (\S+)`), nil, (*stop).removeReservation},
 	{"empty-state", phrase(`(\S+) is missing, .* create an empty file`), []string{"vacuum"}, (*stop).createEmpty},
 }
@@ -184,6 +186,18 @@ func (s *stop) volume() (backend.Volume, string) {
 func (s *stop) createEmpty() func() {
 	v, name := s.volume()
 	return func() { v.Put(name, backend.File{}) }
+}
+
+func (s *stop) removeNote() func() {
+	for _, o := range s.outputs {
+		if d, ok := o.directory(); ok && o.URL()+noteName == s.match[1] {
+			return func() {
+				d.Volume.Remove(d.Name + noteName)
+				o.note = ""
+			}
+		}
+	}
+	return nil
 }
 
 // removeReservation applies if the record was in a removed output, or a backup has brought back the reservation.

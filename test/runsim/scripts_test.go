@@ -1,7 +1,9 @@
 package runsim
 
 import (
+	"cmp"
 	"flag"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,7 +12,7 @@ import (
 
 var trace = flag.Bool("calls", false, "with -v: show each call that the processes of a script make")
 
-// playScript plays a script that a person has written or saved. Its faults must hit, or it would test nothing.
+// playScript plays a script that a person has written or saved. All of it must take effect.
 func playScript(t *testing.T, s script.Script) result {
 	if err := validate(s); err != nil {
 		t.Fatal(err)
@@ -28,6 +30,9 @@ func playScript(t *testing.T, s script.Script) result {
 	if r.faultsHit != faults {
 		t.Errorf("%d of the script's %d faults have hit", r.faultsHit, faults)
 	}
+	if len(r.skipped) > 0 {
+		t.Errorf("these events have no effect:\n%v", r.skipped)
+	}
 	return r
 }
 
@@ -35,7 +40,8 @@ func TestScripts(t *testing.T) {
 	for _, file := range filesIn(t, "testdata/right") {
 		t.Run(nameOf(file), func(t *testing.T) {
 			if r := playScript(t, readScript(t, file)); r.violation != nil {
-				t.Error(r.violation)
+				t.Errorf("%v\nknown failure: %s\nfacts: %v",
+					r.violation, cmp.Or(loadKnown(t).explain(r), "none"), slices.Compact(slices.Sorted(slices.Values(r.facts))))
 			}
 		})
 	}

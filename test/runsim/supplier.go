@@ -26,20 +26,21 @@ var mainRegions = []string{"eu", "us"}
 
 // supplier writes the input files.
 type supplier struct {
-	volume  backend.Volume
-	root    string
-	night   int64
-	files   []*inputFile // below root, the newest last
-	second  []*inputFile
-	lastID  int64
-	exposed *inputFile // the newest one that a job without a bug may have read
-	count   int        // of the night's files
+	volume    backend.Volume
+	root      string
+	night     int64
+	files     []*inputFile // below root, the newest last
+	second    []*inputFile
+	lastID    int64
+	maybeRead *inputFile // the newest one that a job may have read
+	count     int        // of the night's files
 }
 
 type inputFile struct {
 	name     string
 	rows     []oracle.Row
 	modified time.Time
+	moved    bool
 	previous *inputFile // before its last change
 }
 
@@ -61,6 +62,7 @@ func (w *world) store(f *inputFile) {
 		content = backend.Gzip(content)
 	}
 	w.supplier.volume.Put(f.name, backend.File{Content: content, Modified: f.modified})
+	w.touchRows(f.rows)
 	w.observeInput()
 }
 
@@ -84,7 +86,8 @@ func (w *world) observeInput() {
 // newFile adds a file to the present night. The caller stores it.
 func (w *world) newFile(rows []oracle.Row) *inputFile {
 	s, separator := &w.supplier, "-"
-	if s.count++; readsByNight(w.setup) {
+	s.count++
+	if readsByNight(w.setup) {
 		separator = "/"
 	}
 	name := fmt.Sprintf("%s/n%d%s%d.jsonl", s.root, s.night, separator, s.count)
@@ -110,8 +113,12 @@ func (w *world) supplySecond() {
 	w.store(f)
 }
 
-// change gives a file other rows.
+// change gives a file other rows, unless it has moved: no engine could then tell it from a new file.
 func (w *world) change(f *inputFile, rows []oracle.Row) {
+	if f.moved {
+		w.skip()
+		return
+	}
 	*f = inputFile{name: f.name, rows: rows, modified: w.scheduler.Now(), previous: new(*f)}
 	w.store(f)
 	w.model.Rewrite(input, f.previous.rows)
@@ -136,7 +143,7 @@ func (w *world) correct(script.Event) {
 func (w *world) rewrite(script.Event) {
 	w.drain()
 	f := w.supplier.newest()
-	if len(f.rows) == 1 || f == w.supplier.exposed && readsNewFiles(w.setup) {
+	if len(f.rows) <= len(mainRegions) || f.moved || f == w.supplier.maybeRead && readsNewFiles(w.setup) {
 		w.skip()
 		return
 	}
@@ -154,35 +161,49 @@ func (w *world) consumed() []*inputFile {
 func (w *world) expire(script.Event) {
 	w.awaitUnordered()
 	s := &w.supplier
-	if oldest := s.files[0]; oldest != s.newest() && slices.Contains(w.consumed(), oldest) {
-		s.volume.Remove(oldest.name)
-		s.files = s.files[1:]
-		w.observeInput()
+	oldest := s.files[0]
+	if oldest == s.newest() || !slices.Contains(w.consumed(), oldest) {
+		w.skip()
+		return
 	}
+	s.volume.Remove(oldest.name)
+	s.files = s.files[1:]
+	w.observeInput()
 }
 
 // move renames a file, which keeps its time.
 func (w *world) move(f *inputFile, name string) {
-	if f.name != name {
-		w.supplier.volume.Remove(f.name)
-		f.name, f.previous = name, nil
-		w.store(f)
+	w.supplier.volume.Remove(f.name)
+	f.name, f.moved, f.previous = name, true, nil
+	w.store(f)
+}
+
+// moveConsumed renames the consumed files that have never changed.
+func (w *world) moveConsumed(rename func(string) string) {
+	files := slices.DeleteFunc(w.consumed(), func(f *inputFile) bool {
+		return f.previous != nil || rename(f.name) == f.name
+	})
+	if len(files) == 0 {
+		w.skip()
+	}
+	for _, f := range files {
+		w.move(f, rename(f.name))
 	}
 }
 
 func (w *world) archive(script.Event) {
-	for _, f := range w.consumed() {
-		w.move(f, path.Join(w.supplier.root, "done", path.Base(f.name)))
-	}
+	w.moveConsumed(func(name string) string { return path.Join(w.supplier.root, "done", path.Base(name)) })
 }
 
 func (w *world) gzip(script.Event) {
-	for _, f := range w.consumed() {
-		w.move(f, strings.TrimSuffix(f.name, ".gz")+".gz")
-	}
+	w.moveConsumed(func(name string) string { return strings.TrimSuffix(name, ".gz") + ".gz" })
 }
 
 func (w *world) remount(script.Event) {
+	if slices.ContainsFunc(w.supplier.files, func(f *inputFile) bool { return f.previous != nil }) { // see change
+		w.skip()
+		return
+	}
 	w.drain()
 	w.supplier.root = "mnt/" + w.supplier.root
 	for _, f := range w.supplier.files {

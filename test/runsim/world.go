@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"runtime/debug"
-	"slices"
 	"testing"
 	"time"
 
@@ -23,15 +22,18 @@ type world struct {
 	bucket    *backend.Bucket
 	model     *oracle.Model
 
-	setup    script.Event // the script's first line
-	supplier supplier
-	outputs  []*output // all that were ever used
-	pipeline pipeline
-	commands []*command // one for each run, in the order of their first tries
+	setup     script.Event // the script's first line
+	supplier  supplier
+	outputs   []*output // all that were ever used
+	pipeline  pipeline
+	commands  []*command // one for each run, in the order of their first tries
+	processes []*process
 
 	result
-	factsBefore int               // the present event
-	omission    *oracle.Violation // the first one
+	present     script.Event
+	factsBefore int                // that event
+	rowFacts    map[int64][]string // by the ID of the record
+	omission    *oracle.Violation  // the first one
 }
 
 // player plays scripts.
@@ -43,15 +45,6 @@ type player struct {
 	trace io.Writer
 }
 
-// result is the outcome of a history.
-type result struct {
-	violation *oracle.Violation // the first one; nil if there is none
-	// facts has the words of the events that took place, the advice that was followed, the kind of the violation, and
-	// "in-" followed by the kind of its output.
-	facts            []string
-	tries, faultsHit int
-}
-
 // eventPause is the time between two events.
 const eventPause = time.Second
 
@@ -59,6 +52,7 @@ const eventPause = time.Second
 func (p player) play(s script.Script) result {
 	defer watch(s).Stop()
 	w := &world{player: p, scheduler: sched.New(p.t, p.trace), model: oracle.New(), setup: s[0]}
+	w.rowFacts = map[int64][]string{}
 	w.disk, w.bucket = backend.NewDisk(w.scheduler.Now), backend.NewBucket()
 	for _, e := range s {
 		w.event(e)
@@ -69,7 +63,7 @@ func (p player) play(s script.Script) result {
 }
 
 // blockedAfter is thousands of times as long as a history takes.
-const blockedAfter = 20 * time.Second
+const blockedAfter = 10 * time.Minute
 
 // watch ends the program if the simulation itself is blocked, which its own clocks can't notice.
 func watch(s script.Script) *time.Timer {
@@ -100,13 +94,10 @@ func (w *world) event(e script.Event) {
 		w.disk.Flush()
 	}
 	if w.violation == nil {
-		w.factsBefore, w.facts = len(w.facts), append(w.facts, e.Words()...)
+		w.record(e)
 		verbs[e.Verb()].play(w, e)
 	}
 }
-
-// skip says that the present event has changed nothing, so that it can neither justify a stop nor explain a failure.
-func (w *world) skip() { w.facts = w.facts[:w.factsBefore] }
 
 // recover completes all runs, and then one more night of each job.
 func (w *world) recover() {
@@ -114,13 +105,17 @@ func (w *world) recover() {
 		return
 	}
 	w.logf("# recovery")
+	w.record(script.Event{"finish"})
 	w.drain()
 	w.finish(nil)
 	w.night(nil)
 	for _, job := range []string{mainJob, secondJob, siblingJob, downstreamJob} {
 		if job == mainJob || w.happened(job) {
-			w.insist(w.commandFor(job, w.supplier.night), "")
+			w.insist(w.invoke(w.commandFor(job, w.supplier.night), nil), "")
 		}
+	}
+	if w.happened(compactJob) {
+		w.compactAll()
 	}
 	w.checkStrays()
 }
@@ -158,24 +153,6 @@ func (w *world) report(v *oracle.Violation) {
 	} else {
 		w.violation = cmp.Or(w.violation, v)
 	}
-}
-
-func (w *world) conclude() result {
-	if w.violation = cmp.Or(w.violation, w.omission); w.violation == nil {
-		return w.result
-	}
-	w.facts = append(w.facts, string(w.violation.Kind))
-	for _, o := range w.outputs {
-		if o.URL() == w.violation.Place {
-			w.facts = append(w.facts, "in-"+o.kind)
-		}
-	}
-	return w.result
-}
-
-// happened reports whether any of some words is among the facts.
-func (r *result) happened(words ...string) bool {
-	return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(r.facts, word) })
 }
 
 func (w *world) logf(format string, args ...any) {

@@ -106,7 +106,7 @@ func TestSimulatorFindsPlantedFaults(t *testing.T) {
 	}
 	simulate := func(t *testing.T, fault string) (string, error) {
 		t.Parallel()
-		return b.run(t.Context(), test{"test/runsim", "TestHistories"}, fault, "-histories=600", "-test.timeout=30m")
+		return b.run(t.Context(), test{"test/runsim", "TestHistories"}, fault, "-histories=1500", "-test.timeout=30m")
 	}
 	t.Run("none", func(t *testing.T) {
 		if out, err := simulate(t, ""); err != nil {

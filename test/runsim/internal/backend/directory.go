@@ -29,7 +29,7 @@ func (d Directory) Rows() (rows []oracle.Stored, _ error) {
 			if _, partition, ok := strings.Cut(path.Dir(part), "/region="); ok {
 				r.Region = partition
 			}
-			if err := json.Unmarshal(line, &r.Row); err != nil {
+			if err := json.Unmarshal(line, &r); err != nil {
 				return nil, fmt.Errorf("%s: %w", part, err)
 			}
 			rows = append(rows, r)

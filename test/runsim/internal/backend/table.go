@@ -96,15 +96,16 @@ func (t Table) Rows() (rows []oracle.Stored, _ error) {
 // Truncate deletes all rows.
 func (t Table) Truncate() { t.commit(commitInfo{Operation: "DELETE"}, nil) }
 
-// Rollback restores the last version with other files than the present one, like RESTORE.
-func (t Table) Rollback() {
+// Rollback restores the last version with other files than the present one, like RESTORE, if there is one.
+func (t Table) Rollback() bool {
 	versions := must(t.versions(t.Volume.Files(t.Name)))
 	for number, earlier := range slices.Backward(versions) {
 		if !slices.Equal(sortedKeys(earlier), sortedKeys(latest(versions))) {
 			t.commit(commitInfo{"RESTORE", fmt.Appendf(nil, `{"version":"%d"}`, number)}, earlier)
-			return
+			return true
 		}
 	}
+	return false
 }
 
 // Optimize moves all rows to new files.

@@ -37,7 +37,8 @@ type Row struct {
 // Stored is a row in a file. The file is empty in a table or a database.
 type Stored struct {
 	Row
-	File string
+	File    string
+	Channel string // a column that only some versions of a job write
 }
 
 // Model follows the inputs, outputs and runs of one pipeline.
@@ -54,6 +55,7 @@ type tick int
 // place is an input or an output.
 type place struct {
 	files     map[Row]string // of the present rows
+	channels  map[Row]string // likewise
 	appeared  map[Row]tick   // the last time for each row that was ever there
 	left      map[Row]tick   // of the rows that are gone
 	rewritten map[Row]tick   // when their files last changed
@@ -103,8 +105,10 @@ func (m *Model) Has(name string, r Row) bool { return m.place(name).has(r) }
 // Set records the rows of a place after a change that was not Fletch's.
 func (m *Model) Set(name string, rows []Stored) {
 	p, now, files := m.place(name), m.tick(), map[Row]string{}
+	p.channels = map[Row]string{}
 	for _, r := range rows {
-		if files[r.Row] = r.File; !p.has(r.Row) {
+		files[r.Row], p.channels[r.Row] = r.File, r.Channel
+		if !p.has(r.Row) {
 			p.appeared[r.Row] = now
 			delete(p.left, r.Row)
 		}
@@ -118,12 +122,12 @@ func (m *Model) Set(name string, rows []Stored) {
 	p.files = files
 }
 
-// Reset is Set for an output that was removed or restored. It is owed all rows again.
+// Reset is Set for an output that was removed or restored. Each run owes it its own rows again.
 func (m *Model) Reset(name string, rows []Stored) {
 	p := m.place(name)
 	maps.Copy(p.givenUp, p.deleted) // the backup may be from before or after their deletion
 	clear(p.deleted)
-	p.warned = true
+	p.surprise, p.warned = m.tick(), true // a warning is permitted, but is no substitute for rows
 	m.Set(name, rows)
 }
 
@@ -167,7 +171,8 @@ func (m *Model) Observe(name string, rows []Stored) *Violation {
 			return violation(Doubled, name, r.Row)
 		case p.deleted[r.Row]:
 			return violation(Resurrected, name, r.Row)
-		case !p.has(r.Row) && !slices.ContainsFunc(m.tries, func(t *Try) bool { return t.mayAdd(name, r.Row) }):
+		case p.has(r.Row) && p.channels[r.Row] != r.Channel,
+			!p.has(r.Row) && !slices.ContainsFunc(m.tries, func(t *Try) bool { return t.mayAdd(name, r.Row) }):
 			return violation(Corrupt, name, r.Row)
 		}
 		byID[r.ID] = r.Row

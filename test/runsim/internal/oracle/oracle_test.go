@@ -9,7 +9,8 @@ import (
 // rowsOf turns words such as a and a' into versions of a record, which has a file of its own.
 func rowsOf(words []string) (rows []Stored) {
 	for _, word := range words {
-		rows = append(rows, Stored{Row{ID: int64(word[0]), Version: int64(len(word))}, word[:1] + ".csv"})
+		word, channel, _ := strings.Cut(word, ":")
+		rows = append(rows, Stored{Row{ID: int64(word[0]), Version: int64(len(word))}, word[:1] + ".csv", channel})
 	}
 	return rows
 }
@@ -30,8 +31,10 @@ func judge(t *testing.T, story string) Kind {
 		case "start":
 			try = m.Start(Command{
 				Run: words[1], Source: "in", Outputs: []string{"lake"}, Wants: func(Row) bool { return true },
-				Replaces: has("replace"), Incremental: has("new"), Adopts: has("adopt"), Broken: has("bug"),
+				Replaces: has("replace"), Incremental: has("new"), Adopts: has("adopt"), Limited: has("limit"),
 			})
+		case "end":
+			try.End(has("computed"))
 		case "out":
 			v = m.Observe("lake", rows)
 		case "cut":
@@ -72,6 +75,9 @@ func TestRules(t *testing.T) {
 		{loaded + "in a'; out a a'", Doubled},
 		{loaded + "out a b", Corrupt},
 		{loaded + "in; start 2; out", Erased},
+		{"in a; start 1; out a:web; out a", Corrupt},
+		{"in a b; start 1 limit; ok", Missing},
+		{"in a b; start 1 limit; out a; ok", ""},
 		{loaded + "cut", Erased},
 		{"in a; start 1; out a; cut", ""},
 
@@ -85,8 +91,8 @@ func TestRules(t *testing.T) {
 		{retried + "; warn leaves out b.csv; out a; ok", ""},
 		{retried + "; out a b; ok", ""},
 		{retried + " new; out a; ok", ""},
-		{"in a; start 1 bug; in a' b; rewrite a; start 1; print b.csv; out a'; ok", Missing},
-		{"in a; start 1; in a' b; rewrite a; start 1; print a.csv b.csv; out a; ok", ""},
+		{"in a; start 1; end; in a' b; rewrite a; start 1; print b.csv; out a'; ok", Missing},
+		{"in a; start 1; end computed; in a' b; rewrite a; start 1; print a.csv b.csv; out a; ok", ""},
 
 		{"in a b; start 1 adopt; print a.csv; ok", Missing},
 		{"in a b; start 1 adopt; print a.csv b.csv; ok; start 2; ok", ""},

@@ -17,7 +17,6 @@ type Command struct {
 	Incremental bool // a later run reads what this one leaves out
 	Limited     bool // the user has asked for only some of the new files
 	Adopts      bool
-	Broken      bool // its code fails on every row, so it can't decide to commit any
 }
 
 // Try is one execution of a command.
@@ -34,6 +33,7 @@ type run struct {
 	// listed is the earliest time at which the run may have taken its view of the source.
 	listed         tick
 	mayHaveDecided bool
+	running        int // tries
 	succeeded      bool
 	limited        bool
 	adopts         bool
@@ -55,13 +55,19 @@ func (m *Model) Start(c Command) *Try {
 	}
 	r := m.runs[c.Run]
 	t.run, m.tries = r, append(m.tries, t)
-	if !r.mayHaveDecided && t.filesChanged() && !t.mayBeOvertaken() {
+	if !r.mayHaveDecided && r.running == 0 && t.filesChanged() && !t.mayBeOvertaken() {
 		r.listed = t.started
 	}
-	r.mayHaveDecided = r.mayHaveDecided || !c.Broken || c.Incremental // with nothing new, even broken code succeeds
+	r.running++
 	r.limited = r.limited || c.Limited
 	r.adopts = r.adopts || c.Adopts
 	return t
+}
+
+// End records that the command has ended or was killed, and whether it had computed any row.
+func (t *Try) End(computed bool) {
+	t.run.running--
+	t.run.mayHaveDecided = t.run.mayHaveDecided || computed || t.Incremental // which may commit no rows at all
 }
 
 // filesChanged reports whether a file that the run has listed was rewritten since.
@@ -117,7 +123,7 @@ func (t *Try) checkRows(name string) *Violation {
 	for _, r := range t.leftOut(output) {
 		if t.run.adopts && t.named(r) {
 			output.givenUp[r] = true
-		} else if t.source.appeared[r] < t.run.listed && !t.run.limited {
+		} else if t.source.appeared[r] < t.run.listed && (!t.run.limited || !t.gained(output, t.run.began)) {
 			return violation(Missing, name, r)
 		}
 	}
@@ -126,7 +132,7 @@ func (t *Try) checkRows(name string) *Violation {
 
 func (t *Try) checkMessages(name string) *Violation {
 	output := t.model.place(name)
-	if !slices.ContainsFunc(output.rows(), func(r Row) bool { return t.Wants(r) && output.appeared[r] > t.started }) {
+	if !t.gained(output, t.started) {
 		return nil // an earlier try has done the work
 	}
 	for _, r := range t.leftOut(output) {
@@ -140,6 +146,16 @@ func (t *Try) checkMessages(name string) *Violation {
 	return nil
 }
 
+// gained reports whether an output has got any row of the command since some time.
+func (t *Try) gained(output *place, since tick) bool {
+	for r, at := range output.appeared {
+		if t.Wants(r) && at > since {
+			return true
+		}
+	}
+	return false
+}
+
 // leftOut returns the rows of the source that belong in an output, but are not there.
 func (t *Try) leftOut(output *place) []Row {
 	return slices.DeleteFunc(t.source.rows(), func(r Row) bool {
@@ -147,5 +163,5 @@ func (t *Try) leftOut(output *place) []Row {
 	})
 }
 
-// named reports whether the run has printed the name of a row's file.
+// named reports whether the run has printed the name of a row's file. The rows of tables need no names.
 func (t *Try) named(r Row) bool { return strings.Contains(t.run.printed, t.source.files[r]) }

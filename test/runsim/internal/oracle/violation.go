@@ -9,6 +9,7 @@ import (
 type Violation struct {
 	Kind   Kind
 	Place  string // may be empty
+	Record int64  // the ID of the wrong row, or zero
 	Detail string
 }
 
@@ -30,18 +31,19 @@ const (
 
 // The violations that the simulated user finds.
 const (
-	Undone  Kind = "undone"  // another program's change to a file is undone
-	Stray   Kind = "stray"   // an output keeps a part that is not committed
-	Refused Kind = "refused" // a command asks for the user's help without a reason
-	Stuck   Kind = "stuck"   // neither repeating a command nor following its advice helps
-	Hung    Kind = "hung"    // a command does not end
+	Undone     Kind = "undone"     // another program's change to a file is undone
+	Stray      Kind = "stray"      // an output keeps a part that is not committed
+	Refused    Kind = "refused"    // a command asks for the user's help without a reason
+	Stuck      Kind = "stuck"      // neither repeating a command nor following its advice helps
+	Hung       Kind = "hung"       // a command does not end
+	Unexpected Kind = "unexpected" // it does not end as its script says
 )
 
 // IsOmission reports whether only a message is missing.
 func (k Kind) IsOmission() bool { return k == Unmentioned || k == Silent }
 
 func violation(kind Kind, place string, r Row) *Violation {
-	return &Violation{kind, place, fmt.Sprintf("%+v", r)}
+	return &Violation{kind, place, r.ID, fmt.Sprintf("%+v", r)}
 }
 
 func (v *Violation) String() string {

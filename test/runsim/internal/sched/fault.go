@@ -43,13 +43,16 @@ type injector struct {
 	Fault
 	fired   bool
 	firedAt time.Time
+	// For the trace: the commits so far, and the calls from the last of them on.
+	commits, calls int
 }
 
 // at returns the kind of fault that hits the next call, if any.
 func (in *injector) at(c Call, now time.Time) Kind {
-	if c.Commits && in.Commit > 0 {
-		in.Commit--
+	if c.Commits {
+		in.Commit, in.commits, in.calls = max(in.Commit-1, 0), in.commits+1, 0
 	}
+	in.calls++
 	switch {
 	case in.fired && in.Kind == Outage && now.Sub(in.firedAt) < FaultTime:
 		return Outage

@@ -190,7 +190,7 @@ func (p *Process) next() *request {
 // answer lets the goroutine of a call continue.
 func (p *Process) answer(r *request, err error) {
 	if s := p.scheduler; s.trace != nil {
-		s.tracef("p%d %s %s: %v", p.number, r.Name, r.Target, err)
+		s.tracef("p%d %d+%d %s %s: %v", p.number, p.injector.commits, p.injector.calls-1, r.Name, r.Target, err)
 	}
 	p.pending = slices.DeleteFunc(p.pending, func(other *request) bool { return other == r })
 	r.reply <- err
