@@ -21,6 +21,8 @@ var (
 	}
 )
 
+var weightedOutputs = []string{"dir", "dir", "dir", "store", "store", "db", "db", "table", "table", "disk-table"}
+
 const minEvents, maxEvents = 24, 40
 
 type generator struct {
@@ -73,7 +75,7 @@ func (g *generator) pipeline() {
 		}
 	}
 	for range pick(g, 1, 1, 2, 2, 2, 3) {
-		setup = append(setup, pick(g, "dir", "dir", "dir", "store", "store", "db", "db", "table", "table", "disk-table"))
+		setup = append(setup, pick(g, weightedOutputs...))
 	}
 	g.add(setup...)
 }

@@ -44,8 +44,10 @@ func TestHistories(t *testing.T) {
 		if name := known.explain(r); name != "" {
 			ends[name]++
 		} else if r.violation != nil {
-			s = p.shrink(s, func(o result) bool { return o.violation.Kind == r.violation.Kind && known.explain(o) == "" })
-			t.Fatalf("history %d shrinks to this script, which you can save in testdata/right:\n\n%v\nIts user sees:\n\n%s",
+			s = p.shrink(s, func(o result) bool {
+				return o.violation.Kind == r.violation.Kind && known.explain(o) == ""
+			})
+			t.Fatalf("history %d shrinks to this script for testdata/right:\n\n%v\nIts user sees:\n\n%s",
 				i, s, p.transcript(s))
 		}
 	}

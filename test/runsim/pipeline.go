@@ -19,23 +19,23 @@ func (p pipeline) sameCommand(other pipeline) bool {
 	return p.argument == other.argument && slices.Equal(p.outputs, other.outputs)
 }
 
-// traits are the options of a script's first line, besides its outputs. By default, the pipeline has named runs that
-// append the new files of one directory on the disk.
+// traits are the options of a script's first line, besides its outputs: see docs/internals/run-simulator.md. The
+// condition of each refers only to those before it.
 var traits = []trait{
-	{"daily", 4, nil},                           // a run reads all files in its night's directory
-	{"replace", 4, lacks("daily")},              // a run reads all files, and replaces the outputs
-	{"dated", 20, readsNewFiles},                // a run reads the new files in its night's directory, where names repeat
-	{"full-load", 15, readsOneInbox},            // the first night's run lacks OnlyNewFiles
-	{"fresh", 3, has("daily")},                  // it creates a directory for its night
-	{"stamped", 8, has("fresh")},                // which is named by job.Submitted
-	{"unnamed", 3, lacks("daily", "full-load")}, // there is no --id
-	{"resume", 3, has("unnamed")},               // but retries have --resume
-	{"state-dir", 5, nil},                       // there is --checkpoints
-	{"checkpoint", 4, nil},                      // the job has a checkpoint
-	{"partitioned", 3, nil},                     // directories have sink.By, and tables replace only partitions
-	{"shuffle", 4, nil},                         // two tasks write
-	{"remote-input", 3, nil},                    // the input is in the bucket
-	{"output-args", 2, nil},                     // the arguments name the outputs
+	{"daily", 4, nil},
+	{"replace", 4, lacks("daily")},
+	{"dated", 20, readsNewFiles},
+	{"full-load", 15, readsOneInbox},
+	{"fresh", 3, has("daily")},
+	{"stamped", 8, has("fresh")},
+	{"unnamed", 3, lacks("daily", "full-load")},
+	{"resume", 3, has("unnamed")},
+	{"state-dir", 5, nil},
+	{"checkpoint", 4, nil},
+	{"partitioned", 3, nil},
+	{"shuffle", 4, nil},
+	{"remote-input", 3, nil},
+	{"output-args", 2, nil},
 }
 
 type trait struct {

@@ -49,7 +49,8 @@ func TestRediscovery(t *testing.T) {
 func (k knownFailure) mayMatch(s script.Script) bool {
 	needed, present := result{facts: k.script.Words()}, result{facts: s.Words()}
 	return !slices.ContainsFunc(k.signature, func(term string) bool {
-		words := strings.Split(strings.NewReplacer("output-args", "output-args", "row-", "", "output-", "").Replace(term), "|")
+		verbs := strings.NewReplacer("row-", "", "output-", "").Replace(term)
+		words := strings.Split(term+"|"+verbs, "|")
 		return needed.happened(words...) && !present.happened(words...)
 	})
 }

@@ -1,7 +1,6 @@
 package runsim
 
 import (
-	"cmp"
 	"flag"
 	"slices"
 	"strings"
@@ -40,8 +39,8 @@ func TestScripts(t *testing.T) {
 	for _, file := range filesIn(t, "testdata/right") {
 		t.Run(nameOf(file), func(t *testing.T) {
 			if r := playScript(t, readScript(t, file)); r.violation != nil {
-				t.Errorf("%v\nknown failure: %s\nfacts: %v",
-					r.violation, cmp.Or(loadKnown(t).explain(r), "none"), slices.Compact(slices.Sorted(slices.Values(r.facts))))
+				facts := slices.Compact(slices.Sorted(slices.Values(r.facts)))
+				t.Errorf("%v\nknown failure: %q\nfacts: %v", r.violation, loadKnown(t).explain(r), facts)
 			}
 		})
 	}

@@ -14,7 +14,8 @@ const simulator = "test/runsim.TestHistories"
 // planted has faults in the decisions and the commits, which random histories must find.
 var planted = []file{
 	{"internal/runs/choose.go", []safeguard{
-		{"a commit is not completed first", `case «g.OnlyNew() || g.TakesTurns() && (other.Name != "" || other.Args != g.Args)»:`,
+		{"a commit is not completed first",
+`case «g.OnlyNew() || g.TakesTurns() && (other.Name != "" || other.Args != g.Args)»:`,
 			"false", simulator},
 		{"a run's name is not recognised", `named := «c.Entry != ""» &&`, "false", simulator},
 		{"a lost output is not computed again", `(«o.State == Lost» || stale`, "false", simulator},
@@ -23,7 +24,7 @@ var planted = []file{
 		{"a name with other arguments is accepted", `&& «namesakes == len(g.Sinks())»:`, "false", simulator},
 	}},
 	{"internal/runs/hold.go", []safeguard{
-		{"an unfinished commit is forgotten", `unfinished := r.Holder != nil || «r.has(Decided, Committing, Refused, Lost)»`,
+		{"an unfinished commit is forgotten", `r.Holder != nil || «r.has(Decided, Committing, Refused, Lost)»`,
 			"false", simulator},
 	}},
 	{"internal/runs/files.go", []safeguard{

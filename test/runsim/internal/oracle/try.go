@@ -82,7 +82,8 @@ func (t *Try) filesChanged() bool {
 
 // mayBeOvertaken reports whether a later run may have replaced the outputs, which the try must then leave alone.
 func (t *Try) mayBeOvertaken() bool {
-	return t.Replaces && slices.ContainsFunc(t.model.tries, func(other *Try) bool { return other.run.began > t.run.began })
+	isLater := func(other *Try) bool { return other.run.began > t.run.began }
+	return t.Replaces && slices.ContainsFunc(t.model.tries, isLater)
 }
 
 func (t *Try) mayAdd(output string, r Row) bool {

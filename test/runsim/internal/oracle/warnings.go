@@ -23,6 +23,9 @@ var permitted = []string{
 	"stays as it is, because another run has replaced it",
 	"has staged records that this job does not commit",
 
+	// A compaction reads a column that the job has not written yet.
+	"no record has the field Channel",
+
 	// It explains what a flag does.
 	"--resume has no effect",
 	"this run can't be resumed",
