@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"golang.org/x/sys/unix"
+
 	"fletch/internal/durable"
 	"fletch/internal/plan"
 	"fletch/storage/internal/consumed"
@@ -43,8 +45,8 @@ func OpenHistory(ctx context.Context, loc plan.Location) (*History, error) {
 	return h, nil
 }
 
-// syncPublished makes an output's visible commit durable before a job skips work because of it. Its publisher may have
-// failed or died before its own sync.
+// syncPublished syncs the directory that has an output's name, before a job skips work because of that output. Its
+// publisher may have failed or died before its own sync. A read-only mount can't be synced.
 func syncPublished(output string) error {
 	if scheme := schemeOf(output); scheme != "" && scheme != "file" {
 		return nil
@@ -53,7 +55,10 @@ func syncPublished(output string) error {
 	if err != nil {
 		return err
 	}
-	return durable.SyncDir(filepath.Dir(path))
+	if err := durable.SyncDir(filepath.Dir(path)); !errors.Is(err, unix.EROFS) {
+		return err
+	}
+	return nil
 }
 
 // ParseHistory returns the history in the value of a connector. That is empty, or a manifest without parts on one line, followed by the list.

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"errors"
+	"io/fs"
 	"path/filepath"
 	"testing"
 
@@ -85,4 +86,23 @@ func TestFoundCommitIsSynced(t *testing.T) {
 		wantIOError(t, noSync, func() error { _, err := OpenHistory(t.Context(), loc); return err })
 		wantIOError(t, noSync, func() error { _, err := PublishedBy(t.Context(), path, "old"); return err })
 	})
+}
+
+func TestCommitIsFoundOnReadOnlyMount(t *testing.T) {
+	withOutput(t, func(t *testing.T, path string) {
+		readOnly := hook(vfs.OS{}, opSyncDir, func(call) error { return unix.EROFS })
+		must(t, runOn(readOnly, func() error { _, err := PublishedBy(t.Context(), path, "old"); return err }))
+	})
+}
+
+// staleMount is an NFS mount whose directories another machine has removed.
+type staleMount struct{ vfs.OS }
+
+func (staleMount) OpenFile(string, int, fs.FileMode) (vfs.File, error) { return nil, unix.ESTALE }
+
+func TestStaleReservationHasNoHolder(t *testing.T) {
+	use(t, staleMount{})
+	if holder, err := new(staging).holder(); holder != "" || err != nil {
+		t.Errorf("got %q, %v", holder, err)
+	}
 }

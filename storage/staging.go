@@ -60,7 +60,7 @@ func reservationOf(path, job string) *staging {
 // holder returns the job that has the reservation, or an empty string.
 func (s *staging) holder() (string, error) {
 	entries, err := vfs.ReadDir(s.outer)
-	if isUnseen(err) {
+	if isUnseen(err) || isGone(err) {
 		return "", nil
 	}
 	if len(entries) == 0 {
