@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"fletch/internal/lease"
 	"fletch/storage/internal/manifest"
 	"fletch/storage/object/retry"
 )
@@ -47,8 +48,8 @@ func (o *output) markAborted(ctx context.Context) error {
 		if holder.Pinned && o.evicts {
 			return errPinned
 		}
-		// The end of a process proves nothing: its last request may still land.
-		holder.Aborted, holder.Pinned = !o.sole.Load(), false
+		// The end of a process with a lease proves nothing: it may have kept the reservation since that was read.
+		holder.Aborted, holder.Pinned = !o.sole.Load() && (holder.Term > 0 || !lease.Ended(holder.Process)), false
 		if !o.withdraw(&holder) && !holder.Aborted {
 			return nil
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"path"
 	"strings"
 
@@ -41,8 +42,7 @@ func (o *output) survey(ctx context.Context) (s *survey, err error) {
 // The order lets the next call continue after a crash at any request:
 //
 //  1. A decided commit and the quarantine are finished first, because they need the parts and the staged file.
-//  2. An abort fences the manifest before it removes parts. Otherwise a stale publisher or a late request could still
-//     commit a manifest that names them.
+//  2. An abort fences the manifest before it removes parts. Otherwise a stale publisher could still commit a manifest that names them.
 //  3. Staged records go after the parts, because they tell which other jobs may have left parts.
 //  4. The reservation goes last. Without it, readers take every file for published, and the next job may begin.
 func (o *output) clean(ctx context.Context) error { return o.cleanFrom(ctx, nil) }
@@ -71,6 +71,9 @@ func (o *output) cleanFrom(ctx context.Context, s *survey) (err error) {
 	if err != nil {
 		return err
 	}
+	if reserved && version == "" && o.unsettled.Load() { // nothing can fence a first manifest
+		return fmt.Errorf("its parts stay until the next job takes it over: %w", errUnsettled)
+	}
 	if reserved { // the process that has published the output may have failed or died before it got here
 		if err := o.publishQuarantine(ctx, m); err != nil {
 			return err
@@ -87,8 +90,7 @@ func (o *output) cleanFrom(ctx context.Context, s *survey) (err error) {
 		mode = holder.Mode
 	}
 	left := o.orphanedParts(there, m, mode, reserved)
-	mayLand := holder.Aborted || reserved && o.inFlight.Load()
-	aborted := mayLand && !o.isPublished(m) && (len(left) > 0 || holder.Empty)
+	aborted := holder.Aborted && !o.isPublished(m) && (len(left) > 0 || holder.Empty)
 	if aborted && version != "" {
 		if err := o.fence(ctx, version); errors.Is(err, ErrChanged) || errors.Is(err, ErrNotFound) {
 			return o.clean(ctx) // another process was faster: the output is published

@@ -29,7 +29,8 @@ type Client interface {
 	// Stat returns an object, or ErrNotFound.
 	Stat(ctx context.Context, key string) (Object, error)
 	// Put stores a small object atomically and returns its version. If the condition does not hold, the error is ErrChanged. That also
-	// happens if an earlier try of the same call succeeded but its response was lost.
+	// happens if an earlier try of the same call succeeded but its response was lost. If the write may still land,
+	// the error is marked retry.Transient.
 	Put(ctx context.Context, key string, content []byte, when Condition) (version string, err error)
 	// Delete removes objects. Missing objects are not an error.
 	Delete(ctx context.Context, keys ...string) error

@@ -2,6 +2,7 @@ package object
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 
 	"fletch/engine/plan"
@@ -13,9 +14,9 @@ import (
 // writing a manifest itself. So the reservation decides between the commit and an abort: a publisher copies the manifest into it, on the
 // condition that it is not marked as aborted. From then on, a process that aborts the job finishes the commit instead.
 //
-// A publisher that fails withdraws its decision, unless its write may still land, or another process relies on the
-// decision by then: a second publisher, or one that has marked the reservation. The next job also withdraws the
-// decision of a dead process, because its user may already have found that the output is not there.
+// A publisher that fails withdraws its decision, unless another process relies on it by then: a second publisher, or one that has marked the
+// reservation. The decision of a dead process is withdrawn too, because its user may already have found that the output is not there.
+// If the write may still land, the publisher withdraws the decision only when it aborts, and leaves the parts.
 
 // decision is the first manifest of an output, from just before it is written.
 type decision struct {
@@ -40,10 +41,12 @@ func (o *output) decide(ctx context.Context, m manifest.Manifest, holder reserve
 	default:
 		d.Publisher = ""
 	}
+	text, err := json.Marshal(holder)
+	if err != nil {
+		return m, err
+	}
 	o.unpublished.Store(false)
-	err = o.rewrite(ctx, holder, version)
-	o.noteInFlight(err)
-	return holder.Decided.Manifest, err
+	return holder.Decided.Manifest, o.writeSettled(ctx, o.key(reservedName), text, Condition{Version: version})
 }
 
 // finish writes a decided manifest. A new output gets its quarantine before.
@@ -81,9 +84,9 @@ func (o *output) giveUp(ctx context.Context, first bool) bool {
 	return withdrawn || !first // another manifest is in the way of the decided one
 }
 
-// withdraw removes the decision from a reservation, if no other process or late request may write its manifest.
+// withdraw removes the decision from a reservation, if no other process may write its manifest.
 func (o *output) withdraw(r *reserved) bool {
-	if r.Decided == nil || o.inFlight.Load() || r.Decided.Publisher != o.token && !lease.Ended(r.Process) {
+	if r.Decided == nil || r.Decided.Publisher != o.token && !lease.Ended(r.Process) {
 		return false
 	}
 	r.Decided = nil

@@ -16,7 +16,6 @@ import (
 	"fletch/storage"
 	"fletch/storage/internal/manifest"
 	"fletch/storage/object"
-	"fletch/storage/object/retry"
 )
 
 // TestInterleavings checks the invariants in publish.go in each state that the processes of a job and the next job can reach. A process
@@ -64,7 +63,6 @@ type scenario struct {
 	consumes  bool // the job writes a list of consumed files
 	empty     bool // the job has no parts
 	slow      bool // the first process may stall once more
-	refused   bool // the unlucky process knows that its write will not land
 	multipart bool
 	hashes    bool     // as in objecttest.Memory
 	reversed  bool     // requests that are sent together reach the store in reverse order
@@ -72,9 +70,8 @@ type scenario struct {
 }
 
 func (s scenario) String() string {
-	return fmt.Sprintf("%s/old=%t,%v,consumes=%t,empty=%t/next=%v/multipart=%t,hashes=%t,slow=%t,reversed=%t%s",
-		strings.Join(s.roles, ","), s.old, s.job, s.consumes, s.empty, s.next, s.multipart, s.hashes, s.slow,
-		s.reversed, map[bool]string{true: ",refused"}[s.refused])
+	return fmt.Sprintf("%s/old=%t,%v,consumes=%t,empty=%t/next=%v/multipart=%t,hashes=%t,slow=%t,reversed=%t",
+		strings.Join(s.roles, ","), s.old, s.job, s.consumes, s.empty, s.next, s.multipart, s.hashes, s.slow, s.reversed)
 }
 
 var (
@@ -107,7 +104,7 @@ func scenarios() (all []scenario) {
 	if *wide {
 		for _, s := range jobs {
 			for kind := range 8 {
-				s.reversed, s.refused = kind&4 > 0, kind%3 == 0
+				s.reversed = kind&4 > 0
 				for _, roles := range [][]string{{publishes, publishes, cleanUp}, {publishes, cleanUp, cleanUp}, {unlucky, publishes, cleanUp}, {owner, cleanUp}, {unlucky, cleanUp}} {
 					add(s, kind&1 > 0, kind&2 > 0, append(roles, nextJob)...)
 				}
@@ -131,12 +128,8 @@ func scenarios() (all []scenario) {
 	slow := jobs[11] // begins its upload during the clean-up, and completes it after the next job's
 	slow.slow = true
 	add(slow, true, true, publishes, cleanUp, nextJob)
-	refused := jobs[1]
-	refused.refused = true
-	for _, s := range []scenario{jobs[1], refused, jobs[11]} {
-		add(s, false, true, unlucky, publishes)
-		add(s, false, true, unlucky, cleanUp)
-	}
+	add(jobs[1], false, true, unlucky, publishes)
+	add(jobs[1], false, true, unlucky, cleanUp)
 	for _, s := range []scenario{jobs[0], jobs[10]} {
 		add(s, false, true, owner, evicts, nextJob)
 		add(s, false, false, keeper, evicts)
@@ -212,7 +205,7 @@ func newWorld(t *testing.T, s scenario) *world {
 	for i, role := range s.roles {
 		w.processes = append(w.processes, &process{name: fmt.Sprint(role, " ", i), stalls: *stalls, run: func(c object.Client) error {
 			if role == unlucky {
-				c = &failsOnce{Client: c, refused: s.refused}
+				c = &failsOnce{Client: c}
 			}
 			o := w.output(c, job, fmt.Sprint(i), loc)
 			switch role {
@@ -293,15 +286,12 @@ func publishAndAbort(o storage.Output, parts, quarantine []plan.Part) error {
 // failsOnce is a Client whose first write of the manifest fails.
 type failsOnce struct {
 	object.Client
-	refused, failed bool
+	failed bool
 }
 
 func (c *failsOnce) Put(ctx context.Context, key string, content []byte, when object.Condition) (string, error) {
 	if key == manifestKey && !c.failed {
 		c.failed = true
-		if c.refused {
-			return "", retry.Permanentf("access denied")
-		}
 		return "", errBroken
 	}
 	return c.Client.Put(ctx, key, content, when)

@@ -32,7 +32,7 @@ type output struct {
 	seen   sync.Map    // the small objects that it has read or written, by their keys: a content each
 	// unpublished is set while no manifest of the job can exist: only this process may write one, and it has not tried.
 	unpublished atomic.Bool
-	inFlight    atomic.Bool                 // its write of a manifest or a decision has failed, but may still land
+	unsettled   atomic.Bool                 // its write of a manifest has ended with errUnsettled
 	surveyed    atomic.Bool                 // its clean-up has begun to list what is staged
 	recordBytes atomic.Int64                // of the records that its parts have written
 	together    func(...func() error) error // tests replace it, to choose the order of the requests

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"fletch/engine/plan"
-	"fletch/fault"
 	"fletch/internal/failpoint"
 	"fletch/storage"
 	"fletch/storage/internal/consumed"
@@ -123,7 +122,8 @@ func (o *output) commit(ctx context.Context, parts, quarantine []plan.Part) (m m
 		m, version, err = o.readManifest(ctx) // another process may have been faster, or an answer was lost
 		outdated := errors.Is(failed, ErrChanged) || o.unpublished.Load() && version != tried
 		if err == nil && !o.isPublished(m) && (tries == maxReads || !outdated) {
-			if !o.inFlight.Load() && o.giveUp(ctx, version == "") {
+			mayLand := errors.Is(failed, errUnsettled) || o.unsettled.Load()
+			if !mayLand && o.giveUp(ctx, version == "") {
 				return m, nil, fmt.Errorf("publish output %s: %w", o.name, failed)
 			}
 			err = failed
@@ -216,23 +216,14 @@ var errLate = fmt.Errorf("%s: %w", manifestName, ErrChanged)
 
 // writeManifest is the commit point. An empty version means that there is no manifest yet. The caller must call confirm after it.
 func (o *output) writeManifest(ctx context.Context, m manifest.Manifest, version string) error {
-	err := o.write(ctx, o.key(manifestName), m.Encode(), Condition{Absent: version == "", Version: version})
+	err := o.writeSettled(ctx, o.key(manifestName), m.Encode(), Condition{Absent: version == "", Version: version})
 	if errors.Is(err, ErrChanged) {
 		return errLate
 	}
-	o.noteInFlight(err)
+	if errors.Is(err, errUnsettled) {
+		o.unsettled.Store(true)
+	}
 	return err
-}
-
-// noteInFlight takes the result of a write that can publish the job. Unless the store has refused it, a failed write
-// may still land, so no read proves that the job is unpublished. Only an abort settles that.
-func (o *output) noteInFlight(err error) {
-	if err == nil || errors.Is(err, ErrChanged) || errors.Is(err, ErrNotFound) {
-		return
-	}
-	if class := fault.ClassOf(err); class != fault.Permanent && class != fault.User {
-		o.inFlight.Store(true)
-	}
 }
 
 // confirm retracts the manifest if the job has lost its parts. holder was read after the manifest was written.

@@ -101,9 +101,6 @@ func failsToPublish(t *testing.T, mode plan.Mode, f failure, shared bool, before
 		}
 	}
 	must(t, o.Abort())
-	if mode == plan.Create && errors.Is(err, storage.ErrMaybePublished) && b.Has(manifestKey) {
-		want = lines // the abort has finished the first commit
-	}
 	b.wantQuarantine(t, name, want)
 	if parts, left := b.published(t), b.keys(t); len(parts) > 0 && len(left) != len(parts)+2 || len(parts) == 0 && len(left) > 0 {
 		t.Errorf("%s: there is %q", name, left)

@@ -121,17 +121,9 @@ func (o *output) of(dead reserved) *output {
 
 // Sweep implements storage.StoreOutput.
 func (o *output) Sweep() error {
-	ctx := context.Background()
-	holder, _, err := o.holder(ctx)
+	holder, _, err := o.holder(context.Background())
 	if err != nil || !lease.Ended(holder.Process) {
 		return o.wrap(err)
-	}
-	if holder.Decided != nil {
-		// The process may have died a moment ago, with its first manifest in flight. Nothing can fence that write, so
-		// its parts stay until the next job.
-		if _, version, err := o.readManifest(ctx); err != nil || version == "" {
-			return o.wrap(err)
-		}
 	}
 	return o.of(holder).Abort()
 }

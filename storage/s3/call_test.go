@@ -73,6 +73,9 @@ func TestUnreachable(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "can't reach the store at http://127.0.0.1:1: check the endpoint") || !errors.Is(err, syscall.ECONNREFUSED) {
 			t.Error(err)
 		}
+		if !retry.IsTransient(err) {
+			t.Error("a commit would take the error for a refusal")
+		}
 		if fault.ClassOf(err) != fault.Retryable || time.Since(began) > 20*time.Second {
 			t.Errorf("class %v after %v", fault.ClassOf(err), time.Since(began))
 		}

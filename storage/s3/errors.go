@@ -93,7 +93,8 @@ func (c *client) explain(ctx context.Context, action, key string, err error) err
 		return c.fail(key, &callError{fmt.Sprintf("%s failed%s", action, c.storeMessage(ctx, err)), err})
 	}
 	if e, ok := errors.AsType[*smithyhttp.RequestSendError](err); ok {
-		return c.fail(key, fmt.Errorf("can't reach %s: check the endpoint, the network and the proxies: %w", c.store(), e.Err))
+		text := fmt.Sprintf("can't reach %s: check the endpoint, the network and the proxies: %v", c.store(), e.Err)
+		return c.fail(key, &callError{text, err})
 	}
 	return c.fail(key, err)
 }

@@ -39,6 +39,12 @@ func (e *transientError) Unwrap() error { return e.error }
 // Transient marks err as retryable. Do waits for at least pause before it retries.
 func Transient(err error, pause time.Duration) error { return &transientError{err, pause} }
 
+// IsTransient reports whether an error has this mark. Do keeps it when it gives up.
+func IsTransient(err error) bool {
+	_, ok := errors.AsType[*transientError](err)
+	return ok
+}
+
 // Permanentf returns an error that no retry would fix, of the request or of its task.
 func Permanentf(format string, args ...any) error {
 	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))

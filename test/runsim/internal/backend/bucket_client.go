@@ -2,6 +2,7 @@ package backend
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/url"
 	"path"
@@ -10,6 +11,7 @@ import (
 
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"
+	"fletch/storage/object/retry"
 	"fletch/test/runsim/internal/sched"
 )
 
@@ -77,7 +79,11 @@ func (c *client) Put(ctx context.Context, key string, content []byte, when objec
 	content = slices.Clone(content) // the request may outlive this call
 	commits := path.Base(key) == manifestName || isTableCommit(key)
 	call := sched.Call{Name: "PUT", Target: key, Writes: true, Commits: commits}
-	return request(ctx, c.call, call, func() (string, error) { return c.Memory.Put(ctx, key, content, when) })
+	version, err := request(ctx, c.call, call, func() (string, error) { return c.Memory.Put(ctx, key, content, when) })
+	if errors.Is(err, sched.ErrInjected) {
+		err = retry.Transient(err, 0) // it may still land
+	}
+	return version, err
 }
 
 func (c *client) Delete(ctx context.Context, keys ...string) error {

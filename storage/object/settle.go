@@ -1,0 +1,29 @@
+package object
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"fletch/storage/object/retry"
+)
+
+var errUnsettled = errors.New("a failed write may still reach the store")
+
+// writeSettled makes a conditional write that can publish the job. After a timeout, a broken connection or a server
+// error, such a write may still land, so no read proves that it has failed. It is sent again: once the store accepts it
+// or finds the condition false, the earlier request can't succeed any more. Otherwise the error wraps errUnsettled.
+//
+// A fence would settle it too, but the next try of a job that replaces would take the new version for another job's.
+func (o *output) writeSettled(ctx context.Context, key string, text []byte, when Condition) error {
+	err := o.write(ctx, key, text, when)
+	if !retry.IsTransient(err) {
+		return err
+	}
+	err = o.write(ctx, key, text, when)
+	if err == nil || errors.Is(err, ErrChanged) || errors.Is(err, ErrNotFound) {
+		return err
+	}
+	o.sole.Store(false) // the request is like a stale publisher, which an abort must fence
+	return fmt.Errorf("%w: %w", errUnsettled, err)
+}
