@@ -28,6 +28,8 @@ const (
 	overtaken = "overtaken"
 	// lateRetry: a try has started after one of a later night's run.
 	lateRetry = "late-retry"
+	// strayPart: at the violation, a directory has a part that is not committed.
+	strayPart = "stray-part"
 )
 
 // happened reports whether any of some words is among the facts.
@@ -73,6 +75,9 @@ func (w *world) conclude() result {
 	if v := w.violation; v != nil {
 		w.facts = slices.Concat(w.facts, []string{string(v.Kind)}, w.rowFacts[v.Record])
 		for _, o := range w.outputs {
+			if d, ok := o.directory(); ok && len(d.Strays()) > 0 {
+				w.facts = append(w.facts, strayPart)
+			}
 			if o.URL() == v.Place {
 				w.facts = slices.Concat(w.facts, []string{"in-" + o.kind}, o.facts)
 			}

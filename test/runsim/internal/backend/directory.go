@@ -41,7 +41,10 @@ func (d Directory) Rows() (rows []oracle.Stored, _ error) {
 // Strays returns the parts that no manifest names, but that a reader with a glob would find.
 func (d Directory) Strays() []string {
 	files := d.Volume.Files(d.Name)
-	parts := must(committedParts(files))
+	parts, err := committedParts(files)
+	if err != nil {
+		return nil // Rows reports it
+	}
 	return slices.DeleteFunc(sortedKeys(files), func(name string) bool {
 		return isHidden(name) || slices.Contains(parts, name)
 	})
