@@ -104,7 +104,10 @@ func (g *generator) night() {
 	g.add("night")
 }
 
-// race stops a job, often just before a commit, and lets it continue after one other event.
+// listingCalls is about how many calls a job makes before it holds a lease.
+const listingCalls = 50
+
+// race stops a job, often in its listing or just before a commit, and lets it continue after one other event.
 func (g *generator) race() {
 	names := append([]string{mainJob}, g.verbs...)
 	first, second := pick(g, names...), pick(g, names...)
@@ -112,11 +115,15 @@ func (g *generator) race() {
 		first, second = mainJob, first
 	}
 	fault := g.fault(pick(g, sched.Freeze, sched.Freeze, sched.Stall), g.oneIn(2))
+	if g.oneIn(3) {
+		fault = fmt.Sprint("freeze=0+", g.IntN(listingCalls))
+	}
 	g.add(append(g.target(first), fault)...)
 	if g.oneIn(3) {
 		g.add("night")
 	}
-	if second = pick(g, second, second, first); verbs[second].starts && g.oneIn(3) {
+	second = pick(g, second, second, first)
+	if verbs[second].starts && g.oneIn(3) {
 		g.add(append(g.target(second), "overlap")...)
 	} else {
 		g.add(g.target(second)...)

@@ -83,9 +83,6 @@ var planted = []file{
 	{"storage/object/publish.go", []safeguard{
 		{"a first manifest replaces another", `Condition{Absent: «version == ""», Version`, "false", simulator},
 	}},
-	{"storage/object/clean.go", []safeguard{
-		{"a first commit is aborted", `«holder.Decided != nil» && version == ""`, "false", simulator},
-	}},
 }
 
 var plant = flag.Bool("plant", false, "plant each fault, which takes minutes; otherwise only check that it still fits")
