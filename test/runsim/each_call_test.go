@@ -52,3 +52,20 @@ func injectAtEachCall(t *testing.T, text string) {
 		}
 	}
 }
+
+// TestOvertakenAtEachCall freezes a job at each of its first calls while another one commits. Only in the few between
+// its listing and its lease do the output's own checks matter.
+func TestOvertakenAtEachCall(t *testing.T) {
+	p := newPlayer(t)
+	for _, story := range []string{
+		"pipeline store; run; compact store FAULT; night; run",
+		"pipeline table; run; downstream FAULT; downstream",
+	} {
+		for call := range listingCalls {
+			s := script.Parse(strings.NewReplacer("FAULT", fmt.Sprint("freeze=0+", call), ";", "\n").Replace(story))
+			if p.play(s).violation != nil {
+				t.Fatalf("\n%s", p.transcript(s))
+			}
+		}
+	}
+}

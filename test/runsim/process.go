@@ -57,7 +57,7 @@ func (w *world) try(in invocation) error {
 		w.noteOrder(in.night)
 	}
 	w.processes = append(w.processes, p)
-	in.command.begin(in.pipeline)
+	in.begin(in.pipeline)
 	fault, _ := faultOf(in.options) //nolint:errcheck // the script is valid
 	// The seed does not depend on other events, so that removing them changes little.
 	seed := uint64(crc32.ChecksumIEEE([]byte(in.options.String())))

@@ -9,13 +9,17 @@ import (
 	"testing"
 )
 
-const simulator = "test/runsim.TestHistories"
+const (
+	simulator = "test/runsim.TestHistories"
+	// overtaken is for races whose window is too short for random histories.
+	overtaken = "test/runsim.TestOvertakenAtEachCall"
+)
 
-// planted has faults in the decisions and the commits, which random histories must find.
+// planted has faults in the decisions and the commits, which the simulator must find.
 var planted = []file{
 	{"internal/runs/choose.go", []safeguard{
 		{"a commit is not completed first",
-`case «g.OnlyNew() || g.TakesTurns() && (other.Name != "" || other.Args != g.Args)»:`,
+			`case «g.OnlyNew() || g.TakesTurns() && (other.Name != "" || other.Args != g.Args)»:`,
 			"false", simulator},
 		{"a run's name is not recognised", `named := «c.Entry != ""» &&`, "false", simulator},
 		{"a lost output is not computed again", `(«o.State == Lost» || stale`, "false", simulator},
@@ -61,10 +65,10 @@ var planted = []file{
 	}},
 	{"storage/internal/manifest/state.go", []safeguard{
 		{"a run commits twice", `if «s.HasRun(u)» {`, "false", simulator},
-		{"two jobs advance one position", `if «s.Positions[a.Source] != a.From» {`, "false", simulator},
+		{"two jobs advance one position", `if «s.Positions[a.Source] != a.From» {`, "false", overtaken},
 	}},
 	{"storage/internal/consumed/copy.go", []safeguard{
-		{"a compaction undoes an append", `case «head.Replaces != hashOf(m)»:`, "false", simulator},
+		{"a compaction undoes an append", `case «head.Replaces != hashOf(m)»:`, "false", overtaken},
 	}},
 	{"storage/part.go", []safeguard{
 		{"a part is not synced", `err = «w.file.Sync()»`, "nil", simulator},
@@ -102,25 +106,25 @@ func TestSimulatorFindsPlantedFaults(t *testing.T) {
 	if err := b.build(t.Context(), planted); err != nil {
 		t.Fatal(err)
 	}
-	simulate := func(t *testing.T, fault string) (string, error) {
+	simulate := func(t *testing.T, with test, fault string) (string, error) {
 		t.Parallel()
-		return b.run(t.Context(), test{"test/runsim", "TestHistories"}, fault, "-histories=1500", "-test.timeout=30m")
+		return b.run(t.Context(), with, fault, "-histories=1500", "-test.timeout=30m")
 	}
 	t.Run("none", func(t *testing.T) {
-		if out, err := simulate(t, ""); err != nil {
+		if out, err := simulate(t, test{"test/runsim", "Test(Histories|OvertakenAtEachCall)"}, ""); err != nil {
 			t.Errorf("%v\n%s", err, out)
 		}
 	})
-	found := regexp.MustCompile(`(?s)(history \d+) shrinks to .*(VIOLATION: \w+)`)
+	found := regexp.MustCompile(`history \d+ shrinks|VIOLATION: \w+`)
 	for _, f := range planted {
 		for _, s := range f.safeguards {
 			t.Run(s.name, func(t *testing.T) {
-				out, err := simulate(t, f.id(&s))
-				match := found.FindStringSubmatch(out)
+				out, err := simulate(t, testsOf(&f, &s)[0], f.id(&s))
+				match := found.FindAllString(out, -1)
 				if match == nil {
 					t.Fatalf("no history shows it: %v\n%s", err, complaint(out))
 				}
-				t.Log(match[1], match[2])
+				t.Log(match)
 			})
 		}
 	}
