@@ -196,7 +196,7 @@ linters:
         storage:
           list-mode: lax
           files: ["${config-path}/storage/**", "!$test"]
-          allow: [fletch/internal/lease, fletch/internal/plan$, fletch/internal/outage, fletch/internal/backoff, fletch/internal/vfs$, fletch/internal/failpoint, fletch/internal/durable, fletch/internal/readcount, fletch/internal/stamps, fletch/internal/fileurl, fletch/internal/suspect, fletch/internal/vended, fletch/fault, fletch/engine/plan, fletch/storage]
+          allow: [fletch/internal/commit/manifest, fletch/internal/commit/consumed, fletch/internal/commit/ledger, fletch/internal/commit/newfiles, fletch/internal/lease, fletch/internal/plan$, fletch/internal/outage, fletch/internal/backoff, fletch/internal/vfs$, fletch/internal/failpoint, fletch/internal/durable, fletch/internal/readcount, fletch/internal/stamps, fletch/internal/fileurl, fletch/internal/suspect, fletch/internal/vended, fletch/fault, fletch/engine/plan, fletch/storage]
           deny:
             - { pkg: fletch, desc: "storage moves bytes: it knows no records and nothing that is built on it" }
         storage-small:
@@ -215,7 +215,7 @@ linters:
           files: ["${config-path}/connector/*.go", "!$test"]
           allow: [fletch/internal/lease, fletch/internal/plan$, fletch/fault, fletch/engine]
           deny:
-            - { pkg: fletch, desc: "package connector is built on the engine alone; internal/steps calls what it declares" }
+            - { pkg: fletch, desc: "package connector is built on the engine alone; internal/commit/steps calls what it declares" }
         connectortest:
           list-mode: lax
           files: ["${config-path}/connector/connectortest/**", "!$test"]
@@ -243,8 +243,8 @@ linters:
             - { pkg: fletch, desc: "an attempt joins engine, shuffle and storage, and knows nothing above" }
         worker:
           list-mode: lax
-          files: ["${config-path}/worker/**", "${config-path}/internal/steps/**", "${config-path}/internal/runs/**", "${config-path}/internal/checkpoint/**", "${config-path}/cmd/fletch/internal/checkpoints/**", "!$test"]
-          allow: [fletch/internal/steps, fletch/internal/runs, fletch/internal/checkpoint, fletch/internal/dirstore, fletch/internal/vfs$, fletch/internal/fileurl, fletch/internal/suspect, fletch/internal/lease, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/readcount, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/durable, fletch/internal/queue, fletch/internal/trust, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planner/current, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped, fletch/internal/credentials, fletch/internal/units]
+          files: ["${config-path}/worker/**", "${config-path}/internal/commit/**", "${config-path}/internal/checkpoint/**", "${config-path}/cmd/fletch/internal/checkpoints/**", "!$test"]
+          allow: [fletch/internal/commit, fletch/internal/checkpoint, fletch/internal/dirstore, fletch/internal/vfs$, fletch/internal/fileurl, fletch/internal/suspect, fletch/internal/lease, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/readcount, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/durable, fletch/internal/queue, fletch/internal/trust, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planner/current, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped, fletch/internal/credentials, fletch/internal/units]
           deny:
             - { pkg: fletch, desc: "master and worker meet in api" }
         master:
@@ -283,7 +283,7 @@ linters:
         local:
           list-mode: lax
           files: ["${config-path}/local/**", "!$test"]
-          allow: [fletch/internal/rerun, fletch/internal/lease, fletch/internal/failpoint, fletch/internal/advice, fletch/internal/outage, fletch/internal/units, fletch/internal/ratelimit, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planning, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/internal/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/vfs$]
+          allow: [fletch/internal/commit/rerun, fletch/internal/lease, fletch/internal/failpoint, fletch/internal/advice, fletch/internal/outage, fletch/internal/units, fletch/internal/ratelimit, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planning, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/internal/commit/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/vfs$]
           deny:
             - { pkg: fletch, desc: "local is the engine without a cluster" }
             - { pkg: "github.com/urfave/cli", desc: "local stays small, as every job's plugin carries it" }
@@ -336,7 +336,7 @@ linters:
         client:
           list-mode: lax
           files: ["${config-path}/client/**", "${config-path}/internal/upload/**", "!$test"]
-          allow: [fletch/internal/upload, fletch/internal/rerun, fletch/internal/backoff, fletch/internal/trust, fletch/internal/plan$, fletch/fault, fletch/engine/plan, fletch/report, fletch/client, fletch/api, fletch/internal/shipped, fletch/internal/mask, fletch/internal/describe, fletch/plugins$, fletch/storage$]
+          allow: [fletch/internal/upload, fletch/internal/commit/rerun, fletch/internal/backoff, fletch/internal/trust, fletch/internal/plan$, fletch/fault, fletch/engine/plan, fletch/report, fletch/client, fletch/api, fletch/internal/shipped, fletch/internal/mask, fletch/internal/describe, fletch/plugins$, fletch/storage$]
           deny:
             - { pkg: fletch, desc: "a client knows the masters' api and the files of jobs, not how masters and workers work" }
 
@@ -421,7 +421,7 @@ linters:
         source: defer .*\.Close\(\)
       - linters: [forbidigo]
         text: use internal/vfs
-        path-except: ^(storage/[^/]+$|internal/(steps|runs|checkpoint|dirstore|lease)/|format/internal/table(sink)?/)
+        path-except: ^(storage/[^/]+$|internal/(commit|checkpoint|dirstore|lease)/|format/internal/table(sink)?/)
       - linters: [forbidigo]
         text: time arrives as an argument
         path-except: ^(master/(state|schedule|lead)|internal/planning|test/sim)/

@@ -176,7 +176,7 @@ TESTS_IN = "^($$(grep -ohP '^func \KTest\w+' $(1) | sort -u | paste -sd'|'))$$"
 
 race-services: engine/call_test.go connector/postgres/locks_test.go
 	@$(RACE) -p=1 -skip=$(BULK) -run $(call TESTS_IN,engine/call*_test.go internal/ratelimit/*_test.go) ./engine ./internal/ratelimit
-	$(RACE) -p=1 -skip=$(BULK) ./worker/internal/saved ./internal/steps ./engine/httpcall ./connector ./connector/connectortest
+	$(RACE) -p=1 -skip=$(BULK) ./worker/internal/saved ./internal/commit/steps ./engine/httpcall ./connector ./connector/connectortest
 	@$(RACE) -tags=integration -run $(call TESTS_IN,connector/postgres/locks_test.go) ./connector/postgres
 
 safeguards: ## Show for each safeguard which test fails without it

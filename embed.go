@@ -16,7 +16,7 @@ import (
 //go:embed go.mod go.sum embed.go version.go
 //go:embed engine/*.go engine/agg/*.go engine/agg/sketch/*.go engine/internal/callsite/*.go engine/internal/field/*.go engine/internal/getter/*.go engine/internal/fold/*.go engine/internal/layout/*.go engine/batch/*.go engine/batch/decimal/*.go engine/batch/frame/*.go engine/batch/gather/*.go engine/budget/*.go engine/coro/*.go engine/exec/*.go engine/exec/hashtable/*.go engine/exec/hashtable/*.s engine/exec/mergesort/*.go engine/plan/*.go internal/plan/*.go internal/planner/*.go internal/planner/current/*.go internal/planner/frozen/*.go engine/plan/where/*.go
 //go:embed format/arrowio/*.go format/csvio/*.go format/csvio/*.s format/internal/arrowconv/*.go format/internal/dirs/*.go format/internal/input/*.go format/internal/jsontext/*.go format/internal/jsontext/*.s format/internal/lines/*.go format/internal/parquet/*.go format/internal/parquet/*.s format/internal/rows/*.go internal/timetext/*.go format/jsonio/*.go format/parquetio/*.go format/sink/*.go format/source/*.go format/textio/*.go local/*.go report/*.go fault/*.go internal/backoff/*.go internal/failpoint/*.go internal/flock/*.go internal/logtext/*.go internal/machine/*.go internal/queue/*.go internal/ratelimit/*.go internal/regular/*.go internal/durable/*.go internal/spelling/*.go internal/terminal/*.go internal/trust/*.go internal/units/*.go
-//go:embed master/journal/*.go internal/planning/*.go master/schedule/*.go master/state/*.go master/view/*.go shuffle/*.go shuffle/extent/*.go shuffle/spill/*.go shuffle/transfer/*.go storage/*.go storage/content/*.go storage/internal/consumed/*.go storage/internal/glob/*.go storage/internal/manifest/*.go storage/internal/table/*.go worker/attempt/*.go worker/confine/*.go worker/executor/*.go
+//go:embed master/journal/*.go internal/planning/*.go master/schedule/*.go master/state/*.go master/view/*.go shuffle/*.go shuffle/extent/*.go shuffle/spill/*.go shuffle/transfer/*.go storage/*.go storage/content/*.go storage/internal/glob/*.go storage/internal/table/*.go worker/attempt/*.go worker/confine/*.go worker/executor/*.go
 //go:embed storage/az/*.go storage/gs/*.go storage/https/*.go storage/s3/*.go storage/object/*.go storage/object/retry/*.go storage/object/transport/*.go
 //go:embed format/internal/missingfield/*.go format/internal/form/*.go internal/convert/*.go format/internal/cast/*.go format/internal/exact/*.go format/internal/filename/*.go format/internal/flat/*.go format/internal/names/*.go format/internal/writecheck/*.go internal/keyset/*.go internal/readcount/*.go internal/stamps/*.go internal/warning/*.go
 //go:embed engine/internal/operator/*.go engine/internal/operator/aggregate/*.go engine/internal/operator/call/*.go engine/internal/operator/check/*.go engine/internal/operator/group/*.go engine/internal/operator/join/*.go engine/internal/operator/keyed/*.go engine/internal/operator/pipe/*.go engine/internal/operator/quantile/*.go engine/internal/operator/sequence/*.go engine/internal/operator/sorting/*.go engine/internal/operator/spill/*.go
@@ -25,10 +25,11 @@ import (
 //go:embed format/fileio/*.go format/warcio/*.go format/delta/*.go internal/suspect/*.go
 //go:embed format/internal/table/*.go format/internal/tablescan/*.go format/internal/tablesink/*.go internal/dirstore/*.go
 //go:embed format/internal/javazone/*.go internal/fileurl/*.go
-//go:embed connector/*.go connector/postgres/*.go connector/connectortest/*.go internal/steps/*.go
+//go:embed internal/commit/*/*.go
+//go:embed connector/*.go connector/postgres/*.go connector/connectortest/*.go
 //go:embed internal/subprocess/*.go format/internal/pool/*.go
-//go:embed internal/probe/*.go worker/internal/saved/*.go internal/checkpoint/*.go internal/runs/*.go internal/describe/*.go internal/upload/*.go
-//go:embed internal/advice/*.go internal/credentials/*.go internal/mask/*.go internal/outage/*.go internal/shipped/*.go internal/lease/*.go internal/rerun/*.go internal/vfs/*.go
+//go:embed internal/probe/*.go worker/internal/saved/*.go internal/checkpoint/*.go internal/describe/*.go internal/upload/*.go
+//go:embed internal/advice/*.go internal/credentials/*.go internal/mask/*.go internal/outage/*.go internal/shipped/*.go internal/lease/*.go internal/vfs/*.go
 //go:embed api/*.go client/*.go plugins/*.go plugins/host/*.go plugins/open/*.go cmd/executor/*.go
 var Sources embed.FS
 

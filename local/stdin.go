@@ -12,8 +12,8 @@ import (
 	"golang.org/x/term"
 
 	"fletch/fault"
+	"fletch/internal/commit/steps"
 	"fletch/internal/plan"
-	"fletch/internal/steps"
 	"fletch/storage"
 )
 

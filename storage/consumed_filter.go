@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"fletch/storage/internal/consumed"
+	"fletch/internal/commit/consumed"
 )
 
 // consumedFilter lets a listing drop the files that all outputs have consumed as it finds them, so that they take no memory. Files that have

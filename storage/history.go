@@ -10,10 +10,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/commit/consumed"
+	"fletch/internal/commit/manifest"
 	"fletch/internal/durable"
 	"fletch/internal/plan"
-	"fletch/storage/internal/consumed"
-	"fletch/storage/internal/manifest"
 )
 
 // History is what an output has stored besides its records, at one moment: the names of runs, and the positions of sources. A directory has it in

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"testing"
 
+	"fletch/internal/commit/consumed"
 	"fletch/internal/plan"
-	"fletch/storage/internal/consumed"
 )
 
 // FuzzHistory checks that a connector's value is refused, or keeps its list through a commit that consumes nothing.

@@ -17,9 +17,9 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
+	"fletch/internal/commit/manifest"
 	"fletch/internal/vfs"
 	"fletch/storage/internal/glob"
-	"fletch/storage/internal/manifest"
 )
 
 // file is a file that a pattern names.

@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
+	"fletch/internal/commit/manifest"
 	"fletch/internal/vfs"
-	"fletch/storage/internal/manifest"
 )
 
 const (

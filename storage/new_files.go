@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"fletch/fault"
+	"fletch/internal/commit/consumed"
 	"fletch/internal/plan"
-	"fletch/storage/internal/consumed"
 )
 
 // newFiles lists the sources of a job that read only the files that its outputs have not consumed. It writes nothing there: what the commit

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"unicode"
 
+	"fletch/internal/commit/consumed"
 	"fletch/internal/plan"
 	"fletch/internal/vfs"
-	"fletch/storage/internal/consumed"
 	"fletch/storage/internal/glob"
 )
 

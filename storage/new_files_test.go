@@ -17,9 +17,9 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/commit/consumed"
+	"fletch/internal/commit/manifest"
 	"fletch/internal/vfs"
-	"fletch/storage/internal/consumed"
-	"fletch/storage/internal/manifest"
 )
 
 // ingest is a job that reads only new files.

@@ -11,9 +11,10 @@ import (
 	"slices"
 
 	"fletch/engine/plan"
+	"fletch/internal/commit/consumed"
+	"fletch/internal/commit/manifest"
 	"fletch/internal/vfs"
-	"fletch/storage/internal/consumed"
-	"fletch/storage/internal/manifest"
+	"fletch/storage/internal/glob"
 )
 
 // With OnlyNewFiles, the records of each input file reach the output exactly once. Invariants:
@@ -82,7 +83,7 @@ func readConsumed(dir vfs.File) (o consumed.Output, err error) {
 	d := o.Manifest.Consumed
 	if d == nil {
 		names, err := dir.Readdirnames(-1)
-		o.Occupied = slices.ContainsFunc(names, consumed.Occupies)
+		o.Occupied = slices.ContainsFunc(names, glob.Occupies)
 		return o, err
 	}
 	if consumed.Check(d) != nil {

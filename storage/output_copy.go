@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/internal/commit/manifest"
 	"fletch/internal/plan"
-	"fletch/storage/internal/manifest"
 )
 
 // findCopied checks that a job with plan.Location.CopyOf reads exactly the parts of the original, and records in the graph what the copy takes over.

@@ -12,13 +12,13 @@ import (
 	"strings"
 	"time"
 
+	"fletch/internal/commit/consumed"
+	"fletch/internal/commit/manifest"
 	"fletch/internal/durable"
 	"fletch/internal/failpoint"
 	"fletch/internal/lease"
 	"fletch/internal/plan"
 	"fletch/internal/vfs"
-	"fletch/storage/internal/consumed"
-	"fletch/storage/internal/manifest"
 )
 
 // dirOutput publishes a directory. Until then everything is in a staging directory next to it, on the same file system:

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"fletch/engine/plan"
-	"fletch/storage/internal/manifest"
+	"fletch/internal/commit/manifest"
 )
 
 // memScheme is the beginning of the path of an output in memory.

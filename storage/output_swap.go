@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
+	"fletch/internal/commit/manifest"
 	"fletch/internal/durable"
 	"fletch/internal/failpoint"
 	"fletch/internal/vfs"
-	"fletch/storage/internal/manifest"
 )
 
 // An output that replaces or extends a directory is swapped with it atomically (RENAME_EXCHANGE), so the path always names

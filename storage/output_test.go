@@ -15,8 +15,8 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/commit/manifest"
 	"fletch/internal/vfs"
-	"fletch/storage/internal/manifest"
 )
 
 // kind is one implementation of Output in the acceptance tests.

@@ -13,8 +13,8 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
+	"fletch/internal/commit/manifest"
 	"fletch/storage/content"
-	"fletch/storage/internal/manifest"
 	"fletch/storage/internal/table"
 )
 

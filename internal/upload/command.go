@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/internal/commit/rerun"
 	"fletch/internal/describe"
 	"fletch/internal/plan"
-	"fletch/internal/rerun"
 	"fletch/plugins"
 	"fletch/report"
 )

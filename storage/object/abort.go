@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"fletch/internal/commit/manifest"
 	"fletch/internal/lease"
-	"fletch/storage/internal/manifest"
 	"fletch/storage/object/retry"
 )
 

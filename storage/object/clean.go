@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
-	"fletch/storage/internal/manifest"
+	"fletch/internal/commit/manifest"
 )
 
 // survey is what an output has, and who has reserved it.

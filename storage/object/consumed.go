@@ -10,8 +10,9 @@ import (
 	"os"
 	"path"
 
-	"fletch/storage/internal/consumed"
-	"fletch/storage/internal/manifest"
+	"fletch/internal/commit/consumed"
+	"fletch/internal/commit/manifest"
+	"fletch/storage/internal/glob"
 )
 
 // Each job that consumes files writes the whole list under a name of its own, before the manifest that names it. The earlier list is removed
@@ -65,7 +66,7 @@ func (o *output) isOccupied(ctx context.Context) (bool, error) {
 	there.jobs[holder.Job], there.jobs[later.Job] = true, true // a job without parts stages nothing
 	delete(there.jobs, "")
 	for name := range there.files {
-		if consumed.Occupies(path.Base(name)) && !there.isOrphan(name, nil) {
+		if glob.Occupies(path.Base(name)) && !there.isOrphan(name, nil) {
 			return true, err
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
-	"fletch/storage/internal/manifest"
+	"fletch/internal/commit/manifest"
 	"fletch/storage/object/retry"
 )
 

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"fletch/internal/commit/manifest"
 	"fletch/internal/plan"
 	"fletch/storage"
-	"fletch/storage/internal/manifest"
 	"fletch/storage/object"
 )
 

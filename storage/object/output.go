@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 
 	"fletch/engine/plan"
+	"fletch/internal/commit/manifest"
 	"fletch/storage"
-	"fletch/storage/internal/manifest"
 	"fletch/storage/object/retry"
 )
 

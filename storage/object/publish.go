@@ -9,10 +9,10 @@ import (
 	"slices"
 
 	"fletch/engine/plan"
+	"fletch/internal/commit/consumed"
+	"fletch/internal/commit/manifest"
 	"fletch/internal/failpoint"
 	"fletch/storage"
-	"fletch/storage/internal/consumed"
-	"fletch/storage/internal/manifest"
 	"fletch/storage/object/retry"
 )
 

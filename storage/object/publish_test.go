@@ -14,9 +14,9 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/sink"
 	"fletch/format/textio"
+	"fletch/internal/commit/manifest"
 	"fletch/local"
 	"fletch/storage"
-	"fletch/storage/internal/manifest"
 	"fletch/storage/object"
 )
 

@@ -12,7 +12,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
 	"fletch/fault"
-	"fletch/storage/internal/manifest"
+	"fletch/internal/commit/manifest"
 	"fletch/storage/object/retry"
 )
 

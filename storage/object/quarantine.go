@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/engine/plan"
-	"fletch/storage/internal/manifest"
+	"fletch/internal/commit/manifest"
 )
 
 // The quarantine has one name for all jobs, so a job may change it only when its commit is certain. It stages the whole file before. Then any

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"fletch/api"
-	"fletch/internal/steps"
+	"fletch/internal/commit/steps"
 	"fletch/worker/executor"
 )
 

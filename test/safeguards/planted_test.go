@@ -17,7 +17,7 @@ const (
 
 // planted has faults in the decisions and the commits, which the simulator must find.
 var planted = []file{
-	{"internal/runs/choose.go", []safeguard{
+	{"internal/commit/runs/choose.go", []safeguard{
 		{"a commit is not completed first",
 			`case «g.OnlyNew() || g.TakesTurns() && (other.Name != "" || other.Args != g.Args)»:`,
 			"false", simulator},
@@ -27,21 +27,21 @@ var planted = []file{
 		{"a dead holder is waited for", `|| «slices.Contains(dead, h.Job)» {`, "false", simulator},
 		{"a name with other arguments is accepted", `&& «namesakes == len(g.Sinks())»:`, "false", simulator},
 	}},
-	{"internal/runs/hold.go", []safeguard{
+	{"internal/commit/runs/hold.go", []safeguard{
 		{"an unfinished commit is forgotten", `r.Holder != nil || «r.has(Decided, Committing, Refused, Lost)»`,
 			"false", simulator},
 	}},
-	{"internal/runs/files.go", []safeguard{
+	{"internal/commit/runs/files.go", []safeguard{
 		{"half a commit goes on with later files", `return «!known» ||`, "true", simulator},
 	}},
-	{"internal/steps/commit.go", []safeguard{
+	{"internal/commit/steps/commit.go", []safeguard{
 		{"a failed commit is marked as published", `case «err == nil» || errors.Is(err, storage.ErrLeftovers):`,
 			"true", simulator},
 	}},
-	{"internal/steps/run.go", []safeguard{
+	{"internal/commit/steps/run.go", []safeguard{
 		{"half a commit is withdrawn", `if refused && «abandoned» {`, "true", simulator},
 	}},
-	{"internal/steps/history.go", []safeguard{
+	{"internal/commit/steps/history.go", []safeguard{
 		{"a connector's commit is not recognised", `case err != nil || «h.Has(s.to.Update)»:`, "false", simulator},
 	}},
 	{"internal/dirstore/put_new.go", []safeguard{
@@ -60,14 +60,14 @@ var planted = []file{
 		{"a changed file is read again", `case «differs != ""»:`, "false", simulator},
 		{"a file that only some outputs have is read again", `case «has != ""»:`, "false", simulator},
 	}},
-	{"storage/internal/consumed/change.go", []safeguard{
+	{"internal/commit/consumed/change.go", []safeguard{
 		{"two jobs consume one file", `case «BaseOf(m) != c.Base» || `, "false", simulator},
 	}},
-	{"storage/internal/manifest/state.go", []safeguard{
+	{"internal/commit/manifest/state.go", []safeguard{
 		{"a run commits twice", `if «s.HasRun(u)» {`, "false", simulator},
 		{"two jobs advance one position", `if «s.Positions[a.Source] != a.From» {`, "false", overtaken},
 	}},
-	{"storage/internal/consumed/copy.go", []safeguard{
+	{"internal/commit/consumed/copy.go", []safeguard{
 		{"a compaction undoes an append", `case «head.Replaces != hashOf(m)»:`, "false", overtaken},
 	}},
 	{"storage/part.go", []safeguard{

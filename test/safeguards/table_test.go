@@ -80,37 +80,37 @@ var table = []file{
 	{"internal/checkpoint/commit.go", []safeguard{
 		{"a resumed job that begins during a commit", `if err = «d.checkNotResumed(ctx, job)»; err == nil {`, "nil", "TestBeginDuringCommit"},
 		{"a late begin after a later run", `case «found.owner() == *r.Replaces» ||`, "true", "TestLateBeginSparesALaterRun"},
-		{"a commit that has failed in doubt", `} else if «refused(err)» {`, "true", "internal/steps.TestResumeAfterAFailedCommit"},
+		{"a commit that has failed in doubt", `} else if «refused(err)» {`, "true", "internal/commit/steps.TestResumeAfterAFailedCommit"},
 	}},
 	{"internal/checkpoint/cleanup.go", []safeguard{
 		{"a resumed job that begins during a clean-up", `err != nil || «found.owner().Run == job» {`, "true", "TestRunDuringRemovalOfTheRecord"},
 		{"outputs count as published after a success", `«r.Runs = nil» //`, skipped, "TestRunAfterASuccessCommits"},
 	}},
-	{"internal/runs/hold.go", []safeguard{
+	{"internal/commit/runs/hold.go", []safeguard{
 		{"a decision after the listing", `if «r.decisions(c, t) != t.Seen» ||`, "false", "TestDecisionAfterTheListing"},
 		{"the removal of decided data", `if i >= 0 && «o.protected()» {`, "false", "local.TestLaterRunCompletesTheCommit"},
 		{"a run that another command has completed", `|| «r.Graph.Run.Finishes» && mine.Name`, "false", "local.TestRetryOfARunThatAnotherCommandHasCompleted"},
 		{"a complete run with leftovers", `r.Holder = nil; «r.Name != ""» ||`, "true", "local.TestResumeAfterAFailedCleanup"},
 	}},
-	{"internal/runs/choose.go", []safeguard{
+	{"internal/commit/runs/choose.go", []safeguard{
 		{"a second try beside a live one", `if «other == own || h.Turns && g.TakesTurns() || other.pendingIn(r.sinks())» ||`, "false", "TestTakeoverEndsTheOldHoldersSay"},
 		{"a second append without a name", "if «appended» {\n\t\t\treturn", "false", "local.TestCommandWithoutAName"},
 		{"a retry after a later result", `if «!named» && n.Replaces()`, "false", "local.TestRetryWithARecordOfItsOwn"},
 		{"a retry with another address", `if «mayBeOwn» &&`, "false", "local.TestTwoDestinationsUnderOneName"},
 	}},
-	{"internal/runs/files.go", []safeguard{
+	{"internal/commit/runs/files.go", []safeguard{
 		{"new files for only some outputs", `if «partial» &&`, "false", "local.TestPatternChangesDuringACommit"},
 	}},
-	{"internal/runs/probe.go", []safeguard{
+	{"internal/commit/runs/probe.go", []safeguard{
 		{"two outputs with one history", `if «len(stores) < 2» {`, "true", "local.TestOneDestinationUnderTwoNames"},
 	}},
 	{"engine/internal/operator/call/markers.go", []safeguard{
 		{"a new failure after the failures are written", `if «written» {`, "false", "local.TestFailuresAreCommittedFirst"},
 	}},
 	{"internal/dirstore/dirstore.go", []safeguard{
-		{"a swap of another value", `if err == nil && «!bytes.Equal(is, old)» {`, "false", "internal/runs.TestSwapsInAFolder"},
+		{"a swap of another value", `if err == nil && «!bytes.Equal(is, old)» {`, "false", "internal/commit/runs.TestSwapsInAFolder"},
 	}},
-	{"internal/steps/history.go", []safeguard{
+	{"internal/commit/steps/history.go", []safeguard{
 		{"a commit whose answer was lost", `case err != nil || «h.Has(s.to.Update)»:`, "false", "local.TestOutageAtEachCall"},
 	}},
 	{"storage/new_files.go", []safeguard{
@@ -202,7 +202,7 @@ var table = []file{
 	{"internal/vfs/os_file.go", []safeguard{
 		{"a job that has gone on without the lock", `«mark.Type == unix.F_RDLCK»`, "false", "storage.TestAppendBypassesAScriptsLock"},
 	}},
-	{"storage/internal/consumed/change.go", []safeguard{
+	{"internal/commit/consumed/change.go", []safeguard{
 		{"a list that another job has changed", `case «BaseOf(m) != c.Base» || `, "false", "storage.TestConsumeLosesTheRename"},
 	}},
 	{"storage/output_late_files.go", []safeguard{
@@ -323,10 +323,10 @@ var table = []file{
 	{"master/plugins.go", []safeguard{
 		{"a link to a program that may change", `api.LeavePlugin(f, path, «f.Name() != plugins.ThisFile»)`, "true", "TestProgramIsNotLinked"},
 	}},
-	{"internal/steps/files.go", []safeguard{
+	{"internal/commit/steps/files.go", []safeguard{
 		{"an output with hidden files", `if «contains(path, hidden) || contains(hidden, path)» {`, "false", "TestOutputsAvoidHiddenFiles"},
 	}},
-	{"internal/steps/commit.go", []safeguard{
+	{"internal/commit/steps/commit.go", []safeguard{
 		{"a refusal after a try that may have committed", `return «!repeated» && `, "true", "TestResumeAfterAFailedCommit"},
 		{"new records without the list of their files", `&& «r.Graph.Consumes() == ""») {`, "false", "TestCommitNeedsTheConsumedFiles"},
 	}},

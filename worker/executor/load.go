@@ -13,9 +13,9 @@ import (
 	"fletch/api"
 	"fletch/engine"
 	"fletch/fault"
+	"fletch/internal/commit/steps"
 	"fletch/internal/plan"
 	"fletch/internal/ratelimit"
-	"fletch/internal/steps"
 )
 
 // description is the job as the agent has described it.

@@ -15,8 +15,8 @@ import (
 	"fletch/api"
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/commit/steps"
 	"fletch/internal/plan"
-	"fletch/internal/steps"
 	"fletch/storage"
 	"fletch/worker/confine"
 )

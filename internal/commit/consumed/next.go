@@ -3,8 +3,8 @@ package consumed
 import (
 	"strings"
 
+	"fletch/internal/commit/manifest"
 	"fletch/internal/plan"
-	"fletch/storage/internal/manifest"
 )
 
 // Next returns what a commit leaves of the manifest m, with the state that follows: the caller extends it by the job's parts. If the change is not

@@ -10,9 +10,9 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/checkpoint"
+	"fletch/internal/commit/runs"
 	"fletch/internal/failpoint"
 	"fletch/internal/plan"
-	"fletch/internal/runs"
 	"fletch/storage"
 )
 

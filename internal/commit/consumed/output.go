@@ -5,8 +5,7 @@ import (
 	"errors"
 	"io"
 
-	"fletch/storage/internal/glob"
-	"fletch/storage/internal/manifest"
+	"fletch/internal/commit/manifest"
 )
 
 // File is an open list.
@@ -23,11 +22,6 @@ type Output struct {
 	// Occupied says that an output without a list has files that a job may have made from consumed ones.
 	Occupied bool
 }
-
-var everything = glob.New("")
-
-// Occupies reports whether a name in an output is that of data, or of a list.
-func Occupies(name string) bool { return manifest.IsConsumed(name) || !everything.Ignores(name) }
 
 // List returns the output's list. It returns nil if the output begins a new one: because it is empty, or because the user has said to adopt
 // the present files and there is no list that could be used.

@@ -4,8 +4,8 @@ import (
 	"io"
 	"testing"
 
+	"fletch/internal/commit/manifest"
 	"fletch/internal/plan"
-	"fletch/storage/internal/manifest"
 )
 
 func FuzzCopy(f *testing.F) {

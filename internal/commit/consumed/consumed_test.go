@@ -14,7 +14,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/storage/internal/manifest"
+	"fletch/internal/commit/manifest"
 	_ "fletch/test/seed" // seeds rapid
 )
 

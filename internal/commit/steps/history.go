@@ -7,7 +7,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/runs"
+	"fletch/internal/commit/runs"
 	"fletch/storage"
 )
 

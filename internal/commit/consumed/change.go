@@ -10,7 +10,7 @@ import (
 	"io"
 	"slices"
 
-	"fletch/storage/internal/manifest"
+	"fletch/internal/commit/manifest"
 )
 
 // Base identifies the state of an output against which a job has decided what is new.

@@ -20,9 +20,9 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/internal/checkpoint"
+	"fletch/internal/commit/runs"
 	"fletch/internal/failpoint"
 	"fletch/internal/plan"
-	"fletch/internal/runs"
 	"fletch/storage"
 )
 

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"sync"
 
+	"fletch/internal/commit/runs"
 	"fletch/internal/plan"
-	"fletch/internal/runs"
 	"fletch/storage"
 )
 

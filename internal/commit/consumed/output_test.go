@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/storage/internal/manifest"
+	"fletch/internal/commit/manifest"
 )
 
 // An output with records but no list must not pass for an empty one, or all input files would be read again.

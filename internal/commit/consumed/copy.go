@@ -9,7 +9,7 @@ import (
 	"math"
 	"strings"
 
-	"fletch/storage/internal/manifest"
+	"fletch/internal/commit/manifest"
 )
 
 // copyMark begins the value of plan.Found.Consumes of a job that copies an output. A copyHead follows on the same line, and then the original's list

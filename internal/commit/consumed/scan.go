@@ -8,7 +8,7 @@ import (
 	"io"
 
 	"fletch/fault"
-	"fletch/storage/internal/manifest"
+	"fletch/internal/commit/manifest"
 )
 
 // A list is the header, and then entries in the order of their keys. The manifest has its length and its checksum.

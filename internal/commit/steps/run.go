@@ -8,10 +8,10 @@ import (
 	"slices"
 
 	"fletch/fault"
+	"fletch/internal/commit/runs"
 	"fletch/internal/dirstore"
 	"fletch/internal/failpoint"
 	"fletch/internal/plan"
-	"fletch/internal/runs"
 	"fletch/storage"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sort"
 
-	"fletch/storage/internal/manifest"
+	"fletch/internal/commit/manifest"
 )
 
 const (

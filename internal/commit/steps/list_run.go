@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"fletch/internal/checkpoint"
+	"fletch/internal/commit/runs"
 	"fletch/internal/dirstore"
 	"fletch/internal/plan"
-	"fletch/internal/runs"
 	"fletch/storage"
 )
 
