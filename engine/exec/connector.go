@@ -7,8 +7,8 @@ import (
 	"time"
 	"unsafe"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // Connector holds the functions of a source or sink that plan.Connector describes. Package connector makes them, and says what they must do.
@@ -29,6 +29,8 @@ type Connector struct {
 	Load  func(ctx context.Context, key string) ([]byte, error)
 	// Swap replaces a value, and commits the receipts in the same action if there are any.
 	Swap func(ctx context.Context, output string, receipts []string, key string, old, next []byte) error
+	// Audit is Load, with what other programs have done to the destination. It may be nil.
+	Audit func(ctx context.Context, key string) ([]byte, plan.Audit, error)
 
 	// In returns the functions of a sink that writes a table. They depend on the submitted graph, which has absolute paths and the snapshots
 	// that the job reads.
@@ -37,6 +39,10 @@ type Connector struct {
 	Route func(t *Task, output string, to Shuffled) (Transfer, error)
 	// IgnoresConditions probes the store of such a sink, as storage.IgnoresConditions does for a directory.
 	IgnoresConditions func(ctx context.Context) (bool, error)
+	// Written returns the data files in the receipts of such a sink.
+	Written func(ctx context.Context, output string, receipts []string) ([]plan.Written, error)
+	// Sparing returns the functions of such a sink whose commits leave some partitions as they are: see plan.Written.
+	Sparing func(partitions []string) *Connector
 }
 
 // Shuffled is where a task writes an exchange.

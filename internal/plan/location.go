@@ -26,6 +26,8 @@ type Location struct {
 	Consumes string `json:"-"`
 	// Update is stored with the parts. It may be nil.
 	Update *Update `json:"-"`
+	// Inputs belongs to the Entry of Update, in the encoding of package ledger. All outputs of a job share it.
+	Inputs string `json:"-"`
 	// Lease is the term of the reservation, which the caller renews. If it is zero, the reservation does not expire.
 	Lease time.Duration `json:"-"`
 }

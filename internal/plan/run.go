@@ -22,6 +22,8 @@ type RunSpec struct {
 	Resume bool
 	// Recompute discards the staged records that an output has refused, and computes them again even if the run's files have changed.
 	Recompute bool
+	// Reread reads input whose records the outputs may already have, instead of stopping.
+	Reread bool
 	// Finishes makes the job complete the commit that another run has decided: see UnfinishedError.
 	Finishes bool
 	// Code changes whenever the job's code does.
