@@ -27,6 +27,13 @@ func LedgerSink(db DB) connector.Sink[Order, string] {
 	ledger.CommitWith = func(ctx context.Context, id string, receipts []string, c connector.Change) error {
 		return db.Transact(ctx, func(tx *Tx) error { return cmp.Or(swap(tx, c), commit(tx, id, receipts)) })
 	}
+	ledger.Contents = func(context.Context) (connector.Contents, error) {
+		tx, err := db.Snapshot()
+		if len(tx.Orders) == 0 {
+			return connector.NoRecords, err
+		}
+		return connector.SomeRecords, err
+	}
 	return ledger
 }
 

@@ -73,6 +73,11 @@ type Sink[T, R any] struct {
 	// CommitWith is Commit and Save in one atomic action. It need not recognise a repeated call, whose change is in conflict.
 	CommitWith func(ctx context.Context, id string, receipts []R, change Change) error
 
+	// Contents says whether the destination has committed records, so that a job can warn if they don't match the
+	// stored values. It changes nothing, and returns UnknownContents if it would have to wait or lacks a permission.
+	// Contents may be nil, and is called only if the sink has Load.
+	Contents func(ctx context.Context) (Contents, error)
+
 	// Renew is called after Begin, and then several times in each term of the lease until the job ends. It lets a sink find what dead jobs have
 	// staged, and remove it in Begin. A late call must create nothing. Renew may be nil.
 	Renew func(ctx context.Context, id string, lease Lease) error
@@ -114,6 +119,9 @@ func Write[T, R any](in engine.Dataset[T], sink Sink[T, R]) {
 				return receipt, err
 			})
 		},
+	}
+	if sink.Load != nil && sink.Contents != nil {
+		op.Steps.Audit = sink.audit
 	}
 	if sink.Renew != nil {
 		op.Steps.Renew = func(ctx context.Context, id string, term time.Duration, process string, decided bool) error {

@@ -26,8 +26,8 @@ type Sink[T, R any] struct {
 	Staged func() ([]string, error)
 }
 
-// TestSink checks a sink. It calls setup in each subtest, for a new destination. The rules of Load, Save, CommitWith and Renew apply if the
-// sink has these functions.
+// TestSink checks a sink. It calls setup in each subtest, for a new destination. The rules of Load, Save, CommitWith,
+// Contents and Renew apply if the sink has these functions.
 func TestSink[T, R any](t *testing.T, setup func(t *testing.T) Sink[T, R]) {
 	testSink(subtests(t), setup)
 }

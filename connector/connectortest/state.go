@@ -71,6 +71,20 @@ func (j *sinkJob[T, R]) holds(when, key string, allowed ...string) {
 	}
 }
 
+// reports checks the result of Contents, if the sink has that function and can tell.
+func (j *sinkJob[T, R]) reports(when string, want connector.Contents, name string) {
+	got := connector.UnknownContents
+	j.do("Contents", func(ctx context.Context, s connector.Sink[T, R]) (err error) {
+		if s.Contents != nil {
+			got, err = s.Contents(ctx)
+		}
+		return err
+	})
+	if got != want && got != connector.UnknownContents {
+		j.failf("Contents does not return %s %s", name, when)
+	}
+}
+
 // set makes a change that must succeed.
 func (j *sinkJob[T, R]) set(c connector.Change) {
 	j.do("Save", j.save(c))

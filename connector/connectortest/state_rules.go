@@ -47,6 +47,8 @@ func stateRules[T, R any]() []rule[*sinkJob[T, R]] {
 			"transaction, or let one atomic write refer to both.", stateful((*job).crashInCommit)},
 		{"CommitWith during Cleanup", "A CommitWith that overlaps with Cleanup commits both the records and the value, or neither. Let both take " +
 			"the same lock, or remove all that is staged in one atomic action.", stateful((*job).commitDuringCleanup)},
+		{"Contents", "Contents says whether a reader would see any record, and needs no Begin. Count neither staged " +
+			"records nor stored values.", stateful((*job).contents)},
 		{"real runs", "A run whose name has succeeded changes nothing. Store any key and value as it is. The engine's error says what else to change.",
 			(*job).realRuns},
 	}
@@ -205,6 +207,15 @@ func (j *sinkJob[T, R]) missingData() {
 	j.call(j.t.Context(), "a stale Write", j.write(j.tasks[0], &j.receipts[0]))
 	refused("with a missing receipt that has no records")
 	j.clean()
+}
+
+func (j *sinkJob[T, R]) contents() {
+	j.reports("in a new destination", connector.NoRecords, "NoRecords")
+	j.set(change("", "a"))
+	j.stage()
+	j.reports("after Save and Write", connector.NoRecords, "NoRecords")
+	j.finish()
+	j.reports("after CommitWith", connector.SomeRecords, "SomeRecords")
 }
 
 func (j *sinkJob[T, R]) realRuns() {

@@ -43,7 +43,7 @@ func (d *database) transact(ctx context.Context, f func() error) (err error) {
 func (d *database) sink(*engine.Job) connector.Sink[int, string] {
 	sink := connector.Sink[int, string]{
 		Name: "a database", Effect: d.effect, Begin: d.begin, Write: d.write, Cleanup: d.cleanup,
-		Load: d.load, Save: d.save, CommitWith: d.commitWith, Renew: d.renew,
+		Load: d.load, Save: d.save, CommitWith: d.commitWith, Contents: d.contents, Renew: d.renew,
 		Commit: func(ctx context.Context, id string, receipts []string) error {
 			return d.transact(ctx, func() error { return d.commit(id, receipts) })
 		},
@@ -51,6 +51,8 @@ func (d *database) sink(*engine.Job) connector.Sink[int, string] {
 	switch d.bug {
 	case "does not declare its effect":
 		sink.Effect = connector.Appends
+	case "lacks Contents":
+		sink.Contents = nil
 	case "claims to upsert":
 		sink.Effect = connector.Upserts
 	case "keeps values in a variable":
@@ -157,6 +159,18 @@ func (d *database) load(ctx context.Context, key string) (value []byte, err erro
 		return nil
 	})
 	return value, err
+}
+
+func (d *database) contents(ctx context.Context) (connector.Contents, error) {
+	contents := connector.NoRecords
+	err := d.request(ctx, func() {
+		switch {
+		case d.bug == "finds no records":
+		case len(d.rows) > 0, d.bug == "counts staged records" && len(d.jobs) > 0:
+			contents = connector.SomeRecords
+		}
+	})
+	return contents, err
 }
 
 func (d *database) compare(c connector.Change) error {
@@ -273,6 +287,9 @@ func TestCorrectSinksWithState(t *testing.T) {
 	for _, effect := range []connector.Effect{connector.Appends, connector.Upserts, connector.Replaces} {
 		expectFailure(t, "", "", func(run runner) { testSink(run, databaseWith("", effect)) })
 	}
+	expectFailure(t, "", "", func(run runner) {
+		testSink(withoutSlowRules(run, ""), databaseWith("lacks Contents", connector.Appends))
+	})
 }
 
 // withoutSlowRules leaves out the rules with large values or real jobs, except the one that a sink is meant to break.
@@ -320,6 +337,8 @@ func TestBrokenSinksWithState(t *testing.T) {
 		{"stores the value without staged data", appends, "missing staged data", `returns "new" (3 bytes) after CommitWith after Cleanup`},
 		{"stores the value afterwards", appends, "crash in CommitWith", "which has not stored the new value"},
 		{"checks the receipts early", appends, "CommitWith during Cleanup", "which has stored the new value: 4 missing"},
+		{"counts staged records", appends, "Contents", "NoRecords after Save and Write"},
+		{"finds no records", appends, "Contents", "SomeRecords after CommitWith"},
 		{"keeps no value with a run's name", appends, "real runs", "the job has failed"},
 		{"ignores the term", appends, "Renew", "the staged records are gone"},
 		{"creates a lease", appends, "stale Renew", "a stale Renew has left something staged"},
