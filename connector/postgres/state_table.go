@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
+
+	"fletch/connector"
 )
 
 // stateTable holds the engine's values for one target, and may be in any schema. Two things tie it to the target. Its column target, a
@@ -131,16 +133,15 @@ func peek(ctx context.Context, tx session, query string, args []any, into ...any
 
 // isEmpty decides whether the table inherits the state of an earlier one with its name.
 func (t table) isEmpty(ctx context.Context, tx session, earlier stateTable) (empty bool, err error) {
-	var visible bool
-	if err := tx.QueryRow(ctx, "SELECT has_any_column_privilege($1::oid, 'SELECT') AND "+reachesAll(policySelect), t.oid).Scan(&visible); err != nil {
+	contents, err := t.contents(ctx, tx)
+	if err != nil {
 		return false, err
 	}
-	if !visible {
+	if contents == connector.UnknownContents {
 		return false, refuse("%s has replaced a table whose state is in %s, and keeps that state if it has rows: to check that, the user needs "+
 			"SELECT on all of its rows; to start afresh, drop the state", t.name, earlier.name)
 	}
-	err = tx.QueryRow(ctx, "SELECT NOT EXISTS (SELECT FROM "+t.name+")").Scan(&empty)
-	return empty, err
+	return contents == connector.NoRecords, nil
 }
 
 // settle stores what the search has concluded, so that it still holds when the target has other rows or another name.

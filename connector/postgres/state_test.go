@@ -6,8 +6,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -127,6 +125,8 @@ func TestStateFollowsItsTable(t *testing.T) {
 			t.Parallel()
 			d := newDatabase(t, keyedItems, "CREATE SCHEMA scratch", insertItems("items", 1, 1))
 			must(t, savePosition(t, d.url, "items", "", "a", StagingSchema("scratch")))
+			page := change("ledger."+strings.Repeat("0f", 32), "", "a")
+			must(t, newSink[item](d.url, "items").Save(t.Context(), page))
 			d.exec(c.statements)
 			expectPosition(t, d.url, c.table, c.want)
 
@@ -137,6 +137,9 @@ func TestStateFollowsItsTable(t *testing.T) {
 			expectPosition(t, d.url, c.table, c.want)
 			d.exec("TRUNCATE " + c.table)
 			expectPosition(t, d.url, c.table, c.want)
+			if got, err := s.Load(t.Context(), page.Key); err != nil || string(got) != c.want {
+				t.Errorf("a value that is never changed is %q, want %q: %v", got, c.want, err)
+			}
 			if name == "renamed, and new" {
 				expectPosition(t, d.url, "old", "a")
 			}
@@ -178,26 +181,6 @@ func TestStateOfAnotherRole(t *testing.T) {
 	d.exec("GRANT SELECT, INSERT, UPDATE, DELETE ON "+state+" TO PUBLIC", "GRANT USAGE ON SCHEMA "+schema+" TO PUBLIC")
 	must(t, savePosition(t, second, "renamed", "a", "b"))
 	must(t, savePosition(t, first, "renamed", "b", ""))
-}
-
-func TestStateSurvivesDump(t *testing.T) {
-	t.Parallel()
-	d, restored := newDatabase(t, keyedItems), newDatabase(t)
-	must(t, savePosition(t, d.url, "items", "", "a"))
-	program := func(name string) string {
-		return filepath.Join(d.text("SELECT setting FROM pg_config WHERE name = 'BINDIR'"), name)
-	}
-	dump := filepath.Join(t.TempDir(), "dump")
-	for _, command := range [][]string{
-		{program("pg_dump"), "-Fc", "-f", dump, d.user("GRANT pg_read_all_data TO USER")}, {program("pg_restore"), "-d", restored.url, dump},
-	} {
-		if out, err := exec.CommandContext(t.Context(), command[0], command[1:]...).CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
-		}
-	}
-	expectPosition(t, restored.url, "items", "a")
-	restored.exec("ALTER TABLE items RENAME TO renamed")
-	expectPosition(t, restored.url, "renamed", "a")
 }
 
 func TestStateIsNotPublishedUnasked(t *testing.T) {

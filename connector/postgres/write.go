@@ -61,7 +61,7 @@ func newSink[T any](url, table string, options ...WriteOption) connector.Sink[T,
 	}
 	return connector.Sink[T, receipt]{
 		Name: "table " + table, Begin: s.begin, Cleanup: s.cleanup, Concurrency: s.connections, Err: cmp.Or(checkURL(url), err),
-		Address: url, Effect: s.effect(), Load: s.load, Save: s.save, Renew: s.renew,
+		Address: url, Effect: s.effect(), Load: s.load, Save: s.save, Contents: s.contents, Renew: s.renew,
 		Commit: func(ctx context.Context, id string, receipts []receipt) error {
 			return s.commit(ctx, id, receipts, nil)
 		},
