@@ -68,6 +68,11 @@ linters:
           allow: [fletch/internal/flock, fletch/internal/failpoint]
           deny:
             - { pkg: fletch, desc: "whatever may crash passes failpoints: they know nothing of it" }
+        outcome:
+          list-mode: lax
+          files: ["${config-path}/internal/commit/outcome/**", "!$test"]
+          deny:
+            - { pkg: fletch, desc: "masters link outcome, so it imports the standard library alone" }
         ratelimit:
           list-mode: lax
           files: ["${config-path}/internal/ratelimit/**", "!$test"]
@@ -250,7 +255,7 @@ linters:
         master:
           list-mode: lax
           files: ["${config-path}/master/**", "${config-path}/internal/advice/**", "${config-path}/internal/planning/**", "!$test"]
-          allow: [fletch/internal/advice, fletch/internal/planning, fletch/internal/kube, fletch/internal/machine, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/internal/backoff, fletch/internal/flock, fletch/internal/durable, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/internal/plan$, fletch/internal/planner, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
+          allow: [fletch/internal/commit/outcome, fletch/internal/advice, fletch/internal/planning, fletch/internal/kube, fletch/internal/machine, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/internal/backoff, fletch/internal/flock, fletch/internal/durable, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/internal/plan$, fletch/internal/planner, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
           deny:
             - { pkg: fletch, desc: "the master sees plans, never a worker's code or a record" }
             - { pkg: "plugin", desc: "the master never opens a plugin" }
@@ -258,7 +263,7 @@ linters:
         decisions:
           list-mode: lax
           files: ["${config-path}/master/state/**", "${config-path}/master/schedule/**", "${config-path}/master/lead/**", "${config-path}/internal/planning/**", "!$test"]
-          allow: [fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/fault, fletch/internal/plan$, fletch/internal/planner, fletch/internal/planning, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/api]
+          allow: [fletch/internal/commit/outcome, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/fault, fletch/internal/plan$, fletch/internal/planner, fletch/internal/planning, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/api]
           deny:
             - { pkg: fletch, desc: "the replicated state and the scheduler know no other part of the master" }
             - { pkg: "net", desc: "this package is pure: facts and time arrive as arguments" }
@@ -283,7 +288,7 @@ linters:
         local:
           list-mode: lax
           files: ["${config-path}/local/**", "!$test"]
-          allow: [fletch/internal/commit/rerun, fletch/internal/lease, fletch/internal/failpoint, fletch/internal/advice, fletch/internal/outage, fletch/internal/units, fletch/internal/ratelimit, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planning, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/internal/commit/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/vfs$]
+          allow: [fletch/internal/commit/outcome, fletch/internal/commit/rerun, fletch/internal/lease, fletch/internal/failpoint, fletch/internal/advice, fletch/internal/outage, fletch/internal/units, fletch/internal/ratelimit, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planning, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/internal/commit/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/vfs$]
           deny:
             - { pkg: fletch, desc: "local is the engine without a cluster" }
             - { pkg: "github.com/urfave/cli", desc: "local stays small, as every job's plugin carries it" }
@@ -424,7 +429,7 @@ linters:
         path-except: ^(storage/[^/]+$|internal/(commit|checkpoint|dirstore|lease)/|format/internal/table(sink)?/)
       - linters: [forbidigo]
         text: time arrives as an argument
-        path-except: ^(master/(state|schedule|lead)|internal/planning|test/sim)/
+        path-except: ^(master/(state|schedule|lead)|internal/(planning|commit/outcome)|test/sim)/
       - linters: [forbidigo]
         text: the plan describes the stages
         path-except: ^master/(state|schedule)/

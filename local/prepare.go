@@ -14,6 +14,7 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
+	"fletch/internal/commit/outcome"
 	"fletch/internal/commit/rerun"
 	"fletch/internal/commit/steps"
 	"fletch/internal/lease"
@@ -36,7 +37,7 @@ type prepared struct {
 	plan       *plan.Plan
 	stages     []plan.Stage // those of the plan
 	steps      *steps.Job
-	tries      steps.Tries // of the commit
+	tries      outcome.Tries // of the commit
 	storeWatch *storeWatch
 	probe      *steps.Probe
 	warnings   []string // of the listing and the probe

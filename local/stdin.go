@@ -12,6 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"fletch/fault"
+	"fletch/internal/commit/outcome"
 	"fletch/internal/commit/steps"
 	"fletch/internal/plan"
 	"fletch/storage"
@@ -84,7 +85,7 @@ func (p *prepared) checkFiles(ctx context.Context, stages []plan.Stage) error {
 	others.Nodes = slices.DeleteFunc(others.Nodes, func(n plan.Node) bool { return !n.WritesFiles() })
 	files := &steps.Job{ID: p.id, Graph: &others}
 	p.ownFiles(ctx, files, "")
-	return errors.Join(files.Begin(ctx), files.Cleanup(ctx, false, steps.Tries{}))
+	return errors.Join(files.Begin(ctx), files.Cleanup(ctx, false, outcome.Tries{}))
 }
 
 // isWholeFile reports whether f is a regular file of which nothing has been read, as after < FILE. The files of /proc claim to be empty.

@@ -2,7 +2,6 @@ package local
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -11,6 +10,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/backoff"
+	"fletch/internal/commit/outcome"
 	"fletch/internal/commit/steps"
 	"fletch/internal/mask"
 	"fletch/internal/plan"
@@ -125,19 +125,15 @@ const (
 	replanTimeout  = 2 * time.Minute
 	commitTimeout  = 5 * time.Minute
 	cleanupTimeout = 30 * time.Second
-	// rolledBackTimeout applies if the connector has rolled back. It is long, because the user sees why the job waits, and can cancel it.
-	rolledBackTimeout = time.Hour
 )
 
 // warnEvery limits the warnings about a step whose error changes.
 const warnEvery = 10 * time.Second
 
-// retry calls a step until it succeeds or another try is of no use, but begins no try after the timeout or after ctx has ended. The timeout
-// counts from the last try that has rolled back. If ctx ends after such a try and nothing is published, the error has the class Cancelled.
-func (p *prepared) retry(ctx context.Context, name string, timeout time.Duration, step func() error) error {
-	pauses := backoff.Backoff{First: 100 * time.Millisecond, Max: 5 * time.Second}
-	began := time.Now()
-	deadline := began.Add(timeout)
+// retry calls a step until it succeeds, another try is of no use, or outcome.Retry has no time left. It begins no try
+// after ctx has ended. If that happens after a rollback, the error has the class Cancelled.
+func (p *prepared) retry(ctx context.Context, name string, patience time.Duration, step func() error) error {
+	retry := outcome.Retry{Began: time.Now(), MaxPause: 5 * time.Second}
 	var shown string
 	var shownAt time.Time
 	for {
@@ -145,36 +141,30 @@ func (p *prepared) retry(ctx context.Context, name string, timeout time.Duration
 		if err == nil || !steps.OfConnector(err) || fault.ClassOf(err) != fault.Retryable {
 			return err
 		}
-		now, until := time.Now(), deadline
-		if exec.IsRolledBack(err) {
-			deadline, until = now.Add(timeout), began.Add(rolledBackTimeout)
-		}
-		if end, ok := ctx.Deadline(); ok && end.Before(until) && now.Before(end) {
-			until = end
-		}
-		if !now.Before(until) {
+		now, rolledBack := time.Now(), exec.IsRolledBack(err)
+		pause, left := retry.Failed(now, patience, rolledBack)
+		if left <= 0 {
 			return err
 		}
-		if cause := mask.Own().Text(steps.Cause(err).Error()); cause != shown && now.Sub(shownAt) >= warnEvery && ctx.Err() == nil {
+		if end, ok := ctx.Deadline(); ok {
+			left = min(left, end.Sub(now))
+		}
+		if cause := mask.Own().Text(err.Error()); cause != shown && now.Sub(shownAt) >= warnEvery && ctx.Err() == nil {
 			shown, shownAt = cause, now
-			if left := until.Sub(now).Round(time.Second); p.config.progress != nil {
+			if left = left.Round(time.Second); p.config.progress != nil {
 				fmt.Fprintf(p.config.progress, "could not %s, trying again for %v: %s\n", name, left, terminal.Line(cause))
 			} else {
 				p.config.Log.Warn("could not "+name+", trying again", "for", left, "error", cause)
 			}
 		}
-		if pauses.Wait(ctx) != nil {
-			return interrupted(ctx, err)
+		// The jitter separates jobs that have failed because of each other.
+		if ended := backoff.Sleep(ctx, pause-backoff.Jitter(pause/4)); ended != nil {
+			if rolledBack {
+				return fault.WithClass(fault.Cancelled, ended)
+			}
+			return err
 		}
 	}
-}
-
-// interrupted returns the error of a step whose tries the end of ctx has stopped.
-func interrupted(ctx context.Context, last error) error {
-	if !exec.IsRolledBack(last) || errors.Is(last, storage.ErrPublished) || errors.Is(last, storage.ErrMaybePublished) {
-		return last
-	}
-	return fault.WithClass(fault.Cancelled, context.Cause(ctx))
 }
 
 // replan returns the command for an attempt that has found a piece damaged, or else its connector's plan lost.
@@ -206,20 +196,21 @@ func (l *loop) commit(ctx context.Context, job *state.Job) state.Command {
 		l.config.status.publishing(l.id)
 	}
 	parts, quarantine := job.Parts(), job.QuarantineParts()
+	var last outcome.Commit
 	err := l.retry(ctx, "commit", commitTimeout, func() error {
-		err := l.steps.Commit(context.WithoutCancel(ctx), parts, quarantine, l.tries)
-		l.tries = steps.TriesAfter(err)
-		return err
+		last = l.steps.Commit(context.WithoutCancel(ctx), parts, quarantine, l.tries)
+		l.tries = l.tries.After(last)
+		return last.Cause
 	})
-	if fault.ClassOf(err) == fault.Cancelled && l.tries.Uncommitted > 0 { // the last try has rolled back, so this is from interrupted
+	switch {
+	case last.Published == outcome.Complete: // cleanup removes any leftovers, or the job logs them
+		return state.Published{Job: l.id, At: time.Now()}
+	case fault.ClassOf(err) == fault.Cancelled && exec.IsRolledBack(last.Cause) && !l.tries.MayHaveCommitted:
 		l.config.status.publishing("")
 		l.stepErr = err
 		return state.Cancel{Job: l.id, Reason: err.Error(), At: time.Now()}.AfterRollback()
 	}
-	if err != nil && !errors.Is(err, storage.ErrLeftovers) { // cleanup removes them, or the job logs them
-		return l.abort(err)
-	}
-	return state.Published{Job: l.id, At: time.Now()}
+	return l.abort(last.Err)
 }
 
 func (l *loop) abort(err error) state.Command {

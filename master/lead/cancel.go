@@ -44,7 +44,7 @@ func (l *Coordinator) withdraw(now time.Time, j *job, why error) state.Command {
 		if c.At, reason = now, c.Reason; c.User != "" {
 			l.host.Propose(state.Audit{User: c.User, Action: "cancel", Subject: s.ID, At: now}, func(time.Time, state.Outcome, error) {})
 		}
-		if !j.mayHaveCommitted {
+		if !j.commits.MayHaveCommitted {
 			return c.AfterRollback()
 		}
 	}

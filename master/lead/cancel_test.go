@@ -82,7 +82,7 @@ func TestBlockedBeginWaits(t *testing.T) {
 	w.offer(connectors(), true)
 	w.pass(10 * time.Minute)
 	one.answer = performed
-	w.pass(rolledBackPause)
+	w.pass(5 * time.Second)
 	w.finishAll(one)
 	w.wantSucceeded("a")
 }

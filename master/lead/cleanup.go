@@ -94,7 +94,7 @@ func (l *Coordinator) cleanUp(now time.Time, j *job) {
 		}
 		return true
 	}
-	s.then = func(_ time.Time, o outcome) {
+	s.then = func(_ time.Time, o stepEnd) {
 		if o.err != nil && !errors.Is(o.err, errUnseen) {
 			l.config.Log.Warn("could not remove all that a job has staged", "job", id, "error", o.err)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/commit/outcome"
 	"fletch/internal/outage"
 	"fletch/internal/plan"
 	"fletch/internal/planning"
@@ -40,17 +41,16 @@ type job struct {
 	addUnlisted func(now time.Time, warnings ...string)
 	moved       map[state.AttemptID]int // by output that has moved in this term: state.Job.Moves after that
 
-	home             *worker       // where a step has last succeeded; nil if there is none
-	held             []heldFailure // they wait for a new plan
-	replanning       bool          // for the first of them, or for one that is proposed
-	unstaged         bool          // it was submitted in this term, and its outputs were not begun
-	mayHaveCommitted bool          // a try of its commit, perhaps of an earlier term, has not certainly failed
-	uncommitted      int32         // api.StepResult.uncommitted of the latest try of its commit
-	cancel           *state.Cancel // a request that came after its commit was decided; nil if there is none
-	untidy           bool          // its commit has taken several tries, which may have left something
-	filesOnly        bool          // its steps leave out connectors
-	ended            time.Time     // when it was first seen to have ended
-	endedBefore      bool          // it has ended in an earlier term
+	home        *worker       // where a step has last succeeded; nil if there is none
+	held        []heldFailure // they wait for a new plan
+	replanning  bool          // for the first of them, or for one that is proposed
+	unstaged    bool          // it was submitted in this term, and its outputs were not begun
+	commits     outcome.Tries // the failed tries of its commit, and any of an earlier term
+	cancel      *state.Cancel // a request that came after its commit was decided; nil if there is none
+	untidy      bool          // its commit has taken several tries, which may have left something
+	filesOnly   bool          // its steps leave out connectors
+	ended       time.Time     // when it was first seen to have ended
+	endedBefore bool          // it has ended in an earlier term
 
 	memoryBytes, diskBytes int64 // on all workers, at the last tick
 
@@ -60,7 +60,8 @@ type job struct {
 
 func newJob(s *state.Job) *job {
 	return &job{
-		state: s, producers: map[int]*producers{}, machineFaults: map[string]machineFault{}, mayHaveCommitted: s.Decided, endedBefore: s.Status.Ended(),
+		state: s, producers: map[int]*producers{}, machineFaults: map[string]machineFault{},
+		commits: outcome.Tries{MayHaveCommitted: s.Decided}, endedBefore: s.Status.Ended(),
 		planners: map[*Connection]bool{}, released: map[release]bool{}, usage: usage{byWorker: map[string]state.Usage{}},
 		renewal: renewal{open: map[*Connection]time.Time{}, failures: map[string]int{}}, faults: faults{}, suspects: map[string]string{}, slotWait: slotWait{unnoted: map[string]time.Duration{}},
 	}

@@ -85,7 +85,7 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings [
 			s.slow = func(now time.Time) { j.addUnlisted(now) }
 		}
 	}
-	s.then = func(now time.Time, o outcome) {
+	s.then = func(now time.Time, o stepEnd) {
 		listing, err := listingOf(c.Graph, o)
 		switch {
 		case err == nil:
@@ -152,9 +152,9 @@ func (l *Coordinator) list(now time.Time, j *job) {
 }
 
 // listed begins the next action of an unlisted job, and returns the function that ends it.
-func (l *Coordinator) listed(j *job) func(time.Time, outcome) {
+func (l *Coordinator) listed(j *job) func(time.Time, stepEnd) {
 	snapshot, propose := j.state, l.beginAction(j)
-	return func(now time.Time, o outcome) {
+	return func(now time.Time, o stepEnd) {
 		listing, err := listingOf(snapshot.Graph, o)
 		if err != nil {
 			propose(now, abort(now, snapshot, err))
@@ -175,7 +175,7 @@ func abort(now time.Time, j *state.Job, err error) state.Abort {
 }
 
 // listingOf returns what a step has found. The job's own process has sent it, so it is checked like a submission.
-func listingOf(g *plan.Graph, o outcome) (listing plan.Listing, err error) {
+func listingOf(g *plan.Graph, o stepEnd) (listing plan.Listing, err error) {
 	if o.err != nil {
 		return listing, o.err
 	}

@@ -47,14 +47,17 @@ func (g *staging) begin(now time.Time) {
 
 func (g *staging) undoubted(w *worker) bool { return !slices.Contains(g.doubted, w.mounts) }
 
-func (g *staging) begun(now time.Time, o outcome) {
+func (g *staging) begun(now time.Time, o stepEnd) {
 	if holder := g.endedHolder(o); holder != nil && !g.cleared {
 		g.cleared = true
-		g.perform(now, &step{job: holder, order: &api.Step{Kind: api.Step_CLEAN_UP}, then: func(now time.Time, _ outcome) {
+		g.perform(now, &step{job: holder, order: &api.Step{Kind: api.Step_CLEAN_UP}, then: func(now time.Time, _ stepEnd) {
 			g.dismiss(holder)
 			g.unlessEnded(now, g.begin)
 		}})
 		return
+	}
+	if errors.As(o.err, new(*plan.BusyError)) { // the listing is outdated, and the submitter may have left
+		o.err = fmt.Errorf("%w: this job has written nothing: repeat the command", o.err)
 	}
 	if o.err != nil || !o.result.GetStaged() {
 		g.then(now, o.err)
@@ -67,8 +70,8 @@ func (g *staging) begun(now time.Time, o outcome) {
 		return
 	}
 	verify := &step{job: g.job, order: &api.Step{Kind: api.Step_VERIFY}, allows: witness}
-	verify.review = func(_ time.Time, o outcome) outcome { return outcome{result: &api.StepResult{}, err: o.err} } // one cycle is enough
-	verify.then = func(now time.Time, o outcome) {
+	verify.review = func(_ time.Time, o stepEnd) stepEnd { return stepEnd{result: &api.StepResult{}, err: o.err} } // one cycle is enough
+	verify.then = func(now time.Time, o stepEnd) {
 		switch {
 		case !errors.Is(o.err, errUnseen):
 			g.then(now, nil)
@@ -89,7 +92,7 @@ func (g *staging) unstage(now time.Time, w *worker) {
 	files.filesOnly = true
 	g.perform(now, &step{
 		job: files, order: &api.Step{Kind: api.Step_CLEAN_UP}, allows: func(other *worker) bool { return other == w },
-		then: func(now time.Time, _ outcome) { g.unlessEnded(now, g.begin) },
+		then: func(now time.Time, _ stepEnd) { g.unlessEnded(now, g.begin) },
 	})
 }
 
@@ -101,7 +104,7 @@ func (g *staging) unlessEnded(now time.Time, next func(time.Time)) {
 }
 
 // endedHolder returns the job that has reserved an output, if it has ended. It waits for its clean-up, or a worker that was cut off has begun it late.
-func (g *staging) endedHolder(o outcome) (holder *job) {
+func (g *staging) endedHolder(o stepEnd) (holder *job) {
 	output := o.result.GetHolder()
 	g.host.Read(func(s *state.Machine) {
 		if j := s.Job(output[:max(strings.LastIndexByte(output, '-'), 0)]); j != nil && j.Status.Ended() {
@@ -136,7 +139,7 @@ const (
 //     same parts.
 //  2. state.Published is proposed only after a try has reported that all outputs are complete. If the leader is lost before it is applied, the
 //     next one orders the step again, which finds its work done.
-//  3. A try without a result may have committed, and so may any try of an earlier leader. job.mayHaveCommitted records both, so that a failure
+//  3. A try without a result may have committed, and so may any try of an earlier leader. job.commits records both, so that a failure
 //     does not claim that nothing is published.
 //  4. What a try has found published stays published. So the job's error keeps that, even if later tries fail earlier.
 func (l *Coordinator) commit(now time.Time, j *job, then func(time.Time, state.Command)) {
@@ -147,10 +150,10 @@ func (l *Coordinator) commit(now time.Time, j *job, then func(time.Time, state.C
 			"use fewer partitions, or smaller receipts", len(order.GetParts()), size, maxProducersBytes))))
 		return
 	}
-	var known outcome  // the last one which says that outputs are published
+	var known stepEnd  // the last one which says that outputs are published
 	var gone time.Time // since when the staged files are missing, or only they are left; zero otherwise
 	s := &step{job: j, order: order, patience: commitPatience, idle: forever}
-	s.review = func(now time.Time, o outcome) outcome {
+	s.review = func(now time.Time, o stepEnd) stepEnd {
 		if o.result.GetPublished() >= max(known.result.GetPublished(), api.StepResult_PARTLY) {
 			known = o
 		}
@@ -162,11 +165,11 @@ func (l *Coordinator) commit(now time.Time, j *job, then func(time.Time, state.C
 		if gone.IsZero() {
 			gone = now
 		}
-		s.patience = gone.Sub(s.began) + missingPatience
+		s.patience = gone.Sub(s.retry.Began) + missingPatience
 		return o
 	}
-	s.then = func(now time.Time, o outcome) {
-		j.untidy = s.ordered > 1 || j.mayHaveCommitted
+	s.then = func(now time.Time, o stepEnd) {
+		j.untidy = s.ordered > 1 || j.commits.MayHaveCommitted
 		switch {
 		case o.err == nil:
 		case known.result.GetPublished() == api.StepResult_LEFTOVERS:
@@ -186,12 +189,12 @@ func (l *Coordinator) commit(now time.Time, j *job, then func(time.Time, state.C
 }
 
 // commitError says all that the tries of a commit have found out.
-func commitError(j *job, last, known outcome) error {
+func commitError(j *job, last, known stepEnd) error {
 	switch {
 	case last.result.GetPublished() >= api.StepResult_PARTLY:
 	case known.err != nil:
 		return fmt.Errorf("later tries may have published more, but at least %w; the last try: %w", known.err, last.err)
-	case last.result == nil && j.mayHaveCommitted:
+	case last.result == nil && j.commits.MayHaveCommitted:
 		return fmt.Errorf("the job's outputs may be published: %s: %w", j.state.Graph.CheckAdvice(j.state.ID), last.err)
 	}
 	return last.err

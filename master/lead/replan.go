@@ -35,7 +35,7 @@ func (l *Coordinator) holdForReplan(now time.Time, a *attempt, fail state.Fail) 
 		l.replan(j, s, nil)
 		return true
 	}
-	l.perform(now, &step{job: j, order: &api.Step{Kind: api.Step_PLAN, Source: int32(h.source)}, patience: patience, idle: forever, then: func(now time.Time, o outcome) {
+	l.perform(now, &step{job: j, order: &api.Step{Kind: api.Step_PLAN, Source: int32(h.source)}, patience: patience, idle: forever, then: func(now time.Time, o stepEnd) {
 		listing, err := listingOf(s.Graph, o)
 		if err == nil {
 			j.held[0].fail.At = now

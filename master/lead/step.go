@@ -10,6 +10,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/commit/outcome"
 	"fletch/internal/plan"
 	"fletch/master/state"
 )
@@ -33,10 +34,6 @@ const (
 	longTry  = time.Hour
 	// stopTimeout is how long stopped work is waited for. Before that, a worker sends SIGQUIT to an executor that ignores a stop.
 	stopTimeout = 15 * time.Second
-	// rolledBackPatience replaces a shorter patience if a connector has rolled back, because the user sees why the job waits, and can cancel
-	// it. The pauses stay below rolledBackPause, so that the job continues soon after a lock is released.
-	rolledBackPatience = time.Hour
-	rolledBackPause    = 5 * time.Second
 	// noteEvery limits the events about a step whose error changes.
 	noteEvery = time.Minute
 	forever   = time.Duration(1<<63 - 1)
@@ -50,28 +47,28 @@ type step struct {
 	patience, idle time.Duration
 	allows         func(*worker) bool // nil: all that can
 	// review sees the most telling outcome of each failed cycle, and returns the one that counts. It may be nil.
-	review func(now time.Time, o outcome) outcome
-	then   func(now time.Time, o outcome)
+	review func(now time.Time, o stepEnd) stepEnd
+	then   func(now time.Time, o stepEnd)
 	// slow is called once if the step takes longer than slowAfter. It may be nil.
 	slow func(now time.Time)
 
-	created, began time.Time // began is zero before the first try
-	tries          []*try
-	ordered        int // tries so far
-	crashes        int
-	cycles         int // that have failed
-	cycle          cycle
-	last           outcome   // of the latest try that has failed
-	rolledBack     time.Time // when a cycle has last ended with a rollback
-	noted          string    // the error that the latest event names
-	notedAt        time.Time
-	done           bool
+	created time.Time
+	retry   outcome.Retry // zero before the first try
+	tries   []*try
+	ordered int // tries so far
+	crashes int
+	cycles  int // that have failed
+	cycle   cycle
+	last    stepEnd // of the latest try that has failed
+	noted   string  // the error that the latest event names
+	notedAt time.Time
+	done    bool
 }
 
 type cycle struct {
 	begins time.Time
 	asked  map[*worker]bool
-	best   outcome // of its failures; without a worker before the first
+	best   stepEnd // of its failures; without a worker before the first
 }
 
 // try is an order to perform a step. Its result counts only on the connection on which it was sent.
@@ -84,8 +81,8 @@ type try struct {
 	stopped    time.Time // zero unless its stop was ordered
 }
 
-// outcome is how a try or a step has ended.
-type outcome struct {
+// stepEnd is how a try or a step has ended.
+type stepEnd struct {
 	worker *worker
 	result *api.StepResult // nil if the step may or may not have been performed
 	err    error
@@ -97,10 +94,21 @@ var (
 )
 
 // temporary reports whether a failure may be gone at a later try.
-func (o outcome) temporary() bool { return o.result == nil || o.result.GetTemporary() }
+func (o stepEnd) temporary() bool { return o.result == nil || o.result.GetTemporary() }
+
+// commit returns what a failed try of a commit says about the outputs.
+func (o stepEnd) commit() outcome.Commit {
+	if o.result == nil {
+		return outcome.Commit{Published: outcome.Maybe}
+	}
+	return outcome.Commit{
+		Published:   outcome.Published(o.result.GetPublished()),
+		Uncommitted: int(o.result.GetUncommitted()),
+	}
+}
 
 // rank orders failures by how much they tell. A worker may only lack a file system, or credentials.
-func (o outcome) rank() int {
+func (o stepEnd) rank() int {
 	switch {
 	case o.worker == nil:
 		return 0
@@ -178,26 +186,23 @@ func (l *Coordinator) advanceStep(now time.Time, s *step) {
 			r.begins, r.asked = now, map[*worker]bool{}
 		}
 	case len(s.tries) == 0 && now.Sub(s.created) >= s.idle:
-		l.finish(now, s, outcome{err: errNoWorker})
+		l.finish(now, s, stepEnd{err: errNoWorker})
 	}
 }
 
 // endCycle ends a step after a failed cycle, or schedules the next one.
 func (l *Coordinator) endCycle(now time.Time, s *step) {
-	o, spent := s.cycle.best, now.Sub(s.began)
+	o := s.cycle.best
 	if s.review != nil {
 		o = s.review(now, o)
 	}
-	patience, pause := s.patience, min(max(spent/8, 100*time.Millisecond), time.Minute)
+	patience := s.patience
 	if o.result == nil {
 		patience = max(patience, quickTry) // the cluster has failed, not the source or the sink
 	}
-	if o.result.GetRolledBack() && s.order.GetKind() != api.Step_CLEAN_UP {
-		patience, pause, s.rolledBack = max(patience, rolledBackPatience), min(pause, rolledBackPause), now
-	} else if !s.rolledBack.IsZero() {
-		patience += s.rolledBack.Sub(s.began)
-	}
-	if !o.temporary() || s.crashes >= maxCrashes || spent >= patience {
+	rolledBack := o.result.GetRolledBack() && s.order.GetKind() != api.Step_CLEAN_UP // nobody waits for a clean-up
+	pause, left := s.retry.Failed(now, patience, rolledBack)
+	if !o.temporary() || s.crashes >= maxCrashes || left <= 0 {
 		l.finish(now, s, o)
 		return
 	}
@@ -207,7 +212,7 @@ func (l *Coordinator) endCycle(now time.Time, s *step) {
 }
 
 // noteRetry says why a step is tried again: after its first cycle, and if it has rolled back for another reason.
-func (l *Coordinator) noteRetry(now time.Time, s *step, o outcome) {
+func (l *Coordinator) noteRetry(now time.Time, s *step, o stepEnd) {
 	id, text := s.job.state.ID, s.explain(o)
 	if s.noted != "" && (!o.result.GetRolledBack() || text == s.noted || now.Sub(s.notedAt) < noteEvery) {
 		return
@@ -224,7 +229,7 @@ func (l *Coordinator) noteRetry(now time.Time, s *step, o outcome) {
 }
 
 // explain says for people why a step is tried again.
-func (s *step) explain(o outcome) string {
+func (s *step) explain(o stepEnd) string {
 	return fmt.Sprintf("%s is not finished, trying again: %s", doing[s.order.GetKind()], firstLine(cmp.Or(o.result.GetCause(), o.err.Error())))
 }
 
@@ -233,7 +238,7 @@ var doing = map[api.Step_Kind]string{
 	api.Step_CLEAN_UP: "cleaning up",
 }
 
-func (l *Coordinator) finish(now time.Time, s *step, o outcome) {
+func (l *Coordinator) finish(now time.Time, s *step, o stepEnd) {
 	s.cancel(now)
 	s.then(now, o)
 }
@@ -324,7 +329,7 @@ func (l *Coordinator) order(now time.Time, s *step, w *worker) {
 		why = forCode
 	}
 	if _, err := l.describe(c, j, why); err != nil {
-		l.finish(now, s, outcome{err: fault.WithClass(fault.Permanent, err)})
+		l.finish(now, s, stepEnd{err: fault.WithClass(fault.Permanent, err)})
 		return
 	}
 	t := &try{step: s, worker: w, connection: c, ordered: now}
@@ -332,13 +337,13 @@ func (l *Coordinator) order(now time.Time, s *step, w *worker) {
 		j.planners[c] = true
 	}
 	if s.ordered++; s.ordered == 1 {
-		s.began = now
+		s.retry = outcome.Retry{Began: now, MaxPause: time.Minute}
 	}
 	s.tries, w.tries, s.cycle.asked[w] = append(s.tries, t), append(w.tries, t), true
 	order := &api.Step{
 		Kind: s.order.GetKind(), Source: s.order.GetSource(), Parts: s.order.GetParts(), Quarantine: s.order.GetQuarantine(), Hidden: l.config.Hidden,
-		Repeated: j.mayHaveCommitted, Partitions: int32(j.state.Settings.Partitions), Succeeded: j.state.Status == state.Succeeded,
-		Uncommitted: j.uncommitted,
+		Partitions: int32(j.state.Settings.Partitions), Succeeded: j.state.Status == state.Succeeded,
+		Repeated: j.commits.MayHaveCommitted, Uncommitted: int32(j.commits.Uncommitted),
 	}
 	t.name = l.sendStep(c, j, order)
 }
@@ -366,7 +371,7 @@ func (l *Coordinator) watchTry(now time.Time, t *try) {
 		t.stop(now, fmt.Sprintf("it has not ended within %v: does a file system or a server hang?", limit))
 	}
 	if !t.stopped.IsZero() && now.Sub(t.stopped) > stopTimeout {
-		l.endTry(now, t, outcome{err: fmt.Errorf("worker %s has not finished it within %v: does a file system or a server hang?", t.worker.id, limit)})
+		l.endTry(now, t, stepEnd{err: fmt.Errorf("worker %s has not finished it within %v: does a file system or a server hang?", t.worker.id, limit)})
 	}
 }
 
@@ -379,7 +384,7 @@ func (l *Coordinator) stepEnded(now time.Time, c *Connection, e *api.AttemptEnde
 	if i < 0 {
 		return
 	}
-	o := outcome{result: e.GetResult().GetStep(), err: e.GetError().Err()}
+	o := stepEnd{result: e.GetResult().GetStep(), err: e.GetError().Err()}
 	if frames := e.GetError().GetFrames(); frames != "" {
 		o.err = fmt.Errorf("%w\n%s", o.err, frames)
 	}
@@ -420,7 +425,7 @@ func (l *Coordinator) stopOrphans(c *Connection) {
 }
 
 // endTry handles the end of a try.
-func (l *Coordinator) endTry(now time.Time, t *try, o outcome) {
+func (l *Coordinator) endTry(now time.Time, t *try, o stepEnd) {
 	s, is := t.step, func(other *try) bool { return other == t }
 	s.tries, t.worker.tries, o.worker = slices.DeleteFunc(s.tries, is), slices.DeleteFunc(t.worker.tries, is), t.worker
 	if s.done {
@@ -432,8 +437,7 @@ func (l *Coordinator) endTry(now time.Time, t *try, o outcome) {
 		return
 	}
 	if s.last = o; s.order.GetKind() == api.Step_COMMIT {
-		s.job.mayHaveCommitted = s.job.mayHaveCommitted || o.result == nil || o.result.GetPublished() != api.StepResult_NO
-		s.job.uncommitted = o.result.GetUncommitted()
+		s.job.commits = s.job.commits.After(o.commit())
 	}
 	if class := fault.ClassOf(o.err); o.result == nil && (class == fault.User || class == fault.Permanent) {
 		s.crashes++
@@ -446,7 +450,7 @@ func (l *Coordinator) endTry(now time.Time, t *try, o outcome) {
 // interruptTries ends the tries of a worker whose connection has ended. They may still be performed.
 func (l *Coordinator) interruptTries(now time.Time, w *worker) {
 	for _, t := range slices.Clone(w.tries) {
-		l.endTry(now, t, outcome{err: fault.WithClass(fault.Interrupted, fmt.Errorf("worker %s has gone", w.id))})
+		l.endTry(now, t, stepEnd{err: fault.WithClass(fault.Interrupted, fmt.Errorf("worker %s has gone", w.id))})
 	}
 }
 

@@ -324,7 +324,7 @@ var table = []file{
 		{"a link to a program that may change", `api.LeavePlugin(f, path, «f.Name() != plugins.ThisFile»)`, "true", "TestProgramIsNotLinked"},
 	}},
 	{"internal/commit/steps/files.go", []safeguard{
-		{"an output with hidden files", `if «contains(path, hidden) || contains(hidden, path)» {`, "false", "TestOutputsAvoidHiddenFiles"},
+		{"an output with hidden files", `if «overlaps» {`, "false", "TestOutputsAvoidHiddenFiles"},
 	}},
 	{"internal/commit/steps/commit.go", []safeguard{
 		{"a refusal after a try that may have committed", `return «!repeated» && `, "true", "TestResumeAfterAFailedCommit"},

@@ -15,6 +15,7 @@ import (
 	"fletch/api"
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/commit/outcome"
 	"fletch/internal/commit/steps"
 	"fletch/internal/plan"
 	"fletch/storage"
@@ -43,6 +44,7 @@ func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepR
 	outputs := &steps.Job{ID: job.ID, Graph: job.Graph, Program: job.Program, Files: func(id string, n *plan.Node) steps.Sink {
 		return steps.Shared{ID: id, Location: *n.Sink, Hidden: hidden}
 	}}
+	earlier := outcome.Tries{MayHaveCommitted: m.GetRepeated(), Uncommitted: int(m.GetUncommitted())}
 	switch m.GetKind() {
 	case api.Step_LIST:
 		return list(ctx, job, int(m.GetPartitions()), result)
@@ -69,10 +71,10 @@ func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepR
 		if err = cmp.Or(err, unread); err != nil {
 			return fault.WithClass(fault.Permanent, err)
 		}
-		return outputs.Commit(ctx, parts, quarantine, steps.Tries{Repeated: m.GetRepeated(), Uncommitted: int(m.GetUncommitted())})
+		return reportCommit(outputs.Commit(ctx, parts, quarantine, earlier), result)
 	case api.Step_CLEAN_UP:
 		_, missing := outputs.Staged()
-		err := outputs.Cleanup(ctx, m.GetSucceeded(), steps.Tries{Repeated: m.GetRepeated(), Uncommitted: int(m.GetUncommitted())})
+		err := outputs.Cleanup(ctx, m.GetSucceeded(), earlier)
 		result.Missing = missing && err == nil
 		return err
 	}
@@ -117,17 +119,21 @@ func addWarnings(result *api.StepResult, warnings []string) {
 	}
 }
 
+// reportCommit puts the outcome of a failed commit into a result, and returns its error.
+func reportCommit(c outcome.Commit, result *api.StepResult) error {
+	if c.Err == nil {
+		return nil
+	}
+	result.Published, result.Cause = api.StepResult_Published(c.Published), api.ErrorOf(c.Cause).GetMessage()
+	if steps.OfConnector(c.Cause) { // tries with files may overlap, so none can speak for the others
+		result.Uncommitted = int32(c.Uncommitted)
+	}
+	return c.Err
+}
+
 // classify says in a result what the leader has to know about an error.
 func classify(kind api.Step_Kind, err error, result *api.StepResult) {
-	switch {
-	case errors.Is(err, storage.ErrLeftovers):
-		result.Published = api.StepResult_LEFTOVERS
-	case errors.Is(err, storage.ErrPublished):
-		result.Published = api.StepResult_PARTLY
-	case errors.Is(err, storage.ErrMaybePublished):
-		result.Published = api.StepResult_MAYBE
-	}
-	result.Cause = api.ErrorOf(steps.Cause(err)).GetMessage()
+	result.Cause = cmp.Or(result.GetCause(), api.ErrorOf(err).GetMessage())
 	if errors.As(err, new(*plan.ResumeError)) || errors.As(err, new(*plan.BusyError)) || errors.As(err, new(*plan.UnfinishedError)) {
 		result.Conclusive = true // the submitter acts on it
 		return
@@ -135,7 +141,7 @@ func classify(kind api.Step_Kind, err error, result *api.StepResult) {
 	class := fault.ClassOf(err)
 	result.Temporary = class != fault.User && class != fault.Permanent || fault.IsOfMachine(err)
 	if steps.OfConnector(err) {
-		result.RolledBack, result.Uncommitted = exec.IsRolledBack(err), int32(steps.TriesAfter(err).Uncommitted)
+		result.RolledBack = exec.IsRolledBack(err)
 		result.Conclusive = !result.GetTemporary() || result.GetRolledBack()
 		return
 	}

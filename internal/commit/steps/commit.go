@@ -5,11 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
-	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/checkpoint"
+	"fletch/internal/commit/outcome"
 	"fletch/internal/commit/runs"
 	"fletch/internal/failpoint"
 	"fletch/internal/plan"
@@ -21,34 +20,19 @@ import (
 //  1. Every try commits the sinks in the same order, and passes a sink only when that is published. So after any crash, the published sinks
 //     are a prefix of that order.
 //  2. Committing a published sink again changes nothing. So a try always begins with the first sink. The record of the run is for later jobs.
-//  3. A sink is reported as unpublished only with proof, because the user will then write its records again. For files, the manifest is the
-//     proof. A connector can only vouch for one call, so its refusal counts only if no earlier try may have committed: see Tries.
+//  3. A sink is reported as unpublished only with proof, because the user will then write its records again: see
+//     provesUnpublished.
 
-// Tries is what is known about the earlier tries of a commit.
-type Tries struct {
-	// Repeated says that one of them may have committed something. Then no error of a connector proves that its sink is not committed.
-	Repeated bool
-	// Uncommitted is the number of sinks, from the last one back, to which that does not apply, because all tries have stopped before them
-	// or have rolled back.
-	Uncommitted int
-}
-
-// TriesAfter returns what is known once Commit has returned an error.
-func TriesAfter(err error) Tries {
-	v, _ := errors.AsType[verdict](err)
-	return Tries{Repeated: true, Uncommitted: v.uncommitted}
-}
-
-// Commit commits the sinks in order, up to the first one that can't be made visible. The maps have the winners' parts by sink. If any output is
-// or may be published, the error begins with the state of each, and wraps storage.ErrPublished or storage.ErrMaybePublished. It wraps
-// storage.ErrLeftovers only if all outputs are complete.
-func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part, earlier Tries) error {
+// Commit commits the sinks in order, up to the first one that can't be made visible. The maps have the winners' parts
+// by sink. For the callers of local.Run, the outcome's Err wraps storage.ErrPublished or storage.ErrMaybePublished if
+// any output is or may be published.
+func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part, earlier outcome.Tries) outcome.Commit {
 	r, err := j.open(ctx)
-	if err != nil {
-		return err
+	if err == nil {
+		err = r.checkListed()
 	}
-	if err := r.checkListed(); err != nil {
-		return err
+	if err != nil {
+		return j.undecided(j.Graph.CommitOrder(), earlier, err)
 	}
 	all := r.commitOrder()
 	var decided map[int]runs.Output
@@ -57,39 +41,39 @@ func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part,
 			return r.undecided(all, earlier, err)
 		}
 	}
-	var failures, leftovers []error
+	u := unfinishedCommit{published: all, recorded: decided != nil}
+	var leftovers error
 	for i, n := range all {
 		o, recorded := decided[n.ID]
-		repeated := earlier.Repeated && i < len(all)-earlier.Uncommitted || slices.Contains(r.InDoubt, o.ID)
+		repeated := i < earlier.Reached(len(all)) || slices.Contains(r.InDoubt, o.ID)
+		var got sinkOutcome
 		if recorded {
-			err = r.commitDecided(ctx, n, o, repeated)
+			got = r.commitDecided(ctx, n, o, repeated)
 		} else {
-			err = r.commit(ctx, n, parts[n.ID], quarantine[n.ID], repeated)
+			got = r.classify(n, r.commit(ctx, n, parts[n.ID], quarantine[n.ID], repeated), repeated)
 		}
-		switch {
-		case err == nil:
-		case errors.Is(err, storage.ErrLeftovers):
-			leftovers = append(leftovers, err)
-		case errors.Is(err, storage.ErrPublished):
-			failures = append(failures, err)
+		switch got.published {
+		case outcome.Complete:
+			leftovers = errors.Join(leftovers, got.err)
+		case outcome.Partly:
+			u.cause = errors.Join(u.cause, got.err)
 		default:
-			// Every process stops here. So the other outputs are unpublished if this one is, and in doubt if this one is.
-			doubt := inDoubt(n, err, repeated)
-			rest, cause := all[i:], errors.Join(append([]error{err}, failures...)...)
-			if doubt && n.Connector != nil && !repeated { // no other process commits
-				rest = rest[:1]
+			// Every process stops here. So the later outputs are unpublished if this one is, and else in doubt.
+			u.published, u.rest = all[:i], all[i:]
+			u.inDoubt, u.cause = got.published == outcome.Maybe, errors.Join(got.err, u.cause)
+			if u.inDoubt && n.Connector != nil && !repeated { // no other process commits
+				u.rest = u.rest[:1]
 			}
-			v := verdict{error: r.commitError(all[:i], rest, doubt, decided != nil, cause), cause: cause}
-			if !doubt && exec.IsRolledBack(err) {
-				v.uncommitted = len(rest)
+			if !u.inDoubt && got.failure == rolledBack {
+				u.uncommitted = len(u.rest)
 			}
-			return v
+			return r.outcomeOf(u)
 		}
 	}
-	if len(failures) > 0 {
-		return r.commitError(all, nil, false, decided != nil, errors.Join(failures...))
+	if u.cause != nil {
+		return r.outcomeOf(u)
 	}
-	return errors.Join(leftovers...)
+	return outcome.Commit{Published: outcome.Complete, Cause: leftovers, Err: leftovers}
 }
 
 // checkListed returns an error if a master has dropped what the commit has to record.
@@ -103,60 +87,63 @@ func (r *run) checkListed() error {
 	return nil
 }
 
-// undecided returns the error of a try that has stopped before its first commit.
-func (r *run) undecided(all []*plan.Node, earlier Tries, cause error) error {
-	if earlier.Repeated && earlier.Uncommitted < len(all) {
-		return verdict{r.commitError(nil, all, true, true, cause), cause, earlier.Uncommitted}
+// undecided returns the outcome of a try that has stopped before its first commit.
+func (j *Job) undecided(all []*plan.Node, earlier outcome.Tries, cause error) outcome.Commit {
+	if earlier.Reached(len(all)) == 0 {
+		return outcome.Commit{Published: outcome.No, Uncommitted: len(all), Cause: cause, Err: cause}
 	}
-	return verdict{cause, cause, len(all)}
-}
-
-// inDoubt reports whether a sink may be committed although its commit has returned an error.
-func inDoubt(n *plan.Node, err error, repeated bool) bool {
-	refused := fault.ClassOf(err) == fault.Permanent || exec.IsRolledBack(err)
-	return errors.Is(err, storage.ErrMaybePublished) || n.Connector != nil && (repeated || !refused) && !errors.As(err, new(certain))
+	return j.outcomeOf(unfinishedCommit{
+		rest:        all,
+		inDoubt:     true,
+		recorded:    j.Graph.KeepsRecord(),
+		uncommitted: earlier.Uncommitted,
+		cause:       cause,
+	})
 }
 
 // commitDecided commits an output of the record, and marks it before and after.
-func (r *run) commitDecided(ctx context.Context, n *plan.Node, o runs.Output, repeated bool) error {
+func (r *run) commitDecided(ctx context.Context, n *plan.Node, o runs.Output, repeated bool) sinkOutcome {
 	if o.State == runs.Published {
-		return nil
+		return sinkOutcome{published: outcome.Complete}
 	}
-	if err := r.record.Mark(ctx, o.ID, runs.Committing); err != nil && (repeated || errors.Is(err, runs.ErrNotHeld)) {
-		return fmt.Errorf("%s %w: %w", n.Sink.Path, storage.ErrMaybePublished, err)
-	} else if err != nil {
-		return certain{err}
+	if err := r.record.Mark(ctx, o.ID, runs.Committing); err != nil {
+		if repeated || errors.Is(err, runs.ErrNotHeld) {
+			return r.classify(n, fmt.Errorf("%s %w: %w", n.Sink.Path, storage.ErrMaybePublished, err), repeated)
+		}
+		return r.classify(n, certain{err}, repeated)
 	}
 	to := *n.Sink
 	to.Consumes, to.Update = string(o.Consumes), o.Update
 	err := named(n, r.sinkAs(n, o.ID, to).Commit(ctx, o.Parts, o.Quarantine))
 	if err == nil {
 		failpoint.Pass(failpoint.SinkCommitted)
+	} else if errors.Is(err, storage.ErrDuplicate) {
+		err = nil
 	}
-	state := runs.Committing
-	switch {
-	case errors.Is(err, storage.ErrDuplicate):
-		state, err = runs.Published, nil
-	case err == nil || errors.Is(err, storage.ErrLeftovers):
-		state = runs.Published
-	case errors.Is(err, storage.ErrPublished) || fault.IsOfMachine(err) && r.Process == "": // another worker may see more
-	case n.Connector != nil && n.Appends() && inDoubt(n, err, repeated): // its marker may be gone with the staged data
-	case isLost(err):
-		state = runs.Lost
-	case fault.ClassOf(err) == fault.Permanent && !inDoubt(n, err, repeated):
-		if state = runs.Refused; o.Code != r.Graph.Run.Code && r.Run.Args == r.Graph.Args { // the new code may compute records that it accepts
-			state = runs.Lost
-		}
-	}
-	if state != runs.Committing {
+	got := r.classify(n, err, repeated)
+	if state := r.stateAfter(n, o, got); state != runs.Committing {
 		r.record.Mark(ctx, o.ID, state) //nolint:errcheck // without it, the next try asks the sink again
 	}
-	return err
+	return got
 }
 
-// isLost reports whether the error of a commit says that what was staged can never be committed.
-func isLost(err error) bool {
-	return errors.Is(err, storage.ErrNotStaged) || errors.Is(err, exec.ErrNotStaged) || errors.Is(err, storage.ErrConflict)
+// stateAfter returns what the record says about an output after its commit.
+func (r *run) stateAfter(n *plan.Node, o runs.Output, got sinkOutcome) runs.State {
+	switch {
+	case got.published == outcome.Complete:
+		return runs.Published
+	case got.published == outcome.Partly:
+		return runs.Committing
+	case got.published == outcome.Maybe && n.Connector != nil && n.Appends():
+		return runs.Committing // its marker may be gone with the staged data
+	case got.failure == lost:
+		return runs.Lost
+	case got.published == outcome.Maybe || got.failure != refused:
+		return runs.Committing
+	case o.Code != r.Graph.Run.Code && r.Run.Args == r.Graph.Args:
+		return runs.Lost // the new code may compute records that the sink accepts
+	}
+	return runs.Refused
 }
 
 // commitOrder returns the sinks that the job commits, with those that an earlier try has staged.
@@ -171,8 +158,8 @@ func (r *run) commit(ctx context.Context, n *plan.Node, parts, quarantine []plan
 		defer failpoint.Pass(failpoint.SinkCommitted)
 		return commit()
 	}
-	refused := func(err error) bool { return !repeated && fault.ClassOf(err) == fault.Permanent }
-	return checkpoint.Commit(ctx, r.Graph, r.ID, n.ID, commit, refused)
+	isRefusal := func(err error) bool { return !repeated && fault.ClassOf(err) == fault.Permanent }
+	return checkpoint.Commit(ctx, r.Graph, r.ID, n.ID, commit, isRefusal)
 }
 
 // unmark tells a resumed job that the commit of some sinks, from the last one back, has not happened. A try that has rolled back can't do
@@ -185,64 +172,4 @@ func (r *run) unmark(ctx context.Context, uncommitted int) (err error) {
 		}
 	}
 	return err
-}
-
-// verdict is an error that says what is published, and what to do about it.
-type verdict struct {
-	error
-	cause       error
-	uncommitted int // see Tries
-}
-
-func (v verdict) Unwrap() error { return v.error }
-
-// Cause returns a step's error without its verdict, which does not hold while the step is tried again.
-func Cause(err error) error {
-	if v, ok := errors.AsType[verdict](err); ok {
-		return v.cause
-	}
-	return err
-}
-
-// commitError puts the states before the cause, because the end of a long message is cut off.
-func (r *run) commitError(published, rest []*plan.Node, inDoubt, recorded bool, cause error) error {
-	rerunAdvice, checkAdvice := "running the job again would write the published records a second time", r.Graph.CheckAdvice(r.ID)
-	switch {
-	case r.Graph.TakesTurns():
-		rerunAdvice, checkAdvice = "repeat the command to complete the commit", "repeat the command to find out, and to complete the commit"
-	case recorded:
-		rerunAdvice, checkAdvice = "repeat the command with --resume to complete the commit", "repeat the command with --resume to find out, and to complete the commit"
-	case r.Graph.Resumable():
-		rerunAdvice += ", unless it is resumed"
-	}
-	refused := recorded && fault.ClassOf(cause) == fault.Permanent
-	switch {
-	case recorded && r.Process == "" && errors.Is(cause, storage.ErrNotVisible):
-		checkAdvice += " (if the staged files were removed, add --recompute)"
-	case refused && isLost(cause):
-		rerunAdvice += " (it computes the lost records again)"
-	case refused:
-		rerunAdvice += " (if the records are wrong, first fix the code, or fix the input and add --recompute)"
-	}
-	switch {
-	case len(published) == 0 && !inDoubt && refused && len(rest) < len(r.Graph.Sinks()):
-		return fmt.Errorf("an earlier try has published the other outputs, but not %s: %s: %w", pathsOf(rest), rerunAdvice, cause)
-	case len(published) == 0 && !inDoubt:
-		return cause
-	case len(published) == 0:
-		return fmt.Errorf("%s %w: %s: %w", pathsOf(rest), storage.ErrMaybePublished, checkAdvice, cause)
-	case len(rest) == 0:
-		return fmt.Errorf("the job's result %w in %s: %s: %w", storage.ErrPublished, pathsOf(published), rerunAdvice, cause)
-	case inDoubt:
-		return fmt.Errorf("the job's result %w in %s, and %w in %s: %s: %w", storage.ErrPublished, pathsOf(published), storage.ErrMaybePublished, pathsOf(rest), checkAdvice, cause)
-	}
-	return fmt.Errorf("the job's result %w in %s, but not in %s: %s: %w", storage.ErrPublished, pathsOf(published), pathsOf(rest), rerunAdvice, cause)
-}
-
-func pathsOf(sinks []*plan.Node) string {
-	paths := make([]string, len(sinks))
-	for i, n := range sinks {
-		paths[i] = n.Sink.Path
-	}
-	return strings.Join(paths, ", ")
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
+	"syscall"
 
 	"fletch/fault"
 	"fletch/internal/plan"
@@ -89,15 +91,23 @@ func (s Shared) checkHidden() error {
 		return nil
 	}
 	for _, hidden := range s.Hidden {
-		if contains(path, hidden) || contains(hidden, path) {
+		overlaps, err := contains(path, hidden)
+		if err == nil && !overlaps {
+			overlaps, err = contains(hidden, path)
+		}
+		if err != nil {
+			return fmt.Errorf("output %s: compare it with the paths that are hidden from jobs: %w", path, err)
+		}
+		if overlaps {
 			return fault.WithClass(fault.Permanent, fmt.Errorf("output %s: Fletch hides %s from jobs: choose another output", path, hidden))
 		}
 	}
 	return nil
 }
 
-// contains reports whether a path leads to a directory or below it, through any links or mounts. Both have to exist.
-func contains(directory, path string) bool {
+// contains reports whether a path leads to a directory or below it, through any links or mounts. It does not
+// if either is missing, or out of the job's reach, as hidden paths may be in the sandbox.
+func contains(directory, path string) (bool, error) {
 	dir, err := vfs.Stat(directory)
 	if err == nil {
 		path, err = filepath.Abs(path)
@@ -106,9 +116,13 @@ func contains(directory, path string) bool {
 		path, err = vfs.EvalSymlinks(path)
 	}
 	for ; err == nil && path != "/"; path = filepath.Dir(path) {
-		if info, err := vfs.Stat(path); err == nil && vfs.SameFile(dir, info) {
-			return true
+		var info fs.FileInfo
+		if info, err = vfs.Stat(path); err == nil && vfs.SameFile(dir, info) {
+			return true, nil
 		}
 	}
-	return false
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, fs.ErrPermission) {
+		return false, nil
+	}
+	return false, err
 }

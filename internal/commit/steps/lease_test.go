@@ -10,6 +10,7 @@ import (
 	"fletch/engine"
 	"fletch/format/sink"
 	"fletch/format/textio"
+	"fletch/internal/commit/outcome"
 	"fletch/internal/plan"
 	"fletch/storage"
 )
@@ -37,11 +38,11 @@ func tryOnCluster(t *testing.T, id string, outputs []string, cutOff bool) error 
 	if err = errors.Join(err, job.Begin(t.Context())); err != nil {
 		t.Fatal(err)
 	}
-	failed := job.Commit(t.Context(), nil, nil, Tries{})
-	if err := job.Cleanup(t.Context(), failed == nil, TriesAfter(failed)); err != nil {
+	got := job.Commit(t.Context(), nil, nil, outcome.Tries{})
+	if err := job.Cleanup(t.Context(), got.Err == nil, outcome.Tries{}.After(got)); err != nil {
 		t.Fatal(err)
 	}
-	return failed
+	return got.Err
 }
 
 // Another job may take over a decided output only if the run has no other one. The run then computes it again.

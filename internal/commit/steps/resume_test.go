@@ -10,6 +10,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/checkpoint"
+	"fletch/internal/commit/outcome"
 	"fletch/internal/plan"
 	"fletch/internal/plan/plantest"
 	"fletch/storage"
@@ -46,11 +47,11 @@ func TestResumeAfterAFailedCommit(t *testing.T) {
 	refusal := fault.WithClass(fault.Permanent, errors.New("duplicate key"))
 	for name, test := range map[string]struct {
 		err     error
-		earlier Tries
+		earlier outcome.Tries
 		inDoubt bool
 	}{
 		"a refusal":                  {err: refusal},
-		"a refusal after a lost try": {err: refusal, earlier: Tries{Repeated: true}, inDoubt: true},
+		"a refusal after a lost try": {err: refusal, earlier: outcome.Tries{MayHaveCommitted: true}, inDoubt: true},
 		"a broken connection":        {err: errors.New("connection reset"), inDoubt: true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -59,11 +60,12 @@ func TestResumeAfterAFailedCommit(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			err = first.Commit(t.Context(), nil, nil, test.earlier)
+			got := first.Commit(t.Context(), nil, nil, test.earlier)
+			err = got.Err
 			if !errors.Is(err, test.err) || errors.Is(err, storage.ErrMaybePublished) != test.inDoubt {
 				t.Errorf("the commit returns %v", err)
 			}
-			if err := first.Cleanup(t.Context(), false, TriesAfter(err)); err != nil {
+			if err := first.Cleanup(t.Context(), false, test.earlier.After(got)); err != nil {
 				t.Fatal(err)
 			}
 			if _, _, err = resumed(t, dir, "second", nil); (err != nil) != test.inDoubt || err != nil && !strings.Contains(err.Error(), "may have committed") {
@@ -91,7 +93,7 @@ func TestCommitNeedsTheConsumedFiles(t *testing.T) {
 		{ID: 1, Kind: plan.Sink, Inputs: []int{0}, Sink: &plan.Location{Path: "out", Mode: plan.Append}},
 	}}}
 	job.Files = func(string, *plan.Node) Sink { return commits{commit: func() error { return nil }} }
-	if err := job.Commit(t.Context(), nil, nil, Tries{}); err == nil || !strings.Contains(err.Error(), "lacks the list") {
+	if err := job.Commit(t.Context(), nil, nil, outcome.Tries{}).Err; err == nil || !strings.Contains(err.Error(), "lacks the list") {
 		t.Errorf("the commit returns %v", err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"fletch/connector"
 	"fletch/engine"
+	"fletch/internal/commit/outcome"
 	"fletch/internal/plan"
 )
 
@@ -36,7 +37,7 @@ func TestCleanupSparesADecidedOutput(t *testing.T) {
 	if err = errors.Join(err, job.Begin(t.Context())); err != nil {
 		t.Fatal(err)
 	}
-	tries := TriesAfter(job.Commit(t.Context(), nil, nil, Tries{}))
+	tries := outcome.Tries{}.After(job.Commit(t.Context(), nil, nil, outcome.Tries{}))
 	if err := job.Cleanup(t.Context(), false, tries); err != nil || !cleaned["first"] || cleaned["second"] {
 		t.Fatalf("cleaned %v: %v", cleaned, err)
 	}

@@ -20,6 +20,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/internal/checkpoint"
+	"fletch/internal/commit/outcome"
 	"fletch/internal/commit/runs"
 	"fletch/internal/failpoint"
 	"fletch/internal/plan"
@@ -145,7 +146,7 @@ func (j *Job) Begin(ctx context.Context) error {
 
 // Cleanup removes what the job has staged in any sink, unless a later try has to commit it, and what the job does not keep in its checkpoint
 // directory. tries is what is known after the last try of the commit.
-func (j *Job) Cleanup(ctx context.Context, succeeded bool, tries Tries) error {
+func (j *Job) Cleanup(ctx context.Context, succeeded bool, tries outcome.Tries) error {
 	r, err := j.open(ctx)
 	if err != nil {
 		return err
@@ -156,7 +157,7 @@ func (j *Job) Cleanup(ctx context.Context, succeeded bool, tries Tries) error {
 		err := r.settle(ctx, succeeded, tries.Uncommitted)
 		if err == nil || errors.Is(err, runs.ErrNotHeld) {
 			// A worker that lacks the file system of the record sees none, and must not take decided outputs for abandoned ones.
-			removable, err = r.record.Removable(ctx, removable, j.Process == "" && tries.Repeated && !succeeded && !j.optional())
+			removable, err = r.record.Removable(ctx, removable, j.Process == "" && tries.MayHaveCommitted && !succeeded && !j.optional())
 		}
 		if r.unlessOptional(err) != nil {
 			return err

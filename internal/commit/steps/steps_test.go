@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"fletch/internal/commit/outcome"
 	"fletch/internal/plan"
 	"fletch/storage"
 )
@@ -43,7 +44,7 @@ func TestCommitSaysWhatIsPublished(t *testing.T) {
 		for i, path := range []string{"a", "b", "c"} {
 			job.Graph.Nodes = append(job.Graph.Nodes, plan.Node{ID: i, Kind: plan.Sink, Op: "Write", Sink: &plan.Location{Path: path}})
 		}
-		err := job.Commit(t.Context(), nil, nil, Tries{})
+		err := job.Commit(t.Context(), nil, nil, outcome.Tries{}).Err
 		if err == nil || !strings.HasPrefix(err.Error(), test.begins) || tried != len(test.errs) {
 			t.Errorf("%v: tried %d outputs: %v", test.errs, tried, err)
 		}
