@@ -37,12 +37,13 @@ func (c change) movesDirTo(e entry) bool {
 // pending is a change that is not durable yet.
 type pending struct {
 	change change
+	sets   []entry // the keys of change, which are faster to search here
 	needs  []entry // other names whose earlier changes it relies on
 }
 
 // apply makes a change visible, but not durable.
 func (d *Disk) apply(c change) {
-	d.unsynced = append(d.unsynced, pending{c, d.needs(c)})
+	d.unsynced = append(d.unsynced, pending{c, slices.Collect(maps.Keys(c)), d.needs(c)})
 	now := d.now()
 	for e, n := range c {
 		e.dir.modified = now
@@ -65,7 +66,7 @@ func (d *Disk) needs(c change) (needs []entry) {
 			continue
 		}
 		for _, earlier := range d.unsynced {
-			for name := range earlier.change {
+			for _, name := range earlier.sets {
 				if removes && name.dir == old || moves && earlier.change.movesDirAbove(e.dir) {
 					needs = append(needs, name)
 				}
@@ -85,23 +86,18 @@ func set(entries map[string]*node, name string, n *node) {
 
 // syncDir makes the changes to a directory durable, and the earlier ones that they rely on.
 func (d *Disk) syncDir(dir *node) {
-	var due, rest []pending
+	var due []pending
 	needed := map[entry]bool{}
-	for _, c := range slices.Backward(d.unsynced) {
-		entries := slices.Collect(maps.Keys(c.change))
-		if !slices.ContainsFunc(entries, func(e entry) bool { return e.dir == dir || needed[e] }) {
-			rest = append(rest, c)
-			continue
-		}
-		due = append(due, c)
-		for _, e := range append(entries, c.needs...) {
-			needed[e] = true
+	for i, c := range slices.Backward(d.unsynced) {
+		if slices.ContainsFunc(c.sets, func(e entry) bool { return e.dir == dir || needed[e] }) {
+			due, d.unsynced = append(due, c), slices.Delete(d.unsynced, i, i+1)
+			for _, e := range slices.Concat(c.sets, c.needs) {
+				needed[e] = true
+			}
 		}
 	}
 	slices.Reverse(due)
-	slices.Reverse(rest)
 	persist(due)
-	d.unsynced = rest
 }
 
 func persist(changes []pending) {

@@ -14,6 +14,7 @@ package memfs
 
 import (
 	"maps"
+	"path"
 	"sync"
 	"time"
 )
@@ -56,6 +57,25 @@ func (d *Disk) newDir() *node {
 	n := d.newFile()
 	n.entries, n.durable = map[string]*node{}, map[string]*node{}
 	return n
+}
+
+// Walk visits the files at and below a path, if any, in no particular order. visit must neither use the disk nor
+// modify the content.
+func (d *Disk) Walk(name string, visit func(name string, content []byte, modified time.Time)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if n, err := d.find(name); err == nil {
+		n.walk(path.Clean(name), visit)
+	}
+}
+
+func (n *node) walk(name string, visit func(string, []byte, time.Time)) {
+	if !n.isDir() {
+		visit(name, n.content, n.modified)
+	}
+	for base, child := range n.entries {
+		child.walk(path.Join(name, base), visit)
+	}
 }
 
 // Flush makes everything durable, as the kernel does after some seconds.

@@ -1,11 +1,10 @@
 package backend
 
 import (
-	"errors"
-	"io/fs"
-	"math"
 	"path"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"fletch/internal/vfs"
@@ -27,13 +26,24 @@ func NewDisk(now func() time.Time) *Disk {
 	return &Disk{d, d.Process(nil)}
 }
 
+// A process may poll the lock of a frozen one for many minutes, fifty times a second. After quickLocks calls, which
+// outlast any lease or stall, each further one takes slowLockTime.
+const (
+	quickLocks   = 1000
+	slowLockTime = 500 * time.Millisecond
+)
+
 // Mount returns the disk as a process sees it. Its temporary files concern no other process, so they are not scheduled.
 func (d *Disk) Mount(call Caller, temp string) *memfs.Process {
 	defer vfs.Use(d.user)()
 	check(vfs.MkdirAll(temp, 0o777))
+	var locks atomic.Int64
 	return d.Process(func(c memfs.Call, perform func() error) error {
 		if strings.HasPrefix(c.Path, temp) || c.Name == "close" || c.Name == "fstat" {
 			return perform()
+		}
+		if c.Name == "lock" && locks.Add(1) > quickLocks {
+			time.Sleep(slowLockTime)
 		}
 		return call(sched.Call{Name: c.Name, Target: c.Path, Writes: c.Writes, Commits: commitsOnDisk(c)}, perform)
 	})
@@ -49,22 +59,11 @@ func (*Disk) URL(name string) string { return diskRoot + name }
 
 // Files implements Volume.
 func (d *Disk) Files(name string) map[string]File {
-	defer vfs.Use(d.user)()
 	files := map[string]File{}
-	if info, err := vfs.Stat(d.URL(name)); !errors.Is(err, fs.ErrNotExist) {
-		d.collect(name, must(info, err), files)
-	}
+	d.Walk(d.URL(name), func(found string, content []byte, modified time.Time) {
+		files[strings.TrimPrefix(found, diskRoot)] = File{slices.Clone(content), modified}
+	})
 	return files
-}
-
-func (d *Disk) collect(name string, info fs.FileInfo, files map[string]File) {
-	if !info.IsDir() {
-		files[name] = File{must(vfs.ReadRegular(d.URL(name), math.MaxInt64)), info.ModTime()}
-		return
-	}
-	for _, e := range must(vfs.ReadDir(d.URL(name))) {
-		d.collect(path.Join(name, e.Name()), must(e.Info()), files)
-	}
 }
 
 // Put implements Volume. The file gets a new inode, as when it is renamed into place.

@@ -169,8 +169,10 @@ func (p *Process) park() {
 		}
 	}
 	p.parkedAt = time.Now()
-	p.parked <- struct{}{}
-	<-p.resumed
+	if !p.scheduler.extendStep(p) {
+		p.parked <- struct{}{}
+		<-p.resumed
+	}
 }
 
 func (r *request) isDue() bool { return !r.due.After(time.Now()) }

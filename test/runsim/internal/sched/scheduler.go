@@ -37,6 +37,10 @@ type Scheduler struct {
 	random *rand.Rand
 	last   *Process // it has made the last call
 	burst  int      // how many more calls it makes before another one may
+
+	// The present call of run ends with either of these.
+	deadline time.Time
+	done     func() bool
 }
 
 // delayedCall is a request that is still on its way after its sender has given up.
@@ -87,8 +91,8 @@ func (s *Scheduler) KillAll() {
 }
 
 func (s *Scheduler) run(limit time.Duration, done func() bool) bool {
-	for deadline := s.now.Add(limit); !done(); {
-		if !s.now.Before(deadline) {
+	for s.deadline, s.done = s.now.Add(limit), done; !done(); {
+		if !s.now.Before(s.deadline) {
 			return false
 		}
 		if len(s.delayed) > 0 && !s.delayed[0].arrives.After(s.now) {
@@ -97,7 +101,7 @@ func (s *Scheduler) run(limit time.Duration, done func() bool) bool {
 		} else if p := s.choose(); p != nil {
 			s.step(p)
 		} else {
-			s.now = s.nextEvent(deadline)
+			s.now = s.nextEvent()
 		}
 	}
 	return true
@@ -117,8 +121,8 @@ func (s *Scheduler) choose() *Process {
 }
 
 // nextEvent returns when a process becomes ready or a request arrives, unless the deadline is earlier.
-func (s *Scheduler) nextEvent(deadline time.Time) time.Time {
-	times := []time.Time{deadline}
+func (s *Scheduler) nextEvent() time.Time {
+	times := []time.Time{s.deadline}
 	for _, p := range s.live {
 		if !p.frozen {
 			times = append(times, p.parkedAt)
@@ -140,6 +144,18 @@ func (s *Scheduler) step(p *Process) {
 	if p.resume(); p.doomed {
 		s.end(p, true)
 	}
+}
+
+// extendStep gives the running process its next call if run would do so anyway. That saves two switches of goroutines.
+func (s *Scheduler) extendStep(p *Process) bool {
+	inBurst := s.burst > 1 && p.ready() && !p.returned && !p.doomed
+	if !inBurst || len(s.delayed) > 0 || !s.now.Before(s.deadline) || s.done() {
+		return false
+	}
+	s.burst--
+	s.now = s.now.Add(callTime)
+	p.entropy.next(p.number)
+	return true
 }
 
 func (s *Scheduler) end(p *Process, killed bool) {
