@@ -289,17 +289,20 @@ func (x *Graph) GetRun() *RunSpec {
 }
 
 type RunSpec struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Dir           []byte                 `protobuf:"bytes,2,opt,name=dir,proto3" json:"dir,omitempty"`
-	LeaseNanos    int64                  `protobuf:"varint,3,opt,name=lease_nanos,json=leaseNanos,proto3" json:"lease_nanos,omitempty"`
-	Resume        bool                   `protobuf:"varint,4,opt,name=resume,proto3" json:"resume,omitempty"`
-	Finishes      bool                   `protobuf:"varint,5,opt,name=finishes,proto3" json:"finishes,omitempty"`
-	Code          string                 `protobuf:"bytes,6,opt,name=code,proto3" json:"code,omitempty"`
-	MaxFiles      int64                  `protobuf:"varint,7,opt,name=max_files,json=maxFiles,proto3" json:"max_files,omitempty"`
-	MaxBytes      int64                  `protobuf:"varint,8,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
-	Progress      *RunProgress           `protobuf:"bytes,9,opt,name=progress,proto3" json:"progress,omitempty"`
-	Recompute     bool                   `protobuf:"varint,10,opt,name=recompute,proto3" json:"recompute,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Id         string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Dir        []byte                 `protobuf:"bytes,2,opt,name=dir,proto3" json:"dir,omitempty"`
+	LeaseNanos int64                  `protobuf:"varint,3,opt,name=lease_nanos,json=leaseNanos,proto3" json:"lease_nanos,omitempty"`
+	Resume     bool                   `protobuf:"varint,4,opt,name=resume,proto3" json:"resume,omitempty"`
+	Finishes   bool                   `protobuf:"varint,5,opt,name=finishes,proto3" json:"finishes,omitempty"`
+	Code       string                 `protobuf:"bytes,6,opt,name=code,proto3" json:"code,omitempty"`
+	MaxFiles   int64                  `protobuf:"varint,7,opt,name=max_files,json=maxFiles,proto3" json:"max_files,omitempty"`
+	MaxBytes   int64                  `protobuf:"varint,8,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	Progress   *RunProgress           `protobuf:"bytes,9,opt,name=progress,proto3" json:"progress,omitempty"`
+	Recompute  bool                   `protobuf:"varint,10,opt,name=recompute,proto3" json:"recompute,omitempty"`
+	// Since version 1.10:
+	Reread        bool   `protobuf:"varint,11,opt,name=reread,proto3" json:"reread,omitempty"`
+	TimesDir      []byte `protobuf:"bytes,12,opt,name=times_dir,json=timesDir,proto3" json:"times_dir,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -404,6 +407,20 @@ func (x *RunSpec) GetRecompute() bool {
 	return false
 }
 
+func (x *RunSpec) GetReread() bool {
+	if x != nil {
+		return x.Reread
+	}
+	return false
+}
+
+func (x *RunSpec) GetTimesDir() []byte {
+	if x != nil {
+		return x.TimesDir
+	}
+	return nil
+}
+
 type RunProgress struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Published     []int32                `protobuf:"varint,1,rep,packed,name=published,proto3" json:"published,omitempty"`
@@ -411,6 +428,7 @@ type RunProgress struct {
 	State         []byte                 `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
 	Files         []byte                 `protobuf:"bytes,4,opt,name=files,proto3" json:"files,omitempty"`
 	Staged        []*StagedTotals        `protobuf:"bytes,5,rep,name=staged,proto3" json:"staged,omitempty"`
+	Warnings      []string               `protobuf:"bytes,6,rep,name=warnings,proto3" json:"warnings,omitempty"` // since version 1.10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -476,6 +494,13 @@ func (x *RunProgress) GetFiles() []byte {
 func (x *RunProgress) GetStaged() []*StagedTotals {
 	if x != nil {
 		return x.Staged
+	}
+	return nil
+}
+
+func (x *RunProgress) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -3954,7 +3979,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\fplan_version\x18\f \x01(\rR\vplanVersion\x12\x1f\n" +
 	"\vsplit_bytes\x18\r \x01(\x03R\n" +
 	"splitBytes\x12$\n" +
-	"\x03run\x18\x0e \x01(\v2\x12.fletch.v1.RunSpecR\x03run\"\xa0\x02\n" +
+	"\x03run\x18\x0e \x01(\v2\x12.fletch.v1.RunSpecR\x03run\"\xd5\x02\n" +
 	"\aRunSpec\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x10\n" +
 	"\x03dir\x18\x02 \x01(\fR\x03dir\x12\x1f\n" +
@@ -3967,13 +3992,16 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\tmax_bytes\x18\b \x01(\x03R\bmaxBytes\x122\n" +
 	"\bprogress\x18\t \x01(\v2\x16.fletch.v1.RunProgressR\bprogress\x12\x1c\n" +
 	"\trecompute\x18\n" +
-	" \x01(\bR\trecompute\"\x9e\x01\n" +
+	" \x01(\bR\trecompute\x12\x16\n" +
+	"\x06reread\x18\v \x01(\bR\x06reread\x12\x1b\n" +
+	"\ttimes_dir\x18\f \x01(\fR\btimesDir\"\xba\x01\n" +
 	"\vRunProgress\x12\x1c\n" +
 	"\tpublished\x18\x01 \x03(\x05R\tpublished\x12\x14\n" +
 	"\x05notes\x18\x02 \x03(\tR\x05notes\x12\x14\n" +
 	"\x05state\x18\x03 \x01(\fR\x05state\x12\x14\n" +
 	"\x05files\x18\x04 \x01(\fR\x05files\x12/\n" +
-	"\x06staged\x18\x05 \x03(\v2\x17.fletch.v1.StagedTotalsR\x06staged\"\x84\x01\n" +
+	"\x06staged\x18\x05 \x03(\v2\x17.fletch.v1.StagedTotalsR\x06staged\x12\x1a\n" +
+	"\bwarnings\x18\x06 \x03(\tR\bwarnings\"\x84\x01\n" +
 	"\fStagedTotals\x12\x12\n" +
 	"\x04sink\x18\x01 \x01(\x05R\x04sink\x12\x14\n" +
 	"\x05parts\x18\x02 \x01(\x03R\x05parts\x12\x12\n" +

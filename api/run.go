@@ -13,6 +13,7 @@ func runOf(r *plan.RunSpec) *RunSpec {
 	return &RunSpec{
 		Id: Text(r.ID), Dir: []byte(r.Dir), LeaseNanos: int64(r.Lease), Resume: r.Resume, Recompute: r.Recompute, Finishes: r.Finishes, Code: Text(r.Code),
 		MaxFiles: r.MaxFiles, MaxBytes: r.MaxBytes, Progress: progressOf(r.Progress),
+		Reread: r.Reread, TimesDir: []byte(r.TimesDir),
 	}
 }
 
@@ -24,6 +25,7 @@ func (c *checker) run(m *RunSpec) *plan.RunSpec {
 		ID: m.GetId(), Dir: string(m.GetDir()), Lease: time.Duration(c.size("the term of leases", m.GetLeaseNanos())),
 		Resume: m.GetResume(), Recompute: m.GetRecompute(), Finishes: m.GetFinishes(), Code: m.GetCode(), Progress: c.progress(m.GetProgress()),
 		MaxFiles: c.size("the limit of new files", m.GetMaxFiles()), MaxBytes: c.size("the limit of new bytes", m.GetMaxBytes()),
+		Reread: m.GetReread(), TimesDir: string(m.GetTimesDir()),
 	}
 }
 
@@ -33,7 +35,7 @@ func progressOf(p *plan.Progress) *RunProgress {
 	}
 	return &RunProgress{
 		Published: narrowAll(p.Published), Notes: Each(p.Notes, Text), State: []byte(p.State), Files: []byte(p.Files),
-		Staged: Each(p.Staged, stagedTotalsOf),
+		Staged: Each(p.Staged, stagedTotalsOf), Warnings: Each(p.Warnings, Text),
 	}
 }
 
@@ -45,7 +47,7 @@ func (c *checker) progress(m *RunProgress) *plan.Progress {
 	staged = staged[:min(len(staged), maxNodes)] // plan.GraphBytes does not count them
 	return &plan.Progress{
 		Published: c.nodes("sinks", m.GetPublished()), Notes: m.GetNotes(), State: string(m.GetState()), Files: string(m.GetFiles()),
-		Staged: Each(staged, stagedTotals),
+		Staged: Each(staged, stagedTotals), Warnings: m.GetWarnings(),
 	}
 }
 

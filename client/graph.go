@@ -57,6 +57,9 @@ func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 // run returns the settings of the job's run, or nil if its program is too old for them.
 func (s *Submission) run(g *plan.Graph) (r *plan.RunSpec, err error) {
 	if g.PlanVersion == 0 {
+		if s.Reread {
+			return nil, errors.New("--reread needs a job that is built with version 1.10 or later: build it again")
+		}
 		if s.RunID != "" || s.Lease != 0 || s.Recompute || s.MaxNewFiles != 0 || s.MaxNewBytes != 0 {
 			err = errors.New("--id, --lease, --recompute, --max-new-files and --max-new-bytes need a job that is built with version 1.9 or later: build it again, or leave them out")
 		}
@@ -67,7 +70,7 @@ func (s *Submission) run(g *plan.Graph) (r *plan.RunSpec, err error) {
 	}
 	r = &plan.RunSpec{
 		ID: s.RunID, Lease: cmp.Or(s.Lease, plan.DefaultLease), Resume: s.Resume, Finishes: g.Run != nil && g.Run.Finishes, Code: s.Plugin,
-		MaxFiles: int64(s.MaxNewFiles), MaxBytes: s.MaxNewBytes, Recompute: s.Recompute,
+		MaxFiles: int64(s.MaxNewFiles), MaxBytes: s.MaxNewBytes, Recompute: s.Recompute, Reread: s.Reread,
 	}
 	if dir := cmp.Or(s.Checkpoints, g.DefaultCheckpoints()); dir != "" {
 		r.Dir, err = storage.AbsoluteDirectory(dir)

@@ -55,6 +55,7 @@ type Submission struct {
 	MaxNewFiles int
 	MaxNewBytes int64
 	Recompute   bool
+	Reread      bool
 	// CancelWithContext makes Run cancel the job if its context ends, and wait up to 10 seconds for the job's end.
 	CancelWithContext bool
 	// Waiting is called from another goroutine if Submit takes more than a few seconds, with each new reason for people.

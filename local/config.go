@@ -67,9 +67,12 @@ type Config struct {
 	Checkpoints string
 	// KeepCheckpoints keeps them when the job has succeeded.
 	KeepCheckpoints bool
-	// Adopt is for jobs that read only new files. If the output has no list of consumed files, the present files are recorded as consumed,
-	// and none is read. Otherwise consumed files that have changed are recorded as they are now. Default: the job fails in both cases.
+	// Adopt records the input that stops a run as consumed, without reading it. It is for jobs that read only new files
+	// or rows. Default: the job fails, and names that input.
 	Adopt bool
+	// Reread reads input whose records the outputs may already have, instead of stopping. It is for jobs that read only
+	// new files or rows, or have a RunID. It can't be combined with Adopt.
+	Reread bool
 	// Check finds bugs that may stay hidden on small inputs: functions that modify shared slices, such as those of a record that two
 	// operators read; functions of Map, KeyBy, Filter and FlatMap that return a different result when they are called again for the same
 	// record; folds, such as agg.Fold, whose results depend on which task folds which values; and functions of joins
@@ -163,8 +166,10 @@ var Settings = []Setting{
 		func(c *Config, value string) error { c.Checkpoints = value; return nil }},
 	{"FLETCH_KEEP_CHECKPOINTS", "keep-checkpoints", true, "keep the checkpoints when the job has succeeded",
 		on(func(c *Config) *bool { return &c.KeepCheckpoints })},
-	{"FLETCH_ADOPT", "adopt", true, "with OnlyNewFiles or OnlyNewRows: count what the job would refuse as read, and skip it",
+	{"FLETCH_ADOPT", "adopt", true, "record the input that stops a run as consumed, without reading it",
 		on(func(c *Config) *bool { return &c.Adopt })},
+	{"FLETCH_REREAD", "reread", true, "read input whose records the outputs may already have, instead of stopping",
+		on(func(c *Config) *bool { return &c.Reread })},
 	{"FLETCH_CHECK", "check", true,
 		"fail if a function changes what others read, reads a placeholder, or is nondeterministic; slow",
 		on(func(c *Config) *bool { return &c.Check })},

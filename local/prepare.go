@@ -178,7 +178,7 @@ func (p *prepared) configure() (err error) {
 	g.Adopt, g.SplitBytes = c.Adopt, c.SplitBytes
 	g.Run = &plan.RunSpec{
 		ID: c.RunID, Lease: c.Lease, Resume: c.Resume, Finishes: p.finishes, MaxFiles: int64(c.MaxNewFiles), MaxBytes: c.MaxNewBytes,
-		Recompute: c.Recompute, Dir: cmp.Or(c.recordDir, g.DefaultCheckpoints()),
+		Recompute: c.Recompute, Reread: c.Reread, Dir: cmp.Or(c.recordDir, g.DefaultCheckpoints()),
 	}
 	if c.Checkpoints != "" {
 		if g.Run.Dir, err = storage.AbsoluteDirectory(c.Checkpoints); err != nil {

@@ -55,7 +55,9 @@ func (s *submitSettings) section() config.Section {
 		{Name: "resume", Usage: "skip the work that the checkpoints of a failed run make unnecessary", Value: config.Switch(&s.Resume)},
 		{Name: "checkpoints", Usage: "keep the job's checkpoints in `DIR` (default: beside its first output)", Value: config.Text(&s.Checkpoints)},
 		{Name: "keep-checkpoints", Usage: "keep the checkpoints when the job has succeeded", Value: config.Switch(&s.KeepCheckpoints)},
-		{Name: "adopt", Usage: "with OnlyNewFiles or OnlyNewRows: count what the job would refuse as read, and skip it", Value: config.Switch(&s.Adopt)},
+		{Name: "adopt", Usage: "record the input that stops a run as consumed, without reading it", Value: config.Switch(&s.Adopt)},
+		{Name: "reread", Usage: "read input whose records the outputs may already have, instead of stopping",
+			Value: config.Switch(&s.Reread)},
 	}}
 }
 

@@ -16,6 +16,9 @@ type RunSpec struct {
 	ID string
 	// Dir is where the records of the job's runs are. If it is empty, they are in the first connector that stores state.
 	Dir string
+	// TimesDir has the times of the job's runs. It is empty unless the run has a name, and the path of an output depends
+	// on the job's time.
+	TimesDir string
 	// Lease is the term of the job's leases.
 	Lease time.Duration
 	// Resume continues the unfinished run without a name.
@@ -40,6 +43,7 @@ type Progress struct {
 	// Published are the sinks that the job need not write: they are published, or their staged parts only wait for the commit.
 	Published []int
 	Notes     []string       // for people
+	Warnings  []string       // of the list step, for the reports of a cluster
 	Staged    []StagedTotals // for reports; no step depends on them
 	// Only the job's program reads these two. The clean-up needs only State.
 	State, Files string
@@ -201,6 +205,10 @@ func (p *problems) run(g *Graph) {
 	p.check(r.Lease >= MinLease && r.Lease <= MaxLease, "--lease is %v: use %v to %v", r.Lease, MinLease, MaxLease)
 	p.check(r.MaxFiles >= 0 && r.MaxBytes >= 0, "the limits of new files are %d files and %d bytes: use positive numbers", r.MaxFiles, r.MaxBytes)
 	p.text("run", "directory", r.Dir+"/", maxPath)
+	p.text("run", "directory of times", r.TimesDir+"/", maxPath)
+	p.check(!r.Reread || !g.Adopt, "--adopt skips the input that stops a run, and --reread reads it: choose one of them")
+	p.check(!r.Reread || r.ID != "" || g.OnlyNew(),
+		"--reread is for runs with --id, and for jobs that read with OnlyNewFiles or OnlyNewRows: leave out the flag")
 	p.check(r.MaxFiles == 0 && r.MaxBytes == 0 || slices.ContainsFunc(g.Nodes, func(n Node) bool { return n.Source != nil && n.Source.OnlyNew && !n.HasPosition() }),
 		"--max-new-files and --max-new-bytes are for jobs that read with the option OnlyNewFiles, and job %s does not: leave them out", g.Job)
 	for _, n := range g.Sinks() {
