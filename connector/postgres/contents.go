@@ -23,7 +23,13 @@ func (s *sink) contents(ctx context.Context) (contents connector.Contents, err e
 		if contents, err = to.contents(ctx, tx); err != nil && code(err) == "" {
 			return err
 		}
-		_, err = tx.Exec(ctx, "ROLLBACK TO probe")
+		if _, err := tx.Exec(ctx, "ROLLBACK TO probe"); err != nil || contents != connector.SomeRecords {
+			return err
+		}
+		found, err := findState(ctx, tx, to, false)
+		if found.target != 0 && found.target != to.oid {
+			contents = connector.ReplacedRecords
+		}
 		return err
 	})
 	return contents, err

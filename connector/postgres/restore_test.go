@@ -42,6 +42,11 @@ func TestStateAfterRestore(t *testing.T) {
 				restored.run("pg_restore", "--clean", "--if-exists", "-d", restored.url, dump)
 				restored.expect("SELECT id FROM items", "1")
 				expectPosition(t, restored.url, "items", want)
+				contents := connector.SomeRecords
+				if want == "b" {
+					contents = connector.ReplacedRecords
+				}
+				expectContents(t, restored.url, contents)
 				must(t, savePosition(t, restored.url, "items", want, "c"))
 				expectContents(t, restored.url, connector.SomeRecords)
 			}

@@ -19,6 +19,7 @@ const (
 	UnknownContents Contents = iota
 	NoRecords
 	SomeRecords
+	ReplacedRecords // there are some, but the destination was rebuilt or restored without its stored values
 )
 
 // Written is a data file that a commit adds to an output.
