@@ -2,10 +2,11 @@ package storage
 
 import (
 	"cmp"
-	"encoding/binary"
 	"slices"
+	"time"
 
 	"fletch/internal/commit/consumed"
+	"fletch/internal/commit/ledger"
 )
 
 // consumedFilter lets a listing drop the files that all outputs have consumed as it finds them, so that they take no memory. Files that have
@@ -13,13 +14,17 @@ import (
 type consumedFilter struct {
 	list   *consumed.List // of the first output
 	others []*consumed.List
-	// adoptAll drops all files, and keeps only their entries.
+	// adoptAll drops all files, and keeps only their entries, and the names of the first ones.
 	adoptAll bool
 	adopted  []consumed.Entry
+	named    []ledger.Input
 	seen     []uint8 // a bit for each position in the list, because a listing may find a file twice
 	count    int     // of these bits
 	err      error   // from reading the list; the listing's result is void then
 }
+
+// maxAdoptedNames bounds the memory for adopting all files.
+const maxAdoptedNames = 100_000
 
 func newConsumedFilter(lists []*consumed.List, adoptAll bool) *consumedFilter {
 	return &consumedFilter{list: lists[0], others: lists[1:], adoptAll: adoptAll, seen: make([]uint8, lists[0].Len()/8+1)}
@@ -29,6 +34,9 @@ func newConsumedFilter(lists []*consumed.List, adoptAll bool) *consumedFilter {
 func (c *consumedFilter) drops(f *file) bool {
 	if c != nil && c.adoptAll {
 		c.adopted = append(c.adopted, f.entry())
+		if len(c.named) < maxAdoptedNames {
+			c.named = append(c.named, f.input())
+		}
 		return true
 	}
 	return c != nil && c.has(f)
@@ -68,8 +76,15 @@ func (f *file) entry() consumed.Entry {
 	if f.target == "" {
 		return consumed.EntryOf(f.Name, f.Size, []byte(f.content))
 	}
-	var written [16]byte
-	binary.BigEndian.PutUint64(written[:], uint64(f.stamp.written))
-	binary.BigEndian.PutUint64(written[8:], uint64(f.stamp.nanos))
-	return consumed.EntryOf(f.target, f.Size, written[:])
+	return ledger.EntryOnDisk(f.target, f.Size, f.modified())
 }
+
+// input describes a file for a ledger.
+func (f *file) input() ledger.Input {
+	if f.target == "" {
+		return ledger.Object(f.Name, f.Size, f.content)
+	}
+	return ledger.FileOnDisk(f.target, f.Size, f.modified())
+}
+
+func (f *file) modified() time.Time { return time.Unix(f.stamp.written, f.stamp.nanos) }

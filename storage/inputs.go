@@ -5,82 +5,199 @@ import (
 	"fmt"
 	"slices"
 
+	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/newfiles"
 	"fletch/internal/plan"
 )
 
-// Scope says which files a job's sources leave out.
+// Inputs splits the files of the sources that stages read, and returns the splits by node. It records in the graph what
+// was found. Sources of new files leave out what the graph's outputs of files have consumed.
+func Inputs(ctx context.Context, g *plan.Graph, stages []plan.Stage) (_ map[int][]plan.Split, err error) {
+	scope := Scope{Request: newfiles.RequestOf(g)}
+	if scope.Roots, err = Roots(g); err != nil {
+		return nil, err
+	}
+	for _, n := range g.Sinks() {
+		if !g.OnlyNew() || !n.WritesFiles() || !n.Lasts() {
+			continue
+		}
+		l, err := OpenLedger(ctx, *n.Sink)
+		if err != nil {
+			return nil, fmt.Errorf("%v: %w", n, err)
+		}
+		defer l.Close()
+		view, err := l.View(ctx, ledger.Run{Job: g.Job}, scope.Roots)
+		if err != nil {
+			return nil, err
+		}
+		scope.Add(l, newfiles.Output{View: view})
+	}
+	l, err := ListInputs(ctx, g, stages, scope)
+	if err != nil {
+		return nil, err
+	}
+	chosen, err := newfiles.Choose(l.New(), scope.Request)
+	if err != nil {
+		return nil, err
+	}
+	return l.Split(ctx, false, chosen, nil)
+}
+
+// Scope says what a listing compares files with.
 //
 // Scope is not an API: it is exported for Fletch's own packages.
 type Scope struct {
-	// Outputs are the histories of the outputs that the job writes. Sources with plan.Input.OnlyNew leave out the files that they have consumed.
-	Outputs []*History
-	// Keep reports whether a source reads a listed file. It is called concurrently. It may be nil.
-	Keep func(source *plan.Node, name string) bool
-	// Partial says that the run has other outputs, which have the records of the kept files. So neither --adopt nor a limit skips them.
-	Partial bool
-	// Tables has the files of the sources with plan.Input.Table, by node. A table without an entry gets no splits.
-	Tables map[int][]plan.FileRange
+	newfiles.Request
+	Roots []plan.Root // see the function
+	// IsOriginal reports whether the run's first try has listed a file. It is nil in that try.
+	IsOriginal func(source *plan.Node, name string) bool
 
-	// Roots gets the directories in which new files were listed.
-	Roots []plan.Root
+	ledgers []*ledger.Ledger
+	outputs []newfiles.Output
 }
 
-func (s *Scope) keeps(source *plan.Node, name string) bool {
-	return s.Keep == nil || s.Keep(source, name)
+// Add adds an output.
+func (s *Scope) Add(l *ledger.Ledger, o newfiles.Output) {
+	s.ledgers, s.outputs = append(s.ledgers, l), append(s.outputs, o)
 }
 
-// InputsIn splits the files of the sources that stages read, and returns the splits by node. It records in the graph what was found.
+// InputListing has the files of a job's sources, before the job has decided which of them it reads.
 //
-// InputsIn is not an API: it is exported for Fletch's own packages.
-func InputsIn(ctx context.Context, g *plan.Graph, stages []plan.Stage, scope *Scope) (map[int][]plan.Split, error) {
-	splits := map[int][]plan.Split{}
-	var onlyNew, others []*plan.Node
+// InputListing is not an API: it is exported for Fletch's own packages.
+type InputListing struct {
+	graph   *plan.Graph
+	tables  []*plan.Node
+	whole   []*listedSource // without a position
+	newOnes newFiles
+}
+
+type listedSource struct {
+	node *plan.Node
+	selection
+}
+
+// ListInputs lists the files of the sources that stages read, and gathers the evidence about those that may be new.
+//
+// ListInputs is not an API: it is exported for Fletch's own packages.
+func ListInputs(ctx context.Context, g *plan.Graph, stages []plan.Stage, scope Scope) (_ *InputListing, err error) {
+	l := &InputListing{graph: g, newOnes: newFiles{scope: scope, job: g.Job}}
+	var seen, whole []*plan.Node
 	for i := range stages {
-		switch n := &g.Nodes[stages[i].Root]; {
-		case n.Kind != plan.Source || len(n.Source.Patterns) == 0 || slices.Contains(others, n) || slices.Contains(onlyNew, n):
+		n := &g.Nodes[stages[i].Root]
+		switch {
+		case n.Kind != plan.Source || len(n.Source.Patterns) == 0 || slices.Contains(seen, n):
 		case n.ReadsTable():
-			if files, listed := scope.Tables[n.ID]; listed && splits[n.ID] == nil {
-				var err error
-				if splits[n.ID], err = splitTable(ctx, g, n, files); err != nil {
-					return nil, fmt.Errorf("%v: %w", n, err)
-				}
-			}
+			l.tables = append(l.tables, n)
 		case n.Source.OnlyNew:
-			onlyNew = append(onlyNew, n)
+			l.newOnes.sources = append(l.newOnes.sources, &listedSource{node: n})
 		default:
-			others = append(others, n)
+			whole = append(whole, n)
+		}
+		seen = append(seen, n)
+	}
+	l.whole, err = listEach(whole, maxListings, func(n *plan.Node) (*listedSource, error) {
+		s, err := selectFiles(ctx, n.Source, n.Op, nil)
+		return &listedSource{n, s}, ofSource(n, err)
+	})
+	switch {
+	case err != nil:
+	case len(l.newOnes.sources) > 0:
+		err = l.newOnes.list(ctx)
+	case len(scope.outputs) > 0 && !g.OnlyNew():
+		err = l.newOnes.compareLoad(ctx, l.whole)
+	}
+	return l, err
+}
+
+func ofSource(n *plan.Node, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%v: %w", n, err)
+}
+
+// New returns the facts about the files that may be new. For a job without a position, these are all its files, if the
+// scope has outputs.
+func (l *InputListing) New() newfiles.Facts { return l.newOnes.Facts }
+
+// Positions returns the job's position in each output of the scope, if it has sources of new files.
+func (l *InputListing) Positions() []*ledger.Position { return l.newOnes.positions }
+
+// isLate reports whether a file has appeared since the run's first try. A copy needs all present parts in any try.
+func (l *InputListing) isLate(s *listedSource, f *file) bool {
+	isOriginal := l.newOnes.scope.IsOriginal
+	return isOriginal != nil && l.graph.Copy() == nil && !isOriginal(s.node, f.Name)
+}
+
+// Loaded returns the files of the sources without a position, and apart from them those that have appeared since the run's
+// first try.
+func (l *InputListing) Loaded() (original, late []ledger.Input) {
+	for _, s := range l.whole {
+		for i := range s.files {
+			in := s.files[i].input()
+			if in.Use = ledger.Loaded; l.isLate(s, &s.files[i]) {
+				late = append(late, in)
+			} else if stdinOf(s.files[i].Name) == nil {
+				original = append(original, in)
+			}
 		}
 	}
-	cuts, err := listEach(others, maxListings, func(n *plan.Node) ([]plan.Split, error) {
-		s, err := selectFiles(ctx, n.Source, n.Op, nil)
-		if err != nil {
-			return nil, fmt.Errorf("%v: %w", n, err)
+	return original, late
+}
+
+// SplitOriginals splits what is left of the files of the run's first try, and records them in the graph.
+func (l *InputListing) SplitOriginals(ctx context.Context) (map[int][]plan.Split, error) {
+	return l.split(ctx, l.isLate)
+}
+
+// Split splits the files that the job reads, and records in the graph what was found. pinned leaves out the files that
+// have appeared since the run's first try. tables has the files of tables by node; one without an entry gets no splits.
+func (l *InputListing) Split(
+	ctx context.Context, pinned bool, chosen newfiles.Result, tables map[int][]plan.FileRange,
+) (map[int][]plan.Split, error) {
+	g := l.graph
+	l.newOnes.record(g, chosen)
+	splits, err := l.split(ctx, func(s *listedSource, f *file) bool {
+		if s.node.Source.OnlyNew {
+			in, recorded := l.newOnes.choice(f, chosen)
+			return !recorded || in.Use != ledger.Consumed
 		}
-		if g.Copy() == nil { // a copy needs all present parts, also in a later try of its run
-			s.files = slices.DeleteFunc(s.files, func(f file) bool { return !scope.keeps(n, f.Name) })
-		}
-		cut, found, err := s.split(ctx, n.Source, sizingOf(g))
-		if err != nil {
-			return nil, fmt.Errorf("%v: %w", n, err)
-		}
-		setFound(n, found)
-		return cut, nil
+		return pinned && l.isLate(s, f)
 	})
 	if err != nil {
 		return nil, err
 	}
-	for i, n := range others {
-		splits[n.ID] = cuts[i]
-	}
-	if len(onlyNew) > 0 {
-		if err := findNew(ctx, g, onlyNew, scope, splits); err != nil {
-			return nil, err
+	for _, n := range l.tables {
+		if files, listed := tables[n.ID]; listed {
+			if splits[n.ID], err = splitTable(ctx, g, n, files); err != nil {
+				return nil, ofSource(n, err)
+			}
 		}
 	}
 	if err := findCopied(ctx, g, splits); err != nil {
 		return nil, err
 	}
 	return splits, checkReplaced(g, splits)
+}
+
+func (l *InputListing) split(ctx context.Context, omits func(*listedSource, *file) bool) (map[int][]plan.Split, error) {
+	sources := slices.Concat(l.whole, l.newOnes.sources)
+	cuts, err := listEach(sources, maxListings, func(s *listedSource) ([]plan.Split, error) {
+		read := s.selection
+		if omitted := func(f file) bool { return omits(s, &f) }; slices.ContainsFunc(read.files, omitted) {
+			read.files = slices.DeleteFunc(slices.Clone(read.files), omitted)
+		}
+		cut, found, err := read.split(ctx, s.node.Source, sizingOf(l.graph))
+		if setFound(s.node, found); s.node.Source.OnlyNew {
+			markFinal(cut)
+		}
+		return cut, ofSource(s.node, err)
+	})
+	splits := map[int][]plan.Split{}
+	for i := range cuts {
+		splits[sources[i].node.ID] = cuts[i]
+	}
+	return splits, err
 }
 
 // splitTable splits the files of a table like any others.

@@ -125,21 +125,27 @@ func checkParts(parts, quarantine []plan.Part, consumes bool) error {
 }
 
 // manifestAt is readManifest for an output on a disk or in a store.
-func manifestAt(ctx context.Context, output string) (m manifest.Manifest, err error) {
+func manifestAt(ctx context.Context, output string) (manifest.Manifest, error) {
+	text, err := readIn(ctx, output, manifestName, manifest.MaxBytes)
+	return manifest.Parse(text), err
+}
+
+// readIn returns the beginning of a file in an output, or nil if it is missing.
+func readIn(ctx context.Context, output, name string, maxBytes int64) ([]byte, error) {
 	dir, err := FolderAt(ctx, output)
 	if err != nil {
-		return m, err
+		return nil, err
 	}
-	file, err := dir.Open(ctx, manifestName)
+	file, err := dir.Open(ctx, name)
 	if errors.Is(err, ErrGone) {
-		return m, nil
+		return nil, nil
 	} else if err != nil {
-		return m, err
+		return nil, err
 	}
 	defer file.Close()
-	text, err := io.ReadAll(io.NewSectionReader(file, 0, min(file.Size(), manifest.MaxBytes)))
-	if err != nil {
-		return m, fmt.Errorf("output %s: %w", output, err)
+	text := make([]byte, min(file.Size(), maxBytes))
+	if _, err := io.ReadFull(io.NewSectionReader(file, 0, file.Size()), text); err != nil {
+		return nil, fmt.Errorf("output %s: %w", output, err)
 	}
-	return manifest.Parse(text), nil
+	return text, nil
 }

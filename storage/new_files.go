@@ -4,187 +4,192 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"fletch/fault"
 	"fletch/internal/commit/consumed"
+	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/newfiles"
 	"fletch/internal/plan"
 )
 
-// newFiles lists the sources of a job that read only the files that its outputs have not consumed. It writes nothing there: what the commit
-// has to record travels with the job, as plan.Found.Consumes.
+// newFiles lists the sources of a job that read only the files that its outputs have not consumed. It writes nothing
+// there: what the commit has to record travels with the job, as plan.Found.Consumes.
 type newFiles struct {
-	*Scope
-	graph    *plan.Graph
-	lists    []*consumed.List // of the outputs
-	adopt    bool             // files that would be refused are recorded
-	adoptAll bool             // there is no list: all files are recorded, and none is read
-	// recorded has the files that the job reads or records again. With adoptAll, all files are in adopted instead, which takes less memory.
-	recorded map[consumed.Key]consumed.Entry
-	adopted  []consumed.Entry
-	limit    fileLimit
+	newfiles.Facts
+	scope     Scope
+	job       string
+	sources   []*listedSource
+	positions []*ledger.Position // by output
+
+	// These correspond to Files, unless the job adopts all.
+	listed []*file
+	byKey  map[consumed.Key]int
+
+	adoptsAll bool
+	adopted   []consumed.Entry // all of them, of which Files has only the first
 }
 
-// findNew is findAs for all such sources of a graph.
-func findNew(ctx context.Context, g *plan.Graph, sources []*plan.Node, scope *Scope, splits map[int][]plan.Split) (err error) {
-	if len(scope.Outputs) == 0 {
-		return permanentf("%v: OnlyNewFiles needs an output that appends to a directory, which records the consumed files", sources[0])
+func (n *newFiles) list(ctx context.Context) error {
+	if len(n.scope.outputs) == 0 {
+		return permanentf("%v: OnlyNewFiles needs an output that appends to a directory, which records the consumed files",
+			n.sources[0].node)
 	}
-	n := newFiles{Scope: scope, graph: g, adopt: g.Adopt, adoptAll: g.Adopt && !scope.Partial, recorded: map[consumed.Key]consumed.Entry{}}
-	if g.Run != nil && !scope.Partial {
-		n.limit = fileLimit{maxFiles: g.Run.MaxFiles, maxBytes: g.Run.MaxBytes}
-	}
-	for _, h := range scope.Outputs {
-		if h.list, err = h.output.List(g.Adopt); err != nil {
-			return fmt.Errorf("output %s: %w", h.name, err)
-		}
-		n.lists, n.adoptAll = append(n.lists, cmp.Or(h.list, new(consumed.List))), n.adoptAll && h.list == nil
-	}
-	all, err := n.listAll(ctx, sources)
-	if err != nil {
+	if err := n.openPositions(); err != nil {
 		return err
 	}
-	// Records of a connector or a table may come before the first file. Without an empty list, the next run would take them for those of files.
-	begin := slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.HasPosition() }) &&
-		slices.ContainsFunc(scope.Outputs, func(h *History) bool { return h.list == nil })
-	if first := scope.Outputs[0]; len(n.recorded) > 0 || n.adoptAll || begin {
-		change := consumed.Change{Base: consumed.BaseOf(first.output.Manifest), Extends: first.list != nil, Entries: slices.AppendSeq(n.adopted, maps.Values(n.recorded))}
-		all[0].found.Consumes = change.Encode()
-	}
-	for i, source := range sources {
-		cut, found, err := all[i].split(ctx, source.Source, sizingOf(g))
-		if err != nil {
-			return fmt.Errorf("%v: %w", source, err)
+	n.adoptsAll = n.scope.Adopt && newfiles.AdoptsAll(n.Outputs)
+	for {
+		if err := n.listAll(ctx); err != nil {
+			return err
 		}
-		markFinal(cut)
-		setFound(source, found)
-		splits[source.ID] = cut
+		if n.Roots = withFileRoots(n.scope.Roots, n.listed); n.adoptsAll {
+			return nil
+		}
+		if err := n.examine(ctx); err != nil || !n.scope.Adopt || !n.continueRivals() {
+			return err
+		}
+	}
+}
+
+func (n *newFiles) openPositions() error {
+	n.Outputs, n.byKey = slices.Clone(n.scope.outputs), map[consumed.Key]int{}
+	for k, l := range n.scope.ledgers {
+		p, err := l.Position(n.job)
+		if err != nil {
+			return err
+		}
+		n.positions, n.Outputs[k].Extends, n.Outputs[k].Damage = append(n.positions, p), p.Extends, p.Damage
 	}
 	return nil
 }
 
-// listAll lists the sources. A file that one of them reads is consumed for all, so all that match it must read it in this job. But it may
-// have arrived after an earlier source was listed. Such sources are listed again, and then take only the files that some source has found.
-func (n *newFiles) listAll(ctx context.Context, sources []*plan.Node) (all []selection, err error) {
-	all = make([]selection, len(sources))
-	known := make([]int, len(sources)) // recorded files after each source
-	for i, source := range sources {
-		if all[i], err = n.listSource(ctx, source, false); err != nil {
-			return nil, fmt.Errorf("%v: %w", source, err)
-		}
-		known[i] = len(n.recorded)
-	}
-	for i, source := range sources {
-		if known[i] == len(n.recorded) {
-			break
-		}
-		if all[i], err = n.listSource(ctx, source, true); err != nil {
-			return nil, fmt.Errorf("%v: %w", source, err)
+// compareLoad gathers the evidence about the files of a job without a position.
+func (n *newFiles) compareLoad(ctx context.Context, sources []*listedSource) error {
+	err := n.openPositions()
+	for _, s := range sources {
+		if !s.node.ReadsStdin() {
+			err = cmp.Or(err, n.add(s, false))
 		}
 	}
-	return all, nil
+	if err == nil {
+		err = n.examine(ctx)
+	}
+	n.positions = nil
+	return err
 }
 
-// listSource returns the files that a source reads, and records them and those that it adopts. again leaves out files that are not recorded yet.
-func (n *newFiles) listSource(ctx context.Context, source *plan.Node, again bool) (selection, error) {
-	filter := newConsumedFilter(n.lists, n.adoptAll)
-	s, err := selectFiles(ctx, source.Source, source.Op, filter)
+// continueRivals gives a renamed job the positions that it had under its former name. It reports whether there were any.
+func (n *newFiles) continueRivals() (continues bool) {
+	for k, p := range n.positions {
+		for i := 0; i < len(n.Files) && p.IsNew && !n.Outputs[k].Done; i++ {
+			if rival := n.Files[i].Evidence[k].Rival; rival != "" {
+				p.Continue(rival)
+				n.Outputs[k].Continues, continues = rival, true
+			}
+		}
+	}
+	return continues
+}
+
+// listAll lists the sources. A file that one of them reads is consumed for all, so all that match it must read it in this
+// job. But it may have arrived after an earlier source was listed. Such sources are listed again, and then take only the
+// files that some source has found.
+func (n *newFiles) listAll(ctx context.Context) error {
+	n.Files, n.listed = nil, nil
+	clear(n.byKey)
+	known := make([]int, len(n.sources)) // files after each source
+	for i, s := range n.sources {
+		if err := n.listSource(ctx, s, false); err != nil {
+			return ofSource(s.node, err)
+		}
+		known[i] = len(n.listed)
+	}
+	for i := 0; known[i] < len(n.listed); i++ {
+		if err := n.listSource(ctx, n.sources[i], true); err != nil {
+			return ofSource(n.sources[i].node, err)
+		}
+	}
+	return nil
+}
+
+func (n *newFiles) listSource(ctx context.Context, s *listedSource, again bool) (err error) {
+	var lists []*consumed.List
+	for _, p := range n.positions {
+		lists = append(lists, p.Index)
+	}
+	filter := newConsumedFilter(lists, n.adoptsAll)
+	s.selection, err = selectFiles(ctx, s.node.Source, s.node.Op, filter)
 	if err = cmp.Or(filter.err, err); err != nil {
-		return s, err
+		return err
+	}
+	if s.found.Consumed = filter.count; !n.adoptsAll {
+		return n.add(s, again)
 	}
 	adopted := consumed.Sorted(filter.adopted)
-	n.adopted = append(n.adopted, adopted...)
-	s.found.Consumed, s.found.Adopted = filter.count, len(adopted)
-	moves := n.noteRoots(source.Source, s.files)
-	var refused []refusal
-	unread := s.files[:0]
-	for _, f := range s.files {
+	s.found.Adopted, n.adopted = len(adopted), consumed.Sorted(append(n.adopted, adopted...))
+	for _, in := range filter.named {
+		n.Files = append(n.Files, newfiles.File{Input: in})
+	}
+	slices.SortFunc(n.Files, func(a, b newfiles.File) int { return cmp.Compare(a.Name, b.Name) })
+	n.Files = slices.CompactFunc(n.Files, func(a, b newfiles.File) bool { return a.Name == b.Name })
+	n.Unnamed = len(n.adopted) - len(n.Files)
+	return nil
+}
+
+// add adds the files of a source, or only checks them if it was listed again.
+func (n *newFiles) add(s *listedSource, again bool) error {
+	for k := range s.files {
+		f := &s.files[k]
 		e := f.entry()
-		why, err := n.whyRefused(&f, moves)
-		if err != nil {
-			return s, err
+		i, known := n.byKey[e.Key()]
+		switch {
+		case known && n.listed[i].entry() != e:
+			return changedDuringJob(f.Name)
+		case !known && again:
+			continue
+		case !known:
+			i, n.byKey[e.Key()] = len(n.Files), len(n.Files)
+			n.Files, n.listed = append(n.Files, newfiles.File{Input: f.input()}), append(n.listed, f)
 		}
-		stops := why != nil && !why.repaired && !n.adopt
-		switch was, recorded := n.recorded[e.Key()]; {
-		case stops && n.Partial && !n.keeps(source, f.Name): // the next run has to decide about it
-		case stops:
-			refused = append(refused, *why)
-		case recorded && was != e:
-			return s, changedDuringJob(f.Name)
-		case !recorded && (again || why == nil && (!n.keeps(source, f.Name) || !n.limit.takes(f.Size))):
-			s.found.Waiting++
-		case why != nil:
-			n.recorded[e.Key()] = e
-			s.found.Adopted++
-		default:
-			n.recorded[e.Key()] = e
-			unread = append(unread, f)
-		}
+		n.Files[i].Original = n.Files[i].Original || n.scope.IsOriginal != nil && n.scope.IsOriginal(s.node, f.Name)
 	}
-	if len(refused) > 1 {
-		refused[0].what += fmt.Sprintf(" (so have %d more, such as %s)", len(refused)-1, refused[1].file)
-	}
-	if len(refused) > 0 {
-		return s, permanentf("input %s %s: %s", refused[0].file, refused[0].what, refused[0].advice)
-	}
-	if s.files = unread; len(unread) == 0 || n.adopt || n.Partial {
-		return s, nil
-	}
-	return s, checkRoots(n.graph.Job, moves)
+	return nil
 }
 
-// refusal says why a file may be neither read nor left out.
-type refusal struct {
-	file, what, advice string
-	repaired           bool // the user has already accepted, with --recompute, that only some outputs have its present version
+// choice returns what the job records of a file, if anything.
+func (n *newFiles) choice(f *file, chosen newfiles.Result) (_ ledger.Input, recorded bool) {
+	i, known := n.byKey[f.entry().Key()]
+	in, recorded := chosen.Recorded[i]
+	return in, known && recorded
 }
 
-// whyRefused returns nil if a file is new to all outputs. It is not consumed by all of them as it is now.
-func (n *newFiles) whyRefused(f *file, moves []move) (*refusal, error) {
-	var has, lacks, differs string // names of outputs
-	repaired := false
-	for i, list := range n.lists {
-		switch position, same, err := list.Find(f.entry()); {
-		case err != nil:
-			return nil, err
-		case position < 0:
-			lacks = n.Outputs[i].name
-		case same:
-			has, repaired = n.Outputs[i].name, repaired || n.Outputs[i].Repaired
-		default:
-			differs = cmp.Or(differs, n.Outputs[i].name)
+// record counts the files of each source, and gives the first source the change of the index.
+func (n *newFiles) record(g *plan.Graph, chosen newfiles.Result) {
+	if len(n.sources) == 0 {
+		return
+	}
+	for _, s := range n.sources {
+		for i := range s.files {
+			switch in, recorded := n.choice(&s.files[i], chosen); {
+			case !recorded:
+				s.found.Waiting++
+			case in.Use == ledger.Moved:
+				s.found.Consumed++
+			case in.Use == ledger.Adopted:
+				s.found.Adopted++
+			}
 		}
 	}
-	switch {
-	case differs != "":
-		return &refusal{
-			file: f.Name, what: "has changed since output " + differs + " consumed it", repaired: repaired && lacks == "",
-			advice: "restore it, with its modification time or version; or rename it, to have all of it read as a new file; " +
-				"or run the job once with --adopt, which records it as it is now without reading it, and reads new files as usual",
-		}, nil
-	case has != "":
-		return &refusal{
-			file: f.Name, what: "has been consumed by " + has + ", but not by " + lacks,
-			advice: "write the missing records in a job that has only that output; " +
-				"or run this one once with --adopt, which records such files as consumed by all outputs without reading them",
-		}, nil
+	change := n.positions[0].Change()
+	change.Entries = append(n.adopted, chosen.Entries(n.Facts)...)
+	// Records of a connector or a table may come before the first file. Without an empty list, the next run would take them
+	// for those of files.
+	begins := slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.HasPosition() }) || n.scope.Adopt || n.scope.Reread
+	changes := func(o newfiles.Output) bool { return begins && !o.Extends || o.Continues != "" }
+	if len(change.Entries) > 0 || slices.ContainsFunc(n.Outputs, changes) {
+		n.sources[0].found.Consumes = change.Encode()
 	}
-	return whyMoved(f, moves)
-}
-
-// fileLimit limits the new files that a job reads. Zero is no limit.
-type fileLimit struct {
-	maxFiles, maxBytes int64
-	files, bytes       int64
-	reached            bool // no later file is taken, even a small one
-}
-
-// takes reports whether the job reads the next file. It always reads the first, or a large one would stop all runs.
-func (l *fileLimit) takes(size int64) bool {
-	l.files, l.bytes = l.files+1, addSizes(l.bytes, size)
-	l.reached = l.reached || l.files > 1 && (l.maxFiles > 0 && l.files > l.maxFiles || l.maxBytes > 0 && l.bytes > l.maxBytes)
-	return !l.reached
 }
 
 func changedDuringJob(name string) error {

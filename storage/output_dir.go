@@ -3,6 +3,7 @@ package storage
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -12,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/commit/consumed"
 	"fletch/internal/commit/manifest"
 	"fletch/internal/durable"
 	"fletch/internal/failpoint"
@@ -357,9 +357,14 @@ func (o *dirOutput) wrap(err error) error {
 
 // fill makes the directory that follows the output previous, which has the manifest m. For a new output, these are nil and empty.
 func (o *dirOutput) fill(ready string, previous vfs.File, m manifest.Manifest, names partNames, parts, quarantine []plan.Part) error {
-	next, change, err := consumed.Next(m, o.loc)
-	if err == nil && previous != nil {
-		err = o.checkSwappable(previous, m.Consumed != nil || change != nil || len(next.Runs)+len(next.Positions) > 0)
+	ctx := context.Background()
+	commit, err := BeginCommit(ctx, m, o.loc)
+	if err != nil {
+		return err
+	}
+	next, change := &commit.Manifest, commit.Index
+	if previous != nil {
+		err = o.checkSwappable(previous, m.Consumed != nil || change != nil || len(next.Runs) > 0 || next.HasPositions())
 	}
 	if err == nil && previous != nil && o.loc.Mode == plan.Append {
 		names.first, quarantine, err = o.extend(previous, ready, quarantine)
@@ -371,11 +376,18 @@ func (o *dirOutput) fill(ready string, previous vfs.File, m manifest.Manifest, n
 		return err
 	}
 	added := newManifest(o.jobID, names, parts, quarantine)
-	next = next.Extended(added, func(name string) bool {
+	*next = next.Extended(added, func(name string) bool {
 		there, failed := isTaken(filepath.Join(ready, name))
 		err = cmp.Or(err, failed)
 		return there
 	})
+	if err != nil {
+		return err
+	}
+	pages, err := commit.FinishParts(ctx, added)
+	if err == nil {
+		err = o.writePages(ready, m, *next, pages)
+	}
 	if err != nil {
 		return err
 	}

@@ -37,23 +37,6 @@ const (
 	compressedRatio = 4
 )
 
-// Inputs is InputsIn with the histories of the graph's outputs of files.
-func Inputs(ctx context.Context, g *plan.Graph, stages []plan.Stage) (map[int][]plan.Split, error) {
-	var scope Scope
-	for _, n := range g.Sinks() {
-		if !g.OnlyNew() || !n.WritesFiles() || !n.Lasts() {
-			continue
-		}
-		h, err := OpenHistory(ctx, *n.Sink)
-		if err != nil {
-			return nil, fmt.Errorf("%v: %w", n, err)
-		}
-		defer h.Close()
-		scope.Outputs = append(scope.Outputs, h)
-	}
-	return InputsIn(ctx, g, stages, &scope)
-}
-
 // Splits is like Find, but returns only the splits.
 func Splits(ctx context.Context, patterns []string) ([]plan.Split, error) {
 	splits, _, err := Find(ctx, patterns)

@@ -11,6 +11,7 @@ import (
 	"path"
 
 	"fletch/internal/commit/consumed"
+	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/manifest"
 	"fletch/storage/internal/glob"
 )
@@ -127,4 +128,27 @@ func (o *output) writeConsumed(ctx context.Context, change *consumed.Change, m m
 		return err
 	})
 	return next, err
+}
+
+// writePages adds the parts of a manifest to the ledger, and writes the pages that are not there yet.
+func (o *output) writePages(ctx context.Context, commit *ledger.Commit, added manifest.Manifest, there contents) error {
+	pages, err := commit.FinishParts(ctx, added)
+	if err != nil {
+		return err
+	}
+	for _, p := range pages {
+		name := manifest.PageName(p.ID)
+		if _, exists := there.files[name]; exists {
+			continue
+		}
+		complete := func(c committed) error { return o.complete(afterReserve(), o.key(name), c, Condition{}) }
+		err := o.writeObject(o.key(name), complete, func(w io.Writer) error {
+			_, err := w.Write(p.Content)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

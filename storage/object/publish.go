@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"fletch/engine/plan"
-	"fletch/internal/commit/consumed"
 	"fletch/internal/commit/manifest"
 	"fletch/internal/failpoint"
 	"fletch/storage"
@@ -153,13 +152,14 @@ func (o *output) isPublished(m manifest.Manifest) bool {
 //   - After the manifest: a published output, perhaps with the earlier quarantine and with replaced parts. The reservation is still there,
 //     so whoever cleans up finishes both.
 func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version string, parts, quarantine []plan.Part) (manifest.Manifest, error) {
-	next, change, err := consumed.Next(m, o.loc)
+	commit, err := storage.BeginCommit(ctx, m, o.loc)
 	if err != nil {
 		return m, err
 	}
+	change := commit.Index
 	there, err := o.unchanged(ctx, m, version)
 	if err == nil && change != nil { // like the parts, before the reservation is checked again: see Abort
-		next.Consumed, err = o.writeConsumed(ctx, change, m)
+		commit.Manifest.Consumed, err = o.writeConsumed(ctx, change, m)
 	}
 	if err != nil {
 		return m, err
@@ -177,7 +177,10 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 		return m, err
 	}
 	added := manifest.New(o.jobID, func(i int) string { return names[i] }, files, append(before, quarantine...))
-	next = next.Extended(added, func(name string) bool { return there.files[name].Key != "" })
+	if err := o.writePages(ctx, commit, added, there.contents); err != nil {
+		return m, err
+	}
+	next := commit.Manifest.Extended(added, func(name string) bool { return there.files[name].Key != "" })
 	err = o.stageQuarantine(ctx, next, quarantine)
 	if _, exists := there.files[manifest.QuarantineName]; err == nil && (len(quarantine) > 0 || exists && o.loc.Mode == plan.Replace) {
 		err = o.fenceQuarantine(ctx, version)

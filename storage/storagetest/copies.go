@@ -41,10 +41,10 @@ func testCopies(t *testing.T, path string) {
 	}
 	wantHistory := func(output, runs, position string) {
 		t.Helper()
-		h, err := storage.OpenHistory(t.Context(), at(output, plan.Append))
+		h, err := storage.OpenLedger(t.Context(), at(output, plan.Append))
 		must(t, err)
-		if strings.Join(h.Runs, "") != runs || h.Positions["log"] != position {
-			t.Errorf("%s has %+v, want the runs %q and the position %q", output, h.State, runs, position)
+		if strings.Join(h.Manifest.Runs, "") != runs || h.Manifest.Positions["log"] != position {
+			t.Errorf("%s has %+v, want the runs %q and the position %q", output, h.Manifest.State, runs, position)
 		}
 		must(t, h.Close())
 	}

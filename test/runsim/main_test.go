@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"fletch/internal/commit/ledger"
 	"fletch/test/runsim/internal/script"
 )
 
@@ -19,6 +20,8 @@ func TestMain(m *testing.M) {
 	runtime.GOMAXPROCS(1)
 	// The live heap is tiny, but each job allocates buffers.
 	debug.SetGCPercent(800)
+	// Histories are short, and should have pages too.
+	ledger.HeadItems = 8
 	slog.SetDefault(slog.New(slog.DiscardHandler))
 	goleak.VerifyTestMain(m)
 }

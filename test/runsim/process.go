@@ -82,6 +82,7 @@ func (p *process) configure(in invocation) {
 		Resume:      in.job == mainJob && w.setup.Has("resume") && len(in.versions) > 0,
 		Recompute:   in.options.Has("recompute"),
 		Adopt:       in.options.Has("adopt"),
+		Reread:      in.options.Has("reread"),
 		Checkpoints: in.checkpoints,
 		Log:         slog.New(warnings{slog.DiscardHandler, p}),
 	}

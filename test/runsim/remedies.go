@@ -2,7 +2,6 @@ package runsim
 
 import (
 	"fmt"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,11 +12,12 @@ import (
 // The reasons for which a command may ask for help.
 var (
 	changedFiles   = []string{"grow", "correct", "rewrite"}
-	movedFiles     = []string{"gzip", "remount"}
-	changedOutputs = []string{"remove", "restore", "rollback", "truncate", "empty-state", "add-output", "drop-output"}
+	movedFiles     = []string{"gzip", "remount", "archive"}
+	changedOutputs = []string{"remove", "restore", "rollback", "add-output", "drop-output"}
 	changedCommand = []string{"argument", "remount", "add-output", "drop-output", "start-over"}
 	anyChange      = slices.Concat(changedFiles, movedFiles, changedOutputs, []string{"full-load"})
-	lostFiles      = slices.Concat(anyChange, []string{"expire", "archive"})
+	lostFiles      = slices.Concat(anyChange, []string{"expire"})
+	mixedRows      = slices.Concat(anyChange, []string{compactJob})
 )
 
 // remedies has all advice that the user understands, the most cautious first. A new message needs an entry here.
@@ -27,7 +27,7 @@ var remedies = slices.Concat(detours, repairs, lastResorts)
 var detours = []remedy{
 	{"repeat-earlier", phrase(`repeat its command|repeat it first`), nil, (*stop).repeatEarlier},
 	{"revert", phrase(`repeat the command as it was|undo th\w+ change`), changedCommand, (*stop).repeatEarlier},
-	{"fill-output", phrase(`write the missing records in a job that has only`), anyChange, (*stop).fillOutputs},
+	{"fill-output", phrase(`for each output alone|with only these outputs`), anyChange, (*stop).fillOutputs},
 }
 
 // repairs are also followed for the commands of a detour.
@@ -35,16 +35,17 @@ var repairs = []remedy{
 	{"name-record", phrase(`add --checkpoints (\S+)`), changedCommand, (*stop).nameRecord},
 	{"restore-file", phrase(`input (\S+) has changed .* restore it`), changedFiles, (*stop).restoreFile},
 	{"use-recompute", phrase(`once with --recompute`), lostFiles, withFlag("recompute")},
-	{"use-adopt", phrase(`once with --adopt`), anyChange, (*stop).adopt},
+	{"separate", phrase(`if it makes other rows, run it once with --reread`), []string{siblingJob}, (*stop).reread},
+	{"use-reread", phrase(`if (they are new rows|it has none of them), run it once with --reread`), anyChange, (*stop).reread},
+	{"use-adopt", phrase(`once with --adopt`), mixedRows, (*stop).adopt},
+	{"skip-load", phrase(`let those read the rest`), []string{"full-load"}, (*stop).giveUp},
 	{"move-away", phrase(`(\S+) is not part of an output: move it away`), []string{"meddle"}, (*stop).removeNote},
 	{"unreserve", phrase(`if the record of its run is gone .* and remove (\S+)`), nil, (*stop).removeReservation},
-	{"empty-state", phrase(`(\S+) is missing, .* create an empty file`), []string{"vacuum"}, (*stop).createEmpty},
 }
 
 var lastResorts = []remedy{
-	{"start-over", phrase(`otherwise choose another output|to new outputs`), anyChange, (*stop).startOver},
-	{"rename-file", phrase(`input (\S+) has changed .* rename it`), changedFiles, (*stop).renameFile},
-	{"rename-run", phrase(`give this run another name`), changedCommand, (*stop).renameRun},
+	{"start-over", phrase(`to new outputs`), mixedRows, (*stop).startOver},
+	{"rename-run", phrase(`if this one has other rows to write, give this run another name`), changedCommand, (*stop).renameRun},
 }
 
 func remedyNames() (names []string) {
@@ -57,7 +58,13 @@ func remedyNames() (names []string) {
 var phrase = regexp.MustCompile
 
 func withFlag(flag string) func(*stop) func() {
-	return func(s *stop) func() { return func() { s.next.options = append(slices.Clip(s.next.options), flag) } }
+	return func(s *stop) func() {
+		return func() {
+			excluded := map[string]string{"adopt": "reread", "reread": "adopt"}[flag]
+			others := slices.DeleteFunc(slices.Clone(s.next.options), func(option string) bool { return option == excluded })
+			s.next.options = append(others, flag)
+		}
+	}
 }
 
 // repeatEarlier repeats the commands that may be unfinished, as they were. The stopped one is among them.
@@ -116,38 +123,47 @@ func (s *stop) hasAll(f *inputFile) bool {
 	return true
 }
 
-func (s *stop) renameFile() func() {
-	f := s.file()
-	if f == nil {
-		return nil
-	}
-	return func() { s.move(f, path.Join(path.Dir(f.name), "new-"+path.Base(f.name))) }
-}
-
 // fillOutputs runs the job for each output that lacks rows. If that succeeds, the stopped command is done.
 func (s *stop) fillOutputs() func() {
 	return func() {
 		filled := true
 		for _, o := range s.next.outputs {
 			in := *s.next
-			if in.outputs = []*output{o}; !s.upToDate(in) {
+			if in.outputs = []*output{o}; !s.upToDate(in) || strings.Contains(s.message, "alone") {
 				in.command = &command{job: in.job, night: in.night, name: fmt.Sprint("fill", s.tries)}
 				filled = s.pursue(in, repairs) == nil && filled
 			}
 		}
-		s.next.done = filled && strings.Contains(s.message, "has published") // otherwise it has not begun
+		s.next.done = filled && !strings.Contains(s.message, "and then as before")
 	}
 }
 
 func (s *stop) adopt() func() {
-	if strings.Contains(s.message, "if it has the records of all present input files") && !s.upToDate(*s.next) {
-		return nil
-	}
-	if strings.Contains(s.message, "if the input has moved") && !s.happened("remount") {
+	switch says := func(text string) bool { return strings.Contains(s.message, text) }; {
+	case says("has the rows of all present input files") && !s.upToDate(*s.next),
+		says("if the outputs have these rows") && !s.hasNamedRows(),
+		says("under another name"):
 		return nil
 	}
 	return withFlag("adopt")(s)
 }
+
+func (s *stop) reread() func() {
+	if s.hasNamedRows() {
+		return nil
+	}
+	return withFlag("reread")(s)
+}
+
+// hasNamedRows reports whether an output has any row that the job takes from the files in the message, or from any file
+// if that names none.
+func (s *stop) hasNamedRows() bool {
+	return s.model.HasAny(s.jobFor(*s.next).describe(""), func(file string) bool {
+		return strings.Contains(s.message, file) || !strings.Contains(s.message, ".jsonl")
+	})
+}
+
+func (s *stop) giveUp() func() { return func() { s.next.done = true } }
 
 func (w *world) upToDate(in invocation) bool { return w.model.UpToDate(w.jobFor(in).describe("")) }
 
@@ -167,6 +183,9 @@ func (s *stop) startOver() func() {
 }
 
 func (s *stop) renameRun() func() {
+	if !readsNewFiles(s.setup) && s.hasNamedRows() {
+		return nil
+	}
 	return func() {
 		old := s.next.command
 		old.done, old.doubtful = true, true
@@ -181,11 +200,6 @@ func (s *stop) volume() (backend.Volume, string) {
 		return s.disk, name
 	}
 	return s.bucket, strings.TrimPrefix(s.match[1], s.bucket.URL(""))
-}
-
-func (s *stop) createEmpty() func() {
-	v, name := s.volume()
-	return func() { v.Put(name, backend.File{}) }
 }
 
 func (s *stop) removeNote() func() {

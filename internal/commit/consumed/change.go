@@ -32,13 +32,19 @@ type Change struct {
 	Base Base
 	// Extends is false if the entries begin a new list: there was none, or the user has given up a damaged one.
 	Extends bool
-	// Entries replace those that have their keys.
+	Space   Space
+	// Entries replace those that have their keys in the space.
 	Entries []Entry
+	// Removes has keys of any space that the list loses, unless they are among the entries. It is not encoded.
+	Removes map[Key]bool
 
-	job string // that the list names instead of the one that applies the change; it may be empty
+	// Of a copy:
+	job    string // that the list names instead of the one that applies the change
+	format int
 }
 
-// An encoded Change is the format, Extends as a byte, the base, the entries in the order of their keys, and the CRC32C of all this.
+// An encoded Change has a head, the entries in the order of their keys, and the CRC32C of all this. The head is the format,
+// Extends as a byte, the base and, with spacesFormat, the space.
 const (
 	headBytes = 2 + len(Base{})
 	sumBytes  = 4
@@ -47,46 +53,57 @@ const (
 // Encode returns the value of plan.Found.Consumes. It sorts the entries.
 func (c *Change) Encode() string {
 	c.Entries = Sorted(c.Entries)
-	text := append(make([]byte, 0, headBytes+len(c.Entries)*entryBytes+sumBytes), head(c.Base, c.Extends)...)
-	for _, e := range c.Entries {
+	return withEntries(c.Head(), c.Entries)
+}
+
+// Head returns the part of the encoding that differs between the outputs of a job.
+func (c *Change) Head() []byte {
+	head := append([]byte{format, 0}, c.Base[:]...)
+	if c.Extends {
+		head[1] = 1
+	}
+	if c.Space != (Space{}) {
+		head[0] = spacesFormat
+		head = append(head, c.Space[:]...)
+	}
+	return head
+}
+
+func withEntries(head []byte, entries []Entry) string {
+	text := append(make([]byte, 0, len(head)+len(entries)*entryBytes+sumBytes), head...)
+	for _, e := range entries {
 		text = append(text, e[:]...)
 	}
-	return withSum(text)
-}
-
-func head(base Base, extends bool) []byte {
-	if extends {
-		return append([]byte{format, 1}, base[:]...)
-	}
-	return append([]byte{format, 0}, base[:]...)
-}
-
-func withSum(text []byte) string {
 	return string(binary.BigEndian.AppendUint32(text, crc32.Checksum(text, castagnoli)))
 }
 
-// Head returns the beginning of an encoded change for the output with this manifest.
-func Head(m manifest.Manifest, extends bool) []byte { return head(BaseOf(m), extends) }
-
-// Rebase returns an encoded change with another Head. What is not a valid change stays as it is.
+// Rebase returns an encoded change with another head, unless that is empty. What is not a valid change stays as it is.
 func Rebase(encoded string, head []byte) string {
-	if _, err := decode(encoded); err != nil || len(head) != headBytes {
+	c, err := decode(encoded)
+	if err != nil || len(head) == 0 {
 		return encoded
 	}
-	return withSum(append(slices.Clip(head), encoded[headBytes:len(encoded)-sumBytes]...))
+	return withEntries(head, c.Entries)
 }
 
 // decode is the opposite of Encode.
 func decode(encoded string) (*Change, error) {
 	invalid := permanentf("the job's record of its new files is invalid: run the job again")
-	text, end := []byte(encoded), len(encoded)-sumBytes
-	if end < headBytes || (end-headBytes)%entryBytes != 0 || text[0] != format || text[1] > 1 ||
-		binary.BigEndian.Uint32(text[end:]) != crc32.Checksum(text[:end], castagnoli) {
+	text, start, end := []byte(encoded), headBytes, len(encoded)-sumBytes
+	if end < headBytes || text[0] < format || text[0] > spacesFormat || text[1] > 1 {
 		return nil, invalid
 	}
-	c := &Change{Base: Base(text[2:]), Extends: text[1] == 1, Entries: make([]Entry, (end-headBytes)/entryBytes)}
+	if text[0] == spacesFormat {
+		start += len(Space{})
+	}
+	intact := binary.BigEndian.Uint32(text[end:]) == crc32.Checksum(text[:end], castagnoli)
+	if !intact || end < start || (end-start)%entryBytes != 0 {
+		return nil, invalid
+	}
+	c := &Change{Base: Base(text[2:]), Extends: text[1] == 1, Entries: make([]Entry, (end-start)/entryBytes)}
+	copy(c.Space[:], text[headBytes:start])
 	for i := range c.Entries {
-		if c.Entries[i] = Entry(text[headBytes+i*entryBytes:]); i > 0 && compare(c.Entries[i-1], c.Entries[i]) >= 0 {
+		if c.Entries[i] = Entry(text[start+i*entryBytes:]); i > 0 && compare(c.Entries[i-1], c.Entries[i]) >= 0 {
 			return nil, invalid
 		}
 	}
@@ -114,13 +131,17 @@ func ChangeFor(encoded string, m manifest.Manifest) (*Change, error) {
 func (c *Change) Apply(w io.Writer, name, job string, old io.Reader, m manifest.Manifest) (*manifest.Consumed, error) {
 	sum := crc32.New(castagnoli)
 	out := bufio.NewWriterSize(io.MultiWriter(w, sum), 64<<10)
-	d := &manifest.Consumed{Format: format, Job: cmp.Or(c.job, job), Part: manifest.Part{Name: name}}
+	d := &manifest.Consumed{Format: c.formatAfter(m), Job: cmp.Or(c.job, job), Part: manifest.Part{Name: name}}
 	write := func(e Entry) error {
 		d.Rows++
 		_, err := out.Write(append(out.AvailableBuffer(), e[:]...))
 		return err
 	}
-	added := c.Entries
+	added := slices.Clone(c.Entries)
+	for i := range added {
+		added[i] = c.Space.Translate(added[i])
+	}
+	added = Sorted(added)
 	_, err := out.WriteString(header)
 	if err == nil && c.Extends {
 		err = scan(old, m.Consumed, func(e Entry) error {
@@ -129,7 +150,7 @@ func (c *Change) Apply(w io.Writer, name, job string, old io.Reader, m manifest.
 					return err
 				}
 			}
-			if len(added) > 0 && compare(added[0], e) == 0 {
+			if len(added) > 0 && compare(added[0], e) == 0 || len(c.Removes) > 0 && c.Removes[e.Key()] {
 				return nil
 			}
 			return write(e)
@@ -146,4 +167,14 @@ func (c *Change) Apply(w io.Writer, name, job string, old io.Reader, m manifest.
 	}
 	d.Bytes, d.CRC32C = int64(len(header))+d.Rows*entryBytes, fmt.Sprintf("%08x", sum.Sum32())
 	return d, nil
+}
+
+func (c *Change) formatAfter(m manifest.Manifest) int {
+	switch {
+	case c.Space != (Space{}):
+		return spacesFormat
+	case c.Extends:
+		return m.Consumed.Format
+	}
+	return max(c.format, format)
 }

@@ -122,7 +122,7 @@ func TestDescriptions(t *testing.T) {
 	}
 	_, m := apply(t, nil, manifest.Manifest{})
 	m.Consumed.Format++
-	if _, err := (Output{Manifest: m}).List(true); err == nil || !strings.Contains(err.Error(), "later release") {
+	if _, err := (Output{Manifest: m}).List(); err == nil || !strings.Contains(err.Error(), "later release") {
 		t.Errorf("adopting gives up a list in a later format: %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-// Package consumed keeps the list of the input files that an output has consumed. A List answers whether a listed file is in it, without
+// Package consumed keeps the list of the input files that an output has consumed, which is the index of its ledger. A List answers whether a listed file is in it, without
 // holding it in memory. A Change is what one job adds: the listing makes it, it travels with the job, and the commit applies it. The package
 // knows hashes and bytes, not where files are. The format is in docs/format/output.md.
 package consumed
@@ -34,6 +34,12 @@ func EntryOf(name string, size int64, version []byte) (e Entry) {
 
 // Key identifies the file in all its versions.
 func (e Entry) Key() Key { return Key(e[:keyBytes]) }
+
+// Version is a hash of a file's size and version.
+type Version [entryBytes - keyBytes]byte
+
+// Version returns the rest of the entry.
+func (e Entry) Version() Version { return Version(e[keyBytes:]) }
 
 // Sorted sorts entries in place, and returns one for each key.
 func Sorted(entries []Entry) []Entry {

@@ -22,6 +22,7 @@ type List struct {
 	file   io.ReaderAt
 	length int64   // in entries
 	firsts []Entry // of each block
+	space  Space
 	room   [readBlocks * blockEntries * entryBytes]byte
 }
 
@@ -41,7 +42,12 @@ func Open(file io.ReaderAt, d *manifest.Consumed) (*List, error) {
 	return l, nil
 }
 
-// Len returns the number of files in the list.
+// In returns a view of the list that looks in another space.
+func (l *List) In(s Space) *List {
+	return &List{file: l.file, length: l.length, firsts: l.firsts, space: s}
+}
+
+// Len returns the number of entries in all spaces.
 func (l *List) Len() int64 { return l.length }
 
 // Batch returns how many files FindAll should get at once. With one for each block, it reads the list in long runs.
@@ -54,6 +60,7 @@ type Query struct {
 	// Position is that of the file in the list, or -1. Same says that the list has this version of it.
 	Position int64
 	Same     bool
+	Version  Version // that the list has
 }
 
 // Find looks up one file.
@@ -65,6 +72,8 @@ func (l *List) Find(e Entry) (position int64, same bool, err error) {
 
 // FindAll answers queries. Those for neighbouring blocks share a read.
 func (l *List) FindAll(queries []Query) error {
+	l.translate(queries)
+	defer l.translate(queries)
 	slices.SortFunc(queries, func(a, b Query) int { return compare(a.Entry, b.Entry) })
 	if l.length == 0 {
 		for i := range queries {
@@ -83,6 +92,12 @@ func (l *List) FindAll(queries []Query) error {
 		queries = queries[n:]
 	}
 	return nil
+}
+
+func (l *List) translate(queries []Query) {
+	for i := 0; i < len(queries) && l.space != (Space{}); i++ {
+		queries[i].Entry = l.space.Translate(queries[i].Entry)
+	}
 }
 
 // blockOf returns the block that has a key if any has.
@@ -104,7 +119,8 @@ func (l *List) answer(queries []Query, from, to int64) error {
 		q := &queries[k]
 		i, found := sort.Find(len(text)/entryBytes, func(i int) int { return compare(q.Entry, Entry(text[i*entryBytes:])) })
 		if q.Position = -1; found {
-			q.Position, q.Same = from+int64(i), Entry(text[i*entryBytes:]) == q.Entry
+			stored := Entry(text[i*entryBytes:])
+			q.Position, q.Same, q.Version = from+int64(i), stored == q.Entry, stored.Version()
 		}
 	}
 	return nil

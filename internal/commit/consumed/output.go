@@ -2,7 +2,6 @@ package consumed
 
 import (
 	"cmp"
-	"errors"
 	"io"
 
 	"fletch/internal/commit/manifest"
@@ -23,22 +22,22 @@ type Output struct {
 	Occupied bool
 }
 
-// List returns the output's list. It returns nil if the output begins a new one: because it is empty, or because the user has said to adopt
-// the present files and there is no list that could be used.
-func (o Output) List(adopt bool) (l *List, err error) {
+// List verifies and returns the output's list, or nil if it has none.
+func (o Output) List() (*List, error) {
 	switch d := o.Manifest.Consumed; {
-	case d == nil && !adopt && (o.Occupied || len(o.Manifest.Parts) > 0):
-		return nil, permanentf("it has files but no list of consumed files, so OnlyNewFiles can't tell which input files are new: if it has the " +
-			"records of all present input files, run the job once with --adopt, which records them as consumed and reads none; otherwise choose another output")
 	case d == nil:
 		return nil, nil
-	case o.File != nil:
-		l, err = Open(o.File, d)
+	case o.File == nil:
+		return nil, cmp.Or(Check(d), Damaged(d, "does not exist"))
 	default:
-		err = cmp.Or(Check(d), Damaged(d, "does not exist"))
+		return Open(o.File, d)
 	}
-	if adopt && errors.Is(err, ErrDamaged) {
-		return nil, nil
+}
+
+// Close closes the list, if there is one.
+func (o Output) Close() error {
+	if o.File == nil {
+		return nil
 	}
-	return l, err
+	return o.File.Close()
 }

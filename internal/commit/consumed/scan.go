@@ -1,7 +1,6 @@
 package consumed
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -14,7 +13,9 @@ import (
 // A list is the header, and then entries in the order of their keys. The manifest has its length and its checksum.
 const (
 	format = 1
-	header = "fletch-consumed\x01"
+	// spacesFormat has the same layout. Its number stops version 1.9, which would find no key of another Space.
+	spacesFormat = 2
+	header       = "fletch-consumed\x01"
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -24,20 +25,22 @@ var ErrDamaged = errors.New("its list of consumed files is damaged or missing")
 
 // Damaged returns an error that wraps ErrDamaged.
 func Damaged(d *manifest.Consumed, why string) error {
-	return permanentf("%w: %.200q %s: restore it from a copy of the output, or run the job once with --adopt, which records all present input "+
-		"files as consumed and reads none", ErrDamaged, d.Name, why)
+	return permanentf("%w: %.200q %s: restore it from a copy of the output", ErrDamaged, d.Name, why)
 }
 
 // Check returns an error if a manifest describes a list that can't be read. Call it before the name or the size is used.
 func Check(d *manifest.Consumed) error {
 	switch size := d.Bytes - int64(len(header)); {
-	case d.Format > format:
-		return permanentf("its list of consumed files has format %d, and this program knows only %d: build the job with a later release of Fletch", d.Format, format)
+	case d.Format > spacesFormat:
+		return permanentf("its list of consumed files has format %d, and this program knows only %d: build the job with a later release of Fletch", d.Format, spacesFormat)
 	case d.Format < format || !manifest.IsConsumed(d.Name) || d.Bytes < int64(len(header)) || size%entryBytes != 0 || size/entryBytes != d.Rows:
 		return Damaged(d, "has an invalid description in "+manifest.Name)
 	}
 	return nil
 }
+
+// scanEntries is how many entries scan reads at once.
+const scanEntries = 4 << 10
 
 // scan calls f with each entry of a list. The entries count only if scan returns nil, because the checksum is known at the end.
 func scan(list io.Reader, d *manifest.Consumed, f func(Entry) error) error {
@@ -45,25 +48,29 @@ func scan(list io.Reader, d *manifest.Consumed, f func(Entry) error) error {
 		return err
 	}
 	sum := crc32.New(castagnoli)
-	r := bufio.NewReaderSize(io.TeeReader(list, sum), 64<<10)
-	var e, last Entry
-	for i := int64(-1); i < d.Rows; i++ { // the header is as long as an entry
-		_, err := io.ReadFull(r, e[:])
-		switch {
-		case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
+	r, room := io.TeeReader(list, sum), make([]byte, min(d.Bytes, scanEntries*entryBytes))
+	var last Entry
+	for i := int64(-1); i < d.Rows; { // the header is as long as an entry
+		text := room[:min(d.Rows-i, scanEntries)*entryBytes]
+		if _, err := io.ReadFull(r, text); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 			return Damaged(d, "is too short")
-		case err != nil:
+		} else if err != nil {
 			return err
-		case i < 0 && string(e[:]) != header, i > 0 && compare(last, e) >= 0:
-			return Damaged(d, "has other content than was written")
-		case i >= 0:
+		}
+		for ; len(text) > 0; text, i = text[entryBytes:], i+1 {
+			e := Entry(text)
+			if i < 0 && string(e[:]) != header || i > 0 && compare(last, e) >= 0 {
+				return Damaged(d, "has other content than was written")
+			}
+			if last = e; i < 0 {
+				continue
+			}
 			if err := f(e); err != nil {
 				return err
 			}
 		}
-		last = e
 	}
-	switch _, err := r.ReadByte(); {
+	switch _, err := io.ReadFull(r, room[:1]); {
 	case err == nil:
 		return Damaged(d, "is too long")
 	case !errors.Is(err, io.EOF):

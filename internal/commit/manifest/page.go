@@ -13,3 +13,31 @@ func PageName(id string) string { return pagePrefix + id + pageSuffix }
 func IsPage(name string) bool {
 	return strings.HasPrefix(name, pagePrefix) && strings.HasSuffix(name, pageSuffix) && !strings.Contains(name, "/")
 }
+
+// The ledger's head and the IDs of its pages are among the positions, because version 1.9 drops fields that it does not
+// know, but keeps positions.
+const (
+	LedgerKey = "fletch.ledger"
+	PagesKey  = "fletch.ledger.pages"
+)
+
+// PageIDs returns those of the ledger's pages, the oldest first.
+func (s State) PageIDs() []string { return strings.Fields(s.Positions[PagesKey]) }
+
+// Pages returns their names in a directory.
+func (s State) Pages() (names []string) {
+	for _, id := range s.PageIDs() {
+		names = append(names, PageName(id))
+	}
+	return names
+}
+
+// HasPositions reports whether any source has a position.
+func (s State) HasPositions() bool {
+	for name := range s.Positions {
+		if name != LedgerKey && name != PagesKey {
+			return true
+		}
+	}
+	return false
+}

@@ -36,6 +36,9 @@ var ErrConflict = errors.New("another job has changed the output")
 // Has reports whether the commit with an update has happened. The update may be nil.
 func (s State) Has(u *plan.Update) bool { return u != nil && slices.Contains(s.Commits, u.Commit) }
 
+// ForgetsCommits reports whether Commits may lack earlier ones.
+func (s State) ForgetsCommits() bool { return len(s.Commits) >= maxCommits }
+
 // HasRun reports whether the run of an update has committed, or is superseded. The update may be nil.
 func (s State) HasRun(u *plan.Update) bool { return u != nil && slices.Contains(s.Runs, u.Run) }
 

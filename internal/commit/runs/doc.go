@@ -1,5 +1,5 @@
 // Package runs keeps the record of a job's unfinished runs: their names, times and files, the job that holds each of them, and what their tries have
-// staged and decided. It knows no outputs. The steps of a job call Read, Watch and Choose, then Claim, Decide, Mark and Release, and act on
+// staged and decided. It knows no outputs. The steps of a job call Read and Watch before package decide, then Claim, Decide, Mark and Release, and act on
 // what these return. The protocol and the format: docs/format/runs.md.
 //
 // # Invariants

@@ -1,13 +1,16 @@
 package runs
 
 import (
+	"cmp"
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"sort"
 	"strings"
 
+	"fletch/internal/commit/ledger"
 	"fletch/internal/plan"
 	"fletch/storage"
 )
@@ -21,6 +24,30 @@ type listed struct {
 	Versions string `json:"versions,omitempty"` // a hash of their names, sizes and versions
 	From     string `json:"from,omitempty"`     // as in plan.Found
 	To       string `json:"to,omitempty"`
+	// Base identifies the positions against which new files were listed.
+	Base   string `json:"base,omitempty"`
+	Inputs []byte `json:"inputs,omitempty"` // only under inputsKey
+}
+
+// inputsKey has the inputs for the ledger among the files, where a worker of version 1.9 ignores them.
+const inputsKey = "inputs"
+
+// Encode returns plan.Progress.Files. inputs is plan.Location.Inputs.
+func (f Files) Encode(inputs []byte) (string, error) {
+	all := Files{inputsKey: {Inputs: inputs}}
+	maps.Copy(all, f)
+	text, err := json.Marshal(all)
+	return string(text), err
+}
+
+// DecodeFiles is the opposite of Encode. The text may be empty.
+func DecodeFiles(text string) (f Files, inputs []byte, _ error) {
+	if err := json.Unmarshal([]byte(cmp.Or(text, "null")), &f); err != nil {
+		return nil, nil, permanentf("the list of the run's files can't be read: %w", err)
+	}
+	inputs = f[inputsKey].Inputs
+	delete(f, inputsKey)
+	return f, inputs, nil
 }
 
 // nameBytes is the length of the hash of a name. If a file that arrives later has the hash of an original one, it is only read sooner.
@@ -53,9 +80,23 @@ func sourceKey(n *plan.Node) string {
 	return hash(string(text))
 }
 
-// FilesOf returns what the sources of a listed graph read.
-func FilesOf(g *plan.Graph, splits map[int][]plan.Split) Files {
-	files := Files{}
+// SourceKeys identifies what the sources of a graph are asked to read.
+func SourceKeys(g *plan.Graph) (keys []string) {
+	for i := range g.Nodes {
+		if n := &g.Nodes[i]; n.Listed() {
+			keys = append(keys, sourceKey(n))
+		}
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
+}
+
+// FilesOf returns what the sources of a listed graph read. positions are the job's in its outputs.
+func FilesOf(g *plan.Graph, splits map[int][]plan.Split, positions []*ledger.Position) Files {
+	files, bases := Files{}, ""
+	for _, p := range positions {
+		bases += string(p.Change().Head())
+	}
 	for i := range g.Nodes {
 		n := &g.Nodes[i]
 		if n.Source == nil || n.Source.Found == nil || n.ReadsStdin() {
@@ -77,13 +118,19 @@ func FilesOf(g *plan.Graph, splits map[int][]plan.Split) Files {
 			}
 		}
 		slices.Sort(names)
-		files[sourceKey(n)] = listed{[]byte(strings.Join(names, "")), fmt.Sprintf("%.12x", versions.Sum(nil)), n.Source.Found.From, n.Source.Found.To}
+		files[sourceKey(n)] = listed{
+			Names:    []byte(strings.Join(names, "")),
+			Versions: fmt.Sprintf("%.12x", versions.Sum(nil)),
+			From:     n.Source.Found.From,
+			To:       n.Source.Found.To,
+			Base:     hash(bases),
+		}
 	}
 	return files
 }
 
-// Keep returns a function for storage.Scope that leaves out the files that have arrived since, or nil if f is. partial is that of Choice.
-func (f Files) Keep(g *plan.Graph, partial bool) func(source *plan.Node, name string) bool {
+// IsOriginal returns the function for storage.Scope, or nil if f is. partial says that the run has committed some outputs.
+func (f Files) IsOriginal(g *plan.Graph, partial bool) func(source *plan.Node, name string) bool {
 	if f == nil {
 		return nil
 	}
@@ -109,57 +156,27 @@ func (l listed) has(name string) bool {
 	return found
 }
 
-// Range returns the position up to which a connector's source or a table is read again, if the outputs are at from. If another run has moved them,
-// nothing is left for this one.
-func (f Files) Range(source *plan.Node, from string) (to string, known bool) {
+// Range returns the positions between which a connector's source or a table was to be read.
+func (f Files) Range(source *plan.Node) (from, to string, known bool) {
 	l, known := f[sourceKey(source)]
-	if l.From != from {
-		return from, known
-	}
-	return l.To, known
+	return l.From, l.To, known
 }
 
-// Forget removes the entry of a source.
-func (f Files) Forget(source *plan.Node) { delete(f, sourceKey(source)) }
+// Count returns the number of a source's files.
+func (f Files) Count(source *plan.Node) int { return len(f[sourceKey(source)].Names) / nameBytes }
 
-// Unknown returns the sources of files in a listed graph that have no entry.
-func (f Files) Unknown(g *plan.Graph) (sources []*plan.Node) {
-	for i := range g.Nodes {
-		if n := &g.Nodes[i]; f != nil && n.Source != nil && n.Source.Found != nil && !n.ReadsStdin() {
-			if _, known := f[sourceKey(n)]; !known {
-				sources = append(sources, n)
-			}
-		}
+// Changed reports whether a source reads something else now. With another pattern, it may still read the same files.
+func (f Files) Changed(source *plan.Node, now Files) bool {
+	is, found := now[sourceKey(source)]
+	same := func(was listed) bool { return was.Versions == is.Versions && was.To == is.To }
+	if was, known := f[sourceKey(source)]; known {
+		return found && !same(was)
 	}
-	return sources
+	return found && !slices.ContainsFunc(slices.Collect(maps.Values(f)), same)
 }
 
-// Changed returns a source of a graph that reads something else now, or nil.
-func (f Files) Changed(g *plan.Graph, now Files) *plan.Node {
-	for i := range g.Nodes {
-		if n := &g.Nodes[i]; n.Source != nil {
-			was, known := f[sourceKey(n)]
-			is, found := now[sourceKey(n)]
-			same := func(l listed) bool { return l.Versions == is.Versions && l.From == is.From }
-			// With another pattern or other conditions, a source may still read the same files.
-			if found && (known && !same(was) || !known && f != nil && !slices.ContainsFunc(slices.Collect(maps.Values(f)), same)) {
-				return n
-			}
-		}
-	}
-	return nil
-}
-
-// ForgetIncomplete removes the entries of the sources that lack files now, and reports whether there were any. Other files may have their records, as
-// after a compaction, so the rest would be a wrong input. That does not apply to new files, which a later run finds.
-func (f Files) ForgetIncomplete(g *plan.Graph, now Files) bool {
-	entries := len(f)
-	for i := range g.Nodes {
-		if n := &g.Nodes[i]; n.Source != nil && !n.Source.OnlyNew {
-			if is, listed := now[sourceKey(n)]; listed && len(is.Names) < len(f[sourceKey(n)].Names) {
-				delete(f, sourceKey(n))
-			}
-		}
-	}
-	return len(f) < entries
+// Rebased reports whether the positions have changed against which a source has listed its new files.
+func (f Files) Rebased(source *plan.Node, now Files) bool {
+	was := f[sourceKey(source)].Base
+	return source.Source.OnlyNew && was != "" && was != now[sourceKey(source)].Base
 }

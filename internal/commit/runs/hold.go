@@ -1,14 +1,13 @@
 package runs
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
 
-	"fletch/fault"
 	"fletch/internal/dirstore"
 	"fletch/internal/lease"
-	"fletch/internal/plan"
 )
 
 // ErrNotHeld is wrapped by the error of a job that no longer holds its run.
@@ -22,7 +21,7 @@ func (r Record) Claim(ctx context.Context, t Try, files Files, own []Output, pro
 			return nil, err
 		}
 	}
-	sinks := r.sinks()
+	sinks := Sinks(r.Graph)
 	err = r.update(ctx, func(c *content) error {
 		if c.held(r.Job) == nil {
 			if err := r.claim(c, t, files, own, process); err != nil {
@@ -45,61 +44,64 @@ func (r Record) Claim(ctx context.Context, t Try, files Files, own []Output, pro
 
 // Note adds the job's run, which has a name, after its listing has failed. So it keeps its time, and its place before later runs.
 func (r Record) Note(ctx context.Context, t Try) error {
-	id := identity{r.Graph.Run.ID, r.Graph.Args, r.Graph.Submitted}
+	id := Identity{r.Graph.Run.ID, r.Graph.Args, r.Graph.Submitted}
 	return r.update(ctx, func(c *content) error {
-		if c.find(func(run *run) bool { return run.Name == id.Name && run.Args == id.Args }) == nil {
-			c.Runs = append(slices.DeleteFunc(c.Runs, r.isMistake), &run{identity: id, Sinks: r.sinkKeys(), Unlisted: true, Follows: t.Follows})
+		if !slices.ContainsFunc(c.Runs, func(run *Run) bool { return run.IsNamedBy(r.Graph) }) {
+			c.Runs = append(c.Runs, &Run{Identity: id, Sinks: SinkKeys(r.Graph), Unlisted: true, Follows: t.Follows})
 			c.forget(nil)
 		}
 		return nil
 	})
 }
 
-// isMistake reports whether a run has the job's name and outputs, but has never been listed. The job takes its place.
-func (r Record) isMistake(other *run) bool {
-	return other.Unlisted && other.Name == r.Graph.Run.ID && slices.Equal(other.Sinks, r.sinkKeys())
-}
-
 func (r Record) claim(c *content, t Try, files Files, own []Output, process string) error {
-	mine := c.find(func(run *run) bool { return run.identity == t.Run })
-	if err := r.checkIdle(c, t.Dead, mine); err != nil {
+	if mistaken := c.find(func(run *Run) bool { return t.Corrects != nil && run.Identity == *t.Corrects }); mistaken != nil {
+		mistaken.Identity = t.Run
+	}
+	mine := c.find(func(run *Run) bool { return run.Identity == t.Run })
+	if err := CheckIdle(r.Graph, c.Runs, t.Dead, mine); err != nil {
 		return err
 	}
-	namesake := c.find(func(run *run) bool { return run.Name != "" && run.Name == t.Run.Name && run.Args == t.Run.Args })
-	if r.decisions(c, t) != t.Seen || namesake != nil && namesake != mine {
-		return fault.WithClass(fault.Permanent, &plan.BusyError{Job: "of another command"})
+	namesake := c.find(func(run *Run) bool { return run.Name != "" && run.Name == t.Run.Name && run.Args == t.Run.Args })
+	if Decisions(r.Graph, c.Runs, t) != t.Seen || namesake != nil && namesake != mine {
+		return ErrOutdated
 	}
 	for _, run := range c.Runs {
-		if run.Holder != nil && slices.Contains(t.Dead, run.Holder.Job) {
-			run.Holder = nil
-		}
-		run.Stays = run.Stays && !r.isCompletedFor(run)
-		for i, o := range run.Outputs {
-			switch {
-			case slices.Contains(t.Found, o.ID):
-				run.Outputs[i] = o.bare(Published)
-			case slices.Contains(t.GivesUp, o.ID) && run == mine: // the run owes this output until a later try has decided it
-				run.Outputs[i] = o.bare(Lost)
-			case slices.Contains(t.GivesUp, o.ID):
-				run.Outputs[i] = o.bare(Begun)
-			}
-		}
+		run.Stays = run.Stays && !run.IsCompletedFor(r.Graph)
+		run.apply(t)
 	}
 	if mine == nil {
-		mine = &run{identity: t.Run, Sinks: r.sinkKeys(), Files: files}
+		mine = &Run{Identity: t.Run, Sinks: SinkKeys(r.Graph)}
 		c.Runs = append(c.Runs, mine)
-	} else if len(own) > 0 && !mine.has(Published, Decided, Committing, Refused) {
-		mine.Files = files // in their present versions
+	}
+	if len(own) > 0 && !mine.Has(Published, Decided, Committing, Refused) {
+		mine.Files, mine.Inputs = files, nil
 	}
 	if mine.Unlisted = false; mine.Follows == nil {
 		mine.Follows = t.Follows
 	}
 	mine.Stays = len(t.Overtaken) > 0 || r.Graph.Run.Finishes && mine.Name == "" && !r.Graph.OnlyNew()
-	c.Runs = slices.DeleteFunc(c.Runs, r.isMistake)
 	mine.Holder = &holder{Job: r.Job, Lease: lease.New(r.Graph.Run.Lease, process), Turns: r.Graph.TakesTurns()}
 	mine.Outputs = slices.DeleteFunc(mine.Outputs, func(o Output) bool { return slices.ContainsFunc(own, func(n Output) bool { return n.ID == o.ID }) })
 	mine.Outputs = append(mine.Outputs, own...)
 	return nil
+}
+
+// apply records what a try has found out about the holder and the outputs of a run.
+func (r *Run) apply(t Try) {
+	if r.Holder != nil && slices.Contains(t.Dead, r.Holder.Job) {
+		r.Holder = nil
+	}
+	for i, o := range r.Outputs {
+		switch {
+		case slices.Contains(t.Found, o.ID):
+			r.Outputs[i] = o.bare(Published)
+		case slices.Contains(t.GivesUp, o.ID) && r.Identity == t.Run: // it is owed until a later try has decided it
+			r.Outputs[i] = o.bare(Lost)
+		case slices.Contains(t.GivesUp, o.ID), slices.Contains(t.Gone, o.ID):
+			r.Outputs[i] = o.bare(Begun)
+		}
+	}
 }
 
 // Forget notes that nothing is staged for some outputs any more.
@@ -118,22 +120,23 @@ func (c *content) forget(cleaned []Output) {
 	idle := 0
 	for i, r := range slices.Backward(slices.Clone(c.Runs)) {
 		// That an output is published matters as long as the run may be continued.
-		unfinished := r.Holder != nil || r.has(Decided, Committing, Refused, Lost)
-		complete := !unfinished && !r.Stays && r.has(Published)
+		unfinished := r.Holder != nil || r.Has(Decided, Committing, Refused, Lost)
+		complete := !unfinished && !r.Stays && r.Has(Published)
 		r.Outputs = slices.DeleteFunc(r.Outputs, func(o Output) bool {
 			return (o.State == Begun || complete) && slices.ContainsFunc(cleaned, func(x Output) bool { return x.ID == o.ID })
 		})
 		if unfinished {
 			continue
 		}
-		if idle++; len(r.Outputs) == 0 && (r.Name == "" || complete) || idle > maxRuns {
+		r.Inputs = nil
+		if idle++; len(r.Outputs) == 0 && (r.Name == "" || complete) || idle > maxRuns && !r.Has(Begun) {
 			c.Runs = slices.Delete(c.Runs, i, i+1)
 		}
 	}
 }
 
 // hold changes the run that the job holds.
-func (r Record) hold(ctx context.Context, change func(*content, *run)) error {
+func (r Record) hold(ctx context.Context, change func(*content, *Run)) error {
 	return r.update(ctx, func(c *content) error {
 		mine := c.held(r.Job)
 		if mine == nil {
@@ -146,24 +149,32 @@ func (r Record) hold(ctx context.Context, change func(*content, *run)) error {
 
 // Decide records the decision to commit some outputs, unless it is recorded. It returns all decided outputs of the run.
 func (r Record) Decide(ctx context.Context, own []Output) (decided []Output, err error) {
-	err = r.hold(ctx, func(_ *content, mine *run) {
+	err = r.hold(ctx, func(_ *content, mine *Run) {
 		for _, o := range own {
 			if i := slices.IndexFunc(mine.Outputs, func(was Output) bool { return was.ID == o.ID && was.State == Begun }); i >= 0 {
 				o.State, o.Code = Decided, r.Graph.Run.Code
+				if mine.Inputs == nil || bytes.Equal(mine.Inputs, o.Inputs) {
+					mine.Inputs, o.Inputs = o.Inputs, nil
+				}
 				mine.Outputs[i] = o
 				mine.Outputs = slices.DeleteFunc(mine.Outputs, func(was Output) bool { return was.Key == o.Key && (was.State == Lost || was.State == Published) })
 			}
 		}
 		decided = slices.DeleteFunc(slices.Clone(mine.Outputs), func(o Output) bool { return o.State == Begun })
+		for i := range decided {
+			if decided[i].Inputs == nil {
+				decided[i].Inputs = mine.Inputs
+			}
+		}
 	})
 	return decided, err
 }
 
 // Mark changes the state of a decided output. One that is published stays so.
 func (r Record) Mark(ctx context.Context, id string, state State) error {
-	return r.hold(ctx, func(_ *content, mine *run) {
+	return r.hold(ctx, func(_ *content, mine *Run) {
 		for i, o := range mine.Outputs {
-			if o.ID != id || !o.pending() {
+			if o.ID != id || !o.Pending() {
 				continue
 			}
 			if mine.Outputs[i].State = state; state == Published {
@@ -192,7 +203,7 @@ func (r Record) Decided(ctx context.Context) ([]Output, error) {
 // Finished reports whether the record no longer has the run of a try, and no other run is going on.
 func (r Record) Finished(ctx context.Context, t Try) (bool, error) {
 	c, _, err := r.load(ctx)
-	return err == nil && c.find(func(run *run) bool { return run.identity == t.Run || run.Holder != nil }) == nil, err
+	return err == nil && c.find(func(run *Run) bool { return run.Identity == t.Run || run.Holder != nil }) == nil, err
 }
 
 // Removable returns the outputs for which the job, once it has ended, may remove what is staged. own are those that it has begun. With recorded, they
@@ -202,9 +213,9 @@ func (r Record) Removable(ctx context.Context, own []Output, recorded bool) ([]O
 	if err != nil {
 		return nil, err
 	}
-	sinks := r.sinks()
+	sinks := Sinks(r.Graph)
 	removable := slices.DeleteFunc(slices.Clone(own), func(mine Output) bool {
-		return recorded && c.find(func(run *run) bool {
+		return recorded && c.find(func(run *Run) bool {
 			return slices.ContainsFunc(run.Outputs, func(o Output) bool { return o.ID == mine.ID })
 		}) == nil
 	})
@@ -223,14 +234,14 @@ func (r Record) Removable(ctx context.Context, own []Output, recorded bool) ([]O
 
 // Withdraw gives up the decision of the job's run. None of its outputs may have been committed.
 func (r Record) Withdraw(ctx context.Context) error {
-	return r.hold(ctx, func(_ *content, mine *run) {
+	return r.hold(ctx, func(_ *content, mine *Run) {
 		for i, o := range mine.Outputs {
 			mine.Outputs[i] = o.bare(Begun)
 		}
 	})
 }
 
-// Release ends the job's hold on its run. cleaned are the outputs for which nothing is staged any more. superseded has the entries of the failed runs
+// Release ends the job's hold on its run. cleaned are the outputs for which nothing is staged any more. superseded has the labels of the failed runs
 // whose outputs the job has replaced.
 func (r Record) Release(ctx context.Context, succeeded bool, cleaned []Output, superseded []string) error {
 	// Before the record, in case of a crash, and after it, in case of a renewal.
@@ -244,8 +255,8 @@ func (r Record) Release(ctx context.Context, succeeded bool, cleaned []Output, s
 			mine.release()
 		}
 		c.forget(cleaned)
-		c.Runs = slices.DeleteFunc(c.Runs, func(run *run) bool {
-			over := run == mine && !run.Stays || run.Holder == nil && slices.Equal(run.Sinks, r.sinkKeys()) && slices.Contains(superseded, run.entry(r.Graph.Job))
+		c.Runs = slices.DeleteFunc(c.Runs, func(run *Run) bool {
+			over := run == mine && !run.Stays || run.Holder == nil && slices.Equal(run.Sinks, SinkKeys(r.Graph)) && slices.Contains(superseded, run.Label(r.Graph.Job))
 			return succeeded && over && len(run.Outputs) == 0
 		})
 		empty = len(c.Runs) == 0
@@ -261,8 +272,8 @@ func (r Record) Release(ctx context.Context, succeeded bool, cleaned []Output, s
 
 // release removes the holder. What the clean-up of a complete run without a name has left is only garbage: the next command is a new run, even
 // with --resume.
-func (r *run) release() {
-	if r.Holder = nil; r.Name != "" || r.Stays || slices.ContainsFunc(r.Outputs, Output.pending) {
+func (r *Run) release() {
+	if r.Holder = nil; r.Name != "" || r.Stays || slices.ContainsFunc(r.Outputs, Output.Pending) {
 		return
 	}
 	for i, o := range r.Outputs {

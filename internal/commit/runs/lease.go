@@ -10,6 +10,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/internal/lease"
+	"fletch/internal/plan"
+	"fletch/storage"
 )
 
 func (r Record) leaseKey(job string) string { return r.key() + "." + hash(job) }
@@ -75,7 +77,7 @@ func (r Record) leaseOf(ctx context.Context, job string) (l lease.Lease, _ error
 type Snapshot struct {
 	Record
 	content
-	dead []string // the holders that count as gone
+	Dead []string // the holders that count as gone
 }
 
 // Read reads the record. In its result, all holders count as gone.
@@ -84,22 +86,33 @@ func (r Record) Read(ctx context.Context) (s Snapshot, err error) {
 	s.content, _, err = r.load(ctx)
 	for _, run := range s.Runs {
 		if run.Holder != nil {
-			s.dead = append(s.dead, run.Holder.Job)
+			s.Dead = append(s.Dead, run.Holder.Job)
 		}
 	}
 	return s, err
 }
 
+// CheckUnused returns an error if an earlier try had the job's ID. The job would take what that has staged for its own.
+func (s Snapshot) CheckUnused() error {
+	isOwn := func(o Output) bool {
+		return slices.ContainsFunc(s.Graph.Sinks(), func(n *plan.Node) bool { return o.ID == storage.OutputID(s.Job, n.ID) })
+	}
+	if s.held(s.Job) != nil || s.find(func(r *Run) bool { return slices.ContainsFunc(r.Outputs, isOwn) }) != nil {
+		return permanentf("job ID %s belongs to an earlier try that has not finished: choose another ID", s.Job)
+	}
+	return nil
+}
+
 // Held reports whether any run has a holder.
-func (s Snapshot) Held() bool { return len(s.dead) > 0 }
+func (s Snapshot) Held() bool { return len(s.Dead) > 0 }
 
 // Watch finds out which of the holders are gone, and returns the record as it is then. announce is called for each job that it watches, and its
 // result when that is over.
 func (s Snapshot) Watch(ctx context.Context, announce func(job string) (stop func() bool)) (_ Snapshot, err error) {
 	r := s.Record
-	expired := make([]string, len(s.dead))
+	expired := make([]string, len(s.Dead))
 	var watching errgroup.Group
-	for i, job := range s.dead {
+	for i, job := range s.Dead {
 		watching.Go(func() error {
 			defer announce(job)()
 			read := func(ctx context.Context) (lease.Lease, error) { return r.leaseOf(ctx, job) }
@@ -117,7 +130,7 @@ func (s Snapshot) Watch(ctx context.Context, announce func(job string) (stop fun
 	if err := watching.Wait(); err != nil {
 		return s, err
 	}
-	s.dead = slices.DeleteFunc(expired, func(job string) bool { return job == "" })
+	s.Dead = slices.DeleteFunc(expired, func(job string) bool { return job == "" })
 	s.content, _, err = r.load(ctx)
 	return s, err
 }

@@ -149,11 +149,11 @@ func TestPositionWithoutTurns(t *testing.T) {
 }
 
 func TestOnlySoManyFailedRuns(t *testing.T) {
-	c := content{Runs: []*run{{Outputs: []Output{{State: Decided}}}}}
+	c := content{Runs: []*Run{{Outputs: []Output{{State: Decided}}}}}
 	for i := range maxRuns + 5 {
-		c.Runs = append(c.Runs, &run{identity: identity{Name: fmt.Sprint(i)}})
+		c.Runs = append(c.Runs, &Run{Identity: Identity{Name: fmt.Sprint(i)}})
 	}
-	if c.forget(nil); len(c.Runs) != maxRuns+1 || !c.Runs[0].has(Decided) || c.Runs[1].Name != "5" {
+	if c.forget(nil); len(c.Runs) != maxRuns+1 || !c.Runs[0].Has(Decided) || c.Runs[1].Name != "5" {
 		t.Errorf("%d runs are left, the second is %q", len(c.Runs), c.Runs[1].Name)
 	}
 }
@@ -216,8 +216,8 @@ func TestDamagedRecord(t *testing.T) {
 }
 
 func FuzzRecord(f *testing.F) {
-	text, err := json.Marshal(content{Format: format, Runs: []*run{{
-		identity: identity{Name: "monday"}, Holder: &holder{Job: "old"}, Files: Files{"x": {Names: []byte("123")}}, Outputs: []Output{{ID: "old-0", State: Lost}},
+	text, err := json.Marshal(content{Format: format, Runs: []*Run{{
+		Identity: Identity{Name: "monday"}, Holder: &holder{Job: "old"}, Files: Files{"x": {Names: []byte("123")}}, Outputs: []Output{{ID: "old-0", State: Lost}},
 	}}})
 	if err != nil {
 		f.Fatal(err)

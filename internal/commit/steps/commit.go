@@ -27,7 +27,7 @@ import (
 // by sink. For the callers of local.Run, the outcome's Err wraps storage.ErrPublished or storage.ErrMaybePublished if
 // any output is or may be published.
 func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part, earlier outcome.Tries) outcome.Commit {
-	r, err := j.open(ctx)
+	r, err := j.openWithFiles(ctx)
 	if err == nil {
 		err = r.checkListed()
 	}
@@ -113,7 +113,7 @@ func (r *run) commitDecided(ctx context.Context, n *plan.Node, o runs.Output, re
 		return r.classify(n, certain{err}, repeated)
 	}
 	to := *n.Sink
-	to.Consumes, to.Update = string(o.Consumes), o.Update
+	to.Consumes, to.Update, to.Inputs = string(o.Consumes), o.Update, string(o.Inputs)
 	err := named(n, r.sinkAs(n, o.ID, to).Commit(ctx, o.Parts, o.Quarantine))
 	if err == nil {
 		failpoint.Pass(failpoint.SinkCommitted)

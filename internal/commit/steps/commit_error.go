@@ -3,9 +3,9 @@ package steps
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"fletch/fault"
+	"fletch/internal/commit/decide"
 	"fletch/internal/commit/outcome"
 	"fletch/internal/plan"
 	"fletch/storage"
@@ -33,9 +33,9 @@ func (j *Job) outcomeOf(u unfinishedCommit) outcome.Commit {
 // commitError puts the states of the outputs before the cause, because the end of a long message is cut off.
 func (j *Job) commitError(u unfinishedCommit) error {
 	var states error
-	switch rest := pathsOf(u.rest); {
+	switch rest := decide.Paths(u.rest); {
 	case len(u.published) > 0:
-		states = fmt.Errorf("the job's result %w in %s", storage.ErrPublished, pathsOf(u.published))
+		states = fmt.Errorf("the job's result %w in %s", storage.ErrPublished, decide.Paths(u.published))
 		if u.inDoubt {
 			states = fmt.Errorf("%w, and %w in %s", states, storage.ErrMaybePublished, rest)
 		} else if len(u.rest) > 0 {
@@ -84,12 +84,4 @@ func (j *Job) commitAdvice(u unfinishedCommit) string {
 		return advice + " (it computes the lost records again)"
 	}
 	return advice + " (if the records are wrong, first fix the code, or fix the input and add --recompute)"
-}
-
-func pathsOf(sinks []*plan.Node) string {
-	paths := make([]string, len(sinks))
-	for i, n := range sinks {
-		paths[i] = n.Sink.Path
-	}
-	return strings.Join(paths, ", ")
 }

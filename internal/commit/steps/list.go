@@ -5,9 +5,11 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"fletch/fault"
 	"fletch/internal/checkpoint"
+	"fletch/internal/commit/decide"
 	"fletch/internal/plan"
 	"fletch/internal/planner"
 	"fletch/internal/planner/current"
@@ -17,48 +19,45 @@ import (
 // List lists the sources that lead to a sink, and looks for what earlier runs have left. partitions is the job's setting. The warnings are
 // for people.
 func (j *Job) List(ctx context.Context, partitions int) (l plan.Listing, warnings []string, err error) {
-	stages, err := j.Stages()
+	ls, err := j.newLister()
 	if err != nil {
 		return l, nil, err
 	}
-	g := *j.Graph
-	g.Nodes = slices.Clone(g.Nodes)
-	ls := lister{Job: j, graph: &g}
+	g, stages := ls.graph, ls.stages
 	search, err := ls.load(ctx) // first, because the inputs of a resumed job may depend on its time
 	defer func() {
 		if err != nil {
-			ls.noteFailure(ctx)
+			ls.noteFailure(ctx, err)
 		}
-		err = errors.Join(err, ls.histories.close())
+		err = errors.Join(err, ls.ledgers.close())
 	}()
 	if err != nil {
 		return l, nil, err
 	}
-	ls.warn(search)
-	if len(ls.written()) == 0 {
-		l = unread(&g, stages, search)
-		l.Progress, err = ls.progress()
-		return l, ls.warnings, err
+	if len(ls.decision.Sinks(g, decide.Compute)) == 0 {
+		l = unread(g, stages, search)
+		l.Progress, err = ls.complete(ctx)
+		return l, ls.decision.Warnings, err
 	}
-	if l.Splits, err = ls.inputs(ctx, stages); err != nil {
+	if l.Splits, l.Progress, err = ls.inputs(ctx); err != nil {
 		return l, nil, err
 	}
-	if l.Progress, err = ls.progress(); err != nil {
-		return l, nil, err
+	l.Found, warnings = map[int]plan.Found{}, slices.Concat(ls.decision.Warnings, ls.warnings, storage.Warnings(g))
+	if search != nil && search.Resumes() && !ls.decision.Retries {
+		warnings = append(warnings, "this job resumes an earlier run, whose data is from "+decide.Age(g.Submitted, time.Now()))
 	}
-	l.Found, warnings = map[int]plan.Found{}, append(ls.warnings, storage.Warnings(&g)...)
 	for i := range g.Nodes {
 		if source := g.Nodes[i].Source; source != nil && source.Found != nil {
 			l.Found[i] = *source.Found
 		}
 	}
 	if search == nil {
-		return l, warnings, j.planRest(ctx, &g, stages, l.Splits)
+		return l, warnings, j.planRest(ctx, g, stages, l.Splits)
 	}
 	if l.Earlier, err = search.Find(ctx, l.Splits, partitions); err != nil {
 		return l, nil, err
 	}
-	return l, warnings, j.planNeeded(ctx, l.Graph(&g), stages, plan.Facts{Splits: l.Splits, Partitions: partitions}, search)
+	return l, warnings, j.planNeeded(ctx, l.Graph(g), stages, plan.Facts{Splits: l.Splits, Partitions: partitions}, search)
 }
 
 // unread returns the listing of a job that computes nothing. Its inputs may be gone.
@@ -137,7 +136,9 @@ func assumeFit(g *plan.Graph, stages []plan.Stage) *plan.Graph {
 
 // CheckTurn returns the error of List, if any, that makes the submitter try again in another way: see package rerun.
 func (j *Job) CheckTurn(ctx context.Context) error {
-	l := lister{Job: j, graph: j.Graph}
-	_, err := l.load(ctx)
-	return errors.Join(err, l.histories.close())
+	l, err := j.newLister()
+	if err == nil {
+		_, err = l.load(ctx)
+	}
+	return errors.Join(err, l.ledgers.close())
 }

@@ -1,52 +1,63 @@
 package steps
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"fletch/internal/checkpoint"
+	"fletch/internal/commit/decide"
+	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/runs"
 	"fletch/internal/dirstore"
 	"fletch/internal/plan"
 	"fletch/storage"
 )
 
-// lister is the part of the list step that concerns the job's run.
+// lister gathers the facts for the decision of a job.
 type lister struct {
 	*Job
-	graph     *plan.Graph // a copy, which gets what is found
-	choice    runs.Choice
-	histories histories
-	try       try
-	files     runs.Files
-	warnings  []string
-	refused   bool // the record does not allow the run
-	adopted   bool // --adopt has settled a position, so the user has not asked to skip a gap in a table as well
+	graph    *plan.Graph // a copy, which gets what is found
+	stages   []plan.Stage
+	ledgers  ledgers
+	facts    decide.Facts
+	decision decide.Decision
+	warnings []string // of tables
+	gone     []string // their pinned snapshots that can't be read any more
 }
 
-// load finds out what earlier tries have left to do. The search is nil if the job has no checkpoint directory. The caller closes the histories,
-// even after an error.
+// newLister returns a lister whose ledgers the caller closes.
+func (j *Job) newLister() (_ *lister, err error) {
+	g := *j.Graph
+	g.Nodes = slices.Clone(g.Nodes)
+	l := &lister{Job: j, graph: &g, facts: decide.Facts{Graph: &g, Command: commandOf(&g)}}
+	l.stages, err = j.Stages()
+	return l, err
+}
+
+// load decides what earlier tries have left to do. The search is nil if the job has no checkpoint directory.
 func (l *lister) load(ctx context.Context) (*checkpoint.Search, error) {
 	record, err := l.openRecord(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if record == nil {
-		return l.choose(ctx, nil)
+		return l.decideRun(ctx, nil)
 	}
 	snapshot, err := record.Read(ctx)
 	if err == nil {
-		if err := l.checkNotMoved(ctx, record); err != nil {
+		if err := cmp.Or(snapshot.CheckUnused(), l.checkNotMoved(ctx, record)); err != nil {
 			return nil, err
 		}
 	}
 	if err == nil && snapshot.Held() {
 		// If the submitter has to make another job anyway, only that one watches the leases.
-		if _, err := l.choose(ctx, &snapshot); errors.As(err, new(*plan.ResumeError)) || errors.As(err, new(*plan.UnfinishedError)) {
+		_, err = l.decideRun(ctx, &snapshot)
+		if errors.As(err, new(*plan.ResumeError)) || errors.As(err, new(*plan.UnfinishedError)) {
 			return nil, err
 		}
 		snapshot, err = snapshot.Watch(ctx, l.announce)
@@ -54,40 +65,68 @@ func (l *lister) load(ctx context.Context) (*checkpoint.Search, error) {
 	if l.unlessOptional(err) != nil {
 		return nil, err
 	}
-	return l.choose(ctx, &snapshot)
+	return l.decideRun(ctx, &snapshot)
 }
 
-// choose is load with the record, or nil. It reads the histories after that, because a holder may have committed while it was watched.
-func (l *lister) choose(ctx context.Context, record *runs.Snapshot) (_ *checkpoint.Search, err error) {
-	if err := l.histories.close(); err != nil {
-		return nil, err
+// decideRun is load with the record, or nil. It asks the outputs after that, because a holder may have committed while it
+// was watched.
+func (l *lister) decideRun(ctx context.Context, record *runs.Snapshot) (_ *checkpoint.Search, err error) {
+	if record != nil {
+		l.facts.Record, l.facts.Runs, l.facts.Dead = record.String(), record.Runs, record.Dead
 	}
-	if l.histories, err = l.openHistories(ctx); err != nil {
+	for _, gather := range []func(context.Context) error{l.nameSources, l.viewLedgers, l.findCommits, l.findLatest} {
+		if err := gather(ctx); err != nil {
+			return nil, err
+		}
+	}
+	l.facts.Now = time.Now()
+	if l.decision, err = decide.Decide(l.facts); err != nil || l.graph.Checkpoints == nil {
 		return nil, err
 	}
 	var terms checkpoint.Terms
-	if g := l.graph; record != nil {
-		outputs := runs.Outputs{
-			Runs: map[int][]string{}, Replacers: map[int]string{},
-			Has: func(n *plan.Node, id string) (bool, error) { return storage.PublishedBy(ctx, n.Sink.Path, id) },
+	if d, run := &l.decision, l.graph.Run; record != nil {
+		terms.Recorded = true
+		terms.Fixed = run.ID != "" || run.Finishes || d.Retries
+		terms.Reread = run.ID != "" && !run.Resume && !d.Partial
+		if d.Retries {
+			terms.Resumes = d.Run.Submitted
 		}
-		for sink, h := range l.histories {
-			outputs.Runs[sink], outputs.Replacers[sink] = h.Runs, h.Replacer
-		}
-		l.choice, err = record.Choose(outputs)
-		if l.refused = err != nil && !errors.As(err, new(*plan.UnfinishedError)); err != nil {
-			return nil, err
-		}
-		l.try.Try, l.try.Inherited = l.choice.Try, l.choice.Staged
-		terms = checkpoint.Terms{Recorded: true, Fixed: g.Run.ID != "" || g.Run.Finishes || l.choice.Resumes, Reread: g.Run.ID != "" && !g.Run.Resume && !l.choice.Partial}
-		if l.choice.Resumes {
-			terms.Resumes = l.choice.Run.Submitted
-		}
-	}
-	if l.graph.Checkpoints == nil {
-		return nil, nil
 	}
 	return checkpoint.Load(ctx, l.ID, l.graph, terms)
+}
+
+func (l *lister) viewLedgers(ctx context.Context) (err error) {
+	if err := l.ledgers.close(); err != nil {
+		return err
+	}
+	if l.ledgers, err = l.openLedgers(ctx); err != nil {
+		return err
+	}
+	roots := slices.Clone(l.facts.Roots)
+	for _, s := range l.facts.Sources {
+		roots = append(roots, plan.Root{Job: l.graph.Job, Path: plan.ConnectorRoot + s.Name})
+	}
+	l.facts.Ledgers = map[int]*ledger.View{}
+	for _, sink := range slices.Sorted(maps.Keys(l.ledgers)) {
+		if l.facts.Ledgers[sink], err = l.ledgers[sink].View(ctx, l.facts.Command, roots); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// findCommits asks the directories about the decided outputs of runs without a name.
+func (l *lister) findCommits(ctx context.Context) (err error) {
+	l.facts.Committed = map[string]bool{}
+	sinks := runs.Sinks(l.graph)
+	for _, run := range l.facts.Runs {
+		for _, o := range run.Outputs {
+			if n := sinks[o.Key]; err == nil && run.Name == "" && o.State != runs.Begun && n != nil && n.WritesFiles() {
+				l.facts.Committed[o.ID], err = storage.PublishedBy(ctx, n.Sink.Path, o.ID)
+			}
+		}
+	}
+	return err
 }
 
 // checkNotMoved returns an error if the default place of the record has changed with the job's outputs, and the old one has an unfinished commit.
@@ -116,14 +155,16 @@ func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 }
 
 // noteFailure records a run with a name whose listing has failed.
-func (l *lister) noteFailure(ctx context.Context) {
-	if run := l.graph.Run; run == nil || run.ID == "" || run.Finishes || l.refused || l.ReadOnly {
+func (l *lister) noteFailure(ctx context.Context, err error) {
+	known := errors.Is(err, decide.ErrOtherArguments) || errors.As(err, new(*plan.BusyError)) ||
+		errors.As(err, new(*plan.ResumeError)) || len(l.decision.Sinks(l.graph, decide.Skip)) > 0
+	if run := l.graph.Run; run == nil || run.ID == "" || run.Finishes || known || l.ReadOnly {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 	defer cancel()
 	if record, err := l.openRecord(ctx); err == nil {
-		record.Note(ctx, l.try.Try) //nolint:errcheck // the listing's error says more, and the next try can record the run
+		record.Note(ctx, l.decision.Try) //nolint:errcheck // the listing's error says more, and the next try can record the run
 	}
 }
 
@@ -137,148 +178,4 @@ func (j *Job) announce(holder string) (stop func() bool) {
 			j.Waiting(fmt.Sprintf("to see whether job %s is still running, or its lease expires", holder))
 		}
 	}).Stop
-}
-
-// written returns the sinks for which the job computes records.
-func (l *lister) written() []*plan.Node {
-	return slices.DeleteFunc(l.graph.Sinks(), func(n *plan.Node) bool {
-		return slices.Contains(l.choice.Published, n.ID) || slices.Contains(l.choice.Staged, n.ID)
-	})
-}
-
-// inputs lists the sources of files, and finds the ranges of the sources with a position.
-func (l *lister) inputs(ctx context.Context, stages []plan.Stage) (map[int][]plan.Split, error) {
-	g, pinned := l.graph, l.choice.Files
-	if g.Run == nil && g.OnlyNew() && (len(g.Sinks()) > 1 || g.HasConnector(plan.Sink)) {
-		return nil, permanentf("a job with a position and several outputs, or a connector, needs version 1.9 of fletch and of all masters")
-	}
-	scope := storage.Scope{Keep: pinned.Keep(g, l.choice.Partial), Partial: l.choice.Partial}
-	l.try.Updates, l.try.Bases = map[int]*plan.Update{}, map[int][]byte{}
-	for _, n := range l.written() {
-		if h := l.histories[n.ID]; h != nil {
-			scope.Outputs, l.try.Updates[n.ID] = append(scope.Outputs, h), l.update(n)
-		}
-	}
-	var err error
-	if scope.Tables, err = l.advance(ctx, stages); err != nil {
-		return nil, err
-	}
-	splits, err := storage.InputsIn(ctx, g, stages, &scope)
-	if err == nil && pinned != nil && (!l.choice.Partial || g.Run.Recompute) && pinned.ForgetIncomplete(g, runs.FilesOf(g, splits)) {
-		scope.Keep = pinned.Keep(g, l.choice.Partial)
-		splits, err = storage.InputsIn(ctx, g, stages, &scope)
-	}
-	if err != nil {
-		return nil, err
-	}
-	for sink, u := range l.try.Updates {
-		u.Roots, l.try.Bases[sink] = append(u.Roots, scope.Roots...), l.histories[sink].Base()
-	}
-	if g.KeepsRecord() {
-		l.files = runs.FilesOf(g, splits)
-		for _, n := range l.written() { // the names of appended parts prove a commit only until the output is compacted
-			if n.WritesFiles() && n.Lasts() && n.Appends() && l.try.Updates[n.ID] == nil {
-				l.try.Updates[n.ID] = l.update(n)
-			}
-		}
-	}
-	return splits, l.checkFiles()
-}
-
-// update begins what the commit stores in an output.
-func (l *lister) update(n *plan.Node) *plan.Update {
-	u := &plan.Update{Run: l.choice.Entry}
-	if l.graph.KeepsRecord() {
-		u.Commit = l.outputID(n)
-	}
-	if n.Replaces() {
-		u.Replaces, u.Supersedes = n.Sink.CopyOf == "", l.choice.Before[n.ID]
-	}
-	return u
-}
-
-// checkFiles compares what the job reads with what the run's first try has listed.
-func (l *lister) checkFiles() error {
-	for _, n := range l.choice.Files.Unknown(l.graph) {
-		if l.choice.Partial && n.Source.OnlyNew && !n.ReadsTable() { // it is limited to the original files
-			continue
-		}
-		l.warnings = append(l.warnings, fmt.Sprintf("%v reads all that is there now: files that the run's first try has listed are gone, or its patterns or conditions have changed", n))
-	}
-	changed := l.choice.Files.Changed(l.graph, l.files)
-	if changed == nil || !l.choice.Partial {
-		return nil
-	}
-	if !l.graph.Run.Recompute {
-		return permanentf("%v: files have changed or are gone since %v published some of its outputs: restore them; or run the job once with --recompute, "+
-			"which computes the other outputs from the files that are there, so that they may lack records", changed, l.choice.Run)
-	}
-	l.warnings = append(l.warnings, fmt.Sprintf("%v: files have changed or are gone, so the outputs that %v has already published keep other records than %s",
-		changed, l.choice.Run, pathsOf(l.written())))
-	for _, u := range l.try.Updates {
-		u.Repairs = true
-	}
-	return nil
-}
-
-// progress returns what the other steps and the planner need.
-func (l *lister) progress() (*plan.Progress, error) {
-	g, c := l.graph, l.choice
-	if g.Run == nil {
-		return nil, nil
-	}
-	replaces := !slices.ContainsFunc(g.Sinks(), func(n *plan.Node) bool { return !n.Replaces() })
-	if replaces && len(c.Published)+len(c.Staged) == 0 {
-		l.try.Supersedes = c.Before[g.Sinks()[0].ID]
-	}
-	state, err := json.Marshal(l.try)
-	if err != nil {
-		return nil, err
-	}
-	p := &plan.Progress{Published: slices.Concat(c.Published, c.Staged), Staged: c.Totals, State: string(state)}
-	if l.files != nil {
-		files, err := json.Marshal(l.files)
-		if p.Files = string(files); err != nil {
-			return nil, err
-		}
-	}
-	switch done := len(c.Published) == len(g.Sinks()); {
-	case done && !g.Run.Finishes:
-		why := "has already succeeded"
-		if replaces {
-			why += ", or a later run has replaced its outputs"
-		}
-		p.Notes = []string{fmt.Sprintf("%v %s: nothing is written", c.Run, why)}
-	case !done:
-		for _, sink := range c.Published {
-			note := g.Nodes[sink].Sink.Path + " is skipped: an earlier try has published it"
-			if g.Nodes[sink].Replaces() && c.Entry != "" {
-				note += ", or a later run has replaced it"
-			}
-			p.Notes = append(p.Notes, note)
-		}
-		for _, sink := range c.Staged {
-			p.Notes = append(p.Notes, g.Nodes[sink].Sink.Path+" gets the records that an earlier try has staged")
-		}
-	}
-	return p, nil
-}
-
-// warn warns that a job continues an earlier run, because its data is as old as that run. It also warns of commits that stay unfinished.
-func (l *lister) warn(search *checkpoint.Search) {
-	l.warnings = append(l.warnings, l.choice.Stranded...)
-	for _, sink := range l.choice.Overtaken {
-		l.warnings = append(l.warnings, fmt.Sprintf("%s stays as it is, because another run has replaced it since %v began", l.graph.Nodes[sink].Sink.Path, l.choice.Run))
-	}
-	switch c := l.choice; {
-	case c.Resumes && len(c.Staged) > 0 && len(l.written()) == 0:
-		l.warnings = append(l.warnings, fmt.Sprintf("this job completes the commit of %v, whose data is from %s", c.Run, runs.Age(c.Run.Submitted)))
-	case c.Partial && len(l.written()) > 0:
-		l.warnings = append(l.warnings, fmt.Sprintf("this job computes %s again for %v, whose data is from %s: if the code or a source has changed since, "+
-			"the published outputs keep other records", pathsOf(l.written()), c.Run, runs.Age(c.Run.Submitted)))
-	case c.Listed && (len(l.written()) > 0 || c.Run.Name == ""):
-		l.warnings = append(l.warnings, fmt.Sprintf("this job resumes %v, whose data is from %s", c.Run, runs.Age(c.Run.Submitted)))
-	case search != nil && search.Resumes():
-		l.warnings = append(l.warnings, "this job resumes an earlier run, whose data is from "+runs.Age(l.graph.Submitted))
-	}
 }

@@ -36,9 +36,7 @@ func (l *lister) listTables(ctx context.Context, read []*plan.Node) (map[int][]p
 	listings.SetLimit(maxTableListings)
 	for _, n := range read {
 		if t := (&tableSource{Node: n}); n.ReadsTable() {
-			if n.HasPosition() {
-				t.from = n.Source.Found.From
-			}
+			t.from = l.decision.Ranges[n.ID].From
 			tables, t.pinned = append(tables, t), l.pinned(t)
 			listings.Go(func() error { return l.listTable(ctx, t, t.pinned) })
 		}
@@ -63,19 +61,23 @@ func (l *lister) listTables(ctx context.Context, read []*plan.Node) (map[int][]p
 // pinned returns the snapshot of an earlier try, or nothing. --recompute gives it up, because a table is repaired by a new snapshot. But all
 // outputs of a run should get the same position. A job that replaces rows of the table gives it up too, or one conflict would fail all its tries.
 func (l *lister) pinned(t *tableSource) string {
-	if !l.choice.Partial && slices.ContainsFunc(l.graph.Sinks(), func(n *plan.Node) bool {
+	if !l.decision.Partial && slices.ContainsFunc(l.graph.Sinks(), func(n *plan.Node) bool {
 		return n.WritesTable() && !n.Appends() && placeOf(tableAt(n.Sink.Path)) == placeOf(tableName(t.Node))
 	}) {
 		return ""
 	}
-	if to, known := l.choice.Files.Range(t.Node, t.from); known && (!l.graph.Run.Recompute || l.choice.Partial && t.HasPosition()) {
+	_, to, known := l.decision.Pinned.Range(t.Node)
+	if r := l.decision.Ranges[t.ID]; t.HasPosition() {
+		to, known = r.To, r.Pinned
+	}
+	if known && !slices.Contains(l.gone, to) && (!l.graph.Run.Recompute || l.decision.Partial && t.HasPosition()) {
 		return to
 	}
 	return ""
 }
 
 func (l *lister) listTable(ctx context.Context, t *tableSource, at string) error {
-	op, request := l.Program[t.ID], exec.TableRequest{Name: t.Source.Patterns[0], At: at, From: t.from, Adopt: l.graph.Adopt && !l.adopted}
+	op, request := l.Program[t.ID], exec.TableRequest{Name: t.Source.Patterns[0], At: at, From: t.from, Adopt: l.decision.SkipsGaps}
 	t.TableListing, t.err = result(ctx, op, func() (exec.TableListing, error) { return op.ListTable(ctx, request) })
 	return t.err
 }
@@ -89,12 +91,11 @@ func (l *lister) unpinIfGone(ctx context.Context, t *tableSource) error {
 	if err := l.listTable(ctx, t, ""); err != nil {
 		return err
 	}
-	if l.choice.Partial && !l.graph.Run.Recompute {
+	if l.decision.Partial && !l.graph.Run.Recompute {
 		return fmt.Errorf("%w; %v has published some of its outputs from %s: to compute the others from %s, run the job once with --recompute",
-			gone, l.choice.Run, t.pinned, t.Snapshot)
+			gone, l.decision.Run, t.pinned, t.Snapshot)
 	}
-	t.pinned = ""
-	l.choice.Files.Forget(t.Node)
+	l.gone, t.pinned = append(l.gone, t.pinned), ""
 	return nil
 }
 

@@ -18,10 +18,10 @@ import (
 // try is what the list step has chosen for the other steps. It travels as plan.Progress.State.
 type try struct {
 	runs.Try
-	Inherited []int                `json:"inherited,omitempty"` // runs.Choice.Staged
+	Inherited []int                `json:"inherited,omitempty"` // the sinks with decide.Complete
 	Updates   map[int]*plan.Update `json:"updates,omitempty"`   // by sink
-	Bases     map[int][]byte       `json:"bases,omitempty"`     // by sink: see storage.Rebase
-	// Supersedes has the entries of the failed runs of which the job replaces all outputs.
+	Bases     map[int][]byte       `json:"bases,omitempty"`     // by sink: see consumed.Rebase
+	// Supersedes is that of decide.Decision.
 	Supersedes []string `json:"supersedes,omitempty"`
 }
 
@@ -29,6 +29,8 @@ type try struct {
 type run struct {
 	*Job
 	try
+	files  runs.Files // see openWithFiles
+	inputs []byte
 	record *runs.Record // nil if the job keeps none, or if this process lacks the connector that stores it
 }
 
@@ -41,6 +43,16 @@ func (j *Job) open(ctx context.Context) (r *run, err error) {
 		return nil, permanentf("what the listing has found of the job's runs can't be read: %w", err)
 	}
 	r.record, err = j.openRecord(ctx)
+	return r, err
+}
+
+// openWithFiles is open for the steps that need what the job reads, which may be large.
+func (j *Job) openWithFiles(ctx context.Context) (*run, error) {
+	r, err := j.open(ctx)
+	if err != nil || j.Graph.Run == nil || j.Graph.Run.Progress == nil {
+		return r, err
+	}
+	r.files, r.inputs, err = runs.DecodeFiles(j.Graph.Run.Progress.Files)
 	return r, err
 }
 
@@ -98,21 +110,15 @@ func (r *run) sinkOf(o runs.Output) *plan.Node {
 
 // claim makes the job the holder of its run, and removes what earlier tries have staged in vain.
 func (r *run) claim(ctx context.Context) error {
-	var files runs.Files
-	if text := r.Graph.Run.Progress.Files; text != "" {
-		if err := json.Unmarshal([]byte(text), &files); err != nil {
-			return permanentf("the list of the run's files can't be read: %w", err)
-		}
-	}
 	for id, sink := range r.Fences {
 		n := &r.Graph.Nodes[sink]
 		if published, err := r.fence(ctx, n, id); err != nil {
 			return err
 		} else if published {
-			return permanentf("an earlier run has just appended to %s: finish it with --resume", n.Sink.Path)
+			return runs.ErrOutdated
 		}
 	}
-	left, err := r.record.Claim(ctx, r.Try, files, r.own(), r.Process)
+	left, err := r.record.Claim(ctx, r.Try, r.files, r.own(), r.Process)
 	if err != nil {
 		return r.unlessOptional(err)
 	}
@@ -165,6 +171,7 @@ func (r *run) decide(ctx context.Context, parts, quarantine map[int][]plan.Part)
 		n := r.sinkOf(own[i])
 		to := r.location(n)
 		own[i].Parts, own[i].Quarantine, own[i].Consumes, own[i].Update = parts[n.ID], quarantine[n.ID], []byte(to.Consumes), to.Update
+		own[i].Inputs = r.inputs
 		if failed := named(n, r.sink(n).Renew(ctx, r.hold())); failed != nil {
 			if undecided, _, err = r.record.Undecided(ctx, own); undecided || err != nil { // or else an overlapping try has gone on to publish it
 				return nil, failed

@@ -20,6 +20,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/internal/checkpoint"
+	"fletch/internal/commit/consumed"
 	"fletch/internal/commit/outcome"
 	"fletch/internal/commit/runs"
 	"fletch/internal/failpoint"
@@ -79,7 +80,8 @@ func (r *run) sinkAs(n *plan.Node, id string, to plan.Location) Sink {
 // location returns a sink's location with what the job stores there besides its parts.
 func (r *run) location(n *plan.Node) plan.Location {
 	to := *n.Sink
-	to.Consumes, to.Update = storage.Rebase(r.Graph.Consumes(), r.Bases[n.ID]), r.Updates[n.ID]
+	to.Consumes, to.Update = consumed.Rebase(r.Graph.Consumes(), r.Bases[n.ID]), r.Updates[n.ID]
+	to.Inputs = string(r.inputs)
 	if r.Graph.Run != nil {
 		to.Lease = r.Graph.Run.Lease
 	}
@@ -118,7 +120,7 @@ func (j *Job) usesCheckpoints() bool { return j.Graph.Earlier != nil && j.Graph.
 // Earlier tries are released first, because their reservations are in the way. The checkpoint directory comes last, so that a job that can't have its
 // outputs leaves it alone.
 func (j *Job) Begin(ctx context.Context) error {
-	r, err := j.open(ctx)
+	r, err := j.openWithFiles(ctx)
 	if err == nil && r.record != nil {
 		err = r.claim(ctx)
 	}

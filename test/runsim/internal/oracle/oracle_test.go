@@ -31,7 +31,7 @@ func judge(t *testing.T, story string) Kind {
 		case "start":
 			try = m.Start(Command{
 				Run: words[1], Source: "in", Outputs: []string{"lake"}, Wants: func(Row) bool { return true },
-				Replaces: has("replace"), Incremental: has("new"), Adopts: has("adopt"), Limited: has("limit"),
+				Replaces: has("replace"), Incremental: has("new"), GivesUp: has("adopt"), Limited: has("limit"),
 			})
 		case "end":
 			try.End(has("computed"))

@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -16,7 +17,7 @@ type Command struct {
 	Replaces    bool
 	Incremental bool // a later run reads what this one leaves out
 	Limited     bool // the user has asked for only some of the new files
-	Adopts      bool
+	GivesUp     bool // it has --adopt or --recompute
 }
 
 // Try is one execution of a command.
@@ -36,7 +37,7 @@ type run struct {
 	running        int // tries
 	succeeded      bool
 	limited        bool
-	adopts         bool
+	givesUp        bool
 	printed        string // by all its tries
 }
 
@@ -45,6 +46,20 @@ func (m *Model) UpToDate(c Command) bool {
 	return !slices.ContainsFunc(m.place(c.Source).rows(), func(r Row) bool {
 		return c.Wants(r) && slices.ContainsFunc(c.Outputs, func(name string) bool { return !m.Has(name, r) })
 	})
+}
+
+// HasAny reports whether an output of a command has a version of a record that it would read from some files.
+func (m *Model) HasAny(c Command, named func(file string) bool) bool {
+	for r, file := range m.place(c.Source).files {
+		for _, name := range c.Outputs {
+			output := m.place(name)
+			had := slices.AppendSeq(output.rows(), maps.Keys(output.deleted))
+			if c.Wants(r) && named(file) && slices.ContainsFunc(had, func(o Row) bool { return o.ID == r.ID }) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // Start records that a command starts.
@@ -60,7 +75,7 @@ func (m *Model) Start(c Command) *Try {
 	}
 	r.running++
 	r.limited = r.limited || c.Limited
-	r.adopts = r.adopts || c.Adopts
+	r.givesUp = r.givesUp || c.GivesUp
 	return t
 }
 
@@ -122,7 +137,7 @@ func (t *Try) checkRows(name string) *Violation {
 		}
 	}
 	for _, r := range t.leftOut(output) {
-		if t.run.adopts && t.named(r) {
+		if t.run.givesUp && t.named(r) {
 			output.givenUp[r] = true
 		} else if t.source.appeared[r] < t.run.listed && (!t.run.limited || !t.gained(output, t.run.began)) {
 			return violation(Missing, name, r)
@@ -137,7 +152,7 @@ func (t *Try) checkMessages(name string) *Violation {
 		return nil // an earlier try has done the work
 	}
 	for _, r := range t.leftOut(output) {
-		if t.source.appeared[r] < t.started && !t.Incremental && !t.run.limited && !t.named(r) {
+		if t.source.appeared[r] < t.started && !t.run.limited && !t.named(r) {
 			return violation(Unmentioned, name, r)
 		}
 	}

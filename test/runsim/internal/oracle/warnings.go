@@ -21,6 +21,9 @@ var permitted = []string{
 	"keep other records",
 	"reads all that is there now",
 	"stays as it is, because another run has replaced it",
+	"the partitions that it has replaced stay",
+	"leaves out files that its first try did not read",
+	"can't name the files that it leaves out",
 	"has staged records that this job does not commit",
 
 	// A compaction reads a column that the job has not written yet.
@@ -30,6 +33,7 @@ var permitted = []string{
 	"--resume has no effect",
 	"this run can't be resumed",
 	"--adopt skips",
+	"--reread reads",
 	"because they change or delete rows",
 }
 
@@ -48,7 +52,7 @@ func (t *Try) Warn(text string) *Violation {
 		}
 	}
 	for r, file := range t.source.files {
-		justified = justified || mentions(file) && (t.Adopts || t.source.appeared[r] > t.run.began)
+		justified = justified || mentions(file) && (t.GivesUp || t.source.appeared[r] > t.run.began)
 	}
 	if justified {
 		return nil

@@ -1,0 +1,105 @@
+package decide
+
+import (
+	"slices"
+
+	"fletch/internal/commit/runs"
+)
+
+// passOthers returns an error unless the job may begin beside the unfinished commits of other runs. It warns of those that
+// it leaves alone.
+func (d *decider) passOthers() error {
+	for _, other := range d.facts.Runs {
+		inTheWay := other.PendingIn(d.sinks) || other.IsCompletedFor(d.graph)
+		if inTheWay && other != d.own && d.computes() && !d.spec.Finishes {
+			if err := d.pass(other); err != nil {
+				return err
+			}
+		}
+		isStranded := func(o runs.Output) bool {
+			passed := other != d.own && !d.graph.TakesTurns() && !slices.Contains(d.GivesUp, o.ID)
+			return o.Pending() && (d.sinks[o.Key] == nil || passed)
+		}
+		if slices.ContainsFunc(other.Outputs, isStranded) && (other.Holder == nil || slices.Contains(d.Dead, other.Holder.Job)) {
+			d.warn("%v, of %s, has staged records that this job does not commit: repeat its command to do that, or remove "+
+				"them and %s", other, d.age(other), d.facts.Record)
+		}
+	}
+	return nil
+}
+
+func (d *decider) pass(other *runs.Run) error {
+	sameCommand := other.Args == d.graph.Args
+	switch {
+	case d.graph.OnlyNew() || d.spec.ID != "" && (other.Name != "" || !sameCommand):
+		return errUnfinished
+	case sameCommand && other.Name != "":
+		return stop("%v has not finished its commit: repeat its command, with --id", other)
+	case sameCommand:
+		return d.startAgain(other)
+	case other.Name == "" && d.spec.Resume:
+		return stop("the run of %s has not finished its commit, but the job's arguments have changed since: "+
+			"undo that change to resume it", d.age(other))
+	case other.Has(runs.Refused, runs.Lost): // it would hold up runs that don't depend on it
+		return nil
+	}
+	return errUnfinished
+}
+
+// startAgain gives up a run without a name, whose command is repeated without --resume.
+func (d *decider) startAgain(other *runs.Run) error {
+	for _, o := range other.Outputs {
+		// A directory that the job has to create would fail it only after it has given up the run.
+		n, added := d.sinks[o.Key], false
+		if n != nil && n.WritesFiles() {
+			added = !n.Replaces() && d.hasCommit(n, o)
+		} else if n != nil {
+			added = n.Appends() && (o.State == runs.Published || o.State == runs.Committing)
+		}
+		if added {
+			return stop("the run of %s has not finished, but has already added its records to %s, or may have: finish it "+
+				"with --resume, and no --id; give future runs a name (--id), so that repeating the command is enough",
+				d.age(other), n.Sink.Path)
+		}
+		if o.Pending() {
+			d.giveUp(n, o)
+		}
+	}
+	return nil
+}
+
+// failedBefore returns the labels of the runs with an output that began before the job's own, and have failed.
+func (d *decider) failedBefore(key string) (labels []string) {
+	for _, other := range d.facts.Runs {
+		if other == d.own {
+			break
+		}
+		if other.Name != "" && slices.Contains(other.Sinks, key) && !slices.ContainsFunc(other.Outputs, runs.Output.Pending) {
+			labels = append(labels, other.Label(d.graph.Job))
+		}
+	}
+	return labels
+}
+
+// checkDestinations returns an error if the job can't tell which of its sinks an unfinished commit is for.
+func (d *decider) checkDestinations() error {
+	const changed = "%v has not finished its commit, and %s %s has changed since: undo that change until it has"
+	for _, r := range d.facts.Runs {
+		// Another command may write a namesake in another database. But if the address is an argument, a retry looks the same.
+		mayBeOwn := r.Args == d.graph.Args || r.Name == d.spec.ID && (r.Name != "" || d.spec.Resume)
+		for _, o := range r.Outputs {
+			if o.State == runs.Begun || d.sinks[o.Key] != nil || !slices.ContainsFunc(r.Outputs, runs.Output.Pending) {
+				continue
+			}
+			for _, n := range d.graph.Sinks() {
+				if o.HasDestination(n) {
+					return stop(changed, r, "the number of outputs named", n.Sink.Path)
+				} else if mayBeOwn && o.HasPath(n) {
+					return stop(changed+"; if this is another destination, give this run another name (--id)",
+						r, "the address of", n.Sink.Path)
+				}
+			}
+		}
+	}
+	return nil
+}

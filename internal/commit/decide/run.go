@@ -1,0 +1,187 @@
+package decide
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"fletch/fault"
+	"fletch/internal/commit/runs"
+	"fletch/internal/plan"
+)
+
+// errUnfinished makes the submitter complete an earlier commit first.
+var errUnfinished = fault.WithClass(fault.Permanent, &plan.UnfinishedError{})
+
+// ErrOtherArguments is wrapped by the error for a name that belongs to another command.
+var ErrOtherArguments = errors.New("had other arguments")
+
+// chooseRun decides which run the job is a try of, and what is left to do for it.
+func (d *decider) chooseRun() error {
+	defer d.prepareUpdates()
+	if d.facts.Record == "" {
+		return nil
+	}
+	if err := d.identify(); err != nil {
+		return err
+	}
+	if err := cmp.Or(d.chooseActions(), d.checkName(), d.passOthers()); err != nil {
+		return err
+	}
+	d.Seen = runs.Decisions(d.graph, d.facts.Runs, d.Try)
+	d.describe()
+	return d.continueRun()
+}
+
+func (d *decider) identify() error {
+	g := d.graph
+	d.own, d.Dead = d.findOwn(), d.facts.Dead
+	if err := cmp.Or(runs.CheckIdle(g, d.facts.Runs, d.Dead, d.own), d.checkDestinations()); err != nil {
+		return err
+	}
+	d.Run, d.Retries = runs.Identity{Name: d.spec.ID, Args: g.Args, Submitted: g.Submitted}, d.own != nil
+	switch {
+	case d.own == nil && d.spec.Finishes: // somebody else has finished it
+		d.Run.Name = ""
+	case d.own == nil:
+	case d.own.Args == g.Args || d.spec.Finishes:
+		d.Run = d.own.Identity
+	case d.own.IsDecided():
+		return d.otherArguments()
+	default:
+		d.Run.Submitted, d.Corrects = d.own.Submitted, &d.own.Identity
+	}
+	d.label = d.Run.Label(g.Job)
+	return nil
+}
+
+// findOwn returns the run in the record that the job continues, or nil.
+func (d *decider) findOwn() *runs.Run {
+	g := d.graph
+	switch {
+	case d.spec.Finishes: // a job with neither a name nor a position need not wait for a commit that has failed
+		waitsForAll := g.OnlyNew() || d.spec.ID != ""
+		return d.find(func(r *runs.Run) bool {
+			return r.PendingIn(d.sinks) && (waitsForAll || !r.Has(runs.Refused, runs.Lost))
+		})
+	case d.spec.ID != "":
+		exact := d.find(func(r *runs.Run) bool { return r.Name == d.spec.ID && r.Args == g.Args })
+		return cmp.Or(exact, d.find(func(r *runs.Run) bool { return r.IsNamedBy(g) }))
+	case d.spec.Resume && !g.OnlyNew(): // with a position, the job goes on to what is new
+		return d.find(func(r *runs.Run) bool { return r.Name == "" && r.Args == g.Args && r.IsDecided() })
+	}
+	return nil
+}
+
+func (d *decider) find(matches func(*runs.Run) bool) *runs.Run {
+	if i := slices.IndexFunc(d.facts.Runs, matches); i >= 0 {
+		return d.facts.Runs[i]
+	}
+	return nil
+}
+
+func (d *decider) otherArguments() error {
+	return stop("run %s %w: repeat the command as it was; if this one has other rows to write, give this run another "+
+		"name (--id)", d.spec.ID, ErrOtherArguments)
+}
+
+// checkName returns an error if the outputs have the run's name from another command, or have it only in part.
+func (d *decider) checkName() error {
+	computed, skipped := d.having(Compute), d.having(Skip)
+	isUnused := func(n *plan.Node) bool { return len(d.ledgerOf(n).Namesakes) == 0 }
+	switch {
+	case len(computed) == 0 || d.Partial || d.spec.Finishes:
+		return nil
+	case len(skipped) == 0 && !slices.ContainsFunc(computed, isUnused):
+		return d.otherArguments()
+	case len(skipped) > 0 && d.graph.OnlyNew():
+		return stop("%v has published %s but not %s, and has no record %s: if an earlier try had another --checkpoints, "+
+			"name that; otherwise run the job for each output alone, with a new run name or none",
+			d.Run, Paths(skipped), Paths(computed), d.facts.Record)
+	}
+	for _, n := range computed {
+		if d.isRepeatedIn(n) {
+			return stop("run %s %w and other outputs, and %s has its rows: to write those that lack them, run the job "+
+				"with only these outputs", d.spec.ID, ErrOtherArguments, n.Sink.Path)
+		}
+		for _, other := range d.ledgerOf(n).Namesakes {
+			if n.Appends() && !d.graph.OnlyNew() && (other.Sources == "" || other.Sources == d.facts.Command.Sources) {
+				d.warn("%s has a run named %s with other arguments and outputs, so it may get the same rows again",
+					n.Sink.Path, d.spec.ID)
+				break
+			}
+		}
+	}
+	return nil
+}
+
+// isRepeatedIn reports whether an output has the rows of the run from a command with other arguments.
+func (d *decider) isRepeatedIn(n *plan.Node) bool {
+	keepsRows := n.Appends() || n.WritesFiles() && !n.Replaces()
+	return keepsRows && !d.graph.OnlyNew() && !d.spec.Finishes &&
+		slices.ContainsFunc(d.ledgerOf(n).Namesakes, d.facts.Command.Repeats)
+}
+
+// continueRun gives a retry the time and the files of the first try.
+func (d *decider) continueRun() error {
+	g, own := d.graph, d.own
+	if own == nil {
+		return nil
+	}
+	if d.spec.Finishes && d.computes() {
+		advice := ""
+		if g.OnlyNew() {
+			advice = "; if that is impossible, run this one once with --recompute"
+		}
+		otherArgs := own.Args != g.Args && (advice == "" || !d.spec.Recompute)
+		if otherArgs || slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.ReadsStdin() }) {
+			return stop("%v, of %s, has lost what it had staged, and only its own command has the arguments and the input "+
+				"to compute that again: repeat it first%s", own, d.age(own), advice)
+		}
+	}
+	if !d.computes() && (d.spec.Finishes || len(d.Staged) == 0) {
+		return nil
+	}
+	if own.Submitted != g.Submitted {
+		return &plan.ResumeError{Submitted: own.Submitted}
+	}
+	if own.Name != "" || d.Partial {
+		d.Pinned = own.Files
+	}
+	return nil
+}
+
+// describe says what earlier tries have left to do. It warns of a retry, because its data is as old as the run.
+func (d *decider) describe() {
+	skipped := d.having(Skip)
+	switch {
+	case len(d.Staged) > 0 && !d.computes():
+		d.warn("this job completes the commit of %v, whose data is from %s", d.Run, d.age(d.own))
+	case d.Partial && d.computes():
+		d.warn("this job computes %s again for %v, whose data is from %s: if the code or a source has changed since, "+
+			"the published outputs keep other records", Paths(d.having(Compute)), d.Run, d.age(d.own))
+	case d.Retries && !d.own.Unlisted && (d.computes() || d.Run.Name == ""):
+		d.warn("this job resumes %v, whose data is from %s", d.Run, d.age(d.own))
+	}
+	if len(skipped) == len(d.graph.Sinks()) {
+		why := "has already succeeded"
+		if d.replacesAll() {
+			why += ", or a later run has replaced its outputs"
+		}
+		if !d.spec.Finishes {
+			d.Notes = append(d.Notes, fmt.Sprintf("%v %s: nothing is written", d.Run, why))
+		}
+		return
+	}
+	for _, n := range skipped {
+		note := n.Sink.Path + " is skipped: an earlier try has published it"
+		if n.Replaces() && d.label != "" {
+			note += ", or a later run has replaced it"
+		}
+		d.Notes = append(d.Notes, note)
+	}
+	for _, n := range d.having(Complete) {
+		d.Notes = append(d.Notes, n.Sink.Path+" gets the records that an earlier try has staged")
+	}
+}

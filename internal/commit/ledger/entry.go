@@ -1,0 +1,95 @@
+package ledger
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"fletch/internal/plan"
+)
+
+// Entry describes one commit to an output.
+type Entry struct {
+	Number int64  `json:"number"` // from 1 on
+	Commit string `json:"commit"` // the ID under which it was staged
+	Run
+	Kind Kind `json:"kind"`
+	// Replaces says that it has removed all earlier rows.
+	Replaces bool `json:"replaces,omitempty"`
+	// Supersedes is that of plan.Update.
+	Supersedes []string `json:"supersedes,omitempty"`
+
+	// Position names the position that has consumed the inputs. That of the output's first job has the empty name.
+	Position string         `json:"position,omitempty"`
+	Advances []plan.Advance `json:"advances,omitempty"` // of tables and connectors
+	Inputs   []Input        `json:"inputs,omitempty"`
+
+	Files []plan.Written `json:"files,omitempty"`
+	Rows  int64          `json:"rows"`
+}
+
+// Kind says how a run reads its input.
+type Kind string
+
+// The kinds.
+const (
+	Incremental Kind = "incremental" // it has a position
+	Full        Kind = "full"
+	Copy        Kind = "copy" // it rewrites the rows of an output
+)
+
+// Run identifies a run, and says what its command was.
+type Run struct {
+	Job       string `json:"job"`
+	Name      string `json:"run,omitempty"`
+	Args      string `json:"args,omitempty"`      // as in plan.Graph
+	Submitted int64  `json:"submitted,omitempty"` // likewise, of the first try
+	// Sources is a hash of the names of its sources. Outputs has one for each output.
+	Sources string   `json:"sources,omitempty"`
+	Outputs []string `json:"outputs,omitempty"`
+}
+
+// argsDigits is how much of the hash of the arguments a label has.
+const argsDigits = 16
+
+// Label returns what manifest.State.Runs has of a run, such as nightly/2026-05-01/5d1a7c03e1d30788. It is empty if the
+// run has no name.
+func (r Run) Label() string {
+	if r.Name == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s/%s/%*.*s", url.PathEscape(r.Job), r.Name, argsDigits, argsDigits, r.Args)
+}
+
+// OwnsLabel reports whether a label is that of a run of the same job.
+func (r Run) OwnsLabel(label string) bool { return strings.HasPrefix(label, url.PathEscape(r.Job)+"/") }
+
+// isNamesake reports whether a label has the run's job and name, but other arguments.
+func (r Run) isNamesake(label string) bool {
+	own := r.Label()
+	name := len(own) - argsDigits
+	return own != "" && label != own && len(label) == len(own) && label[:name] == own[:name]
+}
+
+// Repeats reports whether a run is an earlier one of its name again, although its arguments differ. Names are scoped by
+// outputs, so runs that share only some of these may be different ones, such as one for each customer.
+func (r Run) Repeats(earlier Run) bool {
+	return slices.Equal(r.Outputs, earlier.Outputs) || r.Sources == earlier.Sources && Nested(r.Outputs, earlier.Outputs)
+}
+
+// Nested reports whether one set of outputs contains the other.
+func Nested(a, b []string) bool {
+	if len(a) > len(b) {
+		a, b = b, a
+	}
+	return !slices.ContainsFunc(a, func(output string) bool { return !slices.Contains(b, output) })
+}
+
+// String names a run for people.
+func (r Run) String() string {
+	if r.Name == "" {
+		return "an unnamed run of job " + r.Job
+	}
+	return "run " + r.Name + " of job " + r.Job
+}

@@ -1,0 +1,67 @@
+package ledger
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"encoding/hex"
+	"io"
+)
+
+// Fingerprint identifies the content of a file by its two ends. It is zero if it was not taken, or the file is empty.
+type Fingerprint struct {
+	// Head is a hash of the first bytes, after gunzip.
+	Head string `json:"head,omitempty"`
+	// Tail is a hash of the last bytes as they are stored. It is empty if the head covers all.
+	Tail string `json:"tail,omitempty"`
+	Gzip bool   `json:"gzip,omitempty"`
+}
+
+const (
+	// StartBytes is how much of a file's beginning FingerprintOf needs. It has room for a head that does not compress.
+	StartBytes = 2 * headBytes
+	// EndBytes is how much of its end it needs.
+	EndBytes  = 4 << 10
+	headBytes = 32 << 10
+)
+
+// FingerprintOf returns the fingerprint of a file that begins and ends with these bytes.
+func FingerprintOf(start, end []byte) (f Fingerprint) {
+	if bytes.HasPrefix(start, []byte("\x1f\x8b")) {
+		if plain, err := gunzipHead(start); err == nil {
+			start, f.Gzip = plain, true
+		}
+	}
+	if len(start) == 0 {
+		return Fingerprint{}
+	}
+	if len(start) > headBytes {
+		start, f.Tail = start[:headBytes], shortHash(end)
+	}
+	f.Head = shortHash(start)
+	return f
+}
+
+func gunzipHead(start []byte) ([]byte, error) {
+	r, err := gzip.NewReader(bytes.NewReader(start))
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(io.LimitReader(r, headBytes+1))
+}
+
+func shortHash(text []byte) string {
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:8])
+}
+
+// SameContent reports whether two files have the same content, as far as their fingerprints show.
+func (in Input) SameContent(other Input) bool {
+	switch {
+	case in.Head == "" || in.Head != other.Head:
+		return false
+	case in.Tail == "" || other.Tail == "":
+		return in.Tail == other.Tail
+	}
+	return in.Gzip != other.Gzip || in.Tail == other.Tail && in.Size == other.Size
+}

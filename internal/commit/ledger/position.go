@@ -1,0 +1,115 @@
+package ledger
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"fletch/internal/commit/consumed"
+)
+
+// Position is what one job has consumed of files for an output.
+type Position struct {
+	Name  string         // see Entry
+	Index *consumed.List // in the position's space; empty if the output has none
+	// Extends says that the output has an index. If Damage is not nil, it has one that can't be used.
+	Extends bool
+	Damage  error
+	IsNew   bool // the job has not written to the output yet
+
+	ledger *Ledger
+	job    string
+	rivals []rival
+}
+
+// rival is the position of another job, which may be the same job under another name.
+type rival struct{ job, position string }
+
+func pair(a, b string) [2]string { return [...]string{min(a, b), max(a, b)} }
+
+// maxRivals bounds the lookups for each new file.
+const maxRivals = 16
+
+// Position returns that of a job. The jobs that version 1.9 has seen share one, and so does the first job of an output.
+func (l *Ledger) Position(job string) (*Position, error) {
+	p := &Position{ledger: l, job: job}
+	index, err := l.List()
+	if errors.Is(err, consumed.ErrDamaged) {
+		p.Damage = err
+	} else if err != nil {
+		return nil, fmt.Errorf("output %s: %w", l.Name, err)
+	}
+	p.Index, p.Extends = cmp.Or(index, new(consumed.List)), index != nil
+	readers := l.readers()
+	name, known := readers[job]
+	if p.IsNew = !known; p.IsNew && len(readers) > 0 {
+		name = job
+	}
+	latestFirst := func(a, b string) int {
+		return cmp.Or(cmp.Compare(l.head.Jobs[b].Advanced, l.head.Jobs[a].Advanced), cmp.Compare(a, b))
+	}
+	for _, other := range slices.SortedFunc(maps.Keys(readers), latestFirst) {
+		its := readers[other]
+		if its != name && !slices.Contains(l.head.Apart, pair(its, name)) && len(p.rivals) < maxRivals {
+			p.rivals = append(p.rivals, rival{other, its})
+		}
+	}
+	p.rename(name)
+	return p, nil
+}
+
+// readers returns the names of the positions in files, by job.
+func (l *Ledger) readers() map[string]string {
+	readers := map[string]string{}
+	for _, root := range l.Manifest.Roots {
+		if isOfFiles(root) {
+			readers[root.Job] = ""
+		}
+	}
+	for name, j := range l.head.Jobs {
+		if j.ReadsFiles {
+			readers[name] = j.Position
+		}
+	}
+	return readers
+}
+
+func (l *Ledger) addReader(p *Proposal) {
+	h, readers := &l.head, l.readers()
+	for _, other := range p.Apart {
+		if its, known := readers[other]; known && !slices.Contains(h.Apart, pair(its, p.Position)) {
+			h.Apart = append(h.Apart, pair(its, p.Position))
+		}
+	}
+	j := h.Jobs[p.Job]
+	j.ReadsFiles, j.Position = true, p.Position
+	h.Jobs[p.Job] = j
+}
+
+func (p *Position) rename(name string) { p.Name, p.Index = name, p.Index.In(consumed.SpaceOf(name)) }
+
+// Continue makes it the position of another job, which Evidence has named.
+func (p *Position) Continue(job string) {
+	p.rename(p.ledger.readers()[job])
+	p.rivals, p.job, p.IsNew = nil, job, false
+}
+
+// Change returns an empty change of the position.
+func (p *Position) Change() *consumed.Change {
+	return &consumed.Change{Base: consumed.BaseOf(p.ledger.Manifest), Extends: p.Extends, Space: consumed.SpaceOf(p.Name)}
+}
+
+// find looks up one entry for each of n things, and returns the answers in their order.
+func find(index *consumed.List, n int, entry func(i int) consumed.Entry) ([]consumed.Query, error) {
+	queries, answers := make([]consumed.Query, n), make([]consumed.Query, n)
+	for i := range queries {
+		queries[i] = consumed.Query{Entry: entry(i), Index: i}
+	}
+	err := index.FindAll(queries)
+	for _, q := range queries {
+		answers[q.Index] = q
+	}
+	return answers, err
+}

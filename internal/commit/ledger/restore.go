@@ -1,0 +1,119 @@
+package ledger
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"slices"
+
+	"fletch/internal/commit/consumed"
+	"fletch/internal/commit/manifest"
+	"fletch/internal/plan"
+)
+
+// restore makes the ledger follow a restore of its table. The result is stored by the next commit. Until then, each
+// reader computes the same.
+func (l *Ledger) restore(ctx context.Context, audit plan.Audit) error {
+	if len(audit.Undone)+len(audit.Revived) == 0 {
+		return nil
+	}
+	var entries []*Entry // the latest first
+	err := l.eachStored(ctx, 0, func(e *Entry) bool {
+		entries = append(entries, e)
+		return true
+	})
+	if err != nil {
+		return err
+	}
+	l.Manifest.Positions = copyOf(l.Manifest.Positions)
+	change := consumed.Change{Extends: true, Removes: map[consumed.Key]bool{}}
+	undone, revived := among(entries, audit.Undone), among(entries, audit.Revived)
+	for _, e := range undone {
+		l.undo(e)
+	}
+	for _, e := range slices.Backward(revived) {
+		l.revive(e)
+	}
+	for _, e := range slices.Concat(undone, revived) {
+		for _, in := range e.Inputs {
+			if givenUp := in.Use == Adopted && in.Was == ""; in.Use != Loaded && !givenUp {
+				change.Removes[e.indexed(in).Key()] = true
+			}
+		}
+	}
+	if len(undone) < len(audit.Undone) {
+		l.head.Ahead = l.head.Number + 1
+	}
+	l.replay(slices.DeleteFunc(entries, func(e *Entry) bool { return l.head.Undone[e.Commit] }), &change)
+	return cmp.Or(l.rewriteIndex(&change), l.head.encode(&l.Manifest.State))
+}
+
+func among(entries []*Entry, commits []string) []*Entry {
+	return slices.DeleteFunc(slices.Clone(entries), func(e *Entry) bool { return !slices.Contains(commits, e.Commit) })
+}
+
+func (e *Entry) indexed(in Input) consumed.Entry {
+	return consumed.SpaceOf(e.Position).Translate(in.Entry())
+}
+
+func (l *Ledger) undo(e *Entry) {
+	s, j := &l.Manifest.State, l.head.Jobs[e.Job]
+	j.Restored = min(cmp.Or(j.Restored, e.Number), e.Number)
+	l.head.Jobs[e.Job], l.head.Undone[e.Commit] = j, true
+	s.Commits = slices.DeleteFunc(s.Commits, func(id string) bool { return id == e.Commit })
+	s.Runs = slices.DeleteFunc(s.Runs, func(label string) bool {
+		return label == e.Label() || slices.Contains(e.Supersedes, label)
+	})
+	for _, a := range e.Advances {
+		s.Positions[a.Source] = a.From
+	}
+}
+
+func (l *Ledger) revive(e *Entry) {
+	s := &l.Manifest.State
+	delete(l.head.Undone, e.Commit)
+	if s.Commits = append(s.Commits, e.Commit); e.Name != "" {
+		s.Runs = append(append(s.Runs, e.Supersedes...), e.Label())
+	}
+	if e.Kind == Full { // so that the next incremental runs look at it
+		l.head.Reloaded = l.head.Number + 1
+	}
+	for _, a := range e.Advances {
+		s.Positions[a.Source] = a.To
+	}
+}
+
+// replay computes the summary from the entries that count, the latest first, and puts back the keys that these have.
+func (l *Ledger) replay(entries []*Entry, change *consumed.Change) {
+	h, s := &l.head, &l.Manifest.State
+	h.Rows, s.Replacer = 0, ""
+	for name, j := range h.Jobs {
+		j.Latest, j.Submitted = "", 0
+		h.Jobs[name] = j
+	}
+	for _, e := range entries {
+		if s.Replacer == "" {
+			h.summarize(e)
+		}
+		if s.Replacer == "" && e.Replaces {
+			s.Replacer = e.Label()
+		}
+		for _, in := range e.Inputs {
+			if entry := e.indexed(in); in.Use != Loaded && change.Removes[entry.Key()] {
+				delete(change.Removes, entry.Key())
+				change.Entries = append(change.Entries, entry)
+			}
+		}
+	}
+}
+
+func (l *Ledger) rewriteIndex(change *consumed.Change) (err error) {
+	m := l.Manifest
+	if m.Consumed == nil {
+		return nil
+	}
+	var index bytes.Buffer
+	l.Manifest.Consumed, err = change.Apply(&index, manifest.ConsumedName, m.Consumed.Job, l.indexReader(), m)
+	l.File = heldIndex{bytes.NewReader(index.Bytes())}
+	return err
+}

@@ -1,0 +1,173 @@
+package ledger
+
+import (
+	"context"
+	"slices"
+
+	"fletch/internal/commit/consumed"
+)
+
+// Twin is a consumed file that may have had the rows of a listed one.
+type Twin struct {
+	Name string // empty if its page is lost
+	// Identical says that their sizes, times and fingerprints are equal.
+	Identical bool
+	// Guessed says that their contents can't be compared.
+	Guessed bool
+	// Gone says that no file has its name now. The caller of Examine sets it.
+	Gone bool
+}
+
+// The index has a mark for each consumed content, so a run reads pages only if a file has a twin. Content that several
+// files have had, such as a header without rows, is common. It identifies a file only together with its name or time.
+
+func contentMark(in Input) consumed.Entry { return mark("", "content", in.Head) }
+func commonMark(in Input) consumed.Entry  { return mark("", "common", in.Head) }
+func nameMark(in Input) consumed.Entry    { return mark("", "common name", in.Head, in.Stem()) }
+func timeMark(in Input) consumed.Entry    { return mark("", "common time", in.Head, in.Version) }
+
+// likenesses returns keys under which similar files meet, the most specific first.
+func likenesses(in Input) [5]string {
+	stem, time := "/"+in.Stem(), "@"+in.Version
+	return [...]string{in.Head + stem + time, in.Head + time, in.Head + stem, in.Head + "+" + in.Tail, in.Head}
+}
+
+// maxTwins is how many consumed files are compared for each likeness.
+const maxTwins = 8
+
+// twinSearch finds the twins of listed files in one pass over the entries.
+type twinSearch struct {
+	*Position
+	files    []Input
+	evidence []Evidence
+
+	seen    []bool             // by file: its content is in the index
+	common  []bool             // likewise
+	similar map[string][]Input // by the likenesses of the files that may have twins
+	open    map[string]int     // how many of them lack an identical one, by their first likeness
+	guesses map[string]*guess  // by the name of the consumed file
+}
+
+func (p *Position) findTwins(ctx context.Context, files []Input, evidence []Evidence, roots []string) error {
+	s := twinSearch{Position: p, files: files, evidence: evidence, similar: map[string][]Input{}, open: map[string]int{}}
+	suspects, err := s.askIndex()
+	if err == nil {
+		err = s.guess(roots)
+	}
+	if err == nil && len(suspects)+len(s.guesses) > 0 {
+		err = s.scan(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	for _, i := range suspects {
+		s.compare(i)
+	}
+	s.addGuesses()
+	s.markCommon()
+	return nil
+}
+
+// askIndex returns the files that may have twins.
+func (s *twinSearch) askIndex() (suspects []int, _ error) {
+	var has [4][]bool
+	for k, entry := range []func(Input) consumed.Entry{contentMark, commonMark, nameMark, timeMark} {
+		if has[k] = make([]bool, len(s.files)); s.Index.Len() == 0 || k > 0 && !slices.Contains(has[0], true) {
+			continue
+		}
+		answers, err := find(s.Index, len(s.files), func(i int) consumed.Entry { return entry(s.files[i]) })
+		if err != nil {
+			return nil, err
+		}
+		for i, a := range answers {
+			has[k][i] = a.Position >= 0
+		}
+	}
+	s.seen, s.common = has[0], has[1]
+	for i, f := range s.files {
+		distinct := !s.common[i] || has[2][i] || has[3][i] && f.OnDisk()
+		if s.seen[i] && distinct && !s.evidence[i].Known {
+			suspects = append(suspects, i)
+			keys := likenesses(f)
+			s.open[keys[0]]++
+			for _, key := range keys {
+				s.similar[key] = nil
+			}
+		}
+	}
+	return suspects, nil
+}
+
+// scan reads entries until each suspect has an identical twin, and each guess is checked.
+func (s *twinSearch) scan(ctx context.Context) error {
+	renamed, unchecked := map[string]bool{}, len(s.guesses)
+	return s.ledger.each(ctx, 0, func(e *Entry) bool {
+		for _, in := range e.Inputs {
+			if e.Position != s.Name || in.Head == "" {
+				continue
+			}
+			if g := s.guesses[in.Name]; g != nil && !g.fingerprinted {
+				g.fingerprinted = true
+				unchecked--
+			}
+			if _, wanted := s.similar[in.Head]; wanted && !renamed[in.Name] {
+				renamed[in.Was] = true
+				s.collect(in)
+			}
+		}
+		return len(s.open) > 0 || unchecked > 0
+	})
+}
+
+func (s *twinSearch) collect(in Input) {
+	keys := likenesses(in)
+	for _, key := range keys {
+		if found, wanted := s.similar[key]; wanted && len(found) < maxTwins {
+			s.similar[key] = append(found, in)
+		}
+	}
+	if s.open[keys[0]]--; s.open[keys[0]] <= 0 {
+		delete(s.open, keys[0])
+	}
+}
+
+// compare adds the twins of a suspect to its evidence.
+func (s *twinSearch) compare(i int) {
+	f, e := s.files[i], &s.evidence[i]
+	for _, key := range likenesses(f) {
+		for _, was := range s.similar[key] {
+			sameTime := f.OnDisk() && f.Version == was.Version
+			sameName := f.Stem() == was.Stem() && !InSeries(f.Name, was.Name)
+			twin := Twin{Name: was.Name, Identical: sameTime && f.Size == was.Size && f.Fingerprint == was.Fingerprint}
+			if f.SameContent(was) && (!s.common[i] || sameTime || sameName) && !slices.Contains(e.Twins, twin) {
+				e.Twins = append(e.Twins, twin)
+			}
+		}
+	}
+	if len(s.similar[f.Head]) == 0 && s.ledger.incomplete && !s.common[i] {
+		e.Twins = append(e.Twins, Twin{Gone: true})
+	}
+}
+
+// markCommon prepares the marks of content that is common, or becomes so if a file is read.
+func (s *twinSearch) markCommon() {
+	listed := map[string]int{}
+	for _, f := range s.files {
+		listed[f.Head]++
+	}
+	for i, f := range s.files {
+		if f.Head == "" || !s.seen[i] && listed[f.Head] == 1 {
+			continue
+		}
+		marks := &s.evidence[i].Marks
+		*marks = append(*marks, nameMark(f), timeMark(f))
+		if s.common[i] || len(s.similar[f.Head]) == 0 && listed[f.Head] == 1 {
+			continue
+		}
+		marks = &s.evidence[i].ReadMarks
+		*marks = append(*marks, commonMark(f))
+		for _, was := range s.similar[f.Head] {
+			*marks = append(*marks, nameMark(was), timeMark(was))
+		}
+	}
+}

@@ -1,0 +1,146 @@
+package newfiles
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"fletch/internal/commit/ledger"
+)
+
+// standing says whether the outputs have the rows of a file.
+type standing int
+
+const (
+	absent standing = iota
+	present
+	doubtful // they may have them, or some of them
+	divided  // some outputs have them, and others don't
+)
+
+// finding is the standing of a file, with its reason.
+type finding struct {
+	standing
+	file string
+	was  string // the consumed file that it is or resembles, if any
+	// why and advice are for a stop.
+	why, advice string
+}
+
+// The ways out. Each says what a flag does to the rows.
+const (
+	changedAdvice = "restore it, with its modification time or version, and deliver any additions as a new file; " +
+		"or write all input to new outputs; or run the job once with --adopt, which loses the changed rows; " +
+		"or once with --reread, which appends the unchanged rows a second time"
+	eitherAdvice = "if the outputs have these rows, run the job once with --adopt, after which such files are never read; " +
+		"if they are new rows, run it once with --reread"
+	rivalAdvice = "if this is that job under another name, run it once with --adopt, after which such files are never " +
+		"read; if it makes other rows, run it once with --reread, and both keep their own positions"
+	mixedAdvice = "write all input to new outputs; or run the job once with --adopt, which loses the unread rows of " +
+		"such files; or once with --reread, which appends their other rows a second time"
+	dividedAdvice = "run the job for each output alone, with a new run name or none, and then as before; " +
+		"or run it once with --adopt, after which the outputs that lack the rows of such files never get them"
+)
+
+// judge combines the findings of the outputs that the job writes.
+func (c *chooser) judge(f *File) finding {
+	var found [divided]*finding // the first of each standing
+	var outputs [divided]string
+	repaired := false
+	for k := range c.Outputs {
+		if o := &c.Outputs[k]; !o.Done {
+			one := c.judgeFor(f, k)
+			found[one.standing], outputs[one.standing] = cmp.Or(found[one.standing], &one), cmp.Or(outputs[one.standing], o.Name)
+			repaired = repaired || o.Repaired && f.Evidence[k].Same
+		}
+	}
+	all := *cmp.Or(found[doubtful], found[present], found[absent], &finding{})
+	switch all.file = f.Name; {
+	case all.advice == rivalAdvice && found[present] == nil: // the other job need not have all outputs
+	case all.standing != absent && found[absent] != nil:
+		all.why = fmt.Sprintf("has been consumed by %s, but not by %s", outputs[all.standing], outputs[absent])
+		all.standing, all.advice = divided, dividedAdvice
+	case all.advice == changedAdvice && repaired: // the user has accepted that with --recompute
+		all.standing = present
+	case all.standing == doubtful && found[present] != nil:
+		all.why += ", but " + outputs[present] + " has it as it is now"
+		all.standing, all.advice = divided, dividedAdvice
+	}
+	return all
+}
+
+// judgeFor returns the finding for one output.
+func (c *chooser) judgeFor(f *File, output int) finding {
+	o, e := &c.Outputs[output], &f.Evidence[output]
+	doubt := func(advice, why string, args ...any) finding {
+		return finding{standing: doubtful, why: fmt.Sprintf(why, args...), advice: advice}
+	}
+	lineage := cmp.Or(e.Lineage, &ledger.Lineage{Unread: true})
+	switch {
+	case e.Same, lineage.Consumed && !lineage.Unread && !e.Known:
+		return finding{standing: present}
+	case e.Known:
+		return doubt(changedAdvice, "has changed since output %s consumed it", o.Name)
+	case lineage.Consumed && !o.Upserts:
+		return doubt(mixedAdvice, "was compacted from parts of which %s has consumed only some", o.Name)
+	case lineage.Rebuilt && !o.Upserts:
+		return doubt(mixedAdvice, "was written again after its directory was removed or restored, and %s has "+
+			"consumed the earlier parts", o.Name)
+	case !lineage.Unread: // it has no rows
+		return finding{}
+	}
+	found := c.judgeTwins(f, output)
+	switch {
+	case found.standing != absent:
+	case e.Load != nil && !o.Upserts:
+		found = doubt(eitherAdvice, "was part of the full load of %s by %v", o.Name, e.Load.Run)
+		found.was = f.Name
+	case e.Rival != "":
+		found = doubt(rivalAdvice, "has been consumed for %s by job %s", o.Name, e.Rival)
+	}
+	return found
+}
+
+func (c *chooser) judgeTwins(f *File, output int) (found finding) {
+	e, claimed := &f.Evidence[output], c.claimed[output]
+	for _, twin := range e.Twins {
+		sameName := f.Stem() == ledger.Input{Name: twin.Name}.Stem()
+		// The whole input may have been copied, or mounted a second time. The next day's directory is neither.
+		relocated := sameName && !c.isListed(twin.Name) && (twin.Identical || !ledger.InSeries(f.Name, twin.Name))
+		switch {
+		case twin.Gone && twin.Identical && !claimed[twin.Name] && (sameName || e.Lineage == nil):
+			claimed[twin.Name] = true
+			return finding{standing: present, was: twin.Name}
+		case found.standing == doubtful, e.Lineage != nil && !sameName: // the lineage shows that it is another part
+		case twin.Gone || relocated:
+			why := fmt.Sprintf("has the %s of %s, which %s has consumed",
+				likeness(twin), cmp.Or(twin.Name, "a file"), c.Outputs[output].Name)
+			found = finding{standing: doubtful, was: twin.Name, why: why, advice: eitherAdvice}
+		case sameName && !twin.Guessed:
+			found.was = twin.Name
+		}
+	}
+	return found
+}
+
+func likeness(twin ledger.Twin) string {
+	if twin.Guessed {
+		return "name"
+	}
+	return "content"
+}
+
+func (c *chooser) isListed(name string) bool {
+	return slices.ContainsFunc(c.Roots, func(root string) bool { return strings.HasPrefix(name, root) })
+}
+
+// isInDone reports whether an output that the job does not write has the rows of a file.
+func (c *chooser) isInDone(f *File) bool {
+	for k, o := range c.Outputs {
+		if o.Done && c.judgeFor(f, k).standing != absent {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,171 @@
+package steps
+
+import (
+	"context"
+	"slices"
+
+	"fletch/fault"
+	"fletch/internal/commit/decide"
+	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/newfiles"
+	"fletch/internal/commit/runs"
+	"fletch/internal/plan"
+	"fletch/storage"
+)
+
+// roots returns the nodes at which stages begin. A source that leads to no sink is not among them, and keeps its position.
+func (l *lister) roots() (nodes []*plan.Node) {
+	for i := range l.graph.Nodes {
+		if slices.ContainsFunc(l.stages, func(s plan.Stage) bool { return s.Root == i }) {
+			nodes = append(nodes, &l.graph.Nodes[i])
+		}
+	}
+	return nodes
+}
+
+// nameSources finds the names under which outputs know the sources with a position.
+func (l *lister) nameSources(context.Context) (err error) {
+	g, f := l.graph, &l.facts
+	if g.Run == nil && g.OnlyNew() && (len(g.Sinks()) > 1 || g.HasConnector(plan.Sink)) {
+		return permanentf("a job with a position and several outputs, or a connector, needs version 1.9 of fletch and of " +
+			"all masters")
+	}
+	f.Sources, f.Declared = nil, nil
+	for i := range g.Nodes {
+		if n := &g.Nodes[i]; n.HasPosition() {
+			if f.Declared = append(f.Declared, sourceName(n)); slices.Contains(l.roots(), n) {
+				f.Sources = append(f.Sources, decide.Source{Node: n, Name: sourceName(n)})
+			}
+		}
+	}
+	f.Roots, err = storage.Roots(g)
+	return err
+}
+
+func sourceName(n *plan.Node) string {
+	if n.Connector != nil {
+		return n.Connector.Name
+	}
+	return tableName(n)
+}
+
+// findLatest finds the present positions that --adopt may need.
+func (l *lister) findLatest(ctx context.Context) (err error) {
+	for i := 0; l.graph.Adopt && i < len(l.facts.Sources); i++ {
+		s, unknown, lost := &l.facts.Sources[i], false, false
+		for _, v := range l.facts.Ledgers {
+			unknown, lost = unknown || v.Positions[s.Name] == "", lost || v.Lost
+		}
+		if t := (&tableSource{Node: s.Node}); s.ReadsTable() && unknown {
+			err = l.listTable(ctx, t, "")
+			s.Latest = t.Snapshot
+		} else if !s.ReadsTable() && lost {
+			s.Latest, err = l.advance(ctx, s.Node, "")
+		}
+		if err != nil {
+			return named(s.Node, err)
+		}
+	}
+	return nil
+}
+
+func (l *lister) advance(ctx context.Context, source *plan.Node, from string) (string, error) {
+	op := l.Program[source.ID]
+	return result(ctx, op, func() (string, error) { return op.Steps.Advance(ctx, from) })
+}
+
+// inputs lists the sources, decides what the job reads of them, and records that in the graph.
+func (l *lister) inputs(ctx context.Context) (map[int][]plan.Split, *plan.Progress, error) {
+	tables, err := l.listRanges(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	files, err := l.listFiles(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	if l.decision.Pinned != nil {
+		originals, err := files.SplitOriginals(ctx)
+		if err != nil {
+			return nil, nil, err
+		}
+		l.facts.Listing.Originals = runs.FilesOf(l.graph, originals, files.Positions())
+	}
+	if l.decision, err = decide.Decide(l.facts); err != nil {
+		return nil, nil, err
+	}
+	splits, err := files.Split(ctx, l.decision.Pinned != nil, l.decision.Files, tables)
+	if err != nil {
+		return nil, nil, err
+	}
+	progress, err := l.progress(files.Positions(), splits)
+	return splits, progress, err
+}
+
+// complete takes the place of inputs if the job computes nothing. A retry lists its files only to name those that it leaves
+// out, so they may be gone.
+func (l *lister) complete(ctx context.Context) (_ *plan.Progress, err error) {
+	if l.decision.Pinned != nil {
+		if _, err = l.listFiles(ctx); err == nil {
+			l.decision, err = decide.Decide(l.facts)
+		}
+		if err != nil && fault.ClassOf(err) != fault.Permanent {
+			l.decision.Warnings = append(l.decision.Warnings, "this job can't name the files that it leaves out: "+err.Error())
+		}
+	}
+	return l.progress(nil, nil)
+}
+
+// listRanges finds the ends of the ranges, and returns the files of the tables by source.
+func (l *lister) listRanges(ctx context.Context) (_ map[int][]plan.FileRange, err error) {
+	for _, s := range l.facts.Sources {
+		r := l.decision.Ranges[s.ID]
+		if !r.Pinned && s.Connector != nil {
+			if r.To, err = l.advance(ctx, s.Node, r.From); err != nil {
+				return nil, named(s.Node, err)
+			}
+		}
+		setFound(s.Node, plan.Found{From: r.From, To: r.To})
+	}
+	return l.listTables(ctx, l.roots())
+}
+
+func setFound(n *plan.Node, found plan.Found) {
+	n.Source = new(*n.Source) // the original belongs to the job
+	n.Source.Found = &found
+}
+
+// compared returns the sinks with whose positions the job's files are compared.
+func (l *lister) compared() []*plan.Node {
+	return slices.DeleteFunc(l.graph.Sinks(), func(n *plan.Node) bool {
+		v, computed := l.facts.Ledgers[n.ID], l.decision.Actions[n.ID] == decide.Compute
+		if v == nil || l.graph.OnlyNew() {
+			return v == nil || !computed && !l.decision.Partial
+		}
+		return !computed || !n.Appends() || len(v.FileRoots(l.graph.Job)) == 0
+	})
+}
+
+func (l *lister) listFiles(ctx context.Context) (*storage.InputListing, error) {
+	g, d := l.graph, &l.decision
+	scope := storage.Scope{Request: newfiles.RequestOf(g), Roots: l.facts.Roots, IsOriginal: d.Pinned.IsOriginal(g, d.Partial)}
+	for _, n := range l.compared() {
+		done := d.Actions[n.ID] != decide.Compute
+		scope.Add(l.ledgers[n.ID], newfiles.Output{View: l.facts.Ledgers[n.ID], Upserts: !n.Appends(), Done: done})
+	}
+	files, err := storage.ListInputs(ctx, g, l.stages, scope)
+	if err != nil {
+		return nil, err
+	}
+	listing := &decide.Listing{New: files.New()}
+	if l.facts.Listing = listing; l.kind() == "" && !g.KeepsRecord() {
+		return files, nil
+	}
+	listing.Loaded, listing.Late = files.Loaded()
+	for _, n := range l.roots() {
+		if n.ReadsTable() && !n.HasPosition() && n.Source.Found != nil {
+			listing.Loaded = append(listing.Loaded, ledger.Input{Name: tableName(n), Version: n.Source.Found.To, Use: ledger.Loaded})
+		}
+	}
+	return files, nil
+}

@@ -1,0 +1,116 @@
+package steps
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"fletch/internal/commit/decide"
+	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/runs"
+	"fletch/internal/plan"
+)
+
+// commandOf describes the command of a job for a ledger.
+func commandOf(g *plan.Graph) ledger.Run {
+	r := ledger.Run{Job: g.Job, Args: g.Args, Submitted: g.Submitted}
+	if g.Run == nil || g.Run.ID == "" {
+		return r
+	}
+	short := func(text string) string { return fmt.Sprintf("%.6x", sha256.Sum256([]byte(text))) }
+	r.Name, r.Sources = g.Run.ID, short(fmt.Sprint(runs.SourceKeys(g)))
+	for _, key := range runs.SinkKeys(g) {
+		r.Outputs = append(r.Outputs, short(key))
+	}
+	return r
+}
+
+// kind returns the kind of the job's entries, or nothing if it writes none.
+func (l *lister) kind() ledger.Kind {
+	switch {
+	case l.graph.Copy() != nil:
+		return ledger.Copy
+	case l.graph.OnlyNew():
+		return ledger.Incremental
+	case l.decision.Run.Name != "":
+		return ledger.Full
+	}
+	return ""
+}
+
+// progress returns what the other steps and the planner need of the decision. positions are those in the compared sinks.
+func (l *lister) progress(positions []*ledger.Position, splits map[int][]plan.Split) (_ *plan.Progress, err error) {
+	g, d := l.graph, &l.decision
+	if g.Run == nil {
+		return nil, nil
+	}
+	t := try{Try: d.Try, Updates: d.Updates, Bases: map[int][]byte{}, Supersedes: d.Supersedes}
+	p := &plan.Progress{Staged: d.Staged, Notes: d.Notes}
+	for _, n := range g.CommitOrder() {
+		position := ""
+		if i := slices.Index(l.compared(), n); i >= 0 && len(positions) > 0 {
+			t.Bases[n.ID], position = positions[i].Change().Head(), positions[i].Name
+		}
+		if u := d.Updates[n.ID]; u != nil {
+			l.fillUpdate(u, n, position)
+		}
+		if d.Actions[n.ID] != decide.Compute {
+			p.Published = append(p.Published, n.ID)
+		}
+		if d.Actions[n.ID] == decide.Complete {
+			t.Inherited = append(t.Inherited, n.ID)
+		}
+	}
+	if splits != nil && (g.KeepsRecord() || l.kind() != "") {
+		if p.Files, err = l.encodeFiles(positions, splits); err != nil {
+			return nil, err
+		}
+	}
+	state, err := json.Marshal(t)
+	p.State = string(state)
+	return p, err
+}
+
+// fillUpdate adds what the listing has found to the update of a sink.
+func (l *lister) fillUpdate(u *plan.Update, n *plan.Node, position string) {
+	g, d := l.graph, &l.decision
+	v := cmp.Or(l.facts.Ledgers[n.ID], &ledger.View{})
+	if g.KeepsRecord() {
+		u.Commit = l.outputID(n)
+	}
+	for _, s := range l.facts.Sources {
+		key := d.Ranges[s.ID].Keys[n.ID]
+		u.Roots = append(u.Roots, plan.Root{Job: g.Job, Path: plan.ConnectorRoot + key})
+		u.Positions = append(u.Positions, plan.Advance{Source: key, From: v.Positions[key], To: s.Source.Found.To})
+	}
+	for _, dir := range l.facts.Listing.New.Roots {
+		u.Roots = append(u.Roots, plan.Root{Job: g.Job, Path: dir})
+	}
+	if l.kind() == "" {
+		return
+	}
+	e := ledger.Entry{Commit: l.outputID(n), Run: l.facts.Command, Kind: l.kind(), Position: position}
+	if d.Retries { // the job may finish the run of another command
+		e.Name, e.Args = d.Run.Name, d.Run.Args
+	}
+	e.Submitted = cmp.Or(e.Submitted, l.facts.Now.UnixNano())
+	u.Entry = ledger.Proposal{Entry: e, Seen: v.Number, Retry: d.Retries, Apart: d.Files.Apart}.Encode()
+}
+
+func (l *lister) encodeFiles(positions []*ledger.Position, splits map[int][]plan.Split) (_ string, err error) {
+	var files runs.Files
+	if l.graph.KeepsRecord() {
+		files = runs.FilesOf(l.graph, splits, positions)
+	}
+	inputs := append(l.decision.Files.Inputs(), l.facts.Listing.Loaded...)
+	if l.decision.Pinned == nil {
+		inputs = append(inputs, l.facts.Listing.Late...)
+	}
+	encoded, err := ledger.EncodeInputs(inputs)
+	if err != nil {
+		return "", err
+	}
+	return files.Encode(encoded)
+}

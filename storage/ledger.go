@@ -1,0 +1,98 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"io"
+	"path/filepath"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"fletch/internal/commit/consumed"
+	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/manifest"
+	"fletch/internal/durable"
+	"fletch/internal/plan"
+	"fletch/internal/vfs"
+)
+
+// ErrConflict is wrapped by the error of a commit if the output's position is no longer the one from which the job has read.
+var ErrConflict = manifest.ErrConflict
+
+// OpenLedger reads the ledger of an output of files.
+//
+// OpenLedger is not an API: it is exported for Fletch's own packages.
+func OpenLedger(ctx context.Context, loc plan.Location) (*ledger.Ledger, error) {
+	output, err := openConsumed(ctx, loc)
+	if err == nil && output.Manifest.Job != "" {
+		err = syncPublished(loc.Path)
+	}
+	if err != nil {
+		return nil, errors.Join(err, output.Close())
+	}
+	return ledger.Open(loc.Path, output, ledgerStore(loc.Path))
+}
+
+// syncPublished syncs the directory that has an output's name, before a job skips work because of that output. Its
+// publisher may have failed or died before its own sync. A read-only mount can't be synced.
+func syncPublished(output string) error {
+	if scheme := schemeOf(output); scheme != "" && scheme != "file" {
+		return nil
+	}
+	path, err := localPath(output)
+	if err != nil {
+		return err
+	}
+	if err := durable.SyncDir(filepath.Dir(path)); !errors.Is(err, unix.EROFS) {
+		return err
+	}
+	return nil
+}
+
+// BeginCommit begins the commit to an output of files that has the manifest m.
+//
+// BeginCommit is not an API: it is exported for Fletch's own packages.
+func BeginCommit(ctx context.Context, m manifest.Manifest, loc plan.Location) (*ledger.Commit, error) {
+	l, err := ledger.Open(loc.Path, consumed.Output{Manifest: m}, ledgerStore(loc.Path))
+	if err != nil {
+		return nil, err
+	}
+	return l.Begin(ctx, loc, ledgerStore(loc.CopyOf))
+}
+
+// ledgerStore is the name of an output. It implements ledger.Store.
+type ledgerStore string
+
+func (s ledgerStore) Page(ctx context.Context, id string) ([]byte, error) {
+	return readIn(ctx, string(s), manifest.PageName(id), ledger.MaxPageBytes)
+}
+
+func (s ledgerStore) State(ctx context.Context) (manifest.State, error) {
+	m, err := manifestAt(ctx, string(s))
+	return m.State, err
+}
+
+// writePages gives the directory that becomes the output the pages of the next manifest. It may have links to those of the
+// present one.
+func (o *dirOutput) writePages(ready string, present, next manifest.Manifest, pages []ledger.Page) error {
+	for _, p := range pages {
+		err := o.writeAtomically(filepath.Join(ready, manifest.PageName(p.ID)), func(w io.Writer) error {
+			_, err := w.Write(p.Content)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	kept := next.Pages()
+	for _, name := range present.Pages() {
+		if slices.Contains(kept, name) {
+			continue
+		}
+		if err := vfs.Remove(filepath.Join(ready, name)); err != nil && !isMissing(err) {
+			return err
+		}
+	}
+	return nil
+}

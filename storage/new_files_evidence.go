@@ -1,0 +1,196 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"fletch/fault"
+	"fletch/internal/commit/consumed"
+	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/manifest"
+	"fletch/internal/commit/newfiles"
+	"fletch/internal/vfs"
+)
+
+// examine gathers the evidence about the files. A run that takes only a step of a backlog opens only the files of that step,
+// unless some of these may not be new.
+func (n *newFiles) examine(ctx context.Context) error {
+	limit, deferred := n.scope.Limit, false
+	needsAll := slices.ContainsFunc(n.Outputs, func(o newfiles.Output) bool { return o.Done || len(o.Restored) > 0 })
+	for i := range n.Files {
+		f := &n.Files[i]
+		f.Deferred = !limit.Takes(f.Size) && !f.Original && !needsAll
+		deferred = deferred || f.Deferred
+	}
+	if err := n.gather(ctx); err != nil || !deferred || !slices.ContainsFunc(n.Files, newfiles.File.HasEvidence) {
+		return err
+	}
+	for i := range n.Files {
+		n.Files[i].Deferred = false
+	}
+	return n.gather(ctx)
+}
+
+func (n *newFiles) gather(ctx context.Context) error {
+	inputs, err := n.fingerprintAll(ctx)
+	if err != nil {
+		return err
+	}
+	for k, p := range n.positions {
+		evidence, err := p.Examine(ctx, inputs, n.Outputs[k].View, n.Roots)
+		if err != nil {
+			return err
+		}
+		for i := range n.Files {
+			n.Files[i].Evidence = append(n.Files[i].Evidence[:k], evidence[i])
+		}
+	}
+	if err := n.findGone(ctx); err != nil {
+		return err
+	}
+	return n.trace(ctx)
+}
+
+func (n *newFiles) fingerprintAll(ctx context.Context) ([]ledger.Input, error) {
+	indexes := make([]int, len(n.Files))
+	for i := range indexes {
+		indexes[i] = i
+	}
+	return listEach(indexes, maxFingerprints, func(i int) (_ ledger.Input, err error) {
+		f := &n.Files[i]
+		if !f.Deferred && f.Head == "" && f.Size > 0 {
+			f.Fingerprint, err = n.listed[i].fingerprint(ctx)
+		}
+		return f.Input, err
+	})
+}
+
+// maxFingerprints is how many files are opened at once. In a store, each takes one or two round trips.
+const maxFingerprints = 128
+
+func (f *file) fingerprint(ctx context.Context) (ledger.Fingerprint, error) {
+	start, err := f.read(ctx, 0, min(f.Size, ledger.StartBytes))
+	end := start[max(len(start)-ledger.EndBytes, 0):]
+	if err == nil && f.Size > ledger.StartBytes && !f.whole {
+		end, err = f.read(ctx, f.Size-ledger.EndBytes, ledger.EndBytes)
+	}
+	return ledger.FingerprintOf(start, end), err
+}
+
+func (f *file) read(ctx context.Context, offset, length int64) (_ []byte, err error) {
+	r := f.all()
+	r.Offset, r.Length = offset, length
+	opened, err := open(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, opened.Close()) }()
+	text := make([]byte, length)
+	switch n, err := opened.ReadAt(text, offset); {
+	case n == len(text):
+		return text, nil
+	case errors.Is(err, io.EOF):
+		return nil, changedDuringJob(f.Name)
+	default:
+		return nil, fmt.Errorf("inspect %s: %w", f.Name, err)
+	}
+}
+
+// beside returns the name of a directory with the options of the file's store.
+func (f *file) beside(dir string) string {
+	if options := strings.TrimSpace(strings.TrimSuffix(f.version, f.content)); options != "" {
+		return strings.TrimSuffix(dir, "/") + "?" + options
+	}
+	return dir
+}
+
+// findGone finds out which twins have vanished.
+func (n *newFiles) findGone(ctx context.Context) error {
+	twins, near := map[string][]*ledger.Twin{}, map[string]*file{}
+	for i := range n.Files {
+		for _, e := range n.Files[i].Evidence {
+			for k, twin := range e.Twins {
+				twins[twin.Name], near[twin.Name] = append(twins[twin.Name], &e.Twins[k]), n.listed[i]
+			}
+		}
+	}
+	delete(twins, "")
+	names := slices.Sorted(maps.Keys(twins))
+	gone, err := listEach(names, maxFingerprints, func(name string) (bool, error) { return isGoneFor(ctx, name, near[name]) })
+	for i := range gone {
+		for _, twin := range twins[names[i]] {
+			twin.Gone = gone[i]
+		}
+	}
+	return err
+}
+
+// isGoneFor reports whether a file that the job has consumed is out of its reach. It asks no store but that of a listed file.
+func isGoneFor(ctx context.Context, name string, listed *file) (bool, error) {
+	if strings.HasPrefix(name, "/") {
+		_, err := vfs.Lstat(name)
+		if isUnseen(err) {
+			return true, nil
+		}
+		return false, listError(err)
+	}
+	dir, base := path.Split(name)
+	if bucketOf(name) != bucketOf(listed.Name) {
+		return true, nil
+	}
+	text, err := readIn(ctx, listed.beside(dir), base, 0)
+	return text == nil, unlessPermanent(err)
+}
+
+func bucketOf(url string) string {
+	parts := strings.SplitN(url, "/", 4)
+	return strings.Join(parts[:min(len(parts), 3)], "/")
+}
+
+// unlessPermanent drops the error of a request that the job need not be able or allowed to make.
+func unlessPermanent(err error) error {
+	if fault.ClassOf(err) == fault.Permanent && !fault.IsOfMachine(err) || errors.Is(err, os.ErrPermission) {
+		return nil
+	}
+	return err
+}
+
+// trace finds the lineage of the files that are parts of Fletch's outputs.
+func (n *newFiles) trace(ctx context.Context) error {
+	byOutput := map[string][]int{}
+	for i, f := range n.Files {
+		if output, _, ok := ledger.SplitPart(f.Name); ok && !f.Deferred {
+			byOutput[output] = append(byOutput[output], i)
+		}
+	}
+	upstream, err := listEach(slices.Sorted(maps.Keys(byOutput)), maxListings, func(output string) (*ledger.Ledger, error) {
+		store := ledgerStore(n.listed[byOutput[output][0]].beside(output))
+		state, err := store.State(ctx)
+		if unlessPermanent(err) != nil {
+			return nil, err
+		}
+		return ledger.Open(output, consumed.Output{Manifest: manifest.Manifest{State: state}}, store)
+	})
+	if err != nil {
+		return err
+	}
+	for _, l := range upstream {
+		for k, p := range n.positions {
+			parts := map[string]*ledger.Evidence{}
+			for _, i := range byOutput[l.Name] {
+				parts[strings.TrimPrefix(n.Files[i].Name, l.Name)] = &n.Files[i].Evidence[k]
+			}
+			if err := p.Trace(ctx, l, parts); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
