@@ -14,6 +14,8 @@ type TableRequest struct {
 	Name string // the submitted pattern
 	At   string // the Snapshot of an earlier listing; empty for the one that the job has asked for
 	From string // likewise; if it is not empty, only the files that were appended since are listed
+	// FromMark is the Mark that was last stored with the position, if any. One of another snapshot than From is ignored.
+	FromMark string
 	// Adopt skips what can't be read after From, with a warning.
 	Adopt bool
 }
@@ -24,4 +26,7 @@ type TableListing struct {
 	Files    []plan.FileRange // whole ones, in the order in which they are read
 	Layout   string           // see plan.Found
 	Warnings []string
+	// Mark tells apart snapshots with one name, as when a table is restored from a backup and its version numbers repeat.
+	// It is stored beside a position, because version 1.9 must be able to parse that. It may be empty.
+	Mark string
 }

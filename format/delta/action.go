@@ -79,6 +79,7 @@ type commitInfo struct {
 	IsBlindAppend       bool              `json:"isBlindAppend"`
 	EngineInfo          string            `json:"engineInfo"`
 	TxnID               string            `json:"txnId,omitzero"`
+	FletchSink          string            `json:"fletchSink,omitzero"` // tablesink.Commit.Sink
 }
 
 // UnmarshalJSON ignores values of other types, because a writer may put any JSON here.

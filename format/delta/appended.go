@@ -19,6 +19,9 @@ func (s *scanner) scanAppended(ctx context.Context) (err error) {
 	case since.version > s.version:
 		return scan.Behind(fmt.Sprint("version ", s.version))
 	}
+	if err := s.checkMark(ctx, scan, since.version); err != nil || since.version == s.version {
+		return err
+	}
 	l := s.log
 	if _, expired := l.segment(since.version); expired != nil { // or the listing begins after it
 		if l, err = listLog(ctx, l.store, ""); err != nil {

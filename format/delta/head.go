@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -98,6 +99,11 @@ func appID(key string) string { return "fletch." + key }
 func (h head) State(ctx context.Context, key string) (tablesink.State, error) {
 	m, err := h.newest(ctx, "txn", func(m *marker) bool { return m.Txn != nil && m.Txn.AppID == appID(key) })
 	return tablesink.State{File: orZero(m.Txn).Version}, err
+}
+
+func (h head) HasFiles(ctx context.Context) (bool, error) {
+	err := h.segment.replay(ctx, nil, func(*fileAction) error { return errFound })
+	return errors.Is(err, errFound), ignoreFound(err)
 }
 
 func (head) NextSequence() int64 { return 0 }

@@ -63,7 +63,7 @@ func (s *successor) describe(ctx context.Context) error {
 		rows, size = rows+f.Rows, size+f.Size
 	}
 	info := &commitInfo{
-		Timestamp: s.now, Operation: "WRITE", EngineInfo: engineName, TxnID: txnID(s.Try),
+		Timestamp: s.now, Operation: "WRITE", EngineInfo: engineName, TxnID: txnID(s.Try), FletchSink: s.Sink,
 		OperationParameters: map[string]string{"mode": "Append"}, IsBlindAppend: s.Mode == tablesink.Append && s.Blind,
 		OperationMetrics: map[string]string{"numFiles": fmt.Sprint(len(s.Files)), "numOutputRows": fmt.Sprint(rows), "numOutputBytes": fmt.Sprint(size)},
 	}

@@ -21,7 +21,7 @@ func Write[T any](in engine.Dataset[T], name string, options ...sink.Option) {
 }
 
 func target(name string, options []sink.Option) tablesink.Target {
-	to := tablesink.Target{Op: writeOp, Name: name}
+	to := tablesink.Target{Op: writeOp, Name: name, SafeWithin: strings.TrimSuffix(logDir, "/")}
 	if path, ok := fileurl.Path(name); ok && !strings.HasPrefix(name, "file://") {
 		to.Name = "file://" + path // Spark's file:/a would pass for a relative path
 	}

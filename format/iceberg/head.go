@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -72,9 +73,18 @@ func (h *head) State(_ context.Context, key string) (s tablesink.State, err erro
 		s.File, err = strconv.ParseInt(text, 10, 64)
 	}
 	if err != nil {
-		return s, table.Errorf("the table's property %s is damaged: restore it, or unset it to forget the positions of sources and the names of runs", h.stateProperty(key))
+		return s, table.Errorf("the table's property %s is damaged: restore it from an earlier metadata file",
+			h.stateProperty(key))
 	}
 	return s, nil
+}
+
+func (h *head) HasFiles(ctx context.Context) (bool, error) {
+	if h.snapshot.Summary.Total > 0 {
+		return true, nil
+	}
+	list, err := h.manifests(ctx, h.snapshot) // the summary need not count them
+	return slices.ContainsFunc(list, func(m *manifest) bool { return m.Content == ofData && !m.isEmpty() }), err
 }
 
 func (h *head) NextSequence() int64 { return h.settings.Sequence + 1 }

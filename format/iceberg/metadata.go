@@ -91,6 +91,10 @@ type snapshot struct {
 		TotalPositions *metric `json:"total-position-deletes"`
 		TotalKeys      *metric `json:"total-equality-deletes"`
 		Replaces       string  `json:"fletch.replaces"`
+		Engine         string  `json:"engine-name"`
+		Sink           string  `json:"fletch.sink"`        // tablesink.Commit.Sink
+		Value          string  `json:"fletch.value"`       // a valueHash, or noValue
+		Original       metric  `json:"source-snapshot-id"` // of a cherry-pick
 	}
 }
 

@@ -22,6 +22,9 @@ const (
 	metricsPerManifest = 32 << 20
 )
 
+// engineName is in the summaries of the snapshots that Write adds.
+const engineName = "fletch"
+
 // successor is the snapshot that follows a head.
 type successor struct {
 	*head
@@ -146,7 +149,10 @@ func (s *successor) summary(list []*manifest) map[string]string {
 	total("total-files-size", parent.TotalBytes, counts["added-files-size"], counts["removed-files-size"])
 	total("total-position-deletes", parent.TotalPositions, 0, 0)
 	total("total-equality-deletes", parent.TotalKeys, 0, 0)
-	summary := map[string]string{"operation": "append", "engine-name": "fletch"}
+	summary := map[string]string{"operation": "append", "engine-name": engineName, "fletch.value": noValue}
+	if s.commit.Key != "" {
+		summary["fletch.value"], summary["fletch.sink"] = valueHash(stateText(s.commit.State)), s.commit.Sink
+	}
 	if s.commit.Mode != tablesink.Append {
 		summary["operation"], summary["fletch.replaces"] = "overwrite", "true"
 	}
@@ -183,6 +189,16 @@ func (s *successor) parentText() string {
 	return fmt.Sprint(s.snapshot.ID)
 }
 
+// properties returns those that a commit with a key sets.
+func (s *successor) properties() map[string]string {
+	text := stateText(s.commit.State)
+	set := map[string]string{s.stateProperty(s.commit.Key): text}
+	if s.commit.Sink != tablesink.UnknownSink {
+		set[s.recordedProperty(s.commit.Key)] = recorded{s.id, s.sequence, valueHash(text)}.String()
+	}
+	return set
+}
+
 // request returns the CommitTableRequest. The protocol has no condition on a property, but a state changes only together with main.
 func (s *successor) request(list string, summary map[string]string) ([]byte, error) {
 	next := &newSnapshot{ID: s.id, SchemaID: s.SchemaID, Sequence: s.sequence, Millis: max(time.Now().UnixMilli(), s.Updated+1), List: list, Summary: summary}
@@ -192,8 +208,8 @@ func (s *successor) request(list string, summary map[string]string) ([]byte, err
 	main := s.Refs["main"]
 	main.ID, main.Type = s.id, "branch"
 	updates := []update{{Action: "add-snapshot", Snapshot: next}, {Action: "set-snapshot-ref", RefName: "main", ref: &main}}
-	if key := s.commit.Key; key != "" {
-		updates = append(updates, update{Action: "set-properties", Updates: map[string]string{s.stateProperty(key): stateText(s.commit.State)}})
+	if s.commit.Key != "" {
+		updates = append(updates, update{Action: "set-properties", Updates: s.properties()})
 	}
 	requirements := fmt.Appendf(nil, `[{"type":"assert-table-uuid","uuid":%s},{"type":"assert-ref-snapshot-id","ref":"main","snapshot-id":%s},`+
 		`{"type":"assert-current-schema-id","current-schema-id":%d},{"type":"assert-default-spec-id","default-spec-id":%d}]`,

@@ -54,7 +54,7 @@ var planted = []file{
 		{"a commit in doubt loses its files", `if «outcomes[i] == Lost» {`, "true", simulator},
 	}},
 	{"format/internal/tablesink/state.go", []safeguard{
-		{"a table's state is overwritten", `|| «!bytes.Equal(value, ch.old)» {`, "false", simulator},
+		{"a table's state is overwritten", `|| «!bytes.Equal(was.content, ch.old)» {`, "false", simulator},
 	}},
 	{"storage/new_files.go", []safeguard{
 		{"a changed file is read again", `case «differs != ""»:`, "false", simulator},

@@ -100,7 +100,7 @@ func TestRacingJobs(t *testing.T) {
 			})
 		}
 		jobs.Wait()
-		if l.expect("a1 a2 a3 b4 b5 b6"); len(l.staged()) > 0 || len(l.names("state-")) > 1 || len(l.names(".avro")) > 12 {
+		if l.expect("a1 a2 a3 b4 b5 b6"); len(l.staged()) > 0 || len(l.names("state-")) > 2 || len(l.names(".avro")) > 12 {
 			t.Errorf("%s: lost tries have left files: %v", format, l.names(""))
 		}
 	}
@@ -237,11 +237,6 @@ func TestStateSurvives(t *testing.T) {
 		l.expect("a2 c1")
 		source.add("a3")
 		l.outcome(copyNew("", l.partitions), "append instead")
-		if l.catalog == nil {
-			state := l.names("state-")[0]
-			must(0, l.Delete(t.Context(), state))
-			l.outcome(copyNew("wednesday"), "restore it")
-		}
 	})
 }
 

@@ -207,7 +207,9 @@ func (l *lake) staged() []string {
 }
 
 func (l *lake) records() []string {
-	return slices.DeleteFunc(l.names("_fletch/"), func(name string) bool { return strings.Contains(name, "state-") })
+	return slices.DeleteFunc(l.names("_fletch/"), func(name string) bool {
+		return strings.Contains(name, "state-") || strings.Contains(name, "ledger-")
+	})
 }
 
 // log commits actions to a Delta Lake table, as another writer.

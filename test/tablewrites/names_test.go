@@ -3,8 +3,11 @@ package tablewrites
 import (
 	"context"
 	"encoding/json"
+	"net/http/httptest"
+	"os"
 	"testing"
 
+	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/format/iceberg"
 	"fletch/format/sink"
@@ -71,4 +74,38 @@ func TestRewriteByAnEscapedURL(t *testing.T) {
 	l.outcome(l.run(job, config), "have changed while it ran")
 	l.outcome(l.run(write(l, read[row](l, newJob()), sink.Replace()), config), "")
 	l.expect("a1 b1")
+}
+
+func TestOneTableUnderTwoNames(t *testing.T) {
+	for _, c := range []struct{ first, second, rows, fails, has string }{
+		{"append", "append", "a3", "", "a1 a2 a3"},
+		{"replace", "append", "a3", "", "a2 a3"},
+		{"append", "replace", "a3", "engine.Union", "a1"},
+		{"replace", "replace", "a3", "engine.Union", "a1"},
+		{"replace", "partitions", "a3", "engine.Union", "a1"},
+		{"partitions", "partitions", "b3", "", "a2 b3"},
+		{"partitions", "partitions", "a3", "engine.Union", "a2"},
+	} {
+		for _, format := range []string{"disk", "iceberg"} {
+			l, job := newLake(t, format), newJob()
+			modes := map[string]sink.Option{"append": sink.Append(), "replace": sink.Replace(), "partitions": l.partitions}
+			l.add("a1")
+			write(l, engine.FromSlice(job, rows("a2")), modes[c.first])
+			write(l.alias(), engine.FromSlice(job, rows(c.rows)), modes[c.second])
+			l.outcome(l.run(job, local.Config{}), c.fails)
+			l.expect(c.has)
+		}
+	}
+}
+
+// alias returns another name for the table.
+func (l *lake) alias() *lake {
+	if l.catalog != nil {
+		server := httptest.NewServer(l.catalog)
+		l.t.Cleanup(server.Close)
+		return &lake{catalog: l.catalog, url: server.URL}
+	}
+	link := l.t.TempDir() + "/link"
+	must(0, os.Symlink(l.root, link))
+	return &lake{root: link}
 }

@@ -5,28 +5,56 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
+
+	"fletch/internal/units"
 )
 
 // The methods in this file concern what a Scan with Since can't deliver as appended rows.
 
-const gapAdvice = "write the whole table to new outputs; or run the job once with --adopt, which goes on without these rows"
+// gapAdvice returns the ways out, given the rows that --adopt would skip.
+func gapAdvice(lost string) string {
+	return "write the whole table to new outputs; or run the job once with --adopt, which loses " + lost
+}
+
+// maxNamed is how many skipped commits or files a warning names.
+const maxNamed = 10
+
+func someOf(names []string) string {
+	if len(names) > maxNamed {
+		return fmt.Sprintf("%s and %d more", someOf(names[:maxNamed]), len(names)-maxNamed)
+	}
+	return strings.Join(names, ", ")
+}
 
 // Changed is called for each commit after Since that has changed or deleted rows, such as "version 7 (MERGE)", from the oldest on. If it returns
 // nil, the format skips all of that commit.
 func (s *Scan) Changed(commit string) error {
 	if !s.options.SkipChanges && !s.adopt {
-		return Errorf("%.100s has changed or deleted rows since the last run, which has read up to %s: write the whole table to new outputs; "+
-			"or skip such commits and read only the appends, once with --adopt, or always with the option SkipChanges()", commit, s.Since)
+		return Errorf("%.100s has changed or deleted rows since the last run, which has read up to %s: "+
+			"write the whole table to new outputs; or skip such commits and read only the appends, once with --adopt, "+
+			"or always with the option SkipChanges(), which loses the rows that they have inserted or updated",
+			commit, s.Since)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.skipped++; s.skipped == 1 {
-		s.firstSkipped = commit
-	}
+	s.skipped = append(s.skipped, fmt.Sprintf("%.100s", commit))
 	return nil
+}
+
+func (s *Scan) skippedWarning() string {
+	switch {
+	case len(s.skipped) == 0:
+		return ""
+	case !s.options.SkipChanges:
+		return "--adopt skips the commits that change or delete rows, with the rows that they add: " + someOf(s.skipped)
+	}
+	return fmt.Sprintf("the run skips %d of the new commits, because they change or delete rows; the first is %s",
+		len(s.skipped), s.skipped[0])
 }
 
 // lostError is the reason why the commits after a position can't be followed.
@@ -34,7 +62,12 @@ type lostError struct{ error }
 
 // Lost returns the error for a position from which the commits can't be followed. why is a clause, such as "that snapshot has expired".
 func (s *Scan) Lost(why string) error {
-	return Errorf("the last run has read up to %s, but %w, so it is unknown which rows are new: %s", s.Since, lostError{errors.New(why)}, gapAdvice)
+	return Errorf("the last run has read up to %s, but %w, so it is unknown which rows are new: %s",
+		s.Since, lostError{errors.New(why)}, gapAdvice(s.unread()))
+}
+
+func (s *Scan) unread() string {
+	return "all rows that were added since the last run, up to " + s.until
 }
 
 // Behind returns the error for a job that has selected an ancestor of Since. Moving the position back would double rows.
@@ -48,26 +81,38 @@ const maxProbes = 32
 // skipGaps leaves out all files if the format's error says that the position is lost, and otherwise those that were removed.
 func (s *Scan) skipGaps(ctx context.Context, snapshot *Snapshot, err error) error {
 	if lost, ok := errors.AsType[lostError](err); ok {
-		s.files, s.gap = nil, fmt.Sprintf("--adopt skips all rows from %s to %s, because %v", s.Since, snapshot.ID, lost)
+		s.files, s.gap = nil, fmt.Sprintf("--adopt skips %s: that run has read up to %s, but %v", s.unread(), s.Since, lost)
 		return nil
 	} else if err != nil {
 		return err
 	}
 	probes, ctx := errgroup.WithContext(ctx)
 	probes.SetLimit(maxProbes)
+	removed := make([]string, len(s.files))
 	for i := range s.files {
 		probes.Go(func() error {
 			_, err := snapshot.Store.readRange(ctx, s.files[i].Location, 0, 1)
 			if errors.Is(err, fs.ErrNotExist) {
+				removed[i] = s.files[i].describe()
 				s.files[i], err = File{}, nil
 			}
 			return err
 		})
 	}
 	err = probes.Wait()
-	all := len(s.files)
-	if s.files = slices.DeleteFunc(s.files, func(f File) bool { return f.Location == "" }); len(s.files) < all {
-		s.gap = fmt.Sprintf("--adopt skips the rows of %d of the %d new files, which were removed", all-len(s.files), all)
+	if removed = slices.DeleteFunc(removed, func(name string) bool { return name == "" }); len(removed) > 0 {
+		slices.Sort(removed)
+		s.gap = fmt.Sprintf("--adopt skips the rows of %d of the %d new files after %s, which were removed: %s",
+			len(removed), len(s.files), s.Since, someOf(removed))
 	}
+	s.files = slices.DeleteFunc(s.files, func(f File) bool { return f.Location == "" })
 	return err
+}
+
+func (f *File) describe() string {
+	name := fmt.Sprintf("%.200s", path.Base(f.Location))
+	if f.Rows < 0 {
+		return name
+	}
+	return name + " (" + units.Plural(int(f.Rows), "row") + ")"
 }

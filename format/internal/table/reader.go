@@ -66,7 +66,8 @@ func (r *reader) Next() (rec arrow.Record, err error) {
 		rec, err = r.Reader.Next()
 	}
 	if missing := errors.Is(err, fs.ErrNotExist); missing && r.layout.Appended {
-		err = fmt.Errorf("%w; if the table's maintenance has removed this file of new rows, %s", err, gapAdvice)
+		err = fmt.Errorf("%w; if the table's maintenance has removed this file of new rows, %s", err,
+			gapAdvice("the rows of each new file that is missing, even if a compaction has kept them in the table"))
 	} else if missing {
 		err = fmt.Errorf("%w; the snapshot needs this file: if the table's maintenance has removed it, read a later snapshot, in a new run or with --recompute", err)
 	}

@@ -3,7 +3,6 @@ package table
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 
@@ -25,22 +24,25 @@ type Scan struct {
 	// Since is the ID of another snapshot, or empty. If it is set, the format adds only the files that later commits have appended, as they
 	// were then. It fails if it can't prove that the snapshot descends from that one.
 	Since string
+	// SinceMark is exec.TableRequest.FromMark.
+	SinceMark string
 	// Tested has the fields whose bounds MayMatch asks for. They are neither nested types, nor in a list or a map.
 	Tested []*Field
 
 	options *Options
+	until   string   // the ID of the snapshot
+	mark    string   // its mark, if the job has a position
 	adopt   bool     // see exec.TableRequest
 	columns []*Field // by their numbers in binding
 	used    []*Field // those of the schema that are read, in whole or in part
 
-	mu           sync.Mutex
-	binding      tablescan.Binding
-	files        []File
-	skipped      int // commits
-	firstSkipped string
-	warning      string
-	assumption   string
-	gap          string // what --adopt has skipped
+	mu         sync.Mutex
+	binding    tablescan.Binding
+	files      []File
+	skipped    []string // commits
+	warning    string
+	assumption string
+	gap        string // what --adopt has skipped
 }
 
 // bind checks the records and the conditions against the schema.
@@ -78,7 +80,8 @@ func (s *Scan) Uses(f *Field) bool {
 
 // run returns the files of a snapshot.
 func (s *Scan) run(ctx context.Context, snapshot *Snapshot) ([]File, error) {
-	if s.Since == snapshot.ID {
+	s.until = snapshot.ID
+	if s.Since == s.until && (s.mark == "" || s.SinceMark == s.mark) {
 		return nil, nil
 	}
 	err := snapshot.Scan(ctx, s)
@@ -150,10 +153,7 @@ func (s *Scan) Assume(text string) {
 }
 
 func (s *Scan) warnings(name string) (all []string) {
-	if s.skipped > 0 {
-		all = append(all, fmt.Sprintf("%s: the run skips %d of the new commits, because they change or delete rows; the first is %.100s", name, s.skipped, s.firstSkipped))
-	}
-	for _, text := range []string{s.gap, s.assumption, s.warning} {
+	for _, text := range []string{s.skippedWarning(), s.gap, s.assumption, s.warning} {
 		if text != "" {
 			all = append(all, name+": "+text)
 		}

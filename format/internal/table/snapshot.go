@@ -14,6 +14,8 @@ type Snapshot struct {
 	Store  Store
 	// Scan adds the files to a Scan.
 	Scan func(ctx context.Context, s *Scan) error
+	// Mark returns exec.TableListing.Mark. It is nil if the format never uses an ID twice.
+	Mark func(ctx context.Context) (string, error)
 }
 
 // File is a data file in the Parquet format.

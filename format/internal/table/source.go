@@ -117,13 +117,24 @@ func (s *tableSource) list(ctx context.Context, r exec.TableRequest) (out exec.T
 	if err != nil {
 		return out, err
 	}
-	scan := &Scan{Since: r.From, adopt: r.Adopt, options: s.options}
+	scan := &Scan{Since: r.From, SinceMark: r.FromMark, adopt: r.Adopt, options: s.options}
+	if s.options.OnlyNew && snapshot.Mark != nil {
+		if scan.mark, err = snapshot.Mark(ctx); err != nil {
+			return out, err
+		}
+	}
 	l, files, err := s.plan(ctx, snapshot, scan)
 	if err != nil {
 		return out, err
 	}
 	encoded, err := json.Marshal(l)
-	return exec.TableListing{Snapshot: snapshot.ID, Files: files, Layout: string(encoded), Warnings: scan.warnings(shown(r.Name))}, err
+	return exec.TableListing{
+		Snapshot: snapshot.ID,
+		Mark:     scan.mark,
+		Files:    files,
+		Layout:   string(encoded),
+		Warnings: scan.warnings(shown(r.Name)),
+	}, err
 }
 
 func (f Format) open(ctx context.Context, name, at string) (*Snapshot, error) {

@@ -32,7 +32,11 @@ type committer struct {
 
 func (s *sink) commit(ctx context.Context, id string, receipts []string, ch change) error {
 	c := &committer{sink: s, id: id, receipts: receipts, change: ch}
-	return racing(ctx, func() error { return c.try(ctx) })
+	if err := racing(ctx, func() error { return c.try(ctx) }); err != nil {
+		return err
+	}
+	s.settleAudit(ch)
+	return nil
 }
 
 func (c *committer) try(ctx context.Context) error {
@@ -45,7 +49,7 @@ func (c *committer) try(ctx context.Context) error {
 	}
 	var missing error // it does not matter if a try has landed
 	if c.files == nil {
-		c.files, missing = st.readReceipts(ctx, c.receipts)
+		c.files, missing = c.filesToCommit(ctx, st, c.receipts)
 	}
 	head, outcomes, err := c.outcomes(ctx, st)
 	switch {
@@ -67,14 +71,23 @@ func (c *committer) try(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	st.Tries, st.Files = append(st.Tries, next.Try), nil
-	for _, f := range c.files {
-		st.Files = append(st.Files, f.Name)
-	}
+	st.addTry(next, outcomes)
 	if err := st.save(ctx); err != nil {
 		return raced(err)
 	}
 	return c.publish(ctx, st, head, next)
+}
+
+// addTry keeps the files of earlier tries unless these are lost, because they may have spared fewer partitions.
+func (st *staging) addTry(next *Commit, earlier []Outcome) {
+	if !slices.ContainsFunc(earlier, func(o Outcome) bool { return o != Lost }) {
+		st.Files = nil
+	}
+	for _, f := range next.Files {
+		st.Files = append(st.Files, f.Name)
+	}
+	slices.Sort(st.Files)
+	st.Tries, st.Files = append(st.Tries, next.Try), slices.Compact(st.Files)
 }
 
 // outcomes returns the head, and the outcome of each try. If the table is gone, the head is nil. It may have been renamed, so the outcomes are unknown.
@@ -106,17 +119,22 @@ func (c *committer) next(ctx context.Context, st *staging, head Head) (*Commit, 
 	if err != nil {
 		return nil, err
 	}
-	next := &Commit{Try: newTry(head), Mode: st.Mode, DataDir: st.DataDir, Files: c.files, Since: st.Since, Blind: st.Blind}
+	next := &Commit{
+		Try: newTry(head), Mode: st.Mode, DataDir: st.DataDir, Files: c.files,
+		Since: st.Since, Blind: st.Blind, Twin: st.Twin,
+	}
 	if len(c.receipts) == 0 || len(c.files) == 0 && st.Mode == ReplacePartitions {
 		next.Mode = Append
 	}
-	return next, c.change.addTo(ctx, next, st.side, head, d.InlineState)
+	return next, c.addChange(ctx, next, st.place, head, d.InlineState)
 }
 
 // publish makes a recorded try.
 func (c *committer) publish(ctx context.Context, st *staging, head Head, next *Commit) error {
 	var both errgroup.Group
-	both.Go(func() error { return c.change.store(ctx, st.side, next.State) })
+	if next.State.File != 0 {
+		both.Go(func() error { return st.writeState(ctx, next.State.File, c.change.next) })
+	}
 	publish, err := head.Prepare(ctx, next)
 	if err = cmp.Or(err, both.Wait()); err != nil {
 		return errors.Join(err, c.withdraw(ctx, st, next.Try))

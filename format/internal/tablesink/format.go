@@ -50,6 +50,10 @@ type Head interface {
 	Warning(ctx context.Context, mode Mode) (string, error)
 	// State returns what the last commit with a key has stored.
 	State(ctx context.Context, key string) (State, error)
+	// Restored says what restores have done since the latest commit with a key and a Sink.
+	Restored(ctx context.Context, key string) (Restored, error)
+	// HasFiles reports whether the table has any data file.
+	HasFiles(ctx context.Context) (bool, error)
 	// Outcome says what has become of a try on this table, whose base is not later than the head.
 	Outcome(ctx context.Context, t Try) (Outcome, error)
 	// Prepare writes what the next version needs.
@@ -108,9 +112,11 @@ type Commit struct {
 	// so it may supersede another Commit that has replaced them.
 	Since string
 	Blind bool
+	Twin  string // the advice for such a Conflict if an earlier sink of the job writes the table too
 	// If Key is not empty, it gets the State.
 	Key   string
 	State State
+	Sink  string // the ID of the sink that stores the State; Restored names the commit by it
 }
 
 // Written returns the table.Key of each partition that has new files.
@@ -144,6 +150,9 @@ func Conflict(format string, args ...any) error {
 
 // Overtaken returns the Conflict with a version that has changed rows which the commit would remove.
 func (c *Commit) Overtaken(version string) error {
+	if c.Twin != "" {
+		return conflict{table.Errorf("rows that this output replaces have changed in %s; %s", version, c.Twin)}
+	}
 	err := Conflict("rows that the job replaces have changed while it ran, in %s", version)
 	if !c.Blind {
 		return fmt.Errorf("%w (if that fails in the same way, add --recompute, so that it reads these changes)", err)

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -35,12 +36,14 @@ type Target struct {
 	Format func(name string) Format
 	// Within is where the directory _fletch is, such as "/data". By default, that is the table's root.
 	Within string
-	Err    error
+	// SafeWithin is a directory that no engine's maintenance cleans, if the format has one. It gets a second _fletch.
+	SafeWithin string
+	Err        error
 }
 
 // Write writes a dataset to a table.
 func Write[T any](in engine.Dataset[T], to Target, set []options.Option) {
-	d := &declaration{within: to.Within}
+	d := &declaration{within: to.Within, safeWithin: to.SafeWithin}
 	engine.To(in, engine.Sink[T](d.declare(reflect.TypeFor[T](), to, set)))
 	d.attach(in.Job().Program(), to)
 }
@@ -53,7 +56,9 @@ type declaration struct {
 	by        []string
 	fileBytes int64
 	exchange  *exec.Operator
-	within    string // see Target
+	earlier   exec.Program // the operators before the sink
+
+	within, safeWithin string // see Target
 
 	// runFolders has the side directory for each table.Store. It remembers the versions of the run records, which saves requests.
 	runFolders sync.Map
@@ -92,26 +97,36 @@ func (d *declaration) declare(typ reflect.Type, to Target, set []options.Option)
 // attach makes the job's latest operator a connector.
 func (d *declaration) attach(program exec.Program, to Target) {
 	op := program[len(program)-1]
-	d.exchange = program[op.ID-1]
+	d.exchange, d.earlier = program[op.ID-1], program[:op.ID]
 	// With Replaces, the retry of one day's run would be skipped once the next day's has succeeded.
 	effects := [...]plan.Effect{Append: plan.Appends, Replace: plan.Replaces, ReplacePartitions: plan.Upserts}
 	op.Connector = &plan.Connector{Name: (&plan.Input{Patterns: []string{to.Name}}).Name(), Effect: effects[d.mode], State: true}
 	op.Steps = &exec.Connector{In: func(g *plan.Graph) *exec.Connector {
-		return (&sink{d, to.Format(g.Nodes[op.ID].Sink.Path), g, &g.Nodes[op.ID]}).steps()
+		n := &g.Nodes[op.ID]
+		return (&sink{declaration: d, lastCalls: new(lastCalls), format: to.Format(n.Sink.Path), graph: g, node: n}).steps()
 	}}
 }
 
 // sink is a declaration in a submitted job.
 type sink struct {
 	*declaration
+	*lastCalls
 	format Format
 	graph  *plan.Graph
 	node   *plan.Node
+	spared map[string]bool // the partitions that its commits leave as they are
+}
+
+// lastCalls has the results that the next commit builds on. A sink shares them with those that spare partitions.
+type lastCalls struct {
+	audited  atomic.Pointer[audited]
+	received atomic.Pointer[received]
 }
 
 func (s *sink) steps() *exec.Connector {
 	return &exec.Connector{
 		Begin: s.begin, Cleanup: s.cleanup, Load: s.loadValue, Swap: s.swapValue, IgnoresConditions: s.ignoresConditions,
+		Audit: s.audit, Written: s.written, Sparing: s.sparing,
 		Commit: func(ctx context.Context, id string, receipts []string) error {
 			return s.commit(ctx, id, receipts, change{})
 		},
@@ -134,10 +149,8 @@ func (s *sink) open(ctx context.Context) (Head, error) {
 	if s.mode == ReplacePartitions && s.graph.OnlyNew() {
 		return nil, table.Errorf("the job reads only what is new, so %s would remove the rows of earlier runs: append instead", PartitionsOption)
 	}
-	for _, other := range s.graph.Sinks() {
-		if other.ID != s.node.ID && other.WritesTable() && other.Sink.Path == s.node.Sink.Path && s.mode != Append {
-			return nil, table.Errorf("%v writes the same table, and could lose its rows: combine the records with engine.Union", other)
-		}
+	if err := s.checkNames(); err != nil {
+		return nil, err
 	}
 	head, err := s.format.Open(ctx)
 	switch {

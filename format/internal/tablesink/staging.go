@@ -19,14 +19,9 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/table"
 	"fletch/internal/backoff"
-	"fletch/internal/dirstore"
 	"fletch/internal/fileurl"
 	"fletch/internal/vfs"
 )
-
-// sideDir has Fletch's own files. VACUUM and Spark's removal of orphan files skip names that begin with an underscore. The files' names have no
-// dots, because table buckets allow only the suffixes of data files.
-func (s *sink) sideDir(store table.Store) string { return store.Root + s.within + "/_fletch" }
 
 const stagingFormat = 1
 
@@ -50,6 +45,7 @@ type staging struct {
 	Mode        Mode   `json:"mode"`
 	Since       string `json:"since"` // see Commit
 	Blind       bool   `json:"blind,omitzero"`
+	Twin        string `json:"twin,omitzero"`
 	Warning     string `json:"warning,omitzero"` // of the Head; the tasks pass it on to the job's summary
 
 	Tries  []Try    `json:"tries,omitzero"`
@@ -59,8 +55,7 @@ type staging struct {
 	Accepted    int64 `json:"accepted,omitzero"`
 	Overwritten bool  `json:"overwritten,omitzero"`
 
-	store  table.Store
-	side   dirstore.Folder
+	place
 	name   string
 	stored []byte
 }
@@ -73,25 +68,20 @@ func newToken() string { return strings.ToLower(rand.Text()[:tokenBytes]) }
 
 const tokenBytes = 16
 
-func (s *sink) sideFolder(ctx context.Context) (store table.Store, side dirstore.Folder, err error) {
-	if store, err = s.format.Store(ctx); err == nil {
-		side, err = store.Folder(ctx, s.sideDir(store))
-	}
-	return store, side, err
-}
-
 func (s *sink) ignoresConditions(ctx context.Context) (bool, error) {
-	_, side, err := s.sideFolder(ctx)
+	p, err := s.place(ctx)
 	if err != nil {
 		return false, err
 	}
-	return side.IgnoresConditions(ctx)
+	return p.side.IgnoresConditions(ctx)
 }
+
+func stagingKey(id string) string { return fmt.Sprintf("job.%.16x", sha256.Sum256([]byte(id))) }
 
 // read returns a record that is not decoded, and may not exist.
 func (s *sink) read(ctx context.Context, id string) (_ *staging, err error) {
-	st := &staging{name: fmt.Sprintf("job-%.16x", sha256.Sum256([]byte(id)))}
-	if st.store, st.side, err = s.sideFolder(ctx); err == nil {
+	st := &staging{name: fileName(stagingKey(id))}
+	if st.place, err = s.place(ctx); err == nil {
 		st.stored, err = st.side.Load(ctx, st.name)
 	}
 	return st, err
@@ -173,6 +163,14 @@ func (s *sink) begin(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
+	if err := s.createRecord(ctx, id, head, d); err != nil {
+		return err
+	}
+	return s.protectTwins(ctx, id)
+}
+
+// createRecord does nothing if the record exists.
+func (s *sink) createRecord(ctx context.Context, id string, head Head, d *Definition) error {
 	return racing(ctx, func() error {
 		st, err := s.read(ctx, id)
 		if err != nil || len(st.stored) > 0 {

@@ -4,16 +4,13 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"strings"
+	"path"
 
 	"github.com/klauspost/compress/zstd"
 
 	"fletch/engine/exec"
 	"fletch/format/internal/table"
 	"fletch/internal/dirstore"
-	"fletch/storage"
 )
 
 // State is how a table's metadata holds a value of the engine. At most one field is set.
@@ -25,52 +22,54 @@ type State struct {
 // maxInlineBytes has room for the names of 1,000 runs. Every reader of the table loads them.
 const maxInlineBytes = 48 << 10
 
-func stateName(id int64) string { return fmt.Sprint("state-", id) }
+// value is what a version of the table stores for a key.
+type value struct {
+	State
+	content []byte
+}
 
-// isRunRecord reports whether a key belongs to the record of a job's runs. These change every few seconds, and never together with rows. So
-// they are plain files, which add nothing to the table's history.
-func isRunRecord(key string) bool { return strings.HasPrefix(key, "runs.") }
+func (v value) isLost() bool { return v.File != 0 && len(v.content) == 0 }
 
-func (s *sink) loadValue(ctx context.Context, key string) (value []byte, _ error) {
-	store, side, err := s.sideFolder(ctx)
-	switch {
-	case err != nil:
-		return nil, ignore(err, ErrNoTable)
-	case isRunRecord(key):
-		return s.runFolder(store, side).Load(ctx, runFile(key))
+func (s *sink) loadValue(ctx context.Context, key string) ([]byte, error) {
+	if isFile(key) {
+		return s.loadFile(ctx, key)
 	}
-	for last := int64(0); ; {
+	_, v, err := s.latestValue(ctx, key)
+	if err == nil && v.isLost() {
+		return nil, table.Errorf("the table's file %s, which has the positions of sources and the names of runs, is "+
+			"missing or empty: restore it", path.Join(".", s.within, ownDir, stateName(v.File)))
+	}
+	return v.content, err
+}
+
+// latestValue returns no head if the table does not exist.
+func (s *sink) latestValue(ctx context.Context, key string) (Head, value, error) {
+	for missing := int64(0); ; {
 		head, err := s.format.Open(ctx)
 		if err != nil {
-			return nil, ignore(err, ErrNoTable)
+			return nil, value{}, ignore(err, ErrNoTable)
 		}
-		state, value, err := valueIn(ctx, side, head, key)
-		if !errors.Is(err, storage.ErrGone) {
-			return value, err
+		p, err := s.place(ctx)
+		if err != nil {
+			return nil, value{}, err
 		}
-		if state.File == last { // otherwise a later commit may have superseded it
-			return nil, table.Errorf("%s/%s is missing, which has the positions of sources and the names of runs: restore it, or "+
-				"create an empty file with that name to forget them", side, stateName(last))
+		v, err := p.valueIn(ctx, head, key)
+		if err != nil || !v.isLost() || v.File == missing {
+			return head, v, err
 		}
-		last = state.File
+		missing = v.File // a later commit may have superseded it
 	}
 }
 
-// valueIn returns storage.ErrGone if the value's file is missing.
-func valueIn(ctx context.Context, side dirstore.Folder, head Head, key string) (state State, value []byte, err error) {
-	switch state, err = head.State(ctx, key); {
+func (p place) valueIn(ctx context.Context, head Head, key string) (v value, err error) {
+	switch v.State, err = head.State(ctx, key); {
 	case err != nil:
-	case state.File != 0:
-		if value, err = side.Load(ctx, stateName(state.File)); err == nil && len(value) == 0 {
-			var empty storage.File
-			if empty, err = side.Open(ctx, stateName(state.File)); err == nil {
-				err = empty.Close()
-			}
-		}
-	case len(state.Inline) > 0:
-		value, err = decompress(state.Inline)
+	case v.File != 0:
+		v.content, err = p.readState(ctx, v.File)
+	case len(v.Inline) > 0:
+		v.content, err = decompress(v.Inline)
 	}
-	return state, value, err
+	return v, err
 }
 
 func decompress(packed []byte) ([]byte, error) {
@@ -90,14 +89,17 @@ func decompress(packed []byte) ([]byte, error) {
 type change struct {
 	key       string
 	old, next []byte
+	sink      string // see Commit
 }
 
 func (s *sink) swapValue(ctx context.Context, id string, receipts []string, key string, old, next []byte) error {
-	switch ch := (change{key, old, next}); {
+	switch ch := (change{key, old, next, id}); {
 	case len(receipts) > 0:
 		return s.commit(ctx, id, receipts, ch)
-	case isRunRecord(key):
-		return s.swapFile(ctx, ch)
+	case isPage(key):
+		return s.swapPage(ctx, ch)
+	case isFile(key):
+		return s.swapRunRecord(ctx, ch)
 	default:
 		id = newToken()
 		if err := s.begin(ctx, id); err != nil {
@@ -107,53 +109,37 @@ func (s *sink) swapValue(ctx context.Context, id string, receipts []string, key 
 	}
 }
 
-func (s *sink) swapFile(ctx context.Context, ch change) error {
-	if len(ch.old) == 0 { // the run is claimed before Begin, so the table may not exist yet
-		if _, err := s.open(ctx); err != nil {
-			return err
-		}
-	}
-	store, side, err := s.sideFolder(ctx)
-	if err != nil {
-		return err
-	}
-	return s.runFolder(store, side).Swap(ctx, runFile(ch.key), ch.old, ch.next)
-}
-
-func (s *sink) runFolder(store table.Store, side dirstore.Folder) dirstore.Folder {
-	known, _ := s.runFolders.LoadOrStore(store, side)
-	return known.(dirstore.Folder)
-}
-
-func runFile(key string) string { return strings.ReplaceAll(key, ".", "-") }
-
-// addTo makes the change a part of a commit, or returns exec.ErrConflict.
-func (ch change) addTo(ctx context.Context, c *Commit, side dirstore.Folder, head Head, inline bool) error {
+// addChange makes the change a part of a commit, or returns exec.ErrConflict. A value that only seems lost, because a
+// later commit has superseded it, does no harm: no try on this head can land any more.
+func (c *committer) addChange(ctx context.Context, next *Commit, p place, head Head, inline bool) error {
+	ch := c.change
 	if ch.key == "" {
 		return nil
 	}
-	was, value, err := valueIn(ctx, side, head, ch.key)
-	if err != nil || !bytes.Equal(value, ch.old) {
-		return cmp.Or(ignore(err, storage.ErrGone), exec.ErrConflict)
+	was, err := p.valueIn(ctx, head, ch.key)
+	if err != nil || !bytes.Equal(was.content, ch.old) {
+		return cmp.Or(err, exec.ErrConflict)
 	}
-	c.Key, c.Supersedes, c.State = ch.key, was.File, State{File: c.ID}
-	if !inline {
-		return nil
-	}
-	e, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<18))
-	if err != nil {
+	if err := c.checkAudit(ctx, head, ch.key, was); err != nil {
 		return err
 	}
-	if packed := e.EncodeAll(ch.next, nil); len(packed) <= maxInlineBytes {
-		c.State = State{Inline: packed}
-	}
-	return nil
+	next.Key, next.Sink, next.Supersedes = ch.key, ch.sink, was.File
+	next.State, err = stateFor(ch.next, next.Try, inline)
+	return err
 }
 
-// store writes the file of a state, if it has one.
-func (ch change) store(ctx context.Context, side dirstore.Folder, state State) error {
-	if state.File == 0 {
-		return nil
+func stateFor(content []byte, t Try, inline bool) (State, error) {
+	if len(content) == 0 { // an empty file would count as lost
+		return State{}, nil
 	}
-	return side.Put(ctx, stateName(state.File), ch.next)
+	if inline {
+		e, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<18))
+		if err != nil {
+			return State{}, err
+		}
+		if packed := e.EncodeAll(content, nil); len(packed) <= maxInlineBytes {
+			return State{Inline: packed}, nil
+		}
+	}
+	return State{File: t.ID}, nil
 }

@@ -1,0 +1,45 @@
+package tablesink
+
+import (
+	"context"
+	"fmt"
+
+	"fletch/format/internal/table"
+	"fletch/internal/plan"
+)
+
+func twinAdvice(twin *plan.Node) string {
+	return fmt.Sprintf("%v writes the same table, and could lose its rows: combine the records with engine.Union", twin)
+}
+
+// checkNames refuses to replace rows of a table that another sink of the job names in the same way.
+func (s *sink) checkNames() error {
+	for _, other := range s.graph.Sinks() {
+		if other.ID != s.node.ID && other.WritesTable() && other.Sink.Path == s.node.Sink.Path && s.mode != Append {
+			return table.Errorf("%s", twinAdvice(other))
+		}
+	}
+	return nil
+}
+
+// protectTwins keeps a sink from replacing the rows of an earlier one that has another name for the table. Links,
+// mounts and aliases of hosts can't be resolved in general, so it looks for its staging record through each such sink.
+func (s *sink) protectTwins(ctx context.Context, id string) error {
+	for _, other := range s.graph.Sinks() {
+		if s.mode == Append || other.ID >= s.node.ID || other.Op != s.node.Op {
+			continue
+		}
+		record, err := s.earlier[other.ID].In(s.graph).Steps.Load(ctx, stagingKey(id))
+		switch {
+		case err != nil || len(record) == 0:
+		case s.mode == Replace || other.Connector.Effect == plan.Replaces:
+			err = table.Errorf("%s", twinAdvice(other))
+		default: // they may write different partitions, which only the commit can tell
+			_, err = s.update(ctx, id, func(st *staging) { st.Blind, st.Twin = false, twinAdvice(other) })
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
