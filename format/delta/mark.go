@@ -20,7 +20,7 @@ func (s *snapshot) mark(ctx context.Context) (string, error) { return s.markOf(c
 func (s *snapshot) markOf(ctx context.Context, version int64) (string, error) {
 	f, err := newHistory(s).commit(ctx, version)
 	if err != nil {
-		return "", ignoreExpired(err)
+		return "", ignoreUntraceable(err)
 	}
 	hash, actions := sha256.New(), 0
 	err = readJSON(ctx, s.log.store, f, func(a *action) error {

@@ -14,7 +14,7 @@ import (
 const noVersion = -1
 
 // lineage sees the versions of a table as a tree. The parent of a version is the one whose rows it starts from: usually
-// the one before it, but for a RESTORE its target, and for a recreated table none.
+// the one before it, but for a RESTORE its target, and for a table that is recreated without rows, none.
 type lineage struct {
 	*history
 	key    string
@@ -27,8 +27,8 @@ type event struct {
 	sink      string // tablesink.Commit.Sink
 	restores  bool
 	target    int64 // of a restore; noVersion if it names a time
-	recreates bool
-	refills   bool // it recreates the table with rows, which may be copies of the old ones
+	recreates bool  // without rows
+	refills   bool  // it recreates the table with rows, which may be copies of the old ones
 }
 
 func (h head) Restored(ctx context.Context, key string) (r tablesink.Restored, _ error) {
@@ -37,10 +37,10 @@ func (h head) Restored(ctx context.Context, key string) (r tablesink.Restored, _
 	if err != nil || !branched {
 		return r, err
 	}
-	if r, err = l.compare(ctx, base, h.version); errors.Is(err, errExpired) {
+	if r, err = l.compare(ctx, base, h.version); errors.Is(err, errUntraceable) {
 		r.Undone = append(r.Undone, tablesink.UnknownSink)
 	}
-	return r, ignoreExpired(err)
+	return r, ignoreUntraceable(err)
 }
 
 // lastRecorded returns the newest version whose stored value accounts for all restores before it, or else the newest
@@ -49,9 +49,9 @@ func (l *lineage) lastRecorded(ctx context.Context, head int64) (version int64, 
 	for version = head; version > noVersion; version-- {
 		e, err := l.event(ctx, version)
 		if err != nil || e.stores && (e.sink != tablesink.UnknownSink || e.restores) {
-			return version, branched, ignoreExpired(err)
+			return version, branched, ignoreUntraceable(err)
 		}
-		branched = branched || e.restores || e.recreates
+		branched = branched || e.restores || e.recreates || e.refills
 	}
 	return noVersion, branched, nil
 }
@@ -59,7 +59,7 @@ func (l *lineage) lastRecorded(ctx context.Context, head int64) (version int64, 
 // compare walks from the base and the head to their common ancestor. The stored value also counts on all commits after
 // the base, which version 1.9 has made.
 func (l *lineage) compare(ctx context.Context, base, head int64) (r tablesink.Restored, _ error) {
-	refilled := false
+	stored := false // a later ancestor of the head stores a value
 	for was, is := head, head; was != is || was > base; {
 		version := max(was, is)
 		e, err := l.event(ctx, version)
@@ -72,8 +72,13 @@ func (l *lineage) compare(ctx context.Context, base, head int64) (r tablesink.Re
 		case version != was:
 			r.Revived = append(r.Revived, e.sink)
 		}
+		if version == is && version > base && e.refills && !stored {
+			if err := l.checkCopy(ctx, version); err != nil {
+				return r, err
+			}
+		}
 		if version == is {
-			refilled = refilled || e.refills
+			stored = stored || e.stores
 			is, err = l.parent(ctx, version, e)
 		}
 		if version > base {
@@ -85,10 +90,20 @@ func (l *lineage) compare(ctx context.Context, base, head int64) (r tablesink.Re
 			return r, err
 		}
 	}
-	if refilled && len(r.Undone) > 0 {
-		r.Undone = append(r.Undone, tablesink.UnknownSink)
-	}
 	return r, nil
+}
+
+// checkCopy returns errUntraceable unless a version that refills the table has enough rows to include the old ones.
+func (l *lineage) checkCopy(ctx context.Context, version int64) error {
+	before, err := l.rows(ctx, version-1)
+	if err != nil {
+		return err
+	}
+	after, err := l.rows(ctx, version)
+	if err == nil && after < before {
+		return errUntraceable
+	}
+	return err
 }
 
 func (l *lineage) event(ctx context.Context, version int64) (event, error) {
@@ -116,6 +131,7 @@ func (l *lineage) event(ctx context.Context, version int64) (event, error) {
 			e.refills = e.refills || a.Add != nil
 			return nil
 		})
+		e.recreates = !e.refills
 	}
 	l.events[version] = e
 	return e, err
@@ -162,7 +178,7 @@ func (l *lineage) lastWithSameFiles(ctx context.Context, restore int64) (int64, 
 			return version - 1, err
 		}
 	}
-	return 0, errExpired
+	return 0, errUntraceable
 }
 
 // fileBalance has the files that some commits have not added as often as they have removed them.

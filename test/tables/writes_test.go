@@ -26,6 +26,7 @@ import (
 func TestWrites(t *testing.T) {
 	e := startEngines(t, spark4)
 	t.Run("state", e.testState)
+	t.Run("restores", e.testRestores)
 	t.Run("race", e.testRace)
 	t.Run("types", e.testTypes)
 	t.Run("foreign", e.testForeign)

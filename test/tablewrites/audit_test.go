@@ -95,7 +95,6 @@ func (m *maintainer) step(step string) {
 	case step == "recreate":
 		m.reset(0, `"CREATE OR REPLACE TABLE"`)
 	case step == "refill":
-		m.reset(0, `"CREATE OR REPLACE TABLE"`)
 		m.refill()
 	case verb == "to": // as Spark writes it
 		m.reset(n, fmt.Sprintf(`"RESTORE","operationParameters":{"version":%d,"timestamp":null}`, n))
@@ -111,13 +110,12 @@ func (m *maintainer) step(step string) {
 }
 
 // reset gives the table the files of an earlier version.
-func (m *maintainer) reset(to int, operation string) {
+func (m *maintainer) reset(to int, operation string, actions ...string) {
 	was, next := m.versions[len(m.versions)-1], m.versions[to]
 	if m.catalog != nil {
 		m.catalog.edit(func(meta jsonObject) { meta["current-snapshot-id"] = next.snapshot })
 		return
 	}
-	var actions []string
 	for kind, lists := range map[string][2][]string{"remove": {was.files, next.files}, "add": {next.files, was.files}} {
 		for _, name := range lists[0] {
 			if !slices.Contains(lists[1], name) {
@@ -129,12 +127,14 @@ func (m *maintainer) reset(to int, operation string) {
 }
 
 func fileAction(kind, name string) string {
-	return fmt.Sprintf(`{%q:{"path":%q,"size":1,"partitionValues":{"part":"a"},"dataChange":true}}`, kind, name)
+	return fmt.Sprintf(`{%q:{"path":%q,"size":1,"partitionValues":{"part":"a"},"stats":"{\"numRecords\":1}"}}`,
+		kind, name)
 }
 
+// refill recreates the table with one row.
 func (m *maintainer) refill() {
+	m.reset(0, `"REPLACE TABLE AS SELECT"`, fileAction("add", "copy"))
 	if m.catalog == nil {
-		m.log(`{"commitInfo":{"operation":"REPLACE TABLE AS SELECT"}}`, fileAction("add", "copy"))
 		return
 	}
 	m.add("a1")
@@ -204,7 +204,11 @@ func TestAuditOfRestores(t *testing.T) {
 		"other old to1":             `[""] []`,
 		"A B to1 old":               `["B"] []`,
 		"A B recreate other":        `["B" "A"] []`,
-		"A B refill":                `["B" "A" ""] []`,
+		"A B refill":                `[""] []`,
+		"A refill":                  `[] []`,
+		"A B refill C":              `[] []`,
+		"A B refill to2":            `[] []`,
+		"other other refill old":    `[] []`,
 		"A recreate B to1":          `["B"] ["A"]`,
 		"A B C to1 expire2":         `["C" ""] []`,
 		"A B to1 expire2":           `[""] []`,

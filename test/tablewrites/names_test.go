@@ -93,6 +93,9 @@ func TestOneTableUnderTwoNames(t *testing.T) {
 			write(l, engine.FromSlice(job, rows("a2")), modes[c.first])
 			write(l.alias(), engine.FromSlice(job, rows(c.rows)), modes[c.second])
 			l.outcome(l.run(job, local.Config{}), c.fails)
+			if c.fails != "" {
+				l.outcome(l.run(job, local.Config{}), c.fails)
+			}
 			l.expect(c.has)
 		}
 	}

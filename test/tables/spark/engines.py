@@ -86,6 +86,9 @@ class Engines:
         table.create_checkpoint()
         table.cleanup_metadata()
 
+    def restore_with_delta_rs(self, directory, version_or_time):
+        deltalake.DeltaTable(directory).restore(version_or_time)
+
     def maintain_with_pyiceberg(self, name):
         table = self.table(name).iceberg
         table.overwrite(table.scan().to_arrow())
