@@ -11,6 +11,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
+	"fletch/internal/suspect"
 )
 
 // settings are what a reader needs from its task.
@@ -91,6 +92,9 @@ func (r *reader) next() error {
 				return err
 			}
 			continue
+		}
+		if found.rec.NumRows() > 0 && suspect.WantsUnread(r.ctx) {
+			r.file.noteUnread()
 		}
 		r.last, r.in, r.names.records = found, r.file.in, true
 		r.readAhead()

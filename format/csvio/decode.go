@@ -24,6 +24,8 @@ type fields struct {
 	spans []span
 	// absent reports whether a value is absent. Its field may then be empty, and any value will do.
 	absent func(row int) bool
+	// unread, unless it is nil, collects the members of JSON values that their type lacks.
+	unread *[]string
 }
 
 // badField is a field that does not fit its column's type.
@@ -287,6 +289,11 @@ func decodeJSON(field arrow.Field) decoder {
 				p.AppendZero()
 			} else if err := p.Append(s.of(f.text)); err != nil {
 				return nil, &badField{row, "is not a JSON array of its type: " + err.Error()}
+			}
+		}
+		if f.unread != nil {
+			for _, path := range p.TakeUnread() {
+				*f.unread = append(*f.unread, field.Name+"."+path)
 			}
 		}
 		return p.Take(), nil

@@ -23,7 +23,7 @@ func TestAbsentValuesAllocateNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	none := fields{make([]byte, padding), make([]span, 10_000), func(int) bool { return true }}
+	none := fields{text: make([]byte, padding), spans: make([]span, 10_000), absent: func(int) bool { return true }}
 	for _, f := range codec.Schema().Fields() {
 		decode := newDecoder(f, newOptions("", nil))
 		if n := testing.AllocsPerRun(10, func() {

@@ -5,6 +5,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
+	"fletch/internal/suspect"
 )
 
 // maxLineLimit keeps offsets in a text within the 31 bits that a span has for them.
@@ -26,7 +27,9 @@ func newReader(files []plan.FileRange, schema *arrow.Schema, l *layout, how sett
 	how.maxLine = min(how.maxLine, maxLineLimit)
 	how.peeked = &peeked{Memory: how.memory}
 	how.memory = how.peeked
-	return &reader{blocks: newBlockReader(files, &how), records: newRecords(schema, l, how.options), hold: input.NewHold(how.memory)}
+	records := newRecords(schema, l, how.options)
+	records.wantsUnread = suspect.WantsUnread(how.ctx)
+	return &reader{blocks: newBlockReader(files, &how), records: records, hold: input.NewHold(how.memory)}
 }
 
 // Next returns the records of one block.
@@ -67,6 +70,9 @@ func (r *reader) next() (arrow.Record, error) {
 		case wrong != nil:
 			return nil, r.recordError(b, wrong)
 		case rec.NumRows() > 0:
+			if r.records.wantsUnread {
+				r.noteUnread(&b)
+			}
 			return rec, nil
 		}
 		if rec != nil {

@@ -17,6 +17,9 @@ type records struct {
 	schema  *arrow.Schema
 	columns []*column
 
+	wantsUnread bool
+	unread      []string // members of the JSON in cells that no field has
+
 	// Of the current text:
 	text       []byte
 	spans      [][]span
@@ -130,8 +133,12 @@ func (r *records) build(c *column) *array.Data {
 	var data *array.Data
 	if c.decode != nil {
 		cell := c.cells[0]
+		all := fields{text: r.text, spans: r.spans[cell][:r.rows], absent: absent}
+		if r.wantsUnread {
+			all.unread = &r.unread
+		}
 		var wrong *badField
-		if data, wrong = c.decode(fields{r.text, r.spans[cell][:r.rows], absent}); wrong != nil {
+		if data, wrong = c.decode(all); wrong != nil {
 			r.wrong, r.cell, r.rows = wrong, cell, wrong.row
 			return nil
 		}

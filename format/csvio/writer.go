@@ -40,7 +40,8 @@ func (*writer) Copies() bool { return true }
 type rowEncoder struct {
 	columns []branch // of the batch
 	cells   []*cell
-	digits  *[1e4]uint32 // fourDigits
+	fields  []arrow.Field // of the cells, with their names in the file
+	digits  *[1e4]uint32  // fourDigits
 }
 
 // cell is one column of the file.
@@ -89,7 +90,7 @@ func (t *rowEncoder) branch(n *node, above []*nulls) branch {
 		f := n.field
 		f.Name = n.name
 		added := &cell{name: f.Name, values: values{encoder: newEncoder(f)}, above: above}
-		t.cells = append(t.cells, added)
+		t.cells, t.fields = append(t.cells, added), append(t.fields, f)
 		return func(c arrow.Array) {
 			own.reset(c)
 			added.reset(c)

@@ -17,6 +17,7 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/lines"
+	"fletch/internal/suspect"
 )
 
 const (
@@ -114,6 +115,9 @@ func (r *reader) next() (arrow.Record, error) {
 				return nil, err
 			}
 		}
+	}
+	if suspect.WantsUnread(r.ctx) {
+		suspect.NoteUnread(r.ctx, r.in.Path, r.records.TakeUnread())
 	}
 	r.rows = r.records.Len()
 	return r.records.Take(), nil

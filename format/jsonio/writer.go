@@ -12,6 +12,7 @@ import (
 // writer writes batches of one schema.
 type writer struct {
 	*rows.Writer
+	field  arrow.Field // of a whole record
 	reset  func(columns []arrow.Array)
 	record func(dst []byte, row int) ([]byte, error)
 }
@@ -20,9 +21,11 @@ type writer struct {
 func newWriter(schema *arrow.Schema, scalar bool, out io.Writer) *writer {
 	w := &writer{Writer: rows.New(out, nil)}
 	if scalar {
-		value := jsontext.Compile(schema.Field(0))
+		w.field = schema.Field(0)
+		value := jsontext.Compile(w.field)
 		w.reset, w.record = func(columns []arrow.Array) { value.Reset(columns[0]) }, value.Append
 	} else {
+		w.field.Type = arrow.StructOf(schema.Fields()...)
 		object := jsontext.NewObject(schema.Fields())
 		w.reset, w.record = object.Reset, object.Append
 	}

@@ -6,6 +6,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
+	"fletch/internal/suspect"
 )
 
 const (
@@ -97,6 +98,9 @@ func (r *reader) openNext() error {
 	r.files, r.scans = r.files[1:], append(r.scans, s)
 	if !s.unplanned() {
 		return r.closeIfDone(s)
+	}
+	if suspect.WantsUnread(r.ctx) {
+		r.noteUnread(s.file)
 	}
 	if r.names != nil {
 		r.names.add(s.file.in.Path, s.file.footer.Root, s.table)

@@ -59,8 +59,8 @@ func exists(mode plan.Mode) Option {
 
 // CopyOf says that the output is a copy of another one, all of which the job reads: for example, in fewer and larger files. The copy takes
 // over the original's consumed files, positions and names of runs, so the jobs that have appended to the original can continue with it. With
-// Replace, original may be the output itself. The job then fails if anything is appended while it runs, and columns that the record type
-// omits are lost.
+// Replace, original may be the output itself. The job then fails if anything is appended while it runs, or if a part
+// has a column that the job does not read. To drop a column, read it, and Map the records to a narrower type.
 func CopyOf(original string) Option {
 	return func(o *options) {
 		if original == "" {
@@ -238,6 +238,9 @@ type writer struct {
 	packed io.Closer
 	drop   func() // returns the compressor's memory
 }
+
+// Unwrap returns the format's writer.
+func (w *writer) Unwrap() engine.Writer { return w.Writer }
 
 // Close ends the compressed data after the format has written its end.
 func (w *writer) Close() error {

@@ -1,6 +1,7 @@
 // Package suspect carries doubts about an input file from the code that reads its bytes to the task or the command
 // that uses its records. A doubt, such as that the file is a Git LFS pointer, is no error, because the job may be right
-// all the same. It becomes a warning if the work succeeds, and helps to explain a failure.
+// all the same. It becomes a warning if the work succeeds, and helps to explain a failure. Notes carries
+// facts whose meaning depends on the job.
 package suspect
 
 import "context"

@@ -18,6 +18,7 @@ import (
 	"fletch/internal/plan"
 	"fletch/internal/ratelimit"
 	"fletch/internal/readcount"
+	"fletch/internal/suspect"
 	"fletch/shuffle"
 	"fletch/storage"
 )
@@ -48,8 +49,9 @@ type Job struct {
 	// Limits makes calls wait for their rate limits.
 	Limits *ratelimit.Client
 
-	shared      sharedStates
-	checkpoints checkpoints
+	shared         sharedStates
+	checkpoints    checkpoints
+	columnWarnings columnWarnings
 }
 
 func (j *Job) makesCalls(s *plan.Stage) bool { return j.Program[s.Root].Calls != nil }
@@ -118,6 +120,9 @@ func (a *attempt) run() {
 			a.spec.Log.Info("the task starts over, because another one needs its memory: more --memory avoids that")
 			continue
 		}
+		if r.cutLine && a.runs < maxRunsForCutLine {
+			continue
+		}
 		failure := exec.OfRecord(a.err)
 		if a.job.makesCalls(&a.job.Stages[a.spec.Task.Stage]) && fault.ClassOf(a.err) == fault.User {
 			a.err = fault.WithClass(fault.Permanent, a.err) // a search or another attempt would repeat the calls
@@ -169,7 +174,8 @@ func (a *attempt) newRun(search *exec.Failures) *run {
 	if r.task.Origin = spec.Task.Index; spec.Task.Hi > 0 {
 		r.task.Origin = spec.Task.Lo
 	}
-	r.task.Context = a.watchFiles(r)
+	r.notes.WantsUnread = j.Graph != nil && j.Graph.Copy() != nil
+	r.task.Context = suspect.WithNotes(a.watchFiles(r), &r.notes)
 	r.task.RealignBytes = j.realignBytes(stage.Root, spec.Task.SliceBytes)
 	r.storing, r.stopStoring = context.WithCancel(a.ctx)
 	if plan.IsRemote(spec.Task.Split) {

@@ -105,7 +105,7 @@ func (f *files) next(directory string) error {
 			f.run.task.Warnings.Add(f.sink, fmt.Sprintf("a value in the columns %s of sink.By is not UTF-8, so DuckDB refuses the names of the directories: "+
 				"pass it through strings.ToValidUTF8", strings.Join(f.location.By, ", ")))
 		}
-		f.writer, err = f.run.job.Program[f.sink].Encode(f.run.task, f.file)
+		f.writer, err = f.run.newWriter(f.sink, f.file)
 	}
 	return err
 }

@@ -54,9 +54,18 @@ func (r *run) openPart(sink, partition int) (sinkPart, error) {
 	p := &part{run: r, sink: sink, file: file}
 	r.parts = append(r.parts, p)
 	return p, r.job.Program.Guard(r.task, sink, func() error {
-		p.writer, err = r.job.Program[sink].Encode(r.task, file)
+		p.writer, err = r.newWriter(sink, file)
 		return err
 	})
+}
+
+// newWriter begins to encode a file of a sink.
+func (r *run) newWriter(sink int, file *storage.PartWriter) (exec.Writer, error) {
+	writer, err := r.job.Program[sink].Encode(r.task, file)
+	if err != nil {
+		return nil, err
+	}
+	return writer, r.warnOfOtherColumns(sink, writer)
 }
 
 // Write encodes a batch into the part.

@@ -18,6 +18,7 @@ import (
 	"fletch/internal/failpoint"
 	"fletch/internal/machine"
 	"fletch/internal/plan"
+	"fletch/internal/suspect"
 	"fletch/shuffle"
 	"fletch/shuffle/spill"
 	"fletch/storage"
@@ -48,6 +49,8 @@ type run struct {
 	committing  []*coro.Future[plan.Part] // of the latest files and pieces
 	reused      map[string]int64          // counts the pieces that it has taken
 
+	notes    suspect.Notes
+	cutLine  bool // it has failed because it read only the beginning of a line
 	found    *findings
 	inspects bool // it only looks for damaged files
 	skip     skipList
@@ -264,6 +267,9 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 		return err
 	}
 	if err := cmp.Or(r.task.Share.Err(), failpoint.Check(failpoint.ExecutorWorking)); err != nil {
+		return err
+	}
+	if err := r.judgeNotes(); err != nil {
 		return err
 	}
 	began := time.Now()

@@ -39,6 +39,8 @@ type File struct {
 	ended  bool    // the stream was read to its end
 	pos    int64
 	size   int64
+
+	lastLineEnded bool // see watchLastLine
 }
 
 // Open opens the file of a range. It examines the beginning of the file, unless the file is known to be plain text and
@@ -200,6 +202,7 @@ func (f *File) fillPlain(p []byte) (n int, eof bool, err error) {
 		f.pos += int64(more)
 		n += more
 	}
+	f.watchLastLine(p[:n])
 	return n, f.pos == f.size, f.explain(err)
 }
 

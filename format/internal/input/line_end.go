@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 
+	"fletch/internal/suspect"
 	"fletch/storage"
 	"fletch/storage/content"
 )
@@ -38,4 +39,17 @@ func endOfLine(file storage.File, listed int64, head []byte) (int64, error) {
 		}
 	}
 	return file.Size(), nil
+}
+
+// watchLastLine notes if the file ends within the line that was its last one when it was listed. text is what has just
+// been read of a plain file.
+func (f *File) watchLastLine(text []byte) {
+	if f.pos < f.in.Size || len(text) == 0 || f.lastLineEnded {
+		return
+	}
+	fromListedEnd := text[max(0, int64(len(text))-(f.pos-f.in.Size)-1):]
+	f.lastLineEnded = bytes.IndexByte(fromListedEnd, '\n') >= 0
+	if !f.lastLineEnded && f.pos == f.size {
+		suspect.NoteUnended(f.ctx, suspect.Unended{File: f.in, End: f.size})
+	}
 }

@@ -65,6 +65,9 @@ func (c *members) readGoName(t *Text, at int, n *goName, found *int) (next int, 
 		if inner := n.inner[string(name)]; inner != nil {
 			return c.readGoName(t, value, inner, found)
 		}
+		if len(c.others) < maxOthers {
+			c.addOther(name)
+		}
 		return t.skip(value, 2)
 	})
 }

@@ -1,0 +1,63 @@
+package arrowio
+
+import (
+	"cmp"
+	"io"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"fletch/format/internal/arrowconv"
+	"fletch/format/internal/drift"
+	"fletch/internal/suspect"
+)
+
+// noteUnread notes the columns of the file that no field takes.
+func (f *file) noteUnread() {
+	fields := driftColumns(arrowconv.ExportSchema(f.schema).Fields())
+	suspect.NoteUnread(f.ctx, f.in.Path, drift.Unread(f.columns.driftColumns(), fields))
+}
+
+// borrowedFile is a storage.File that its owner closes.
+type borrowedFile struct{ *io.SectionReader }
+
+func (borrowedFile) Close() error { return nil }
+
+// CompareColumns says how the writer's columns differ from those of an earlier part.
+func (w *writer) CompareColumns(_ string, part *io.SectionReader) (changes string, err error) {
+	stored := &storedFile{File: borrowedFile{part}, size: part.Size(), alloc: memory.DefaultAllocator}
+	err = catchPanic(func() error {
+		footer, err := stored.readFooter()
+		if err == nil {
+			changes = drift.Compare(footer.schema.driftColumns(), driftColumns(w.schema.Fields()))
+		}
+		return err
+	})
+	return changes, cmp.Or(stored.err, err)
+}
+
+func (s *schema) driftColumns() (columns []drift.Column) {
+	for _, c := range s.columns {
+		columns = append(columns, driftColumn(c.Field))
+	}
+	return columns
+}
+
+func driftColumns(fields []arrow.Field) (columns []drift.Column) {
+	for _, f := range fields {
+		columns = append(columns, driftColumn(f))
+	}
+	return columns
+}
+
+func driftColumn(f arrow.Field) drift.Column {
+	switch t := f.Type.(type) {
+	case *arrow.MapType:
+		return drift.Column{Name: f.Name, Type: drift.Map, Fields: driftColumn(t.ElemField()).Fields}
+	case arrow.ListLikeType:
+		return drift.List(f.Name, driftColumn(t.ElemField()))
+	case *arrow.StructType:
+		return drift.Column{Name: f.Name, Type: drift.Struct, Fields: driftColumns(t.Fields())}
+	}
+	return drift.Column{Name: f.Name, Type: f.Type.String()}
+}

@@ -1,0 +1,125 @@
+// Package drift compares the columns of a stored part with those of a job's records. Unread finds what a compaction
+// would lose. Compare and Sample find what an append changes: the writers use them in their method CompareColumns,
+// which package worker/attempt calls.
+package drift
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"fletch/format/internal/names"
+)
+
+// Column is a column of a file that has a schema.
+type Column struct {
+	Name string
+	// Type is in the format's own words. It says nothing about nulls, or about Fields.
+	Type string
+	// Fields are those of a struct, those of a list's elements, or the key and the value of a map.
+	Fields []Column
+	// ByPosition says that any struct of two fields can read the key and the value.
+	ByPosition bool
+}
+
+// The types that have fields.
+const (
+	Struct = "struct"
+	Map    = "map"
+)
+
+// List returns the column of a list.
+func List(name string, element Column) Column {
+	element.Name, element.Type = name, "list of "+element.Type
+	return element
+}
+
+func index(columns []Column, name string) int {
+	return slices.IndexFunc(columns, func(c Column) bool { return c.Name == name })
+}
+
+// Unread returns the paths of the stored columns that none of the fields reads.
+func Unread(stored, fields []Column) (paths []string) {
+	for _, c := range stored {
+		i := index(fields, c.Name)
+		if i < 0 {
+			i = slices.IndexFunc(fields, func(f Column) bool {
+				return names.Matches(f.Name, c.Name) && index(stored, f.Name) < 0
+			})
+		}
+		if i < 0 {
+			paths = append(paths, c.Name)
+			continue
+		}
+		within := fields[i].Fields
+		if c.ByPosition && len(c.Fields) == 2 && len(within) == 2 {
+			within = slices.Clone(within)
+			within[0].Name, within[1].Name = c.Fields[0].Name, c.Fields[1].Name
+		}
+		for _, inner := range Unread(c.Fields, within) {
+			paths = append(paths, c.Name+"."+inner)
+		}
+	}
+	return paths
+}
+
+// Compare says how the written columns differ from the stored ones, in any order, or returns "".
+func Compare(stored, written []Column) string {
+	var c changes
+	c.compare("", stored, written)
+	return c.String()
+}
+
+// changes holds a phrase for each column that differs.
+type changes struct{ added, removed, retyped []string }
+
+func (c *changes) compare(prefix string, stored, written []Column) {
+	for _, now := range written {
+		switch i := index(stored, now.Name); {
+		case i < 0:
+			c.add(prefix + now.Name)
+		case stored[i].Type != now.Type:
+			c.retype(prefix+now.Name, stored[i].Type, now.Type)
+		default:
+			c.compare(prefix+now.Name+".", stored[i].Fields, now.Fields)
+		}
+	}
+	for _, was := range stored {
+		if index(written, was.Name) < 0 {
+			c.remove(prefix + was.Name)
+		}
+	}
+}
+
+func (c *changes) add(path string)    { note(&c.added, "%.60q", path) }
+func (c *changes) remove(path string) { note(&c.removed, "%.60q", path) }
+
+func (c *changes) retype(path, was, now string) {
+	note(&c.retyped, "%.60q from %s to %s", path, was, now)
+}
+
+// maxListed is how many changes of each kind a warning names.
+const maxListed = 8
+
+func note(list *[]string, format string, args ...any) {
+	switch phrase := fmt.Sprintf(format, args...); {
+	case slices.Contains(*list, phrase):
+	case len(*list) < maxListed:
+		*list = append(*list, phrase)
+	case len(*list) == maxListed:
+		*list = append(*list, "...")
+	}
+}
+
+func (c *changes) String() string {
+	var clauses []string
+	add := func(verb string, phrases []string) {
+		if len(phrases) > 0 {
+			clauses = append(clauses, "it "+verb+" "+strings.Join(phrases, ", "))
+		}
+	}
+	add("adds", c.added)
+	add("lacks", c.removed)
+	add("changes", c.retyped)
+	return strings.Join(clauses, "; ")
+}

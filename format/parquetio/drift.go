@@ -1,0 +1,62 @@
+package parquetio
+
+import (
+	"fmt"
+	"io"
+
+	"fletch/engine/plan"
+	"fletch/format/internal/drift"
+	"fletch/format/internal/parquet"
+	"fletch/internal/suspect"
+)
+
+// noteUnread notes the columns of a file that no field takes.
+func (r *reader) noteUnread(f *file) {
+	fields, _ := schemaOf(r.records, 1) //nolint:errcheck // it also has the names of fields that can't be written
+	suspect.NoteUnread(r.ctx, f.in.Path, drift.Unread(driftColumns(f.footer.Root), driftColumns(fields)))
+}
+
+// maxComparedBytes limits the memory for the footer of an earlier part.
+const maxComparedBytes = 64 << 20
+
+// CompareColumns says how the writer's columns differ from those of an earlier part.
+func (w *writer) CompareColumns(name string, part *io.SectionReader) (string, error) {
+	read := func(at int64, n int) ([]byte, error) {
+		data := make([]byte, n)
+		_, err := io.ReadFull(io.NewSectionReader(part, at, int64(n)), data)
+		return data, err
+	}
+	var held int64
+	hold := func(n int64) error {
+		if held += n; held > maxComparedBytes {
+			return fmt.Errorf("its footer needs more than %d bytes", maxComparedBytes)
+		}
+		return nil
+	}
+	f := &file{in: plan.FileRange{Path: name, Size: part.Size()}}
+	footer, err := f.readFooter(read, func(*parquet.Footer) []int { return nil }, hold)
+	if err != nil {
+		return "", err
+	}
+	return drift.Compare(driftColumns(footer.Root), driftColumns(w.shred.root)), nil
+}
+
+func driftColumns(group *parquet.Node) (columns []drift.Column) {
+	for _, n := range group.Children {
+		columns = append(columns, driftColumn(n))
+	}
+	return columns
+}
+
+// driftColumn knows lists and maps only as Fletch writes them.
+func driftColumn(n *parquet.Node) drift.Column {
+	switch {
+	case !n.IsGroup():
+		return drift.Column{Name: n.Name, Type: n.String()}
+	case n.Logical.Kind == parquet.Map && len(n.Children) == 1:
+		return drift.Column{Name: n.Name, Type: drift.Map, Fields: driftColumns(n.Children[0]), ByPosition: true}
+	case n.Logical.Kind == parquet.List && len(n.Children) == 1 && len(n.Children[0].Children) == 1:
+		return drift.List(n.Name, driftColumn(n.Children[0].Children[0]))
+	}
+	return drift.Column{Name: n.Name, Type: drift.Struct, Fields: driftColumns(n)}
+}

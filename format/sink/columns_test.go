@@ -1,0 +1,235 @@
+package sink_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"fletch/engine"
+	"fletch/format/arrowio"
+	"fletch/format/csvio"
+	"fletch/format/jsonio"
+	"fletch/format/parquetio"
+	"fletch/format/sink"
+	"fletch/local"
+)
+
+// order is a record whose nested types vary.
+type order[User, Item any] struct {
+	Day    string
+	User   User
+	Items  []Item
+	Labels map[string]Item
+}
+
+type (
+	narrow  struct{ ID int64 }
+	wide    struct{ ID, Cents int64 }
+	renamed struct{ ID, Amount int64 }
+	retyped struct {
+		ID    int64
+		Cents bool
+	}
+	wideOrder = order[wide, wide]
+)
+
+func orderOf[User, Item any](user User, item Item) order[User, Item] {
+	return order[User, Item]{"d1", user, []Item{item}, map[string]Item{"a": item}}
+}
+
+// lake runs jobs on directories of one format.
+type lake struct {
+	*testing.T
+	format string
+}
+
+func eachFormat(t *testing.T, test func(lake)) {
+	t.Helper()
+	for _, format := range []string{"parquet", "arrow", "csv", "jsonl"} {
+		t.Run(format, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			test(lake{t, format})
+		})
+	}
+}
+
+func readLake[T any](l lake, job *engine.Job, dir string) engine.Dataset[T] {
+	switch l.format {
+	case "parquet":
+		return parquetio.Read[T](job, dir)
+	case "arrow":
+		return arrowio.Read[T](job, dir)
+	case "csv":
+		return csvio.Read[T](job, dir)
+	}
+	return jsonio.Read[T](job, dir)
+}
+
+// writeLake runs a job, and returns its error or its warnings.
+func writeLake[T any](l lake, job *engine.Job, rows engine.Dataset[T], dir string, options ...sink.Option) string {
+	switch l.format {
+	case "parquet":
+		parquetio.WriteWith(rows, dir, options...)
+	case "arrow":
+		arrowio.WriteWith(rows, dir, options...)
+	case "csv":
+		csvio.WriteWith(rows, dir, options...)
+	case "jsonl":
+		jsonio.WriteWith(rows, dir, append(options, sink.Gzip())...)
+	}
+	summary, err := local.Run(l.Context(), job, local.Config{})
+	if err != nil {
+		return "error: " + err.Error()
+	}
+	return strings.Join(summary.Warnings, "\n")
+}
+
+func appendRows[T any](l lake, dir string, rows ...T) string {
+	job := engine.NewJob("append")
+	return writeLake(l, job, engine.FromSlice(job, rows), dir, sink.Append())
+}
+
+func copyAs[T any](l lake, from, to string) string {
+	job := engine.NewJob("copy")
+	return writeLake(l, job, readLake[T](l, job, from), to, sink.Replace(), sink.CopyOf(from))
+}
+
+// says checks that a job has said all of the phrases, or nothing if there are none.
+func (l lake) says(got string, phrases ...string) {
+	l.Helper()
+	lacks := slices.ContainsFunc(phrases, func(p string) bool { return !strings.Contains(got, p) })
+	if lacks || len(phrases) == 0 && got != "" || strings.HasPrefix(got, "error") != slices.Contains(phrases, "error") {
+		l.Errorf("the job says %q, want %q", got, phrases)
+	}
+}
+
+func (l lake) parts() []string {
+	parts, _ := filepath.Glob("lake/part-*")
+	return parts
+}
+
+func TestCompactionKeepsColumns(t *testing.T) {
+	eachFormat(t, func(l lake) {
+		appendRows(l, "lake", narrow{1})
+		appendRows[wide](l, "lake")
+		l.says(copyAs[narrow](l, "lake", "lake")) // a part without rows loses nothing
+
+		appendRows(l, "lake", wide{2, 5})
+		appendRows(l, "lake", narrow{3})
+		before := l.parts()
+		l.says(copyAs[narrow](l, "lake", "lake"), "error", `"Cents"`, before[1], "Map the records")
+		if !slices.Equal(l.parts(), before) {
+			l.Errorf("the parts are %q, want %q", l.parts(), before)
+		}
+		l.says(copyAs[narrow](l, "lake", "copy"), `"Cents"`, "the copy may lack")
+
+		appendRows(l, "nested", orderOf(wide{1, 5}, wide{2, 5}))
+		l.says(copyAs[order[narrow, wide]](l, "nested", "nested"), "error", `"User.Cents"`)
+		l.says(copyAs[order[wide, narrow]](l, "nested", "nested"), "error", `"Items.Cents", "Labels.value.Cents"`)
+		l.says(copyAs[wideOrder](l, "nested", "nested"))
+	})
+}
+
+func TestCompactionDropsColumnOnPurpose(t *testing.T) {
+	eachFormat(t, func(l lake) {
+		appendRows(l, "lake", wide{1, 5})
+		job := engine.NewJob("drop")
+		rows := engine.Map(readLake[wide](l, job, "lake"), func(w wide) narrow { return narrow{w.ID} })
+		l.says(writeLake(l, job, rows, "lake", sink.Replace(), sink.CopyOf("lake")))
+		l.says(copyAs[narrow](l, "lake", "lake"))
+	})
+}
+
+func TestCompactionWithSecondSource(t *testing.T) {
+	t.Chdir(t.TempDir())
+	l := lake{t, "jsonl"}
+	appendRows(l, "lake", wide{1, 5})
+	appendRows(l, "other", wide{2, 5})
+	compact := func(narrowly, fully string) string {
+		job := engine.NewJob("union")
+		ids := engine.Map(readLake[narrow](l, job, narrowly), func(n narrow) wide { return wide{ID: n.ID} })
+		rows := engine.Union(ids, readLake[wide](l, job, fully))
+		return writeLake(l, job, rows, "lake", sink.Replace(), sink.CopyOf("lake"))
+	}
+	l.says(compact("other", "lake"))
+	l.says(compact("lake", "lake"), "the copy may lack")
+	l.says(compact("lake", "lake/*.gz"), "the copy may lack")
+	l.says(compact("lake", l.parts()[0]), "error")
+	l.says(compact("lake", "o*/*.gz"), "error")
+}
+
+func TestCompactionReadsMapByPosition(t *testing.T) {
+	t.Chdir(t.TempDir())
+	l := lake{t, "parquet"}
+	appendRows(l, "lake", map[int64]int64{1: 5})
+	l.says(copyAs[[]wide](l, "lake", "lake"))
+}
+
+func TestAppendWarnsOfOtherColumns(t *testing.T) {
+	eachFormat(t, func(l lake) {
+		l.says(appendRows(l, "lake", narrow{1}))
+		appendRows[wide](l, "lake")
+		l.says(appendRows(l, "lake", wide{1, 5}), "lake than part-00000", `it adds "Cents";`)
+		l.says(appendRows(l, "lake", wide{1, 5}))
+		l.says(appendRows(l, "lake", retyped{}), `it changes "Cents" from`)
+		l.says(appendRows(l, "lake", renamed{}), `it adds "Amount"; it lacks "Cents";`)
+
+		if err := os.Remove(slices.Max(l.parts())); err != nil {
+			l.Fatal(err)
+		}
+		l.says(appendRows(l, "lake", narrow{1}), `it lacks "Cents";`)
+		if err := os.WriteFile(slices.Max(l.parts()), nil, 0o600); err != nil {
+			l.Fatal(err)
+		}
+		l.says(appendRows(l, "lake", narrow{1}), "could not check whether", "lake")
+
+		job := engine.NewJob("by day")
+		before := engine.FromSlice(job, []wideOrder{orderOf(wide{}, wide{})})
+		l.says(writeLake(l, job, before, "days", sink.Append(), sink.By("Day")))
+		job = engine.NewJob("by day")
+		after := engine.FromSlice(job, []order[wide, narrow]{{Day: "d2"}})
+		l.says(writeLake(l, job, after, "days", sink.Append(), sink.By("Day")),
+			`has: it lacks "Items.Cents", "Labels.value.Cents";`)
+	})
+}
+
+// varied has the kinds of fields whose stored form differs most from their type.
+type varied struct {
+	*Embedded
+	Omitted  string `json:"omitted,omitempty"`
+	Quoted   int8   `json:"quoted,string"`
+	Optional engine.Optional[*narrow]
+	Counts   map[int]uint16
+	Pairs    []engine.KV[string, float32]
+	Float    float64
+	Time     time.Time
+	Duration time.Duration
+	Bytes    []byte
+	Hash     [2]byte
+	Grid     [][2]bool
+	Any      any
+}
+
+type Embedded struct{ Note string }
+
+func TestSameColumnsAreQuiet(t *testing.T) {
+	empty := varied{Time: time.Unix(0, 0)}
+	full := varied{
+		Embedded: &Embedded{"a,\n\"b"}, Omitted: "x", Quoted: -1, Optional: engine.Some(&narrow{1}),
+		Counts: map[int]uint16{1: 2}, Pairs: []engine.KV[string, float32]{{Key: "k", Value: 1}}, Float: 1e-30,
+		Time: time.Unix(1, 1000), Duration: time.Hour, Bytes: []byte{255}, Grid: [][2]bool{{}},
+		Any: map[string]any{"a": 1},
+	}
+	eachFormat(t, func(l lake) {
+		for _, rows := range [][]varied{{empty}, slices.Repeat([]varied{full}, 1000), {empty}} {
+			l.says(appendRows(l, "lake", rows...))
+		}
+		l.says(copyAs[varied](l, "lake", "lake"))
+		l.says(appendRows(l, "maps", map[string]int{"a": 1}))
+		l.says(appendRows(l, "maps", map[string]int{"b": 1}))
+		l.says(copyAs[map[string]int](l, "maps", "maps"))
+	})
+}

@@ -1,0 +1,46 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"fletch/engine/plan"
+)
+
+// maxDeletedParts limits the search for a part that is still there. In a store, each one costs a request.
+const maxDeletedParts = 1000
+
+// OpenLatestPart opens the most recently added part of an output that has rows, and returns its name in the output.
+// The file is nil if there is none. It is not an API.
+func OpenLatestPart(ctx context.Context, loc plan.Location) (name string, _ File, _ error) {
+	if strings.HasPrefix(loc.Path, memScheme) || loc.Path == plan.Stdio {
+		return "", nil, nil
+	}
+	m, err := manifestAt(ctx, loc.Path)
+	if err != nil {
+		return "", nil, err
+	}
+	deleted := 0
+	for _, p := range slices.Backward(m.Parts) {
+		if p.Rows == 0 || !strings.HasSuffix(p.Name, loc.Suffix) || !filepath.IsLocal(p.Name) {
+			continue
+		}
+		below, base := path.Split(p.Name)
+		dir, err := folder(ctx, loc.Path, strings.TrimSuffix(below, "/"))
+		if err != nil {
+			return "", nil, err
+		}
+		if f, err := dir.Open(ctx, base); !errors.Is(err, ErrGone) {
+			return p.Name, f, err
+		}
+		if deleted++; deleted == maxDeletedParts {
+			return "", nil, fmt.Errorf("its last %d parts were deleted", deleted)
+		}
+	}
+	return "", nil, nil
+}

@@ -1,0 +1,99 @@
+package attempt
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"fletch/fault"
+	"fletch/internal/plan"
+	"fletch/storage"
+)
+
+// judgeNotes fails or warns if the run has not read all that its files hold. It must precede the commit of the run's
+// pieces of checkpoints, because a later attempt takes those without reading the files.
+func (r *run) judgeNotes() error {
+	if r.task.Sampled {
+		return nil
+	}
+	if err := r.checkLastLines(); err != nil {
+		return err
+	}
+	return r.checkUnread()
+}
+
+// maxRunsForCutLine limits how often an attempt reads its input, in case a line keeps growing.
+const maxRunsForCutLine = 3
+
+// checkLastLines fails if a line has grown after it was read. The next run reads the rest of it.
+func (r *run) checkLastLines() error {
+	root, files := r.job.Program[r.stage.Root], r.notes.Unended()
+	if len(files) == 0 || root.Source == nil || root.Source.Cut != plan.CutText {
+		return nil
+	}
+	if root.Source.Multiline && r.task.Rejected.Count == 0 { // such a format rejects an incomplete record
+		return nil
+	}
+	return r.block(func() error {
+		for _, f := range files {
+			warning, err := storage.CheckLastLine(r.task.Context, f.File, f.End)
+			if err != nil {
+				r.cutLine = true
+				return fmt.Errorf("%v: %w", root, err)
+			}
+			if r.task.Alive(); warning != "" {
+				r.task.Warnings.Add(root.ID, fmt.Sprintf("%v: %s", root, warning))
+			}
+		}
+		return nil
+	})
+}
+
+const unreadAdvice = "add the missing fields, as Optionals if only some parts have them; " +
+	"to drop a column on purpose, read it, and Map the records to the narrower type"
+
+// checkUnread fails if a compaction would erase a column. It only warns if the column may survive: in the original, or
+// through another source.
+func (r *run) checkUnread() error {
+	root, unread := r.job.Program[r.stage.Root], r.notes.Unread()
+	if len(unread) == 0 {
+		return nil
+	}
+	return r.block(func() error {
+		for _, file := range slices.Sorted(maps.Keys(unread)) {
+			copied, erased, err := storage.CopiedPart(r.job.Graph, root.ID, file)
+			lacks := fmt.Sprintf("%v: the record type has no field for %s", root, quoteColumns(unread[file]))
+			switch {
+			case err != nil:
+				return err
+			case erased:
+				return fault.WithClass(fault.Permanent,
+					fmt.Errorf("%s of %s, so the compaction would erase data: %s", lacks, file, unreadAdvice))
+			case copied:
+				r.task.Warnings.Add(root.ID, fmt.Sprintf("%s of %s, so the copy may lack data: %s",
+					lacks, withoutOptions(r.job.Graph.Copy().Sink.CopyOf), unreadAdvice))
+			}
+		}
+		return nil
+	})
+}
+
+func quoteColumns(names []string) string {
+	quoted := make([]string, len(names))
+	for i, name := range names {
+		quoted[i] = fmt.Sprintf("%.100q", name)
+	}
+	if len(names) == 1 {
+		return "the column " + quoted[0]
+	}
+	return "the columns " + strings.Join(quoted, ", ")
+}
+
+// withoutOptions returns the name of an output without the options of its store.
+func withoutOptions(output string) string {
+	if strings.Contains(output, "://") {
+		output, _, _ = strings.Cut(output, "?")
+	}
+	return output
+}
