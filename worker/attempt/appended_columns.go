@@ -35,7 +35,7 @@ func (r *run) warnOfOtherColumns(sink int, writer exec.Writer) error {
 	}
 	node, known := &r.job.Graph.Nodes[sink], &r.job.columnWarnings
 	if _, done := known.bySink.Load(sink); !done {
-		if err := r.block(func() error { return known.compare(r.storing, node, comparer) }); err != nil {
+		if err := r.block(func() error { return r.compareColumns(node, comparer) }); err != nil {
 			return err
 		}
 	}
@@ -45,8 +45,10 @@ func (r *run) warnOfOtherColumns(sink int, writer exec.Writer) error {
 	return nil
 }
 
-// compare stores the warning for a sink. It fails only if ctx ends: a job may append to parts that it can't read.
-func (w *columnWarnings) compare(ctx context.Context, sink *plan.Node, writer columnComparer) error {
+// compareColumns stores the warning for a sink. It fails only if the run is cancelled: a job may append to parts that
+// it can't read.
+func (r *run) compareColumns(sink *plan.Node, writer columnComparer) error {
+	ctx, w := r.storing, &r.job.columnWarnings
 	w.comparing.Lock()
 	defer w.comparing.Unlock()
 	if _, done := w.bySink.Load(sink.ID); done {
@@ -62,6 +64,9 @@ func (w *columnWarnings) compare(ctx context.Context, sink *plan.Node, writer co
 	if err != nil {
 		text = fmt.Sprintf("could not check whether %s has the columns that the job appends: %v",
 			withoutOptions(sink.Sink.Path), err)
+	}
+	if text != "" { // a job that fails in its commit has no summary, and the one that completes it has no tasks
+		r.task.Log.Warn(text)
 	}
 	w.bySink.Store(sink.ID, text)
 	return nil
