@@ -18,6 +18,7 @@ import (
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/internal/commit/consumed"
+	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/manifest"
 	"fletch/internal/vfs"
 )
@@ -197,7 +198,7 @@ func TestConsumedFileChanges(t *testing.T) {
 			set(now.text, now.time)
 			j.put("text", "b")
 			_, err := j.tryList()
-			faulttest.Want(t, err, fault.Permanent, j.in+"/a has changed", "restore it", "rename it", "--adopt")
+			faulttest.Want(t, err, fault.Permanent, j.in+"/a has changed", "restore it", "--reread", "--adopt")
 			set("text", then)
 			j.run("b")
 
@@ -349,8 +350,10 @@ func (j *ingest) watch(before func() error) (selection, error) {
 	list, err := consumed.Open(w, o.Manifest.Consumed)
 	must(j.t, err)
 	w.before = before
-	n := newFiles{graph: &plan.Graph{}, Scope: &Scope{Outputs: []*History{{}}}, lists: []*consumed.List{list}, recorded: map[consumed.Key]consumed.Entry{}}
-	return n.listSource(j.t.Context(), &plan.Node{Source: &plan.Input{Patterns: []string{j.in}}}, false)
+	n := newFiles{positions: []*ledger.Position{{Index: list}}, byKey: map[consumed.Key]int{}}
+	s := &listedSource{node: &plan.Node{Source: &plan.Input{Patterns: []string{j.in}}}}
+	err = n.listSource(j.t.Context(), s, false)
+	return s.selection, err
 }
 
 func TestConsumedFilesVanishDuringListing(t *testing.T) {

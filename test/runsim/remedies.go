@@ -17,7 +17,7 @@ var (
 	changedCommand = []string{"argument", "remount", "add-output", "drop-output", "start-over"}
 	anyChange      = slices.Concat(changedFiles, movedFiles, changedOutputs, []string{"full-load"})
 	lostFiles      = slices.Concat(anyChange, []string{"expire"})
-	mixedRows      = slices.Concat(anyChange, []string{compactJob})
+	mixedRows      = slices.Concat(anyChange, []string{compactJob, "truncate"})
 )
 
 // remedies has all advice that the user understands, the most cautious first. A new message needs an entry here.
@@ -27,7 +27,7 @@ var remedies = slices.Concat(detours, repairs, lastResorts)
 var detours = []remedy{
 	{"repeat-earlier", phrase(`repeat its command|repeat it first`), nil, (*stop).repeatEarlier},
 	{"revert", phrase(`repeat the command as it was|undo th\w+ change`), changedCommand, (*stop).repeatEarlier},
-	{"fill-output", phrase(`for each output alone|with only these outputs`), anyChange, (*stop).fillOutputs},
+	{"fill-output", phrase(`for each output alone|with only these outputs: (.*)`), anyChange, (*stop).fillOutputs},
 }
 
 // repairs are also followed for the commands of a detour.
@@ -37,7 +37,7 @@ var repairs = []remedy{
 	{"use-recompute", phrase(`once with --recompute`), lostFiles, withFlag("recompute")},
 	{"separate", phrase(`if it makes other rows, run it once with --reread`), []string{siblingJob}, (*stop).reread},
 	{"use-reread", phrase(`if (they are new rows|it has none of them), run it once with --reread`), anyChange, (*stop).reread},
-	{"use-adopt", phrase(`once with --adopt`), mixedRows, (*stop).adopt},
+	{"use-adopt", phrase(`once with --adopt`), append([]string{siblingJob}, mixedRows...), (*stop).adopt},
 	{"skip-load", phrase(`let those read the rest`), []string{"full-load"}, (*stop).giveUp},
 	{"move-away", phrase(`(\S+) is not part of an output: move it away`), []string{"meddle"}, (*stop).removeNote},
 	{"unreserve", phrase(`if the record of its run is gone .* and remove (\S+)`), nil, (*stop).removeReservation},
@@ -123,13 +123,13 @@ func (s *stop) hasAll(f *inputFile) bool {
 	return true
 }
 
-// fillOutputs runs the job for each output that lacks rows. If that succeeds, the stopped command is done.
+// fillOutputs runs the job for each output, or each that the message names.
 func (s *stop) fillOutputs() func() {
 	return func() {
 		filled := true
 		for _, o := range s.next.outputs {
 			in := *s.next
-			if in.outputs = []*output{o}; !s.upToDate(in) || strings.Contains(s.message, "alone") {
+			if in.outputs = []*output{o}; s.match[1] == "" || strings.Contains(s.match[1], o.URL()) {
 				in.command = &command{job: in.job, night: in.night, name: fmt.Sprint("fill", s.tries)}
 				filled = s.pursue(in, repairs) == nil && filled
 			}

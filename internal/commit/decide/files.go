@@ -3,7 +3,6 @@ package decide
 import (
 	"slices"
 
-	"fletch/internal/commit/consumed"
 	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/newfiles"
 	"fletch/internal/plan"
@@ -29,6 +28,9 @@ func (d *decider) chooseFiles() (err error) {
 	}
 	if late := d.leftOut(l); d.Pinned != nil && len(late) > 0 {
 		d.warn("%v leaves out files that its first try did not read: %s", d.Run, newfiles.Names(late))
+	}
+	if changed, _ := d.changedFiles(l); !d.computes() && len(changed) > 0 {
+		d.warn("%v leaves out what has changed since it staged its rows: %s", d.Run, newfiles.Names(changed))
 	}
 	return err
 }
@@ -76,7 +78,7 @@ func (d *decider) followsLaterRun() bool {
 
 func (d *decider) recomputeChanged(source *plan.Node, l *Listing) error {
 	files, computed := "files", Paths(d.having(Compute))
-	if names := d.changedFiles(l); len(names) > 0 {
+	if names := slices.Concat(d.changedFiles(l)); len(names) > 0 {
 		files = newfiles.Names(names) + ": these files"
 	}
 	if !d.spec.Recompute {
@@ -98,20 +100,26 @@ func (d *decider) recomputeChanged(source *plan.Node, l *Listing) error {
 	return nil
 }
 
-// changedFiles returns the inputs of the decided try that are not listed as they were. Version 1.9 has not recorded them.
-func (d *decider) changedFiles(l *Listing) (names []string) {
-	originals, _ := ledger.DecodeInputs(d.own.Inputs) //nolint:errcheck // the message then names only the source
-	listed := map[consumed.Entry]bool{}
+// changedFiles returns the inputs of the decided try that have another version now, and those that are not listed.
+// Version 1.9 has not recorded them.
+func (d *decider) changedFiles(l *Listing) (changed, gone []string) {
+	if !d.Partial {
+		return nil, nil
+	}
+	originals, _ := ledger.DecodeInputs(d.own.Inputs) //nolint:errcheck // a message then names only the source
+	listed := map[string]ledger.Input{}
 	for _, in := range l.Loaded {
-		listed[in.Entry()] = true
+		listed[in.Name] = in
 	}
 	for _, f := range l.New.Files {
-		listed[f.Entry()] = true
+		listed[f.Name] = f.Input
 	}
-	for _, in := range originals {
-		if !listed[in.Entry()] {
-			names = append(names, in.Name)
+	for _, was := range originals {
+		if is, ok := listed[was.Name]; !ok {
+			gone = append(gone, was.Name)
+		} else if is.Entry() != was.Entry() {
+			changed = append(changed, was.Name)
 		}
 	}
-	return names
+	return changed, gone
 }

@@ -102,8 +102,12 @@ func (d *decider) checkName() error {
 	}
 	for _, n := range computed {
 		if d.isRepeatedIn(n) {
-			return stop("run %s %w and other outputs, and %s has its rows: to write those that lack them, run the job "+
-				"with only these outputs", d.spec.ID, ErrOtherArguments, n.Sink.Path)
+			lacking := slices.DeleteFunc(slices.Clone(computed), d.isRepeatedIn)
+			if len(lacking) == 0 {
+				return d.otherArguments()
+			}
+			return stop("run %s %w, and %s already has its rows: run the job with only these outputs: %s",
+				d.spec.ID, ErrOtherArguments, n.Sink.Path, Paths(lacking))
 		}
 		for _, other := range d.ledgerOf(n).Namesakes {
 			if n.Appends() && !d.graph.OnlyNew() && (other.Sources == "" || other.Sources == d.facts.Command.Sources) {

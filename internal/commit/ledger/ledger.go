@@ -48,7 +48,7 @@ type head struct {
 
 	Jobs   map[string]job  `json:"jobs,omitempty"`
 	Undone map[string]bool `json:"undone,omitempty"` // by commit
-	// Apart has the pairs of positions that may consume the same files, as the user has confirmed.
+	// Apart has the pairs of jobs that make different rows from the same files, as the user has confirmed.
 	Apart [][2]string `json:"apart,omitempty"`
 
 	OpenPage bool    `json:"open_page,omitempty"` // the last page has room

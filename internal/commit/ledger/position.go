@@ -29,6 +29,8 @@ type rival struct{ job, position string }
 
 func pair(a, b string) [2]string { return [...]string{min(a, b), max(a, b)} }
 
+func (l *Ledger) areApart(a, b string) bool { return slices.Contains(l.head.Apart, pair(a, b)) }
+
 // maxRivals bounds the lookups for each new file.
 const maxRivals = 16
 
@@ -47,13 +49,16 @@ func (l *Ledger) Position(job string) (*Position, error) {
 	if p.IsNew = !known; p.IsNew && len(readers) > 0 {
 		name = job
 	}
+	settled := map[string]bool{name: true} // positions
+	for other, its := range readers {
+		settled[its] = settled[its] || l.areApart(job, other)
+	}
 	latestFirst := func(a, b string) int {
 		return cmp.Or(cmp.Compare(l.head.Jobs[b].Advanced, l.head.Jobs[a].Advanced), cmp.Compare(a, b))
 	}
 	for _, other := range slices.SortedFunc(maps.Keys(readers), latestFirst) {
-		its := readers[other]
-		if its != name && !slices.Contains(l.head.Apart, pair(its, name)) && len(p.rivals) < maxRivals {
-			p.rivals = append(p.rivals, rival{other, its})
+		if its := readers[other]; !settled[its] && len(p.rivals) < maxRivals {
+			p.rivals, settled[its] = append(p.rivals, rival{other, its}), true
 		}
 	}
 	p.rename(name)
@@ -77,10 +82,10 @@ func (l *Ledger) readers() map[string]string {
 }
 
 func (l *Ledger) addReader(p *Proposal) {
-	h, readers := &l.head, l.readers()
+	h := &l.head
 	for _, other := range p.Apart {
-		if its, known := readers[other]; known && !slices.Contains(h.Apart, pair(its, p.Position)) {
-			h.Apart = append(h.Apart, pair(its, p.Position))
+		if other != p.Job && !l.areApart(other, p.Job) {
+			h.Apart = append(h.Apart, pair(other, p.Job))
 		}
 	}
 	j := h.Jobs[p.Job]

@@ -192,8 +192,12 @@ func (c *chooser) read(i int, f finding) {
 	}
 	c.record(i, ledger.Consumed, "")
 	for _, e := range file.Evidence {
-		if e.Rival != "" && !slices.Contains(c.Apart, e.Rival) {
-			c.Apart = append(c.Apart, e.Rival)
+		other := e.Rival
+		if other == "" && e.Load != nil && f.standing == doubtful {
+			other = e.Load.Job
+		}
+		if other != "" && !slices.Contains(c.Apart, other) {
+			c.Apart = append(c.Apart, other)
 		}
 	}
 	if f.standing == doubtful {

@@ -25,7 +25,11 @@ func stop(findings []finding) error {
 		}
 		kinds = append(kinds, fmt.Sprintf("input %s %s: %s", first.file, first.why, first.advice))
 	}
-	return permanentf("%s", strings.Join(kinds, ". Also, "))
+	if len(kinds) == 1 {
+		return permanentf("%s", kinds[0])
+	}
+	return permanentf("a flag applies to all of the following, so if they need different ones, move some files away for "+
+		"that run: %s", strings.Join(kinds, ". Also, "))
 }
 
 // checkBlind returns an error if an output can't tell which files it has.

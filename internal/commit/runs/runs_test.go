@@ -38,37 +38,35 @@ func must(t *testing.T, err error) {
 // try is a job of run "monday", with two outputs that append.
 type try struct {
 	Record
-	t      *testing.T
-	choice Choice
+	Try
+	t *testing.T
 }
 
 // list lists a job that takes all holders for dead.
-func list(t *testing.T, dir, job, code string) *try {
+func list(t *testing.T, dir, job string) *try {
 	t.Helper()
 	folder, err := dirstore.Open(t.Context(), dir)
 	must(t, err)
-	g := &plan.Graph{Job: "job", Submitted: 1, Run: &plan.RunSpec{ID: "monday", Dir: dir, Lease: plan.DefaultLease, Code: code}}
+	g := &plan.Graph{Job: "job", Submitted: 1, Run: &plan.RunSpec{ID: "monday", Dir: dir, Lease: plan.DefaultLease}}
 	for i, path := range []string{"/a", "/b"} {
 		g.Nodes = append(g.Nodes, plan.Node{ID: i, Kind: plan.Sink, Sink: &plan.Location{Path: path, Mode: plan.Append}})
 	}
 	j := &try{Record: Record{Store: folder, Graph: g, Job: job}, t: t}
 	snapshot, err := j.Read(t.Context())
 	must(t, err)
-	j.choice, err = snapshot.Choose(Outputs{})
-	must(t, err)
+	j.Try = Try{Run: Identity{Name: "monday", Submitted: 1}, Dead: snapshot.Dead}
+	j.Seen = Decisions(g, snapshot.Runs, j.Try)
 	return j
 }
 
 func (j *try) own() (own []Output) {
-	for _, n := range j.Graph.Sinks()[len(j.choice.Published)+len(j.choice.Staged):] {
+	for _, n := range j.Graph.Sinks() {
 		own = append(own, Output{Key: Key(j.Graph, n), ID: fmt.Sprint(j.Job, "-", n.ID), State: Begun})
 	}
 	return own
 }
 
-func (j *try) claim() ([]Output, error) {
-	return j.Claim(j.t.Context(), j.choice.Try, nil, j.own(), "")
-}
+func (j *try) claim() ([]Output, error) { return j.Claim(j.t.Context(), j.Try, nil, j.own(), "") }
 
 // decide claims the run, decides it, and marks its outputs.
 func (j *try) decide(states ...State) {
@@ -84,10 +82,10 @@ func (j *try) decide(states ...State) {
 
 func TestTakeoverEndsTheOldHoldersSay(t *testing.T) {
 	dir := t.TempDir()
-	old := list(t, dir, "old", "")
+	old := list(t, dir, "old")
 	_, err := old.claim()
 	must(t, err)
-	if left, err := list(t, dir, "new", "").claim(); err != nil || len(left) != 2 {
+	if left, err := list(t, dir, "new").claim(); err != nil || len(left) != 2 {
 		t.Fatalf("%v are left: %v", left, err)
 	}
 	if _, err := old.Decide(t.Context(), old.own()); !errors.Is(err, ErrNotHeld) {
@@ -100,61 +98,34 @@ func TestTakeoverEndsTheOldHoldersSay(t *testing.T) {
 
 func TestDecisionAfterTheListing(t *testing.T) {
 	dir := t.TempDir()
-	old := list(t, dir, "old", "")
+	old := list(t, dir, "old")
 	_, err := old.claim()
 	must(t, err)
-	next := list(t, dir, "new", "")
+	next := list(t, dir, "new")
 	old.decide(Published)
 	if _, err := next.claim(); !errors.As(err, new(*plan.BusyError)) {
 		t.Error(err)
 	}
 }
 
-func TestWhatALaterTryDoes(t *testing.T) {
-	for _, c := range []struct {
-		second     State
-		code, want string
-	}{
-		{Decided, "fixed", "commits [1], gives up [], removes [first-0]"},
-		{Committing, "fixed", "commits [1], gives up [], removes [first-0]"},
-		{Refused, "", "commits [1], gives up [], removes [first-0]"},
-		{Lost, "", "commits [], gives up [first-1], removes [first-0 first-1]"},
-	} {
+func TestWhatALaterTryRemoves(t *testing.T) {
+	for second, want := range map[State]int{Decided: 1, Committing: 1, Refused: 1, Lost: 2} {
 		dir := t.TempDir()
-		list(t, dir, "first", "").decide(Published, c.second)
-		next := list(t, dir, "second", c.code)
-		left, err := next.claim()
-		must(t, err)
-		var removed []string
-		for _, o := range left {
-			removed = append(removed, o.ID)
+		list(t, dir, "first").decide(Published, second)
+		left, err := list(t, dir, "second").claim()
+		if err != nil || len(left) != want || left[0].ID != "first-0" {
+			t.Errorf("after an output that is %s, it removes %v: %v", second, left, err)
 		}
-		if got := fmt.Sprintf("commits %v, gives up %v, removes %v", next.choice.Staged, next.choice.GivesUp, removed); got != c.want {
-			t.Errorf("%s with code %q: %s", c.second, c.code, got)
-		}
-	}
-}
-
-// TestPositionWithoutTurns has a job that keeps a record only for its checkpoints. Its one output may be published.
-func TestPositionWithoutTurns(t *testing.T) {
-	j := list(t, t.TempDir(), "first", "")
-	j.Graph.Run.ID, j.Graph.Nodes[1], j.choice.Run.Name = "", plan.Node{ID: 1, Source: &plan.Input{OnlyNew: true}}, ""
-	j.decide(Committing)
-	j.Job = "second"
-	snapshot, err := j.Read(t.Context())
-	must(t, err)
-	if _, err := snapshot.Choose(Outputs{Has: func(*plan.Node, string) (bool, error) { return true, nil }}); !errors.As(err, new(*plan.UnfinishedError)) {
-		t.Error(err)
 	}
 }
 
 func TestOnlySoManyFailedRuns(t *testing.T) {
-	c := content{Runs: []*Run{{Outputs: []Output{{State: Decided}}}}}
+	c := content{Runs: []*Run{{Outputs: []Output{{State: Decided}}}, {Outputs: []Output{{State: Begun}}}}}
 	for i := range maxRuns + 5 {
 		c.Runs = append(c.Runs, &Run{Identity: Identity{Name: fmt.Sprint(i)}})
 	}
-	if c.forget(nil); len(c.Runs) != maxRuns+1 || !c.Runs[0].Has(Decided) || c.Runs[1].Name != "5" {
-		t.Errorf("%d runs are left, the second is %q", len(c.Runs), c.Runs[1].Name)
+	if c.forget(nil); len(c.Runs) != maxRuns+2 || !c.Runs[0].Has(Decided) || c.Runs[2].Name != "5" {
+		t.Errorf("%d runs are left, the third is %q", len(c.Runs), c.Runs[2].Name)
 	}
 }
 
@@ -207,7 +178,7 @@ func TestDamagedRecord(t *testing.T) {
 		`{"format":1`:  "unexpected end",
 		`{"format":1,"runs":[{"outputs":[{"id":"../x","state":"begun"}]}]}`: "no job has written",
 	} {
-		j := list(t, t.TempDir(), "job", "")
+		j := list(t, t.TempDir(), "job")
 		must(t, os.WriteFile(filepath.Join(j.Graph.Run.Dir, j.key()), []byte(text), 0o600))
 		if _, err := j.Read(t.Context()); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", text, err)
@@ -228,10 +199,9 @@ func FuzzRecord(f *testing.F) {
 		if err != nil {
 			return
 		}
-		j := list(t, t.TempDir(), "job", "")
-		if choice, err := (Snapshot{Record: j.Record, content: c}).Choose(Outputs{Has: func(*plan.Node, string) (bool, error) { return true, nil }}); err == nil &&
-			len(choice.Published)+len(choice.Staged) > 2 {
-			t.Errorf("%+v", choice)
+		j := list(t, t.TempDir(), "job")
+		if j.Record.claim(&c, j.Try, nil, j.own(), "") == nil && c.held("job") == nil {
+			t.Errorf("the job holds none of %+v", c.Runs)
 		}
 		c.forget(nil)
 	})

@@ -23,6 +23,7 @@ var permitted = []string{
 	"stays as it is, because another run has replaced it",
 	"the partitions that it has replaced stay",
 	"leaves out files that its first try did not read",
+	"leaves out what has changed since it staged",
 	"can't name the files that it leaves out",
 	"has staged records that this job does not commit",
 
