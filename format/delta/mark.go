@@ -18,7 +18,7 @@ func (s *snapshot) mark(ctx context.Context) (string, error) { return s.markOf(c
 // markOf returns a version with a hash of its commit, or nothing if that has expired. The hash is of decoded values,
 // because tools that move a table rewrite its log.
 func (s *snapshot) markOf(ctx context.Context, version int64) (string, error) {
-	f, err := newHistory(s).commit(ctx, version)
+	f, err := newWalker(s).commit(ctx, version)
 	if err != nil {
 		return "", ignoreUntraceable(err)
 	}

@@ -16,7 +16,7 @@ const noVersion = -1
 // lineage sees the versions of a table as a tree. The parent of a version is the one whose rows it starts from: usually
 // the one before it, but for a RESTORE its target, and for a table that is recreated without rows, none.
 type lineage struct {
-	*history
+	*walker
 	key    string
 	events map[int64]event
 }
@@ -32,7 +32,7 @@ type event struct {
 }
 
 func (h head) Restored(ctx context.Context, key string) (r tablesink.Restored, _ error) {
-	l := &lineage{history: newHistory(h.snapshot), key: key, events: map[int64]event{}}
+	l := &lineage{walker: newWalker(h.snapshot), key: key, events: map[int64]event{}}
 	base, branched, err := l.lastRecorded(ctx, h.version)
 	if err != nil || !branched {
 		return r, err

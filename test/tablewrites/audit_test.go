@@ -302,7 +302,8 @@ func TestStateFileIsRemoved(t *testing.T) {
 }
 
 func TestPages(t *testing.T) {
-	for format, dir := range map[string]string{"disk": "", "delta": "t/_delta_log/_fletch", "iceberg": "t/data/_fletch"} {
+	dirs := map[string]string{"disk": "", "delta": "t/_delta_log/_fletch", "iceberg": "t/data/_fletch"}
+	for format, dir := range dirs {
 		l, page := newLake(t, format), []byte("page")
 		swap := func(old, next []byte) {
 			l.outcome(l.steps().Swap(t.Context(), "", nil, "ledger.0a", old, next), "")

@@ -81,6 +81,7 @@ func TestOneTableUnderTwoNames(t *testing.T) {
 		{"append", "append", "a3", "", "a1 a2 a3"},
 		{"replace", "append", "a3", "", "a2 a3"},
 		{"append", "replace", "a3", "engine.Union", "a1"},
+		{"append", "partitions", "a3", "engine.Union", "a1 a2"},
 		{"replace", "replace", "a3", "engine.Union", "a1"},
 		{"replace", "partitions", "a3", "engine.Union", "a1"},
 		{"partitions", "partitions", "b3", "", "a2 b3"},
@@ -88,7 +89,9 @@ func TestOneTableUnderTwoNames(t *testing.T) {
 	} {
 		for _, format := range []string{"disk", "iceberg"} {
 			l, job := newLake(t, format), newJob()
-			modes := map[string]sink.Option{"append": sink.Append(), "replace": sink.Replace(), "partitions": l.partitions}
+			modes := map[string]sink.Option{
+				"append": sink.Append(), "replace": sink.Replace(), "partitions": l.partitions,
+			}
 			l.add("a1")
 			write(l, engine.FromSlice(job, rows("a2")), modes[c.first])
 			write(l.alias(), engine.FromSlice(job, rows(c.rows)), modes[c.second])

@@ -81,7 +81,8 @@ const maxProbes = 32
 // skipGaps leaves out all files if the format's error says that the position is lost, and otherwise those that were removed.
 func (s *Scan) skipGaps(ctx context.Context, snapshot *Snapshot, err error) error {
 	if lost, ok := errors.AsType[lostError](err); ok {
-		s.files, s.gap = nil, fmt.Sprintf("--adopt skips %s: that run has read up to %s, but %v", s.unread(), s.Since, lost)
+		s.files = nil
+		s.gap = fmt.Sprintf("--adopt skips %s: that run has read up to %s, but %v", s.unread(), s.Since, lost)
 		return nil
 	} else if err != nil {
 		return err

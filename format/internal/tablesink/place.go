@@ -89,8 +89,8 @@ func (p place) putSafe(ctx context.Context, name string, content []byte) error {
 }
 
 // isFile reports whether a key's value is a plain file, which adds nothing to the table's history. The record of a
-// job's runs changes every few seconds, and never together with rows. The pages of a ledger never change. Staging records
-// are only read in this way.
+// job's runs changes every few seconds, and never together with rows. The pages of a ledger never change. Staging
+// records are only read in this way.
 func isFile(key string) bool {
 	return strings.HasPrefix(key, "runs.") || strings.HasPrefix(key, "job.") || isPage(key)
 }

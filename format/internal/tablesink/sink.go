@@ -103,7 +103,8 @@ func (d *declaration) attach(program exec.Program, to Target) {
 	op.Connector = &plan.Connector{Name: (&plan.Input{Patterns: []string{to.Name}}).Name(), Effect: effects[d.mode], State: true}
 	op.Steps = &exec.Connector{In: func(g *plan.Graph) *exec.Connector {
 		n := &g.Nodes[op.ID]
-		return (&sink{declaration: d, lastCalls: new(lastCalls), format: to.Format(n.Sink.Path), graph: g, node: n}).steps()
+		s := &sink{declaration: d, lastCalls: new(lastCalls), format: to.Format(n.Sink.Path), graph: g, node: n}
+		return s.steps()
 	}}
 }
 

@@ -3,6 +3,7 @@ package tablesink
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"fletch/format/internal/table"
 	"fletch/internal/plan"
@@ -32,7 +33,8 @@ func (s *sink) protectTwins(ctx context.Context, id string) error {
 		record, err := s.earlier[other.ID].In(s.graph).Steps.Load(ctx, stagingKey(id))
 		switch {
 		case err != nil || len(record) == 0:
-		case s.mode == Replace || other.Connector.Effect == plan.Replaces:
+		case s.mode == Replace || other.Connector.Effect == plan.Replaces,
+			slices.Contains(s.graph.Published(), other.ID): // the commit would not see its rows as a conflict
 			err = table.Errorf("%s", twinAdvice(other))
 		default: // they may write different partitions, which only the commit can tell
 			_, err = s.update(ctx, id, func(st *staging) { st.Blind, st.Twin = false, twinAdvice(other) })
