@@ -33,6 +33,10 @@ type (
 		ID    int64
 		Cents bool
 	}
+	either struct {
+		ID    int64
+		Cents engine.Optional[int64]
+	}
 	wideOrder = order[wide, wide]
 )
 
@@ -59,11 +63,11 @@ func eachFormat(t *testing.T, test func(lake)) {
 func readLake[T any](l lake, job *engine.Job, dir string) engine.Dataset[T] {
 	switch l.format {
 	case "parquet":
-		return parquetio.Read[T](job, dir)
+		return parquetio.Read[T](job, dir, parquetio.Partial())
 	case "arrow":
 		return arrowio.Read[T](job, dir)
 	case "csv":
-		return csvio.Read[T](job, dir)
+		return csvio.Read[T](job, dir, csvio.Partial())
 	}
 	return jsonio.Read[T](job, dir)
 }
@@ -125,6 +129,7 @@ func TestCompactionKeepsColumns(t *testing.T) {
 			l.Errorf("the parts are %q, want %q", l.parts(), before)
 		}
 		l.says(copyAs[narrow](l, "lake", "copy"), `"Cents"`, "the copy may lack")
+		l.says(copyAs[either](l, "lake", "lake"))
 
 		appendRows(l, "nested", orderOf(wide{1, 5}, wide{2, 5}))
 		l.says(copyAs[order[narrow, wide]](l, "nested", "nested"), "error", `"User.Cents"`)
