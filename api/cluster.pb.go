@@ -1666,10 +1666,12 @@ type Job struct {
 	Advice      []*JobAdvice `protobuf:"bytes,26,rep,name=advice,proto3" json:"advice,omitempty"` // from GetJob, and from WatchJob once the job has ended
 	Priority    int32        `protobuf:"zigzag32,27,opt,name=priority,proto3" json:"priority,omitempty"`
 	// Since 1.9:
-	RunId         string         `protobuf:"bytes,28,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
-	Holdings      *Holdings      `protobuf:"bytes,29,opt,name=holdings,proto3" json:"holdings,omitempty"`                 // unset once it has ended
-	WallTime      []*JobTimePart `protobuf:"bytes,35,rep,name=wall_time,json=wallTime,proto3" json:"wall_time,omitempty"` // sent when advice is
-	Lost          *LostInput     `protobuf:"bytes,40,opt,name=lost,proto3" json:"lost,omitempty"`
+	RunId    string         `protobuf:"bytes,28,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
+	Holdings *Holdings      `protobuf:"bytes,29,opt,name=holdings,proto3" json:"holdings,omitempty"`                 // unset once it has ended
+	WallTime []*JobTimePart `protobuf:"bytes,35,rep,name=wall_time,json=wallTime,proto3" json:"wall_time,omitempty"` // sent when advice is
+	Lost     *LostInput     `protobuf:"bytes,40,opt,name=lost,proto3" json:"lost,omitempty"`
+	// Since 1.10. The counters have them too, for earlier clients, which shorten them.
+	Warnings      []string `protobuf:"bytes,41,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1917,6 +1919,13 @@ func (x *Job) GetWallTime() []*JobTimePart {
 func (x *Job) GetLost() *LostInput {
 	if x != nil {
 		return x.Lost
+	}
+	return nil
+}
+
+func (x *Job) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -3720,7 +3729,7 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1e\n" +
 	"\n" +
 	"submission\x18\x14 \x01(\bR\n" +
-	"submission\"\xfd\b\n" +
+	"submission\"\x99\t\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3759,7 +3768,8 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\x06run_id\x18\x1c \x01(\tR\x05runId\x12/\n" +
 	"\bholdings\x18\x1d \x01(\v2\x13.fletch.v1.HoldingsR\bholdings\x123\n" +
 	"\twall_time\x18# \x03(\v2\x16.fletch.v1.JobTimePartR\bwallTime\x12(\n" +
-	"\x04lost\x18( \x01(\v2\x14.fletch.v1.LostInputR\x04lost\x1a;\n" +
+	"\x04lost\x18( \x01(\v2\x14.fletch.v1.LostInputR\x04lost\x12\x1a\n" +
+	"\bwarnings\x18) \x03(\tR\bwarnings\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"O\n" +

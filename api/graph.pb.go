@@ -303,6 +303,7 @@ type RunSpec struct {
 	// Since version 1.10:
 	Reread        bool   `protobuf:"varint,11,opt,name=reread,proto3" json:"reread,omitempty"`
 	TimesDir      []byte `protobuf:"bytes,12,opt,name=times_dir,json=timesDir,proto3" json:"times_dir,omitempty"`
+	Backdated     bool   `protobuf:"varint,13,opt,name=backdated,proto3" json:"backdated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -419,6 +420,13 @@ func (x *RunSpec) GetTimesDir() []byte {
 		return x.TimesDir
 	}
 	return nil
+}
+
+func (x *RunSpec) GetBackdated() bool {
+	if x != nil {
+		return x.Backdated
+	}
+	return false
 }
 
 type RunProgress struct {
@@ -3979,7 +3987,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\fplan_version\x18\f \x01(\rR\vplanVersion\x12\x1f\n" +
 	"\vsplit_bytes\x18\r \x01(\x03R\n" +
 	"splitBytes\x12$\n" +
-	"\x03run\x18\x0e \x01(\v2\x12.fletch.v1.RunSpecR\x03run\"\xd5\x02\n" +
+	"\x03run\x18\x0e \x01(\v2\x12.fletch.v1.RunSpecR\x03run\"\xf3\x02\n" +
 	"\aRunSpec\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x10\n" +
 	"\x03dir\x18\x02 \x01(\fR\x03dir\x12\x1f\n" +
@@ -3994,7 +4002,8 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\trecompute\x18\n" +
 	" \x01(\bR\trecompute\x12\x16\n" +
 	"\x06reread\x18\v \x01(\bR\x06reread\x12\x1b\n" +
-	"\ttimes_dir\x18\f \x01(\fR\btimesDir\"\xba\x01\n" +
+	"\ttimes_dir\x18\f \x01(\fR\btimesDir\x12\x1c\n" +
+	"\tbackdated\x18\r \x01(\bR\tbackdated\"\xba\x01\n" +
 	"\vRunProgress\x12\x1c\n" +
 	"\tpublished\x18\x01 \x03(\x05R\tpublished\x12\x14\n" +
 	"\x05notes\x18\x02 \x03(\tR\x05notes\x12\x14\n" +

@@ -32,6 +32,7 @@ func JobOf(j *report.Job) *Job {
 		Checkpoints:     Text(j.Checkpoints),
 		Priority:        int32(j.Priority),
 		Notes:           Each(j.Notes, Text),
+		Warnings:        Each(j.Warnings, Text),
 		Stages:          EachAt(j.Stages, jobStageOf),
 	}
 	for _, a := range j.Advice {
@@ -99,6 +100,9 @@ func (m *Job) Report() (*report.Job, error) {
 	j.Stages = Each(m.GetStages(), c.jobStage)
 	*j = j.WithCounters(m.GetCounters()) // a master before 1.8 sends the warnings as its tasks reported them
 	j.Counters = c.counters(j.Counters)
+	if len(m.GetWarnings()) > 0 {
+		j.Warnings = m.GetWarnings()
+	}
 	for _, o := range m.GetOutputs() {
 		j.Outputs = append(j.Outputs, report.Output{
 			Path:  o.GetPath(),

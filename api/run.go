@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"time"
 
 	"fletch/internal/plan"
@@ -13,7 +14,7 @@ func runOf(r *plan.RunSpec) *RunSpec {
 	return &RunSpec{
 		Id: Text(r.ID), Dir: []byte(r.Dir), LeaseNanos: int64(r.Lease), Resume: r.Resume, Recompute: r.Recompute, Finishes: r.Finishes, Code: Text(r.Code),
 		MaxFiles: r.MaxFiles, MaxBytes: r.MaxBytes, Progress: progressOf(r.Progress),
-		Reread: r.Reread, TimesDir: []byte(r.TimesDir),
+		Reread: r.Reread, TimesDir: []byte(r.TimesDir), Backdated: r.Backdated,
 	}
 }
 
@@ -25,7 +26,7 @@ func (c *checker) run(m *RunSpec) *plan.RunSpec {
 		ID: m.GetId(), Dir: string(m.GetDir()), Lease: time.Duration(c.size("the term of leases", m.GetLeaseNanos())),
 		Resume: m.GetResume(), Recompute: m.GetRecompute(), Finishes: m.GetFinishes(), Code: m.GetCode(), Progress: c.progress(m.GetProgress()),
 		MaxFiles: c.size("the limit of new files", m.GetMaxFiles()), MaxBytes: c.size("the limit of new bytes", m.GetMaxBytes()),
-		Reread: m.GetReread(), TimesDir: string(m.GetTimesDir()),
+		Reread: m.GetReread(), TimesDir: string(m.GetTimesDir()), Backdated: m.GetBackdated(),
 	}
 }
 
@@ -47,8 +48,21 @@ func (c *checker) progress(m *RunProgress) *plan.Progress {
 	staged = staged[:min(len(staged), maxNodes)] // plan.GraphBytes does not count them
 	return &plan.Progress{
 		Published: c.nodes("sinks", m.GetPublished()), Notes: m.GetNotes(), State: string(m.GetState()), Files: string(m.GetFiles()),
-		Staged: Each(staged, stagedTotals), Warnings: m.GetWarnings(),
+		Staged: Each(staged, stagedTotals), Warnings: keptWarnings(m.GetWarnings()),
 	}
+}
+
+// maxWarningBytes limits the warnings that masters keep of a listing, because plan.GraphBytes does not count them.
+const maxWarningBytes = 32 << 10
+
+func keptWarnings(warnings []string) []string {
+	var size int64
+	for i := range warnings {
+		if size += plan.TextBytes(warnings[i : i+1]); size > maxWarningBytes {
+			return append(slices.Clone(warnings[:i]), "further warnings were left out")
+		}
+	}
+	return warnings
 }
 
 func stagedTotalsOf(t plan.StagedTotals) *StagedTotals {

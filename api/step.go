@@ -28,6 +28,15 @@ func (m *Listing) Plan() (l plan.Listing, err error) {
 	return l, c.err
 }
 
+// PlanListing returns what a list step has found. If that has a Progress, it gets the step's warnings.
+func (m *StepResult) PlanListing() (plan.Listing, error) {
+	l, err := m.GetListing().Plan()
+	if l.Progress != nil {
+		l.Progress.Warnings = keptWarnings(m.GetWarnings())
+	}
+	return l, err
+}
+
 func foundOf(f plan.Found) *Found {
 	return &Found{
 		Files: int64(f.Files), Bytes: f.Bytes, LeftOut: int64(f.LeftOut), Example: []byte(f.Example),

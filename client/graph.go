@@ -72,6 +72,12 @@ func (s *Submission) run(g *plan.Graph) (r *plan.RunSpec, err error) {
 		ID: s.RunID, Lease: cmp.Or(s.Lease, plan.DefaultLease), Resume: s.Resume, Finishes: g.Run != nil && g.Run.Finishes, Code: s.Plugin,
 		MaxFiles: int64(s.MaxNewFiles), MaxBytes: s.MaxNewBytes, Recompute: s.Recompute, Reread: s.Reread,
 	}
+	if g.Run != nil && g.Run.TimesDir != "" {
+		r.Backdated = g.Run.Backdated
+		if r.TimesDir, err = storage.AbsoluteDirectory(g.Run.TimesDir); err != nil {
+			return nil, err
+		}
+	}
 	if dir := cmp.Or(s.Checkpoints, g.DefaultCheckpoints()); dir != "" {
 		r.Dir, err = storage.AbsoluteDirectory(dir)
 	}

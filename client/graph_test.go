@@ -9,14 +9,15 @@ import (
 
 func TestRunOfSubmission(t *testing.T) {
 	g := &plan.Graph{PlanVersion: plan.Version, Nodes: []plan.Node{{Checkpoint: &plan.Checkpoint{}}, {Kind: plan.Sink, Sink: &plan.Location{Path: "/data/out"}}}}
-	s := Submission{Graph: g, Plugin: "sum", RunID: "monday", MaxNewFiles: 3}
+	s := Submission{Graph: g, Plugin: "sum", RunID: "monday", MaxNewFiles: 3, Reread: true}
 	have, _, err := s.graph()
 	want := plan.RunSpec{ID: "monday", Dir: "/data/.out.checkpoints", Lease: plan.DefaultLease, Code: "sum", MaxFiles: 3}
+	want.Reread = true
 	if err != nil || *have.Run != want || !have.Checkpoints.Resume || g.Run != nil {
 		t.Errorf("%+v: %v", have, err)
 	}
 
-	g.PlanVersion = 0
+	g.PlanVersion, s.Reread = 0, false
 	if _, _, err := s.graph(); err == nil || !strings.Contains(err.Error(), "built with version 1.9") {
 		t.Errorf("an old program with a name: %v", err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/commit/rerun"
 	"fletch/internal/describe"
 	"fletch/internal/mask"
 	"fletch/internal/upload"
@@ -20,7 +21,7 @@ import (
 // and its ID if that is empty. The error is nil only if the job has succeeded.
 //
 // If another job is a try of the run s.RunID, Run joins it, and returns that job. It waits for other runs of the job, and finishes one that has
-// failed during its commit. Such an extra job gets a new ID.
+// failed during its commit. Such an extra job gets a new ID, and the returned Job includes its warnings.
 //
 // If ctx ends first, the job continues, unless s.CancelWithContext is set. The returned Job has its ID, for Watch or Cancel, whenever it may have
 // been submitted.
@@ -42,7 +43,8 @@ func (c *Client) Run(ctx context.Context, file string, s Submission) (Job, error
 			j, err = last, why
 		}
 	}
-	j.ID, j.Warnings = id, append(warnings, j.Warnings...)
+	warnings.Add(j.Warnings...)
+	j.ID, j.Warnings = id, warnings
 	return j, err
 }
 
@@ -55,7 +57,7 @@ func (c *Client) await(ctx context.Context, id string) (Job, error) {
 	return j, err
 }
 
-func (c *Client) submitFile(ctx context.Context, file string, s Submission) (id string, warnings []string, err error) {
+func (c *Client) submitFile(ctx context.Context, file string, s Submission) (id string, warnings rerun.Warnings, err error) {
 	env, err := s.environment()
 	if err != nil {
 		return "", nil, err
@@ -74,13 +76,17 @@ func (c *Client) submitFile(ctx context.Context, file string, s Submission) (id 
 	config.Env, config.Mask = append(api.Strings(env.GetVariables()), secrets...), mask.New(secrets)
 	known := upload.Known{Final: true, ProgramSum: func() (string, error) { return program, nil }}
 	command := upload.Command{Cluster: c, Config: config, Known: known, ID: s.ID, Waiting: s.Waiting}
-	command.Add = func(id string, job upload.Job) (err error) {
+	command.RunID, command.Checkpoints = s.RunID, s.Checkpoints
+	command.Warn = func(texts ...string) { warnings.Add(texts...) }
+	command.Add = func(id string, job upload.Job) error {
 		s.ID, s.Graph, s.Plugin, s.Program, s.Protocol = id, job.Graph, job.Plugin, job.Program, job.Protocol
-		warnings, err = c.Submit(ctx, s)
+		texts, err := c.Submit(ctx, s)
+		warnings.Add(texts...)
 		return err
 	}
 	command.Await = func(id string) error {
 		j, err := c.await(ctx, id)
+		warnings.Add(j.Warnings...)
 		if j.State == report.Failed {
 			return fault.WithClass(fault.Permanent, err)
 		}

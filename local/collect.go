@@ -15,6 +15,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/batch/frame"
+	"fletch/internal/commit/rerun"
 	"fletch/internal/plan"
 	"fletch/internal/terminal"
 	"fletch/storage"
@@ -40,11 +41,15 @@ func CollectWith[T any](ctx context.Context, in engine.Dataset[T], config Config
 	if err := cmp.Or(job.Err(), err); err != nil { // the job's error names the operator
 		return nil, err
 	}
+	var logged rerun.Warnings
+	if config.Log != nil {
+		config.warned = &logged
+	}
 	done, err := Run(ctx, job, config)
 	if err != nil {
 		return nil, err
 	}
-	for _, text := range done.Warnings {
+	for _, text := range logged.Add(done.Warnings...) {
 		cmp.Or(config.Log, slog.Default()).Warn(terminal.Line(text))
 	}
 	parts, ok := storage.MemParts(path)

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"fletch/internal/commit/rerun"
 	"fletch/internal/machine"
 	"fletch/internal/mask"
 	"fletch/internal/plan"
@@ -99,6 +100,7 @@ type Config struct {
 	stdout   *os.File         // where Main wants the output - printed; nil: os.Stdout
 	progress *report.Progress // of Main; it ends before that output is printed
 	args     *[]string        // of Main, for the journal; a pointer keeps Config comparable
+	warned   *rerun.Warnings  // what warn has told the user
 
 	defaultMemory bool   // the user has not set MemoryBytes
 	ownsHeap      bool   // Main runs the job, and sets the garbage collector's limit
@@ -106,10 +108,14 @@ type Config struct {
 	recordDir     string // see prepared.recordDir
 }
 
-// warn tells the user at once, even with Quiet.
+// warn tells the user at once, even with Quiet, unless the command has already done so.
 func (c Config) warn(text string) {
+	text = mask.Own().Text(text)
+	if len(c.warned.Add(text)) == 0 {
+		return
+	}
 	if c.progress != nil {
-		fmt.Fprintf(c.progress, "warning: %s\n", terminal.Line(mask.Own().Text(text)))
+		fmt.Fprintf(c.progress, "warning: %s\n", terminal.Line(text))
 	} else {
 		c.Log.Warn(text)
 	}
@@ -313,6 +319,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.TempDir == "" {
 		c.TempDir = storage.SystemTemp()
+	}
+	if c.warned == nil {
+		c.warned = new(rerun.Warnings)
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.NewTextHandler(io.Discard, nil))

@@ -202,6 +202,8 @@ func interruptible(status status) context.Context {
 
 // explain prints the job's plan.
 func explain(ctx context.Context, w io.Writer, job *engine.Job, config Config) error {
+	config.progress = report.NewProgress(os.Stderr, report.Display{}) // for warnings
+	defer config.progress.Done()
 	err := eachTry(ctx, job, config, func(p *prepared) error { return cmp.Or(p.explain(w), errExplained) })
 	if errors.Is(err, errExplained) {
 		return nil
@@ -236,10 +238,12 @@ func show(ctx context.Context, result io.Writer, job *engine.Job, config Config)
 	if err != nil && out.State == "" { // it did not start
 		out.Name, out.State, out.Error = job.Name(), report.Failed, mask.Own().Text(err.Error())
 	}
+	unshown := out
+	unshown.Warnings = config.warned.Add(out.Warnings...)
 	if err == nil && !config.Quiet && !config.JSON {
-		report.Summary(os.Stderr, out)
+		report.Summary(os.Stderr, unshown)
 	} else {
-		report.Warnings(os.Stderr, out)
+		report.Warnings(os.Stderr, unshown)
 	}
 	if config.JSON {
 		failed := report.JSON(result, out)

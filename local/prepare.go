@@ -40,8 +40,8 @@ type prepared struct {
 	tries      outcome.Tries // of the commit
 	storeWatch *storeWatch
 	probe      *steps.Probe
-	warnings   []string // of the listing and the probe
-	finishes   bool     // as in plan.RunSpec
+	try        rerun.Try
+	timesDir   string   // as in plan.RunSpec
 	temporary  bool     // its checkpoint directory ends with it
 	closers    []func() // release standard input, the plans of connectors, the job's resources, and that directory
 }
@@ -54,6 +54,10 @@ func (p *prepared) close() {
 
 // eachTry prepares the jobs that a run needs, and calls use for each of them: see package rerun.
 func eachTry(ctx context.Context, job *engine.Job, config Config, use func(*prepared) error) error {
+	job, timesDir, err := findTimesDir(job, config)
+	if err != nil {
+		return err
+	}
 	var own int64 // the job's time, once it has been changed
 	return rerun.Command(ctx, func(t rerun.Try) (err error) {
 		if at := cmp.Or(t.Submitted, own); at != 0 {
@@ -62,7 +66,7 @@ func eachTry(ctx context.Context, job *engine.Job, config Config, use func(*prep
 			}
 			config.status.outputs(job)
 		}
-		p := &prepared{config: config, job: job, id: report.NewID(job.Name()), finishes: t.Finishes}
+		p := &prepared{config: config, job: job, id: report.NewID(job.Name()), try: t, timesDir: timesDir}
 		defer p.close()
 		if err = p.listAndPlan(ctx); errors.As(err, new(*plan.ResumeError)) && own == 0 {
 			own = p.graph.Submitted
@@ -78,8 +82,9 @@ func eachTry(ctx context.Context, job *engine.Job, config Config, use func(*prep
 }
 
 // recordDir returns the directory of the job's records, which later tries keep because the default may depend on the job's time.
+// It is empty if the run's time is stored, because that leads them to the directory of the first try.
 func (p *prepared) recordDir() string {
-	if p.graph == nil || p.graph.Run == nil {
+	if p.graph == nil || p.graph.Run == nil || p.timesDir != "" {
 		return ""
 	}
 	return p.graph.Run.Dir
@@ -132,7 +137,6 @@ func (p *prepared) warn(warnings []string) {
 	for _, text := range warnings {
 		p.config.warn(text)
 	}
-	p.warnings = append(p.warnings, warnings...)
 }
 
 func (p *prepared) settings() state.Settings {
@@ -177,8 +181,9 @@ func (p *prepared) configure() (err error) {
 	}
 	g.Adopt, g.SplitBytes = c.Adopt, c.SplitBytes
 	g.Run = &plan.RunSpec{
-		ID: c.RunID, Lease: c.Lease, Resume: c.Resume, Finishes: p.finishes, MaxFiles: int64(c.MaxNewFiles), MaxBytes: c.MaxNewBytes,
+		ID: c.RunID, Lease: c.Lease, Resume: c.Resume, Finishes: p.try.Finishes, MaxFiles: int64(c.MaxNewFiles), MaxBytes: c.MaxNewBytes,
 		Recompute: c.Recompute, Reread: c.Reread, Dir: cmp.Or(c.recordDir, g.DefaultCheckpoints()),
+		TimesDir: p.timesDir, Backdated: p.try.Submitted != 0,
 	}
 	if c.Checkpoints != "" {
 		if g.Run.Dir, err = storage.AbsoluteDirectory(c.Checkpoints); err != nil {
@@ -186,7 +191,7 @@ func (p *prepared) configure() (err error) {
 		}
 	}
 	if g.HasCheckpoints() || c.Checkpoints != "" {
-		g.Checkpoints = &plan.Checkpoints{Resume: c.Resume || g.HasCheckpoints() && (c.RunID != "" || p.finishes), Keep: c.KeepCheckpoints}
+		g.Checkpoints = &plan.Checkpoints{Resume: c.Resume || g.HasCheckpoints() && (c.RunID != "" || p.try.Finishes), Keep: c.KeepCheckpoints}
 		g.Checkpoints.Dir, err = p.checkpointDir()
 	}
 	return err

@@ -42,7 +42,7 @@ func (c *Config) blockBytes() int64 {
 // Run runs a job. It returns once the job's outputs are published, or an error that says why they are not. No output is
 // published before every task has succeeded. If publishing fails, the outputs that are already visible stay, and the error
 // names them. When ctx ends, the job is cancelled, and the error wraps the cause. The report has the warnings of the job's
-// tasks and stores, which the caller should show.
+// inputs, outputs and tasks, even after an error, which the caller should show.
 //
 // The input - is os.Stdin, which only one job of a process can read. The output - is os.Stdout. It is printed after the
 // other outputs are published. If its reader has closed the pipe, the error wraps syscall.EPIPE.
@@ -66,18 +66,20 @@ func run(ctx context.Context, job *engine.Job, config Config, onProgress func(re
 	watch, stopWatching := watchStores(ctx, config.Log)
 	defer stopWatching()
 	var out report.Job
-	var warnings []string
 	err = eachTry(ctx, job, config, func(p *prepared) (err error) {
 		p.storeWatch = watch
-		defer func() { warnings = append(warnings, p.warnings...) }()
-		if out, err = p.run(ctx, onProgress); p.finishes && err == nil {
+		if out, err = p.run(ctx, onProgress); p.try.Finishes && err == nil {
+			p.warn(out.Warnings)
 			out = report.Job{} // the command's own job follows
 		}
 		return err
 	})
-	if config.JSON { // people have seen them
-		out.Notes = append(warnings, out.Notes...)
+	if config.JSON { // scripts for version 1.9 look for them there
+		out.Notes = slices.Concat([]string(*config.warned), out.Notes)
 	}
+	warnings := slices.Clone(*config.warned)
+	warnings.Add(out.Warnings...)
+	out.Warnings = warnings
 	return out, err
 }
 

@@ -28,7 +28,7 @@ var stdinUse struct {
 // a pipe is first copied to a temporary file, the spool. Unless openStdin fails, the caller must call release.
 func (p *prepared) openStdin(ctx context.Context) (release func(), err error) {
 	stages, err := p.steps.Stages()
-	if err != nil || p.finishes || !slices.ContainsFunc(stages, func(s plan.Stage) bool { return p.graph.Nodes[s.Root].ReadsStdin() }) {
+	if err != nil || p.try.Finishes || !slices.ContainsFunc(stages, func(s plan.Stage) bool { return p.graph.Nodes[s.Root].ReadsStdin() }) {
 		return func() {}, err
 	}
 	if err := p.checkFiles(ctx, stages); err != nil {
@@ -63,6 +63,9 @@ func (p *prepared) openStdin(ctx context.Context) (release func(), err error) {
 
 // checkFiles finds a missing input or an existing output before standard input is consumed, which may take long and can't be repeated.
 func (p *prepared) checkFiles(ctx context.Context, stages []plan.Stage) error {
+	if _, err := p.steps.KeepTime(ctx); err != nil { // the listing repeats its warnings
+		return err
+	}
 	if p.graph.Checkpoints != nil || p.graph.KeepsRecord() {
 		if err := p.steps.CheckTurn(ctx); err != nil || p.graph.TakesTurns() { // then the outputs may be there already
 			return err

@@ -3,12 +3,14 @@ package local_test
 import (
 	"errors"
 	"log/slog"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"fletch/engine"
 	"fletch/format/jsonio"
+	"fletch/format/textio"
 	"fletch/local"
 )
 
@@ -34,5 +36,21 @@ func TestWarnings(t *testing.T) {
 	_, err = local.CollectWith(t.Context(), numbers, local.Config{MaxFailedRecords: 1, Log: slog.New(slog.NewTextHandler(&log, nil))})
 	if err != nil || strings.Count(log.String(), `level=WARN msg="a ?[2J number"`) != 1 {
 		t.Errorf("Collect logged %q, %v", log.String(), err)
+	}
+}
+
+// TestWarningsOfTheListing has an output in its input. The second job fails, because the output exists.
+func TestWarningsOfTheListing(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(dir+"/a", []byte("a\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, fails := range []bool{false, true} {
+		job := engine.NewJob("warns")
+		textio.Write(textio.Read(job, dir), dir+"/out")
+		done, err := local.Run(t.Context(), job, local.Config{JSON: true})
+		if (err != nil) != fails || len(done.Warnings) != 1 || !slices.Equal(done.Notes, done.Warnings) {
+			t.Errorf("warnings %q, notes %q, %v", done.Warnings, done.Notes, err)
+		}
 	}
 }

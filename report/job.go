@@ -40,7 +40,7 @@ type Job struct {
 	Stages          []Stage          `json:"stages"`
 	Outputs         []Output         `json:"outputs"`
 	Counters        map[string]int64 `json:"counters"`             // the user's counters
-	Warnings        []string         `json:"warnings,omitempty"`   // of the job's tasks
+	Warnings        []string         `json:"warnings,omitempty"`   // about its inputs and outputs, and of its tasks
 	FailedRecords   int64            `json:"failed_records"`       // records that were quarantined
 	Quarantine      string           `json:"quarantine,omitempty"` // the file with these records
 	Lost            Lost             `json:"lost,omitzero"`        // files and long records, each of which is one of FailedRecords

@@ -63,7 +63,8 @@ func (s *submitSettings) section() config.Section {
 
 // detachJSON is what fletch submit --detach --json prints.
 type detachJSON struct {
-	ID string `json:"id"`
+	ID       string   `json:"id"`
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 func submitCommand() *cli.Command {
@@ -103,12 +104,12 @@ Example:
 				s.Waiting = func(reason string) { fmt.Fprintf(c.App.ErrWriter, "waiting: %s\n", terminal.Line(reason)) }
 			}
 			v.cancels = s.CancelWithContext
-			id, err := s.submit(ctx, c, cluster, v.quiet)
+			id, err := s.submit(ctx, c, cluster, &v)
 			switch {
 			case err != nil:
 				return err
 			case detach && v.json:
-				return printJSON(c.App.Writer, detachJSON{ID: id})
+				return printJSON(c.App.Writer, detachJSON{ID: id, Warnings: v.warned})
 			case detach:
 				_, err := fmt.Fprintln(c.App.Writer, id)
 				return err
@@ -125,18 +126,18 @@ Example:
 }
 
 // submit builds and submits the job that the arguments name, and returns its ID, or that of the job that it joins.
-func (s *submitSettings) submit(ctx context.Context, c *cli.Context, cluster *client.Client, quiet bool) (id string, err error) {
+func (s *submitSettings) submit(ctx context.Context, c *cli.Context, cluster *client.Client, v *viewer) (id string, err error) {
 	env, err := environmentOf(c)
 	if err != nil {
 		return "", err
 	}
 	out := s.Submission
 	out.Args, out.User, out.Env, out.Secrets, out.Files = c.Args().Tail(), userName(), byName(env.variables), byName(env.secrets), env.files
-	job, release, err := builtJob(ctx, c, quiet)
+	job, release, err := builtJob(ctx, c, v.quiet)
 	if err == nil {
 		files := describe.Config{Executable: job.Program, Path: job.Plugin, Args: out.Args, Env: env.process(), Mask: mask.New(env.secrets), Stderr: c.App.ErrWriter}
 		known := upload.Known{Final: job.Final, PluginSum: userdir.PluginSum, ProgramSum: func() (string, error) { return programSum(job) }}
-		command := commandOf(ctx, c, cluster, out, quiet)
+		command := commandOf(ctx, c, cluster, out, v)
 		command.Config, command.Known = files, known
 		if id, err = command.Submit(ctx); err != nil && id == "" { // the cluster may have refused a file because its cached sum is wrong
 			userdir.ForgetSums()
@@ -161,27 +162,24 @@ func (s *submitSettings) submit(ctx context.Context, c *cli.Context, cluster *cl
 }
 
 // commandOf returns the command for a submission, without the job's files.
-func commandOf(ctx context.Context, c *cli.Context, cluster *client.Client, s client.Submission, quiet bool) *upload.Command {
+func commandOf(ctx context.Context, c *cli.Context, cluster *client.Client, s client.Submission, v *viewer) *upload.Command {
 	say := func(format, id string) {
-		if !quiet {
+		if !v.quiet {
 			fmt.Fprintf(c.App.ErrWriter, format, terminal.Line(id))
 		}
 	}
-	command, warned := &upload.Command{Cluster: cluster, Waiting: s.Waiting}, map[string]bool{}
+	command := &upload.Command{Cluster: cluster, RunID: s.RunID, Checkpoints: s.Checkpoints, Waiting: s.Waiting}
+	command.Warn = func(warnings ...string) { v.warn(c.App.ErrWriter, warnings) }
 	command.Add = func(id string, job upload.Job) error {
 		s.ID, s.Graph, s.Plugin, s.Program, s.Protocol = id, job.Graph, job.Plugin, job.Program, job.Protocol
 		warnings, err := cluster.Submit(ctx, s)
-		for _, w := range warnings {
-			if !warned[w] {
-				warned[w] = true
-				fmt.Fprintf(c.App.ErrWriter, "warning: %s\n", terminal.Line(w))
-			}
-		}
+		command.Warn(warnings...)
 		return err
 	}
 	command.Await = func(id string) error {
 		say("job %s finishes the commit of an earlier run\n", id)
 		j, err := cluster.Watch(ctx, id, nil)
+		command.Warn(j.Warnings...)
 		if err == nil && j.State == report.Failed {
 			return fault.WithClass(fault.Permanent, fmt.Errorf("job %s: %s", id, j.Error))
 		} else if err == nil && j.State != report.Succeeded {

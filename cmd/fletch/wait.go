@@ -13,6 +13,7 @@ import (
 
 	"fletch/client"
 	"fletch/cmd/fletch/config"
+	"fletch/internal/commit/rerun"
 	"fletch/internal/terminal"
 	"fletch/internal/upload"
 	"fletch/local"
@@ -47,8 +48,9 @@ func jobWaitCommand() *cli.Command {
 // viewer shows a job while it runs and after it has ended.
 type viewer struct {
 	json, quiet bool
-	cancels     bool   // an interrupt cancels the job
-	profile     string // the file for the job's CPU profile; empty if there is none
+	cancels     bool           // an interrupt cancels the job
+	profile     string         // the file for the job's CPU profile; empty if there is none
+	warned      rerun.Warnings // what the command has shown
 }
 
 func (v *viewer) section() config.Section {
@@ -58,11 +60,19 @@ func (v *viewer) section() config.Section {
 	}}
 }
 
+// warn shows the warnings that are new, even with --quiet.
+func (v *viewer) warn(w io.Writer, warnings []string) {
+	report.Warnings(w, report.Job{Warnings: v.warned.Add(warnings...)})
+}
+
 // follow shows a job's progress until the job has ended, and then its result. It returns the job's error, or an error
 // that says how to return to the job.
 func (v *viewer) follow(ctx context.Context, c *cli.Context, cluster *client.Client, id string) error {
 	progress := report.NewProgress(c.App.ErrWriter, displayOf(c.App.ErrWriter))
 	j, err := cluster.Watch(ctx, id, func(j report.Job) {
+		if j.State != report.Succeeded { // otherwise they end the summary
+			v.warn(progress, j.Warnings)
+		}
 		if !v.quiet {
 			progress.Update(time.Now(), j)
 		}
@@ -89,7 +99,10 @@ func (v *viewer) follow(ctx context.Context, c *cli.Context, cluster *client.Cli
 	if v.profile != "" {
 		defer saveProfile(ctx, cluster, id, v.profile, c.App.ErrWriter)
 	}
+	unshown := j.Job
+	unshown.Warnings = v.warned.Add(j.Warnings...)
 	if v.json {
+		j.Warnings = v.warned
 		if err := printJSON(c.App.Writer, j); err != nil {
 			return err
 		}
@@ -114,9 +127,9 @@ func (v *viewer) follow(ctx context.Context, c *cli.Context, cluster *client.Cli
 		fmt.Fprintf(c.App.ErrWriter, "error: %s\n%s", terminal.Lines(j.Error), hint)
 		return exitCode(local.ExitFailed)
 	case !v.json && !v.quiet:
-		report.Summary(c.App.ErrWriter, j.Job)
+		report.Summary(c.App.ErrWriter, unshown)
 	default:
-		report.Warnings(c.App.ErrWriter, j.Job)
+		report.Warnings(c.App.ErrWriter, unshown)
 	}
 	return nil
 }

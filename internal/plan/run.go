@@ -19,6 +19,8 @@ type RunSpec struct {
 	// TimesDir has the times of the job's runs. It is empty unless the run has a name, and the path of an output depends
 	// on the job's time.
 	TimesDir string
+	// Backdated says that the job has the time which a ResumeError has asked for.
+	Backdated bool
 	// Lease is the term of the job's leases.
 	Lease time.Duration
 	// Resume continues the unfinished run without a name.

@@ -24,6 +24,10 @@ type Command struct {
 	Known   Known
 	// ID is the ID of the command's own job. Default: a new one for each try.
 	ID string
+	// RunID and Checkpoints are as in client.Submission.
+	RunID, Checkpoints string
+	// Warn gets warnings for people. It is needed only with a RunID.
+	Warn func(warnings ...string)
 	// Add submits a job.
 	Add func(id string, job Job) error
 	// Await waits for a job that finishes an earlier run, and returns an error unless it has succeeded: see rerun.Command.
@@ -46,8 +50,9 @@ func (c *Command) Submit(ctx context.Context) (id string, err error) {
 	if err != nil {
 		return "", err
 	}
+	timesDir := c.timesDir(ctx, sent.Graph)
 	err = rerun.Command(ctx, func(t rerun.Try) error {
-		job, err := c.jobOf(ctx, sent, t)
+		job, err := c.jobOf(ctx, sent, t, timesDir)
 		if err != nil {
 			return err
 		}
@@ -72,8 +77,28 @@ func (c *Command) Submit(ctx context.Context) (id string, err error) {
 	return id, err
 }
 
+// timesDir returns the plan.RunSpec.TimesDir of the command's jobs. It may be relative.
+func (c *Command) timesDir(ctx context.Context, g *plan.Graph) string {
+	if c.RunID == "" {
+		return ""
+	}
+	dir, warnings := rerun.TimesDir(g, c.Checkpoints, func(age time.Duration) (*plan.Graph, error) {
+		config := c.Config
+		config.Submitted, config.Stderr = g.Submitted-int64(age), nil
+		earlier, err := describe.Job(ctx, config)
+		if err != nil {
+			return nil, err
+		}
+		return earlier.Graph, nil
+	})
+	if ctx.Err() == nil {
+		c.Warn(warnings...)
+	}
+	return dir
+}
+
 // jobOf returns the job for a try.
-func (c *Command) jobOf(ctx context.Context, job Job, t rerun.Try) (_ Job, err error) {
+func (c *Command) jobOf(ctx context.Context, job Job, t rerun.Try, timesDir string) (_ Job, err error) {
 	if t.Submitted != 0 {
 		config := c.Config
 		config.Submitted = t.Submitted
@@ -81,11 +106,10 @@ func (c *Command) jobOf(ctx context.Context, job Job, t rerun.Try) (_ Job, err e
 			return job, &DescribeError{err}
 		}
 	}
-	if t.Finishes { // the client fills in the rest
-		job.Description = new(*job.Description)
-		job.Graph = new(*job.Graph)
-		job.Graph.Run = &plan.RunSpec{Finishes: true}
-	}
+	job.Description = new(*job.Description)
+	job.Graph = new(*job.Graph)
+	// The client fills in the rest.
+	job.Graph.Run = &plan.RunSpec{Finishes: t.Finishes, TimesDir: timesDir, Backdated: t.Submitted != 0}
 	return job, nil
 }
 

@@ -64,6 +64,9 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 		out = out.WithCounters(j.Counters())
 		addOutputs(&out, j)
 	}
+	if run := j.Graph.Run; run != nil && run.Progress != nil {
+		out.Warnings = slices.Concat(run.Progress.Warnings, out.Warnings)
+	}
 	if err := j.Err(); err != nil {
 		out.Error = err.Error()
 	}

@@ -43,7 +43,7 @@ func Command(ctx context.Context, job func(Try) error, waiting func(*plan.BusyEr
 				return fault.WithClass(fault.Cancelled, context.Cause(ctx))
 			}
 		case errors.As(err, new(*plan.UnfinishedError)) && !t.Finishes:
-			t = Try{Finishes: true}
+			t.Finishes = true // it keeps the time, because that may have led to the other run's record
 		case !t.Finishes:
 			return err
 		case err != nil && !refused && fault.ClassOf(err) == fault.Permanent: // it may have found that an output has to be computed again

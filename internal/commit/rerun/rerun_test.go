@@ -22,6 +22,7 @@ func TestCommand(t *testing.T) {
 		{[]error{resume, nil}, "{0 false} {7 false} <nil>"},
 		{[]error{resume, resume}, "{0 false} {7 false} " + resume.Error()},
 		{[]error{unfinished, resume, nil, nil}, "{0 false} {0 true} {7 true} {0 false} <nil>"},
+		{[]error{resume, unfinished, nil, nil}, "{0 false} {7 false} {7 true} {0 false} <nil>"},
 		{[]error{unfinished, failed}, "{0 false} {0 true} finish the commit of an earlier run: failed"},
 		{[]error{unfinished, refused, nil}, "{0 false} {0 true} {0 false} <nil>"},
 		{[]error{unfinished, refused, unfinished, refused}, "{0 false} {0 true} {0 false} {0 true} finish the commit of an earlier run: failed"},

@@ -19,6 +19,9 @@ import (
 // List lists the sources that lead to a sink, and looks for what earlier runs have left. partitions is the job's setting. The warnings are
 // for people.
 func (j *Job) List(ctx context.Context, partitions int) (l plan.Listing, warnings []string, err error) {
+	if warnings, err = j.KeepTime(ctx); err != nil {
+		return l, nil, err
+	}
 	ls, err := j.newLister()
 	if err != nil {
 		return l, nil, err
@@ -37,12 +40,13 @@ func (j *Job) List(ctx context.Context, partitions int) (l plan.Listing, warning
 	if len(ls.decision.Sinks(g, decide.Compute)) == 0 {
 		l = unread(g, stages, search)
 		l.Progress, err = ls.complete(ctx)
-		return l, ls.decision.Warnings, err
+		return l, append(warnings, ls.decision.Warnings...), err
 	}
 	if l.Splits, l.Progress, err = ls.inputs(ctx); err != nil {
 		return l, nil, err
 	}
-	l.Found, warnings = map[int]plan.Found{}, slices.Concat(ls.decision.Warnings, ls.warnings, storage.Warnings(g))
+	l.Found = map[int]plan.Found{}
+	warnings = slices.Concat(warnings, ls.decision.Warnings, ls.warnings, storage.Warnings(g))
 	if search != nil && search.Resumes() && !ls.decision.Retries {
 		warnings = append(warnings, "this job resumes an earlier run, whose data is from "+decide.Age(g.Submitted, time.Now()))
 	}

@@ -1,0 +1,156 @@
+package local_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"fletch/engine"
+	"fletch/fault"
+	"fletch/fault/faulttest"
+	"fletch/format/textio"
+	"fletch/local"
+	"fletch/report"
+)
+
+// stamped is a job whose output is named after its time.
+type stamped struct {
+	t      *testing.T
+	dir    string
+	layout string
+	err    error // of its task
+}
+
+func newStamped(t *testing.T) *stamped {
+	return &stamped{t: t, dir: t.TempDir(), layout: "/2006/01-02"}
+}
+
+func (s *stamped) declare([]string) (*engine.Job, error) {
+	job := engine.NewJob("stamped")
+	lines := pass(engine.FromSlice(job, []string{"a"}), func(string) error { return s.err })
+	textio.Write(lines, s.dir+job.Submitted().Format(s.layout))
+	return job, nil
+}
+
+func (s *stamped) try(year int, config local.Config) (report.Job, error) {
+	job, err := engine.DeclareAt(s.declare, nil, time.Date(year, 12, 31, 0, 0, 0, 0, time.UTC))
+	if err != nil {
+		return report.Job{}, err
+	}
+	return local.Run(s.t.Context(), job, config)
+}
+
+// succeed runs the job, and checks which years have an output afterwards.
+func (s *stamped) succeed(year int, config local.Config, want ...string) report.Job {
+	s.t.Helper()
+	done, err := s.try(year, config)
+	years, _ := filepath.Glob(s.dir + "/*/*/_SUCCESS")
+	for i := range years {
+		years[i] = filepath.Base(filepath.Join(years[i], "../.."))
+	}
+	if err != nil || !slices.Equal(years, want) {
+		s.t.Errorf("the try of %d leaves the outputs %v, want %v: %v", year, years, want, err)
+	}
+	return done
+}
+
+func (s *stamped) fail(year int, config local.Config) {
+	s.t.Helper()
+	s.err = errBug
+	if _, err := s.try(year, config); !errors.Is(err, errBug) {
+		s.t.Fatal(err)
+	}
+	s.err = nil
+}
+
+// removeTimes removes the file of times from a directory, and returns its path.
+func (s *stamped) removeTimes(dir string) string {
+	s.t.Helper()
+	files, _ := filepath.Glob(dir + "/.fletch-times.*")
+	if len(files) != 1 || os.Remove(files[0]) != nil {
+		s.t.Fatalf("the files of times are %v", files)
+	}
+	return files[0]
+}
+
+func TestStampedRetries(t *testing.T) {
+	for _, checkpoints := range []string{"", t.TempDir()} {
+		s, config := newStamped(t), local.Config{RunID: "first", Checkpoints: checkpoints}
+		s.fail(2020, config)
+		if done := s.succeed(2021, config, "2020"); !strings.Contains(strings.Join(done.Warnings, " "), "resumes") {
+			t.Errorf("the retry has not found the run's record: %q", done.Warnings)
+		}
+		s.succeed(2022, local.Config{RunID: "second", Checkpoints: checkpoints}, "2020", "2022")
+		s.succeed(2023, config, "2020", "2022")
+	}
+}
+
+func TestStampedFirstTriesRace(t *testing.T) {
+	s := newStamped(t)
+	var tries sync.WaitGroup
+	for year := 2020; year < 2024; year++ {
+		tries.Go(func() { s.try(year, local.Config{RunID: "first", Lease: time.Second}) }) // some may lose the race
+	}
+	tries.Wait()
+	if years, _ := filepath.Glob(s.dir + "/2*"); len(years) != 1 {
+		t.Errorf("the tries have written to %v", years)
+	}
+}
+
+// TestStampedRunWithoutStoredTime continues a run of which only the record has the time, as version 1.9 leaves it.
+func TestStampedRunWithoutStoredTime(t *testing.T) {
+	s, config := newStamped(t), local.Config{RunID: "first", Checkpoints: t.TempDir()}
+	s.fail(2020, config)
+	s.removeTimes(config.Checkpoints)
+	s.succeed(2021, config, "2020")
+	s.succeed(2022, config, "2020")
+}
+
+func TestStampedWithUnusableTimes(t *testing.T) {
+	s, config := newStamped(t), local.Config{RunID: "first"}
+	s.fail(2020, config)
+	for _, text := range []string{"{", `{"format":2}`, `{"format":1,"runs":[{}]}`} {
+		if err := os.WriteFile(s.removeTimes(s.dir), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, err := s.try(2021, config)
+		faulttest.Want(t, err, fault.Permanent, "or remove it")
+	}
+	s.removeTimes(s.dir)
+	s.succeed(2022, local.Config{RunID: "second"}, "2022")
+}
+
+func TestFixedPathStoresNoTime(t *testing.T) {
+	s := newStamped(t)
+	s.layout = "/fixed/out"
+	done := s.succeed(2020, local.Config{RunID: "first"}, "fixed")
+	if files, _ := filepath.Glob(s.dir + "/fixed/.*"); len(files)+len(done.Warnings) > 0 {
+		t.Errorf("the job leaves %v, and warns %q", files, done.Warnings)
+	}
+}
+
+func TestStampedWithoutDeclare(t *testing.T) {
+	job, _ := newStamped(t).declare(nil)
+	done, err := local.Run(t.Context(), job, local.Config{RunID: "first"})
+	if err != nil || len(done.Warnings) != 1 || !strings.Contains(done.Warnings[0], "engine.Declare") {
+		t.Errorf("%q: %v", done.Warnings, err)
+	}
+}
+
+func TestStampedJobKeepsItsVariables(t *testing.T) {
+	s, now := newStamped(t), time.Now()
+	var seen time.Time
+	job, _ := engine.DeclareAt(func([]string) (*engine.Job, error) {
+		job, err := s.declare(nil)
+		seen = job.Submitted()
+		return job, err
+	}, nil, now)
+	if _, err := local.Run(t.Context(), job, local.Config{RunID: "first"}); err != nil || !seen.Equal(now) {
+		t.Errorf("the variable has %v, want %v: %v", seen, now, err)
+	}
+}
