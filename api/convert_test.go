@@ -171,7 +171,7 @@ func fill(t *rapid.T, v reflect.Value, name string) {
 func mend(v any) {
 	switch v := v.(type) {
 	case *plan.Location: // only the steps set these, for package storage
-		v.Update, v.Lease = nil, 0
+		v.Update, v.Lease, v.Inputs = nil, 0, ""
 	case *plan.Stage:
 		v.OutputPartitions = slices.Repeat(v.OutputPartitions[:1], len(v.Outputs))
 	case *report.Job:

@@ -18,7 +18,7 @@ const probeAge = (25*365+140)*24*time.Hour + 12*time.Hour + 31*time.Minute + 31_
 const timeText = `(?i)\d|\b(mon|tue|wed|thu|fri|sat|sun|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)`
 
 // TimesDir returns the plan.RunSpec.TimesDir of a named run. checkpoints is the user's setting, and may be empty.
-// earlier makes the job's graph again, as if it had been submitted that much earlier. Both graphs have absolute outputs.
+// earlier makes the job's graph again, as if it had been submitted that much earlier. Outputs must be absolute.
 // The warnings say why a retry may write to other outputs.
 func TimesDir(
 	g *plan.Graph, checkpoints string, earlier func(time.Duration) (*plan.Graph, error),

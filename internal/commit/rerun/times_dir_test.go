@@ -41,7 +41,8 @@ func TestTimesDir(t *testing.T) {
 
 // TestProbeChangesEachField matters because tries would otherwise disagree about the directory.
 func TestProbeChangesEachField(t *testing.T) {
-	for now := time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC); now.Year() < 2032; now = now.Add(7*time.Hour + 61*time.Second) {
+	start := time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)
+	for now := start; now.Year() < 2032; now = now.Add(7*time.Hour + 61*time.Second) {
 		for _, field := range []string{"06", "01", "02", "002", "Mon", "15", "04", "05", ".0"} {
 			if now.Format(field) == now.Add(-probeAge).Format(field) {
 				t.Fatalf("%v keeps its field %s", now, field)
