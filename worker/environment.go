@@ -83,6 +83,7 @@ func (e *jobEnvironment) maskMessage(m *api.ExecutorMessage) {
 	}
 	if step := result.GetStep(); step != nil {
 		step.Cause = e.mask.Text(step.GetCause())
+		step.Warnings = api.Each(step.GetWarnings(), e.mask.Text)
 	}
 	if q := result.GetQuarantine(); q != nil {
 		q.First = e.mask.Text(q.GetFirst())

@@ -160,8 +160,10 @@ func (l *Coordinator) listed(j *job) func(time.Time, stepEnd) {
 			propose(now, abort(now, snapshot, err))
 			return
 		}
-		for _, warning := range o.result.GetWarnings() {
-			l.note(snapshot.ID, now, warning)
+		if listing.Progress == nil { // a job before version 1.9 has no other place for them
+			for _, warning := range o.result.GetWarnings() {
+				l.note(snapshot.ID, now, warning)
+			}
 		}
 		slots := l.plannedSlots()
 		l.host.Plan(func(p *planning.Planner, now time.Time) state.Command {
@@ -179,7 +181,7 @@ func listingOf(g *plan.Graph, o stepEnd) (listing plan.Listing, err error) {
 	if o.err != nil {
 		return listing, o.err
 	}
-	if listing, err = o.result.GetListing().Plan(); err != nil {
+	if listing, err = o.result.PlanListing(); err != nil {
 		return listing, fault.WithClass(fault.Permanent, err)
 	}
 	for _, node := range sorted(listing.Splits) {

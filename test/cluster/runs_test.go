@@ -103,6 +103,29 @@ func TestJoinRun(t *testing.T) {
 	n.want(t, "a b")
 }
 
+// TestStampedRun repeats a run whose outputs are named after its time. Its empty input causes a warning.
+func TestStampedRun(t *testing.T) {
+	t.Parallel()
+	c, dir := sharedCluster(t), t.TempDir()
+	harness.Must(t, os.Mkdir(dir+"/in", 0o700))
+	job, args := plugin(t, "repeated"), []string{dir, "/out/150405.000000"}
+	first, err := dial(t, c).Run(t.Context(), job, client.Submission{Args: args, RunID: "monday"})
+	harness.Must(t, err)
+	if stored := c.Job(t, first.ID).Warnings; len(stored) != 1 || !slices.Equal(stored, first.Warnings) {
+		t.Fatalf("Run returns the warnings %q, and the cluster has %q", first.Warnings, stored)
+	}
+	for name, want := range map[string]int{"monday": 0, "tuesday": 2} { // once in the JSON, and once for people
+		words := append([]string{"submit", "--quiet", "--json", "--id", name, job}, args...)
+		text, err := c.Command(t.Context(), words...).CombinedOutput()
+		if err != nil || strings.Count(string(text), first.Warnings[0]) != want {
+			t.Errorf("%s: %v: %s", name, err, text)
+		}
+	}
+	if outputs, _ := filepath.Glob(dir + "/out/*/first"); len(outputs) != 2 {
+		t.Errorf("two runs have written %v", outputs)
+	}
+}
+
 // TestTakeOverRun destroys the cluster of a run.
 func TestTakeOverRun(t *testing.T) {
 	t.Parallel()

@@ -26,8 +26,12 @@ func Job(args []string) (*engine.Job, error) {
 		emit(line)
 		return nil
 	})
-	textio.WriteWith(lines, dir+"/first", sink.Append())
-	textio.WriteWith(lines, dir+"/second", sink.Append())
+	out := dir
+	if len(args) > 1 { // the layout of a time
+		out += job.Submitted().Format(args[1])
+	}
+	textio.WriteWith(lines, out+"/first", sink.Append())
+	textio.WriteWith(lines, out+"/second", sink.Append())
 	return job, nil
 }
 
