@@ -89,7 +89,8 @@ func (o *output) cleanFrom(ctx context.Context, s *survey) (err error) {
 	if reserved { // the process of another job may have found this reservation
 		mode = holder.Mode
 	}
-	left := o.orphanedParts(there, m, mode, reserved)
+	replaced := reserved && mode == plan.Replace && m.Job == o.jobID
+	left := orphanedParts(there, m, reserved, replaced)
 	aborted := holder.Aborted && !o.isPublished(m) && (len(left) > 0 || holder.Empty)
 	if aborted && version != "" {
 		if err := o.fence(ctx, version); errors.Is(err, ErrChanged) || errors.Is(err, ErrNotFound) {
@@ -97,6 +98,9 @@ func (o *output) cleanFrom(ctx context.Context, s *survey) (err error) {
 		} else if err != nil {
 			return err
 		}
+	}
+	if err := o.activateTombstones(ctx, there, m, replaced); err != nil {
+		return err
 	}
 	staged := there.others
 	for _, f := range there.staged {
@@ -146,14 +150,14 @@ func (o *output) release(ctx context.Context) error {
 	return o.clean(ctx)
 }
 
-// orphanedParts returns the keys of parts and lists of consumed files that the manifest does not name. If the output is not reserved, only those of this job are
-// certain.
-func (o *output) orphanedParts(there contents, m manifest.Manifest, mode plan.Mode, reserved bool) (keys []string) {
+// orphanedParts returns the keys of parts, lists of consumed files and pages that the manifest does not name. If the
+// output is not reserved, only the parts and the list of this job are certain.
+func orphanedParts(there contents, m manifest.Manifest, reserved, replaced bool) (keys []string) {
 	named := namesIn(m)
-	replaced := reserved && mode == plan.Replace && m.Job == o.jobID
 	for name, f := range there.files {
 		old := replaced && !named[name] && manifest.IsWritten(path.Base(name)) && inColumns(path.Dir(name))
-		superseded := reserved && m.Consumed != nil && manifest.IsConsumed(name) && !named[name]
+		isState := manifest.IsPage(name) || m.Consumed != nil && manifest.IsConsumed(name)
+		superseded := reserved && isState && !named[name]
 		if name != manifest.Name && name != manifest.QuarantineName && (old || superseded || there.isOrphan(name, named)) {
 			keys = append(keys, f.Key)
 		}
@@ -168,12 +172,14 @@ func (o *output) remove(ctx context.Context, keys []string) error {
 	return o.client.Delete(ctx, keys...)
 }
 
-// uploadsOf returns the uploads that jobs have begun. That of the quarantine is theirs only if the output is reserved for them.
+// uploadsOf returns the uploads that jobs have begun. Those of the quarantine and of pages are theirs only if the
+// output is reserved for them.
 func (o *output) uploadsOf(jobs map[string]bool, uploads []Upload, reserved bool) (theirs []Upload) {
 	for _, u := range uploads {
 		name := strings.TrimPrefix(u.Key, o.key(""))
+		ofHolder := reserved && (name == manifest.QuarantineName || manifest.IsPage(name))
 		for job := range jobs {
-			if wrote(job, name) || name == consumedName(job) || strings.HasPrefix(name, stagingName+job+"/") || reserved && name == manifest.QuarantineName {
+			if ofHolder || wrote(job, name) || name == consumedName(job) || strings.HasPrefix(name, stagingName+job+"/") {
 				theirs = append(theirs, u)
 				break
 			}

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"fletch/engine/plan"
 	"fletch/internal/commit/manifest"
@@ -16,8 +17,10 @@ import (
 type contents struct {
 	files  map[string]Object // by their names in the output, without what is staged
 	staged map[string]Object // what this job has staged, by the names of the parts
-	others []string          // keys of what other jobs have staged
-	jobs   map[string]bool   // the jobs that have staged something, and this one
+	others []string          // keys of what other jobs have staged, and of expired tombstones
+	jobs   map[string]bool   // the jobs that have staged something or have an active tombstone, and this one
+
+	tombstones []tombstone
 }
 
 // list returns what is below the name of the output. It stops at a page after which enough returns true.
@@ -50,12 +53,29 @@ func (c *contents) add(name string, f Object, own string) {
 		c.files[name] = f
 	case !ofJob && strings.HasPrefix(below, probePrefix):
 		c.others = append(c.others, f.Key)
+	case !ofJob && strings.HasPrefix(name, tombstoneName):
+		c.addTombstone(f)
 	case !ofJob: // the reservation
 	case job == own:
 		c.staged[part] = f
 	default:
 		c.jobs[job] = true
 		c.others = append(c.others, f.Key)
+	}
+}
+
+func (c *contents) addTombstone(f Object) {
+	t, ok := parseTombstone(f)
+	if !ok {
+		return
+	}
+	if t.active {
+		c.jobs[t.job] = true
+	}
+	if time.Since(t.created) > tombstoneTime {
+		c.others = append(c.others, f.Key)
+	} else {
+		c.tombstones = append(c.tombstones, t)
 	}
 }
 
@@ -72,7 +92,7 @@ func (c *contents) isOrphan(name string, named map[string]bool) bool {
 	return false
 }
 
-// namesIn returns the names of the parts in a manifest, and that of its list of consumed files.
+// namesIn returns the names of the parts in a manifest, of its list of consumed files, and of its ledger's pages.
 func namesIn(m manifest.Manifest) map[string]bool {
 	named := make(map[string]bool, len(m.Parts))
 	for _, p := range m.Parts {
@@ -80,6 +100,9 @@ func namesIn(m manifest.Manifest) map[string]bool {
 	}
 	if m.Consumed != nil {
 		named[m.Consumed.Name] = true
+	}
+	for _, page := range m.Pages() {
+		named[page] = true
 	}
 	return named
 }
@@ -126,7 +149,7 @@ func (o *output) check(c contents, named map[string]bool) error {
 	const verb = "output %s exists, and the job may not %s it: %s"
 	there := false
 	for _, name := range slices.Sorted(maps.Keys(c.files)) {
-		if c.isOrphan(name, named) {
+		if manifest.IsPage(name) || c.isOrphan(name, named) {
 			continue
 		}
 		there = true

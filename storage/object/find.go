@@ -58,6 +58,9 @@ func find(ctx context.Context, c Client, n name, skip func(string) bool, drop fu
 		if again {
 			continue
 		}
+		if objects, err = l.dropLateParts(ctx, objects); err != nil {
+			return nil, nil, err
+		}
 		for _, o := range objects {
 			found = append(found, l.found(o))
 		}
@@ -87,6 +90,8 @@ type listing struct {
 	markers   markers
 	suspects  suspects
 	manifests map[string]string // the versions of those that were listed, by directory
+
+	tombstones []tombstone // the active ones
 
 	last struct { // the directory that was looked at last
 		name string
@@ -204,6 +209,8 @@ func (l *listing) skippableUntil(key string) string {
 		}
 		if above, ok := strings.CutSuffix(dir, stagingName); ok && key < above+reservedName {
 			return above + beforeReserved // it has to be seen whether there is a reservation
+		} else if ok && key < above+tombstoneName+lastName {
+			return ""
 		}
 		return dir + lastName
 	}
@@ -260,6 +267,7 @@ func within(p *glob.Pattern, dir string) (in bool, ignored string) {
 // add looks at the next object. covers reports whether a key would be in the same page.
 func (l *listing) add(o Object, covers func(key string) bool) {
 	l.noteOutput(o, covers)
+	l.noteTombstone(o)
 	dir := l.directory()
 	switch {
 	case strings.HasSuffix(o.Key, "/"): // it stands for an empty directory

@@ -407,7 +407,7 @@ func (w *world) checkResult(process int, result error, s *state[commits]) error 
 		published = s.history.next
 		// A part that a stale process has just written may keep the next job from beginning or creating the output.
 		refused := errors.Is(result, fs.ErrExist) || strings.Contains(fmt.Sprint(result), "is not the output of a job") ||
-			w.next.mode != plan.Append && strings.Contains(fmt.Sprint(result), "appeared")
+			w.next.mode != plan.Append && strings.Contains(fmt.Sprint(result), "left as it is")
 		if result != nil && !refused {
 			return errors.New("nothing is in its way")
 		}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
 
 	"fletch/engine/plan"
 	"fletch/internal/commit/manifest"
@@ -139,7 +138,7 @@ func (o *output) commit(ctx context.Context, parts, quarantine []plan.Part) (m m
 
 // isPublished reports whether a manifest has parts of the job.
 func (o *output) isPublished(m manifest.Manifest) bool {
-	return m.WrittenBy(o.jobID) || m.Has(o.loc.Update) || slices.ContainsFunc(m.Parts, func(p manifest.Part) bool { return wrote(o.jobID, p.Name) })
+	return m.WrittenBy(o.jobID) || m.Has(o.loc.Update) || hasPartOf(m, o.jobID)
 }
 
 // commitParts completes the parts' uploads, and then writes the manifest. m is the existing manifest, with the given version.
@@ -209,7 +208,7 @@ func (o *output) commitManifest(ctx context.Context, m manifest.Manifest, versio
 		err = o.writeManifest(ctx, m, version)
 	}
 	if errors.Is(err, errLate) && o.loc.Mode != plan.Append { // else the job can add its parts to what is there now
-		err = manifest.Appeared(o.name.String())
+		err = manifest.Changed(o.name.String(), o.loc.Mode)
 	}
 	return m, err
 }
@@ -273,7 +272,7 @@ func (o *output) unchanged(ctx context.Context, m manifest.Manifest, version str
 	}
 	err = o.check(there.contents, namesIn(m))
 	if errors.Is(err, fs.ErrExist) || o.loc.Mode == plan.Replace && version != there.holder.Previous {
-		err = manifest.Appeared(o.name.String())
+		err = manifest.Changed(o.name.String(), o.loc.Mode)
 	}
 	// The list step may have seen none: the quarantine of a job that dies after its manifest appears only with its clean-up.
 	if _, exists := there.files[manifest.QuarantineName]; exists && o.copiesInPlace() {

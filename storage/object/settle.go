@@ -16,12 +16,13 @@ var errUnsettled = errors.New("a failed write may still reach the store")
 //
 // A fence would settle it too, but the next try of a job that replaces would take the new version for another job's.
 func (o *output) writeSettled(ctx context.Context, key string, text []byte, when Condition) error {
-	err := o.write(ctx, key, text, when)
-	if !retry.IsTransient(err) {
-		return err
+	inDoubt := false // the store may refuse the client's own retry, as when credentials expire
+	err := o.write(retry.Observed(ctx, func() { inDoubt = true }), key, text, when)
+	if retry.IsTransient(err) {
+		inDoubt, err = true, o.write(ctx, key, text, when)
 	}
-	err = o.write(ctx, key, text, when)
-	if err == nil || errors.Is(err, ErrChanged) || errors.Is(err, ErrNotFound) {
+	settled := err == nil || errors.Is(err, ErrChanged) || errors.Is(err, ErrNotFound)
+	if settled || !inDoubt {
 		return err
 	}
 	o.sole.Store(false) // the request is like a stale publisher, which an abort must fence

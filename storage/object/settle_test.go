@@ -23,6 +23,7 @@ type delaying struct {
 	key      string
 	timeouts int
 	land     func()
+	refusal  error // unless nil, the client retries by itself, and gets this
 }
 
 func (d *delaying) timeOut(key string, writes int) { d.key, d.timeouts = key, writes }
@@ -35,7 +36,14 @@ func (d *delaying) Put(ctx context.Context, key string, content []byte, when obj
 	if d.land == nil {
 		d.land = func() { d.Memory.Put(ctx, key, content, when) }
 	}
-	return "", retry.Transient(errBroken, 0)
+	answer := retry.Transient(errBroken, 0)
+	if d.refusal == nil {
+		return "", answer
+	}
+	return "", retry.Do(ctx, d.name, func(context.Context) (err error) {
+		err, answer = answer, d.refusal
+		return err
+	})
 }
 
 // newDelaying returns a bucket that has an output, unless the next manifest is to be the first.
@@ -108,6 +116,22 @@ func TestManifestLandsAfterCleanUp(t *testing.T) {
 			b.wantPublished(t, old...)
 		}
 	})
+}
+
+func TestWriteLandsAfterRefusedRetry(t *testing.T) {
+	for _, key := range []string{manifestKey, firstPart(job)} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newDelaying(t, false)
+			b.refusal = errQuota
+			b.timeOut(key, 1)
+			if err := embedded(b.bucket, job, plan.Append, []string{"late"}); !errors.Is(err, errQuota) {
+				t.Fatal(err)
+			}
+			b.land()
+			b.wantPublished(t, "old")
+			b.wantListed(t, "old")
+		})
+	}
 }
 
 // The user finds no manifest and runs the job again on another machine, which can't tell that the process has ended.

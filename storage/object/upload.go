@@ -237,8 +237,8 @@ func (f *file) abandon() (err error) {
 	return err
 }
 
-// complete creates the object from the committed content or chunks. It succeeds if that was already done.
-func (o *output) complete(ctx context.Context, key string, c committed, when Condition) error {
+// completeOnce is complete without regard to requests that land late.
+func (o *output) completeOnce(ctx context.Context, key string, c committed, when Condition) error {
 	if c.Upload == "" {
 		_, err := o.client.Put(ctx, key, c.Content, when)
 		if !errors.Is(err, ErrChanged) {

@@ -104,7 +104,10 @@ func TestLateManifest(t *testing.T) {
 			}
 			continue
 		}
-		faulttest.Want(t, err, fault.Permanent, "appeared")
+		faulttest.Want(t, err, fault.Permanent, "left as it is")
+		if errors.Is(err, storage.ErrConflict) != (mode == plan.Replace) {
+			t.Errorf("mode %d: %v", mode, err)
+		}
 		if err := o.Abort(); err != nil || text != theirs || len(b.keys(t)) != 1 {
 			t.Errorf("mode %d: the manifest is %s; after an abort there is %q: %v", mode, text, b.keys(t), err)
 		}

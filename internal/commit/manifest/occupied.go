@@ -35,6 +35,15 @@ func (m Manifest) CheckCompatible(path string, loc plan.Location) error {
 // ErrQuarantined refuses a copy in place that would remove quarantined records.
 var ErrQuarantined = fault.WithClass(fault.Permanent, fmt.Errorf("replacing it would remove its %s: move that file away first", QuarantineName))
 
+// Changed returns the error for an output that is not what it was when a job began to create or replace it.
+func Changed(path string, mode plan.Mode) error {
+	if mode == plan.Create {
+		return Appeared(path)
+	}
+	return fault.WithClass(fault.Permanent, fmt.Errorf("%w since this one began, or it was restored, so %s was left "+
+		"as it is: run the job again to replace what is there now", ErrConflict, path))
+}
+
 // Appeared returns the error for an output that did not exist when the job began, but does now.
 func Appeared(path string) error {
 	return fault.WithClass(fault.Permanent, fmt.Errorf("output directory %s appeared while the job ran; it was left as it is: remove it or choose another", path))

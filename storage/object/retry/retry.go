@@ -94,6 +94,14 @@ func Guarded(ctx context.Context, guard func() error) context.Context {
 	return context.WithValue(ctx, guardKey{}, guard)
 }
 
+type observerKey struct{}
+
+// Observed returns a context with which Do calls observe after each transient failure. Such a request may still take
+// effect, whatever becomes of its retries.
+func Observed(ctx context.Context, observe func()) context.Context {
+	return context.WithValue(ctx, observerKey{}, observe)
+}
+
 // Do calls try until it succeeds, fails with an error that is not marked Transient, or MaxElapsed has passed. It gives up sooner on a
 // NeverReached error. It backs off exponentially with jitter, so that many tasks do not retry at once. store is the name under which
 // an outage is reported, such as s3://bucket. For that, try must send its request with the context that it gets.
@@ -109,6 +117,9 @@ func Do(ctx context.Context, store string, try func(context.Context) error) erro
 		p, ok := errors.AsType[*transientError](err)
 		if !ok {
 			return err
+		}
+		if observe, ok := ctx.Value(observerKey{}).(func()); ok {
+			observe()
 		}
 		wait := max(p.pause, pauses.Next())
 		limit := MaxElapsed
