@@ -114,6 +114,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		return report.Job{}, err
 	}
 	outputs := p.ownFiles(ctx, p.steps, temp)
+	defer closeOutputs(outputs)
 	defer func() {
 		if left := p.cleanup(ctx, out.State == report.Succeeded); out.State != report.Succeeded {
 			err = errors.Join(err, left)

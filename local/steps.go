@@ -3,6 +3,8 @@ package local
 import (
 	"context"
 	"fmt"
+	"io"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -37,6 +39,15 @@ func (p *prepared) ownFiles(ctx context.Context, job *steps.Job, temp string) ma
 		}}
 	}
 	return outputs
+}
+
+// closeOutputs releases the locks of the outputs that the clean-up has kept for a later try.
+func closeOutputs(outputs map[int]storage.Output) {
+	for _, sink := range slices.Sorted(maps.Keys(outputs)) {
+		if output, ok := outputs[sink].(io.Closer); ok {
+			output.Close() //nolint:errcheck // the lock is released even then
+		}
+	}
 }
 
 // ownOutput is an output that only this process writes. Unlike steps.Shared it has a lock, by which later jobs know whether it was abandoned.

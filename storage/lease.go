@@ -21,7 +21,7 @@ type Leased interface {
 	Renew(ctx context.Context) error
 	// Keep makes the committed parts durable. From then on, AdoptOutput can publish or abort them in any process, also if this one has begun them
 	// with NewOutput, and SweepOutput spares them. With pin, the lease ends, so that no other job can take over. If a takeover was faster, the error
-	// wraps ErrNotStaged.
+	// wraps ErrNotStaged. If the output is an io.Closer, the caller must close it when the job has ended.
 	Keep(pin bool) error
 }
 

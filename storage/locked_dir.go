@@ -153,8 +153,8 @@ func (o *lockedDir) unlock() error {
 }
 
 // sweep removes the directories in parent whose names isOurs accepts and whose owners are dead. It skips those that it
-// can't remove.
-func sweep(parent string, isOurs func(name string) bool) {
+// can't remove, or for which rescue fails. That saves what must outlive a directory.
+func sweep(parent string, rescue func(name string) error, isOurs func(name string) bool) {
 	dir, err := vfs.Open(parent)
 	if err != nil {
 		return
@@ -164,7 +164,7 @@ func sweep(parent string, isOurs func(name string) bool) {
 		names, err := dir.Readdirnames(1024)
 		for _, name := range names {
 			if isOurs(name) {
-				sweepDir(filepath.Join(parent, name)) //nolint:errcheck // remaining files must not fail the caller
+				sweepDir(filepath.Join(parent, name), rescue) //nolint:errcheck // leftovers must not fail the caller
 			}
 		}
 		if err != nil {
@@ -173,7 +173,7 @@ func sweep(parent string, isOurs func(name string) bool) {
 	}
 }
 
-func sweepDir(path string) error {
+func sweepDir(path string, rescue func(name string) error) error {
 	if info, err := vfs.Lstat(path); err != nil || !info.IsDir() {
 		return err
 	}
@@ -188,6 +188,9 @@ func sweepDir(path string) error {
 		return err
 	}
 	if taken, err := takeLock(lock); err != nil || !taken {
+		return errors.Join(err, lock.Close())
+	}
+	if err := rescue(filepath.Base(path)); err != nil {
 		return errors.Join(err, lock.Close())
 	}
 	dead := path + deadSuffix

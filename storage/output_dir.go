@@ -122,7 +122,8 @@ func stagingOf(path string) (parent, prefix string) {
 // sweepStaging removes the staging directories of dead processes. Those that are kept wait for their commit until another job begins the output.
 func sweepStaging(path string, begins bool) {
 	parent, prefix := stagingOf(path)
-	sweep(parent, func(name string) bool {
+	rescue := func(name string) error { return processStaging(path, name[len(prefix):]).rescueLateFiles() }
+	sweep(parent, rescue, func(name string) bool {
 		id, ok := strings.CutPrefix(name, prefix)
 		if !ok || !nameForm.MatchString(id) {
 			return false
@@ -342,7 +343,7 @@ func (o *dirOutput) makeVisible(names partNames, parts, quarantine []plan.Part) 
 		if errors.Is(err, os.ErrExist) && o.loc.Mode == plan.Append { // another job was faster
 			err = o.swap(names, parts, quarantine)
 		} else if errors.Is(err, os.ErrExist) {
-			return manifest.Appeared(o.path)
+			return manifest.Changed(o.path, o.loc.Mode)
 		}
 	}
 	return o.wrap(err)

@@ -3,72 +3,195 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
+	"path"
 	"path/filepath"
 	"slices"
+	"strings"
+	"syscall"
 
 	"fletch/engine/plan"
+	"fletch/internal/commit/manifest"
 	"fletch/internal/durable"
 	"fletch/internal/vfs"
 )
 
-// keepLateFiles links the files that others have added to the old directory since it was copied. If that fails, it moves the directory out of
-// the staging directory, where it would be removed.
-func (o *dirOutput) keepLateFiles(old string) error {
-	err := errors.Join(o.linkLateFiles(old), durable.SyncDir(o.path))
-	if info, gone := vfs.Lstat(old); err == nil || isMissing(gone) || gone == nil && !info.IsDir() { // another process may have cleaned up
-		return nil
-	}
-	if old != o.kept() {
-		if failed := renameNoReplace(old, o.kept()); failed != nil {
-			return fmt.Errorf("output %s %w, but may lack files that others have just added: %w", o.path, ErrPublished, errors.Join(err, failed))
-		}
-	}
-	return fmt.Errorf("output %s %w, but may lack files that others have just added; these are in %s: %w", o.path, ErrPublished, o.kept(), err)
+// Late files are those that other programs add, replace or delete between an append's links and its exchange. The
+// append stores a snapshot of its links, so any process can merge them: the publisher, its next try, or a clean-up.
+//
+// A directory that is being removed must not be merged, or all its files would count as deleted. So the snapshot is
+// durably renamed before the removal begins, and a merge looks for it again after it has read the directory.
+const (
+	linkedName = "linked-"
+	mergedName = "merged-"
+)
+
+// snapshotPath returns the path of a swap directory's snapshot, whose state is linkedName or mergedName.
+func (s *staging) snapshotPath(state, swap string) string {
+	return filepath.Join(s.dir, state+swapID(swap))
 }
 
-// linkLateFiles leaves out the parts of the old manifest. If the output lacks one of them, a user has deleted it since the swap.
-func (o *dirOutput) linkLateFiles(old string) error {
-	m, err := readManifest(old)
-	if err != nil {
+// keepLateFiles merges the directory that an append has swapped out.
+func (o *dirOutput) keepLateFiles(old string) error {
+	if err := o.staging.mergeLateFiles(old); err != nil {
+		return fmt.Errorf("output %s %w, but may lack changes that others have just made; if the clean-up can't "+
+			"apply them either, take their files from %s: %w", o.path, ErrPublished, o.staging.unmerged(), err)
+	}
+	return nil
+}
+
+// unmerged returns the path at which a clean-up leaves an old directory that it can't merge.
+func (s *staging) unmerged() string {
+	return filepath.Join(filepath.Dir(s.output), "."+filepath.Base(s.output)+".before-"+s.job)
+}
+
+func (s *staging) mergeLateFiles(old string) error {
+	m, err := s.findLateFiles(old)
+	if merged, failed := isTaken(s.snapshotPath(mergedName, old)); merged || failed != nil {
+		return failed
+	}
+	info, failed := vfs.Lstat(old)
+	if isMissing(failed) || failed == nil && !info.IsDir() { // another process may have cleaned up
+		return nil
+	}
+	if err = errors.Join(err, failed); err != nil {
 		return err
 	}
-	named := map[string]bool{}
-	for _, p := range m.Parts {
-		named[filepath.Join(o.path, p.Name)] = true
+	if err := m.apply(); err != nil {
+		return err
 	}
-	return linkDirectory(old, o.path, linkOptions{skip: named})
+	return s.markMerged(old)
 }
 
-func (o *dirOutput) kept() string {
-	return filepath.Join(filepath.Dir(o.path), "."+filepath.Base(o.path)+".before-"+o.jobID)
+func (s *staging) findLateFiles(old string) (*merge, error) {
+	info, err := vfs.Lstat(old)
+	if err != nil {
+		return nil, err
+	}
+	now, err := takeSnapshot(old)
+	if err != nil {
+		return nil, err
+	}
+	m := &merge{old: old, output: s.output, trash: s.dir}
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+		m.swappedNanos = stat.Ctim.Nano()
+	}
+	m.linked, err = readSnapshot(s.snapshotPath(linkedName, old))
+	if isMissing(err) || !strings.HasSuffix(old, inodeSuffix(info)) {
+		m.linked, err = guessLinked(old, now)
+	}
+	m.compare(now)
+	return m, err
 }
 
-// resumeAppend repeats keepLateFiles for an output that another call has swapped, because that call may have failed or died after the swap.
-func (o *dirOutput) resumeAppend() error {
-	swaps, err := o.staging.swaps()
-	maps.DeleteFunc(swaps, func(_ string, swapped bool) bool { return !swapped })
-	if _, none := vfs.Lstat(o.kept()); o.loc.Mode != plan.Append || err == nil && len(swaps) == 0 && isMissing(none) {
+// guessLinked stands in for the snapshot if version 1.9 has swapped a directory, or if that had just taken the place
+// of the one that was linked. All files but the parts in its manifest then count as added.
+func guessLinked(old string, now snapshot) (snapshot, error) {
+	m, err := readManifest(old)
+	linked := snapshot{}
+	for _, p := range m.Parts {
+		if id, ok := now[p.Name]; ok {
+			linked[p.Name] = id
+		}
+	}
+	return linked, err
+}
+
+func (s *staging) markMerged(old string) error {
+	err := vfs.Rename(s.snapshotPath(linkedName, old), s.snapshotPath(mergedName, old), vfs.Replace)
+	if err == nil {
+		err = durable.SyncDir(s.dir)
+	}
+	if isMissing(err) {
 		return nil
-	} else if err != nil {
+	}
+	return err
+}
+
+// resumeAppend repeats keepLateFiles for an output that another call has swapped, because that call may have failed or
+// died after the swap.
+func (o *dirOutput) resumeAppend() error {
+	if o.loc.Mode != plan.Append {
+		return nil
+	}
+	swapped, err := o.staging.swappedOut()
+	unmerged := o.staging.unmerged() // a publisher of version 1.9 moves the directory there itself
+	if _, none := vfs.Lstat(unmerged); err != nil || len(swapped) == 0 && isMissing(none) {
 		return err
 	}
 	current, _, err := o.takeTurn()
-	if _, gone := vfs.Lstat(o.staging.dir); err != nil && isMissing(gone) { // another process has finished or aborted the job
+	if _, gone := vfs.Lstat(o.staging.dir); err != nil && isMissing(gone) { // another process has ended the job
 		return nil
 	} else if err != nil {
 		return err
 	}
 	defer current.Close()
-	// Another job may have replaced the output before this turn, which isIn does not tell.
-	if m, err := readManifest(current.StablePath()); err != nil || m.Job != o.jobID && !o.names().among(m.Parts) {
+	if appended, err := o.staging.isAppendedTo(current); !appended {
 		return err
 	}
-	for _, old := range append(slices.Collect(maps.Keys(swaps)), o.kept()) {
+	for _, old := range append(swapped, unmerged) {
 		if err := o.keepLateFiles(old); err != nil {
 			return err
 		}
 	}
-	vfs.RemoveAll(o.kept()) //nolint:errcheck // the output has all its files
+	vfs.RemoveAll(unmerged) //nolint:errcheck // the output has all its files
 	return nil
+}
+
+func (s *staging) swappedOut() ([]string, error) {
+	swaps, err := s.swaps()
+	maps.DeleteFunc(swaps, func(_ string, swapped bool) bool { return !swapped })
+	return slices.Sorted(maps.Keys(swaps)), err
+}
+
+// isAppendedTo reports whether the output has the job's append. Unlike isIn, it is false once that was replaced.
+func (s *staging) isAppendedTo(output vfs.File) (bool, error) {
+	m, err := readManifest(output.StablePath())
+	return m.Job == s.job || slices.ContainsFunc(m.Parts, func(p manifest.Part) bool {
+		_, rest, _ := manifest.PartNumber(path.Base(p.Name))
+		return strings.HasPrefix(rest+".", "-"+s.job+".")
+	}), err
+}
+
+// rescueLateFiles merges what the job's publishers have left unmerged. It must succeed before the staging directory is
+// removed.
+func (s *staging) rescueLateFiles() error {
+	entries, err := vfs.ReadDir(s.dir)
+	if err != nil && !isUnseen(err) {
+		return err
+	}
+	if !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), linkedName) }) {
+		return nil
+	}
+	if err := s.fenceSwaps(""); err != nil {
+		return err
+	}
+	swapped, err := s.swappedOut()
+	for _, old := range swapped {
+		if failed := s.rescue(old); failed != nil && renameNoReplace(old, s.unmerged()) != nil {
+			return fmt.Errorf("keep the changes that others have made to %s during an append: %w", s.output, failed)
+		}
+	}
+	return err
+}
+
+// rescue needs no turn, which a frozen publisher may have: to another append, a merge is like any program's changes.
+func (s *staging) rescue(old string) error {
+	if pending, err := isTaken(s.snapshotPath(linkedName, old)); !pending {
+		return err
+	}
+	current, _, err := lockDir(s.output)
+	if isMissing(err) {
+		return s.markMerged(old)
+	} else if err != nil {
+		return err
+	}
+	defer current.Close()
+	if appended, err := s.isAppendedTo(current); err != nil {
+		return err
+	} else if !appended {
+		return s.markMerged(old)
+	}
+	return s.mergeLateFiles(old)
 }

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -119,27 +121,38 @@ func (s *staging) swaps() (swapped map[string]bool, _ error) {
 	return swapped, nil
 }
 
-// fence makes the exchanges of the job's other publishers fail, and then checks that none of them was faster. It renames their directories
-// instead of removing them, because one may just have been swapped, and have late files.
+// fence makes the exchanges of the job's other publishers fail, and then checks that none of them was faster.
 func (o *dirOutput) fence(previous vfs.File, ready string) error {
-	swaps, err := o.staging.swaps()
-	if err != nil {
+	if err := o.staging.fenceSwaps(ready); err != nil {
 		return err
-	}
-	for dir, swapped := range swaps {
-		if swapped || dir == ready {
-			continue
-		}
-		fenced := filepath.Join(o.staging.dir, swapName+randomHex()+dir[strings.LastIndexByte(dir, '-'):])
-		if err := vfs.Rename(dir, fenced, vfs.Replace); err != nil && !isMissing(err) {
-			return err
-		}
 	}
 	moved, err := hasMoved(previous, o.path)
 	if moved {
 		return errLocked
 	}
 	return err
+}
+
+// fenceSwaps makes all pending exchanges fail, except that of ready. It renames their directories instead of removing
+// them, because one may just have been swapped, and have late files.
+func (s *staging) fenceSwaps(ready string) error {
+	swaps, err := s.swaps()
+	for _, dir := range slices.Sorted(maps.Keys(swaps)) {
+		if swaps[dir] || dir == ready {
+			continue
+		}
+		fenced := filepath.Join(s.dir, swapName+randomHex()+"-"+swapID(dir))
+		if err := vfs.Rename(dir, fenced, vfs.Replace); err != nil && !isMissing(err) {
+			return err
+		}
+	}
+	return err
+}
+
+// swapID returns the digits and the inode that end the name of a swap directory, also after a fence.
+func swapID(dir string) string {
+	fields := strings.Split(filepath.Base(dir), "-")
+	return strings.Join(fields[len(fields)-2:], "-")
 }
 
 // lockDir opens a directory, and waits for its lock up to lockWait. If the file system has no locks, the directory counts as locked.

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"fletch/engine/plan"
 	"fletch/internal/commit/manifest"
@@ -28,12 +29,12 @@ import (
 //  2. A publisher has the turn at the old directory from its checks until the exchange. So what it replaces or extends is what it
 //     has checked: see output_lock.go.
 //  3. In its turn, an append first looks for its own parts in the manifest. So a repeated commit adds nothing.
-//  4. An append also locks the new directory before the exchange, and holds that lock until it has linked the files that other programs have
-//     added to the old directory meanwhile.
+//  4. An append also locks the new directory before the exchange, and holds that lock until it has merged what other
+//     programs have changed in the old directory meanwhile.
 //
 // A crash before the exchange leaves the old output, and an unused directory in the staging directory. A crash after it leaves the new output,
-// and the old one in the staging directory. The next call recognises the old one by its inode, and links the late files: see resumeAppend.
-// Without such a call, they are removed with the staging directory.
+// and the old one in the staging directory. The next call or the clean-up recognises the old one by its inode, and
+// merges it: see output_late_files.go.
 const (
 	previousName = "previous"
 	swapName     = "swap-"
@@ -73,7 +74,7 @@ func checkCompatible(path string, loc plan.Location) error {
 }
 
 // probeSwap tries the operations of swap on scratch directories. The kernel lets users link only the files that they own or may
-// write to (fs.protected_hardlinks), so it also links all files that are to stay.
+// write to (fs.protected_hardlinks), so it also links a sample of the files that are to stay.
 func probeSwap(staging, path string, mode plan.Mode) error {
 	a, b := filepath.Join(staging, "try-a"), filepath.Join(staging, "try-b")
 	file, link := filepath.Join(a, "file"), filepath.Join(a, "link")
@@ -99,7 +100,7 @@ func probeLinks(path, scratch string) error {
 	}
 	defer previous.Close()
 	previous.TryLock() //nolint:errcheck // see above
-	if err := linkDirectory(path, scratch, linkOptions{trial: true}); err != nil {
+	if err := linkDirectory(path, scratch, linkSample{}); err != nil {
 		if moved, err := hasMoved(previous, path); moved || err != nil {
 			return err
 		}
@@ -139,7 +140,7 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	if o.loc.Mode == plan.Replace {
 		return vfs.Rename(ready, o.path, vfs.Exchange)
 	}
-	next, _, err := lockDir(ready) // or another append could swap it out before the late files below are linked
+	next, _, err := lockDir(ready) // or another append could swap it out before the late files below are merged
 	if err != nil {
 		return err
 	}
@@ -165,7 +166,7 @@ func (o *dirOutput) checkSwappable(previous vfs.File, needsLocks bool) error {
 	}
 	is, err := identity(o.path)
 	if err == nil && is != string(was) {
-		err = manifest.Appeared(o.path)
+		err = manifest.Changed(o.path, o.loc.Mode)
 	}
 	return err
 }
@@ -173,7 +174,14 @@ func (o *dirOutput) checkSwappable(previous vfs.File, needsLocks bool) error {
 // extend links everything in the directory old into the new one. It returns the number of the first new part, and the quarantine
 // with that of the old directory before it.
 func (o *dirOutput) extend(old vfs.File, ready string, quarantine []plan.Part) (first int, _ []plan.Part, err error) {
-	if err := linkAll(old.StablePath(), ready, linkOptions{}); err != nil {
+	if err := linkAll(old.StablePath(), ready, nil); err != nil {
+		return 0, nil, err
+	}
+	linked, err := takeSnapshot(ready)
+	if err == nil {
+		err = linked.write(o.staging.snapshotPath(linkedName, ready))
+	}
+	if err != nil {
 		return 0, nil, err
 	}
 	if first, err = nextPart(ready); err != nil {
@@ -183,59 +191,76 @@ func (o *dirOutput) extend(old vfs.File, ready string, quarantine []plan.Part) (
 	return first, append(before, quarantine...), err
 }
 
-// linkOptions say what linkAll leaves out.
-type linkOptions struct {
-	skip  map[string]bool // the new paths of files that get no link
-	trial bool            // the links will be removed, so their directories need no sync
+// linkSample has the permissions of the files that a trial has linked. One file stands for all with the same ones.
+type linkSample map[permissions]bool
+
+type permissions struct{ user, group, mode uint32 }
+
+// add reports whether a file is the first with its permissions.
+func (s linkSample) add(e fs.DirEntry) bool {
+	info, err := e.Info()
+	if err != nil {
+		return true // its link meets the same problem
+	}
+	var p permissions
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+		p = permissions{stat.Uid, stat.Gid, stat.Mode}
+	}
+	first := !s[p]
+	s[p] = true
+	return first
 }
 
 // linkDirectory is linkAll for a directory that a job could replace with a symbolic link to a path outside its sandbox.
-func linkDirectory(from, to string, opts linkOptions) error {
+func linkDirectory(from, to string, trial linkSample) error {
 	dir, err := vfs.OpenDir(from)
 	if err != nil {
 		return err
 	}
 	defer dir.Close()
-	err = linkAll(dir.StablePath(), to, opts)
+	err = linkAll(dir.StablePath(), to, trial)
 	if link, ok := errors.AsType[*os.LinkError](err); ok {
 		link.Old = strings.Replace(link.Old, dir.StablePath()+"/", from+"/", 1) // not the /proc path
 	}
 	return err
 }
 
-// linkAll links the files below one directory into another one, except those whose names are taken.
-func linkAll(from, to string, opts linkOptions) error {
+// linkAll links the files below one directory into an empty one. Unless trial is nil, it links only a sample, and syncs
+// nothing.
+func linkAll(from, to string, trial linkSample) error {
 	entries, err := vfs.ReadDir(from)
 	if err != nil {
 		return err
 	}
 	for _, e := range entries {
 		source, target := filepath.Join(from, e.Name()), filepath.Join(to, e.Name())
-		if !e.IsDir() {
-			if opts.skip[target] {
-				continue
-			}
-			if err := vfs.Link(source, target); err != nil && !errors.Is(err, fs.ErrExist) {
-				return err
-			}
-			continue
+		var err error
+		if e.IsDir() {
+			err = linkSubdirectory(source, target, trial)
+		} else if trial == nil || trial.add(e) {
+			err = vfs.Link(source, target)
 		}
-		err := vfs.Mkdir(target, 0o777)
-		if err == nil {
-			err = copyPermissions(source, target)
-		}
-		if err != nil && !errors.Is(err, fs.ErrExist) {
-			return err
-		}
-		err = linkDirectory(source, target, opts)
-		if !opts.trial {
-			err = errors.Join(err, durable.SyncDir(target))
+		if isMissing(err) { // another program has deleted it, unless it is the new directory that is gone
+			_, err = vfs.Lstat(to)
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func linkSubdirectory(from, to string, trial linkSample) error {
+	if err := vfs.Mkdir(to, 0o777); err != nil {
+		return err
+	}
+	if err := copyPermissions(from, to); err != nil {
+		return err
+	}
+	if err := linkDirectory(from, to, trial); err != nil || trial != nil {
+		return err
+	}
+	return durable.SyncDir(to)
 }
 
 func copyPermissions(from, to string) error {

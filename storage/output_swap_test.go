@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -400,7 +399,11 @@ func TestAppendedOutputIsLocked(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "out")
 		publish(t, "job-0", at(path), "old")
 		appended, links := false, 0
-		use(t, hook(beforeSwap(path, func() { appended = true }), opLink, func(c call) error {
+		adding := beforeSwap(path, func() {
+			appended = true
+			must(t, os.WriteFile(path+"/late.txt", nil, 0o666))
+		})
+		use(t, hook(adding, opRenameNoReplace, func(c call) error {
 			if appended {
 				links++
 				dir, err := os.Open(path)
@@ -427,7 +430,7 @@ func TestProbeHoldsTheLock(t *testing.T) {
 	publish(t, "job-0", appending(path), "first")
 	links := 0
 	use(t, hook(vfs.OS{}, opLink, func(c call) error {
-		if strings.HasPrefix(filepath.Base(c.from), "part-") {
+		if filepath.Base(c.from) == manifestName {
 			links++
 			dir, err := os.Open(path)
 			must(t, err)
@@ -442,7 +445,7 @@ func TestProbeHoldsTheLock(t *testing.T) {
 	must(t, err)
 	must(t, o.Abort())
 	if links == 0 {
-		t.Error("no part was linked")
+		t.Error("no file was linked")
 	}
 }
 
@@ -524,7 +527,10 @@ func TestReplacesNothingThatAppeared(t *testing.T) {
 		must(t, err)
 		part := writePart(t, o, "a", 0, "new")
 		publish(t, "job-0", at(path), "old")
-		faulttest.Want(t, o.Publish([]plan.Part{part}), fault.Permanent, path, "appeared")
+		faulttest.Want(t, o.Publish([]plan.Part{part}), fault.Permanent, path, "run the job again")
+		if err := o.Publish([]plan.Part{part}); !errors.Is(err, ErrConflict) {
+			t.Errorf("no conflict: %v", err)
+		}
 		wantParts(t, kinds[0], path, "old")
 		must(t, os.RemoveAll(path))
 		must(t, o.Publish([]plan.Part{part}))
@@ -567,6 +573,7 @@ func TestSwapOnSimpleFileSystem(t *testing.T) {
 func TestAppendToFilesOfOthers(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "out")
 	publish(t, "job-0", at(path), "old")
+	must(t, os.Chmod(path+"/part-00000.txt", 0o400))
 	use(t, hook(vfs.OS{}, opLink, func(c call) error {
 		if filepath.Base(c.from) == "part-00000.txt" {
 			return &os.LinkError{Op: "link", Old: c.from, New: c.path, Err: unix.EPERM}

@@ -63,10 +63,10 @@ func TestReplacedAfterPublishing(t *testing.T) {
 	})
 }
 
-// withUnlinkableLateFile adds late.txt to an output just before it is swapped, and refuses to link that file.
-func withUnlinkableLateFile(t *testing.T, path string) vfs.FS {
+// withImmovableLateFile adds late.txt to an output just before it is swapped, and refuses to move that file.
+func withImmovableLateFile(t *testing.T, path string) vfs.FS {
 	adding := beforeSwap(path, func() { must(t, os.WriteFile(filepath.Join(path, "late.txt"), nil, 0o666)) })
-	return hook(adding, opLink, func(c call) error {
+	return hook(adding, opRenameNoReplace, func(c call) error {
 		if filepath.Base(c.path) == "late.txt" {
 			return errDied
 		}
@@ -74,11 +74,11 @@ func withUnlinkableLateFile(t *testing.T, path string) vfs.FS {
 	})
 }
 
-// TestLateFilesAreKept can't link a file that another program adds just before an output is swapped.
+// TestLateFilesAreKept can't move a file that another program adds just before an output is swapped.
 func TestLateFilesAreKept(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "out")
 	publish(t, "job-0", at(path), "old")
-	use(t, withUnlinkableLateFile(t, path))
+	use(t, withImmovableLateFile(t, path))
 	o, err := newDirOutput("job-1", appending(path))
 	must(t, err)
 	err = o.Publish([]plan.Part{writePart(t, o, "a", 0, "new")})
@@ -95,7 +95,7 @@ func TestLateFilesAfterRetry(t *testing.T) {
 		for _, renames := range []bool{true, false} {
 			path := filepath.Join(t.TempDir(), "out")
 			publish(t, "job-0", at(path), "old")
-			broken := withUnlinkableLateFile(t, path)
+			broken := withImmovableLateFile(t, path)
 			if !renames {
 				broken = failing(broken, opRenameNoReplace, errDied)
 			}

@@ -36,6 +36,7 @@ import (
 // An empty result of sink.By has a list for that purpose: see DirectoryParts.
 type staging struct {
 	job     string
+	output  string // its path
 	dir     string
 	outer   string     // empty unless it is a reservation
 	lock    *lockedDir // nil unless this process holds it
@@ -46,7 +47,7 @@ type staging struct {
 func processStaging(path, job string) *staging {
 	parent, prefix := stagingOf(path)
 	dir := filepath.Join(parent, prefix+job)
-	return &staging{job: job, dir: dir, partial: dir + ".new-", dead: dir + deadSuffix}
+	return &staging{job: job, output: path, dir: dir, partial: dir + ".new-", dead: dir + deadSuffix}
 }
 
 func reservationOf(path, job string) *staging {
@@ -108,6 +109,9 @@ func (s *staging) make(path string, fill func(dir string) error) error {
 // remove removes the directory with everything that was staged. It may be called again, and then continues where it
 // stopped.
 func (s *staging) remove() error {
+	if err := s.rescueLateFiles(); err != nil {
+		return errors.Join(err, s.unlock())
+	}
 	if s.lock != nil {
 		return s.lock.remove()
 	}
@@ -129,14 +133,10 @@ func (s *staging) remove() error {
 	return nil
 }
 
-// release gives up the lock of a kept directory, which may never be aborted. Unless that is pinned, the commit still needs the lock, so the
-// garbage collector closes it.
-func (s *staging) release(pinned bool) error {
+// unlock gives up the lock, if this process holds it, and leaves the directory to other processes.
+func (s *staging) unlock() error {
 	lock := s.lock
 	if lock == nil {
-		return nil
-	} else if !pinned {
-		locks.Delete(lock.lock)
 		return nil
 	}
 	s.lock = nil

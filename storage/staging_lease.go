@@ -155,11 +155,17 @@ func (o *dirOutput) Renew(context.Context) error {
 // Keep implements Leased. The content of the parts was synced when they were committed.
 func (o *dirOutput) Keep(pin bool) error {
 	err := o.staging.keep(pin)
+	if err == nil && pin { // otherwise the lock still protects the commit from sweeps
+		err = o.staging.unlock()
+	}
 	if err == nil {
-		err = errors.Join(o.staging.release(pin), syncUp(o.staging.dir, o.synced))
+		err = syncUp(o.staging.dir, o.synced)
 	}
 	if err != nil {
 		return fmt.Errorf("output %s: keep what is staged: %w", o.path, err)
 	}
 	return nil
 }
+
+// Close releases the lock of an output that is kept for a later try, and so is neither published nor aborted.
+func (o *dirOutput) Close() error { return o.staging.unlock() }

@@ -72,7 +72,7 @@ func SweepTemp(parent string) {
 	if parent == "" {
 		parent = SystemTemp()
 	}
-	sweep(parent, tempName.MatchString)
+	sweep(parent, func(string) error { return nil }, tempName.MatchString)
 }
 
 // SystemTemp returns the system's directory for large temporary files: TMPDIR, or /tmp, or /var/tmp if /tmp is in

@@ -96,7 +96,7 @@ func TestTempDirRaces(t *testing.T) {
 				if err := os.WriteFile(filepath.Join(dir, "data"), nil, 0o666); err != nil {
 					t.Error(err)
 				}
-				sweep(parent, tempName.MatchString)
+				sweep(parent, func(string) error { return nil }, tempName.MatchString)
 				if !exists(filepath.Join(dir, "data")) {
 					t.Error("swept while it was owned")
 				}
