@@ -21,7 +21,7 @@ import (
 // append stores a snapshot of its links, so any process can merge them: the publisher, its next try, or a clean-up.
 //
 // A directory that is being removed must not be merged, or all its files would count as deleted. So the snapshot is
-// durably renamed before the removal begins, and a merge looks for it again after it has read the directory.
+// durably renamed before the removal begins, and a merge looks for it only after it has read the directory.
 const (
 	linkedName = "linked-"
 	mergedName = "merged-"

@@ -108,7 +108,10 @@ func TestChangesAfterTheSwapWin(t *testing.T) {
 func TestRemovalOfStagingIsNotMerged(t *testing.T) {
 	for _, cleanUp := range []bool{true, false} {
 		withOutput(t, func(t *testing.T, path string) {
+			theirFiles{"theirs": "1"}.put(t, path)
 			dieAfterSwap(t, path, &mortal{fsys: vfs.OS{}}, func() {})
+			deleted := theirFiles{"theirs": ""}
+			deleted.put(t, path)
 			s := processStaging(path, "dead")
 			old, err := s.swappedOut()
 			must(t, err)
@@ -119,6 +122,7 @@ func TestRemovalOfStagingIsNotMerged(t *testing.T) {
 			}
 			must(t, os.Remove(old[0]+"/part-00000-old.txt"))
 			must(t, errors.Join(s.mergeLateFiles(old[0]), s.remove()))
+			deleted.want(t, path)
 			wantRuns(t, path, "old", "dead")
 		})
 	}

@@ -179,7 +179,8 @@ func (o *output) uploadsOf(jobs map[string]bool, uploads []Upload, reserved bool
 		name := strings.TrimPrefix(u.Key, o.key(""))
 		ofHolder := reserved && (name == manifest.QuarantineName || manifest.IsPage(name))
 		for job := range jobs {
-			if ofHolder || wrote(job, name) || name == consumedName(job) || strings.HasPrefix(name, stagingName+job+"/") {
+			staged := strings.HasPrefix(name, stagingName+job+"/")
+			if ofHolder || staged || wrote(job, name) || name == consumedName(job) {
 				theirs = append(theirs, u)
 				break
 			}

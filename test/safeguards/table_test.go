@@ -187,7 +187,8 @@ var table = []file{
 	{"storage/output_lock.go", []safeguard{
 		{"a job that stalls with the lock", `if «len(rivals) == 0» && `, "true", "TestStalledJobKeepsTheLock"},
 		{"a job that has gone on while another one had the lock", `«!previous.Marked()»`, "true", "TestLockHolderNoticesABypass"},
-		{"a frozen publisher of the same job", `if «swaps[dir] || dir == ready» {`, "true", "TestFrozenPublisherIsFenced"},
+		{"a frozen publisher of the same job", `if «swaps[dir] || dir == ready» {`, "true",
+			"TestFrozenPublisherIsFenced"},
 	}},
 	{"storage/staging_lease.go", []safeguard{
 		{"keeping what is being taken over", `«expired» || err != nil {`, "false", "TestKeepOrEvict"},
@@ -206,8 +207,10 @@ var table = []file{
 		{"a list that another job has changed", `case «BaseOf(m) != c.Base» || `, "false", "storage.TestConsumeLosesTheRename"},
 	}},
 	{"storage/output_late_files.go", []safeguard{
-		{"files that others add meanwhile", `err := «m.apply()»;`, "m.each(nil, nil)", "TestAppendKeepsWhatOthersAdd"},
-		{"files of an output that was replaced since", `«m.Job == s.job» || `, "true", "TestResumedAppendRestoresNothing/replaced"},
+		{"files that others add meanwhile", `err := «m.apply()»;`, "nil", "TestAppendKeepsWhatOthersAdd"},
+		{"files of an output that was replaced since", `«m.Job == s.job» || `, "true",
+			"TestResumedAppendRestoresNothing/replaced"},
+		{"a merge that is complete", `«merged» || failed`, "false", "TestRemovalOfStagingIsNotMerged"},
 	}},
 	{"storage/directory_parts.go", []safeguard{
 		{"the list of an empty result", `if «p.CRC32C == 0» {`, "true", "TestStalePublisherOfNothing"},
