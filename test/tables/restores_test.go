@@ -58,7 +58,7 @@ func (x *target) recreate() {
 	x.expectUndone("")
 	x.sql("create or replace table $t using $format as select * from $t where batch = 0")
 	x.expectUndone("unknown")
-	x.sql("create or replace table $t (writer string, batch bigint, part bigint) using $format")
+	x.sql("replace table $t (writer string, batch bigint, part bigint) using $format")
 	x.expectUndone("known known known")
 }
 

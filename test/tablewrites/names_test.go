@@ -97,7 +97,7 @@ func TestOneTableUnderTwoNames(t *testing.T) {
 			write(l.alias(), engine.FromSlice(job, rows(c.rows)), modes[c.second])
 			l.outcome(l.run(job, local.Config{}), c.fails)
 			if c.fails != "" {
-				l.outcome(l.run(job, local.Config{}), c.fails)
+				l.outcome(l.run(job, local.Config{Resume: true}), c.fails)
 			}
 			l.expect(c.has)
 		}
