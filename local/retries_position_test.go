@@ -29,30 +29,18 @@ func TestBacklogInSteps(t *testing.T) {
 	p.run(local.Config{MaxNewFiles: 2}, "are for jobs that read with the option OnlyNewFiles")
 }
 
-func TestMovedInput(t *testing.T) {
+func TestCopiedInput(t *testing.T) {
 	for _, output := range []string{"lake", "table"} {
 		p := newPipeline(t, true, output)
 		p.run(local.Config{}, "")
 		was := p.in
 		p.in = t.TempDir()
 		p.add("a", "b", "c")
-		p.run(local.Config{}, "when the input was "+was)
+		p.run(local.Config{}, "has the content of "+was)
 		p.run(local.Config{Adopt: true}, "")
 		p.add("d")
 		p.run(local.Config{}, "")
 		p.expect("a b c d")
-
-		moved := p.in
-		p.in = was
-		p.add("d")
-		p.run(local.Config{}, "when the input was "+moved)
-
-		p.in = t.TempDir() // other names can't double anything
-		p.add("e")
-		p.run(local.Config{}, "")
-		p.expect("a b c d e")
-		p.add("a") // the rest of a copy arrives
-		p.run(local.Config{}, "when the input was ")
 	}
 }
 
@@ -68,18 +56,14 @@ func TestInputMovesWithItsParent(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.in = dir + "/disk2/in"
-	p.run(local.Config{}, "has the name of a file that")
-	p.in = dir + "/disk2"
-	p.run(local.Config{}, "none of them is recognised")
+	p.run(local.Config{}, "")
 	p.expect("a")
-
+	p.in = dir + "/disk2"
+	p.run(local.Config{}, "")
 	p.in = t.TempDir()
 	p.add("new")
-	p.run(local.Config{}, "none of them is recognised")
-	p.run(local.Config{Adopt: true}, "")
-	p.add("newer")
 	p.run(local.Config{}, "")
-	p.expect("a new newer")
+	p.expect("a b new")
 }
 
 func TestDirectoryForEachDay(t *testing.T) {

@@ -20,8 +20,8 @@ func TestRunWithAName(t *testing.T) {
 		times := map[time.Time]bool{}
 		broken := errBug
 		p.each = func(job *engine.Job, line string) (string, error) { times[job.Submitted()] = true; return line, broken }
+		p.run(named(monday), errBug.Error(), "--mistake")
 		p.run(named(monday), errBug.Error())
-		p.run(named(monday), "had other arguments", "--other")
 		p.add("c")
 		broken = nil
 		p.run(named(monday), "")
@@ -138,12 +138,12 @@ func TestRetryOfOriginalFilesThatHaveChanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.run(named(monday), "")
-	p.expect("a repaired")
+	p.expect("a c repaired")
 	if err := os.Rename(p.in+"/a", p.in+"/compacted"); err != nil {
 		t.Fatal(err)
 	}
 	p.run(named(tuesday), "")
-	p.expect("a a c repaired repaired")
+	p.expect("a a c c repaired repaired")
 	if !strings.Contains(p.log.String(), "reads all that is there now") {
 		t.Error(&p.log)
 	}

@@ -59,7 +59,7 @@ func TestFailedLookUpPassesNoCheck(t *testing.T) {
 		o, _ := beginRun(t, path, "new", nil)
 		defer o.Abort()
 		wantIOError(t, unreadable("out"), func() error { _, _, err := o.takeTurn(); return err })
-		wantIOError(t, unreadable("out"), func() error { _, err := OpenHistory(t.Context(), o.loc); return err })
+		wantIOError(t, unreadable("out"), func() error { _, err := OpenLedger(t.Context(), o.loc); return err })
 		wantIOError(t, unreadable(expiredName), func() error { return o.staging.Evict("new") })
 		wantIOError(t, unreadable(expiredName), func() error { return o.Keep(true) })
 
@@ -83,7 +83,7 @@ func TestFoundCommitIsSynced(t *testing.T) {
 			return nil
 		})
 		wantIOError(t, noSync, func() error { return o.Publish(parts) })
-		wantIOError(t, noSync, func() error { _, err := OpenHistory(t.Context(), loc); return err })
+		wantIOError(t, noSync, func() error { _, err := OpenLedger(t.Context(), loc); return err })
 		wantIOError(t, noSync, func() error { _, err := PublishedBy(t.Context(), path, "old"); return err })
 	})
 }

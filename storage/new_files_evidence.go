@@ -68,7 +68,10 @@ func (n *newFiles) fingerprintAll(ctx context.Context) ([]ledger.Input, error) {
 		if !f.Deferred && f.Head == "" && f.Size > 0 {
 			f.Fingerprint, err = n.listed[i].fingerprint(ctx)
 		}
-		return f.Input, err
+		if fault.ClassOf(err) == fault.User || isMissing(err) { // its task fails too, or quarantines it
+			return f.Input, nil
+		}
+		return f.Input, unlessPermanent(err)
 	})
 }
 
@@ -81,7 +84,10 @@ func (f *file) fingerprint(ctx context.Context) (ledger.Fingerprint, error) {
 	if err == nil && f.Size > ledger.StartBytes && !f.whole {
 		end, err = f.read(ctx, f.Size-ledger.EndBytes, ledger.EndBytes)
 	}
-	return ledger.FingerprintOf(start, end), err
+	if err != nil {
+		return ledger.Fingerprint{}, err
+	}
+	return ledger.FingerprintOf(start, end), nil
 }
 
 func (f *file) read(ctx context.Context, offset, length int64) (_ []byte, err error) {

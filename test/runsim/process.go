@@ -192,3 +192,5 @@ func (h warnings) Handle(_ context.Context, r slog.Record) error {
 	h.process.warn(r.Message)
 	return nil
 }
+
+func (h warnings) WithAttrs([]slog.Attr) slog.Handler { return h }

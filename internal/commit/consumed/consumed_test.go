@@ -121,7 +121,7 @@ func TestDescriptions(t *testing.T) {
 		}
 	}
 	_, m := apply(t, nil, manifest.Manifest{})
-	m.Consumed.Format++
+	m.Consumed.Format = spacesFormat + 1
 	if _, err := (Output{Manifest: m}).List(); err == nil || !strings.Contains(err.Error(), "later release") {
 		t.Errorf("adopting gives up a list in a later format: %v", err)
 	}

@@ -75,8 +75,10 @@ type Decision struct {
 	// Supersedes has the labels of the failed runs of which the job replaces all outputs.
 	Supersedes []string
 
-	Retries bool // the record has the run
-	Partial bool // and the job keeps some outputs that an earlier try has staged or published
+	// Admitted says that neither the record nor the names in the outputs stop the run. It counts also with an error.
+	Admitted bool
+	Retries  bool // the record has the run
+	Partial  bool // and the job keeps some outputs that an earlier try has staged or published
 	// Pinned is what the first try has listed, unless the job reads all that is there now.
 	Pinned runs.Files
 	Ranges map[int]Range // by source, of Facts.Sources

@@ -61,12 +61,10 @@ func (d *decider) compareWithFirstTry(l *Listing) error {
 		switch {
 		case d.Partial && changed:
 			return d.recomputeChanged(n, l)
-		case d.Partial, n.HasPosition(), overtaken && n.Source.Found.Consumed >= pinned.Count(n):
-		case changed || files && pinned.Rebased(n, l.Originals):
+		case d.Partial, !files, overtaken && n.Source.Found.Consumed >= pinned.Count(n):
+		case changed || pinned.Rebased(n, l.Originals):
 			d.warn("%v reads all that is there now, because its input or its outputs have changed since the run's first try", n)
-			if files {
-				d.Pinned = nil
-			}
+			d.Pinned = nil
 		}
 	}
 	return nil

@@ -12,12 +12,16 @@ import (
 // Range is what a job reads of a source with one value as its position.
 type Range struct {
 	From string
+	Mark string // of From: see exec.TableListing
 	// To is the end that an earlier try has chosen, if Pinned.
 	To     string
 	Pinned bool
 	// Keys has the name under which each output stores the position, by sink.
 	Keys map[int]string
 }
+
+// MarkKey returns the name under which an output stores the mark of a position.
+func MarkKey(key string) string { return "fletch.mark " + key }
 
 // chooseRanges finds the position of each source that the outputs agree on.
 func (d *decider) chooseRanges() error {
@@ -62,7 +66,7 @@ func (d *decider) agree(s Source) (Range, error) {
 				"has one, so that the others lose or repeat the rows in between", s.Node, first.Sink.Path, s.Name, r.From, n.Sink.Path, at)
 		}
 		if first == nil || r.From == "" {
-			first, r.From = n, at
+			first, r.From, r.Mark = n, at, d.ledgerOf(n).Positions[MarkKey(key)]
 		}
 	}
 	for _, n := range d.having(Compute) {

@@ -2,7 +2,6 @@ package decide
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -13,9 +12,6 @@ import (
 
 // errUnfinished makes the submitter complete an earlier commit first.
 var errUnfinished = fault.WithClass(fault.Permanent, &plan.UnfinishedError{})
-
-// ErrOtherArguments is wrapped by the error for a name that belongs to another command.
-var ErrOtherArguments = errors.New("had other arguments")
 
 // chooseRun decides which run the job is a try of, and what is left to do for it.
 func (d *decider) chooseRun() error {
@@ -29,7 +25,7 @@ func (d *decider) chooseRun() error {
 	if err := cmp.Or(d.chooseActions(), d.checkName(), d.passOthers()); err != nil {
 		return err
 	}
-	d.Seen = runs.Decisions(d.graph, d.facts.Runs, d.Try)
+	d.Seen, d.Admitted = runs.Decisions(d.graph, d.facts.Runs, d.Try), true
 	d.describe()
 	return d.continueRun()
 }
@@ -82,8 +78,8 @@ func (d *decider) find(matches func(*runs.Run) bool) *runs.Run {
 }
 
 func (d *decider) otherArguments() error {
-	return stop("run %s %w: repeat the command as it was; if this one has other rows to write, give this run another "+
-		"name (--id)", d.spec.ID, ErrOtherArguments)
+	return stop("run %s had other arguments: repeat the command as it was; if this one has other rows to write, give this run another "+
+		"name (--id)", d.spec.ID)
 }
 
 // checkName returns an error if the outputs have the run's name from another command, or have it only in part.
@@ -106,8 +102,8 @@ func (d *decider) checkName() error {
 			if len(lacking) == 0 {
 				return d.otherArguments()
 			}
-			return stop("run %s %w, and %s already has its rows: run the job with only these outputs: %s",
-				d.spec.ID, ErrOtherArguments, n.Sink.Path, Paths(lacking))
+			return stop("run %s had other arguments, and %s already has its rows: run the job with only these outputs: %s",
+				d.spec.ID, n.Sink.Path, Paths(lacking))
 		}
 		for _, other := range d.ledgerOf(n).Namesakes {
 			if n.Appends() && !d.graph.OnlyNew() && (other.Sources == "" || other.Sources == d.facts.Command.Sources) {

@@ -105,9 +105,9 @@ func (c *chooser) judgeFor(f *File, output int) finding {
 func (c *chooser) judgeTwins(f *File, output int) (found finding) {
 	e, claimed := &f.Evidence[output], c.claimed[output]
 	for _, twin := range e.Twins {
-		sameName := f.Stem() == ledger.Input{Name: twin.Name}.Stem()
+		sameName := f.isNamedLike(twin)
 		// The whole input may have been copied, or mounted a second time. The next day's directory is neither.
-		relocated := sameName && !c.isListed(twin.Name) && (twin.Identical || !ledger.InSeries(f.Name, twin.Name))
+		relocated := sameName && !c.isListed(twin.Name) && (twin.Identical || c.copied || !ledger.InSeries(f.Name, twin.Name))
 		switch {
 		case twin.Gone && twin.Identical && !claimed[twin.Name] && (sameName || e.Lineage == nil):
 			claimed[twin.Name] = true
@@ -122,6 +122,22 @@ func (c *chooser) judgeTwins(f *File, output int) (found finding) {
 		}
 	}
 	return found
+}
+
+func (f *File) isNamedLike(twin ledger.Twin) bool {
+	return f.Stem() == ledger.Input{Name: twin.Name}.Stem()
+}
+
+// looksCopied reports whether several files, and most of them, have the base names and contents of consumed ones.
+func looksCopied(files []File) bool {
+	copies := 0
+	for i := range files {
+		hasTwin := func(e ledger.Evidence) bool { return slices.ContainsFunc(e.Twins, files[i].isNamedLike) }
+		if slices.ContainsFunc(files[i].Evidence, hasTwin) {
+			copies++
+		}
+	}
+	return copies > max(len(files)/2, 1)
 }
 
 func likeness(twin ledger.Twin) string {

@@ -127,7 +127,8 @@ type chooser struct {
 	Facts
 	Request
 	Result
-	partial bool
+	partial bool              // some outputs are done
+	copied  bool              // see looksCopied
 	claimed []map[string]bool // by output: the vanished files that a listed one stands for
 
 	adopted, moved, reread, alike []string
@@ -157,6 +158,7 @@ func Choose(facts Facts, request Request) (Result, error) {
 
 func newChooser(facts Facts, request Request) *chooser {
 	c := &chooser{Facts: facts, Request: request, Result: Result{Recorded: map[int]ledger.Input{}}}
+	c.copied = looksCopied(c.Files)
 	for _, o := range c.Outputs {
 		c.claimed, c.partial = append(c.claimed, map[string]bool{}), c.partial || o.Done
 	}

@@ -46,9 +46,11 @@ func (r Record) Claim(ctx context.Context, t Try, files Files, own []Output, pro
 func (r Record) Note(ctx context.Context, t Try) error {
 	id := Identity{r.Graph.Run.ID, r.Graph.Args, r.Graph.Submitted}
 	return r.update(ctx, func(c *content) error {
-		if !slices.ContainsFunc(c.Runs, func(run *Run) bool { return run.IsNamedBy(r.Graph) }) {
+		if run := c.find(func(run *Run) bool { return run.IsNamedBy(r.Graph) }); run == nil {
 			c.Runs = append(c.Runs, &Run{Identity: id, Sinks: SinkKeys(r.Graph), Unlisted: true, Follows: t.Follows})
 			c.forget(nil)
+		} else if run.Unlisted {
+			run.Args = id.Args
 		}
 		return nil
 	})

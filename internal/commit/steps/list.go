@@ -30,7 +30,7 @@ func (j *Job) List(ctx context.Context, partitions int) (l plan.Listing, warning
 	search, err := ls.load(ctx) // first, because the inputs of a resumed job may depend on its time
 	defer func() {
 		if err != nil {
-			ls.noteFailure(ctx, err)
+			ls.noteFailure(ctx)
 		}
 		err = errors.Join(err, ls.ledgers.close())
 	}()

@@ -26,15 +26,18 @@ type lister struct {
 	ledgers  ledgers
 	facts    decide.Facts
 	decision decide.Decision
-	warnings []string // of tables
-	gone     []string // their pinned snapshots that can't be read any more
+	refused  bool // the job is no try of a run that the record should have
+
+	marks    map[int]string // of tables, by source: see exec.TableListing
+	warnings []string       // of tables
+	gone     []string       // their pinned snapshots that can't be read any more
 }
 
 // newLister returns a lister whose ledgers the caller closes.
 func (j *Job) newLister() (_ *lister, err error) {
 	g := *j.Graph
 	g.Nodes = slices.Clone(g.Nodes)
-	l := &lister{Job: j, graph: &g, facts: decide.Facts{Graph: &g, Command: commandOf(&g)}}
+	l := &lister{Job: j, graph: &g, marks: map[int]string{}, facts: decide.Facts{Graph: &g, Command: commandOf(&g)}}
 	l.stages, err = j.Stages()
 	return l, err
 }
@@ -80,7 +83,9 @@ func (l *lister) decideRun(ctx context.Context, record *runs.Snapshot) (_ *check
 		}
 	}
 	l.facts.Now = time.Now()
-	if l.decision, err = decide.Decide(l.facts); err != nil || l.graph.Checkpoints == nil {
+	l.decision, err = decide.Decide(l.facts)
+	l.refused = !l.decision.Admitted && !errors.As(err, new(*plan.UnfinishedError))
+	if err != nil || l.graph.Checkpoints == nil {
 		return nil, err
 	}
 	var terms checkpoint.Terms
@@ -155,10 +160,8 @@ func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 }
 
 // noteFailure records a run with a name whose listing has failed.
-func (l *lister) noteFailure(ctx context.Context, err error) {
-	known := errors.Is(err, decide.ErrOtherArguments) || errors.As(err, new(*plan.BusyError)) ||
-		errors.As(err, new(*plan.ResumeError)) || len(l.decision.Sinks(l.graph, decide.Skip)) > 0
-	if run := l.graph.Run; run == nil || run.ID == "" || run.Finishes || known || l.ReadOnly {
+func (l *lister) noteFailure(ctx context.Context) {
+	if run := l.graph.Run; run == nil || run.ID == "" || run.Finishes || l.refused || l.ReadOnly {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)

@@ -53,7 +53,7 @@ func (l *lister) listTables(ctx context.Context, read []*plan.Node) (map[int][]p
 			return nil, named(t.Node, err)
 		}
 		setFound(t.Node, plan.Found{From: t.from, To: t.Snapshot, Layout: t.Layout})
-		files[t.ID], l.warnings = t.Files, append(l.warnings, t.Warnings...)
+		files[t.ID], l.marks[t.ID], l.warnings = t.Files, t.Mark, append(l.warnings, t.Warnings...)
 	}
 	return files, nil
 }
@@ -77,7 +77,13 @@ func (l *lister) pinned(t *tableSource) string {
 }
 
 func (l *lister) listTable(ctx context.Context, t *tableSource, at string) error {
-	op, request := l.Program[t.ID], exec.TableRequest{Name: t.Source.Patterns[0], At: at, From: t.from, Adopt: l.decision.SkipsGaps}
+	op, request := l.Program[t.ID], exec.TableRequest{
+		Name:     t.Source.Patterns[0],
+		At:       at,
+		From:     t.from,
+		FromMark: l.decision.Ranges[t.ID].Mark,
+		Adopt:    l.decision.SkipsGaps,
+	}
 	t.TableListing, t.err = result(ctx, op, func() (exec.TableListing, error) { return op.ListTable(ctx, request) })
 	return t.err
 }
@@ -95,6 +101,7 @@ func (l *lister) unpinIfGone(ctx context.Context, t *tableSource) error {
 		return fmt.Errorf("%w; %v has published some of its outputs from %s: to compute the others from %s, run the job once with --recompute",
 			gone, l.decision.Run, t.pinned, t.Snapshot)
 	}
+	l.warnings = append(l.warnings, fmt.Sprintf("%v reads all that is there now, because %s is gone", t.Node, t.pinned))
 	l.gone, t.pinned = append(l.gone, t.pinned), ""
 	return nil
 }

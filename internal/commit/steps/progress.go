@@ -84,6 +84,9 @@ func (l *lister) fillUpdate(u *plan.Update, n *plan.Node, position string) {
 		key := d.Ranges[s.ID].Keys[n.ID]
 		u.Roots = append(u.Roots, plan.Root{Job: g.Job, Path: plan.ConnectorRoot + key})
 		u.Positions = append(u.Positions, plan.Advance{Source: key, From: v.Positions[key], To: s.Source.Found.To})
+		if key = decide.MarkKey(key); l.marks[s.ID] != "" {
+			u.Positions = append(u.Positions, plan.Advance{Source: key, From: v.Positions[key], To: l.marks[s.ID]})
+		}
 	}
 	for _, dir := range l.facts.Listing.New.Roots {
 		u.Roots = append(u.Roots, plan.Root{Job: g.Job, Path: dir})

@@ -46,7 +46,7 @@ func (t *Try) Warn(text string) *Violation {
 	if slices.ContainsFunc(permitted, mentions) {
 		return nil
 	}
-	justified := false
+	justified := mentions("could not check whether") // a fault has hit that check
 	for _, name := range t.Outputs {
 		if p := t.model.place(name); p.surprise != 0 && mentions(name) {
 			p.warned, justified = true, true
