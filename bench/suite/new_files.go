@@ -74,9 +74,11 @@ func createFiles(ctx context.Context, dir, prefix string, n int64, text string) 
 }
 
 // arrivalsJudge accepts a list with a line for each new file, and an output with a row for each.
-type arrivalsJudge struct{}
+type arrivalsJudge struct {
+	before int // the rows of earlier runs
+}
 
-func (arrivalsJudge) Check(result string) error {
+func (j arrivalsJudge) Check(result string) error {
 	var found struct{ Rows int }
 	text, err := os.ReadFile(filepath.Join(result, "_SUCCESS"))
 	if err == nil {
@@ -85,8 +87,8 @@ func (arrivalsJudge) Check(result string) error {
 		text, err = os.ReadFile(result)
 		found.Rows = bytes.Count(text, []byte("\n"))
 	}
-	if err == nil && found.Rows != arrivals {
-		err = fmt.Errorf("it has found %d new files, not %d", found.Rows, arrivals)
+	if err == nil && found.Rows != j.before+arrivals {
+		err = fmt.Errorf("it has found %d new files, not %d", found.Rows-j.before, arrivals)
 	}
 	return err
 }
