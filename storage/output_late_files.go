@@ -41,6 +41,30 @@ func (o *dirOutput) keepLateFiles(old string) error {
 	return nil
 }
 
+// keepForeignFiles keeps the files that would have stopped a replacement, had they been there when it looked.
+func (o *dirOutput) keepForeignFiles(old string) error {
+	now, err := takeSnapshot(old)
+	foreign := snapshot{}
+	for name, id := range now {
+		if strings.HasSuffix(name, "/") || manifest.IsWritten(path.Base(name)) {
+			continue
+		}
+		foreign[name] = id
+		for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
+			foreign[dir+"/"] = fileID{}
+		}
+	}
+	if err == nil {
+		m := &merge{old: old, output: o.path, trash: o.staging.dir}
+		m.compare(foreign)
+		err = m.apply()
+	}
+	if err != nil && !isMissing(err) { // another process may have cleaned up
+		return fmt.Errorf("output %s %w, but may lack files that others have just added: %w", o.path, ErrPublished, err)
+	}
+	return nil
+}
+
 // unmerged returns the path at which a clean-up leaves an old directory that it can't merge.
 func (s *staging) unmerged() string {
 	return filepath.Join(filepath.Dir(s.output), "."+filepath.Base(s.output)+".before-"+s.job)

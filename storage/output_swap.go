@@ -138,7 +138,10 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 		return err
 	}
 	if o.loc.Mode == plan.Replace {
-		return vfs.Rename(ready, o.path, vfs.Exchange)
+		if err := vfs.Rename(ready, o.path, vfs.Exchange); err != nil {
+			return err
+		}
+		return o.keepForeignFiles(ready)
 	}
 	next, _, err := lockDir(ready) // or another append could swap it out before the late files below are merged
 	if err != nil {
