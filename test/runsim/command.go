@@ -159,6 +159,7 @@ func (j *job) describe(run string) oracle.Command {
 		Replaces:    j.setup.Has("replace"),
 		Incremental: j.onlyNew && !j.oneNight,
 		Limited:     j.onlyNew && j.upstream == nil && j.options.Has("limit"),
+		Wide:        j.wide,
 		GivesUp:     j.options.Has("adopt") || j.options.Has("recompute"),
 	}
 	if j.upstream != nil {

@@ -57,10 +57,10 @@ var verbs = map[string]verb{
 	"optimize": {play: (*world).optimize, outputs: tableKinds},
 	"meddle":   {play: (*world).meddle, outputs: directoryKinds, applies: appendsInPlace},
 
-	// The code and the arguments.
+	// The code and the arguments. With "stamped", another command has other outputs, and so is another run.
 	"deploy":      {play: (*world).deploy},
-	"argument":    {play: (*world).changeArgument},
+	"argument":    {play: (*world).changeArgument, applies: lacks("stamped")},
 	"widen":       {play: (*world).widen, applies: appendsInPlace},
-	"add-output":  {play: (*world).addOutput, outputs: outputKinds},
-	"drop-output": {play: (*world).dropOutput, outputs: outputKinds},
+	"add-output":  {play: (*world).addOutput, outputs: outputKinds, applies: lacks("stamped")},
+	"drop-output": {play: (*world).dropOutput, outputs: outputKinds, applies: lacks("stamped")},
 }

@@ -115,11 +115,6 @@ func (w *world) changeArgument(script.Event) { w.pipeline.argument++ }
 
 func (w *world) widen(script.Event) {
 	w.drain()
-	for _, o := range w.pipeline.outputs {
-		if _, ok := o.directory(); ok && !w.pipeline.wide {
-			w.model.Surprise(o.URL())
-		}
-	}
 	w.pipeline.wide = true
 	w.pipeline.build++
 }

@@ -142,6 +142,7 @@ func (s *stop) adopt() func() {
 	switch says := func(text string) bool { return strings.Contains(s.message, text) }; {
 	case says("has the rows of all present input files") && !s.upToDate(*s.next),
 		says("if the outputs have these rows") && !s.hasNamedRows(),
+		says("appended again, as after a restore") && s.happened("rollback"),
 		says("under another name"):
 		return nil
 	}
@@ -183,7 +184,7 @@ func (s *stop) startOver() func() {
 }
 
 func (s *stop) renameRun() func() {
-	if !readsNewFiles(s.setup) && s.hasNamedRows() {
+	if s.setup.Has("daily") || s.setup.Has("full-load") && s.next.night == 1 {
 		return nil
 	}
 	return func() {

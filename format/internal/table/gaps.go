@@ -37,7 +37,8 @@ func (s *Scan) Changed(commit string) error {
 	if !s.options.SkipChanges && !s.adopt {
 		return Errorf("%.100s has changed or deleted rows since the last run, which has read up to %s: "+
 			"write the whole table to new outputs; or skip such commits and read only the appends, once with --adopt, "+
-			"or always with the option SkipChanges(), which loses the rows that they have inserted or updated",
+			"or always with the option SkipChanges(), which loses the rows that they have inserted or updated, "+
+			"and doubles those that are appended again, as after a restore",
 			commit, s.Since)
 	}
 	s.mu.Lock()

@@ -65,6 +65,8 @@ type place struct {
 
 	surprise tick // when it last had one: see Surprise
 	warned   bool // about that
+
+	warnedOfColumns bool
 }
 
 // New returns a model in which all places are empty.

@@ -17,6 +17,7 @@ type Command struct {
 	Replaces    bool
 	Incremental bool // a later run reads what this one leaves out
 	Limited     bool // the user has asked for only some of the new files
+	Wide        bool // it writes one more column to directories
 	GivesUp     bool // it has --adopt or --recompute
 }
 
@@ -156,7 +157,7 @@ func (t *Try) checkMessages(name string) *Violation {
 			return violation(Unmentioned, name, r)
 		}
 	}
-	if output.surprise != 0 && output.surprise < t.run.began && !output.warned {
+	if output.surprise != 0 && output.surprise < t.run.began && !output.warned || t.model.mixesColumnsSilently(name) {
 		return &Violation{Kind: Silent, Place: name}
 	}
 	return nil
