@@ -72,8 +72,11 @@ func (n *newFiles) compareLoad(ctx context.Context, sources []*listedSource) err
 			err = cmp.Or(err, n.add(s, false))
 		}
 	}
+	for i := 0; i < len(n.Files) && err == nil; i++ { // a consumed file needs no fingerprint
+		_, n.Files[i].Deferred, err = n.positions[0].Index.Find(n.Files[i].Entry())
+	}
 	if err == nil {
-		err = n.examine(ctx)
+		err = n.gather(ctx)
 	}
 	n.positions = nil
 	return err

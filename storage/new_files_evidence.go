@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +15,6 @@ import (
 	"fletch/fault"
 	"fletch/internal/commit/consumed"
 	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/manifest"
 	"fletch/internal/commit/newfiles"
 	"fletch/internal/vfs"
 )
@@ -170,32 +170,48 @@ func unlessPermanent(err error) error {
 
 // trace finds the lineage of the files that are parts of Fletch's outputs.
 func (n *newFiles) trace(ctx context.Context) error {
-	byOutput := map[string][]int{}
-	for i, f := range n.Files {
-		if output, _, ok := ledger.SplitPart(f.Name); ok && !f.Deferred {
-			byOutput[output] = append(byOutput[output], i)
+	traced := make([]bool, len(n.Files))
+	for level := 0; ; level++ {
+		byOutput := map[string][]int{}
+		for i, f := range n.Files {
+			if outputs := ledger.OutputsOf(f.Name); level < len(outputs) && !f.Deferred && !traced[i] {
+				byOutput[outputs[level]] = append(byOutput[outputs[level]], i)
+			}
 		}
-	}
-	upstream, err := listEach(slices.Sorted(maps.Keys(byOutput)), maxListings, func(output string) (*ledger.Ledger, error) {
-		store := ledgerStore(n.listed[byOutput[output][0]].beside(output))
-		state, err := store.State(ctx)
-		if unlessPermanent(err) != nil {
-			return nil, err
+		if len(byOutput) == 0 {
+			return nil
 		}
-		return ledger.Open(output, consumed.Output{Manifest: manifest.Manifest{State: state}}, store)
-	})
-	if err != nil {
-		return err
-	}
-	for _, l := range upstream {
-		for k, p := range n.positions {
-			parts := map[string]*ledger.Evidence{}
+		open := func(dir string) (*ledger.Ledger, error) { return upstreamLedger(ctx, dir, n.listed[byOutput[dir][0]]) }
+		upstream, err := listEach(slices.Sorted(maps.Keys(byOutput)), maxListings, open)
+		for _, l := range upstream {
 			for _, i := range byOutput[l.Name] {
-				parts[strings.TrimPrefix(n.Files[i].Name, l.Name)] = &n.Files[i].Evidence[k]
+				traced[i] = l.Manifest.Job != ""
 			}
-			if err := p.Trace(ctx, l, parts); err != nil {
-				return err
-			}
+			err = cmp.Or(err, n.traceIn(ctx, l, byOutput[l.Name]))
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// upstreamLedger returns the ledger of a directory above a listed file, without its index. It may be empty.
+func upstreamLedger(ctx context.Context, dir string, listed *file) (*ledger.Ledger, error) {
+	m, err := manifestAt(ctx, listed.beside(dir))
+	if m.Parts = nil; unlessPermanent(err) != nil {
+		return nil, err
+	}
+	return ledger.Open(dir, consumed.Output{Manifest: m}, ledgerStore(listed.beside(dir)))
+}
+
+func (n *newFiles) traceIn(ctx context.Context, upstream *ledger.Ledger, files []int) error {
+	for k, p := range n.positions {
+		parts := map[string]*ledger.Evidence{}
+		for _, i := range files {
+			parts[strings.TrimPrefix(n.Files[i].Name, upstream.Name)] = &n.Files[i].Evidence[k]
+		}
+		if err := p.Trace(ctx, upstream, parts); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -1,9 +1,8 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
-	"fmt"
-	"path"
 
 	"fletch/internal/commit/consumed"
 )
@@ -26,25 +25,29 @@ type Evidence struct {
 
 // IsEmpty reports whether nothing suggests that the output has the file's rows.
 func (e *Evidence) IsEmpty() bool {
-	traced := e.Lineage != nil && (e.Lineage.Consumed || e.Lineage.Rebuilt)
+	traced := e.Lineage != nil && (e.Lineage.Consumed || e.Lineage.Rebuilt || e.Lineage.Unknown)
 	return !e.Known && len(e.Twins) == 0 && e.Load == nil && e.Rival == "" && !traced
 }
 
 // Examine returns the evidence about some files, without their lineage. roots are the directories that the job reads.
 func (p *Position) Examine(ctx context.Context, files []Input, v *View, roots []string) ([]Evidence, error) {
-	evidence := make([]Evidence, len(files))
-	answers, err := find(p.Index, len(files), func(i int) consumed.Entry { return files[i].Entry() })
+	p.loaded, p.hasAllLoads = byLoadKey(v.Loads), false
+	evidence, err := p.examineNames(ctx, files)
 	if err != nil {
 		return nil, err
 	}
+	roots = append(v.FileRoots(p.job), roots...)
+	return evidence, p.findTwins(ctx, files, evidence, roots[max(len(roots)-guessRoots, 0):])
+}
+
+// examineNames is Examine without the twins.
+func (p *Position) examineNames(ctx context.Context, files []Input) ([]Evidence, error) {
+	evidence := make([]Evidence, len(files))
+	answers, err := find(p.Index, len(files), func(i int) consumed.Entry { return files[i].Entry() })
 	for i, a := range answers {
 		evidence[i].Known, evidence[i].Same = a.Position >= 0, a.Same
 	}
-	matchLoads(v.Loads, files, evidence)
-	if err := p.matchRivals(files, evidence); err != nil {
-		return nil, err
-	}
-	return evidence, p.findTwins(ctx, files, evidence, append(v.FileRoots(p.job), roots...))
+	return evidence, cmp.Or(err, p.matchLoads(ctx, files, evidence), p.matchRivals(files, evidence))
 }
 
 func (p *Position) matchRivals(files []Input, evidence []Evidence) error {
@@ -67,42 +70,4 @@ func (p *Position) matchRivals(files []Input, evidence []Evidence) error {
 		}
 	}
 	return nil
-}
-
-// matchLoads compares names, sizes and versions, because a full load takes no fingerprints.
-func matchLoads(loads []*Entry, files []Input, evidence []Evidence) {
-	keys := func(in *Input) [3]string {
-		return [...]string{in.Name, in.Stem(), fmt.Sprint(in.Size, "/", in.Version)}
-	}
-	type loaded struct {
-		*Input
-		by *Entry
-	}
-	byKey := map[string]loaded{}
-	for _, e := range loads {
-		for i := range e.Inputs {
-			for _, key := range keys(&e.Inputs[i]) {
-				byKey[key] = loaded{&e.Inputs[i], e}
-			}
-		}
-	}
-	for i := 0; i < len(files) && len(byKey) > 0; i++ {
-		for _, key := range keys(&files[i]) {
-			if was, ok := byKey[key]; ok && files[i].resembles(*was.Input) {
-				evidence[i].Load = was.by
-			}
-		}
-	}
-}
-
-// resembles reports whether a file may be an earlier one that has no fingerprint, perhaps moved or compressed.
-func (in Input) resembles(was Input) bool {
-	unchanged := in.Size == was.Size && in.Version == was.Version
-	switch {
-	case in.Name == was.Name, unchanged && in.Stem() == was.Stem():
-		return true
-	case InSeries(in.Name, was.Name):
-		return false
-	}
-	return unchanged || in.Stem() == was.Stem() && (in.Size == was.Size || path.Ext(in.Name) != path.Ext(was.Name))
 }

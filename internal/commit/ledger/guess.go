@@ -15,13 +15,15 @@ import (
 
 // guess is a former name that the index has.
 type guess struct {
-	files         []int // that may have had it
-	fingerprinted bool  // an entry has its content, which is better evidence
+	files []int  // that may have had it
+	was   *Input // nil unless an entry has its fingerprint, which is better evidence
 }
 
 const (
 	// guessDepth is how many of the last directories of a name may have moved with the file.
 	guessDepth = 6
+	// guessRoots is how many of the latest roots it may have moved from.
+	guessRoots = 8
 	// guessBatch is how many names are looked up at once.
 	guessBatch = 1 << 16
 )
@@ -33,8 +35,8 @@ func (s *twinSearch) guess(roots []string) error {
 	var names []string
 	var owners []int
 	for i, f := range s.files {
-		if s.Index.Len() > 0 && !s.evidence[i].Known && (s.ledger.head.Opaque || f.hidesContent()) {
-			for _, name := range formerNames(f.Name, roots) {
+		if s.Index.Len() > 0 && !s.evidence[i].Known {
+			for _, name := range s.namesToTry(f, roots) {
 				names, owners = append(names, name), append(owners, i)
 			}
 		}
@@ -46,6 +48,16 @@ func (s *twinSearch) guess(roots []string) error {
 		}
 	}
 	return nil
+}
+
+func (s *twinSearch) namesToTry(f Input, roots []string) (names []string) {
+	for _, suffix := range compressions {
+		names = append(names, uncompressed(f.Name)+suffix)
+	}
+	if s.ledger.head.Opaque || f.hidesContent() {
+		names = append(names, formerNames(f.Name, roots)...)
+	}
+	return names
 }
 
 func (in Input) hidesContent() bool { return !in.Gzip && uncompressed(in.Name) != in.Name }
@@ -87,7 +99,8 @@ func (s *twinSearch) addGuesses() {
 	for _, name := range slices.Sorted(maps.Keys(s.guesses)) {
 		g := s.guesses[name]
 		for _, i := range slices.Compact(g.files) {
-			if !g.fingerprinted || s.files[i].hidesContent() && uncompressed(name) == name {
+			f := s.files[i]
+			if g.was == nil || path.Ext(name) != path.Ext(f.Name) && (f.hidesContent() || g.was.hidesContent()) {
 				s.evidence[i].Twins = append(s.evidence[i].Twins, Twin{Name: name, Guessed: true})
 			}
 		}

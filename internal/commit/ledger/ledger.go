@@ -24,10 +24,10 @@ import (
 type Ledger struct {
 	Name string // of the output
 	consumed.Output
-	head       head
-	store      Store
-	contents   plan.Contents
-	incomplete bool // a page has turned out to be lost
+	head     head
+	store    Store
+	contents plan.Contents
+	lostPage string // the latest that has turned out to be lost, if any
 }
 
 const format = 1
@@ -36,7 +36,7 @@ type head struct {
 	Format int   `json:"format"`
 	Number int64 `json:"number"` // of the latest entry
 	Rows   int64 `json:"rows"`   // that the entries account for
-	// Loaded is the number of the latest entry of the kind Full, and Reloaded the first after a restore has revived one.
+	// Loaded is the number of the latest entry of the kind Full, and Reloaded the first after the latest restore.
 	Loaded   int64 `json:"loaded,omitempty"`
 	Reloaded int64 `json:"reloaded,omitempty"`
 	// Lost is the first number after the index was lost, and Ahead the first after a restore that it does not reflect.

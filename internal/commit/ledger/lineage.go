@@ -17,19 +17,25 @@ type Lineage struct {
 	Consumed, Unread bool
 	// Rebuilt says that the position has parts from the same input, whose commit the output has lost.
 	Rebuilt bool
-	// Marks let later runs find that out.
+	// Unknown says that its entry may be on a page that was lost since the last run.
+	Unknown bool
+	// Marks let later runs find these out.
 	Marks []consumed.Entry
 
 	originals []*Lineage
+	load      *Entry // as in Evidence, of any original
+	rival     string // likewise
 }
 
-// SplitPart returns the directory of the output that a file would be a part of, with a slash, and its name there.
-func SplitPart(name string) (output, part string, ok bool) {
-	output, base := path.Split(name)
-	for strings.Contains(path.Base(output), "=") {
-		output, _ = path.Split(strings.TrimSuffix(output, "/"))
+// OutputsOf returns the directories of the outputs that a file may be a part of, each with a slash, the outermost first.
+// A directory such as day=1 may be within an output, or be one.
+func OutputsOf(name string) (outputs []string) {
+	dir, base := path.Split(name)
+	for more := strings.HasPrefix(base, "part-"); more; dir, _ = path.Split(strings.TrimSuffix(dir, "/")) {
+		outputs, more = append(outputs, dir), strings.Contains(path.Base(dir), "=")
 	}
-	return output, name[len(output):], strings.HasPrefix(base, "part-")
+	slices.Reverse(outputs)
+	return outputs
 }
 
 // tracer follows parts back through the ledger of their output.
@@ -51,7 +57,7 @@ func (p *Position) Trace(ctx context.Context, upstream *Ledger, parts map[string
 	var failed error
 	alive := map[consumed.Version]bool{}
 	err := upstream.each(ctx, 0, func(e *Entry) bool {
-		failed = t.visit(e)
+		failed = t.visit(ctx, e)
 		alive[mark(e.Commit).Version()] = true
 		delete(t.earlier, mark(e.Commit).Version())
 		return failed == nil && len(t.wanted)+len(t.earlier) > 0
@@ -64,10 +70,29 @@ func (p *Position) Trace(ctx context.Context, upstream *Ledger, parts map[string
 	for _, l := range slices.Backward(t.copies) {
 		l.inherit()
 	}
-	return cmp.Or(err, failed)
+	lost, unread := t.onLostPage()
+	for _, e := range parts {
+		if e.Lineage = cmp.Or(e.Lineage, lost); e.Lineage != nil {
+			e.Load, e.Rival = cmp.Or(e.Load, e.Lineage.load), cmp.Or(e.Rival, e.Lineage.rival)
+		}
+	}
+	return cmp.Or(err, failed, unread)
 }
 
-func (t *tracer) visit(e *Entry) (err error) {
+// onLostPage returns the lineage of the parts without an entry. It is nil unless the position is older than the loss
+// of a page.
+func (t *tracer) onLostPage() (*Lineage, error) {
+	if t.upstream.lostPage == "" {
+		return nil, nil
+	}
+	seen := mark("", "lost", t.upstream.lostPage)
+	if _, known, err := t.Index.Find(seen); known || err != nil {
+		return nil, err
+	}
+	return &Lineage{Unread: true, Unknown: t.Extends && !t.IsNew, Marks: []consumed.Entry{seen}}, nil
+}
+
+func (t *tracer) visit(ctx context.Context, e *Entry) (err error) {
 	found := map[string][]**Lineage{} // by directory, for a copy
 	for _, f := range e.Files {
 		to := t.wanted[f.Name]
@@ -83,12 +108,12 @@ func (t *tracer) visit(e *Entry) (err error) {
 	}
 	var originals map[string][]Input
 	if e.Kind == Copy && len(found) > 0 {
-		originals = partsByDirectory(e.Inputs)
+		originals = partsByDirectory(e.Inputs, strings.Count(e.Files[0].Name, "/"))
 	}
 	for _, dir := range slices.Sorted(maps.Keys(found)) {
 		l := &Lineage{}
 		if e.Kind == Copy {
-			err = cmp.Or(err, t.expand(l, originals[dir]))
+			err = cmp.Or(err, t.expand(ctx, l, dir, originals[dir]))
 		} else {
 			err = cmp.Or(err, t.compare(l, e))
 		}
@@ -99,27 +124,40 @@ func (t *tracer) visit(e *Entry) (err error) {
 	return err
 }
 
-func partsByDirectory(inputs []Input) map[string][]Input {
+// partsByDirectory groups the parts of an output that has some levels of directories.
+func partsByDirectory(inputs []Input, levels int) map[string][]Input {
 	parts := map[string][]Input{}
 	for _, in := range inputs {
-		if _, part, ok := SplitPart(in.Name); ok && in.Size > 0 {
-			parts[path.Dir(part)] = append(parts[path.Dir(part)], in)
+		if outputs := OutputsOf(in.Name); len(outputs) > levels && in.Size > 0 {
+			dir := path.Dir(in.Name[len(outputs[len(outputs)-1-levels]):])
+			parts[dir] = append(parts[dir], in)
 		}
 	}
 	return parts
 }
 
-// expand looks up the originals of a copy, and asks for the lineage of those that the position lacks.
-func (t *tracer) expand(l *Lineage, originals []Input) error {
-	answers, err := find(t.Index, len(originals), func(i int) consumed.Entry { return originals[i].Entry() })
+// expand looks up the originals of a copy, and asks for the lineage of those that the position lacks. The compaction may
+// have read them elsewhere, or through another mount, so it tries two names for each.
+func (t *tracer) expand(ctx context.Context, l *Lineage, dir string, originals []Input) error {
+	part := func(in Input) string { return path.Join(dir, path.Base(in.Name)) }
+	both := slices.Clone(originals)
+	for _, in := range originals {
+		both = append(both, Input{Name: t.upstream.Name + part(in), Size: in.Size, Version: in.Version})
+	}
+	evidence, err := t.examineNames(ctx, both)
+	if err != nil {
+		return err
+	}
 	l.originals, t.copies = make([]*Lineage, len(originals)), append(t.copies, l)
-	for i, a := range answers {
-		l.originals[i] = &Lineage{Consumed: a.Position >= 0, Unread: a.Position < 0}
-		if _, part, _ := SplitPart(originals[i].Name); a.Position < 0 {
-			t.wanted[part] = &l.originals[i]
+	for i, in := range originals {
+		there, here := evidence[i], evidence[len(originals)+i]
+		l.originals[i] = &Lineage{Consumed: there.Known || here.Known, Unread: !there.Same && !here.Same}
+		if !l.originals[i].Consumed {
+			l.load, l.rival = cmp.Or(l.load, there.Load, here.Load), cmp.Or(l.rival, there.Rival, here.Rival)
+			t.wanted[part(in)] = &l.originals[i]
 		}
 	}
-	return err
+	return nil
 }
 
 func (l *Lineage) inherit() {
@@ -127,6 +165,7 @@ func (l *Lineage) inherit() {
 	for _, o := range l.originals {
 		if !seen[o] {
 			l.Consumed, l.Unread, l.Rebuilt = l.Consumed || o.Consumed, l.Unread || o.Unread, l.Rebuilt || o.Rebuilt
+			l.load, l.rival = cmp.Or(l.load, o.load), cmp.Or(l.rival, o.rival)
 			l.Marks, seen[o] = append(l.Marks, o.Marks...), true
 		}
 	}

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"encoding/json"
@@ -65,7 +66,7 @@ func (l *Ledger) page(ctx context.Context, id string) ([]byte, error) {
 	if err == nil && !slices.Contains(now.PageIDs(), id) {
 		err = fmt.Errorf("%s: %w", l.Name, ErrOutdated)
 	}
-	l.incomplete = true
+	l.lostPage = cmp.Or(l.lostPage, id)
 	return nil, err
 }
 

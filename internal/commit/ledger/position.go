@@ -22,6 +22,9 @@ type Position struct {
 	ledger *Ledger
 	job    string
 	rivals []rival
+
+	loaded      map[string]loadedFile // see matchLoads
+	hasAllLoads bool
 }
 
 // rival is the position of another job, which may be the same job under another name.
@@ -31,7 +34,7 @@ func pair(a, b string) [2]string { return [...]string{min(a, b), max(a, b)} }
 
 func (l *Ledger) areApart(a, b string) bool { return slices.Contains(l.head.Apart, pair(a, b)) }
 
-// maxRivals bounds the lookups for each new file.
+// maxRivals bounds the lookups for each new file after a job's first run.
 const maxRivals = 16
 
 // Position returns that of a job. The jobs that version 1.9 has seen share one, and so does the first job of an output.
@@ -57,7 +60,7 @@ func (l *Ledger) Position(job string) (*Position, error) {
 		return cmp.Or(cmp.Compare(l.head.Jobs[b].Advanced, l.head.Jobs[a].Advanced), cmp.Compare(a, b))
 	}
 	for _, other := range slices.SortedFunc(maps.Keys(readers), latestFirst) {
-		if its := readers[other]; !settled[its] && len(p.rivals) < maxRivals {
+		if its := readers[other]; !settled[its] && (p.IsNew || len(p.rivals) < maxRivals) {
 			p.rivals, settled[its] = append(p.rivals, rival{other, its}), true
 		}
 	}

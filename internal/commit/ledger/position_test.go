@@ -1,8 +1,6 @@
 package ledger_test
 
-import (
-	"testing"
-)
+import "testing"
 
 func TestTwoJobsKeepTheirPositions(t *testing.T) {
 	o := newOutput(t)

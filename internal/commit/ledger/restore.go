@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"fletch/internal/commit/consumed"
@@ -41,6 +42,7 @@ func (l *Ledger) restore(ctx context.Context, audit plan.Audit) error {
 			}
 		}
 	}
+	l.head.Reloaded = l.head.Number + 1
 	if len(undone) < len(audit.Undone) {
 		l.head.Ahead = l.head.Number + 1
 	}
@@ -75,9 +77,6 @@ func (l *Ledger) revive(e *Entry) {
 	if s.Commits = append(s.Commits, e.Commit); e.Name != "" {
 		s.Runs = append(append(s.Runs, e.Supersedes...), e.Label())
 	}
-	if e.Kind == Full { // so that the next incremental runs look at it
-		l.head.Reloaded = l.head.Number + 1
-	}
 	for _, a := range e.Advances {
 		s.Positions[a.Source] = a.To
 	}
@@ -107,13 +106,16 @@ func (l *Ledger) replay(entries []*Entry, change *consumed.Change) {
 	}
 }
 
-func (l *Ledger) rewriteIndex(change *consumed.Change) (err error) {
+func (l *Ledger) rewriteIndex(change *consumed.Change) error {
 	m := l.Manifest
 	if m.Consumed == nil {
 		return nil
 	}
 	var index bytes.Buffer
-	l.Manifest.Consumed, err = change.Apply(&index, manifest.ConsumedName, m.Consumed.Job, l.indexReader(), m)
-	l.File = heldIndex{bytes.NewReader(index.Bytes())}
+	next, err := change.Apply(&index, manifest.ConsumedName, m.Consumed.Job, l.indexReader(), m)
+	if errors.Is(err, consumed.ErrDamaged) { // Position reports it
+		return nil
+	}
+	l.Manifest.Consumed, l.File = next, heldIndex{bytes.NewReader(index.Bytes())}
 	return err
 }

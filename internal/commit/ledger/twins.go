@@ -32,6 +32,9 @@ func likenesses(in Input) [5]string {
 	return [...]string{in.Head + stem + time, in.Head + time, in.Head + stem, in.Head + "+" + in.Tail, in.Head}
 }
 
+// Places among the likenesses.
+const byNameAndTime, byName = 0, 2
+
 // maxTwins is how many consumed files are compared for each likeness.
 const maxTwins = 8
 
@@ -44,7 +47,7 @@ type twinSearch struct {
 	seen    []bool             // by file: its content is in the index
 	common  []bool             // likewise
 	similar map[string][]Input // by the likenesses of the files that may have twins
-	open    map[string]int     // how many of them lack an identical one, by their first likeness
+	open    map[string]int     // how many of them still lack a twin, by the best likeness that they can hope for
 	guesses map[string]*guess  // by the name of the consumed file
 }
 
@@ -70,35 +73,42 @@ func (p *Position) findTwins(ctx context.Context, files []Input, evidence []Evid
 
 // askIndex returns the files that may have twins.
 func (s *twinSearch) askIndex() (suspects []int, _ error) {
-	var has [4][]bool
-	for k, entry := range []func(Input) consumed.Entry{contentMark, commonMark, nameMark, timeMark} {
-		if has[k] = make([]bool, len(s.files)); s.Index.Len() == 0 || k > 0 && !slices.Contains(has[0], true) {
-			continue
-		}
-		answers, err := find(s.Index, len(s.files), func(i int) consumed.Entry { return entry(s.files[i]) })
-		if err != nil {
-			return nil, err
-		}
-		for i, a := range answers {
-			has[k][i] = a.Position >= 0
-		}
-	}
-	s.seen, s.common = has[0], has[1]
-	for i, f := range s.files {
-		distinct := !s.common[i] || has[2][i] || has[3][i] && f.OnDisk()
-		if s.seen[i] && distinct && !s.evidence[i].Known {
-			suspects = append(suspects, i)
-			keys := likenesses(f)
-			s.open[keys[0]]++
-			for _, key := range keys {
-				s.similar[key] = nil
+	var err error
+	ask := func(entry func(Input) consumed.Entry, needed bool) []bool {
+		has := make([]bool, len(s.files))
+		if needed && err == nil {
+			var answers []consumed.Query
+			answers, err = find(s.Index, len(s.files), func(i int) consumed.Entry { return entry(s.files[i]) })
+			for i, a := range answers {
+				has[i] = a.Position >= 0
 			}
 		}
+		return has
 	}
-	return suspects, nil
+	s.seen = ask(contentMark, s.Index.Len() > 0)
+	s.common = ask(commonMark, slices.Contains(s.seen, true))
+	sameName, sameTime := ask(nameMark, slices.Contains(s.common, true)), ask(timeMark, slices.Contains(s.common, true))
+	for i, f := range s.files {
+		keys := likenesses(f)
+		switch {
+		case !s.seen[i] || s.evidence[i].Known:
+			continue
+		case !s.common[i] || sameTime[i] && f.OnDisk():
+			s.open[keys[byNameAndTime]]++
+		case sameName[i]:
+			s.open[keys[byName]]++
+		default:
+			continue
+		}
+		suspects = append(suspects, i)
+		for _, key := range keys {
+			s.similar[key] = nil
+		}
+	}
+	return suspects, err
 }
 
-// scan reads entries until each suspect has an identical twin, and each guess is checked.
+// scan reads entries until each suspect has its best twin, and each guess is checked.
 func (s *twinSearch) scan(ctx context.Context) error {
 	renamed, unchecked := map[string]bool{}, len(s.guesses)
 	return s.ledger.each(ctx, 0, func(e *Entry) bool {
@@ -106,8 +116,8 @@ func (s *twinSearch) scan(ctx context.Context) error {
 			if e.Position != s.Name || in.Head == "" {
 				continue
 			}
-			if g := s.guesses[in.Name]; g != nil && !g.fingerprinted {
-				g.fingerprinted = true
+			if g := s.guesses[in.Name]; g != nil && g.was == nil {
+				g.was = &in
 				unchecked--
 			}
 			if _, wanted := s.similar[in.Head]; wanted && !renamed[in.Name] {
@@ -120,14 +130,13 @@ func (s *twinSearch) scan(ctx context.Context) error {
 }
 
 func (s *twinSearch) collect(in Input) {
-	keys := likenesses(in)
-	for _, key := range keys {
+	for _, key := range likenesses(in) {
 		if found, wanted := s.similar[key]; wanted && len(found) < maxTwins {
 			s.similar[key] = append(found, in)
 		}
-	}
-	if s.open[keys[0]]--; s.open[keys[0]] <= 0 {
-		delete(s.open, keys[0])
+		if s.open[key]--; s.open[key] <= 0 {
+			delete(s.open, key)
+		}
 	}
 }
 
@@ -144,7 +153,7 @@ func (s *twinSearch) compare(i int) {
 			}
 		}
 	}
-	if len(s.similar[f.Head]) == 0 && s.ledger.incomplete && !s.common[i] {
+	if len(s.similar[f.Head]) == 0 && s.ledger.lostPage != "" && !s.common[i] {
 		e.Twins = append(e.Twins, Twin{Gone: true})
 	}
 }

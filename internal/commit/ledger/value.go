@@ -37,7 +37,7 @@ func OpenValue(ctx context.Context, name string, value []byte, audit plan.Audit,
 	}
 	if l.contents = audit.Contents; !ok || audit.StateLost {
 		l.head.Lost = 1
-		return l, nil
+		return l, l.head.encode(&l.Manifest.State)
 	}
 	return l, l.restore(ctx, audit)
 }

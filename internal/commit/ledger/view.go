@@ -92,33 +92,20 @@ func (l *Ledger) findRestored(ctx context.Context, v *View, job string) error {
 	if first == 0 {
 		return nil
 	}
+	index, _ := l.List() //nolint:errcheck // Position reports it, and a connector's index is in memory
+	index = cmp.Or(index, new(consumed.List))
 	return l.eachStored(ctx, first-1, func(e *Entry) bool {
-		if e.Job == job && l.head.Undone[e.Commit] {
-			v.Restored = append(v.Restored, e)
+		if e.Job != job || !l.head.Undone[e.Commit] {
+			return true
 		}
+		undone := *e
+		undone.Inputs = slices.DeleteFunc(slices.Clone(e.Inputs), func(in Input) bool { // another entry may have it too
+			_, same, err := index.Find(e.indexed(in))
+			return same && err == nil
+		})
+		v.Restored = append(v.Restored, &undone)
 		return true
 	})
-}
-
-// findLoads leaves out the loads that the job's earlier runs have compared with the same roots. Once it has a position,
-// it also leaves out what other jobs append, because they make other rows.
-func (l *Ledger) findLoads(ctx context.Context, v *View, job string, roots []plan.Root) error {
-	after, known := l.head.Jobs[job].Advanced, l.Manifest.Roots
-	first := after == 0 && !slices.ContainsFunc(known, func(r plan.Root) bool { return r.Job == job })
-	if l.head.Reloaded > after || slices.ContainsFunc(roots, func(r plan.Root) bool { return !slices.Contains(known, r) }) {
-		after = 0
-	}
-	if len(roots) == 0 || l.head.Loaded <= after {
-		return nil
-	}
-	err := l.each(ctx, after, func(e *Entry) bool {
-		if e.Kind == Full && (first || e.Job == job || e.Replaces) {
-			v.Loads = append(v.Loads, e)
-		}
-		return !e.Replaces
-	})
-	v.Untracked = v.Untracked || first && l.incomplete && l.Manifest.Consumed == nil
-	return err
 }
 
 // Outdates reports whether the output's position is no longer the one from which a staged commit has read.

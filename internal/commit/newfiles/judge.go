@@ -3,6 +3,7 @@ package newfiles
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -70,7 +71,7 @@ func (c *chooser) judge(f *File) finding {
 	return all
 }
 
-// judgeFor returns the finding for one output.
+// judgeFor returns the finding for one output. Call it once: a vanished file vouches for only one listed file.
 func (c *chooser) judgeFor(f *File, output int) finding {
 	o, e := &c.Outputs[output], &f.Evidence[output]
 	doubt := func(advice, why string, args ...any) finding {
@@ -87,6 +88,8 @@ func (c *chooser) judgeFor(f *File, output int) finding {
 	case lineage.Rebuilt && !o.Upserts:
 		return doubt(mixedAdvice, "was written again after its directory was removed or restored, and %s has "+
 			"consumed the earlier parts", o.Name)
+	case lineage.Unknown && !o.Upserts:
+		return doubt(eitherAdvice, "may have been compacted from consumed parts, but its directory has lost that record")
 	case !lineage.Unread: // it has no rows
 		return finding{}
 	}
@@ -97,7 +100,7 @@ func (c *chooser) judgeFor(f *File, output int) finding {
 		found = doubt(eitherAdvice, "was part of the full load of %s by %v", o.Name, e.Load.Run)
 		found.was = f.Name
 	case e.Rival != "":
-		found = doubt(rivalAdvice, "has been consumed for %s by job %s", o.Name, e.Rival)
+		found = doubt(rivalAdvice, "is, or equals, a file that job %s has consumed for %s", e.Rival, o.Name)
 	}
 	return found
 }
@@ -105,9 +108,10 @@ func (c *chooser) judgeFor(f *File, output int) finding {
 func (c *chooser) judgeTwins(f *File, output int) (found finding) {
 	e, claimed := &f.Evidence[output], c.claimed[output]
 	for _, twin := range e.Twins {
+		twin.Gone = twin.Gone || c.isReplaced(twin.Name, output)
 		sameName := f.isNamedLike(twin)
 		// The whole input may have been copied, or mounted a second time. The next day's directory is neither.
-		relocated := sameName && !c.isListed(twin.Name) && (twin.Identical || c.copied || !ledger.InSeries(f.Name, twin.Name))
+		relocated := sameName && !c.isListed(twin.Name) && (twin.Identical || !c.isNextInSeries(f.Name, twin.Name))
 		switch {
 		case twin.Gone && twin.Identical && !claimed[twin.Name] && (sameName || e.Lineage == nil):
 			claimed[twin.Name] = true
@@ -122,6 +126,22 @@ func (c *chooser) judgeTwins(f *File, output int) (found finding) {
 		}
 	}
 	return found
+}
+
+// isReplaced reports whether a new file has taken the name of a consumed one, as when a log is rotated.
+func (c *chooser) isReplaced(name string, output int) bool {
+	f := c.byName[name]
+	return f != nil && f.Evidence[output].Known && !f.Evidence[output].Same
+}
+
+// dated matches the name of a directory that has a year, or is a month, a day or an hour.
+var dated = regexp.MustCompile(`(19|20)\d\d|(^|=)\d\d?$`)
+
+// isNextInSeries reports whether a file is in another day's or batch's directory than its twin.
+func (c *chooser) isNextInSeries(name, twin string) bool {
+	theirs := strings.Split(twin, "/")
+	isOtherPlace := func(dir string) bool { return !slices.Contains(theirs, dir) && !dated.MatchString(dir) }
+	return ledger.InSeries(name, twin) && (!c.copied || !slices.ContainsFunc(strings.Split(name, "/"), isOtherPlace))
 }
 
 func (f *File) isNamedLike(twin ledger.Twin) bool {

@@ -25,6 +25,14 @@ type Facts struct {
 	Unnamed int
 }
 
+func (f *Facts) byName() map[string]*File {
+	files := make(map[string]*File, len(f.Files))
+	for i := range f.Files {
+		files[f.Files[i].Name] = &f.Files[i]
+	}
+	return files
+}
+
 // Output is an output of the job.
 type Output struct {
 	*ledger.View
@@ -44,7 +52,7 @@ type File struct {
 	Evidence []ledger.Evidence // by output
 	// Original says that the run's first try was going to read it.
 	Original bool
-	// Deferred says that it is beyond the run's limit, and has no fingerprint.
+	// Deferred says that it has no fingerprint, because the run won't read it.
 	Deferred bool
 }
 
@@ -87,6 +95,10 @@ func (r Result) Inputs() (inputs []ledger.Input) {
 
 // Entries returns what the job adds to the index of each output.
 func (r Result) Entries(facts Facts) (entries []consumed.Entry) {
+	listed := facts.byName()
+	for _, o := range facts.Outputs {
+		entries = append(entries, o.LoadMarks(func(name string) bool { return listed[name] != nil })...)
+	}
 	traced := map[*ledger.Lineage]bool{nil: true}
 	for _, i := range slices.Sorted(maps.Keys(r.Recorded)) {
 		entries = append(entries, facts.Files[i].Entry())
@@ -127,8 +139,9 @@ type chooser struct {
 	Facts
 	Request
 	Result
-	partial bool              // some outputs are done
-	copied  bool              // see looksCopied
+	partial bool // some outputs are done
+	copied  bool // see looksCopied
+	byName  map[string]*File
 	claimed []map[string]bool // by output: the vanished files that a listed one stands for
 
 	adopted, moved, reread, alike []string
@@ -158,7 +171,7 @@ func Choose(facts Facts, request Request) (Result, error) {
 
 func newChooser(facts Facts, request Request) *chooser {
 	c := &chooser{Facts: facts, Request: request, Result: Result{Recorded: map[int]ledger.Input{}}}
-	c.copied = looksCopied(c.Files)
+	c.copied, c.byName = looksCopied(c.Files), facts.byName()
 	for _, o := range c.Outputs {
 		c.claimed, c.partial = append(c.claimed, map[string]bool{}), c.partial || o.Done
 	}

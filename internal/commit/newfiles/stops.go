@@ -64,15 +64,15 @@ func (c *chooser) checkRestored() error {
 
 // unlisted returns the files that some entries have consumed, and that are not listed, and whether others are.
 func (c *chooser) unlisted(entries []*ledger.Entry) (missing []string, others bool) {
-	listed := map[string]bool{}
+	byHead := map[string][]ledger.Input{}
 	for i := 0; i < len(c.Files) && len(entries) > 0; i++ {
-		listed[c.Files[i].Name], listed[c.Files[i].Head] = true, true
+		byHead[c.Files[i].Head] = append(byHead[c.Files[i].Head], c.Files[i].Input)
 	}
 	for _, e := range slices.Backward(entries) {
 		for _, in := range e.Inputs {
 			switch {
 			case in.Use != ledger.Consumed || in.Head == "":
-			case listed[in.Name] || listed[in.Head]:
+			case c.byName[in.Name] != nil || slices.ContainsFunc(byHead[in.Head], in.SameContent):
 				others = true
 			default:
 				missing = append(missing, in.Name)

@@ -10,6 +10,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/checkpoint"
 	"fletch/internal/commit/decide"
+	"fletch/internal/commit/ledger"
 	"fletch/internal/plan"
 	"fletch/internal/planner"
 	"fletch/internal/planner/current"
@@ -19,6 +20,17 @@ import (
 // List lists the sources that lead to a sink, and looks for what earlier runs have left. partitions is the job's setting. The warnings are
 // for people.
 func (j *Job) List(ctx context.Context, partitions int) (l plan.Listing, warnings []string, err error) {
+	for tries := 1; ; tries++ {
+		if l, warnings, err = j.list(ctx, partitions); !errors.Is(err, ledger.ErrOutdated) || tries == maxListings {
+			return l, warnings, err
+		}
+	}
+}
+
+// maxListings is how often a job lists while others commit to the ledgers that it reads.
+const maxListings = 3
+
+func (j *Job) list(ctx context.Context, partitions int) (l plan.Listing, warnings []string, err error) {
 	if warnings, err = j.KeepTime(ctx); err != nil {
 		return l, nil, err
 	}

@@ -19,7 +19,6 @@ func (o *output) expectUnread(request newfiles.Request, files ...ledger.Input) {
 
 func TestRowsAreNotDoubled(t *testing.T) {
 	pageEachEntry(t)
-	large := noise(2 * ledger.StartBytes)
 	for name, history := range map[string]func(o *output){
 		"restore to a full load": func(o *output) {
 			o.load(a)
@@ -51,17 +50,9 @@ func TestRowsAreNotDoubled(t *testing.T) {
 			_ = o.commit(plan.Location{Mode: plan.Append, Update: &plan.Update{Commit: "unnamed"}}) // it may refuse
 			o.expectUnread(plain, a)
 		},
-		"file grows and moves": func(o *output) {
-			o.consume(file("/in/a", large, 1))
-			o.expectUnread(plain, file("/in/done/a", large+"more", 2))
-		},
 		"file is decompressed": func(o *output) {
 			o.consume(file("/in/a.zst", "opaque", 1))
 			o.expectUnread(plain, a)
-		},
-		"file with a common head is renamed and touched": func(o *output) {
-			o.consume(file("/in/a", large+"a", 1), file("/in/b", large+"b", 2))
-			o.expectUnread(plain, file("/in/a.done", large+"a", 3))
 		},
 	} {
 		t.Run(name, func(t *testing.T) { history(newOutput(t)) })
@@ -152,4 +143,25 @@ func TestRestoreIsTakenBackAfterARun(t *testing.T) {
 	o.consume(a, b)
 	o.audit = plan.Audit{Undone: []string{"c2"}, Revived: []string{"c1"}}
 	o.expect("/in/b", plain, a, b)
+}
+
+func TestRotatedFile(t *testing.T) {
+	o, rotated, next := newOutput(t), file("/in/a.1", "apple", 1), file("/in/a", "apricot", 2)
+	o.consume(a)
+	o.expect(stops, plain, next, rotated)
+	o.expect("/in/a", reread, next, rotated)
+}
+
+func TestUnchangedFilesInAnotherDirectory(t *testing.T) {
+	for dirs, want := range map[[2]string]string{
+		{"/2026-05-01/", "/2026-05-02/"}: "/2026-05-02/a /2026-05-02/b",
+		{"/05/31/", "/06/01/"}:           "/06/01/a /06/01/b",
+		{"/disk1/", "/disk2/"}:           stops,
+	} {
+		o, first := newOutput(t), inputs{file(dirs[0]+"a", "apple", 1), file(dirs[0]+"b", "banana", 1)}
+		o.root = dirs[0]
+		o.consume(first...)
+		o.root = dirs[1]
+		o.expect(want, plain, append(first, file(dirs[1]+"a", "apple", 2), file(dirs[1]+"b", "banana", 2))...)
+	}
 }

@@ -1,0 +1,115 @@
+package ledger
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+
+	"fletch/internal/commit/consumed"
+	"fletch/internal/plan"
+)
+
+// A full load adds nothing to the index. The job's next incremental run compares its files with the load's entry, and
+// leaves a mark for each loaded file that it has not listed. Later runs read that entry only if they meet a mark.
+
+func loadMark(in Input) consumed.Entry { return mark("", "loaded", uncompressed(in.Name)) }
+
+// maxLoadMarks bounds what one commit adds for the latest loads.
+const maxLoadMarks = 1 << 20
+
+// LoadMarks returns the marks for the files of the view's loads, except the listed ones.
+func (v *View) LoadMarks(isListed func(name string) bool) (marks []consumed.Entry) {
+	for _, e := range v.Loads {
+		for _, in := range e.Inputs {
+			if !isListed(in.Name) && len(marks) < maxLoadMarks {
+				marks = append(marks, loadMark(in))
+			}
+		}
+	}
+	return marks
+}
+
+// findLoads finds the loads since the job's last incremental run. Once the job has a position, it leaves out what other
+// jobs append, because they make other rows.
+func (l *Ledger) findLoads(ctx context.Context, v *View, job string, roots []plan.Root) (err error) {
+	after, known := l.head.Jobs[job].Advanced, l.Manifest.Roots
+	first := after == 0 && !slices.ContainsFunc(known, func(r plan.Root) bool { return r.Job == job })
+	isNewTable := func(r plan.Root) bool { return !isOfFiles(r) && !slices.Contains(known, r) }
+	restored := l.head.Reloaded > after
+	if restored || slices.ContainsFunc(roots, isNewTable) {
+		after = 0
+	}
+	if len(roots) == 0 || l.head.Loaded <= after {
+		return nil
+	}
+	v.Loads, err = l.loadsAfter(ctx, after, job)
+	v.Loads = slices.DeleteFunc(v.Loads, func(e *Entry) bool { return e.Job != job && !first && !restored && !e.Replaces })
+	v.Untracked = v.Untracked || first && l.lostPage != "" && l.Manifest.Consumed == nil
+	return err
+}
+
+// loadsAfter returns the loads whose rows the output still has, and which may be those of a job.
+func (l *Ledger) loadsAfter(ctx context.Context, number int64, job string) (loads []*Entry, _ error) {
+	err := l.each(ctx, number, func(e *Entry) bool {
+		if e.Kind == Full && !l.areApart(e.Job, job) {
+			loads = append(loads, e)
+		}
+		return !e.Replaces
+	})
+	return loads, err
+}
+
+// matchLoads compares names, sizes and versions, because a full load takes no fingerprints.
+func (p *Position) matchLoads(ctx context.Context, files []Input, evidence []Evidence) error {
+	if p.ledger.head.Loaded == 0 {
+		return nil
+	}
+	answers, err := find(p.Index, len(files), func(i int) consumed.Entry { return loadMark(files[i]) })
+	if err == nil && !p.hasAllLoads && slices.ContainsFunc(answers, func(q consumed.Query) bool { return q.Same }) {
+		var all []*Entry
+		all, err = p.ledger.loadsAfter(ctx, 0, p.job)
+		p.loaded, p.hasAllLoads = byLoadKey(all), true
+	}
+	for i := 0; i < len(files) && len(p.loaded) > 0; i++ {
+		for _, key := range loadKeys(&files[i]) {
+			if was, ok := p.loaded[key]; ok && files[i].resembles(*was.Input) {
+				evidence[i].Load = was.by
+			}
+		}
+	}
+	return err
+}
+
+type loadedFile struct {
+	*Input
+	by *Entry
+}
+
+func loadKeys(in *Input) []string {
+	return []string{in.Name, in.Stem(), fmt.Sprint(in.Size, "/", in.Stem()), fmt.Sprint(in.Size, "@", in.Version)}
+}
+
+func byLoadKey(loads []*Entry) map[string]loadedFile {
+	files := map[string]loadedFile{}
+	for _, e := range loads {
+		for i := range e.Inputs {
+			for _, key := range loadKeys(&e.Inputs[i]) {
+				files[key] = loadedFile{&e.Inputs[i], e}
+			}
+		}
+	}
+	return files
+}
+
+// resembles reports whether a file may be an earlier one that has no fingerprint, perhaps moved or compressed.
+func (in Input) resembles(was Input) bool {
+	unchanged := in.Size == was.Size && in.Version == was.Version
+	switch {
+	case in.Name == was.Name, unchanged && in.Stem() == was.Stem():
+		return true
+	case InSeries(in.Name, was.Name):
+		return false
+	}
+	return unchanged || in.Stem() == was.Stem() && (in.Size == was.Size || path.Ext(in.Name) != path.Ext(was.Name))
+}
