@@ -66,6 +66,11 @@ func (j *Job) Submitted() time.Time {
 	return j.submittedAt()
 }
 
+// UsesTime reports whether Submitted has been called.
+//
+// UsesTime is not an API: it is exported for Fletch's own packages.
+func (j *Job) UsesTime() bool { return j.readTime.Load() }
+
 func (j *Job) submittedAt() time.Time {
 	if j.submitted.IsZero() {
 		panic("the time of the job's submission is unknown: the masters are older than this program and have to be upgraded first")

@@ -90,6 +90,18 @@ func TestStampedRetries(t *testing.T) {
 	}
 }
 
+func TestStampedWithConstantName(t *testing.T) {
+	s, config := newStamped(t), local.Config{RunID: "nightly"}
+	if got := s.succeed(2020, config, "2020").Warnings; len(got) > 0 {
+		t.Errorf("the first try warns %q", got)
+	}
+	got := s.succeed(2021, config, "2020").Warnings
+	if len(got) != 1 || !strings.Contains(got[0], "2020-12-31T00:00:00Z") || !strings.Contains(got[0], "a new --id") {
+		t.Errorf("the second try warns %q", got)
+	}
+	s.succeed(2021, local.Config{RunID: "another"}, "2020", "2021")
+}
+
 func TestStampedFirstTriesRace(t *testing.T) {
 	s := newStamped(t)
 	var tries sync.WaitGroup

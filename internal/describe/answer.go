@@ -25,22 +25,24 @@ import (
 // An answer is a sequence of parts. Each part is a byte for its kind, the length in four bytes (little-endian), and a
 // message.
 const (
-	partOpened = 1 + iota // api.Opened: the plugin is open, and the function Job is about to be called
-	partGraph             // api.Graph
-	partFailed            // api.Error
-	partUsage             // api.Error: the job does not accept the arguments
-	partHelp              // no message: the job has printed its help
+	partOpened   = 1 + iota // api.Opened: the plugin is open, and the function Job is about to be called
+	partGraph               // api.Graph
+	partFailed              // api.Error
+	partUsage               // api.Error: the job does not accept the arguments
+	partHelp                // no message: the job has printed its help
+	partUsesTime            // no message: the function Job has called Submitted; it precedes the graph
 )
 
 const (
 	partHead       = 5
-	maxAnswerBytes = api.MaxMessageBytes + 2*partHead
+	maxAnswerBytes = api.MaxMessageBytes + 3*partHead
 )
 
 // answer is what the child has reported.
 type answer struct {
 	opened   bool
 	protocol uint32
+	usesTime bool
 	graph    *plan.Graph
 	err      error
 }
@@ -77,6 +79,8 @@ func (a *answer) part(kind byte, message []byte, secrets *mask.Mask) (err error)
 		var m api.Opened
 		err = proto.Unmarshal(message, &m)
 		a.opened, a.protocol = true, m.GetProtocol()
+	case partUsesTime:
+		a.usesTime = true
 	case partGraph:
 		a.graph, err = parseGraph(message)
 	case partHelp:
@@ -155,6 +159,11 @@ func describe(w io.Writer, load Loader, path, sha256 string, args []string) (*pl
 	job, err := engine.DeclareAt(declare, args, submitted)
 	if err != nil {
 		return nil, err
+	}
+	if job.UsesTime() {
+		if err := writePart(w, partUsesTime, nil); err != nil {
+			return nil, fault.WithClass(fault.Permanent, err)
+		}
 	}
 	graph, err := job.Submission()
 	if err == nil {

@@ -71,6 +71,8 @@ func (e *UsageError) Unwrap() error { return e.Err }
 type Description struct {
 	Graph    *plan.Graph
 	Protocol uint32 // the version that the job needs
+	// UsesTime says that the function Job has called Submitted. Programs before version 1.10 never say so.
+	UsesTime bool
 }
 
 // Job asks a plugin for the graph of its job, with absolute paths of inputs and outputs. The plugin's code runs in
@@ -172,7 +174,7 @@ func (d *describer) wait(ctx context.Context, timeout time.Duration) (*Descripti
 	case a.err != nil:
 		return nil, a.err
 	case a.complete():
-		return &Description{a.graph, a.protocol}, nil
+		return &Description{Graph: a.graph, Protocol: a.protocol, UsesTime: a.usesTime}, nil
 	case errors.Is(why, errTimeout):
 		return nil, userf("%s did not return within %v", a.where(), timeout)
 	case why != nil:

@@ -79,6 +79,11 @@ func child(args []string) int {
 
 var jobs = map[string]func(args []string) (*engine.Job, error){
 	"counts": counts,
+	"dated": func(args []string) (*engine.Job, error) {
+		job, err := counts(args)
+		job.Submitted()
+		return job, err
+	},
 	"usage": func(args []string) (*engine.Job, error) {
 		flags := flag.NewFlagSet("usage", flag.ContinueOnError)
 		flags.String("input", "", "what to `read`")
@@ -393,4 +398,13 @@ func FuzzAnswer(f *testing.F) {
 			t.Errorf("the graph is not valid, the error is %v", err)
 		}
 	})
+}
+
+func TestUsesTime(t *testing.T) {
+	for path, want := range map[string]bool{"counts": false, "dated": true} {
+		got, err := Job(t.Context(), Config{Path: path, Args: []string{"in", "out2"}, Timeout: testTimeout})
+		if err != nil || got.UsesTime != want {
+			t.Errorf("%s: %+v, %v", path, got, err)
+		}
+	}
 }

@@ -50,7 +50,7 @@ func (c *Command) Submit(ctx context.Context) (id string, err error) {
 	if err != nil {
 		return "", err
 	}
-	timesDir := c.timesDir(ctx, sent.Graph)
+	timesDir := c.timesDir(ctx, sent.Description)
 	err = rerun.Command(ctx, func(t rerun.Try) error {
 		job, err := c.jobOf(ctx, sent, t, timesDir)
 		if err != nil {
@@ -78,13 +78,13 @@ func (c *Command) Submit(ctx context.Context) (id string, err error) {
 }
 
 // timesDir returns the plan.RunSpec.TimesDir of the command's jobs. It may be relative.
-func (c *Command) timesDir(ctx context.Context, g *plan.Graph) string {
-	if c.RunID == "" {
+func (c *Command) timesDir(ctx context.Context, job *describe.Description) string {
+	if c.RunID == "" || !job.UsesTime {
 		return ""
 	}
-	dir, warnings := rerun.TimesDir(g, c.Checkpoints, func(age time.Duration) (*plan.Graph, error) {
+	dir, warnings := rerun.TimesDir(job.Graph, c.Checkpoints, func(age time.Duration) (*plan.Graph, error) {
 		config := c.Config
-		config.Submitted, config.Stderr = g.Submitted-int64(age), nil
+		config.Submitted, config.Stderr = job.Graph.Submitted-int64(age), nil
 		earlier, err := describe.Job(ctx, config)
 		if err != nil {
 			return nil, err

@@ -18,6 +18,7 @@ import (
 	"fletch/engine"
 	"fletch/format/textio"
 	"fletch/internal/describe"
+	"fletch/internal/plan"
 	"fletch/plugins"
 )
 
@@ -132,5 +133,19 @@ func TestPackedFile(t *testing.T) {
 	}
 	if left, err := os.ReadDir(temp); err != nil || len(left) > 0 {
 		t.Errorf("%v are left: %v", left, err)
+	}
+}
+
+// TestOnlyJobsWithTimeAreDescribedAgain has no program, so each attempt to describe the job causes a warning.
+func TestOnlyJobsWithTimeAreDescribedAgain(t *testing.T) {
+	g := &plan.Graph{Nodes: []plan.Node{{Kind: plan.Sink, Sink: &plan.Location{Path: "/out/v2"}}}}
+	for _, usesTime := range []bool{false, true} {
+		command := Command{RunID: "monday", Config: describe.Config{Executable: filepath.Join(t.TempDir(), "missing")}}
+		described := false
+		command.Warn = func(warnings ...string) { described = len(warnings) > 0 }
+		command.timesDir(t.Context(), &describe.Description{Graph: g, UsesTime: usesTime})
+		if described != usesTime {
+			t.Errorf("uses its time: %t, described again: %t", usesTime, described)
+		}
 	}
 }

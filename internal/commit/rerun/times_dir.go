@@ -2,7 +2,6 @@ package rerun
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -14,18 +13,12 @@ import (
 // year to the weekday and the nanosecond. It is long, so that a job's function which touches files finds no real ones.
 const probeAge = (25*365+140)*24*time.Hour + 12*time.Hour + 31*time.Minute + 31_555_555_555
 
-// timeText matches a part of every formatted time.
-const timeText = `(?i)\d|\b(mon|tue|wed|thu|fri|sat|sun|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)`
-
-// TimesDir returns the plan.RunSpec.TimesDir of a named run. checkpoints is the user's setting, and may be empty.
-// earlier makes the job's graph again, as if it had been submitted that much earlier. Outputs must be absolute.
-// The warnings say why a retry may write to other outputs.
+// TimesDir returns the plan.RunSpec.TimesDir of a named run whose job has asked for its time. checkpoints is the user's
+// setting, and may be empty. earlier makes the job's graph again, as if it had been submitted that much earlier.
+// Outputs must be absolute. The warnings say why a retry may write to other outputs.
 func TimesDir(
 	g *plan.Graph, checkpoints string, earlier func(time.Duration) (*plan.Graph, error),
 ) (dir string, warnings []string) {
-	if !mayShowTime(g) {
-		return "", nil
-	}
 	other, err := earlier(probeAge)
 	if err != nil {
 		const text = "if an output's path depends on job.Submitted(), a retry of this run writes its records again, " +
@@ -43,15 +36,6 @@ func TimesDir(
 			"again: name a directory for the run's time (--checkpoints)"}
 	}
 	return dir, nil
-}
-
-// mayShowTime reports whether the path of an output could contain a time.
-func mayShowTime(g *plan.Graph) bool {
-	pattern := regexp.MustCompile(timeText)
-	return slices.ContainsFunc(g.Sinks(), func(n *plan.Node) bool {
-		_, path, _ := splitURL(n.Sink.Path)
-		return pattern.MatchString(strings.ReplaceAll(path, "_", " "))
-	})
 }
 
 // firstPath returns the path of the first output of files, or else of the first table. It is empty if there is neither.

@@ -21,7 +21,7 @@ func TestTimesDir(t *testing.T) {
 		now, earlier, checkpoints, want string
 		warnings                        int
 	}{
-		{now: "s3://b/out", earlier: "unasked"},
+		{now: "s3://b/out", earlier: "s3://b/out"},
 		{now: "/d/v2", earlier: "/d/v2", checkpoints: "/state"},
 		{now: "/d/2027/01/out", earlier: "/d/2001/08/out", want: "/d"},
 		{now: "/d/1/out/", earlier: "/d/12/out/", want: "/d"},

@@ -39,7 +39,8 @@ const (
 var errTimesDamaged = errors.New("the times of the job's runs can't be read")
 
 // KeepTime stores the time of a run's first try in plan.RunSpec.TimesDir, if the job has one. If the job is a later try
-// with another time, the error is a *plan.ResumeError. A job that may not use the directory gets a warning.
+// with another time, the error is a *plan.ResumeError. The job that is then made with the stored time gets a warning,
+// and so does one that may not use the directory.
 func (j *Job) KeepTime(ctx context.Context) (warnings []string, err error) {
 	if run := j.Graph.Run; run == nil || run.TimesDir == "" || run.Finishes {
 		return nil, nil
@@ -62,6 +63,10 @@ func (j *Job) KeepTime(ctx context.Context) (warnings []string, err error) {
 		return nil, fmt.Errorf("store the time of the run: %w", err)
 	case first != j.Graph.Submitted:
 		return nil, &plan.ResumeError{Submitted: first}
+	case j.Graph.Run.Backdated: // a scheduler may give each day's run the same name
+		const text = "run %s keeps the time of its first try, %s, and the outputs that are named after that time: " +
+			"a new run needs a new --id"
+		return []string{fmt.Sprintf(text, j.Graph.Run.ID, time.Unix(0, first).UTC().Format(time.RFC3339))}, nil
 	}
 	return nil, nil
 }

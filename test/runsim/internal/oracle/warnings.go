@@ -17,6 +17,7 @@ var permitted = []string{
 
 	// It continues an earlier run, or leaves one alone.
 	"this job resumes",
+	"a new run needs a new --id",
 	"this job completes the commit of",
 	"keep other records",
 	"reads all that is there now",
