@@ -46,7 +46,10 @@ func (n *newFiles) list(ctx context.Context) error {
 		if n.Roots = withFileRoots(n.scope.Roots, n.listed); n.adoptsAll {
 			return nil
 		}
-		if err := n.examine(ctx); err != nil || !n.scope.Adopt || !n.continueRivals() {
+		if err := n.examine(ctx); err != nil {
+			return err
+		}
+		if again, err := n.continueRivals(); !again || err != nil {
 			return err
 		}
 	}
@@ -82,17 +85,27 @@ func (n *newFiles) compareLoad(ctx context.Context, sources []*listedSource) err
 	return err
 }
 
-// continueRivals gives a renamed job the positions that it had under its former name. It reports whether there were any.
-func (n *newFiles) continueRivals() (continues bool) {
+// continueRivals gives a job the positions that it had under its former name, or in version 1.8. It reports whether there
+// were any.
+func (n *newFiles) continueRivals() (continues bool, _ error) {
 	for k, p := range n.positions {
-		for i := 0; i < len(n.Files) && p.IsNew && !n.Outputs[k].Done; i++ {
-			if rival := n.Files[i].Evidence[k].Rival; rival != "" {
-				p.Continue(rival)
-				n.Outputs[k].Continues, continues = rival, true
-			}
+		i := slices.IndexFunc(n.Files, func(f newfiles.File) bool { return f.Evidence[k].Rival != "" })
+		if i < 0 || !p.IsNew || n.Outputs[k].Done {
+			continue
 		}
+		rival := n.Files[i].Evidence[k].Rival
+		switch predates, err := p.Predates(n.Files[i].Input); {
+		case err != nil:
+			return false, err
+		case !predates && !n.scope.Adopt:
+			continue
+		case !predates:
+			n.Outputs[k].Continues = rival
+		}
+		p.Continue(rival)
+		continues = true
 	}
-	return continues
+	return continues, nil
 }
 
 // listAll lists the sources. A file that one of them reads is consumed for all, so all that match it must read it in this

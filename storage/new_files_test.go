@@ -14,18 +14,19 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/internal/commit/consumed"
 	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/manifest"
+	"fletch/internal/plan"
 	"fletch/internal/vfs"
 )
 
 // ingest is a job that reads only new files.
 type ingest struct {
 	t       *testing.T
+	job     string
 	in, out string
 	adopt   bool
 	jobs    int
@@ -60,7 +61,7 @@ func (j *ingest) tryList(patterns ...string) (l listed, err error) {
 		patterns = []string{j.in}
 	}
 	l.loc = appending(j.out)
-	g := &plan.Graph{Adopt: j.adopt}
+	g := &plan.Graph{Job: j.job, Adopt: j.adopt}
 	var stages []plan.Stage
 	for i, pattern := range patterns {
 		g.Nodes = append(g.Nodes, plan.Node{ID: i, Kind: plan.Source, Source: &plan.Input{Patterns: strings.Split(pattern, "|"), OnlyNew: true}})
@@ -404,4 +405,17 @@ func TestConsumedFilesTakeNoMemory(t *testing.T) {
 	if err != nil || s.found.Consumed != files || grown > 20*files {
 		t.Errorf("%d files are consumed, in %d bytes: %v", s.found.Consumed, grown, err)
 	}
+}
+
+// Version 1.8 stores no roots, so the first job to store one must not make the others lose their files.
+func TestJobsWithoutRootsShareTheirPosition(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := newIngest(t, "a")
+		first := j.list()
+		first.loc.Update = &plan.Update{Roots: []plan.Root{{Job: "other", Path: "/elsewhere/"}}}
+		must(t, j.begin(first)())
+		j.job = "second"
+		j.put("more", "b")
+		j.run("b")
+	})
 }

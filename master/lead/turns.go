@@ -45,7 +45,7 @@ func leaseWait(g *plan.Graph) time.Duration {
 	switch {
 	case g.Run == nil:
 		return 0
-	case g.KeepsRecord():
+	case g.KeepsRecord(), g.OnlyNew(): // the second may need that long for the fingerprints of a backlog
 		return plan.MaxLease
 	}
 	return g.Run.Lease * time.Duration(len(g.Sinks()))

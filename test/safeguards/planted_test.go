@@ -17,32 +17,59 @@ const (
 
 // planted has faults in the decisions and the commits, which the simulator must find.
 var planted = []file{
-	{"internal/commit/runs/choose.go", []safeguard{
-		{"a commit is not completed first",
-			`case «g.OnlyNew() || g.TakesTurns() && (other.Name != "" || other.Args != g.Args)»:`,
-			"false", simulator},
-		{"a run's name is not recognised", `named := «c.Entry != ""» &&`, "false", simulator},
-		{"a lost output is not computed again", `(«o.State == Lost» || stale`, "false", simulator},
-		{"a decided output counts as published", `case o.pending() && «named»:`, "true", simulator},
+	{"internal/commit/decide/run.go", []safeguard{
+		{"a run is repeated with other arguments", `case «len(computed) == 0» ||`, "true", simulator},
+	}},
+	{"internal/commit/decide/others.go", []safeguard{
+		{"a commit is not completed first", `if «inTheWay» &&`, "false", simulator},
+	}},
+	{"internal/commit/decide/outputs.go", []safeguard{
+		{"a run's name is not recognised", `case «d.label != ""» && slices`, "false", simulator},
+		{"a lost output is not computed again", `case «o.State == runs.Lost»,`, "false", simulator},
+		{"the record is trusted for a removed output", `(«!canBeAsked» ||`, "true", simulator},
+		{"a truncated table causes no warning", `case «v.Truncated»:`, "false", simulator},
+	}},
+	{"internal/commit/decide/files.go", []safeguard{
+		{"a retry keeps an outdated list", `case «changed || pinned.Rebased(n, l.Originals)»:`, "false", simulator},
+		{"a retry does not name late files", `«d.Pinned != nil» && len(late)`, "false", simulator},
+	}},
+	{"internal/commit/newfiles/judge.go", []safeguard{
+		{"a changed file is read again", `case «e.Known»:`, "false", simulator},
+		{"a file that only some outputs have is skipped", `&& «found[absent] != nil»:`, "false", simulator},
+		{"a compressed file is read again", `case «twin.Gone || relocated»:`, "false", simulator},
+		{"a full load is repeated", `case «e.Load != nil» &&`, "false", simulator},
+		{"unread parts of a compaction are skipped", `&& «!lineage.Unread» && !e.Known`, "true", simulator},
+		{"a rebuilt input is read again", `case «lineage.Rebuilt» &&`, "false", simulator},
+	}},
+	{"internal/commit/ledger/position.go", []safeguard{
+		{"two jobs share a position", `p.IsNew && «len(readers) > 0» {`, "false", simulator},
+	}},
+	{"internal/commit/ledger/restore.go", []safeguard{
+		{"a restore is ignored", `if «len(audit.Undone)+len(audit.Revived) == 0» {`, "true", simulator},
+	}},
+	{"internal/commit/ledger/commit.go", []safeguard{
+		{"a stalled run acts on an outdated decision", `if «rival != nil» {`, "false", simulator},
+		{"a late retry replaces newer partitions", `if «p == nil» ||`, "true", simulator},
+	}},
+	{"internal/commit/runs/try.go", []safeguard{
 		{"a dead holder is waited for", `|| «slices.Contains(dead, h.Job)» {`, "false", simulator},
-		{"a name with other arguments is accepted", `&& «namesakes == len(g.Sinks())»:`, "false", simulator},
 	}},
 	{"internal/commit/runs/hold.go", []safeguard{
-		{"an unfinished commit is forgotten", `r.Holder != nil || «r.has(Decided, Committing, Refused, Lost)»`,
+		{"an unfinished commit is forgotten", `r.Holder != nil || «r.Has(Decided, Committing, Refused, Lost)»`,
 			"false", simulator},
 	}},
 	{"internal/commit/runs/files.go", []safeguard{
 		{"half a commit goes on with later files", `return «!known» ||`, "true", simulator},
 	}},
 	{"internal/commit/steps/commit.go", []safeguard{
-		{"a failed commit is marked as published", `case «err == nil» || errors.Is(err, storage.ErrLeftovers):`,
+		{"a failed commit is marked as published", `case «got.published == outcome.Complete»:`,
 			"true", simulator},
 	}},
 	{"internal/commit/steps/run.go", []safeguard{
 		{"half a commit is withdrawn", `if refused && «abandoned» {`, "true", simulator},
 	}},
-	{"internal/commit/steps/history.go", []safeguard{
-		{"a connector's commit is not recognised", `case err != nil || «h.Has(s.to.Update)»:`, "false", simulator},
+	{"internal/commit/steps/commit_connector.go", []safeguard{
+		{"a connector's commit is not recognised", `case err != nil || «l.Manifest.Has(s.to.Update)»:`, "false", simulator},
 	}},
 	{"internal/dirstore/put_new.go", []safeguard{
 		{"a table's commit is not synced again", `return «durable.SyncDir(f.String())»`, "nil", simulator},
@@ -55,10 +82,6 @@ var planted = []file{
 	}},
 	{"format/internal/tablesink/state.go", []safeguard{
 		{"a table's state is overwritten", `|| «!bytes.Equal(was.content, ch.old)» {`, "false", simulator},
-	}},
-	{"storage/new_files.go", []safeguard{
-		{"a changed file is read again", `case «differs != ""»:`, "false", simulator},
-		{"a file that only some outputs have is read again", `case «has != ""»:`, "false", simulator},
 	}},
 	{"internal/commit/consumed/change.go", []safeguard{
 		{"two jobs consume one file", `case «BaseOf(m) != c.Base» || `, "false", simulator},

@@ -87,16 +87,20 @@ var table = []file{
 		{"outputs count as published after a success", `«r.Runs = nil» //`, skipped, "TestRunAfterASuccessCommits"},
 	}},
 	{"internal/commit/runs/hold.go", []safeguard{
-		{"a decision after the listing", `if «r.decisions(c, t) != t.Seen» ||`, "false", "TestDecisionAfterTheListing"},
+		{"a decision after the listing", `if «Decisions(r.Graph, c.Runs, t) != t.Seen» ||`, "false", "TestDecisionAfterTheListing"},
 		{"the removal of decided data", `if i >= 0 && «o.protected()» {`, "false", "local.TestLaterRunCompletesTheCommit"},
 		{"a run that another command has completed", `|| «r.Graph.Run.Finishes» && mine.Name`, "false", "local.TestRetryOfARunThatAnotherCommandHasCompleted"},
 		{"a complete run with leftovers", `r.Holder = nil; «r.Name != ""» ||`, "true", "local.TestResumeAfterAFailedCleanup"},
 	}},
-	{"internal/commit/runs/choose.go", []safeguard{
-		{"a second try beside a live one", `if «other == own || h.Turns && g.TakesTurns() || other.pendingIn(r.sinks())» ||`, "false", "TestTakeoverEndsTheOldHoldersSay"},
-		{"a second append without a name", "if «appended» {\n\t\t\treturn", "false", "local.TestCommandWithoutAName"},
-		{"a retry after a later result", `if «!named» && n.Replaces()`, "false", "local.TestRetryWithARecordOfItsOwn"},
+	{"internal/commit/runs/try.go", []safeguard{
+		{"a second try beside a live one", `if «h == nil» ||`, "true", "TestTakeoverEndsTheOldHoldersSay"},
+	}},
+	{"internal/commit/decide/others.go", []safeguard{
+		{"a second append without a name", "if «added» {", "false", "local.TestCommandWithoutAName"},
 		{"a retry with another address", `if «mayBeOwn» &&`, "false", "local.TestTwoDestinationsUnderOneName"},
+	}},
+	{"internal/commit/decide/outputs.go", []safeguard{
+		{"a retry after a later result", `|| «d.isOvertaken(n)»:`, "false", "local.TestRetryWithARecordOfItsOwn"},
 	}},
 	{"internal/commit/runs/files.go", []safeguard{
 		{"new files for only some outputs", `if «partial» &&`, "false", "local.TestPatternChangesDuringACommit"},
@@ -110,15 +114,12 @@ var table = []file{
 	{"internal/dirstore/dirstore.go", []safeguard{
 		{"a swap of another value", `if err == nil && «!bytes.Equal(is, old)» {`, "false", "internal/commit/runs.TestSwapsInAFolder"},
 	}},
-	{"internal/commit/steps/history.go", []safeguard{
-		{"a commit whose answer was lost", `case err != nil || «h.Has(s.to.Update)»:`, "false", "local.TestOutageAtEachCall"},
+	{"internal/commit/steps/commit_connector.go", []safeguard{
+		{"a commit whose answer was lost", `case err != nil || «l.Manifest.Has(s.to.Update)»:`, "false", "local.TestOutageAtEachCall"},
 	}},
-	{"storage/new_files.go", []safeguard{
-		{"an unrelated root", `«len(unread) == 0» ||`, "true", "local.TestInputMovesWithItsParent"},
-		{"outputs that disagree about a file", `case «has != ""»:`, "false", "local.TestAddedOutput"},
-	}},
-	{"storage/new_files_root.go", []safeguard{
-		{"an input that has moved", `if «position >= 0» {`, "false", "local.TestMovedInput"},
+	{"internal/commit/newfiles/judge.go", []safeguard{
+		{"outputs that disagree about a file", `&& «found[absent] != nil»:`, "false", "local.TestAddedOutput"},
+		{"an input that was copied", `|| «relocated»:`, "false", "local.TestCopiedInput"},
 	}},
 	{"shuffle/index.go", []safeguard{
 		{"a damaged index", `if «checksum(b) != f.crc» {`, "false", "TestEveryFlippedByteIsFound"},

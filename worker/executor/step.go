@@ -85,7 +85,7 @@ func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepR
 func list(ctx context.Context, job *steps.Job, partitions int, result *api.StepResult) error {
 	if !job.Graph.HasConnector(plan.Source) && !job.Graph.HasTables() { // the leader limits the job's own code
 		limit := listTimeout
-		if job.Graph.KeepsRecord() { // it may have to watch a lease
+		if job.Graph.KeepsRecord() || job.Graph.OnlyNew() { // it may have to watch a lease, or open many files
 			limit += plan.MaxLease
 		}
 		var cancel context.CancelFunc
@@ -100,7 +100,13 @@ func list(ctx context.Context, job *steps.Job, partitions int, result *api.StepR
 	}
 	addWarnings(result, warnings)
 	listed := listing.Graph(job.Graph)
-	result.Listing = api.ListingOf(listing)
+	if result.Listing = api.ListingOf(listing); checkSize(result.GetListing()) != nil {
+		if warnings, err = steps.DropInputs(listing.Progress); err != nil {
+			return err
+		}
+		addWarnings(result, warnings)
+		result.Listing = api.ListingOf(listing)
+	}
 	if err := checkSize(result.GetListing()); err != nil {
 		result.Listing, result.Conclusive = nil, true
 		return fault.WithClass(fault.Permanent, err)

@@ -1,6 +1,7 @@
 package decide
 
 import (
+	"cmp"
 	"slices"
 
 	"fletch/internal/commit/ledger"
@@ -22,7 +23,7 @@ func (d *decider) chooseFiles() (err error) {
 		if request.Pinned = d.Pinned != nil; d.graph.OnlyNew() {
 			d.Files, err = newfiles.Choose(l.New, request)
 		} else if !d.spec.Reread {
-			err = newfiles.CheckLoad(l.New)
+			err = cmp.Or(newfiles.CheckLoad(l.New), d.checkLoadedSources(l.Loaded))
 		}
 		d.Warnings, d.Notes = append(d.Warnings, d.Files.Warnings...), append(d.Notes, d.Files.Notes...)
 	}

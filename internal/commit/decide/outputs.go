@@ -105,7 +105,10 @@ func (d *decider) mustGiveUp(n *plan.Node, o runs.Output) bool {
 func (d *decider) giveUp(n *plan.Node, o runs.Output) {
 	d.GivesUp = append(d.GivesUp, o.ID)
 	if n != nil && n.WritesFiles() && o.State == runs.Committing && !d.hasCommit(n, o) {
-		d.Fences = map[string]int{o.ID: n.ID}
+		if d.Fences == nil {
+			d.Fences = map[string]int{}
+		}
+		d.Fences[o.ID] = n.ID
 	}
 }
 

@@ -1,11 +1,14 @@
 package decide
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/manifest"
+	"fletch/internal/commit/newfiles"
 	"fletch/internal/plan"
 )
 
@@ -19,9 +22,6 @@ type Range struct {
 	// Keys has the name under which each output stores the position, by sink.
 	Keys map[int]string
 }
-
-// MarkKey returns the name under which an output stores the mark of a position.
-func MarkKey(key string) string { return "fletch.mark " + key }
 
 // chooseRanges finds the position of each source that the outputs agree on.
 func (d *decider) chooseRanges() error {
@@ -66,14 +66,15 @@ func (d *decider) agree(s Source) (Range, error) {
 				"has one, so that the others lose or repeat the rows in between", s.Node, first.Sink.Path, s.Name, r.From, n.Sink.Path, at)
 		}
 		if first == nil || r.From == "" {
-			first, r.From, r.Mark = n, at, d.ledgerOf(n).Positions[MarkKey(key)]
+			first, r.From, r.Mark = n, at, d.ledgerOf(n).Positions[manifest.MarkPrefix+key]
 		}
 	}
 	for _, n := range d.having(Compute) {
 		v, key := d.ledgerOf(n), r.Keys[n.ID]
 		if adopt && r.From != "" && (v.Positions[key] != r.From || ownerOf(v, key) != d.graph.Job) {
 			d.SkipsGaps = false
-			d.warn("--adopt skips the rows of %s up to %.100q for %s", s.Name, r.From, n.Sink.Path)
+			d.warn("--adopt skips the rows of %s up to %.100q for %s, and repeats any later ones that it has",
+				s.Name, r.From, n.Sink.Path)
 		}
 	}
 	return r, nil
@@ -101,8 +102,10 @@ func (d *decider) positionIn(n *plan.Node, s Source) (key, at string, err error)
 		"them, run it once with --reread; otherwise write all input to new outputs", s.Node, n.Sink.Path, why)
 }
 
-// ownKey returns the name of a position that a job keeps beside that of another job.
-func (d *decider) ownKey(name string) string { return name + " for job " + d.graph.Job }
+// jobKey returns the name of a position that a job keeps beside that of another job.
+func jobKey(source, job string) string { return source + " for job " + job }
+
+func (d *decider) ownKey(source string) string { return jobKey(source, d.graph.Job) }
 
 // keyIn refuses the position of another job. With other conditions, that job has skipped the rows that this one wants.
 func (d *decider) keyIn(v *ledger.View, s Source) (string, error) {
@@ -110,11 +113,15 @@ func (d *decider) keyIn(v *ledger.View, s Source) (string, error) {
 	owner := ownerOf(v, s.Name)
 	// Jobs have shared the position of a connector in version 1.9.
 	shares := !s.ReadsTable() && slices.Contains(v.Roots, plan.Root{Job: d.graph.Job, Path: plan.ConnectorRoot + s.Name})
+	several := slices.ContainsFunc(v.Roots, func(r plan.Root) bool { return r.Path == plan.ConnectorRoot+jobKey(s.Name, r.Job) })
 	switch {
-	case !separate && (owner == "" || owner == d.graph.Job || shares || d.graph.Adopt):
+	case !separate && (owner == "" || owner == d.graph.Job || shares || d.graph.Adopt && !several):
 		return s.Name, nil
 	case separate || d.spec.Reread:
 		return d.ownKey(s.Name), nil
+	case several:
+		return "", stop("%v: %s has the positions of several other jobs for %s: if this is one of them, give it its former "+
+			"name; if it makes other rows, run it once with --reread", s.Node, v.Name, s.Name)
 	}
 	return "", stop("%v: %s has the position of job %s for %s: if this is that job under another name, run it once with "+
 		"--adopt, after which the rows up to there are never read; if it makes other rows, run it once with --reread, and "+
@@ -173,9 +180,11 @@ func (d *decider) rename(n *plan.Node, s Source, former []string) (string, error
 func (d *decider) whyLoaded(n *plan.Node, s Source, known bool) (why, upTo string) {
 	v := d.ledgerOf(n)
 	for _, e := range v.Loads {
-		if i := slices.IndexFunc(e.Inputs, func(in ledger.Input) bool { return in.Name == s.Name }); i >= 0 && n.Appends() {
-			upTo = e.Inputs[i].Version
-			return fmt.Sprintf("a full load of %s by %v: if it has the rows up to %s", s.Name, e.Run, upTo), upTo
+		i := slices.IndexFunc(e.Inputs, func(in ledger.Input) bool { return in.Name == s.Name })
+		if i >= 0 && n.Appends() && (!known || e.Number > v.Advanced) {
+			version := e.Inputs[i].Version // a connector has none
+			why = fmt.Sprintf("a full load of %s by %v: if it has the rows up to %s", s.Name, e.Run, cmp.Or(version, "now"))
+			return why, cmp.Or(version, s.Latest)
 		}
 	}
 	hasPosition := func(o *plan.Node) bool { // perhaps under a former name
@@ -209,4 +218,17 @@ func (d *decider) formerFiles(v *ledger.View, s Source) string {
 		}
 	}
 	return ""
+}
+
+// checkLoadedSources returns an error if a full load would append what the job has read from a table or a connector.
+func (d *decider) checkLoadedSources(loaded []ledger.Input) error {
+	for _, n := range d.having(Compute) {
+		v := d.ledgerOf(n)
+		for i := 0; n.Appends() && v.HasPositions() && i < len(loaded); i++ {
+			if name := loaded[i].Name; ownerOf(v, name) == d.graph.Job || v.Positions[d.ownKey(name)] != "" {
+				return newfiles.RepeatedLoad(name, v.Name)
+			}
+		}
+	}
+	return nil
 }

@@ -32,10 +32,10 @@ func at(sink int, job, key, position string) change {
 	}
 }
 
-func marked(w *world) { w.Ledgers[0].Positions[decide.MarkKey("/t")] = "m" }
+func marked(w *world) { w.Ledgers[0].Positions["fletch.mark /t"] = "m" }
 
 func loaded(w *world) {
-	w.Ledgers[0].Loads = []*ledger.Entry{{Inputs: []ledger.Input{{Name: "/t", Version: "3 id"}}}}
+	w.Ledgers[0].Loads = []*ledger.Entry{{Number: 1, Inputs: []ledger.Input{{Name: "/t", Version: "3 id"}}}}
 }
 
 func consumedFiles(job, dir string) change {
@@ -67,6 +67,16 @@ func TestPosition(t *testing.T) {
 		name:  "reread does not rewind",
 		given: given(queue, at(0, "job", "queue", "5"), reread),
 		want:  "compute, from 5",
+	}, {
+		name:  "an earlier load does not rewind",
+		given: given(table, loaded, at(0, "job", "/t", "5 id"), adopt, func(w *world) { w.Ledgers[0].Advanced = 2 }),
+		want:  "compute, from 5 id, skips gaps",
+	}, {
+		name: "a full load after incremental runs",
+		given: given(named, at(0, "job", "/t", "5 id"), func(w *world) {
+			w.Listing = &decide.Listing{Loaded: []ledger.Input{{Name: "/t"}}}
+		}),
+		stops: "let those read the rest",
 	}, {
 		name:  "one source twice",
 		given: given(table, table),
@@ -105,6 +115,10 @@ func TestSecondJob(t *testing.T) {
 		name:  "reread",
 		given: given(table, at(0, "other", "/t", "5 id"), marked, reread),
 		want:  "compute, from the start, as /t for job job",
+	}, {
+		name:  "adopt among several",
+		given: given(table, at(0, "a", "/t", "8 id"), at(0, "b", "/t for job b", "5 id"), adopt),
+		stops: "give it its former name",
 	}, {
 		name:  "after reread",
 		given: given(table, at(0, "other", "/t", "5 id"), at(0, "job", "/t for job job", "7 id")),

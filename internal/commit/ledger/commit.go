@@ -83,6 +83,7 @@ func proposalIn(loc plan.Location) (p *Proposal, err error) {
 		return nil, permanentf("the job's entry for the ledger is invalid: run the job again: %w", err)
 	}
 	p.Replaces, p.Supersedes, p.Advances = loc.Update.Replaces, loc.Update.Supersedes, loc.Update.Positions
+	p.Unlisted = loc.Inputs == ""
 	return p, nil
 }
 
@@ -114,7 +115,7 @@ func (c *Commit) indexContents() {
 	if !c.Index.Extends && c.ledger.Manifest.Consumed != nil {
 		h.Lost = h.Number + 1
 	}
-	h.Index = c.proposal.Commit
+	h.Index, h.Opaque = c.proposal.Commit, h.Opaque || c.proposal.Unlisted
 	for _, in := range c.proposal.Inputs {
 		if in.Head != "" {
 			c.Index.Entries = append(c.Index.Entries, contentMark(in))

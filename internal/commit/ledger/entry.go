@@ -24,6 +24,8 @@ type Entry struct {
 	Position string         `json:"position,omitempty"`
 	Advances []plan.Advance `json:"advances,omitempty"` // of tables and connectors
 	Inputs   []Input        `json:"inputs,omitempty"`
+	// Unlisted says that the inputs are missing, because a cluster had no room for them.
+	Unlisted bool `json:"unlisted,omitempty"`
 
 	Files []plan.Written `json:"files,omitempty"`
 	Rows  int64          `json:"rows"`

@@ -165,3 +165,23 @@ func TestUnchangedFilesInAnotherDirectory(t *testing.T) {
 		o.expect(want, plain, append(first, file(dirs[1]+"a", "apple", 2), file(dirs[1]+"b", "banana", 2))...)
 	}
 }
+
+func TestRestoreUndoesARename(t *testing.T) {
+	o := newOutput(t)
+	o.add(ledger.Entry{Kind: ledger.Incremental, Advances: []plan.Advance{{Source: "old", To: "5"}}})
+	rename := []plan.Advance{{Source: "old", From: "5"}, {Source: "new", To: "7"}}
+	o.add(ledger.Entry{Kind: ledger.Incremental, Advances: rename})
+	o.audit.Undone = []string{"c2"}
+	v := o.view()
+	if _, known := v.Positions["new"]; known || v.Positions["old"] != "5" || len(v.Roots) != 1 {
+		t.Errorf("the positions are %q, with the roots %v", v.Positions, v.Roots)
+	}
+}
+
+func TestLoadWithoutItsInputs(t *testing.T) {
+	o := newOutput(t)
+	load := o.propose(ledger.Entry{Run: ledger.Run{Name: "load"}, Kind: ledger.Full})
+	load.Inputs = ""
+	o.check(o.commit(load))
+	o.expect(stops, plain, a)
+}

@@ -36,9 +36,8 @@ type head struct {
 	Format int   `json:"format"`
 	Number int64 `json:"number"` // of the latest entry
 	Rows   int64 `json:"rows"`   // that the entries account for
-	// Loaded is the number of the latest entry of the kind Full, and Reloaded the first after the latest restore.
-	Loaded   int64 `json:"loaded,omitempty"`
-	Reloaded int64 `json:"reloaded,omitempty"`
+	// Loaded is the number of the latest entry of the kind Full.
+	Loaded int64 `json:"loaded,omitempty"`
 	// Lost is the first number after the index was lost, and Ahead the first after a restore that it does not reflect.
 	Lost  int64 `json:"lost,omitempty"`
 	Ahead int64 `json:"ahead,omitempty"`

@@ -34,18 +34,19 @@ func (v *View) LoadMarks(isListed func(name string) bool) (marks []consumed.Entr
 // jobs append, because they make other rows.
 func (l *Ledger) findLoads(ctx context.Context, v *View, job string, roots []plan.Root) (err error) {
 	after, known := l.head.Jobs[job].Advanced, l.Manifest.Roots
-	first := after == 0 && !slices.ContainsFunc(known, func(r plan.Root) bool { return r.Job == job })
+	hasRun := slices.ContainsFunc(known, func(r plan.Root) bool { return r.Job == job }) // perhaps with version 1.9
+	first := after == 0 && (!hasRun || l.head.Jobs[job].Restored > 0)
 	isNewTable := func(r plan.Root) bool { return !isOfFiles(r) && !slices.Contains(known, r) }
-	restored := l.head.Reloaded > after
-	if restored || slices.ContainsFunc(roots, isNewTable) {
+	if slices.ContainsFunc(roots, isNewTable) {
 		after = 0
 	}
 	if len(roots) == 0 || l.head.Loaded <= after {
 		return nil
 	}
 	v.Loads, err = l.loadsAfter(ctx, after, job)
-	v.Loads = slices.DeleteFunc(v.Loads, func(e *Entry) bool { return e.Job != job && !first && !restored && !e.Replaces })
-	v.Untracked = v.Untracked || first && l.lostPage != "" && l.Manifest.Consumed == nil
+	v.Loads = slices.DeleteFunc(v.Loads, func(e *Entry) bool { return e.Job != job && !first && !e.Replaces })
+	unlisted := l.lostPage != "" || slices.ContainsFunc(v.Loads, func(e *Entry) bool { return e.Unlisted })
+	v.Untracked = v.Untracked || first && unlisted && l.Manifest.Consumed == nil
 	return err
 }
 

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"fletch/internal/commit/consumed"
 	"fletch/internal/commit/manifest"
@@ -42,8 +43,7 @@ func (l *Ledger) restore(ctx context.Context, audit plan.Audit) error {
 			}
 		}
 	}
-	l.head.Reloaded = l.head.Number + 1
-	if len(undone) < len(audit.Undone) {
+	if len(undone) < len(audit.Undone) || slices.ContainsFunc(undone, func(e *Entry) bool { return e.Unlisted }) {
 		l.head.Ahead = l.head.Number + 1
 	}
 	l.replay(slices.DeleteFunc(entries, func(e *Entry) bool { return l.head.Undone[e.Commit] }), &change)
@@ -67,7 +67,7 @@ func (l *Ledger) undo(e *Entry) {
 		return label == e.Label() || slices.Contains(e.Supersedes, label)
 	})
 	for _, a := range e.Advances {
-		s.Positions[a.Source] = a.From
+		l.move(e.Job, a.Source, a.From)
 	}
 }
 
@@ -78,7 +78,18 @@ func (l *Ledger) revive(e *Entry) {
 		s.Runs = append(append(s.Runs, e.Supersedes...), e.Label())
 	}
 	for _, a := range e.Advances {
-		s.Positions[a.Source] = a.To
+		l.move(e.Job, a.Source, a.To)
+	}
+}
+
+// move sets or removes the position of a source. The entry may have renamed that, so its root follows.
+func (l *Ledger) move(job, source, to string) {
+	s, root := &l.Manifest.State, plan.Root{Job: job, Path: plan.ConnectorRoot + source}
+	s.Roots = slices.DeleteFunc(s.Roots, func(r plan.Root) bool { return r == root })
+	if s.Positions[source] = to; to == "" {
+		delete(s.Positions, source)
+	} else if !strings.HasPrefix(source, manifest.MarkPrefix) {
+		s.Roots = append(s.Roots, root)
 	}
 }
 
@@ -87,10 +98,14 @@ func (l *Ledger) replay(entries []*Entry, change *consumed.Change) {
 	h, s := &l.head, &l.Manifest.State
 	h.Rows, s.Replacer = 0, ""
 	for name, j := range h.Jobs {
-		j.Latest, j.Submitted = "", 0
+		j.Latest, j.Submitted, j.Advanced = "", 0, 0
 		h.Jobs[name] = j
 	}
 	for _, e := range entries {
+		if j := h.Jobs[e.Job]; e.Kind == Incremental {
+			j.Advanced = max(j.Advanced, e.Number)
+			h.Jobs[e.Job] = j
+		}
 		if s.Replacer == "" {
 			h.summarize(e)
 		}

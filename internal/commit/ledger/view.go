@@ -16,7 +16,8 @@ import (
 type View struct {
 	Name string // of the output
 	manifest.Manifest
-	Number int64 // of the latest entry
+	Number   int64 // of the latest entry
+	Advanced int64 // of the job's latest incremental one
 
 	// Latest is the label of the job's named run that began last, at the time Submitted.
 	Latest    string
@@ -46,6 +47,7 @@ func (l *Ledger) View(ctx context.Context, r Run, roots []plan.Root) (*View, err
 		Name:      l.Name,
 		Manifest:  m,
 		Number:    h.Number,
+		Advanced:  j.Advanced,
 		Latest:    j.Latest,
 		Submitted: j.Submitted,
 		Undone:    h.Undone,

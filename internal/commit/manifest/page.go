@@ -19,6 +19,8 @@ func IsPage(name string) bool {
 const (
 	LedgerKey = "fletch.ledger"
 	PagesKey  = "fletch.ledger.pages"
+	// MarkPrefix begins the name of the mark that is stored beside a position: see exec.TableListing.
+	MarkPrefix = "fletch.mark "
 )
 
 // PageIDs returns those of the ledger's pages, the oldest first.

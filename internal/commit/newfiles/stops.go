@@ -93,12 +93,16 @@ func CheckLoad(facts Facts) error {
 			}
 		}
 		if len(repeated) > 0 {
-			return permanentf("this run reads all files, but incremental runs have already written %s to %s: let those read "+
-				"the rest; or run this one with --reread, which appends these rows a second time",
-				names(repeated, namesInErrors, 0), o.Name)
+			return RepeatedLoad(names(repeated, namesInErrors, 0), o.Name)
 		}
 	}
 	return nil
+}
+
+// RepeatedLoad returns the error for a full load of inputs that an output already has.
+func RepeatedLoad(inputs, output string) error {
+	return permanentf("this run reads all its input, but incremental runs have already written %s to %s: let those "+
+		"read the rest; or run this one with --reread, which appends these rows a second time", inputs, output)
 }
 
 // report names the files that were not simply read.

@@ -1,6 +1,7 @@
 package steps
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -54,13 +55,13 @@ func (l *lister) findLatest(ctx context.Context) (err error) {
 	for i := 0; l.graph.Adopt && i < len(l.facts.Sources); i++ {
 		s, unknown, lost := &l.facts.Sources[i], false, false
 		for _, v := range l.facts.Ledgers {
-			unknown, lost = unknown || v.Positions[s.Name] == "", lost || v.Lost
+			unknown, lost = unknown || v.Positions[s.Name] == "", lost || v.Lost || len(v.Loads) > 0
 		}
 		if t := (&tableSource{Node: s.Node}); s.ReadsTable() && unknown {
 			err = l.listTable(ctx, t, "")
 			s.Latest = t.Snapshot
 		} else if !s.ReadsTable() && lost {
-			s.Latest, err = l.advance(ctx, s.Node, "")
+			s.Latest, err = l.advanceToEnd(ctx, s.Node)
 		}
 		if err != nil {
 			return named(s.Node, err)
@@ -72,6 +73,21 @@ func (l *lister) findLatest(ctx context.Context) (err error) {
 func (l *lister) advance(ctx context.Context, source *plan.Node, from string) (string, error) {
 	op := l.Program[source.ID]
 	return result(ctx, op, func() (string, error) { return op.Steps.Advance(ctx, from) })
+}
+
+// maxAdvances ends the search for the end of a source that grows all the time.
+const maxAdvances = 10_000
+
+// advanceToEnd returns the present position of a connector, which may advance in steps.
+func (l *lister) advanceToEnd(ctx context.Context, source *plan.Node) (at string, _ error) {
+	for range maxAdvances {
+		next, err := l.advance(ctx, source, at)
+		if err != nil || next == at {
+			return at, err
+		}
+		at = next
+	}
+	return "", permanentf("--adopt can't find the end of the source: pause its writers for this run")
 }
 
 // inputs lists the sources, decides what the job reads of them, and records that in the graph.
@@ -163,8 +179,9 @@ func (l *lister) listFiles(ctx context.Context) (*storage.InputListing, error) {
 	}
 	listing.Loaded, listing.Late = files.Loaded()
 	for _, n := range l.roots() {
-		if n.ReadsTable() && !n.HasPosition() && n.Source.Found != nil {
-			listing.Loaded = append(listing.Loaded, ledger.Input{Name: tableName(n), Version: n.Source.Found.To, Use: ledger.Loaded})
+		if n.Source != nil && !n.HasPosition() && (n.Connector != nil || n.ReadsTable() && n.Source.Found != nil) {
+			snapshot := cmp.Or(n.Source.Found, &plan.Found{}).To
+			listing.Loaded = append(listing.Loaded, ledger.Input{Name: sourceName(n), Version: snapshot, Use: ledger.Loaded})
 		}
 	}
 	return files, nil

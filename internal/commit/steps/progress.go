@@ -9,6 +9,7 @@ import (
 
 	"fletch/internal/commit/decide"
 	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/manifest"
 	"fletch/internal/commit/runs"
 	"fletch/internal/plan"
 )
@@ -84,7 +85,7 @@ func (l *lister) fillUpdate(u *plan.Update, n *plan.Node, position string) {
 		key := d.Ranges[s.ID].Keys[n.ID]
 		u.Roots = append(u.Roots, plan.Root{Job: g.Job, Path: plan.ConnectorRoot + key})
 		u.Positions = append(u.Positions, plan.Advance{Source: key, From: v.Positions[key], To: s.Source.Found.To})
-		if key = decide.MarkKey(key); l.marks[s.ID] != "" {
+		if key = manifest.MarkPrefix + key; l.marks[s.ID] != "" {
 			u.Positions = append(u.Positions, plan.Advance{Source: key, From: v.Positions[key], To: l.marks[s.ID]})
 		}
 	}
@@ -116,4 +117,17 @@ func (l *lister) encodeFiles(positions []*ledger.Position, splits map[int][]plan
 		return "", err
 	}
 	return files.Encode(encoded)
+}
+
+// DropInputs shrinks a listing by the inputs for the ledger, and returns a warning if it had any. p may be nil.
+func DropInputs(p *plan.Progress) (warnings []string, _ error) {
+	if p == nil || p.Files == "" {
+		return nil, nil
+	}
+	files, _, err := runs.DecodeFiles(p.Files)
+	if err == nil {
+		p.Files, err = files.Encode(nil)
+	}
+	return []string{"the run has too many files for a cluster to record their names, so later runs may not notice if " +
+		"they are moved or compacted: read fewer at once (--max-new-files)"}, err
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"fletch/fault"
@@ -110,8 +111,8 @@ func (r *run) sinkOf(o runs.Output) *plan.Node {
 
 // claim makes the job the holder of its run, and removes what earlier tries have staged in vain.
 func (r *run) claim(ctx context.Context) error {
-	for id, sink := range r.Fences {
-		n := &r.Graph.Nodes[sink]
+	for _, id := range slices.Sorted(maps.Keys(r.Fences)) {
+		n := &r.Graph.Nodes[r.Fences[id]]
 		if published, err := r.fence(ctx, n, id); err != nil {
 			return err
 		} else if published {

@@ -153,7 +153,8 @@ func (t *Try) checkMessages(name string) *Violation {
 		return nil // an earlier try has done the work
 	}
 	for _, r := range t.leftOut(output) {
-		if t.source.appeared[r] < t.started && !t.run.limited && !t.named(r) {
+		excused := t.run.limited || t.mayBeOvertaken() || strings.Contains(t.run.printed, "can't name the files")
+		if t.source.appeared[r] < t.started && !excused && !t.named(r) {
 			return violation(Unmentioned, name, r)
 		}
 	}
