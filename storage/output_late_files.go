@@ -33,8 +33,8 @@ func (s *staging) snapshotPath(state, swap string) string {
 }
 
 // keepLateFiles merges the directory that an append has swapped out.
-func (o *dirOutput) keepLateFiles(old string) error {
-	if err := o.staging.mergeLateFiles(old); err != nil {
+func (o *dirOutput) keepLateFiles(old string, fresh bool) error {
+	if err := o.staging.mergeLateFiles(old, fresh); err != nil {
 		return fmt.Errorf("output %s %w, but may lack changes that others have just made; if the clean-up can't "+
 			"apply them either, take their files from %s: %w", o.path, ErrPublished, o.staging.unmerged(), err)
 	}
@@ -70,7 +70,9 @@ func (s *staging) unmerged() string {
 	return filepath.Join(filepath.Dir(s.output), "."+filepath.Base(s.output)+".before-"+s.job)
 }
 
-func (s *staging) mergeLateFiles(old string) error {
+// mergeLateFiles deletes parts only if the swap is fresh. Later, a user may have begun to remove the staging directory,
+// which must not cost committed rows.
+func (s *staging) mergeLateFiles(old string, fresh bool) error {
 	m, err := s.findLateFiles(old)
 	if merged, failed := isTaken(s.snapshotPath(mergedName, old)); merged || failed != nil {
 		return failed
@@ -82,6 +84,7 @@ func (s *staging) mergeLateFiles(old string) error {
 	if err = errors.Join(err, failed); err != nil {
 		return err
 	}
+	m.deleted = slices.DeleteFunc(m.deleted, func(name string) bool { return !fresh && manifest.IsWritten(path.Base(name)) })
 	if err := m.apply(); err != nil {
 		return err
 	}
@@ -155,7 +158,7 @@ func (o *dirOutput) resumeAppend() error {
 		return err
 	}
 	for _, old := range append(swapped, unmerged) {
-		if err := o.keepLateFiles(old); err != nil {
+		if err := o.keepLateFiles(old, false); err != nil {
 			return err
 		}
 	}
@@ -217,5 +220,5 @@ func (s *staging) rescue(old string) error {
 	} else if !appended {
 		return s.markMerged(old)
 	}
-	return s.mergeLateFiles(old)
+	return s.mergeLateFiles(old, false)
 }

@@ -151,7 +151,7 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	if err := vfs.Rename(ready, o.path, vfs.Exchange); err != nil {
 		return err
 	}
-	return o.keepLateFiles(ready)
+	return o.keepLateFiles(ready, true)
 }
 
 // checkSwappable returns an error if the output directory was replaced since the job began, or has gained a file that is not part
