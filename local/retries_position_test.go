@@ -7,6 +7,9 @@ import (
 	"strconv"
 	"testing"
 
+	"fletch/engine"
+	"fletch/format/sink"
+	"fletch/format/textio"
 	"fletch/local"
 )
 
@@ -97,4 +100,41 @@ func TestAddedOutput(t *testing.T) {
 	p.run(local.Config{Adopt: true}, "")
 	p.run(local.Config{}, "")
 	p.expect("a b c", "c")
+}
+
+func TestRebuildDoesNotSupersedeAnIncrementalRun(t *testing.T) {
+	p := newPipeline(t, true, "lake")
+	p.each = withBug
+	p.run(named(monday), errBug.Error())
+	rebuild := engine.NewJob("pipeline")
+	textio.WriteWith(textio.Read(rebuild, p.in+"/a"), p.dir+"/lake", sink.Replace())
+	if _, err := local.Run(t.Context(), rebuild, named("rebuild")); err != nil {
+		t.Fatal(err)
+	}
+	p.each = nil
+	p.run(named(monday), "was part of the full load")
+	p.run(local.Config{RunID: monday, Adopt: true}, "")
+	p.expect("a b")
+}
+
+func TestFileChangesAfterAFullLoad(t *testing.T) {
+	p := newPipeline(t, false, "table")
+	p.run(named(monday), "")
+	if err := os.WriteFile(p.in+"/b", []byte("b\nmore\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p.onlyNew = true
+	p.run(named(tuesday), "and has changed since: --adopt would lose the changes")
+}
+
+func TestRunIsRepeatedForARemovedOutput(t *testing.T) {
+	p := newPipeline(t, true, "lake", "table")
+	p.run(named(monday), "", "both")
+	p.tables["table"] = newDatabase()
+	p.run(named(monday), "with only these outputs: table", "both")
+	p.outputs = []string{"table"}
+	p.run(named(monday), "", "one")
+	p.outputs = []string{"lake", "table"}
+	p.run(named(monday), "", "both")
+	p.expect("a b")
 }

@@ -38,6 +38,9 @@ func (n *newFiles) list(ctx context.Context) error {
 	if err := n.openPositions(); err != nil {
 		return err
 	}
+	if err := n.findMissed(ctx); err != nil {
+		return err
+	}
 	n.adoptsAll = n.scope.Adopt && newfiles.AdoptsAll(n.Outputs)
 	for {
 		if err := n.listAll(ctx); err != nil {
@@ -63,6 +66,22 @@ func (n *newFiles) openPositions() error {
 			return err
 		}
 		n.positions, n.Outputs[k].Extends, n.Outputs[k].Damage = append(n.positions, p), p.Extends, p.Damage
+	}
+	return nil
+}
+
+func (n *newFiles) findMissed(ctx context.Context) error {
+	for k, p := range n.positions {
+		o := &n.Outputs[k]
+		for i := 0; i < len(n.positions) && !o.Done && !o.Lost && o.Damage == nil; i++ {
+			if n.Outputs[i].Done { // it is ahead by half a commit
+				continue
+			}
+			missed, err := p.Missed(ctx, o.Key, n.positions[i])
+			if o.Missed = append(o.Missed, missed...); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }

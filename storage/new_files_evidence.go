@@ -23,7 +23,7 @@ import (
 // unless some of these may not be new.
 func (n *newFiles) examine(ctx context.Context) error {
 	limit, deferred := n.scope.Limit, false
-	needsAll := slices.ContainsFunc(n.Outputs, func(o newfiles.Output) bool { return o.Done || len(o.Restored) > 0 })
+	needsAll := slices.ContainsFunc(n.Outputs, func(o newfiles.Output) bool { return o.Done || len(o.Restored)+len(o.Missed) > 0 })
 	for i := range n.Files {
 		f := &n.Files[i]
 		f.Deferred = !limit.Takes(f.Size) && !f.Original && !needsAll

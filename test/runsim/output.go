@@ -74,12 +74,19 @@ func (w *world) output(e script.Event) *output {
 func maintenance(change func(*world, *output)) func(*world, script.Event) {
 	return func(w *world, e script.Event) {
 		w.drain()
-		if o := w.output(e); o != nil && w.violation == nil {
+		if o := w.output(e); o != nil && w.violation == nil && !w.trustsRecord(o) {
 			change(w, o)
 		} else {
 			w.skip()
 		}
 	}
+}
+
+// trustsRecord reports whether a run may be resumed that stores nothing in an output, and so can't notice a change.
+func (w *world) trustsRecord(o *output) bool {
+	_, isDirectory := o.directory()
+	unfinished := slices.ContainsFunc(w.commands, func(c *command) bool { return !c.done })
+	return !isDirectory && unfinished && w.setup.Has("replace") && w.setup.Has("resume")
 }
 
 func (w *world) remove(o *output) {

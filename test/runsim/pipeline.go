@@ -86,7 +86,7 @@ func (w *world) setUp(e script.Event) {
 }
 
 func (w *world) addOutput(e script.Event) {
-	if len(w.pipeline.outputs) >= maxOutputs {
+	if len(w.pipeline.outputs) >= maxOutputs || w.swapsOutputs("drop-output") {
 		w.skip()
 		return
 	}
@@ -101,12 +101,17 @@ func (w *world) addOutput(e script.Event) {
 func (w *world) dropOutput(e script.Event) {
 	outputs := w.pipeline.outputs
 	i := slices.Index(outputs, w.output(e))
-	if i < 0 || len(outputs) == 1 {
+	if i < 0 || len(outputs) == 1 || w.swapsOutputs("add-output") {
 		w.skip()
 		return
 	}
 	w.pipeline.outputs = slices.Concat(outputs[:i], outputs[i+1:])
 	w.pipeline.build++
+}
+
+// swapsOutputs reports whether a full load would have both gained and lost an output. Its name then means another run.
+func (w *world) swapsOutputs(opposite string) bool {
+	return has("daily", "full-load")(w.setup) && w.happened(opposite)
 }
 
 func (w *world) deploy(script.Event) { w.pipeline.build++ }

@@ -131,6 +131,9 @@ func (s *stop) fillOutputs() func() {
 			in := *s.next
 			if in.outputs = []*output{o}; s.match[1] == "" || strings.Contains(s.match[1], o.URL()) {
 				in.command = &command{job: in.job, night: in.night, name: fmt.Sprint("fill", s.tries)}
+				if s.match[1] != "" {
+					in.name = s.next.name
+				}
 				filled = s.pursue(in, repairs) == nil && filled
 			}
 		}

@@ -74,7 +74,8 @@ func (d *decider) failedBefore(key string) (labels []string) {
 		if other == d.own {
 			break
 		}
-		if other.Name != "" && slices.Contains(other.Sinks, key) && !slices.ContainsFunc(other.Outputs, runs.Output.Pending) {
+		failed := other.Name != "" && !slices.ContainsFunc(other.Outputs, runs.Output.Pending)
+		if failed && !other.Incremental && slices.Contains(other.Sinks, key) {
 			labels = append(labels, other.Label(d.graph.Job))
 		}
 	}

@@ -22,7 +22,7 @@ func (d *decider) chooseRun() error {
 	if err := d.identify(); err != nil {
 		return err
 	}
-	if err := cmp.Or(d.chooseActions(), d.checkName(), d.passOthers()); err != nil {
+	if err := cmp.Or(d.chooseActions(), d.passOthers(), d.checkName()); err != nil {
 		return err
 	}
 	d.Seen, d.Admitted = runs.Decisions(d.graph, d.facts.Runs, d.Try), true
@@ -91,9 +91,14 @@ func (d *decider) checkName() error {
 		return nil
 	case len(skipped) == 0 && !slices.ContainsFunc(computed, isUnused):
 		return d.otherArguments()
+	case len(skipped) > 0 && d.graph.OnlyNew() && !slices.ContainsFunc(computed, isUnused): // as the next case advises
+		for _, n := range computed {
+			d.Actions[n.ID] = Skip
+		}
+		return nil
 	case len(skipped) > 0 && d.graph.OnlyNew():
 		return stop("%v has published %s but not %s, and has no record %s: if an earlier try had another --checkpoints, "+
-			"name that; otherwise run the job for each output alone, with a new run name or none",
+			"name that; otherwise repeat this run with only these outputs: %[3]s",
 			d.Run, Paths(skipped), Paths(computed), d.facts.Record)
 	}
 	for _, n := range computed {
@@ -102,7 +107,7 @@ func (d *decider) checkName() error {
 			if len(lacking) == 0 {
 				return d.otherArguments()
 			}
-			return stop("run %s had other arguments, and %s already has its rows: run the job with only these outputs: %s",
+			return stop("run %s had other arguments, and %s already has its rows: repeat this run with only these outputs: %s",
 				d.spec.ID, n.Sink.Path, Paths(lacking))
 		}
 		for _, other := range d.ledgerOf(n).Namesakes {
@@ -166,7 +171,7 @@ func (d *decider) describe() {
 	}
 	if len(skipped) == len(d.graph.Sinks()) {
 		why := "has already succeeded"
-		if d.replacesAll() {
+		if d.replacesAll() || !d.graph.OnlyNew() && d.ledgerOf(skipped[0]).Replacer != "" {
 			why += ", or a later run has replaced its outputs"
 		}
 		if !d.spec.Finishes {

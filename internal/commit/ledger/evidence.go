@@ -3,6 +3,7 @@ package ledger
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"fletch/internal/commit/consumed"
 )
@@ -17,6 +18,8 @@ type Evidence struct {
 	Load *Entry
 	// Rival is another job that has consumed it, unless that is known to make other rows.
 	Rival string
+	// Changed says that the load or the rival has read another version of it.
+	Changed bool
 	// Lineage is nil unless it is a part of an output whose ledger knows it.
 	Lineage *Lineage
 	// Marks are added to the index if the job records the file, and ReadMarks if it also reads it.
@@ -62,9 +65,16 @@ func (p *Position) matchRivals(files []Input, evidence []Evidence) error {
 			if err != nil {
 				return err
 			}
+			isLoaded := func(a consumed.Query) bool {
+				load := evidence[a.Index].Load
+				return a.Position >= 0 && load != nil && load.Job == p.job
+			}
+			if slices.ContainsFunc(answers, isLoaded) { // both jobs have read one file, so they are not the same
+				break
+			}
 			for i, a := range answers {
 				if a.Position >= 0 && evidence[i].Rival == "" {
-					evidence[i].Rival = r.job
+					evidence[i].Rival, evidence[i].Changed = r.job, evidence[i].Changed || !a.Same
 				}
 			}
 		}

@@ -50,6 +50,10 @@ func TestRowsAreNotDoubled(t *testing.T) {
 			_ = o.commit(plan.Location{Mode: plan.Append, Update: &plan.Update{Commit: "unnamed"}}) // it may refuse
 			o.expectUnread(plain, a)
 		},
+		"gzip keeps the original": func(o *output) {
+			o.consume(a)
+			o.expectUnread(plain, a, file("/in/a.gz", gzipped("apple"), 1))
+		},
 		"file is decompressed": func(o *output) {
 			o.consume(file("/in/a.zst", "opaque", 1))
 			o.expectUnread(plain, a)

@@ -57,8 +57,9 @@ type head struct {
 
 // job is the summary of a job's entries.
 type job struct {
-	// Advanced is the number of its latest incremental entry.
+	// Advanced is the number of its latest incremental entry, whose run has the time Began.
 	Advanced int64 `json:"advanced,omitempty"`
+	Began    int64 `json:"began,omitempty"`
 	// ReadsFiles says that it has a position in files, with the name Position.
 	ReadsFiles bool   `json:"reads_files,omitempty"`
 	Position   string `json:"position,omitempty"`

@@ -72,14 +72,23 @@ func (p *Position) matchLoads(ctx context.Context, files []Input, evidence []Evi
 		all, err = p.ledger.loadsAfter(ctx, 0, p.job)
 		p.loaded, p.hasAllLoads = byLoadKey(all), true
 	}
-	for i := 0; i < len(files) && len(p.loaded) > 0; i++ {
-		for _, key := range loadKeys(&files[i]) {
-			if was, ok := p.loaded[key]; ok && files[i].resembles(*was.Input) {
-				evidence[i].Load = was.by
+	if err != nil || len(p.loaded) == 0 {
+		return err
+	}
+	listed := map[string]bool{}
+	for _, f := range files {
+		listed[f.Name] = true
+	}
+	for i, f := range files {
+		for _, key := range loadKeys(&f) {
+			was, ok := p.loaded[key]
+			if ok && (uncompressed(f.Name) == uncompressed(was.Name) || !listed[was.Name] && f.resembles(*was.Input)) {
+				evidence[i].Load, evidence[i].Changed = was.by, was.Name == f.Name && was.Entry() != f.Entry()
+				break
 			}
 		}
 	}
-	return err
+	return nil
 }
 
 type loadedFile struct {
@@ -88,7 +97,7 @@ type loadedFile struct {
 }
 
 func loadKeys(in *Input) []string {
-	return []string{in.Name, in.Stem(), fmt.Sprint(in.Size, "/", in.Stem()), fmt.Sprint(in.Size, "@", in.Version)}
+	return []string{uncompressed(in.Name), in.Stem(), fmt.Sprint(in.Size, "/", in.Stem()), fmt.Sprint(in.Size, "@", in.Version)}
 }
 
 func byLoadKey(loads []*Entry) map[string]loadedFile {
@@ -107,7 +116,7 @@ func byLoadKey(loads []*Entry) map[string]loadedFile {
 func (in Input) resembles(was Input) bool {
 	unchanged := in.Size == was.Size && in.Version == was.Version
 	switch {
-	case in.Name == was.Name, unchanged && in.Stem() == was.Stem():
+	case unchanged && in.Stem() == was.Stem():
 		return true
 	case InSeries(in.Name, was.Name):
 		return false

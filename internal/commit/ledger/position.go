@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -115,6 +116,29 @@ func (p *Position) Predates(in Input) (bool, error) {
 func (p *Position) Continue(job string) {
 	p.rename(p.ledger.readers()[job])
 	p.rivals, p.job, p.IsNew = nil, job, false
+}
+
+// Missed returns the job's latest entries in another output that were for this one too, with the files that this one
+// lacks. That shows a restore from a backup, which takes the ledger back as well. key is as in Run.Outputs.
+func (p *Position) Missed(ctx context.Context, key string, other *Position) (missed []*Entry, _ error) {
+	if other.ledger.head.Jobs[p.job].Began == p.ledger.head.Jobs[p.job].Began {
+		return nil, nil
+	}
+	var failed error
+	err := other.ledger.each(ctx, 0, func(e *Entry) bool {
+		if e.Job != p.job || !slices.Contains(e.Outputs, key) {
+			return e.Job != p.job
+		}
+		read := slices.DeleteFunc(slices.Clone(e.Inputs), func(in Input) bool { return in.Use != Consumed })
+		var answers []consumed.Query
+		answers, failed = find(p.Index, len(read), func(i int) consumed.Entry { return read[i].Entry() })
+		lacks := !slices.ContainsFunc(answers, func(q consumed.Query) bool { return q.Position >= 0 })
+		if lacks {
+			missed = append(missed, e)
+		}
+		return lacks && failed == nil
+	})
+	return missed, cmp.Or(err, failed)
 }
 
 // Change returns an empty change of the position.

@@ -3,6 +3,7 @@ package newfiles
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -23,8 +24,9 @@ const (
 // finding is the standing of a file, with its reason.
 type finding struct {
 	standing
-	file string
-	was  string // the consumed file that it is or resembles, if any
+	file    string
+	was     string // the consumed file that it is or resembles, if any
+	ofRival bool   // only another job has consumed it
 	// why and advice are for a stop.
 	why, advice string
 }
@@ -58,15 +60,15 @@ func (c *chooser) judge(f *File) finding {
 	}
 	all := *cmp.Or(found[doubtful], found[present], found[absent], &finding{})
 	switch all.file = f.Name; {
-	case all.advice == rivalAdvice && found[present] == nil: // the other job need not have all outputs
+	case all.ofRival && found[present] == nil: // the other job need not have all outputs
 	case all.standing != absent && found[absent] != nil:
 		all.why = fmt.Sprintf("has been consumed by %s, but not by %s", outputs[all.standing], outputs[absent])
 		all.standing, all.advice = divided, dividedAdvice
 	case all.advice == changedAdvice && repaired: // the user has accepted that with --recompute
 		all.standing = present
 	case all.standing == doubtful && found[present] != nil:
-		all.why += ", but " + outputs[present] + " has it as it is now"
-		all.standing, all.advice = divided, dividedAdvice
+		all.why += ", and " + outputs[present] + " has consumed it as it is now"
+		all.standing, all.advice = divided, "if all outputs have these rows, --adopt is exact. Otherwise, "+dividedAdvice
 	}
 	return all
 }
@@ -101,6 +103,11 @@ func (c *chooser) judgeFor(f *File, output int) finding {
 		found.was = f.Name
 	case e.Rival != "":
 		found = doubt(rivalAdvice, "is, or equals, a file that job %s has consumed for %s", e.Rival, o.Name)
+		found.ofRival = true
+	}
+	if found.standing == doubtful && e.Changed {
+		found.why += ", and has changed since"
+		found.advice = "--adopt would lose the changes, so first restore it. Then, " + found.advice
 	}
 	return found
 }
@@ -112,12 +119,14 @@ func (c *chooser) judgeTwins(f *File, output int) (found finding) {
 		sameName := f.isNamedLike(twin)
 		// The whole input may have been copied, or mounted a second time. The next day's directory is neither.
 		relocated := sameName && !c.isListed(twin.Name) && (twin.Identical || !c.isNextInSeries(f.Name, twin.Name))
+		beside := path.Dir(f.Name) == path.Dir(twin.Name) // as after gzip --keep
+		duplicated := sameName && (beside || twin.Identical && !ledger.InSeries(f.Name, twin.Name))
 		switch {
 		case twin.Gone && twin.Identical && !claimed[twin.Name] && (sameName || e.Lineage == nil):
 			claimed[twin.Name] = true
 			return finding{standing: present, was: twin.Name}
 		case found.standing == doubtful, e.Lineage != nil && !sameName: // the lineage shows that it is another part
-		case twin.Gone || relocated:
+		case duplicated || twin.Gone || relocated:
 			why := fmt.Sprintf("has the %s of %s, which %s has consumed",
 				likeness(twin), cmp.Or(twin.Name, "a file"), c.Outputs[output].Name)
 			found = finding{standing: doubtful, was: twin.Name, why: why, advice: eitherAdvice}

@@ -36,6 +36,8 @@ func (f *Facts) byName() map[string]*File {
 // Output is an output of the job.
 type Output struct {
 	*ledger.View
+	Key    string          // as in ledger.Run.Outputs
+	Missed []*ledger.Entry // see ledger.Position.Missed
 	// Extends and Damage are those of ledger.Position.
 	Extends bool
 	Damage  error

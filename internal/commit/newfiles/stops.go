@@ -48,9 +48,12 @@ func (c *chooser) checkBlind() error {
 // checkRestored returns an error if a restore has removed rows that the job can't write again.
 func (c *chooser) checkRestored() error {
 	for _, o := range c.Outputs {
-		missing, repairs := c.unlisted(o.Restored)
+		missing, repairs := c.unlisted(slices.Concat(o.Restored, o.Missed))
 		switch {
 		case o.Done || len(missing) == 0:
+		case !o.Extends && len(o.Restored) == 0: // it may be removed on purpose, once its rows are processed
+			const text = "%s was removed, and does not get the rows of %s again, which the job does not find"
+			c.Warnings = append(c.Warnings, fmt.Sprintf(text, o.Name, Names(missing)))
 		case c.Adopt:
 			c.adopted = append(c.adopted, missing...)
 		case !c.partial && (!repairs || slices.ContainsFunc(missing, c.isListed)):
@@ -79,7 +82,8 @@ func (c *chooser) unlisted(entries []*ledger.Entry) (missing []string, others bo
 			}
 		}
 	}
-	return missing, others
+	slices.Sort(missing)
+	return slices.Compact(missing), others
 }
 
 // CheckLoad returns an error if a full load would append files that the job's incremental runs have consumed.
@@ -88,7 +92,7 @@ func CheckLoad(facts Facts) error {
 	for k, o := range c.Outputs {
 		var repeated []string
 		for i := range c.Files {
-			if f := c.judgeFor(&c.Files[i], k); f.standing != absent && f.advice != rivalAdvice {
+			if f := c.judgeFor(&c.Files[i], k); f.standing != absent && !f.ofRival {
 				repeated = append(repeated, c.Files[i].Name)
 			}
 		}

@@ -47,7 +47,8 @@ func (r Record) Note(ctx context.Context, t Try) error {
 	id := Identity{r.Graph.Run.ID, r.Graph.Args, r.Graph.Submitted}
 	return r.update(ctx, func(c *content) error {
 		if run := c.find(func(run *Run) bool { return run.IsNamedBy(r.Graph) }); run == nil {
-			c.Runs = append(c.Runs, &Run{Identity: id, Sinks: SinkKeys(r.Graph), Unlisted: true, Follows: t.Follows})
+			run = c.add(id, r.Graph)
+			run.Unlisted, run.Follows = true, t.Follows
 			c.forget(nil)
 		} else if run.Unlisted {
 			run.Args = id.Args
@@ -73,8 +74,7 @@ func (r Record) claim(c *content, t Try, files Files, own []Output, process stri
 		run.apply(t)
 	}
 	if mine == nil {
-		mine = &Run{Identity: t.Run, Sinks: SinkKeys(r.Graph)}
-		c.Runs = append(c.Runs, mine)
+		mine = c.add(t.Run, r.Graph)
 	}
 	if len(own) > 0 && !mine.Has(Published, Decided, Committing, Refused) {
 		mine.Files, mine.Inputs = files, nil

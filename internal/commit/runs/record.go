@@ -131,6 +131,11 @@ func retryConflicts(ctx context.Context, f func() error) error {
 	}
 }
 
+func (c *content) add(id Identity, g *plan.Graph) *Run {
+	c.Runs = append(c.Runs, &Run{Identity: id, Sinks: SinkKeys(g), Incremental: g.OnlyNew()})
+	return c.Runs[len(c.Runs)-1]
+}
+
 // held returns the run that a job holds, or nil.
 func (c *content) held(job string) *Run {
 	return c.find(func(r *Run) bool { return r.Holder != nil && r.Holder.Job == job })

@@ -35,6 +35,8 @@ func (id Identity) String() string {
 type Run struct {
 	Identity
 	Sinks []string `json:"sinks"` // the keys of its outputs, in ascending order
+	// Incremental says that it has a position, so that no later run takes its place.
+	Incremental bool `json:"incremental,omitempty"`
 	// Unlisted says that no try has got past the listing.
 	Unlisted bool         `json:"unlisted,omitempty"`
 	Holder   *holder      `json:"holder,omitempty"`

@@ -166,8 +166,12 @@ func (l *lister) listFiles(ctx context.Context) (*storage.InputListing, error) {
 	g, d := l.graph, &l.decision
 	scope := storage.Scope{Request: newfiles.RequestOf(g), Roots: l.facts.Roots, IsOriginal: d.Pinned.IsOriginal(g, d.Partial)}
 	for _, n := range l.compared() {
-		done := d.Actions[n.ID] != decide.Compute
-		scope.Add(l.ledgers[n.ID], newfiles.Output{View: l.facts.Ledgers[n.ID], Upserts: !n.Appends(), Done: done})
+		scope.Add(l.ledgers[n.ID], newfiles.Output{
+			View:    l.facts.Ledgers[n.ID],
+			Key:     shortHash(runs.Key(g, n)),
+			Upserts: !n.Appends(),
+			Done:    d.Actions[n.ID] != decide.Compute,
+		})
 	}
 	files, err := storage.ListInputs(ctx, g, l.stages, scope)
 	if err != nil {

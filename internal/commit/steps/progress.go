@@ -17,16 +17,17 @@ import (
 // commandOf describes the command of a job for a ledger.
 func commandOf(g *plan.Graph) ledger.Run {
 	r := ledger.Run{Job: g.Job, Args: g.Args, Submitted: g.Submitted}
-	if g.Run == nil || g.Run.ID == "" {
+	if !g.TakesTurns() {
 		return r
 	}
-	short := func(text string) string { return fmt.Sprintf("%.6x", sha256.Sum256([]byte(text))) }
-	r.Name, r.Sources = g.Run.ID, short(fmt.Sprint(runs.SourceKeys(g)))
+	r.Name, r.Sources = g.Run.ID, shortHash(fmt.Sprint(runs.SourceKeys(g)))
 	for _, key := range runs.SinkKeys(g) {
-		r.Outputs = append(r.Outputs, short(key))
+		r.Outputs = append(r.Outputs, shortHash(key))
 	}
 	return r
 }
+
+func shortHash(text string) string { return fmt.Sprintf("%.6x", sha256.Sum256([]byte(text))) }
 
 // kind returns the kind of the job's entries, or nothing if it writes none.
 func (l *lister) kind() ledger.Kind {
