@@ -10,6 +10,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"fletch/format/internal/cast"
@@ -24,6 +25,9 @@ const engineName = "Fletch"
 type destination struct {
 	name string
 	zone *time.Location // see snapshot
+	// events has the event for each eventKey that was read. Each try of a commit looks for restores, and would lose
+	// its race with a busy writer if it fetched all of that writer's commits again.
+	events *sync.Map
 }
 
 func (d destination) Store(ctx context.Context) (table.Store, error) {
@@ -48,7 +52,7 @@ func (d destination) Open(ctx context.Context) (tablesink.Head, error) {
 		return nil, err
 	}
 	s, err := l.snapshot(ctx, l.latest, d.zone)
-	return head{s}, err
+	return head{s, d.events}, err
 }
 
 func (d destination) Create(ctx context.Context, def *tablesink.Definition) error {

@@ -7,13 +7,17 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablesink"
 )
 
 // head is a tablesink.Head.
-type head struct{ *snapshot }
+type head struct {
+	*snapshot
+	events *sync.Map // see destination
+}
 
 func (h head) Version() string { return h.String() }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 
 	"fletch/format/internal/tablesink"
 )
@@ -17,8 +18,14 @@ const noVersion = -1
 // the one before it, but for a RESTORE its target, and for a table that is recreated without rows, none.
 type lineage struct {
 	*walker
-	key    string
-	events map[int64]event
+	key     string
+	tableID string
+	events  *sync.Map // see destination
+}
+
+type eventKey struct {
+	position
+	key string
 }
 
 // event is what a commit means for a lineage.
@@ -32,7 +39,7 @@ type event struct {
 }
 
 func (h head) Restored(ctx context.Context, key string) (r tablesink.Restored, _ error) {
-	l := &lineage{walker: newWalker(h.snapshot), key: key, events: map[int64]event{}}
+	l := &lineage{walker: newWalker(h.snapshot), key: key, tableID: h.tableID, events: h.events}
 	base, branched, err := l.lastRecorded(ctx, h.version)
 	if err != nil || !branched {
 		return r, err
@@ -107,10 +114,18 @@ func (l *lineage) checkCopy(ctx context.Context, version int64) error {
 }
 
 func (l *lineage) event(ctx context.Context, version int64) (event, error) {
-	e, known := l.events[version]
-	if known {
-		return e, nil
+	key := eventKey{position{version, l.tableID}, l.key}
+	if e, known := l.events.Load(key); known {
+		return e.(event), nil
 	}
+	e, err := l.readEvent(ctx, version)
+	if err == nil {
+		l.events.Store(key, e)
+	}
+	return e, err
+}
+
+func (l *lineage) readEvent(ctx context.Context, version int64) (e event, _ error) {
 	f, err := l.commit(ctx, version)
 	if err != nil {
 		return e, err
@@ -133,7 +148,6 @@ func (l *lineage) event(ctx context.Context, version int64) (event, error) {
 		})
 		e.recreates = !e.refills
 	}
-	l.events[version] = e
 	return e, err
 }
 

@@ -3,6 +3,7 @@ package delta
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"fletch/engine"
@@ -32,7 +33,7 @@ func target(name string, options []sink.Option) tablesink.Target {
 			zone, to.Err = loadZone(given)
 		}
 	}
-	to.Format = func(name string) tablesink.Format { return destination{name, zone} }
+	to.Format = func(name string) tablesink.Format { return destination{name, zone, new(sync.Map)} }
 	return to
 }
 

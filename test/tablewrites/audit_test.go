@@ -264,6 +264,25 @@ func TestRestoreAfterTheAudit(t *testing.T) {
 	})
 }
 
+// A try that reads a long history between its look at the head and its write would lose every race with a busy writer.
+func TestCommitDoesNotRepeatTheAudit(t *testing.T) {
+	l := newLake(t, "delta")
+	l.store("A", "a1")
+	for range 10 {
+		l.log(`{"commitInfo":{}}`)
+	}
+	l.add("z0") // with a checkpoint
+	s := l.steps()
+	l.audit(s)
+	l.Fail = func(_, key string) error {
+		if key == commitKey(2) {
+			return errForbidden
+		}
+		return nil
+	}
+	l.outcome(s.Swap(t.Context(), "B", nil, stateKey, []byte("A"), []byte("B")), "")
+}
+
 func TestAuditOfContents(t *testing.T) {
 	for script, some := range map[string]bool{"": false, "rowless": false, "other": true, "A truncate": false} {
 		inBoth(t, func(t *testing.T, l *lake) {
