@@ -3,7 +3,6 @@ package storage
 import (
 	"context"
 	"errors"
-	"fmt"
 	"path"
 	"path/filepath"
 	"slices"
@@ -13,10 +12,10 @@ import (
 )
 
 // maxDeletedParts limits the search for a part that is still there. In a store, each one costs a request.
-const maxDeletedParts = 1000
+const maxDeletedParts = 100
 
 // OpenLatestPart opens the most recently added part of an output that has rows, and returns its name in the output.
-// The file is nil if there is none. It is not an API.
+// The file is nil if it finds none. It is not an API.
 func OpenLatestPart(ctx context.Context, loc plan.Location) (name string, _ File, _ error) {
 	if strings.HasPrefix(loc.Path, memScheme) || loc.Path == plan.Stdio {
 		return "", nil, nil
@@ -39,7 +38,7 @@ func OpenLatestPart(ctx context.Context, loc plan.Location) (name string, _ File
 			return p.Name, f, err
 		}
 		if deleted++; deleted == maxDeletedParts {
-			return "", nil, fmt.Errorf("its last %d parts were deleted", deleted)
+			break
 		}
 	}
 	return "", nil, nil

@@ -1,0 +1,21 @@
+package storage
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"fletch/internal/commit/manifest"
+)
+
+func TestNoLatestPartAfterAllWereMoved(t *testing.T) {
+	dir, m := t.TempDir(), manifest.Manifest{Job: "old"}
+	for i := range maxDeletedParts + 1 {
+		m.Parts = append(m.Parts, manifest.Part{Name: fmt.Sprintf("part-%05d-old.txt", i), Rows: 1})
+	}
+	must(t, os.WriteFile(filepath.Join(dir, manifestName), m.Encode(), 0o666))
+	if name, f, err := OpenLatestPart(t.Context(), appending(dir)); f != nil || err != nil {
+		t.Errorf("got %q, %v", name, err)
+	}
+}
