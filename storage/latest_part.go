@@ -20,6 +20,10 @@ func OpenLatestPart(ctx context.Context, loc plan.Location) (name string, _ File
 	if strings.HasPrefix(loc.Path, memScheme) || loc.Path == plan.Stdio {
 		return "", nil, nil
 	}
+	provider, err := providerOf("output", loc.Path)
+	if _, ok := provider.(FolderProvider); !ok { // a user's Store need not be one
+		return "", nil, err
+	}
 	m, err := manifestAt(ctx, loc.Path)
 	if err != nil {
 		return "", nil, err

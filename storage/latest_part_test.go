@@ -19,3 +19,11 @@ func TestNoLatestPartAfterAllWereMoved(t *testing.T) {
 		t.Errorf("got %q, %v", name, err)
 	}
 }
+
+func TestNoLatestPartWithoutFolders(t *testing.T) {
+	Register("folderless", bucket{})
+	defer delete(providers.byScheme, "folderless")
+	if name, f, err := OpenLatestPart(t.Context(), appending("folderless://out")); f != nil || err != nil {
+		t.Errorf("got %q, %v", name, err)
+	}
+}
