@@ -117,11 +117,9 @@ func TestRemovalOfStagingIsNotMerged(t *testing.T) {
 			must(t, err)
 			if cleanUp {
 				must(t, s.rescueLateFiles())
-			} else {
-				must(t, os.Remove(filepath.Join(old[0], manifestName)))
 			}
 			must(t, os.Remove(old[0]+"/part-00000-old.txt"))
-			must(t, errors.Join(s.mergeLateFiles(old[0]), s.remove()))
+			must(t, errors.Join(s.mergeLateFiles(old[0], cleanUp), s.remove()))
 			deleted.want(t, path)
 			wantRuns(t, path, "old", "dead")
 		})
