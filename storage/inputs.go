@@ -129,8 +129,8 @@ func (l *InputListing) isLate(s *listedSource, f *file) bool {
 	return isOriginal != nil && l.graph.Copy() == nil && !isOriginal(s.node, f.Name)
 }
 
-// Loaded returns the files of the sources without a position, and apart from them those that have appeared since the run's
-// first try.
+// Loaded returns the files of the sources without a position, and apart from them those that have appeared since the
+// run's first try.
 func (l *InputListing) Loaded() (original, late []ledger.Input) {
 	for _, s := range l.whole {
 		for i := range s.files {

@@ -17,7 +17,8 @@ import (
 	"fletch/internal/vfs"
 )
 
-// ErrConflict is wrapped by the error of a commit if the output's position is no longer the one from which the job has read.
+// ErrConflict is wrapped by the error of a commit if the output's position is no longer the one from which the job has
+// read.
 var ErrConflict = manifest.ErrConflict
 
 // OpenLedger reads the ledger of an output of files.
@@ -73,8 +74,8 @@ func (s ledgerStore) State(ctx context.Context) (manifest.State, error) {
 	return m.State, err
 }
 
-// writePages gives the directory that becomes the output the pages of the next manifest. It may have links to those of the
-// present one.
+// writePages gives the directory that becomes the output the pages of the next manifest. It may have links to those of
+// the present one.
 func (o *dirOutput) writePages(ready string, present, next manifest.Manifest, pages []ledger.Page) error {
 	for _, p := range pages {
 		err := o.writeAtomically(filepath.Join(ready, manifest.PageName(p.ID)), func(w io.Writer) error {

@@ -104,8 +104,8 @@ func (n *newFiles) compareLoad(ctx context.Context, sources []*listedSource) err
 	return err
 }
 
-// continueRivals gives a job the positions that it had under its former name, or in version 1.8. It reports whether there
-// were any.
+// continueRivals gives a job the positions that it had under its former name, or in version 1.8. It reports whether
+// there were any.
 func (n *newFiles) continueRivals() (continues bool, _ error) {
 	for k, p := range n.positions {
 		i := slices.IndexFunc(n.Files, func(f newfiles.File) bool { return f.Evidence[k].Rival != "" })
@@ -127,9 +127,9 @@ func (n *newFiles) continueRivals() (continues bool, _ error) {
 	return continues, nil
 }
 
-// listAll lists the sources. A file that one of them reads is consumed for all, so all that match it must read it in this
-// job. But it may have arrived after an earlier source was listed. Such sources are listed again, and then take only the
-// files that some source has found.
+// listAll lists the sources. A file that one of them reads is consumed for all, so all that match it must read it in
+// this job. But it may have arrived after an earlier source was listed. Such sources are listed again, and then take
+// only the files that some source has found.
 func (n *newFiles) listAll(ctx context.Context) error {
 	n.Files, n.listed = nil, nil
 	clear(n.byKey)
@@ -218,8 +218,8 @@ func (n *newFiles) record(g *plan.Graph, chosen newfiles.Result) {
 	}
 	change := n.positions[0].Change()
 	change.Entries = append(n.adopted, chosen.Entries(n.Facts)...)
-	// Records of a connector or a table may come before the first file. Without an empty list, the next run would take them
-	// for those of files.
+	// Records of a connector or a table may come before the first file. Without an empty list, the next run would take
+	// them for those of files.
 	begins := slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.HasPosition() }) || n.scope.Adopt || n.scope.Reread
 	changes := func(o newfiles.Output) bool { return begins && !o.Extends || o.Continues != "" }
 	if len(change.Entries) > 0 || slices.ContainsFunc(n.Outputs, changes) {
@@ -228,6 +228,7 @@ func (n *newFiles) record(g *plan.Graph, chosen newfiles.Result) {
 }
 
 func changedDuringJob(name string) error {
-	return fault.WithClass(fault.User, fmt.Errorf("%s has changed while the job ran, and OnlyNewFiles reads a file only once: run the job again when "+
-		"the file is complete; write such files under a name that begins with a dot, and rename them at the end", name))
+	return fault.WithClass(fault.User, fmt.Errorf("%s has changed while the job ran, and OnlyNewFiles reads a file "+
+		"only once: run the job again when the file is complete; write such files under a name that begins with a dot, and rename them at the end",
+		name))
 }

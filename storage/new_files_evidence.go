@@ -19,11 +19,13 @@ import (
 	"fletch/internal/vfs"
 )
 
-// examine gathers the evidence about the files. A run that takes only a step of a backlog opens only the files of that step,
-// unless some of these may not be new.
+// examine gathers the evidence about the files. A run that takes only a step of a backlog opens only the files of that
+// step, unless some of these may not be new.
 func (n *newFiles) examine(ctx context.Context) error {
 	limit, deferred := n.scope.Limit, false
-	needsAll := slices.ContainsFunc(n.Outputs, func(o newfiles.Output) bool { return o.Done || len(o.Restored)+len(o.Missed) > 0 })
+	needsAll := slices.ContainsFunc(n.Outputs, func(o newfiles.Output) bool {
+		return o.Done || len(o.Restored)+len(o.Missed) > 0
+	})
 	for i := range n.Files {
 		f := &n.Files[i]
 		f.Deferred = !limit.Takes(f.Size) && !f.Original && !needsAll
@@ -129,7 +131,9 @@ func (n *newFiles) findGone(ctx context.Context) error {
 	}
 	delete(twins, "")
 	names := slices.Sorted(maps.Keys(twins))
-	gone, err := listEach(names, maxFingerprints, func(name string) (bool, error) { return isGoneFor(ctx, name, near[name]) })
+	gone, err := listEach(names, maxFingerprints, func(name string) (bool, error) {
+		return isGoneFor(ctx, name, near[name])
+	})
 	for i := range gone {
 		for _, twin := range twins[names[i]] {
 			twin.Gone = gone[i]
@@ -138,7 +142,8 @@ func (n *newFiles) findGone(ctx context.Context) error {
 	return err
 }
 
-// isGoneFor reports whether a file that the job has consumed is out of its reach. It asks no store but that of a listed file.
+// isGoneFor reports whether a file that the job has consumed is out of its reach. It asks no store but that of a listed
+// file.
 func isGoneFor(ctx context.Context, name string, listed *file) (bool, error) {
 	if strings.HasPrefix(name, "/") {
 		_, err := vfs.Lstat(name)

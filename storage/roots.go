@@ -31,8 +31,8 @@ func Roots(g *plan.Graph) (roots []plan.Root, _ error) {
 	return roots, nil
 }
 
-// rootOf returns the directory in which a pattern begins, as the names of consumed files have it. It is empty if that does
-// not exist. In a store, a pattern that names one file counts as a directory: see withFileRoots.
+// rootOf returns the directory in which a pattern begins, as the names of consumed files have it. It is empty if that
+// does not exist. In a store, a pattern that names one file counts as a directory: see withFileRoots.
 func rootOf(pattern string) (string, error) {
 	if scheme := schemeOf(pattern); scheme != "" && scheme != "file" {
 		root, _, _ := strings.Cut(pattern, "?") // options, which the masters don't see in names either, or a wildcard

@@ -50,7 +50,8 @@ type Source struct {
 // Listing is what the job's sources have now.
 type Listing struct {
 	New newfiles.Facts
-	// Loaded has the inputs of the sources without a position, and Late those that have appeared since the run's first try.
+	// Loaded has the inputs of the sources without a position, and Late those that have appeared since the run's first
+	// try.
 	Loaded, Late []ledger.Input
 	// Originals is what is left of the first try's files, in a retry.
 	Originals runs.Files

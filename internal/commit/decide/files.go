@@ -48,7 +48,8 @@ func (d *decider) leftOut(l *Listing) (names []string) {
 	return names
 }
 
-// compareWithFirstTry lets a retry whose files have changed read what is there now, unless it has committed some outputs.
+// compareWithFirstTry lets a retry whose files have changed read what is there now, unless it has committed some
+// outputs.
 func (d *decider) compareWithFirstTry(l *Listing) error {
 	pinned := d.Pinned
 	for i := 0; pinned != nil && i < len(d.graph.Nodes); i++ {
@@ -72,7 +73,9 @@ func (d *decider) compareWithFirstTry(l *Listing) error {
 }
 
 func (d *decider) followsLaterRun() bool {
-	return !slices.ContainsFunc(d.having(Compute), func(n *plan.Node) bool { return d.ledgerOf(n).Submitted <= d.Run.Submitted })
+	return !slices.ContainsFunc(d.having(Compute), func(n *plan.Node) bool {
+		return d.ledgerOf(n).Submitted <= d.Run.Submitted
+	})
 }
 
 func (d *decider) recomputeChanged(source *plan.Node, l *Listing) error {
@@ -81,8 +84,8 @@ func (d *decider) recomputeChanged(source *plan.Node, l *Listing) error {
 		files = newfiles.Names(names) + ": these files"
 	}
 	if !d.spec.Recompute {
-		return stop("%v: %s have changed or are gone since %v published some of its outputs: restore them; or run the job "+
-			"once with --recompute, which computes %s from the files that are there, so that the outputs disagree",
+		return stop("%v: %s have changed or are gone since %v published some of its outputs: restore them; or run "+
+			"the job once with --recompute, which computes %s from the files that are there, so that the outputs disagree",
 			source, files, d.Run, computed)
 	}
 	if !d.graph.OnlyNew() { // other files may have the rows of the changed ones

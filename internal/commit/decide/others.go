@@ -6,8 +6,8 @@ import (
 	"fletch/internal/commit/runs"
 )
 
-// passOthers returns an error unless the job may begin beside the unfinished commits of other runs. It warns of those that
-// it leaves alone.
+// passOthers returns an error unless the job may begin beside the unfinished commits of other runs. It warns of those
+// that it leaves alone.
 func (d *decider) passOthers() error {
 	for _, other := range d.facts.Runs {
 		inTheWay := other.PendingIn(d.sinks) || other.IsCompletedFor(d.graph)
@@ -21,8 +21,8 @@ func (d *decider) passOthers() error {
 			return o.Pending() && (d.sinks[o.Key] == nil || passed)
 		}
 		if slices.ContainsFunc(other.Outputs, isStranded) && (other.Holder == nil || slices.Contains(d.Dead, other.Holder.Job)) {
-			d.warn("%v, of %s, has staged records that this job does not commit: repeat its command to do that, or remove "+
-				"them and %s", other, d.age(other), d.facts.Record)
+			d.warn("%v, of %s, has staged records that this job does not commit: repeat its command to do that, or "+
+				"remove them and %s", other, d.age(other), d.facts.Record)
 		}
 	}
 	return nil
@@ -57,8 +57,8 @@ func (d *decider) startAgain(other *runs.Run) error {
 			added = n.Appends() && (o.State == runs.Published || o.State == runs.Committing)
 		}
 		if added {
-			return stop("the run of %s has not finished, but has already added its records to %s, or may have: finish it "+
-				"with --resume, and no --id; give future runs a name (--id), so that repeating the command is enough",
+			return stop("the run of %s has not finished, but has already added its records to %s, or may have: "+
+				"finish it with --resume, and no --id; give future runs a name (--id), so that repeating the command is enough",
 				d.age(other), n.Sink.Path)
 		}
 		if o.Pending() {
@@ -86,7 +86,8 @@ func (d *decider) failedBefore(key string) (labels []string) {
 func (d *decider) checkDestinations() error {
 	const changed = "%v has not finished its commit, and %s %s has changed since: undo that change until it has"
 	for _, r := range d.facts.Runs {
-		// Another command may write a namesake in another database. But if the address is an argument, a retry looks the same.
+		// Another command may write a namesake in another database. But if the address is an argument, a retry looks
+		// the same.
 		mayBeOwn := r.Args == d.graph.Args || r.Name == d.spec.ID && (r.Name != "" || d.spec.Resume)
 		for _, o := range r.Outputs {
 			if o.State == runs.Begun || d.sinks[o.Key] != nil || !slices.ContainsFunc(r.Outputs, runs.Output.Pending) {

@@ -25,7 +25,8 @@ func (d *decider) chooseActions() error {
 			d.giveUp(n, o)
 			recomputes = true
 		case o.State == runs.Refused && o.Code != d.spec.Code && d.spec.ID != "" && !d.spec.Finishes:
-			// If the sink refuses again, that job fails, and the command's own one computes the output with the new code.
+			// If the sink refuses again, that job fails, and the command's own one computes the output with the new
+			// code.
 			return errUnfinished
 		default:
 			d.Actions[n.ID], d.Staged, d.Partial = Complete, append(d.Staged, o.Totals(n.ID)), true
@@ -97,7 +98,8 @@ func (d *decider) mustGiveUp(n *plan.Node, o runs.Output) bool {
 	case v != nil && o.State != runs.Committing && d.graph.OnlyNew() && v.Outdates(o.Consumes, o.Update):
 		return true
 	}
-	// A connector without state can't settle a doubt if it refuses, and a cluster can't tell lost files from a missing mount.
+	// A connector without state can't settle a doubt if it refuses, and a cluster can't tell lost files from a missing
+	// mount.
 	unsettled := o.State == runs.Committing && (v == nil || n.WritesFiles())
 	return d.spec.Recompute && d.own.Args == d.graph.Args && (o.State == runs.Refused || unsettled)
 }
@@ -146,11 +148,12 @@ func (d *decider) checkLedgers() error {
 		}
 		switch computed := d.Actions[n.ID] == Compute; {
 		case v.Ahead && incremental && computed && !d.graph.Adopt:
-			return stop("a restore of %s has removed rows whose inputs it has not recorded: undo the restore; or write all "+
-				"input to new outputs; or run the job once with --adopt, after which these rows stay missing", path)
+			return stop("a restore of %s has removed rows whose inputs it has not recorded: undo the restore; or "+
+				"write all input to new outputs; or run the job once with --adopt, after which these rows stay missing",
+				path)
 		case v.Lost && v.Number == 0 && !incremental && n.Appends() && computed && !d.spec.Reread:
-			return stop("%s has lost the names of its runs: if it does not have the rows of %v yet, run the job once with "+
-				"--reread", path, d.Run)
+			return stop("%s has lost the names of its runs: if it does not have the rows of %v yet, run the job once "+
+				"with --reread", path, d.Run)
 		case v.Ahead && incremental:
 			d.warn("--adopt skips the rows that a restore of %s has removed", path)
 		case len(v.Restored) > 0:
@@ -158,11 +161,11 @@ func (d *decider) checkLedgers() error {
 		case v.Truncated:
 			d.warn("%s is empty, although earlier runs have written rows there: they are not written again", path)
 		case v.Replaced && incremental:
-			d.warn("%s was replaced since the last run, and keeps its position: if it is from an older backup, restore the "+
-				"state from that too, or the rows since then stay missing", path)
+			d.warn("%s was replaced since the last run, and keeps its position: if it is from an older backup, "+
+				"restore the state from that too, or the rows since then stay missing", path)
 		case v.Foreign && incremental && n.Appends() && !d.graph.Adopt:
-			d.warn("%s has rows of unknown origin, and no position: if they are from the job's input, it now gets them "+
-				"a second time", path)
+			d.warn("%s has rows of unknown origin, and no position: if they are from the job's input, it now gets "+
+				"them a second time", path)
 		}
 		if d.Retries && !incremental && n.Connector != nil && !n.Appends() && v.Submitted > d.Run.Submitted {
 			d.warnOfLateUpsert(n)

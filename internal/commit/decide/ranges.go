@@ -61,9 +61,10 @@ func (d *decider) agree(s Source) (Range, error) {
 			return r, err
 		}
 		if first != nil && at != r.From && !adopt {
-			return r, stop("%v: %s has read %s up to %.100q, but %s up to %.100q: run the job for each output alone, with a "+
-				"new run name or none; or run it once with --adopt, which continues at the position of the first output that "+
-				"has one, so that the others lose or repeat the rows in between", s.Node, first.Sink.Path, s.Name, r.From, n.Sink.Path, at)
+			return r, stop("%v: %s has read %s up to %.100q, but %s up to %.100q: run the job for each output alone, "+
+				"with a new run name or none; or run it once with --adopt, which continues at the position of the "+
+				"first output that has one, so that the others lose or repeat the rows in between",
+				s.Node, first.Sink.Path, s.Name, r.From, n.Sink.Path, at)
 		}
 		if first == nil || r.From == "" {
 			first, r.From, r.Mark = n, at, d.ledgerOf(n).Positions[manifest.MarkPrefix+key]
@@ -98,8 +99,8 @@ func (d *decider) positionIn(n *plan.Node, s Source) (key, at string, err error)
 	case d.graph.Adopt:
 		return key, upTo, nil
 	}
-	return "", "", stop("%v: %s has %s, run the job once with --adopt, after which they are never read; if it has none of "+
-		"them, run it once with --reread; otherwise write all input to new outputs", s.Node, n.Sink.Path, why)
+	return "", "", stop("%v: %s has %s, run the job once with --adopt, after which they are never read; if it has "+
+		"none of them, run it once with --reread; otherwise write all input to new outputs", s.Node, n.Sink.Path, why)
 }
 
 // jobKey returns the name of a position that a job keeps beside that of another job.
@@ -113,19 +114,21 @@ func (d *decider) keyIn(v *ledger.View, s Source) (string, error) {
 	owner := ownerOf(v, s.Name)
 	// Jobs have shared the position of a connector in version 1.9.
 	shares := !s.ReadsTable() && slices.Contains(v.Roots, plan.Root{Job: d.graph.Job, Path: plan.ConnectorRoot + s.Name})
-	several := slices.ContainsFunc(v.Roots, func(r plan.Root) bool { return r.Path == plan.ConnectorRoot+jobKey(s.Name, r.Job) })
+	several := slices.ContainsFunc(v.Roots, func(r plan.Root) bool {
+		return r.Path == plan.ConnectorRoot+jobKey(s.Name, r.Job)
+	})
 	switch {
 	case !separate && (owner == "" || owner == d.graph.Job || shares || d.graph.Adopt && !several):
 		return s.Name, nil
 	case separate || d.spec.Reread:
 		return d.ownKey(s.Name), nil
 	case several:
-		return "", stop("%v: %s has the positions of several other jobs for %s: if this is one of them, give it its former "+
-			"name; if it makes other rows, run it once with --reread", s.Node, v.Name, s.Name)
+		return "", stop("%v: %s has the positions of several other jobs for %s: if this is one of them, give it its "+
+			"former name; if it makes other rows, run it once with --reread", s.Node, v.Name, s.Name)
 	}
-	return "", stop("%v: %s has the position of job %s for %s: if this is that job under another name, run it once with "+
-		"--adopt, after which the rows up to there are never read; if it makes other rows, run it once with --reread, and "+
-		"both keep their own positions", s.Node, v.Name, owner, s.Name)
+	return "", stop("%v: %s has the position of job %s for %s: if this is that job under another name, run it once "+
+		"with --adopt, after which the rows up to there are never read; if it makes other rows, run it once with "+
+		"--reread, and both keep their own positions", s.Node, v.Name, owner, s.Name)
 }
 
 // ownerOf returns the job that has last moved a position, if that is known.
@@ -142,7 +145,9 @@ func ownerOf(v *ledger.View, key string) string {
 func (d *decider) formerNames(n *plan.Node) (keys []string) {
 	for _, root := range slices.Backward(d.ledgerOf(n).Roots) {
 		key, ok := strings.CutPrefix(root.Path, plan.ConnectorRoot)
-		current := slices.ContainsFunc(d.facts.Declared, func(name string) bool { return key == name || key == d.ownKey(name) })
+		current := slices.ContainsFunc(d.facts.Declared, func(name string) bool {
+			return key == name || key == d.ownKey(name)
+		})
 		renamed := slices.ContainsFunc(d.Updates[n.ID].Positions, func(a plan.Advance) bool { return a.Source == key })
 		if ok && root.Job == d.graph.Job && !current && !renamed {
 			keys = append(keys, key)
@@ -151,14 +156,14 @@ func (d *decider) formerNames(n *plan.Node) (keys []string) {
 	return keys
 }
 
-// rename returns the position that a source had under a former name. The commit removes that name, whose outdated position
-// would double records if the job went back to it.
+// rename returns the position that a source had under a former name. The commit removes that name, whose outdated
+// position would double records if the job went back to it.
 func (d *decider) rename(n *plan.Node, s Source, former []string) (string, error) {
 	v, job := d.ledgerOf(n), d.graph.Job
 	if !d.graph.Adopt {
-		return "", stop("%v: %s has a position for %s, which the job no longer reads, and none for %s: if the source was "+
-			"renamed or has moved, run the job once with --adopt, after which its rows up to that position are never read; "+
-			"if it is another source, run it once with --reread", s.Node, n.Sink.Path, former[0], s.Name)
+		return "", stop("%v: %s has a position for %s, which the job no longer reads, and none for %s: if the source "+
+			"was renamed or has moved, run the job once with --adopt, after which its rows up to that position are "+
+			"never read; if it is another source, run it once with --reread", s.Node, n.Sink.Path, former[0], s.Name)
 	}
 	table := " " + s.Latest[strings.LastIndexByte(s.Latest, ' ')+1:]
 	same := slices.DeleteFunc(slices.Clone(former), func(key string) bool {
@@ -169,14 +174,17 @@ func (d *decider) rename(n *plan.Node, s Source, former []string) (string, error
 	if len(same) != 1 && slices.ContainsFunc(d.facts.Declared, isAlsoNew) {
 		return "", stop("%v: it is unclear which source has been %s: rename or add one source at a time", s.Node, was)
 	}
-	shared := slices.ContainsFunc(v.Roots, func(r plan.Root) bool { return r.Path == plan.ConnectorRoot+was && r.Job != job })
+	shared := slices.ContainsFunc(v.Roots, func(r plan.Root) bool {
+		return r.Path == plan.ConnectorRoot+was && r.Job != job
+	})
 	if u := d.Updates[n.ID]; !shared || s.ReadsTable() && ownerOf(v, was) == job {
 		u.Positions = append(u.Positions, plan.Advance{Source: was, From: v.Positions[was]})
 	}
 	return v.Positions[was], nil
 }
 
-// whyLoaded says why an output may have rows of a source beyond its position, and up to where. known says that it has one.
+// whyLoaded says why an output may have rows of a source beyond its position, and up to where. known says that it has
+// one.
 func (d *decider) whyLoaded(n *plan.Node, s Source, known bool) (why, upTo string) {
 	v := d.ledgerOf(n)
 	for _, e := range v.Loads {

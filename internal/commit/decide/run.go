@@ -78,8 +78,8 @@ func (d *decider) find(matches func(*runs.Run) bool) *runs.Run {
 }
 
 func (d *decider) otherArguments() error {
-	return stop("run %s had other arguments: repeat the command as it was; if this one has other rows to write, give this run another "+
-		"name (--id)", d.spec.ID)
+	return stop("run %s had other arguments: repeat the command as it was; if this one has other rows to write, give "+
+		"this run another name (--id)", d.spec.ID)
 }
 
 // checkName returns an error if the outputs have the run's name from another command, or have it only in part.
@@ -97,8 +97,8 @@ func (d *decider) checkName() error {
 		}
 		return nil
 	case len(skipped) > 0 && d.graph.OnlyNew():
-		return stop("%v has published %s but not %s, and has no record %s: if an earlier try had another --checkpoints, "+
-			"name that; otherwise repeat this run with only these outputs: %[3]s",
+		return stop("%v has published %s but not %s, and has no record %s: if an earlier try had another "+
+			"--checkpoints, name that; otherwise repeat this run with only these outputs: %[3]s",
 			d.Run, Paths(skipped), Paths(computed), d.facts.Record)
 	}
 	for _, n := range computed {
@@ -141,8 +141,8 @@ func (d *decider) continueRun() error {
 		}
 		otherArgs := own.Args != g.Args && (advice == "" || !d.spec.Recompute)
 		if otherArgs || slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.ReadsStdin() }) {
-			return stop("%v, of %s, has lost what it had staged, and only its own command has the arguments and the input "+
-				"to compute that again: repeat it first%s", own, d.age(own), advice)
+			return stop("%v, of %s, has lost what it had staged, and only its own command has the arguments and the "+
+				"input to compute that again: repeat it first%s", own, d.age(own), advice)
 		}
 	}
 	if !d.computes() && (d.spec.Finishes || len(d.Staged) == 0) {

@@ -62,7 +62,8 @@ func (s *twinSearch) namesToTry(f Input, roots []string) (names []string) {
 
 func (in Input) hidesContent() bool { return !in.Gzip && uncompressed(in.Name) != in.Name }
 
-// formerNames returns the names that a file has had if it was compressed, moved one directory down, or moved from a root.
+// formerNames returns the names that a file has had if it was compressed, moved one directory down, or moved from a
+// root.
 func formerNames(name string, roots []string) (names []string) {
 	for _, name := range slices.Compact([]string{name, uncompressed(name)}) {
 		dir, base := path.Split(name)

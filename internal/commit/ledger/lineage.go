@@ -27,8 +27,8 @@ type Lineage struct {
 	rival     string // likewise
 }
 
-// OutputsOf returns the directories of the outputs that a file may be a part of, each with a slash, the outermost first.
-// A directory such as day=1 may be within an output, or be one.
+// OutputsOf returns the directories of the outputs that a file may be a part of, each with a slash, the outermost
+// first. A directory such as day=1 may be within an output, or be one.
 func OutputsOf(name string) (outputs []string) {
 	dir, base := path.Split(name)
 	for more := strings.HasPrefix(base, "part-"); more; dir, _ = path.Split(strings.TrimSuffix(dir, "/")) {
@@ -136,8 +136,8 @@ func partsByDirectory(inputs []Input, levels int) map[string][]Input {
 	return parts
 }
 
-// expand looks up the originals of a copy, and asks for the lineage of those that the position lacks. The compaction may
-// have read them elsewhere, or through another mount, so it tries two names for each.
+// expand looks up the originals of a copy, and asks for the lineage of those that the position lacks. The compaction
+// may have read them elsewhere, or through another mount, so it tries two names for each.
 func (t *tracer) expand(ctx context.Context, l *Lineage, dir string, originals []Input) error {
 	part := func(in Input) string { return path.Join(dir, path.Base(in.Name)) }
 	both := slices.Clone(originals)
@@ -203,7 +203,9 @@ func origins(output string, e *Entry) (marks, probes []consumed.Entry) {
 		}
 	}
 	probes = slices.Clone(marks)
-	inputs := slices.DeleteFunc(slices.Clone(e.Inputs), func(in Input) bool { return e.Kind != Full && in.Use != Consumed })
+	inputs := slices.DeleteFunc(slices.Clone(e.Inputs), func(in Input) bool {
+		return e.Kind != Full && in.Use != Consumed
+	})
 	stride := len(inputs)/markedInputs + 1
 	for i, in := range inputs {
 		for _, key := range []string{uncompressed(in.Name), in.Stem() + "@" + in.Version, in.Stem() + "#" + in.Head} {

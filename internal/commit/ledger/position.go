@@ -101,8 +101,8 @@ func (l *Ledger) addReader(p *Proposal) {
 
 func (p *Position) rename(name string) { p.Name, p.Index = name, p.Index.In(consumed.SpaceOf(name)) }
 
-// Predates reports whether a file that another position has may have been consumed by this job, before outputs knew their
-// jobs: version 1.8 stores no roots.
+// Predates reports whether a file that another position has may have been consumed by this job, before outputs knew
+// their jobs: version 1.8 stores no roots.
 func (p *Position) Predates(in Input) (bool, error) {
 	isAbove := func(r plan.Root) bool { return strings.HasPrefix(in.Name, r.Path) }
 	if !p.ledger.head.Opaque || slices.ContainsFunc(p.ledger.Manifest.Roots, isAbove) {

@@ -36,10 +36,10 @@ const (
 	changedAdvice = "restore it, with its modification time or version, and deliver any additions as a new file; " +
 		"or write all input to new outputs; or run the job once with --adopt, which loses the changed rows; " +
 		"or once with --reread, which appends the unchanged rows a second time"
-	eitherAdvice = "if the outputs have these rows, run the job once with --adopt, after which such files are never read; " +
-		"if they are new rows, run it once with --reread"
-	rivalAdvice = "if this is that job under another name, run it once with --adopt, after which such files are never " +
-		"read; if it makes other rows, run it once with --reread, and both keep their own positions"
+	eitherAdvice = "if the outputs have these rows, run the job once with --adopt, after which such files are never " +
+		"read; if they are new rows, run it once with --reread"
+	rivalAdvice = "if this is that job under another name, run it once with --adopt, after which such files are " +
+		"never read; if it makes other rows, run it once with --reread, and both keep their own positions"
 	mixedAdvice = "write all input to new outputs; or run the job once with --adopt, which loses the unread rows of " +
 		"such files; or once with --reread, which appends their other rows a second time"
 	dividedAdvice = "run the job for each output alone, with a new run name or none, and then as before; " +

@@ -1,5 +1,5 @@
-// Package newfiles is the part of decide.Decide that says which listed files an incremental job reads. It is pure. It is
-// a package of its own because storage.Inputs needs it too.
+// Package newfiles is the part of decide.Decide that says which listed files an incremental job reads. It is pure. It
+// is a package of its own because storage.Inputs needs it too.
 package newfiles
 
 import (
@@ -79,8 +79,8 @@ func RequestOf(g *plan.Graph) Request {
 
 // Result says what the job does.
 type Result struct {
-	// Recorded has the files that the job adds to its position, with their use, by their index in Facts.Files. It leaves the
-	// others for later runs.
+	// Recorded has the files that the job adds to its position, with their use, by their index in Facts.Files. It
+	// leaves the others for later runs.
 	Recorded map[int]ledger.Input
 	// Apart is that of ledger.Proposal.
 	Apart           []string
@@ -116,7 +116,8 @@ func (r Result) Entries(facts Facts) (entries []consumed.Entry) {
 	return entries
 }
 
-// AdoptsAll reports whether --adopt applies to all present files, because no output has a position to compare them with.
+// AdoptsAll reports whether --adopt applies to all present files, because no output has a position to compare them
+// with.
 func AdoptsAll(outputs []Output) bool {
 	return !slices.ContainsFunc(outputs, func(o Output) bool {
 		return o.Done || o.whyBlind() == "" && (o.Extends || len(o.Loads) > 0)

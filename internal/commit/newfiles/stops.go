@@ -28,17 +28,17 @@ func stop(findings []finding) error {
 	if len(kinds) == 1 {
 		return permanentf("%s", kinds[0])
 	}
-	return permanentf("a flag applies to all of the following, so if they need different ones, move some files away for "+
-		"that run: %s", strings.Join(kinds, ". Also, "))
+	return permanentf("a flag applies to all of the following, so if they need different ones, move some files away "+
+		"for that run: %s", strings.Join(kinds, ". Also, "))
 }
 
 // checkBlind returns an error if an output can't tell which files it has.
 func (c *chooser) checkBlind() error {
 	for _, o := range c.Outputs {
 		if why := o.whyBlind(); why != "" && !o.Done && !c.Adopt && !c.Reread {
-			return permanentf("OnlyNewFiles can't tell which files are new for %s, because %s. If it has the rows of all "+
-				"present input files, run the job once with --adopt, after which they are never read, so first move away "+
-				"any unread ones; if it has none of them, run it once with --reread; otherwise write all input to new outputs",
+			return permanentf("OnlyNewFiles can't tell which files are new for %s, because %s. If it has the rows of "+
+				"all present input files, run the job once with --adopt, after which they are never read, so first "+
+				"move away any unread ones; if it has none of them, run it once with --reread; otherwise write all input to new outputs",
 				o.Name, why)
 		}
 	}
@@ -57,8 +57,8 @@ func (c *chooser) checkRestored() error {
 		case c.Adopt:
 			c.adopted = append(c.adopted, missing...)
 		case !c.partial && (!repairs || slices.ContainsFunc(missing, c.isListed)):
-			return permanentf("a restore of %s has removed the rows of %s, which the job does not find: put these files "+
-				"back, or repeat the runs that have read them; or run the job once with --adopt, which gives up their rows",
+			return permanentf("a restore of %s has removed the rows of %s, which the job does not find: put these "+
+				"files back, or repeat the runs that have read them; or run the job once with --adopt, which gives up their rows",
 				o.Name, names(missing, namesInErrors, 0))
 		}
 	}

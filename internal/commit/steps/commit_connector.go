@@ -15,7 +15,8 @@ import (
 // maxConflicts is how often a commit is repeated at once because other jobs have changed the ledger meanwhile.
 const maxConflicts = 100
 
-// certain marks the error of a commit after which the ledger shows that it has not happened, whatever earlier tries have done.
+// certain marks the error of a commit after which the ledger shows that it has not happened, whatever earlier tries
+// have done.
 type certain struct{ error }
 
 func (e certain) Unwrap() error { return e.error }
@@ -79,8 +80,8 @@ func (s connectorSink) swapLedger(ctx context.Context, l *ledger.Ledger, old []b
 	return nil
 }
 
-// spareOvertaken returns the functions that commit a table without the partitions that later runs have replaced, and the
-// files that they add.
+// spareOvertaken returns the functions that commit a table without the partitions that later runs have replaced, and
+// the files that they add.
 func (s connectorSink) spareOvertaken(
 	ctx context.Context, commit *ledger.Commit, receipts []string,
 ) (*exec.Connector, []plan.Written, error) {

@@ -14,7 +14,8 @@ import (
 	"fletch/storage"
 )
 
-// roots returns the nodes at which stages begin. A source that leads to no sink is not among them, and keeps its position.
+// roots returns the nodes at which stages begin. A source that leads to no sink is not among them, and keeps its
+// position.
 func (l *lister) roots() (nodes []*plan.Node) {
 	for i := range l.graph.Nodes {
 		if slices.ContainsFunc(l.stages, func(s plan.Stage) bool { return s.Root == i }) {
@@ -28,8 +29,8 @@ func (l *lister) roots() (nodes []*plan.Node) {
 func (l *lister) nameSources(context.Context) (err error) {
 	g, f := l.graph, &l.facts
 	if g.Run == nil && g.OnlyNew() && (len(g.Sinks()) > 1 || g.HasConnector(plan.Sink)) {
-		return permanentf("a job with a position and several outputs, or a connector, needs version 1.9 of fletch and of " +
-			"all masters")
+		return permanentf("a job with a position and several outputs, or a connector, needs version 1.9 of fletch " +
+			"and of all masters")
 	}
 	f.Sources, f.Declared = nil, nil
 	for i := range g.Nodes {
@@ -118,8 +119,8 @@ func (l *lister) inputs(ctx context.Context) (map[int][]plan.Split, *plan.Progre
 	return splits, progress, err
 }
 
-// complete takes the place of inputs if the job computes nothing. A retry lists its files only to name those that it leaves
-// out, so they may be gone.
+// complete takes the place of inputs if the job computes nothing. A retry lists its files only to name those that it
+// leaves out, so they may be gone.
 func (l *lister) complete(ctx context.Context) (_ *plan.Progress, err error) {
 	if l.decision.Pinned != nil {
 		if _, err = l.listFiles(ctx); err == nil {

@@ -71,8 +71,8 @@ func (l *lister) load(ctx context.Context) (*checkpoint.Search, error) {
 	return l.decideRun(ctx, &snapshot)
 }
 
-// decideRun is load with the record, or nil. It asks the outputs after that, because a holder may have committed while it
-// was watched.
+// decideRun is load with the record, or nil. It asks the outputs after that, because a holder may have committed while
+// it was watched.
 func (l *lister) decideRun(ctx context.Context, record *runs.Snapshot) (_ *checkpoint.Search, err error) {
 	if record != nil {
 		l.facts.Record, l.facts.Runs, l.facts.Dead = record.String(), record.Runs, record.Dead
@@ -134,7 +134,8 @@ func (l *lister) findCommits(ctx context.Context) (err error) {
 	return err
 }
 
-// checkNotMoved returns an error if the default place of the record has changed with the job's outputs, and the old one has an unfinished commit.
+// checkNotMoved returns an error if the default place of the record has changed with the job's outputs, and the old one
+// has an unfinished commit.
 func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 	g := l.graph
 	if g.Run.Dir != g.DefaultCheckpoints() {
@@ -152,8 +153,8 @@ func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 	own, inConnector := record.Store.(connectorStore)
 	for _, store := range l.connectorStores() {
 		if g.TakesTurns() && (!inConnector || store.(connectorStore).op.ID != own.op.ID) && unfinished(store) {
-			return permanentf("an earlier run has not finished its commit, and has its record in %s, which was its first output: "+
-				"undo the change of the job's outputs until it has", store)
+			return permanentf("an earlier run has not finished its commit, and has its record in %s, which was its "+
+				"first output: undo the change of the job's outputs until it has", store)
 		}
 	}
 	return nil

@@ -42,7 +42,8 @@ func (l *lister) kind() ledger.Kind {
 	return ""
 }
 
-// progress returns what the other steps and the planner need of the decision. positions are those in the compared sinks.
+// progress returns what the other steps and the planner need of the decision. positions are those in the compared
+// sinks.
 func (l *lister) progress(positions []*ledger.Position, splits map[int][]plan.Split) (_ *plan.Progress, err error) {
 	g, d := l.graph, &l.decision
 	if g.Run == nil {
