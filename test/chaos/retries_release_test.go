@@ -14,8 +14,8 @@ import (
 
 // TestRetriesAfterRelease continues what a program of version 1.8 has written, or has left unfinished.
 func TestRetriesAfterRelease(t *testing.T) {
-	_, sources := fletch.Released(t, "39442aeb")
-	l, released := newLane(t, servers.Postgres(t), "lane", buildRetried(t, ".")), buildRetried(t, sources)
+	released := buildJob(t, retriedJob, harness.ReleasedSources(t, "39442aeb"))
+	l := newLane(t, servers.Postgres(t), "lane", buildJob(t, retriedJob, "."))
 	old := func(r *trial) *command {
 		c := r.process("")
 		c.Path = released

@@ -21,8 +21,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"fletch/engine"
+	"fletch/format/delta"
 	"fletch/internal/failpoint"
 	"fletch/internal/gobuild"
+	"fletch/local"
 	"fletch/test/harness"
 	"fletch/test/loopback"
 	"fletch/test/mockapi"
@@ -31,11 +34,11 @@ import (
 
 const retriedJob = "testdata/jobs/retried"
 
-// buildRetried builds the job's program with the version of Fletch in a directory. See harness.BuildFletch for why go run does it.
-func buildRetried(t *testing.T, sources string) (program string) {
-	main, err := filepath.Abs(filepath.Join(retriedJob, "main.go"))
+// buildJob builds a job's program with the version of Fletch in a directory.
+func buildJob(t *testing.T, job, sources string) (program string) {
+	main, err := filepath.Abs(filepath.Join(job, "main.go"))
 	harness.Must(t, err)
-	program = filepath.Join(t.TempDir(), "retried")
+	program = filepath.Join(t.TempDir(), filepath.Base(job))
 	harness.Must(t, gobuild.Program(sources, main, program))
 	return program
 }
@@ -126,12 +129,14 @@ func (r *trial) removeInput() {
 	harness.Must(r.t, errors.Join(os.RemoveAll(filepath.Join(r.dir, "input")), os.Mkdir(filepath.Join(r.dir, "input"), 0o777)))
 }
 
-// output returns an output as the job names it, and the directory with its files unless it is a table.
+// output returns an output as the job names it, and the directory with its files unless it is in the database.
 func (r *trial) output(i int) (argument, dir string) {
 	name := "out" + strconv.Itoa(i)
 	switch r.outputs[i] {
 	case "table":
 		return "table:" + name, ""
+	case "delta":
+		return "delta:" + filepath.Join(r.dir, "delta"), filepath.Join(r.dir, "delta")
 	case "store":
 		return "s3://bucket/" + name, filepath.Join(r.store.Dir, name)
 	}
@@ -241,6 +246,9 @@ func (r *trial) read(i int) []string {
 	if dir == "" {
 		return r.query(fmt.Sprintf("SELECT row_to_json(o)::text FROM out%d o", i))
 	}
+	if r.outputs[i] == "delta" {
+		return r.readDelta(dir)
+	}
 	parts, err := filepath.Glob(filepath.Join(dir, "part-*"))
 	harness.Must(r.t, err)
 	var lines []string
@@ -253,6 +261,20 @@ func (r *trial) read(i int) []string {
 	text, err := os.ReadFile(filepath.Join(dir, "_SUCCESS"))
 	if err := errors.Join(err, json.Unmarshal(text, &manifest)); err != nil || manifest.Rows != len(lines) {
 		r.t.Errorf("%s has %d records in %q, and its manifest %d: %v", dir, len(lines), parts, manifest.Rows, err)
+	}
+	return lines
+}
+
+func (r *trial) readDelta(dir string) (lines []string) {
+	r.t.Helper()
+	type record struct {
+		ID   int64  `fletch:"id"`
+		Note string `fletch:"note"`
+	}
+	records, err := local.Collect(r.t.Context(), delta.Read[record](engine.NewJob("check"), dir))
+	harness.Must(r.t, err)
+	for _, one := range records {
+		lines = append(lines, fmt.Sprintf(`{"id":%d,"note":%q}`, one.ID, one.Note))
 	}
 	return lines
 }
@@ -277,9 +299,14 @@ func (r *trial) unchanged(what string, action func()) {
 	r.t.Helper()
 	state := func() (all []string) {
 		for i := range r.outputs {
-			if _, dir := r.output(i); dir == "" {
+			switch _, dir := r.output(i); r.outputs[i] {
+			case "table":
 				all = append(all, r.query(fmt.Sprintf("SELECT concat(xmin, o) FROM out%d o ORDER BY id", i))...)
-			} else {
+			case "delta":
+				commits, err := filepath.Glob(filepath.Join(dir, "_delta_log", "*.json"))
+				harness.Must(r.t, err)
+				all = append(all, commits...)
+			default:
 				text, err := os.ReadFile(filepath.Join(dir, "_SUCCESS"))
 				harness.Must(r.t, err)
 				all = append(all, string(text))
@@ -312,7 +339,8 @@ func (r *trial) nothingLeft() {
 	})
 }
 
-var belongs = regexp.MustCompile(`^(\.|input|input/.*|checkpoints|out\d|out\d/(part-[^/]*|_SUCCESS|\.consumed[^/]*))$`)
+var belongs = regexp.MustCompile(`^(\.|(input|delta)(/.*)?|checkpoints|out\d|` +
+	`out\d/(part-[^/]*|_SUCCESS|\.consumed[^/]*|\.part-ledger-[^/]*))$`)
 
 // strays returns what is neither input nor output below a directory. The directories of a store's server are no objects.
 func strays(root string, directories bool) (left []string, _ error) {

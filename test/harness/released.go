@@ -18,6 +18,18 @@ func (p *Program) Released(t *testing.T, commit string) (released *Program, sour
 	t.Helper()
 	p.releases.Lock()
 	defer p.releases.Unlock()
+	sources = ReleasedSources(t, commit)
+	released = &Program{path: filepath.Join(p.dir, "bin", commit), dir: p.dir, environment: slices.Clone(p.environment), released: true}
+	if !slices.Contains(p.releases.built, commit) {
+		Must(t, gobuild.Program(sources, "fletch/cmd/fletch", released.path))
+		p.releases.built = append(p.releases.built, commit)
+	}
+	return released, sources
+}
+
+// ReleasedSources returns the directory with the sources of a commit of this repository.
+func ReleasedSources(t *testing.T, commit string) (sources string) {
+	t.Helper()
 	root, err := ModuleDir()
 	Must(t, err)
 	cache, err := gobuild.Cache()
@@ -27,12 +39,7 @@ func (p *Program) Released(t *testing.T, commit string) (released *Program, sour
 	if _, err := os.Stat(sources); errors.Is(err, os.ErrNotExist) {
 		Must(t, checkOut(t, root, commit, sources))
 	}
-	released = &Program{path: filepath.Join(p.dir, "bin", commit), dir: p.dir, environment: slices.Clone(p.environment), released: true}
-	if !slices.Contains(p.releases.built, commit) {
-		Must(t, gobuild.Program(sources, "fletch/cmd/fletch", released.path))
-		p.releases.built = append(p.releases.built, commit)
-	}
-	return released, sources
+	return sources
 }
 
 // checkOut writes the files of a commit to a directory, which appears whole.
