@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -188,14 +187,16 @@ func (n *newFiles) trace(ctx context.Context) error {
 		}
 		open := func(dir string) (*ledger.Ledger, error) { return upstreamLedger(ctx, dir, n.listed[byOutput[dir][0]]) }
 		upstream, err := listEach(slices.Sorted(maps.Keys(byOutput)), maxListings, open)
+		if err != nil {
+			return err
+		}
 		for _, l := range upstream {
 			for _, i := range byOutput[l.Name] {
 				traced[i] = l.Manifest.Job != ""
 			}
-			err = cmp.Or(err, n.traceIn(ctx, l, byOutput[l.Name]))
-		}
-		if err != nil {
-			return err
+			if err := n.traceIn(ctx, l, byOutput[l.Name]); err != nil {
+				return err
+			}
 		}
 	}
 }

@@ -41,7 +41,7 @@ func (d *decider) leftOut(l *Listing) (names []string) {
 		names = append(names, in.Name)
 	}
 	for i, f := range l.New.Files {
-		if _, recorded := d.Files.Recorded[i]; d.graph.OnlyNew() && !recorded && !f.Original && !f.HasEvidence() {
+		if _, recorded := d.Files.Recorded[i]; d.graph.OnlyNew() && !recorded && !f.Original {
 			names = append(names, f.Name)
 		}
 	}

@@ -96,6 +96,8 @@ func (d *decider) checkDestinations() error {
 			for _, n := range d.graph.Sinks() {
 				if o.HasDestination(n) {
 					return stop(changed, r, "the number of outputs named", n.Sink.Path)
+				} else if r.Args == d.graph.Args && o.HasPath(n) { // another name would not help
+					return stop(changed, r, "the address of", n.Sink.Path)
 				} else if mayBeOwn && o.HasPath(n) {
 					return stop(changed+"; if this is another destination, give this run another name (--id)",
 						r, "the address of", n.Sink.Path)

@@ -39,8 +39,7 @@ func (p *Position) Examine(ctx context.Context, files []Input, v *View, roots []
 	if err != nil {
 		return nil, err
 	}
-	roots = append(v.FileRoots(p.job), roots...)
-	return evidence, p.findTwins(ctx, files, evidence, roots[max(len(roots)-guessRoots, 0):])
+	return evidence, p.findTwins(ctx, files, evidence, v.FileRoots(p.job), roots)
 }
 
 // examineNames is Examine without the twins.

@@ -19,11 +19,11 @@ func TestRecognition(t *testing.T) {
 		{"touched", file("/in/1/a", "apple", 2), stops, stops, stops},
 		{"moved down", file("/in/1/done/a", "apple", 1), nothing, stops, stops},
 		{"moved with its directory", file("/in/done/1/a", "apple", 1), nothing, stops, stops},
-		{"moved without its time", file("/in/1/done/a", "apple", 2), stops, stops, stops},
+		{"moved without its time", file("/in/1/done/a", "apple", 2), stops, reads, stops},
 		{"renamed", file("/in/1/z", "apple", 1), nothing, reads, stops},
 		{"gzip", file("/in/1/a.gz", gzipped("apple"), 1), stops, stops, stops},
 		{"another compression", file("/in/1/a.zst", "opaque", 1), stops, stops, stops},
-		{"only the same name", file("/in/1/more/a", "apricot", 2), reads, stops, reads},
+		{"only the same name", file("/in/1/more/a", "apricot", 2), reads, reads, reads},
 		{"the next day", file("/in/2/a", "acorn", 2), reads, reads, reads},
 		{"unrelated", b, reads, reads, reads},
 	} {

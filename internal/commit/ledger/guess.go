@@ -28,7 +28,9 @@ const (
 	guessBatch = 1 << 16
 )
 
-func (s *twinSearch) guess(roots []string) error {
+func (s *twinSearch) guess(former, roots []string) error {
+	s.lastRoots = former[max(len(former)-len(roots), 0):]
+	roots = slices.Concat(former[max(len(former)-guessRoots, 0):], roots)
 	s.guesses = map[string]*guess{}
 	slices.Sort(roots)
 	roots = slices.Compact(roots)
@@ -85,7 +87,7 @@ func (s *twinSearch) tryNames(names []string, owners []int) error {
 	answers, err := find(s.Index, len(names), func(i int) consumed.Entry { return Input{Name: names[i]}.Entry() })
 	for i, a := range answers {
 		f := &s.files[owners[i]]
-		if a.Position < 0 || a.Version != f.Entry().Version() && InSeries(f.Name, names[i]) {
+		if a.Position < 0 || a.Version != f.Entry().Version() && !s.mayBeRewritten(f.Name, names[i]) {
 			continue
 		}
 		if s.guesses[names[i]] == nil {
@@ -94,6 +96,13 @@ func (s *twinSearch) tryNames(names []string, owners []int) error {
 		s.guesses[names[i]].files = append(s.guesses[names[i]].files, owners[i])
 	}
 	return err
+}
+
+// mayBeRewritten reports whether a file may be a consumed one with another version: it was compressed, or copied with the
+// whole input since the last run.
+func (s *twinSearch) mayBeRewritten(name, was string) bool {
+	hasLeft := func(root string) bool { return strings.HasPrefix(was, root) && !strings.HasPrefix(name, root) }
+	return path.Ext(name) != path.Ext(was) || slices.ContainsFunc(s.lastRoots, hasLeft) && !OfOtherDates(name, was)
 }
 
 func (s *twinSearch) addGuesses() {

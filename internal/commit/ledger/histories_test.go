@@ -189,3 +189,17 @@ func TestLoadWithoutItsInputs(t *testing.T) {
 	o.check(o.commit(load))
 	o.expect(stops, plain, a)
 }
+
+func TestNamesakeOfAHash(t *testing.T) {
+	for _, c := range []struct{ was, root, name, want string }{
+		{"/mnt1/", "/mnt2/", "/mnt2/a", stops},
+		{"/in/2026-05-01/", "/in/2026-05-02/", "/in/2026-05-02/a", "/in/2026-05-02/a"},
+		{"/in/", "/in/", "/in/eu/a", "/in/eu/a"},
+	} {
+		o := newOutput(t)
+		o.root = c.was
+		o.consumeHashes(file(c.was+"a", "apple", 1))
+		o.root = c.root
+		o.expect(c.want, plain, file(c.name, "apple", 2))
+	}
+}

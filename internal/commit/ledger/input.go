@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -96,9 +97,19 @@ func uncompressed(name string) string {
 	return name
 }
 
-// InSeries reports whether two names differ only in their numbers, as those of two days do.
+// InSeries reports whether two names differ only in their numbers, as those of two batches do.
 func InSeries(a, b string) bool {
 	return slices.Equal(strings.FieldsFunc(a, unicode.IsDigit), strings.FieldsFunc(b, unicode.IsDigit))
+}
+
+// dated matches the name of a directory that has a year, or is a month, a day or an hour.
+var dated = regexp.MustCompile(`(19|20)\d\d|(^|=|\bd|day|night|week|hour)[-_]?\d\d?$`)
+
+// OfOtherDates reports whether two names differ only in numbers that look like dates.
+func OfOtherDates(a, b string) bool {
+	theirs := strings.Split(b, "/")
+	isOtherPlace := func(dir string) bool { return !slices.Contains(theirs, dir) && !dated.MatchString(dir) }
+	return InSeries(a, b) && !slices.ContainsFunc(strings.Split(a, "/"), isOtherPlace)
 }
 
 // mark returns an entry of the index that stands for something other than a file. No name has a zero byte.

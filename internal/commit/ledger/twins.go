@@ -49,13 +49,15 @@ type twinSearch struct {
 	similar map[string][]Input // by the likenesses of the files that may have twins
 	open    map[string]int     // how many of them still lack a twin, by the best likeness that they can hope for
 	guesses map[string]*guess  // by the name of the consumed file
+
+	lastRoots []string // those of the job's last run
 }
 
-func (p *Position) findTwins(ctx context.Context, files []Input, evidence []Evidence, roots []string) error {
+func (p *Position) findTwins(ctx context.Context, files []Input, evidence []Evidence, former, roots []string) error {
 	s := twinSearch{Position: p, files: files, evidence: evidence, similar: map[string][]Input{}, open: map[string]int{}}
 	suspects, err := s.askIndex()
 	if err == nil {
-		err = s.guess(roots)
+		err = s.guess(former, roots)
 	}
 	if err == nil && len(suspects)+len(s.guesses) > 0 {
 		err = s.scan(ctx)

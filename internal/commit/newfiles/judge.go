@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -118,7 +117,7 @@ func (c *chooser) judgeTwins(f *File, output int) (found finding) {
 		twin.Gone = twin.Gone || c.isReplaced(twin.Name, output)
 		sameName := f.isNamedLike(twin)
 		// The whole input may have been copied, or mounted a second time. The next day's directory is neither.
-		relocated := sameName && !c.isListed(twin.Name) && (twin.Identical || !c.isNextInSeries(f.Name, twin.Name))
+		relocated := sameName && !c.isListed(twin.Name) && (twin.Identical || twin.Guessed || !c.isNextInSeries(f.Name, twin.Name))
 		beside := path.Dir(f.Name) == path.Dir(twin.Name) // as after gzip --keep
 		duplicated := sameName && (beside || twin.Identical && !ledger.InSeries(f.Name, twin.Name))
 		switch {
@@ -143,14 +142,9 @@ func (c *chooser) isReplaced(name string, output int) bool {
 	return f != nil && f.Evidence[output].Known && !f.Evidence[output].Same
 }
 
-// dated matches the name of a directory that has a year, or is a month, a day or an hour.
-var dated = regexp.MustCompile(`(19|20)\d\d|(^|=)\d\d?$`)
-
 // isNextInSeries reports whether a file is in another day's or batch's directory than its twin.
 func (c *chooser) isNextInSeries(name, twin string) bool {
-	theirs := strings.Split(twin, "/")
-	isOtherPlace := func(dir string) bool { return !slices.Contains(theirs, dir) && !dated.MatchString(dir) }
-	return ledger.InSeries(name, twin) && (!c.copied || !slices.ContainsFunc(strings.Split(name, "/"), isOtherPlace))
+	return ledger.OfOtherDates(name, twin) || ledger.InSeries(name, twin) && !c.copied
 }
 
 func (f *File) isNamedLike(twin ledger.Twin) bool {
