@@ -107,6 +107,7 @@ func (n *newFiles) compareLoad(ctx context.Context, sources []*listedSource) err
 // continueRivals gives a job the positions that it had under its former name, or in version 1.8. It reports whether
 // there were any.
 func (n *newFiles) continueRivals() (continues bool, _ error) {
+	renamed := n.scope.Adopt && !slices.ContainsFunc(n.positions, func(p *ledger.Position) bool { return !p.IsNew })
 	for k, p := range n.positions {
 		i := slices.IndexFunc(n.Files, func(f newfiles.File) bool { return f.Evidence[k].Rival != "" })
 		if i < 0 || !p.IsNew || n.Outputs[k].Done {
@@ -116,7 +117,7 @@ func (n *newFiles) continueRivals() (continues bool, _ error) {
 		switch predates, err := p.Predates(n.Files[i].Input); {
 		case err != nil:
 			return false, err
-		case !predates && !n.scope.Adopt:
+		case !predates && !renamed:
 			continue
 		case !predates:
 			n.Outputs[k].Continues = rival

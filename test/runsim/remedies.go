@@ -187,8 +187,11 @@ func (s *stop) startOver() func() {
 }
 
 func (s *stop) renameRun() func() {
-	if s.setup.Has("daily") || s.setup.Has("full-load") && s.next.night == 1 {
+	switch { // only an incremental or a replacing run has other rows to write
+	case s.setup.Has("daily"):
 		return nil
+	case s.setup.Has("full-load") && s.next.night == 1: // the next night reads the rest
+		return s.giveUp()
 	}
 	return func() {
 		old := s.next.command
