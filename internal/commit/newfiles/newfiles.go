@@ -218,9 +218,9 @@ func (c *chooser) read(i int, f finding) {
 			c.Apart = append(c.Apart, other)
 		}
 	}
-	if f.standing == doubtful && c.Reread {
+	if f.standing == doubtful {
 		c.reread = append(c.reread, file.Name)
-	} else if f.standing == absent && f.was != "" {
+	} else if f.was != "" {
 		c.alike = append(c.alike, file.Name+" (like "+f.was+")")
 	}
 }

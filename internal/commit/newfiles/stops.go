@@ -117,7 +117,7 @@ func (c *chooser) report() {
 		}
 	}
 	say(&c.Warnings, c.adopted, c.Unnamed, "--adopt skips %s: any of their rows that an output lacks stay missing")
-	say(&c.Warnings, c.reread, 0, "--reread reads %s: any of their rows that an output has are written again")
+	say(&c.Warnings, c.reread, 0, "the job rereads %s: any of their rows that an output has are written again")
 	say(&c.Warnings, c.alike, 0, "the job reads %s, although a consumed file that still exists has that name and content")
 	say(&c.Notes, c.moved, 0, "consumed files were moved or compacted, and are not read again: %s")
 	for _, o := range c.Outputs {

@@ -35,7 +35,7 @@ var permitted = []string{
 	"--resume has no effect",
 	"this run can't be resumed",
 	"--adopt skips",
-	"--reread reads",
+	"the job rereads",
 	"because they change or delete rows",
 }
 
