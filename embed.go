@@ -25,7 +25,7 @@ import (
 //go:embed format/fileio/*.go format/warcio/*.go format/delta/*.go internal/suspect/*.go
 //go:embed format/internal/table/*.go format/internal/tablescan/*.go format/internal/tablesink/*.go internal/dirstore/*.go
 //go:embed format/internal/javazone/*.go internal/fileurl/*.go
-//go:embed internal/commit/*/*.go
+//go:embed internal/commit/*/*.go format/internal/drift/*.go
 //go:embed connector/*.go connector/postgres/*.go connector/connectortest/*.go
 //go:embed internal/subprocess/*.go format/internal/pool/*.go
 //go:embed internal/probe/*.go worker/internal/saved/*.go internal/checkpoint/*.go internal/describe/*.go internal/upload/*.go
