@@ -90,7 +90,7 @@ func TestRules(t *testing.T) {
 		{retried + "; out a; ok", Unmentioned},
 		{retried + "; warn leaves out b.csv; out a; ok", ""},
 		{retried + "; out a b; ok", ""},
-		{retried + " new; out a; ok", ""},
+		{retried + " new; out a; ok", Unmentioned},
 		{"in a; start 1; end; in a' b; rewrite a; start 1; print b.csv; out a'; ok", Missing},
 		{"in a; start 1; end computed; in a' b; rewrite a; start 1; print a.csv b.csv; out a; ok", ""},
 
