@@ -12,11 +12,12 @@ import (
 
 // Inputs splits the files of the sources that stages read, and returns the splits by node. It records in the graph what
 // was found. Sources of new files leave out what the graph's outputs of files have consumed.
-func Inputs(ctx context.Context, g *plan.Graph, stages []plan.Stage) (_ map[int][]plan.Split, err error) {
-	scope := Scope{Request: newfiles.RequestOf(g)}
-	if scope.Roots, err = Roots(g); err != nil {
+func Inputs(ctx context.Context, g *plan.Graph, stages []plan.Stage) (map[int][]plan.Split, error) {
+	roots, err := Roots(g)
+	if err != nil {
 		return nil, err
 	}
+	scope := Scope{Request: newfiles.RequestOf(g), Roots: roots}
 	for _, n := range g.Sinks() {
 		if !g.OnlyNew() || !n.WritesFiles() || !n.Lasts() {
 			continue
