@@ -17,6 +17,7 @@ var (
 	changedCommand = []string{"argument", "remount", "add-output", "drop-output", "start-over"}
 	anyChange      = slices.Concat(changedFiles, movedFiles, changedOutputs, []string{"full-load"})
 	lostFiles      = slices.Concat(anyChange, []string{"expire"})
+	otherCommand   = slices.Concat(changedCommand, lostFiles)
 	mixedRows      = slices.Concat(anyChange, []string{compactJob, "truncate"})
 )
 
@@ -34,7 +35,8 @@ var detours = []remedy{
 var repairs = []remedy{
 	{"name-record", phrase(`add --checkpoints (\S+)`), changedCommand, (*stop).nameRecord},
 	{"restore-file", phrase(`input (\S+) has changed .* restore it`), changedFiles, (*stop).restoreFile},
-	{"use-recompute", phrase(`once with --recompute`), lostFiles, withFlag("recompute")},
+	{"finish-other", phrase(`run this one once with --recompute`), otherCommand, withFlag("recompute")},
+	{"use-recompute", phrase(`run the job once with --recompute`), lostFiles, withFlag("recompute")},
 	{"separate", phrase(`if it makes other rows, run it once with --reread`), []string{siblingJob}, (*stop).reread},
 	{"use-reread", phrase(`if (they are new rows|it has none of them), run it once with --reread`), anyChange, (*stop).reread},
 	{"use-adopt", phrase(`once with --adopt`), append([]string{siblingJob}, mixedRows...), (*stop).adopt},
