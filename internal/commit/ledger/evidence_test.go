@@ -168,3 +168,11 @@ func TestFixedTimeProvesNoMove(t *testing.T) {
 	o.expect(second.Name, reread, second)
 	o.expect(stops, plain, file("/in/stock-3.txt", "apple", 0))
 }
+
+func TestSingleRecordIsNoHeader(t *testing.T) {
+	for _, record := range []string{"17,apple\n", "apple;-0.5", "apple\t\"2026-05-01\"\n"} {
+		o := newOutput(t)
+		o.consume(file("/in/a.csv", record, 1))
+		o.expect(stops, plain, file("/in/renamed.csv", record, 2))
+	}
+}

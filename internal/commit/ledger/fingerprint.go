@@ -8,7 +8,9 @@ import (
 	"encoding/hex"
 	"io"
 	"path"
+	"regexp"
 	"strings"
+	"sync"
 )
 
 // Fingerprint identifies the content of a file by its two ends. It is zero if it was not taken, or the file is empty.
@@ -49,9 +51,13 @@ func FingerprintOf(name string, start, end []byte) (f Fingerprint) {
 	return f
 }
 
+// numericField matches a field that begins like a number or a date, which suggests a record in a file without a header.
+var numericField = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|[,;|\t])[" +-]*\d`) })
+
 func isHeader(name string, content []byte) bool {
 	suffix := strings.ToLower(path.Ext(strings.TrimSuffix(name, ".gz")))
-	return (suffix == ".csv" || suffix == ".tsv") && !bytes.ContainsAny(bytes.TrimSpace(content), "\r\n")
+	oneLine := !bytes.ContainsAny(bytes.TrimSpace(content), "\r\n")
+	return (suffix == ".csv" || suffix == ".tsv") && oneLine && !numericField().Match(content)
 }
 
 func isParquetFooter(content []byte) bool {

@@ -75,8 +75,11 @@ func (s *twinSearch) namesToTry(f Input, roots, inboxes []string) []string {
 	if s.ledger.head.Opaque || f.hidesContent() {
 		names = append(names, formerNames(f.Name, roots)...)
 	}
+	if !s.ledger.head.Opaque || f.Head == "" || f.Bare {
+		return names
+	}
 	for _, dir := range inboxes {
-		if name := dir + path.Base(f.Name); s.ledger.head.Opaque && f.Head != "" && !f.Bare && !InSeries(name, f.Name) {
+		if name := dir + path.Base(f.Name); !InSeries(name, f.Name) {
 			names = append(names, name)
 		}
 	}
