@@ -32,6 +32,8 @@ type Facts struct {
 	Ledgers map[int]*ledger.View // by sink; a job with neither a name nor a position has none
 	// Committed says which of the record's decided outputs a directory has, by ID.
 	Committed map[string]bool
+	// Positions has those of the tables that a job without ledgers replaces, by sink.
+	Positions map[int][]plan.Root
 
 	// The inputs.
 	Sources  []Source    // those with one value as their position

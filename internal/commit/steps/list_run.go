@@ -82,6 +82,7 @@ func (l *lister) decideRun(ctx context.Context, record *runs.Snapshot) (_ *check
 			return nil, err
 		}
 	}
+	l.findPositions(ctx)
 	l.facts.Now = time.Now()
 	l.decision, err = decide.Decide(l.facts)
 	l.refused = !l.decision.Admitted && !errors.As(err, new(*plan.UnfinishedError))
@@ -118,6 +119,21 @@ func (l *lister) viewLedgers(ctx context.Context) (err error) {
 		}
 	}
 	return nil
+}
+
+// findPositions asks the tables that the job replaces without an entry. That only serves a warning, so the job need not
+// be allowed to read their state.
+func (l *lister) findPositions(ctx context.Context) {
+	l.facts.Positions = map[int][]plan.Root{}
+	for _, n := range l.graph.Sinks() {
+		if n.Connector == nil || !n.Replaces() || !n.StoresState() || l.ledgers[n.ID] != nil {
+			continue
+		}
+		store := connectorStore{l.Program[n.ID].In(l.Graph)}
+		if state, err := store.State(ctx); err == nil {
+			l.facts.Positions[n.ID] = state.Roots
+		}
+	}
 }
 
 // findCommits asks the directories about the decided outputs of runs without a name.
