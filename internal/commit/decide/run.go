@@ -167,7 +167,8 @@ func (d *decider) continueRun() error {
 				"input to compute that again: repeat it first%s", own, d.age(own), advice)
 		}
 	}
-	if !d.computes() && (d.spec.Finishes || len(d.Staged) == 0) {
+	ofAnotherCommand := d.spec.Finishes && (own.Name == "" || own.Name != d.spec.ID || own.Args != g.Args)
+	if !d.computes() && (ofAnotherCommand || len(d.Staged) == 0) {
 		return nil
 	}
 	if own.Submitted != g.Submitted {
