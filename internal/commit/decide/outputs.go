@@ -95,7 +95,8 @@ func (d *decider) mustGiveUp(n *plan.Node, o runs.Output) bool {
 		return false
 	case o.State == runs.Lost, v != nil && v.Undone[o.ID]:
 		return true
-	case v == nil || o.State == runs.Committing && (v.Lost || v.ForgetsCommits()): // it may have moved the position itself
+	case v == nil:
+	case o.State == runs.Committing && (v.Lost || d.label == "" && v.ForgetsCommits()): // it may have moved the position
 	case d.graph.OnlyNew() && v.Outdates(o.Consumes, o.Update):
 		return true
 	}
