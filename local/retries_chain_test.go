@@ -44,6 +44,8 @@ func (c chain) step(verb, from string, to []string) error {
 		return os.RemoveAll(from)
 	case "move":
 		return os.Rename(from, to[0])
+	case "link":
+		return os.Link(from, to[0])
 	case "copy":
 		return os.CopyFS(to[0], os.DirFS(from))
 	case "compact":
@@ -85,6 +87,9 @@ func TestChainsOfJobs(t *testing.T) {
 		},
 		"a directory for each day": {
 			"arrive in/x; A in day1; B day1 out; arrive in/y; A in day2; B day2 out", "", "x x y",
+		},
+		"the same file each day, with its time": {
+			"copy in day1; copy in day2; arrive day1/x; A day1 out; link day1/x day2/x; A day2 out", "", "x x",
 		},
 		"emptied on purpose": {
 			nightly + "remove in/x; remove in/y; remove a; remove b; arrive in/z; A in a; B a b; C b out", "", "x y z",

@@ -141,7 +141,7 @@ func (c *chooser) judgeTwins(f *File, output int) (found finding) {
 		sameName := f.isNamedLike(twin)
 		// The whole input may have been copied, or mounted a second time. The next day's directory is neither.
 		relocated := sameName && !c.isListed(twin.Name) &&
-			(twin.Identical || twin.Guessed || !c.isNextInSeries(f.Name, twin.Name))
+			(twin.Guessed || !c.isNextInSeries(f.Name, twin))
 		beside := path.Dir(f.Name) == path.Dir(twin.Name) // as after gzip --keep
 		duplicated := sameName && (beside || twin.Identical && !ledger.InSeries(f.Name, twin.Name))
 		switch {
@@ -172,8 +172,8 @@ func (c *chooser) isReplaced(name string, output int) bool {
 }
 
 // isNextInSeries reports whether a file is in another day's or batch's directory than its twin.
-func (c *chooser) isNextInSeries(name, twin string) bool {
-	return ledger.OfOtherDates(name, twin) || ledger.InSeries(name, twin) && !c.copied
+func (c *chooser) isNextInSeries(name string, twin ledger.Twin) bool {
+	return ledger.OfOtherDates(name, twin.Name) || ledger.InSeries(name, twin.Name) && !c.copied && !twin.Identical
 }
 
 func (f *File) isNamedLike(twin ledger.Twin) bool {
