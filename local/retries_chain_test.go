@@ -52,10 +52,10 @@ func (c chain) step(verb, from string, to []string) error {
 		textio.WriteWith(textio.Read(job, from), from, sink.Replace(), sink.CopyOf(from))
 	case "replace":
 		textio.WriteWith(textio.Read(job, from), to[0], sink.Replace())
-	case "load":
+	case "load", "load2", "load3", "load4":
 		job = engine.NewJob("A")
 		textio.WriteWith(textio.Read(job, from), to[0], sink.Append())
-		config.RunID = "load"
+		config.RunID = verb
 	default:
 		lines := textio.ReadWith(job, from, option.OnlyNewFiles())
 		for i, dir := range to {
@@ -87,6 +87,13 @@ func TestChainsOfJobs(t *testing.T) {
 		},
 		"a directory for each day": {
 			"arrive in/x; A in day1; B day1 out; arrive in/y; A in day2; B day2 out", "", "x x y",
+		},
+		"full loads rebuilt under another name": {
+			"arrive in/x; load in/x a; arrive in/y; load2 in/y a; B a out; remove a; load3 in a; B a out", rebuilt, "x y",
+		},
+		"full loads that share files": {
+			"arrive in/x; load in a; arrive in/y; load2 in a; B a out; remove a;" +
+				"arrive in/z; load3 in a; B a out; remove a; load4 in a; B a out", "", "x x x x y y y z z",
 		},
 		"the same file each day, with its time": {
 			"copy in day1; copy in day2; arrive day1/x; A day1 out; link day1/x day2/x; A day2 out", "", "x x",

@@ -61,12 +61,15 @@ type tracer struct {
 	earlier map[consumed.Version][]*Lineage
 	alive   map[consumed.Version]bool
 	copies  []*Lineage // the latest first
+	// loadedLater has the origins of the full loads that the walk has passed.
+	loadedLater map[string]bool
 }
 
 // Trace sets the lineage in the evidence of some parts of an output, which is by their names there. Call Examine first.
 func (p *Position) Trace(ctx context.Context, upstream *Ledger, parts map[string]*Evidence) error {
 	t := tracer{Position: p, upstream: upstream, former: p.predecessorsOf(upstream.Name), wanted: map[string]**Lineage{}}
 	t.earlier, t.alive = map[consumed.Version][]*Lineage{}, map[consumed.Version]bool{}
+	t.loadedLater = map[string]bool{}
 	for name, e := range parts {
 		t.wanted[name] = &e.Lineage
 	}

@@ -22,8 +22,8 @@ func SampleOrigins(origins []string) []string {
 	return slices.Clone(origins[:min(len(origins), sampledOrigins)])
 }
 
-// loadedSuffix ends an origin that a full load has read. Two of these may well read the same file, so such origins are
-// compared only with those of incremental runs.
+// loadedSuffix ends an origin that a full load has read. Two of these may well read the same file, so one such origin is
+// evidence only against an incremental run: see compareLoads.
 const loadedSuffix = "+"
 
 // matching returns the origins that show the same rows as some others.
@@ -87,7 +87,12 @@ func runMark(e *Entry) consumed.Entry {
 // copyMark says that rows of a commit were consumed from a compaction.
 func copyMark(commit, compaction string) consumed.Entry { return mark(compaction, "copied", commit) }
 
-// growsMark says whether the last part from an output was appended by an incremental run.
+// loadedMark has the latest consumed full load with an origin as its version.
+func loadedMark(output string, e *Entry, origin string) consumed.Entry {
+	return mark(e.publication(), "loaded origin", output, e.Job, origin)
+}
+
+// growsMark says whether a part of an incremental run was consumed since an output last lost its ledger.
 func growsMark(output string, grows bool) consumed.Entry {
 	return mark(strconv.FormatBool(grows), "grows", output)
 }
@@ -98,6 +103,9 @@ func (t *tracer) compare(l *Lineage, e *Entry) error {
 	own, inherited := t.upstream.Name, e.Origins
 	if e.Kind == Full {
 		inherited = []string{shortHash([]byte(e.Job + "/" + e.Name))}
+		if err := t.compareLoads(l, e, exact); err != nil {
+			return err
+		}
 	} else {
 		l.Marks = append(l.Marks, growsMark(own, true))
 	}
@@ -121,6 +129,31 @@ func (t *tracer) compare(l *Lineage, e *Entry) error {
 		}
 	}
 	return t.probe(l, probes)
+}
+
+// compareLoads looks for several full loads that an entry repeats together. Files that each load reads, such as a lookup
+// table, all lead to the latest one.
+func (t *tracer) compareLoads(l *Lineage, e *Entry, origins []string) error {
+	answers, err := find(t.Index, len(origins), func(i int) consumed.Entry {
+		return loadedMark(t.upstream.Name, e, origins[i])
+	})
+	sample, repeated := SampleOrigins(origins), map[consumed.Version]bool{}
+	for i, a := range answers {
+		known := a.Position >= 0
+		if known && !a.Same && !t.alive[a.Version] {
+			repeated[a.Version] = true
+		}
+		if !t.loadedLater[origins[i]] && (known || slices.Contains(sample, origins[i])) {
+			l.Marks = append(l.Marks, loadedMark(t.upstream.Name, e, origins[i]))
+		}
+		t.loadedLater[origins[i]] = true
+	}
+	if len(repeated) > 1 {
+		for commit := range repeated {
+			t.earlier[commit] = append(t.earlier[commit], l)
+		}
+	}
+	return err
 }
 
 func (t *tracer) probe(l *Lineage, probes []consumed.Entry) error {
