@@ -45,8 +45,9 @@ const (
 		"files are never read; if it makes other rows, run it once with --reread, and both keep their own positions"
 	mixedAdvice advice = "write all input to new outputs; or run the job once with --adopt, which loses the unread " +
 		"rows of such files; or once with --reread, which appends their other rows a second time"
-	dividedAdvice advice = "run the job for each output alone, with a new run name or none, and then as before; " +
-		"or run it once with --adopt, after which the outputs that lack the rows of such files never get them"
+	aloneAdvice   advice = "run the job for each output alone, with a new run name or none, and then as before"
+	dividedAdvice advice = aloneAdvice +
+		"; or run it once with --adopt, after which the outputs that lack the rows of such files never get them"
 )
 
 // judge combines the findings of the outputs that the job writes.
@@ -79,6 +80,10 @@ func (c *chooser) judge(f *File) finding {
 	case all.standing == doubtful && found[present] != nil:
 		all.why += ", and " + found[present].output + " has consumed it as it is now"
 		all.standing, all.advice = divided, "if all outputs have these rows, --adopt is exact. Otherwise, "+dividedAdvice
+	}
+	hasRival := func(e ledger.Evidence) bool { return e.Rival != "" }
+	if all.standing == divided && slices.ContainsFunc(f.Evidence, hasRival) {
+		all.advice = aloneAdvice // --adopt would also continue the other job's position
 	}
 	return all
 }
