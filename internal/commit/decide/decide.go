@@ -32,7 +32,7 @@ type Facts struct {
 	Ledgers map[int]*ledger.View // by sink; a job with neither a name nor a position has none
 	// Committed says which of the record's decided outputs a directory has, by ID.
 	Committed map[string]bool
-	// Positions has those of the tables that a job without ledgers replaces, by sink.
+	// Positions has those of the tables that the job refreshes, by sink, even if it needs no ledger.
 	Positions map[int][]plan.Root
 
 	// The inputs.

@@ -26,6 +26,23 @@ func lists(size int64) change {
 func lateFile(w *world)   { w.Listing.Late = []ledger.Input{{Name: "/in/late"}} }
 func onlyHashes(w *world) { w.Runs[0].Inputs = nil }
 
+func followed(w *world) {
+	w.Positions = map[int][]plan.Root{w.Graph.Sinks()[1].ID: {{Job: "nightly", Path: "/in/"}}}
+}
+
+func TestRefreshAfterHalfACommit(t *testing.T) {
+	check(t, []scenario{{
+		name:  "stop",
+		given: given(named, halfLost, lists(1), lateFile, followed),
+		stops: "would erase the rows that job nightly",
+	}, {
+		name:  "recompute",
+		given: given(named, halfLost, lists(1), lateFile, followed, recompute),
+		want:  "skip, compute, gives up [staged1], all files",
+		warns: phrases("again for", "may have consumed /in/late"),
+	}}, "/a", "/b")
+}
+
 func TestFilesOfRetry(t *testing.T) {
 	check(t, []scenario{{
 		name:  "late file",

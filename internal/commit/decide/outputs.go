@@ -148,10 +148,6 @@ func (d *decider) checkLedgers() error {
 	incremental := d.graph.OnlyNew()
 	for _, n := range d.graph.Sinks() {
 		v, path := d.ledgerOf(n), n.Sink.Path
-		if kept := d.facts.Positions[n.ID]; len(kept) > 0 {
-			d.warn("%s keeps the position of job %s, whose next run may append some of these rows a second time: "+
-				"repeat this command with --id, which records its input", path, kept[0].Job)
-		}
 		if d.Actions[n.ID] == Skip || n.Replaces() {
 			continue
 		}

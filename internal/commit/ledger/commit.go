@@ -58,7 +58,7 @@ func (l *Ledger) Begin(ctx context.Context, loc plan.Location, original Store) (
 	case c.proposal == nil:
 		return c, nil
 	}
-	if err := l.admit(ctx, c.proposal); err != nil {
+	if err := l.admit(ctx, c.proposal, loc.Mode == plan.Append); err != nil {
 		return nil, err
 	}
 	if loc.Mode != plan.Append {
@@ -88,13 +88,15 @@ func proposalIn(loc plan.Location) (p *Proposal, err error) {
 }
 
 // admit returns an error if the ledger has gained an entry that would have changed the try's decision.
-func (l *Ledger) admit(ctx context.Context, p *Proposal) error {
+func (l *Ledger) admit(ctx context.Context, p *Proposal, keepsPositions bool) error {
 	var rival *Entry
 	err := l.each(ctx, p.Seen, func(e *Entry) bool {
 		repeats := p.Kind == Full && p.isNamesake(e.Label()) && p.Repeats(e.Run)
 		overtakes := p.Replaces && e.Replaces && e.Submitted > p.Submitted
 		mayOverlap := e.Kind != p.Kind && e.Kind != Copy
-		if e.Job == p.Job && (repeats || overtakes || mayOverlap) {
+		erases := p.Replaces && keepsPositions && e.Kind == Incremental // and no run would read that input again
+		doubles := p.Kind == Incremental && e.Kind == Full && e.overwrites() && p.consumesInputOf(e)
+		if erases || doubles || e.Job == p.Job && (repeats || overtakes || mayOverlap) {
 			rival = e
 		}
 		return rival == nil
@@ -104,6 +106,15 @@ func (l *Ledger) admit(ctx context.Context, p *Proposal) error {
 			manifest.ErrConflict, rival.Run)
 	}
 	return err
+}
+
+func (p *Proposal) consumesInputOf(load *Entry) bool {
+	loaded := map[string]bool{}
+	for _, in := range load.Inputs {
+		loaded[in.Name] = true
+	}
+	return slices.ContainsFunc(p.Inputs, func(in Input) bool { return in.Use == Consumed && loaded[in.Name] }) ||
+		slices.ContainsFunc(p.Advances, func(a plan.Advance) bool { return a.From != a.To && loaded[a.Source] })
 }
 
 // indexContents lets later runs find out from the index whether the content of a file was ever consumed.

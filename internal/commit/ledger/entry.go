@@ -33,6 +33,11 @@ type Entry struct {
 	Rows  int64          `json:"rows"`
 }
 
+// overwrites reports whether it has removed all earlier rows, or those of some partitions.
+func (e *Entry) overwrites() bool {
+	return e.Replaces || slices.ContainsFunc(e.Files, func(f plan.Written) bool { return f.Replaces != "" })
+}
+
 // Kind says how a run reads its input.
 type Kind string
 

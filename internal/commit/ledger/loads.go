@@ -44,7 +44,7 @@ func (l *Ledger) findLoads(ctx context.Context, v *View, job string, roots []pla
 		return nil
 	}
 	v.Loads, err = l.loadsAfter(ctx, after, job)
-	v.Loads = slices.DeleteFunc(v.Loads, func(e *Entry) bool { return e.Job != job && !first && !e.Replaces })
+	v.Loads = slices.DeleteFunc(v.Loads, func(e *Entry) bool { return e.Job != job && !first && !e.overwrites() })
 	unlisted := slices.ContainsFunc(v.Loads, func(e *Entry) bool { return e.Unlisted })
 	v.Untracked = v.Untracked || unlisted || first && l.lostPage != "" && l.Manifest.Consumed == nil
 	return err

@@ -181,7 +181,7 @@ func (l *lister) listFiles(ctx context.Context) (*storage.InputListing, error) {
 		return nil, err
 	}
 	listing := &decide.Listing{New: files.New()}
-	if l.facts.Listing = listing; l.kind() == "" && !g.KeepsRecord() {
+	if l.facts.Listing = listing; l.kind() == "" && !g.KeepsRecord() && len(l.facts.Positions) == 0 {
 		return files, nil
 	}
 	listing.Loaded, listing.Late = files.Loaded()

@@ -121,16 +121,18 @@ func (l *lister) viewLedgers(ctx context.Context) (err error) {
 	return nil
 }
 
-// findPositions asks the tables that the job replaces without an entry. That only serves a warning, so the job need not
+// findPositions asks the tables that the job refreshes. Without a name, that only serves a warning, so the job need not
 // be allowed to read their state.
 func (l *lister) findPositions(ctx context.Context) {
 	l.facts.Positions = map[int][]plan.Root{}
 	for _, n := range l.graph.Sinks() {
-		if n.Connector == nil || !n.Replaces() || !n.StoresState() || l.ledgers[n.ID] != nil {
+		if !decide.Refreshes(l.graph, n) {
 			continue
 		}
 		store := connectorStore{l.Program[n.ID].In(l.Graph)}
-		if state, err := store.State(ctx); err == nil {
+		if v := l.facts.Ledgers[n.ID]; v != nil {
+			l.facts.Positions[n.ID] = v.Roots
+		} else if state, err := store.State(ctx); err == nil && len(state.Roots) > 0 {
 			l.facts.Positions[n.ID] = state.Roots
 		}
 	}
