@@ -77,6 +77,8 @@ func TestRefreshAheadOfThePosition(t *testing.T) {
 		r.arrive(1)
 		r.refresh("", "give such runs a name")
 		r.refresh("named", "")
+		rewrite := write(r.lake, read[number](r.lake, engine.NewJob("rewrite")), sink.Replace())
+		r.outcome(r.run(rewrite, local.Config{RunID: "named"}), "")
 		r.arrive(1)
 		r.outcome(r.try(local.Config{}), "was part of the full load")
 		r.outcome(r.try(local.Config{Adopt: true}), "")
@@ -125,4 +127,22 @@ func TestRefreshOvertakes(t *testing.T) {
 		r.outcome(r.try(local.Config{Adopt: true}), "")
 		r.expectEachFileOnce()
 	})
+}
+
+func TestRefreshBesideAnIdleRun(t *testing.T) {
+	r := newRefresher(t, "delta", sink.Replace())
+	r.ingest(1)
+	_, err := r.refreshWith("named", func() { r.outcome(r.try(local.Config{RunID: "idle"}), "") })
+	r.outcome(err, "")
+}
+
+func TestRefreshByAJobWithOtherRows(t *testing.T) {
+	r := newRefresher(t, "delta", sink.Replace())
+	r.ingest(1)
+	r.arrive(1)
+	r.refresh("first", "")
+	r.outcome(r.try(local.Config{Reread: true}), "")
+	r.arrive(1)
+	r.refresh("second", "")
+	r.outcome(r.try(local.Config{}), "was part of the full load")
 }

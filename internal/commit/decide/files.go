@@ -19,9 +19,7 @@ func (d *decider) chooseFiles() (err error) {
 		if err := d.compareWithFirstTry(l); err != nil {
 			return err
 		}
-		if err := d.checkRefreshes(l); err != nil {
-			return err
-		}
+		d.warnOfUnrecordedRefresh(l)
 		request := newfiles.RequestOf(d.graph)
 		if request.Pinned = d.Pinned != nil; d.graph.OnlyNew() {
 			d.Files, err = newfiles.Choose(l.New, request)

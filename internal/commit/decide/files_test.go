@@ -34,12 +34,12 @@ func TestRefreshAfterHalfACommit(t *testing.T) {
 	check(t, []scenario{{
 		name:  "stop",
 		given: given(named, halfLost, lists(1), lateFile, followed),
-		stops: "would erase the rows that job nightly",
+		stops: "would erase any rows that job nightly",
 	}, {
 		name:  "recompute",
 		given: given(named, halfLost, lists(1), lateFile, followed, recompute),
 		want:  "skip, compute, gives up [staged1], all files",
-		warns: phrases("again for", "may have consumed /in/late"),
+		warns: phrases("again for", "reads all that is there now"),
 	}}, "/a", "/b")
 }
 

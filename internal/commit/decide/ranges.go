@@ -44,6 +44,9 @@ func (d *decider) chooseRanges() error {
 		}
 		d.Ranges[s.ID] = r
 	}
+	for _, n := range d.having(Compute) {
+		d.warnOfEarlierRefreshes(n)
+	}
 	return nil
 }
 
@@ -55,16 +58,22 @@ func (d *decider) isRestored() bool {
 func (d *decider) agree(s Source) (Range, error) {
 	r, adopt := Range{Keys: map[int]string{}}, d.graph.Adopt
 	var first *plan.Node
+	adoptsLoad := false // the flag then says nothing about the other outputs
 	for _, n := range d.having(Compute) {
 		key, at, err := d.positionIn(n, s)
 		if r.Keys[n.ID] = key; err != nil {
 			return r, err
 		}
-		if first != nil && at != r.From && !adopt {
-			return r, stop("%v: %s has read %s up to %.100q, but %s up to %.100q: run the job for each output alone, "+
-				"with a new run name or none; or run it once with --adopt, which continues at the position of the "+
-				"first output that has one, so that the others lose or repeat the rows in between",
-				s.Node, first.Sink.Path, s.Name, r.From, n.Sink.Path, at)
+		stored := d.ledgerOf(n).Positions[key]
+		adoptsLoad = adoptsLoad || stored != "" && stored != at
+		if first != nil && at != r.From && (!adopt || adoptsLoad) {
+			advice := "run the job for each output alone, with a new run name or none"
+			if !adopt {
+				advice += "; or run it once with --adopt, which continues at the position of the first output that " +
+					"has one, so that the others lose or repeat the rows in between"
+			}
+			return r, stop("%v: %s has read %s up to %.100q, but %s up to %.100q: %s",
+				s.Node, first.Sink.Path, s.Name, r.From, n.Sink.Path, at, advice)
 		}
 		if first == nil || r.From == "" {
 			first, r.From, r.Mark = n, at, d.ledgerOf(n).Positions[manifest.MarkPrefix+key]
@@ -189,7 +198,8 @@ func (d *decider) whyLoaded(n *plan.Node, s Source, known bool) (why, upTo strin
 	v := d.ledgerOf(n)
 	for _, e := range v.Loads {
 		i := slices.IndexFunc(e.Inputs, func(in ledger.Input) bool { return in.Name == s.Name })
-		if i >= 0 && n.Appends() && (!known || e.Number > v.Advanced) {
+		// A backfill of old partitions reads the latest snapshot too.
+		if i >= 0 && n.Appends() && (!known || e.Number > v.Advanced && !e.ReplacesPartitions()) {
 			version := e.Inputs[i].Version // a connector has none
 			why = fmt.Sprintf("a full load of %s by %v: if it has the rows up to %s", s.Name, e.Run, cmp.Or(version, "now"))
 			return why, cmp.Or(version, s.Latest)

@@ -90,6 +90,10 @@ func TestOutputsDisagree(t *testing.T) {
 		given: given(queue, at(0, "job", "queue", "5"), at(1, "job", "queue", "7")),
 		stops: "for each output alone",
 	}, {
+		name:  "adopt after a refresh of one",
+		given: given(table, loaded, at(0, "job", "/t", "2 id"), at(1, "job", "/t", "2 id"), adopt),
+		stops: "for each output alone",
+	}, {
 		name:  "adopt for a new output",
 		given: given(queue, at(1, "job", "queue", "7"), adopt),
 		want:  "compute, compute, from 7",
@@ -165,7 +169,17 @@ func TestRenamedSource(t *testing.T) {
 	}}, "/a")
 }
 
+// refreshed turns the full load into an entry after the job's last run.
+func refreshed(e ledger.Entry) change {
+	return func(w *world) {
+		v := w.Ledgers[0]
+		e.Number, e.Inputs = 2, v.Loads[0].Inputs
+		v.Advanced, v.Loads[0] = 1, &e
+	}
+}
+
 func TestRowsWithoutPosition(t *testing.T) {
+	partition := []plan.Written{{Replaces: "day=1"}}
 	check(t, []scenario{{
 		name:  "full load",
 		given: given(table, loaded),
@@ -183,6 +197,24 @@ func TestRowsWithoutPosition(t *testing.T) {
 		name:  "full load up to the position",
 		given: given(table, loaded, at(0, "job", "/t", "3 id")),
 		want:  "compute, from 3 id",
+	}, {
+		name:  "refresh of partitions",
+		given: given(table, loaded, at(0, "job", "/t", "2 id"), refreshed(ledger.Entry{Files: partition})),
+		want:  "compute, from 2 id",
+		warns: phrases("has replaced partitions"),
+	}, {
+		name:  "refresh of partitions up to the position",
+		given: given(table, loaded, at(0, "job", "/t", "3 id"), refreshed(ledger.Entry{Files: partition})),
+		want:  "compute, from 3 id",
+	}, {
+		name:  "refresh from other input",
+		given: given(queue, loaded, at(0, "job", "queue", "5"), refreshed(ledger.Entry{Replaces: true})),
+		want:  "compute, from 5",
+		warns: phrases("from other input"),
+	}, {
+		name:  "refresh from the output",
+		given: given(queue, loaded, at(0, "job", "queue", "5"), refreshed(ledger.Entry{Replaces: true, Rewrites: true})),
+		want:  "compute, from 5",
 	}, {
 		name:  "full load by upserts",
 		given: given(table, loaded, writes(plan.Upserts)),

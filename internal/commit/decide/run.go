@@ -177,7 +177,7 @@ func (d *decider) continueRun() error {
 	if own.Name != "" || d.Partial {
 		d.Pinned = own.Files
 	}
-	return nil
+	return d.unpinRefresh()
 }
 
 // describe says what earlier tries have left to do. It warns of a retry, because its data is as old as the run.

@@ -94,7 +94,7 @@ func (l *Ledger) admit(ctx context.Context, p *Proposal, keepsPositions bool) er
 		repeats := p.Kind == Full && p.isNamesake(e.Label()) && p.Repeats(e.Run)
 		overtakes := p.Replaces && e.Replaces && e.Submitted > p.Submitted
 		mayOverlap := e.Kind != p.Kind && e.Kind != Copy
-		erases := p.Replaces && keepsPositions && e.Kind == Incremental // and no run would read that input again
+		erases := p.Replaces && keepsPositions && e.Kind == Incremental && e.Rows > 0
 		doubles := p.Kind == Incremental && e.Kind == Full && e.overwrites() && p.consumesInputOf(e)
 		if erases || doubles || e.Job == p.Job && (repeats || overtakes || mayOverlap) {
 			rival = e

@@ -17,6 +17,8 @@ type Entry struct {
 	Kind Kind `json:"kind"`
 	// Replaces says that it has removed all earlier rows.
 	Replaces bool `json:"replaces,omitempty"`
+	// Rewrites says that the run has read the table whose rows it replaces, so these may still be there.
+	Rewrites bool `json:"rewrites,omitempty"`
 	// Supersedes is that of plan.Update.
 	Supersedes []string `json:"supersedes,omitempty"`
 
@@ -33,9 +35,11 @@ type Entry struct {
 	Rows  int64          `json:"rows"`
 }
 
-// overwrites reports whether it has removed all earlier rows, or those of some partitions.
-func (e *Entry) overwrites() bool {
-	return e.Replaces || slices.ContainsFunc(e.Files, func(f plan.Written) bool { return f.Replaces != "" })
+func (e *Entry) overwrites() bool { return e.Replaces || e.ReplacesPartitions() }
+
+// ReplacesPartitions reports whether it has removed the earlier rows of some partitions.
+func (e *Entry) ReplacesPartitions() bool {
+	return slices.ContainsFunc(e.Files, func(f plan.Written) bool { return f.Replaces != "" })
 }
 
 // Kind says how a run reads its input.

@@ -53,10 +53,10 @@ func (l *Ledger) findLoads(ctx context.Context, v *View, job string, roots []pla
 // loadsAfter returns the loads whose rows the output still has, and which may be those of a job.
 func (l *Ledger) loadsAfter(ctx context.Context, number int64, job string) (loads []*Entry, _ error) {
 	err := l.each(ctx, number, func(e *Entry) bool {
-		if e.Kind == Full && !l.areApart(e.Job, job) {
+		if e.Kind == Full && (e.Replaces || !l.areApart(e.Job, job)) {
 			loads = append(loads, e)
 		}
-		return !e.Replaces
+		return !e.Replaces || e.Rewrites
 	})
 	return loads, err
 }

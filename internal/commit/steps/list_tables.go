@@ -61,9 +61,8 @@ func (l *lister) listTables(ctx context.Context, read []*plan.Node) (map[int][]p
 // pinned returns the snapshot of an earlier try, or nothing. --recompute gives it up, because a table is repaired by a new snapshot. But all
 // outputs of a run should get the same position. A job that replaces rows of the table gives it up too, or one conflict would fail all its tries.
 func (l *lister) pinned(t *tableSource) string {
-	if !l.decision.Partial && slices.ContainsFunc(l.graph.Sinks(), func(n *plan.Node) bool {
-		return n.WritesTable() && !n.Appends() && placeOf(tableAt(n.Sink.Path)) == placeOf(tableName(t.Node))
-	}) {
+	rewritten := slices.ContainsFunc(l.graph.Sinks(), func(n *plan.Node) bool { return rewrites(n, t.Node) })
+	if rewritten && !l.decision.Partial {
 		return ""
 	}
 	_, to, known := l.decision.Pinned.Range(t.Node)
@@ -74,6 +73,17 @@ func (l *lister) pinned(t *tableSource) string {
 		return to
 	}
 	return ""
+}
+
+// rewrites reports whether a sink replaces rows of the table that a node reads.
+func rewrites(sink, source *plan.Node) bool {
+	switch {
+	case sink.Connector == nil || sink.Appends() || source.Source == nil:
+		return false
+	case source.ReadsTable():
+		return sink.WritesTable() && placeOf(tableAt(sink.Sink.Path)) == placeOf(tableName(source))
+	}
+	return source.Connector != nil && source.Connector.Name == sink.Connector.Name
 }
 
 func (l *lister) listTable(ctx context.Context, t *tableSource, at string) error {

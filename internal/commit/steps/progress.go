@@ -99,6 +99,7 @@ func (l *lister) fillUpdate(u *plan.Update, n *plan.Node, position string) {
 	}
 	e := ledger.Entry{Commit: l.outputID(n), Run: l.facts.Command, Kind: l.kind(), Position: position}
 	e.Origins = d.Files.Origins(l.facts.Listing.New)
+	e.Rewrites = slices.ContainsFunc(l.roots(), func(source *plan.Node) bool { return rewrites(n, source) })
 	if d.Retries { // the job may finish the run of another command
 		e.Name, e.Args = d.Run.Name, d.Run.Args
 	}
