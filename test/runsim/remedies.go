@@ -181,10 +181,11 @@ func (s *stop) reread() func() {
 }
 
 // hasNamedRows reports whether an output has any row that the job takes from the files in the message, or from any file
-// if that names none.
+// if that names none, or only the first of many moved ones.
 func (s *stop) hasNamedRows() bool {
+	abridged := strings.Contains(s.message, "has the content of") && strings.Contains(s.message, " more)")
 	return s.model.HasAny(s.jobFor(*s.next).describe(""), func(file string) bool {
-		return strings.Contains(s.message, file) || !strings.Contains(s.message, ".jsonl")
+		return abridged || strings.Contains(s.message, file) || !strings.Contains(s.message, ".jsonl")
 	})
 }
 

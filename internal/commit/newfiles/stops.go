@@ -53,7 +53,8 @@ func (c *chooser) checkRestored() error {
 		switch {
 		case o.Done || len(missing) == 0:
 		case !o.Extends && len(o.Restored) == 0: // it may be removed on purpose, once its rows are processed
-			const text = "%s was removed, and does not get the rows of %s again, which the job does not find"
+			const text = "%s lacks the rows of %s, which the job does not find: unless that output was removed on " +
+				"purpose, repeat the runs that have read them"
 			c.Warnings = append(c.Warnings, fmt.Sprintf(text, o.Name, Names(missing)))
 		case c.Adopt:
 			c.adopted = append(c.adopted, missing...)

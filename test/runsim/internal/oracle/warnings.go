@@ -42,12 +42,13 @@ var permitted = []string{
 	"because they change or delete rows",
 }
 
-// Warn records a warning of the command. Besides those above, it may warn about a surprise or other
-// columns in an output that it names, and about a file that it may leave out.
+// Warn records a warning of the command. Besides those above, it may warn about a surprise, missing rows or
+// other columns in an output that it names, and about a file that it may leave out.
 func (t *Try) Warn(text string) *Violation {
 	t.Print(text)
 	mentions := func(phrase string) bool { return phrase != "" && strings.Contains(text, phrase) }
-	if t.GivesUp && mentions("--adopt skips") && strings.Contains(t.run.printed, "whose data is from") {
+	namesLoss := mentions("--adopt skips") || mentions("keep other records than")
+	if t.GivesUp && namesLoss && strings.Contains(t.run.printed, "whose data is from") {
 		t.giveUp(mentions) // the command may complete an earlier run with that flag, and then fail
 	}
 	if slices.ContainsFunc(permitted, mentions) {
@@ -63,6 +64,7 @@ func (t *Try) Warn(text string) *Violation {
 			p.warned, justified = true, true
 		}
 	}
+	justified = justified || mentions("lacks the rows of") && t.namesMissingRow(mentions)
 	for r, file := range t.source.files {
 		justified = justified || mentions(file) && (t.GivesUp || t.source.appeared[r] > t.run.began)
 	}
@@ -70,6 +72,18 @@ func (t *Try) Warn(text string) *Violation {
 		return nil
 	}
 	return &Violation{Kind: Noisy, Detail: text}
+}
+
+// namesMissingRow reports whether a named output lacks a row that another one has.
+func (t *Try) namesMissingRow(named func(output string) bool) bool {
+	for _, name := range t.Outputs {
+		lacks := func(r Row) bool { return !t.model.Has(name, r) }
+		isAhead := func(other string) bool { return slices.ContainsFunc(t.model.place(other).rows(), lacks) }
+		if named(name) && slices.ContainsFunc(t.Outputs, isAhead) {
+			return true
+		}
+	}
+	return false
 }
 
 func (t *Try) giveUp(named func(file string) bool) {
