@@ -169,6 +169,9 @@ func (j *job) describe(run string) oracle.Command {
 	}
 	for _, o := range j.outputs {
 		c.Outputs = append(c.Outputs, o.URL())
+		if slices.Contains(tableKinds, o.kind) && j.setup.Has("partitioned") {
+			c.ByRegion = append(c.ByRegion, o.URL())
+		}
 	}
 	return c
 }

@@ -13,7 +13,7 @@
 //  4. Each output has the rows that were in the source for the whole run, from its first try on.
 //  5. A retry also has the rows that arrived since. If it leaves them out, it names their files. If files were
 //     rewritten before any try could decide to commit, it leaves out nothing.
-//  6. A replaced output has no row that had left the source before the run.
+//  6. A replaced output or partition has no row that had left the source before the run.
 //  7. It has warned about a surprise in an output that it has added to, and about nothing but the permitted things.
 //
 // The user can give up rows with --adopt or --recompute, but only those whose files Fletch has named.

@@ -13,6 +13,8 @@ type Command struct {
 	Source  string
 	Wants   func(Row) bool // selects rows of the source
 	Outputs []string
+	// ByRegion has the outputs in which it replaces only the regions that it has rows for.
+	ByRegion []string
 
 	Replaces    bool
 	Incremental bool // a later run reads what this one leaves out
@@ -135,7 +137,7 @@ func (t *Try) Succeed() *Violation {
 func (t *Try) checkRows(name string) *Violation {
 	output := t.model.place(name)
 	for _, r := range output.rows() {
-		if left := t.source.left[r]; t.Replaces && left != 0 && left < t.run.listed {
+		if left := t.source.left[r]; t.Replaces && left != 0 && left < t.run.listed && !t.spares(name, r) {
 			return violation(Stale, name, r)
 		}
 		if t.Wants(r) && t.source.appeared[r] < t.run.began {
@@ -150,6 +152,13 @@ func (t *Try) checkRows(name string) *Violation {
 		}
 	}
 	return nil
+}
+
+// spares reports whether the command may have had nothing with which to replace a row's partition.
+func (t *Try) spares(output string, r Row) bool {
+	return slices.Contains(t.ByRegion, output) && !slices.ContainsFunc(t.source.rows(), func(other Row) bool {
+		return other.Region == r.Region && t.source.appeared[other] < t.run.listed
+	})
 }
 
 func (t *Try) checkMessages(name string) *Violation {
