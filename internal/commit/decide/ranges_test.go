@@ -294,3 +294,16 @@ func TestRangeAfterHalfCommit(t *testing.T) {
 		warns: phrases("computes /a again", "a restore of /a"),
 	}}, "/a", "/b")
 }
+
+func TestOutdatedCommitInDoubtWithALongHistory(t *testing.T) {
+	outdated := func(w *world) {
+		w.Ledgers[0].Commits = make([]string, 100)
+		w.Runs[0].Outputs[0].Update = &plan.Update{Positions: []plan.Advance{{Source: "queue", From: "3", To: "5"}}}
+	}
+	check(t, []scenario{{
+		name:  "its name settles it",
+		given: given(named, queue, tried(runs.Committing), at(0, "job", "queue", "1"), outdated),
+		want:  "compute, from 1, gives up [staged0], fences",
+		warns: phrases("resumes"),
+	}}, "/a")
+}
