@@ -19,7 +19,7 @@ var (
 	anyChange      = slices.Concat(changedFiles, movedFiles, changedOutputs, []string{"full-load"})
 	lostFiles      = slices.Concat(anyChange, []string{"expire"})
 	lostState      = slices.Concat(anyChange, []string{"vacuum"})
-	otherCommand   = slices.Concat(changedCommand, lostFiles)
+	otherCommand   = slices.Concat(changedCommand, lostFiles, lostState)
 	mixedRows      = slices.Concat(anyChange, []string{compactJob, "truncate"})
 )
 
