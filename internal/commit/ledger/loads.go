@@ -15,6 +15,9 @@ import (
 
 func loadMark(in Input) consumed.Entry { return mark("", "loaded", uncompressed(in.Name)) }
 
+// movedLoadMark leads to a loaded file on a disk after a move.
+func movedLoadMark(in Input) consumed.Entry { return mark("", "loaded time", in.Stem(), in.Version) }
+
 // maxLoadMarks bounds what one commit adds for the latest loads.
 const maxLoadMarks = 1 << 20
 
@@ -22,8 +25,11 @@ const maxLoadMarks = 1 << 20
 func (v *View) LoadMarks(isListed func(name string) bool) (marks []consumed.Entry) {
 	for _, e := range v.Loads {
 		for _, in := range e.Inputs {
-			if !isListed(in.Name) && len(marks) < maxLoadMarks {
-				marks = append(marks, loadMark(in))
+			if isListed(in.Name) || len(marks) >= maxLoadMarks {
+				continue
+			}
+			if marks = append(marks, loadMark(in)); in.OnDisk() {
+				marks = append(marks, movedLoadMark(in))
 			}
 		}
 	}
@@ -66,7 +72,11 @@ func (p *Position) matchLoads(ctx context.Context, files []Input, evidence []Evi
 	if p.ledger.head.Loaded == 0 {
 		return nil
 	}
-	answers, err := find(p.Index, len(files), func(i int) consumed.Entry { return loadMark(files[i]) })
+	var marks []consumed.Entry
+	for _, f := range files {
+		marks = append(marks, loadMark(f), movedLoadMark(f))
+	}
+	answers, err := find(p.Index, len(marks), func(i int) consumed.Entry { return marks[i] })
 	if err == nil && !p.hasAllLoads && slices.ContainsFunc(answers, func(q consumed.Query) bool { return q.Same }) {
 		var all []*Entry
 		all, err = p.ledger.loadsAfter(ctx, 0, p.job)
@@ -128,7 +138,7 @@ func (in Input) resembles(was Input) bool {
 	unchanged := in.Size == was.Size && in.Version == was.Version
 	switch {
 	case unchanged && in.Stem() == was.Stem():
-		return true
+		return !OfOtherDates(in.Name, was.Name)
 	case InSeries(in.Name, was.Name):
 		return false
 	}
