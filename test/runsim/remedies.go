@@ -18,7 +18,7 @@ var (
 	changedCommand = []string{"argument", "remount", "add-output", "drop-output", "start-over"}
 	anyChange      = slices.Concat(changedFiles, movedFiles, changedOutputs, []string{"full-load"})
 	lostFiles      = slices.Concat(anyChange, []string{"expire"})
-	lostState      = slices.Concat(anyChange, []string{"vacuum"})
+	lostState      = slices.Concat(anyChange, []string{"vacuum", "recompute"})
 	otherCommand   = slices.Concat(changedCommand, lostFiles, lostState)
 	mixedRows      = slices.Concat(anyChange, []string{compactJob, "truncate"})
 )
