@@ -16,7 +16,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Sink writes records of type T in two phases. Each attempt of a task stages its records where readers don't see them, and returns a receipt
@@ -78,6 +78,12 @@ type Sink[T, R any] struct {
 	// Contents may be nil, and is called only if the sink has Load.
 	Contents func(ctx context.Context) (Contents, error)
 
+	// CheckRedo says that CommitWith honours Change.Redo. It returns a Permanent error if the result would not be exact,
+	// as when some of the run's records were deleted, and changes nothing. It is called before the job begins, without
+	// an id and receipts, and again before any output is committed. CommitWith must repeat the check. If CheckRedo is
+	// nil, a run that has appended or upserted records here can't be redone.
+	CheckRedo func(ctx context.Context, id string, receipts []R, redo Redo) error
+
 	// Renew is called after Begin, and then several times in each term of the lease until the job ends. It lets a sink find what dead jobs have
 	// staged, and remove it in Begin. A late call must create nothing. Renew may be nil.
 	Renew func(ctx context.Context, id string, lease Lease) error
@@ -120,6 +126,7 @@ func Write[T, R any](in engine.Dataset[T], sink Sink[T, R]) {
 			})
 		},
 	}
+	op.Steps.For = func(c plan.RunCommit) *exec.Connector { return sink.stepsFor(*op.Steps, c) }
 	if sink.Load != nil && sink.Contents != nil {
 		op.Steps.Audit = sink.audit
 	}
@@ -161,7 +168,10 @@ func (s *Sink[T, R]) commit(ctx context.Context, id string, texts []string) erro
 }
 
 func (s *Sink[T, R]) swap(ctx context.Context, id string, texts []string, key string, old, next []byte) error {
-	change := Change{Key: key, Old: old, New: next}
+	return s.change(ctx, id, texts, Change{Key: key, Old: old, New: next})
+}
+
+func (s *Sink[T, R]) change(ctx context.Context, id string, texts []string, change Change) error {
 	receipts, err := decodeReceipts[R](texts)
 	switch {
 	case err != nil:

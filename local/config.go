@@ -74,6 +74,11 @@ type Config struct {
 	// Reread reads input whose records the outputs may already have, instead of stopping. It is for jobs that read only
 	// new files or rows, or have a RunID. It can't be combined with Adopt.
 	Reread bool
+	// Redo replaces the rows of the run RunID with what the job makes of the current contents of that run's inputs.
+	Redo bool
+	// Rebuild replaces all rows of the outputs with what the job makes of all its input, as a new run with the name RunID.
+	// It is for jobs that read only new files or rows.
+	Rebuild bool
 	// Check finds bugs that may stay hidden on small inputs: functions that modify shared slices, such as those of a record that two
 	// operators read; functions of Map, KeyBy, Filter and FlatMap that return a different result when they are called again for the same
 	// record; folds, such as agg.Fold, whose results depend on which task folds which values; and functions of joins
@@ -176,6 +181,10 @@ var Settings = []Setting{
 		on(func(c *Config) *bool { return &c.Adopt })},
 	{"FLETCH_REREAD", "reread", true, "read input whose records the outputs may already have, instead of stopping",
 		on(func(c *Config) *bool { return &c.Reread })},
+	{"FLETCH_REDO", "redo", true, "compute the run --id again from its inputs, and replace its rows",
+		on(func(c *Config) *bool { return &c.Redo })},
+	{"FLETCH_REBUILD", "rebuild", true, "replace all rows of an incremental job's outputs, from all its input",
+		on(func(c *Config) *bool { return &c.Rebuild })},
 	{"FLETCH_CHECK", "check", true,
 		"fail if a function changes what others read, reads a placeholder, or is nondeterministic; slow",
 		on(func(c *Config) *bool { return &c.Check })},

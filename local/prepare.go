@@ -176,14 +176,14 @@ func (p *prepared) configure() (err error) {
 	if err := storage.AbsoluteOutputs(g); err != nil {
 		return err
 	}
-	if c.Overwrite {
+	if c.Overwrite || c.Redo && !p.try.Finishes {
 		g.ReplaceOutputs()
 	}
 	g.Adopt, g.SplitBytes = c.Adopt, c.SplitBytes
 	g.Run = &plan.RunSpec{
 		ID: c.RunID, Lease: c.Lease, Resume: c.Resume, Finishes: p.try.Finishes, MaxFiles: int64(c.MaxNewFiles), MaxBytes: c.MaxNewBytes,
 		Recompute: c.Recompute, Reread: c.Reread, Dir: cmp.Or(c.recordDir, g.DefaultCheckpoints()),
-		TimesDir: p.timesDir, Backdated: p.try.Submitted != 0,
+		TimesDir: p.timesDir, Backdated: p.try.Submitted != 0, Redo: c.Redo, Rebuild: c.Rebuild,
 	}
 	if c.Checkpoints != "" {
 		if g.Run.Dir, err = storage.AbsoluteDirectory(c.Checkpoints); err != nil {

@@ -31,6 +31,11 @@ type Connector struct {
 	Swap func(ctx context.Context, output string, receipts []string, key string, old, next []byte) error
 	// Audit is Load, with what other programs have done to the destination. It may be nil.
 	Audit func(ctx context.Context, key string) ([]byte, plan.Audit, error)
+	// For returns the functions whose Swap commits for a run. It may be nil.
+	For func(plan.RunCommit) *Connector
+	// CheckRemoval returns a permanent error if the removal of For would not be exact. It changes nothing. It gets no
+	// output and no receipts before the job has staged its rows. It is nil if the sink can't remove rows.
+	CheckRemoval func(ctx context.Context, output string, receipts []string) error
 
 	// In returns the functions of a sink that writes a table. They depend on the submitted graph, which has absolute paths and the snapshots
 	// that the job reads.

@@ -18,6 +18,9 @@ type TableRequest struct {
 	FromMark string
 	// Adopt skips what can't be read after From, with a warning.
 	Adopt bool
+	// Revised lists what the rows up to At have become through all later redos of the table's writers. It is an error if
+	// anything else may have changed or deleted them.
+	Revised bool
 }
 
 // TableListing is what a source reads of a table.
@@ -29,4 +32,7 @@ type TableListing struct {
 	// Mark tells apart snapshots with one name, as when a table is restored from a backup and its version numbers repeat.
 	// It is stored beside a position, because version 1.9 must be able to parse that. It may be empty.
 	Mark string
+	// Revisions names the redos after From that have replaced earlier rows. Their files are not listed. Applied names
+	// those whose files are listed in place of the replaced ones. A redo has the same name in all listings.
+	Revisions, Applied []string
 }

@@ -48,7 +48,7 @@ func (g *Graph) Consumes() string {
 func ListingNotes(g *Graph) (notes []string) {
 	for i := range g.Nodes {
 		switch n, in := &g.Nodes[i], g.Nodes[i].Source; {
-		case in == nil || !in.OnlyNew || in.Found == nil:
+		case in == nil || !in.OnlyNew || in.Found == nil || g.Repair() != "":
 		case n.ReadsTable() && in.Found.From == in.Found.To:
 			notes = append(notes, in.Name()+" has nothing new")
 		case n.ReadsTable():

@@ -29,6 +29,8 @@ type RunSpec struct {
 	Recompute bool
 	// Reread reads input whose records the outputs may already have, instead of stopping.
 	Reread bool
+	// Redo and Rebuild replace committed rows: see Repair.
+	Redo, Rebuild bool
 	// Finishes makes the job complete the commit that another run has decided: see UnfinishedError.
 	Finishes bool
 	// Code changes whenever the job's code does.
@@ -47,6 +49,7 @@ type Progress struct {
 	Notes     []string       // for people
 	Warnings  []string       // of the list step, for the reports of a cluster
 	Staged    []StagedTotals // for reports; no step depends on them
+	Earlier   []StagedTotals // likewise, of the outputs that an earlier try has published
 	// Only the job's program reads these two. The clean-up needs only State.
 	State, Files string
 }
@@ -202,6 +205,7 @@ func (p *problems) run(g *Graph) {
 	if r == nil {
 		return
 	}
+	p.repair(g)
 	err := CheckRunID(r.ID)
 	p.check(err == nil, "--id: %v", err)
 	p.check(r.Lease >= MinLease && r.Lease <= MaxLease, "--lease is %v: use %v to %v", r.Lease, MinLease, MaxLease)

@@ -35,6 +35,8 @@ func (p Proposal) Encode() string {
 type Commit struct {
 	Manifest manifest.Manifest
 	Index    *consumed.Change // nil if the index stays as it is
+	// Run is zero if the commit adds no entry. If it has a removal, the publisher makes that too.
+	Run plan.RunCommit
 
 	ledger   *Ledger   // that the commit continues
 	proposal *Proposal // nil if it adds no entry
@@ -59,6 +61,10 @@ func (l *Ledger) Begin(ctx context.Context, loc plan.Location, original Store) (
 		return c, nil
 	}
 	if err := l.admit(ctx, c.proposal, loc.Mode == plan.Append); err != nil {
+		return nil, err
+	}
+	c.Run = plan.RunCommit{Job: c.proposal.Job, Run: c.proposal.ID()}
+	if c.Run.Removal, err = l.admitRepair(ctx, c.proposal); err != nil {
 		return nil, err
 	}
 	if loc.Mode != plan.Append {
@@ -96,7 +102,9 @@ func (l *Ledger) admit(ctx context.Context, p *Proposal, keepsPositions bool) er
 		mayOverlap := e.Kind != p.Kind && e.Kind != Copy
 		erases := p.Replaces && keepsPositions && e.Kind == Incremental && e.Rows > 0
 		doubles := p.Kind == Incremental && e.Kind == Full && e.overwrites() && p.consumesInputOf(e)
-		if erases || doubles || e.Job == p.Job && (repeats || overtakes || mayOverlap) {
+		repairs := e.Repair != "" || p.Repair != ""
+		outdatesRepair := p.Repair != "" && (p.Replaces || e.overwrites())
+		if erases || doubles || outdatesRepair || e.Job == p.Job && (repeats || overtakes || mayOverlap || repairs) {
 			rival = e
 		}
 		return rival == nil
@@ -142,7 +150,7 @@ func (c *Commit) Overtaken(ctx context.Context) (map[string]bool, error) {
 		return nil, nil
 	}
 	partitions, after := map[string]bool{}, p.Seen
-	if p.Retry {
+	if p.Retry || p.Repair != "" {
 		after = 0
 	}
 	err := c.ledger.each(ctx, after, func(e *Entry) bool {
@@ -162,6 +170,7 @@ func (c *Commit) Finish(ctx context.Context, files []plan.Written, rows int64) (
 		e := c.proposal.Entry
 		e.Files, e.Rows = files, rows
 		c.ledger.add(e)
+		c.countIndex()
 		if pages, err = c.ledger.flush(ctx); err != nil {
 			return nil, err
 		}
@@ -183,6 +192,30 @@ func (c *Commit) Finish(ctx context.Context, files []plan.Written, rows int64) (
 	return pages, nil
 }
 
+// countIndex keeps track of how many files of the index no entry names.
+func (c *Commit) countIndex() {
+	h, index := &c.ledger.head, c.Manifest.Consumed
+	if c.Index == nil || index == nil {
+		return
+	}
+	if !c.Index.Extends {
+		h.IndexRows, h.Unnamed = 0, 0
+	}
+	if c.proposal.Unlisted {
+		h.Unnamed += index.Rows - h.IndexRows
+	} else if c.proposal.Repair == plan.Rebuild {
+		h.Unnamed = 0
+	}
+	h.IndexRows = index.Rows
+}
+
+// SetQuarantine records the lines that the commit adds to a directory's quarantine. Call it before FinishParts.
+func (c *Commit) SetQuarantine(added []plan.Part) {
+	if q := manifest.New("", nil, nil, added).Quarantine; q != nil && c.proposal != nil {
+		c.proposal.Quarantine = plan.Quarantined{Rows: q.Rows, Bytes: q.Bytes, CRC32C: q.Sum()}
+	}
+}
+
 // FinishParts is Finish for a directory, to which the commit adds the parts of a manifest.
 func (c *Commit) FinishParts(ctx context.Context, added manifest.Manifest) ([]Page, error) {
 	files := make([]plan.Written, len(added.Parts))
@@ -200,12 +233,17 @@ func (l *Ledger) add(e Entry) {
 	h.Number++
 	e.Number, h.Entries = h.Number, slices.Clip(h.Entries)
 	j := h.Jobs[e.Job]
-	switch j.Restored = 0; e.Kind {
-	case Incremental:
-		j.Advanced, j.Began, j.Args = e.Number, e.Submitted, e.Args
-	case Full:
+	if e.Repair != plan.Redo { // a redo does not look at what has happened to other runs
+		j.Restored = 0
+	}
+	switch {
+	case e.Kind == Full:
 		h.Loaded = e.Number
-	case Copy:
+	case e.Kind == Incremental && e.Repair != plan.Redo:
+		j.Advanced, j.Began, j.Args = e.Number, e.Submitted, e.Args
+	}
+	if e.Repair != "" {
+		h.Repaired = e.Commit
 	}
 	if e.Replaces {
 		h.Rows = 0

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"fletch/internal/plan"
 )
@@ -22,17 +23,28 @@ type Entry struct {
 	// Supersedes is that of plan.Update.
 	Supersedes []string `json:"supersedes,omitempty"`
 
+	// Repair says that the commit was one, at the time Repaired. A redo has removed the rows of the commits in Redoes.
+	Repair      plan.Repair `json:"repair,omitempty"`
+	Repaired    int64       `json:"repaired,omitempty"`
+	Redoes      []string    `json:"redoes,omitempty"`
+	RemovedRows int64       `json:"removed_rows,omitempty"`
+
 	// Position names the position that has consumed the inputs. That of the output's first job has the empty name.
 	Position string         `json:"position,omitempty"`
 	Advances []plan.Advance `json:"advances,omitempty"` // of tables and connectors
 	Inputs   []Input        `json:"inputs,omitempty"`
+	// Ranges is what the run has read of tables and connectors, whereas a position may skip rows, or stay as it is.
+	Ranges []plan.Advance `json:"ranges,omitempty"`
+	// Revisions has exec.TableListing.Applied of a redo.
+	Revisions []string `json:"revisions,omitempty"`
 	// Origins is a sample of what its inputs were computed from, if they are parts of other outputs.
 	Origins []string `json:"origins,omitempty"`
 	// Unlisted says that the inputs are missing, because a cluster had no room for them.
 	Unlisted bool `json:"unlisted,omitempty"`
 
-	Files []plan.Written `json:"files,omitempty"`
-	Rows  int64          `json:"rows"`
+	Files      []plan.Written   `json:"files,omitempty"`
+	Rows       int64            `json:"rows"`
+	Quarantine plan.Quarantined `json:"quarantine,omitzero"`
 }
 
 func (e *Entry) overwrites() bool { return e.Replaces || e.ReplacesPartitions() }
@@ -61,6 +73,14 @@ type Run struct {
 	// Sources is a hash of the names of its sources. Outputs has one for each output.
 	Sources string   `json:"sources,omitempty"`
 	Outputs []string `json:"outputs,omitempty"`
+}
+
+// ID returns the value of --id that means the run: its name, or else its time.
+func (r Run) ID() string {
+	if r.Name != "" {
+		return r.Name
+	}
+	return time.Unix(0, r.Submitted).UTC().Format("20060102T150405.000000Z")
 }
 
 // argsDigits is how much of the hash of the arguments a label has.

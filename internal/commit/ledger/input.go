@@ -38,6 +38,7 @@ const (
 	Loaded   Use = "loaded" // it was read by a source without a position
 	Moved    Use = "moved"  // it was not read, because the output has its rows
 	Adopted  Use = "adopted"
+	Skipped  Use = "skipped" // it was not read, and a redo can add its rows to the outputs that lack them
 )
 
 // FileOnDisk returns the input for a file with an absolute path.

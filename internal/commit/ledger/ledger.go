@@ -44,6 +44,11 @@ type head struct {
 	// Index is the commit that has written the index. Opaque says that this has files without a fingerprint.
 	Index  string `json:"index,omitempty"`
 	Opaque bool   `json:"opaque,omitempty"`
+	// IndexRows is the length of that index. Unnamed counts its files that no entry names.
+	IndexRows int64 `json:"index_rows,omitempty"`
+	Unnamed   int64 `json:"unnamed,omitempty"`
+	// Repaired is the commit of the latest repair.
+	Repaired string `json:"repaired,omitempty"`
 
 	Jobs   map[string]job  `json:"jobs,omitempty"`
 	Undone map[string]bool `json:"undone,omitempty"` // by commit
@@ -79,6 +84,7 @@ func Open(name string, output consumed.Output, store Store) (*Ledger, error) {
 	}
 	if index := output.Manifest.Consumed; index != nil && index.Job != l.head.Index {
 		l.head.Opaque = true
+		l.head.Unnamed, l.head.IndexRows = l.head.Unnamed+max(index.Rows-l.head.IndexRows, 0), index.Rows
 	}
 	return l, nil
 }
@@ -115,7 +121,7 @@ func (h *head) summarize(e *Entry) {
 		h.Jobs[e.Job] = j
 	}
 	if e.Kind != Copy {
-		h.Rows += e.Rows
+		h.Rows += e.Rows - e.RemovedRows
 	}
 }
 

@@ -132,8 +132,16 @@ func (p *Position) Missed(ctx context.Context, key string, other *Position) (mis
 		return nil, nil
 	}
 	var failed error
+	var redone []string
 	err := other.ledger.each(ctx, 0, func(e *Entry) bool {
-		if e.Job != p.job || !slices.Contains(e.Outputs, key) {
+		isRedo, isOwn := e.Repair == plan.Redo, slices.Contains(e.Outputs, key)
+		if isOwn {
+			redone = append(redone, e.Redoes...)
+		}
+		if slices.Contains(redone, e.Commit) || isRedo && !isOwn {
+			return true
+		}
+		if e.Job != p.job || !isOwn {
 			return e.Job != p.job
 		}
 		read := slices.DeleteFunc(slices.Clone(e.Inputs), func(in Input) bool { return in.Use != Consumed })
@@ -143,7 +151,7 @@ func (p *Position) Missed(ctx context.Context, key string, other *Position) (mis
 		if lacks {
 			missed = append(missed, e)
 		}
-		return lacks && failed == nil
+		return (lacks || isRedo) && failed == nil && e.Repair != plan.Rebuild
 	})
 	return missed, cmp.Or(err, failed)
 }

@@ -43,10 +43,14 @@ func (l *Ledger) restore(ctx context.Context, audit plan.Audit) error {
 			}
 		}
 	}
-	if len(undone) < len(audit.Undone) || slices.ContainsFunc(undone, func(e *Entry) bool { return e.Unlisted }) {
+	// No entry can put back the files that a rebuild has taken over from version 1.9.
+	isUnknown := func(e *Entry) bool { return e.Unlisted || e.Repair == plan.Rebuild && l.head.Opaque }
+	if len(undone) < len(audit.Undone) || slices.ContainsFunc(undone, isUnknown) {
 		l.head.Ahead = l.head.Number + 1
 	}
-	l.replay(slices.DeleteFunc(entries, func(e *Entry) bool { return l.head.Undone[e.Commit] }), &change)
+	entries = slices.DeleteFunc(entries, func(e *Entry) bool { return l.head.Undone[e.Commit] })
+	l.keepLabels(entries, undone)
+	l.replay(entries, &change)
 	return cmp.Or(l.rewriteIndex(&change), l.head.encode(&l.Manifest.State))
 }
 
@@ -68,6 +72,17 @@ func (l *Ledger) undo(e *Entry) {
 	})
 	for _, a := range e.Advances {
 		l.move(e.Job, a.Source, a.From)
+	}
+}
+
+// keepLabels puts back the labels of runs of which only a repair is undone.
+func (l *Ledger) keepLabels(remaining, undone []*Entry) {
+	s := &l.Manifest.State
+	for _, e := range remaining {
+		isRepair := func(u *Entry) bool { return u.Repair != "" && u.Job == e.Job && u.Name == e.Name }
+		if slices.ContainsFunc(undone, isRepair) && !slices.Contains(s.Runs, e.Label()) {
+			s.Runs = append(s.Runs, e.Label())
+		}
 	}
 }
 
@@ -102,7 +117,7 @@ func (l *Ledger) replay(entries []*Entry, change *consumed.Change) {
 		h.Jobs[name] = j
 	}
 	for _, e := range entries {
-		if j := h.Jobs[e.Job]; e.Kind == Incremental {
+		if j := h.Jobs[e.Job]; e.Kind == Incremental && e.Repair != plan.Redo {
 			j.Advanced = max(j.Advanced, e.Number)
 			h.Jobs[e.Job] = j
 		}
@@ -131,6 +146,9 @@ func (l *Ledger) rewriteIndex(change *consumed.Change) error {
 	if errors.Is(err, consumed.ErrDamaged) { // Position reports it
 		return nil
 	}
-	l.Manifest.Consumed, l.File = next, heldIndex{bytes.NewReader(index.Bytes())}
-	return err
+	if err != nil {
+		return err
+	}
+	l.Manifest.Consumed, l.File, l.head.IndexRows = next, heldIndex{bytes.NewReader(index.Bytes())}, next.Rows
+	return nil
 }

@@ -52,6 +52,10 @@ func (c *Commit) Value(id string) ([]byte, error) {
 	} else if c.ledger.File != nil {
 		_, err = index.ReadFrom(c.ledger.indexReader())
 	}
+	if c.Manifest.Consumed = next.Consumed; err == nil && c.proposal != nil {
+		c.countIndex() // Finish has not seen the next index
+		err = c.ledger.head.encode(&next.State)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -98,8 +98,13 @@ func (l *Ledger) findRestored(ctx context.Context, v *View, job string) error {
 	}
 	index, _ := l.List() //nolint:errcheck // Position reports it, and a connector's index is in memory
 	index = cmp.Or(index, new(consumed.List))
+	redone := map[string]bool{}
 	return l.eachStored(ctx, first-1, func(e *Entry) bool {
-		if e.Job != job || !l.head.Undone[e.Commit] {
+		if e.Job != job || redone[e.ID()] {
+			return true
+		}
+		if !l.head.Undone[e.Commit] {
+			redone[e.ID()] = e.Repair == plan.Redo
 			return true
 		}
 		undone := *e

@@ -40,7 +40,9 @@ func (s State) Has(u *plan.Update) bool { return u != nil && slices.Contains(s.C
 func (s State) ForgetsCommits() bool { return len(s.Commits) >= maxCommits }
 
 // HasRun reports whether the run of an update has committed, or is superseded. The update may be nil.
-func (s State) HasRun(u *plan.Update) bool { return u != nil && slices.Contains(s.Runs, u.Run) }
+func (s State) HasRun(u *plan.Update) bool {
+	return u != nil && slices.Contains(s.Runs, u.Run) && (!u.Repeats || s.Has(u))
+}
 
 // Next returns the state after a commit, whose update may be nil. Names of runs outlive the records that a commit replaces, but positions don't.
 // The caller must make sure that the output still has the state s when it commits.

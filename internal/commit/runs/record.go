@@ -31,6 +31,7 @@ type Record struct {
 type content struct {
 	Format int    `json:"format"`
 	Runs   []*Run `json:"runs"` // in the order of their first tries
+	Gaps   []Gap  `json:"gaps,omitempty"`
 }
 
 func hash(text string) string {

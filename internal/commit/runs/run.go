@@ -23,6 +23,9 @@ func (id Identity) Label(job string) string {
 	return ledger.Run{Job: job, Name: id.Name, Args: id.Args}.Label()
 }
 
+// ID returns the value of --id that means the run.
+func (id Identity) ID() string { return ledger.Run{Name: id.Name, Submitted: id.Submitted}.ID() }
+
 // String names a run for people.
 func (id Identity) String() string {
 	if id.Name == "" {
@@ -50,6 +53,10 @@ type Run struct {
 	Stays bool `json:"stays,omitempty"`
 	// Stranded says that it has no name, and is kept only for outputs that its command has dropped.
 	Stranded bool `json:"stranded,omitempty"`
+	// Repair says that its latest try was one, so outputs that have the run's name may still lack that try's rows.
+	Repair plan.Repair `json:"repair,omitempty"`
+	// Fills has the keys of the gaps that its commits close.
+	Fills []string `json:"fills,omitempty"`
 }
 
 // Has reports whether a run has an output in one of the states.

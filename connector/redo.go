@@ -1,0 +1,40 @@
+package connector
+
+import (
+	"context"
+
+	"fletch/engine/exec"
+	"fletch/internal/plan"
+)
+
+// Redo describes the records that a job with --redo or --rebuild replaces.
+type Redo struct {
+	// All says that it replaces all records of the destination. Otherwise it replaces those of Run.
+	All bool
+	// Run is Change.Run.
+	Run string
+	// Records is how many the run has written. It is zero if the destination lacks the run.
+	Records int64
+	// Later are the runs that began after this one. A sink that upserts keeps their records.
+	Later []string
+}
+
+// stepsFor returns a sink's steps for the commit of a run.
+func (s *Sink[T, R]) stepsFor(steps exec.Connector, c plan.RunCommit) *exec.Connector {
+	run := plan.RunTag(c.Job, c.Run)
+	var redo *Redo
+	if r := c.Removal; r != nil && s.CheckRedo != nil {
+		redo = &Redo{All: r.All, Run: run, Records: r.Rows, Later: r.Later}
+		steps.CheckRemoval = func(ctx context.Context, id string, texts []string) error {
+			receipts, err := decodeReceipts[R](texts)
+			if err != nil {
+				return err
+			}
+			return s.CheckRedo(ctx, id, receipts, *redo)
+		}
+	}
+	steps.Swap = func(ctx context.Context, id string, texts []string, key string, old, next []byte) error {
+		return s.change(ctx, id, texts, Change{Key: key, Old: old, New: next, Run: run, Redo: redo})
+	}
+	return &steps
+}
