@@ -80,16 +80,9 @@ func (o *dirOutput) takeTurn() (previous vfs.File, ready string, err error) {
 
 // rivals returns the staging directories of the other jobs that are announced.
 func (o *dirOutput) rivals() (rivals []*staging, _ error) {
-	parent, prefix := stagingOf(o.path)
 	sweepStaging(o.path, false)
-	entries, err := vfs.ReadDir(parent)
-	all := []*staging{reservedPath(o.path).staging()}
-	for _, e := range entries {
-		if id, ok := strings.CutPrefix(e.Name(), prefix); ok && nameForm.MatchString(id) && !strings.HasSuffix(id, deadSuffix) {
-			all = append(all, processStaging(o.path, id))
-		}
-	}
-	for _, s := range all {
+	all, err := processStagings(o.path)
+	for _, s := range slices.Insert(all, 0, reservedPath(o.path).staging()) {
 		if s.job == "" || s.job == o.jobID || strings.HasPrefix(s.job, o.jobID+".new-") {
 			continue
 		}

@@ -50,6 +50,19 @@ func processStaging(path, job string) *staging {
 	return &staging{job: job, output: path, dir: dir, partial: dir + ".new-", dead: dir + deadSuffix}
 }
 
+// processStagings returns those of all jobs that write an output in one process.
+func processStagings(path string) (all []*staging, _ error) {
+	parent, prefix := stagingOf(path)
+	entries, err := vfs.ReadDir(parent)
+	for _, e := range entries {
+		id, ok := strings.CutPrefix(e.Name(), prefix)
+		if ok && nameForm.MatchString(id) && !strings.HasSuffix(id, deadSuffix) {
+			all = append(all, processStaging(path, id))
+		}
+	}
+	return all, err
+}
+
 func reservationOf(path, job string) *staging {
 	parent, prefix := stagingOf(path)
 	r := processStaging(path, job)
@@ -215,7 +228,7 @@ func (*ReservedError) Is(target error) bool { return target == fs.ErrExist }
 func reservedError(path, holder string) error {
 	r := reservationOf(path, holder)
 	err := &ReservedError{Holder: holder, Output: path}
-	if isUnseen(r.find(leaseName)) && isUnseen(r.find(expiredName)) {
+	if !r.expires() {
 		err.Remove, err.Pinned = r.outer, !isUnseen(r.find(keptName))
 	}
 	return fault.WithClass(fault.Permanent, err)

@@ -53,6 +53,11 @@ func (s *staging) find(name string) error {
 	return err
 }
 
+// expires reports whether the staging directory has a lease, so that another job can take it over.
+func (s *staging) expires() bool {
+	return !isUnseen(s.find(leaseName)) || !isUnseen(s.find(expiredName))
+}
+
 // renew overwrites the lease with one of the same length. It makes no file, which could get in the way of the directory's removal.
 func (s *staging) renew() error {
 	f, err := vfs.OpenFile(filepath.Join(s.dir, leaseName), os.O_RDWR|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)

@@ -8,6 +8,7 @@ import (
 
 	"fletch/internal/commit/manifest"
 	"fletch/internal/lease"
+	"fletch/internal/plan"
 	"fletch/storage/object/retry"
 )
 
@@ -42,6 +43,9 @@ var errPinned = errors.New("the reservation is pinned")
 func (o *output) markAborted(ctx context.Context) error {
 	for tries := 0; ; tries++ {
 		holder, version, err := o.holder(ctx)
+		if errors.Is(err, errDamaged) && o.jobID == unknownJob { // its job may be about to commit, even without parts
+			holder, err = reserved{reservation: reservation{Job: unknownJob, Mode: plan.Append}, Empty: true}, nil
+		}
 		if err != nil || holder.Job != o.jobID || holder.Aborted {
 			return err
 		}

@@ -69,11 +69,26 @@ func (o *output) Keep(pin bool) error {
 // Holder returns the job that has reserved the output, and its lease if that can expire.
 func (o *output) Holder(ctx context.Context) (string, lease.Lease, error) {
 	holder, _, err := o.holder(ctx)
-	if err != nil || holder.Term <= 0 || holder.Pinned {
+	if err != nil || !holder.expires() {
 		return holder.Job, lease.Lease{}, o.wrap(err)
 	}
 	beat, err := o.client.Stat(ctx, o.of(holder).staged(beatName))
 	return holder.Job, lease.Lease{Term: holder.Term, Beat: beat.Version, Process: holder.Process}, o.wrap(Ignore(err, ErrNotFound))
+}
+
+// unknownJob stands for the holder of a damaged reservation.
+const unknownJob = "unknown"
+
+// Reservations is storage.Reservations.
+func (o *output) Reservations(ctx context.Context) ([]string, error) {
+	holder, _, err := o.holder(ctx)
+	if errors.Is(err, errDamaged) {
+		return []string{unknownJob}, nil
+	}
+	if err != nil || holder.Job == "" || holder.expires() {
+		return nil, o.wrap(err)
+	}
+	return []string{holder.Job}, nil
 }
 
 // Evict aborts another job, unless its reservation is pinned.

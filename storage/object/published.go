@@ -99,7 +99,8 @@ func (l *listing) dropUnpublished(ctx context.Context, objects []Object, before 
 		}
 		var r reservation
 		if err := json.Unmarshal(text, &r); err != nil {
-			return nil, false, retry.Permanentf("input %v: the reservation %v is damaged: remove it if no job writes there (%w)", l.name, l.name.with(dir+reservedName), err)
+			return nil, false, retry.Permanentf("input %v: the reservation %v %w (%w)",
+				l.name, l.name.with(dir+reservedName), errDamaged, err)
 		}
 		counts, err := l.published(ctx, dir, r)
 		if err != nil {
@@ -175,7 +176,7 @@ func (l *listing) content(ctx context.Context, key string) (text []byte, version
 			return nil, "", err
 		}
 		if is.Size > manifest.MaxBytes {
-			return nil, "", retry.Permanentf("%v has %d bytes, which is too much for what its name says: remove it", l.name.with(key), is.Size)
+			return nil, "", retry.Permanentf("%v has %d bytes, more than Fletch writes there", l.name.with(key), is.Size)
 		}
 		text := make([]byte, is.Size)
 		s := newSource(ctx, l.client, key, is.Version, plan.FileRange{Path: l.name.with(key).String(), Length: is.Size, Size: is.Size})

@@ -26,6 +26,9 @@ type reserved struct {
 	Empty    bool          `json:"empty,omitempty"`    // the job is about to write a manifest, although no file of it has appeared
 }
 
+// expires reports whether another job can take the reservation over.
+func (r reserved) expires() bool { return r.Term > 0 && !r.Pinned }
+
 // Reserve implements storage.StoreOutput.
 //
 // At most one job has the reservation, because it is created only if there is none, and changed or removed only in a version that was
@@ -128,6 +131,9 @@ func (o *output) Sweep() error {
 	return o.of(holder).Abort()
 }
 
+var errDamaged = errors.New("is damaged: if no job is running, clear it with fletch runs abandon " +
+	"and the arguments of the job that writes there")
+
 // holder returns the reservation and its version. Both are empty if there is none.
 func (o *output) holder(ctx context.Context) (r reserved, version string, err error) {
 	text, version, err := o.read(ctx, o.key(reservedName))
@@ -135,7 +141,7 @@ func (o *output) holder(ctx context.Context) (r reserved, version string, err er
 		return r, "", nil
 	}
 	if err == nil && (json.Unmarshal(text, &r) != nil || r.Job == "") {
-		err = retry.Permanentf("%s is not a reservation that this version of Fletch knows: remove it if no job writes there", o.name.with(o.key(reservedName)))
+		err = retry.Permanentf("the reservation %s %w", o.name.with(o.key(reservedName)), errDamaged)
 	}
 	return r, version, err
 }
@@ -151,7 +157,7 @@ func (o *output) rewrite(ctx context.Context, r reserved, version string) error 
 
 func (o *output) reservedError(holder reserved) error {
 	err := &storage.ReservedError{Holder: holder.Job, Output: o.name.String(), Owner: lease.Describe(holder.Process), Pinned: holder.Pinned}
-	if holder.Term <= 0 || holder.Pinned {
+	if !holder.expires() {
 		err.Remove = o.name.with(o.key(reservedName)).String()
 	}
 	return fault.WithClass(fault.Permanent, err)

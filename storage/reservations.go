@@ -1,0 +1,63 @@
+package storage
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"fletch/internal/plan"
+	"fletch/internal/vfs"
+)
+
+// reservedOutput is a StoreOutput that can tell who has reserved it.
+type reservedOutput interface {
+	Reservations(ctx context.Context) (ids []string, _ error)
+}
+
+// Reservations returns the output IDs of the reservations and staging directories that never expire, because they are
+// pinned or have no lease. Revoke removes them. Their jobs may still be running.
+//
+// Reservations is not an API: it is exported for Fletch's own packages.
+func Reservations(ctx context.Context, loc plan.Location) (ids []string, err error) {
+	if strings.HasPrefix(loc.Path, memScheme) || loc.Path == plan.Stdio {
+		return nil, nil
+	}
+	if o, err := storeOutput("list", loc); o != nil || err != nil {
+		if reserved, ok := o.(reservedOutput); ok && err == nil {
+			return reserved.Reservations(ctx)
+		}
+		return nil, err
+	}
+	path, err := localPath(loc.Path)
+	if err != nil {
+		return nil, err
+	}
+	if ids, err = lastingStagings(path); err != nil {
+		return nil, fmt.Errorf("output %s: look for reservations: %w", path, err)
+	}
+	return ids, nil
+}
+
+// lastingStagings is Reservations for a directory.
+func lastingStagings(path string) (ids []string, _ error) {
+	holders, err := vfs.ReadDir(reservationOf(path, "").outer)
+	if err != nil && !isMissing(err) {
+		return nil, err
+	}
+	for _, holder := range holders {
+		if !reservationOf(path, holder.Name()).expires() {
+			ids = append(ids, holder.Name())
+		}
+	}
+	all, err := processStagings(path)
+	if err != nil && !isMissing(err) {
+		return nil, err
+	}
+	for _, s := range all {
+		// A directory with a lock is swept once its process has ended.
+		if isMissing(s.find(lockName)) && !strings.Contains(s.job, ".new-") {
+			ids = append(ids, s.job)
+		}
+	}
+	return ids, nil
+}
