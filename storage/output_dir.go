@@ -363,12 +363,15 @@ func (o *dirOutput) fill(ready string, previous vfs.File, m manifest.Manifest, n
 	if err != nil {
 		return err
 	}
+	commit.SetQuarantine(quarantine)
 	next, change := &commit.Manifest, commit.Index
 	if previous != nil {
 		err = o.checkSwappable(previous, m.Consumed != nil || change != nil || len(next.Runs) > 0 || next.HasPositions())
 	}
 	if err == nil && previous != nil && o.loc.Mode == plan.Append {
-		names.first, quarantine, err = o.extend(previous, ready, quarantine)
+		var earlier []plan.Part
+		names.first, earlier, err = o.extend(previous, ready, m, commit.Run.Removal)
+		quarantine = append(earlier, quarantine...)
 	}
 	if err == nil && change != nil {
 		next.Consumed, err = o.writeConsumed(ready, change, m)

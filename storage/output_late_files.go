@@ -23,13 +23,14 @@ import (
 // A directory that is being removed must not be merged, or all its files would count as deleted. So the snapshot is
 // durably renamed before the removal begins, and a merge looks for it only after it has read the directory.
 const (
-	linkedName = "linked-"
-	mergedName = "merged-"
+	linkedName  = "linked-"
+	mergedName  = "merged-"
+	removedName = "removed-" // the links that a repair has removed again
 )
 
-// snapshotPath returns the path of a swap directory's snapshot, whose state is linkedName or mergedName.
-func (s *staging) snapshotPath(state, swap string) string {
-	return filepath.Join(s.dir, state+swapID(swap))
+// snapshotPath returns the path of a swap directory's snapshot, whose kind is one of these names.
+func (s *staging) snapshotPath(kind, swap string) string {
+	return filepath.Join(s.dir, kind+swapID(swap))
 }
 
 // keepLateFiles merges the directory that an append has swapped out.
@@ -50,8 +51,8 @@ func (o *dirOutput) keepForeignFiles(old string) error {
 			continue
 		}
 		foreign[name] = id
-		for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
-			foreign[dir+"/"] = fileID{}
+		for _, dir := range parentsOf(name) {
+			foreign[dir] = fileID{}
 		}
 	}
 	if err == nil {
@@ -106,6 +107,9 @@ func (s *staging) findLateFiles(old string) (*merge, error) {
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
 		m.swappedNanos = stat.Ctim.Nano()
 	}
+	if m.removed, err = readSnapshot(s.snapshotPath(removedName, old)); err != nil && !isMissing(err) {
+		return nil, err
+	}
 	m.linked, err = readSnapshot(s.snapshotPath(linkedName, old))
 	if isMissing(err) || !strings.HasSuffix(old, inodeSuffix(info)) {
 		m.linked, err = guessLinked(old, now)
@@ -115,9 +119,12 @@ func (s *staging) findLateFiles(old string) (*merge, error) {
 }
 
 // guessLinked stands in for the snapshot if version 1.9 has swapped a directory, or if that had just taken the place
-// of the one that was linked. All files but the parts in its manifest then count as added.
+// of the one that was linked. All files but those in its manifest then count as added.
 func guessLinked(old string, now snapshot) (snapshot, error) {
 	m, err := readManifest(old)
+	if m.Quarantine != nil { // a repair may have removed it from the output
+		m.Parts = append(m.Parts, *m.Quarantine)
+	}
 	linked := snapshot{}
 	for _, p := range m.Parts {
 		if id, ok := now[p.Name]; ok {

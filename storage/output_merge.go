@@ -19,6 +19,7 @@ type merge struct {
 	old, output  string
 	trash        string   // the directory that gets deleted files
 	linked       snapshot // what the append has linked
+	removed      snapshot // what it has removed of that, if it is a repair
 	swappedNanos int64    // the time of the exchange, or a later one
 
 	deleted, replaced, added []string // as in a snapshot
@@ -41,10 +42,29 @@ func (m *merge) compare(now snapshot) {
 			m.replaced = append(m.replaced, name)
 		}
 	}
+	m.respectRemoval(now)
 	slices.Sort(m.added)
+	m.added = slices.Compact(m.added)
 	slices.Sort(m.replaced)
 	slices.Sort(m.deleted)
 	slices.Reverse(m.deleted) // files before their directories
+}
+
+// respectRemoval keeps a removed part from returning under another name. A removed directory does return if another
+// program has put a file into it.
+func (m *merge) respectRemoval(now snapshot) {
+	parts := map[fileID]bool{}
+	for name, id := range m.removed {
+		parts[id] = !strings.HasSuffix(name, "/")
+	}
+	m.added = slices.DeleteFunc(m.added, func(name string) bool { return parts[now[name]] })
+	for _, name := range m.added {
+		for _, dir := range parentsOf(name) {
+			if _, removed := m.removed[dir]; removed {
+				m.added = append(m.added, dir)
+			}
+		}
+	}
 }
 
 // apply makes the changes durably.

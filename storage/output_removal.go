@@ -2,9 +2,14 @@ package storage
 
 import (
 	"context"
+	"errors"
+	"io/fs"
+	"maps"
 	"path/filepath"
+	"slices"
 
 	"fletch/internal/commit/manifest"
+	"fletch/internal/durable"
 	"fletch/internal/plan"
 	"fletch/internal/vfs"
 )
@@ -50,4 +55,75 @@ func sizesIn(dir string) manifest.Sizes {
 		}
 		return info.Size(), true, nil
 	}
+}
+
+// remove makes a repair's removal in the directory that becomes the output. That has the links of a snapshot, to the
+// files of an output with the manifest m.
+func (o *dirOutput) remove(r plan.Removal, ready string, linked snapshot, m manifest.Manifest) error {
+	names, err := m.Removable(r, sizesIn(ready))
+	if err != nil {
+		return err
+	}
+	removed, err := unlinkParts(ready, linked, names)
+	if err != nil {
+		return err
+	}
+	if err := removed.write(o.staging.snapshotPath(removedName, ready)); err != nil {
+		return err
+	}
+	return o.removeQuarantined(r, filepath.Join(ready, quarantineName))
+}
+
+// unlinkParts removes parts, and the directories that they leave empty. It returns both. The caller syncs root.
+func unlinkParts(root string, linked snapshot, names []string) (snapshot, error) {
+	removed, directories := snapshot{}, map[string]bool{}
+	for _, name := range names {
+		id, exists := linked[name]
+		if !exists {
+			continue
+		}
+		if err := withPathBelow(root, name, vfs.Remove); err != nil {
+			return nil, err
+		}
+		removed[name] = id
+		for _, dir := range parentsOf(name) {
+			directories[dir] = true
+		}
+	}
+	for _, dir := range slices.Backward(slices.Sorted(maps.Keys(directories))) {
+		err := withPathBelow(root, dir, vfs.Rmdir)
+		if err == nil {
+			removed[dir] = fileID{}
+		} else if errors.Is(err, fs.ErrExist) { // it has other files
+			err = durable.SyncDir(filepath.Join(root, dir))
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return removed, nil
+}
+
+// removeQuarantined replaces a link to the output's quarantine by what a repair leaves of it.
+func (o *dirOutput) removeQuarantined(r plan.Removal, link string) error {
+	f, err := vfs.OpenRegular(link)
+	if isMissing(err) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	switch left, err := manifest.RemainderOf(f, info.Size(), r); {
+	case err != nil:
+		return err
+	case left.Size() == 0:
+		return vfs.Remove(link)
+	case left.Size() < info.Size():
+		return o.writeAtomically(link, left.Copy)
+	}
+	return nil
 }

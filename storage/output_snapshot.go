@@ -25,6 +25,14 @@ type fileID struct {
 
 func fileIDOf(info fs.FileInfo) fileID { return fileID{stampOf(info).inode, info.ModTime().UnixNano()} }
 
+// parentsOf returns the names of the directories above a name in a snapshot.
+func parentsOf(name string) (parents []string) {
+	for dir := filepath.Dir(filepath.Clean(name)); dir != "."; dir = filepath.Dir(dir) {
+		parents = append(parents, dir+"/")
+	}
+	return parents
+}
+
 func takeSnapshot(dir string) (snapshot, error) {
 	s := snapshot{}
 	return s, s.add(dir, "")

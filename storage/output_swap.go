@@ -9,10 +9,10 @@ import (
 	"strings"
 	"syscall"
 
-	"fletch/engine/plan"
 	"fletch/internal/commit/manifest"
 	"fletch/internal/durable"
 	"fletch/internal/failpoint"
+	"fletch/internal/plan"
 	"fletch/internal/vfs"
 )
 
@@ -174,9 +174,11 @@ func (o *dirOutput) checkSwappable(previous vfs.File, needsLocks bool) error {
 	return err
 }
 
-// extend links everything in the directory old into the new one. It returns the number of the first new part, and the quarantine
-// with that of the old directory before it.
-func (o *dirOutput) extend(old vfs.File, ready string, quarantine []plan.Part) (first int, _ []plan.Part, err error) {
+// extend links the files of the directory old, whose manifest is m, into the new one, except those of a repair's
+// removal. It returns the number of the first new part, and the quarantine that the job continues.
+func (o *dirOutput) extend(
+	old vfs.File, ready string, m manifest.Manifest, removal *plan.Removal,
+) (first int, quarantine []plan.Part, err error) {
 	if err := linkAll(old.StablePath(), ready, nil); err != nil {
 		return 0, nil, err
 	}
@@ -190,8 +192,13 @@ func (o *dirOutput) extend(old vfs.File, ready string, quarantine []plan.Part) (
 	if first, err = nextPart(ready); err != nil {
 		return 0, nil, err
 	}
-	before, err := o.previousQuarantine(ready)
-	return first, append(before, quarantine...), err
+	if removal != nil { // after the snapshot, or the merge would take the removed parts for late files
+		if err := o.remove(*removal, ready, linked, m); err != nil {
+			return 0, nil, err
+		}
+	}
+	quarantine, err = o.previousQuarantine(ready)
+	return first, quarantine, err
 }
 
 // linkSample has the permissions of the files that a trial has linked. One file stands for all with the same ones.

@@ -1,14 +1,12 @@
 package storage
 
 import (
-	"bytes"
 	"context"
-	"errors"
-	"hash/crc32"
 	"io"
 	"path/filepath"
 
 	"fletch/engine/plan"
+	"fletch/internal/commit/manifest"
 	"fletch/internal/vfs"
 )
 
@@ -68,17 +66,7 @@ func (o *dirOutput) previousQuarantine(dir string) ([]plan.Part, error) {
 		return nil, err
 	}
 	defer f.Close()
-	buf := make([]byte, 64<<10)
-	for {
-		n, err := f.Read(buf)
-		part.Bytes += int64(n)
-		part.Rows += int64(bytes.Count(buf[:n], []byte("\n")))
-		part.CRC32C = crc32.Update(part.CRC32C, castagnoli, buf[:n])
-		if errors.Is(err, io.EOF) {
-			return []plan.Part{part}, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-	}
+	lines := manifest.Tally{Part: part}
+	_, err = io.Copy(&lines, f)
+	return []plan.Part{lines.Part}, err
 }

@@ -119,7 +119,8 @@ func (o *output) cleanFrom(ctx context.Context, s *survey) (err error) {
 		return err
 	}
 	_, exists := there.files[manifest.QuarantineName]
-	if exists && reserved && m.Quarantine == nil && (mode == plan.Replace && m.Job == o.jobID || mode == plan.Create && m.Job == "") {
+	outdated := replaced || m.Job == o.jobID && slices.Contains(m.Removed, manifest.QuarantineName)
+	if exists && reserved && m.Quarantine == nil && (outdated || mode == plan.Create && m.Job == "") {
 		if err := o.removeQuarantine(ctx); err != nil {
 			return err
 		}
@@ -159,11 +160,11 @@ func (o *output) release(ctx context.Context) error {
 // orphanedParts returns the keys of parts, lists of consumed files and pages that the manifest does not name. If the
 // output is not reserved, only the parts and the list of this job are certain.
 func orphanedParts(there contents, m manifest.Manifest, reserved, replaced bool) (keys []string) {
-	named := namesIn(m)
+	named, removed := namesIn(m), removedBy(m)
 	for name, f := range there.files {
 		old := replaced && !named[name] && manifest.IsWritten(path.Base(name)) && inColumns(path.Dir(name))
 		isState := manifest.IsPage(name) || m.Consumed != nil && manifest.IsConsumed(name)
-		superseded := reserved && isState && !named[name]
+		superseded := reserved && (isState || removed[name]) && !named[name]
 		if name != manifest.Name && name != manifest.QuarantineName && (old || superseded || there.isOrphan(name, named)) {
 			keys = append(keys, f.Key)
 		}

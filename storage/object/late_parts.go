@@ -19,7 +19,7 @@ import (
 // output. A tombstone tells them apart:
 //
 //  1. The publisher writes an empty tombstone, which has no effect: the job may yet be published.
-//  2. The clean-up that removes the job's parts, after an abort or a replacement, first activates it.
+//  2. The clean-up that removes the job's parts, after an abort, a replacement or a repair, first activates it.
 //  3. From then on, readers ignore the job's parts unless the manifest names them, and clean-ups remove them.
 const (
 	// tombstoneName is followed by the Unix time, a dash and the job. It sorts just after the reservation, which
@@ -80,10 +80,11 @@ func (o *output) updateTombstones(ctx context.Context, there contents, m manifes
 	}
 	for _, t := range all {
 		var err error
+		repaired := slices.ContainsFunc(m.Removed, func(name string) bool { return wrote(t.job, name) })
 		switch published := m.Job == t.job || hasPartOf(m, t.job); {
 		case published && t.active: // its manifest has landed late
 			_, err = o.client.Put(ctx, t.key(), nil, Condition{})
-		case !published && !t.active && (replaced || there.jobs[t.job]):
+		case !published && !t.active && (replaced || repaired || there.jobs[t.job]):
 			err = o.activate(ctx, t)
 		}
 		if err != nil {

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
+	"slices"
 
 	"fletch/engine/plan"
 	"fletch/internal/commit/manifest"
@@ -18,7 +20,7 @@ import (
 // TestInterleavings checks that these invariants hold nevertheless:
 //
 //  1. The parts and the list of consumed files that the manifest names are there, at all times.
-//  2. A job is published at most once, and stays published until a later job replaces the output.
+//  2. A job is published at most once, and stays published until a later job replaces or repairs the output.
 //  3. If Publish returns nil, the job is published, with its quarantine. If its error wraps neither ErrPublished nor ErrMaybePublished, it is not,
 //     and only another call can change that.
 //  4. After Abort has returned nil, it no longer changes whether the job is published. The exception is in
@@ -57,7 +59,8 @@ func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 			return lost
 		}
 	}
-	if err != nil && (o.loc.Mode == plan.Replace || o.sawOrphans.Load()) {
+	removes := o.loc.Mode == plan.Replace || m.Job == o.jobID && len(m.Removed) > 0
+	if err != nil && (removes || o.sawOrphans.Load()) {
 		return fmt.Errorf("output %s %w, but parts that %s no longer names may still be there: %w", o.name, storage.ErrPublished, manifestName, err)
 	} else if err != nil {
 		return fmt.Errorf("output %s %w: %w", o.name, storage.ErrLeftovers, err)
@@ -156,8 +159,13 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 	if err != nil {
 		return m, err
 	}
+	commit.SetQuarantine(quarantine)
 	change := commit.Index
 	there, err := o.unchanged(ctx, m, version)
+	if err != nil {
+		return m, err
+	}
+	removed, err := o.removedParts(m, there.contents, commit.Run.Removal)
 	if err == nil && change != nil { // like the parts, before the reservation is checked again: see Abort
 		commit.Manifest.Consumed, err = o.writeConsumed(ctx, change, m)
 	}
@@ -172,17 +180,22 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 	if err != nil {
 		return m, err
 	}
-	before, err := o.previousQuarantine(ctx, m, there.contents)
+	earlier, err := o.previousQuarantine(ctx, m, there.contents, commit.Run.Removal)
 	if err != nil {
 		return m, err
 	}
-	added := manifest.New(o.jobID, func(i int) string { return names[i] }, files, append(before, quarantine...))
+	added := manifest.New(o.jobID, func(i int) string { return names[i] }, files, append(earlier.parts, quarantine...))
 	if err := o.writePages(ctx, commit, added, there.contents); err != nil {
 		return m, err
 	}
-	next := commit.Manifest.Extended(added, func(name string) bool { return there.files[name].Key != "" })
-	err = o.stageQuarantine(ctx, next, quarantine)
-	if _, exists := there.files[manifest.QuarantineName]; err == nil && (len(quarantine) > 0 || exists && o.loc.Mode == plan.Replace) {
+	next := commit.Manifest.Extended(added, func(name string) bool { return there.files[name].Key != "" && !removed[name] })
+	if earlier.cut && next.Quarantine == nil {
+		removed[manifest.QuarantineName] = true
+	}
+	next.Removed = slices.Sorted(maps.Keys(removed))
+	err = o.stageQuarantine(ctx, next, earlier, quarantine)
+	_, exists := there.files[manifest.QuarantineName]
+	if err == nil && (len(quarantine) > 0 || earlier.cut || exists && o.loc.Mode == plan.Replace) {
 		err = o.fenceQuarantine(ctx, version)
 	}
 	if err == nil && version != "" && len(files) == 0 && change == nil && !there.holder.Empty { // see Abort

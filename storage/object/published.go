@@ -118,6 +118,7 @@ func (l *listing) dropUnpublished(ctx context.Context, objects []Object, before 
 type visibleFiles struct {
 	dir     string
 	parts   map[string]bool // those in the manifest
+	removed map[string]bool // by a repair
 	others  bool            // files that no job of ours has written count as well
 	version string          // of the manifest
 }
@@ -137,6 +138,7 @@ func (l *listing) published(ctx context.Context, dir string, r reservation) (vis
 	}
 	m := manifest.Parse(text)
 	c := visibleFiles{dir: dir, parts: map[string]bool{}, others: r.Mode == plan.Append || m.Job == "", version: version}
+	c.removed = removedBy(m)
 	for _, p := range m.Parts {
 		c.parts[p.Name] = true
 	}
@@ -144,7 +146,7 @@ func (l *listing) published(ctx context.Context, dir string, r reservation) (vis
 }
 
 func (c *visibleFiles) has(name string) bool {
-	return c.parts[name] || c.others && !isPart(path.Base(name))
+	return c.parts[name] || c.others && !isPart(path.Base(name)) && !c.removed[name]
 }
 
 // complete reports whether a listing has all parts that it should have.

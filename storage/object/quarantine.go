@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/engine/plan"
 	"fletch/internal/commit/manifest"
+	"fletch/internal/plan"
 )
 
 // The quarantine has one name for all jobs, so a job may change it only when its commit is certain. It stages the whole file before. Then any
@@ -22,41 +22,57 @@ func (o *output) stagedQuarantine(m manifest.Manifest) string {
 	return o.staged("quarantine-" + m.Quarantine.CRC32C)
 }
 
-// previousQuarantine describes the file that an appended output continues, if there is one. A user may have removed or edited it since m was
-// written.
-func (o *output) previousQuarantine(ctx context.Context, m manifest.Manifest, there contents) ([]plan.Part, error) {
+// earlierLines are those of the existing quarantine that a commit keeps.
+type earlierLines struct {
+	parts []plan.Part           // one that describes them, if there are any
+	copy  func(io.Writer) error // nil if there are none
+	cut   bool                  // a repair removes others, or the file
+}
+
+// previousQuarantine describes the file that an appended output continues, if there is one. A user may have removed or
+// edited it since m was written. r may be nil.
+func (o *output) previousQuarantine(
+	ctx context.Context, m manifest.Manifest, there contents, r *plan.Removal,
+) (earlierLines, error) {
 	is, ok := there.files[manifest.QuarantineName]
 	if _, complete := there.files[manifestName]; !ok || !complete || o.loc.Mode != plan.Append {
-		return nil, nil
+		return earlierLines{}, nil
 	}
+	if r != nil {
+		return o.remainingLines(ctx, is, *r)
+	}
+	all := o.firstLines(ctx, is.Size)
 	if q := m.Quarantine; q != nil && q.Bytes == is.Size {
-		return []plan.Part{{Rows: q.Rows, Bytes: q.Bytes, CRC32C: q.Sum()}}, nil
+		return earlierLines{parts: []plan.Part{{Rows: q.Rows, Bytes: q.Bytes, CRC32C: q.Sum()}}, copy: all}, nil
 	}
-	var lines lineCount
-	sum, err := o.copy(ctx, &lines, is.Key, is.Size)
-	return []plan.Part{{Rows: int64(lines), Bytes: is.Size, CRC32C: sum}}, err
+	var lines manifest.Tally
+	err := all(&lines)
+	return earlierLines{parts: []plan.Part{lines.Part}, copy: all}, err
 }
 
-type lineCount int64
-
-func (n *lineCount) Write(p []byte) (int, error) {
-	*n += lineCount(bytes.Count(p, []byte("\n")))
-	return len(p), nil
+// firstLines returns a function that copies the beginning of the existing quarantine.
+func (o *output) firstLines(ctx context.Context, size int64) func(io.Writer) error {
+	return func(w io.Writer) (err error) {
+		if size > 0 {
+			_, err = o.copy(ctx, w, o.key(manifest.QuarantineName), size)
+		}
+		return err
+	}
 }
 
-// stageQuarantine stages the file that a manifest describes: the existing records, and then those that attempts have quarantined.
-func (o *output) stageQuarantine(ctx context.Context, m manifest.Manifest, parts []plan.Part) error {
-	if len(parts) == 0 || m.Quarantine == nil {
+// stageQuarantine stages the file that a manifest describes, unless it stays as it is: the earlier lines, and then those
+// that attempts have quarantined.
+func (o *output) stageQuarantine(
+	ctx context.Context, m manifest.Manifest, earlier earlierLines, parts []plan.Part,
+) error {
+	if len(parts) == 0 && !earlier.cut || m.Quarantine == nil {
 		return nil
 	}
-	key, before := o.stagedQuarantine(m), m.Quarantine.Bytes
-	for _, p := range parts {
-		before -= p.Bytes
-	}
+	key := o.stagedQuarantine(m)
 	complete := func(c committed) error { return o.complete(afterReserve(), key, c, Condition{}) }
 	return o.writeObject(key, complete, func(w io.Writer) error {
-		if before > 0 {
-			if _, err := o.copy(ctx, w, o.key(manifest.QuarantineName), before); err != nil {
+		if earlier.copy != nil {
+			if err := earlier.copy(w); err != nil {
 				return err
 			}
 		}
@@ -200,9 +216,9 @@ func (o *output) quarantineVersion(ctx context.Context) (string, error) {
 }
 
 // restoreQuarantine writes the quarantine of a manifest that another process has written, if it differs from its description. A master of
-// version 1.7 stages none.
+// version 1.7 stages none. It knows no updates, so the commit is no repair, and the earlier lines have not moved.
 func (o *output) restoreQuarantine(ctx context.Context, m manifest.Manifest, parts []plan.Part) error {
-	if m.Job != o.jobID || m.Quarantine == nil || len(parts) == 0 {
+	if m.Job != o.jobID || m.Quarantine == nil || len(parts) == 0 || o.loc.Update != nil {
 		return nil
 	}
 	is, err := o.client.Stat(ctx, o.key(manifest.QuarantineName))
@@ -211,7 +227,11 @@ func (o *output) restoreQuarantine(ctx context.Context, m manifest.Manifest, par
 			return nil
 		}
 	}
-	if err = o.stageQuarantine(ctx, m, parts); err == nil {
+	before := m.Quarantine.Bytes
+	for _, p := range parts {
+		before -= p.Bytes
+	}
+	if err = o.stageQuarantine(ctx, m, earlierLines{copy: o.firstLines(ctx, before)}, parts); err == nil {
 		return o.publishQuarantine(ctx, m)
 	}
 	if _, missing := o.client.Stat(ctx, o.staged(parts[0].Name)); errors.Is(missing, ErrNotFound) { // that process has finished

@@ -3,8 +3,13 @@ package object
 import (
 	"context"
 
+	"fletch/internal/commit/manifest"
 	"fletch/internal/plan"
 )
+
+// A repair commits a manifest without the old parts, and deletes them after that. An append leaves other files alone
+// that the manifest does not name, so the manifest lists these as removed. Any process can then finish the work. The
+// reservation stays until then, and makes readers follow the manifest.
 
 // CheckRemoval is storage.CheckRemoval.
 func (o *output) CheckRemoval(ctx context.Context, r plan.Removal) error {
@@ -27,4 +32,55 @@ func (o *output) CheckRemoval(ctx context.Context, r plan.Removal) error {
 func (c *contents) size(name string) (int64, bool, error) {
 	f, exists := c.files[name]
 	return f.Size, exists, nil
+}
+
+// removedParts returns the names of the parts that must go once the manifest after m is written. r may be nil.
+func (o *output) removedParts(m manifest.Manifest, there contents, r *plan.Removal) (map[string]bool, error) {
+	removed := map[string]bool{}
+	if o.loc.Mode != plan.Append {
+		return removed, nil
+	}
+	for _, name := range m.Removed { // a clean-up by version 1.9 leaves them
+		if _, exists := there.files[name]; exists && name != manifest.QuarantineName {
+			removed[name] = true
+		}
+	}
+	if r == nil {
+		return removed, nil
+	}
+	names, err := m.Removable(*r, there.size)
+	for _, name := range names {
+		removed[name] = true
+	}
+	return removed, err
+}
+
+// removedBy returns the set of m.Removed.
+func removedBy(m manifest.Manifest) map[string]bool {
+	removed := make(map[string]bool, len(m.Removed))
+	for _, name := range m.Removed {
+		removed[name] = true
+	}
+	return removed
+}
+
+// remainingLines returns what a repair leaves of the quarantine. It reads only the given version, because a faster
+// publisher of the job may replace the file.
+func (o *output) remainingLines(ctx context.Context, is Object, r plan.Removal) (earlierLines, error) {
+	file := rangeReader(func(offset, length int64) ([]byte, error) { return o.bytes(ctx, is, offset, length) })
+	left, err := manifest.RemainderOf(file, is.Size, r)
+	if err != nil || left.Size() == 0 {
+		return earlierLines{cut: true}, err
+	}
+	var lines manifest.Tally
+	err = left.Copy(&lines)
+	return earlierLines{parts: []plan.Part{lines.Part}, copy: left.Copy, cut: left.Size() < is.Size}, err
+}
+
+// rangeReader is an io.ReaderAt for ranges that lie within an object.
+type rangeReader func(offset, length int64) ([]byte, error)
+
+func (read rangeReader) ReadAt(p []byte, offset int64) (int, error) {
+	text, err := read(offset, int64(len(p)))
+	return copy(p, text), err
 }

@@ -33,6 +33,9 @@ func (r *run) warnOfOtherColumns(sink int, writer exec.Writer) error {
 	if !ok || r.job.Graph == nil || r.job.Graph.Nodes[sink].Sink.Mode != plan.Append {
 		return nil
 	}
+	if r.job.Graph.Repair() == plan.Rebuild { // no earlier part stays
+		return nil
+	}
 	node, known := &r.job.Graph.Nodes[sink], &r.job.columnWarnings
 	if _, done := known.bySink.Load(sink); !done {
 		if err := r.block(func() error { return r.compareColumns(node, comparer) }); err != nil {

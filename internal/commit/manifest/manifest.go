@@ -25,7 +25,7 @@ const MaxBytes = 512 << 20
 //  1. It becomes visible atomically, and not before the parts and the list of consumed files that it names.
 //  2. It has no time and nothing else about its writer. So all publishers of a job that start from the same output write the same bytes.
 //  3. An append keeps the entries of earlier parts, and the names of appended parts contain their job. So a job recognises its own commit
-//     after later appends have changed Job.
+//     after later appends have changed Job. Once a repair has removed its parts, it does so by State.Commits.
 type Manifest struct {
 	Job   string `json:"job"`
 	Parts []Part `json:"parts"`
@@ -35,6 +35,8 @@ type Manifest struct {
 	Quarantine *Part `json:"quarantine,omitempty"`
 	// Consumed is nil unless a job that reads only new files has written to the output.
 	Consumed *Consumed `json:"consumed,omitempty"`
+	// Removed names the files that a repair has taken out of an output in a store. Its clean-up deletes them.
+	Removed []string `json:"removed,omitempty"`
 	State
 }
 

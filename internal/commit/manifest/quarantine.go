@@ -26,14 +26,30 @@ func newQuarantine(parts []plan.Part) *Part {
 }
 
 // joinCRC returns the checksum of two texts, one after the other, from their checksums. n is the length of the second
-// text. A CRC is linear: that of the first text followed by n zeros, xor that of n zeros and that of the second text,
-// is the result.
-func joinCRC(first, second uint32, n int64) uint32 {
-	zeros := make([]byte, min(n, 64<<10))
-	none := uint32(0)
-	for ; n > 0; n -= int64(len(zeros)) {
-		zeros = zeros[:min(n, int64(len(zeros)))]
-		first, none = crc32.Update(first, castagnoli, zeros), crc32.Update(none, castagnoli, zeros)
+// text.
+func joinCRC(first, second uint32, n int64) uint32 { return multiply(first, shiftBy(n)) ^ second }
+
+// A CRC is a polynomial over GF(2), modulo that of Castagnoli. Its highest bit is the coefficient of x^0.
+const one uint32 = 1 << 31
+
+// shiftBy returns x^(8n). That is the factor with which a text's checksum enters that of a text with n more bytes.
+func shiftBy(n int64) uint32 {
+	power := one
+	for square := one >> 8; n > 0; n >>= 1 {
+		if n&1 != 0 {
+			power = multiply(power, square)
+		}
+		square = multiply(square, square)
 	}
-	return first ^ none ^ second
+	return power
+}
+
+func multiply(a, b uint32) (product uint32) {
+	for ; a != 0; a <<= 1 {
+		if a&one != 0 {
+			product ^= b
+		}
+		b = b>>1 ^ (b&1)*crc32.Castagnoli // times x
+	}
+	return product
 }
