@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"fletch/format/internal/table"
+	"fletch/internal/plan"
 )
 
 // action is a line of a commit. The types of its fields also read checkpoints. The decoders of JSON and Parquet both ignore the case of names.
@@ -87,6 +88,14 @@ func (c *commitInfo) UnmarshalJSON(text []byte) error {
 	type plain commitInfo
 	_ = json.Unmarshal(text, (*plain)(c)) //nolint:errcheck // the caller has checked the syntax
 	return nil
+}
+
+func (c *commitInfo) isOwnOverwrite() bool {
+	return c.EngineInfo == engineName && c.OperationParameters["mode"] == overwrite
+}
+
+func (c *commitInfo) isRedo() bool {
+	return c.OperationParameters[repairParameter] == string(plan.Redo)
 }
 
 var (

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -18,13 +19,20 @@ const forever = 253402300799999
 // overwrite is the mode of a commit that replaces rows.
 const overwrite = "Overwrite"
 
+// These are operationParameters, because Spark's DESCRIBE HISTORY leaves out unknown fields of commitInfo.
+const (
+	jobParameter    = "fletchJob"
+	runParameter    = "fletchRun"
+	repairParameter = "fletchRepair"
+)
+
 // successor is the commit that follows a head.
 type successor struct {
 	head
 	*tablesink.Commit
-	draft   draft
-	now     int64
-	written map[string]bool
+	draft    draft
+	now      int64
+	replaced map[string]bool
 
 	survey  *survey
 	doubted *doubt          // one that decides whether a file is replaced
@@ -32,11 +40,14 @@ type successor struct {
 }
 
 func (h head) Prepare(ctx context.Context, c *tablesink.Commit) (tablesink.Publish, error) {
-	s := &successor{head: h, Commit: c, draft: draft{version: h.version + 1}, now: time.Now().UnixMilli(), written: c.Written()}
-	s.survey, s.weighed = newSurvey(h.snapshot), map[string]bool{}
+	s := &successor{head: h, Commit: c, draft: draft{version: h.version + 1}, now: time.Now().UnixMilli()}
+	s.replaced, s.survey, s.weighed = c.Replaced(), newSurvey(h.snapshot), map[string]bool{}
 	steps := []func(context.Context) error{s.describe, s.addFiles}
 	if c.Mode != tablesink.Append {
-		steps = append(steps, s.checkUnchanged, s.removeFiles)
+		steps = append(steps, s.checkUnchanged)
+	}
+	if !c.OnlyAppends() {
+		steps = append(steps, s.removeFiles)
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -64,11 +75,8 @@ func (s *successor) describe(ctx context.Context) error {
 	}
 	info := &commitInfo{
 		Timestamp: s.now, Operation: "WRITE", EngineInfo: engineName, TxnID: txnID(s.Try), FletchSink: s.Sink,
-		OperationParameters: map[string]string{"mode": "Append"}, IsBlindAppend: s.Mode == tablesink.Append && s.Blind,
+		OperationParameters: s.parameters(), IsBlindAppend: s.OnlyAppends() && s.Blind,
 		OperationMetrics: map[string]string{"numFiles": fmt.Sprint(len(s.Files)), "numOutputRows": fmt.Sprint(rows), "numOutputBytes": fmt.Sprint(size)},
-	}
-	if s.Mode != tablesink.Append {
-		info.OperationParameters["mode"] = overwrite
 	}
 	const enabled = "delta.enableInCommitTimestamps"
 	if s.Protocol.has("inCommitTimestamp") && cmp.Or(s.Metadata.property(enabled), s.Metadata.property(enabled+"-preview")) == "true" {
@@ -80,6 +88,15 @@ func (s *successor) describe(ctx context.Context) error {
 	}
 	s.draft.add(record{CommitInfo: info})
 	return nil
+}
+
+func (s *successor) parameters() map[string]string {
+	all := map[string]string{"mode": "Append", jobParameter: s.Job, runParameter: s.Run, repairParameter: string(s.Repair)}
+	if !s.OnlyAppends() {
+		all["mode"] = overwrite
+	}
+	maps.DeleteFunc(all, func(_, value string) bool { return value == "" })
+	return all
 }
 
 const rowTracking = "delta.rowTracking"

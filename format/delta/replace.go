@@ -5,16 +5,38 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path"
 	"slices"
+	"strings"
 
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablesink"
 )
 
+func (h head) Find(ctx context.Context, names tablesink.Names) (map[string]tablesink.LiveFile, error) {
+	found, times := map[string]tablesink.LiveFile{}, newSurvey(h.snapshot).times
+	return found, h.segment.replay(ctx, nil, func(a *fileAction) error {
+		name := path.Base(a.Path)
+		if !names[name] {
+			return nil
+		}
+		constants, _ := times.constants(a)
+		var values []table.Value
+		for _, c := range constants {
+			values = append(values, c.Value)
+		}
+		found[strings.Clone(name)] = tablesink.LiveFile{Partition: table.Key(values), HasDeletes: a.DeletionVector != nil}
+		return nil
+	})
+}
+
 // replaces reports whether the commit removes the rows of a file.
 func (s *successor) replaces(a *fileAction) (bool, error) {
-	if s.Mode == tablesink.Replace {
+	switch {
+	case s.Mode == tablesink.Replace || s.Removes[path.Base(a.Path)]:
 		return true, nil
+	case s.Mode == tablesink.Append:
+		return false, nil
 	}
 	s.survey.times.observe(a)
 	constants, doubts := s.survey.times.constants(a)
@@ -30,7 +52,7 @@ func (s *successor) replaces(a *fileAction) (bool, error) {
 			s.doubted = &doubts[0]
 		}
 	}
-	return s.written[key], nil
+	return s.replaced[key], nil
 }
 
 // dependsOn reports whether the commit replaces some of the partitions that a file may belong to, but not all.
@@ -46,8 +68,8 @@ func (s *successor) dependsOn(doubts []doubt, values []table.Value) bool {
 	}
 	replaced := map[string]bool{}
 	for _, f := range s.Files {
-		if possible(f.Partition) {
-			replaced[table.Key(f.Partition)] = true
+		if key := table.Key(f.Partition); s.replaced[key] && possible(f.Partition) {
+			replaced[key] = true
 		}
 	}
 	all := doubts[0].twice && len(replaced) == 1<<len(doubts)
@@ -66,7 +88,7 @@ func (s *successor) checkUnchanged(ctx context.Context) error {
 		changed, superseded := false, false
 		err := readJSON(ctx, s.log.store, f, func(a *action) (err error) {
 			if info := a.CommitInfo; info != nil {
-				superseded = s.Blind && info.EngineInfo == engineName && info.OperationParameters["mode"] == overwrite
+				superseded = s.Blind && info.isOwnOverwrite() && !info.isRedo()
 			} else if file := cmp.Or(a.Add, a.Remove); file != nil && file.changesData() && !changed {
 				changed, err = s.replaces(file)
 				changed = changed || len(file.PartitionValues) == 0 // a remove action need not have them

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablesink"
 	"fletch/internal/dirstore"
+	"fletch/internal/plan"
 )
 
 const (
@@ -32,7 +34,7 @@ type successor struct {
 	definition *tablesink.Definition
 	id         snapshotID
 	sequence   int64
-	written    map[string]bool
+	replaced   map[string]bool
 
 	dir           dirstore.Folder
 	files         atomic.Int64 // manifests in dir
@@ -43,7 +45,7 @@ type successor struct {
 func (*head) Warning(context.Context, tablesink.Mode) (string, error) { return "", nil }
 
 func (h *head) Prepare(ctx context.Context, c *tablesink.Commit) (_ tablesink.Publish, err error) {
-	s := &successor{head: h, commit: c, id: snapshotID(c.ID), sequence: h.settings.Sequence + 1, written: c.Written()}
+	s := &successor{head: h, commit: c, id: snapshotID(c.ID), sequence: h.settings.Sequence + 1, replaced: c.Replaced()}
 	if s.definition, err = h.Define(c.Mode); err != nil {
 		return nil, err
 	}
@@ -89,11 +91,13 @@ func (s *successor) inherit(ctx context.Context) ([]*manifest, error) {
 	if slices.ContainsFunc(list, func(m *manifest) bool { return !m.counted() || m.Snapshot == nil }) {
 		return nil, table.Errorf("the table has manifests of format version 1 without counts: rewrite its manifests")
 	}
-	if list = slices.DeleteFunc(list, func(m *manifest) bool { return m.pruned }); s.commit.Mode == tablesink.Append {
+	if list = slices.DeleteFunc(list, func(m *manifest) bool { return m.pruned }); s.commit.OnlyAppends() {
 		return list, nil
 	}
-	if err := s.checkUnchanged(ctx); err != nil {
-		return nil, err
+	if s.commit.Mode != tablesink.Append {
+		if err := s.checkUnchanged(ctx); err != nil {
+			return nil, err
+		}
 	}
 	return s.removeFiles(ctx, list)
 }
@@ -149,15 +153,32 @@ func (s *successor) summary(list []*manifest) map[string]string {
 	total("total-files-size", parent.TotalBytes, counts["added-files-size"], counts["removed-files-size"])
 	total("total-position-deletes", parent.TotalPositions, 0, 0)
 	total("total-equality-deletes", parent.TotalKeys, 0, 0)
-	summary := map[string]string{"operation": "append", "engine-name": engineName, "fletch.value": noValue}
+	summary := s.labels()
+	for name, n := range counts {
+		summary[name] = fmt.Sprint(n)
+	}
+	return summary
+}
+
+// labels returns the part of the summary that says who has done what.
+func (s *successor) labels() map[string]string {
+	summary := map[string]string{
+		"operation":     "append",
+		"engine-name":   engineName,
+		"fletch.value":  noValue,
+		"fletch.job":    s.commit.Job,
+		"fletch.run":    s.commit.Run,
+		"fletch.repair": string(s.commit.Repair),
+	}
+	maps.DeleteFunc(summary, func(_, value string) bool { return value == "" })
 	if s.commit.Key != "" {
 		summary["fletch.value"], summary["fletch.sink"] = valueHash(stateText(s.commit.State)), s.commit.Sink
 	}
-	if s.commit.Mode != tablesink.Append {
-		summary["operation"], summary["fletch.replaces"] = "overwrite", "true"
+	if !s.commit.OnlyAppends() {
+		summary["operation"] = "overwrite"
 	}
-	for name, n := range counts {
-		summary[name] = fmt.Sprint(n)
+	if s.commit.Mode != tablesink.Append && s.commit.Repair != plan.Redo {
+		summary["fletch.replaces"] = "true"
 	}
 	return summary
 }

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -15,9 +17,31 @@ import (
 // maxRewrites is how many manifests are in memory at once.
 const maxRewrites = 8
 
+func (h *head) Find(ctx context.Context, names tablesink.Names) (map[string]tablesink.LiveFile, error) {
+	list, err := h.manifests(ctx, h.snapshot)
+	if err != nil {
+		return nil, err
+	}
+	found := map[string]tablesink.LiveFile{}
+	return found, h.eachDataFile(ctx, list, list, func(f *contentFile, hasDeletes bool) {
+		if name := path.Base(f.Location); names[name] {
+			found[strings.Clone(name)] = tablesink.LiveFile{
+				Partition:  table.Key(f.partition.values),
+				HasDeletes: hasDeletes || found[name].HasDeletes, // a file can be added twice
+			}
+		}
+	})
+}
+
 // replaces reports whether the commit may remove rows that an entry concerns.
 func (s *successor) replaces(m *manifest, e *storedEntry) bool {
-	return s.commit.Mode == tablesink.Replace || *m.SpecID != s.settings.SpecID || s.written[table.Key(e.partition)]
+	switch c := s.commit; {
+	case c.Mode == tablesink.Replace || c.Removes[path.Base(e.File.Location)]:
+		return true
+	case c.Mode == tablesink.Append:
+		return false
+	}
+	return *m.SpecID != s.settings.SpecID || s.replaced[table.Key(e.partition)]
 }
 
 // checkUnchanged returns a conflict if other writers have changed the rows that the commit removes. A compaction is no change.
@@ -67,16 +91,17 @@ func (s *successor) checkSnapshot(ctx context.Context, other *snapshot) error {
 // removeFiles rewrites the manifests that have replaced files. The delete files of a replaced partition stay: they apply only to older rows.
 func (s *successor) removeFiles(ctx context.Context, list []*manifest) ([]*manifest, error) {
 	all := s.commit.Mode == tablesink.Replace
+	hasOtherSpec := func(m *manifest) bool { return m.Content == ofData && *m.SpecID != s.settings.SpecID }
 	if all {
 		list = slices.DeleteFunc(list, func(m *manifest) bool { return m.Content == ofDeletes })
-	} else if slices.ContainsFunc(list, func(m *manifest) bool { return m.Content == ofData && *m.SpecID != s.settings.SpecID }) {
+	} else if s.commit.Mode == tablesink.ReplacePartitions && slices.ContainsFunc(list, hasOtherSpec) {
 		return nil, table.Errorf("the table has files of an earlier partition spec, which may have rows of the replaced partitions: " +
 			"rewrite these files first, or replace the whole table")
 	}
 	rewrites, ctx := errgroup.WithContext(ctx)
 	rewrites.SetLimit(maxRewrites)
 	for i, m := range list {
-		if m.Content == ofData && (all || s.mayHaveWritten(m)) {
+		if m.Content == ofData && (all || len(s.commit.Removes) > 0 || s.mayHaveWritten(m)) {
 			rewrites.Go(func() (err error) {
 				list[i], err = s.rewrite(ctx, m)
 				return err

@@ -73,6 +73,33 @@ func (s *scan) eachFile(ctx context.Context, list []*manifest, content int32, vi
 	return reads.Wait()
 }
 
+// eachDataFile visits the data files of some manifests one at a time, whatever the job's conditions are. It says
+// whether the delete files of other manifests may apply.
+func (v *view) eachDataFile(ctx context.Context, data, deletes []*manifest, visit func(*contentFile, bool)) error {
+	s := newScan(v, new(table.Scan))
+	if err := s.eachFile(ctx, unpruned(deletes), ofDeletes, s.deletes.add); err != nil {
+		return err
+	}
+	var mu sync.Mutex
+	return s.eachFile(ctx, unpruned(data), ofData, func(f *contentFile) error {
+		file := table.File{Location: f.Location, Sequence: f.sequence}
+		s.deletes.attach(&file, f.partition)
+		mu.Lock()
+		defer mu.Unlock()
+		visit(f, file.Vector != nil || len(file.Positions) > 0 || len(file.Shared) > 0)
+		return nil
+	})
+}
+
+func unpruned(list []*manifest) []*manifest {
+	copies := make([]*manifest, len(list))
+	for i, m := range list {
+		copies[i] = new(*m)
+		copies[i].pruned = m.isEmpty()
+	}
+	return copies
+}
+
 // refusal is an error that arises while a file is parsed, but does not mean that this file is damaged.
 type refusal struct{ error }
 

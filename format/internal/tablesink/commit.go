@@ -61,7 +61,7 @@ func (c *committer) try(ctx context.Context) error {
 		return Conflict("the table was dropped while the job ran")
 	case st.Closed || missing != nil:
 		return cmp.Or(missing, errNotStaged)
-	case len(c.files) == 0 && st.Mode != Replace && c.change.key == "":
+	case len(c.files) == 0 && st.Mode != Replace && c.change.key == "" && c.run.Removal == nil:
 		return nil
 	}
 	if c.unguarded, err = st.side.IgnoresConditions(ctx); err != nil {
@@ -126,7 +126,10 @@ func (c *committer) next(ctx context.Context, st *staging, head Head) (*Commit, 
 	if len(c.receipts) == 0 || len(c.files) == 0 && st.Mode == ReplacePartitions {
 		next.Mode = Append
 	}
-	return next, c.addChange(ctx, next, st.place, head, d.InlineState)
+	if err := c.addChange(ctx, next, st.place, head, d.InlineState); err != nil {
+		return nil, err
+	}
+	return next, c.addRun(ctx, next, head)
 }
 
 // publish makes a recorded try.

@@ -14,6 +14,7 @@ import (
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/table"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 
@@ -54,6 +55,8 @@ type Head interface {
 	Restored(ctx context.Context, key string) (Restored, error)
 	// HasFiles reports whether the table has any data file.
 	HasFiles(ctx context.Context) (bool, error)
+	// Find returns those of some data files that the table has, by their names.
+	Find(ctx context.Context, names Names) (map[string]LiveFile, error)
 	// Outcome says what has become of a try on this table, whose base is not later than the head.
 	Outcome(ctx context.Context, t Try) (Outcome, error)
 	// Prepare writes what the next version needs.
@@ -117,13 +120,26 @@ type Commit struct {
 	Key   string
 	State State
 	Sink  string // the ID of the sink that stores the State; Restored names the commit by it
+
+	// These are for the table's history, and may be empty.
+	Job, Run string
+	Repair   plan.Repair
+	// Removes has the files that a redo removes, whatever the Mode is. The base has them all.
+	Removes Names
+	redone  map[string]bool // their partitions, by table.Key
 }
 
-// Written returns the table.Key of each partition that has new files.
-func (c *Commit) Written() map[string]bool {
+// OnlyAppends reports whether the commit can't remove any rows.
+func (c *Commit) OnlyAppends() bool { return c.Mode == Append && len(c.Removes) == 0 }
+
+// Replaced returns the table.Key of each partition that ReplacePartitions empties. A redo leaves out those that its run
+// has replaced before, because their other rows are newer.
+func (c *Commit) Replaced() map[string]bool {
 	keys := map[string]bool{}
 	for _, f := range c.Files {
-		keys[table.Key(f.Partition)] = true
+		if key := table.Key(f.Partition); !c.redone[key] {
+			keys[key] = true
+		}
 	}
 	return keys
 }

@@ -118,9 +118,10 @@ type sink struct {
 	graph  *plan.Graph
 	node   *plan.Node
 	spared map[string]bool // the partitions that its commits leave as they are
+	run    plan.RunCommit
 }
 
-// lastCalls has the results that the next commit builds on. A sink shares them with those that spare partitions.
+// lastCalls has the results that the next commit builds on. A sink shares them with those of For and Sparing.
 type lastCalls struct {
 	audited  atomic.Pointer[audited]
 	received atomic.Pointer[received]
@@ -129,7 +130,7 @@ type lastCalls struct {
 func (s *sink) steps() *exec.Connector {
 	return &exec.Connector{
 		Begin: s.begin, Cleanup: s.cleanup, Load: s.loadValue, Swap: s.swapValue, IgnoresConditions: s.ignoresConditions,
-		Audit: s.audit, Written: s.written, Sparing: s.sparing,
+		Audit: s.audit, Written: s.written, Sparing: s.sparing, For: s.forRun, CheckRemoval: s.checkRemoval,
 		Commit: func(ctx context.Context, id string, receipts []string) error {
 			return s.commit(ctx, id, receipts, change{})
 		},

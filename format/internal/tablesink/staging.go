@@ -94,7 +94,8 @@ func (s *sink) load(ctx context.Context, id string) (*staging, error) {
 		return nil, cmp.Or(err, errNotStaged)
 	}
 	if json.Unmarshal(st.stored, st) != nil || st.Format != stagingFormat || st.Definition == nil || len(st.Token) != tokenBytes {
-		return nil, table.Errorf("%s/%s is damaged, or a later version of Fletch has written it: use that version, or remove the file", st.side, st.name)
+		return nil, table.Errorf("%s/%s is damaged, or a later version of Fletch has written it: "+
+			"use that version, or give up the run with fletch runs abandon", st.side, st.name)
 	}
 	return st, nil
 }
