@@ -16,10 +16,10 @@ func (s *scanner) scanAppended(ctx context.Context) (err error) {
 		return scan.Lost("this is another table, with the ID " + s.tableID)
 	case since.version > s.log.latest:
 		return scan.Lost(fmt.Sprint("the log now ends with version ", s.log.latest))
-	case since.version > s.version:
-		return scan.Behind(fmt.Sprint("version ", s.version))
+	case since.version > s.until:
+		return scan.Behind(fmt.Sprint("version ", s.until))
 	}
-	if err := s.checkMark(ctx, scan, since.version); err != nil || since.version == s.version {
+	if err := s.checkMark(ctx, scan, since.version); err != nil || since.version == s.until {
 		return err
 	}
 	l := s.log
@@ -66,32 +66,25 @@ func (f *follower) start(ctx context.Context, base *segment, version int64) (err
 	})
 }
 
-// effect is what one commit does.
-type effect struct {
-	header
-	operation              string
-	files                  []table.File // with new rows that may match
-	adds, removes, changes bool         // it adds rows; it removes files; it changes or deletes rows
+func (f *follower) follow(ctx context.Context, commit logFile) error {
+	e := &effect{version: commit.version, later: commit.version > f.target.until}
+	if err := readJSON(ctx, f.target.log.store, commit, func(a *action) error { return f.note(e, a) }); err != nil {
+		return err
+	}
+	c := e.commit()
+	if err := f.evolve(e, c.Name); err != nil {
+		return err
+	}
+	return f.apply(c, e.files)
 }
 
-func (f *follower) follow(ctx context.Context, commit logFile) error {
-	var e effect
-	if err := readJSON(ctx, f.target.log.store, commit, func(a *action) error { return f.note(&e, a, commit.version) }); err != nil {
+// apply adds the new files of a commit, if the scan wants them.
+func (f *follower) apply(c table.Commit, files []table.File) error {
+	if add, err := f.scan.Follow(c); !add {
 		return err
 	}
-	name := fmt.Sprint("version ", commit.version)
-	if e.operation != "" {
-		name += fmt.Sprintf(" (%.50s)", e.operation)
-	}
-	if err := f.evolve(&e, name); err != nil {
-		return err
-	}
-	// Rows that replace a file, or that RESTORE brings back, may have been read before.
-	if e.changes || e.adds && (e.removes || e.operation == "RESTORE") {
-		return f.scan.Changed(name)
-	}
-	f.appended = f.appended || e.adds
-	for _, file := range e.files {
+	f.appended = f.appended || len(c.Added) > 0
+	for _, file := range files {
 		if err := f.scan.Add(file); err != nil {
 			return err
 		}
@@ -99,25 +92,46 @@ func (f *follower) follow(ctx context.Context, commit logFile) error {
 	return nil
 }
 
-func (f *follower) note(e *effect, a *action, version int64) error {
+func (f *follower) note(e *effect, a *action) error {
 	if e.header = a.over(e.header); a.CommitInfo != nil {
-		e.operation = a.CommitInfo.Operation
+		e.info = *a.CommitInfo
 	}
 	if a.Remove != nil {
-		e.removes, e.changes = true, e.changes || a.Remove.changesData()
+		e.changes = e.changes || a.Remove.changesData()
+		if err := f.noteLocation(&e.removed, a.Remove); err != nil {
+			return err
+		}
 	}
 	if a.Add == nil {
 		return nil
 	}
-	isNew, err := f.known.add(a.Add, version)
-	if err != nil || !a.Add.changesData() {
+	isNew, err := f.known.add(a.Add, e.version)
+	if err != nil {
 		return err
 	}
-	e.adds, e.changes = true, e.changes || !isNew || a.Add.DeletionVector != nil
-	return f.target.offer(a.Add, func(file table.File) error {
+	if !a.Add.changesData() {
+		return f.noteLocation(&e.copies, a.Add)
+	}
+	e.changes = e.changes || !isNew || a.Add.DeletionVector != nil
+	return f.noteRows(e, a.Add)
+}
+
+// noteRows notes a file with new rows.
+func (f *follower) noteRows(e *effect, a *fileAction) error {
+	unwanted := e.later && !e.info.isRedo() // Fletch writes the commitInfo first
+	if err := f.noteLocation(&e.added, a); err != nil || unwanted {
+		return err
+	}
+	return f.target.offer(a, func(file table.File) error {
 		e.files = append(e.files, file)
 		return nil
 	})
+}
+
+func (f *follower) noteLocation(list *[]string, a *fileAction) error {
+	location, err := locate(f.target.log.store.Root, a.Path)
+	*list = append(*list, location)
+	return err
 }
 
 // evolve applies the protocol and the metadata of a commit.
@@ -139,7 +153,7 @@ func (f *follower) evolve(e *effect, commit string) error {
 		return err
 	}
 	after, err := newSchema(f.header)
-	if err == nil && !after.readsFilesOf(before, e.removes) {
+	if err == nil && !after.readsFilesOf(before, len(e.removed) > 0) {
 		return f.scan.Lost(commit + " has replaced the schema or the partitioning")
 	}
 	return err

@@ -95,7 +95,9 @@ func ReadZone(name string) Option {
 // job's outputs store the position, as for source.OnlyNewFiles.
 //
 // The job fails if a commit in between has changed or deleted rows, or is no longer in the log. A compaction is no change.
+// If another job has redone rows that this one has read, it stops, and names its own runs to redo.
 func OnlyNewRows() Option { return source.Own(func(o *options) { o.OnlyNew = true }) }
 
 // SkipChanges makes OnlyNewRows ignore the commits that change or delete rows, including the rows that these add, with a warning.
+// A redo of rows that earlier runs have read is such a commit.
 func SkipChanges() Option { return source.Own(func(o *options) { o.SkipChanges = true }) }

@@ -13,16 +13,19 @@ type scanner struct {
 	scan    *table.Scan
 	times   *partitionTimes
 	doubted *doubt // one on which the job's rows depend
+	until   int64  // the last version whose appends count; it precedes the snapshot only with Scan.Revised
 }
 
 func newScanner(s *snapshot, scan *table.Scan) *scanner {
-	return &scanner{snapshot: s, scan: scan, times: newPartitionTimes(s, scan.Uses)}
+	return &scanner{snapshot: s, scan: scan, times: newPartitionTimes(s, scan.Uses), until: s.version}
 }
 
 func (s *scanner) run(ctx context.Context, probing bool) error {
 	list := s.scanAll
 	if s.scan.Since != "" {
 		list = s.scanAppended
+	} else if s.until < s.version {
+		list = s.scanAllRevised
 	}
 	switch err := list(ctx); {
 	case err != nil:

@@ -55,7 +55,9 @@ func (o *options) open(ctx context.Context, name, at string) (*table.Snapshot, e
 		return nil, table.Errorf("the job has begun with %s, but the table was replaced since: start a new run", at)
 	}
 	scan := func(ctx context.Context, out *table.Scan) error { return newScanner(s, out).run(ctx, o.probing) }
-	return &table.Snapshot{ID: s.String(), Schema: s.schema.Schema, Store: store, Scan: scan, Mark: s.mark}, nil
+	return &table.Snapshot{
+		ID: s.String(), Schema: s.schema.Schema, Store: store, Scan: scan, Mark: s.mark, Revised: s.revised,
+	}, nil
 }
 
 func (l *log) snapshot(ctx context.Context, version int64, zone *time.Location) (_ *snapshot, err error) {

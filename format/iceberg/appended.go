@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"fletch/format/internal/table"
+	"fletch/internal/plan"
 )
 
 // commit is a snapshot after the position of the last run.
@@ -17,8 +20,10 @@ type commit struct {
 	changes bool        // it may have changed or deleted rows
 }
 
+func (c *commit) isRedo() bool { return c.Summary.Repair == string(plan.Redo) }
+
 // appended returns the manifests that have the files which were appended after Since.
-func (s *scan) appended(ctx context.Context) (list []*manifest, _ error) {
+func (s *scan) appended(ctx context.Context) ([]*manifest, error) {
 	since, when, ok := s.parsePosition(s.Since)
 	if !ok {
 		return nil, s.Lost("another table has taken its place")
@@ -32,21 +37,34 @@ func (s *scan) appended(ctx context.Context) (list []*manifest, _ error) {
 	case commits == nil:
 		return nil, s.Lost("that snapshot has expired")
 	}
+	return s.follow(ctx, commits, false)
+}
+
+// follow returns the manifests that the scan wants of some commits. later is that of table.Commit.
+func (s *scan) follow(ctx context.Context, commits []*commit, later bool) (list []*manifest, _ error) {
+	// Without a redo, it does not matter which files they concern, so manifests that can't match stay unread.
+	withFiles := s.Revised || slices.ContainsFunc(commits, (*commit).isRedo)
+	described := make([]table.Commit, len(commits))
 	reads, ctx := errgroup.WithContext(ctx)
 	reads.SetLimit(maxRequests)
-	for _, c := range commits {
-		if c.Summary.Operation != "replace" {
-			reads.Go(func() error { return s.inspect(ctx, c) })
-		}
+	if withFiles { // each one then makes several requests at once
+		reads.SetLimit(maxDecoders)
+	}
+	for i, c := range commits {
+		reads.Go(func() (err error) {
+			described[i], err = s.describeCommit(ctx, c, withFiles)
+			return err
+		})
 	}
 	if err := reads.Wait(); err != nil {
 		return nil, err
 	}
-	for _, c := range slices.Backward(commits) {
-		if !c.changes {
-			list = append(list, c.written...)
-		} else if err := s.Changed(fmt.Sprintf("snapshot %d (%s)", c.ID, cmp.Or(c.Summary.Operation, "unknown operation"))); err != nil {
+	for i, c := range slices.Backward(described) {
+		c.Later = later
+		if add, err := s.Follow(c); err != nil {
 			return nil, err
+		} else if add {
+			list = append(list, commits[i].written...)
 		}
 	}
 	return slices.DeleteFunc(list, func(m *manifest) bool { return m.Content != ofData || m.counted() && *m.Added == 0 }), nil
@@ -82,6 +100,25 @@ func (s *scan) commits(ctx context.Context, since snapshotID, when time.Time) (c
 		return append(commits, &commit{snapshot: at}), err
 	}
 	return nil, err
+}
+
+func (s *scan) describeCommit(ctx context.Context, c *commit, withFiles bool) (out table.Commit, err error) {
+	version := fmt.Sprint("snapshot ", c.ID)
+	out.Name = fmt.Sprintf("%s (%s)", version, cmp.Or(c.Summary.Operation, "unknown operation"))
+	if c.Summary.Operation == "replace" {
+		out.Effect = table.Compacts
+	} else if err := s.inspect(ctx, c); err != nil {
+		return out, err
+	}
+	if c.changes && c.isRedo() {
+		out.Effect, out.Name = table.Redoes, table.RedoName(version, c.Summary.Job, c.Summary.Run, c.Millis)
+	} else if c.changes {
+		out.Effect = table.Changes
+	}
+	if withFiles {
+		out.Added, out.Removed, err = s.changedFiles(ctx, c, out.Effect)
+	}
+	return out, err
 }
 
 // inspect finds out what a commit has done.

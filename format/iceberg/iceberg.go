@@ -108,8 +108,9 @@ func selects(name string, s selection) Option {
 
 // OnlyNewRows reads the rows that were appended since the job's last run, up to the selected snapshot. The first run reads all rows. The outputs
 // store the position, as with source.OnlyNewFiles. The job fails if a snapshot in between has expired, or has changed or deleted rows. A
-// compaction is no change.
+// compaction is no change. If another job has redone rows that this one has read, it stops, and names its runs to redo.
 func OnlyNewRows() Option { return source.Own(func(o *options) { o.OnlyNew = true }) }
 
 // SkipChanges makes OnlyNewRows ignore the commits that change or delete rows, including the rows that they add. The job warns of them.
+// A redo of rows that earlier runs have read is such a commit.
 func SkipChanges() Option { return source.Own(func(o *options) { o.SkipChanges = true }) }

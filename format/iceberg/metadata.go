@@ -91,6 +91,9 @@ type snapshot struct {
 		TotalPositions *metric `json:"total-position-deletes"`
 		TotalKeys      *metric `json:"total-equality-deletes"`
 		Replaces       string  `json:"fletch.replaces"`
+		Job            string  `json:"fletch.job"`
+		Run            string  `json:"fletch.run"`
+		Repair         string  `json:"fletch.repair"`
 		Engine         string  `json:"engine-name"`
 		Sink           string  `json:"fletch.sink"`        // tablesink.Commit.Sink
 		Value          string  `json:"fletch.value"`       // a valueHash, or noValue

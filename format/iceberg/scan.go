@@ -46,12 +46,21 @@ func (v *view) scan(ctx context.Context, out *table.Scan) (err error) {
 	s := newScan(v, out)
 	var list []*manifest
 	if out.Since == "" || out.Since == v.position(noSnapshot) { // if the table was empty, all its rows are new, whatever its history is
-		list, err = s.manifests(ctx, v.snapshot)
+		if list, err = s.manifests(ctx, v.snapshot); err == nil && out.Revised {
+			err = s.followAll(ctx, list)
+		}
 	} else {
 		list, err = s.appended(ctx)
 	}
 	if err != nil {
 		return err
+	}
+	if out.Revised {
+		redos, err := s.laterRedos(ctx)
+		if err != nil {
+			return err
+		}
+		list = append(list, redos...)
 	}
 	if err := s.eachFile(ctx, list, ofDeletes, s.addDeletes); err != nil {
 		return err

@@ -21,7 +21,8 @@ type selection struct {
 type view struct {
 	*metadata
 	snapshot *snapshot
-	selected bool // by its ID, a tag or a time; otherwise it is the head of a branch
+	selected bool       // by its ID, a tag or a time; otherwise it is the head of a branch
+	latest   snapshotID // the head of that branch, or else of main
 	schema   *schema
 	store    table.Store
 }
@@ -36,7 +37,7 @@ func (s selection) view(data []byte, at string) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &view{metadata: m, snapshot: m.byID[id]}
+	v := &view{metadata: m, snapshot: m.byID[id], latest: s.latest(m)}
 	if id == noSnapshot && s.id == nil {
 		v.snapshot = &snapshot{ID: id, Manifests: array[string]{}}
 	} else if v.snapshot == nil {
@@ -48,6 +49,13 @@ func (s selection) view(data []byte, at string) (*view, error) {
 	}
 	v.schema, err = newSchema(m, schemaID)
 	return v, err
+}
+
+func (s selection) latest(m *metadata) snapshotID {
+	if s.ref != nil && *s.ref != "main" && m.Refs[*s.ref].Type != "tag" {
+		return m.Refs[*s.ref].ID
+	}
+	return m.Current
 }
 
 // find returns the ID of the snapshot.
@@ -105,5 +113,7 @@ func (m *metadata) parsePosition(position string) (id snapshotID, at time.Time, 
 }
 
 func (v *view) describe() *table.Snapshot {
-	return &table.Snapshot{ID: v.position(v.snapshot.ID), Schema: v.schema.Schema, Store: v.store, Scan: v.scan}
+	return &table.Snapshot{
+		ID: v.position(v.snapshot.ID), Schema: v.schema.Schema, Store: v.store, Scan: v.scan, Revised: v.revised,
+	}
 }

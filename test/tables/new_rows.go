@@ -38,7 +38,7 @@ func (c *checker) checkAppended(ctx context.Context, i, j int) {
 	says := func(text string, after func(state) bool) bool {
 		return refusal != nil && strings.Contains(refusal.Error(), text) && slices.ContainsFunc(c.States[i+1:j+1], after)
 	}
-	if says("to new outputs", state.mayRemove) || says("selects the earlier", state.rollsBack) {
+	if says("--rebuild", state.mayRemove) || says("selects the earlier", state.rollsBack) {
 		kind, refusal, want = "refusals", nil, keysOf(c.States[i].Rows)
 	}
 	c.record(kind, j, errors.Join(err, refusal, got.between(want, want)), "since", i)

@@ -16,9 +16,11 @@ import (
 
 // The methods in this file concern what a Scan with Since can't deliver as appended rows.
 
+const rebuildAdvice = "rebuild the outputs (--id NEW --rebuild)"
+
 // gapAdvice returns the ways out, given the rows that --adopt would skip.
 func gapAdvice(lost string) string {
-	return "write the whole table to new outputs; or run the job once with --adopt, which loses " + lost
+	return rebuildAdvice + "; or run the job once with --adopt, which loses " + lost
 }
 
 // maxNamed is how many skipped commits or files a warning names.
@@ -36,7 +38,7 @@ func someOf(names []string) string {
 func (s *Scan) Changed(commit string) error {
 	if !s.options.SkipChanges && !s.adopt {
 		return Errorf("%.100s has changed or deleted rows since the last run, which has read up to %s: "+
-			"write the whole table to new outputs; or skip such commits and read only the appends, once with --adopt, "+
+			rebuildAdvice+"; or skip such commits and read only the appends, once with --adopt, "+
 			"or always with the option SkipChanges(), which loses the rows that they have inserted or updated, "+
 			"and doubles those that are appended again, as after a restore",
 			commit, s.Since)
@@ -63,6 +65,9 @@ type lostError struct{ error }
 
 // Lost returns the error for a position from which the commits can't be followed. why is a clause, such as "that snapshot has expired".
 func (s *Scan) Lost(why string) error {
+	if s.Revised {
+		return Errorf("it is unknown what has become of the rows that the run has read up to %s: %s", s.until, why)
+	}
 	return Errorf("the last run has read up to %s, but %w, so it is unknown which rows are new: %s",
 		s.Since, lostError{errors.New(why)}, gapAdvice(s.unread()+", and doubles any that a rebuild has yet to add"))
 }
@@ -88,12 +93,23 @@ func (s *Scan) skipGaps(ctx context.Context, snapshot *Snapshot, err error) erro
 	} else if err != nil {
 		return err
 	}
+	total := len(s.files)
+	removed, err := s.dropMissing(ctx, snapshot.Store)
+	if len(removed) > 0 {
+		s.gap = fmt.Sprintf("--adopt skips the rows of %d of the %d new files after %s, which were removed: %s",
+			len(removed), total, s.Since, someOf(removed))
+	}
+	return err
+}
+
+// dropMissing leaves out the files that no longer exist, and describes them.
+func (s *Scan) dropMissing(ctx context.Context, store Store) ([]string, error) {
 	probes, ctx := errgroup.WithContext(ctx)
 	probes.SetLimit(maxProbes)
 	removed := make([]string, len(s.files))
 	for i := range s.files {
 		probes.Go(func() error {
-			_, err := snapshot.Store.readRange(ctx, s.files[i].Location, 0, 1)
+			_, err := store.readRange(ctx, s.files[i].Location, 0, 1)
 			if errors.Is(err, fs.ErrNotExist) {
 				removed[i] = s.files[i].describe()
 				s.files[i], err = File{}, nil
@@ -101,14 +117,11 @@ func (s *Scan) skipGaps(ctx context.Context, snapshot *Snapshot, err error) erro
 			return err
 		})
 	}
-	err = probes.Wait()
-	if removed = slices.DeleteFunc(removed, func(name string) bool { return name == "" }); len(removed) > 0 {
-		slices.Sort(removed)
-		s.gap = fmt.Sprintf("--adopt skips the rows of %d of the %d new files after %s, which were removed: %s",
-			len(removed), len(s.files), s.Since, someOf(removed))
-	}
+	err := probes.Wait()
+	removed = slices.DeleteFunc(removed, func(name string) bool { return name == "" })
+	slices.Sort(removed)
 	s.files = slices.DeleteFunc(s.files, func(f File) bool { return f.Location == "" })
-	return err
+	return removed, err
 }
 
 func (f *File) describe() string {

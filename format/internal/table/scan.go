@@ -19,13 +19,15 @@ func Exactly(v Value) Bounds { return Bounds{Min: v, Max: v, NoNulls: v != nil, 
 // maxFiles limits the memory of a listing.
 const maxFiles = 5_000_000
 
-// Scan collects the files that a job reads of a snapshot. Its methods are safe for concurrent use.
+// Scan collects the files that a job reads of a snapshot. Its methods, except Follow, are safe for concurrent use.
 type Scan struct {
 	// Since is the ID of another snapshot, or empty. If it is set, the format adds only the files that later commits have appended, as they
 	// were then. It fails if it can't prove that the snapshot descends from that one.
 	Since string
 	// SinceMark is exec.TableRequest.FromMark.
 	SinceMark string
+	// Revised says that the snapshot is a result of Snapshot.Revised.
+	Revised bool
 	// Tested has the fields whose bounds MayMatch asks for. They are neither nested types, nor in a list or a map.
 	Tested []*Field
 
@@ -35,6 +37,7 @@ type Scan struct {
 	adopt   bool     // see exec.TableRequest
 	columns []*Field // by their numbers in binding
 	used    []*Field // those of the schema that are read, in whole or in part
+	trail   trail
 
 	mu         sync.Mutex
 	binding    tablescan.Binding
@@ -80,12 +83,15 @@ func (s *Scan) Uses(f *Field) bool {
 
 // run returns the files of a snapshot.
 func (s *Scan) run(ctx context.Context, snapshot *Snapshot) ([]File, error) {
-	s.until = snapshot.ID
+	s.until, s.trail.store = snapshot.ID, snapshot.Store
 	if s.Since == s.until && (s.mark == "" || s.SinceMark == s.mark) {
 		return nil, nil
 	}
 	err := snapshot.Scan(ctx, s)
-	if s.adopt && s.Since != "" {
+	s.files = s.trail.withoutReplaced(s.files)
+	if s.Revised && err == nil {
+		err = s.checkPresent(ctx, snapshot.Store)
+	} else if s.adopt && s.Since != "" {
 		err = s.skipGaps(ctx, snapshot, err)
 	}
 	if err != nil {

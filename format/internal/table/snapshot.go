@@ -16,6 +16,9 @@ type Snapshot struct {
 	Scan func(ctx context.Context, s *Scan) error
 	// Mark returns exec.TableListing.Mark. It is nil if the format never uses an ID twice.
 	Mark func(ctx context.Context) (string, error)
+	// Revised returns the snapshot for exec.TableRequest.Revised, whose Scan also follows all later commits. It has the
+	// latest schema, because a redo may have filled new columns.
+	Revised func(ctx context.Context) (*Snapshot, error)
 }
 
 // File is a data file in the Parquet format.

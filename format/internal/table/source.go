@@ -114,10 +114,13 @@ func (s *tableSource) list(ctx context.Context, r exec.TableRequest) (out exec.T
 			err = fmt.Errorf("%w; the directory has a table for %s.Read", err, is)
 		}
 	}
+	if err == nil && r.Revised {
+		snapshot, err = checked(snapshot.Revised(ctx))
+	}
 	if err != nil {
 		return out, err
 	}
-	scan := &Scan{Since: r.From, SinceMark: r.FromMark, adopt: r.Adopt, options: s.options}
+	scan := &Scan{Since: r.From, SinceMark: r.FromMark, Revised: r.Revised, adopt: r.Adopt, options: s.options}
 	if s.options.OnlyNew && snapshot.Mark != nil {
 		if scan.mark, err = snapshot.Mark(ctx); err != nil {
 			return out, err
@@ -129,16 +132,21 @@ func (s *tableSource) list(ctx context.Context, r exec.TableRequest) (out exec.T
 	}
 	encoded, err := json.Marshal(l)
 	return exec.TableListing{
-		Snapshot: snapshot.ID,
-		Mark:     scan.mark,
-		Files:    files,
-		Layout:   string(encoded),
-		Warnings: scan.warnings(shown(r.Name)),
+		Snapshot:  snapshot.ID,
+		Mark:      scan.mark,
+		Files:     files,
+		Layout:    string(encoded),
+		Warnings:  scan.warnings(shown(r.Name)),
+		Revisions: scan.trail.revisions,
+		Applied:   scan.trail.applied,
 	}, err
 }
 
 func (f Format) open(ctx context.Context, name, at string) (*Snapshot, error) {
-	snapshot, err := f(ctx, name, at)
+	return checked(f(ctx, name, at))
+}
+
+func checked(snapshot *Snapshot, err error) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
