@@ -43,6 +43,7 @@ type prepared struct {
 	try        rerun.Try
 	timesDir   string   // as in plan.RunSpec
 	temporary  bool     // its checkpoint directory ends with it
+	idle       bool     // it only looks after earlier runs, and has no tasks
 	closers    []func() // release standard input, the plans of connectors, the job's resources, and that directory
 }
 
@@ -97,16 +98,7 @@ func (p *prepared) listAndPlan(ctx context.Context) (err error) {
 	if err := p.graph.CheckQuarantine(p.config.MaxFailedRecords); err != nil {
 		return fault.WithClass(fault.Permanent, err)
 	}
-	p.steps = &steps.Job{ID: p.id, Graph: p.graph, Program: p.job.Program(), Process: lease.ThisProcess(), Waiting: p.config.wait, ReadOnly: p.config.Explain}
-	closeResources := p.job.Program().Begin()
-	p.closers = append(p.closers, func() {
-		if err := p.steps.Close(30 * time.Second); err != nil {
-			p.config.Log.Warn("could not release the plan of a source", "error", mask.Own().Text(err.Error()))
-		}
-		if err := closeResources(30 * time.Second); err != nil {
-			p.config.Log.Warn("not all resources were closed", "error", err)
-		}
-	})
+	p.openSteps()
 	closeStdin, err := p.openStdin(ctx)
 	if err != nil {
 		return err
@@ -132,6 +124,27 @@ func (p *prepared) listAndPlan(ctx context.Context) (err error) {
 	return nil
 }
 
+// openSteps lets the job's connectors use its resources until it is closed.
+func (p *prepared) openSteps() {
+	p.steps = &steps.Job{
+		ID:       p.id,
+		Graph:    p.graph,
+		Program:  p.job.Program(),
+		Process:  lease.ThisProcess(),
+		Waiting:  p.config.wait,
+		ReadOnly: p.config.Explain,
+	}
+	closeResources := p.job.Program().Begin()
+	p.closers = append(p.closers, func() {
+		if err := p.steps.Close(30 * time.Second); err != nil {
+			p.config.Log.Warn("could not release the plan of a source", "error", mask.Own().Text(err.Error()))
+		}
+		if err := closeResources(30 * time.Second); err != nil {
+			p.config.Log.Warn("not all resources were closed", "error", err)
+		}
+	})
+}
+
 // warn shows warnings at once, and keeps them for the job's result.
 func (p *prepared) warn(warnings []string) {
 	for _, text := range warnings {
@@ -152,7 +165,7 @@ func (p *prepared) describe() (err error) {
 	if err := p.configure(); err != nil {
 		return err
 	}
-	if p.graph.Checkpoints == nil && !p.graph.KeepsRecord() {
+	if p.graph.Checkpoints == nil && !p.graph.KeepsRecord() && !p.idle {
 		if c.Resume {
 			c.Log.Warn("--resume has no effect, because the job has no Checkpoint")
 		}
@@ -189,6 +202,9 @@ func (p *prepared) configure() (err error) {
 		if g.Run.Dir, err = storage.AbsoluteDirectory(c.Checkpoints); err != nil {
 			return err
 		}
+	}
+	if p.idle && g.Run.Dir == "" { // it needs no temporary checkpoints
+		return nil
 	}
 	if g.HasCheckpoints() || c.Checkpoints != "" {
 		g.Checkpoints = &plan.Checkpoints{Resume: c.Resume || g.HasCheckpoints() && (c.RunID != "" || p.try.Finishes), Keep: c.KeepCheckpoints}
