@@ -21,6 +21,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/commit/rerun"
 	"fletch/internal/failpoint"
 	"fletch/internal/machine"
 	"fletch/internal/mask"
@@ -41,8 +42,8 @@ const (
 )
 
 // Main runs a job as a program: it calls declare with the program's arguments, runs the job in this process, and exits.
-// The engine's own settings come from the environment: see Settings. Progress, the summary and errors go to standard
-// error. Ctrl-C cancels the job. A second one stops the process immediately.
+// The engine's own settings come from the environment: see Settings and RunsEnv. Progress, the summary and errors go
+// to standard error. Ctrl-C cancels the job. A second one stops the process immediately.
 func Main(declare func(args []string) (*engine.Job, error)) { MainWith(declare, os.Args[1:]) }
 
 // MainWith is like Main, but uses the given arguments instead of the program's.
@@ -54,13 +55,7 @@ func MainWith(declare func(args []string) (*engine.Job, error), args []string) {
 }
 
 func mainCode(declare func(args []string) (*engine.Job, error), args []string, status status) int {
-	config, err := FromEnv(os.Getenv)
-	if err == nil {
-		config, err = config.withDefaults()
-	}
-	if err == nil {
-		_, err = failpoint.Open()
-	}
+	config, runs, err := mainSettings()
 	result := os.Stdout
 	if err == nil && config.JSON {
 		result, err = reserveStdout()
@@ -85,6 +80,9 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 		}
 		return ExitUsage
 	}
+	if runs.verb != "" {
+		return runs.main(interruptible(status), result, job, config)
+	}
 	if prints, _ := writesStdout(job); prints && !config.Explain {
 		if config.stdout, err = reserveForRecords(config, status); err != nil {
 			printError(os.Stderr, err)
@@ -105,6 +103,23 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 		fmt.Fprint(os.Stderr, mask.Own().Text(report.ResumeHint(command)))
 	}
 	return code
+}
+
+// mainSettings reads and checks the environment.
+func mainSettings() (config Config, runs runsCommand, err error) {
+	if config, err = FromEnv(os.Getenv); err == nil {
+		config, err = config.withDefaults()
+	}
+	if err == nil {
+		runs, err = parseRunsCommand(os.Getenv(RunsEnv), config)
+	}
+	if err == nil && runs.verb == "" {
+		err = rerun.CheckRepair(config.RunID, config.Redo, config.Rebuild)
+	}
+	if err == nil {
+		_, err = failpoint.Open()
+	}
+	return config, runs, err
 }
 
 // declareJob declares the job. Its outputs are not known yet, so if an argument is -, what it prints meanwhile goes to standard error.
@@ -218,7 +233,8 @@ func (p *prepared) explain(w io.Writer) error {
 	if p.config.JSON {
 		e := json.NewEncoder(terminal.JSON(w))
 		e.SetIndent("", "  ")
-		return e.Encode(report.Plan{Graph: p.graph, Stages: p.stages})
+		notes := append(plan.ListingNotes(p.graph), p.plan.Notes...)
+		return e.Encode(report.Plan{Graph: p.graph, Stages: p.stages, Notes: notes})
 	}
 	_, err := io.WriteString(w, terminal.Lines(planner.Explain(p.graph, p.plan, plan.Facts{Splits: p.splits, Partitions: p.config.Partitions})))
 	return err

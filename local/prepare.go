@@ -54,10 +54,12 @@ func (p *prepared) close() {
 }
 
 // eachTry prepares the jobs that a run needs, and calls use for each of them: see package rerun.
-func eachTry(ctx context.Context, job *engine.Job, config Config, use func(*prepared) error) error {
-	job, timesDir, err := findTimesDir(job, config)
-	if err != nil {
-		return err
+func eachTry(ctx context.Context, job *engine.Job, config Config, use func(*prepared) error) (err error) {
+	var timesDir string
+	if config.RunID != "" {
+		if job, timesDir, err = findTimesDir(job, config); err != nil {
+			return err
+		}
 	}
 	var own int64 // the job's time, once it has been changed
 	return rerun.Command(ctx, func(t rerun.Try) (err error) {

@@ -14,6 +14,28 @@ import (
 	"fletch/report"
 )
 
+// Runs describes the runs of a job from its outputs, and the input that is not yet read. With config.RunID, it
+// describes only that run, if there is one, with its inputs and files. It changes nothing, and may be called while the
+// job is running. An output that can't be read is no error, but is in the result's Errors.
+func Runs(ctx context.Context, job *engine.Job, config Config) (out report.Runs, err error) {
+	err = withSteps(job, config, func(s *steps.Job) (err error) {
+		out, err = s.Runs(ctx)
+		return err
+	})
+	return out, err
+}
+
+// FindRuns is like Runs, but describes the runs that have read a file, each with that input. file is a path or a URL.
+// It may have moved, or be gone.
+func FindRuns(ctx context.Context, job *engine.Job, config Config, file string) (out report.Runs, err error) {
+	config.RunID = ""
+	err = withSteps(job, config, func(s *steps.Job) (err error) {
+		out, err = s.Readers(ctx, file)
+		return err
+	})
+	return out, err
+}
+
 // Abandon gives up the unfinished run config.RunID, so that it no longer holds up later runs. The run may have been one
 // on a cluster. Without a RunID, it removes what unknown runs have left. confirm is asked before anything is removed
 // that can't be computed again. If it is nil or returns false, nothing changes, and the result is an error.
@@ -34,6 +56,9 @@ func Abandon(
 // withSteps prepares a job as a try does, without listing it. If use asks for the time of an earlier try, it is called
 // again with a job that has this time.
 func withSteps(job *engine.Job, config Config, use func(*steps.Job) error) error {
+	// The caller may pass the settings of a run. Those that choose its input or its commits don't apply.
+	config.Redo, config.Rebuild, config.Recompute, config.Resume = false, false, false, false
+	config.Adopt, config.Reread, config.MaxNewFiles, config.MaxNewBytes = false, false, 0, 0
 	config, err := config.withDefaults()
 	if err != nil {
 		return fault.WithClass(fault.Permanent, err)

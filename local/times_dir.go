@@ -12,7 +12,7 @@ import (
 
 // findTimesDir returns the plan.RunSpec.TimesDir of a run, and the job to run in place of the given one.
 func findTimesDir(job *engine.Job, config Config) (_ *engine.Job, dir string, err error) {
-	if config.RunID == "" || !job.UsesTime() {
+	if !job.UsesTime() {
 		return job, "", nil
 	}
 	g, err := absoluteGraph(job)

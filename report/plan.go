@@ -6,4 +6,6 @@ import "fletch/internal/plan"
 type Plan struct {
 	Graph  *plan.Graph  `json:"graph"`
 	Stages []plan.Stage `json:"stages"`
+	// Notes say what the job would take from earlier runs, or replace.
+	Notes []string `json:"notes,omitempty"`
 }

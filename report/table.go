@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"fletch/internal/terminal"
 )
 
 // column is one column of a table. A column without text is not shown.
@@ -22,6 +24,13 @@ func (c *column) width() int {
 		return 0
 	}
 	return max(wide, columns(c.title))
+}
+
+// addRow adds a cell to each column, escaped for a terminal.
+func addRow(table []*column, cells ...string) {
+	for i, c := range table {
+		c.cells = append(c.cells, terminal.Line(cells[i]))
+	}
 }
 
 // writeTable writes the columns side by side, two spaces apart. Each line starts with the indent.

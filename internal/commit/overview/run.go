@@ -1,0 +1,126 @@
+package overview
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/runs"
+	"fletch/internal/plan"
+	"fletch/report"
+)
+
+// run has the facts about one run.
+type run struct {
+	runName
+	submitted int64
+	traces    []trace   // by output
+	recorded  *runs.Run // nil if the record lacks it
+	gaps      []*runs.Gap
+}
+
+func (r *run) entries() (all []*ledger.Entry) {
+	for _, t := range r.traces {
+		all = append(all, t.entries...)
+	}
+	return all
+}
+
+// describe returns the run without its inputs and files. replaced is by output.
+func (r *run) describe(f *Facts, replaced []replacements) report.Run {
+	out := report.Run{RunID: r.id, Job: r.job, Submitted: timeOf(r.submitted), Outputs: []report.RunOutput{}}
+	for i := range f.Outputs {
+		o, quarantined := r.output(f, i, replaced[i])
+		out.Outputs, out.Quarantined = append(out.Outputs, o), max(out.Quarantined, quarantined)
+	}
+	latest := &ledger.Entry{}
+	for _, e := range r.entries() {
+		if e.Repaired >= latest.Repaired {
+			latest = e
+		}
+	}
+	out.State, out.Repaired = r.stateIn(out.Outputs, f.Graph.Job), timeOf(latest.Repaired)
+	switch {
+	case latest.Repair == plan.Redo && out.State == report.RunSucceeded:
+		out.State = report.RunRedone
+	case latest.Repair == plan.Rebuild:
+		out.Notes = append(out.Notes, "it is a rebuild from all input")
+	case latest.Kind == ledger.Copy:
+		out.Notes = append(out.Notes, "it has rewritten the rows of earlier runs")
+	}
+	if state, note := r.stateInRecord(f, out.State); note != "" {
+		out.State, out.Notes = state, append(out.Notes, note)
+	}
+	return out
+}
+
+// output says what an output has of the run. The record may be out of date, so the output's own word comes first.
+func (r *run) output(f *Facts, i int, replaced replacements) (_ report.RunOutput, quarantined int64) {
+	o, t := &f.Outputs[i], &r.traces[i]
+	out := report.RunOutput{Path: o.Path, State: t.state(o.History, replaced, r.submitted)}
+	rows, quarantined := t.totals()
+	if len(t.entries) > 0 {
+		out.Rows = &rows
+	}
+	decided := r.recorded.Output(runs.Key(f.Graph, o.Sink))
+	isCommitted := slices.Contains(o.State.Commits, decided.ID)
+	switch {
+	case decided.State == runs.Begun || decided.State == runs.Lost:
+	case isCommitted && out.State == report.OutputMissing: // a run with neither a name nor a position writes no entry
+		out.State = report.OutputPublished
+	case decided.State == runs.Published && !o.Sink.StoresState():
+		out.State = report.OutputPublished
+	case decided.Pending() && !isCommitted && (o.History != nil || decided.State != runs.Committing):
+		staged := decided.Totals(o.Sink.ID)
+		out.State, out.Rows, quarantined = report.OutputStaged, &staged.Rows, staged.Quarantined
+		if decided.State == runs.Refused {
+			out.State = report.OutputRefused
+		}
+	}
+	return out, quarantined
+}
+
+// stateIn returns the state that follows from the outputs of a job. Another job need not write all of them.
+func (r *run) stateIn(outputs []report.RunOutput, job string) report.RunState {
+	has := func(states ...report.OutputState) bool {
+		return slices.ContainsFunc(outputs, func(o report.RunOutput) bool { return slices.Contains(states, o.State) })
+	}
+	hasRows := has(report.OutputPublished, report.OutputCompacted)
+	lacksRows := has(report.OutputUndone) || has(report.OutputMissing) && r.job == job
+	switch {
+	case hasRows && lacksRows:
+		return report.RunPartial
+	case hasRows:
+		return report.RunSucceeded
+	case has(report.OutputUndone):
+		return report.RunUndone
+	case has(report.OutputReplaced) && (!lacksRows || r.recorded == nil):
+		return report.RunReplaced
+	case r.recorded != nil && r.recorded.Stays:
+		return report.RunSucceeded
+	}
+	return report.RunFailed
+}
+
+// stateInRecord corrects the state that follows from the outputs. The note is empty if there is nothing to do.
+func (r *run) stateInRecord(f *Facts, state report.RunState) (_ report.RunState, note string) {
+	recorded := cmp.Or(r.recorded, &runs.Run{})
+	isOpen := func(g *runs.Gap) bool { return g.Output.SinkIn(f.Graph) != nil }
+	switch open := slices.IndexFunc(r.gaps, isOpen); {
+	case recorded.Holder != nil && slices.Contains(f.Running, recorded.Holder.Job):
+		return report.RunRunning, fmt.Sprintf("job %s holds its lease", recorded.Holder.Job)
+	case IsPending(recorded):
+		const text = "its %s is unfinished: repeat its command, or give it up with fletch runs abandon"
+		return report.RunUnfinished, fmt.Sprintf(text, cmp.Or(string(recorded.Repair), "commit"))
+	case open >= 0 && r.gaps[open].Repair != "":
+		return report.RunAbandoned, fmt.Sprintf("its %s was abandoned, so some outputs keep older rows", r.gaps[open].Repair)
+	case open >= 0:
+		return report.RunAbandoned, "--redo adds its rows to the outputs that lack them"
+	case len(r.gaps) > 0:
+		return report.RunAbandoned, "its rows are missing from an output that the job no longer has"
+	case recorded.Repair != "" && !recorded.IsDecided() && !recorded.Stays:
+		return state, fmt.Sprintf("its latest %s has failed before its commit", recorded.Repair)
+	}
+	return state, ""
+}

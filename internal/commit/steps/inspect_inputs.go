@@ -1,0 +1,165 @@
+package steps
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/newfiles"
+	"fletch/internal/commit/overview"
+	"fletch/internal/fileurl"
+	"fletch/internal/mask"
+	"fletch/internal/plan"
+	"fletch/internal/vfs"
+	"fletch/report"
+	"fletch/storage"
+)
+
+// Readers is like Runs, but describes the runs that have read a file, which may have moved or be gone.
+func (j *Job) Readers(ctx context.Context, name string) (report.Runs, error) {
+	file, err := inputNamed(name)
+	if err != nil {
+		return report.Runs{}, err
+	}
+	in, err := j.inspect(ctx)
+	if err != nil {
+		return report.Runs{}, err
+	}
+	all := overview.Runs(in.facts, true)
+	if in.out.Runs = overview.Readers(all, file.Name); len(in.out.Runs) > 0 {
+		return in.out, context.Cause(ctx)
+	}
+	next, err := in.nextRun(ctx) // it may recognise a move that no run has recorded yet
+	if err != nil {
+		in.warn("the next run would stop: %s", mask.Own().Text(err.Error()))
+	}
+	if i := slices.IndexFunc(next.files, func(f ledger.Input) bool { return f.Name == file.Name }); i >= 0 {
+		in.out.Runs = overview.Readers(all, next.files[i].Was)
+	} else {
+		in.out.Runs = overview.ReadersOfMoved(all, file)
+	}
+	return in.out, context.Cause(ctx)
+}
+
+// inputNamed returns a file as a ledger would have it. It has a size and a version only if it is on a disk.
+func inputNamed(name string) (ledger.Input, error) {
+	if path, ok := fileurl.Path(name); ok {
+		name = path
+	} else if strings.Contains(name, "://") {
+		return ledger.Object(name, 0, ""), nil
+	}
+	name, err := filepath.Abs(name)
+	if err != nil {
+		return ledger.Input{}, fmt.Errorf("find the working directory: %w", err)
+	}
+	name = resolveExisting(name)
+	if info, err := vfs.Stat(name); err == nil {
+		return ledger.FileOnDisk(name, info.Size(), info.ModTime()), nil
+	}
+	return ledger.Input{Name: strings.ToValidUTF8(name, "?")}, nil
+}
+
+// resolveExisting resolves the symbolic links in the part of an absolute path that still exists.
+func resolveExisting(name string) string {
+	if target, err := vfs.EvalSymlinks(name); err == nil {
+		return target
+	}
+	if parent := filepath.Dir(name); parent != name {
+		return filepath.Join(resolveExisting(parent), filepath.Base(name))
+	}
+	return name
+}
+
+func (in *inspection) unread(ctx context.Context) *report.Unread {
+	out := &report.Unread{Files: []report.RunInput{}}
+	next, err := in.nextRun(ctx)
+	if err != nil {
+		out.Error = mask.Own().Text(err.Error())
+		return out
+	}
+	staged := map[string]bool{}
+	for _, r := range in.facts.Recorded {
+		inputs, _ := ledger.DecodeInputs(r.Inputs) //nolint:errcheck // version 1.9 has not recorded them
+		for _, f := range inputs {
+			staged[f.Name] = staged[f.Name] || overview.IsPending(r)
+		}
+	}
+	for _, f := range next.files {
+		if f.Use == ledger.Consumed && !staged[f.Name] {
+			out.Files = append(out.Files, overview.Input(f))
+		}
+	}
+	out.Ranges = next.ranges
+	return out
+}
+
+// newInput is what a run would add to the job's position.
+type newInput struct {
+	files  []ledger.Input
+	ranges []report.RunRange
+}
+
+// nextRun lists the inputs as a new run would.
+func (in *inspection) nextRun(ctx context.Context) (next newInput, err error) {
+	if !in.job.Graph.OnlyNew() {
+		return next, nil
+	}
+	l, err := in.job.reader("").newLister()
+	if err != nil {
+		return next, err
+	}
+	if len(in.out.Errors)+len(in.facts.Running) > 0 || slices.ContainsFunc(in.facts.Recorded, overview.IsPending) {
+		next.files, err = in.newForFirstOutput(ctx, l)
+		return next, err
+	}
+	defer func() { err = errors.Join(err, l.ledgers.close()) }()
+	if _, err := l.decideRun(ctx, in.record); err != nil {
+		return next, err
+	}
+	if _, _, err := l.inputs(ctx); err != nil {
+		return next, err
+	}
+	for _, s := range l.facts.Sources {
+		if found := s.Source.Found; found.From != found.To {
+			next.ranges = append(next.ranges, report.RunRange{Source: s.Name, From: found.From, To: found.To})
+		}
+	}
+	next.files = l.decision.Files.Inputs()
+	return next, nil
+}
+
+// newForFirstOutput compares the files with the first output that can be read. It is for times when a run would not get
+// as far as its listing, and outputs may disagree by half a commit.
+func (in *inspection) newForFirstOutput(ctx context.Context, l *lister) (files []ledger.Input, err error) {
+	first := slices.IndexFunc(in.facts.Outputs, func(o overview.Output) bool { return o.History != nil })
+	if first < 0 {
+		return nil, errors.New("no output can be read")
+	}
+	if slices.ContainsFunc(l.roots(), (*plan.Node).HasPosition) {
+		in.warn("new rows of tables and connectors are not shown while a run is unfinished or an output can't be read")
+	}
+	var scope storage.Scope
+	if scope.Roots, err = storage.Roots(l.graph); err != nil {
+		return nil, err
+	}
+	sink := in.facts.Outputs[first].Sink
+	err = in.withLedger(ctx, sink, func(stored *ledger.Ledger) error {
+		view, err := stored.View(ctx, l.facts.Command, scope.Roots)
+		if err != nil {
+			return err
+		}
+		scope.Add(stored, newfiles.Output{View: view, Upserts: !sink.Appends()})
+		listing, err := storage.ListInputs(ctx, l.graph, l.stages, scope)
+		if err != nil {
+			return err
+		}
+		chosen, err := newfiles.Choose(listing.New(), scope.Request)
+		files = chosen.Inputs()
+		return err
+	})
+	return files, err
+}
