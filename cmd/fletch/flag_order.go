@@ -52,10 +52,13 @@ func flagsFirst(app *cli.App, args []string) []string {
 	return slices.Concat(names, flags, arguments)
 }
 
+// jobArguments ends the usage of a command that takes a job.
+const jobArguments = "JOB [job flags]"
+
 // takesJobFlags reports whether a command's arguments contain flags that are not its own: those of a job, or those that
 // it parses later.
 func takesJobFlags(c *cli.Command) bool {
-	return c.SkipFlagParsing || c.Name == "run" || c.Name == "submit"
+	return c.SkipFlagParsing || strings.HasSuffix(c.ArgsUsage, jobArguments)
 }
 
 func named(commands []*cli.Command, name string) *cli.Command {

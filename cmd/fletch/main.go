@@ -98,7 +98,9 @@ func app(stdout, stderr io.Writer) *cli.App {
 		Writer:                stdout,
 		ErrWriter:             stderr,
 		Commands: []*cli.Command{
-			runCommand(), buildCommand(), initCommand(), schemaCommand(), headCommand(), vendorCommand(), submitCommand(), jobCommand(), dashboardCommand(), clusterCommand(), masterCommand(), workerCommand(), nodeCommand(), secretCommand(), tokenCommand(), userCommand(),
+			runCommand(), buildCommand(), initCommand(), schemaCommand(), headCommand(), vendorCommand(),
+			runsCommand(), submitCommand(), jobCommand(), dashboardCommand(), clusterCommand(), masterCommand(),
+			workerCommand(), nodeCommand(), secretCommand(), tokenCommand(), userCommand(),
 			doctorCommand(), versionCommand(), completionCommand(), helpCommand(), manCommand(), executorCommand(),
 		},
 		Flags:                     []cli.Flag{cli.HelpFlag},

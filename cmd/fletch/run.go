@@ -15,6 +15,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/fletch/launch"
+	"fletch/internal/commit/rerun"
 	"fletch/internal/describe"
 	"fletch/local"
 )
@@ -23,7 +24,7 @@ func runCommand() *cli.Command {
 	c := withHelp(&cli.Command{
 		Name:      "run",
 		Usage:     "run a job on this machine",
-		ArgsUsage: "[flags] JOB [job flags]",
+		ArgsUsage: "[flags] " + jobArguments,
 		Description: `JOB is the directory of a job's package, or a plugin FILE.so that fletch build made. A package is
 built first. The job runs in a separate process. Flags before JOB are those of Fletch, listed
 below. Flags after JOB are those of the job; fletch run JOB --help lists them.
@@ -55,13 +56,12 @@ func runJob(c *cli.Context) error {
 	if !c.Args().Present() {
 		return usagef("the job is missing: name its directory, as in fletch run ./examples/wordcount\n\nsee fletch run --help")
 	}
-	env, err := environmentOf(c)
+	config, err := launchConfig(c, c.Args().Slice())
 	if err != nil {
 		return err
 	}
-	config := launch.Config{Job: c.Args().First(), Args: c.Args().Tail(), Env: env.process(), Stderr: c.App.ErrWriter}
-	if err := settings(c, &config); err != nil {
-		return err
+	if err := rerun.CheckRepair(config.Local.RunID, config.Local.Redo, config.Local.Rebuild); err != nil {
+		return usagef("%w", err)
 	}
 	checkWritten := func() {}
 	if path := config.Local.Profile; path != "" && !config.Local.Explain && !describe.AsksHelp(config.Args) {
@@ -70,18 +70,9 @@ func runJob(c *cli.Context) error {
 		}
 		checkWritten = watchProfile(path, c.App.ErrWriter)
 	}
-	remove := func() error { return nil }
-	names := append(slices.Clip(config.Args), config.Local.Checkpoints)
-	if isPlugin, err := launch.IsPlugin(config.Job); err == nil && !isPlugin && (slices.ContainsFunc(names, remoteURL.MatchString) || namesRemoteTable(config.Job)) {
-		var file string
-		file, remove, err = pluginFor(c, config.Job, config.Local.Quiet)
-		switch {
-		case err == nil:
-			config.Job = file
-		case slices.ContainsFunc(names, storeURL.MatchString) || c.Err() != nil:
-			return errors.Join(err, remove())
-		default: // the job may do something else with a web address, and then runs as a program
-		}
+	remove, err := linkStores(c, &config)
+	if err != nil {
+		return errors.Join(err, remove())
 	}
 	hint := ""
 	config.Resumable = func(dir string) { hint = resumeHint(c, config.Local.RunID, dir) }
@@ -96,6 +87,17 @@ func runJob(c *cli.Context) error {
 		return fmt.Errorf("%w\n%s", err, strings.TrimSuffix(hint, "\n"))
 	}
 	return err
+}
+
+// launchConfig returns the settings for a job, which args has with its arguments.
+func launchConfig(c *cli.Context, args []string) (launch.Config, error) {
+	env, err := environmentOf(c)
+	if err != nil {
+		return launch.Config{}, err
+	}
+	config := launch.Config{Job: args[0], Args: args[1:], Env: env.process(), Stderr: c.App.ErrWriter}
+	err = settings(c, &config)
+	return config, err
 }
 
 // runWithReport runs the job, and writes a page about it if --report is set.
@@ -146,6 +148,24 @@ var (
 	storeURL  = regexp.MustCompile(`(^|[^a-z0-9+.-])(s3|gs|az)://`)
 	remoteURL = regexp.MustCompile(`(^|[^a-z0-9+.-])(s3|gs|az|https?)://`)
 )
+
+// linkStores replaces such a job by a plugin, which remove deletes. Call remove even after an error.
+func linkStores(c *cli.Context, config *launch.Config) (remove func() error, _ error) {
+	names := append(slices.Clip(config.Args), config.Local.Checkpoints)
+	isPlugin, err := launch.IsPlugin(config.Job)
+	if err != nil || isPlugin || !slices.ContainsFunc(names, remoteURL.MatchString) && !namesRemoteTable(config.Job) {
+		return func() error { return nil }, err
+	}
+	file, remove, err := pluginFor(c, config.Job, config.Local.Quiet)
+	switch {
+	case err == nil:
+		config.Job = file
+	case slices.ContainsFunc(names, storeURL.MatchString) || c.Err() != nil:
+		return remove, err
+	default: // the job may do something else with a web address, and then runs as a program
+	}
+	return remove, nil
+}
 
 var remoteTable = regexp.MustCompile(`(?s)"fletch/format/(iceberg|delta)".*(\.Catalog\(|iceberg\.Write\(|"(s3|gs|az)://)`)
 

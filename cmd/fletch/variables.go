@@ -25,7 +25,7 @@ var variableInUsage = regexp.MustCompile(`\[\$(\w+)\]$`)
 
 // variables returns the names of all variables that commands read.
 func variables(a *cli.App) []string {
-	names := []string{reportEnv, build.RootEnv, failpoint.Variable, local.StatusEnv}
+	names := []string{reportEnv, build.RootEnv, failpoint.Variable, local.StatusEnv, local.RunsEnv}
 	for _, s := range local.Settings {
 		names = append(names, s.Env)
 	}

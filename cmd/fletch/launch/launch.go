@@ -20,6 +20,7 @@ type Config struct {
 	Args   []string     // the job's arguments
 	Env    []string     // the job's variables and the engine's settings, as NAME=value; they override this process's environment
 	Local  local.Config // the same settings, parsed
+	Runs   string       // the value of local.RunsEnv; empty to run the job
 	Stderr io.Writer    // receives messages before the job starts
 	// Resumable is called with the job's checkpoint directory if the job has not succeeded, and can be resumed. It may be nil.
 	Resumable func(dir string)
@@ -43,6 +44,9 @@ func Run(ctx context.Context, config Config) (code int, err error) {
 	defer signal.Stop(signals)
 
 	p, err := prepare(ctx, config)
+	if err == nil {
+		err = p.checkSupports(config)
+	}
 	if err != nil {
 		return 0, errors.Join(err, p.release())
 	}
