@@ -52,6 +52,8 @@ type Scope struct {
 	Roots []plan.Root // see the function
 	// IsOriginal reports whether the run's first try has listed a file. It is nil in that try.
 	IsOriginal func(source *plan.Node, name string) bool
+	// Repairs lists consumed files too, and gathers no evidence until Narrow is called.
+	Repairs bool
 
 	ledgers []*ledger.Ledger
 	outputs []newfiles.Output
@@ -102,6 +104,8 @@ func ListInputs(ctx context.Context, g *plan.Graph, stages []plan.Stage, scope S
 	})
 	switch {
 	case err != nil:
+	case scope.Repairs:
+		err = l.newOnes.listConsumed(ctx)
 	case len(l.newOnes.sources) > 0:
 		err = l.newOnes.list(ctx)
 	case len(scope.outputs) > 0 && !g.OnlyNew():

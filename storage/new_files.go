@@ -20,7 +20,8 @@ type newFiles struct {
 	scope     Scope
 	job       string
 	sources   []*listedSource
-	positions []*ledger.Position // by output
+	positions []*ledger.Position        // by output
+	upstream  map[string]*ledger.Ledger // of the directories that may have the new files as parts
 
 	// These correspond to Files, unless the job adopts all.
 	listed []*file
@@ -52,8 +53,10 @@ func (n *newFiles) list(ctx context.Context) error {
 		if err := n.examine(ctx); err != nil {
 			return err
 		}
-		if again, err := n.continueRivals(); !again || err != nil {
+		if again, err := n.continueRivals(); err != nil {
 			return err
+		} else if !again {
+			return n.findStale(ctx)
 		}
 	}
 }
@@ -154,6 +157,9 @@ func (n *newFiles) listSource(ctx context.Context, s *listedSource, again bool) 
 	for _, p := range n.positions {
 		lists = append(lists, p.Index)
 	}
+	if n.scope.Repairs {
+		lists = []*consumed.List{{}}
+	}
 	filter := newConsumedFilter(lists, n.adoptsAll)
 	s.selection, err = selectFiles(ctx, s.node.Source, s.node.Op, filter)
 	if err = cmp.Or(filter.err, err); err != nil {
@@ -208,9 +214,9 @@ func (n *newFiles) record(g *plan.Graph, chosen newfiles.Result) {
 	for _, s := range n.sources {
 		for i := range s.files {
 			switch in, recorded := n.choice(&s.files[i], chosen); {
-			case !recorded:
+			case !recorded && !n.scope.Repairs:
 				s.found.Waiting++
-			case in.Use == ledger.Moved:
+			case !recorded, in.Use == ledger.Moved, in.Use == ledger.Skipped:
 				s.found.Consumed++
 			case in.Use == ledger.Adopted:
 				s.found.Adopted++
@@ -222,7 +228,7 @@ func (n *newFiles) record(g *plan.Graph, chosen newfiles.Result) {
 	// Records of a connector or a table may come before the first file. Without an empty list, the next run would take
 	// them for those of files.
 	begins := slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.HasPosition() }) ||
-		n.scope.Adopt || n.scope.Reread
+		n.scope.Adopt || n.scope.Reread || n.scope.Repairs
 	changes := func(o newfiles.Output) bool { return begins && !o.Extends || o.Continues != "" }
 	if len(change.Entries) > 0 || slices.ContainsFunc(n.Outputs, changes) {
 		n.sources[0].found.Consumes = change.Encode()

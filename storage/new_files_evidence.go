@@ -44,8 +44,13 @@ func (n *newFiles) gather(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	hasGaps := slices.ContainsFunc(n.Outputs, func(o newfiles.Output) bool { return len(o.Gaps) > 0 })
+	needsReader := func(e ledger.Evidence) bool { return e.Known || hasGaps && len(e.Twins) > 0 }
 	for k, p := range n.positions {
 		evidence, err := p.Examine(ctx, inputs, n.Outputs[k].View, n.Roots)
+		if err == nil && !n.scope.Repairs && !n.Outputs[k].Done && slices.ContainsFunc(evidence, needsReader) {
+			err = p.FindReaders(ctx, inputs, evidence)
+		}
 		if err != nil {
 			return err
 		}
@@ -175,6 +180,7 @@ func unlessPermanent(err error) error {
 // trace finds the lineage of the files that are parts of Fletch's outputs.
 func (n *newFiles) trace(ctx context.Context) error {
 	traced := make([]bool, len(n.Files))
+	n.upstream = map[string]*ledger.Ledger{}
 	for level := 0; ; level++ {
 		byOutput := map[string][]int{}
 		for i, f := range n.Files {
@@ -185,12 +191,15 @@ func (n *newFiles) trace(ctx context.Context) error {
 		if len(byOutput) == 0 {
 			return nil
 		}
-		open := func(dir string) (*ledger.Ledger, error) { return upstreamLedger(ctx, dir, n.listed[byOutput[dir][0]]) }
+		open := func(dir string) (*ledger.Ledger, error) {
+			return upstreamLedger(ctx, dir, n.listed[byOutput[dir][0]].beside(dir))
+		}
 		upstream, err := listEach(slices.Sorted(maps.Keys(byOutput)), maxListings, open)
 		if err != nil {
 			return err
 		}
 		for _, l := range upstream {
+			n.upstream[l.Name] = l
 			for _, i := range byOutput[l.Name] {
 				traced[i] = l.Manifest.Job != ""
 			}
@@ -201,13 +210,14 @@ func (n *newFiles) trace(ctx context.Context) error {
 	}
 }
 
-// upstreamLedger returns the ledger of a directory above a listed file, without its index. It may be empty.
-func upstreamLedger(ctx context.Context, dir string, listed *file) (*ledger.Ledger, error) {
-	m, err := manifestAt(ctx, listed.beside(dir))
+// upstreamLedger returns the ledger of an input directory, without its index. It may be empty. location is the directory
+// with the options of its store.
+func upstreamLedger(ctx context.Context, dir, location string) (*ledger.Ledger, error) {
+	m, err := manifestAt(ctx, location)
 	if m.Parts = nil; unlessPermanent(err) != nil {
 		return nil, err
 	}
-	return ledger.Open(dir, consumed.Output{Manifest: m}, ledgerStore(listed.beside(dir)))
+	return ledger.Open(dir, consumed.Output{Manifest: m}, ledgerStore(location))
 }
 
 func (n *newFiles) traceIn(ctx context.Context, upstream *ledger.Ledger, files []int) error {

@@ -12,6 +12,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/newfiles"
+	"fletch/internal/commit/repair"
 	"fletch/internal/commit/runs"
 	"fletch/internal/plan"
 )
@@ -27,9 +28,12 @@ type Facts struct {
 	Record string
 	Runs   []*runs.Run
 	Dead   []string // the holders that are gone
+	Gaps   []runs.Gap
 
 	// The outputs.
 	Ledgers map[int]*ledger.View // by sink; a job with neither a name nor a position has none
+	// Histories has their entries, if the job is a repair.
+	Histories map[int]*ledger.History
 	// Committed says which of the record's decided outputs a directory has, by ID.
 	Committed map[string]bool
 	// Positions has those of the tables that the job refreshes, by sink, even if it needs no ledger.
@@ -58,6 +62,8 @@ type Listing struct {
 	Loaded, Late []ledger.Input
 	// Originals is what is left of the first try's files, in a retry.
 	Originals runs.Files
+	// Present takes the place of New, Late and Originals if the job is a repair.
+	Present repair.Listing
 }
 
 // Action is what a job does for an output.
@@ -89,6 +95,12 @@ type Decision struct {
 	// SkipsGaps says that --adopt applies to rows that a table no longer has, because it has not settled a position.
 	SkipsGaps bool
 	Files     newfiles.Result
+	// Gaps has the gaps of the outputs that the job computes, by sink.
+	Gaps map[int][]*runs.Gap
+
+	// Of a repair:
+	Target *repair.Target
+	Choice repair.Choice
 
 	Warnings, Notes []string
 }
@@ -106,7 +118,11 @@ func Decide(facts Facts) (Decision, error) {
 	if d.spec == nil { // the submitter is older than version 1.9
 		d.spec = &plan.RunSpec{}
 	}
-	for _, rule := range []func() error{d.chooseRun, d.checkLedgers, d.chooseRanges, d.chooseFiles} {
+	rules := []func() error{d.chooseRun, d.checkLedgers, d.chooseRanges, d.chooseFiles, d.nameGaps}
+	if d.graph.Repair() != "" {
+		rules = []func() error{d.chooseRepair, d.chooseRepairRanges, d.chooseRepairFiles, d.nameGaps}
+	}
+	for _, rule := range rules {
 		if err := rule(); err != nil {
 			return d.Decision, stopError{err}
 		}

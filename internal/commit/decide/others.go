@@ -1,9 +1,12 @@
 package decide
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 
 	"fletch/internal/commit/runs"
+	"fletch/internal/plan"
 )
 
 // passOthers returns an error unless the job may begin beside the unfinished commits of other runs. It warns of those
@@ -22,8 +25,8 @@ func (d *decider) passOthers() error {
 		}
 		idle := other.Holder == nil || slices.Contains(d.Dead, other.Holder.Job)
 		if idle && slices.ContainsFunc(other.Outputs, isStranded) {
-			d.warn("%v, of %s, has staged records that this job does not commit: repeat its command to do that, or "+
-				"remove them and %s", other, d.age(other), d.facts.Record)
+			d.warn("%v, of %s, has staged records that this job does not commit: repeat its command to do that, or %s",
+				other, d.age(other), abandonAdvice(other))
 		}
 	}
 	return nil
@@ -86,8 +89,11 @@ func (d *decider) failedBefore(key string) (labels []string) {
 
 // checkDestinations returns an error if the job can't tell which of its sinks an unfinished commit is for.
 func (d *decider) checkDestinations() error {
-	const changed = "%v has not finished its commit, and %s %s has changed since: undo that change until it has"
+	const changed = "%v has not finished its commit, and %s %s has changed since: undo that change until it has; or %s"
 	for _, r := range d.facts.Runs {
+		if r == d.own && d.graph.Repair() != "" {
+			continue
+		}
 		// Another command may write a namesake in another database. But if the address is an argument, a retry looks
 		// the same.
 		mayBeOwn := r.Args == d.graph.Args || r.Name == d.spec.ID && (r.Name != "" || d.spec.Resume)
@@ -97,15 +103,26 @@ func (d *decider) checkDestinations() error {
 			}
 			for _, n := range d.graph.Sinks() {
 				if o.HasDestination(n) {
-					return stop(changed, r, "the number of outputs named", n.Sink.Path)
+					return stop(changed, r, "the number of outputs named", n.Sink.Path, abandonAdvice(r))
 				} else if r.Args == d.graph.Args && o.HasPath(n) { // another name would not help
-					return stop(changed, r, "the address of", n.Sink.Path)
+					return stop(changed, r, "the address of", n.Sink.Path, movedAdvice(r))
 				} else if mayBeOwn && o.HasPath(n) {
 					return stop(changed+"; if this is another destination, give this run another name (--id)",
-						r, "the address of", n.Sink.Path)
+						r, "the address of", n.Sink.Path, movedAdvice(r))
 				}
 			}
 		}
 	}
 	return nil
+}
+
+func abandonAdvice(r *runs.Run) string { return "give it up (fletch runs abandon --id " + r.ID() + ")" }
+
+// movedAdvice says how a run gets past a new address of an output, as after a failover.
+func movedAdvice(r *runs.Run) string {
+	if r.Has(runs.Published) && (r.Name != "" || r.Incremental) {
+		return fmt.Sprintf("write it at the new address (--id %s --%s); or %s",
+			r.ID(), cmp.Or(r.Repair, plan.Redo), abandonAdvice(r))
+	}
+	return abandonAdvice(r) + ", and repeat the command"
 }

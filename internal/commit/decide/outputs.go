@@ -124,13 +124,16 @@ func (d *decider) replacesAll() bool {
 func (d *decider) prepareUpdates() {
 	d.Follows = runs.Predecessors{}
 	for key, n := range d.sinks {
-		u := &plan.Update{Run: d.label}
+		u := &plan.Update{Run: d.label, Repeats: d.graph.Repair() != "", Replaces: d.graph.Repair() == plan.Rebuild}
 		if d.Run.Args != d.graph.Args { // the run's own command may still have rows to add
 			u.Run = ""
 		}
 		if n.Replaces() && d.label != "" {
 			u.Replaces, u.Supersedes = n.Sink.CopyOf == "", d.failedBefore(key)
 			d.Follows[key] = append([]string{d.ledgerOf(n).Replacer}, u.Supersedes...)
+		}
+		if u.Repeats { // the record does not show the place of an old run, and its first command must stay done
+			u.Supersedes = d.Target.FormerLabels(d.label)
 		}
 		// A directory always stores the ID of a recorded commit, so that it can be asked.
 		stores := d.facts.Ledgers[n.ID] != nil || n.Sink.CopyOf != "" || n.WritesFiles() && d.facts.Record != ""
@@ -154,8 +157,8 @@ func (d *decider) checkLedgers() error {
 		switch computed := d.Actions[n.ID] == Compute; {
 		case v.Ahead && incremental && computed && !d.graph.Adopt:
 			return stop("a restore of %s has removed rows whose inputs it has not recorded: undo the restore; or "+
-				"write all input to new outputs; or run the job once with --adopt, after which these rows stay missing",
-				path)
+				"%s; or run the job once with --adopt, after which these rows stay missing",
+				path, newfiles.RebuildAdvice)
 		case v.Lost && v.Number == 0 && !incremental && n.Appends() && computed && !d.spec.Reread:
 			return stop("%s has lost the names of its runs: if it does not have the rows of %v yet, run the job once "+
 				"with --reread", path, d.Run)
@@ -182,7 +185,15 @@ func (d *decider) checkLedgers() error {
 func (d *decider) warnOfRestore(n *plan.Node) {
 	var names []string
 	for _, e := range slices.Backward(d.ledgerOf(n).Restored) {
-		names = append(names, e.String())
+		if len(e.Redoes) > 0 || e.Repair == plan.Rebuild {
+			d.warn("a restore of %s has undone the %s of %v: repeat that, unless the earlier rows are wanted",
+				n.Sink.Path, e.Repair, e.Run)
+		} else {
+			names = append(names, e.String())
+		}
+	}
+	if len(names) == 0 {
+		return
 	}
 	effect := "repeat their commands to write the rows again"
 	if d.graph.OnlyNew() {

@@ -21,6 +21,8 @@ type Range struct {
 	Pinned bool
 	// Keys has the name under which each output stores the position, by sink.
 	Keys map[int]string
+	// Stays has the sinks whose position a redo leaves as it is.
+	Stays map[int]bool
 }
 
 // chooseRanges finds the position of each source that the outputs agree on.
@@ -66,8 +68,10 @@ func (d *decider) agree(s Source) (Range, error) {
 		}
 		stored := d.ledgerOf(n).Positions[key]
 		adoptsLoad = adoptsLoad || stored != "" && stored != at
+		at = d.afterGaps(n, s, at)
 		if first != nil && at != r.From && (!adopt || adoptsLoad) {
-			advice := "run the job for each output alone, with a new run name or none"
+			advice := "redo the runs that an output lacks, as fletch runs list shows them; " +
+				"or run the job for each output alone, with a new run name or none"
 			if !adopt {
 				advice += "; or run it once with --adopt, which continues at the position of the first output that " +
 					"has one, so that the others lose or repeat the rows in between"
@@ -109,7 +113,7 @@ func (d *decider) positionIn(n *plan.Node, s Source) (key, at string, err error)
 		return key, upTo, nil
 	}
 	return "", "", stop("%v: %s has %s, run the job once with --adopt, after which they are never read; if it has "+
-		"none of them, run it once with --reread; otherwise write all input to new outputs", s.Node, n.Sink.Path, why)
+		"none of them, run it once with --reread; otherwise %s", s.Node, n.Sink.Path, why, newfiles.RebuildAdvice)
 }
 
 // jobKey returns the name of a position that a job keeps beside that of another job.

@@ -23,7 +23,10 @@ func (d *decider) chooseRun() error {
 	if err := d.identify(); err != nil {
 		return err
 	}
-	if err := cmp.Or(d.chooseActions(), d.passOthers(), d.checkName()); err != nil {
+	if d.own != nil && d.own.Repair != "" && d.own.PendingIn(d.sinks) {
+		return d.finishRepair()
+	}
+	if err := cmp.Or(d.chooseActions(), d.passOthers(), d.findGaps(), d.checkName()); err != nil {
 		return err
 	}
 	d.Seen, d.Admitted = runs.Decisions(d.graph, d.facts.Runs, d.Try), true
@@ -42,7 +45,7 @@ func (d *decider) identify() error {
 	case d.own == nil && d.spec.Finishes: // somebody else has finished it
 		d.Run.Name = ""
 	case d.own == nil:
-	case d.own.Args == g.Args || d.spec.Finishes:
+	case d.own.Args == g.Args || d.spec.Finishes || d.own.Repair != "" && d.own.IsDecided():
 		d.Run = d.own.Identity
 	case d.own.IsDecided():
 		return d.otherArguments()
@@ -164,7 +167,7 @@ func (d *decider) continueRun() error {
 		otherArgs := own.Args != g.Args && (advice == "" || !d.spec.Recompute)
 		if otherArgs || slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.ReadsStdin() }) {
 			return stop("%v, of %s, has lost what it had staged, and only its own command has the arguments and the "+
-				"input to compute that again: repeat it first%s", own, d.age(own), advice)
+				"input to compute that again: repeat it first%s; or %s", own, d.age(own), advice, abandonAdvice(own))
 		}
 	}
 	ofAnotherCommand := d.spec.Finishes && (own.Name == "" || own.Name != d.spec.ID || own.Args != g.Args)
@@ -199,6 +202,9 @@ func (d *decider) describe() {
 		}
 		if !d.spec.Finishes {
 			d.Notes = append(d.Notes, fmt.Sprintf("%v %s: nothing is written", d.Run, why))
+		}
+		if !d.spec.Finishes && d.spec.Recompute && d.Run.Name != "" && !d.Retries {
+			d.warn("--recompute does not change the rows of a run that has succeeded: --redo does")
 		}
 		return
 	}

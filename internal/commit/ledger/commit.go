@@ -64,11 +64,12 @@ func (l *Ledger) Begin(ctx context.Context, loc plan.Location, original Store) (
 		return nil, err
 	}
 	c.Run = plan.RunCommit{Job: c.proposal.Job, Run: c.proposal.ID()}
-	if c.Run.Removal, err = l.admitRepair(ctx, c.proposal); err != nil {
+	redone, err := c.admitRepair(ctx)
+	if err != nil {
 		return nil, err
 	}
-	if loc.Mode != plan.Append {
-		l.head = head{Format: format, Number: l.head.Number, Jobs: map[string]job{}}
+	if loc.Mode != plan.Append { // readers of the directory need to know which parts a redo replaces
+		l.head = head{Format: format, Number: l.head.Number, Jobs: map[string]job{}, Entries: redone}
 	}
 	if slices.ContainsFunc(loc.Update.Roots, isOfFiles) {
 		l.addReader(c.proposal)

@@ -54,6 +54,18 @@ func (e *Entry) ReplacesPartitions() bool {
 	return slices.ContainsFunc(e.Files, func(f plan.Written) bool { return f.Replaces != "" })
 }
 
+// Range returns what an entry has read of a source. A full load has read a table up to a snapshot.
+func (e *Entry) Range(source string) (_ plan.Advance, known bool) {
+	if i := slices.IndexFunc(e.Ranges, func(a plan.Advance) bool { return a.Source == source }); i >= 0 {
+		return e.Ranges[i], true
+	}
+	i := slices.IndexFunc(e.Inputs, func(in Input) bool { return in.Name == source })
+	if i < 0 || e.Kind != Full {
+		return plan.Advance{Source: source}, false
+	}
+	return plan.Advance{Source: source, To: e.Inputs[i].Version}, true
+}
+
 // Kind says how a run reads its input.
 type Kind string
 

@@ -12,6 +12,8 @@ import (
 type Evidence struct {
 	// Known says that the position has its name, and Same that it has this version.
 	Known, Same bool
+	// Reader is the run that has read it under this name or that of its first twin. FindReaders sets it, if it is known.
+	Reader *Run
 	// Twins are consumed files that may have had its rows, the most similar first.
 	Twins []Twin
 	// Load is the full load that has read it, or nil.
@@ -41,6 +43,37 @@ func (p *Position) Examine(ctx context.Context, files []Input, v *View, roots []
 		return nil, err
 	}
 	return evidence, p.findTwins(ctx, files, evidence)
+}
+
+// FindReaders completes the evidence about some files. It reads all pages.
+func (p *Position) FindReaders(ctx context.Context, files []Input, evidence []Evidence) error {
+	h, err := p.ledger.History(ctx)
+	if err != nil {
+		return err
+	}
+	readings := h.Readings(p.job)
+	for i := range evidence {
+		e, name := &evidence[i], files[i].Name
+		if !e.Known && len(e.Twins) > 0 {
+			name = e.Twins[0].Name
+		}
+		for _, r := range readings.ByName[name] {
+			if r.IsRead() && r.Entry.Job == p.job {
+				e.Reader = &r.Entry.Run
+			}
+		}
+	}
+	return nil
+}
+
+// Has reports for each of some files whether the position has its name.
+func (p *Position) Has(files []Input) ([]bool, error) {
+	has := make([]bool, len(files))
+	answers, err := find(p.Index, len(files), func(i int) consumed.Entry { return files[i].Entry() })
+	for i, a := range answers {
+		has[i] = a.Position >= 0
+	}
+	return has, err
 }
 
 // examineNames is Examine without the twins.

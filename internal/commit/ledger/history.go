@@ -3,16 +3,13 @@ package ledger
 import (
 	"context"
 	"slices"
-
-	"fletch/internal/commit/manifest"
-	"fletch/internal/plan"
 )
 
 // History is all entries of a ledger, with what has become of their rows. It is plain data. An ordinary run does not
 // need it.
 type History struct {
 	Entries []*Entry // the oldest first
-	// Incomplete says that a page is lost.
+	// Incomplete says that a page with present rows is lost.
 	Incomplete bool
 	// Unnamed counts the consumed files that no entry names, such as those of version 1.9.
 	Unnamed int64
@@ -38,6 +35,8 @@ const (
 func (l *Ledger) History(ctx context.Context) (*History, error) {
 	h := &History{Unnamed: l.head.Unnamed, fates: map[*Entry]Fate{}, by: map[*Entry]*Entry{}, positions: l.readers()}
 	var replacer, compaction *Entry
+	isWhole := false // no page is lost since the rows were last replaced
+	l.lostPage = ""
 	redos := map[string]*Entry{} // by the commit that they replace
 	err := l.eachStored(ctx, 0, func(e *Entry) bool {
 		switch h.Entries = append(h.Entries, e); {
@@ -59,12 +58,12 @@ func (l *Ledger) History(ctx context.Context) (*History, error) {
 		if e.compacts() {
 			compaction = e
 		} else if e.Replaces {
-			replacer = e
+			replacer, isWhole = e, isWhole || l.lostPage == ""
 		}
 		return true
 	})
 	slices.Reverse(h.Entries)
-	h.Incomplete = l.lostPage != ""
+	h.Incomplete = l.lostPage != "" && !isWhole
 	return h, err
 }
 
@@ -81,57 +80,13 @@ func (h *History) Present() []*Entry {
 	return slices.DeleteFunc(slices.Clone(h.Entries), func(e *Entry) bool { return !h.Has(e) || e.compacts() })
 }
 
-// Removal returns what a repair removes.
-func (h *History) Removal(repair *Entry) *plan.Removal {
-	r := &plan.Removal{All: repair.Repair == plan.Rebuild}
-	if r.All {
-		return r
-	}
-	overtaken := map[string]bool{} // partitions
-	for _, e := range slices.Backward(h.Entries) {
-		switch {
-		case h.fates[e] == Undone:
-		case slices.Contains(repair.Redoes, e.Commit):
-			for _, f := range e.Files {
-				if !overtaken[f.Replaces] && (f.Rows > 0 || h.fates[e] == Live) {
-					r.Files = append(r.Files, f)
-				}
-			}
-			if r.Rows += e.Rows; e.Quarantine.Rows > 0 {
-				r.Quarantine = append(r.Quarantine, e.Quarantine)
-			}
-		case e.Submitted > repair.Submitted && (e.Job != repair.Job || e.ID() != repair.ID()):
-			r.Later = append(r.Later, plan.RunTag(e.Job, e.ID()))
-			for _, f := range e.Files {
-				overtaken[f.Replaces] = overtaken[f.Replaces] || f.Replaces != "" && e.Job == repair.Job
-			}
+// Latest returns the latest entry with a label, or nil.
+func (l *Ledger) Latest(ctx context.Context, label string) (found *Entry, _ error) {
+	err := l.each(ctx, 0, func(e *Entry) bool {
+		if e.Label() == label {
+			found = e
 		}
-	}
-	return r
-}
-
-// admitRepair returns the removal of a proposal, if the output still has the rows that the try has seen.
-func (l *Ledger) admitRepair(ctx context.Context, p *Proposal) (removal *plan.Removal, _ error) {
-	if p.Repair == "" {
-		return removal, nil
-	}
-	h, err := l.History(ctx)
-	if err != nil {
-		return nil, err
-	}
-	found, revived := 0, false
-	for _, e := range h.Present() {
-		if !slices.Contains(p.Redoes, e.Commit) {
-			revived = revived || e.Label() == p.Label() && p.Repair == plan.Redo
-		} else if h.fates[e] == Live || e.Rows == 0 {
-			found++
-		}
-	}
-	if found < len(p.Redoes) || revived || l.head.Number < p.Seen {
-		return nil, permanentf("%w since this %s began: repeat the command", manifest.ErrConflict, p.Repair)
-	}
-	if removal = h.Removal(&p.Entry); !p.Replaces {
-		p.RemovedRows = removal.Rows
-	}
-	return removal, nil
+		return found == nil
+	})
+	return found, err
 }

@@ -16,8 +16,9 @@ type standing int
 const (
 	absent standing = iota
 	present
-	doubtful // they may have them, or some of them
-	divided  // some outputs have them, and others don't
+	doubtful  // they may have them, or some of them
+	divided   // some outputs have them, and others don't
+	abandoned // likewise, and the user has accepted that
 )
 
 // finding is the standing of a file, with its reason.
@@ -30,6 +31,7 @@ type finding struct {
 	// why and advice are for a stop.
 	why    string
 	advice advice
+	redo   *ledger.Run // the run whose redo would settle it, if any
 }
 
 // advice is the way out of a stop. Each says what a flag does to the rows.
@@ -37,13 +39,13 @@ type advice string
 
 const (
 	changedAdvice advice = "restore it, with its modification time or version, and deliver any additions as a new " +
-		"file; or write all input to new outputs; or run the job once with --adopt, which loses the changed rows; " +
+		"file; or " + RebuildAdvice + "; or run the job once with --adopt, which loses the changed rows; " +
 		"or once with --reread, which appends any unchanged rows a second time"
 	eitherAdvice advice = "if the outputs have these rows, run the job once with --adopt, after which such files " +
 		"are never read; if they are new rows, run it once with --reread"
 	rivalAdvice advice = "if this is that job under another name, run it once with --adopt, after which such " +
 		"files are never read; if it makes other rows, run it once with --reread, and both keep their own positions"
-	mixedAdvice advice = "write all input to new outputs; or run the job once with --adopt, which loses the unread " +
+	mixedAdvice advice = RebuildAdvice + "; or run the job once with --adopt, which loses the unread " +
 		"rows of such files; or once with --reread, which appends their other rows a second time"
 	aloneAdvice   advice = "run the job for each output alone, with a new run name or none, and then as before"
 	dividedAdvice advice = aloneAdvice +
@@ -54,6 +56,7 @@ const (
 func (c *chooser) judge(f *File) finding {
 	var found [divided]*finding // the first of each standing
 	var rival *finding          // it is not among them
+	var others []*Output        // that don't have it as it is now
 	repaired := false
 	for k := range c.Outputs {
 		o := &c.Outputs[k]
@@ -61,6 +64,12 @@ func (c *chooser) judge(f *File) finding {
 			continue
 		}
 		one := c.judgeFor(f, k)
+		if one.standing == present || f.Evidence[k].Known {
+			one.redo = f.Evidence[k].Reader
+		}
+		if one.standing != present {
+			others = append(others, o)
+		}
 		if one.output = o.Name; one.ofRival {
 			rival = cmp.Or(rival, &one)
 		} else {
@@ -71,6 +80,8 @@ func (c *chooser) judge(f *File) finding {
 	all := *cmp.Or(found[doubtful], found[present], rival, found[absent], &finding{})
 	lacking := cmp.Or(found[absent], rival)
 	switch all.file = f.Name; {
+	case found[present] != nil && isAbandoned(found[present].redo, others):
+		all.standing, all.was = abandoned, found[present].was
 	case all.ofRival: // the other job need not have all outputs
 	case all.standing != absent && lacking != nil:
 		all.why = fmt.Sprintf("has been consumed by %s, but not by %s", all.output, lacking.output)

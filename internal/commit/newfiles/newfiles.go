@@ -23,6 +23,9 @@ type Facts struct {
 	Roots []string
 	// Unnamed counts further files, which only AdoptsAll allows.
 	Unnamed int
+	// Stale and Marks are the results of ledger.Position.FindStale for all outputs.
+	Stale []*ledger.Stale
+	Marks []consumed.Entry
 }
 
 func (f *Facts) byName() map[string]*File {
@@ -58,6 +61,8 @@ type Output struct {
 	Done bool
 	// Continues is the job whose position this one has adopted, if any.
 	Continues string
+	// Gaps has the IDs of the abandoned runs whose rows it lacks.
+	Gaps []string
 }
 
 // File is a listed file.
@@ -112,6 +117,12 @@ func (r Result) Entries(facts Facts) (entries []consumed.Entry) {
 	listed := facts.byName()
 	for _, o := range facts.Outputs {
 		entries = append(entries, o.LoadMarks(func(name string) bool { return listed[name] != nil })...)
+	}
+	for _, s := range facts.Stale { // a flag has answered the stop
+		entries = append(entries, s.Accepted())
+	}
+	if len(r.Recorded) > 0 {
+		entries = append(entries, facts.Marks...)
 	}
 	traced := map[*ledger.Lineage]bool{nil: true}
 	for _, i := range slices.Sorted(maps.Keys(r.Recorded)) {
@@ -174,6 +185,8 @@ type chooser struct {
 	byName  map[string]*File
 	gone    map[string]bool   // by the name of a twin
 	claimed []map[string]bool // by output: the vanished files that a listed one stands for
+	// replacements has the parts that stand for stale rows.
+	replacements map[string]bool
 
 	adopted, moved, reread, alike []string
 }
@@ -181,7 +194,7 @@ type chooser struct {
 // Choose returns what the job reads and records, or an error if that could lose or double rows.
 func Choose(facts Facts, request Request) (Result, error) {
 	c := newChooser(facts, request)
-	if err := cmp.Or(c.checkBlind(), c.checkRestored()); err != nil {
+	if err := cmp.Or(c.checkBlind(), c.checkStale(), c.checkRestored()); err != nil {
 		return Result{}, err
 	}
 	var stopped []finding
@@ -215,6 +228,8 @@ func (c *chooser) act(i int, f finding) bool {
 	switch {
 	case f.standing == present:
 		c.record(i, ledger.Moved, f.was)
+	case f.standing == abandoned, c.Adopt && c.replacements[file.Name]:
+		c.record(i, ledger.Skipped, f.was)
 	case f.standing == absent, f.standing == doubtful && c.partial && file.Original:
 		c.read(i, f)
 	case c.Adopt:

@@ -14,6 +14,12 @@ func stop(findings []finding) error {
 	for len(findings) > 0 {
 		first := findings[0]
 		var others []string
+		var redos []ledger.Run
+		for _, f := range findings {
+			if f.advice == first.advice && f.redo != nil {
+				redos = append(redos, *f.redo)
+			}
+		}
 		findings = slices.DeleteFunc(findings[1:], func(f finding) bool {
 			if f.advice == first.advice {
 				others = append(others, f.file)
@@ -22,6 +28,9 @@ func stop(findings []finding) error {
 		})
 		if len(others) > 0 {
 			first.why += " (likewise " + names(others, namesInErrors, 0) + ")"
+		}
+		if len(redos) > 0 {
+			first.advice = advice(RedoAdvice(redos)) + ", which replaces the old rows; or " + first.advice
 		}
 		kinds = append(kinds, fmt.Sprintf("input %s %s: %s", first.file, first.why, first.advice))
 	}
@@ -39,8 +48,8 @@ func (c *chooser) checkBlind() error {
 			return permanentf("OnlyNewFiles can't tell which files are new for %s, because %s. If it has the rows of "+
 				"all present input files, run the job once with --adopt, after which they are never read, so first "+
 				"move away any unread ones; if it has none of them, run it once with --reread; "+
-				"otherwise write all input to new outputs",
-				o.Name, why)
+				"otherwise %s",
+				o.Name, why, RebuildAdvice)
 		}
 	}
 	return nil
@@ -49,7 +58,8 @@ func (c *chooser) checkBlind() error {
 // checkRestored returns an error if a restore has removed rows that the job can't write again.
 func (c *chooser) checkRestored() error {
 	for _, o := range c.Outputs {
-		missing, repairs := c.unlisted(slices.Concat(o.Restored, o.Missed))
+		isGap := func(e *ledger.Entry) bool { return slices.Contains(o.Gaps, e.ID()) }
+		missing, repairs := c.unlisted(slices.DeleteFunc(slices.Concat(o.Restored, o.Missed), isGap))
 		switch {
 		case o.Done || len(missing) == 0:
 		case !o.Extends && len(o.Restored) == 0: // it may be removed on purpose, once its rows are processed

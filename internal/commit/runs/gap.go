@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/internal/commit/ledger"
 	"fletch/internal/plan"
 )
 
@@ -14,9 +15,11 @@ type Gap struct {
 	Abandoned int64       `json:"abandoned"`        // in nanoseconds since 1970
 	// Output has the state Lost, or Committing if it could not be asked.
 	Output Output `json:"output"`
-	// Inputs names some of the files that the run has consumed, and Ranges has its tables and connectors.
-	Inputs []string `json:"inputs,omitempty"`
-	Ranges Files    `json:"ranges,omitempty"`
+	// Partial says that another output has the rows.
+	Partial bool `json:"partial,omitempty"`
+	// Inputs has some of the files that the run has consumed, and Ranges has its tables and connectors.
+	Inputs []ledger.Input `json:"inputs,omitempty"`
+	Ranges Files          `json:"ranges,omitempty"`
 }
 
 // maxGaps is how many gaps the record keeps.

@@ -2,6 +2,7 @@ package runs
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -76,8 +77,11 @@ func (r Record) claim(c *content, t Try, files Files, own []Output, process stri
 	if mine == nil {
 		mine = c.add(t.Run, r.Graph)
 	}
-	if len(own) > 0 && !mine.Has(Published, Decided, Committing, Refused) {
+	if len(own) > 0 && (r.Graph.Repair() != "" || !mine.Has(Published, Decided, Committing, Refused)) {
 		mine.Files, mine.Inputs = files, nil
+	}
+	if r.Graph.Repair() != "" || !slices.ContainsFunc(mine.Outputs, Output.Pending) {
+		mine.Repair, mine.Fills = r.Graph.Repair(), t.Fills
 	}
 	if mine.Unlisted = false; mine.Follows == nil {
 		mine.Follows = t.Follows
@@ -96,7 +100,7 @@ func (r *Run) apply(t Try) {
 		r.Holder = nil
 	}
 	for i, o := range r.Outputs {
-		switch {
+		switch o.Key = cmp.Or(t.Moves[o.ID], o.Key); {
 		case slices.Contains(t.Found, o.ID):
 			r.Outputs[i] = o.bare(Published)
 		case slices.Contains(t.GivesUp, o.ID) && r.Identity == t.Run: // it is owed until a later try has decided it
@@ -265,7 +269,7 @@ func (r Record) Release(ctx context.Context, succeeded bool, cleaned []Output, s
 			over := run == mine && !run.Stays || run.Holder == nil && slices.Equal(run.Sinks, SinkKeys(r.Graph)) && slices.Contains(superseded, run.Label(r.Graph.Job))
 			return succeeded && over && len(run.Outputs) == 0
 		})
-		empty = len(c.Runs) == 0
+		empty = c.isEmpty()
 		return nil
 	})
 	if err = errors.Join(err, r.endLease(ctx, r.Job)); err == nil && empty {

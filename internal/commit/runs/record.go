@@ -40,8 +40,10 @@ func hash(text string) string {
 }
 
 const (
-	format   = 1
-	maxBytes = dirstore.MaxBytes
+	format = 1
+	// repairFormat stops version 1.9, which would commit the rows of a repair without removing the old ones.
+	repairFormat = 2
+	maxBytes     = dirstore.MaxBytes
 	// maxRuns is how many runs without a holder or a decision the record keeps.
 	maxRuns = 100
 	// maxSwaps is how often a change is tried while others change the record.
@@ -72,8 +74,11 @@ func parse(text []byte) (c content, err error) {
 	if err := json.Unmarshal(text, &c); err != nil {
 		return c, err
 	}
-	if c.Format != format {
-		return c, fmt.Errorf("it has format %d, and this version of Fletch knows only %d", c.Format, format)
+	if c.Format < format || c.Format > repairFormat {
+		return c, fmt.Errorf("it has format %d, and this version of Fletch knows only up to %d", c.Format, repairFormat)
+	}
+	if slices.ContainsFunc(c.Gaps, func(g Gap) bool { return g.Output.ID != "" && !validID().MatchString(g.Output.ID) }) {
+		return c, errors.New("it has an ID that no job has written")
 	}
 	for _, r := range c.Runs {
 		if r == nil || r.Holder != nil && !validID().MatchString(r.Holder.Job) || slices.ContainsFunc(r.Outputs, func(o Output) bool {
@@ -85,12 +90,25 @@ func parse(text []byte) (c content, err error) {
 	return c, nil
 }
 
+func (c *content) isEmpty() bool { return len(c.Runs)+len(c.Gaps) == 0 }
+
+func (c *content) encode() ([]byte, error) {
+	if c.isEmpty() {
+		return nil, nil
+	}
+	if c.Format = format; c.find((*Run).IsRepairing) != nil {
+		c.Format = repairFormat
+	}
+	return json.Marshal(c)
+}
+
 func (r Record) load(ctx context.Context) (c content, text []byte, err error) {
 	if text, err = r.Store.Load(ctx, r.key()); err != nil {
 		return c, nil, fmt.Errorf("read the record of the job's runs: %w", err)
 	}
 	if c, err = parse(text); err != nil {
-		return c, nil, permanentf("the record %s in %s %w, so the job can't tell what its unfinished runs have published: check the outputs, and remove it: %w",
+		return c, nil, permanentf("the record %s in %s %w, so the job can't tell what its unfinished runs have "+
+			"published: give them up with fletch runs abandon, without --id: %w",
 			r.key(), r.Store, ErrDamaged, err)
 	}
 	return c, text, nil
@@ -104,8 +122,9 @@ func (r Record) update(ctx context.Context, change func(*content) error) error {
 			err = change(&c)
 		}
 		var next []byte
-		if err == nil && len(c.Runs) > 0 {
-			next, err = json.Marshal(c)
+		if err == nil {
+			c.closeGaps()
+			next, err = c.encode()
 		}
 		switch {
 		case err != nil || bytes.Equal(old, next):

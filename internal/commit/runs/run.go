@@ -64,6 +64,11 @@ func (r *Run) Has(states ...State) bool {
 	return slices.ContainsFunc(r.Outputs, func(o Output) bool { return slices.Contains(states, o.State) })
 }
 
+// HasStaged reports whether a run has an output with an ID.
+func (r *Run) HasStaged(id string) bool {
+	return slices.ContainsFunc(r.Outputs, func(o Output) bool { return o.ID == id })
+}
+
 // PendingIn reports whether a run has a pending output among some sinks.
 func (r *Run) PendingIn(sinks map[string]*plan.Node) bool {
 	return slices.ContainsFunc(r.Outputs, func(o Output) bool { return o.Pending() && sinks[o.Key] != nil })
@@ -72,9 +77,31 @@ func (r *Run) PendingIn(sinks map[string]*plan.Node) bool {
 // IsDecided reports whether a try of the run has decided to commit.
 func (r *Run) IsDecided() bool { return r.Has(Decided, Committing, Refused, Lost, Published) }
 
+// IsRepairing reports whether a repair of the run has left some outputs to be written.
+func (r *Run) IsRepairing() bool {
+	return r.Repair != "" && slices.ContainsFunc(r.Outputs, Output.Pending)
+}
+
 // IsNamedBy reports whether a job's --id means the run: it has that name, and the job's arguments or outputs.
 func (r *Run) IsNamedBy(g *plan.Graph) bool {
 	return r.Name == g.Run.ID && (r.Args == g.Args || slices.Equal(r.Sinks, SinkKeys(g)))
+}
+
+// Named returns the run that a job repairs or abandons, or nil. Its arguments and outputs may have changed since.
+func Named(g *plan.Graph, all []*Run) (found *Run) {
+	isWritten := func(key string) bool { return Output{Key: key}.SinkIn(g) != nil }
+	best := 0
+	for _, r := range all {
+		shared := len(r.Sinks) - len(slices.DeleteFunc(slices.Clone(r.Sinks), isWritten))
+		switch {
+		case r.ID() != g.Run.ID:
+		case r.Args == g.Args:
+			return r
+		case shared > best && (r.Incremental || shared == min(len(r.Sinks), len(g.Sinks()))):
+			found, best = r, shared
+		}
+	}
+	return found
 }
 
 // IsResumedBy reports whether a job's --resume means the run.
@@ -120,6 +147,7 @@ type Output struct {
 	Key   string `json:"key"` // see Key
 	ID    string `json:"id"`  // under which it is staged
 	State State  `json:"state"`
+	Rows  int64  `json:"rows,omitempty"` // once it has no parts, for reports
 
 	// From the decision until it is published, these are the arguments of the commit.
 	Parts      []plan.Part  `json:"parts,omitempty"`
@@ -150,11 +178,13 @@ func (o Output) Pending() bool { return o.State != Begun && o.State != Published
 func (o Output) protected() bool { return o.Pending() && o.State != Lost }
 
 // bare returns an output in a state that needs no arguments for a commit.
-func (o Output) bare(state State) Output { return Output{Key: o.Key, ID: o.ID, State: state} }
+func (o Output) bare(state State) Output {
+	return Output{Key: o.Key, ID: o.ID, State: state, Rows: o.Totals(0).Rows}
+}
 
 // Totals counts what is staged for a pending output.
 func (o Output) Totals(sink int) plan.StagedTotals {
-	t := plan.StagedTotals{Sink: sink}
+	t := plan.StagedTotals{Sink: sink, Rows: o.Rows}
 	for _, p := range o.Parts {
 		t.Parts += p.Count()
 		t.Rows += p.Rows

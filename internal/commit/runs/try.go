@@ -27,6 +27,10 @@ type Try struct {
 	// Follows counts only in the run's first try. Overtaken are the sinks that a later run has replaced.
 	Follows   Predecessors `json:"follows,omitempty"`
 	Overtaken []int        `json:"overtaken,omitempty"`
+
+	// Moves has the new keys of the outputs whose address has changed, by ID.
+	Moves map[string]string `json:"moves,omitempty"`
+	Fills []string          `json:"fills,omitempty"` // as in Run
 }
 
 // Predecessors has the labels of the runs whose result a run may replace, by the key of the sink: the one that its first
@@ -42,7 +46,8 @@ func CheckIdle(g *plan.Graph, all []*Run, dead []string, own *Run) error {
 		}
 		sameCommand := other.Args == g.Args
 		if other == own || h.Turns && g.TakesTurns() || other.PendingIn(Sinks(g)) || g.Run.Resume && sameCommand {
-			same := other == own && sameCommand && g.Run.ID != "" && !g.Run.Finishes
+			same := other == own && sameCommand && g.Run.ID != "" && !g.Run.Finishes &&
+				other.Repair == "" && g.Repair() == "" // another repair may have other code
 			return fault.WithClass(fault.Permanent, &plan.BusyError{Job: h.Job, Same: same})
 		}
 	}
@@ -57,7 +62,8 @@ func Decisions(g *plan.Graph, all []*Run, t Try) string {
 	text, sinks := "", Sinks(g)
 	for _, run := range all {
 		for _, o := range run.Outputs {
-			matters := run.Identity == t.Run || slices.Contains(t.GivesUp, o.ID) || o.Pending() && g.TakesTurns()
+			isOwn := run.Identity == t.Run || t.Corrects != nil && run.Identity == *t.Corrects
+			matters := isOwn || slices.Contains(t.GivesUp, o.ID) || o.Pending() && g.TakesTurns()
 			if matters && o.State != Begun && sinks[o.Key] != nil {
 				text += fmt.Sprintln(o.ID, o.State)
 			}

@@ -55,6 +55,9 @@ func (s connectorSink) swapLedger(ctx context.Context, l *ledger.Ledger, old []b
 	if err != nil {
 		return err
 	}
+	if steps.CheckRemoval == nil && !needsNoRemoval(&s.op.Node, commit.Run.Removal) { // other code has staged it
+		return errNoRemoval
+	}
 	pages, err := commit.Finish(ctx, files, rows)
 	if err != nil {
 		return err
@@ -85,7 +88,7 @@ func (s connectorSink) swapLedger(ctx context.Context, l *ledger.Ledger, old []b
 func (s connectorSink) spareOvertaken(
 	ctx context.Context, commit *ledger.Commit, receipts []string,
 ) (*exec.Connector, []plan.Written, error) {
-	steps := s.op.Steps
+	steps := stepsFor(s.op, commit.Run)
 	if steps.Written == nil || len(receipts) == 0 {
 		return steps, nil, nil
 	}

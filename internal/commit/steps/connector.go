@@ -166,15 +166,18 @@ func (s connectorSink) optional(ctx context.Context, f func(context.Context, str
 }
 
 func (s connectorSink) Commit(ctx context.Context, parts, _ []plan.Part) error {
-	var receipts []string
-	var rows int64
+	receipts, rows := receiptsOf(parts)
+	if s.to.Update != nil {
+		return s.commitWith(ctx, receipts, rows)
+	}
+	return call(ctx, s.op, func() error { return s.op.Steps.Commit(ctx, s.id, receipts) })
+}
+
+func receiptsOf(parts []plan.Part) (receipts []string, rows int64) {
 	for _, p := range parts {
 		if rows += p.Rows; p.Receipt != "" {
 			receipts = append(receipts, p.Receipt)
 		}
 	}
-	if s.to.Update != nil {
-		return s.commitWith(ctx, receipts, rows)
-	}
-	return call(ctx, s.op, func() error { return s.op.Steps.Commit(ctx, s.id, receipts) })
+	return receipts, rows
 }

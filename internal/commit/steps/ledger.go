@@ -27,21 +27,30 @@ type ledgers map[int]*ledger.Ledger
 func (j *Job) openLedgers(ctx context.Context) (all ledgers, err error) {
 	all = ledgers{}
 	for _, n := range j.Graph.Sinks() {
-		var l *ledger.Ledger
-		switch {
-		case !j.Graph.OnlyNew() && !j.Graph.TakesTurns() || !n.StoresState():
+		if !j.Graph.OnlyNew() && !j.Graph.TakesTurns() || !n.StoresState() {
 			continue
-		case n.WritesFiles():
-			l, err = storage.OpenLedger(ctx, *n.Sink)
-		default:
-			_, l, err = connectorStore{j.Program[n.ID].In(j.Graph)}.openLedger(ctx)
 		}
+		l, err := j.openLedger(ctx, n)
 		if err != nil {
-			return all, named(n, err)
+			return all, err
 		}
-		all[n.ID], l.Name = l, n.Sink.Path
+		all[n.ID] = l
 	}
 	return all, nil
+}
+
+// openLedger reads the ledger of a sink that stores state.
+func (j *Job) openLedger(ctx context.Context, n *plan.Node) (l *ledger.Ledger, err error) {
+	if n.WritesFiles() {
+		l, err = storage.OpenLedger(ctx, *n.Sink)
+	} else {
+		_, l, err = connectorStore{j.Program[n.ID].In(j.Graph)}.openLedger(ctx)
+	}
+	if err != nil {
+		return nil, named(n, err)
+	}
+	l.Name = n.Sink.Path
+	return l, nil
 }
 
 func (all ledgers) close() (err error) {

@@ -54,7 +54,11 @@ func (j *Job) list(ctx context.Context, partitions int) (l plan.Listing, warning
 		l.Progress, err = ls.complete(ctx)
 		return l, append(warnings, ls.decision.Warnings...), err
 	}
-	if l.Splits, l.Progress, err = ls.inputs(ctx); err != nil {
+	inputs := ls.inputs
+	if g.Repair() != "" {
+		inputs = ls.repairInputs
+	}
+	if l.Splits, l.Progress, err = inputs(ctx); err != nil {
 		return l, nil, err
 	}
 	l.Found = map[int]plan.Found{}

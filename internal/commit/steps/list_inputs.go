@@ -88,7 +88,7 @@ func (l *lister) advanceToEnd(ctx context.Context, source *plan.Node) (at string
 		}
 		at = next
 	}
-	return "", permanentf("--adopt can't find the end of the source: pause its writers for this run")
+	return "", permanentf("the job can't find the end of the source: pause its writers for this run")
 }
 
 // inputs lists the sources, decides what the job reads of them, and records that in the graph.
@@ -115,14 +115,18 @@ func (l *lister) inputs(ctx context.Context) (map[int][]plan.Split, *plan.Progre
 	if err != nil {
 		return nil, nil, err
 	}
-	progress, err := l.progress(files.Positions(), splits)
+	progress, err := l.progress(ctx, files.Positions(), splits)
 	return splits, progress, err
 }
 
 // complete takes the place of inputs if the job computes nothing. A retry lists its files only to name those that it
 // leaves out, so they may be gone.
 func (l *lister) complete(ctx context.Context) (_ *plan.Progress, err error) {
-	if l.decision.Pinned != nil {
+	if l.graph.Repair() != "" {
+		if err := l.checkStagedRepair(ctx); err != nil {
+			return nil, err
+		}
+	} else if l.decision.Pinned != nil {
 		if _, err = l.listFiles(ctx); err == nil {
 			l.decision, err = decide.Decide(l.facts)
 		}
@@ -131,7 +135,7 @@ func (l *lister) complete(ctx context.Context) (_ *plan.Progress, err error) {
 			l.decision.Warnings = append(l.decision.Warnings, warning)
 		}
 	}
-	return l.progress(nil, nil)
+	return l.progress(ctx, nil, nil)
 }
 
 // listRanges finds the ends of the ranges, and returns the files of the tables by source.
@@ -139,7 +143,12 @@ func (l *lister) listRanges(ctx context.Context) (_ map[int][]plan.FileRange, er
 	for _, s := range l.facts.Sources {
 		r := l.decision.Ranges[s.ID]
 		if !r.Pinned && s.Connector != nil {
-			if r.To, err = l.advance(ctx, s.Node, r.From); err != nil {
+			if l.graph.Repair() == plan.Rebuild {
+				r.To, err = l.advanceToEnd(ctx, s.Node)
+			} else {
+				r.To, err = l.advance(ctx, s.Node, r.From)
+			}
+			if err != nil {
 				return nil, named(s.Node, err)
 			}
 		}
@@ -166,10 +175,15 @@ func (l *lister) compared() []*plan.Node {
 
 func (l *lister) listFiles(ctx context.Context) (*storage.InputListing, error) {
 	g, d := l.graph, &l.decision
-	scope := storage.Scope{Request: newfiles.RequestOf(g), Roots: l.facts.Roots}
+	scope := storage.Scope{Request: newfiles.RequestOf(g), Roots: l.facts.Roots, Repairs: g.Repair() != ""}
 	scope.IsOriginal = d.Pinned.IsOriginal(g, d.Partial)
 	for _, n := range l.compared() {
+		var gaps []string
+		for _, gap := range d.Gaps[n.ID] {
+			gaps = append(gaps, gap.ID())
+		}
 		scope.Add(l.ledgers[n.ID], newfiles.Output{
+			Gaps:    gaps,
 			View:    l.facts.Ledgers[n.ID],
 			Key:     shortHash(runs.Key(g, n)),
 			Upserts: !n.Appends(),

@@ -29,6 +29,7 @@ type lister struct {
 	refused  bool // the job is no try of a run that the record should have
 
 	marks    map[int]string // of tables, by source: see exec.TableListing
+	applied  []string       // likewise
 	warnings []string       // of tables
 	gone     []string       // their pinned snapshots that can't be read any more
 }
@@ -76,8 +77,10 @@ func (l *lister) load(ctx context.Context) (*checkpoint.Search, error) {
 func (l *lister) decideRun(ctx context.Context, record *runs.Snapshot) (_ *checkpoint.Search, err error) {
 	if record != nil {
 		l.facts.Record, l.facts.Runs, l.facts.Dead = record.String(), record.Runs, record.Dead
+		l.facts.Gaps = record.Gaps
 	}
-	for _, gather := range []func(context.Context) error{l.nameSources, l.viewLedgers, l.findCommits, l.findLatest} {
+	gathers := []func(context.Context) error{l.nameSources, l.viewLedgers, l.readHistories, l.findCommits, l.findLatest}
+	for _, gather := range gathers {
 		if err := gather(ctx); err != nil {
 			return nil, err
 		}
@@ -181,7 +184,7 @@ func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 
 // noteFailure records a run with a name whose listing has failed.
 func (l *lister) noteFailure(ctx context.Context) {
-	if run := l.graph.Run; run == nil || run.ID == "" || run.Finishes || l.refused || l.ReadOnly {
+	if run := l.graph.Run; run == nil || run.ID == "" || run.Finishes || l.refused || l.ReadOnly || l.graph.Repair() != "" {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)

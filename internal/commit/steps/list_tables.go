@@ -11,6 +11,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/commit/repair"
 	"fletch/internal/fileurl"
 	"fletch/internal/plan"
 	"fletch/internal/vfs"
@@ -24,6 +25,7 @@ const maxTableListings = 8
 type tableSource struct {
 	*plan.Node
 	from, pinned string
+	revised      bool // as in exec.TableRequest
 	exec.TableListing
 	err error
 }
@@ -36,7 +38,7 @@ func (l *lister) listTables(ctx context.Context, read []*plan.Node) (map[int][]p
 	listings.SetLimit(maxTableListings)
 	for _, n := range read {
 		if t := (&tableSource{Node: n}); n.ReadsTable() {
-			t.from = l.decision.Ranges[n.ID].From
+			t.from, t.revised = l.decision.Ranges[n.ID].From, l.graph.Repair() == plan.Redo && n.HasPosition()
 			tables, t.pinned = append(tables, t), l.pinned(t)
 			listings.Go(func() error { return l.listTable(ctx, t, t.pinned) })
 		}
@@ -50,6 +52,9 @@ func (l *lister) listTables(ctx context.Context, read []*plan.Node) (map[int][]p
 	files := map[int][]plan.FileRange{}
 	for i, t := range tables {
 		if err := l.agree(ctx, t, tables[:i]); err != nil {
+			return nil, named(t.Node, err)
+		}
+		if err := l.checkRevisions(ctx, t); err != nil {
 			return nil, named(t.Node, err)
 		}
 		setFound(t.Node, plan.Found{From: t.from, To: t.Snapshot, Layout: t.Layout})
@@ -93,6 +98,7 @@ func (l *lister) listTable(ctx context.Context, t *tableSource, at string) error
 		From:     t.from,
 		FromMark: l.decision.Ranges[t.ID].Mark,
 		Adopt:    l.decision.SkipsGaps,
+		Revised:  t.revised,
 	}
 	t.TableListing, t.err = result(ctx, op, func() (exec.TableListing, error) { return op.ListTable(ctx, request) })
 	return t.err
@@ -103,6 +109,9 @@ func (l *lister) unpinIfGone(ctx context.Context, t *tableSource) error {
 	gone := t.err
 	if gone == nil || t.pinned == "" || fault.ClassOf(gone) == fault.Retryable {
 		return gone
+	}
+	if t.revised {
+		return repair.Refusal(l.graph, gone)
 	}
 	if err := l.listTable(ctx, t, ""); err != nil {
 		return err

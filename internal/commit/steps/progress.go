@@ -2,6 +2,7 @@ package steps
 
 import (
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -44,7 +45,9 @@ func (l *lister) kind() ledger.Kind {
 
 // progress returns what the other steps and the planner need of the decision. positions are those in the compared
 // sinks.
-func (l *lister) progress(positions []*ledger.Position, splits map[int][]plan.Split) (_ *plan.Progress, err error) {
+func (l *lister) progress(
+	ctx context.Context, positions []*ledger.Position, splits map[int][]plan.Split,
+) (_ *plan.Progress, err error) {
 	g, d := l.graph, &l.decision
 	if g.Run == nil {
 		return nil, nil
@@ -71,9 +74,37 @@ func (l *lister) progress(positions []*ledger.Position, splits map[int][]plan.Sp
 			return nil, err
 		}
 	}
+	if p.Earlier, err = l.publishedEarlier(ctx); err != nil {
+		return nil, err
+	}
 	state, err := json.Marshal(t)
 	p.State = string(state)
 	return p, err
+}
+
+// publishedEarlier counts what earlier tries have written to the outputs that the job skips, as far as that is recorded.
+func (l *lister) publishedEarlier(ctx context.Context) (all []plan.StagedTotals, _ error) {
+	g, d := l.graph, &l.decision
+	var own *runs.Run
+	if i := slices.IndexFunc(l.facts.Runs, func(r *runs.Run) bool { return r.Identity == d.Run }); i >= 0 {
+		own = l.facts.Runs[i]
+	}
+	label := d.Run.Label(g.Job)
+	for _, n := range d.Sinks(g, decide.Skip) {
+		v, totals := l.facts.Ledgers[n.ID], own.Output(runs.Key(g, n)).Totals(n.ID)
+		if g.Run.Finishes || v != nil && n.Replaces() && n.Sink.CopyOf == "" && v.Replacer != label {
+			continue
+		}
+		if v != nil && label != "" {
+			if e, err := l.ledgers[n.ID].Latest(ctx, label); err != nil {
+				return nil, err
+			} else if e != nil {
+				totals = plan.StagedTotals{Sink: n.ID, Parts: len(e.Files), Rows: e.Rows, Quarantined: e.Quarantine.Rows}
+			}
+		}
+		all = append(all, totals)
+	}
+	return all, nil
 }
 
 // fillUpdate adds what the listing has found to the update of a sink.
@@ -83,7 +114,12 @@ func (l *lister) fillUpdate(u *plan.Update, n *plan.Node, position string) {
 	if g.KeepsRecord() {
 		u.Commit = l.outputID(n)
 	}
+	var ranges []plan.Advance
 	for _, s := range l.facts.Sources {
+		ranges = append(ranges, plan.Advance{Source: s.Name, From: s.Source.Found.From, To: s.Source.Found.To})
+		if d.Ranges[s.ID].Stays[n.ID] {
+			continue
+		}
 		key := d.Ranges[s.ID].Keys[n.ID]
 		u.Roots = append(u.Roots, plan.Root{Job: g.Job, Path: plan.ConnectorRoot + key})
 		u.Positions = append(u.Positions, plan.Advance{Source: key, From: v.Positions[key], To: s.Source.Found.To})
@@ -98,7 +134,10 @@ func (l *lister) fillUpdate(u *plan.Update, n *plan.Node, position string) {
 		return
 	}
 	e := ledger.Entry{Commit: l.outputID(n), Run: l.facts.Command, Kind: l.kind(), Position: position}
-	e.Origins = d.Files.Origins(l.facts.Listing.New)
+	e.Origins, e.Ranges, e.Revisions = d.Files.Origins(l.facts.Listing.New), ranges, l.applied
+	if e.Repair = g.Repair(); e.Repair != "" {
+		e.Repaired, e.Redoes = l.facts.Now.UnixNano(), d.Target.Commits(n.ID)
+	}
 	e.Rewrites = slices.ContainsFunc(l.roots(), func(source *plan.Node) bool { return rewrites(n, source) })
 	if d.Retries { // the job may finish the run of another command
 		e.Name, e.Args = d.Run.Name, d.Run.Args

@@ -173,7 +173,11 @@ func (r *run) decide(ctx context.Context, parts, quarantine map[int][]plan.Part)
 		to := r.location(n)
 		own[i].Parts, own[i].Quarantine, own[i].Consumes, own[i].Update = parts[n.ID], quarantine[n.ID], []byte(to.Consumes), to.Update
 		own[i].Inputs = r.inputs
-		if failed := named(n, r.sink(n).Renew(ctx, r.hold())); failed != nil {
+		failed := r.checkStaged(ctx, n, parts[n.ID])
+		if failed == nil {
+			failed = named(n, r.sink(n).Renew(ctx, r.hold()))
+		}
+		if failed != nil {
 			if undecided, _, err = r.record.Undecided(ctx, own); undecided || err != nil { // or else an overlapping try has gone on to publish it
 				return nil, failed
 			}

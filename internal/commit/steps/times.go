@@ -63,7 +63,7 @@ func (j *Job) KeepTime(ctx context.Context) (warnings []string, err error) {
 		return nil, fmt.Errorf("store the time of the run: %w", err)
 	case first != j.Graph.Submitted:
 		return nil, &plan.ResumeError{Submitted: first}
-	case j.Graph.Run.Backdated: // a scheduler may give each day's run the same name
+	case j.Graph.Run.Backdated && !j.Graph.Run.Redo: // a scheduler may give each day's run the same name
 		const text = "run %s keeps the time of its first try, %s, and the outputs that are named after that time: " +
 			"a new run needs a new --id"
 		return []string{fmt.Sprintf(text, j.Graph.Run.ID, time.Unix(0, first).UTC().Format(time.RFC3339))}, nil
@@ -85,7 +85,8 @@ func (j *Job) firstTime(ctx context.Context) (int64, error) {
 	}
 	times, err := parseTimes(old)
 	if err != nil {
-		return 0, fmt.Errorf("%w: restore %s in %s, or remove it and repeat no earlier run: %w",
+		return 0, fmt.Errorf("%w: restore %s in %s, or give them up with fletch runs abandon, without --id, "+
+			"and repeat no earlier run: %w",
 			errTimesDamaged, name, folder, err)
 	}
 	own := runTime{Run: timesHash(g.Run.ID + "/" + g.Args), Submitted: g.Submitted}
@@ -101,7 +102,7 @@ func (j *Job) firstTime(ctx context.Context) (int64, error) {
 		return times.Runs[i].Submitted, nil
 	}
 	next, err := json.Marshal(times)
-	if err != nil || j.ReadOnly {
+	if err != nil || j.ReadOnly || g.Run.Redo {
 		return own.Submitted, err
 	}
 	return own.Submitted, folder.Swap(ctx, name, old, next)

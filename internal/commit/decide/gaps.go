@@ -1,0 +1,98 @@
+package decide
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/runs"
+	"fletch/internal/plan"
+)
+
+// gapWarningTime is how long a gap causes a warning. Afterwards it is a note, because some can never be closed.
+const gapWarningTime = 30 * 24 * time.Hour
+
+// findGaps finds the abandoned runs whose rows the computed outputs lack. It returns an error if the job is a retry of
+// one, and later runs may have moved the positions past it.
+func (d *decider) findGaps() error {
+	d.Gaps = map[int][]*runs.Gap{}
+	for i := range d.facts.Gaps {
+		gap := &d.facts.Gaps[i]
+		n := gap.Output.SinkIn(d.graph)
+		switch {
+		case n == nil || d.Actions[n.ID] != Compute:
+		case d.hasCommit(n, gap.Output): // the output could not be asked then
+			d.Fills = append(d.Fills, gap.Key())
+		case gap.ID() == d.spec.ID && d.graph.OnlyNew() && d.graph.Repair() == "" && !d.Partial && len(d.having(Skip)) > 0:
+			return stop("run %s was abandoned, and %s lacks its rows: add --%s to write them",
+				gap.ID(), n.Sink.Path, cmp.Or(gap.Repair, plan.Redo))
+		default:
+			d.Gaps[n.ID] = append(d.Gaps[n.ID], gap)
+		}
+	}
+	return nil
+}
+
+// afterGaps returns the position at which an output continues. It skips what abandoned runs have written only to others.
+func (d *decider) afterGaps(n *plan.Node, s Source, at string) string {
+	for _, gap := range d.Gaps[n.ID] {
+		hasRun := func(other *plan.Node) bool {
+			return !slices.ContainsFunc(d.Gaps[other.ID], func(g *runs.Gap) bool { return g.Identity == gap.Identity })
+		}
+		from, to, known := gap.Ranges.Range(s.Node)
+		if known && from == at && slices.ContainsFunc(d.having(Compute), hasRun) {
+			at = to
+		}
+	}
+	return at
+}
+
+// nameGaps names the gaps that the job does not fill.
+func (d *decider) nameGaps() error {
+	for _, n := range d.having(Compute) {
+		for _, gap := range d.Gaps[n.ID] {
+			if d.fills(gap) {
+				d.Fills = append(d.Fills, gap.Key())
+				continue
+			}
+			what, advice := "run", "redo it (--id "+gap.ID()+" --redo)"
+			if gap.Repair != "" {
+				what, advice = fmt.Sprintf("the %s of run", gap.Repair), "repeat that"
+			} else if !gap.Partial {
+				advice = "repeat its command, with its input"
+			}
+			text := fmt.Sprintf("%s lacks the rows of %s %s, which was abandoned: %s", n.Sink.Path, what, gap.ID(), advice)
+			if d.facts.Now.Sub(time.Unix(0, gap.Abandoned)) < gapWarningTime {
+				d.Warnings = append(d.Warnings, text)
+			} else {
+				d.Notes = append(d.Notes, text)
+			}
+		}
+	}
+	return nil
+}
+
+func (d *decider) fills(gap *runs.Gap) bool {
+	switch repair := d.graph.Repair(); {
+	case repair == plan.Rebuild:
+		return true
+	case repair == plan.Redo, !d.graph.OnlyNew():
+		return gap.ID() == d.Run.Name && (gap.Repair == "" || repair != "")
+	case gap.Repair != "":
+		return false
+	}
+	read := map[string]bool{}
+	for _, in := range d.Files.Recorded {
+		if in.Use == ledger.Consumed {
+			read[in.Name], read[in.Head] = true, in.Head != ""
+		}
+	}
+	isUnread := func(in ledger.Input) bool { return !read[in.Name] && !read[in.Head] }
+	isSkipped := func(s Source) bool {
+		from, _, known := gap.Ranges.Range(s.Node)
+		return known && from != d.Ranges[s.ID].From
+	}
+	return !slices.ContainsFunc(gap.Inputs, isUnread) && !slices.ContainsFunc(d.facts.Sources, isSkipped)
+}

@@ -1,0 +1,95 @@
+package ledger
+
+import (
+	"context"
+	"slices"
+
+	"fletch/internal/commit/manifest"
+	"fletch/internal/plan"
+)
+
+// Removal returns what a repair removes.
+func (h *History) Removal(repair *Entry) *plan.Removal {
+	r := &plan.Removal{All: repair.Repair == plan.Rebuild}
+	if r.All {
+		return r
+	}
+	overtaken := map[string]bool{} // partitions
+	for _, e := range slices.Backward(h.Entries) {
+		switch {
+		case h.fates[e] == Undone:
+		case slices.Contains(repair.Redoes, e.Commit):
+			for _, f := range e.Files {
+				if !overtaken[f.Replaces] && (f.Rows > 0 || h.fates[e] == Live) {
+					r.Files = append(r.Files, f)
+				}
+			}
+			if r.Rows += e.Rows; e.Quarantine.Rows > 0 {
+				r.Quarantine = append(r.Quarantine, e.Quarantine)
+			}
+		case e.Rows > 0 && e.Submitted > repair.Submitted && (e.Job != repair.Job || e.ID() != repair.ID()):
+			r.Later = append(r.Later, plan.RunTag(e.Job, e.ID()))
+			for _, f := range e.Files {
+				overtaken[f.Replaces] = overtaken[f.Replaces] || f.Replaces != "" && e.Job == repair.Job
+			}
+		}
+	}
+	return r
+}
+
+// admitRepair sets the removal of a repair, if the output still has the rows that the try has seen. It returns the run's
+// earlier entries.
+func (c *Commit) admitRepair(ctx context.Context) (earlier []Entry, _ error) {
+	l, p := c.ledger, c.proposal
+	if p.Repair == "" {
+		return nil, nil
+	}
+	h, err := l.History(ctx)
+	if err != nil {
+		return nil, err
+	}
+	found, revived := 0, false
+	for _, e := range h.Present() {
+		if !slices.Contains(p.Redoes, e.Commit) {
+			revived = revived || e.Label() == p.Label() && p.Repair == plan.Redo
+		} else if h.fates[e] == Live || e.Rows == 0 {
+			found++
+		}
+	}
+	if found < len(p.Redoes) || revived || l.head.Number < p.Seen {
+		return nil, permanentf("%w since this %s began: repeat the command", manifest.ErrConflict, p.Repair)
+	}
+	if c.Run.Removal = h.Removal(&p.Entry); !p.Replaces {
+		p.RemovedRows = c.Run.Removal.Rows
+	}
+	for _, e := range h.Entries {
+		if e.Job == p.Job && e.ID() == p.ID() {
+			earlier = append(earlier, *e)
+		}
+	}
+	return earlier, nil
+}
+
+// CheckPartitions returns an error if a redo that writes some files would empty a partition in which its run has
+// replaced the rows of another one.
+func (c *Commit) CheckPartitions(ctx context.Context, files []plan.Written) error {
+	emptied := map[string]bool{}
+	for _, f := range c.Run.Removal.Files {
+		emptied[f.Replaces] = f.Replaces != ""
+	}
+	for _, f := range files {
+		delete(emptied, f.Replaces)
+	}
+	h, err := c.ledger.History(ctx)
+	if err != nil {
+		return err
+	}
+	for _, e := range h.Present() {
+		i := slices.IndexFunc(e.Files, func(f plan.Written) bool { return emptied[f.Replaces] })
+		if i >= 0 && !slices.Contains(c.proposal.Redoes, e.Commit) {
+			return permanentf("the run no longer writes the partition %s, in which it has overwritten the rows of %v",
+				e.Files[i].Replaces, e.Run)
+		}
+	}
+	return nil
+}

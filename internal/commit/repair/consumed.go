@@ -1,0 +1,91 @@
+package repair
+
+import (
+	"slices"
+
+	"fletch/internal/commit/ledger"
+	"fletch/internal/plan"
+)
+
+// chooseConsumed chooses the files that a run has read for any output, for a job with a position.
+func (c *chooser) chooseConsumed() error {
+	aliases := map[string][]ledger.Input{} // of the chosen files
+	for _, o := range c.Outputs {
+		if err := c.Damage[o.ID]; err != nil {
+			return c.Refuse("%v: %w", o, err)
+		}
+		for _, r := range c.ownReadings(o) {
+			name, err := c.locate(r)
+			if err != nil {
+				return err
+			}
+			names := []string{name}
+			if name == "" {
+				names = c.replacements(o, r)
+			}
+			for _, name := range names {
+				c.Recorded[name], aliases[name] = ledger.Input{}, append(aliases[name], r.Names...)
+			}
+			if name != "" && name != r.Names[0].Name {
+				c.Recorded[name] = ledger.Input{Was: r.Names[0].Name}
+			}
+		}
+	}
+	for i, in := range c.Followed {
+		for k := 0; aliases[in.Name] != nil && k < len(c.Outputs); k++ {
+			o := c.Outputs[k]
+			if err := c.checkUnread(o, append(aliases[in.Name], in), c.Known[o.ID][i]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// replacements returns the parts with which a redo upstream has replaced a vanished file. If several runs have read the
+// old parts, the first one that is redone reads all new ones.
+func (c *chooser) replacements(o *Output, r *ledger.Reading) []string {
+	for _, u := range c.Upstreams {
+		for _, in := range r.Names {
+			e := u.Replacement(in.Name)
+			if fate, _ := u.Fate(e); fate != ledger.Live || e.Repair != plan.Redo || !c.lists(u) {
+				continue
+			}
+			return slices.DeleteFunc(u.Parts(e), func(name string) bool {
+				_, listed := c.listed[name]
+				return !listed || slices.ContainsFunc(c.readings[o].ByName[name], (*ledger.Reading).IsRead)
+			})
+		}
+	}
+	if !c.isLoaded(r) {
+		c.gone = append(c.gone, r.Name)
+	}
+	return nil
+}
+
+// checkUnread returns an error if an output has a file's rows only from another run. names has its present name last.
+// known says that the output's position has that name.
+func (c *chooser) checkUnread(o *Output, names []ledger.Input, known bool) error {
+	var readings []*ledger.Reading
+	for _, in := range names {
+		readings = append(readings, c.readings[o].ByName[in.Name]...)
+	}
+	if slices.ContainsFunc(readings, func(r *ledger.Reading) bool { return isOwn(o, r) }) {
+		return nil
+	}
+	name := names[len(names)-1].Name
+	for _, r := range readings {
+		switch {
+		case r.Use == ledger.Skipped:
+		case r.IsRead():
+			return c.Refuse("%v has the rows of %s from run %s: redo that run for this output alone, and this run "+
+				"for the others", o, name, r.Entry.ID())
+		default:
+			return c.Refuse("%v has adopted %s, and may have its rows from elsewhere", o, name)
+		}
+	}
+	if known && len(readings) == 0 {
+		return c.Refuse("%v has consumed %s in an unknown run, perhaps with version 1.9", o, name)
+	}
+	return nil
+}

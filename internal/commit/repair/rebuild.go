@@ -1,0 +1,115 @@
+package repair
+
+import (
+	"slices"
+
+	"fletch/internal/commit/ledger"
+	"fletch/internal/plan"
+	"fletch/internal/units"
+)
+
+// findAll checks that the job can write all rows of its outputs again.
+func (t *Target) findAll() error {
+	for _, o := range t.Outputs {
+		if err := t.checkNewName(o); err != nil {
+			return err
+		}
+		if other := t.otherWriter(o); other != "" {
+			return t.Refuse("%v also has rows of job %s, which would be lost", o, other)
+		}
+		if v := o.View; v.Lost || v.Untracked || v.Foreign || o.History.Incomplete {
+			t.warnOfUnknownInputs(o)
+		}
+		t.note("the rebuild replaces all rows of %v, from %s", o, units.Plural(len(o.History.Present()), "recorded run"))
+	}
+	return nil
+}
+
+func (t *Target) warnOfUnknownInputs(o *Output) {
+	t.warn("%v has rows whose inputs are unknown: the rebuild keeps only what it makes of the present input", o)
+}
+
+func (t *Target) checkNewName(o *Output) error {
+	named := filter(o.History.Entries, t.isOfRun)
+	isRebuild := func(e *ledger.Entry) bool { return e.Repair == plan.Rebuild }
+	if (len(named) > 0 || t.hasLabel(o)) && !slices.ContainsFunc(named, isRebuild) {
+		return stop("%v already has a run %s: give the rebuild a new name (--id), or replace only that run with --redo",
+			o, t.Command.Name)
+	}
+	return nil
+}
+
+// otherWriter returns another job whose rows an output has, unless this one has taken over its position or its load.
+func (t *Target) otherWriter(o *Output) string {
+	h, job := o.History, t.Command.Job
+	adopted := map[*ledger.Entry]bool{}
+	for _, r := range h.Readings(job).All {
+		adopted[r.Entry] = adopted[r.Entry] || r.Use == ledger.Loaded && slices.ContainsFunc(r.Names, isAdopted)
+	}
+	recorded := map[string]bool{job: true}
+	for _, e := range h.Entries {
+		recorded[e.Job] = true
+	}
+	for _, e := range h.Present() {
+		if e.Rows > 0 && !h.SharesPosition(e, job) && !adopted[e] {
+			return e.Job
+		}
+	}
+	for _, root := range o.View.Roots { // of version 1.9
+		if !recorded[root.Job] && !slices.Contains(o.View.Roots, plan.Root{Job: job, Path: root.Path}) {
+			return root.Job
+		}
+	}
+	return ""
+}
+
+func isAdopted(in ledger.Input) bool { return in.Use == ledger.Adopted || in.Use == ledger.Moved }
+
+// chooseAll chooses all files, but only one of those that the outputs know to be copies of each other.
+func (c *chooser) chooseAll() error {
+	copies := map[string]string{}
+	for _, o := range c.Outputs {
+		for _, r := range c.readings[o].All {
+			name, err := c.locate(r)
+			switch {
+			case err != nil:
+				return err
+			case name == "" && r.Use != ledger.Skipped && !c.isLoaded(r) && !c.hasSuccessor(r):
+				c.gone = append(c.gone, r.Name)
+			case name != "" && copies[name] == "":
+				c.Recorded[name] = ledger.Input{}
+				for _, in := range r.Names {
+					copies[in.Name] = name
+				}
+			}
+		}
+		if missing := o.History.Unnamed - c.countUnnamed(o); missing > 0 && c.Damage[o.ID] == nil {
+			return c.Refuse("the job does not find %s that %v has consumed without recording names, as version 1.9 does: "+
+				"put all input back", units.Plural(int(missing), "file"), o)
+		}
+	}
+	for _, in := range c.Followed {
+		if original := copies[in.Name]; original != "" && original != in.Name {
+			c.Recorded[in.Name] = ledger.Input{Use: ledger.Adopted, Was: original}
+		} else {
+			c.Recorded[in.Name] = ledger.Input{}
+		}
+	}
+	return nil
+}
+
+// countUnnamed counts the consumed files without an entry of their own that are accounted for.
+func (c *chooser) countUnnamed(o *Output) (n int64) {
+	readings := c.readings[o]
+	for i, known := range c.Known[o.ID] {
+		if known && len(readings.ByName[c.Followed[i].Name]) == 0 {
+			n++
+		}
+	}
+	for _, r := range readings.All {
+		if isAdopted(r.Input) { // after a move or a change
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,114 @@
+// Package repair is the part of decide.Decide that says what a redo or a rebuild replaces and reads, or why it can't be
+// exact. Find chooses the ledger entries, and Target.Range and Target.Choose their inputs. It is pure. The rules:
+// docs/reference/repair.md.
+package repair
+
+import (
+	"fmt"
+	"slices"
+
+	"fletch/fault"
+	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/newfiles"
+	"fletch/internal/plan"
+)
+
+// Request is a job with --redo or --rebuild.
+type Request struct {
+	Graph   *plan.Graph
+	Command ledger.Run
+	Outputs []*Output
+	// Recorded says that the record has the run as unfinished or abandoned.
+	Recorded bool
+}
+
+// Output is a sink with its ledger.
+type Output struct {
+	*plan.Node
+	View    *ledger.View
+	History *ledger.History
+
+	// Redone has the entries that a redo replaces. It is empty if the output lacks the run.
+	Redone []*ledger.Entry
+}
+
+func (o *Output) String() string { return o.Sink.Path }
+
+// Target is what a repair replaces.
+type Target struct {
+	Request // without the spared outputs
+	// Submitted is the time that the job must have.
+	Submitted int64
+	// Spared has the sinks that a later run has replaced.
+	Spared          []*plan.Node
+	Warnings, Notes []string
+
+	// origins has the entries that say what a redone run has read: those of all outputs, or else one that is undone.
+	origins []*ledger.Entry
+}
+
+// Find returns the target of a repair.
+func Find(r Request) (*Target, error) {
+	t := &Target{Request: r, Submitted: r.Graph.Submitted}
+	if t.rebuilds() {
+		return t, t.findAll()
+	}
+	return t, t.findRun()
+}
+
+func (t *Target) rebuilds() bool { return t.Graph.Repair() == plan.Rebuild }
+
+// Commits returns ledger.Entry.Redoes for a sink.
+func (t *Target) Commits(sink int) (commits []string) {
+	for _, o := range t.Outputs {
+		for i := 0; o.ID == sink && i < len(o.Redone); i++ {
+			commits = append(commits, o.Redone[i].Commit)
+		}
+	}
+	return commits
+}
+
+// FormerLabels returns the labels that the run has had with other arguments. t may be nil.
+func (t *Target) FormerLabels(present string) (labels []string) {
+	for i := 0; t != nil && i < len(t.origins); i++ {
+		labels = append(labels, t.origins[i].Label())
+		if t.origins[i].Repair != "" {
+			labels = append(labels, t.origins[i].Supersedes...)
+		}
+	}
+	slices.Sort(labels)
+	return slices.DeleteFunc(slices.Compact(labels), func(label string) bool { return label == "" || label == present })
+}
+
+// Refuse returns the error of a repair that can't be exact.
+func (t *Target) Refuse(why string, args ...any) error {
+	return Refusal(t.Graph, fmt.Errorf(why, args...))
+}
+
+// Refusal adds to the reason why a job's repair can't be exact what the user can do instead.
+func Refusal(g *plan.Graph, why error) error {
+	advice := "repeat all runs with new outputs"
+	switch {
+	case g.Repair() == plan.Rebuild:
+		return stop("the outputs can't be rebuilt, so nothing has changed: %w. Otherwise, write the present input to "+
+			"new outputs", why)
+	case g.OnlyNew():
+		advice = newfiles.RebuildAdvice
+	case !slices.ContainsFunc(g.Sinks(), (*plan.Node).Appends):
+		advice = "run the job under a new name"
+	}
+	return stop("run %s can't be redone exactly, so nothing has changed: %w. To compute all rows again, %s",
+		g.Run.ID, why, advice)
+}
+
+func (t *Target) note(format string, args ...any) {
+	t.Notes = append(t.Notes, fmt.Sprintf(format, args...))
+}
+
+func (t *Target) warn(format string, args ...any) {
+	t.Warnings = append(t.Warnings, fmt.Sprintf(format, args...))
+}
+
+func stop(format string, args ...any) error {
+	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
+}

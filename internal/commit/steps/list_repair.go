@@ -1,0 +1,111 @@
+package steps
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"fletch/fault"
+	"fletch/internal/commit/decide"
+	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/repair"
+	"fletch/internal/plan"
+	"fletch/storage"
+)
+
+func (l *lister) readHistories(ctx context.Context) (err error) {
+	if l.graph.Repair() == "" {
+		return nil
+	}
+	l.facts.Histories = map[int]*ledger.History{}
+	for _, sink := range slices.Sorted(maps.Keys(l.ledgers)) {
+		if l.facts.Histories[sink], err = l.ledgers[sink].History(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// repairInputs takes the place of inputs in a redo or a rebuild.
+func (l *lister) repairInputs(ctx context.Context) (map[int][]plan.Split, *plan.Progress, error) {
+	target := l.decision.Target
+	for _, o := range target.Outputs {
+		if err := l.checkRemoval(ctx, o.Node, target.Removal(o), "", nil); err != nil {
+			return nil, nil, err
+		}
+	}
+	tables, err := l.listRanges(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	files, err := l.listPresent(ctx)
+	if err == nil {
+		l.facts.Listing.Present.Upstreams, err = files.Upstreams(ctx, target.Inputs())
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if l.decision, err = decide.Decide(l.facts); err != nil {
+		return nil, nil, err
+	}
+	if err := l.narrow(ctx, files); err != nil {
+		return nil, nil, err
+	}
+	splits, err := files.Split(ctx, false, l.decision.Files, tables)
+	if err != nil {
+		return nil, nil, err
+	}
+	progress, err := l.progress(ctx, files.Positions(), splits)
+	return splits, progress, err
+}
+
+// listPresent lists all files, including the consumed ones.
+func (l *lister) listPresent(ctx context.Context) (*storage.InputListing, error) {
+	files, err := l.listFiles(ctx)
+	if err != nil {
+		return nil, err
+	}
+	present := repair.Listing{Known: map[int][]bool{}, Damage: map[int]error{}}
+	present.Followed, present.Loaded = files.All()
+	for i, p := range files.Positions() {
+		sink := l.compared()[i].ID
+		present.Damage[sink] = p.Damage
+		if present.Known[sink], err = p.Has(present.Followed); err != nil {
+			return nil, err
+		}
+	}
+	for _, n := range l.roots() {
+		if n.Source != nil && (n.Connector != nil || n.ReadsTable()) {
+			present.Tables = append(present.Tables, sourceName(n))
+		}
+	}
+	l.facts.Listing.Present = present
+	return files, nil
+}
+
+// narrow reduces the listing to the repair's choice, and completes the decision with the fingerprints of these files.
+func (l *lister) narrow(ctx context.Context, files *storage.InputListing) error {
+	choice, listing := l.decision.Choice, l.facts.Listing
+	if err := files.Narrow(ctx, choice.Recorded, choice.Omitted); err != nil {
+		return err
+	}
+	listing.New = files.New()
+	listing.Loaded = slices.DeleteFunc(listing.Loaded, func(in ledger.Input) bool { return choice.Omitted[in.Name] })
+	l.decision.Files.Recorded = map[int]ledger.Input{}
+	for i, f := range listing.New.Files {
+		f.Use, f.Was = choice.Recorded[f.Name].Use, choice.Recorded[f.Name].Was
+		l.decision.Files.Recorded[i] = f.Input
+	}
+	return nil
+}
+
+// checkStagedRepair compares the present files with those of a repair that only lacks its commit. They may be gone.
+func (l *lister) checkStagedRepair(ctx context.Context) error {
+	_, err := l.listPresent(ctx)
+	if err == nil {
+		l.decision, err = decide.Decide(l.facts)
+	} else if fault.ClassOf(err) == fault.Permanent {
+		err = nil
+	}
+	return err
+}

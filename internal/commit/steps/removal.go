@@ -1,0 +1,84 @@
+package steps
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"fletch/engine/exec"
+	"fletch/fault"
+	"fletch/internal/commit/repair"
+	"fletch/internal/plan"
+	"fletch/storage"
+)
+
+// Only an output can say whether it still has a run's rows as they were written. A repair asks each one three times: in
+// the list step, so that no work is wasted; before its decision, so that no output changes unless all can; and in the
+// commit itself.
+
+var errNoRemoval = permanentf("its connector can't remove the records of a run, because it has no function CheckRedo")
+
+// stepsFor returns the functions with which a connector commits for a run.
+func stepsFor(op *exec.Operator, run plan.RunCommit) *exec.Connector {
+	if op.Steps.For == nil || run.Job == "" {
+		return op.Steps
+	}
+	return op.Steps.For(run)
+}
+
+// needsNoRemoval reports whether a sink's ordinary commit has the effect of a removal, which may be nil.
+func needsNoRemoval(n *plan.Node, r *plan.Removal) bool {
+	return r == nil || n.Replaces() || !r.All && r.Rows == 0 && (n.Appends() || len(r.Later) == 0)
+}
+
+// checkRemoval returns an error unless a sink can make a removal exactly. id is empty before anything is staged.
+func (j *Job) checkRemoval(ctx context.Context, n *plan.Node, r *plan.Removal, id string, receipts []string) (err error) {
+	if n.WritesFiles() {
+		return j.refusal(n, storage.CheckRemoval(ctx, *n.Sink, *r))
+	}
+	op := j.Program[n.ID].In(j.Graph)
+	if check := stepsFor(op, plan.RunCommit{Job: j.Graph.Job, Run: j.Graph.Run.ID, Removal: r}).CheckRemoval; check != nil {
+		err = call(ctx, op, func() error { return check(ctx, id, receipts) })
+	} else if !needsNoRemoval(n, r) {
+		err = errNoRemoval
+	}
+	return j.refusal(n, err)
+}
+
+func (j *Job) refusal(n *plan.Node, err error) error {
+	if err == nil || fault.ClassOf(err) != fault.Permanent || fault.IsOfMachine(err) || errors.Is(err, exec.ErrNotStaged) {
+		return named(n, err)
+	}
+	return repair.Refusal(j.Graph, fmt.Errorf("%s: %w", n.Sink.Path, err))
+}
+
+// checkStaged returns an error if a sink would refuse the commit of a repair.
+func (r *run) checkStaged(ctx context.Context, n *plan.Node, parts []plan.Part) (err error) {
+	if r.Graph.Repair() == "" {
+		return nil
+	}
+	l, err := r.openLedger(ctx, n)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, l.Close()) }()
+	to := r.location(n)
+	if n.Connector != nil {
+		to.Mode = plan.Append
+	}
+	commit, err := l.Begin(ctx, to, nil)
+	if err != nil {
+		return named(n, err)
+	}
+	receipts, _ := receiptsOf(parts)
+	if n.WritesTable() && n.Connector.Effect == plan.Upserts {
+		_, files, err := connectorSink{id: r.outputID(n), op: r.Program[n.ID].In(r.Graph)}.spareOvertaken(ctx, commit, receipts)
+		if err != nil {
+			return named(n, err)
+		}
+		if err := commit.CheckPartitions(ctx, files); err != nil {
+			return r.refusal(n, err)
+		}
+	}
+	return r.checkRemoval(ctx, n, commit.Run.Removal, r.outputID(n), receipts)
+}
