@@ -47,7 +47,12 @@ func (d *decider) chooseRepair() (err error) {
 func (d *decider) repairRequest() repair.Request {
 	r := repair.Request{Graph: d.graph, Command: d.facts.Command}
 	for _, n := range d.graph.CommitOrder() {
-		r.Outputs = append(r.Outputs, &repair.Output{Node: n, View: d.ledgerOf(n), History: d.facts.Histories[n.ID]})
+		r.Outputs = append(r.Outputs, &repair.Output{
+			Node:    n,
+			Key:     ledger.OutputKey(runs.Key(d.graph, n)),
+			View:    d.ledgerOf(n),
+			History: d.facts.Histories[n.ID],
+		})
 	}
 	r.Recorded = d.own != nil || slices.ContainsFunc(d.facts.Gaps, func(g runs.Gap) bool { return g.ID() == d.spec.ID })
 	return r

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"net/url"
 	"slices"
@@ -86,6 +87,9 @@ type Run struct {
 	Sources string   `json:"sources,omitempty"`
 	Outputs []string `json:"outputs,omitempty"`
 }
+
+// OutputKey returns what Run.Outputs has for the key of a sink in the record.
+func OutputKey(key string) string { return fmt.Sprintf("%.6x", sha256.Sum256([]byte(key))) }
 
 // ID returns the value of --id that means the run: its name, or else its time.
 func (r Run) ID() string {

@@ -3,6 +3,8 @@ package ledger
 import (
 	"cmp"
 	"slices"
+
+	"fletch/internal/plan"
 )
 
 // Reading is a file whose rows an output accounts for.
@@ -53,34 +55,46 @@ func (all *Readings) add(e *Entry) {
 	for i, in := range e.Inputs {
 		former[i] = slices.Clone(all.ByName[cmp.Or(in.Was, in.Name)])
 	}
-	isRedone := func(r *Reading) bool { return r.IsRead() && slices.Contains(e.Redoes, r.Entry.Commit) }
-	filled := map[*Reading]bool{}
+	replaced := map[*Reading]bool{}
 	for i, in := range e.Inputs {
-		r := &Reading{Input: in, Entry: e}
-		if in.Use == Loaded && e.Kind != Full {
+		if in.Use != Consumed && e.Kind != Full {
 			continue
 		}
-		if !r.IsRead() && len(former[i]) == 0 { // a rebuild records copies after their originals
-			former[i] = slices.Clone(all.ByName[in.Was])
-		}
-		if !r.IsRead() && len(former[i]) > 0 {
-			all.name(in, former[i]...)
-			continue
-		}
+		r := all.begin(e, in)
 		for _, was := range former[i] {
-			if isRedone(was) || was.Use == Skipped && e.Repair != "" {
-				filled[was] = true
+			if e.redoes(was) || was.Use == Skipped && e.Repair != "" {
+				replaced[was] = true
 				for _, name := range slices.Clone(was.Names) {
 					all.name(name, r)
 				}
 			}
 		}
-		all.All = append(all.All, r)
 		all.name(in, r)
 	}
-	if e.Repair != "" {
-		all.remove(func(r *Reading) bool { return filled[r] || isRedone(r) })
+	for i, in := range e.Inputs {
+		switch {
+		case in.Use == Consumed || in.Use == Loaded:
+		case e.Repair == plan.Rebuild: // it is a copy of a file that this entry has read
+			all.name(in, slices.Clone(all.ByName[in.Was])...)
+		case len(former[i]) > 0:
+			all.name(in, former[i]...)
+		default:
+			all.name(in, all.begin(e, in))
+		}
 	}
+	if e.Repair == plan.Redo {
+		all.remove(func(r *Reading) bool { return replaced[r] || e.redoes(r) })
+	}
+}
+
+func (all *Readings) begin(e *Entry, in Input) *Reading {
+	r := &Reading{Input: in, Entry: e}
+	all.All = append(all.All, r)
+	return r
+}
+
+func (e *Entry) redoes(r *Reading) bool {
+	return r.IsRead() && slices.Contains(e.Redoes, r.Entry.Commit)
 }
 
 // name gives some readings a name. Those of another version of the file lose it, except to a full load, which may read

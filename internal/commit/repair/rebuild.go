@@ -17,7 +17,7 @@ func (t *Target) findAll() error {
 		if other := t.otherWriter(o); other != "" {
 			return t.Refuse("%v also has rows of job %s, which would be lost", o, other)
 		}
-		if v := o.View; v.Lost || v.Untracked || v.Foreign || o.History.Incomplete {
+		if v := o.View; v.Lost || o.isUntracked() || v.Foreign || o.History.Incomplete {
 			t.warnOfUnknownInputs(o)
 		}
 		t.note("the rebuild replaces all rows of %v, from %s", o, units.Plural(len(o.History.Present()), "recorded run"))

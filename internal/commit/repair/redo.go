@@ -144,7 +144,7 @@ func (t *Target) isLaterReplacer(e *ledger.Entry) bool {
 }
 
 func (t *Target) check(o *Output) error {
-	if t.Graph.OnlyNew() && (o.View.Lost || o.View.Ahead || o.View.Untracked && o.Appends()) {
+	if t.Graph.OnlyNew() && (o.View.Lost || o.View.Ahead || o.isUntracked() && o.Appends()) {
 		return t.Refuse("%v does not know all inputs of its rows", o)
 	}
 	var rows int64
@@ -180,7 +180,12 @@ func (t *Target) checkLacking(o *Output) error {
 	if why := t.whyUnknown(o); why != "" {
 		return t.Refuse("%v %s", o, why)
 	}
-	if (o.View.Foreign || o.View.Untracked) && o.Appends() {
+	// The redo replaces even a directory that the job only creates, so a mistaken path must not cost its rows.
+	wasOutput := func(e *ledger.Entry) bool { return slices.Contains(e.Outputs, o.Key) }
+	if o.Replaces() && (o.View.Job != "" || o.isUntracked()) && !slices.ContainsFunc(t.origins, wasOutput) {
+		return stop("%v exists, and was no output of run %s: correct the job's arguments, or remove it", o, t.Command.Name)
+	}
+	if (o.View.Foreign || o.isUntracked()) && o.Appends() {
 		return t.Refuse("%v has rows of unknown origin, which may be those of the run", o)
 	}
 	return nil

@@ -6,6 +6,7 @@ package repair
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"fletch/fault"
 	"fletch/internal/commit/ledger"
@@ -25,6 +26,7 @@ type Request struct {
 // Output is a sink with its ledger.
 type Output struct {
 	*plan.Node
+	Key     string // as in ledger.Run.Outputs
 	View    *ledger.View
 	History *ledger.History
 
@@ -33,6 +35,13 @@ type Output struct {
 }
 
 func (o *Output) String() string { return o.Sink.Path }
+
+// isUntracked reports whether the output has rows of unknown inputs. One with positions only in tables and connectors
+// needs no list of consumed files.
+func (o *Output) isUntracked() bool {
+	isOfFiles := func(r plan.Root) bool { return !strings.HasPrefix(r.Path, plan.ConnectorRoot) }
+	return o.View.Untracked && (len(o.View.Roots) == 0 || slices.ContainsFunc(o.View.Roots, isOfFiles))
+}
 
 // Target is what a repair replaces.
 type Target struct {

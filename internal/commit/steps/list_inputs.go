@@ -185,7 +185,7 @@ func (l *lister) listFiles(ctx context.Context) (*storage.InputListing, error) {
 		scope.Add(l.ledgers[n.ID], newfiles.Output{
 			Gaps:    gaps,
 			View:    l.facts.Ledgers[n.ID],
-			Key:     shortHash(runs.Key(g, n)),
+			Key:     ledger.OutputKey(runs.Key(g, n)),
 			Upserts: !n.Appends(),
 			Done:    d.Actions[n.ID] != decide.Compute,
 		})

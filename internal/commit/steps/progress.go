@@ -23,7 +23,7 @@ func commandOf(g *plan.Graph) ledger.Run {
 	}
 	r.Name, r.Sources = g.Run.ID, shortHash(fmt.Sprint(runs.SourceKeys(g)))
 	for _, key := range runs.SinkKeys(g) {
-		r.Outputs = append(r.Outputs, shortHash(key))
+		r.Outputs = append(r.Outputs, ledger.OutputKey(key))
 	}
 	return r
 }
