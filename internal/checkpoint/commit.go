@@ -112,6 +112,6 @@ func (d Dir) committed(ctx context.Context, n *plan.Node, id string) (bool, erro
 	if err != nil || len(names) == 0 || slices.Contains(names, committedPrefix+id) {
 		return len(names) > 0, err
 	}
-	return false, permanentf("an earlier run may have committed to %s: check whether its records are there. If they are, rename %s/%s to %s; if not, remove that file",
-		n.Connector.Name, d.folder, names[0], committedPrefix+id)
+	return false, permanentf("an earlier run may have committed to %s: check whether all outputs have its records; "+
+		"if not, delete those that it has added, and start over in another directory (--checkpoints)", n.Connector.Name)
 }

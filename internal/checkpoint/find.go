@@ -61,7 +61,8 @@ func Load(ctx context.Context, job string, g *plan.Graph, terms Terms) (*Search,
 	case err != nil:
 		return nil, err
 	case found.Job != g.Job:
-		return nil, permanentf("%s has the checkpoints of job %s: give this job that name to resume it, choose another directory (--checkpoints), or remove it", d.folder, found.Job)
+		return nil, permanentf("%s has the checkpoints of job %s: give this job that name to resume it, "+
+			"or choose another directory (--checkpoints)", d.folder, found.Job)
 	case terms.Fixed && found.Submitted != terms.Resumes:
 		if s.discarded = found.Runs; len(found.Checkpoints) > 0 {
 			s.note("the checkpoints of another run are discarded")
@@ -113,7 +114,8 @@ func checkNotMoved(ctx context.Context, g *plan.Graph) error {
 		var r record
 		// The job need not be allowed to read there.
 		if folder, err := storage.FolderAt(ctx, dir); err == nil && (Dir{folder}).readRecord(ctx, &r) == nil && r.Job == g.Job {
-			return permanentf("an earlier run has its checkpoints beside another output: add --checkpoints %s, or remove that directory", folder)
+			return permanentf("an earlier run has its checkpoints beside another output: add --checkpoints %s, "+
+				"or leave out --resume to start over", folder)
 		}
 	}
 	return nil

@@ -55,7 +55,8 @@ func (s *Search) checkNotRepeated(ctx context.Context, in *inputs, n *plan.Node)
 	published, err := s.published(ctx, in, n, s.discarded)
 	switch {
 	case published:
-		return permanentf("an unfinished run has already added these records to %s: finish it with --resume, or remove %s to add them again", n.Sink.Path, s.dir.folder)
+		return permanentf("an unfinished run has already added these records to %s: finish it with --resume, "+
+			"or choose a new directory (--checkpoints) to add them again", n.Sink.Path)
 	case fault.ClassOf(err) == fault.Permanent: // the job has changed, or the commit is in doubt: that only prevents resuming
 		return nil
 	}

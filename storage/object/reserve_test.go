@@ -28,7 +28,7 @@ func TestReserved(t *testing.T) {
 		}
 	}
 	_, err := storage.NewOutput("other-2e-0", loc)
-	faulttest.Want(t, err, fault.Permanent, "job "+job+" of a cluster", loc.Path, "if its cluster no longer exists, remove bucket://"+b.name+"/"+reservation)
+	faulttest.Want(t, err, fault.Permanent, "job "+job+" of a cluster", loc.Path, "if its cluster no longer exists, give it up")
 	if r, ok := errors.AsType[*storage.ReservedError](err); !ok || r.Holder != job || !errors.Is(err, fs.ErrExist) {
 		t.Errorf("the error is %#v", err)
 	}
@@ -39,7 +39,7 @@ func TestReserved(t *testing.T) {
 	if _, err = storage.NewOutput(job, loc); err != nil {
 		t.Fatal(err)
 	}
-	faulttest.Want(t, storage.Stage("other-2e-0", loc), fault.Permanent, "process ", "if the process no longer exists, remove")
+	faulttest.Want(t, storage.Stage("other-2e-0", loc), fault.Permanent, "process ", "if the process no longer exists, give it up")
 }
 
 // TestNoDelete begins a job that may write, but not delete. It leaves nothing that the next job could not remove.

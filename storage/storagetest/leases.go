@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -63,8 +64,15 @@ func wantError(t *testing.T, err, want error) {
 func wantReserved(t *testing.T, loc plan.Location, says string) {
 	t.Helper()
 	err := storage.Stage("other-1-0", loc)
-	if !errors.As(err, new(*storage.ReservedError)) || !strings.Contains(err.Error(), says) || strings.Contains(err.Error(), "remove") != strings.Contains(says, "remove") {
+	if !errors.As(err, new(*storage.ReservedError)) || !strings.Contains(err.Error(), says) || strings.Contains(err.Error(), "abandon") != strings.Contains(says, "abandon") {
 		t.Errorf("another job begins with %v, want %q", err, says)
+	}
+}
+
+func wantReservations(t *testing.T, loc plan.Location, want ...string) {
+	t.Helper()
+	if ids, err := storage.Reservations(t.Context(), loc); !slices.Equal(ids, want) || err != nil {
+		t.Errorf("the reservations that never expire are %q, want %q: %v", ids, want, err)
 	}
 }
 
@@ -73,7 +81,8 @@ func testTakeOver(t *testing.T, path string) {
 	wantTakeOver(t, loc, true)
 	old, _ := begin(t, "old-1-0", at(path, plan.Append), true)
 	wantTakeOver(t, loc, false)
-	wantReserved(t, loc, "remove")
+	wantReserved(t, loc, "fletch runs abandon")
+	wantReservations(t, loc, "old-1-0")
 	must(t, old.Abort())
 
 	stale, parts := begin(t, "stale-1-0", loc, true)
@@ -112,7 +121,7 @@ func testKeep(t *testing.T, path string) {
 		storage.SweepOutput(path)
 		if shared {
 			wantTakeOver(t, loc, false)
-			wantReserved(t, loc, "check which outputs have its records, and remove "+path[:1])
+			wantReserved(t, loc, "repeat its command, or give it up with fletch runs abandon")
 		}
 		must(t, adopt(t, job, loc).Publish(parts))
 		must(t, o.Publish(parts))
@@ -148,10 +157,13 @@ func testRevoke(t *testing.T, path string) {
 		for kind := range 4 {
 			job := fmt.Sprintf("words-%d%d-0", round, kind)
 			o, parts := begin(t, job, loc, kind&1 > 0)
+			wantReservations(t, loc)
 			if kind&2 > 0 {
 				must(t, o.(storage.Leased).Keep(true))
+				wantReservations(t, loc, job)
 			}
 			must(t, storage.Revoke(job, loc))
+			wantReservations(t, loc)
 			wantError(t, o.Publish(parts), storage.ErrNotStaged)
 			must(t, o.Abort())
 		}
