@@ -109,18 +109,17 @@ func namesIn(m manifest.Manifest) map[string]bool {
 
 // Vacant implements storage.StoreOutput.
 func (o *output) Vacant() error {
-	_, err := o.vacant(context.Background())
+	_, _, err := o.vacant(context.Background())
 	return err
 }
 
-// vacant returns the version of the manifest that is there, or an error if the job may not change what is below the output's name.
+// vacant returns the manifest and its version, or an error if the job may not change what is below the output's name.
 //
 // Its reads have no order. If a job publishes between them, the version is that of the earlier manifest or of the later one. Each is what
 // an ordered check would return, had it run just before or just after that commit.
-func (o *output) vacant(ctx context.Context) (version string, err error) {
+func (o *output) vacant(ctx context.Context) (m manifest.Manifest, version string, err error) {
 	var isObject bool
 	var c contents
-	var m manifest.Manifest
 	err = o.together(
 		func() error {
 			_, err := o.client.Stat(ctx, o.name.key)
@@ -133,15 +132,12 @@ func (o *output) vacant(ctx context.Context) (version string, err error) {
 		},
 		func() (err error) { m, version, err = o.readManifest(ctx); return err })
 	if isObject {
-		return "", retry.Permanentf("output %s is an object, not a directory: remove it or choose another output", o.name)
+		return m, "", retry.Permanentf("output %s is an object, not a directory: remove it or choose another output", o.name)
 	}
 	if err != nil {
-		return "", o.wrap(err)
+		return m, "", o.wrap(err)
 	}
-	if err := o.check(c, namesIn(m)); err != nil {
-		return "", err
-	}
-	return version, m.CheckCompatible(o.name.String(), o.loc)
+	return m, version, o.check(c, namesIn(m))
 }
 
 // check returns an error if the job may not change what is there: see storage/previous.go.

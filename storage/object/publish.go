@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"fletch/engine/plan"
+	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/manifest"
 	"fletch/internal/failpoint"
 	"fletch/storage"
@@ -293,5 +294,6 @@ func (o *output) unchanged(ctx context.Context, m manifest.Manifest, version str
 	if _, exists := there.files[manifest.QuarantineName]; exists && o.copiesInPlace() {
 		err = cmp.Or(err, manifest.ErrQuarantined)
 	}
-	return there, cmp.Or(err, m.CheckCompatible(o.name.String(), o.loc)) // Reserve may have seen an earlier manifest
+	// Reserve may have seen an earlier manifest.
+	return there, cmp.Or(err, ledger.CheckCompatible(m, o.name.String(), o.loc))
 }

@@ -1,6 +1,7 @@
 package object
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,6 +11,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/commit/ledger"
 	"fletch/internal/lease"
 	"fletch/storage"
 	"fletch/storage/object/retry"
@@ -50,7 +52,11 @@ func (o *output) Reserve(shared bool) error {
 		func() (err error) { holder, _, err = o.holder(ctx); return err },
 		func() error {
 			unfit = o.together(
-				func() (err error) { mine.Previous, err = o.vacant(ctx); return err },
+				func() error {
+					m, version, err := o.vacant(ctx)
+					mine.Previous = version
+					return cmp.Or(err, ledger.CheckCompatible(m, o.name.String(), o.loc))
+				},
 				func() error { return o.wrap(o.checkPermissions(ctx)) })
 			return nil
 		})
