@@ -16,6 +16,7 @@ import (
 	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"
+	"fletch/storage/storagetest"
 )
 
 // TestInterleavings checks the invariants in publish.go in each state that the processes of a job and the next job can reach. A process
@@ -62,6 +63,8 @@ type scenario struct {
 	job, next writer
 	consumes  bool // the job writes a list of consumed files
 	empty     bool // the job has no parts
+	redoes    bool // the job replaces the rows of the first run
+	spared    bool // a second run has a part and quarantined lines, which stay
 	slow      bool // the first process may stall once more
 	multipart bool
 	hashes    bool     // as in objecttest.Memory
@@ -70,8 +73,9 @@ type scenario struct {
 }
 
 func (s scenario) String() string {
-	return fmt.Sprintf("%s/old=%t,%v,consumes=%t,empty=%t/next=%v/multipart=%t,hashes=%t,slow=%t,reversed=%t",
-		strings.Join(s.roles, ","), s.old, s.job, s.consumes, s.empty, s.next, s.multipart, s.hashes, s.slow, s.reversed)
+	return fmt.Sprintf("%s/old=%t,%v,consumes=%t,empty=%t,redoes=%t,spared=%t/next=%v/multipart=%t,hashes=%t,slow=%t,reversed=%t",
+		strings.Join(s.roles, ","), s.old, s.job, s.consumes, s.empty, s.redoes, s.spared,
+		s.next, s.multipart, s.hashes, s.slow, s.reversed)
 }
 
 var (
@@ -94,6 +98,8 @@ var jobs = []scenario{
 	{old: true, job: writer{plan.Append, true}, next: writer{plan.Append, true}},
 	{old: true, job: writer{plan.Append, true}, next: writer{plan.Replace, true}},
 	{old: true, job: writer{plan.Append, false}, next: writer{plan.Replace, false}, consumes: true},
+	{redoes: true, job: writer{plan.Append, false}, next: writer{plan.Append, true}},
+	{redoes: true, spared: true, job: writer{plan.Append, true}, next: writer{plan.Append, true}},
 }
 
 func scenarios() (all []scenario) {
@@ -125,6 +131,7 @@ func scenarios() (all []scenario) {
 		add(s, false, true, publishes, publishes, nextJob)
 		add(s, false, true, publishes, publishes, cleanUp)
 	}
+	add(jobs[15], false, true, publishes, publishes)
 	slow := jobs[11] // begins its upload during the clean-up, and completes it after the next job's
 	slow.slow = true
 	add(slow, true, true, publishes, cleanUp, nextJob)
@@ -171,6 +178,7 @@ type world struct {
 	t         *testing.T
 	start     *bucket
 	first     contents
+	kept      contents // of first, if the job appends
 	processes []*process
 	views     map[*snapshot]*view
 }
@@ -184,6 +192,8 @@ func newWorld(t *testing.T, s scenario) *world {
 		loc, _, _, err = j.tryList()
 		must(t, err)
 		w.start = j.bucket
+	} else if s.redoes {
+		loc = w.beginRedo(loc.Path)
 	} else if s.old {
 		_, publish := withQuarantine(t, w.start, "words-old-0", plan.Create, true, "old\n")
 		must(t, publish())
@@ -191,6 +201,9 @@ func newWorld(t *testing.T, s scenario) *world {
 	w.start.Hashes = s.hashes
 	w.first.parts = w.start.published(t)
 	w.first.quarantine, _ = w.start.text(t, quarantineKey)
+	if !s.redoes {
+		w.kept = w.first
+	}
 
 	if slices.Contains(s.roles, evicts) || slices.Contains(s.roles, renews) {
 		loc.Lease, loc.Update = time.Minute, &plan.Update{Commit: job}
@@ -242,6 +255,16 @@ func newWorld(t *testing.T, s scenario) *world {
 		w.processes[0].stalls++
 	}
 	return w
+}
+
+// beginRedo publishes the earlier runs, and returns the location of the job.
+func (w *world) beginRedo(path string) plan.Location {
+	storagetest.Run{Job: "a-1-0", Name: "a", Parts: []string{"a"}, Quarantine: "a\n"}.Publish(w.t, path)
+	if w.spared {
+		w.kept = contents{[]string{"b"}, "b\n"}
+		storagetest.Run{Job: "b-1-0", Name: "b", Parts: w.kept.parts, Quarantine: w.kept.quarantine}.Publish(w.t, path)
+	}
+	return storagetest.Run{Job: job, Name: "a", Parts: []string{job}, Redoes: "a-1-0"}.Location(w.t, path)
 }
 
 func (w *world) runNext(c object.Client) error {
@@ -353,7 +376,7 @@ func (w *world) check(s *state[commits]) error {
 	s.history.next = s.history.next || v.manifest.Job == nextID
 	want := w.first
 	if s.history.job && !w.empty {
-		want = want.after(w.job, job)
+		want = w.kept.after(w.job, job)
 	}
 	if s.history.next {
 		want = want.after(w.next, nextID)

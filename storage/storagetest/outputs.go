@@ -21,6 +21,7 @@ func Test(t *testing.T, place func(t *testing.T) string) {
 		"cluster": testCluster, "process": testProcess, "large": testLarge, "modes": testModes, "reserved": testReserved, "aborted": testAborted,
 		"quarantine": testQuarantine, "consumes": testConsumes, "new files": testNewFiles, "late begin": testLateBegin,
 		"takeover": testTakeOver, "keep": testKeep, "unpinned": testKeepUnpinned, "revoke": testRevoke, "updates": testUpdates, "copies": testCopies,
+		"repairs": testRepairs, "inexact repair": testInexactRepair,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, place(t)) })
 	}
@@ -48,14 +49,19 @@ func commit(t *testing.T, o storage.Output, job string, texts ...string) (parts 
 	for i, text := range texts {
 		w, err := o.Create(attempt(job, i, 1), i)
 		must(t, err)
-		_, err = io.WriteString(w, text)
-		must(t, err)
-		w.AddRows(int64(strings.Count(text, "\n")))
-		p, err := w.Commit()
-		must(t, err)
-		parts = append(parts, p)
+		parts = append(parts, commitLines(t, w, text))
 	}
 	return parts
+}
+
+func commitLines(t *testing.T, w *storage.PartWriter, text string) plan.Part {
+	t.Helper()
+	_, err := io.WriteString(w, text)
+	must(t, err)
+	w.AddRows(int64(strings.Count(text, "\n")))
+	p, err := w.Commit()
+	must(t, err)
+	return p
 }
 
 // publish runs a job of a cluster.
@@ -70,12 +76,11 @@ func publish(t *testing.T, job string, loc plan.Location, texts ...string) {
 	must(t, master.Publish(parts))
 }
 
-// want reads a directory as a job does, and compares its files.
-func want(t *testing.T, path string, texts ...string) {
+// read reads the files of a directory as a job does.
+func read(t *testing.T, path string) (found []string) {
 	t.Helper()
 	splits, _, err := storage.Find(t.Context(), []string{path})
 	must(t, err)
-	var found []string
 	last := "" // the file that the range before is in
 	for _, s := range splits {
 		for _, r := range s.Files {
@@ -91,7 +96,12 @@ func want(t *testing.T, path string, texts ...string) {
 			last = r.Path
 		}
 	}
-	if !slices.Equal(found, texts) {
+	return found
+}
+
+func want(t *testing.T, path string, texts ...string) {
+	t.Helper()
+	if found := read(t, path); !slices.Equal(found, texts) {
 		t.Errorf("%s has %.50q, want %.50q", path, found, texts)
 	}
 }
