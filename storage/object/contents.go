@@ -132,7 +132,8 @@ func (o *output) vacant(ctx context.Context) (m manifest.Manifest, version strin
 		},
 		func() (err error) { m, version, err = o.readManifest(ctx); return err })
 	if isObject {
-		return m, "", retry.Permanentf("output %s is an object, not a directory: remove it or choose another output", o.name)
+		return m, "", retry.Permanentf("output %s is an object, not a directory: remove it or choose another output",
+			o.name)
 	}
 	if err != nil {
 		return m, "", o.wrap(err)

@@ -73,7 +73,8 @@ type scenario struct {
 }
 
 func (s scenario) String() string {
-	return fmt.Sprintf("%s/old=%t,%v,consumes=%t,empty=%t,redoes=%t,spared=%t/next=%v/multipart=%t,hashes=%t,slow=%t,reversed=%t",
+	return fmt.Sprintf("%s/old=%t,%v,consumes=%t,empty=%t,redoes=%t,spared=%t/"+
+		"next=%v/multipart=%t,hashes=%t,slow=%t,reversed=%t",
 		strings.Join(s.roles, ","), s.old, s.job, s.consumes, s.empty, s.redoes, s.spared,
 		s.next, s.multipart, s.hashes, s.slow, s.reversed)
 }

@@ -189,7 +189,8 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 	if err := o.writePages(ctx, commit, added, there.contents); err != nil {
 		return m, err
 	}
-	next := commit.Manifest.Extended(added, func(name string) bool { return there.files[name].Key != "" && !removed[name] })
+	stays := func(name string) bool { return there.files[name].Key != "" && !removed[name] }
+	next := commit.Manifest.Extended(added, stays)
 	if earlier.cut && next.Quarantine == nil {
 		removed[manifest.QuarantineName] = true
 	}

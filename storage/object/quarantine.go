@@ -60,8 +60,8 @@ func (o *output) firstLines(ctx context.Context, size int64) func(io.Writer) err
 	}
 }
 
-// stageQuarantine stages the file that a manifest describes, unless it stays as it is: the earlier lines, and then those
-// that attempts have quarantined.
+// stageQuarantine stages the file that a manifest describes, unless it stays as it is: the earlier lines, and then
+// those that attempts have quarantined.
 func (o *output) stageQuarantine(
 	ctx context.Context, m manifest.Manifest, earlier earlierLines, parts []plan.Part,
 ) error {

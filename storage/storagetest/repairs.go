@@ -14,7 +14,8 @@ import (
 
 func testRepairs(t *testing.T, path string) {
 	Run{Job: "a-1-0", Name: "a", Parts: []string{"day=1/a"}, Quarantine: "a\n"}.Publish(t, path)
-	original := Run{Job: "b-1-0", Name: "b", Parts: []string{"day=1/b", "day=2/b"}, Quarantine: "b\nb\n"}.Publish(t, path)
+	original := Run{Job: "b-1-0", Name: "b", Parts: []string{"day=1/b", "day=2/b"}, Quarantine: "b\nb\n"}.
+		Publish(t, path)
 	Run{Job: "c-1-0", Name: "c", Parts: []string{"day=3/c"}, Quarantine: "c\n"}.Publish(t, path)
 
 	redo := Run{Job: "b-2-0", Name: "b", Parts: []string{"day=4/B"}, Quarantine: "B\n", Redoes: "b-1-0"}.Publish(t, path)

@@ -39,7 +39,13 @@ func (r Run) Location(t *testing.T, output string) plan.Location {
 		p.Repair = plan.Rebuild
 	}
 	loc := plan.Location{Path: output, Suffix: cmp.Or(r.Suffix, ".txt"), Mode: plan.Append, Lease: brief}
-	loc.Update = &plan.Update{Commit: r.Job, Run: p.Label(), Replaces: r.Rebuilds, Repeats: p.Repair != "", Entry: p.Encode()}
+	loc.Update = &plan.Update{
+		Commit:   r.Job,
+		Run:      p.Label(),
+		Replaces: r.Rebuilds,
+		Repeats:  p.Repair != "",
+		Entry:    p.Encode(),
+	}
 	if len(r.Parts) == 0 || strings.Contains(r.Parts[0], "/") {
 		loc.By = []string{"day"}
 	}

@@ -119,7 +119,7 @@ var errEnd = errors.New("no more lines")
 func (c *cursor) next() error {
 	for {
 		text, err := c.reader.ReadSlice('\n')
-		if err == io.EOF { //nolint:errorlint // the error of a broken connection may wrap it
+		if err == io.EOF { // not errors.Is: the error of a broken connection may wrap it
 			return errEnd
 		}
 		if c.add(text); !errors.Is(err, bufio.ErrBufferFull) {
