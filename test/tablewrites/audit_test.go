@@ -309,7 +309,7 @@ func TestStateFileIsRemoved(t *testing.T) {
 	must(0, l.Delete(t.Context(), l.names("state-")...))
 	expect("")
 	_, err := l.steps().Load(t.Context(), stateKey)
-	l.outcome(err, "restore it")
+	l.outcome(err, "restore the table")
 	l.store("C", "a3")
 	l.overwrite(l.names("t/_fletch/state-")[0], "")
 	expect("")

@@ -17,7 +17,8 @@ type jsonObject = map[string]any
 type catalog struct {
 	lake         *lake
 	hasNamespace atomic.Bool
-	hidesHistory bool // as Nessie does
+	refuses      atomic.Bool // all requests
+	hidesHistory bool        // as Nessie does
 
 	mu   sync.Mutex
 	meta jsonObject // nil until the table is created
@@ -35,6 +36,8 @@ func (c *catalog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body.UseNumber()
 	var err error
 	switch {
+	case c.refuses.Load():
+		err = errForbidden
 	case r.URL.Path == "/v1/config":
 		fmt.Fprint(w, `{"defaults": {}}`)
 		return

@@ -37,7 +37,7 @@ func (s *sink) loadValue(ctx context.Context, key string) ([]byte, error) {
 	_, v, err := s.latestValue(ctx, key)
 	if err == nil && v.isLost() {
 		return nil, table.Errorf("the table's file %s, which has the positions of sources and the names of runs, is "+
-			"missing or empty: restore it", path.Join(".", s.within, ownDir, stateName(v.File)))
+			"missing or empty: restore the table from a backup", path.Join(".", s.within, ownDir, stateName(v.File)))
 	}
 	return v.content, err
 }
