@@ -35,20 +35,29 @@ type blockedCommit struct {
 	until time.Time // when to try anyway, because a rollback to a savepoint may have released the lock
 }
 
-// commit moves the staged rows into the target, and makes the change unless it is nil.
-func (s *sink) commit(ctx context.Context, id string, receipts []receipt, change *connector.Change) error {
+// commit moves the staged rows into the target, and makes the change unless it has no key.
+func (s *sink) commit(ctx context.Context, id string, receipts []receipt, change connector.Change) error {
 	began := time.Now()
-	err := s.atomically(ctx, func(tx session) error {
-		move := func() error { return s.commitIn(ctx, tx, id, receipts) }
-		if change == nil {
-			return move()
+	err := s.atomically(ctx, func(tx session) (err error) {
+		var to *target
+		move := func() (err error) {
+			to, err = s.commitIn(ctx, tx, id, receipts, change)
+			return err
 		}
-		return s.swap(ctx, tx, *change, move)
+		if change.Key == "" {
+			err = move()
+		} else {
+			err = s.swap(ctx, tx, change, move)
+		}
+		if err != nil || to == nil {
+			return err
+		}
+		return to.storeTally(ctx, tx)
 	})
 	if locked, ok := errors.AsType[*lockError](err); ok && locked.by != nil {
 		s.blocked.CompareAndSwap(nil, &blockedCommit{locked.by, errors.New(err.Error()), time.Now().Add(max(time.Minute, 10*time.Since(began)))})
 	}
-	return s.nameCulprit(ctx, id, receipts, err)
+	return s.nameCulprit(ctx, id, receipts, change, err)
 }
 
 // atomically is step for a change that the engine must know the outcome of. Whatever fails before the statement COMMIT has rolled back.
@@ -65,36 +74,39 @@ func (s *sink) atomically(ctx context.Context, f func(session) error) error {
 	return connector.RolledBack(err)
 }
 
-func (s *sink) commitIn(ctx context.Context, tx session, id string, receipts []receipt) error {
+// commitIn returns the table to which it has moved the rows, or nil if an earlier try has done so.
+func (s *sink) commitIn(
+	ctx context.Context, tx session, id string, receipts []receipt, c connector.Change,
+) (*target, error) {
 	staged, err := findStaging(ctx, tx, id)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if slices.ContainsFunc(receipts, func(r receipt) bool { return r.Table != staged.oid }) {
-		return errNoStaging
+		return nil, errNoStaging
 	}
 	if first, err := staged.claim(ctx, tx); err != nil || !first {
-		return err
+		return nil, err
 	}
 	if err := s.checkBlocker(ctx, tx); err != nil {
-		return err
+		return nil, err
 	}
-	to, err := s.findTarget(ctx, tx)
+	to, err := s.findTargetOf(ctx, tx, c.Run, c.Redo)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if i := slices.IndexFunc(receipts, func(r receipt) bool { return r.Schema != to.schema }); i >= 0 {
-		return refuse("the rows were staged for a table in schema %q, but the search path now leads to %s: repeat the command that has staged them", receipts[i].Schema, to.name)
+		return nil, refuse("the rows were staged for a table in schema %q, but the search path now leads to %s: repeat the command that has staged them", receipts[i].Schema, to.name)
 	}
-	tags, err := staged.verify(ctx, tx, receipts)
+	records, err := staged.verify(ctx, tx, receipts)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := to.move(ctx, tx, staged, tags); err != nil {
-		return err
+	if err := to.move(ctx, tx, records); err != nil {
+		return nil, err
 	}
 	_, err = tx.Exec(ctx, "SET CONSTRAINTS ALL IMMEDIATE") // deferred ones may wait for locks, too
-	return err
+	return to, err
 }
 
 // checkBlocker returns the error of an earlier try as long as its cause lasts.
@@ -120,8 +132,16 @@ func (s staging) claim(ctx context.Context, tx session) (first bool, err error) 
 	return true, s.mark(ctx, tx, m)
 }
 
-// verify checks that all records of the receipts are staged, and returns their tags.
-func (s staging) verify(ctx context.Context, tx session, receipts []receipt) (tags []int64, err error) {
+// winners are the staged records of a commit's receipts.
+type winners struct {
+	staging staging
+	tags    []int64
+	count   int64
+}
+
+// verify checks that all records of the receipts are staged, and returns them.
+func (s staging) verify(ctx context.Context, tx session, receipts []receipt) (_ winners, err error) {
+	var tags []int64
 	var got, want int64
 	for _, r := range receipts {
 		tags, want = append(tags, r.Tag), want+r.Rows
@@ -131,34 +151,50 @@ func (s staging) verify(ctx context.Context, tx session, receipts []receipt) (ta
 		count = "coalesce(sum(" + countColumn + "), 0)"
 	}
 	if err = tx.QueryRow(ctx, "SELECT "+count+s.winners(), tags).Scan(&got); err == nil && got != want {
-		return nil, refuse("%w: the staging table %s has %d of the job's %d rows, as after a crash of the server or a failover: run the job again; "+
+		return winners{}, refuse("%w: the staging table %s has %d of the job's %d rows, as after a crash of the server or a failover: run the job again; "+
 			"if the database has logical replication, staged rows are durable only if the option StagingSchema names an unpublished schema",
 			connector.ErrNotStaged, s.name, got, want)
 	}
-	return tags, err
+	return winners{s, tags, want}, err
 }
 
-// move inserts the staged rows that have the given tags.
+// move inserts staged records.
 //
 // Fetching them and sending them back with COPY would save about 40% on a fast network. But the server waits without a time limit for the
 // data of a COPY, so a process that stops would keep its locks, and block every later try of the commit.
-func (t *target) move(ctx context.Context, tx session, from staging, tags []int64) error {
-	if err := t.checkIntervals(ctx, tx, from, tags); err != nil {
+func (t *target) move(ctx context.Context, tx session, records winners) error {
+	if err := t.checkIntervals(ctx, tx, records.staging, records.tags); err != nil {
 		return err
 	}
-	if t.replace {
-		// Without the lock, two jobs would not see each other's rows, and both would stay. TRUNCATE would wait for all readers, including
-		// this job's holder, and show older snapshots an empty table.
-		if _, err := tx.Exec(ctx, "LOCK TABLE "+t.name+" IN SHARE ROW EXCLUSIVE MODE; DELETE FROM "+t.name); err != nil {
-			return err
-		}
-		if err := t.checkEmptied(ctx, tx); err != nil {
+	if err := t.remove(ctx, tx, records); err != nil {
+		return err
+	}
+	if t.keepsTally() {
+		if err := t.account(ctx, tx, records); err != nil {
 			return err
 		}
 	}
-	_, err := tx.Exec(ctx, t.insert(from), tags)
+	_, err := tx.Exec(ctx, t.insert(records.staging), records.tags)
 	if code(err) == codeCardinality && t.keys != nil {
-		return fmt.Errorf("several records have the same key %q: keep one of them, for example with postgres.KeepNewer or engine.DistinctBy: %w", t.keys, err)
+		return fmt.Errorf("several records have the same key %q: %s: %w", t.keys, keepOne, err)
 	}
 	return err
+}
+
+// remove deletes the rows that the records replace.
+func (t *target) remove(ctx context.Context, tx session, records winners) error {
+	if t.redo != nil {
+		if err := t.removeRun(ctx, tx, records); err != nil {
+			return err
+		}
+	}
+	if !t.replace {
+		return nil
+	}
+	// Without the lock, two jobs would not see each other's rows, and both would stay. TRUNCATE would wait for all
+	// readers, including this job's holder, and show older snapshots an empty table.
+	if _, err := tx.Exec(ctx, "LOCK TABLE "+t.name+" IN SHARE ROW EXCLUSIVE MODE; DELETE FROM "+t.name); err != nil {
+		return err
+	}
+	return t.checkEmptied(ctx, tx)
 }

@@ -169,9 +169,23 @@ func list[V any](ctx context.Context, s session, sql string, args ...any) ([]V, 
 	return pgx.CollectRows(rows, pgx.RowTo[V])
 }
 
+// structs returns the rows of a query, which has a column for each field of V.
+func structs[V any](ctx context.Context, s session, sql string, args ...any) ([]V, error) {
+	rows, err := s.Query(ctx, sql, args...)
+	if err != nil {
+		return nil, err
+	}
+	return pgx.CollectRows(rows, pgx.RowToStructByPos[V])
+}
+
 func quote(name string) string { return pgx.Identifier{name}.Sanitize() }
 
-// commentOn returns a statement that sets a table's comment. COMMENT takes no parameters, and an E string does not depend on settings.
+// literal returns a text as a constant in SQL. An E string does not depend on settings.
+func literal(text string) string {
+	return "E'" + strings.NewReplacer(`\`, `\\`, "'", "''").Replace(text) + "'"
+}
+
+// commentOn returns a statement that sets a table's comment. COMMENT takes no parameters.
 func commentOn(table, text string) string {
-	return "COMMENT ON TABLE " + table + " IS E'" + strings.NewReplacer(`\`, `\\`, "'", "''").Replace(text) + "'"
+	return "COMMENT ON TABLE " + table + " IS " + literal(text)
 }

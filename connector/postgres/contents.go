@@ -37,11 +37,10 @@ func (s *sink) contents(ctx context.Context) (contents connector.Contents, err e
 
 // contents are unknown unless the user may see all rows.
 func (t table) contents(ctx context.Context, tx session) (connector.Contents, error) {
-	var visible, hasRows bool
-	seesAll := "SELECT has_any_column_privilege($1::oid, 'SELECT') AND " + reachesAll(policySelect)
-	if err := tx.QueryRow(ctx, seesAll, t.oid).Scan(&visible); err != nil || !visible {
+	if visible, err := t.seesAll(ctx, tx); err != nil || !visible {
 		return connector.UnknownContents, err
 	}
+	var hasRows bool
 	if err := tx.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+t.name+")").Scan(&hasRows); err != nil {
 		return connector.UnknownContents, err
 	}

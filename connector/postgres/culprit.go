@@ -10,6 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
+
+	"fletch/connector"
 )
 
 // ofRecords has the classes and codes of the errors that one record can cause: bad data, constraints, policies, limits and triggers.
@@ -17,7 +19,7 @@ var ofRecords = []string{codeCardinality, classData, "23", codeNoPrivilege, "54"
 
 // nameCulprit adds the failing record to the error of a commit. The server shows a key or a row only for some constraints, and only to a
 // user who may read the table. If the search fails, the error stays as it is.
-func (s *sink) nameCulprit(ctx context.Context, id string, receipts []receipt, failure error) error {
+func (s *sink) nameCulprit(ctx context.Context, id string, receipts []receipt, c connector.Change, failure error) error {
 	server, ok := errors.AsType[*pgconn.PgError](failure)
 	if !ok || !slices.ContainsFunc(ofRecords, func(prefix string) bool { return strings.HasPrefix(server.Code, prefix) }) ||
 		server.Code == codeForeignKey || strings.HasPrefix(server.Code, "23") && strings.Contains(server.Detail, "(") {
@@ -30,7 +32,7 @@ func (s *sink) nameCulprit(ctx context.Context, id string, receipts []receipt, f
 		return failure
 	}
 	defer tx.close() // which rolls back
-	record, err := s.findCulprit(ctx, tx, id, receipts, server.Code)
+	record, err := s.findCulprit(ctx, tx, id, receipts, c, server.Code)
 	if err != nil || record == "" {
 		return failure
 	}
@@ -39,12 +41,14 @@ func (s *sink) nameCulprit(ctx context.Context, id string, receipts []receipt, f
 
 // findCulprit repeats the statements of the commit, and returns the record at which they fail with a code, if there is one. A sequence
 // counts the records, because a rollback does not reset it.
-func (s *sink) findCulprit(ctx context.Context, tx session, id string, receipts []receipt, failure string) (string, error) {
+func (s *sink) findCulprit(
+	ctx context.Context, tx session, id string, receipts []receipt, c connector.Change, failure string,
+) (string, error) {
 	from, err := findStaging(ctx, tx, id)
 	if err != nil {
 		return "", err
 	}
-	to, err := s.findTarget(ctx, tx)
+	to, err := s.findTargetOf(ctx, tx, c.Run, c.Redo)
 	if err != nil {
 		return "", err
 	}
@@ -53,17 +57,16 @@ func (s *sink) findCulprit(ctx context.Context, tx session, id string, receipts 
 	for _, r := range receipts {
 		tags, total = append(tags, r.Tag), total+r.Rows
 	}
+	if err := to.remove(ctx, tx, winners{from, tags, total}); err != nil {
+		return "", err
+	}
 	if to.newer != nil {
 		if err := tx.QueryRow(ctx, "SELECT count(*) FROM ("+to.records(from)+") AS r", tags).Scan(&total); err != nil {
 			return "", err
 		}
 	}
 	counter := from.name + "_counter"
-	setup := "CREATE SEQUENCE " + counter + " CACHE 1000000; "
-	if to.replace {
-		setup += "DELETE FROM " + to.name + "; "
-	}
-	if _, err := tx.Exec(ctx, setup+"SAVEPOINT counting"); err != nil {
+	if _, err := tx.Exec(ctx, "CREATE SEQUENCE "+counter+" CACHE 1000000; SAVEPOINT counting"); err != nil {
 		return "", err
 	}
 	// One more row is counted but not inserted, so that a trigger after the statement does not blame the last record.

@@ -40,7 +40,9 @@ func (t *target) newest(records string) string {
 		strings.Join(each(t.keys, quote), " IS NULL OR "))
 }
 
-// condition says in SQL whether a record replaces the table's row. Unlike IS NULL, num_nulls does not look into a composite value.
-func (n *newer) condition() string {
-	return fmt.Sprintf("EXCLUDED.%[1]s > stored.%[1]s OR num_nulls(stored.%[1]s) > num_nulls(EXCLUDED.%[1]s)", quote(n.name))
+// exceeds returns a condition in SQL, which is never NULL: row a is newer than row b. Unlike IS NULL, num_nulls does
+// not look into a composite value.
+func (n *newer) exceeds(a, b string) string {
+	a, b = a+"."+quote(n.name), b+"."+quote(n.name)
+	return fmt.Sprintf("coalesce(%[1]s > %[2]s, num_nulls(%[2]s) > num_nulls(%[1]s))", a, b)
 }

@@ -100,6 +100,19 @@ func KeepNewer(column string) WriteOption {
 	})
 }
 
+// RunColumn names a text column in which the commit stores the run that has written a row, as JOB/NAME. It is NULL if
+// the job has neither a run name nor a position. The record has no field for it. An Upsert appends " +" once another
+// writer has had the same key. Without this option, a run that has appended or upserted rows can't be redone.
+func RunColumn(name string) WriteOption {
+	return writeOption(func(s *sink) error {
+		if s.runColumn != "" || name == "" {
+			return errors.New("the option RunColumn takes one column")
+		}
+		s.runColumn = name
+		return nil
+	})
+}
+
 // StagingSchema names the schema in which the rows wait for the commit. The name is written as in SQL. The default is the table's schema,
 // or else the first one on the search path in which the user may create tables.
 func StagingSchema(name string) WriteOption {

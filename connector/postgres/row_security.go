@@ -9,6 +9,7 @@ import (
 // The commands of policies, as pg_policy has them.
 const (
 	policySelect = "r"
+	policyUpdate = "w"
 	policyDelete = "d"
 )
 
@@ -27,6 +28,13 @@ const currentRole = "(SELECT oid FROM pg_roles WHERE rolname = current_user)"
 // reachesAll returns a condition in SQL: the user's command reaches all rows of the table whose OID is $1.
 func reachesAll(command string) string {
 	return "(NOT row_security_active($1::oid) OR " + allowsAll("$1", currentRole, command) + ")"
+}
+
+// seesAll reports whether the user may count all rows.
+func (t table) seesAll(ctx context.Context, tx session) (all bool, err error) {
+	query := "SELECT has_any_column_privilege($1::oid, 'SELECT') AND " + reachesAll(policySelect)
+	err = tx.QueryRow(ctx, query, t.oid).Scan(&all)
+	return all, err
 }
 
 // checkPolicies fails if row-level security could keep a row from Replace. The rows themselves prove nothing, as the user may not see them.
@@ -60,7 +68,8 @@ func (t *target) checkEmptied(ctx context.Context, tx session) error {
 	if err := tx.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+t.name+")").Scan(&left); err != nil || !left {
 		return err
 	}
-	return refuse("a trigger or a rule has kept Replace from deleting all rows of %s: use Upsert, or disable it", t.name)
+	return refuse("a trigger or a rule has kept Replace from deleting all rows of %s: disable it, "+
+		"or use Upsert without --rebuild", t.name)
 }
 
 // hiddenRows returns a warning if row-level security may hide rows from the statement, and otherwise "". Its tables must be locked.

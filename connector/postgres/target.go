@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/jackc/pgx/v5"
+
+	"fletch/connector"
 )
 
 // target is the table that a sink writes, with its names and types resolved.
@@ -16,6 +18,13 @@ type target struct {
 	keys    []string // of an upsert
 	updated []string // the other columns of an upsert
 	newer   *newer   // nil without KeepNewer
+
+	runColumn string // empty without RunColumn
+
+	// These describe one commit. For a rebuild, replace is set.
+	run     string          // empty if there is none
+	redo    *connector.Redo // nil unless the commit must tell the rows of some runs from the others
+	changes tally
 }
 
 // findTarget takes no lock, so a task that stages rows does not block changes of the table.
@@ -31,7 +40,7 @@ func (s *sink) findTargetFor(ctx context.Context, tx session, d direction) (to *
 	if to.kind != "r" && to.kind != "p" {
 		return nil, refuse("%s is not a table of this database: views and foreign tables can't be written", to.name)
 	}
-	if err := to.bind(ctx, tx, s.fields, d); err != nil || s.keys == nil {
+	if err := to.bind(ctx, tx, s.fields, s.runColumn, d); err != nil || s.keys == nil {
 		return to, err
 	}
 	names := namesOf(to.columns)
@@ -50,7 +59,7 @@ func (s *sink) findTargetFor(ctx context.Context, tx session, d direction) (to *
 }
 
 // bind finds the columns of the fields. A trigger before INSERT, for each row, or a rule may replace a NULL, and then the server decides.
-func (t *target) bind(ctx context.Context, tx session, fields []field, d direction) error {
+func (t *target) bind(ctx context.Context, tx session, fields []field, runColumn string, d direction) error {
 	rows, err := tx.Query(ctx, `
 		SELECT attname::text, atttypid, atttypmod, attnotnull
 			AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid IN (`+t.members()+`) AND tgtype & 7 = 7)
@@ -76,18 +85,25 @@ func (t *target) bind(ctx context.Context, tx session, fields []field, d directi
 	for i := range t.columns {
 		t.columns[i].notNull = notNull[t.columns[i].name]
 	}
-	return err
+	if err != nil || runColumn == "" {
+		return err
+	}
+	return t.bindRunColumn(h, runColumn)
 }
 
 // checkColumns checks the privileges on the columns, and that those without a field can do without a value.
 func (t *target) checkColumns(ctx context.Context, tx session) error {
-	if err := t.checkRight(ctx, tx, "INSERT", namesOf(t.columns)); err != nil {
+	inserted, updated := t.withRunColumn(namesOf(t.columns)), t.updated
+	if t.keys != nil {
+		updated = t.withRunColumn(updated)
+	}
+	if err := t.checkRight(ctx, tx, "INSERT", inserted); err != nil {
 		return err
 	}
-	if err := t.checkRight(ctx, tx, "UPDATE", t.updated); err != nil {
+	if err := t.checkRight(ctx, tx, "UPDATE", updated); err != nil {
 		return err
 	}
-	if err := t.checkRight(ctx, tx, "SELECT", slices.Concat(t.keys, t.updated)); err != nil {
+	if err := t.checkRight(ctx, tx, "SELECT", slices.Concat(t.keys, updated)); err != nil {
 		return err
 	}
 	// A trigger before INSERT, for each row, may supply a value. These are the low three bits of its type.
@@ -95,7 +111,7 @@ func (t *target) checkColumns(ctx context.Context, tx session) error {
 		SELECT attname::text FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
 		WHERE attrelid = $1 AND attnum > 0 AND attname <> ALL ($2::text[]) AND (attnotnull OR typnotnull) AND NOT atthasdef AND attidentity = ''
 			AND typdefault IS NULL AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = $1 AND tgtype & 7 = 7)
-		ORDER BY attnum`, t.oid, namesOf(t.columns))
+		ORDER BY attnum`, t.oid, inserted)
 	if err == nil && len(needed) > 0 {
 		return refuse("column %q is NOT NULL and has no default: give the record a field for it", needed[0])
 	}
@@ -141,17 +157,13 @@ func (t *target) records(from staging) string {
 // identity columns too.
 func (t *target) insertFrom(value func(column) string, clauses string) string {
 	values := commas(t.columns, func(c column) string { return c.cast(value(c)) })
-	sql := fmt.Sprintf("INSERT INTO %s AS stored (%s) OVERRIDING SYSTEM VALUE SELECT %s%s", t.name, commas(namesOf(t.columns), quote), values, clauses)
+	if t.runColumn != "" {
+		values += ", " + stamp{run: t.run}.sql()
+	}
+	sql := fmt.Sprintf("INSERT INTO %s AS stored (%s) OVERRIDING SYSTEM VALUE SELECT %s%s",
+		t.name, commas(t.withRunColumn(namesOf(t.columns)), quote), values, clauses)
 	if t.keys == nil {
 		return sql
 	}
-	sql += " ON CONFLICT (" + commas(t.keys, quote) + ") DO "
-	if len(t.updated) == 0 {
-		return sql + "NOTHING"
-	}
-	sql += "UPDATE SET " + commas(t.updated, func(name string) string { return quote(name) + " = EXCLUDED." + quote(name) })
-	if t.newer != nil {
-		sql += " WHERE " + t.newer.condition()
-	}
-	return sql
+	return sql + t.onConflict()
 }

@@ -29,6 +29,7 @@ type sink struct {
 	replace       bool
 	keys          []string // of an upsert
 	newer         string   // the column of KeepNewer, or empty
+	runColumn     string   // empty without RunColumn
 	connections   int
 	stagingSchema string // empty for the default
 
@@ -62,11 +63,9 @@ func newSink[T any](url, table string, options ...WriteOption) connector.Sink[T,
 	return connector.Sink[T, receipt]{
 		Name: "table " + table, Begin: s.begin, Cleanup: s.cleanup, Concurrency: s.connections, Err: cmp.Or(checkURL(url), err),
 		Address: url, Effect: s.effect(), Load: s.load, Save: s.save, Contents: s.contents, Renew: s.renew,
+		CommitWith: s.commit, CheckRedo: s.checkRedo,
 		Commit: func(ctx context.Context, id string, receipts []receipt) error {
-			return s.commit(ctx, id, receipts, nil)
-		},
-		CommitWith: func(ctx context.Context, id string, receipts []receipt, change connector.Change) error {
-			return s.commit(ctx, id, receipts, &change)
+			return s.commit(ctx, id, receipts, connector.Change{})
 		},
 		Check: func(ctx context.Context) (func(T) error, error) {
 			var record T

@@ -59,17 +59,18 @@ func (d *database) holdInserts() (release func()) {
 
 func TestSinkConforms(t *testing.T) {
 	t.Parallel()
-	for name, options := range map[string][]WriteOption{"append": nil, "replace": {Replace()}} {
+	for name, options := range map[string][]WriteOption{"append": {RunColumn("run")}, "replace": {Replace()}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d := newDatabase(t)
 			connectortest.TestSink(t, func(t *testing.T) connectortest.Sink[item, receipt] {
-				d.in(t).exec("DROP SCHEMA public CASCADE", "CREATE SCHEMA public", "CREATE TABLE items (id bigint, name text)")
+				d.in(t).exec("DROP SCHEMA public CASCADE", "CREATE SCHEMA public",
+					"CREATE TABLE items (id bigint, name text, run text)")
 				return connectortest.Sink[item, receipt]{
 					New:     func(*engine.Job) connector.Sink[item, receipt] { return newSink[item](d.url, "items", options...) },
 					Records: items(1, 12),
 					Visible: func() ([]item, error) {
-						rows, _ := d.conn.Query(t.Context(), "TABLE items")
+						rows, _ := d.conn.Query(t.Context(), "SELECT id, name FROM items")
 						return pgx.CollectRows(rows, pgx.RowToStructByPos[item])
 					},
 					Staged: func() ([]string, error) {
@@ -131,7 +132,7 @@ func TestStagingLayouts(t *testing.T) {
 		must(t, s.begin(t.Context(), table))
 		r, err := s.write(t.Context(), table, reflect.New(record).Interface(), func(next func() bool) { next() })
 		must(t, err)
-		must(t, s.commit(t.Context(), table, []receipt{r}, nil))
+		must(t, s.commit(t.Context(), table, []receipt{r}, connector.Change{}))
 		d.expect("SELECT count(*) FROM "+table, "1")
 	}
 }
