@@ -27,7 +27,7 @@ type Sink[T, R any] struct {
 }
 
 // TestSink checks a sink. It calls setup in each subtest, for a new destination. The rules of Load, Save, CommitWith,
-// Contents and Renew apply if the sink has these functions.
+// Contents, CheckRedo and Renew apply if the sink has these functions.
 func TestSink[T, R any](t *testing.T, setup func(t *testing.T) Sink[T, R]) {
 	testSink(subtests(t), setup)
 }
@@ -48,6 +48,9 @@ func testSink[T, R any](run runner, setup func(*testing.T) Sink[T, R]) {
 	kept := tryAll(run, sinkRules[T, R](), newJob)
 	if kept && sample.Load != nil {
 		kept = tryAll(run, stateRules[T, R](), newJob)
+	}
+	if kept && sample.Load != nil && sample.CheckRedo != nil {
+		kept = tryAll(run, redoRules[T, R](), newJob)
 	}
 	if kept && sample.Renew != nil {
 		tryAll(run, leaseRules[T, R](), newJob)

@@ -22,7 +22,8 @@ type database struct {
 	effect connector.Effect
 	jobs   map[string]*staging
 	values map[string][]byte
-	locked bool // between the two requests of a CommitWith that needs two
+	runs   map[int]string // of each row
+	locked bool           // between the two requests of a CommitWith that needs two
 }
 
 type staging struct {
@@ -43,7 +44,7 @@ func (d *database) transact(ctx context.Context, f func() error) (err error) {
 func (d *database) sink(*engine.Job) connector.Sink[int, string] {
 	sink := connector.Sink[int, string]{
 		Name: "a database", Effect: d.effect, Begin: d.begin, Write: d.write, Cleanup: d.cleanup,
-		Load: d.load, Save: d.save, CommitWith: d.commitWith, Contents: d.contents, Renew: d.renew,
+		Load: d.load, Save: d.save, CommitWith: d.commitWith, Contents: d.contents, Renew: d.renew, CheckRedo: d.checkRedo,
 		Commit: func(ctx context.Context, id string, receipts []string) error {
 			return d.transact(ctx, func() error { return d.commit(id, receipts) })
 		},
@@ -253,6 +254,7 @@ func (d *database) commitWith(ctx context.Context, id string, receipts []string,
 		if d.bug == "commits all attempts" {
 			receipts = slices.Collect(maps.Keys(d.jobs[id].attempts))
 		}
+		d.assign(rows, c)
 		if err := d.commit(id, receipts); err != nil && d.bug != "checks the receipts early" {
 			return err
 		}
@@ -274,6 +276,7 @@ func (d *database) commitWith(ctx context.Context, id string, receipts []string,
 func databaseWith(bug string, effect connector.Effect) func(*testing.T) Sink[int, string] {
 	return func(*testing.T) Sink[int, string] {
 		d := &database{store: store{bug: bug}, effect: effect, jobs: map[string]*staging{}, values: map[string][]byte{}}
+		d.runs = map[int]string{}
 		return Sink[int, string]{
 			New:     d.sink,
 			Records: []int{1, 2, 3, 4, 5, 6},
