@@ -1,7 +1,9 @@
 package local_test
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -17,6 +19,9 @@ import (
 	"fletch/format/sink"
 	option "fletch/format/source"
 	"fletch/format/textio"
+	"fletch/internal/commit/consumed"
+	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/manifest"
 	"fletch/local"
 )
 
@@ -121,6 +126,8 @@ func (s *repairScript) event(verb string, words []string) error {
 			return os.WriteFile(names[0], []byte("{"), 0o600)
 		}
 		return os.Remove(names[0])
+	case "1.9": // OUTPUT FILE...
+		return s.downgrade(s.path(words[0]), words[1:])
 	case "enqueue":
 		s.queue = append(s.queue, words...)
 	case "refuse":
@@ -142,6 +149,28 @@ func (s *repairScript) event(verb string, words []string) error {
 	return nil
 }
 
+// downgrade leaves an output as version 1.9 would have, after it has consumed some files.
+func (s *repairScript) downgrade(output string, files []string) error {
+	text, err := os.ReadFile(output + "/_SUCCESS")
+	if err != nil {
+		return err
+	}
+	var change consumed.Change
+	for _, name := range files {
+		info, err := os.Stat(s.path(name))
+		if err != nil {
+			return err
+		}
+		change.Entries = append(change.Entries, ledger.EntryOnDisk(s.path(name), info.Size(), info.ModTime()))
+	}
+	var index bytes.Buffer
+	m := manifest.Parse(text)
+	m.Positions = nil
+	m.Consumed, err = change.Apply(&index, manifest.ConsumedName, m.Job, nil, m)
+	return errors.Join(err,
+		os.WriteFile(output+"/"+manifest.ConsumedName, index.Bytes(), 0o600), os.WriteFile(output+"/_SUCCESS", m.Encode(), 0o600))
+}
+
 // run runs a command. The name - is none, and @N that of the Nth run in the listing.
 func (s *repairScript) run(jobName string, places []string, name string, words []string) (said string, _ error) {
 	has := func(word string) bool { return slices.Contains(words, word) }
@@ -159,6 +188,7 @@ func (s *repairScript) run(jobName string, places []string, name string, words [
 	}
 	config.RunID = strings.TrimPrefix(name, "-")
 	config.Redo, config.Rebuild, config.Adopt, config.Reread = has("redo"), has("rebuild"), has("adopt"), has("reread")
+	config.KeepCheckpoints, config.Resume = has("checkpoint"), has("checkpoint")
 	if has("abandon") {
 		out, err := local.Abandon(s.t.Context(), job, config, func(question string) bool {
 			said = question
@@ -192,6 +222,9 @@ func (s *repairScript) declare(name string, places []string, has func(string) bo
 		emit(line)
 		return nil
 	})
+	if has("checkpoint") {
+		lines = engine.Checkpoint(lines, "copied", "1")
+	}
 	for _, output := range places[1:] {
 		switch {
 		case output == "db":
@@ -219,4 +252,17 @@ func (s *repairScript) readQueue(job *engine.Job) engine.Dataset[string] {
 		},
 		Read: func(_ context.Context, line string, emit func(string) error) error { return emit(line) },
 	})
+}
+
+func TestRedoHasTheTimeOfItsRun(t *testing.T) {
+	p := newPipeline(t, true, "lake")
+	var first string
+	p.each = func(job *engine.Job, _ string) (string, error) {
+		first = fmt.Sprint(job.Submitted().UnixNano())
+		return "wrong", nil
+	}
+	p.run(named(monday), "")
+	p.each = func(job *engine.Job, _ string) (string, error) { return fmt.Sprint(job.Submitted().UnixNano()), nil }
+	p.run(local.Config{RunID: monday, Redo: true}, "")
+	p.expect(first + " " + first)
 }

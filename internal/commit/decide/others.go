@@ -35,6 +35,13 @@ func (d *decider) passOthers() error {
 func (d *decider) pass(other *runs.Run) error {
 	sameCommand := other.Args == d.graph.Args
 	switch {
+	case d.graph.Repair() == plan.Rebuild && other.Repair != "": // a rebuild is the way out of a redo that can't finish
+		for _, o := range other.Outputs {
+			if n := d.sinks[o.Key]; n != nil && o.Pending() {
+				d.giveUp(n, o)
+			}
+		}
+		return nil
 	case d.graph.OnlyNew() || d.spec.ID != "" && (other.Name != "" || !sameCommand):
 		return errUnfinished
 	case sameCommand && other.Name != "":

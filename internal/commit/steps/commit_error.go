@@ -75,7 +75,14 @@ func (j *Job) commitAdvice(u unfinishedCommit) string {
 	}
 	advice += " to complete the commit"
 	unseen := u.recorded && j.mayBeOnCluster() && errors.Is(u.cause, storage.ErrNotVisible)
+	if j.Graph.Run.Finishes {
+		advice += ", or give it up with fletch runs abandon"
+	}
 	switch {
+	case j.Graph.Repair() != "" && unseen:
+		return advice + " (if the staged files were removed, first give it up with fletch runs abandon)"
+	case j.Graph.Repair() != "":
+		return advice
 	case u.inDoubt && unseen:
 		return advice + " (if the staged files were removed, add --recompute)"
 	case u.inDoubt || unseen || !u.refused():
