@@ -91,7 +91,12 @@ func (s *successor) describe(ctx context.Context) error {
 }
 
 func (s *successor) parameters() map[string]string {
-	all := map[string]string{"mode": "Append", jobParameter: s.Job, runParameter: s.Run, repairParameter: string(s.Repair)}
+	all := map[string]string{
+		"mode":          "Append",
+		jobParameter:    s.Job,
+		runParameter:    s.Run,
+		repairParameter: string(s.Repair),
+	}
 	if !s.OnlyAppends() {
 		all["mode"] = overwrite
 	}

@@ -25,7 +25,10 @@ func (h head) Find(ctx context.Context, names tablesink.Names) (map[string]table
 		for _, c := range constants {
 			values = append(values, c.Value)
 		}
-		found[strings.Clone(name)] = tablesink.LiveFile{Partition: table.Key(values), HasDeletes: a.DeletionVector != nil}
+		found[strings.Clone(name)] = tablesink.LiveFile{
+			Partition:  table.Key(values),
+			HasDeletes: a.DeletionVector != nil,
+		}
 		return nil
 	})
 }

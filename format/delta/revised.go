@@ -20,7 +20,9 @@ func (s *snapshot) revised(ctx context.Context) (*table.Snapshot, error) {
 		scanner.until = s.version
 		return scanner.run(ctx, false)
 	}
-	return &table.Snapshot{ID: s.String(), Schema: latest.schema.Schema, Store: s.log.store, Scan: scan, Mark: s.mark}, nil
+	return &table.Snapshot{
+		ID: s.String(), Schema: latest.schema.Schema, Store: s.log.store, Scan: scan, Mark: s.mark,
+	}, nil
 }
 
 // scanAllRevised adds all files of an earlier version, or those that redos have put in their place.

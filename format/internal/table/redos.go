@@ -32,7 +32,8 @@ const (
 // RedoName returns the name of a redo, given a version such as "snapshot 7". Ledgers store it, so its form must not
 // change. It has the time, because a table that is restored from a backup uses its version numbers again.
 func RedoName(version, job, run string, millis int64) string {
-	return fmt.Sprintf("%s (redo of %s/%s at %s)", version, job, run, time.UnixMilli(millis).UTC().Format(time.RFC3339Nano))
+	at := time.UnixMilli(millis).UTC().Format(time.RFC3339Nano)
+	return fmt.Sprintf("%s (redo of %s/%s at %s)", version, job, run, at)
 }
 
 // role is what a file means for the rows of a Scan.
