@@ -27,6 +27,7 @@ func TestWrites(t *testing.T) {
 	e := startEngines(t, spark4)
 	t.Run("state", e.testState)
 	t.Run("restores", e.testRestores)
+	t.Run("repairs", e.testRepairs)
 	t.Run("race", e.testRace)
 	t.Run("types", e.testTypes)
 	t.Run("foreign", e.testForeign)
