@@ -70,7 +70,8 @@ func (l *lake) undo() {
 	var version int
 	must(fmt.Sscanf(key, "t/_delta_log/%d.", &version))
 	const info = `{"commitInfo":{"operation":"RESTORE","operationParameters":{"version":%d}}}`
-	actions, reverse := []string{fmt.Sprintf(info, version-1)}, strings.NewReplacer(`"add"`, `"remove"`, `"remove"`, `"add"`)
+	actions := []string{fmt.Sprintf(info, version-1)}
+	reverse := strings.NewReplacer(`"add"`, `"remove"`, `"remove"`, `"add"`)
 	for line := range strings.Lines(l.text(key)) {
 		if reversed := reverse.Replace(line); reversed != line {
 			actions = append(actions, reversed)
@@ -82,11 +83,11 @@ func (l *lake) undo() {
 func TestRemoval(t *testing.T) {
 	inBoth(t, func(_ *testing.T, l *lake) {
 		l.add("a0")
-		redo := l.stageRun("a2 c2", l.commitRun("a1 b1", nil))
+		again := l.stageRun("a2 c2", l.commitRun("a1 b1", nil))
 		l.aroundCommit(func(commit func() error) error { l.add("a9"); return commit() })
-		l.outcome(redo.commit(), "")
+		l.outcome(again.commit(), "")
 		l.expect("a0 a2 a9 c2")
-		nothing := l.commitRun("", &plan.Removal{Files: redo.files})
+		nothing := l.commitRun("", &plan.Removal{Files: again.files})
 		l.expect("a0 a9")
 		l.commitRun("a3", nothing)
 		l.expect("a0 a3 a9")
@@ -114,9 +115,9 @@ func TestRemovalOfAReplacement(t *testing.T) {
 func TestRemovalIsCheckedOnItsOwnBase(t *testing.T) {
 	inBoth(t, func(t *testing.T, l *lake) {
 		first := l.commitRun("a1", nil)
-		redo := l.stageRun("a2", first)
+		again := l.stageRun("a2", first)
 		l.aroundCommit(func(commit func() error) error { l.compact(); return commit() })
-		for _, err := range []error{redo.commit(), redo.check()} {
+		for _, err := range []error{again.commit(), again.check()} {
 			if l.outcome(err, first.Files[0].Name+" is no longer"); fault.ClassOf(err) != fault.Permanent {
 				t.Errorf("%v is not permanent", err)
 			}
@@ -129,9 +130,9 @@ func TestRemovalSharesTheAudit(t *testing.T) {
 	inBoth(t, func(_ *testing.T, l *lake) {
 		first := l.commitRun("a1", nil)
 		l.commitRun("b1", nil)
-		redo := l.stageRun("a2", first)
+		again := l.stageRun("a2", first)
 		l.undo()
-		l.outcome(redo.commit(), exec.ErrConflict.Error())
+		l.outcome(again.commit(), exec.ErrConflict.Error())
 	})
 }
 

@@ -129,3 +129,15 @@ func TestSkipChangesSkipsRedosOfEarlierRows(t *testing.T) {
 		l.lists("", first, "1 applied, 0 reported", a)
 	})
 }
+
+func TestRevisedListingHasTheLatestSchema(t *testing.T) {
+	l := tail{lake: newLake(t, "delta")}
+	a, first := l.commitRun("a1", nil), l.now()
+	l.alter(func(columns []any) []any {
+		return append(columns, jsonObject{"name": "note", "type": "string", "nullable": true})
+	})
+	l.commitRun("a2", a)
+	source := delta.Read[struct{ Note string }](newJob(), l.root, delta.OnlyNewRows()).Job().Program()[0]
+	_, err := source.ListTable(t.Context(), exec.TableRequest{Name: l.root, At: first, Revised: true})
+	l.outcome(err, "")
+}
