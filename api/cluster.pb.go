@@ -1671,9 +1671,12 @@ type Job struct {
 	WallTime []*JobTimePart `protobuf:"bytes,35,rep,name=wall_time,json=wallTime,proto3" json:"wall_time,omitempty"` // sent when advice is
 	Lost     *LostInput     `protobuf:"bytes,40,opt,name=lost,proto3" json:"lost,omitempty"`
 	// Since 1.10. The counters have them too, for earlier clients, which shorten them.
-	Warnings      []string `protobuf:"bytes,41,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Warnings []string `protobuf:"bytes,41,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// Since 1.10, as in report.Job:
+	Repair         string           `protobuf:"bytes,42,opt,name=repair,proto3" json:"repair,omitempty"`
+	EarlierOutputs []*EarlierOutput `protobuf:"bytes,43,rep,name=earlier_outputs,json=earlierOutputs,proto3" json:"earlier_outputs,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Job) Reset() {
@@ -1930,6 +1933,88 @@ func (x *Job) GetWarnings() []string {
 	return nil
 }
 
+func (x *Job) GetRepair() string {
+	if x != nil {
+		return x.Repair
+	}
+	return ""
+}
+
+func (x *Job) GetEarlierOutputs() []*EarlierOutput {
+	if x != nil {
+		return x.EarlierOutputs
+	}
+	return nil
+}
+
+type EarlierOutput struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	Parts         int64                  `protobuf:"varint,2,opt,name=parts,proto3" json:"parts,omitempty"`
+	Rows          int64                  `protobuf:"varint,3,opt,name=rows,proto3" json:"rows,omitempty"`
+	Quarantined   int64                  `protobuf:"varint,4,opt,name=quarantined,proto3" json:"quarantined,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EarlierOutput) Reset() {
+	*x = EarlierOutput{}
+	mi := &file_fletch_v1_cluster_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EarlierOutput) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EarlierOutput) ProtoMessage() {}
+
+func (x *EarlierOutput) ProtoReflect() protoreflect.Message {
+	mi := &file_fletch_v1_cluster_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EarlierOutput.ProtoReflect.Descriptor instead.
+func (*EarlierOutput) Descriptor() ([]byte, []int) {
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *EarlierOutput) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *EarlierOutput) GetParts() int64 {
+	if x != nil {
+		return x.Parts
+	}
+	return 0
+}
+
+func (x *EarlierOutput) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *EarlierOutput) GetQuarantined() int64 {
+	if x != nil {
+		return x.Quarantined
+	}
+	return 0
+}
+
 type JobTimePart struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -1941,7 +2026,7 @@ type JobTimePart struct {
 
 func (x *JobTimePart) Reset() {
 	*x = JobTimePart{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[24]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1953,7 +2038,7 @@ func (x *JobTimePart) String() string {
 func (*JobTimePart) ProtoMessage() {}
 
 func (x *JobTimePart) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[24]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1966,7 +2051,7 @@ func (x *JobTimePart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobTimePart.ProtoReflect.Descriptor instead.
 func (*JobTimePart) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{24}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JobTimePart) GetKind() string {
@@ -2002,7 +2087,7 @@ type JobAdvice struct {
 
 func (x *JobAdvice) Reset() {
 	*x = JobAdvice{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[25]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2014,7 +2099,7 @@ func (x *JobAdvice) String() string {
 func (*JobAdvice) ProtoMessage() {}
 
 func (x *JobAdvice) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[25]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2027,7 +2112,7 @@ func (x *JobAdvice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobAdvice.ProtoReflect.Descriptor instead.
 func (*JobAdvice) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{25}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JobAdvice) GetKind() string {
@@ -2072,7 +2157,7 @@ type JobLoop struct {
 
 func (x *JobLoop) Reset() {
 	*x = JobLoop{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[26]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2084,7 +2169,7 @@ func (x *JobLoop) String() string {
 func (*JobLoop) ProtoMessage() {}
 
 func (x *JobLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[26]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2097,7 +2182,7 @@ func (x *JobLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLoop.ProtoReflect.Descriptor instead.
 func (*JobLoop) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{26}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JobLoop) GetName() string {
@@ -2153,7 +2238,7 @@ type JobEvent struct {
 
 func (x *JobEvent) Reset() {
 	*x = JobEvent{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[27]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2165,7 +2250,7 @@ func (x *JobEvent) String() string {
 func (*JobEvent) ProtoMessage() {}
 
 func (x *JobEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[27]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2178,7 +2263,7 @@ func (x *JobEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobEvent.ProtoReflect.Descriptor instead.
 func (*JobEvent) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{27}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JobEvent) GetTimeUnixNanos() int64 {
@@ -2220,7 +2305,7 @@ type JobStage struct {
 
 func (x *JobStage) Reset() {
 	*x = JobStage{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[28]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2232,7 +2317,7 @@ func (x *JobStage) String() string {
 func (*JobStage) ProtoMessage() {}
 
 func (x *JobStage) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[28]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2245,7 +2330,7 @@ func (x *JobStage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobStage.ProtoReflect.Descriptor instead.
 func (*JobStage) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{28}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JobStage) GetId() int32 {
@@ -2379,7 +2464,7 @@ type JobOutput struct {
 
 func (x *JobOutput) Reset() {
 	*x = JobOutput{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[29]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2391,7 +2476,7 @@ func (x *JobOutput) String() string {
 func (*JobOutput) ProtoMessage() {}
 
 func (x *JobOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[29]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2404,7 +2489,7 @@ func (x *JobOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobOutput.ProtoReflect.Descriptor instead.
 func (*JobOutput) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{29}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JobOutput) GetPath() string {
@@ -2445,7 +2530,7 @@ type CancelJobRequest struct {
 
 func (x *CancelJobRequest) Reset() {
 	*x = CancelJobRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[30]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2457,7 +2542,7 @@ func (x *CancelJobRequest) String() string {
 func (*CancelJobRequest) ProtoMessage() {}
 
 func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[30]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2470,7 +2555,7 @@ func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobRequest.ProtoReflect.Descriptor instead.
 func (*CancelJobRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{30}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CancelJobRequest) GetId() string {
@@ -2496,7 +2581,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[31]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2508,7 +2593,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[31]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2521,7 +2606,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{31}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ExplainReply) GetText() string {
@@ -2542,7 +2627,7 @@ type JobLogsRequest struct {
 
 func (x *JobLogsRequest) Reset() {
 	*x = JobLogsRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[32]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2554,7 +2639,7 @@ func (x *JobLogsRequest) String() string {
 func (*JobLogsRequest) ProtoMessage() {}
 
 func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[32]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2567,7 +2652,7 @@ func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLogsRequest.ProtoReflect.Descriptor instead.
 func (*JobLogsRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{32}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *JobLogsRequest) GetId() string {
@@ -2601,7 +2686,7 @@ type JobJournalRequest struct {
 
 func (x *JobJournalRequest) Reset() {
 	*x = JobJournalRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[33]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2613,7 +2698,7 @@ func (x *JobJournalRequest) String() string {
 func (*JobJournalRequest) ProtoMessage() {}
 
 func (x *JobJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[33]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2626,7 +2711,7 @@ func (x *JobJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobJournalRequest.ProtoReflect.Descriptor instead.
 func (*JobJournalRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{33}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *JobJournalRequest) GetId() string {
@@ -2653,7 +2738,7 @@ type JournalPiece struct {
 
 func (x *JournalPiece) Reset() {
 	*x = JournalPiece{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[34]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2665,7 +2750,7 @@ func (x *JournalPiece) String() string {
 func (*JournalPiece) ProtoMessage() {}
 
 func (x *JournalPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[34]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2678,7 +2763,7 @@ func (x *JournalPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPiece.ProtoReflect.Descriptor instead.
 func (*JournalPiece) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{34}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *JournalPiece) GetData() []byte {
@@ -2701,7 +2786,7 @@ type LogLine struct {
 
 func (x *LogLine) Reset() {
 	*x = LogLine{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[35]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2713,7 +2798,7 @@ func (x *LogLine) String() string {
 func (*LogLine) ProtoMessage() {}
 
 func (x *LogLine) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[35]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2726,7 +2811,7 @@ func (x *LogLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLine.ProtoReflect.Descriptor instead.
 func (*LogLine) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{35}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *LogLine) GetWorker() string {
@@ -2775,7 +2860,7 @@ type DrainWorkerRequest struct {
 
 func (x *DrainWorkerRequest) Reset() {
 	*x = DrainWorkerRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[36]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2787,7 +2872,7 @@ func (x *DrainWorkerRequest) String() string {
 func (*DrainWorkerRequest) ProtoMessage() {}
 
 func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[36]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2800,7 +2885,7 @@ func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerRequest.ProtoReflect.Descriptor instead.
 func (*DrainWorkerRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{36}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DrainWorkerRequest) GetId() string {
@@ -2832,7 +2917,7 @@ type DrainWorkerReply struct {
 
 func (x *DrainWorkerReply) Reset() {
 	*x = DrainWorkerReply{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[37]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2844,7 +2929,7 @@ func (x *DrainWorkerReply) String() string {
 func (*DrainWorkerReply) ProtoMessage() {}
 
 func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[37]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2857,7 +2942,7 @@ func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerReply.ProtoReflect.Descriptor instead.
 func (*DrainWorkerReply) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{37}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 type AddMasterRequest struct {
@@ -2871,7 +2956,7 @@ type AddMasterRequest struct {
 
 func (x *AddMasterRequest) Reset() {
 	*x = AddMasterRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[38]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2883,7 +2968,7 @@ func (x *AddMasterRequest) String() string {
 func (*AddMasterRequest) ProtoMessage() {}
 
 func (x *AddMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[38]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2896,7 +2981,7 @@ func (x *AddMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMasterRequest.ProtoReflect.Descriptor instead.
 func (*AddMasterRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{38}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *AddMasterRequest) GetId() string {
@@ -2930,7 +3015,7 @@ type RemoveMasterRequest struct {
 
 func (x *RemoveMasterRequest) Reset() {
 	*x = RemoveMasterRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[39]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2942,7 +3027,7 @@ func (x *RemoveMasterRequest) String() string {
 func (*RemoveMasterRequest) ProtoMessage() {}
 
 func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[39]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2955,7 +3040,7 @@ func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMasterRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMasterRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{39}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RemoveMasterRequest) GetId() string {
@@ -2981,7 +3066,7 @@ type AuditRequest struct {
 
 func (x *AuditRequest) Reset() {
 	*x = AuditRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[40]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2993,7 +3078,7 @@ func (x *AuditRequest) String() string {
 func (*AuditRequest) ProtoMessage() {}
 
 func (x *AuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[40]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3006,7 +3091,7 @@ func (x *AuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRequest.ProtoReflect.Descriptor instead.
 func (*AuditRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{40}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *AuditRequest) GetLimit() int32 {
@@ -3025,7 +3110,7 @@ type AuditReply struct {
 
 func (x *AuditReply) Reset() {
 	*x = AuditReply{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[41]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3037,7 +3122,7 @@ func (x *AuditReply) String() string {
 func (*AuditReply) ProtoMessage() {}
 
 func (x *AuditReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[41]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3050,7 +3135,7 @@ func (x *AuditReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditReply.ProtoReflect.Descriptor instead.
 func (*AuditReply) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{41}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *AuditReply) GetEntries() []*AuditEntry {
@@ -3072,7 +3157,7 @@ type AuditEntry struct {
 
 func (x *AuditEntry) Reset() {
 	*x = AuditEntry{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[42]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3084,7 +3169,7 @@ func (x *AuditEntry) String() string {
 func (*AuditEntry) ProtoMessage() {}
 
 func (x *AuditEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[42]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3097,7 +3182,7 @@ func (x *AuditEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntry.ProtoReflect.Descriptor instead.
 func (*AuditEntry) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{42}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *AuditEntry) GetTimeUnixNanos() int64 {
@@ -3138,7 +3223,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[43]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3150,7 +3235,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[43]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3163,7 +3248,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{43}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *AddTokenRequest) GetToken() *Token {
@@ -3188,7 +3273,7 @@ type AddTokenReply struct {
 
 func (x *AddTokenReply) Reset() {
 	*x = AddTokenReply{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[44]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3200,7 +3285,7 @@ func (x *AddTokenReply) String() string {
 func (*AddTokenReply) ProtoMessage() {}
 
 func (x *AddTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[44]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3213,7 +3298,7 @@ func (x *AddTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenReply.ProtoReflect.Descriptor instead.
 func (*AddTokenReply) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{44}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{45}
 }
 
 type RevokeTokenRequest struct {
@@ -3225,7 +3310,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[45]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3237,7 +3322,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[45]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3250,7 +3335,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{45}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RevokeTokenRequest) GetId() string {
@@ -3268,7 +3353,7 @@ type RevokeTokenReply struct {
 
 func (x *RevokeTokenReply) Reset() {
 	*x = RevokeTokenReply{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[46]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3280,7 +3365,7 @@ func (x *RevokeTokenReply) String() string {
 func (*RevokeTokenReply) ProtoMessage() {}
 
 func (x *RevokeTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[46]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3293,7 +3378,7 @@ func (x *RevokeTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenReply.ProtoReflect.Descriptor instead.
 func (*RevokeTokenReply) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{46}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{47}
 }
 
 type ListTokensRequest struct {
@@ -3304,7 +3389,7 @@ type ListTokensRequest struct {
 
 func (x *ListTokensRequest) Reset() {
 	*x = ListTokensRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[47]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3316,7 +3401,7 @@ func (x *ListTokensRequest) String() string {
 func (*ListTokensRequest) ProtoMessage() {}
 
 func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[47]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3329,7 +3414,7 @@ func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensRequest.ProtoReflect.Descriptor instead.
 func (*ListTokensRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{47}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{48}
 }
 
 type ListTokensReply struct {
@@ -3341,7 +3426,7 @@ type ListTokensReply struct {
 
 func (x *ListTokensReply) Reset() {
 	*x = ListTokensReply{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[48]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3353,7 +3438,7 @@ func (x *ListTokensReply) String() string {
 func (*ListTokensReply) ProtoMessage() {}
 
 func (x *ListTokensReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[48]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3366,7 +3451,7 @@ func (x *ListTokensReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensReply.ProtoReflect.Descriptor instead.
 func (*ListTokensReply) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{48}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ListTokensReply) GetTokens() []*Token {
@@ -3386,7 +3471,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[49]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3398,7 +3483,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[49]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3411,7 +3496,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{49}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *BackupRequest) GetStale() bool {
@@ -3437,7 +3522,7 @@ type BackupReply struct {
 
 func (x *BackupReply) Reset() {
 	*x = BackupReply{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[50]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3449,7 +3534,7 @@ func (x *BackupReply) String() string {
 func (*BackupReply) ProtoMessage() {}
 
 func (x *BackupReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[50]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3462,7 +3547,7 @@ func (x *BackupReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupReply.ProtoReflect.Descriptor instead.
 func (*BackupReply) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{50}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *BackupReply) GetBackup() []byte {
@@ -3483,7 +3568,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[51]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3495,7 +3580,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[51]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3508,7 +3593,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{51}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RestoreRequest) GetId() string {
@@ -3543,7 +3628,7 @@ type RestoreReply struct {
 
 func (x *RestoreReply) Reset() {
 	*x = RestoreReply{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[52]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3555,7 +3640,7 @@ func (x *RestoreReply) String() string {
 func (*RestoreReply) ProtoMessage() {}
 
 func (x *RestoreReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[52]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3568,7 +3653,7 @@ func (x *RestoreReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreReply.ProtoReflect.Descriptor instead.
 func (*RestoreReply) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{52}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RestoreReply) GetJobs() int32 {
@@ -3729,7 +3814,7 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1e\n" +
 	"\n" +
 	"submission\x18\x14 \x01(\bR\n" +
-	"submission\"\x99\t\n" +
+	"submission\"\xf4\t\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3769,10 +3854,17 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\bholdings\x18\x1d \x01(\v2\x13.fletch.v1.HoldingsR\bholdings\x123\n" +
 	"\twall_time\x18# \x03(\v2\x16.fletch.v1.JobTimePartR\bwallTime\x12(\n" +
 	"\x04lost\x18( \x01(\v2\x14.fletch.v1.LostInputR\x04lost\x12\x1a\n" +
-	"\bwarnings\x18) \x03(\tR\bwarnings\x1a;\n" +
+	"\bwarnings\x18) \x03(\tR\bwarnings\x12\x16\n" +
+	"\x06repair\x18* \x01(\tR\x06repair\x12A\n" +
+	"\x0fearlier_outputs\x18+ \x03(\v2\x18.fletch.v1.EarlierOutputR\x0eearlierOutputs\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"O\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"o\n" +
+	"\rEarlierOutput\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
+	"\x05parts\x18\x02 \x01(\x03R\x05parts\x12\x12\n" +
+	"\x04rows\x18\x03 \x01(\x03R\x04rows\x12 \n" +
+	"\vquarantined\x18\x04 \x01(\x03R\vquarantined\"O\n" +
 	"\vJobTimePart\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x18\n" +
@@ -3930,7 +4022,7 @@ func file_fletch_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_fletch_v1_cluster_proto_rawDescData
 }
 
-var file_fletch_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_fletch_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_fletch_v1_cluster_proto_goTypes = []any{
 	(*PingRequest)(nil),          // 0: fletch.v1.PingRequest
 	(*PingReply)(nil),            // 1: fletch.v1.PingReply
@@ -3956,126 +4048,128 @@ var file_fletch_v1_cluster_proto_goTypes = []any{
 	(*ListJobsReply)(nil),        // 21: fletch.v1.ListJobsReply
 	(*GetJobRequest)(nil),        // 22: fletch.v1.GetJobRequest
 	(*Job)(nil),                  // 23: fletch.v1.Job
-	(*JobTimePart)(nil),          // 24: fletch.v1.JobTimePart
-	(*JobAdvice)(nil),            // 25: fletch.v1.JobAdvice
-	(*JobLoop)(nil),              // 26: fletch.v1.JobLoop
-	(*JobEvent)(nil),             // 27: fletch.v1.JobEvent
-	(*JobStage)(nil),             // 28: fletch.v1.JobStage
-	(*JobOutput)(nil),            // 29: fletch.v1.JobOutput
-	(*CancelJobRequest)(nil),     // 30: fletch.v1.CancelJobRequest
-	(*ExplainReply)(nil),         // 31: fletch.v1.ExplainReply
-	(*JobLogsRequest)(nil),       // 32: fletch.v1.JobLogsRequest
-	(*JobJournalRequest)(nil),    // 33: fletch.v1.JobJournalRequest
-	(*JournalPiece)(nil),         // 34: fletch.v1.JournalPiece
-	(*LogLine)(nil),              // 35: fletch.v1.LogLine
-	(*DrainWorkerRequest)(nil),   // 36: fletch.v1.DrainWorkerRequest
-	(*DrainWorkerReply)(nil),     // 37: fletch.v1.DrainWorkerReply
-	(*AddMasterRequest)(nil),     // 38: fletch.v1.AddMasterRequest
-	(*RemoveMasterRequest)(nil),  // 39: fletch.v1.RemoveMasterRequest
-	(*AuditRequest)(nil),         // 40: fletch.v1.AuditRequest
-	(*AuditReply)(nil),           // 41: fletch.v1.AuditReply
-	(*AuditEntry)(nil),           // 42: fletch.v1.AuditEntry
-	(*AddTokenRequest)(nil),      // 43: fletch.v1.AddTokenRequest
-	(*AddTokenReply)(nil),        // 44: fletch.v1.AddTokenReply
-	(*RevokeTokenRequest)(nil),   // 45: fletch.v1.RevokeTokenRequest
-	(*RevokeTokenReply)(nil),     // 46: fletch.v1.RevokeTokenReply
-	(*ListTokensRequest)(nil),    // 47: fletch.v1.ListTokensRequest
-	(*ListTokensReply)(nil),      // 48: fletch.v1.ListTokensReply
-	(*BackupRequest)(nil),        // 49: fletch.v1.BackupRequest
-	(*BackupReply)(nil),          // 50: fletch.v1.BackupReply
-	(*RestoreRequest)(nil),       // 51: fletch.v1.RestoreRequest
-	(*RestoreReply)(nil),         // 52: fletch.v1.RestoreReply
-	nil,                          // 53: fletch.v1.Job.CountersEntry
-	(*Quota)(nil),                // 54: fletch.v1.Quota
-	(*Graph)(nil),                // 55: fletch.v1.Graph
-	(*Environment)(nil),          // 56: fletch.v1.Environment
-	(*LostInput)(nil),            // 57: fletch.v1.LostInput
-	(*Metrics)(nil),              // 58: fletch.v1.Metrics
-	(*Skew)(nil),                 // 59: fletch.v1.Skew
-	(*Token)(nil),                // 60: fletch.v1.Token
+	(*EarlierOutput)(nil),        // 24: fletch.v1.EarlierOutput
+	(*JobTimePart)(nil),          // 25: fletch.v1.JobTimePart
+	(*JobAdvice)(nil),            // 26: fletch.v1.JobAdvice
+	(*JobLoop)(nil),              // 27: fletch.v1.JobLoop
+	(*JobEvent)(nil),             // 28: fletch.v1.JobEvent
+	(*JobStage)(nil),             // 29: fletch.v1.JobStage
+	(*JobOutput)(nil),            // 30: fletch.v1.JobOutput
+	(*CancelJobRequest)(nil),     // 31: fletch.v1.CancelJobRequest
+	(*ExplainReply)(nil),         // 32: fletch.v1.ExplainReply
+	(*JobLogsRequest)(nil),       // 33: fletch.v1.JobLogsRequest
+	(*JobJournalRequest)(nil),    // 34: fletch.v1.JobJournalRequest
+	(*JournalPiece)(nil),         // 35: fletch.v1.JournalPiece
+	(*LogLine)(nil),              // 36: fletch.v1.LogLine
+	(*DrainWorkerRequest)(nil),   // 37: fletch.v1.DrainWorkerRequest
+	(*DrainWorkerReply)(nil),     // 38: fletch.v1.DrainWorkerReply
+	(*AddMasterRequest)(nil),     // 39: fletch.v1.AddMasterRequest
+	(*RemoveMasterRequest)(nil),  // 40: fletch.v1.RemoveMasterRequest
+	(*AuditRequest)(nil),         // 41: fletch.v1.AuditRequest
+	(*AuditReply)(nil),           // 42: fletch.v1.AuditReply
+	(*AuditEntry)(nil),           // 43: fletch.v1.AuditEntry
+	(*AddTokenRequest)(nil),      // 44: fletch.v1.AddTokenRequest
+	(*AddTokenReply)(nil),        // 45: fletch.v1.AddTokenReply
+	(*RevokeTokenRequest)(nil),   // 46: fletch.v1.RevokeTokenRequest
+	(*RevokeTokenReply)(nil),     // 47: fletch.v1.RevokeTokenReply
+	(*ListTokensRequest)(nil),    // 48: fletch.v1.ListTokensRequest
+	(*ListTokensReply)(nil),      // 49: fletch.v1.ListTokensReply
+	(*BackupRequest)(nil),        // 50: fletch.v1.BackupRequest
+	(*BackupReply)(nil),          // 51: fletch.v1.BackupReply
+	(*RestoreRequest)(nil),       // 52: fletch.v1.RestoreRequest
+	(*RestoreReply)(nil),         // 53: fletch.v1.RestoreReply
+	nil,                          // 54: fletch.v1.Job.CountersEntry
+	(*Quota)(nil),                // 55: fletch.v1.Quota
+	(*Graph)(nil),                // 56: fletch.v1.Graph
+	(*Environment)(nil),          // 57: fletch.v1.Environment
+	(*LostInput)(nil),            // 58: fletch.v1.LostInput
+	(*Metrics)(nil),              // 59: fletch.v1.Metrics
+	(*Skew)(nil),                 // 60: fletch.v1.Skew
+	(*Token)(nil),                // 61: fletch.v1.Token
 }
 var file_fletch_v1_cluster_proto_depIdxs = []int32{
 	8,  // 0: fletch.v1.StatusReply.masters:type_name -> fletch.v1.Master
 	9,  // 1: fletch.v1.StatusReply.workers:type_name -> fletch.v1.Worker
 	23, // 2: fletch.v1.StatusReply.jobs:type_name -> fletch.v1.Job
 	4,  // 3: fletch.v1.StatusReply.users:type_name -> fletch.v1.User
-	54, // 4: fletch.v1.User.quota:type_name -> fletch.v1.Quota
+	55, // 4: fletch.v1.User.quota:type_name -> fletch.v1.Quota
 	5,  // 5: fletch.v1.User.holdings:type_name -> fletch.v1.Holdings
-	54, // 6: fletch.v1.SetQuotaRequest.quota:type_name -> fletch.v1.Quota
-	55, // 7: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
+	55, // 6: fletch.v1.SetQuotaRequest.quota:type_name -> fletch.v1.Quota
+	56, // 7: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
 	18, // 8: fletch.v1.SubmitRequest.settings:type_name -> fletch.v1.Settings
-	56, // 9: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
+	57, // 9: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
 	23, // 10: fletch.v1.ListJobsReply.jobs:type_name -> fletch.v1.Job
-	28, // 11: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
-	29, // 12: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
-	53, // 13: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
-	27, // 14: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
-	26, // 15: fletch.v1.Job.loops:type_name -> fletch.v1.JobLoop
-	25, // 16: fletch.v1.Job.advice:type_name -> fletch.v1.JobAdvice
+	29, // 11: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
+	30, // 12: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
+	54, // 13: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
+	28, // 14: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
+	27, // 15: fletch.v1.Job.loops:type_name -> fletch.v1.JobLoop
+	26, // 16: fletch.v1.Job.advice:type_name -> fletch.v1.JobAdvice
 	5,  // 17: fletch.v1.Job.holdings:type_name -> fletch.v1.Holdings
-	24, // 18: fletch.v1.Job.wall_time:type_name -> fletch.v1.JobTimePart
-	57, // 19: fletch.v1.Job.lost:type_name -> fletch.v1.LostInput
-	58, // 20: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
-	59, // 21: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
-	42, // 22: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
-	60, // 23: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
-	60, // 24: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
-	23, // 25: fletch.v1.RestoreReply.unfinished:type_name -> fletch.v1.Job
-	2,  // 26: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
-	0,  // 27: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
-	10, // 28: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
-	12, // 29: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
-	16, // 30: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
-	12, // 31: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
-	14, // 32: fletch.v1.Cluster.RemovePlugins:input_type -> fletch.v1.RemovePluginsRequest
-	17, // 33: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
-	20, // 34: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
-	22, // 35: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
-	22, // 36: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
-	30, // 37: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
-	22, // 38: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
-	32, // 39: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
-	33, // 40: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
-	36, // 41: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
-	38, // 42: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
-	39, // 43: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
-	40, // 44: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
-	43, // 45: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
-	45, // 46: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
-	47, // 47: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
-	6,  // 48: fletch.v1.Cluster.SetQuota:input_type -> fletch.v1.SetQuotaRequest
-	49, // 49: fletch.v1.Cluster.Backup:input_type -> fletch.v1.BackupRequest
-	51, // 50: fletch.v1.Cluster.Restore:input_type -> fletch.v1.RestoreRequest
-	3,  // 51: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
-	1,  // 52: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
-	11, // 53: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
-	13, // 54: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
-	12, // 55: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
-	13, // 56: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
-	15, // 57: fletch.v1.Cluster.RemovePlugins:output_type -> fletch.v1.RemovePluginsReply
-	19, // 58: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
-	21, // 59: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
-	23, // 60: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
-	23, // 61: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
-	23, // 62: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
-	31, // 63: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
-	35, // 64: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
-	34, // 65: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
-	37, // 66: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
-	3,  // 67: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
-	3,  // 68: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
-	41, // 69: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
-	44, // 70: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
-	46, // 71: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
-	48, // 72: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
-	7,  // 73: fletch.v1.Cluster.SetQuota:output_type -> fletch.v1.SetQuotaReply
-	50, // 74: fletch.v1.Cluster.Backup:output_type -> fletch.v1.BackupReply
-	52, // 75: fletch.v1.Cluster.Restore:output_type -> fletch.v1.RestoreReply
-	51, // [51:76] is the sub-list for method output_type
-	26, // [26:51] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	25, // 18: fletch.v1.Job.wall_time:type_name -> fletch.v1.JobTimePart
+	58, // 19: fletch.v1.Job.lost:type_name -> fletch.v1.LostInput
+	24, // 20: fletch.v1.Job.earlier_outputs:type_name -> fletch.v1.EarlierOutput
+	59, // 21: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
+	60, // 22: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
+	43, // 23: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
+	61, // 24: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
+	61, // 25: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
+	23, // 26: fletch.v1.RestoreReply.unfinished:type_name -> fletch.v1.Job
+	2,  // 27: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
+	0,  // 28: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
+	10, // 29: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
+	12, // 30: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
+	16, // 31: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
+	12, // 32: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
+	14, // 33: fletch.v1.Cluster.RemovePlugins:input_type -> fletch.v1.RemovePluginsRequest
+	17, // 34: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
+	20, // 35: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
+	22, // 36: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
+	22, // 37: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
+	31, // 38: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
+	22, // 39: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
+	33, // 40: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
+	34, // 41: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
+	37, // 42: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
+	39, // 43: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
+	40, // 44: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
+	41, // 45: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
+	44, // 46: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
+	46, // 47: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
+	48, // 48: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
+	6,  // 49: fletch.v1.Cluster.SetQuota:input_type -> fletch.v1.SetQuotaRequest
+	50, // 50: fletch.v1.Cluster.Backup:input_type -> fletch.v1.BackupRequest
+	52, // 51: fletch.v1.Cluster.Restore:input_type -> fletch.v1.RestoreRequest
+	3,  // 52: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
+	1,  // 53: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
+	11, // 54: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
+	13, // 55: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
+	12, // 56: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
+	13, // 57: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
+	15, // 58: fletch.v1.Cluster.RemovePlugins:output_type -> fletch.v1.RemovePluginsReply
+	19, // 59: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
+	21, // 60: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
+	23, // 61: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
+	23, // 62: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
+	23, // 63: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
+	32, // 64: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
+	36, // 65: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
+	35, // 66: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
+	38, // 67: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
+	3,  // 68: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
+	3,  // 69: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
+	42, // 70: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
+	45, // 71: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
+	47, // 72: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
+	49, // 73: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
+	7,  // 74: fletch.v1.Cluster.SetQuota:output_type -> fletch.v1.SetQuotaReply
+	51, // 75: fletch.v1.Cluster.Backup:output_type -> fletch.v1.BackupReply
+	53, // 76: fletch.v1.Cluster.Restore:output_type -> fletch.v1.RestoreReply
+	52, // [52:77] is the sub-list for method output_type
+	27, // [27:52] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_cluster_proto_init() }
@@ -4092,7 +4186,7 @@ func file_fletch_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_cluster_proto_rawDesc), len(file_fletch_v1_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   54,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

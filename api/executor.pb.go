@@ -262,7 +262,8 @@ func (x *ExecutorHello) GetStacks() bool {
 // Opened is what a program says when it has opened a plugin to describe its job.
 type Opened struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Protocol      uint32                 `protobuf:"varint,1,opt,name=protocol,proto3" json:"protocol,omitempty"` // the version that the job needs; said again before the graph, if that needs a later one
+	Protocol      uint32                 `protobuf:"varint,1,opt,name=protocol,proto3" json:"protocol,omitempty"`                                // the version that the job needs; said again before the graph, if that needs a later one
+	KnownProtocol uint32                 `protobuf:"varint,2,opt,name=known_protocol,json=knownProtocol,proto3" json:"known_protocol,omitempty"` // the latest version that the program knows; since 1.10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -300,6 +301,13 @@ func (*Opened) Descriptor() ([]byte, []int) {
 func (x *Opened) GetProtocol() uint32 {
 	if x != nil {
 		return x.Protocol
+	}
+	return 0
+}
+
+func (x *Opened) GetKnownProtocol() uint32 {
+	if x != nil {
+		return x.KnownProtocol
 	}
 	return 0
 }
@@ -1620,9 +1628,10 @@ const file_fletch_v1_executor_proto_rawDesc = "" +
 	"\rExecutorHello\x12\x10\n" +
 	"\x03pid\x18\x01 \x01(\x03R\x03pid\x12\x1a\n" +
 	"\bprotocol\x18\x02 \x01(\rR\bprotocol\x12\x16\n" +
-	"\x06stacks\x18\x14 \x01(\bR\x06stacks\"$\n" +
+	"\x06stacks\x18\x14 \x01(\bR\x06stacks\"K\n" +
 	"\x06Opened\x12\x1a\n" +
-	"\bprotocol\x18\x01 \x01(\rR\bprotocol\"0\n" +
+	"\bprotocol\x18\x01 \x01(\rR\bprotocol\x12%\n" +
+	"\x0eknown_protocol\x18\x02 \x01(\rR\rknownProtocol\"0\n" +
 	"\x06Loaded\x12&\n" +
 	"\x05error\x18\x01 \x01(\v2\x10.fletch.v1.ErrorR\x05error\"H\n" +
 	"\x0eProgressReport\x126\n" +

@@ -304,6 +304,8 @@ type RunSpec struct {
 	Reread        bool   `protobuf:"varint,11,opt,name=reread,proto3" json:"reread,omitempty"`
 	TimesDir      []byte `protobuf:"bytes,12,opt,name=times_dir,json=timesDir,proto3" json:"times_dir,omitempty"`
 	Backdated     bool   `protobuf:"varint,13,opt,name=backdated,proto3" json:"backdated,omitempty"`
+	Redo          bool   `protobuf:"varint,14,opt,name=redo,proto3" json:"redo,omitempty"` // these two need protocol 4
+	Rebuild       bool   `protobuf:"varint,15,opt,name=rebuild,proto3" json:"rebuild,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -429,6 +431,20 @@ func (x *RunSpec) GetBackdated() bool {
 	return false
 }
 
+func (x *RunSpec) GetRedo() bool {
+	if x != nil {
+		return x.Redo
+	}
+	return false
+}
+
+func (x *RunSpec) GetRebuild() bool {
+	if x != nil {
+		return x.Rebuild
+	}
+	return false
+}
+
 type RunProgress struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Published     []int32                `protobuf:"varint,1,rep,packed,name=published,proto3" json:"published,omitempty"`
@@ -437,6 +453,7 @@ type RunProgress struct {
 	Files         []byte                 `protobuf:"bytes,4,opt,name=files,proto3" json:"files,omitempty"`
 	Staged        []*StagedTotals        `protobuf:"bytes,5,rep,name=staged,proto3" json:"staged,omitempty"`
 	Warnings      []string               `protobuf:"bytes,6,rep,name=warnings,proto3" json:"warnings,omitempty"` // since version 1.10
+	Earlier       []*StagedTotals        `protobuf:"bytes,7,rep,name=earlier,proto3" json:"earlier,omitempty"`   // likewise
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -509,6 +526,13 @@ func (x *RunProgress) GetStaged() []*StagedTotals {
 func (x *RunProgress) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
+	}
+	return nil
+}
+
+func (x *RunProgress) GetEarlier() []*StagedTotals {
+	if x != nil {
+		return x.Earlier
 	}
 	return nil
 }
@@ -3987,7 +4011,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\fplan_version\x18\f \x01(\rR\vplanVersion\x12\x1f\n" +
 	"\vsplit_bytes\x18\r \x01(\x03R\n" +
 	"splitBytes\x12$\n" +
-	"\x03run\x18\x0e \x01(\v2\x12.fletch.v1.RunSpecR\x03run\"\xf3\x02\n" +
+	"\x03run\x18\x0e \x01(\v2\x12.fletch.v1.RunSpecR\x03run\"\xa1\x03\n" +
 	"\aRunSpec\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x10\n" +
 	"\x03dir\x18\x02 \x01(\fR\x03dir\x12\x1f\n" +
@@ -4003,14 +4027,17 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	" \x01(\bR\trecompute\x12\x16\n" +
 	"\x06reread\x18\v \x01(\bR\x06reread\x12\x1b\n" +
 	"\ttimes_dir\x18\f \x01(\fR\btimesDir\x12\x1c\n" +
-	"\tbackdated\x18\r \x01(\bR\tbackdated\"\xba\x01\n" +
+	"\tbackdated\x18\r \x01(\bR\tbackdated\x12\x12\n" +
+	"\x04redo\x18\x0e \x01(\bR\x04redo\x12\x18\n" +
+	"\arebuild\x18\x0f \x01(\bR\arebuild\"\xed\x01\n" +
 	"\vRunProgress\x12\x1c\n" +
 	"\tpublished\x18\x01 \x03(\x05R\tpublished\x12\x14\n" +
 	"\x05notes\x18\x02 \x03(\tR\x05notes\x12\x14\n" +
 	"\x05state\x18\x03 \x01(\fR\x05state\x12\x14\n" +
 	"\x05files\x18\x04 \x01(\fR\x05files\x12/\n" +
 	"\x06staged\x18\x05 \x03(\v2\x17.fletch.v1.StagedTotalsR\x06staged\x12\x1a\n" +
-	"\bwarnings\x18\x06 \x03(\tR\bwarnings\"\x84\x01\n" +
+	"\bwarnings\x18\x06 \x03(\tR\bwarnings\x121\n" +
+	"\aearlier\x18\a \x03(\v2\x17.fletch.v1.StagedTotalsR\aearlier\"\x84\x01\n" +
 	"\fStagedTotals\x12\x12\n" +
 	"\x04sink\x18\x01 \x01(\x05R\x04sink\x12\x14\n" +
 	"\x05parts\x18\x02 \x01(\x03R\x05parts\x12\x12\n" +
@@ -4444,58 +4471,59 @@ var file_fletch_v1_graph_proto_depIdxs = []int32{
 	3,  // 3: fletch.v1.Graph.run:type_name -> fletch.v1.RunSpec
 	4,  // 4: fletch.v1.RunSpec.progress:type_name -> fletch.v1.RunProgress
 	5,  // 5: fletch.v1.RunProgress.staged:type_name -> fletch.v1.StagedTotals
-	8,  // 6: fletch.v1.Earlier.stored:type_name -> fletch.v1.Stored
-	9,  // 7: fletch.v1.Stored.seal:type_name -> fletch.v1.Seal
-	38, // 8: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
-	38, // 9: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
-	17, // 10: fletch.v1.Node.source:type_name -> fletch.v1.Input
-	19, // 11: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
-	20, // 12: fletch.v1.Node.sink:type_name -> fletch.v1.Location
-	16, // 13: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
-	15, // 14: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
-	10, // 15: fletch.v1.Node.checkpoint:type_name -> fletch.v1.Checkpoint
-	11, // 16: fletch.v1.Node.loop:type_name -> fletch.v1.Loop
-	14, // 17: fletch.v1.Node.sort:type_name -> fletch.v1.Sort
-	13, // 18: fletch.v1.Node.needs:type_name -> fletch.v1.Needs
-	18, // 19: fletch.v1.Input.found:type_name -> fletch.v1.Found
-	21, // 20: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
-	22, // 21: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
-	26, // 22: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
-	25, // 23: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
-	22, // 24: fletch.v1.Task.split:type_name -> fletch.v1.Split
-	31, // 25: fletch.v1.Task.step:type_name -> fletch.v1.Step
-	30, // 26: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
-	29, // 27: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
-	38, // 28: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
-	38, // 29: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
-	38, // 30: fletch.v1.Orders.skip:type_name -> fletch.v1.Part
-	0,  // 31: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
-	38, // 32: fletch.v1.Step.parts:type_name -> fletch.v1.Part
-	38, // 33: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
-	33, // 34: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
-	1,  // 35: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
-	23, // 36: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
-	34, // 37: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
-	7,  // 38: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
-	4,  // 39: fletch.v1.Listing.progress:type_name -> fletch.v1.RunProgress
-	18, // 40: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
-	36, // 41: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
-	37, // 42: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
-	38, // 43: fletch.v1.Result.parts:type_name -> fletch.v1.Part
-	44, // 44: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
-	35, // 45: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
-	42, // 46: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
-	41, // 47: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
-	32, // 48: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
-	40, // 49: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
-	38, // 50: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
-	38, // 51: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
-	43, // 52: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
-	53, // [53:53] is the sub-list for method output_type
-	53, // [53:53] is the sub-list for method input_type
-	53, // [53:53] is the sub-list for extension type_name
-	53, // [53:53] is the sub-list for extension extendee
-	0,  // [0:53] is the sub-list for field type_name
+	5,  // 6: fletch.v1.RunProgress.earlier:type_name -> fletch.v1.StagedTotals
+	8,  // 7: fletch.v1.Earlier.stored:type_name -> fletch.v1.Stored
+	9,  // 8: fletch.v1.Stored.seal:type_name -> fletch.v1.Seal
+	38, // 9: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
+	38, // 10: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
+	17, // 11: fletch.v1.Node.source:type_name -> fletch.v1.Input
+	19, // 12: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
+	20, // 13: fletch.v1.Node.sink:type_name -> fletch.v1.Location
+	16, // 14: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
+	15, // 15: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
+	10, // 16: fletch.v1.Node.checkpoint:type_name -> fletch.v1.Checkpoint
+	11, // 17: fletch.v1.Node.loop:type_name -> fletch.v1.Loop
+	14, // 18: fletch.v1.Node.sort:type_name -> fletch.v1.Sort
+	13, // 19: fletch.v1.Node.needs:type_name -> fletch.v1.Needs
+	18, // 20: fletch.v1.Input.found:type_name -> fletch.v1.Found
+	21, // 21: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
+	22, // 22: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
+	26, // 23: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
+	25, // 24: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
+	22, // 25: fletch.v1.Task.split:type_name -> fletch.v1.Split
+	31, // 26: fletch.v1.Task.step:type_name -> fletch.v1.Step
+	30, // 27: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
+	29, // 28: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
+	38, // 29: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
+	38, // 30: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
+	38, // 31: fletch.v1.Orders.skip:type_name -> fletch.v1.Part
+	0,  // 32: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
+	38, // 33: fletch.v1.Step.parts:type_name -> fletch.v1.Part
+	38, // 34: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
+	33, // 35: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
+	1,  // 36: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
+	23, // 37: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
+	34, // 38: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
+	7,  // 39: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
+	4,  // 40: fletch.v1.Listing.progress:type_name -> fletch.v1.RunProgress
+	18, // 41: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
+	36, // 42: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
+	37, // 43: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
+	38, // 44: fletch.v1.Result.parts:type_name -> fletch.v1.Part
+	44, // 45: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
+	35, // 46: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
+	42, // 47: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
+	41, // 48: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
+	32, // 49: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
+	40, // 50: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
+	38, // 51: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
+	38, // 52: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
+	43, // 53: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
+	54, // [54:54] is the sub-list for method output_type
+	54, // [54:54] is the sub-list for method input_type
+	54, // [54:54] is the sub-list for extension type_name
+	54, // [54:54] is the sub-list for extension extendee
+	0,  // [0:54] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_graph_proto_init() }

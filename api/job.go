@@ -14,6 +14,8 @@ func JobOf(j *report.Job) *Job {
 		Id:              j.ID,
 		Name:            Text(j.Name),
 		RunId:           Text(j.RunID),
+		Repair:          Text(j.Repair),
+		EarlierOutputs:  Each(j.EarlierOutputs, earlierOutputOf),
 		State:           string(j.State),
 		Counters:        countersOf(warning.Join(j.Counters, j.Warnings)),
 		Error:           Text(j.Error),
@@ -64,6 +66,8 @@ func (m *Job) Report() (*report.Job, error) {
 		ID:              m.GetId(),
 		Name:            m.GetName(),
 		RunID:           m.GetRunId(),
+		Repair:          m.GetRepair(),
+		EarlierOutputs:  Each(m.GetEarlierOutputs(), c.earlierOutput),
 		State:           c.state(m.GetState()),
 		Error:           m.GetError(),
 		Seconds:         c.seconds(m.GetSeconds()),
@@ -115,6 +119,19 @@ func (m *Job) Report() (*report.Job, error) {
 		return nil, c.err
 	}
 	return j, nil
+}
+
+func earlierOutputOf(o report.EarlierOutput) *EarlierOutput {
+	return &EarlierOutput{Path: Text(o.Path), Parts: int64(o.Parts), Rows: o.Rows, Quarantined: o.Quarantined}
+}
+
+func (c *checker) earlierOutput(m *EarlierOutput) report.EarlierOutput {
+	return report.EarlierOutput{
+		Path:        m.GetPath(),
+		Parts:       int(c.size("an output's parts", m.GetParts())),
+		Rows:        c.size("an output's rows", m.GetRows()),
+		Quarantined: c.size("an output's quarantined records", m.GetQuarantined()),
+	}
 }
 
 func (c *checker) state(s string) report.State {

@@ -9,7 +9,10 @@ import (
 // Protocol is the latest version of the messages about a job that clients, masters, agents and executors exchange. Executors
 // run the program of the job's submitter. The version rises when a program of the previous version would misinterpret a
 // message, but not for a field that may be ignored. docs/format/executor.md describes the versions.
-const Protocol = RunProtocol
+const Protocol = RepairProtocol
+
+// RepairProtocol is the version of jobs with --redo or --rebuild. Before version 1.10, they would be ordinary runs.
+const RepairProtocol = 4
 
 // RunProtocol is the version of jobs whose steps only a program of version 1.9 or later performs correctly, or that use RunOn.
 const RunProtocol = 3
@@ -19,6 +22,9 @@ const BaseProtocol = 1
 
 // ProtocolFor returns the version that masters and workers must know to run a job. env is nil if the job has none.
 func ProtocolFor(g *plan.Graph, env *Environment) uint32 {
+	if g.Run != nil && (g.Run.Redo || g.Run.Rebuild) {
+		return RepairProtocol
+	}
 	// Version 1.8 keeps the position of files in one directory. This also holds for a graph that has no Run yet.
 	positioned := func(n plan.Node) bool {
 		return n.Connector != nil && (n.Sink != nil || n.Source != nil && n.Source.OnlyNew)

@@ -2549,10 +2549,11 @@ type LogCommand_Note struct {
 	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	Text  string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
 	// The commands Cleaned and Raise are safe to lose. They travel as notes without a job, which masters before version 1.8 ignore.
-	Cleaned       string                `protobuf:"bytes,3,opt,name=cleaned,proto3" json:"cleaned,omitempty"`                                // a job
-	Version       uint32                `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`                               // at most 2
-	LaterVersion  uint32                `protobuf:"varint,5,opt,name=later_version,json=laterVersion,proto3" json:"later_version,omitempty"` // one above 2. Masters of 1.8 must drop it: after a rollback, they would refuse to add their like
-	Used          *LogCommand_Published `protobuf:"bytes,9,opt,name=used,proto3" json:"used,omitempty"`                                      // the command Used, which is safe to lose as well; since 1.9
+	Cleaned       string                `protobuf:"bytes,3,opt,name=cleaned,proto3" json:"cleaned,omitempty"`                                    // a job
+	Version       uint32                `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`                                   // at most 2
+	LaterVersion  uint32                `protobuf:"varint,5,opt,name=later_version,json=laterVersion,proto3" json:"later_version,omitempty"`     // 3. Masters of 1.8 must drop it: after a rollback, they would refuse to add their like
+	LatestVersion uint32                `protobuf:"varint,10,opt,name=latest_version,json=latestVersion,proto3" json:"latest_version,omitempty"` // one above 3, which masters of 1.9 must drop
+	Used          *LogCommand_Published `protobuf:"bytes,9,opt,name=used,proto3" json:"used,omitempty"`                                          // the command Used, which is safe to lose as well; since 1.9
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2618,6 +2619,13 @@ func (x *LogCommand_Note) GetVersion() uint32 {
 func (x *LogCommand_Note) GetLaterVersion() uint32 {
 	if x != nil {
 		return x.LaterVersion
+	}
+	return 0
+}
+
+func (x *LogCommand_Note) GetLatestVersion() uint32 {
+	if x != nil {
+		return x.LatestVersion
 	}
 	return 0
 }
@@ -2858,6 +2866,7 @@ type SnapshotRecord_Head struct {
 	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	Version       uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"` // as in a note
 	LaterVersion  uint32                 `protobuf:"varint,3,opt,name=later_version,json=laterVersion,proto3" json:"later_version,omitempty"`
+	LatestVersion uint32                 `protobuf:"varint,4,opt,name=latest_version,json=latestVersion,proto3" json:"latest_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2909,6 +2918,13 @@ func (x *SnapshotRecord_Head) GetVersion() uint32 {
 func (x *SnapshotRecord_Head) GetLaterVersion() uint32 {
 	if x != nil {
 		return x.LaterVersion
+	}
+	return 0
+}
+
+func (x *SnapshotRecord_Head) GetLatestVersion() uint32 {
+	if x != nil {
+		return x.LatestVersion
 	}
 	return 0
 }
@@ -4297,7 +4313,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\n" +
 	"\x17fletch/v1/replica.proto\x12\tfletch.v1\x1a\x15fletch/v1/graph.proto\x1a\x14fletch/v1/plan.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xf1$\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\x98%\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -4421,13 +4437,15 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x06worker\x18\x03 \x01(\tR\x06worker\x12\x12\n" +
 	"\x04rows\x18\x04 \x01(\x03R\x04rows\x12\x14\n" +
 	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12+\n" +
-	"\x05calls\x18\x06 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x1a\xba\x01\n" +
+	"\x05calls\x18\x06 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x1a\xe1\x01\n" +
 	"\x04Note\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x18\n" +
 	"\acleaned\x18\x03 \x01(\tR\acleaned\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\rR\aversion\x12#\n" +
-	"\rlater_version\x18\x05 \x01(\rR\flaterVersion\x123\n" +
+	"\rlater_version\x18\x05 \x01(\rR\flaterVersion\x12%\n" +
+	"\x0elatest_version\x18\n" +
+	" \x01(\rR\rlatestVersion\x123\n" +
 	"\x04used\x18\t \x01(\v2\x1f.fletch.v1.LogCommand.PublishedR\x04used\x1aS\n" +
 	"\x06Expire\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x127\n" +
@@ -4482,7 +4500,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\fR\amembers\x12#\n" +
-	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xa5'\n" +
+	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xcd'\n" +
 	"\x0eSnapshotRecord\x124\n" +
 	"\x04head\x18\x01 \x01(\v2\x1e.fletch.v1.SnapshotRecord.HeadH\x00R\x04head\x12:\n" +
 	"\x06worker\x18\x02 \x01(\v2 .fletch.v1.SnapshotRecord.WorkerH\x00R\x06worker\x127\n" +
@@ -4499,11 +4517,12 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x11job_with_protocol\x18\f \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0fjobWithProtocol\x12C\n" +
 	"\rjob_with_plan\x18\r \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\vjobWithPlan\x12(\n" +
 	"\x05quota\x18\x0e \x01(\v2\x10.fletch.v1.QuotaH\x00R\x05quota\x121\n" +
-	"\x03end\x18\x0f \x01(\v2\x1d.fletch.v1.SnapshotRecord.EndH\x00R\x03end\x1a[\n" +
+	"\x03end\x18\x0f \x01(\v2\x1d.fletch.v1.SnapshotRecord.EndH\x00R\x03end\x1a\x82\x01\n" +
 	"\x04Head\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12#\n" +
-	"\rlater_version\x18\x03 \x01(\rR\flaterVersion\x1a\xab\x01\n" +
+	"\rlater_version\x18\x03 \x01(\rR\flaterVersion\x12%\n" +
+	"\x0elatest_version\x18\x04 \x01(\rR\rlatestVersion\x1a\xab\x01\n" +
 	"\x06Worker\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +

@@ -14,7 +14,7 @@ func runOf(r *plan.RunSpec) *RunSpec {
 	return &RunSpec{
 		Id: Text(r.ID), Dir: []byte(r.Dir), LeaseNanos: int64(r.Lease), Resume: r.Resume, Recompute: r.Recompute, Finishes: r.Finishes, Code: Text(r.Code),
 		MaxFiles: r.MaxFiles, MaxBytes: r.MaxBytes, Progress: progressOf(r.Progress),
-		Reread: r.Reread, TimesDir: []byte(r.TimesDir), Backdated: r.Backdated,
+		Reread: r.Reread, TimesDir: []byte(r.TimesDir), Backdated: r.Backdated, Redo: r.Redo, Rebuild: r.Rebuild,
 	}
 }
 
@@ -27,6 +27,7 @@ func (c *checker) run(m *RunSpec) *plan.RunSpec {
 		Resume: m.GetResume(), Recompute: m.GetRecompute(), Finishes: m.GetFinishes(), Code: m.GetCode(), Progress: c.progress(m.GetProgress()),
 		MaxFiles: c.size("the limit of new files", m.GetMaxFiles()), MaxBytes: c.size("the limit of new bytes", m.GetMaxBytes()),
 		Reread: m.GetReread(), TimesDir: string(m.GetTimesDir()), Backdated: m.GetBackdated(),
+		Redo: m.GetRedo(), Rebuild: m.GetRebuild(),
 	}
 }
 
@@ -36,7 +37,7 @@ func progressOf(p *plan.Progress) *RunProgress {
 	}
 	return &RunProgress{
 		Published: narrowAll(p.Published), Notes: Each(p.Notes, Text), State: []byte(p.State), Files: []byte(p.Files),
-		Staged: Each(p.Staged, stagedTotalsOf), Warnings: Each(p.Warnings, Text),
+		Staged: Each(p.Staged, stagedTotalsOf), Earlier: Each(p.Earlier, stagedTotalsOf), Warnings: Each(p.Warnings, Text),
 	}
 }
 
@@ -44,12 +45,15 @@ func (c *checker) progress(m *RunProgress) *plan.Progress {
 	if m == nil {
 		return nil
 	}
-	staged := m.GetStaged()
-	staged = staged[:min(len(staged), maxNodes)] // plan.GraphBytes does not count them
 	return &plan.Progress{
 		Published: c.nodes("sinks", m.GetPublished()), Notes: m.GetNotes(), State: string(m.GetState()), Files: string(m.GetFiles()),
-		Staged: Each(staged, stagedTotals), Warnings: keptWarnings(m.GetWarnings()),
+		Staged: keptTotals(m.GetStaged()), Earlier: keptTotals(m.GetEarlier()), Warnings: keptWarnings(m.GetWarnings()),
 	}
+}
+
+// keptTotals limits their number, because plan.GraphBytes does not count them.
+func keptTotals(totals []*StagedTotals) []plan.StagedTotals {
+	return Each(totals[:min(len(totals), maxNodes)], stagedTotals)
 }
 
 // maxWarningBytes limits the warnings that masters keep of a listing, because plan.GraphBytes does not count them.

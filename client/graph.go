@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"fletch/internal/plan"
+	"fletch/internal/upload"
 	"fletch/storage"
 )
 
@@ -26,7 +27,7 @@ func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 				"name files that all machines see, or use fletch run (if a file is named -, write ./-)", n)
 		}
 	}
-	if s.Overwrite {
+	if finishes := g.Run != nil && g.Run.Finishes; s.Overwrite || s.Redo && !finishes {
 		g.ReplaceOutputs()
 	}
 	if g.Run, err = s.run(&g); err != nil {
@@ -57,6 +58,9 @@ func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 // run returns the settings of the job's run, or nil if its program is too old for them.
 func (s *Submission) run(g *plan.Graph) (r *plan.RunSpec, err error) {
 	if g.PlanVersion == 0 {
+		if s.Redo || s.Rebuild {
+			return nil, upload.ErrNoRepairs
+		}
 		if s.Reread {
 			return nil, errors.New("--reread needs a job that is built with version 1.10 or later: build it again")
 		}
@@ -71,6 +75,7 @@ func (s *Submission) run(g *plan.Graph) (r *plan.RunSpec, err error) {
 	r = &plan.RunSpec{
 		ID: s.RunID, Lease: cmp.Or(s.Lease, plan.DefaultLease), Resume: s.Resume, Finishes: g.Run != nil && g.Run.Finishes, Code: s.Plugin,
 		MaxFiles: int64(s.MaxNewFiles), MaxBytes: s.MaxNewBytes, Recompute: s.Recompute, Reread: s.Reread,
+		Redo: s.Redo, Rebuild: s.Rebuild,
 	}
 	if g.Run != nil && g.Run.TimesDir != "" {
 		r.Backdated = g.Run.Backdated

@@ -25,3 +25,14 @@ func TestRunOfSubmission(t *testing.T) {
 		t.Errorf("an old program: %+v: %v", have, err)
 	}
 }
+
+func TestRedoReplacesOutputsUnlessItFinishes(t *testing.T) {
+	for _, finishes := range []bool{false, true} {
+		g := &plan.Graph{PlanVersion: plan.Version, Run: &plan.RunSpec{Finishes: finishes}}
+		g.Nodes = []plan.Node{{Kind: plan.Sink, Sink: &plan.Location{Path: "/data/out"}}}
+		have, _, err := (&Submission{Graph: g, RunID: "monday", Redo: true}).graph()
+		if err != nil || !have.Run.Redo || have.Nodes[0].Replaces() == finishes {
+			t.Errorf("finishes %t: %+v: %v", finishes, have, err)
+		}
+	}
+}

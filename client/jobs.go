@@ -56,6 +56,8 @@ type Submission struct {
 	MaxNewBytes int64
 	Recompute   bool
 	Reread      bool
+	// Redo and Rebuild need version 1.10 of the masters, the workers and the job's program. Only Run checks the last.
+	Redo, Rebuild bool
 	// CancelWithContext makes Run cancel the job if its context ends, and wait up to 10 seconds for the job's end.
 	CancelWithContext bool
 	// Waiting is called from another goroutine if Submit takes more than a few seconds, with each new reason for people.

@@ -22,6 +22,7 @@ import (
 //
 // If another job is a try of the run s.RunID, Run joins it, and returns that job. It waits for other runs of the job, and finishes one that has
 // failed during its commit. Such an extra job gets a new ID, and the returned Job includes its warnings.
+// With Redo or Rebuild, it waits for the other try instead of joining it.
 //
 // If ctx ends first, the job continues, unless s.CancelWithContext is set. The returned Job has its ID, for Watch or Cancel, whenever it may have
 // been submitted.
@@ -76,7 +77,7 @@ func (c *Client) submitFile(ctx context.Context, file string, s Submission) (id 
 	config.Env, config.Mask = append(api.Strings(env.GetVariables()), secrets...), mask.New(secrets)
 	known := upload.Known{Final: true, ProgramSum: func() (string, error) { return program, nil }}
 	command := upload.Command{Cluster: c, Config: config, Known: known, ID: s.ID, Waiting: s.Waiting}
-	command.RunID, command.Checkpoints = s.RunID, s.Checkpoints
+	command.RunID, command.Checkpoints, command.Repairs = s.RunID, s.Checkpoints, s.Redo || s.Rebuild
 	command.Warn = func(texts ...string) { warnings.Add(texts...) }
 	command.Add = func(id string, job upload.Job) error {
 		s.ID, s.Graph, s.Plugin, s.Program, s.Protocol = id, job.Graph, job.Plugin, job.Program, job.Protocol

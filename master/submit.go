@@ -153,6 +153,8 @@ func protocolOf(r *api.SubmitRequest, graph *plan.Graph, version clusterVersion)
 		return 0, errors.New("this fletch is newer than the cluster's masters, which don't support all of the job: upgrade them first")
 	case max(said, needed) == api.RunProtocol && graph.Run == nil:
 		return 0, errors.New("the job uses RunOn or keeps a position in a way that this fletch does not support: build and submit it with version 1.9 or later")
+	case needed == api.RepairProtocol:
+		return needed, version.require(4, "jobs with --redo or --rebuild")
 	case needed == api.RunProtocol:
 		return needed, version.require(3, "jobs with --id, with RunOn, with limits of new files, or with a position and connectors or several outputs")
 	case said > needed: // the job's program has asked for it, and the submitter has dropped what it did not know of the graph

@@ -17,7 +17,7 @@ import (
 // docs/format/raft.md.
 const (
 	minVersion    = 1 // releases 1.4 to 1.7
-	latestVersion = 3 // 1.9
+	latestVersion = 4 // 1.10
 )
 
 // versionOf returns the version that a master supports.

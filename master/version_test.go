@@ -18,13 +18,14 @@ func TestLowestVersion(t *testing.T) {
 		want   uint32
 		why    string
 	}{
-		{0, current, 3, ""},
-		{0, &api.PingReply{Tokens: true, Version: latestVersion + 1}, 3, ""},
+		{0, current, 4, ""},
+		{0, &api.PingReply{Tokens: true, Version: latestVersion + 1}, 4, ""},
 		{2, &api.PingReply{Tokens: true, Version: 2}, 2, "b runs an earlier fletch"},
 		{0, released, 1, "b runs an earlier fletch"},
 		{0, nil, 1, "b has not answered yet"},
 		{2, nil, 2, "b has not answered yet"},
-		{3, nil, 3, ""},
+		{3, nil, 3, "b has not answered yet"},
+		{4, nil, 4, ""},
 		{2, released, 1, "b runs an earlier fletch"}, // a rollback
 		{0, &api.PingReply{}, 0, "b runs an earlier fletch"},
 	} {
@@ -82,6 +83,9 @@ func TestSubmissionByVersion(t *testing.T) {
 		{graph: run(plan.RunSpec{ID: "a"}), said: 3, version: 2, refusal: "need version 3 of the cluster"},
 		{graph: run(plan.RunSpec{MaxFiles: 1}), said: 3, version: 2, refusal: "need version 3 of the cluster"},
 		{graph: &plan.Graph{Run: &plan.RunSpec{}, Nodes: []plan.Node{{Needs: plan.Needs{MemoryBytes: 1 << 30}}}}, said: 1, version: 2, refusal: "with RunOn"},
+		{graph: run(plan.RunSpec{ID: "a"}), said: 3, version: 4, want: 3},
+		{graph: run(plan.RunSpec{ID: "a", Redo: true}), said: 4, version: 4, want: 4},
+		{graph: run(plan.RunSpec{ID: "a", Rebuild: true}), said: 4, version: 3, refusal: "--rebuild need version 4"},
 		{graph: position, said: 2, version: 3, refusal: "submit it with version 1.9"},
 		{graph: calls(), said: api.Protocol + 1, version: 2, refusal: "newer than the cluster's masters"},
 	} {

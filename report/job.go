@@ -61,6 +61,11 @@ type Job struct {
 	Priority        int              `json:"priority,omitempty"`
 	WallTime        []TimePart       `json:"wall_time,omitempty"`
 	Advice          []Advice         `json:"advice"` // what has made it slow
+
+	// Repair is "redo" or "rebuild" if the job has that flag.
+	Repair string `json:"repair,omitempty"`
+	// EarlierOutputs are those that an earlier try of the run has published. They are not among Outputs.
+	EarlierOutputs []EarlierOutput `json:"earlier_outputs,omitempty"`
 }
 
 // Event is something that happened to a job, such as the loss of a worker.
@@ -99,6 +104,22 @@ type Output struct {
 	Parts int    `json:"parts"`
 	Rows  int64  `json:"rows"`
 	Bytes int64  `json:"bytes"`
+}
+
+// EarlierOutput describes what an earlier try of a run has published in one sink.
+type EarlierOutput struct {
+	Path        string `json:"path"`
+	Parts       int    `json:"parts"`
+	Rows        int64  `json:"rows"`
+	Quarantined int64  `json:"quarantined"` // records that it has added to the output's quarantine
+}
+
+// RunTitle names the job's run for people, as in "monday (redo)". It is empty if the run has no name.
+func (j *Job) RunTitle() string {
+	if j.Repair == "" {
+		return j.RunID
+	}
+	return j.RunID + " (" + j.Repair + ")"
 }
 
 // WithCounters returns the job with the counters and the warnings that are in the sums of its tasks' counters. Stages must be set.

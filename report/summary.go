@@ -27,7 +27,7 @@ const minWait = 100 * time.Millisecond
 func Summary(w io.Writer, j Job) {
 	fmt.Fprintf(w, "%s\n", terminal.Line(strings.TrimSpace(j.Name+"  "+j.ID)))
 	if j.RunID != "" {
-		fmt.Fprintf(w, "run %s\n", terminal.Line(j.RunID))
+		fmt.Fprintf(w, "run %s\n", terminal.Line(j.RunTitle()))
 	}
 	if len(j.Stages) > 0 {
 		fmt.Fprint(w, "\n")
@@ -81,6 +81,7 @@ func Summary(w io.Writer, j Job) {
 		fmt.Fprint(w, "\noutputs\n")
 		writeTable(w, "  ", outputTable(j.Outputs))
 	}
+	writeEarlierOutputs(w, j.EarlierOutputs)
 	writeWallTime(w, j.WallTime)
 	writeAdvice(w, j.Advice)
 	if len(j.Warnings) > 0 {
@@ -297,4 +298,20 @@ func outputTable(outputs []Output) []*column {
 		}
 	}
 	return table
+}
+
+func writeEarlierOutputs(w io.Writer, outputs []EarlierOutput) {
+	if len(outputs) == 0 {
+		return
+	}
+	table := []*column{{}, {right: true}, {right: true}}
+	for _, o := range outputs {
+		quarantined := ""
+		if o.Quarantined > 0 {
+			quarantined = units.Count(o.Quarantined) + " quarantined"
+		}
+		addRow(table, o.Path, units.Plural(units.Count(o.Rows), "row"), quarantined)
+	}
+	fmt.Fprint(w, "\npublished by an earlier try\n")
+	writeTable(w, "  ", table)
 }

@@ -53,10 +53,10 @@ func printJobs(c *cli.Context, jobs []client.Job) error {
 		j := &jobs[i]
 		rows = append(rows, []string{
 			j.ID, string(j.State), time.Duration(j.Seconds * float64(time.Second)).Round(time.Millisecond).String(),
-			j.Submitted.Local().Format(time.DateTime), j.User,
+			j.Submitted.Local().Format(time.DateTime), j.User, j.RunTitle(),
 		})
 	}
-	return printTable(c.App.Writer, "JOB STATE TIME SUBMITTED USER", rows)
+	return printTable(c.App.Writer, "JOB STATE TIME SUBMITTED USER RUN", rows)
 }
 
 func jobStatusCommand() *cli.Command {

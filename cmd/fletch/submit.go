@@ -15,6 +15,7 @@ import (
 	"fletch/cmd/fletch/launch"
 	"fletch/cmd/fletch/userdir"
 	"fletch/fault"
+	"fletch/internal/commit/rerun"
 	"fletch/internal/describe"
 	"fletch/internal/mask"
 	"fletch/internal/plan"
@@ -92,6 +93,9 @@ Example:
 			if err := checkID(c); err != nil {
 				return err
 			}
+			if err := rerun.CheckRepair(s.RunID, s.Redo, s.Rebuild); err != nil {
+				return usagef("%w", err)
+			}
 			if s.Profile = v.profile != ""; s.Profile {
 				if detach {
 					return usagef("--profile is written when the job has ended, and --detach does not wait for that: leave out one of them")
@@ -120,6 +124,10 @@ Example:
 		}, s.section(), v.section(), config.Section{Settings: []config.Setting{
 			// FLETCH_ID names a master or a worker, and is set in their containers.
 			{Name: "id", Variable: "FLETCH_RUN_ID", Usage: "give the run a `NAME`, so that repeating the command writes no record twice", Value: config.Checked(&s.RunID, plan.CheckRunID)},
+			{Name: "redo", Usage: "compute the run --id again from its inputs, and replace its rows",
+				Value: config.Switch(&s.Redo)},
+			{Name: "rebuild", Usage: "replace all rows of an incremental job's outputs, from all its input",
+				Value: config.Switch(&s.Rebuild)},
 			{Name: "profile", Usage: "write a CPU profile of the job to `FILE`, which go tool pprof reads", Value: config.Text(&v.profile)},
 			{Name: "detach", Usage: "print the job's ID and do not wait for the job", Value: config.Switch(&detach), FlagOnly: true},
 		}})
@@ -169,6 +177,7 @@ func commandOf(ctx context.Context, c *cli.Context, cluster *client.Client, s cl
 		}
 	}
 	command := &upload.Command{Cluster: cluster, RunID: s.RunID, Checkpoints: s.Checkpoints, Waiting: s.Waiting}
+	command.Repairs = s.Redo || s.Rebuild
 	command.Warn = func(warnings ...string) { v.warn(c.App.ErrWriter, warnings) }
 	command.Add = func(id string, job upload.Job) error {
 		s.ID, s.Graph, s.Plugin, s.Program, s.Protocol = id, job.Graph, job.Plugin, job.Program, job.Protocol

@@ -13,7 +13,7 @@ import { TaskList } from './tasks.js';
 import { ago, bytes, count, day, duration, percent, several } from './text.js';
 import { Timeline } from './timeline.js';
 import { shortages, shownState } from './users.js';
-import { searchField, sumOf, zoomButtons } from './widgets.js';
+import { runName, searchField, sumOf, zoomButtons } from './widgets.js';
 
 const listedRunning = 2000; // attempts that a master lists at most
 const listedUnfinished = 1000; // and that a journal does
@@ -67,6 +67,7 @@ export class JobView {
       h('header', { class: 'title' },
         h('h1', null, h('bdi', null, begin?.name ?? job.name), ' ', h('span', { class: `state ${state}` }, state)),
         h('p', null, h('code', null, begin?.id ?? job.id), (begin?.user ?? job?.user) && [' by ', h('bdi', null, begin?.user ?? job.user)], ', submitted ', h('time', { datetime: submitted.toISOString(), title: day(submitted) }, status ? ago(submitted) : day(submitted)), state !== 'waiting' && `, ${state === 'running' ? 'running for' : 'took'} ${duration(took)}`),
+        job?.run_id && h('p', null, runName(job)),
         begin?.args && h('p', { class: 'arguments', role: 'group', 'aria-label': 'arguments' }, begin.args.map((arg) => [h('code', null, quoted(arg)), ' '])),
         h('p', { class: 'actions' }, this.actions)),
       job?.waits && h('p', { class: 'notice waits', role: 'status' }, h('b', null, 'Waiting:'), ' ', job.waits),

@@ -3,7 +3,7 @@
 import { h, inPlaces } from './dom.js';
 import { ago, bytes, day, duration, naturally, percent, several } from './text.js';
 import { ownerOf, shortages, userLink, usersOf, usersTable } from './users.js';
-import { hasWords, searchField } from './widgets.js';
+import { hasWords, runName, searchField } from './widgets.js';
 
 const states = ['running', 'waiting', 'succeeded', 'failed', 'cancelled'];
 const mostUsers = 8; // the page of the cluster has all
@@ -27,9 +27,10 @@ export class JobsView {
     return this.all || this.text !== '' || this.state !== '' || this.user !== '';
   }
 
-  // wanted tells whether a job matches the filter: its state, its user, and each word in its name, ID or user.
+  // wanted tells whether a job matches the filter: its state, its user, and each word in its name, ID, run or user.
   wanted(j) {
-    return (!this.state || j.state === this.state) && (!this.user || ownerOf(j) === this.user) && hasWords(`${j.name} ${j.id} ${j.user}`, this.text);
+    return (!this.state || j.state === this.state) && (!this.user || ownerOf(j) === this.user) &&
+      hasWords(`${j.name} ${j.id} ${j.run_id ?? ''} ${j.user}`, this.text);
   }
 
   render() {
@@ -69,7 +70,8 @@ export class JobsView {
     const active = j.state === 'running' || j.state === 'waiting';
     const submitted = new Date(j.submitted);
     return h('tr', { key: j.id },
-      h('td', { 'data-title': 'job' }, h('a', { href: `#/jobs/${encodeURIComponent(j.id)}` }, j.name), ' ', h('code', null, j.id)),
+      h('td', { 'data-title': 'job' }, h('a', { href: `#/jobs/${encodeURIComponent(j.id)}` }, j.name), ' ', h('code', null, j.id),
+        j.run_id && h('small', null, runName(j))),
       h('td', { 'data-title': 'state' }, h('span', { class: `state ${j.state}` }, j.state)),
       h('td', { 'data-title': active ? 'progress' : 'why', colspan: !holds && 2 }, active ? [h('progress', { max: '1', value: String(j.progress), 'aria-label': `progress of ${j.id}` }), ' ', percent(j.progress), j.waits ? h('span', { class: 'short warn', title: j.waits }, `Waiting: ${j.waits}`) : held.pending_tasks > 0 && h('small', null, `${several(held.pending_tasks, 'task')} waiting for a slot`)] : j.error ? h('span', { class: 'short', title: j.error }, j.error.split('\n')[0]) : ''),
       holds && h('td', { key: 'held', 'data-title': 'uses now' }, [several(held.slots, 'slot'), h('small', null, `${bytes(held.memory_bytes)} memory`), held.disk_bytes > 0 && h('small', null, `${bytes(held.disk_bytes)} disk`)]),

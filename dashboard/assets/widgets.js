@@ -33,3 +33,8 @@ export function zoomButtons(target) {
 }
 
 export const sumOf = (items, number) => items.reduce((n, item) => n + (number(item) || 0), 0);
+
+// runName names the run of a job that has one.
+export function runName(job) {
+  return ['run ', h('bdi', null, job.run_id), job.repair && ` (${job.repair})`];
+}

@@ -42,6 +42,7 @@ const (
 type answer struct {
 	opened   bool
 	protocol uint32
+	known    uint32 // the latest protocol of the program
 	usesTime bool
 	graph    *plan.Graph
 	err      error
@@ -78,7 +79,7 @@ func (a *answer) part(kind byte, message []byte, secrets *mask.Mask) (err error)
 	case partOpened:
 		var m api.Opened
 		err = proto.Unmarshal(message, &m)
-		a.opened, a.protocol = true, m.GetProtocol()
+		a.opened, a.protocol, a.known = true, m.GetProtocol(), m.GetKnownProtocol()
 	case partUsesTime:
 		a.usesTime = true
 	case partGraph:
@@ -127,7 +128,7 @@ func Answer(w io.Writer, load Loader, path, sha256 string, args []string) error 
 	graph, err := describe(w, load, path, sha256, args)
 	if err == nil {
 		if protocol := api.ProtocolFor(graph, nil); protocol > api.BaseProtocol { // an older fletch passes it on, so the job is refused
-			if err := writePart(w, partOpened, &api.Opened{Protocol: protocol}); err != nil {
+			if err := writePart(w, partOpened, &api.Opened{Protocol: protocol, KnownProtocol: api.Protocol}); err != nil {
 				return err
 			}
 		}
@@ -149,7 +150,7 @@ func describe(w io.Writer, load Loader, path, sha256 string, args []string) (*pl
 	if err != nil {
 		return nil, err
 	}
-	if err := writePart(w, partOpened, &api.Opened{Protocol: api.BaseProtocol}); err != nil {
+	if err := writePart(w, partOpened, &api.Opened{Protocol: api.BaseProtocol, KnownProtocol: api.Protocol}); err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
 	submitted := time.Now()

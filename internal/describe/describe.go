@@ -71,6 +71,8 @@ func (e *UsageError) Unwrap() error { return e.Err }
 type Description struct {
 	Graph    *plan.Graph
 	Protocol uint32 // the version that the job needs
+	// KnownProtocol is the latest version that the program knows. It is zero before version 1.10.
+	KnownProtocol uint32
 	// UsesTime says that the function Job has called Submitted. Programs before version 1.10 never say so.
 	UsesTime bool
 }
@@ -174,7 +176,7 @@ func (d *describer) wait(ctx context.Context, timeout time.Duration) (*Descripti
 	case a.err != nil:
 		return nil, a.err
 	case a.complete():
-		return &Description{Graph: a.graph, Protocol: a.protocol, UsesTime: a.usesTime}, nil
+		return &Description{Graph: a.graph, Protocol: a.protocol, KnownProtocol: a.known, UsesTime: a.usesTime}, nil
 	case errors.Is(why, errTimeout):
 		return nil, userf("%s did not return within %v", a.where(), timeout)
 	case why != nil:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/fault"
 	"fletch/internal/commit/rerun"
 	"fletch/internal/describe"
 	"fletch/internal/plan"
@@ -17,6 +18,10 @@ import (
 // CancelWait is how long a submitter that is interrupted waits for the end of the job that it has cancelled.
 const CancelWait = 10 * time.Second
 
+// ErrNoRepairs means that the job's program would ignore --redo and --rebuild.
+var ErrNoRepairs = errors.New("--redo and --rebuild need a job that is built with version 1.10 or later: " +
+	"update its copy of Fletch (fletch vendor), and build it again")
+
 // Command submits the jobs that one command needs: see package rerun.
 type Command struct {
 	Cluster Cluster
@@ -26,6 +31,8 @@ type Command struct {
 	ID string
 	// RunID and Checkpoints are as in client.Submission.
 	RunID, Checkpoints string
+	// Repairs says that the command has --redo or --rebuild. It joins no job, because that may have the faulty code.
+	Repairs bool
 	// Warn gets warnings for people. It is needed only with a RunID.
 	Warn func(warnings ...string)
 	// Add submits a job.
@@ -50,6 +57,9 @@ func (c *Command) Submit(ctx context.Context) (id string, err error) {
 	if err != nil {
 		return "", err
 	}
+	if c.Repairs && sent.KnownProtocol < api.RepairProtocol {
+		return "", fault.WithClass(fault.Permanent, ErrNoRepairs)
+	}
 	timesDir := c.timesDir(ctx, sent.Description)
 	err = rerun.Command(ctx, func(t rerun.Try) error {
 		job, err := c.jobOf(ctx, sent, t, timesDir)
@@ -61,7 +71,7 @@ func (c *Command) Submit(ctx context.Context) (id string, err error) {
 		}
 		err = c.add(ctx, id, job)
 		switch busy, is := errors.AsType[*plan.BusyError](err); {
-		case is && busy.Same && !t.Finishes && c.Join(busy.Job):
+		case is && busy.Same && !t.Finishes && !c.Repairs && c.Join(busy.Job):
 			id, err = busy.Job, nil
 		case is:
 			id = ""

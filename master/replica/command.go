@@ -62,7 +62,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: &api.LogCommand_Note{Used: used}}}, nil
 	case state.Raise:
 		note := &api.LogCommand_Note{}
-		note.Version, note.LaterVersion = versionFields(c.Version)
+		note.Version, note.LaterVersion, note.LatestVersion = versionFields(c.Version)
 		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: note}}, nil
 	case state.Listed:
 		listed := &api.LogCommand_Listed{Job: api.Text(c.Job), Listing: api.ListingOf(c.Listing), Plan: api.JobPlanOf(c.Plan)}
@@ -177,12 +177,15 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 	return nil, errUnknownKind
 }
 
-// versionFields returns the cluster's version as a master of 1.8 may know it, and as itself if it is a later one.
-func versionFields(version uint32) (known, later uint32) {
-	if version <= 2 {
-		return version, 0
+// versionFields returns the cluster's version as masters of 1.8 and 1.9 may know it, and as itself if it is a later one.
+func versionFields(number uint32) (version, later, latest uint32) {
+	switch {
+	case number <= 2:
+		return number, 0, 0
+	case number == 3:
+		return 2, 3, 0
 	}
-	return 2, version
+	return 2, 3, number
 }
 
 // noted returns the command that a note carries.
@@ -194,7 +197,7 @@ func noted(m *api.LogCommand_Note, at time.Time) state.Command {
 		used := m.GetUsed()
 		return state.Used{Job: used.GetJob(), Usage: state.Usage{CPU: time.Duration(used.GetCpuNanos()), PeakBytes: used.GetPeakBytes()}}
 	case m.GetVersion() > 0:
-		return state.Raise{Version: max(m.GetVersion(), m.GetLaterVersion())}
+		return state.Raise{Version: max(m.GetVersion(), m.GetLaterVersion(), m.GetLatestVersion())}
 	}
 	return state.Note{Job: m.GetJob(), Text: m.GetText(), At: at}
 }

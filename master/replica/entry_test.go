@@ -65,6 +65,7 @@ func commands() []state.Command {
 		state.Used{Job: "b", Usage: state.Usage{CPU: time.Second, PeakBytes: 7}},
 		state.Raise{Version: 2},
 		state.Raise{Version: 3},
+		state.Raise{Version: 4},
 		state.Move{Job: "j", Attempts: []state.AttemptID{{Job: "j", Task: 3, Term: 1, Number: 4}}, From: state.Holder{Worker: "w1", Epoch: 1}, To: state.Holder{Worker: "w2", Epoch: 2}},
 		state.Reencrypt{Job: "b", Encrypted: [][]byte{{3}}},
 		planOf(submit),

@@ -53,7 +53,8 @@ func readSnapshot(from io.Reader) (*state.Machine, int64, error) {
 func (l *loader) add(record *api.SnapshotRecord) error {
 	switch m := record.GetRecord().(type) {
 	case *api.SnapshotRecord_Head_:
-		l.snapshot.Epoch, l.snapshot.Version = m.Head.GetEpoch(), max(m.Head.GetVersion(), m.Head.GetLaterVersion())
+		l.snapshot.Epoch = m.Head.GetEpoch()
+		l.snapshot.Version = max(m.Head.GetVersion(), m.Head.GetLaterVersion(), m.Head.GetLatestVersion())
 	case *api.SnapshotRecord_Worker_:
 		w := m.Worker
 		l.snapshot.Workers = append(l.snapshot.Workers, state.Worker{

@@ -24,7 +24,7 @@ func writeSnapshot(to io.Writer, s *state.Snapshot) (int64, error) {
 		return 0, err
 	}
 	head := &api.SnapshotRecord_Head{Epoch: s.Epoch}
-	head.Version, head.LaterVersion = versionFields(s.Version)
+	head.Version, head.LaterVersion, head.LatestVersion = versionFields(s.Version)
 	if err := w.write(&api.SnapshotRecord{Record: &api.SnapshotRecord_Head_{Head: head}}); err != nil {
 		return 0, err
 	}

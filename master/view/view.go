@@ -40,7 +40,7 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 		}
 	}
 	if run := j.Graph.Run; run != nil && !run.Finishes {
-		out.RunID = run.ID
+		out.RunID, out.Repair = run.ID, string(j.Graph.Repair())
 	}
 	out.Priority = j.Settings.Priority
 	out.CPUSeconds, out.PeakMemoryBytes = j.Usage.CPU.Seconds(), j.Usage.PeakBytes
@@ -66,6 +66,7 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 	}
 	if run := j.Graph.Run; run != nil && run.Progress != nil {
 		out.Warnings = slices.Concat(run.Progress.Warnings, out.Warnings)
+		out.EarlierOutputs = earlierOutputs(j.Graph, run.Progress.Earlier)
 	}
 	if err := j.Err(); err != nil {
 		out.Error = err.Error()
@@ -200,4 +201,15 @@ func addOutputs(out *report.Job, j *state.Job) {
 			out.Quarantine = n.Sink.Quarantine()
 		}
 	}
+}
+
+// earlierOutputs describes what earlier tries have published, in the order of the sinks.
+func earlierOutputs(g *plan.Graph, totals []plan.StagedTotals) (out []report.EarlierOutput) {
+	for _, n := range g.Sinks() {
+		if i := slices.IndexFunc(totals, func(t plan.StagedTotals) bool { return t.Sink == n.ID }); i >= 0 {
+			t := totals[i]
+			out = append(out, report.EarlierOutput{Path: n.Sink.Path, Parts: t.Parts, Rows: t.Rows, Quarantined: t.Quarantined})
+		}
+	}
+	return out
 }
