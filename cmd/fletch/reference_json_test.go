@@ -57,6 +57,17 @@ var jsonHeadings = map[reflect.Type]string{
 	reflect.TypeFor[buildJSON]():         "Plugin",
 	reflect.TypeFor[doctor.Finding]():    "Finding",
 	reflect.TypeFor[version]():           "Version",
+
+	reflect.TypeFor[report.EarlierOutput]():   "Earlier output",
+	reflect.TypeFor[report.Runs]():            "Run list",
+	reflect.TypeFor[report.Run]():             "Run",
+	reflect.TypeFor[report.RunOutput]():       "Run output",
+	reflect.TypeFor[report.RunFile]():         "Run file",
+	reflect.TypeFor[report.RunInput]():        "Run input",
+	reflect.TypeFor[report.RunRange]():        "Range",
+	reflect.TypeFor[report.Unread]():          "Unread input",
+	reflect.TypeFor[report.Abandoned]():       "Abandoned run",
+	reflect.TypeFor[report.AbandonedOutput](): "Abandoned output",
 }
 
 // jsonLeaves names the types that encode themselves, and those for which the page refers to the source.
