@@ -50,7 +50,7 @@ var repairs = []remedy{
 }
 
 var lastResorts = []remedy{
-	{"start-over", phrase(`to new outputs`), mixedRows, (*stop).startOver},
+	{"start-over", phrase(`to new outputs|rebuild the outputs`), mixedRows, (*stop).startOver},
 	renaming,
 }
 

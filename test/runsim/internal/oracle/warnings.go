@@ -37,6 +37,7 @@ var permitted = []string{
 	// It explains what a flag does.
 	"--resume has no effect",
 	"this run can't be resumed",
+	"--recompute does not change the rows",
 	"--adopt skips",
 	"the job rereads",
 	"because they change or delete rows",
