@@ -13,6 +13,9 @@ import (
 // that it leaves alone.
 func (d *decider) passOthers() error {
 	for _, other := range d.facts.Runs {
+		if other == d.own && d.graph.Repair() != "" { // see supersedeTries
+			continue
+		}
 		inTheWay := other.PendingIn(d.sinks) || other.IsCompletedFor(d.graph)
 		if inTheWay && other != d.own && d.computes() && !d.spec.Finishes {
 			if err := d.pass(other); err != nil {
