@@ -182,6 +182,12 @@ func (p *prepared) describe() (err error) {
 		p.graph.Nodes[i].Given = stored.Nodes[i].Given
 	}
 	p.graph.Submitted, p.graph.Run.Code = stored.Submitted, codeVersion()
+	if p.idle { // its --id may be the time of an unnamed run, whose outputs need not be able to store a name
+		unnamed := *p.graph
+		unnamed.Run = new(*unnamed.Run)
+		unnamed.Run.ID = ""
+		return planning.New().Check(&unnamed)
+	}
 	return planning.New().Check(p.graph)
 }
 
