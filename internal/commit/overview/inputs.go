@@ -3,10 +3,9 @@ package overview
 import (
 	"path"
 	"slices"
-	"strings"
 
 	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/manifest"
+	"fletch/internal/commit/runs"
 	"fletch/report"
 )
 
@@ -73,11 +72,16 @@ func (r *run) inputs() (all []ledger.Input) {
 	for _, e := range r.entries() {
 		all = append(all, e.Inputs...)
 	}
-	if IsPending(r.recorded) {
-		staged, _ := ledger.DecodeInputs(r.recorded.Inputs) //nolint:errcheck // version 1.9 has not recorded them
-		all = append(all, staged...)
+	return append(all, StagedInputs(r.recorded)...)
+}
+
+// StagedInputs returns the inputs of a run whose commit is unfinished. r may be nil.
+func StagedInputs(r *runs.Run) []ledger.Input {
+	if !IsPending(r) {
+		return nil
 	}
-	return all
+	inputs, _ := ledger.DecodeInputs(r.Inputs) //nolint:errcheck // version 1.9 has not recorded them
+	return inputs
 }
 
 // Input describes an input of a ledger.
@@ -90,14 +94,8 @@ func Input(in ledger.Input) report.RunInput {
 }
 
 func appendRanges(ranges []report.RunRange, e *ledger.Entry) []report.RunRange {
-	read := e.Ranges
-	if len(read) == 0 {
-		read = e.Advances
-	}
-	for _, a := range read {
-		r := report.RunRange{Source: a.Source, From: a.From, To: a.To}
-		isRead := a.To != "" && a.To != a.From && !strings.HasPrefix(a.Source, manifest.MarkPrefix)
-		if isRead && !slices.Contains(ranges, r) {
+	for _, a := range e.Ranges {
+		if r := report.RunRange(a); r.From != r.To && !slices.Contains(ranges, r) {
 			ranges = append(ranges, r)
 		}
 	}
@@ -120,7 +118,9 @@ func having(all []report.Run, matches func(report.RunInput) bool) []report.Run {
 	found := []report.Run{}
 	for i := range all {
 		r := all[i]
-		r.Inputs = slices.DeleteFunc(slices.Clone(r.Inputs), func(in report.RunInput) bool { return !matches(in) })
+		r.Inputs = slices.DeleteFunc(slices.Clone(r.Inputs), func(in report.RunInput) bool {
+			return !matches(in) || in.Use == string(ledger.Skipped) // it belongs to an abandoned run
+		})
 		r.Ranges, r.Outputs = nil, slices.Clone(r.Outputs)
 		for k := range r.Outputs {
 			r.Outputs[k].Files = nil

@@ -16,7 +16,6 @@ import (
 	"fletch/internal/plan"
 	"fletch/internal/units"
 	"fletch/report"
-	"fletch/storage"
 )
 
 // Runs describes the run that the job names, with its inputs and files, or else all runs and the unread input. It
@@ -123,7 +122,7 @@ func (in *inspection) readOutputs(ctx context.Context) {
 			in.warn("%s has lost a page of its ledger, so it does not know all its runs", path)
 		}
 		if h != nil && h.Unnamed > 0 {
-			in.warn("%s has consumed %s whose names it has not stored, as version 1.9 did not",
+			in.warn("%s has consumed %s of unknown runs, such as those of version 1.9",
 				path, units.Plural(int(h.Unnamed), "file"))
 		}
 	}
@@ -147,16 +146,11 @@ func (in *inspection) readOutput(ctx context.Context, o *overview.Output) error 
 	}
 }
 
-func (in *inspection) withLedger(ctx context.Context, n *plan.Node, use func(*ledger.Ledger) error) (err error) {
+func (in *inspection) withLedger(ctx context.Context, n *plan.Node, use func(*ledger.Ledger) error) error {
 	ctx, cancel := context.WithCancelCause(ctx) // the open index may keep it
 	defer cancel(nil)
 	late := time.AfterFunc(answerTimeout, func() { cancel(fmt.Errorf("no answer within %v", answerTimeout)) })
-	var l *ledger.Ledger
-	if n.WritesFiles() {
-		l, err = storage.OpenLedger(ctx, *n.Sink)
-	} else {
-		_, l, err = connectorStore{in.job.Program[n.ID].In(in.job.Graph)}.openLedger(ctx)
-	}
+	l, err := in.job.openLedger(ctx, n)
 	late.Stop()
 	if err != nil {
 		return err

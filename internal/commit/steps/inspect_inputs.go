@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/internal/commit/consumed"
 	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/newfiles"
 	"fletch/internal/commit/overview"
@@ -81,15 +82,8 @@ func (in *inspection) unread(ctx context.Context) *report.Unread {
 		out.Error = mask.Own().Text(err.Error())
 		return out
 	}
-	staged := map[string]bool{}
-	for _, r := range in.facts.Recorded {
-		inputs, _ := ledger.DecodeInputs(r.Inputs) //nolint:errcheck // version 1.9 has not recorded them
-		for _, f := range inputs {
-			staged[f.Name] = staged[f.Name] || overview.IsPending(r)
-		}
-	}
 	for _, f := range next.files {
-		if f.Use == ledger.Consumed && !staged[f.Name] {
+		if f.Use == ledger.Consumed {
 			out.Files = append(out.Files, overview.Input(f))
 		}
 	}
@@ -157,9 +151,21 @@ func (in *inspection) newForFirstOutput(ctx context.Context, l *lister) (files [
 		if err != nil {
 			return err
 		}
-		chosen, err := newfiles.Choose(listing.New(), scope.Request)
+		chosen, err := newfiles.Choose(in.withoutStaged(listing.New()), scope.Request)
 		files = chosen.Inputs()
 		return err
 	})
 	return files, err
+}
+
+// withoutStaged leaves out the files of unfinished commits, which the next run would complete first.
+func (in *inspection) withoutStaged(found newfiles.Facts) newfiles.Facts {
+	staged := map[consumed.Entry]bool{}
+	for _, r := range in.facts.Recorded {
+		for _, f := range overview.StagedInputs(r) {
+			staged[f.Entry()] = true
+		}
+	}
+	found.Files = slices.DeleteFunc(found.Files, func(f newfiles.File) bool { return staged[f.Entry()] })
+	return found
 }
