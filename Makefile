@@ -30,7 +30,7 @@ PREFIX   ?= /usr/local
 DESTDIR  ?=
 
 .PHONY: help example build install uninstall dist image fmt lint test test-all test-integration test-released test-peers test-browser test-bench race race-core race-cluster race-services
-.PHONY: test-main-module test-other-modules safeguards libraries machines kernel packages kubernetes fuzz soak bench generate check
+.PHONY: test-main-module test-other-modules safeguards libraries machines kernel packages kubernetes airflow fuzz soak bench generate check
 
 # Prints a heading, and the description of each of some targets.
 DESCRIBE = @echo '$(1)'; for target in $(2); do \
@@ -40,7 +40,7 @@ help:
 	$(call DESCRIBE,Start here,example build test fmt lint)
 	$(call DESCRIBE,Before you send a change,test-all generate check)
 	$(call DESCRIBE,Parts of make check,test-integration race-core test-bench safeguards)
-	$(call DESCRIBE,Long runs and special machines,bench soak fuzz race libraries machines kernel packages kubernetes)
+	$(call DESCRIBE,Long runs and special machines,bench soak fuzz race libraries machines kernel packages kubernetes airflow)
 	$(call DESCRIBE,Shipping,install uninstall dist image)
 
 example: ## Count the words of two texts, into /tmp/counts
@@ -196,6 +196,10 @@ packages: dist ## Make dist/, install it on fresh file systems and run jobs ther
 
 kubernetes: image ## Install the Helm chart on a Kubernetes node of its own, and run jobs there; needs root, Debian and micromamba
 	test/kubernetes/run.sh
+
+airflow: ## Retry and redo examples/nightly in Apache Airflow 3, which you install from PyPI: AIRFLOW=/path/to/airflow
+	test/install-tools.sh postgres
+	go test -tags=integration,soak -count=1 -vet=off -v -timeout=30m ./examples/nightly -run='^TestAirflow$$' -airflow=$(or $(AIRFLOW),airflow)
 
 fuzz: ## Fuzz each decoder for FUZZTIME=10s
 	for module in $(MODULES); do (cd $$module && go test -list '^Fuzz' ./... | \

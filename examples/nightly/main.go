@@ -86,11 +86,12 @@ func Job(args []string) (*engine.Job, error) {
 			return request{*service, row{t.ID, t.Updated, t.Customer, t.Text, t.File, plan, ""}}
 		})
 	labelled, failed := engine.Call(requests, label, engine.CallOptions[request]{
-		Name: "label", Saved: *lake + "/saved", MaxAge: 7 * 24 * time.Hour,
+		Name: "label", Version: "1", Saved: *lake + "/saved", MaxAge: 7 * 24 * time.Hour,
 	})
 
 	jsonio.WriteWith(failed, *lake+"/failed", sink.Append())
-	postgres.Write(labelled, *db, "tickets", postgres.Upsert("id"), postgres.KeepNewer("updated"))
+	postgres.Write(labelled, *db, "tickets",
+		postgres.Upsert("id"), postgres.KeepNewer("updated"), postgres.RunColumn("run"))
 	parquetio.WriteWith(labelled, *lake+"/tickets", sink.Append())
 	return job, nil
 }

@@ -40,13 +40,21 @@ func newPipeline(t *testing.T) *pipeline {
 	service := httptest.NewServer(p)
 	t.Cleanup(service.Close)
 	p.service = service.URL
+	p.createTables()
+	p.must(os.Mkdir(p.dir+"/in", 0o777))
+	return p
+}
+
+func (p *pipeline) createTables() {
 	readme, err := os.ReadFile("README.md")
 	p.must(err)
 	_, tables, _ := strings.Cut(string(readme), "```sql\n")
 	tables, _, _ = strings.Cut(tables, "```")
 	p.sql(tables)
-	p.must(os.Mkdir(p.dir+"/in", 0o777))
-	return p
+}
+
+func (p *pipeline) args() []string {
+	return []string{"--input", p.dir + "/in", "--lake", p.dir + "/lake", "--db", p.db.URL("postgres"), "--service", p.service}
 }
 
 func (p *pipeline) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -85,7 +93,7 @@ func (p *pipeline) arrive(name string) {
 // run runs the command, which must fail with an error that has the text, or succeed if that is empty.
 func (p *pipeline) run(id, text string) {
 	p.Helper()
-	job, err := Job([]string{"--input", p.dir + "/in", "--lake", p.dir + "/lake", "--db", p.db.URL("postgres"), "--service", p.service})
+	job, err := Job(p.args())
 	p.must(err)
 	done, err := local.Run(p.Context(), job, local.Config{RunID: id})
 	if (err == nil) != (text == "") || !strings.Contains(fmt.Sprint(err), text) {
