@@ -31,12 +31,12 @@ func provided(ctx context.Context, p Provider, pattern string, conditions []wher
 	var left []string
 	switch p := p.(type) {
 	case browser:
+		if _, options, err = p.Resolve(pattern); err != nil {
+			return out, err
+		}
+		options = stamps.OfObject(options, "")
 		var drop func(Object) bool
 		if filter != nil {
-			if _, options, err = p.Resolve(pattern); err != nil {
-				return out, err
-			}
-			options = stamps.OfObject(options, "")
 			drop = func(o Object) bool { return !excluded(o.Name) && filter.has(fileOf(o)) }
 		}
 		found, left, err = p.FindObserved(ctx, pattern, excluded, observe, drop)
