@@ -167,10 +167,11 @@ func (p *prepared) describe() (err error) {
 	if err := p.configure(); err != nil {
 		return err
 	}
-	if p.graph.Checkpoints == nil && !p.graph.KeepsRecord() && !p.idle {
-		if c.Resume {
-			c.Log.Warn("--resume has no effect, because the job has no Checkpoint")
-		}
+	resumable := p.graph.Checkpoints != nil || p.graph.KeepsRecord()
+	if c.Resume && !resumable {
+		c.Log.Warn("--resume has no effect, because the job has no Checkpoint")
+	}
+	if !resumable && !p.idle && !p.graph.OnlyNew() {
 		return planning.New().Check(p.graph)
 	}
 	// What is stored needs the job's time, and the versions of generated records.

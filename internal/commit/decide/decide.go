@@ -32,7 +32,7 @@ type Facts struct {
 
 	// The outputs.
 	Ledgers map[int]*ledger.View // by sink; a job with neither a name nor a position has none
-	// Histories has their entries, if the job is a repair.
+	// Histories has their entries: see NeedsHistories.
 	Histories map[int]*ledger.History
 	// Committed says which of the record's decided outputs a directory has, by ID.
 	Committed map[string]bool
@@ -118,7 +118,7 @@ func Decide(facts Facts) (Decision, error) {
 	if d.spec == nil { // the submitter is older than version 1.9
 		d.spec = &plan.RunSpec{}
 	}
-	rules := []func() error{d.chooseRun, d.checkLedgers, d.chooseRanges, d.chooseFiles, d.nameGaps}
+	rules := []func() error{d.chooseRun, d.checkLedgers, d.warnOfLostRepairs, d.chooseRanges, d.chooseFiles, d.nameGaps}
 	if d.graph.Repair() != "" {
 		rules = []func() error{d.chooseRepair, d.chooseRepairRanges, d.chooseRepairFiles, d.nameGaps}
 	}

@@ -74,6 +74,8 @@ type job struct {
 	Submitted int64  `json:"submitted,omitempty"`
 	// Restored is the lowest number that a restore has undone since its latest commit.
 	Restored int64 `json:"restored,omitempty"`
+	// Repairs is the XOR of the times of its repairs whose rows are present. Outputs that agree in it have the same ones.
+	Repairs int64 `json:"repairs,omitempty"`
 }
 
 // Open returns the ledger of an output, and takes over its open index.

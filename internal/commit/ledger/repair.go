@@ -62,11 +62,16 @@ func (c *Commit) admitRepair(ctx context.Context) (earlier []Entry, _ error) {
 	if c.Run.Removal = h.Removal(&p.Entry); !p.Replaces {
 		p.RemovedRows = c.Run.Removal.Rows
 	}
+	j := l.head.Jobs[p.Job]
+	j.Repairs = p.Repaired
 	for _, e := range h.Entries {
 		if e.Job == p.Job && e.ID() == p.ID() {
 			earlier = append(earlier, *e)
+		} else if e.Job == p.Job && h.Has(e) && !p.Replaces {
+			j.Repairs ^= e.Repaired
 		}
 	}
+	l.head.Jobs[p.Job] = j
 	return earlier, nil
 }
 

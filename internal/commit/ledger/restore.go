@@ -65,6 +65,7 @@ func (e *Entry) indexed(in Input) consumed.Entry {
 func (l *Ledger) undo(e *Entry) {
 	s, j := &l.Manifest.State, l.head.Jobs[e.Job]
 	j.Restored = min(cmp.Or(j.Restored, e.Number), e.Number)
+	j.Repairs ^= e.Repaired
 	l.head.Jobs[e.Job], l.head.Undone[e.Commit] = j, true
 	s.Commits = slices.DeleteFunc(s.Commits, func(id string) bool { return id == e.Commit })
 	s.Runs = slices.DeleteFunc(s.Runs, func(label string) bool {

@@ -19,6 +19,7 @@ type View struct {
 	Number   int64  // of the latest entry
 	Advanced int64  // of the job's latest incremental one
 	Args     string // likewise
+	Repairs  int64  // equal in outputs that have the same repairs of the job
 
 	// Latest is the label of the job's named run that began last, at the time Submitted.
 	Latest    string
@@ -50,6 +51,7 @@ func (l *Ledger) View(ctx context.Context, r Run, roots []plan.Root) (*View, err
 		Number:    h.Number,
 		Advanced:  j.Advanced,
 		Args:      j.Args,
+		Repairs:   j.Repairs,
 		Latest:    j.Latest,
 		Submitted: j.Submitted,
 		Undone:    h.Undone,

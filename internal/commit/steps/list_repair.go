@@ -14,7 +14,7 @@ import (
 )
 
 func (l *lister) readHistories(ctx context.Context) (err error) {
-	if l.graph.Repair() == "" {
+	if l.facts.Histories = nil; !l.facts.NeedsHistories() {
 		return nil
 	}
 	l.facts.Histories = map[int]*ledger.History{}

@@ -107,7 +107,7 @@ func (l *lister) listTable(ctx context.Context, t *tableSource, at string) error
 // unpinIfGone lists a table again if its pinned snapshot can't be read any more.
 func (l *lister) unpinIfGone(ctx context.Context, t *tableSource) error {
 	gone := t.err
-	if gone == nil || t.pinned == "" || fault.ClassOf(gone) == fault.Retryable {
+	if gone == nil || t.pinned == "" || fault.ClassOf(gone) == fault.Retryable || ctx.Err() != nil {
 		return gone
 	}
 	if t.revised {

@@ -1,0 +1,68 @@
+package decide
+
+import (
+	"slices"
+
+	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/newfiles"
+	"fletch/internal/commit/runs"
+	"fletch/internal/plan"
+)
+
+// NeedsHistories reports whether a decision depends on Facts.Histories: in a repair, and if the outputs may have
+// different repairs.
+func (f *Facts) NeedsHistories() bool {
+	digests := map[int64]bool{}
+	for sink, v := range f.Ledgers {
+		if n := &f.Graph.Nodes[sink]; !n.Replaces() && v.Number > 0 {
+			digests[v.Repairs] = true
+		}
+	}
+	return f.Graph.Repair() != "" || len(digests) > 1
+}
+
+// warnOfLostRepairs warns of an output that has older rows of a run than another one, as after a restore from a backup.
+func (d *decider) warnOfLostRepairs() error {
+	for _, n := range d.having(Compute) {
+		if d.facts.Histories[n.ID] == nil || n.Replaces() {
+			continue
+		}
+		var lost []ledger.Run
+		advice := ""
+		for _, e := range d.repairsLackedBy(n) {
+			if lost = append(lost, e.Run); e.Repair == plan.Rebuild {
+				advice = newfiles.RebuildAdvice
+			}
+		}
+		if len(lost) == 0 {
+			continue
+		} else if advice == "" {
+			advice = newfiles.RedoAdvice(lost)
+		}
+		d.warn("%s has rows that were repaired in the job's other outputs, as after a restore: %s", n.Sink.Path, advice)
+	}
+	return nil
+}
+
+// repairsLackedBy returns the repairs in other outputs that were also for a sink, which still has the earlier rows.
+func (d *decider) repairsLackedBy(n *plan.Node) (lacked []*ledger.Entry) {
+	written := map[string]int64{} // the time of each run's latest repair, or zero
+	oldest := d.facts.Now.UnixNano()
+	for _, e := range d.facts.Histories[n.ID].Present() {
+		if e.Job == d.graph.Job {
+			written[e.ID()], oldest = e.Repaired, min(oldest, e.Submitted)
+		}
+	}
+	key := ledger.OutputKey(runs.Key(d.graph, n))
+	for _, other := range d.graph.Sinks() {
+		for _, e := range d.facts.Histories[other.ID].Present() {
+			at, has := written[e.ID()]
+			isOlder := has && at < e.Repaired || e.Repair == plan.Rebuild && oldest < e.Submitted && !has
+			isGap := slices.ContainsFunc(d.Gaps[n.ID], func(g *runs.Gap) bool { return g.ID() == e.ID() })
+			if e.Job == d.graph.Job && isOlder && !isGap && slices.Contains(e.Outputs, key) {
+				lacked = append(lacked, e)
+			}
+		}
+	}
+	return lacked
+}
