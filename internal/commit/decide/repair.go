@@ -22,6 +22,9 @@ func (d *decider) chooseRepair() (err error) {
 		d.completeRepair()
 		return nil
 	}
+	if d.spec.Redo && d.own != nil && d.own.Repair == plan.Rebuild && d.own.PendingIn(d.sinks) {
+		return errUnfinished
+	}
 	if err := d.passOthers(); err != nil {
 		return err
 	}

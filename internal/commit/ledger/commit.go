@@ -155,8 +155,9 @@ func (c *Commit) Overtaken(ctx context.Context) (map[string]bool, error) {
 		after = 0
 	}
 	err := c.ledger.each(ctx, after, func(e *Entry) bool {
+		isRedone := p.Repair != "" && e.ID() == p.ID() // a run that was repeated after a restore has a later time
 		for _, f := range e.Files {
-			if e.Job == p.Job && e.Submitted > p.Submitted && f.Replaces != "" {
+			if e.Job == p.Job && e.Submitted > p.Submitted && f.Replaces != "" && !isRedone {
 				partitions[f.Replaces] = true
 			}
 		}

@@ -1,6 +1,7 @@
 package steps
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -31,7 +32,7 @@ func (l *lister) repairInputs(ctx context.Context) (map[int][]plan.Split, *plan.
 	target := l.decision.Target
 	for _, o := range target.Outputs {
 		if err := l.checkRemoval(ctx, o.Node, target.Removal(o), "", nil); err != nil {
-			return nil, nil, err
+			return nil, nil, cmp.Or(l.checkCurrent(ctx, o.Node, o.View.Commits), err)
 		}
 	}
 	tables, err := l.listRanges(ctx)

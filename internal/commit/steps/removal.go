@@ -1,12 +1,15 @@
 package steps
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/repair"
 	"fletch/internal/plan"
 	"fletch/storage"
@@ -62,7 +65,7 @@ func (r *run) checkStaged(ctx context.Context, n *plan.Node, parts []plan.Part) 
 		return err
 	}
 	defer func() { err = errors.Join(err, l.Close()) }()
-	to := r.location(n)
+	to, seen := r.location(n), l.Manifest.Commits
 	if n.Connector != nil {
 		to.Mode = plan.Append
 	}
@@ -80,5 +83,20 @@ func (r *run) checkStaged(ctx context.Context, n *plan.Node, parts []plan.Part) 
 			return r.refusal(n, err)
 		}
 	}
-	return r.checkRemoval(ctx, n, commit.Run.Removal, r.outputID(n), receipts)
+	if err := r.checkRemoval(ctx, n, commit.Run.Removal, r.outputID(n), receipts); err != nil {
+		return cmp.Or(r.checkCurrent(ctx, n, seen), err)
+	}
+	return nil
+}
+
+// checkCurrent returns ledger.ErrOutdated if an output has other commits than a refusal has assumed.
+func (j *Job) checkCurrent(ctx context.Context, n *plan.Node, commits []string) error {
+	l, err := j.openLedger(ctx, n)
+	if err != nil {
+		return err
+	}
+	if !slices.Equal(l.Manifest.Commits, commits) {
+		err = fmt.Errorf("%s: %w", n.Sink.Path, ledger.ErrOutdated)
+	}
+	return errors.Join(err, l.Close())
 }
