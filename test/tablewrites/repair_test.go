@@ -43,15 +43,11 @@ func (p pipeline) deliver(night, text string) (path string) {
 func hasPart(r row) bool { return r.Part != "" }
 
 func (p pipeline) ingest(config local.Config, alsoTo ...*lake) error {
-	return p.run(p.job(alsoTo...), config)
-}
-
-func (p pipeline) job(alsoTo ...*lake) *engine.Job {
 	in := engine.Filter(jsonio.ReadWith[row](engine.NewJob("ingest"), p.input, source.OnlyNewFiles()), hasPart)
 	for _, l := range append([]*lake{p.lake}, alsoTo...) {
 		write(l, in, l.create, sink.By("part"))
 	}
-	return in.Job()
+	return p.run(in.Job(), config)
 }
 
 func (p pipeline) night(config local.Config, text string) {
@@ -150,8 +146,6 @@ func TestCompactionOvertakesARedo(t *testing.T) {
 		p.outcome(p.ingest(redo("mon"), second), "is no longer part of the table")
 		second.expect("a1")
 		p.outcome(p.ingest(redo("mon"), second), "--rebuild")
-		_, err := local.Abandon(p.t.Context(), p.job(second), ordinary("mon"), nil)
-		p.outcome(err, "")
 		p.outcome(p.ingest(rebuild("all"), second), "")
 		p.outcome(p.ingest(ordinary("tue"), second), "")
 		p.expect("a2 b2")
