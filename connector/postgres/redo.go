@@ -138,6 +138,14 @@ func (t *target) removeRun(ctx context.Context, tx session, records winners) err
 	if obsolete == 0 || t.replace {
 		return nil
 	}
+	return t.deleteObsolete(ctx, tx, records)
+}
+
+func (t *target) deleteObsolete(ctx context.Context, tx session, records winners) error {
+	// If its statistics lack the run, the server expects one row, and would scan all records again for each row.
+	if _, err := tx.Exec(ctx, "SET LOCAL enable_nestloop = off"); err != nil {
+		return err
+	}
 	rows, args := t.unsharedRows(), []any(nil)
 	if t.keys != nil {
 		rows += " AND NOT EXISTS (SELECT FROM " + t.excluded(records.staging) + " WHERE " + t.sameKey() + ")"
@@ -147,8 +155,12 @@ func (t *target) removeRun(ctx context.Context, tx session, records winners) err
 		return err
 	}
 	var left bool
-	if err := tx.QueryRow(ctx, "SELECT EXISTS (SELECT"+rows+")", args...).Scan(&left); err != nil || !left {
+	if err := tx.QueryRow(ctx, "SELECT EXISTS (SELECT"+rows+")", args...).Scan(&left); err != nil {
 		return err
 	}
-	return refuse("a trigger or a rule has kept the redo from deleting the run's rows of %s: disable it", t.name)
+	if left {
+		return refuse("a trigger or a rule has kept the redo from deleting the run's rows of %s: disable it", t.name)
+	}
+	_, err := tx.Exec(ctx, "SET LOCAL enable_nestloop TO DEFAULT")
+	return err
 }

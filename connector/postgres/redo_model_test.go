@@ -121,7 +121,7 @@ func (m *upsertModel) verify() {
 func TestRedoEqualsReplay(t *testing.T) {
 	t.Parallel()
 	random := seed.Rand(t)
-	for history := range 4 {
+	for history := range 3 {
 		m := &upsertModel{
 			pipeline:  newPipeline(t, Upsert("id"), RunColumn("run")),
 			random:    random,

@@ -208,6 +208,21 @@ func TestRedoUpsertAfterOtherWriters(t *testing.T) {
 	refused(t, p.redo(0), "the later run job/1")
 }
 
+func TestRedoOfRunThatStatisticsLack(t *testing.T) {
+	t.Parallel()
+	p := newPipeline(t, Upsert("id"), RunColumn("run"))
+	p.exec("INSERT INTO events SELECT -i, 0, '', 'old' FROM generate_series(1, 1000) i", "ANALYZE events")
+	records := make([]event, 1000)
+	for i := range records {
+		records[i].ID = i
+	}
+	p.night(records...)
+	p.exec(`CREATE FUNCTION limit_scans() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN
+		ASSERT max(seq_scan) < 20 FROM pg_stat_xact_user_tables WHERE relname LIKE 'fletch_staging%'; RETURN NULL; END$$`,
+		"CREATE TRIGGER limit_scans AFTER DELETE ON events EXECUTE FUNCTION limit_scans()")
+	must(t, p.redo(0, records[1:]...))
+}
+
 func TestRedoOfKeysAlone(t *testing.T) {
 	t.Parallel()
 	type key struct{ ID *string }
