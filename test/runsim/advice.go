@@ -25,6 +25,7 @@ type stop struct {
 	message string
 	match   []string    // of the remedy's phrase
 	next    *invocation // the next try of the stopped command
+	settled bool        // the remedy has succeeded, so the message must not come again
 }
 
 // insist requires that a command succeeds if its user follows its advice, the preferred one whenever that is offered.
@@ -39,14 +40,14 @@ func (w *world) insist(in invocation, preferred string) {
 // maxIdleTries is how often the user repeats a command that gives no new advice, and maxTries how often in all.
 const maxIdleTries, maxTries = 3, 20
 
-// pursue tries a command without faults until it succeeds. After an error, the user waits for the other jobs if there
+// pursue tries a command without faults until it succeeds or refuses. After an error, the user waits for the other jobs if there
 // are any, and otherwise follows the first remedy on offer that was not yet tried for that message.
 func (w *world) pursue(in invocation, known []remedy) (err error) {
 	var away []*inputFile
 	defer func() { w.putBack(away) }()
 	untried := map[string][]remedy{}
 	for tries, idle := 0, 0; tries < maxTries && idle < maxIdleTries && w.violation == nil; tries++ {
-		if err = w.try(in); err == nil {
+		if err = w.try(in); err == nil || in.refused {
 			return nil
 		}
 		if !w.scheduler.Idle() {
@@ -66,6 +67,8 @@ func (w *world) pursue(in invocation, known []remedy) (err error) {
 		switch {
 		case followed && in.done:
 			return nil
+		case s.settled:
+			untried[key] = nil
 		case followed:
 			untried[key] = rest
 		default:

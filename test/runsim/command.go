@@ -27,10 +27,14 @@ type command struct {
 	versions []pipeline // with which it was tried
 	doubtful bool       // it may have left something unfinished, even if it is done
 	done     bool       // its last try has succeeded, or its user has given it up
+	warnings string     // of its last try
+
+	repair  oracle.Repair
+	refused bool // the repair can't be exact
 }
 
 func (c *command) begin(p pipeline) {
-	c.done = false
+	c.done, c.refused = false, false
 	if !slices.ContainsFunc(c.versions, p.sameCommand) {
 		c.versions = append(c.versions, p)
 	}
@@ -41,7 +45,7 @@ func (w *world) commandFor(job string, night int64) *command {
 	for _, c := range slices.Backward(w.commands) {
 		retries := w.isNamed(job) && c.night == night
 		resumes := job == mainJob && w.setup.Has("resume") && !c.done && !readsNewFiles(w.setup)
-		if c.job == job && (retries || resumes) {
+		if c.job == job && c.repair == "" && (retries || resumes) {
 			return c
 		}
 	}
@@ -64,10 +68,14 @@ func (w *world) run(e script.Event) {
 	if e.Has("yesterday") {
 		night = max(night-1, 1)
 	}
+	w.tryOnce(w.commandFor(e.Verb(), night), e)
+}
+
+func (w *world) tryOnce(c *command, e script.Event) {
 	if e.Has("overlap") {
 		w.scheduler.Thaw()
 	}
-	in := w.invoke(w.commandFor(e.Verb(), night), e)
+	in := w.invoke(c, e)
 	if w.jobFor(in) == nil {
 		w.skip()
 	}
@@ -132,6 +140,7 @@ func (w *world) jobFor(in invocation) *job {
 		outputs:  in.outputs,
 		wide:     in.wide,
 		argument: in.argument,
+		code:     in.build,
 	}
 	switch in.job {
 	case mainJob:
@@ -156,6 +165,8 @@ func (w *world) jobFor(in invocation) *job {
 func (j *job) describe(run string) oracle.Command {
 	c := oracle.Command{
 		Run:         run,
+		Job:         j.name,
+		Code:        j.code,
 		Source:      input,
 		Wants:       func(r oracle.Row) bool { return j.keeps(r) && (!j.oneNight || r.Night == j.night) },
 		Replaces:    j.setup.Has("replace"),

@@ -9,6 +9,7 @@ type verb struct {
 	outputs []string // the kinds of output that it may name
 	options []string
 	starts  bool // it starts a job, and so takes tryOptions and a fault
+	repairs bool // it also takes one of otherJobs, but not "recompute"
 }
 
 // tryOptions are the options of all events that start a job.
@@ -19,6 +20,10 @@ var tryOptions = []string{
 	"recompute", // --recompute
 	"pod",       // no other process can see whether it has ended
 	"overlap",   // the frozen processes continue, and race with it
+}
+
+func repairVerb(play func(*world, script.Event), options ...string) verb {
+	return verb{play: play, starts: true, repairs: true, applies: isRepaired, options: options}
 }
 
 var verbs = map[string]verb{
@@ -35,6 +40,11 @@ var verbs = map[string]verb{
 	"finish":    {play: (*world).finish, options: []string{"advice"}},
 	"thaw":      {play: (*world).thaw},
 	"power-cut": {play: (*world).cutPower, options: []string{"half", "all"}},
+
+	// Repairs.
+	"redo":    repairVerb((*world).redo, "back"),
+	"rebuild": repairVerb((*world).rebuild),
+	"abandon": repairVerb((*world).abandon, append(outputKinds, "back")...),
 
 	// The input.
 	"night":   {play: (*world).night},

@@ -40,10 +40,7 @@ type generator struct {
 func generate(seed uint64) script.Script {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0))}
 	g.pipeline()
-	g.verbs = slices.Concat(some(g, g.applicable(routine), g.IntN(4)), some(g, g.applicable(upheavals), g.IntN(3)))
-	g.options = some(g, append(tryOptions, "yesterday", "narrow"), g.IntN(5))
-	g.faults = append(some(g, sched.Kinds, 1+g.IntN(3)), pick(g, sched.Kill, sched.Freeze))
-	g.advice, g.atCommits = pick(g, remedyNames()...), g.oneIn(4)
+	g.draw()
 	for length := minEvents + g.IntN(maxEvents-minEvents); len(g.script) < length; {
 		if g.oneIn(3) {
 			g.race()
@@ -51,6 +48,14 @@ func generate(seed uint64) script.Script {
 		g.night()
 	}
 	return g.script
+}
+
+// draw chooses what the history draws from.
+func (g *generator) draw() {
+	g.verbs = slices.Concat(some(g, g.applicable(routine), g.IntN(4)), some(g, g.applicable(upheavals), g.IntN(3)))
+	g.options = some(g, append(tryOptions, "yesterday", "narrow"), g.IntN(5))
+	g.faults = append(some(g, sched.Kinds, 1+g.IntN(3)), pick(g, sched.Kill, sched.Freeze))
+	g.advice, g.atCommits = pick(g, remedyNames()...), g.oneIn(4)
 }
 
 func pick[T any](g *generator, items ...T) T { return items[g.IntN(len(items))] }
@@ -67,10 +72,10 @@ func (g *generator) oneIn(n int) bool { return g.IntN(n) == 0 }
 
 func (g *generator) add(words ...string) { g.script = append(g.script, words) }
 
-func (g *generator) pipeline() {
-	setup := script.Event{"pipeline"}
+func (g *generator) pipeline(given ...string) {
+	setup := append(script.Event{"pipeline"}, given...)
 	for _, t := range traits {
-		if t.applies.holds(setup) && g.oneIn(t.oneIn) {
+		if t.oneIn > 0 && t.applies.holds(setup) && g.oneIn(t.oneIn) {
 			setup = append(setup, t.name)
 		}
 	}
@@ -114,7 +119,7 @@ func (g *generator) race() {
 	if !verbs[first].starts {
 		first, second = mainJob, first
 	}
-	fault := g.fault(pick(g, sched.Freeze, sched.Freeze, sched.Stall), g.oneIn(2))
+	fault := g.faultFor(first, pick(g, sched.Freeze, sched.Freeze, sched.Stall), g.oneIn(2))
 	if g.oneIn(3) {
 		fault = fmt.Sprint("freeze=0+", g.IntN(listingCalls))
 	}
@@ -134,6 +139,9 @@ func (g *generator) race() {
 
 // target returns an event with nothing but its output.
 func (g *generator) target(name string) script.Event {
+	if verbs[name].repairs {
+		return g.repairTarget(name)
+	}
 	if name == "restore" && g.oneIn(2) {
 		name = "backup"
 	}
@@ -155,7 +163,7 @@ func (g *generator) event(name string, faulty bool) {
 		}
 	}
 	if v.starts && faulty {
-		e = append(e, g.fault(pick(g, g.faults...), g.atCommits))
+		e = append(e, g.faultFor(name, pick(g, g.faults...), g.atCommits))
 	}
 	if g.add(e...); v.starts && g.oneIn(6) {
 		g.add(pick(g, []string{"power-cut"}, []string{"power-cut", "half"}, []string{"power-cut", "all"})...)
@@ -164,6 +172,14 @@ func (g *generator) event(name string, faulty bool) {
 
 // callsPerOutput is about how many calls a job makes for each kind of output, and for its record there.
 var callsPerOutput = map[string]int{"dir": 200, "store": 60, "table": 80, "disk-table": 400, "db": 30}
+
+// faultFor is fault for any verb. An abandonment commits nothing, and makes fewer calls.
+func (g *generator) faultFor(name string, kind sched.Kind, atCommit bool) string {
+	if name == "abandon" {
+		return fmt.Sprintf("%s=0+%d", kind, g.IntN(listingCalls<<g.IntN(3)))
+	}
+	return g.fault(kind, atCommit)
+}
 
 // fault aims at any call of a job, or at those at and after a commit.
 func (g *generator) fault(kind sched.Kind, atCommit bool) string {

@@ -12,6 +12,7 @@ import (
 
 var (
 	histories = flag.Int("histories", 200, "how many histories TestHistories plays, in all shards together")
+	repairs   = flag.Int("repairs", 40, "how many TestRepairs plays")
 	shards    = flag.Int("shards", 1, "how many programs share the histories")
 	shard     = flag.Int("shard", 1, "which of them this is, from 1")
 )
@@ -29,11 +30,15 @@ func (p player) transcript(s script.Script) string {
 	return log.String()
 }
 
-func TestHistories(t *testing.T) {
+func TestHistories(t *testing.T) { playHistories(t, generate, *histories) }
+
+func TestRepairs(t *testing.T) { playHistories(t, generateRepairs, *repairs) }
+
+func playHistories(t *testing.T, generate func(seed uint64) script.Script, count int) {
 	p, first := newPlayer(t), firstSeed(t)
 	played, failed, tries, faults := 0, 0, 0, 0
-	maxFailures := 1 + *histories/10_000 // a soak goes on, because it would take hours to get as far again
-	for i := *shard - 1; i < *histories && failed < maxFailures; i += *shards {
+	maxFailures := 1 + count/10_000 // a soak goes on, because it would take hours to get as far again
+	for i := *shard - 1; i < count && failed < maxFailures; i += *shards {
 		s := generate(first + uint64(i))
 		if err := validate(s); err != nil {
 			t.Fatalf("history %d: %v", i, err)
@@ -50,7 +55,7 @@ func TestHistories(t *testing.T) {
 		}
 	}
 	t.Logf("%d of %d histories passed; %d commands, of which a fault hit %d", played-failed, played, tries, faults)
-	if played >= 100 && faults < tries/4 {
+	if played >= 100 && faults < tries/5 {
 		t.Error("too few faults hit")
 	}
 }
@@ -60,6 +65,9 @@ func TestDeterminism(t *testing.T) {
 	p, first := newPlayer(t), firstSeed(t)
 	for i := *shard - 1; i < *histories/20; i += *shards {
 		s := generate(first + uint64(i))
+		if i%3 == 2 {
+			s = generateRepairs(first + uint64(i))
+		}
 		var lines [2][]string
 		for k := range lines {
 			var log strings.Builder

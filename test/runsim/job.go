@@ -20,6 +20,7 @@ type job struct {
 	setup, options script.Event
 	night          int64
 	argument       int
+	code           int // the version
 
 	input    string
 	upstream *output // the input, if that is another job's output
@@ -82,6 +83,10 @@ func (j *job) declare(p *process) *engine.Job {
 		return job
 	}
 	rows := j.read(job)
+	stamps := isRepaired(j.setup) && !j.compacts
+	if stamps {
+		rows = engine.Map(rows, func(r oracle.Row) oracle.Row { return oracle.WithCode(r, j.code) })
+	}
 	if j.setup.Has("checkpoint") && j.name == mainJob {
 		rows = engine.Checkpoint(rows, "rows", "1")
 	}
@@ -95,10 +100,19 @@ func (j *job) declare(p *process) *engine.Job {
 		p.noteRow()
 		return j.keeps(r)
 	})
+	if stamps {
+		stamp := p.stamper(job.Submitted())
+		rows = engine.Filter(engine.Map(rows, stamp), j.codeKeeps)
+	}
 	for _, o := range j.outputs {
-		j.write(rows, o, p.call)
+		j.write(rows, o, p.callerFor(o))
 	}
 	return job
+}
+
+// codeKeeps is a filter that comes and goes with deploys: every third version of the main job drops a region.
+func (j *job) codeKeeps(r oracle.Row) bool {
+	return j.code%3 != 2 || j.name != mainJob || j.setup.Has("replace") || r.Region != mainRegions[1]
 }
 
 func (j *job) read(job *engine.Job) engine.Dataset[oracle.Row] {

@@ -2,7 +2,9 @@ package runsim
 
 import (
 	"fmt"
+	"path"
 	"slices"
+	"strings"
 
 	"fletch/test/runsim/internal/backend"
 	"fletch/test/runsim/internal/oracle"
@@ -55,8 +57,11 @@ func (o *output) directory() (backend.Directory, bool) {
 
 func (o *output) rows() []oracle.Stored {
 	rows, _ := o.Rows() //nolint:errcheck // observe reports it
-	return rows
+	return oracle.Unstamp(rows)
 }
+
+// contains reports whether a path, a URL or a key leads into the output.
+func (o *output) contains(name string) bool { return strings.Contains(name, path.Base(o.URL())) }
 
 // output returns the pipeline's first output of the kind that an event names, or nil.
 func (w *world) output(e script.Event) *output {

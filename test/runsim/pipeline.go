@@ -22,13 +22,14 @@ func (p pipeline) sameCommand(other pipeline) bool {
 // traits are the options of a script's first line, besides its outputs: see docs/internals/run-simulator.md. The
 // condition of each refers only to those before it.
 var traits = []trait{
+	{"repairs", 0, nil},
 	{"daily", 4, nil},
 	{"replace", 4, lacks("daily")},
 	{"dated", 20, readsNewFiles},
 	{"full-load", 15, readsOneInbox},
 	{"fresh", 3, has("daily")},
 	{"stamped", 8, has("fresh")},
-	{"unnamed", 3, lacks("daily", "full-load")},
+	{"unnamed", 3, mayBeUnnamed},
 	{"resume", 3, has("unnamed")},
 	{"state-dir", 5, nil},
 	{"checkpoint", 4, nil},
@@ -40,7 +41,7 @@ var traits = []trait{
 
 type trait struct {
 	name    string
-	oneIn   int // of the generated pipelines to which it applies
+	oneIn   int // of the generated pipelines to which it applies; zero if it is never drawn
 	applies condition
 }
 
@@ -72,13 +73,22 @@ var (
 	readsOneInbox  = lacks("daily", "replace", "dated")
 	readsByNight   = has("daily", "dated")
 	appendsInPlace = lacks("replace", "fresh")
+	isRepaired     = has("repairs")
 )
+
+// mayBeUnnamed reports whether retries are safe without names, and repairs can tell the runs apart.
+func mayBeUnnamed(setup script.Event) bool {
+	return lacks("daily", "full-load")(setup) && (!isRepaired(setup) || readsNewFiles(setup))
+}
 
 // setUp plays a script's first line, which also begins the first night.
 func (w *world) setUp(e script.Event) {
 	w.supplier = supplier{volume: w.disk, root: "in"}
 	if e.Has("remote-input") {
 		w.supplier.volume = w.bucket
+	}
+	if isRepaired(e) {
+		w.owners, w.scheduler.AfterCommit = map[string]*command{}, w.observe
 	}
 	w.addOutput(e)
 	w.pipeline.mart = w.newOutput("mart")

@@ -1,6 +1,7 @@
 package runsim
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,10 +31,14 @@ const leaseTerm = 2 * time.Second
 type process struct {
 	world   *world
 	number  int
+	name    string
 	command *command
 	job     *job
 	config  local.Config
-	try     *oracle.Try
+	try     *oracle.Try // nil for a tool
+	hadRun  bool        // an output had rows of its run when it started
+
+	unreachable *output // may be nil
 
 	self  *sched.Process
 	mount *memfs.Process
@@ -55,24 +60,50 @@ func (w *world) try(in invocation) error {
 	w.observe()
 	w.tries++
 	alone := w.scheduler.Idle()
-	p := &process{world: w, number: w.tries, command: in.command, job: j, try: w.model.Start(j.describe(in.name))}
-	p.configure(in)
+	p := w.newProcess(in, j)
+	p.try = w.model.Start(p.describe())
+	p.hadRun = slices.ContainsFunc(j.outputs, func(o *output) bool { return w.model.HasRun(o.URL(), in.name) })
+	if p.try.Limited {
+		p.config.MaxNewFiles = 1
+	}
 	in.begin(in.pipeline)
-	fault, _ := faultOf(in.options) //nolint:errcheck // the script is valid
-	// The seed does not depend on other events, so that removing them changes little.
-	seed := uint64(crc32.ChecksumIEEE([]byte(in.options.String())))
-	if !w.scheduler.Wait(w.scheduler.Start(p, fault, seed)) {
-		w.report(&oracle.Violation{Kind: oracle.Hung})
-	}
-	if p.self.Hit() {
-		w.faultsHit++
-		in.doubtful = true
-	}
-	w.observe()
+	p.start(p)
+	in.doubtful = in.doubtful || p.self.Hit()
 	if alone {
 		p.checkStop()
 	}
 	return p.err
+}
+
+func (w *world) newProcess(in invocation, j *job) *process {
+	w.processes++
+	p := &process{world: w, number: w.processes, name: in.name, command: in.command, job: j}
+	if in.repair != "" {
+		p.name = fmt.Sprint(in.repair, " ", in.name)
+	}
+	p.configure(in)
+	return p
+}
+
+func (p *process) describe() oracle.Command {
+	c := p.job.describe(p.name)
+	c.Name, c.Repair = p.config.RunID, p.command.repair
+	return c
+}
+
+// start runs the process, or a tool that embeds it, until it has ended, or is frozen or stalled.
+func (p *process) start(program sched.Program) {
+	w := p.world
+	fault, _ := faultOf(p.job.options) //nolint:errcheck // the script is valid
+	// The seed does not depend on other events, so that removing them changes little.
+	seed := uint64(crc32.ChecksumIEEE([]byte(p.job.options.String())))
+	if !w.scheduler.Wait(w.scheduler.Start(program, fault, seed)) {
+		w.report(&oracle.Violation{Kind: oracle.Hung})
+	}
+	if p.self.Hit() {
+		w.faultsHit++
+	}
+	w.observe()
 }
 
 // checkStop requires that a command which asks for a flag has written no rows, except those of an earlier run.
@@ -95,17 +126,16 @@ func (p *process) configure(in invocation) {
 		Recompute:   in.options.Has("recompute"),
 		Adopt:       in.options.Has("adopt"),
 		Reread:      in.options.Has("reread"),
+		Redo:        in.repair == oracle.Redo,
+		Rebuild:     in.repair == oracle.Rebuild,
 		Checkpoints: in.checkpoints,
 		Log:         slog.New(warnings{slog.DiscardHandler, p}),
 	}
-	if w.isNamed(in.job) {
+	if w.isNamed(in.job) || in.repair != "" {
 		p.config.RunID = in.name
 	}
 	if in.job == mainJob && has("state-dir", "resume")(w.setup) {
 		p.config.Checkpoints = w.disk.URL(".state")
-	}
-	if p.try.Limited {
-		p.config.MaxNewFiles = 1
 	}
 	id := backend.Identity{Namespace: "host", Started: p.number, Build: fmt.Sprint(in.build, in.options.Has("bug"))}
 	if in.options.Has("pod") || !w.scheduler.Idle() {
@@ -115,7 +145,36 @@ func (p *process) configure(in invocation) {
 	p.fs = backend.WithProc(p.mount, id)
 }
 
-func (p *process) call(c sched.Call, perform func() error) error { return p.self.Do(c, perform) }
+func (p *process) call(c sched.Call, perform func() error) error {
+	if p.unreachable != nil && p.unreachable.contains(c.Target) {
+		perform = unreachable
+	}
+	return p.self.Do(c, perform)
+}
+
+func unreachable() error { return sched.ErrInjected }
+
+// callerFor returns call for a database, whose calls don't name it.
+func (p *process) callerFor(o *output) backend.Caller {
+	if o == p.unreachable {
+		return func(c sched.Call, _ func() error) error { return p.call(c, unreachable) }
+	}
+	return p.call
+}
+
+// stamper returns the function with which a job that has some time stamps its rows.
+func (p *process) stamper(submitted time.Time) func(oracle.Row) oracle.Row {
+	var batch *oracle.Batch
+	if p.try != nil {
+		batch = p.try.Declare(submitted)
+		p.world.owners[batch.Run] = cmp.Or(p.world.owners[batch.Run], p.command)
+	}
+	return func(r oracle.Row) oracle.Row {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		return batch.Add(r, p.job.codeKeeps(r))
+	}
+}
 
 // noteRow is called by the job's code for each row.
 func (p *process) noteRow() {
@@ -130,20 +189,31 @@ func (p *process) Enter() (leave func()) {
 }
 
 func (p *process) Main(ctx context.Context, self *sched.Process) {
+	p.main(ctx, self, func(ctx context.Context, job *engine.Job) (err error) {
+		p.report, err = local.Run(ctx, job, p.config)
+		return err
+	})
+}
+
+func (p *process) main(ctx context.Context, self *sched.Process, use func(context.Context, *engine.Job) error) {
 	p.self = self
 	job, err := engine.Declare(func([]string) (*engine.Job, error) { return p.job.declare(p), nil }, p.job.args())
 	if err == nil {
-		p.report, err = local.Run(ctx, job, p.config)
+		err = use(ctx, job)
 	}
 	p.err = err
 }
 
-func (p *process) Ended(killed bool) {
-	w := p.world
+func (p *process) exit() {
 	p.mount.Exit()
 	if err := os.RemoveAll(p.config.TempDir); err != nil {
-		w.t.Error(err)
+		p.world.t.Error(err)
 	}
+}
+
+func (p *process) Ended(killed bool) {
+	w := p.world
+	p.exit()
 	if p.computed {
 		w.supplier.maybeRead = w.supplier.newest()
 	}
@@ -153,6 +223,7 @@ func (p *process) Ended(killed bool) {
 		p.logf("killed")
 		return
 	}
+	p.command.warnings = strings.Join(p.report.Warnings, "\n")
 	for _, text := range p.report.Warnings {
 		p.warn(text)
 	}
@@ -166,6 +237,10 @@ func (p *process) Ended(killed bool) {
 	if p.err != nil {
 		p.logf("failed: %v", p.err)
 		p.try.Print(p.err.Error())
+		p.checkMessage(p.err.Error())
+		if p.command.repair != "" {
+			p.checkRefusal()
+		}
 		return
 	}
 	p.logf("succeeded")
@@ -196,12 +271,15 @@ func (p *process) checkExpectation(killed bool) {
 
 func (p *process) warn(text string) {
 	p.logf("warning: %s", text)
-	p.world.report(p.try.Warn(text))
+	p.checkMessage(text)
+	if p.try != nil {
+		p.world.report(p.try.Warn(text))
+	}
 }
 
 func (p *process) logf(format string, args ...any) {
 	text, _, _ := strings.Cut(fmt.Sprintf(format, args...), "\n\n") // a stack trace may follow
-	p.world.logf("  p%d (%s) %s", p.number, p.command.name, text)
+	p.world.logf("  p%d (%s) %s", p.number, p.name, text)
 }
 
 // warnings is a log that passes on the warnings of a living process.

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/test/runsim/internal/backend"
 	"fletch/test/runsim/internal/oracle"
 )
 
@@ -24,7 +23,7 @@ var (
 )
 
 // remedies has all advice that the user understands, the most cautious first. A new message needs an entry here.
-var remedies = slices.Concat(detours, repairs, lastResorts)
+var remedies = slices.Concat(detours, repairing, fixes, lastResorts)
 
 // detours run other commands first.
 var detours = []remedy{
@@ -35,23 +34,24 @@ var detours = []remedy{
 
 var repeating = remedy{"repeat-earlier", phrase(`repeat its command|repeat it first`), nil, (*stop).repeatEarlier}
 
-// repairs are also followed for the commands of a detour.
-var repairs = []remedy{
+// fixes are also followed for the commands of a detour.
+var fixes = []remedy{
 	{"name-record", phrase(`add --checkpoints (\S+)`), changedCommand, (*stop).nameRecord},
 	{"restore-file", phrase(`input (\S+) has changed .* restore it`), changedFiles, (*stop).restoreFile},
 	{"finish-other", phrase(`run this one once with --recompute`), otherCommand, withFlag("recompute")},
 	{"use-recompute", phrase(`run the job once with --recompute`), lostFiles, withFlag("recompute")},
 	{"separate", phrase(`if it makes other rows, run it once with --reread`), []string{siblingJob}, (*stop).reread},
 	{"use-reread", phrase(`if (they are new rows|it has none of them), run it once with --reread`), anyChange, (*stop).reread},
-	{"use-adopt", phrase(`once with --adopt`), append([]string{siblingJob, "vacuum"}, mixedRows...), (*stop).adopt},
+	{"use-adopt", phrase(`once with --adopt`), append([]string{siblingJob}, inexactRows...), (*stop).adopt},
 	{"skip-load", phrase(`let those read the rest`), []string{"full-load"}, (*stop).giveUp},
 	{"move-away", phrase(`(\S+) is not part of an output: move it away`), []string{"meddle"}, (*stop).removeNote},
-	{"unreserve", phrase(`if the record of its run is gone .* and remove (\S+)`), nil, (*stop).removeReservation},
+	{"unreserve", phrase(`give it up with fletch runs abandon`), nil, (*stop).clearLeftovers},
 }
 
 var lastResorts = []remedy{
-	{"start-over", phrase(`to new outputs|rebuild the outputs`), mixedRows, (*stop).startOver},
+	{"start-over", phrase(`to new outputs|rebuild the outputs`), inexactRows, (*stop).startOver},
 	renaming,
+	abandoning,
 }
 
 var renaming = remedy{
@@ -81,7 +81,7 @@ func withFlag(flag string) func(*stop) func() {
 func (s *stop) repeatEarlier() func() {
 	return func() {
 		for _, c := range s.commands {
-			if !c.done || c.doubtful || len(c.versions) > 1 {
+			if !c.done || c.repair == "" && (c.doubtful || len(c.versions) > 1) {
 				s.repeatVersions(c)
 			}
 		}
@@ -89,7 +89,7 @@ func (s *stop) repeatEarlier() func() {
 }
 
 func (w *world) repeatVersions(c *command) {
-	known := repairs
+	known := fixes
 	if w.happened("remount") { // the command can't be as it was
 		known = append(slices.Clip(known), renaming)
 	}
@@ -148,7 +148,7 @@ func (s *stop) fillOutputs() func() {
 				if s.match[1] != "" {
 					in.name = s.next.name
 				}
-				filled = s.pursue(in, append(slices.Clip(repairs), repeating)) == nil && filled
+				filled = s.pursue(in, append(slices.Clip(fixes), repeating)) == nil && filled
 			}
 		}
 		s.next.done = filled && !strings.Contains(s.message, "and then as before")
@@ -161,6 +161,7 @@ func (s *stop) adopt() func() {
 		says("if the outputs have these rows") && !s.hasNamedRows(),
 		says("appended again, as after a restore") && s.happened("rollback"),
 		says("a rebuild has yet to add") && s.isAheadOfSource(),
+		says("keeps the outdated rows"),
 		says("under another name"):
 		return nil
 	}
@@ -223,14 +224,6 @@ func (s *stop) renameRun() func() {
 	}
 }
 
-// volume returns the volume of the path or URL that the message names, and the name there.
-func (s *stop) volume() (backend.Volume, string) {
-	if name, ok := strings.CutPrefix(s.match[1], s.disk.URL("")); ok {
-		return s.disk, name
-	}
-	return s.bucket, strings.TrimPrefix(s.match[1], s.bucket.URL(""))
-}
-
 func (s *stop) removeNote() func() {
 	for _, o := range s.outputs {
 		if d, ok := o.directory(); ok && o.URL()+noteName == s.match[1] {
@@ -239,14 +232,6 @@ func (s *stop) removeNote() func() {
 				o.note = ""
 			}
 		}
-	}
-	return nil
-}
-
-// removeReservation applies if the record was in a removed output, or a backup has brought back the reservation.
-func (s *stop) removeReservation() func() {
-	if v, name := s.volume(); s.happened("remove", "restore") {
-		return func() { v.Remove(name) }
 	}
 	return nil
 }

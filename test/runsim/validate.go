@@ -57,6 +57,9 @@ func (v verb) allOptions() []string {
 			options = append(options, string(kind))
 		}
 	}
+	if v.repairs {
+		options = append(slices.DeleteFunc(options, func(option string) bool { return option == "recompute" }), otherJobs...)
+	}
 	return options
 }
 

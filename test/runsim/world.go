@@ -21,12 +21,14 @@ type world struct {
 	disk      *backend.Disk
 	bucket    *backend.Bucket
 	model     *oracle.Model
+	processes int // so far
 
 	setup    script.Event // the script's first line
 	supplier supplier
 	outputs  []*output // all that were ever used
 	pipeline pipeline
-	commands []*command // one for each run, in the order of their first tries
+	commands []*command          // one for each run, in the order of their first tries
+	owners   map[string]*command // the first of each run, by its --id; only with the trait "repairs"
 
 	result
 	present     script.Event
@@ -109,7 +111,9 @@ func (w *world) recover() {
 	w.night(nil)
 	for _, job := range []string{mainJob, secondJob, siblingJob, downstreamJob} {
 		if job == mainJob || w.happened(job) {
-			w.insist(w.invoke(w.commandFor(job, w.supplier.night), nil), "")
+			c := w.commandFor(job, w.supplier.night)
+			w.insist(w.invoke(c, nil), "")
+			w.closeGaps(c)
 		}
 	}
 	if w.happened(compactJob) {
@@ -133,7 +137,7 @@ func (w *world) observe() {
 		if err != nil {
 			w.report(&oracle.Violation{Kind: oracle.Corrupt, Place: o.URL(), Detail: err.Error()})
 		}
-		w.report(w.model.Observe(o.URL(), rows))
+		w.report(w.model.Observe(o.URL(), oracle.Unstamp(rows)))
 		if w.scheduler.Idle() {
 			w.report(o.checkNote())
 		}

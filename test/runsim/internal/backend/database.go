@@ -16,10 +16,16 @@ import (
 // Database is a table of a database with transactions. It implements Output.
 type Database struct {
 	name      string
-	rows      []oracle.Stored
+	rows      []taggedRow
 	staged    map[stage][]oracle.Row
 	committed map[string]bool // by ID
 	values    map[string][]byte
+}
+
+// taggedRow is a row with the column that names its run.
+type taggedRow struct {
+	oracle.Row
+	run string
 }
 
 type stage struct{ id, attempt string }
@@ -33,7 +39,23 @@ func NewDatabase(name string) *Database {
 func (d *Database) URL() string { return "database " + d.name }
 
 // Rows implements Output.
-func (d *Database) Rows() ([]oracle.Stored, error) { return slices.Clone(d.rows), nil }
+func (d *Database) Rows() (rows []oracle.Stored, _ error) {
+	for _, r := range d.rows {
+		rows = append(rows, oracle.Stored{Row: r.Row})
+	}
+	return rows, nil
+}
+
+// AllRows implements Output.
+func (d *Database) AllRows() []oracle.Stored {
+	rows := must(d.Rows())
+	for _, staged := range d.staged {
+		for _, r := range staged {
+			rows = append(rows, oracle.Stored{Row: r})
+		}
+	}
+	return rows
+}
 
 // Remove implements Output.
 func (d *Database) Remove() { *d = *NewDatabase(d.name) }
@@ -70,6 +92,7 @@ func (s Session) Sink() connector.Sink[oracle.Row, string] {
 		Load:       s.load,
 		Save:       s.save,
 		CommitWith: s.commitWith,
+		CheckRedo:  s.checkRedo,
 	}
 }
 
@@ -86,15 +109,37 @@ func (s Session) commit(ctx context.Context, id string, attempts []string) error
 		if s.DB.committed[id] {
 			return nil
 		}
-		return s.insert(id, attempts)
+		return s.insert(id, attempts, connector.Change{})
 	})
 }
 
 // commitWith does not recognise a repeated call. The contract leaves that to the engine.
 func (s Session) commitWith(ctx context.Context, id string, attempts []string, c connector.Change) error {
 	return update(ctx, s.Call, sched.Call{Name: "db.CommitWith", Target: id, Commits: true}, func() error {
-		return s.swap(c, func() error { return s.insert(id, attempts) })
+		return s.swap(c, func() error { return s.insert(id, attempts, c) })
 	})
+}
+
+func (s Session) checkRedo(ctx context.Context, _ string, _ []string, redo connector.Redo) error {
+	_, err := request(ctx, s.Call, sched.Call{Name: "db.CheckRedo", Target: redo.Run}, func() ([]taggedRow, error) {
+		return s.remaining(&redo)
+	})
+	return err
+}
+
+// remaining returns the rows that stay in a commit. redo is nil unless that is a repair.
+func (s Session) remaining(redo *connector.Redo) ([]taggedRow, error) {
+	if s.Effect == connector.Replaces || redo != nil && redo.All {
+		return nil, nil
+	}
+	if redo == nil {
+		return s.DB.rows, nil
+	}
+	rest := slices.DeleteFunc(slices.Clone(s.DB.rows), func(r taggedRow) bool { return r.run == redo.Run })
+	if int64(len(s.DB.rows)-len(rest)) != redo.Records {
+		return nil, connector.Permanent(errors.New("some of the run's rows were deleted"))
+	}
+	return rest, nil
 }
 
 func (s Session) cleanup(ctx context.Context, id string) error {
@@ -129,23 +174,24 @@ func (s Session) swap(c connector.Change, other func() error) error {
 	return nil
 }
 
-func (s Session) insert(id string, attempts []string) error {
-	var added []oracle.Stored
+func (s Session) insert(id string, attempts []string, c connector.Change) error {
+	var added []taggedRow
 	for _, attempt := range attempts {
 		rows, ok := s.DB.staged[stage{id, attempt}]
 		if !ok {
 			return connector.ErrNotStaged
 		}
 		for _, r := range rows {
-			added = append(added, oracle.Stored{Row: r})
+			added = append(added, taggedRow{r, c.Run})
 		}
 	}
 	if s.Rejects {
 		return connector.Permanent(errors.New("the rows violate a constraint"))
 	}
-	if s.Effect == connector.Replaces {
-		s.DB.Truncate()
+	rest, err := s.remaining(c.Redo)
+	if err != nil {
+		return err
 	}
-	s.DB.rows, s.DB.committed[id] = append(s.DB.rows, added...), true
+	s.DB.rows, s.DB.committed[id] = append(rest, added...), true
 	return nil
 }

@@ -17,6 +17,17 @@
 //  7. It has warned about a surprise in an output that it has added to, and about nothing but the permitted things.
 //
 // The user can give up rows with --adopt or --recompute, but only those whose files Fletch has named.
+//
+// In a history with repairs, each row bears the Stamp of a Batch, and the model sees the outputs after each commit:
+//
+//  8. A commit adds all rows of one batch. No batch lands after it was refused or abandoned.
+//  9. A redo removes all rows of its run in that commit, and a rebuild all of its job. They remove no others, and no
+//     newer ones. Only a rebuild brings back deleted rows.
+//  10. A repair has read each record that it removes, unless the job upstream has withdrawn it.
+//  11. After a repair has succeeded, each output has what its code makes of the present contents of its inputs.
+//  12. After a downstream job has succeeded, it has no rows that a repair upstream had replaced.
+//  13. What an abandonment reports is true, and nothing of its run stays staged in the outputs that it has reached.
+//  14. Later runs may leave out what an abandoned run has committed to other outputs. They then name that run.
 package oracle
 
 import (
@@ -25,7 +36,7 @@ import (
 	"slices"
 )
 
-// Row is a version of a record. Jobs copy rows unchanged.
+// Row is a version of a record. Jobs copy rows unchanged, apart from their stamps.
 type Row struct {
 	ID      int64  `fletch:"id" json:"id"`
 	Version int64  `fletch:"version" json:"version"` // rises when the supplier corrects the record
@@ -39,6 +50,8 @@ type Stored struct {
 	Row
 	File    string
 	Channel string // a column that only some versions of a job write
+	// Stamp is that of the job which has written it here, and Upstream the one that it had in that job's source.
+	Stamp, Upstream Stamp
 }
 
 // Model follows the inputs, outputs and runs of one pipeline.
@@ -47,6 +60,10 @@ type Model struct {
 	places map[string]*place
 	runs   map[string]*run
 	tries  []*Try
+
+	batches      []*Batch
+	owners       map[string]*Try // the first with each job.Submitted
+	abandonments []*Abandonment
 }
 
 // tick orders the calls of a model. The first is 1.
@@ -54,8 +71,8 @@ type tick int
 
 // place is an input or an output.
 type place struct {
-	files     map[Row]string // of the present rows
-	channels  map[Row]string // likewise
+	name      string
+	stored    map[Row]Stored // the present rows
 	appeared  map[Row]tick   // the last time for each row that was ever there
 	left      map[Row]tick   // of the rows that are gone
 	rewritten map[Row]tick   // when their files last changed
@@ -67,10 +84,17 @@ type place struct {
 	warned   bool // about that
 
 	warnedOfColumns bool
+
+	dropped       map[Row]bool   // by the code of the present batches
+	withdrawn     map[int64]bool // the records that an output has lost at some time
+	repaired      map[int]tick   // when repairs have removed batches, by number
+	keepsOutdated tick           // when the user last chose to keep rows that were repaired upstream
 }
 
 // New returns a model in which all places are empty.
-func New() *Model { return &Model{places: map[string]*place{}, runs: map[string]*run{}} }
+func New() *Model {
+	return &Model{places: map[string]*place{}, runs: map[string]*run{}, owners: map[string]*Try{}}
+}
 
 func (m *Model) tick() tick {
 	m.now++
@@ -80,48 +104,58 @@ func (m *Model) tick() tick {
 func (m *Model) place(name string) *place {
 	if m.places[name] == nil {
 		m.places[name] = &place{
+			name:      name,
 			appeared:  map[Row]tick{},
 			left:      map[Row]tick{},
 			rewritten: map[Row]tick{},
 			reported:  map[Row]bool{},
 			deleted:   map[Row]bool{},
 			givenUp:   map[Row]bool{},
+			withdrawn: map[int64]bool{},
+			repaired:  map[int]tick{},
 		}
 	}
 	return m.places[name]
 }
 
 func (p *place) has(r Row) bool {
-	_, ok := p.files[r]
+	_, ok := p.stored[r]
 	return ok
 }
 
 // rows returns the present rows in order, so that the first violation is always the same.
 func (p *place) rows() []Row {
-	return slices.SortedFunc(maps.Keys(p.files), func(a, b Row) int { return cmp.Compare(a.ID, b.ID) })
+	return slices.SortedFunc(maps.Keys(p.stored), compareRows)
 }
 
-// Has reports whether a place has a row.
-func (m *Model) Has(name string, r Row) bool { return m.place(name).has(r) }
+func compareRows(a, b Row) int {
+	return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Version, b.Version))
+}
+
+// Has reports whether a place has a row, or its code has dropped it.
+func (m *Model) Has(name string, r Row) bool { return m.place(name).has(r) || m.place(name).dropped[r] }
 
 // Set records the rows of a place after a change that was not Fletch's.
 func (m *Model) Set(name string, rows []Stored) {
-	p, now, files := m.place(name), m.tick(), map[Row]string{}
-	p.channels = map[Row]string{}
+	p, now, stored := m.place(name), m.tick(), map[Row]Stored{}
 	for _, r := range rows {
-		files[r.Row], p.channels[r.Row] = r.File, r.Channel
+		stored[r.Row] = r
 		if !p.has(r.Row) {
 			p.appeared[r.Row] = now
 			delete(p.left, r.Row)
 		}
 	}
-	for r := range p.files {
-		if _, stays := files[r]; !stays {
+	for r, was := range p.stored {
+		if _, stays := stored[r]; !stays {
+			if was.Stamp.Batch != 0 && !slices.ContainsFunc(rows, func(is Stored) bool { return is.ID == r.ID }) {
+				p.withdrawn[r.ID] = true
+			}
 			p.left[r] = now
 			delete(p.reported, r)
 		}
 	}
-	p.files = files
+	p.stored = stored
+	m.setBatches(name)
 }
 
 // Reset is Set for an output that was removed or restored. Each run owes it its own rows again.
@@ -136,8 +170,11 @@ func (m *Model) Reset(name string, rows []Stored) {
 // Truncate records that another program has deleted all rows of an output on purpose.
 func (m *Model) Truncate(name string) {
 	p := m.place(name)
-	for r := range p.files {
+	for r := range p.stored {
 		p.deleted[r] = true
+	}
+	for r, dropped := range p.dropped {
+		p.deleted[r] = p.deleted[r] || dropped
 	}
 	m.Set(name, nil)
 }
@@ -145,7 +182,10 @@ func (m *Model) Truncate(name string) {
 // PowerCut records the rows that an output has after one. It may undo a commit until a command has reported it.
 func (m *Model) PowerCut(name string, rows []Stored) {
 	p := m.place(name)
-	maps.DeleteFunc(p.files, func(r Row, _ string) bool {
+	if m.undoesRepair(name, rows) {
+		m.Set(name, rows)
+	}
+	maps.DeleteFunc(p.stored, func(r Row, _ Stored) bool {
 		return !p.reported[r] && !slices.ContainsFunc(rows, func(kept Stored) bool { return kept.Row == r })
 	})
 }
@@ -159,28 +199,34 @@ func (m *Model) Rewrite(name string, rows []Row) {
 
 // Surprise records a change that may be intended, and that the next run has to warn about if the output has rows.
 func (m *Model) Surprise(name string) {
-	if p := m.place(name); len(p.files) > 0 {
+	if p := m.place(name); len(p.stored) > 0 {
 		p.surprise, p.warned = m.tick(), false
 	}
 }
 
-// Observe checks the rows of an output against rules 1 to 3, and records them.
+// Observe checks the rows of an output against rules 1 to 3 and 8 to 10, and records them.
 func (m *Model) Observe(name string, rows []Stored) *Violation {
 	p, byID := m.place(name), map[int64]Row{}
+	arrived, v := m.observeCommit(name, rows)
+	if v != nil {
+		return v
+	}
+	isRepaired := func(r Row) bool { return arrived != nil && arrived.covers(m.batches[p.stored[r].Stamp.Batch-1]) }
 	for _, r := range rows {
 		switch _, twice := byID[r.ID]; {
 		case twice:
 			return violation(Doubled, name, r.Row)
 		case p.deleted[r.Row]:
 			return violation(Resurrected, name, r.Row)
-		case p.has(r.Row) && p.channels[r.Row] != r.Channel,
+		case p.has(r.Row) && p.stored[r.Row].Channel != r.Channel && !isRepaired(r.Row),
 			!p.has(r.Row) && !slices.ContainsFunc(m.tries, func(t *Try) bool { return t.mayAdd(name, r.Row) }):
 			return violation(Corrupt, name, r.Row)
 		}
 		byID[r.ID] = r.Row
 	}
 	for _, r := range p.rows() {
-		if byID[r.ID] != r && !slices.ContainsFunc(m.tries, func(t *Try) bool { return t.mayRemove(name, r) }) {
+		mayRemove := func(t *Try) bool { return t.mayRemove(name, r) }
+		if byID[r.ID] != r && !isRepaired(r) && !slices.ContainsFunc(m.tries, mayRemove) {
 			return violation(Erased, name, r)
 		}
 	}

@@ -21,6 +21,11 @@ type Command struct {
 	Limited     bool // the user has asked for only some of the new files
 	Wide        bool // it writes one more column to directories
 	GivesUp     bool // it has --adopt or --recompute
+
+	Job    string
+	Name   string // its --id
+	Code   int    // the version
+	Repair Repair
 }
 
 // Try is one execution of a command.
@@ -30,6 +35,8 @@ type Try struct {
 	source  *place
 	run     *run
 	started tick
+	ended   tick  // zero until then
+	owed    []Row // by a repair
 }
 
 type run struct {
@@ -53,11 +60,11 @@ func (m *Model) UpToDate(c Command) bool {
 
 // HasAny reports whether an output of a command has a version of a record that it would read from some files.
 func (m *Model) HasAny(c Command, named func(file string) bool) bool {
-	for r, file := range m.place(c.Source).files {
+	for r, s := range m.place(c.Source).stored {
 		for _, name := range c.Outputs {
 			output := m.place(name)
 			had := slices.AppendSeq(output.rows(), maps.Keys(output.deleted))
-			if c.Wants(r) && named(file) && slices.ContainsFunc(had, func(o Row) bool { return o.ID == r.ID }) {
+			if c.Wants(r) && named(s.File) && slices.ContainsFunc(had, func(o Row) bool { return o.ID == r.ID }) {
 				return true
 			}
 		}
@@ -76,6 +83,9 @@ func (m *Model) Start(c Command) *Try {
 	if !r.mayHaveDecided && r.running == 0 && t.filesChanged() && !t.mayBeOvertaken() {
 		r.listed = t.started
 	}
+	if c.Repair != "" {
+		t.owed = t.findOwed()
+	}
 	r.running++
 	r.limited = r.limited || c.Limited
 	r.givesUp = r.givesUp || c.GivesUp
@@ -84,6 +94,7 @@ func (m *Model) Start(c Command) *Try {
 
 // End records that the command has ended or was killed, and whether it had computed any row.
 func (t *Try) End(computed bool) {
+	t.ended = t.model.tick()
 	t.run.running--
 	t.run.mayHaveDecided = t.run.mayHaveDecided || computed || t.Incremental // which may commit no rows at all
 }
@@ -121,11 +132,18 @@ func (t *Try) Wrote() bool {
 // Print records an error or a note of the command.
 func (t *Try) Print(text string) { t.run.printed += text + "\n" }
 
-// Succeed checks rules 4 to 7. The outputs must have been observed since the command has ended.
+// Succeed checks rules 4 to 7, 11, 12 and 14. The outputs must have been observed since the command has ended.
 func (t *Try) Succeed() *Violation {
 	var rows, messages *Violation
 	for _, name := range t.Outputs {
-		rows = cmp.Or(rows, t.checkRows(name))
+		if t.Repair != "" {
+			rows = cmp.Or(rows, t.checkRepaired(name))
+			continue
+		}
+		if t.isRedoneIn(name) {
+			continue
+		}
+		rows = cmp.Or(rows, t.checkRows(name), t.checkDownstream(name))
 		if !t.run.succeeded { // or this try may only have waited for another
 			messages = cmp.Or(messages, t.checkMessages(name))
 		}
@@ -175,7 +193,7 @@ func (t *Try) checkMessages(name string) *Violation {
 	if output.surprise != 0 && output.surprise < t.run.began && !output.warned || t.model.mixesColumnsSilently(name) {
 		return &Violation{Kind: Silent, Place: name}
 	}
-	return nil
+	return t.checkGaps(name)
 }
 
 // gained reports whether an output has got any row of the command since some time.
@@ -188,12 +206,17 @@ func (t *Try) gained(output *place, since tick) bool {
 	return false
 }
 
-// leftOut returns the rows of the source that belong in an output, but are not there.
+// leftOut returns the rows that an output lacks, except those of abandoned runs.
 func (t *Try) leftOut(output *place) []Row {
+	return filter(t.lacking(output), func(r Row) bool { return t.gapOf(output.name, r) == nil })
+}
+
+// lacking returns the rows of the source that belong in an output, but are not there.
+func (t *Try) lacking(output *place) []Row {
 	return slices.DeleteFunc(t.source.rows(), func(r Row) bool {
-		return !t.Wants(r) || output.has(r) || output.deleted[r] || output.givenUp[r]
+		return !t.Wants(r) || output.has(r) || output.dropped[r] || output.deleted[r] || output.givenUp[r]
 	})
 }
 
 // named reports whether the run has printed the name of a row's file. The rows of tables need no names.
-func (t *Try) named(r Row) bool { return strings.Contains(t.run.printed, t.source.files[r]) }
+func (t *Try) named(r Row) bool { return strings.Contains(t.run.printed, t.source.stored[r].File) }

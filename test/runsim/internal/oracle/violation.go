@@ -27,6 +27,9 @@ const (
 	Stale       Kind = "stale"       // a replaced output has kept an outdated row
 	Silent      Kind = "silent"      // a warning is missing
 	Noisy       Kind = "noisy"       // a warning is not permitted
+	Torn        Kind = "torn"        // an output has only a part of a commit
+	Revived     Kind = "revived"     // a commit has landed after it was refused or abandoned
+	Untrue      Kind = "untrue"      // a report about a run is wrong
 )
 
 // The violations that the simulated user finds.
@@ -45,6 +48,10 @@ func (k Kind) IsOmission() bool { return k == Unmentioned || k == Silent }
 
 func violation(kind Kind, place string, r Row) *Violation {
 	return &Violation{kind, place, r.ID, fmt.Sprintf("%+v", r)}
+}
+
+func violationf(kind Kind, place, format string, args ...any) *Violation {
+	return &Violation{Kind: kind, Place: place, Detail: fmt.Sprintf(format, args...)}
 }
 
 func (v *Violation) String() string {

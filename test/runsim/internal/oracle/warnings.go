@@ -52,7 +52,7 @@ func (t *Try) Warn(text string) *Violation {
 	if t.GivesUp && namesLoss && strings.Contains(t.run.printed, "whose data is from") {
 		t.giveUp(mentions) // the command may complete an earlier run with that flag, and then fail
 	}
-	if slices.ContainsFunc(permitted, mentions) {
+	if slices.ContainsFunc(permitted, mentions) || t.warnOfRepair(text) {
 		return nil
 	}
 	justified := false
@@ -66,8 +66,8 @@ func (t *Try) Warn(text string) *Violation {
 		}
 	}
 	justified = justified || mentions("lacks the rows of") && t.namesMissingRow(mentions)
-	for r, file := range t.source.files {
-		justified = justified || mentions(file) && (t.GivesUp || t.source.appeared[r] > t.run.began)
+	for r, s := range t.source.stored {
+		justified = justified || mentions(s.File) && (t.GivesUp || t.source.appeared[r] > t.run.began)
 	}
 	if justified {
 		return nil
@@ -91,7 +91,7 @@ func (t *Try) giveUp(named func(file string) bool) {
 	for _, name := range t.Outputs {
 		output := t.model.place(name)
 		for _, r := range t.leftOut(output) {
-			output.givenUp[r] = named(t.source.files[r])
+			output.givenUp[r] = named(t.source.stored[r].File)
 		}
 	}
 }
@@ -108,7 +108,7 @@ func (m *Model) widened() tick {
 // warning. A compaction gives all rows the same columns.
 func (m *Model) mixesColumnsSilently(name string) bool {
 	p, widened := m.place(name), m.widened()
-	isWide := func(r Row) bool { return p.channels[r] != "" }
+	isWide := func(r Row) bool { return p.stored[r].Channel != "" }
 	isOlder := func(r Row) bool { return p.appeared[r] < widened }
 	compacts := func(t *Try) bool { return t.Wide && t.Source == name }
 	return !p.warnedOfColumns && !slices.ContainsFunc(m.tries, compacts) &&

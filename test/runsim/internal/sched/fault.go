@@ -80,6 +80,7 @@ func (k Kind) appliesTo(c Call) bool {
 // serve performs a call, or injects the process's fault.
 func (p *Process) serve(r *request) {
 	s := p.scheduler
+	s.committed = r.Commits
 	kind := p.injector.at(r.Call, s.now)
 	if kind != "" {
 		s.tracef("p%d FAULT %s at %s %s", p.number, kind, r.Name, r.Target)

@@ -26,6 +26,10 @@ const (
 
 // Scheduler has the processes of one simulation. Only one scheduler may be in use at a time.
 type Scheduler struct {
+	// AfterCommit is called after each call that may have committed, while no process runs. It may be nil.
+	AfterCommit func()
+	committed   bool // since then
+
 	t     *testing.T
 	trace io.Writer
 	now   time.Time
@@ -60,6 +64,9 @@ func (s *Scheduler) Now() time.Time { return s.now }
 // Idle reports whether all processes have ended.
 func (s *Scheduler) Idle() bool { return len(s.live) == 0 }
 
+// Quiet reports whether, in addition, all their requests have arrived.
+func (s *Scheduler) Quiet() bool { return s.Idle() && len(s.delayed) == 0 }
+
 // Sleep lets the processes run for some time.
 func (s *Scheduler) Sleep(d time.Duration) { s.run(d, func() bool { return false }) }
 
@@ -79,7 +86,7 @@ func (s *Scheduler) Thaw() {
 func (s *Scheduler) Drain() bool {
 	return s.run(patience, func() bool {
 		s.Thaw()
-		return s.Idle() && len(s.delayed) == 0
+		return s.Quiet()
 	})
 }
 
@@ -97,12 +104,16 @@ func (s *Scheduler) run(limit time.Duration, done func() bool) bool {
 		}
 		if len(s.delayed) > 0 && !s.delayed[0].arrives.After(s.now) {
 			s.tracef("a delayed request arrives: %v", s.delayed[0].perform())
-			s.delayed = s.delayed[1:]
+			s.delayed, s.committed = s.delayed[1:], true
 		} else if p := s.choose(); p != nil {
 			s.step(p)
 		} else {
 			s.now = s.nextEvent()
 		}
+		if s.committed && s.AfterCommit != nil {
+			s.AfterCommit()
+		}
+		s.committed = false
 	}
 	return true
 }
@@ -148,7 +159,7 @@ func (s *Scheduler) step(p *Process) {
 
 // extendStep gives the running process its next call if run would do so anyway. That saves two switches of goroutines.
 func (s *Scheduler) extendStep(p *Process) bool {
-	inBurst := s.burst > 1 && p.ready() && !p.returned && !p.doomed
+	inBurst := s.burst > 1 && p.ready() && !p.returned && !p.doomed && !s.committed
 	if !inBurst || len(s.delayed) > 0 || !s.now.Before(s.deadline) || s.done() {
 		return false
 	}

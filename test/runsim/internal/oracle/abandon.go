@@ -1,0 +1,98 @@
+package oracle
+
+import (
+	"slices"
+	"strings"
+)
+
+// Abandonment is one try to give up a run.
+type Abandonment struct {
+	model   *Model
+	run     string
+	started tick
+	batches []*Batch // that the run had computed by then
+}
+
+// Finding is what an abandonment reports about an output.
+type Finding struct {
+	Output             string
+	Published, Missing bool // neither if that is unknown
+	Reached            bool
+	// Staged has the uncommitted rows that the output still stores, unless a running job may have written them.
+	Staged []Stored
+}
+
+// Abandon records that a command starts to abandon a run.
+func (m *Model) Abandon(run string) *Abandonment {
+	a := &Abandonment{model: m, run: run, started: m.tick()}
+	a.batches = filter(m.batches, func(b *Batch) bool { return b.Run == run && b.computed != 0 })
+	m.abandonments = append(m.abandonments, a)
+	return a
+}
+
+// Succeed checks rule 13. The outputs must have been observed since the command has ended.
+func (a *Abandonment) Succeed(findings []Finding) *Violation {
+	for _, f := range findings {
+		for _, b := range a.batches {
+			if f.Missing || f.Reached && f.Published {
+				b.barred[f.Output] = "its run was abandoned"
+			}
+			if f.Reached && !b.landed[f.Output] && slices.Contains(a.model.batchesOf(f.Staged), b) {
+				return violationf(Stray, f.Output, "%v is still staged", b)
+			}
+		}
+		if !a.isTrue(f) {
+			return violationf(Untrue, f.Output, "has %v", a.model.batchesIn(f.Output))
+		}
+	}
+	return nil
+}
+
+// isTrue reports whether a finding holds for any try that may be the unfinished one.
+func (a *Abandonment) isTrue(f Finding) bool {
+	m := a.model
+	isConcurrent := func(b *Batch) bool { return b.computed > a.started }
+	if len(a.batches) == 0 || slices.ContainsFunc(m.batches, isConcurrent) {
+		return true
+	}
+	present := filter(m.batchesIn(f.Output), func(b *Batch) bool { return b.Run == a.run })
+	if f.Published && f.Reached {
+		return len(present) > 0 || slices.ContainsFunc(a.batches, func(b *Batch) bool {
+			return b.landed[f.Output] && (b.try.Replaces || m.place(f.Output).deleted[b.rows()[0]])
+		})
+	}
+	// An output that misses a repair has the rows from before it.
+	return !f.Missing || len(present) == 0 || slices.ContainsFunc(m.tries, func(t *Try) bool {
+		return t.Name == a.run && t.Repair != "" && t != present[0].try && (t.ended == 0 || t.ended > present[0].computed)
+	})
+}
+
+func (a *Abandonment) warning() string { return "run " + a.run + ", which was abandoned" }
+
+// gapOf returns an abandoned run that has committed a record only to other outputs than one, or nil.
+func (t *Try) gapOf(output string, r Row) *Abandonment {
+	m := t.model
+	for _, a := range slices.Backward(m.abandonments) {
+if a.run == t.Name { // its own retry has to write the rows, or stop
+continue
+}
+		for _, b := range m.batches {
+			lacks := !b.landed[output] || strings.Contains(t.run.printed, a.warning()) // a restore may come before it
+			if b.Run == a.run && b.try.Job == t.Job && len(b.landed) > 0 && lacks && b.hasRead(r) {
+				return a
+			}
+		}
+	}
+	return nil
+}
+
+// checkGaps checks rule 14.
+func (t *Try) checkGaps(name string) *Violation {
+	for _, r := range t.lacking(t.model.place(name)) {
+		a := t.gapOf(name, r)
+		if a != nil && a.started < t.run.began && !t.run.limited && !strings.Contains(t.run.printed, a.warning()) {
+			return violationf(Unmentioned, name, "lacks the rows of %s", a.warning())
+		}
+	}
+	return nil
+}
