@@ -204,8 +204,10 @@ func (a *abandoner) ask(ctx context.Context, n *plan.Node, o runs.Output) (state
 	if err != nil {
 		return "", err
 	}
-	switch m := l.Manifest; {
-	case slices.Contains(m.Commits, o.ID), a.target.Repair == "" && slices.Contains(m.Runs, a.target.Label(a.Graph.Job)):
+	m, label := l.Manifest, a.target.Label(a.Graph.Job)
+	hasRun := slices.Contains(m.Runs, label) && (!n.Replaces() || m.Replacer == label) // or it is only superseded
+	switch {
+	case slices.Contains(m.Commits, o.ID), hasRun && a.target.Repair == "":
 		state = published
 	case len(m.Commits) > 0 || !n.WritesTable(): // a table that was renamed looks empty
 		state = missing
