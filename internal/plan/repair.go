@@ -62,8 +62,7 @@ func (p *problems) repair(g *Graph) {
 	p.check(!r.Redo || !r.Rebuild, "--redo replaces the rows of one run, and --rebuild those of all: choose one of them")
 	p.check(!r.Redo || r.ID != "", "--redo needs the name of a run (--id): fletch runs list shows the names")
 	p.check(!r.Rebuild || r.ID != "", "--rebuild needs a new name for its run (--id)")
-	p.check(!g.Adopt && !r.Reread && !r.Recompute,
-		"--%s chooses its own input: leave out --adopt, --reread and --recompute", flag)
+	p.check(!r.Reread && !r.Recompute, "--%s chooses its own input: leave out --reread and --recompute", flag)
 	p.check(g.Copy() == nil, "--%s is not for a job with sink.CopyOf: repair the job that has written the rows", flag)
 	p.check(!r.Rebuild || g.OnlyNew(), "--rebuild is for jobs that read with OnlyNewFiles or OnlyNewRows, and job %s "+
 		"does not: redo its runs, or repeat them with new outputs", g.Job)

@@ -42,7 +42,6 @@ func (d *decider) chooseRepair() (err error) {
 	if err := d.supersedeTries(); err != nil {
 		return err
 	}
-	d.Warnings, d.Notes = append(d.Warnings, d.Target.Warnings...), append(d.Notes, d.Target.Notes...)
 	d.Seen = runs.Decisions(g, d.facts.Runs, d.Try)
 	return d.findGaps()
 }
@@ -161,7 +160,10 @@ func (d *decider) chooseRepairRanges() error {
 	}
 	for _, n := range d.having(Compute) {
 		if former := d.formerNames(n); d.spec.Rebuild && len(former) > 0 {
-			return d.Target.Refuse("%s has rows of %s, which the job no longer reads", n.Sink.Path, former[0])
+			why := n.Sink.Path + " has rows of " + former[0] + ", which the job no longer reads"
+			if err := d.Target.Loses(why, repair.NewOutputs); err != nil {
+				return err
+			}
 		}
 	}
 	return d.Target.CheckSources(d.facts.Declared)
@@ -178,7 +180,7 @@ func (d *decider) chooseRepairFiles() (err error) {
 		return d.Target.Refuse("later runs have read the rest of its source, and this job would read all of it")
 	}
 	d.Choice, err = d.Target.Choose(l.Present)
-	d.Warnings, d.Notes = append(d.Warnings, d.Choice.Warnings...), append(d.Notes, d.Choice.Notes...)
+	d.Warnings, d.Notes = append(d.Warnings, d.Target.Warnings...), append(d.Notes, d.Target.Notes...)
 	return err
 }
 

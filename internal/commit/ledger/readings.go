@@ -50,6 +50,13 @@ func (h *History) Readings(job string) *Readings {
 }
 
 func (all *Readings) add(e *Entry) {
+	if e.Kind == Full && e.Repair == "" { // it takes no name from another run
+		for _, in := range e.Inputs {
+			r := all.begin(e, in)
+			r.Names, all.ByName[in.Name] = []Input{in}, append(all.ByName[in.Name], r)
+		}
+		return
+	}
 	// First, because rotated files take each other's names within one entry.
 	former := make([][]*Reading, len(e.Inputs))
 	for i, in := range e.Inputs {
@@ -79,7 +86,11 @@ func (all *Readings) add(e *Entry) {
 		case len(former[i]) > 0:
 			all.name(in, former[i]...)
 		default:
-			all.name(in, all.begin(e, in))
+			r := all.begin(e, in)
+			if in.Was != "" && len(all.ByName[in.Was]) == 0 { // version 1.9 has read the original
+				all.name(Input{Name: in.Was}, r)
+			}
+			all.name(in, r)
 		}
 	}
 	if e.Repair == plan.Redo {

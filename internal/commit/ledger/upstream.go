@@ -78,6 +78,8 @@ type Stale struct {
 	Parts    []string // that the repair has written
 	// Readers are the runs to redo. If there are none, only a rebuild helps.
 	Readers []Run
+	// Restored says that it is the other way round: a restore has brought back Repair in place of a repair.
+	Restored bool
 }
 
 // Accepted returns the mark with which a position keeps the stale rows.
@@ -94,10 +96,11 @@ func (p *Position) Follows(dir string) (bool, error) {
 func (p *Position) FindStale(
 	ctx context.Context, upstream *Ledger, listed []string,
 ) (stale []*Stale, marks []consumed.Entry, _ error) {
-	if upstream.head.Repaired == "" {
+	repairs := upstream.head.Repaired + p.ledger.head.Repaired
+	if repairs == "" || upstream.head.Number == 0 {
 		return nil, nil, nil
 	}
-	state := fmt.Sprint(upstream.head.Repaired, slices.Sorted(maps.Keys(p.ledger.head.Undone)))
+	state := fmt.Sprint(repairs, slices.Sorted(maps.Keys(p.ledger.head.Undone)))
 	checked := mark(state, "repaired", upstream.Name, p.ledger.Name)
 	if _, same, err := p.Index.Find(checked); same || err != nil {
 		return nil, nil, err
@@ -117,7 +120,7 @@ func (p *Position) FindStale(
 		if readers[repair] == nil {
 			continue
 		}
-		s := &Stale{Upstream: u.Name, Repair: repair, Parts: u.Parts(repair)}
+		s := &Stale{Upstream: u.Name, Repair: repair, Parts: u.Parts(repair), Restored: repair.Repair == ""}
 		if repair.Repair == plan.Redo && u.fates[repair] == Live && !slices.Contains(readers[repair], nil) {
 			for _, e := range slices.Compact(readers[repair]) {
 				s.Readers = append(s.Readers, e.Run)
@@ -138,8 +141,11 @@ func (p *Position) staleReaders(ctx context.Context, u *Upstream) (map[*Entry][]
 	if err != nil {
 		return nil, err
 	}
-	readers := map[*Entry][]*Entry{}
-	for _, r := range h.Readings(p.job).All {
+	readers, readings := map[*Entry][]*Entry{}, h.Readings(p.job)
+	for _, e := range p.revived(h, readings, u) {
+		readers[e] = append(readers[e], nil)
+	}
+	for _, r := range readings.All {
 		for _, in := range r.Names {
 			switch repair := u.Replacement(in.Name); {
 			case repair == nil || r.Use == Skipped || !h.SharesPosition(r.Entry, p.job):
@@ -158,6 +164,21 @@ func (p *Position) staleReaders(ctx context.Context, u *Upstream) (map[*Entry][]
 		readers[repair] = append(readers[repair], nil)
 	}
 	return readers, err
+}
+
+// revived returns the entries of parts that are back after a restore, although the job has replaced their rows.
+func (p *Position) revived(h *History, readings *Readings, u *Upstream) (entries []*Entry) {
+	for _, e := range h.Entries {
+		if _, by := h.Fate(e); by == nil || by.Repair == "" || e.Job != p.job {
+			continue
+		}
+		for _, in := range e.Inputs {
+			if writer := u.writers[in.Name]; in.Use == Consumed && u.fates[writer] == Live && len(readings.ByName[in.Name]) == 0 {
+				entries = append(entries, writer)
+			}
+		}
+	}
+	return entries
 }
 
 // staleInIndex returns the repairs that have replaced parts which only the index has, such as those that version 1.9 has

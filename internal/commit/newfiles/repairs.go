@@ -48,6 +48,9 @@ func (c *chooser) checkStale() error {
 	}
 	what := fmt.Sprintf("the outputs have rows from parts of %s that a %s has replaced (%v)",
 		first.Upstream, first.Repair.Repair, first.Repair.Run)
+	if first.Restored {
+		what = "the outputs have rows from a repair of " + first.Upstream + " that a restore has undone"
+	}
 	switch {
 	case c.Adopt:
 		c.Warnings = append(c.Warnings, what+": --adopt keeps these rows, and skips the new parts")
@@ -63,4 +66,20 @@ func (c *chooser) checkStale() error {
 func isAbandoned(reader *ledger.Run, lacking []*Output) bool {
 	return reader != nil && len(lacking) > 0 &&
 		!slices.ContainsFunc(lacking, func(o *Output) bool { return !slices.Contains(o.Gaps, reader.ID()) })
+}
+
+// CheckCopies returns an error if a rebuild would read both a file and what an ordinary run takes for its copy.
+func CheckCopies(facts Facts, chosen Result) error {
+	c := newChooser(facts, Request{})
+	for i := range c.Files {
+		f := &c.Files[i]
+		isKnown := slices.ContainsFunc(f.Evidence, func(e ledger.Evidence) bool { return e.Known })
+		for k := 0; k < len(c.Outputs) && !isKnown && chosen.Recorded[i].Use == ledger.Consumed; k++ {
+			if found := c.judgeTwins(f, k); found.standing == doubtful && c.byName[found.was] != nil {
+				return permanentf("input %s %s, and the rebuild would read both: move one of them out of the job's input",
+					f.Name, found.why)
+			}
+		}
+	}
+	return nil
 }

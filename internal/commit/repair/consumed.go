@@ -48,7 +48,7 @@ func (c *chooser) replacements(o *Output, r *ledger.Reading) []string {
 	for _, u := range c.Upstreams {
 		for _, in := range r.Names {
 			e := u.Replacement(in.Name)
-			if fate, _ := u.Fate(e); fate != ledger.Live || e.Repair != plan.Redo || !c.lists(u) {
+			if fate, _ := u.Fate(e); fate != ledger.Live || e.Repair != plan.Redo || !c.covers(u, in.Name, e) {
 				continue
 			}
 			return slices.DeleteFunc(u.Parts(e), func(name string) bool {
@@ -58,7 +58,7 @@ func (c *chooser) replacements(o *Output, r *ledger.Reading) []string {
 		}
 	}
 	if !c.isLoaded(r) {
-		c.gone = append(c.gone, r.Name)
+		c.gone = append(c.gone, r)
 	}
 	return nil
 }

@@ -22,12 +22,17 @@ func (c *chooser) chooseLoaded() error {
 			case c.hasSuccessor(r), c.isReplacedPart(r):
 				rewritten = append(rewritten, r)
 			case !c.isLoaded(r):
-				c.gone = append(c.gone, r.Name)
+				c.gone = append(c.gone, r)
 			}
 		}
 	}
-	if len(c.gone) > 0 {
+	if len(c.gone) > 0 && !c.Graph.Adopt {
 		return nil
+	}
+	follows := func(o *Output) bool { return len(o.View.FileRoots(c.Command.Job)) > 0 }
+	if len(rewritten) > 0 && slices.ContainsFunc(c.Outputs, follows) {
+		return stop("later runs have read the rest of the input of run %s, and this job would read all of it: redo the "+
+			"run with the job that reads only new files", c.Command.Name)
 	}
 	if err := c.checkOwnInput(); err != nil {
 		return err
@@ -41,73 +46,113 @@ func (c *chooser) isReplacedPart(r *ledger.Reading) bool {
 	dirs := ledger.OutputsOf(r.Name)
 	keepsRows := func(n *plan.Node) bool { return !n.Replaces() || slices.Contains(dirs, n.Sink.Path+"/") }
 	return !slices.ContainsFunc(c.Graph.Sinks(), keepsRows) && slices.ContainsFunc(c.Upstreams, func(u *ledger.Upstream) bool {
-		return u.Contains(r.Name) && len(u.Entries) > 0 && c.lists(u)
+		return u.Contains(r.Name) && len(u.Entries) > 0 && c.listsBeside(u, r.Name)
 	})
 }
 
-// checkOwnInput returns an error if the redo would repeat another run: it has no file of its own, and the other run's
-// arguments or, with the same arguments, its files. That happens if a supplier overwrites one file each night.
+// checkOwnInput returns an error if the redo may repeat another run. A run without a file of its own differs from others
+// only in its arguments, or in the version of a file that is overwritten each night.
 func (c *chooser) checkOwnInput() error {
 	for name := range c.Recorded {
-		if len(c.otherReaders(name, true)) == 0 {
+		if len(c.otherReadings(name)) == 0 {
 			return nil
 		}
 	}
 	isRepeated := func(e *ledger.Entry) bool { return e.Job == c.Command.Job && e.Args == c.Command.Args && !c.isOfRun(e) }
 	for _, o := range c.Outputs {
-		switch others := filter(o.History.Present(), isRepeated); {
-		case len(others) == 0 || o.Replaces():
-		case c.hasOtherArguments():
-			return stop("these are the arguments of run %s, so nothing has changed: give the job those of run %s",
-				others[0].ID(), c.Command.Name)
-		case len(c.changed) > 0:
-			return c.Refuse("the input of a later run has taken the place of %s: put the earlier version back", some(c.changed))
+		others := filter(o.History.Present(), isRepeated)
+		if len(others) == 0 || o.Replaces() {
+			continue
+		}
+		if c.hasOtherArguments() {
+			why := "these are the arguments of run " + others[0].ID()
+			return c.Loses(why, "give the job those of run "+c.Command.Name)
+		}
+		for _, r := range c.ownReadings(o) {
+			isSame := func(other *ledger.Reading) bool { return other.Version == r.Version }
+			if slices.Contains(c.changed, r.Name) && !slices.ContainsFunc(c.otherReadings(r.Name), isSame) {
+				why := "the input of a later night may have taken the place of " + r.Name
+				return c.Loses(why, "put the earlier version back, with its modification time")
+			}
 		}
 	}
 	return nil
 }
 
-// otherReaders returns the job's other runs that have read a file, in its present version or in any.
-func (c *chooser) otherReaders(name string, sameVersion bool) (entries []*ledger.Entry) {
+// otherReadings returns those of a file by the job's other runs.
+func (c *chooser) otherReadings(name string) (others []*ledger.Reading) {
 	for _, o := range c.Outputs {
 		for _, r := range c.readings[o].ByName[name] {
-			isOther := !isOwn(o, r) && !o.Replaces() && o.History.SharesPosition(r.Entry, c.Command.Job)
-			if isOther && (!sameVersion || r.Version == c.listed[name].Version) {
-				entries = append(entries, r.Entry)
+			if c.isOther(o, r) {
+				others = append(others, r)
 			}
 		}
 	}
-	return entries
+	return others
 }
 
-// chooseLate decides about the files that the run has not read. A source without any of its files is new, and is read
-// in full. So is the output of another job that has rewritten some of them.
+func (c *chooser) isOther(o *Output, r *ledger.Reading) bool {
+	return !isOwn(o, r) && !o.Replaces() && o.History.SharesPosition(r.Entry, c.Command.Job)
+}
+
+// takenByOthers returns the listed files that other runs have read, also under another name.
+func (c *chooser) takenByOthers() map[string]bool {
+	taken := map[string]bool{}
+	for _, o := range c.Outputs {
+		for _, r := range c.readings[o].All {
+			if !c.isOther(o, r) {
+				continue
+			}
+			for _, in := range r.Names {
+				taken[in.Name] = true
+			}
+			for _, name := range c.findMoved(r) {
+				taken[name] = true
+			}
+		}
+	}
+	return taken
+}
+
+// chooseLate decides about the files that the run has not read. A source in which it has no file of its own is a lookup
+// table, and is read in full. So is the output of another job that has rewritten some of its files.
 func (c *chooser) chooseLate(rewritten []*ledger.Reading) {
 	whole := map[string]bool{}
 	for _, r := range rewritten {
-		whole[ledger.OutputsOf(r.Name)[0]] = true
+		for _, dir := range ledger.OutputsOf(r.Name) {
+			whole[dir] = true
+		}
 	}
-	isChosen := func(in ledger.Input) bool { _, chosen := c.Recorded[in.Name]; return chosen }
+	isLoad := func(r *ledger.Reading) bool { return r.Use == ledger.Loaded }
+	isOwnFile := func(in ledger.Input) bool {
+		return c.isChosen(in.Name) && !slices.ContainsFunc(c.otherReadings(in.Name), isLoad)
+	}
 	hasUnnamed := slices.ContainsFunc(c.Outputs, func(o *Output) bool { return o.History.Unnamed > 0 })
+	taken := c.takenByOthers()
 	var late, omitted []string
 	for _, files := range c.Loaded {
-		if !slices.ContainsFunc(files, isChosen) {
+		if !slices.ContainsFunc(files, isOwnFile) {
 			continue
 		}
 		for _, in := range files {
 			switch dirs := ledger.OutputsOf(in.Name); {
-			case isChosen(in), len(dirs) > 0 && whole[dirs[0]]:
-			case hasUnnamed || len(c.otherReaders(in.Name, false)) > 0:
+			case c.isChosen(in.Name), len(dirs) > 0 && whole[dirs[0]]:
+			case hasUnnamed || taken[in.Name]:
 				c.Omitted[in.Name], omitted = true, append(omitted, in.Name)
 			default:
 				late = append(late, in.Name)
 			}
 		}
 	}
+	for _, in := range c.listed {
+		if !c.Omitted[in.Name] {
+			c.Recorded[in.Name] = ledger.Input{Use: ledger.Loaded}
+		}
+	}
 	if len(late) > 0 {
-		c.Choice.Warnings = append(c.Choice.Warnings, "the redo also reads files that no run has read: "+newfiles.Names(late))
+		c.warn("the redo also reads files that no run has read: %s", newfiles.Names(late))
 	}
 	if len(omitted) > 0 {
-		c.Choice.Warnings = append(c.Choice.Warnings, "the redo leaves out files of other runs: "+newfiles.Names(omitted))
+		c.warn("the redo leaves out files of other runs: %s", newfiles.Names(omitted))
 	}
 }

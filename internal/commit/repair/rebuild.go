@@ -1,7 +1,10 @@
 package repair
 
 import (
+	"fmt"
+	"net/url"
 	"slices"
+	"strings"
 
 	"fletch/internal/commit/ledger"
 	"fletch/internal/plan"
@@ -15,23 +18,28 @@ func (t *Target) findAll() error {
 			return err
 		}
 		if other := t.otherWriter(o); other != "" {
-			return t.Refuse("%v also has rows of job %s, which would be lost", o, other)
+			if err := t.Loses(fmt.Sprintf("%v also has rows of job %s", o, other), NewOutputs); err != nil {
+				return err
+			}
 		}
-		if v := o.View; v.Lost || o.isUntracked() || v.Foreign || o.History.Incomplete {
-			t.warnOfUnknownInputs(o)
+		if t.hasUnknownInputs(o) {
+			t.warn("%v has rows whose inputs are unknown: the rebuild keeps only what it makes of the present input", o)
 		}
 		t.note("the rebuild replaces all rows of %v, from %s", o, units.Plural(len(o.History.Present()), "recorded run"))
 	}
 	return nil
 }
 
-func (t *Target) warnOfUnknownInputs(o *Output) {
-	t.warn("%v has rows whose inputs are unknown: the rebuild keeps only what it makes of the present input", o)
+func (t *Target) hasUnknownInputs(o *Output) bool {
+	isOfUnknownRun := func(r *ledger.Reading) bool { return isAdopted(r.Input) && len(ledger.OutputsOf(r.Name)) == 0 }
+	return o.View.Lost || o.View.Foreign || o.isUntracked() || o.History.Incomplete || o.History.Unnamed > 0 ||
+		slices.ContainsFunc(o.History.Readings(t.Command.Job).All, isOfUnknownRun)
 }
+
+func isRebuild(e *ledger.Entry) bool { return e.Repair == plan.Rebuild }
 
 func (t *Target) checkNewName(o *Output) error {
 	named := filter(o.History.Entries, t.isOfRun)
-	isRebuild := func(e *ledger.Entry) bool { return e.Repair == plan.Rebuild }
 	if (len(named) > 0 || t.hasLabel(o)) && !slices.ContainsFunc(named, isRebuild) {
 		return stop("%v already has a run %s: give the rebuild a new name (--id), or replace only that run with --redo",
 			o, t.Command.Name)
@@ -46,19 +54,39 @@ func (t *Target) otherWriter(o *Output) string {
 	for _, r := range h.Readings(job).All {
 		adopted[r.Entry] = adopted[r.Entry] || r.Use == ledger.Loaded && slices.ContainsFunc(r.Names, isAdopted)
 	}
-	recorded := map[string]bool{job: true}
-	for _, e := range h.Entries {
-		recorded[e.Job] = true
-	}
-	for _, e := range h.Present() {
+	moved := map[string]bool{} // the positions in tables and connectors that the job has moved since
+	for _, e := range slices.Backward(h.Present()) {
+		for _, a := range e.Advances {
+			adopted[e], moved[a.Source] = adopted[e] || moved[a.Source], moved[a.Source] || e.Job == job
+		}
 		if e.Rows > 0 && !h.SharesPosition(e, job) && !adopted[e] {
 			return e.Job
 		}
 	}
-	for _, root := range o.View.Roots { // of version 1.9
-		if !recorded[root.Job] && !slices.Contains(o.View.Roots, plan.Root{Job: job, Path: root.Path}) {
-			return root.Job
+	return unrecordedWriter(o, job)
+}
+
+// unrecordedWriter returns another job that has written to an output with version 1.9, unless it has read the same input.
+func unrecordedWriter(o *Output, job string) string {
+	known := map[string]bool{job: true}
+	for _, e := range o.History.Entries {
+		if known[e.Job] = true; e.Replaces && !e.Rewrites {
+			return ""
 		}
+	}
+	var writers []string
+	for _, root := range o.View.Roots {
+		known[root.Job] = known[root.Job] || slices.Contains(o.View.Roots, plan.Root{Job: job, Path: root.Path})
+		writers = append(writers, root.Job)
+	}
+	for _, label := range o.View.Runs {
+		escaped, _, _ := strings.Cut(label, "/")
+		if name, err := url.PathUnescape(escaped); err == nil {
+			writers = append(writers, name)
+		}
+	}
+	if i := slices.IndexFunc(writers, func(name string) bool { return !known[name] }); i >= 0 {
+		return writers[i]
 	}
 	return ""
 }
@@ -75,7 +103,7 @@ func (c *chooser) chooseAll() error {
 			case err != nil:
 				return err
 			case name == "" && r.Use != ledger.Skipped && !c.isLoaded(r) && !c.hasSuccessor(r):
-				c.gone = append(c.gone, r.Name)
+				c.gone = append(c.gone, r)
 			case name != "" && copies[name] == "":
 				c.Recorded[name] = ledger.Input{}
 				for _, in := range r.Names {
@@ -84,8 +112,11 @@ func (c *chooser) chooseAll() error {
 			}
 		}
 		if missing := o.History.Unnamed - c.countUnnamed(o); missing > 0 && c.Damage[o.ID] == nil {
-			return c.Refuse("the job does not find %s that %v has consumed without recording names, as version 1.9 does: "+
-				"put all input back", units.Plural(int(missing), "file"), o)
+			why := fmt.Sprintf("the job does not find %s that %v has consumed without recording names, as version 1.9 does "+
+				"(nothing is lost if these were only moved, compacted or rebuilt)", units.Plural(int(missing), "file"), o)
+			if err := c.Loses(why, "put all input back"); err != nil {
+				return err
+			}
 		}
 	}
 	for _, in := range c.Followed {

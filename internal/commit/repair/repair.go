@@ -94,13 +94,25 @@ func (t *Target) Refuse(why string, args ...any) error {
 	return Refusal(t.Graph, fmt.Errorf(why, args...))
 }
 
+// Loses returns the error of a repair that would remove rows which it can't compute again. With --adopt, it only warns.
+func (t *Target) Loses(why, remedy string) error {
+	if t.Graph.Adopt {
+		t.warn("--adopt gives up rows: %s", why)
+		return nil
+	}
+	return stop("the %s would lose rows, so nothing has changed: %s: %s; or add --adopt, which gives up those rows",
+		t.Graph.Repair(), why, remedy)
+}
+
+// NewOutputs is the remedy that keeps the present outputs as they are.
+const NewOutputs = "write the present input to new outputs"
+
 // Refusal adds to the reason why a job's repair can't be exact what the user can do instead.
 func Refusal(g *plan.Graph, why error) error {
 	advice := "repeat all runs with new outputs"
 	switch {
 	case g.Repair() == plan.Rebuild:
-		return stop("the outputs can't be rebuilt, so nothing has changed: %w. Otherwise, write the present input to "+
-			"new outputs", why)
+		return stop("the outputs can't be rebuilt, so nothing has changed: %w. Otherwise, %s", why, NewOutputs)
 	case g.OnlyNew():
 		advice = newfiles.RebuildAdvice
 	case !slices.ContainsFunc(g.Sinks(), (*plan.Node).Appends):

@@ -9,6 +9,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/commit/decide"
 	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/newfiles"
 	"fletch/internal/commit/repair"
 	"fletch/internal/plan"
 	"fletch/storage"
@@ -66,7 +67,7 @@ func (l *lister) listPresent(ctx context.Context) (*storage.InputListing, error)
 	if err != nil {
 		return nil, err
 	}
-	present := repair.Listing{Known: map[int][]bool{}, Damage: map[int]error{}}
+	present := repair.Listing{Roots: l.facts.Roots, Known: map[int][]bool{}, Damage: map[int]error{}}
 	present.Followed, present.Loaded = files.All()
 	for i, p := range files.Positions() {
 		sink := l.compared()[i].ID
@@ -96,6 +97,9 @@ func (l *lister) narrow(ctx context.Context, files *storage.InputListing) error 
 	for i, f := range listing.New.Files {
 		f.Use, f.Was = choice.Recorded[f.Name].Use, choice.Recorded[f.Name].Was
 		l.decision.Files.Recorded[i] = f.Input
+	}
+	if l.graph.Repair() == plan.Rebuild {
+		return newfiles.CheckCopies(listing.New, l.decision.Files)
 	}
 	return nil
 }
