@@ -15,17 +15,18 @@ import (
 const gapWarningTime = 30 * 24 * time.Hour
 
 // findGaps finds the abandoned runs whose rows the computed outputs lack. It returns an error if the job is a retry of
-// one, and later runs may have moved the positions past it.
+// one, and later runs may have moved the positions past it, or upserted its keys.
 func (d *decider) findGaps() error {
 	d.Gaps = map[int][]*runs.Gap{}
+	isRetry := d.graph.Repair() == "" && !d.Partial && len(d.having(Skip)) > 0
 	for i := range d.facts.Gaps {
 		gap := &d.facts.Gaps[i]
 		n := gap.Output.SinkIn(d.graph)
 		switch {
 		case n == nil || d.Actions[n.ID] != Compute:
-		case d.hasCommit(n, gap.Output): // the output could not be asked then
+		case d.isFilled(n, gap):
 			d.Fills = append(d.Fills, gap.Key())
-		case gap.ID() == d.spec.ID && d.graph.OnlyNew() && d.graph.Repair() == "" && !d.Partial && len(d.having(Skip)) > 0:
+		case isRetry && gap.ID() == d.spec.ID && (d.graph.OnlyNew() || !n.Appends() && !n.WritesFiles()):
 			return stop("run %s was abandoned, and %s lacks its rows: add --%s to write them",
 				gap.ID(), n.Sink.Path, cmp.Or(gap.Repair, plan.Redo))
 		default:
@@ -42,7 +43,9 @@ func (d *decider) afterGaps(n *plan.Node, s Source, at string) string {
 			return !slices.ContainsFunc(d.Gaps[other.ID], func(g *runs.Gap) bool { return g.Identity == gap.Identity })
 		}
 		from, to, known := gap.Ranges.Range(s.Node)
-		if known && from == at && slices.ContainsFunc(d.having(Compute), hasRun) {
+		isAtEnd := func(other *plan.Node) bool { return d.ledgerOf(other).Positions[s.Name] == to }
+		isBefore := from == at || gap.Repair == plan.Rebuild && slices.ContainsFunc(d.having(Compute), isAtEnd)
+		if known && isBefore && slices.ContainsFunc(d.having(Compute), hasRun) {
 			at = to
 		}
 	}
@@ -82,6 +85,8 @@ func (d *decider) fills(gap *runs.Gap) bool {
 		return gap.ID() == d.Run.Name && (gap.Repair == "" || repair != "")
 	case gap.Repair != "":
 		return false
+	case gap.ID() == d.Run.Name && !gap.Partial && len(d.Files.Recorded) > 0: // its input may have another name now
+		return true
 	}
 	read := map[string]bool{}
 	for _, in := range d.Files.Recorded {
@@ -95,4 +100,38 @@ func (d *decider) fills(gap *runs.Gap) bool {
 		return known && from != d.Ranges[s.ID].From
 	}
 	return !slices.ContainsFunc(gap.Inputs, isUnread) && !slices.ContainsFunc(d.facts.Sources, isSkipped)
+}
+
+// abandonRepair gives up another run's repair for a rebuild. If that fails too, the gaps remain.
+func (d *decider) abandonRepair(other *runs.Run) {
+	for _, o := range other.Outputs {
+		if n := d.sinks[o.Key]; n != nil && o.Pending() {
+			gap := other.Gap(o.Key, d.facts.Now)
+			d.Opens, d.Fills = append(d.Opens, gap), append(d.Fills, gap.Key())
+			d.giveUp(n, o)
+		}
+	}
+}
+
+// isFilled reports whether an output has the rows of a gap after all: it could not be asked then, or a job with another
+// record has read the input since.
+func (d *decider) isFilled(n *plan.Node, gap *runs.Gap) bool {
+	h := d.facts.Histories[n.ID]
+	if has := d.hasCommit(n, gap.Output); has || h == nil {
+		return has
+	}
+	isSince := func(e *ledger.Entry) bool {
+		replaces := e.Repair == plan.Rebuild || e.ID() == gap.ID()
+		return e.Job == d.graph.Job && replaces && e.Repaired > gap.Abandoned
+	}
+	if slices.ContainsFunc(h.Present(), isSince) {
+		return true
+	}
+	if gap.Repair != "" || len(gap.Inputs) == 0 {
+		return gap.Repair == "" && !d.graph.OnlyNew() && slices.Contains(d.ledgerOf(n).Runs, gap.Label(d.graph.Job))
+	}
+	readings := h.Readings(d.graph.Job)
+	return !slices.ContainsFunc(gap.Inputs, func(in ledger.Input) bool {
+		return !slices.ContainsFunc(readings.ByName[in.Name], (*ledger.Reading).IsRead)
+	})
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // NeedsHistories reports whether a decision depends on Facts.Histories: in a repair, and if the outputs may have
-// different repairs.
+// gaps or different repairs.
 func (f *Facts) NeedsHistories() bool {
 	digests := map[int64]bool{}
 	for sink, v := range f.Ledgers {
@@ -18,7 +18,7 @@ func (f *Facts) NeedsHistories() bool {
 			digests[v.Repairs] = true
 		}
 	}
-	return f.Graph.Repair() != "" || len(digests) > 1
+	return f.Graph.Repair() != "" || len(digests) > 1 || len(f.Gaps) > 0
 }
 
 // warnOfLostRepairs warns of an output that has older rows of a run than another one, as after a restore from a backup.

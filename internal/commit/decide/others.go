@@ -39,11 +39,7 @@ func (d *decider) pass(other *runs.Run) error {
 	sameCommand := other.Args == d.graph.Args
 	switch {
 	case d.graph.Repair() == plan.Rebuild && other.Repair != "": // a rebuild is the way out of a redo that can't finish
-		for _, o := range other.Outputs {
-			if n := d.sinks[o.Key]; n != nil && o.Pending() {
-				d.giveUp(n, o)
-			}
-		}
+		d.abandonRepair(other)
 		return nil
 	case d.graph.OnlyNew() || d.spec.ID != "" && (other.Name != "" || !sameCommand):
 		return errUnfinished
@@ -130,7 +126,7 @@ func abandonAdvice(r *runs.Run) string { return "give it up (fletch runs abandon
 
 // movedAdvice says how a run gets past a new address of an output, as after a failover.
 func movedAdvice(r *runs.Run) string {
-	if r.Has(runs.Published) && (r.Name != "" || r.Incremental) {
+	if (r.Has(runs.Published) || r.Has(runs.Committing) && r.Has(runs.Decided)) && (r.Name != "" || r.Incremental) {
 		return fmt.Sprintf("write it at the new address (--id %s --%s); or %s",
 			r.ID(), cmp.Or(r.Repair, plan.Redo), abandonAdvice(r))
 	}

@@ -184,7 +184,7 @@ func (d *decider) chooseRepairFiles() (err error) {
 	return err
 }
 
-// checkStagedRepair has a repair computed again after its commit, if its inputs have changed since it was staged.
+// checkStagedRepair has a repair computed again after its commit, if its inputs may have changed since.
 func (d *decider) checkStagedRepair(l *Listing) error {
 	originals, _ := ledger.DecodeInputs(d.own.Inputs) //nolint:errcheck // then all count as changed
 	staged := map[string]string{}
@@ -195,7 +195,15 @@ func (d *decider) checkStagedRepair(l *Listing) error {
 		version, known := staged[in.Name]
 		return version != in.Version && (known || d.spec.Rebuild || in.Use == ledger.Loaded)
 	}
-	if slices.ContainsFunc(l.Present.Followed, differs) || slices.ContainsFunc(l.Loaded, differs) {
+	listed := slices.Concat(l.Present.Followed, l.Loaded)
+	changed := slices.ContainsFunc(listed, differs)
+	for _, in := range listed {
+		delete(staged, in.Name)
+	}
+	for name := range staged { // a job upstream may have been redone
+		changed = changed || len(ledger.OutputsOf(name)) > 0
+	}
+	if changed || slices.ContainsFunc(d.facts.Sources, Source.ReadsTable) {
 		return errUnfinished
 	}
 	return nil

@@ -94,6 +94,8 @@ func (d *decider) checkName() error {
 	switch {
 	case len(computed) == 0 || d.Partial || d.spec.Finishes:
 		return nil
+	case d.own != nil && d.own.Repair == plan.Rebuild:
+		return stop("%v is a rebuild that has failed: add --rebuild to repeat it, or %s", d.own, abandonAdvice(d.own))
 	case len(skipped) == 0 && !slices.ContainsFunc(computed, isUnused):
 		return d.otherArguments()
 	case len(skipped) > 0 && !slices.ContainsFunc(computed, lacksRows): // the user has followed the advice below

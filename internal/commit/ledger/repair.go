@@ -15,6 +15,7 @@ func (h *History) Removal(repair *Entry) *plan.Removal {
 		return r
 	}
 	overtaken := map[string]bool{} // partitions
+	isLater := h.laterThan(repair)
 	for _, e := range slices.Backward(h.Entries) {
 		switch {
 		case h.fates[e] == Undone:
@@ -27,7 +28,7 @@ func (h *History) Removal(repair *Entry) *plan.Removal {
 			if r.Rows += e.Rows; e.Quarantine.Rows > 0 {
 				r.Quarantine = append(r.Quarantine, e.Quarantine)
 			}
-		case e.Rows > 0 && e.Submitted > repair.Submitted && (e.Job != repair.Job || e.ID() != repair.ID()):
+		case e.Rows > 0 && isLater(e):
 			r.Later = append(r.Later, plan.RunTag(e.Job, e.ID()))
 			for _, f := range e.Files {
 				overtaken[f.Replaces] = overtaken[f.Replaces] || f.Replaces != "" && e.Job == repair.Job
@@ -35,6 +36,24 @@ func (h *History) Removal(repair *Entry) *plan.Removal {
 		}
 	}
 	return r
+}
+
+// laterThan returns a function that reports whether an entry is of a later run than a redo. Incremental runs are in the
+// order of their commits, because a late retry reads newer input. Others are in the order of their first tries.
+func (h *History) laterThan(redo *Entry) func(*Entry) bool {
+	tag := func(e *Entry) string { return plan.RunTag(e.Job, e.ID()) }
+	numbers := map[string]int64{}
+	for _, e := range h.Entries {
+		if e.Kind == Incremental && e.Repair != plan.Redo && h.fates[e] != Undone {
+			numbers[tag(e)] = e.Number
+		}
+	}
+	return func(e *Entry) bool {
+		if own, its := numbers[tag(redo)], numbers[tag(e)]; own > 0 && its > 0 {
+			return its > own
+		}
+		return e.Submitted > redo.Submitted && tag(e) != tag(redo)
+	}
 }
 
 // admitRepair sets the removal of a repair, if the output still has the rows that the try has seen. It returns the run's

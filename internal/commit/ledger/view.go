@@ -121,7 +121,11 @@ func (l *Ledger) findRestored(ctx context.Context, v *View, job string) error {
 
 // Outdates reports whether the output's position is no longer the one from which a staged commit has read.
 func (v *View) Outdates(consumes []byte, update *plan.Update) bool {
-	_, _, err := consumed.Next(v.Manifest, plan.Location{Mode: plan.Append, Consumes: string(consumes), Update: update})
+	loc := plan.Location{Mode: plan.Append, Consumes: string(consumes), Update: update}
+	if p, err := proposalIn(loc); err == nil && p != nil && p.Seen > v.Number { // the output was removed or restored
+		return true
+	}
+	_, _, err := consumed.Next(v.Manifest, loc)
 	return errors.Is(err, manifest.ErrConflict)
 }
 

@@ -48,7 +48,10 @@ func filter(entries []*ledger.Entry, keeps func(*ledger.Entry) bool) []*ledger.E
 // findIn sets the entries that are redone in an output. Names are scoped by outputs, so several runs may have one name.
 func (t *Target) findIn(o *Output) error {
 	named := filter(o.History.Entries, func(e *ledger.Entry) bool { return t.isOfRun(e) && o.History.Has(e) })
-	if o.Redone = filter(named, func(e *ledger.Entry) bool { return e.Args == t.Command.Args }); len(o.Redone) > 0 {
+	isMeant := func(e *ledger.Entry) bool {
+		return e.Args == t.Command.Args || e.Kind == ledger.Incremental && ledger.Nested(e.Outputs, t.Command.Outputs)
+	}
+	if o.Redone = filter(named, isMeant); len(o.Redone) > 0 {
 		return nil
 	}
 	o.Redone = filter(named, t.mayBeMeant)

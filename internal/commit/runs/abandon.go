@@ -3,7 +3,6 @@ package runs
 import (
 	"context"
 	"reflect"
-	"slices"
 
 	"fletch/internal/lease"
 )
@@ -40,12 +39,7 @@ func (r Record) Abandon(ctx context.Context, gaps []Gap) error {
 			mine.Outputs[i] = o.bare(Begun)
 		}
 		mine.Stays, mine.Repair, mine.Fills = false, "", nil
-		for _, gap := range gaps {
-			if !slices.ContainsFunc(c.Gaps, func(g Gap) bool { return g.Key() == gap.Key() }) {
-				c.Gaps = append(c.Gaps, gap)
-			}
-		}
-		c.Gaps = c.Gaps[max(len(c.Gaps)-maxGaps, 0):]
+		c.addGaps(gaps)
 	})
 }
 

@@ -3,6 +3,7 @@ package runs
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"fletch/internal/commit/ledger"
 	"fletch/internal/plan"
@@ -25,6 +26,24 @@ type Gap struct {
 // maxGaps is how many gaps the record keeps.
 const maxGaps = 1000
 
+// gapInputs is how many of a run's files a gap has.
+const gapInputs = 8
+
+// Gap returns the gap that a run leaves in an output if it is abandoned now.
+func (r *Run) Gap(key string, now time.Time) Gap {
+	inputs, _ := ledger.DecodeInputs(r.Inputs) //nolint:errcheck // then only a redo closes the gap
+	inputs = slices.DeleteFunc(inputs, func(in ledger.Input) bool { return in.Use != ledger.Consumed })
+	return Gap{
+		Identity:  r.Identity,
+		Repair:    r.Repair,
+		Abandoned: now.UnixNano(),
+		Output:    Output{Key: key, ID: r.Output(key).ID, State: Lost},
+		Partial:   r.Has(Published),
+		Inputs:    inputs[:min(len(inputs), gapInputs)],
+		Ranges:    r.Files.Ranges(),
+	}
+}
+
 // Key identifies a gap.
 func (g *Gap) Key() string { return g.Output.Key + " " + g.ID() }
 
@@ -38,6 +57,15 @@ func (o Output) SinkIn(g *plan.Graph) *plan.Node {
 		return nil
 	}
 	return moved[0]
+}
+
+func (c *content) addGaps(gaps []Gap) {
+	for _, gap := range gaps {
+		if !slices.ContainsFunc(c.Gaps, func(g Gap) bool { return g.Key() == gap.Key() }) {
+			c.Gaps = append(c.Gaps, gap)
+		}
+	}
+	c.Gaps = c.Gaps[max(len(c.Gaps)-maxGaps, 0):]
 }
 
 // closeGaps removes the gaps that runs have filled.

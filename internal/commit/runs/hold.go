@@ -74,6 +74,7 @@ func (r Record) claim(c *content, t Try, files Files, own []Output, process stri
 		run.Stays = run.Stays && !run.IsCompletedFor(r.Graph)
 		run.apply(t)
 	}
+	c.addGaps(t.Opens)
 	if mine == nil {
 		mine = c.add(t.Run, r.Graph)
 	}

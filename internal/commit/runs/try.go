@@ -31,6 +31,7 @@ type Try struct {
 	// Moves has the new keys of the outputs whose address has changed, by ID.
 	Moves map[string]string `json:"moves,omitempty"`
 	Fills []string          `json:"fills,omitempty"` // as in Run
+	Opens []Gap             `json:"opens,omitempty"` // of other runs that it gives up
 }
 
 // Predecessors has the labels of the runs whose result a run may replace, by the key of the sink: the one that its first

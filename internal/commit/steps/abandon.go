@@ -34,9 +34,6 @@ const (
 // outputTimeout is how long an output may take to answer, before it counts as unreachable.
 const outputTimeout = 2 * time.Minute
 
-// gapInputs is how many of a run's files a gap names.
-const gapInputs = 8
-
 var errDeclined = permanentf("nothing has changed, because the question was not answered with yes")
 
 // Abandon gives up the unfinished run that the job names. Without a name, it removes what unknown runs have left. confirm
@@ -69,15 +66,16 @@ func (j *Job) Abandon(ctx context.Context, confirm func(question string) bool) (
 	err = a.giveUp(ctx)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 	defer cancel()
-	return a.result, errors.Join(err, a.record.Release(ctx, err == nil, a.cleaned, nil))
+	return a.result, errors.Join(err, a.record.Release(ctx, err == nil && !a.keepsRun, a.cleaned, nil))
 }
 
 // abandoner holds the state of one call of Abandon.
 type abandoner struct {
 	run
-	target  *runs.Run
-	cleaned []runs.Output
-	result  report.Abandoned
+	target   *runs.Run
+	cleaned  []runs.Output
+	keepsRun bool // a retry can fill its gaps, and needs its time and its place before later runs
+	result   report.Abandoned
 }
 
 // watch returns the record, once it knows which holders are gone.
@@ -88,7 +86,12 @@ func (a *abandoner) watch(ctx context.Context) (s runs.Snapshot, err error) {
 	if a.record, err = a.openRecord(ctx); err != nil || a.record == nil {
 		return s, err
 	}
-	if s, err = a.record.Read(ctx); err != nil || !s.Held() {
+	s, err = a.record.Read(ctx)
+	if OfConnector(err) {
+		return s, fmt.Errorf("%v holds the record of the job's runs: if it is gone for good, so is the unfinished run. "+
+			"Then remove that output from the job, and redo what fletch runs list shows as missing: %w", a.record.Store, err)
+	}
+	if err != nil || !s.Held() {
 		return s, err
 	}
 	return s.Watch(ctx, a.announce)
@@ -136,14 +139,9 @@ func (a *abandoner) giveUp(ctx context.Context) error {
 		a.result.Outputs = append(a.result.Outputs, a.settleOutput(ctx, key))
 	}
 	gaps := a.gaps(keys)
-	switch {
-	case len(gaps) > 0:
+	if len(gaps) > 0 {
 		a.note("later runs go on, and warn of the missing rows until these are written")
-	case a.target.Repair != "" && !a.has(published):
-		a.note("the outputs keep the rows that they had before the %s", a.target.Repair)
-	}
-	if a.target.Incremental && a.target.Repair == "" && !a.has(published) && !a.has(unknown) {
-		a.note("the run's input counts as new")
+		a.keepsRun = !a.target.Incremental && a.target.Repair == ""
 	}
 	return cmp.Or(context.Cause(ctx), a.record.Abandon(ctx, gaps))
 }
@@ -222,20 +220,23 @@ func (a *abandoner) has(state string) bool {
 // gaps returns a gap for each output whose missing rows no later run is sure to write.
 func (a *abandoner) gaps(keys []string) (gaps []runs.Gap) {
 	r := a.target
-	inputs := slices.DeleteFunc(a.inputs(), func(in ledger.Input) bool { return in.Use != ledger.Consumed })
-	gap := runs.Gap{
-		Identity:  r.Identity,
-		Repair:    r.Repair,
-		Abandoned: time.Now().UnixNano(),
-		Partial:   a.has(published),
-		Inputs:    inputs[:min(len(inputs), gapInputs)],
-		Ranges:    r.Files.Ranges(),
+	switch changed := a.has(published) || a.has(unknown); {
+	case r.Repair != "" && (!changed || !r.IsDecided()):
+		a.note("the outputs keep the rows that they had before the %s", r.Repair)
+		return nil
+	case r.Incremental && r.Inputs == nil && r.IsDecided() && changed && r.Repair == "":
+		a.note("the run's input is not recorded, as with version 1.9, so later runs stop: run the job for each output " +
+			"alone, or rebuild the outputs")
+		return nil
+	case r.Incremental && !changed:
+		a.note("the run's input counts as new")
 	}
-	if !r.IsDecided() && (r.Incremental || r.Repair != "" || r.Name == "") {
+	if !r.IsDecided() && (r.Incremental || r.Name == "") {
 		return nil
 	}
 	for i, out := range a.result.Outputs {
-		gap.Output = runs.Output{Key: keys[i], ID: r.Output(keys[i]).ID, State: runs.Lost}
+		gap := r.Gap(keys[i], time.Now())
+		gap.Partial = a.has(published)
 		if out.State == unknown {
 			gap.Output.State = runs.Committing
 		}

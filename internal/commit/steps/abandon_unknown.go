@@ -40,8 +40,8 @@ func (j *Job) abandonUnknown(ctx context.Context, confirm func(string) bool) (re
 	for _, l := range found {
 		names = append(names, l.what)
 	}
-	const question = "No known run accounts for %s. A job that is still running there will fail, and staged rows are " +
-		"lost. Remove that?"
+	const question = "No run of this job accounts for %s. If that belongs to another job, it fails or loses its staged " +
+		"rows. Remove it?"
 	if !confirm(fmt.Sprintf(question, strings.Join(names, ", and "))) {
 		return result, errDeclined
 	}
