@@ -72,6 +72,30 @@ func TestUploadIsRepeated(t *testing.T) {
 	}
 }
 
+// TestRepairJoinsNoJob meets a try of its run, which may have the code that the repair is to replace.
+func TestRepairJoinsNoJob(t *testing.T) {
+	plugin := filepath.Join(t.TempDir(), "job.so")
+	if err := os.WriteFile(plugin, []byte("a plugin"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for repairs, want := range map[bool]string{false: "running", true: "own"} {
+		var busy error = &plan.BusyError{Job: "running", Same: true}
+		command := Command{
+			Cluster: &counter{},
+			Config:  describe.Config{Path: plugin},
+			Known:   Known{Final: true, ProgramSum: anySum},
+			ID:      "own",
+			Repairs: repairs,
+			Add:     func(string, Job) error { return busy },
+			Join:    func(string) bool { return true },
+			Waiting: func(string) { busy = nil },
+		}
+		if id, err := command.Submit(t.Context()); err != nil || id != want {
+			t.Errorf("the command follows job %s, want %s: %v", id, want, err)
+		}
+	}
+}
+
 // store is a cluster that keeps the plugins that it is given.
 type store struct {
 	plugins map[string]string // by SHA-256

@@ -319,7 +319,7 @@ func TestTasksAreCompact(t *testing.T) {
 
 // TestEarlierMastersKeepTheirVersion checks what a master of 1.8 reads after a rollback. It adds no master with a lower version than that.
 func TestEarlierMastersKeepTheirVersion(t *testing.T) {
-	m, err := commandOf(state.Raise{Version: 3})
+	m, err := commandOf(state.Raise{Version: 4})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -330,5 +330,8 @@ func TestEarlierMastersKeepTheirVersion(t *testing.T) {
 	first, err := snapshot.next()
 	if logged, stored := m.GetNote().GetVersion(), first.GetHead().GetVersion(); err != nil || logged != 2 || stored != 2 {
 		t.Errorf("the log has version %d, and a snapshot %d: %v", logged, stored, err)
+	}
+	if logged, stored := m.GetNote().GetLaterVersion(), first.GetHead().GetLaterVersion(); logged != 3 || stored != 3 {
+		t.Errorf("for a master of 1.9, the log has version %d, and a snapshot %d", logged, stored)
 	}
 }

@@ -37,7 +37,7 @@ func fullStateOf(t testing.TB, prepare func(state.Submit) state.Submit) *state.M
 	}
 	apply(state.Register{Worker: "w1", Incarnation: "x", Address: "127.0.0.1:1", At: epoch},
 		state.Register{Worker: "w2", Incarnation: "y", Address: "127.0.0.1:2", At: epoch})
-	apply(state.Raise{Version: 3})
+	apply(state.Raise{Version: 4})
 	w2, _ := m.Worker("w2")
 	for _, id := range []string{"waiting", "running", "done", "failed", "cancelled"} {
 		submit := shuffleJob(id)

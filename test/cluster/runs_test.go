@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -189,6 +190,48 @@ func TestFinishRun(t *testing.T) {
 		next.Run(t, 0, "job", "wait", strings.TrimSpace(r.Stdout))
 		n.want(t, "a b")
 	}
+}
+
+// TestRepairRuns redoes a run, abandons one that is half committed, and rebuilds the outputs.
+func TestRepairRuns(t *testing.T) {
+	t.Parallel()
+	c, n := sharedCluster(t), newNightly(t)
+	in := string(n) + "/in/"
+	prints := func(pattern string, args ...string) {
+		t.Helper()
+		if text := c.Run(t, 0, args...).Stdout; !regexp.MustCompile(pattern).MatchString(text) {
+			t.Errorf("%q prints nothing that matches %s:\n%s", args, pattern, text)
+		}
+	}
+	n.open(t)
+	c.Run(t, 0, n.args(t, "submit", "--id", "monday")...)
+	prints(`"earlier_outputs": [^}]*"rows": 1`, n.args(t, "submit", "--json", "--id", "monday")...)
+	harness.Must(t, os.WriteFile(in+"a", []byte("a1\na2\n"), 0o600))
+	prints(`^run monday `, n.args(t, "runs", "find", in+"a")...)
+	prints(`"notes": \[\s*"the redo`, n.args(t, "run", "--id", "monday", "--redo", "--explain", "--json")...)
+	c.Complains(t, 2, "needs the name of a run", n.args(t, "submit", "--redo")...)
+	c.Run(t, 0, n.args(t, "submit", "--id", "monday", "--redo")...)
+	prints(`monday \(redo\)\n`, "job", "list", "--limit", "1000")
+	n.want(t, "a1 a2")
+
+	n.add(t, "b")
+	n.commitHalf(t, c, plugin(t, "repeated"), "tuesday")
+	harness.Must(t, os.Rename(in+"b", in+".b")) // only the staged parts have its line
+	abandon := n.args(t, "runs", "abandon", "--id", "tuesday")
+	c.Complains(t, 1, "nothing has changed", abandon...)
+	prints(`monday .* redone +2 +2\ntuesday .* unfinished +1 +1 \w+\n`, n.args(t, "runs", "list")...)
+	confirmed := c.Command(t.Context(), abandon...)
+	confirmed.Stdin = strings.NewReader("yes\n")
+	if text, err := confirmed.CombinedOutput(); err != nil || !strings.Contains(string(text), "second  missing") {
+		t.Fatalf("%v: %s", err, text)
+	}
+	prints(`"state": "abandoned"`, n.args(t, "runs", "show", "--json", "--id", "tuesday")...)
+
+	harness.Must(t, os.Rename(in+".b", in+"b"))
+	rebuild := client.Submission{Args: []string{string(n)}, RunID: "all", Rebuild: true}
+	_, err := dial(t, c).Run(t.Context(), plugin(t, "repeated"), rebuild)
+	harness.Must(t, err)
+	n.want(t, "a1 a2 b")
 }
 
 func TestCancelOnInterrupt(t *testing.T) {

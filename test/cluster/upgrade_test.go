@@ -135,6 +135,12 @@ func rollBackTo(t *testing.T, commit string) {
 	before.Run(t, 0, "job", "wait", "--quiet", id)
 	wantDigits(t, output)
 	useBothVersions(dir + "/upgraded")
+	redo := []string{"submit", "--id", "monday", "--redo", plugin(t, "unruly"), "--output", dir + "/redone"}
+	after.Complains(t, 1, "need version 1.10: upgrade the worker", redo...)
+	for _, command := range []string{"runs list", "run --id monday --redo", "submit --id monday --rebuild"} {
+		args := append(strings.Fields(command), dir+"/released.so", "--output", dir+"/redone")
+		after.Complains(t, 1, "built with version 1.10", args...)
+	}
 	jobs := before.Run(t, 0, "job", "list", "--json").Stdout
 
 	fletch.Kill(t, after.Masters[0].PID)
@@ -152,4 +158,5 @@ func rollBackTo(t *testing.T, commit string) {
 		t.Errorf("the release has the jobs\n%s\nof\n%s", kept, jobs)
 	}
 	useBothVersions(dir + "/returned")
+	after.Complains(t, 1, "newer than the cluster's masters", redo...)
 }
