@@ -20,12 +20,14 @@ func Parse(flags *flag.FlagSet, args []string) error {
 }
 
 // withFlagHint adds advice to an error about an unknown flag if the flag is a setting of Fletch.
-func withFlagHint(err error, launched bool) error {
+func withFlagHint(err error, launched bool, runs runsCommand) error {
 	name := spelling.UnknownFlag(err)
 	for i := range Settings {
 		s := &Settings[i]
 		switch {
 		case s.Flag != name:
+		case launched && runs.verb != "":
+			return fmt.Errorf("%w: flags of Fletch must precede the job: see fletch runs %s --help", err, runs.verb)
 		case launched:
 			return fmt.Errorf("%w: --%[2]s is a flag of Fletch and must precede the job: fletch run --%[2]s JOB", err, name)
 		case s.Switch:

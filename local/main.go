@@ -74,7 +74,7 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 	case errors.Is(err, flag.ErrHelp):
 		return ExitDone
 	case err != nil:
-		printError(os.Stderr, withFlagHint(err, status.file != nil))
+		printError(os.Stderr, withFlagHint(err, status.file != nil, runs))
 		if class := fault.ClassOf(err); class == fault.User || class == fault.Permanent {
 			return ExitFailed
 		}

@@ -5,11 +5,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"fletch/connector"
 	"fletch/engine"
+	"fletch/format/sink"
+	"fletch/format/textio"
 	"fletch/local"
 	"fletch/report"
 )
@@ -139,7 +142,29 @@ func TestRunsOfFullLoads(t *testing.T) {
 
 	p = newPipeline(t, false, "lake", "table")
 	p.halfCommit(local.Config{}, "table")
-	p.expectRuns(p.runs("").Runs[0].RunID + " unfinished: published refused=2")
+	id := p.runs("").Runs[0].RunID
+	p.expectRuns(id + " unfinished: published refused=2")
+	_, err := local.Abandon(t.Context(), p.job(), named(id), nil)
+	p.must(err)
+	p.expectRuns(id + " abandoned: unknown missing")
+}
+
+func TestRunsOfAConnector(t *testing.T) {
+	s, out := &repairScript{queue: []string{"a"}}, t.TempDir()+"/out"
+	job := engine.NewJob("queue")
+	textio.WriteWith(s.readQueue(job), out, sink.Append())
+	if _, err := local.Run(t.Context(), job, named("mon")); err != nil {
+		t.Fatal(err)
+	}
+	s.queue = append(s.queue, "b")
+	all, err := local.Runs(t.Context(), job, local.Config{})
+	if err != nil || !slices.Equal(all.Unread.Ranges, []report.RunRange{{Source: "queue", From: "|", To: "||"}}) {
+		t.Errorf("unread are %+v: %v", all.Unread, err)
+	}
+	one, err := local.Runs(t.Context(), job, named("mon"))
+	if err != nil || !slices.Equal(one.Runs[0].Ranges, []report.RunRange{{Source: "queue", To: "|"}}) {
+		t.Errorf("the run is %+v: %v", one.Runs, err)
+	}
 }
 
 func TestRunsDuringACommit(t *testing.T) {

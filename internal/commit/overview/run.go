@@ -66,6 +66,8 @@ func (r *run) output(f *Facts, i int, replaced replacements) (_ report.RunOutput
 	decided := r.recorded.Output(runs.Key(f.Graph, o.Sink))
 	isCommitted := slices.Contains(o.State.Commits, decided.ID)
 	switch {
+	case r.mayHaveUntracedRows(f.Graph, o.Sink):
+		out.State = report.OutputUnknown
 	case decided.State == runs.Begun || decided.State == runs.Lost:
 	case isCommitted && out.State == report.OutputMissing: // a run with neither a name nor a position writes no entry
 		out.State = report.OutputPublished
@@ -79,6 +81,17 @@ func (r *run) output(f *Facts, i int, replaced replacements) (_ report.RunOutput
 		}
 	}
 	return out, quarantined
+}
+
+// mayHaveUntracedRows reports whether the run is an abandoned one with neither a name nor a position, which writes no
+// entry, and no gap says that the sink lacks its rows.
+func (r *run) mayHaveUntracedRows(g *plan.Graph, sink *plan.Node) bool {
+	if len(r.gaps) == 0 || r.gaps[0].Name != "" || g.OnlyNew() {
+		return false
+	}
+	return !slices.ContainsFunc(r.gaps, func(gap *runs.Gap) bool {
+		return gap.Output.SinkIn(g) == sink && gap.Output.State == runs.Lost
+	})
 }
 
 // stateIn returns the state that follows from the outputs of a job. Another job need not write all of them.
@@ -106,21 +119,32 @@ func (r *run) stateIn(outputs []report.RunOutput, job string) report.RunState {
 // stateInRecord corrects the state that follows from the outputs. The note is empty if there is nothing to do.
 func (r *run) stateInRecord(f *Facts, state report.RunState) (_ report.RunState, note string) {
 	recorded := cmp.Or(r.recorded, &runs.Run{})
-	isOpen := func(g *runs.Gap) bool { return g.Output.SinkIn(f.Graph) != nil }
-	switch open := slices.IndexFunc(r.gaps, isOpen); {
+	switch {
 	case recorded.Holder != nil && slices.Contains(f.Running, recorded.Holder.Job):
 		return report.RunRunning, fmt.Sprintf("job %s holds its lease", recorded.Holder.Job)
 	case IsPending(recorded):
 		const text = "its %s is unfinished: repeat its command, or give it up with fletch runs abandon"
 		return report.RunUnfinished, fmt.Sprintf(text, cmp.Or(string(recorded.Repair), "commit"))
-	case open >= 0 && r.gaps[open].Repair != "":
-		return report.RunAbandoned, fmt.Sprintf("its %s was abandoned, so some outputs keep older rows", r.gaps[open].Repair)
-	case open >= 0:
-		return report.RunAbandoned, "--redo adds its rows to the outputs that lack them"
 	case len(r.gaps) > 0:
-		return report.RunAbandoned, "its rows are missing from an output that the job no longer has"
+		return report.RunAbandoned, r.gapNote(f.Graph, state)
 	case recorded.Repair != "" && !recorded.IsDecided() && !recorded.Stays:
 		return state, fmt.Sprintf("its latest %s has failed before its commit", recorded.Repair)
 	}
 	return state, ""
+}
+
+// gapNote says what follows from the gaps of an abandoned run.
+func (r *run) gapNote(g *plan.Graph, state report.RunState) string {
+	i := slices.IndexFunc(r.gaps, func(gap *runs.Gap) bool { return gap.Output.SinkIn(g) != nil })
+	switch {
+	case i < 0:
+		return "its rows are missing from an output that the job no longer has"
+	case r.gaps[i].Repair != "":
+		return fmt.Sprintf("its %s was abandoned, so some outputs keep older rows", r.gaps[i].Repair)
+	case r.gaps[i].Name == "" && !g.OnlyNew():
+		return "some outputs lack its rows"
+	case state == report.RunFailed && g.OnlyNew():
+		return "no output is known to have its rows, so its input counts as new"
+	}
+	return "--redo adds its rows to the outputs that lack them"
 }
