@@ -11,10 +11,10 @@ import (
 func redoRules[T, R any]() []rule[*sinkJob[T, R]] {
 	type job = sinkJob[T, R]
 	return []rule[*job]{
-		{"redo", "CommitWith replaces the records of Redo.Run, and keeps those of other runs. Store Change.Run with each " +
-			"record, also in a redo. CheckRedo changes nothing, nor does a call in conflict.", (*job).redo},
+		{"redo", "CommitWith replaces the records of Redo.Run, and keeps those of other runs. Store Change.Run " +
+			"with each record, also in a redo. CheckRedo changes nothing, nor does a call in conflict.", (*job).redo},
 		{"catching up", "If Redo.Records is zero, the destination lacks the run. Commit its records.", (*job).catchUp},
-		{"rebuild", "With Redo.All, CommitWith removes all earlier records, whatever the sink's Effect is.", (*job).rebuild},
+		{"rebuild", "With Redo.All, CommitWith removes all earlier records, with any Effect.", (*job).rebuild},
 	}
 }
 

@@ -44,7 +44,8 @@ func (d *database) transact(ctx context.Context, f func() error) (err error) {
 func (d *database) sink(*engine.Job) connector.Sink[int, string] {
 	sink := connector.Sink[int, string]{
 		Name: "a database", Effect: d.effect, Begin: d.begin, Write: d.write, Cleanup: d.cleanup,
-		Load: d.load, Save: d.save, CommitWith: d.commitWith, Contents: d.contents, Renew: d.renew, CheckRedo: d.checkRedo,
+		Load: d.load, Save: d.save, CommitWith: d.commitWith, Contents: d.contents, Renew: d.renew,
+		CheckRedo: d.checkRedo,
 		Commit: func(ctx context.Context, id string, receipts []string) error {
 			return d.transact(ctx, func() error { return d.commit(id, receipts) })
 		},

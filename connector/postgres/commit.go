@@ -96,7 +96,8 @@ func (s *sink) commitIn(
 		return nil, err
 	}
 	if i := slices.IndexFunc(receipts, func(r receipt) bool { return r.Schema != to.schema }); i >= 0 {
-		return nil, refuse("the rows were staged for a table in schema %q, but the search path now leads to %s: repeat the command that has staged them", receipts[i].Schema, to.name)
+		return nil, refuse("the rows were staged for a table in schema %q, but the search path now leads to %s: "+
+			"repeat the command that has staged them", receipts[i].Schema, to.name)
 	}
 	records, err := staged.verify(ctx, tx, receipts)
 	if err != nil {
@@ -151,7 +152,8 @@ func (s staging) verify(ctx context.Context, tx session, receipts []receipt) (_ 
 		count = "coalesce(sum(" + countColumn + "), 0)"
 	}
 	if err = tx.QueryRow(ctx, "SELECT "+count+s.winners(), tags).Scan(&got); err == nil && got != want {
-		return winners{}, refuse("%w: the staging table %s has %d of the job's %d rows, as after a crash of the server or a failover: run the job again; "+
+		return winners{}, refuse("%w: the staging table %s has %d of the job's %d rows, as after a crash "+
+			"of the server or a failover: run the job again; "+
 			"if the database has logical replication, staged rows are durable only if the option StagingSchema names an unpublished schema",
 			connector.ErrNotStaged, s.name, got, want)
 	}

@@ -19,7 +19,9 @@ var ofRecords = []string{codeCardinality, classData, "23", codeNoPrivilege, "54"
 
 // nameCulprit adds the failing record to the error of a commit. The server shows a key or a row only for some constraints, and only to a
 // user who may read the table. If the search fails, the error stays as it is.
-func (s *sink) nameCulprit(ctx context.Context, id string, receipts []receipt, c connector.Change, failure error) error {
+func (s *sink) nameCulprit(
+	ctx context.Context, id string, receipts []receipt, c connector.Change, failure error,
+) error {
 	server, ok := errors.AsType[*pgconn.PgError](failure)
 	if !ok || !slices.ContainsFunc(ofRecords, func(prefix string) bool { return strings.HasPrefix(server.Code, prefix) }) ||
 		server.Code == codeForeignKey || strings.HasPrefix(server.Code, "23") && strings.Contains(server.Detail, "(") {

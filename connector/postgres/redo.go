@@ -111,7 +111,8 @@ func (t *target) checkExact(ctx context.Context, tx session, records *winners) (
 	case obsolete > t.redo.Records:
 		return 0, t.errSurplus(obsolete, t.redo.Records)
 	case t.replace:
-		return 0, refuse("%s has %d of the run's %d rows, so deleted rows would return", t.name, obsolete, t.redo.Records)
+		return 0, refuse("%s has %d of the run's %d rows, so deleted rows would return",
+			t.name, obsolete, t.redo.Records)
 	}
 	return 0, refuse("%s has %d of the run's %d rows: the others were deleted and would return, or were written "+
 		"without RunColumn", t.name, obsolete, t.redo.Records)

@@ -43,7 +43,7 @@ func (m *upsertModel) vary(records []event, n int) (varied []event) {
 		if m.random.IntN(6) == 0 {
 			e.At = m.random.IntN(3)
 		}
-		if m.random.IntN(6) > 0 {
+		if m.random.IntN(4) > 0 {
 			varied = append(varied, event{e.ID, e.At, value})
 		}
 	}
@@ -86,9 +86,9 @@ func (m *upsertModel) mayRevive(run int, records []event) bool {
 
 func (m *upsertModel) step() {
 	switch choice := m.random.IntN(12); {
-	case len(m.runs) == 0 || choice < 4:
+	case len(m.runs) < 3 || choice < 2:
 		m.night(m.vary(nil, 5)...)
-	case choice == 4:
+	case choice == 2:
 		id := m.random.IntN(m.keys)
 		m.erased[id] = true
 		m.exec(fmt.Sprint("DELETE FROM events WHERE id = ", id))
@@ -126,7 +126,7 @@ func TestRedoEqualsReplay(t *testing.T) {
 			pipeline:  newPipeline(t, Upsert("id"), RunColumn("run")),
 			random:    random,
 			keepNewer: history > 0,
-			keys:      5 + random.IntN(10),
+			keys:      4 + 2*history,
 			writers:   map[int]map[int]bool{},
 			erased:    map[int]bool{},
 		}

@@ -218,7 +218,8 @@ func TestRedoOfRunThatStatisticsLack(t *testing.T) {
 	}
 	p.night(records...)
 	p.exec(`CREATE FUNCTION limit_scans() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN
-		ASSERT max(seq_scan) < 20 FROM pg_stat_xact_user_tables WHERE relname LIKE 'fletch_staging%'; RETURN NULL; END$$`,
+		ASSERT max(seq_scan) < 20 FROM pg_stat_xact_user_tables WHERE relname LIKE 'fletch_staging%';
+		RETURN NULL; END$$`,
 		"CREATE TRIGGER limit_scans AFTER DELETE ON events EXECUTE FUNCTION limit_scans()")
 	must(t, p.redo(0, records[1:]...))
 }

@@ -54,7 +54,9 @@ func (p *pipeline) createTables() {
 }
 
 func (p *pipeline) args() []string {
-	return []string{"--input", p.dir + "/in", "--lake", p.dir + "/lake", "--db", p.db.URL("postgres"), "--service", p.service}
+	return []string{
+		"--input", p.dir + "/in", "--lake", p.dir + "/lake", "--db", p.db.URL("postgres"), "--service", p.service,
+	}
 }
 
 func (p *pipeline) ServeHTTP(w http.ResponseWriter, r *http.Request) {

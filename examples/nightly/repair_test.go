@@ -144,11 +144,12 @@ func (p *pipeline) fileOf(n int) string { return p.dir + "/in/" + night(n) + ".j
 // deliver writes the file of a night. The service labels five of its tickets.
 func (p *pipeline) deliver(n int) {
 	line := func(id, day int, text string) string {
-		return fmt.Sprintf(`{"id":%d,"updated":"%sT12:00:00Z","customer":%d,"text":%q}`+"\n", id, night(day), 10+id%3, text)
+		return fmt.Sprintf(`{"id":%d,"updated":"%sT12:00:00Z","customer":%d,"text":%q}`+"\n",
+			id, night(day), 10+id%3, text)
 	}
 	today, yesterday := 100*n, 100*(n-1)
-	lines := line(today+1, n+1, "open") + line(today+2, n+1, "urgent") + line(today+3, n+1, "spam") + line(today+4, n+1, "") +
-		line(yesterday+1, n+1, "solved") + line(yesterday+2, 1, "outdated")
+	lines := line(today+1, n+1, "open") + line(today+2, n+1, "urgent") + line(today+3, n+1, "spam") +
+		line(today+4, n+1, "") + line(yesterday+1, n+1, "solved") + line(yesterday+2, 1, "outdated")
 	p.must(os.WriteFile(p.fileOf(n), []byte(lines), 0o666))
 }
 
@@ -196,7 +197,10 @@ func TestRepairGuide(t *testing.T) {
 		p.stops(p.command(good, "RUN_ID="+night(11)), night(n))
 		p.redo(good, night(n), 0)
 	}
+	warning, err := p.command(good, "RUN_ID=idle").CombinedOutput()
+	p.must(err)
 	for _, n := range badNights {
+		p.contains(string(warning), night(n))
 		p.redo(good, night(n), 0)
 	}
 	p.hasRows(repaired)
