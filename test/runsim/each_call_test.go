@@ -29,6 +29,22 @@ func TestEachCall(t *testing.T) {
 		"later":     "run; night; run FAULT; run; power-cut",
 		"power-cut": "run; night; run FAULT; power-cut",
 	}
+	injectInStories(t, pipelines, stories)
+}
+
+// TestEachCallOfRepairs does the same for a redo, a rebuild and an abandonment.
+func TestEachCallOfRepairs(t *testing.T) {
+	pipelines := []string{"repairs dir db", "repairs unnamed store table", "repairs checkpoint db disk-table"}
+	injectInStories(t, pipelines, map[string]string{
+		"redo":      "run; correct; deploy; redo FAULT; power-cut",
+		"next-run":  "run; deploy; redo FAULT; night; run",
+		"rebuild":   "run; deploy; rebuild FAULT",
+		"abandon":   "run freeze=2+0; abandon FAULT",
+		"abandoned": "run FAULT; abandon",
+	})
+}
+
+func injectInStories(t *testing.T, pipelines []string, stories map[string]string) {
 	for i := *shard - 1; i < len(pipelines); i += *shards {
 		for name, story := range stories {
 			t.Run(pipelines[i]+"/"+name, func(t *testing.T) {
@@ -45,7 +61,7 @@ func injectAtEachCall(t *testing.T, text string) {
 		for call, hit := random.IntN(*stride), true; hit; call += *stride {
 			s := script.Parse(strings.Replace(text, "FAULT", fmt.Sprintf("%s=0+%d", kind, call), 1))
 			r := p.play(s)
-			if hit = r.faultsHit > 0; r.violation != nil {
+			if hit = r.faultsHit == countFaults(s); r.violation != nil {
 				t.Errorf("\n%s", p.transcript(s))
 				break
 			}

@@ -19,16 +19,17 @@ var refusals = []struct {
 	reasons []string
 }{
 	{phrase(`an input is gone`), slices.Concat(movedFiles, []string{"expire", "dated"})},
-	{phrase(`has compacted its files`), []string{compactJob}},
+	{phrase(`has compacted its files|is no longer part of the output`), []string{compactJob}},
 	{phrase(`some of the run's rows were deleted`), []string{"truncate"}},
 	{phrase(`has replaced all rows of`), []string{"rebuild", "use-rebuild"}},
-	{phrase(`has replaced its outputs|replaced since`), []string{"replace"}},
+	{phrase(`has replaced its outputs|(been|were) replaced since|input of a later run has taken`), []string{"replace"}},
 	{phrase(`also has rows of job`), []string{secondJob, siblingJob}},
-	{phrase(`has the rows of \S+ from run`), changedOutputs},
+	{phrase(`has the rows of \S+ from run`), append([]string{"fill-output"}, changedOutputs...)},
 	{phrase(`the table was replaced since`), changedOutputs},
 	{phrase(`an input is gone.*/part-`), append([]string{compactJob, "rebuild", "use-rebuild"}, changedOutputs...)},
 	{phrase(`is no longer part of the table`), []string{"optimize", "truncate"}},
-{phrase(`may have changed or deleted rows that the run has read`), []string{"truncate", "rollback", "rebuild", "use-rebuild"}},
+	{phrase(`may have changed or deleted rows that the run has read`), []string{"truncate", "rollback", "rebuild", "use-rebuild"}},
+	{phrase(`these are the arguments of run`), []string{"argument"}},
 	{phrase(`has adopted`), []string{"use-adopt"}},
 	{phrase(`has lost its record|does not know all inputs`), []string{"vacuum"}},
 }

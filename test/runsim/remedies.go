@@ -23,7 +23,7 @@ var (
 )
 
 // remedies has all advice that the user understands, the most cautious first. A new message needs an entry here.
-var remedies = slices.Concat(detours, repairing, fixes, lastResorts)
+var remedies = slices.Concat(repairing, detours, fixes, lastResorts)
 
 // detours run other commands first.
 var detours = []remedy{

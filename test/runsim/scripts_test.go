@@ -19,12 +19,7 @@ func playScript(t *testing.T, s script.Script) result {
 	if p.log = t.Output(); *trace {
 		p.trace = p.log
 	}
-	r, faults := p.play(s), 0
-	for _, e := range s {
-		if f, _ := faultOf(e); f.Kind != "" {
-			faults++
-		}
-	}
+	r, faults := p.play(s), countFaults(s)
 	if r.faultsHit != faults {
 		t.Errorf("%d of the script's %d faults have hit", r.faultsHit, faults)
 	}
@@ -32,6 +27,15 @@ func playScript(t *testing.T, s script.Script) result {
 		t.Errorf("these events have no effect:\n%v", r.skipped)
 	}
 	return r
+}
+
+func countFaults(s script.Script) (n int) {
+	for _, word := range s.Words() {
+		if isFault(word) {
+			n++
+		}
+	}
+	return n
 }
 
 func TestScripts(t *testing.T) {

@@ -73,12 +73,13 @@ func (a *Abandonment) warning() string { return "run " + a.run + ", which was ab
 func (t *Try) gapOf(output string, r Row) *Abandonment {
 	m := t.model
 	for _, a := range slices.Backward(m.abandonments) {
-if a.run == t.Name { // its own retry has to write the rows, or stop
-continue
-}
+		if a.run == t.Name { // its own retry has to write the rows, or stop
+			continue
+		}
 		for _, b := range m.batches {
 			lacks := !b.landed[output] || strings.Contains(t.run.printed, a.warning()) // a restore may come before it
-			if b.Run == a.run && b.try.Job == t.Job && len(b.landed) > 0 && lacks && b.hasRead(r) {
+			isMeant := b.Run == a.run && slices.Contains(b.try.Outputs, output)
+			if isMeant && len(b.landed) > 0 && lacks && b.hasRead(r) {
 				return a
 			}
 		}

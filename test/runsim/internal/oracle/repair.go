@@ -217,6 +217,16 @@ func (t *Try) warnOfRepair(text string) bool {
 		t.model.place(t.Outputs[0]).keepsOutdated = t.model.tick()
 		return true
 	}
+	if mentions("has rows that were repaired in the job's other outputs") {
+		return slices.ContainsFunc(t.Outputs, func(name string) bool { return mentions(name) && t.lacksRepair(name) })
+	}
 	return t.Repair != "" && slices.ContainsFunc(ofRepairs, mentions) ||
 		slices.ContainsFunc(t.model.abandonments, func(a *Abandonment) bool { return mentions(a.warning()) })
+}
+
+// lacksRepair reports whether an output lacks a repair that has reached another one.
+func (t *Try) lacksRepair(name string) bool {
+	return slices.ContainsFunc(without(t.model.batches, t.model.batchesIn(name)), func(b *Batch) bool {
+		return b.repair != "" && slices.ContainsFunc(t.Outputs, func(other string) bool { return other != name && b.landed[other] })
+	})
 }

@@ -109,7 +109,7 @@ func (m *Model) widened() tick {
 func (m *Model) mixesColumnsSilently(name string) bool {
 	p, widened := m.place(name), m.widened()
 	isWide := func(r Row) bool { return p.stored[r].Channel != "" }
-	isOlder := func(r Row) bool { return p.appeared[r] < widened }
+	isOlder := func(r Row) bool { return p.appeared[r] < widened && !isWide(r) }
 	compacts := func(t *Try) bool { return t.Wide && t.Source == name }
 	return !p.warnedOfColumns && !slices.ContainsFunc(m.tries, compacts) &&
 		slices.ContainsFunc(p.rows(), isWide) && slices.ContainsFunc(p.rows(), isOlder)
