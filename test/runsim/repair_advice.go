@@ -11,7 +11,7 @@ import (
 var repairing = []remedy{
 	{"repeat-repair", phrase(`\(--id (\S+) --(redo|rebuild)\), or`), repairVerbs, (*stop).repeatRepair},
 	{"close-gap", phrase(`run (\S+) was abandoned, .* add --(redo|rebuild)`), abandonments, (*stop).repeatRepair},
-	{"use-redo", phrase(`redo the runs? ([^(]+) \(--id NAME`), slices.Concat(anyChange, repairVerbs), (*stop).redoRuns},
+	{"use-redo", phrase(`redo the runs? ([^(]+) \(--id `), slices.Concat(anyChange, repairVerbs), (*stop).redoRuns},
 	{"use-rebuild", phrase(`rebuild the outputs`), inexactRows, (*stop).rebuildOutputs},
 }
 

@@ -18,15 +18,17 @@ const gapWarningTime = 30 * 24 * time.Hour
 // one, and later runs may have moved the positions past it, or upserted its keys.
 func (d *decider) findGaps() error {
 	d.Gaps = map[int][]*runs.Gap{}
-	isRetry := d.graph.Repair() == "" && !d.Partial && len(d.having(Skip)) > 0
 	for i := range d.facts.Gaps {
 		gap := &d.facts.Gaps[i]
 		n := gap.Output.SinkIn(d.graph)
+		isRetry := gap.ID() == d.spec.ID && d.graph.Repair() == "" && !d.Partial && !d.spec.Finishes
+		hasName := func(o *plan.Node) bool { return d.Actions[o.ID] == Skip || len(d.ledgerOf(o).Namesakes) > 0 }
+		isPartial := slices.ContainsFunc(d.graph.Sinks(), hasName)
 		switch {
 		case n == nil || d.Actions[n.ID] != Compute:
 		case d.isFilled(n, gap):
 			d.Fills = append(d.Fills, gap.Key())
-		case isRetry && gap.ID() == d.spec.ID && (d.graph.OnlyNew() || !n.Appends() && !n.WritesFiles()):
+		case isRetry && isPartial && (d.graph.OnlyNew() || !n.Appends() && !n.WritesFiles()):
 			return stop("run %s was abandoned, and %s lacks its rows: add --%s to write them",
 				gap.ID(), n.Sink.Path, cmp.Or(gap.Repair, plan.Redo))
 		default:

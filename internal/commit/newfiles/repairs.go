@@ -24,7 +24,7 @@ func RedoAdvice(runs []ledger.Run) string {
 		}
 	}
 	if len(ids) == 1 {
-		return "redo the run " + ids[0] + " (--id NAME --redo)"
+		return "redo the run " + ids[0] + " (--id " + ids[0] + " --redo)"
 	}
 	return "redo the runs " + names(ids, namedRuns, 0) + " (--id NAME --redo)"
 }
