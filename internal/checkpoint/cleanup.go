@@ -89,3 +89,24 @@ func (d Dir) removeRest(ctx context.Context, runs []run) error {
 	}
 	return d.folder.Remove(ctx, prefix)
 }
+
+// Discard removes the checkpoints of an abandoned run with a time, so that no job resumes it. The job has not begun.
+func Discard(ctx context.Context, job plan.Graph, submitted int64) error {
+	if job.Run.Dir == "" {
+		return nil
+	}
+	job.Checkpoints = &plan.Checkpoints{Dir: job.Run.Dir}
+	d, err := Open(ctx, &job)
+	if err != nil {
+		return err
+	}
+	var found record
+	switch err := d.readRecord(ctx, &found); {
+	case errors.Is(err, storage.ErrGone), errors.Is(err, plan.ErrDamaged):
+		return nil
+	case err != nil || found.Job != job.Job || found.Submitted != submitted || len(found.Runs) == 0:
+		return err
+	}
+	job.Earlier = &plan.Earlier{Record: found.encode()}
+	return Cleanup(ctx, &job, found.owner().Run, true)
+}

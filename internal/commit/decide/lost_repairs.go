@@ -50,7 +50,7 @@ func (d *decider) repairsLackedBy(n *plan.Node) (lacked []*ledger.Entry) {
 	oldest := d.facts.Now.UnixNano()
 	for _, e := range d.facts.Histories[n.ID].Present() {
 		if e.Job == d.graph.Job {
-			written[e.ID()], oldest = e.Repaired, min(oldest, e.Submitted)
+			written[e.ID()], oldest = max(written[e.ID()], e.Repaired), min(oldest, e.Submitted)
 		}
 	}
 	key := ledger.OutputKey(runs.Key(d.graph, n))

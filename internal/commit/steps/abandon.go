@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"fletch/internal/checkpoint"
 	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/runs"
 	"fletch/internal/mask"
@@ -137,6 +138,9 @@ func (a *abandoner) giveUp(ctx context.Context) error {
 			return err
 		}
 		a.result.Outputs = append(a.result.Outputs, a.settleOutput(ctx, key))
+	}
+	if err := checkpoint.Discard(ctx, *a.Graph, a.target.Submitted); err != nil {
+		return err
 	}
 	gaps := a.gaps(keys)
 	if len(gaps) > 0 {
