@@ -127,6 +127,11 @@ func unknownCommand(group string, commands []*cli.Command, name string) error {
 	if group == "fletch" {
 		has, lists = "there is", "fletch help"
 	}
+	// urfave/cli would take "rnu" for "runs".
+	letters := func(word string) string { return string(slices.Sorted(slices.Values([]rune(word)))) }
+	if i := slices.IndexFunc(commands, func(c *cli.Command) bool { return letters(c.Name) == letters(name) }); i >= 0 {
+		commands = commands[i : i+1]
+	}
 	return usagef("%s no command %q%s\n\n%s lists the commands", has, name, suggestion(cli.SuggestCommand(commands, name)), lists)
 }
 
