@@ -118,6 +118,10 @@ func TestRunsAfterRepairs(t *testing.T) {
 	}
 	_, err := os.Stat(filepath.Join(r.Outputs[0].Path, r.Outputs[0].Files[0].Name))
 	p.must(err)
+	p.outputs = p.outputs[:1]
+	p.run(local.Config{RunID: id, Redo: true}, "")
+	p.outputs = p.outputs[:2]
+	p.expectRuns(id + " partial: published=2 outdated=2")
 	p.run(local.Config{RunID: "all", Rebuild: true}, "")
 	p.expectRuns(id+" replaced: replaced=2 replaced=2", "all succeeded: published=2 published=2")
 }
@@ -147,6 +151,12 @@ func TestRunsOfFullLoads(t *testing.T) {
 	_, err := local.Abandon(t.Context(), p.job(), named(id), nil)
 	p.must(err)
 	p.expectRuns(id + " abandoned: unknown missing")
+
+	p = newPipeline(t, false, "lake", "table")
+	p.halfCommit(named("mon"), "table")
+	_, err = local.Abandon(t.Context(), p.job(), named("mon"), nil)
+	p.must(err)
+	p.expectRuns("mon abandoned: published=2 missing")
 }
 
 func TestRunsOfAConnector(t *testing.T) {

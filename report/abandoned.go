@@ -34,7 +34,7 @@ func AbandonedSummary(w io.Writer, a Abandoned) {
 	}
 	table := []*column{{}, {}, {}}
 	for _, o := range a.Outputs {
-		addRow(table, cmp.Or(o.Path, "an output that the job no longer has"), o.State, o.Error)
+		addRow(table, cmp.Or(o.Path, "an output that the job no longer has"), o.State, unwrapped(o.Error))
 	}
 	writeTable(w, "  ", table)
 	for _, note := range a.Notes {

@@ -40,7 +40,7 @@ type RunState string
 const (
 	RunSucceeded  RunState = "succeeded"
 	RunRedone     RunState = "redone"
-	RunPartial    RunState = "partial"    // it has ended, and an added or restored output lacks it
+	RunPartial    RunState = "partial"    // it has ended, and an output lacks it or its latest redo
 	RunRunning    RunState = "running"    // a job holds its lease, and is not known to have ended
 	RunUnfinished RunState = "unfinished" // its commit has begun
 	RunFailed     RunState = "failed"     // before its commit
@@ -62,10 +62,11 @@ type RunOutput struct {
 // OutputState says whether an output has the rows of a run.
 type OutputState string
 
-// The states of a run in an output. It has the rows in the first two.
+// The states of a run in an output. It has the rows in the first three.
 const (
 	OutputPublished OutputState = "published"
 	OutputCompacted OutputState = "compacted"
+	OutputOutdated  OutputState = "outdated" // another output has a later redo
 	OutputStaged    OutputState = "staged"
 	OutputRefused   OutputState = "refused" // they are staged, and the output has rejected them
 	OutputMissing   OutputState = "missing"

@@ -95,7 +95,7 @@ const shownUnread = 10
 func writeUnread(w io.Writer, u *Unread) {
 	switch {
 	case u.Error != "":
-		fmt.Fprintf(w, "\nthe next run would stop: %s\n", terminal.Line(u.Error))
+		fmt.Fprintf(w, "\nthe next run would stop: %s\n", terminal.Line(unwrapped(u.Error)))
 	case len(u.Files)+len(u.Ranges) == 0:
 		fmt.Fprint(w, "\nno new input was found\n")
 	default:

@@ -46,3 +46,11 @@ func TestRunsAreEscaped(t *testing.T) {
 		t.Errorf("%q", &text)
 	}
 }
+
+func TestAbandonedSummary(t *testing.T) {
+	var text strings.Builder
+	AbandonedSummary(&text, Abandoned{RunID: "mon", Outputs: []AbandonedOutput{{"db", "unknown", "dial:\n\trefused"}}})
+	if text.String() != "run mon\n  db  unknown  dial: refused\n" {
+		t.Errorf("%q", &text)
+	}
+}

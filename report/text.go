@@ -60,3 +60,12 @@ func pad(s string, n int, right bool) string {
 	}
 	return s + space
 }
+
+// unwrapped joins the lines of an error, such as one with a line for each address of a server.
+func unwrapped(s string) string {
+	var lines []string
+	for line := range strings.Lines(s) {
+		lines = append(lines, strings.TrimSpace(line))
+	}
+	return strings.Join(lines, " ")
+}

@@ -134,10 +134,22 @@ func (m *merger) addRecord() {
 		}
 	}
 	for i := range m.Gaps {
-		gap := &m.Gaps[i]
-		r := m.run(m.Graph.Job, gap.ID(), gap.Submitted)
-		r.gaps = append(r.gaps, gap)
+		if gap := &m.Gaps[i]; !m.isCommitted(gap.Output) {
+			r := m.run(m.Graph.Job, gap.ID(), gap.Submitted)
+			r.gaps = append(r.gaps, gap)
+		}
 	}
+}
+
+// isCommitted reports whether an output has the commit of a gap after all. It may have been unreachable at the time.
+func (m *merger) isCommitted(abandoned runs.Output) bool {
+	sink := abandoned.SinkIn(m.Graph)
+	i := slices.IndexFunc(m.Outputs, func(o Output) bool { return o.Sink == sink && o.History != nil })
+	if i < 0 {
+		return false
+	}
+	o, isSame := &m.Outputs[i], func(e *ledger.Entry) bool { return e.Commit == abandoned.ID }
+	return slices.Contains(o.State.Commits, abandoned.ID) || slices.ContainsFunc(o.History.Entries, isSame)
 }
 
 // IsPending reports whether a run has begun its commit, and not finished it. r may be nil.

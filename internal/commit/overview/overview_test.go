@@ -8,12 +8,18 @@ import (
 	"fletch/internal/commit/consumed"
 	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/manifest"
+	"fletch/internal/commit/runs"
 	"fletch/internal/plan"
 	"fletch/report"
 )
 
-// runsIn returns the runs of one output, in which a restore has undone the commit "undone".
 func runsIn(t *testing.T, labels []string, entries ...ledger.Entry) []report.Run {
+	t.Helper()
+	return Runs(factsOf(t, labels, entries...), true)
+}
+
+// factsOf returns those of one output, in which a restore has undone the commit "undone".
+func factsOf(t *testing.T, labels []string, entries ...ledger.Entry) Facts {
 	t.Helper()
 	for i := range entries {
 		e := &entries[i]
@@ -35,7 +41,7 @@ func runsIn(t *testing.T, labels []string, entries ...ledger.Entry) []report.Run
 		t.Fatal(err)
 	}
 	g := &plan.Graph{Job: "a/job", Nodes: []plan.Node{{Sink: &plan.Location{Path: "/out"}}}}
-	return Runs(Facts{Graph: g, Outputs: []Output{{Sink: &g.Nodes[0], History: history, State: state}}}, true)
+	return Facts{Graph: g, Outputs: []Output{{Sink: &g.Nodes[0], History: history, State: state}}}
 }
 
 func TestStatesInAnOutput(t *testing.T) {
@@ -79,5 +85,16 @@ func TestReadersLeaveOutRunsThatSkip(t *testing.T) {
 		ledger.Entry{Commit: "tue", Inputs: []ledger.Input{{Name: "/a", Use: ledger.Skipped}}})
 	if found := Readers(all, "/a"); len(found) != 1 || found[0].RunID != "mon" {
 		t.Errorf("the file was read by %+v", found)
+	}
+}
+
+func TestGapWhoseCommitHasHappened(t *testing.T) {
+	f := factsOf(t, nil, ledger.Entry{Commit: "mon"})
+	for commit, want := range map[string]report.RunState{"mon": report.RunSucceeded, "other": report.RunAbandoned} {
+		inDoubt := runs.Output{Key: runs.SinkKeys(f.Graph)[0], ID: commit, State: runs.Committing}
+		f.Gaps = []runs.Gap{{Identity: runs.Identity{Name: "mon"}, Output: inDoubt}}
+		if have := Runs(f, false)[0].State; have != want {
+			t.Errorf("with a gap for the commit %s, the run is %s", commit, have)
+		}
 	}
 }

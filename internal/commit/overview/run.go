@@ -34,10 +34,14 @@ func (r *run) describe(f *Facts, replaced []replacements) report.Run {
 		o, quarantined := r.output(f, i, replaced[i])
 		out.Outputs, out.Quarantined = append(out.Outputs, o), max(out.Quarantined, quarantined)
 	}
-	latest := &ledger.Entry{}
-	for _, e := range r.entries() {
-		if e.Repaired >= latest.Repaired {
-			latest = e
+	latest := r.latestRepair(f)
+	isLatest := func(e *ledger.Entry) bool { return e.Repaired == latest.Repaired }
+	for i, t := range r.traces {
+		o := &out.Outputs[i]
+		hasRows := o.State == report.OutputPublished || o.State == report.OutputCompacted
+		if hasRows && latest.Repair == plan.Redo && !slices.ContainsFunc(t.entries, isLatest) {
+			o.State = report.OutputOutdated
+			out.Notes = append(out.Notes, o.Path+" has its rows from before the latest redo: redo it again")
 		}
 	}
 	out.State, out.Repaired = r.stateIn(out.Outputs, f.Graph.Job), timeOf(latest.Repaired)
@@ -53,6 +57,20 @@ func (r *run) describe(f *Facts, replaced []replacements) report.Run {
 		out.State, out.Notes = state, append(out.Notes, note)
 	}
 	return out
+}
+
+// latestRepair returns the entry of the run's latest repair that no restore has undone, or else any such entry of the
+// run. It returns an empty one if there is none.
+func (r *run) latestRepair(f *Facts) *ledger.Entry {
+	latest := &ledger.Entry{}
+	for i, t := range r.traces {
+		for _, e := range t.entries {
+			if fate, _ := f.Outputs[i].History.Fate(e); fate != ledger.Undone && e.Repaired >= latest.Repaired {
+				latest = e
+			}
+		}
+	}
+	return latest
 }
 
 // output says what an output has of the run. The record may be out of date, so the output's own word comes first.
@@ -102,7 +120,7 @@ func (r *run) stateIn(outputs []report.RunOutput, job string) report.RunState {
 	hasRows := has(report.OutputPublished, report.OutputCompacted)
 	lacksRows := has(report.OutputUndone) || has(report.OutputMissing) && r.job == job
 	switch {
-	case hasRows && lacksRows:
+	case hasRows && lacksRows, has(report.OutputOutdated):
 		return report.RunPartial
 	case hasRows:
 		return report.RunSucceeded
