@@ -9,6 +9,7 @@
 //	facts.go          the outcome of a history
 //	job.go            the pipeline's jobs
 //	advice.go         the user, who does what error messages say
+//	repair.go         redos and rebuilds; abandon.go gives up runs
 //	internal/oracle   the rules
 //	internal/sched    processes, time and faults
 //	internal/backend  the disk, the store, the table and the database

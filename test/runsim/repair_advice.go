@@ -32,21 +32,23 @@ func (w *world) repairBy(c *command) bool {
 }
 
 func (s *stop) repeatRepair() func() {
-	return func() { s.settled = s.repairBy(s.repairOf(s.match[1], oracle.Repair(s.match[2]))) }
+	return func() { s.repairRuns(s.match[1], oracle.Repair(s.match[2])) }
 }
 
 func (s *stop) redoRuns() func() {
 	if !isRepaired(s.setup) {
 		return nil
 	}
-	return func() {
-		s.settled = true
-		runs, _, _ := strings.Cut(s.match[1], " and ")
-		for run := range strings.SplitSeq(runs, ", ") {
-			s.settled = s.repairBy(s.repairOf(run, oracle.Redo)) && s.settled
-		}
-		if !s.settled { // the refusal advises that
+	return func() { s.repairRuns(s.match[1], oracle.Redo) }
+}
+
+// repairRuns repairs the runs of a list in a message. If one is refused, it rebuilds, as the refusal advises.
+func (s *stop) repairRuns(list string, repair oracle.Repair) {
+	list, _, _ = strings.Cut(list, " and ")
+	for run := range strings.SplitSeq(list, ", ") {
+		if s.settled = s.repairBy(s.repairOf(run, repair)); !s.settled {
 			s.rebuildOutputs()()
+			return
 		}
 	}
 }

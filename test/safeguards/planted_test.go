@@ -11,6 +11,7 @@ import (
 
 const (
 	simulator = "test/runsim.TestHistories"
+	repairs   = "test/runsim.TestRepairs"
 	// overtaken is for races whose window is too short for random histories.
 	overtaken = "test/runsim.TestOvertakenAtEachCall"
 )
@@ -40,6 +41,28 @@ var planted = []file{
 		{"a full load is repeated", `case «e.Load != nil» &&`, "false", simulator},
 		{"unread parts of a compaction are skipped", `&& «!lineage.Unread» && !e.Known`, "true", simulator},
 		{"a rebuilt input is read again", `case «lineage.Rebuilt» &&`, "false", simulator},
+	}},
+	{"internal/commit/decide/repair.go", []safeguard{
+		{"a redo has the present time", `if «d.Target.Submitted != g.Submitted» {`, "false", repairs},
+		{"a redo commits the rows of old code", `«o.Code != d.spec.Code»,`, "false", repairs},
+	}},
+	{"internal/commit/repair/files.go", []safeguard{
+		{"a repair goes on without an input", `if «len(c.gone) > 0» {`, "false", repairs},
+	}},
+	{"internal/commit/repair/rebuild.go", []safeguard{
+		{"a rebuild removes the rows of another job", `; «other != ""» {`, "false", repairs},
+	}},
+	{"internal/commit/steps/list_revisions.go", []safeguard{
+		{"a reader of a table misses a redo", `«len(t.Revisions) == 0» ||`, "true", repairs},
+	}},
+	{"internal/commit/steps/abandon.go", []safeguard{
+		{"an abandoned run stays staged", `«a.discard(ctx, n, o.ID)»`, "nil", repairs},
+	}},
+	{"internal/commit/decide/gaps.go", []safeguard{
+		{"a gap is not named", `if «d.fills(gap)»`, "true", repairs},
+	}},
+	{"format/internal/tablesink/removal.go", []safeguard{
+		{"a redo leaves the old rows in a table", `if !r.All && «len(r.Files) == 0» {`, "true", repairs},
 	}},
 	{"internal/commit/ledger/position.go", []safeguard{
 		{"two jobs share a position", `p.IsNew && «len(readers) > 0» {`, "false", simulator},
@@ -131,10 +154,10 @@ func TestSimulatorFindsPlantedFaults(t *testing.T) {
 	}
 	simulate := func(t *testing.T, with test, fault string) (string, error) {
 		t.Parallel()
-		return b.run(t.Context(), with, fault, "-histories=1500", "-test.timeout=30m")
+		return b.run(t.Context(), with, fault, "-histories=1500", "-repairs=1500", "-test.timeout=30m")
 	}
 	t.Run("none", func(t *testing.T) {
-		if out, err := simulate(t, test{"test/runsim", "Test(Histories|OvertakenAtEachCall)"}, ""); err != nil {
+		if out, err := simulate(t, test{"test/runsim", "Test(Histories|Repairs|OvertakenAtEachCall)"}, ""); err != nil {
 			t.Errorf("%v\n%s", err, out)
 		}
 	})

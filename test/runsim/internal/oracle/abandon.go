@@ -77,9 +77,9 @@ func (t *Try) gapOf(output string, r Row) *Abandonment {
 			continue
 		}
 		for _, b := range m.batches {
-			lacks := !b.landed[output] || strings.Contains(t.run.printed, a.warning()) // a restore may come before it
-			isMeant := b.Run == a.run && slices.Contains(b.try.Outputs, output)
-			if isMeant && len(b.landed) > 0 && lacks && b.hasRead(r) {
+			lacks := slices.Contains(b.try.Outputs, output) && !b.landed[output]
+			named := strings.Contains(t.run.printed, a.warning()) // also if the output was added or restored
+			if b.Run == a.run && len(b.landed) > 0 && (lacks || named) && b.hasRead(r) {
 				return a
 			}
 		}

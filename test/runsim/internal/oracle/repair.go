@@ -213,7 +213,7 @@ var ofRepairs = []string{
 // warnOfRepair reports whether a warning is a justified one about a repair or a gap.
 func (t *Try) warnOfRepair(text string) bool {
 	mentions := func(phrase string) bool { return strings.Contains(text, phrase) }
-	if t.GivesUp && mentions("--adopt keeps these rows") {
+	if t.GivesUp && (mentions("--adopt keeps these rows") || mentions("--adopt skips the commits")) {
 		t.model.place(t.Outputs[0]).keepsOutdated = t.model.tick()
 		return true
 	}

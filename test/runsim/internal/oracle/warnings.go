@@ -52,7 +52,7 @@ func (t *Try) Warn(text string) *Violation {
 	if t.GivesUp && namesLoss && strings.Contains(t.run.printed, "whose data is from") {
 		t.giveUp(mentions) // the command may complete an earlier run with that flag, and then fail
 	}
-	if slices.ContainsFunc(permitted, mentions) || t.warnOfRepair(text) {
+	if t.warnOfRepair(text) || slices.ContainsFunc(permitted, mentions) {
 		return nil
 	}
 	justified := false
