@@ -69,15 +69,16 @@ type Config struct {
 	// KeepCheckpoints keeps them when the job has succeeded.
 	KeepCheckpoints bool
 	// Adopt records the input that stops a run as consumed, without reading it. It is for jobs that read only new files
-	// or rows. Default: the job fails, and names that input.
+	// or rows. Default: the job fails, and names that input. With Redo or Rebuild, it gives up the rows of inputs that
+	// are gone.
 	Adopt bool
 	// Reread reads input whose records the outputs may already have, instead of stopping. It is for jobs that read only
 	// new files or rows, or have a RunID. It can't be combined with Adopt.
 	Reread bool
 	// Redo replaces the rows of the run RunID with what the job makes of the current contents of that run's inputs.
 	Redo bool
-	// Rebuild replaces all rows of the outputs with what the job makes of all its input, as a new run with the name RunID.
-	// It is for jobs that read only new files or rows.
+	// Rebuild replaces all rows of the outputs with what the job makes of all its input, as a new run with the name
+	// RunID. It is for jobs that read only new files or rows.
 	Rebuild bool
 	// Check finds bugs that may stay hidden on small inputs: functions that modify shared slices, such as those of a record that two
 	// operators read; functions of Map, KeyBy, Filter and FlatMap that return a different result when they are called again for the same

@@ -168,13 +168,15 @@ func (s *repairScript) downgrade(output string, files []string) error {
 	m.Positions = nil
 	m.Consumed, err = change.Apply(&index, manifest.ConsumedName, m.Job, nil, m)
 	return errors.Join(err,
-		os.WriteFile(output+"/"+manifest.ConsumedName, index.Bytes(), 0o600), os.WriteFile(output+"/_SUCCESS", m.Encode(), 0o600))
+		os.WriteFile(output+"/"+manifest.ConsumedName, index.Bytes(), 0o600),
+		os.WriteFile(output+"/_SUCCESS", m.Encode(), 0o600))
 }
 
 // run runs a command. The name - is none, and @N that of the Nth run in the listing.
 func (s *repairScript) run(jobName string, places []string, name string, words []string) (said string, _ error) {
 	has := func(word string) bool { return slices.Contains(words, word) }
-	job, err := engine.Declare(func([]string) (*engine.Job, error) { return s.declare(jobName, places, has), nil }, places)
+	declare := func([]string) (*engine.Job, error) { return s.declare(jobName, places, has), nil }
+	job, err := engine.Declare(declare, places)
 	if err != nil {
 		return "", err
 	}

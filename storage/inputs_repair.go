@@ -79,7 +79,8 @@ func (l *InputListing) Narrow(ctx context.Context, recorded map[string]ledger.In
 	}
 	for i := range n.Files {
 		for k := range n.Files[i].Evidence {
-			if e := &n.Files[i].Evidence[k]; len(e.Twins) > 0 { // its own earlier version does not make its content common
+			// A file's own earlier version does not make its content common.
+			if e := &n.Files[i].Evidence[k]; len(e.Twins) > 0 {
 				e.ReadMarks = nil
 			}
 		}

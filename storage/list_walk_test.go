@@ -28,7 +28,8 @@ func (s *swappingFS) OpenFile(path string, flag int, perm os.FileMode) (vfs.File
 func TestListingOfASwappedDirectory(t *testing.T) {
 	for swaps, want := range map[int]int{1: 2, maxSwaps + 1: 0} {
 		dir := t.TempDir()
-		err := errors.Join(os.WriteFile(dir+"/part-0", []byte("a"), 0o600), os.WriteFile(dir+"/part-1", []byte("b"), 0o600))
+		err := errors.Join(os.WriteFile(dir+"/part-0", []byte("a"), 0o600),
+			os.WriteFile(dir+"/part-1", []byte("b"), 0o600))
 		if err != nil {
 			t.Fatal(err)
 		}

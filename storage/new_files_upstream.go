@@ -61,7 +61,8 @@ func locate(dir string, sources []*listedSource) (location string, ok bool) {
 	}
 	for _, s := range sources {
 		for _, pattern := range s.node.Source.Patterns {
-			if options := storeOptions.FindString(pattern); bucketOf(strings.TrimSuffix(pattern, options)) == bucketOf(dir) {
+			options := storeOptions.FindString(pattern)
+			if bucketOf(strings.TrimSuffix(pattern, options)) == bucketOf(dir) {
 				return strings.TrimSuffix(dir, "/") + options, true
 			}
 		}

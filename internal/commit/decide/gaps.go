@@ -68,7 +68,8 @@ func (d *decider) nameGaps() error {
 			} else if !gap.Partial {
 				advice = "repeat its command, with its input"
 			}
-			text := fmt.Sprintf("%s lacks the rows of %s %s, which was abandoned: %s", n.Sink.Path, what, gap.ID(), advice)
+			text := fmt.Sprintf("%s lacks the rows of %s %s, which was abandoned: %s",
+				n.Sink.Path, what, gap.ID(), advice)
 			if d.facts.Now.Sub(time.Unix(0, gap.Abandoned)) < gapWarningTime {
 				d.Warnings = append(d.Warnings, text)
 			} else {

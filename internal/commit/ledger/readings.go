@@ -32,7 +32,8 @@ func (h *History) SharesPosition(e *Entry, job string) bool {
 	return e.Job == job || reads && alsoReads && own == its
 }
 
-// Readings returns those of a job's position, and of all full loads. It leaves out the lookup tables of incremental runs.
+// Readings returns those of a job's position, and of all full loads. It leaves out the lookup tables of
+// incremental runs.
 func (h *History) Readings(job string) *Readings {
 	all := &Readings{ByName: map[string][]*Reading{}}
 	for _, e := range h.Entries {

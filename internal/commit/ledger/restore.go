@@ -80,7 +80,9 @@ func (l *Ledger) undo(e *Entry) {
 func (l *Ledger) keepLabels(remaining, undone []*Entry) {
 	s := &l.Manifest.State
 	for _, e := range remaining {
-		isRepair := func(u *Entry) bool { return u.Repair != "" && u.Job == e.Job && u.Name == e.Name }
+		isRepair := func(u *Entry) bool {
+			return u.Repair != "" && (u.Label() == e.Label() || slices.Contains(u.Supersedes, e.Label()))
+		}
 		if slices.ContainsFunc(undone, isRepair) && !slices.Contains(s.Runs, e.Label()) {
 			s.Runs = append(s.Runs, e.Label())
 		}

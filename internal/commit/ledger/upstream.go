@@ -173,7 +173,8 @@ func (p *Position) revived(h *History, readings *Readings, u *Upstream) (entries
 			continue
 		}
 		for _, in := range e.Inputs {
-			if writer := u.writers[in.Name]; in.Use == Consumed && u.fates[writer] == Live && len(readings.ByName[in.Name]) == 0 {
+			writer := u.writers[in.Name]
+			if in.Use == Consumed && u.fates[writer] == Live && len(readings.ByName[in.Name]) == 0 {
 				entries = append(entries, writer)
 			}
 		}

@@ -19,6 +19,9 @@ func (c *chooser) chooseLoaded() error {
 				return err
 			case name != "":
 				c.Recorded[name] = ledger.Input{}
+				if err := c.checkUnloaded(o, r, name); err != nil {
+					return err
+				}
 			case c.hasSuccessor(r), c.isReplacedPart(r):
 				rewritten = append(rewritten, r)
 			case !c.isLoaded(r):
@@ -45,9 +48,28 @@ func (c *chooser) chooseLoaded() error {
 func (c *chooser) isReplacedPart(r *ledger.Reading) bool {
 	dirs := ledger.OutputsOf(r.Name)
 	keepsRows := func(n *plan.Node) bool { return !n.Replaces() || slices.Contains(dirs, n.Sink.Path+"/") }
-	return !slices.ContainsFunc(c.Graph.Sinks(), keepsRows) && slices.ContainsFunc(c.Upstreams, func(u *ledger.Upstream) bool {
+	isReplaced := func(u *ledger.Upstream) bool {
 		return u.Contains(r.Name) && len(u.Entries) > 0 && c.listsBeside(u, r.Name)
-	})
+	}
+	return !slices.ContainsFunc(c.Graph.Sinks(), keepsRows) && slices.ContainsFunc(c.Upstreams, isReplaced)
+}
+
+// checkUnloaded returns an error if an output that lacks the run has the rows of a file from another run. r is the
+// file's reading in the output from. If other loads have read it there too, it is a lookup table.
+func (c *chooser) checkUnloaded(from *Output, r *ledger.Reading, name string) error {
+	isShared := func(other *ledger.Reading) bool { return other != r && other.Use == ledger.Loaded }
+	if slices.ContainsFunc(c.readings[from].ByName[r.Name], isShared) {
+		return nil
+	}
+	for _, o := range c.Outputs {
+		if len(o.Redone) > 0 || !o.Appends() {
+			continue
+		}
+		if err := c.checkUnread(o, append(slices.Clip(r.Names), c.listed[name]), false); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkOwnInput returns an error if the redo may repeat another run. A run without a file of its own differs from others
@@ -58,7 +80,9 @@ func (c *chooser) checkOwnInput() error {
 			return nil
 		}
 	}
-	isRepeated := func(e *ledger.Entry) bool { return e.Job == c.Command.Job && e.Args == c.Command.Args && !c.isOfRun(e) }
+	isRepeated := func(e *ledger.Entry) bool {
+		return e.Job == c.Command.Job && e.Args == c.Command.Args && !c.isOfRun(e)
+	}
 	for _, o := range c.Outputs {
 		others := filter(o.History.Present(), isRepeated)
 		if len(others) == 0 || o.Replaces() {

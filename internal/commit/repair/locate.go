@@ -126,7 +126,8 @@ func (c *chooser) checkGone() error {
 		why := "an input is gone, or the job's arguments no longer lead to it (" + some(append(gone, taken...)) + ")"
 		return c.Loses(why, "put it back")
 	case len(taken) > 0:
-		return c.Loses("an input is gone, because a later run has read another version of it ("+some(taken)+")", NewOutputs)
+		why := "an input is gone, because a later run has read another version of it (" + some(taken) + ")"
+		return c.Loses(why, NewOutputs)
 	}
 	return nil
 }

@@ -66,7 +66,8 @@ func (t *Target) otherWriter(o *Output) string {
 	return unrecordedWriter(o, job)
 }
 
-// unrecordedWriter returns another job that has written to an output with version 1.9, unless it has read the same input.
+// unrecordedWriter returns another job that has written to an output with version 1.9, unless it has read the
+// same input.
 func unrecordedWriter(o *Output, job string) string {
 	known := map[string]bool{job: true}
 	for _, e := range o.History.Entries {
@@ -112,8 +113,9 @@ func (c *chooser) chooseAll() error {
 			}
 		}
 		if missing := o.History.Unnamed - c.countUnnamed(o); missing > 0 && c.Damage[o.ID] == nil {
-			why := fmt.Sprintf("the job does not find %s that %v has consumed without recording names, as version 1.9 does "+
-				"(nothing is lost if these were only moved, compacted or rebuilt)", units.Plural(int(missing), "file"), o)
+			why := fmt.Sprintf("the job does not find %s that %v has consumed without recording names, "+
+				"as version 1.9 does (nothing is lost if these were only moved, compacted or rebuilt)",
+				units.Plural(int(missing), "file"), o)
 			if err := c.Loses(why, "put all input back"); err != nil {
 				return err
 			}

@@ -186,7 +186,8 @@ func (t *Target) checkLacking(o *Output) error {
 	// The redo replaces even a directory that the job only creates, so a mistaken path must not cost its rows.
 	wasOutput := func(e *ledger.Entry) bool { return slices.Contains(e.Outputs, o.Key) }
 	if o.Replaces() && (o.View.Job != "" || o.isUntracked()) && !slices.ContainsFunc(t.origins, wasOutput) {
-		return stop("%v exists, and was no output of run %s: correct the job's arguments, or remove it", o, t.Command.Name)
+		return stop("%v exists, and was no output of run %s: correct the job's arguments, or remove it",
+			o, t.Command.Name)
 	}
 	if (o.View.Foreign || o.isUntracked()) && o.Appends() {
 		return t.Refuse("%v has rows of unknown origin, which may be those of the run", o)

@@ -77,12 +77,26 @@ func (t *Target) Commits(sink int) (commits []string) {
 	return commits
 }
 
-// FormerLabels returns the labels that the run has had with other arguments. t may be nil.
+// FormerLabels returns the labels of the commands that must count as done after the repair: the redone run with other
+// arguments, or the runs that only some of the rebuilt outputs have. t may be nil.
 func (t *Target) FormerLabels(present string) (labels []string) {
-	for i := 0; t != nil && i < len(t.origins); i++ {
-		labels = append(labels, t.origins[i].Label())
-		if t.origins[i].Repair != "" {
-			labels = append(labels, t.origins[i].Supersedes...)
+	if t == nil {
+		return nil
+	}
+	for _, e := range t.origins {
+		if labels = append(labels, e.Label()); e.Repair != "" {
+			labels = append(labels, e.Supersedes...)
+		}
+	}
+	outputs := map[string]int{} // by label
+	for _, o := range t.Outputs {
+		for _, label := range o.View.Runs {
+			outputs[label]++
+		}
+	}
+	for label, n := range outputs {
+		if t.rebuilds() && n < len(t.Outputs) && t.Command.OwnsLabel(label) {
+			labels = append(labels, label)
 		}
 	}
 	slices.Sort(labels)

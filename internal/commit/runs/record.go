@@ -107,7 +107,8 @@ func (r Record) load(ctx context.Context) (c content, text []byte, err error) {
 		return c, nil, fmt.Errorf("read the record of the job's runs: %w", err)
 	}
 	if c, err = parse(text); c.Format > repairFormat {
-		return c, nil, permanentf("the record %v %w: build the job with a later release of Fletch: %w", r, ErrDamaged, err)
+		return c, nil, permanentf("the record %v %w: build the job with a later release of Fletch: %w",
+			r, ErrDamaged, err)
 	} else if err != nil {
 		return c, nil, permanentf("the record %s in %s %w, so the job can't tell what its unfinished runs have "+
 			"published: give them up with fletch runs abandon, without --id: %w",

@@ -37,8 +37,9 @@ const outputTimeout = 2 * time.Minute
 
 var errDeclined = permanentf("nothing has changed, because the question was not answered with yes")
 
-// Abandon gives up the unfinished run that the job names. Without a name, it removes what unknown runs have left. confirm
-// is asked before anything is removed that can't be computed again. If it is nil or returns false, nothing changes.
+// Abandon gives up the unfinished run that the job names. Without a name, it removes what unknown runs have left.
+// confirm is asked before anything is removed that can't be computed again. If it is nil or returns false, nothing
+// changes.
 func (j *Job) Abandon(ctx context.Context, confirm func(question string) bool) (report.Abandoned, error) {
 	if confirm == nil {
 		confirm = func(string) bool { return false }
@@ -90,7 +91,8 @@ func (a *abandoner) watch(ctx context.Context) (s runs.Snapshot, err error) {
 	s, err = a.record.Read(ctx)
 	if OfConnector(err) {
 		return s, fmt.Errorf("%v holds the record of the job's runs: if it is gone for good, so is the unfinished run. "+
-			"Then remove that output from the job, and redo what fletch runs list shows as missing: %w", a.record.Store, err)
+			"Then remove that output from the job, and redo what fletch runs list shows as missing: %w",
+			a.record.Store, err)
 	}
 	if err != nil || !s.Held() {
 		return s, err

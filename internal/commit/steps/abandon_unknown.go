@@ -75,7 +75,8 @@ func (j *Job) findLeftovers(ctx context.Context) (found []leftover, known []*run
 	}
 	if errors.Is(err, runs.ErrDamaged) {
 		snapshot.Runs = nil
-		found = append(found, leftover{"the unreadable record of the job's runs", func() error { return record.Reset(ctx) }})
+		reset := func() error { return record.Reset(ctx) }
+		found = append(found, leftover{"the unreadable record of the job's runs", reset})
 	} else if err != nil {
 		return nil, nil, err
 	}
@@ -103,5 +104,6 @@ func (j *Job) findDamagedTimes(ctx context.Context) ([]leftover, error) {
 	if _, damage := parseTimes(text); err != nil || damage == nil {
 		return nil, err
 	}
-	return []leftover{{"the unreadable times of the job's runs", func() error { return folder.Swap(ctx, name, text, nil) }}}, nil
+	reset := func() error { return folder.Swap(ctx, name, text, nil) }
+	return []leftover{{"the unreadable times of the job's runs", reset}}, nil
 }

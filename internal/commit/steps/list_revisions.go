@@ -48,7 +48,9 @@ func (l *lister) checkRevisions(ctx context.Context, t *tableSource) error {
 
 // revisionAdvice names the runs whose redo applies some revisions. Only the table's format can order its snapshots, so
 // this lists the runs' ranges, the latest first.
-func (l *lister) revisionAdvice(ctx context.Context, t *tableSource, own []*ledger.Entry, open []string) (string, error) {
+func (l *lister) revisionAdvice(
+	ctx context.Context, t *tableSource, own []*ledger.Entry, open []string,
+) (string, error) {
 	var readers []ledger.Run
 	for _, e := range slices.Backward(own) {
 		read, known := e.Range(tableName(t.Node))
@@ -59,9 +61,9 @@ func (l *lister) revisionAdvice(ctx context.Context, t *tableSource, own []*ledg
 		if err := l.listTable(ctx, probe, read.To); err != nil && fault.ClassOf(err) != fault.Permanent {
 			return "", err
 		}
-		before := len(open)
-		if open = slices.DeleteFunc(open, func(name string) bool { return slices.Contains(probe.Applied, name) }); len(open) < before {
-			readers = append(readers, e.Run)
+		isApplied := func(name string) bool { return slices.Contains(probe.Applied, name) }
+		if slices.ContainsFunc(open, isApplied) {
+			readers, open = append(readers, e.Run), slices.DeleteFunc(open, isApplied)
 		}
 		if len(open) == 0 {
 			return newfiles.RedoAdvice(readers), nil

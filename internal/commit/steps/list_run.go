@@ -184,7 +184,9 @@ func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 
 // noteFailure records a run with a name whose listing has failed.
 func (l *lister) noteFailure(ctx context.Context) {
-	if run := l.graph.Run; run == nil || run.ID == "" || run.Finishes || l.refused || l.ReadOnly || l.graph.Repair() != "" {
+	run := l.graph.Run
+	isNamedTry := run != nil && run.ID != "" && !run.Finishes && l.graph.Repair() == ""
+	if !isNamedTry || l.refused || l.ReadOnly {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)

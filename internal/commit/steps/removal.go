@@ -35,12 +35,14 @@ func needsNoRemoval(n *plan.Node, r *plan.Removal) bool {
 }
 
 // checkRemoval returns an error unless a sink can make a removal exactly. id is empty before anything is staged.
-func (j *Job) checkRemoval(ctx context.Context, n *plan.Node, r *plan.Removal, id string, receipts []string) (err error) {
+func (j *Job) checkRemoval(ctx context.Context, n *plan.Node, r *plan.Removal, id string, receipts []string) error {
 	if n.WritesFiles() {
 		return j.refusal(n, storage.CheckRemoval(ctx, *n.Sink, *r))
 	}
 	op := j.Program[n.ID].In(j.Graph)
-	if check := stepsFor(op, plan.RunCommit{Job: j.Graph.Job, Run: j.Graph.Run.ID, Removal: r}).CheckRemoval; check != nil {
+	check := stepsFor(op, plan.RunCommit{Job: j.Graph.Job, Run: j.Graph.Run.ID, Removal: r}).CheckRemoval
+	var err error
+	if check != nil {
 		err = call(ctx, op, func() error { return check(ctx, id, receipts) })
 	} else if !needsNoRemoval(n, r) {
 		err = errNoRemoval
@@ -49,7 +51,8 @@ func (j *Job) checkRemoval(ctx context.Context, n *plan.Node, r *plan.Removal, i
 }
 
 func (j *Job) refusal(n *plan.Node, err error) error {
-	if err == nil || fault.ClassOf(err) != fault.Permanent || fault.IsOfMachine(err) || errors.Is(err, exec.ErrNotStaged) {
+	isFinal := err != nil && fault.ClassOf(err) == fault.Permanent && !fault.IsOfMachine(err)
+	if !isFinal || errors.Is(err, exec.ErrNotStaged) {
 		return named(n, err)
 	}
 	return repair.Refusal(j.Graph, fmt.Errorf("%s: %w", n.Sink.Path, err))
@@ -75,7 +78,8 @@ func (r *run) checkStaged(ctx context.Context, n *plan.Node, parts []plan.Part) 
 	}
 	receipts, _ := receiptsOf(parts)
 	if n.WritesTable() && n.Connector.Effect == plan.Upserts {
-		_, files, err := connectorSink{id: r.outputID(n), op: r.Program[n.ID].In(r.Graph)}.spareOvertaken(ctx, commit, receipts)
+		table := connectorSink{id: r.outputID(n), op: r.Program[n.ID].In(r.Graph)}
+		_, files, err := table.spareOvertaken(ctx, commit, receipts)
 		if err != nil {
 			return named(n, err)
 		}
