@@ -233,6 +233,8 @@ func (s *repairScript) declare(name string, places []string, has func(string) bo
 			s.db.write(lines, output)
 		case strings.HasPrefix(output, "created"):
 			textio.Write(lines, s.path(output))
+		case output == "rowwise":
+			textio.WriteWith(lines, s.path(output), sink.Append(), sink.FileRows(1))
 		case output == "latest":
 			textio.WriteWith(lines, s.path(output), sink.Replace())
 		default:

@@ -131,6 +131,9 @@ func (s *Search) Find(ctx context.Context, splits map[int][]plan.Split, partitio
 	in := inputsOf(g, splits, partitions)
 	s.earlier.Unversioned = in.unversioned
 	s.is = record{Job: g.Job, Args: g.Args, Submitted: g.Submitted, Checkpoints: map[string]entry{}, Sizes: map[string][]int64{}}
+	if g.Repair() == plan.Redo { // it has the time of an old run, which --resume must not give to a new one
+		s.is.Args += " redo"
+	}
 	if len(s.was.Runs) == 0 {
 		s.is.Replaces = &s.owner
 	}

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"path"
 	"slices"
 
 	"fletch/internal/commit/ledger"
@@ -43,24 +44,52 @@ func (c *chooser) chooseConsumed() error {
 }
 
 // replacements returns the parts with which a redo upstream has replaced a vanished file. If several runs have read the
-// old parts, the first one that is redone reads all new ones.
+// old parts, the last one that is redone reads all new ones, so that no row is ever doubled.
 func (c *chooser) replacements(o *Output, r *ledger.Reading) []string {
 	for _, u := range c.Upstreams {
 		for _, in := range r.Names {
 			e := u.Replacement(in.Name)
+			seen := replacement{o, e, path.Dir(in.Name)}
+			if c.replaced[seen] {
+				return nil
+			}
 			if fate, _ := u.Fate(e); fate != ledger.Live || e.Repair != plan.Redo || !c.covers(u, in.Name, e) {
 				continue
 			}
-			return slices.DeleteFunc(u.Parts(e), func(name string) bool {
-				_, listed := c.listed[name]
-				return !listed || slices.ContainsFunc(c.readings[o].ByName[name], (*ledger.Reading).IsRead)
-			})
+			c.replaced[seen] = true
+			return c.newParts(o, u, e)
 		}
 	}
 	if !c.isLoaded(r) {
 		c.gone = append(c.gone, r)
 	}
 	return nil
+}
+
+// replacement stands for all vanished parts in a directory that one redo has replaced.
+type replacement struct {
+	reader *Output
+	redo   *ledger.Entry
+	dir    string
+}
+
+// newParts returns the listed parts of a redo upstream, unless another run has them, or still has their old rows.
+func (c *chooser) newParts(o *Output, u *ledger.Upstream, redo *ledger.Entry) []string {
+	waiting := map[string]*ledger.Entry{} // by directory
+	for _, r := range c.readings[o].All {
+		if r.IsRead() && c.isOther(o, r) && u.Replacement(r.Name) == redo {
+			waiting[path.Dir(r.Name)] = r.Entry
+		}
+	}
+	return slices.DeleteFunc(u.Parts(redo), func(name string) bool {
+		_, listed := c.listed[name]
+		if other := waiting[path.Dir(name)]; listed && other != nil {
+			c.warn("run %s has also read what the redo of %v has replaced: the new rows are missing until it is "+
+				"redone too", other.ID(), redo.Run)
+			return true
+		}
+		return !listed || slices.ContainsFunc(c.readings[o].ByName[name], (*ledger.Reading).IsRead)
+	})
 }
 
 // checkUnread returns an error if an output has a file's rows only from another run. names has its present name last.

@@ -55,11 +55,12 @@ type chooser struct {
 	readings map[*Output]*ledger.Readings
 
 	// listed has the files among which the run's inputs are sought, by name. loaded has all other inputs.
-	listed  map[string]ledger.Input
-	loaded  map[string]bool
-	byStamp map[stamp][]string
-	byStem  map[string]string // by directory and stem
-	covered map[string]bool   // by directory: see hasSuccessor
+	listed   map[string]ledger.Input
+	loaded   map[string]bool
+	byStamp  map[stamp][]string
+	byStem   map[string]string // by directory and stem
+	covered  map[string]bool   // by directory: see hasSuccessor
+	replaced map[replacement]bool
 
 	gone    []*ledger.Reading
 	changed []string
@@ -101,6 +102,7 @@ func (t *Target) newChooser(l Listing) *chooser {
 		byStamp:  map[stamp][]string{},
 		byStem:   map[string]string{},
 		covered:  map[string]bool{},
+		replaced: map[replacement]bool{},
 	}
 	for _, o := range t.Outputs {
 		c.readings[o] = o.History.Readings(t.Command.Job)

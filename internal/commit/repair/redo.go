@@ -196,6 +196,9 @@ func (t *Target) checkLacking(o *Output) error {
 }
 
 func (t *Target) describe(o *Output) {
+	if o.View.Truncated && !o.Replaces() {
+		t.warn("%v is empty, although earlier runs have written rows there: they are not written again", o)
+	}
 	if len(o.Redone) == 0 {
 		t.note("the redo adds the rows of run %s to %v, which lacks them", t.Command.Name, o)
 		return

@@ -141,7 +141,9 @@ func (t *Target) note(format string, args ...any) {
 }
 
 func (t *Target) warn(format string, args ...any) {
-	t.Warnings = append(t.Warnings, fmt.Sprintf(format, args...))
+	if text := fmt.Sprintf(format, args...); !slices.Contains(t.Warnings, text) {
+		t.Warnings = append(t.Warnings, text)
+	}
 }
 
 func stop(format string, args ...any) error {
