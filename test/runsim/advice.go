@@ -86,6 +86,7 @@ func (w *world) moveAway(message string) (moved []*inputFile) {
 	for _, f := range slices.Clone(s.files) {
 		if strings.Contains(others, s.volume.URL(f.name)) {
 			w.logf("  the user moves %s away", f.name)
+			w.facts = append(w.facts, "move-aside")
 			s.volume.Remove(f.name)
 			moved, s.files = append(moved, f), slices.DeleteFunc(s.files, func(other *inputFile) bool { return other == f })
 			w.observeInput()

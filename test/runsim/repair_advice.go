@@ -19,6 +19,7 @@ var (
 	abandoning = remedy{"use-abandon", phrase(`runs abandon --id ([^ )]+)`), nil, (*stop).abandonRun}
 
 	repairVerbs  = []string{"redo", "rebuild", "use-redo", "use-rebuild", "close-gap"}
+	rebuilds     = []string{"rebuild", "use-rebuild"}
 	abandonments = []string{"abandon", "use-abandon"}
 	inexactRows  = slices.Concat(mixedRows, repairVerbs, []string{"vacuum"})
 )

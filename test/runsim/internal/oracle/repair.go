@@ -38,6 +38,7 @@ func (m *Model) observeCommit(name string, rows []Stored) (*Batch, *Violation) {
 	}
 	if b.repair == Rebuild {
 		clear(m.place(name).deleted)
+		m.place(name).warned = true // nothing is left of a surprise
 	}
 	return b, v
 }
