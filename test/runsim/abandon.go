@@ -64,13 +64,17 @@ func (w *world) findings(reported []report.AbandonedOutput, undisturbed bool) (f
 			continue
 		}
 		o := w.outputs[i]
+		if r.Error != "" {
+			w.facts = append(w.facts, "unreachable")
+		}
 		f := oracle.Finding{
 			Output:    o.URL(),
 			Published: r.State == "published",
 			Missing:   r.State == "missing",
 			Reached:   r.Error == "",
 		}
-		if undisturbed && !w.happened("remove", "restore", "vacuum") { // these may separate staged rows from their record
+		// These events may separate staged rows from their record.
+		if undisturbed && !w.happened("remove", "restore", "vacuum") {
 			f.Staged = oracle.Unstamp(o.AllRows())
 		}
 		findings = append(findings, f)

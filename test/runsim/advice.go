@@ -40,8 +40,8 @@ func (w *world) insist(in invocation, preferred string) {
 // maxIdleTries is how often the user repeats a command that gives no new advice, and maxTries how often in all.
 const maxIdleTries, maxTries = 3, 20
 
-// pursue tries a command without faults until it succeeds or refuses. After an error, the user waits for the other jobs if there
-// are any, and otherwise follows the first remedy on offer that was not yet tried for that message.
+// pursue tries a command without faults until it succeeds or refuses. After an error, the user waits for the other
+// jobs if there are any, and otherwise follows the first remedy on offer that was not yet tried for that message.
 func (w *world) pursue(in invocation, known []remedy) (err error) {
 	var away []*inputFile
 	defer func() { w.putBack(away) }()

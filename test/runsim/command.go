@@ -171,7 +171,7 @@ func (j *job) describe(run string) oracle.Command {
 		Wants:       func(r oracle.Row) bool { return j.keeps(r) && (!j.oneNight || r.Night == j.night) },
 		Replaces:    j.setup.Has("replace"),
 		Incremental: j.onlyNew && !j.oneNight,
-		Limited:     j.onlyNew && j.upstream == nil && j.options.Has("limit"),
+		Limited:     j.isLimited(),
 		Wide:        j.wide,
 		GivesUp:     j.options.Has("adopt") || j.options.Has("recompute"),
 	}

@@ -61,6 +61,13 @@ func (j *job) keeps(r oracle.Row) bool {
 	return j.regions == nil || slices.Contains(j.regions, r.Region)
 }
 
+// isLimited reports whether the job has --max-new-files. Downstream, that spreads one run's parts over several readers,
+// which matters to repairs.
+func (j *job) isLimited() bool {
+	readsParts := j.upstream != nil && slices.Contains(directoryKinds, j.upstream.kind)
+	return j.onlyNew && j.options.Has("limit") && (j.upstream == nil || readsParts && isRepaired(j.setup))
+}
+
 // args returns the job's arguments. They name its outputs unless the code does.
 func (j *job) args() []string {
 	args := []string{j.input, fmt.Sprint(j.argument)}

@@ -180,7 +180,8 @@ func (o *output) checkNote() *oracle.Violation {
 }
 
 func (w *world) checkStrays() {
-	if w.setup.Has("fresh") && w.happened("restore") { // a backup may bring back parts where no job writes any more
+	// A backup, or an abandonment that has not reached an output, may leave parts where no job writes any more.
+	if w.setup.Has("fresh") && w.happened("restore", "unreachable") {
 		return
 	}
 	for _, o := range w.pipeline.outputs {

@@ -9,7 +9,7 @@ import (
 
 // The messages with which a repair stops for good.
 var (
-	inexact    = phrase(`so nothing has changed`)
+	inexact    = phrase(`so nothing has changed|it is unclear which run`)
 	unknownRun = phrase(`there is nothing to redo|the outputs have no run`)
 )
 
@@ -30,7 +30,7 @@ var refusals = []struct {
 	{phrase(`compacted or rebuilt since`), slices.Concat(rebuilds, changedOutputs, []string{compactJob})},
 	{phrase(`is no longer part of the table`), []string{"optimize", "truncate"}},
 	{phrase(`deleted rows that the run has read`), append([]string{"truncate", "rollback"}, rebuilds...)},
-	{phrase(`these are the arguments of run`), changedCommand},
+	{phrase(`these are the arguments of run|it is unclear which run`), changedCommand},
 	{phrase(`has adopted`), []string{"use-adopt"}},
 	{phrase(`has lost its record|does not know all inputs`), []string{"vacuum"}},
 }

@@ -75,7 +75,7 @@ func (w *world) rebuild(e script.Event) {
 	}
 }
 
-// rebuildOf returns the unfinished rebuild of a job, or a new one. It is nil unless the job has run, and has a position.
+// rebuildOf returns the unfinished rebuild of a job, or a new one. It is nil if the job has no position yet.
 func (w *world) rebuildOf(job string) *command {
 	for _, c := range w.commands {
 		if c.repair == oracle.Rebuild && c.job == job && !c.done {

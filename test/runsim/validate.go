@@ -58,7 +58,8 @@ func (v verb) allOptions() []string {
 		}
 	}
 	if v.repairs {
-		options = append(slices.DeleteFunc(options, func(option string) bool { return option == "recompute" }), otherJobs...)
+		options = slices.DeleteFunc(options, func(option string) bool { return option == "recompute" })
+		options = append(options, otherJobs...)
 	}
 	return options
 }

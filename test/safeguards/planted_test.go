@@ -46,8 +46,8 @@ var planted = []file{
 		{"a redo has the present time", `if «d.Target.Submitted != g.Submitted» {`, "false", repairs},
 		{"a redo commits the rows of old code", `«o.Code != d.spec.Code»,`, "false", repairs},
 	}},
-	{"internal/commit/repair/files.go", []safeguard{
-		{"a repair goes on without an input", `if «len(c.gone) > 0» {`, "false", repairs},
+	{"internal/commit/repair/consumed.go", []safeguard{
+		{"a repair goes on without an input", `«c.gone = append(c.gone, r)»`, skipped, repairs},
 	}},
 	{"internal/commit/repair/rebuild.go", []safeguard{
 		{"a rebuild removes the rows of another job", `; «other != ""» {`, "false", repairs},

@@ -63,7 +63,7 @@ func (a *Abandonment) isTrue(f Finding) bool {
 	}
 	// An output that misses a repair has the rows from before it.
 	return !f.Missing || len(present) == 0 || slices.ContainsFunc(m.tries, func(t *Try) bool {
-		return t.Name == a.run && t.Repair != "" && t != present[0].try && (t.ended == 0 || t.ended > present[0].computed)
+		return t.Name == a.run && t.Repair != "" && t != present[0].try && t.outlasts(present[0].computed)
 	})
 }
 

@@ -23,7 +23,8 @@
 //  8. A commit adds all rows of one batch. No batch lands after it was refused or abandoned.
 //  9. A redo removes all rows of its run in that commit, and a rebuild all of its job. They remove no others, and no
 //     newer ones. Only a rebuild brings back deleted rows.
-//  10. A repair has read each record that it removes, unless the job upstream has withdrawn it.
+//  10. A repair has read each record that it removes, unless the job upstream has withdrawn it. If several runs
+//     have read what a redo upstream has replaced, all but the last one may leave it out, with a warning.
 //  11. After a repair has succeeded, each output has what its code makes of the present contents of its inputs.
 //  12. After a downstream job has succeeded, it has no rows that a repair upstream had replaced.
 //  13. What an abandonment reports is true, and nothing of its run stays staged in the outputs that it has reached.
@@ -163,6 +164,7 @@ func (m *Model) Reset(name string, rows []Stored) {
 	p := m.place(name)
 	maps.Copy(p.givenUp, p.deleted) // the backup may be from before or after their deletion
 	clear(p.deleted)
+	clear(p.repaired)                     // its readers can no longer learn of these
 	p.surprise, p.warned = m.tick(), true // a warning is permitted, but is no substitute for rows
 	m.Set(name, rows)
 }

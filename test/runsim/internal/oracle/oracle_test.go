@@ -10,7 +10,8 @@ import (
 func rowsOf(words []string) (rows []Stored) {
 	for _, word := range words {
 		word, channel, _ := strings.Cut(word, ":")
-		rows = append(rows, Stored{Row{ID: int64(word[0]), Version: int64(len(word))}, word[:1] + ".csv", channel})
+		row := Row{ID: int64(word[0]), Version: int64(len(word))}
+		rows = append(rows, Stored{Row: row, File: word[:1] + ".csv", Channel: channel})
 	}
 	return rows
 }

@@ -99,6 +99,8 @@ func (t *Try) End(computed bool) {
 	t.run.mayHaveDecided = t.run.mayHaveDecided || computed || t.Incremental // which may commit no rows at all
 }
 
+func (t *Try) outlasts(at tick) bool { return t.ended == 0 || t.ended > at }
+
 // filesChanged reports whether a file that the run has listed was rewritten since.
 func (t *Try) filesChanged() bool {
 	for r, at := range t.source.rewritten {
