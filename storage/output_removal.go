@@ -7,7 +7,9 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
+	"fletch/internal/commit/consumed"
 	"fletch/internal/commit/manifest"
 	"fletch/internal/durable"
 	"fletch/internal/plan"
@@ -20,10 +22,15 @@ type repairedOutput interface {
 }
 
 // CheckRemoval returns an error that wraps ErrConflict if a file with rows that a repair removes was deleted or
-// changed. It changes nothing.
+// changed, and another if a rebuild would leave rows behind. It changes nothing.
 //
 // CheckRemoval is not an API: it is exported for Fletch's own packages.
 func CheckRemoval(ctx context.Context, loc plan.Location, r plan.Removal) error {
+	if r.All {
+		if err := checkAllNamed(ctx, loc); err != nil {
+			return err
+		}
+	}
 	if o, err := storeOutput("list", loc); err != nil {
 		return err
 	} else if repaired, ok := o.(repairedOutput); ok {
@@ -43,6 +50,32 @@ func CheckRemoval(ctx context.Context, loc plan.Location, r plan.Removal) error 
 		_, err = m.Removable(r, sizesIn(dir))
 	}
 	return err
+}
+
+// checkAllNamed returns an error if an output has data files that its manifest lacks, as after a compaction by another
+// program. A rebuild removes only parts, so it would double their rows.
+func checkAllNamed(ctx context.Context, loc plan.Location) error {
+	keepsAll := newConsumedFilter([]*consumed.List{{}}, false) // it also allows an empty directory
+	found, err := selectFiles(ctx, &plan.Input{Patterns: []string{loc.Path}}, "", keepsAll)
+	if err != nil {
+		return unlessPermanent(err) // the output need not exist
+	}
+	m, err := manifestAt(ctx, loc.Path)
+	if err != nil {
+		return err
+	}
+	named := map[string]bool{}
+	for _, p := range m.Parts {
+		named[filepath.Base(p.Name)] = true
+	}
+	for _, f := range found.files {
+		base := filepath.Base(f.Name)
+		if !named[base] && (strings.HasPrefix(base, "part-") || strings.HasSuffix(base, loc.Suffix)) {
+			return permanentf("it has data files of other programs, such as %s, whose rows may be doubled: move "+
+				"them away", f.Name)
+		}
+	}
+	return nil
 }
 
 func sizesIn(dir string) manifest.Sizes {

@@ -16,7 +16,7 @@ import (
 
 // The methods in this file concern what a Scan with Since can't deliver as appended rows.
 
-const rebuildAdvice = "rebuild the outputs (--id NEW --rebuild)"
+const rebuildAdvice = "rebuild the outputs (--id NEW --rebuild), which drops the rows that the table no longer has"
 
 // gapAdvice returns the ways out, given the rows that --adopt would skip.
 func gapAdvice(lost string) string {

@@ -25,7 +25,7 @@ var ErrDamaged = errors.New("its list of consumed files is damaged or missing")
 
 // Damaged returns an error that wraps ErrDamaged.
 func Damaged(d *manifest.Consumed, why string) error {
-	return permanentf("%w: %.200q %s: restore it from a copy of the output", ErrDamaged, d.Name, why)
+	return permanentf("%w: %.200q %s", ErrDamaged, d.Name, why)
 }
 
 // Check returns an error if a manifest describes a list that can't be read. Call it before the name or the size is used.

@@ -64,7 +64,7 @@ func (d *decider) nameGaps() error {
 			}
 			what, advice := "run", "redo it (--id "+gap.ID()+" --redo)"
 			if gap.Repair != "" {
-				what, advice = fmt.Sprintf("the %s of run", gap.Repair), "repeat that"
+				what, advice = fmt.Sprintf("the %s of run", gap.Repair), "repeat that, with --"+string(gap.Repair)
 			} else if !gap.Partial {
 				advice = "repeat its command, with its input"
 			}

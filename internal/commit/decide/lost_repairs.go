@@ -1,7 +1,9 @@
 package decide
 
 import (
+	"maps"
 	"slices"
+	"time"
 
 	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/newfiles"
@@ -44,7 +46,7 @@ func (d *decider) warnOfLostRepairs() error {
 	return nil
 }
 
-// repairsLackedBy returns the repairs in other outputs that were also for a sink, which still has the earlier rows.
+// repairsLackedBy returns the repairs in other outputs of which a sink still has the earlier rows.
 func (d *decider) repairsLackedBy(n *plan.Node) (lacked []*ledger.Entry) {
 	written := map[string]int64{} // the time of each run's latest repair, or zero
 	oldest := d.facts.Now.UnixNano()
@@ -54,12 +56,14 @@ func (d *decider) repairsLackedBy(n *plan.Node) (lacked []*ledger.Entry) {
 		}
 	}
 	key := ledger.OutputKey(runs.Key(d.graph, n))
-	for _, other := range d.graph.Sinks() {
-		for _, e := range d.facts.Histories[other.ID].Present() {
+	for _, other := range slices.Sorted(maps.Keys(d.facts.Histories)) {
+		for _, e := range d.facts.Histories[other].Present() {
 			at, has := written[e.ID()]
 			isOlder := has && at < e.Repaired || e.Repair == plan.Rebuild && oldest < e.Submitted && !has
 			isGap := slices.ContainsFunc(d.Gaps[n.ID], func(g *runs.Gap) bool { return g.ID() == e.ID() })
-			if e.Job == d.graph.Job && isOlder && !isGap && slices.Contains(e.Outputs, key) {
+			// Leaving the sink out of the command may have been on purpose, so that warning ends.
+			isForgotten := has && at == 0 && d.facts.Now.Sub(time.Unix(0, e.Repaired)) < gapWarningTime
+			if e.Job == d.graph.Job && isOlder && !isGap && (slices.Contains(e.Outputs, key) || isForgotten) {
 				lacked = append(lacked, e)
 			}
 		}

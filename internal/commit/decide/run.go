@@ -205,6 +205,9 @@ func (d *decider) describe() {
 		if !d.spec.Finishes {
 			d.Notes = append(d.Notes, fmt.Sprintf("%v %s: nothing is written", d.Run, why))
 		}
+		if d.own != nil && d.own.Repair != "" && !d.own.IsDecided() {
+			d.Notes = append(d.Notes, fmt.Sprintf("its last %s has failed: add --%[1]s to repeat that", d.own.Repair))
+		}
 		if !d.spec.Finishes && d.spec.Recompute && d.Run.Name != "" && !d.Retries {
 			d.warn("--recompute does not change the rows of a run that has succeeded: --redo does")
 		}

@@ -163,6 +163,11 @@ func (c *Commit) Overtaken(ctx context.Context) (map[string]bool, error) {
 		}
 		return true
 	})
+	if c.Run.Removal != nil { // the run has these, whatever the clocks say
+		for _, f := range c.Run.Removal.Files {
+			delete(partitions, f.Replaces)
+		}
+	}
 	return partitions, err
 }
 

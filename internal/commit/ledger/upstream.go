@@ -168,6 +168,10 @@ func (p *Position) staleReaders(ctx context.Context, u *Upstream) (map[*Entry][]
 
 // revived returns the entries of parts that are back after a restore, although the job has replaced their rows.
 func (p *Position) revived(h *History, readings *Readings, u *Upstream) (entries []*Entry) {
+	isLost := func(r *Reading) bool { return u.Contains(r.Name) && u.writers[r.Name] == nil }
+	if !slices.ContainsFunc(readings.All, isLost) {
+		return nil
+	}
 	for _, e := range h.Entries {
 		if _, by := h.Fate(e); by == nil || by.Repair == "" || e.Job != p.job {
 			continue

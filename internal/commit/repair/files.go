@@ -19,9 +19,9 @@ type Listing struct {
 	Known    map[int][]bool
 	Damage   map[int]error
 	Roots    []plan.Root
-	// Loaded has the files of each other source, and Tables the names of all tables and connectors.
+	// Loaded has the files of each other source, and Tables all tables and connectors. Only tables have versions.
 	Loaded [][]ledger.Input
-	Tables []string
+	Tables []ledger.Input
 	// Upstreams has the outputs that Target.Inputs may have been parts of.
 	Upstreams []*ledger.Upstream
 }
@@ -82,7 +82,8 @@ func (t *Target) Choose(l Listing) (Choice, error) {
 		return Choice{}, err
 	}
 	if len(c.Recorded) > 0 {
-		read := slices.Collect(maps.Keys(c.Recorded))
+		isCopy := func(name string) bool { return c.Recorded[name].Use == ledger.Adopted }
+		read := slices.DeleteFunc(slices.Collect(maps.Keys(c.Recorded)), isCopy)
 		c.note("the %s reads %s: %s", t.Graph.Repair(), units.Plural(len(read), "file"), some(read))
 	}
 	if len(c.changed) > 0 {
@@ -115,11 +116,8 @@ func (t *Target) newChooser(l Listing) *chooser {
 		c.listed[in.Name], c.byStamp[stampOf(in)] = in, append(c.byStamp[stampOf(in)], in.Name)
 		c.byStem[stemOf(in)] = in.Name
 	}
-	for _, in := range others {
+	for _, in := range slices.Concat(others, l.Tables) {
 		c.loaded[in.Name] = true
-	}
-	for _, name := range l.Tables {
-		c.loaded[name] = true
 	}
 	return c
 }

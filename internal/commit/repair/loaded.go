@@ -88,17 +88,30 @@ func (c *chooser) checkOwnInput() error {
 		if len(others) == 0 || o.Replaces() {
 			continue
 		}
-		if c.hasOtherArguments() {
-			why := "these are the arguments of run " + others[0].ID()
-			return c.Loses(why, "give the job those of run "+c.Command.Name)
+		if c.hasOtherArguments() && !c.Graph.Adopt {
+			return stop("these are the arguments of run %s, whose rows the redo may double: give the job those of run "+
+				"%s; or add --adopt, if the arguments select no rows", others[0].ID(), c.Command.Name)
 		}
 		for _, r := range c.ownReadings(o) {
-			isSame := func(other *ledger.Reading) bool { return other.Version == r.Version }
-			if slices.Contains(c.changed, r.Name) && !slices.ContainsFunc(c.otherReadings(r.Name), isSame) {
-				why := "the input of a later night may have taken the place of " + r.Name
-				return c.Loses(why, "put the earlier version back, with its modification time")
+			if err := c.checkVersion(r); err != nil {
+				return err
 			}
 		}
+	}
+	return nil
+}
+
+// checkVersion returns an error if an input has changed, and its version was all that set the run apart.
+func (c *chooser) checkVersion(r *ledger.Reading) error {
+	isNewer := func(table ledger.Input) bool { return table.Name == r.Name && table.Version != r.Version }
+	isSame := func(other *ledger.Reading) bool { return other.Version == r.Version }
+	changed := slices.Contains(c.changed, r.Name) || slices.ContainsFunc(c.Tables, isNewer)
+	switch {
+	case r.Version == "":
+		c.warn("the redo reads %s as it is now, which must still have the input of run %s", r.Name, c.Command.Name)
+	case changed && !c.Graph.Adopt && !slices.ContainsFunc(c.otherReadings(r.Name), isSame):
+		return stop("the input of a later night may have taken the place of %s, so nothing has changed: once it has "+
+			"the input of run %s, add --adopt", r.Name, c.Command.Name)
 	}
 	return nil
 }

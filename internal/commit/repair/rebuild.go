@@ -24,8 +24,14 @@ func (t *Target) findAll() error {
 		}
 		if t.hasUnknownInputs(o) {
 			t.warn("%v has rows whose inputs are unknown: the rebuild keeps only what it makes of the present input", o)
+		} else if part := unrecordedPart(o); part != "" {
+			why := fmt.Sprintf("%v has rows of a run with neither a name nor a position, as in %s", o, part)
+			if err := t.Loses(why, NewOutputs); err != nil {
+				return err
+			}
 		}
-		t.note("the rebuild replaces all rows of %v, from %s", o, units.Plural(len(o.History.Present()), "recorded run"))
+		t.note("the rebuild replaces all rows of %v, from %s and any other writers",
+			o, units.Plural(len(o.History.Present()), "recorded run"))
 	}
 	return nil
 }
@@ -33,7 +39,41 @@ func (t *Target) findAll() error {
 func (t *Target) hasUnknownInputs(o *Output) bool {
 	isOfUnknownRun := func(r *ledger.Reading) bool { return isAdopted(r.Input) && len(ledger.OutputsOf(r.Name)) == 0 }
 	return o.View.Lost || o.View.Foreign || o.isUntracked() || o.History.Incomplete || o.History.Unnamed > 0 ||
+		predatesLedger(o) ||
 		slices.ContainsFunc(o.History.Readings(t.Command.Job).All, isOfUnknownRun)
+}
+
+// predatesLedger reports whether an output has the rows of named runs without entries, as version 1.9 writes them.
+func predatesLedger(o *Output) bool {
+	recorded := map[string]bool{}
+	for _, e := range o.History.Entries {
+		if recorded[e.Label()] = true; e.Replaces {
+			return false
+		}
+		for _, label := range e.Supersedes {
+			recorded[label] = true
+		}
+	}
+	return slices.ContainsFunc(o.View.Runs, func(label string) bool { return !recorded[label] })
+}
+
+// unrecordedPart returns a part of a directory that was appended without an entry, if any. It passes over the parts of
+// version 1.9, which precede all others.
+func unrecordedPart(o *Output) string {
+	recorded := map[string]bool{}
+	for _, e := range o.History.Entries {
+		for _, f := range e.Files {
+			recorded[f.Name] = true
+		}
+	}
+	followsEntry := false
+	for _, p := range o.View.Parts {
+		if followsEntry && !recorded[p.Name] && p.Rows > 0 {
+			return p.Name
+		}
+		followsEntry = followsEntry || recorded[p.Name]
+	}
+	return ""
 }
 
 func isRebuild(e *ledger.Entry) bool { return e.Repair == plan.Rebuild }

@@ -122,6 +122,11 @@ func (t *Target) checkOrigins() error {
 			return t.Refuse("it has read only what was new, and the job no longer does")
 		}
 	}
+	isDropped := func(key string) bool { return !slices.Contains(t.Command.Outputs, key) }
+	if slices.ContainsFunc(t.origins[0].Outputs, isDropped) {
+		t.warn("run %s also had an output that this job lacks: unless that has only moved, it keeps the old rows",
+			t.Command.Name)
+	}
 	if t.hasOtherArguments() {
 		t.warn("run %s had other arguments: the redo uses the present ones", t.Command.Name)
 	}
@@ -160,7 +165,7 @@ func (t *Target) check(o *Output) error {
 	isErased := func(e *ledger.Entry) bool {
 		return e.Rows > 0 && !slices.Contains(o.Redone, e) && (len(o.Redone) > 0 || !e.Replaces)
 	}
-	hasOtherParts := len(o.Redone) > 0 && o.View.Rows > rows
+	hasOtherParts := len(o.Redone) > 0 && (o.View.Rows > rows || o.View.Foreign)
 	if o.Replaces() && (hasOtherParts || slices.ContainsFunc(o.History.Present(), isErased)) {
 		return t.Refuse("the job replaces %v, which has rows of other runs", o)
 	}
@@ -182,6 +187,13 @@ func (t *Target) checkLacking(o *Output) error {
 	}
 	if why := t.whyUnknown(o); why != "" {
 		return t.Refuse("%v %s", o, why)
+	}
+	wasRebuilt := func(other *Output) bool {
+		return slices.ContainsFunc(filter(other.History.Entries, t.isOfRun), isRebuild)
+	}
+	isEarlier := func(e *ledger.Entry) bool { return e.Submitted < t.Submitted && e.Rows > 0 }
+	if slices.ContainsFunc(t.Outputs, wasRebuilt) && slices.ContainsFunc(o.History.Present(), isEarlier) {
+		return t.Refuse("it was a rebuild, and %v still has the rows of earlier runs", o)
 	}
 	// The redo replaces even a directory that the job only creates, so a mistaken path must not cost its rows.
 	wasOutput := func(e *ledger.Entry) bool { return slices.Contains(e.Outputs, o.Key) }

@@ -230,7 +230,9 @@ func (a *abandoner) gaps(keys []string) (gaps []runs.Gap) {
 	case r.Repair != "" && (!changed || !r.IsDecided()):
 		a.note("the outputs keep the rows that they had before the %s", r.Repair)
 		return nil
-	case r.Incremental && r.Inputs == nil && r.IsDecided() && changed && r.Repair == "":
+	case r.Repair != "":
+		a.note("the outputs that lack the %s keep their earlier rows", r.Repair)
+	case r.Incremental && r.Inputs == nil && r.IsDecided() && changed:
 		a.note("the run's input is not recorded, as with version 1.9, so later runs stop: run the job for each output " +
 			"alone, or rebuild the outputs")
 		return nil

@@ -78,7 +78,8 @@ func (l *lister) listPresent(ctx context.Context) (*storage.InputListing, error)
 	}
 	for _, n := range l.roots() {
 		if n.Source != nil && (n.Connector != nil || n.ReadsTable()) {
-			present.Tables = append(present.Tables, sourceName(n))
+			snapshot := cmp.Or(n.Source.Found, &plan.Found{}).To
+			present.Tables = append(present.Tables, ledger.Input{Name: sourceName(n), Version: snapshot})
 		}
 	}
 	l.facts.Listing.Present = present
