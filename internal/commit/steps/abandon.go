@@ -155,8 +155,9 @@ func (a *abandoner) giveUp(ctx context.Context) error {
 // settleOutput removes what the run has staged for an output, and says whether that has the run's rows.
 func (a *abandoner) settleOutput(ctx context.Context, key string) report.AbandonedOutput {
 	o := a.target.Output(key)
-	out := report.AbandonedOutput{State: recordedState(o)}
-	n := runs.Output{Key: key}.SinkIn(a.Graph)
+	o.Key = key
+	out := report.AbandonedOutput{State: a.recordedState(o)}
+	n := o.SinkIn(a.Graph)
 	if n == nil {
 		out.Error = "the job no longer has this output"
 		return out
@@ -174,7 +175,12 @@ func (a *abandoner) settleOutput(ctx context.Context, key string) report.Abandon
 	return out
 }
 
-func recordedState(o runs.Output) string {
+// recordedState returns what the record says about an output that can't be asked.
+func (a *abandoner) recordedState(o runs.Output) string {
+	isBegun := func(other runs.Output) bool { return other.Key == o.Key }
+	if !slices.ContainsFunc(a.target.Outputs, isBegun) && a.target.Name != "" { // the try may have skipped it
+		return unknown
+	}
 	states := map[runs.State]string{runs.Published: published, runs.Committing: unknown}
 	return cmp.Or(states[o.State], missing)
 }
@@ -213,7 +219,7 @@ func (a *abandoner) ask(ctx context.Context, n *plan.Node, o runs.Output) (state
 	switch {
 	case slices.Contains(m.Commits, o.ID), hasRun && a.target.Repair == "":
 		state = published
-	case len(m.Commits) > 0 || !n.WritesTable(): // a table that was renamed looks empty
+	case len(m.Commits) > 0 || !n.WritesTable() || o.State == runs.Begun: // a table that was renamed looks empty
 		state = missing
 	}
 	return state, l.Close()
