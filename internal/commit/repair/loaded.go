@@ -54,7 +54,7 @@ func (c *chooser) isReplacedPart(r *ledger.Reading) bool {
 	return !slices.ContainsFunc(c.Graph.Sinks(), keepsRows) && slices.ContainsFunc(c.Upstreams, isReplaced)
 }
 
-// checkUnloaded returns an error if an output that lacks the run has the rows of a file from another run. r is the
+// checkUnloaded returns an error if an output has the rows of a file only from another run. r is the
 // file's reading in the output from. If other loads have read it there too, it is a lookup table.
 func (c *chooser) checkUnloaded(from *Output, r *ledger.Reading, name string) error {
 	isShared := func(other *ledger.Reading) bool { return other != r && other.Use == ledger.Loaded }
@@ -62,7 +62,7 @@ func (c *chooser) checkUnloaded(from *Output, r *ledger.Reading, name string) er
 		return nil
 	}
 	for _, o := range c.Outputs {
-		if len(o.Redone) > 0 || !o.Appends() {
+		if !o.Appends() {
 			continue
 		}
 		if err := c.checkUnread(o, append(slices.Clip(r.Names), c.listed[name]), false); err != nil {

@@ -156,7 +156,7 @@ func (a *abandoner) giveUp(ctx context.Context) error {
 func (a *abandoner) settleOutput(ctx context.Context, key string) report.AbandonedOutput {
 	o := a.target.Output(key)
 	o.Key = key
-	out := report.AbandonedOutput{State: a.recordedState(o)}
+	out := report.AbandonedOutput{State: recordedState(o)}
 	n := o.SinkIn(a.Graph)
 	if n == nil {
 		out.Error = "the job no longer has this output"
@@ -175,13 +175,10 @@ func (a *abandoner) settleOutput(ctx context.Context, key string) report.Abandon
 	return out
 }
 
-// recordedState returns what the record says about an output that can't be asked.
-func (a *abandoner) recordedState(o runs.Output) string {
-	isBegun := func(other runs.Output) bool { return other.Key == o.Key }
-	if !slices.ContainsFunc(a.target.Outputs, isBegun) && a.target.Name != "" { // the try may have skipped it
-		return unknown
-	}
-	states := map[runs.State]string{runs.Published: published, runs.Committing: unknown}
+// recordedState returns what the record says about an output that can't be asked. One that the run has not decided may
+// have its rows from an earlier try.
+func recordedState(o runs.Output) string {
+	states := map[runs.State]string{runs.Published: published, runs.Committing: unknown, runs.Begun: unknown}
 	return cmp.Or(states[o.State], missing)
 }
 
