@@ -37,7 +37,8 @@ func (a *Abandonment) Succeed(findings []Finding) *Violation {
 			if f.Missing || f.Reached && f.Published {
 				b.barred[f.Output] = "its run was abandoned"
 			}
-			if f.Reached && !b.landed[f.Output] && slices.Contains(a.model.batchesOf(f.Staged), b) {
+			isStaged := !b.landed[f.Output] && slices.Contains(a.model.batchesOf(f.Staged), b)
+			if f.Reached && isStaged && a.hasOneRecord() {
 				return violationf(Stray, f.Output, "%v is still staged", b)
 			}
 		}
@@ -46,6 +47,12 @@ func (a *Abandonment) Succeed(findings []Finding) *Violation {
 		}
 	}
 	return nil
+}
+
+// hasOneRecord reports whether all tries had the same outputs, which determine the place of their record.
+func (a *Abandonment) hasOneRecord() bool {
+	differs := func(b *Batch) bool { return !slices.Equal(b.try.Outputs, a.batches[0].try.Outputs) }
+	return !slices.ContainsFunc(a.batches, differs)
 }
 
 // isTrue reports whether a finding holds for any try that may be the unfinished one.
