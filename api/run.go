@@ -37,7 +37,8 @@ func progressOf(p *plan.Progress) *RunProgress {
 	}
 	return &RunProgress{
 		Published: narrowAll(p.Published), Notes: Each(p.Notes, Text), State: []byte(p.State), Files: []byte(p.Files),
-		Staged: Each(p.Staged, stagedTotalsOf), Earlier: Each(p.Earlier, stagedTotalsOf), Warnings: Each(p.Warnings, Text),
+		Staged: Each(p.Staged, stagedTotalsOf), Earlier: Each(p.Earlier, stagedTotalsOf),
+		Warnings: Each(p.Warnings, Text),
 	}
 }
 

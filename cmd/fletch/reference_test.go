@@ -74,8 +74,9 @@ var sectionTitles = map[string]string{
 var flaglessVariables = map[string]string{
 	build.RootEnv:      "build jobs with Fletch's sources from this directory, whatever the job's `go.mod` says",
 	failpoint.Variable: "for tests only: a directory of [failpoints](../internals/testing.md#failpoints) that can crash a master or worker",
-	local.RunsEnv:      "makes a job's own program do what `fletch runs` does: `list`, `show`, `find FILE` or `abandon`",
-	local.StatusEnv:    "set by `fletch run`: the file descriptor to which the job's process reports its outputs and its exit code",
+	local.RunsEnv: "makes a job's own program do what `fletch runs` does: " +
+		"`list`, `show`, `find FILE` or `abandon`",
+	local.StatusEnv: "set by `fletch run`: the file descriptor to which the job's process reports its outputs and its exit code",
 }
 
 // setting is a flag as the reference shows it. The fields are Markdown.

@@ -72,7 +72,11 @@ func submitCommand() *cli.Command {
 	var s submitSettings
 	var v viewer
 	var detach bool
-	return clientCommand(&cli.Command{Name: "submit", Usage: "run a job on a cluster", ArgsUsage: jobArguments, Flags: environmentFlags(),
+	return clientCommand(&cli.Command{
+		Name:      "submit",
+		Usage:     "run a job on a cluster",
+		ArgsUsage: jobArguments,
+		Flags:     environmentFlags(),
 		Description: `JOB is the directory of a job's package, or a plugin FILE.so that fletch build made. A package is
 built as a plugin first. Flags before JOB are those of Fletch, listed below. Flags after JOB are
 those of the job. All workers must see the inputs and outputs under the same names.

@@ -177,7 +177,7 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 	return nil, errUnknownKind
 }
 
-// versionFields returns the cluster's version as masters of 1.8 and 1.9 may know it, and as itself if it is a later one.
+// versionFields returns the cluster's version as masters of 1.8 and 1.9 may know it, and as itself if it is later.
 func versionFields(number uint32) (version, later, latest uint32) {
 	switch {
 	case number <= 2:

@@ -208,7 +208,9 @@ func earlierOutputs(g *plan.Graph, totals []plan.StagedTotals) (out []report.Ear
 	for _, n := range g.Sinks() {
 		if i := slices.IndexFunc(totals, func(t plan.StagedTotals) bool { return t.Sink == n.ID }); i >= 0 {
 			t := totals[i]
-			out = append(out, report.EarlierOutput{Path: n.Sink.Path, Parts: t.Parts, Rows: t.Rows, Quarantined: t.Quarantined})
+			out = append(out, report.EarlierOutput{
+				Path: n.Sink.Path, Parts: t.Parts, Rows: t.Rows, Quarantined: t.Quarantined,
+			})
 		}
 	}
 	return out

@@ -47,7 +47,8 @@ func start(ctx context.Context, p program, config Config) (*child, error) {
 	c.cmd.Stdin, c.cmd.Stdout, c.cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	c.cmd.ExtraFiles = []*os.File{status}
 	c.cmd.Env = append(append(credentials.Inherited(os.Environ(), config.Env), config.Env...), local.StatusEnv+"="+strconv.Itoa(statusFD))
-	c.cmd.Env = append(c.cmd.Env, local.RunsEnv+"="+config.Runs) // an inherited value must not keep the job from running
+	// An inherited value must not keep the job from running.
+	c.cmd.Env = append(c.cmd.Env, local.RunsEnv+"="+config.Runs)
 	// SIGTERM lets an orphaned child clean up: local.Main cancels the job and does not wait for functions that hang.
 	c.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
 	err = c.cmd.Start()
