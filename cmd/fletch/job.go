@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -56,7 +57,12 @@ func printJobs(c *cli.Context, jobs []client.Job) error {
 			j.Submitted.Local().Format(time.DateTime), j.User, j.RunTitle(),
 		})
 	}
-	return printTable(c.App.Writer, "JOB STATE TIME SUBMITTED USER RUN", rows)
+	titles := "JOB STATE TIME SUBMITTED USER"
+	// Without named runs, scripts get the columns of version 1.9.
+	if slices.ContainsFunc(jobs, func(j client.Job) bool { return j.RunTitle() != "" }) {
+		titles += " RUN"
+	}
+	return printTable(c.App.Writer, titles, rows)
 }
 
 func jobStatusCommand() *cli.Command {

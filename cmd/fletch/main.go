@@ -141,6 +141,9 @@ func usageError(c *cli.Context, err error, _ bool) error {
 	hint := ""
 	if name := spelling.UnknownFlag(err); name != "" {
 		err = fmt.Errorf("there is no flag --%s", name)
+		if asksSubmitToExplain(c, name) {
+			return usagef("%w for fletch submit: %s", err, explainAdvice)
+		}
 		closest := cli.SuggestFlag(c.Command.Flags, name, false)
 		misspelt := closest == "--"+spelling.Similar(name, flagNames(c.Command))
 		if takesJobFlags(c.Command) && !misspelt {
@@ -160,10 +163,19 @@ func usageError(c *cli.Context, err error, _ bool) error {
 // job.
 func misplaced(c *cli.Context, err error) error {
 	name := spelling.UnknownFlag(err)
+	if asksSubmitToExplain(c, name) {
+		return fmt.Errorf("%w: %s", err, explainAdvice)
+	}
 	if !slices.Contains(flagNames(c.Command), name) {
 		return err
 	}
 	return fmt.Errorf("%w: --%[2]s is a flag of Fletch and must precede the job: %[3]s --%[2]s JOB", err, name, c.Command.HelpName)
+}
+
+const explainAdvice = "fletch run --explain JOB shows what the job would do, and needs no cluster"
+
+func asksSubmitToExplain(c *cli.Context, flag string) bool {
+	return c.Command.Name == "submit" && flag == "explain"
 }
 
 func flagNames(c *cli.Command) (names []string) {
