@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -83,9 +84,25 @@ func (c runsCommand) inspect(ctx context.Context, w io.Writer, job *engine.Job, 
 	case len(found.Runs) == 0 && c.verb == "show":
 		return fmt.Errorf("the job's outputs have no run %s: fletch runs list shows the names", config.RunID)
 	case len(found.Runs) == 0 && c.verb == "find":
-		return errors.New("no run is known to have read that file: fletch runs list shows what is not yet read")
+		return notFoundError(&found)
 	}
 	return nil
+}
+
+// notFoundError says why no run was found for a file.
+func notFoundError(found *report.Runs) error {
+	if found.Unread != nil {
+		return fmt.Errorf("%s is not yet read: it is new input for the next run", found.File)
+	}
+	advice := "check that the job has the arguments of its runs"
+	if filepath.IsAbs(found.File) {
+		if info, err := os.Stat(found.File); errors.Is(err, os.ErrNotExist) {
+			advice = "it does not exist, so check its path"
+		} else if err == nil && info.IsDir() {
+			advice = "it is a directory, so name a file in it"
+		}
+	}
+	return fmt.Errorf("no run is known to have read or written %s: %s", found.File, advice)
 }
 
 func abandonAndPrint(ctx context.Context, w io.Writer, job *engine.Job, config Config) error {

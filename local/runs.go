@@ -25,12 +25,12 @@ func Runs(ctx context.Context, job *engine.Job, config Config) (out report.Runs,
 	return out, err
 }
 
-// FindRuns is like Runs, but describes the runs that have read a file, each with that input. file is a path or a URL.
-// It may have moved, or be gone.
+// FindRuns is like Runs, but describes the runs that have read or written a file, each with only that file. file is a
+// path or a URL. It may have moved, or be gone.
 func FindRuns(ctx context.Context, job *engine.Job, config Config, file string) (out report.Runs, err error) {
 	config.RunID = ""
 	err = withSteps(job, config, func(s *steps.Job) (err error) {
-		out, err = s.Readers(ctx, file)
+		out, err = s.Find(ctx, file)
 		return err
 	})
 	return out, err

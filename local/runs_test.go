@@ -126,6 +126,41 @@ func TestRunsAfterRepairs(t *testing.T) {
 	p.expectRuns(id+" replaced: replaced=2 replaced=2", "all succeeded: published=2 published=2")
 }
 
+func TestRunsAfterARedoWithoutAnOutput(t *testing.T) {
+	p := newPipeline(t, true, "lake", "omitted")
+	p.run(named("mon"), "")
+	p.outputs = p.outputs[:1]
+	p.run(local.Config{RunID: "mon", Redo: true}, "", "--only-lake")
+	p.outputs = p.outputs[:2]
+	p.expectRuns("mon partial: published=2 outdated=2")
+	if o := p.runs("mon").Runs[0].Outputs[1]; o.State != report.OutputOutdated {
+		t.Errorf("the details have %+v", o)
+	}
+}
+
+func TestRunsThatFailedBeforeARebuild(t *testing.T) {
+	p := newPipeline(t, true, "lake")
+	p.each = withBug
+	p.run(named("mon"), errBug.Error())
+	p.each = nil
+	p.run(local.Config{RunID: "all", Rebuild: true}, "")
+	p.expectRuns("mon failed: missing", "all succeeded: published=2")
+}
+
+func TestRunsOfOtherJobs(t *testing.T) {
+	p := newPipeline(t, true, "lake", "table")
+	p.run(named("mon"), "")
+	lake, compaction, other := p.dir+"/lake", engine.NewJob("compact"), engine.NewJob("other")
+	textio.WriteWith(textio.Read(compaction, lake), lake, sink.Replace(), sink.CopyOf(lake))
+	textio.WriteWith(engine.FromSlice(other, []string{"x"}), lake, sink.Append())
+	for _, job := range []*engine.Job{compaction, other} {
+		_, err := local.Run(t.Context(), job, named(job.Name()))
+		p.must(err)
+	}
+	p.expectRuns("mon succeeded: compacted=2 published=2",
+		"compact succeeded: published=2 unused", "other succeeded: published=1 unused")
+}
+
 func TestRunsOfFullLoads(t *testing.T) {
 	p := newPipeline(t, false, "latest", "lake")
 	p.run(named("mon"), "")
@@ -224,10 +259,12 @@ func TestFindRuns(t *testing.T) {
 	p.must(os.Rename("c", "renamed"))
 	p.must(os.Rename("d", elsewhere+"/d"))
 	p.must(os.Symlink(p.in, elsewhere+"/link"))
+	p.must(os.Symlink(p.dir+"/lake", elsewhere+"/lake"))
+	part := p.runs("tue").Runs[0].Outputs[0].Files[0].Name
 	for want, files := range map[string][]string{
 		"mon": {"a", "./recorded", "b", "file://" + p.in + "/b", elsewhere + "/link/b"},
-		"tue": {"renamed", elsewhere + "/d"},
-		"":    {"new", "never", "s3://bucket/a"},
+		"tue": {"renamed", elsewhere + "/d", p.dir + "/lake/" + part, elsewhere + "/lake/" + part},
+		"":    {"new", "never", "s3://bucket/a", part},
 	} {
 		for _, file := range files {
 			found, err := local.FindRuns(t.Context(), p.job(), local.Config{}, file)
@@ -237,6 +274,9 @@ func TestFindRuns(t *testing.T) {
 			}
 			if err != nil || strings.Join(have, " ") != want {
 				t.Errorf("%s was read by %q, want %q: %v", file, have, want, err)
+			}
+			if (found.Unread != nil) != (file == "new") || !strings.Contains(found.File, "/") {
+				t.Errorf("%s was looked up as %s; unread is %+v", file, found.File, found.Unread)
 			}
 		}
 	}

@@ -7,7 +7,9 @@ type Runs struct {
 	Job     string   `json:"job"`
 	Outputs []string `json:"outputs"` // their paths
 	Runs    []Run    `json:"runs"`    // the oldest first
-	// Unread is nil unless the job reads only new files or rows, and all runs were asked for.
+	// File is the absolute name of the file that was looked up, if any.
+	File string `json:"file,omitempty"`
+	// Unread is nil unless the job reads only new files or rows, and either all runs were asked for or File is new.
 	Unread   *Unread  `json:"unread,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
 	// Errors says which outputs or records could not be read, so that runs may be missing.
@@ -70,6 +72,7 @@ const (
 	OutputStaged    OutputState = "staged"
 	OutputRefused   OutputState = "refused" // they are staged, and the output has rejected them
 	OutputMissing   OutputState = "missing"
+	OutputUnused    OutputState = "unused" // the run is a compaction or of another job, and had other outputs
 	OutputUndone    OutputState = "undone"
 	OutputReplaced  OutputState = "replaced"
 	OutputUnknown   OutputState = "unknown" // it can't be read, or stores nothing about runs

@@ -74,9 +74,11 @@ func shortNames(paths []string) []string {
 
 func (o *RunOutput) cell() string {
 	switch {
+	case o.State == OutputUnused:
+		return "-"
 	case o.Rows == nil:
 		return string(o.State)
-	case o.State == OutputPublished || o.State == OutputCompacted:
+	case o.State == OutputPublished:
 		return exact(*o.Rows)
 	}
 	return exact(*o.Rows) + " " + string(o.State)

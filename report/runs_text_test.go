@@ -7,14 +7,19 @@ import (
 
 func TestRunTable(t *testing.T) {
 	outputs := []RunOutput{{State: OutputPublished, Rows: new(int64(12))}, {State: OutputStaged, Rows: new(int64(3))}}
+	compacted := []RunOutput{{State: OutputCompacted, Rows: new(int64(7))}, {State: OutputUnused}}
 	var text strings.Builder
 	RunTable(&text, Runs{
 		Outputs: []string{"/lake/eu/events", "s3://lake/us/events"},
-		Runs:    []Run{{RunID: "mon", State: RunUnfinished, Outputs: outputs, Quarantined: 1, Notes: []string{"repeat it"}}},
-		Unread:  &Unread{Files: []RunInput{{Name: "/in/a", Bytes: 5}}, Ranges: []RunRange{{Source: "queue", To: "7"}}},
+		Runs: []Run{
+			{RunID: "sun", State: RunSucceeded, Outputs: compacted},
+			{RunID: "mon", State: RunUnfinished, Outputs: outputs, Quarantined: 1, Notes: []string{"repeat it"}},
+		},
+		Unread: &Unread{Files: []RunInput{{Name: "/in/a", Bytes: 5}}, Ranges: []RunRange{{Source: "queue", To: "7"}}},
 	})
-	const want = `RUN  STATE       eu/events  us/events  QUARANTINED
-mon  unfinished         12   3 staged            1
+	const want = `RUN  STATE         eu/events  us/events  QUARANTINED
+sun  succeeded   7 compacted          -
+mon  unfinished           12   3 staged            1
 
 mon: repeat it
 

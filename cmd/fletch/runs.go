@@ -28,10 +28,10 @@ output can't be read, the rest is shown, and the exit code is 1.`,
 		}),
 		runsSubcommand(&cli.Command{
 			Name:      "find",
-			Usage:     "show the run that has read a file",
+			Usage:     "show the run that has read or written a file",
 			ArgsUsage: "FILE ",
-			Description: `FILE is a path or a URL. The file may have moved, or be gone. Nothing is changed. The exit code
-is 1 if no run has read it.`,
+			Description: `FILE is a path or a URL. The file may have moved, or be gone. Nothing is changed.
+The exit code is 1 if no run is found.`,
 		}),
 		runsSubcommand(&cli.Command{
 			Name:  "abandon",
@@ -48,7 +48,10 @@ func runsSubcommand(c *cli.Command) *cli.Command {
 	c.ArgsUsage = "[flags] " + c.ArgsUsage + jobArguments
 	c.Description += "\n\nJOB and its flags are as for fletch run or fletch submit. No cluster is needed."
 	c.Flags = slices.Concat(c.Flags, []cli.Flag{
-		&cli.StringFlag{Name: "checkpoints", Usage: "the `DIR` that the runs had as --checkpoints [$FLETCH_CHECKPOINTS]"},
+		&cli.StringFlag{
+			Name:  "checkpoints",
+			Usage: "the `DIR` that the runs had as --checkpoints [$FLETCH_CHECKPOINTS]",
+		},
 		&cli.BoolFlag{Name: "json", Usage: "print the result as JSON [$FLETCH_JSON]", DisableDefaultText: true},
 	}, environmentFlags())
 	c.Action = askJobAboutRuns
@@ -61,7 +64,8 @@ func askJobAboutRuns(c *cli.Context) error {
 		command, args = command+" "+args[0], args[1:]
 	}
 	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
-		return usagef("the job is missing: the command is %s %s\n\nsee %[1]s --help", c.Command.HelpName, c.Command.ArgsUsage)
+		return usagef("the job is missing: the command is %s %s\n\nsee %[1]s --help",
+			c.Command.HelpName, c.Command.ArgsUsage)
 	}
 	config, err := launchConfig(c, args)
 	if err != nil {

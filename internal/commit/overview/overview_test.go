@@ -3,6 +3,7 @@ package overview
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 	"testing"
 
 	"fletch/internal/commit/consumed"
@@ -95,6 +96,30 @@ func TestGapWhoseCommitHasHappened(t *testing.T) {
 		f.Gaps = []runs.Gap{{Identity: runs.Identity{Name: "mon"}, Output: inDoubt}}
 		if have := Runs(f, false)[0].State; have != want {
 			t.Errorf("with a gap for the commit %s, the run is %s", commit, have)
+		}
+	}
+}
+
+func TestAdviceForGaps(t *testing.T) {
+	for _, c := range []struct {
+		abandoned plan.Repair
+		next      ledger.Kind
+		onlyNew   bool
+		want      string
+	}{
+		{"", ledger.Incremental, true, "--redo"},
+		{"", ledger.Copy, true, "--rebuild"},
+		{"", ledger.Copy, false, "new outputs"},
+		{plan.Redo, ledger.Incremental, true, "--redo"},
+		{plan.Redo, ledger.Copy, true, "--rebuild"},
+		{plan.Rebuild, ledger.Incremental, true, "--rebuild"},
+	} {
+		f := factsOf(t, nil, ledger.Entry{Commit: "mon", Rows: 1}, ledger.Entry{Commit: "next", Kind: c.next})
+		f.Graph.Nodes = append(f.Graph.Nodes, plan.Node{Source: &plan.Input{OnlyNew: c.onlyNew}})
+		lost := runs.Output{Key: runs.SinkKeys(f.Graph)[0], ID: "other", State: runs.Lost}
+		f.Gaps = []runs.Gap{{Identity: runs.Identity{Name: "mon"}, Repair: c.abandoned, Output: lost}}
+		if notes := Runs(f, false)[0].Notes; len(notes) != 1 || !strings.Contains(notes[0], c.want) {
+			t.Errorf("%+v: the notes are %q", c, notes)
 		}
 	}
 }

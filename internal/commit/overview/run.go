@@ -41,16 +41,17 @@ func (r *run) describe(f *Facts, replaced []replacements) report.Run {
 		hasRows := o.State == report.OutputPublished || o.State == report.OutputCompacted
 		if hasRows && latest.Repair == plan.Redo && !slices.ContainsFunc(t.entries, isLatest) {
 			o.State = report.OutputOutdated
-			out.Notes = append(out.Notes, o.Path+" has its rows from before the latest redo: redo it again")
+			advice := r.redoAdvice(f, "redo it again")
+			out.Notes = append(out.Notes, o.Path+" has its rows from before the latest redo: "+advice)
 		}
 	}
-	out.State, out.Repaired = r.stateIn(out.Outputs, f.Graph.Job), timeOf(latest.Repaired)
+	out.State, out.Repaired = r.stateIn(out.Outputs), timeOf(latest.Repaired)
 	switch {
 	case latest.Repair == plan.Redo && out.State == report.RunSucceeded:
 		out.State = report.RunRedone
 	case latest.Repair == plan.Rebuild:
 		out.Notes = append(out.Notes, "it is a rebuild from all input")
-	case latest.Kind == ledger.Copy:
+	case rewrites(latest):
 		out.Notes = append(out.Notes, "it has rewritten the rows of earlier runs")
 	}
 	if state, note := r.stateInRecord(f, out.State); note != "" {
@@ -76,7 +77,8 @@ func (r *run) latestRepair(f *Facts) *ledger.Entry {
 // output says what an output has of the run. The record may be out of date, so the output's own word comes first.
 func (r *run) output(f *Facts, i int, replaced replacements) (_ report.RunOutput, quarantined int64) {
 	o, t := &f.Outputs[i], &r.traces[i]
-	out := report.RunOutput{Path: o.Path, State: t.state(o.History, replaced, r.submitted)}
+	isOvertaken := r.submitted < replaced.all && r.mayHaveWritten()
+	out := report.RunOutput{Path: o.Path, State: t.state(o.History, replaced, isOvertaken)}
 	rows, quarantined := t.totals()
 	if len(t.entries) > 0 {
 		out.Rows = &rows
@@ -84,6 +86,8 @@ func (r *run) output(f *Facts, i int, replaced replacements) (_ report.RunOutput
 	decided := r.recorded.Output(runs.Key(f.Graph, o.Sink))
 	isCommitted := slices.Contains(o.State.Commits, decided.ID)
 	switch {
+	case o.History != nil && !t.exists() && !r.isExpectedIn(f.Graph, o.Sink):
+		out.State = report.OutputUnused
 	case r.mayHaveUntracedRows(f.Graph, o.Sink):
 		out.State = report.OutputUnknown
 	case decided.State == runs.Begun || decided.State == runs.Lost:
@@ -101,6 +105,25 @@ func (r *run) output(f *Facts, i int, replaced replacements) (_ report.RunOutput
 	return out, quarantined
 }
 
+// mayHaveWritten is false for a run that has never got as far as its commit.
+func (r *run) mayHaveWritten() bool {
+	isDecided := r.recorded != nil && (r.recorded.IsDecided() || r.recorded.Stays)
+	return isDecided || slices.ContainsFunc(r.traces, trace.exists)
+}
+
+// isExpectedIn reports whether a sink should have the run's rows. One that was added to the job should catch up, but
+// not with compactions or the runs of other jobs.
+func (r *run) isExpectedIn(g *plan.Graph, sink *plan.Node) bool {
+	entries := r.entries()
+	if r.job == g.Job && !slices.ContainsFunc(entries, rewrites) {
+		return true
+	}
+	key := ledger.OutputKey(runs.Key(g, sink))
+	return slices.ContainsFunc(entries, func(e *ledger.Entry) bool { return slices.Contains(e.Outputs, key) })
+}
+
+func rewrites(e *ledger.Entry) bool { return e.Kind == ledger.Copy || e.Rewrites }
+
 // mayHaveUntracedRows reports whether the run is an abandoned one with neither a name nor a position, which writes no
 // entry, and no gap says that the sink lacks its rows.
 func (r *run) mayHaveUntracedRows(g *plan.Graph, sink *plan.Node) bool {
@@ -112,13 +135,13 @@ func (r *run) mayHaveUntracedRows(g *plan.Graph, sink *plan.Node) bool {
 	})
 }
 
-// stateIn returns the state that follows from the outputs of a job. Another job need not write all of them.
-func (r *run) stateIn(outputs []report.RunOutput, job string) report.RunState {
+// stateIn returns the state that follows from the outputs.
+func (r *run) stateIn(outputs []report.RunOutput) report.RunState {
 	has := func(states ...report.OutputState) bool {
 		return slices.ContainsFunc(outputs, func(o report.RunOutput) bool { return slices.Contains(states, o.State) })
 	}
 	hasRows := has(report.OutputPublished, report.OutputCompacted)
-	lacksRows := has(report.OutputUndone) || has(report.OutputMissing) && r.job == job
+	lacksRows := has(report.OutputUndone, report.OutputMissing)
 	switch {
 	case hasRows && lacksRows, has(report.OutputOutdated):
 		return report.RunPartial
@@ -144,25 +167,9 @@ func (r *run) stateInRecord(f *Facts, state report.RunState) (_ report.RunState,
 		const text = "its %s is unfinished: repeat its command, or give it up with fletch runs abandon"
 		return report.RunUnfinished, fmt.Sprintf(text, cmp.Or(string(recorded.Repair), "commit"))
 	case len(r.gaps) > 0:
-		return report.RunAbandoned, r.gapNote(f.Graph, state)
+		return report.RunAbandoned, r.gapNote(f, state)
 	case recorded.Repair != "" && !recorded.IsDecided() && !recorded.Stays:
 		return state, fmt.Sprintf("its latest %s has failed before its commit", recorded.Repair)
 	}
 	return state, ""
-}
-
-// gapNote says what follows from the gaps of an abandoned run.
-func (r *run) gapNote(g *plan.Graph, state report.RunState) string {
-	i := slices.IndexFunc(r.gaps, func(gap *runs.Gap) bool { return gap.Output.SinkIn(g) != nil })
-	switch {
-	case i < 0:
-		return "its rows are missing from an output that the job no longer has"
-	case r.gaps[i].Repair != "":
-		return fmt.Sprintf("its %s was abandoned, so some outputs keep older rows", r.gaps[i].Repair)
-	case r.gaps[i].Name == "" && !g.OnlyNew():
-		return "some outputs lack its rows"
-	case state == report.RunFailed && g.OnlyNew():
-		return "no output is known to have its rows, so its input counts as new"
-	}
-	return "--redo adds its rows to the outputs that lack them"
 }

@@ -15,13 +15,16 @@ type trace struct {
 	byLabel report.OutputState // empty if the output lacks the run's name
 }
 
-func (t *trace) state(h *ledger.History, replaced replacements, submitted int64) report.OutputState {
+func (t trace) exists() bool { return len(t.entries) > 0 || t.byLabel != "" }
+
+// state needs to know whether a later run has replaced what this one may have written, with or without a trace.
+func (t trace) state(h *ledger.History, replaced replacements, isOvertaken bool) report.OutputState {
 	switch {
 	case h == nil:
 		return report.OutputUnknown
 	case len(t.entries) > 0:
 		return stateOf(t.entries[len(t.entries)-1], h, replaced)
-	case submitted < replaced.all:
+	case isOvertaken:
 		return report.OutputReplaced
 	case t.byLabel != "":
 		return t.byLabel
@@ -43,7 +46,7 @@ func stateOf(e *ledger.Entry, h *ledger.History, replaced replacements) report.O
 	return report.OutputPublished
 }
 
-func (t *trace) totals() (rows, quarantined int64) {
+func (t trace) totals() (rows, quarantined int64) {
 	for _, e := range t.entries {
 		rows += e.Rows
 		quarantined += e.Quarantine.Rows

@@ -20,8 +20,8 @@ import (
 	"fletch/storage"
 )
 
-// Readers is like Runs, but describes the runs that have read a file, which may have moved or be gone.
-func (j *Job) Readers(ctx context.Context, name string) (report.Runs, error) {
+// Find is like Runs, but describes the runs that have read or written a file, which may have moved or be gone.
+func (j *Job) Find(ctx context.Context, name string) (report.Runs, error) {
 	file, err := inputNamed(name)
 	if err != nil {
 		return report.Runs{}, err
@@ -31,7 +31,9 @@ func (j *Job) Readers(ctx context.Context, name string) (report.Runs, error) {
 		return report.Runs{}, err
 	}
 	all := overview.Runs(in.facts, true)
-	if in.out.Runs = overview.Readers(all, file.Name); len(in.out.Runs) > 0 {
+	in.out.File = mask.Own().Text(file.Name)
+	in.out.Runs = append(in.writers(all, file.Name), overview.Readers(all, file.Name)...)
+	if len(in.out.Runs) > 0 {
 		return in.out, context.Cause(ctx)
 	}
 	next, err := in.nextRun(ctx) // it may recognise a move that no run has recorded yet
@@ -40,10 +42,29 @@ func (j *Job) Readers(ctx context.Context, name string) (report.Runs, error) {
 	}
 	if i := slices.IndexFunc(next.files, func(f ledger.Input) bool { return f.Name == file.Name }); i >= 0 {
 		in.out.Runs = overview.Readers(all, next.files[i].Was)
+		if next.files[i].Use == ledger.Consumed {
+			in.out.Unread = &report.Unread{Files: []report.RunInput{overview.Input(next.files[i])}}
+		}
 	} else {
 		in.out.Runs = overview.ReadersOfMoved(all, file)
 	}
 	return in.out, context.Cause(ctx)
+}
+
+// writers returns the runs that have written a file.
+func (in *inspection) writers(all []report.Run, file string) []report.Run {
+	outputs := in.facts.Outputs
+	dirs := make([]string, len(outputs))
+	for i := range outputs {
+		dir, err := inputNamed(outputs[i].Sink.Sink.Path)
+		in.fail(err)
+		dirs[i] = strings.TrimSuffix(dir.Name, "/")
+	}
+	return overview.Writers(all, func(i int, name string) bool {
+		dir, hasName := strings.CutSuffix(file, "/"+name)
+		// Only a table knows its directory of data, but the names of its files are unique.
+		return hasName && (dir == dirs[i] || outputs[i].Sink.Connector != nil)
+	})
 }
 
 // inputNamed returns a file as a ledger would have it. It has a size and a version only if it is on a disk.
