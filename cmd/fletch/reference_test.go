@@ -76,7 +76,8 @@ var flaglessVariables = map[string]string{
 	failpoint.Variable: "for tests only: a directory of [failpoints](../internals/testing.md#failpoints) that can crash a master or worker",
 	local.RunsEnv: "makes a job's own program do what `fletch runs` does: " +
 		"`list`, `show`, `find FILE` or `abandon`",
-	local.StatusEnv: "set by `fletch run`: the file descriptor to which the job's process reports its outputs and its exit code",
+	local.StatusEnv: "set by `fletch run`: the file descriptor to which the job's process " +
+		"reports its outputs and its exit code",
 }
 
 // setting is a flag as the reference shows it. The fields are Markdown.
