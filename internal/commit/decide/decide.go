@@ -124,10 +124,7 @@ func Decide(facts Facts) (Decision, error) {
 	}
 	for _, rule := range rules {
 		if err := rule(); err != nil {
-			if d.spec.Finishes && d.own != nil && d.facts.Listing != nil {
-				err = fmt.Errorf("%w. If %v can't be finished, %s", err, d.own, abandonAdvice(d.own))
-			}
-			return d.Decision, stopError{err}
+			return d.Decision, stopError{d.withWayOut(err)}
 		}
 	}
 	return d.Decision, nil

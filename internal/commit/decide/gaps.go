@@ -125,7 +125,7 @@ func (d *decider) isFilled(n *plan.Node, gap *runs.Gap) bool {
 	}
 	isSince := func(e *ledger.Entry) bool {
 		replaces := e.Repair == plan.Rebuild || e.ID() == gap.ID()
-		return e.Job == d.graph.Job && replaces && e.Repaired > gap.Abandoned
+		return e.Job == d.graph.Job && replaces && e.Repaired >= gap.Abandoned
 	}
 	if slices.ContainsFunc(h.Present(), isSince) {
 		return true

@@ -2,6 +2,7 @@ package decide
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -120,6 +121,20 @@ func (d *decider) checkDestinations() error {
 		}
 	}
 	return nil
+}
+
+// withWayOut completes the stop of a job that has to compute an output to finish another run. Before a repair, the
+// stop's own advice may be that very repair.
+func (d *decider) withWayOut(err error) error {
+	switch {
+	case !d.spec.Finishes || !d.Admitted || d.own == nil || errors.As(err, new(*plan.ResumeError)):
+	case d.spec.Redo || d.spec.Rebuild:
+		return stop("%v has lost what it had staged for %s, and is in the way of this repair: %s, and redo it afterwards",
+			d.own, Paths(d.having(Compute)), abandonAdvice(d.own))
+	case d.facts.Listing != nil:
+		return fmt.Errorf("%w. If %v can't be finished, %s", err, d.own, abandonAdvice(d.own))
+	}
+	return err
 }
 
 func abandonAdvice(r *runs.Run) string { return "give it up (fletch runs abandon --id " + r.ID() + ")" }

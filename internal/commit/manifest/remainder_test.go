@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/internal/plan"
+	_ "fletch/test/seed"
 )
 
 func removalOf(commits ...string) (r plan.Removal) {
