@@ -9,7 +9,7 @@ import (
 
 // The messages with which a repair stops for good.
 var (
-	inexact    = phrase(`so nothing has changed|it is unclear which run`)
+	inexact    = phrase(`so nothing has changed|it is unclear which run|whose rows the redo may double`)
 	unknownRun = phrase(`there is nothing to redo|the outputs have no run`)
 )
 

@@ -51,8 +51,7 @@ func (a *Abandonment) Succeed(findings []Finding) *Violation {
 
 // hasOneRecord reports whether all tries had the same outputs, which determine the place of their record.
 func (a *Abandonment) hasOneRecord() bool {
-	differs := func(b *Batch) bool { return !slices.Equal(b.try.Outputs, a.batches[0].try.Outputs) }
-	return !slices.ContainsFunc(a.batches, differs)
+	return !a.model.hadOtherOutputs(a.run, a.batches[0].try.Outputs)
 }
 
 // isTrue reports whether a finding holds for any try that may be the unfinished one.
@@ -80,7 +79,7 @@ func (a *Abandonment) warning() string { return "run " + a.run + ", which was ab
 func (t *Try) gapOf(output string, r Row) *Abandonment {
 	m := t.model
 	for _, a := range slices.Backward(m.abandonments) {
-		if a.run == t.Name { // its own retry has to write the rows, or stop
+		if a.run == t.Name || t.Replaces { // these have to write the rows, or stop
 			continue
 		}
 		for _, b := range m.batches {

@@ -115,6 +115,13 @@ func (m *Model) HasRun(output, run string) bool {
 	return slices.ContainsFunc(m.batchesIn(output), func(b *Batch) bool { return b.Run == run })
 }
 
+// hadOtherOutputs reports whether any try of a run had other outputs than some.
+func (m *Model) hadOtherOutputs(run string, outputs []string) bool {
+	return slices.ContainsFunc(m.batches, func(b *Batch) bool {
+		return b.Run == run && !slices.Equal(b.try.Outputs, outputs)
+	})
+}
+
 // setBatches is the part of Set that concerns stamps.
 func (m *Model) setBatches(name string) {
 	p := m.place(name)

@@ -26,6 +26,9 @@ func (t *Try) warnOfRepair(text string) bool {
 		return slices.ContainsFunc(t.model.tries, overlaps) ||
 			slices.ContainsFunc(t.Outputs, func(name string) bool { return mentions(name) && t.lacksRepair(name) })
 	}
+	if mentions("also had an output that this job lacks") {
+		return t.model.hadOtherOutputs(t.Name, t.Outputs)
+	}
 	if mentions(deferral) {
 		return t.Repair == Redo && len(t.source.repaired) > 0
 	}
