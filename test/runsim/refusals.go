@@ -19,7 +19,7 @@ var refusals = []struct {
 	reasons []string
 }{
 	{phrase(`an input is gone`), slices.Concat(movedFiles, []string{"expire", "dated", "move-aside"})},
-	{phrase(`has compacted its files|is no longer part of the output`), []string{compactJob}},
+	{phrase(`has compacted its files|is no longer part of the output|was deleted or moved`), []string{compactJob}},
 	{phrase(`some of the run's rows were deleted`), []string{"truncate"}},
 	{phrase(`has replaced all rows of`), append([]string{"replace"}, rebuilds...)},
 	{phrase(`has replaced its outputs|(been|were) replaced since|input of a later night`), []string{"replace"}},
