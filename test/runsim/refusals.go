@@ -24,7 +24,7 @@ var refusals = []struct {
 	{phrase(`has replaced all rows of`), append([]string{"replace"}, rebuilds...)},
 	{phrase(`has replaced its outputs|(been|were) replaced since|input of a later night`), []string{"replace"}},
 	{phrase(`also has rows of job`), []string{secondJob, siblingJob}},
-	{phrase(`has the rows of \S+ from run`), slices.Concat(changedOutputs, abandonments)},
+	{phrase(`has the rows of \S+ from run|it was a rebuild`), slices.Concat(changedOutputs, abandonments)},
 	{phrase(`the table was replaced since|it has no version`), changedOutputs},
 	{phrase(`an input is gone.*/part-`), changedOutputs},
 	{phrase(`compacted or rebuilt since`), slices.Concat(rebuilds, changedOutputs, []string{compactJob})},

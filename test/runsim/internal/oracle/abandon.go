@@ -73,7 +73,7 @@ func (a *Abandonment) isTrue(f Finding) bool {
 	})
 }
 
-func (a *Abandonment) warning() string { return "run " + a.run + ", which was abandoned" }
+func gapWarning(run string) string { return "run " + run + ", which was abandoned" }
 
 // gapOf returns an abandoned run that has committed a record only to other outputs than one, or nil.
 func (t *Try) gapOf(output string, r Row) *Abandonment {
@@ -84,7 +84,7 @@ func (t *Try) gapOf(output string, r Row) *Abandonment {
 		}
 		for _, b := range m.batches {
 			lacks := slices.Contains(b.try.Outputs, output) && !b.landed[output]
-			named := strings.Contains(t.run.printed, a.warning()) // also if the output was added or restored
+			named := strings.Contains(t.run.printed, gapWarning(a.run)) // also if the output was added or restored
 			if b.Run == a.run && len(b.landed) > 0 && (lacks || named) && b.hasRead(r) {
 				return a
 			}
@@ -97,8 +97,8 @@ func (t *Try) gapOf(output string, r Row) *Abandonment {
 func (t *Try) checkGaps(name string) *Violation {
 	for _, r := range t.lacking(t.model.place(name)) {
 		a := t.gapOf(name, r)
-		if a != nil && a.started < t.run.began && !t.run.limited && !strings.Contains(t.run.printed, a.warning()) {
-			return violationf(Unmentioned, name, "lacks the rows of %s", a.warning())
+		if a != nil && a.started < t.run.began && !t.run.limited && !strings.Contains(t.run.printed, gapWarning(a.run)) {
+			return violationf(Unmentioned, name, "lacks the rows of %s", gapWarning(a.run))
 		}
 	}
 	return nil
