@@ -75,6 +75,10 @@ func (a *Abandonment) isTrue(f Finding) bool {
 
 func gapWarning(run string) string { return "run " + run + ", which was abandoned" }
 
+func (t *Try) hasNamed(a *Abandonment) bool {
+	return strings.Contains(t.run.printed, gapWarning(a.run))
+}
+
 // gapOf returns an abandoned run that has committed a record only to other outputs than one, or nil.
 func (t *Try) gapOf(output string, r Row) *Abandonment {
 	m := t.model
@@ -84,7 +88,7 @@ func (t *Try) gapOf(output string, r Row) *Abandonment {
 		}
 		for _, b := range m.batches {
 			lacks := slices.Contains(b.try.Outputs, output) && !b.landed[output]
-			named := strings.Contains(t.run.printed, gapWarning(a.run)) // also if the output was added or restored
+			named := t.hasNamed(a) // also if the output was added or restored
 			if b.Run == a.run && len(b.landed) > 0 && (lacks || named) && b.hasRead(r) {
 				return a
 			}
@@ -97,7 +101,7 @@ func (t *Try) gapOf(output string, r Row) *Abandonment {
 func (t *Try) checkGaps(name string) *Violation {
 	for _, r := range t.lacking(t.model.place(name)) {
 		a := t.gapOf(name, r)
-		if a != nil && a.started < t.run.began && !t.run.limited && !strings.Contains(t.run.printed, gapWarning(a.run)) {
+		if a != nil && a.started < t.run.began && !t.run.limited && !t.hasNamed(a) {
 			return violationf(Unmentioned, name, "lacks the rows of %s", gapWarning(a.run))
 		}
 	}
