@@ -131,9 +131,15 @@ func TestStampedWithUnusableTimes(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := s.try(2021, config)
-		faulttest.Want(t, err, fault.Permanent, "or remove it")
+		faulttest.Want(t, err, fault.Permanent, "fletch runs abandon, without --id")
 	}
-	s.removeTimes(s.dir)
+	job, err := engine.Declare(s.declare, nil)
+	if err == nil {
+		_, err = local.Abandon(t.Context(), job, local.Config{}, func(string) bool { return true })
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 	s.succeed(2022, local.Config{RunID: "second"}, "2022")
 }
 

@@ -85,9 +85,8 @@ func (j *Job) firstTime(ctx context.Context) (int64, error) {
 	}
 	times, err := parseTimes(old)
 	if err != nil {
-		return 0, fmt.Errorf("%w: restore %s in %s, or give them up with fletch runs abandon, without --id, "+
-			"and repeat no earlier run: %w",
-			errTimesDamaged, name, folder, err)
+		return 0, fmt.Errorf("%w in %s: give them up with fletch runs abandon, without --id, and repeat no earlier "+
+			"run: %w", errTimesDamaged, folder, err)
 	}
 	own := runTime{Run: timesHash(g.Run.ID + "/" + g.Args), Submitted: g.Submitted}
 	switch i := slices.IndexFunc(times.Runs, func(r runTime) bool { return r.Run == own.Run }); {
