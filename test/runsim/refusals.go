@@ -23,6 +23,7 @@ var refusals = []struct {
 	{phrase(`some of the run's rows were deleted`), []string{"truncate"}},
 	{phrase(`has replaced all rows of`), append([]string{"replace"}, rebuilds...)},
 	{phrase(`has replaced its outputs|(been|were) replaced since|input of a later night`), []string{"replace"}},
+	{phrase(`has been replaced since`), rebuilds},
 	{phrase(`also has rows of job`), []string{secondJob, siblingJob}},
 	{phrase(`has the rows of \S+ from run|it was a rebuild`), slices.Concat(changedOutputs, abandonments)},
 	{phrase(`the table was replaced since|it has no version`), changedOutputs},

@@ -29,7 +29,8 @@ var remedies = slices.Concat(repairing, detours, fixes, lastResorts)
 var detours = []remedy{
 	repeating,
 	{"revert", phrase(`repeat the command as it was|undo th\w+ change`), changedCommand, (*stop).repeatEarlier},
-	{"fill-output", phrase(`for each output alone|with only these outputs: (.*)`), lostState, (*stop).fillOutputs},
+	{"fill-output", phrase(`for each output alone|with only these outputs: (.*)`),
+		slices.Concat(lostState, abandonments, []string{"redo"}), (*stop).fillOutputs},
 }
 
 var repeating = remedy{"repeat-earlier", phrase(`repeat its command|repeat it first`), nil, (*stop).repeatEarlier}

@@ -33,6 +33,10 @@ func (d *decider) findGaps() error {
 				gap.ID(), n.Sink.Path, cmp.Or(gap.Repair, plan.Redo))
 		default:
 			d.Gaps[n.ID] = append(d.Gaps[n.ID], gap)
+			isStaged := slices.ContainsFunc(d.facts.Runs, func(r *runs.Run) bool { return r.HasStaged(gap.Output.ID) })
+			if v := d.facts.Ledgers[n.ID]; isStaged && v != nil && v.Job == "" { // a store completes a first commit
+				d.fence(n, gap.Output)
+			}
 		}
 	}
 	return nil

@@ -108,6 +108,11 @@ func (d *decider) mustGiveUp(n *plan.Node, o runs.Output) bool {
 
 func (d *decider) giveUp(n *plan.Node, o runs.Output) {
 	d.GivesUp = append(d.GivesUp, o.ID)
+	d.fence(n, o)
+}
+
+// fence makes the job decide again if a commit in doubt turns out to be published when its staged files are removed.
+func (d *decider) fence(n *plan.Node, o runs.Output) {
 	if n != nil && n.WritesFiles() && o.State == runs.Committing && !d.hasCommit(n, o) {
 		if d.Fences == nil {
 			d.Fences = map[string]int{}

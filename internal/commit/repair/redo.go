@@ -179,6 +179,11 @@ func (t *Target) check(o *Output) error {
 func (t *Target) checkLacking(o *Output) error {
 	for _, e := range o.History.Entries {
 		fate, by := o.History.Fate(e)
+		// A job that has finished the run with other arguments has not stored its name.
+		if e.Job == t.Command.Job && e.Name == "" && e.Submitted == t.Submitted && o.History.Has(e) {
+			return t.Refuse("%v has the rows of %s from run %s: redo that run for this output alone",
+				o, t.Command.Name, e.ID())
+		}
 		if fate != ledger.Undone && t.isLaterReplacer(e) && !e.Rewrites && !t.isOfRun(e) {
 			return t.Refuse("%v has replaced all rows of %v since", e.Run, o)
 		} else if t.isOfRun(e) && fate == ledger.Replaced {

@@ -60,6 +60,7 @@ func (r Record) Note(ctx context.Context, t Try) error {
 
 func (r Record) claim(c *content, t Try, files Files, own []Output, process string) error {
 	if mistaken := c.find(func(run *Run) bool { return t.Corrects != nil && run.Identity == *t.Corrects }); mistaken != nil {
+		c.absorbNamesakes(mistaken, t)
 		mistaken.Identity = t.Run
 	}
 	mine := c.find(func(run *Run) bool { return run.Identity == t.Run })
@@ -93,6 +94,18 @@ func (r Record) claim(c *content, t Try, files Files, own []Output, process stri
 	mine.Outputs, mine.Stranded = append(mine.Outputs, own...), false
 	c.strand(r.Graph)
 	return nil
+}
+
+// absorbNamesakes merges into a run the failed tries that already have the name and the arguments that it gets.
+func (c *content) absorbNamesakes(run *Run, t Try) {
+	c.Runs = slices.DeleteFunc(c.Runs, func(other *Run) bool {
+		idle := other.Holder == nil || slices.Contains(t.Dead, other.Holder.Job)
+		if other == run || other.Name != t.Run.Name || other.Args != t.Run.Args || !idle || other.IsDecided() {
+			return false
+		}
+		run.Outputs = append(run.Outputs, other.Outputs...)
+		return true
+	})
 }
 
 // apply records what a try has found out about the holder and the outputs of a run.

@@ -87,21 +87,29 @@ func (r *Run) IsNamedBy(g *plan.Graph) bool {
 	return r.Name == g.Run.ID && (r.Args == g.Args || slices.Equal(r.Sinks, SinkKeys(g)))
 }
 
-// Named returns the run that a job repairs or abandons, or nil. Its arguments and outputs may have changed since.
-func Named(g *plan.Graph, all []*Run) (found *Run) {
+// Named returns the run that a job repairs or abandons, or nil. Its arguments and outputs may have changed since, and
+// each failed try with other ones has left a namesake. So a run with an unfinished commit comes first.
+func Named(g *plan.Graph, all []*Run) *Run {
 	isWritten := func(key string) bool { return Output{Key: key}.SinkIn(g) != nil }
-	best := 0
+	var same, others []*Run
 	for _, r := range all {
 		shared := len(r.Sinks) - len(slices.DeleteFunc(slices.Clone(r.Sinks), isWritten))
 		switch {
 		case r.ID() != g.Run.ID:
 		case r.Args == g.Args:
-			return r
-		case shared > best && (r.Incremental || shared == min(len(r.Sinks), len(g.Sinks()))):
-			found, best = r, shared
+			same = append(same, r)
+		case shared > 0 && (r.Incremental || shared == min(len(r.Sinks), len(g.Sinks()))):
+			others = append(others, r)
 		}
 	}
-	return found
+	found := slices.Concat(same, others)
+	if len(found) == 0 {
+		return nil
+	}
+	comesFirst := func(r *Run) bool {
+		return r.Args == g.Args && r.IsDecided() || r.Has(Decided, Committing, Refused, Lost)
+	}
+	return found[max(slices.IndexFunc(found, comesFirst), 0)]
 }
 
 // IsResumedBy reports whether a job's --resume means the run.

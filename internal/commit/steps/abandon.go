@@ -155,7 +155,11 @@ func (a *abandoner) giveUp(ctx context.Context) error {
 // settleOutput removes what the run has staged for an output, and says whether that has the run's rows.
 func (a *abandoner) settleOutput(ctx context.Context, key string) report.AbandonedOutput {
 	o := a.target.Output(key)
-	o.Key = key
+	if o.Key = key; o.ID == "" { // an earlier call may have given up a commit that had happened
+		if i := slices.IndexFunc(a.target.Outputs, func(left runs.Output) bool { return left.Key == key }); i >= 0 {
+			o.ID = a.target.Outputs[i].ID
+		}
+	}
 	out := report.AbandonedOutput{State: recordedState(o)}
 	n := o.SinkIn(a.Graph)
 	if n == nil {
@@ -218,6 +222,8 @@ func (a *abandoner) ask(ctx context.Context, n *plan.Node, o runs.Output) (state
 		state = published
 	case len(m.Commits) > 0 || !n.WritesTable() || o.State == runs.Begun: // a table that was renamed looks empty
 		state = missing
+	case o.State == runs.Published:
+		state = unknown
 	}
 	return state, l.Close()
 }
