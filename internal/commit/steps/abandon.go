@@ -149,7 +149,10 @@ func (a *abandoner) giveUp(ctx context.Context) error {
 		a.note("later runs go on, and warn of the missing rows until these are written")
 		a.keepsRun = !a.target.Incremental && a.target.Repair == ""
 	}
-	return cmp.Or(context.Cause(ctx), a.record.Abandon(ctx, gaps))
+	if err := context.Cause(ctx); err != nil { // an output may only have seemed unreachable
+		return err
+	}
+	return a.record.Abandon(ctx, gaps)
 }
 
 // settleOutput removes what the run has staged for an output, and says whether that has the run's rows.
