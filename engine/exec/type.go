@@ -61,11 +61,6 @@ func (r *Type) Schema() *arrow.Schema {
 // Texts returns the offsets of the strings, if the records point to nothing else.
 func (r *Type) Texts() []uintptr { return r.texts }
 
-// Small reports whether an operator that holds batches may as well keep their records decoded.
-func (r *Type) Small() bool {
-	return r.plain && r.Size > 0 && r.Size <= SmallBytes && !r.codec.Converts()
-}
-
 // Values returns adjacent records.
 func (r *Type) Values(first unsafe.Pointer) layout.Values {
 	return layout.Values{First: first, Stride: r.Size}
@@ -89,6 +84,3 @@ func textBytes(rec unsafe.Pointer, texts []uintptr) (bytes int) {
 
 // SortKey appends bytes to dst that compare as records are ordered. If the keys of two records differ, neither is a prefix of the other.
 type SortKey func(dst []byte, rec unsafe.Pointer) []byte
-
-// SmallBytes is the size up to which values are copied.
-const SmallBytes = 64

@@ -5,7 +5,6 @@ package mergesort
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
 	"slices"
 )
@@ -62,12 +61,24 @@ const (
 	pauseRows = 1 << 16
 )
 
-// Sort sorts rows that are in the order of At.
+// Sort sorts rows that are in the order of At. It takes linear time if they are sorted already, in either direction, or
+// consist of a few sorted runs.
 func (s *Sorter) Sort(rows []Row) {
+	descents := s.descents(rows)
+	if descents == 0 {
+		return
+	}
 	if cap(s.Scratch) < len(rows) {
 		s.Scratch = make([]Row, len(rows))
 	}
-	s.sortWord(rows, 0)
+	switch {
+	case descents == len(rows)-1:
+		slices.Reverse(rows)
+	case descents <= fewDescents:
+		s.compared(rows, 0)
+	default:
+		s.sortWord(rows, 0)
+	}
 }
 
 // sortWord sorts rows whose tails have the same bytes before depth. Their Prefix is the word before that.
@@ -122,13 +133,9 @@ func (s *Sorter) sortRest(rows []Row, depth int) {
 			ended++
 		}
 	}
-	s.compared(rows[:ended], depth)
-	rest := rows[ended:]
-	if len(rest) == 0 {
-		return
-	}
-	word := rows[0].Prefix
+	word, rest := rows[0].Prefix, rows[ended:]
 	copy(rest, longer)
+	s.compared(rows[:ended], depth)
 	s.sortWord(rest, depth+PrefixBytes)
 	for i := range rest {
 		rest[i].Prefix = word
@@ -152,25 +159,13 @@ func (s *Sorter) shared(rows []Row, depth int) int {
 	return len(prefix)
 }
 
-// compared sorts rows whose tails have the same bytes before depth by comparison. They are few, or end before depth.
-func (s *Sorter) compared(rows []Row, depth int) {
-	slices.SortFunc(rows, func(a, b Row) int {
-		s.progress(1)
-		switch {
-		case a.Prefix != b.Prefix:
-			return cmp.Compare(a.Prefix, b.Prefix)
-		case s.Tail == nil:
-			return cmp.Compare(a.At, b.At)
-		}
-		// If both tails end before depth, one may have more zeroes than the other.
-		x, y := s.Tail(a.At), s.Tail(b.At)
-		return cmp.Or(bytes.Compare(x[min(depth, len(x)):], y[min(depth, len(y)):]), cmp.Compare(len(x), len(y)), cmp.Compare(a.At, b.At))
-	})
-}
-
 // radix sorts rows by the 32 bits of their prefixes from bit shift on. Rows that are equal there keep their order. After an
 // odd number of passes the result is in Scratch, and copied back.
 func (s *Sorter) radix(rows []Row, shift uint) {
+	first := uint32(rows[0].Prefix >> (shift & 63))
+	if !slices.ContainsFunc(rows, func(r Row) bool { return uint32(r.Prefix>>(shift&63)) != first }) {
+		return
+	}
 	var counts [4][256]uint32
 	for i := range rows {
 		w := uint32(rows[i].Prefix >> (shift & 63))

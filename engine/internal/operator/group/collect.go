@@ -5,9 +5,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/exec/mergesort"
+	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/spill"
 )
@@ -19,58 +19,73 @@ type groupCollector struct {
 	groups  *groupTable
 	runs    spill.Runs
 	ordered bool             // by key; otherwise by the key's hash and then by key
+	prefix  exec.SortKey     // see mergeCursor
 	earlier *groupCollector  // the other input of a CoGroup, if it was collected before
 	batches int64            // taken for the batches in memory and their rows
 	last    int64            // the part of it for the batch that is being added
 	read    spill.Reading    // reserved
-	records mergesort.Cursor // all records, after open
+	records mergesort.Cursor // the merge of the runs, after open
 }
 
-func newGroupCollector(t *exec.Task, node int, in *keyed.Side, ordered bool) *groupCollector {
-	return &groupCollector{
-		task: t, ordered: ordered, groups: newGroupTable(t, node, in), runs: spill.NewRuns(t, node, in.Type, keyed.Order(node, in.RowKeyer.Clone(), ordered), nil),
+// newGroupCollector returns an empty collector. If order is not nil, it sorts the values of each key.
+func newGroupCollector(t *exec.Task, node int, in *keyed.Side, ordered bool, order exec.SortKey) *groupCollector {
+	g := &groupCollector{task: t, ordered: ordered, groups: newGroupTable(t, node, in, order)}
+	key := keyed.Order(node, in.RowKeyer.Clone(), ordered)
+	if order != nil {
+		g.ordered, g.prefix = true, in.RowKeyer.AppendPart
+		key = func(dst []byte, rec unsafe.Pointer) []byte { return order(g.prefix(dst, rec), rec) }
 	}
+	g.runs = spill.NewRuns(t, node, in.Type, key, nil)
+	return g
 }
+
+// maxRows is how many rows are collected before they are spilled in any case. Their numbers have 32 bits.
+const maxRows = 1 << 31
 
 // collect adds all records of src.
 func (g *groupCollector) collect(src exec.Source) error {
 	return g.task.EachBatch(src, func(rec arrow.Record) error {
 		defer func() { g.last = 0 }()
-		return g.groups.add(rec, func(from int) {
-			if from == 0 {
-				g.task.AbortOn(g.takeBatch(rec))
-			}
-			g.task.AbortOn(g.takeKeys(from))
+		err := g.groups.add(rec, func() {
+			g.task.AbortOn(g.takeBatch())
+			g.task.AbortOn(g.takeKeys())
 		})
+		if err == nil {
+			err = g.takeBatch()
+		}
+		if err == nil && g.groups.rows >= maxRows {
+			err = g.spill(false)
+		}
+		return err
 	})
 }
 
-// takeBatch takes the memory of the batch that is being added, and of its rows without their keys.
-func (g *groupCollector) takeBatch(rec arrow.Record) error {
-	bytes := batch.SizeOf(rec) + exec.BatchOverhead + rec.NumRows()*g.groups.rowBytes()
-	for {
+// takeBatch takes the memory of the batch that is being added, as far as that is known and has not been taken.
+func (g *groupCollector) takeBatch() error {
+	for bytes := g.groups.lastBytes() - g.last; bytes > 0; {
 		granted, err := g.task.Grant(bytes, g.maxHeld())
 		if err != nil {
 			return err
 		}
 		if granted {
 			g.batches += bytes
-			g.last = bytes
+			g.last += bytes
 			return nil
 		}
-		if err := g.spillLarger(0); err != nil {
+		if err := g.spillLarger(); err != nil {
 			return err
 		}
 	}
+	return nil
 }
 
-// takeKeys makes room in the table for the next keys of the last batch. The argument from is their first row.
-func (g *groupCollector) takeKeys(from int) error {
-	table, keys := g.groups.table, &g.groups.vector
+// takeKeys makes room in the table for the next keys of the last batch.
+func (g *groupCollector) takeKeys() error {
+	table, keys := g.groups.table, &g.groups.keys
 	for !table.Reserve(keys) {
 		var err error
-		if held := g.maxHeld(); held > 0 && !g.task.SmallRun(held+table.Missing(keys)) {
-			err = g.spillLarger(from)
+		if bytes := g.maxHeld(); bytes > 0 && !g.task.SmallRun(bytes+table.Missing(keys)) {
+			err = g.spillLarger()
 		} else {
 			err = keyed.AwaitReserve(g.task, table, keys)
 		}
@@ -83,7 +98,7 @@ func (g *groupCollector) takeKeys(from int) error {
 
 // held returns the memory that spilling releases.
 func (g *groupCollector) held() int64 {
-	if len(g.groups.group) == 0 {
+	if g.groups.rows == 0 {
 		return 0
 	}
 	return g.batches - g.last + g.groups.table.Bytes()
@@ -97,22 +112,23 @@ func (g *groupCollector) maxHeld() int64 {
 	return max(g.held(), g.earlier.held())
 }
 
-// spillLarger spills the input that holds more memory. Of this input, the last batch is kept from a given row on.
-func (g *groupCollector) spillLarger(from int) error {
+// spillLarger spills the input that holds more memory. Of this input, the last batch is kept.
+func (g *groupCollector) spillLarger() error {
 	if g.earlier != nil && g.earlier.held() > g.held() {
 		return g.earlier.spillRest()
 	}
-	return g.spill(true, from)
+	return g.spill(true)
 }
 
-// spill writes the rows in memory as a run and releases them. If the last batch is still being added, it is kept from a given row
-// on.
-func (g *groupCollector) spill(adding bool, from int) error {
-	if len(g.groups.group) > 0 {
-		c := g.sorted()
+// spill writes the rows in memory as a run and releases them. If the last batch is still being added, it is kept.
+func (g *groupCollector) spill(adding bool) error {
+	if g.groups.rows > 0 {
+		c := newTableCursor(g.groups, g.ordered)
 		err := g.runs.Spill(func(add func(rec unsafe.Pointer)) {
-			for c.advance() {
-				add(c.Record())
+			for recs := c.fetch(); len(recs) > 0; recs = c.fetch() {
+				for _, rec := range recs {
+					add(rec)
+				}
 			}
 		})
 		if err != nil {
@@ -123,17 +139,11 @@ func (g *groupCollector) spill(adding bool, from int) error {
 	if adding {
 		kept = g.last
 	}
-	g.groups.clear(adding, from)
+	g.groups.clear(adding)
 	g.groups.table.Clear()
 	g.task.Share.Give(g.batches - kept)
 	g.batches = kept
 	return nil
-}
-
-// sorted returns the cursor over the records in memory.
-func (g *groupCollector) sorted() *groupTableCursor {
-	g.groups.arrange()
-	return newGroupTableCursor(g.groups, g.groups.table.Sort(!g.ordered, g.task.MaybeYield))
 }
 
 // reserveReading takes the memory for reading the runs of several inputs at the same time. If the share refuses, it spills the
@@ -168,16 +178,19 @@ func reserveReading(t *exec.Task, inputs ...*groupCollector) error {
 
 // spillRest spills what is in memory after the last record.
 func (g *groupCollector) spillRest() error {
-	err := g.spill(false, 0)
+	err := g.spill(false)
 	g.groups.table.Release()
 	return err
 }
 
 // open returns the groups of all records. The memory for reading them has been reserved.
-func (g *groupCollector) open() (*groupStream, error) {
-	var held []mergesort.Cursor
-	if len(g.groups.group) > 0 {
-		held = append(held, g.sorted())
+func (g *groupCollector) open() (groupCursor, error) {
+	if len(g.runs.All) == 0 && g.groups.rows > 0 {
+		return newTableCursor(g.groups, g.ordered), nil
+	}
+	var inMemory []mergesort.Cursor
+	if g.groups.rows > 0 {
+		inMemory = append(inMemory, held.NewCursor(newTableCursor(g.groups, g.ordered).fetch, g.runs.Key))
 	}
 	read := g.read
 	g.read = spill.Reading{}
@@ -185,11 +198,11 @@ func (g *groupCollector) open() (*groupStream, error) {
 	if err != nil {
 		return nil, err
 	}
-	open = append(open, held...)
+	open = append(open, inMemory...)
 	if g.records = mergesort.NewMerger(open); len(open) == 1 {
 		g.records = open[0]
 	}
-	return newGroupStream(g.task, g.groups.typ, g.records, nil)
+	return newMergeCursor(g.task, g.records, g.prefix)
 }
 
 // drop deletes what was spilled. No more groups are read.

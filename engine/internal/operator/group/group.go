@@ -4,10 +4,8 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/engine/exec/mergesort"
 	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/engine/internal/operator/sorting"
 )
 
 // Grouper makes what calls a function with a key and its values in each input. The function passes its results to a feed.
@@ -27,9 +25,19 @@ type Operator struct {
 
 // Run groups one partition of each input.
 func (g *Operator) Run(t *exec.Task, to exec.Stream, srcs ...exec.Source) error {
+	return g.run(t, to, srcs, nil)
+}
+
+// RunSorted is Run for one input whose values come in the order of a key, and in that of the input where it is equal.
+// Keys come in increasing order.
+func (g *Operator) RunSorted(t *exec.Task, to exec.Stream, src exec.Source, order exec.SortKey) error {
+	return g.run(t, to, []exec.Source{src}, order)
+}
+
+func (g *Operator) run(t *exec.Task, to exec.Stream, srcs []exec.Source, order exec.SortKey) error {
 	inputs := make([]*groupCollector, len(srcs))
 	for i, src := range srcs {
-		inputs[i] = newGroupCollector(t, g.Node, g.In[i], g.Ordered)
+		inputs[i] = newGroupCollector(t, g.Node, g.In[i], g.Ordered, order)
 		defer inputs[i].release()
 		if i > 0 {
 			inputs[i].earlier = inputs[0]
@@ -43,67 +51,54 @@ func (g *Operator) Run(t *exec.Task, to exec.Stream, srcs ...exec.Source) error 
 	}
 	streams := [2]*groupStream{1: new(groupStream)}
 	for i, in := range inputs {
-		var err error
-		if streams[i], err = in.open(); err != nil {
+		cursor, err := in.open()
+		if err != nil {
 			return err
 		}
+		streams[i] = newGroupStream(t, g.In[i].Type, cursor)
 	}
-	if err := g.feed(t, streams[0], streams[1], to); err != nil {
-		return err
-	}
+	g.feed(t, streams[0], streams[1], order == nil, to)
 	for _, in := range inputs {
 		in.drop()
 	}
 	return nil
 }
 
-// RunSorted is Run for one input whose values come in the order of a key, and in that of the input where it is equal. Keys come in
-// increasing order.
-func (g *Operator) RunSorted(t *exec.Task, to exec.Stream, src exec.Source, order exec.SortKey) error {
-	in := g.In[0]
-	prefix := in.RowKeyer.AppendPart
-	key := func(dst []byte, rec unsafe.Pointer) []byte { return order(prefix(dst, rec), rec) }
-	return sorting.WithSorted(t, g.Node, src, in.Type, key, prefix, func(records mergesort.Cursor) error {
-		groups, err := newGroupStream(t, in.Type, records, prefix)
-		if err != nil {
-			return err
-		}
-		return g.feed(t, groups, new(groupStream), to)
-	})
-}
-
-// feed calls the function with the groups of two streams, and with groups of equal keys together.
-func (g *Operator) feed(t *exec.Task, lefts, rights *groupStream, to exec.Stream) error {
-	keyType := layout.Of(g.In[0].Fields[0].Type)
+// feed calls the function with the groups of two streams, and with groups of equal keys together. Equal keys may differ,
+// as -0 and 0 do. The function gets their normal form if normalise is set, and otherwise the key of the first record.
+func (g *Operator) feed(t *exec.Task, lefts, rights *groupStream, normalise bool, to exec.Stream) {
+	keyType, keyer := layout.Of(g.In[0].Fields[0].Type), g.In[0].RowKeyer.Clone()
 	key := keyType.Make(1).First
 	t.SetKey(func() any { return keyType.Interface(key) })
 	out := exec.NewFeed(t, g.Node, "yield", g.Out, to)
 	call := g.Call(out)
-	for lefts.more || rights.more {
+	for !lefts.ended() || !rights.ended() {
 		t.Advance()
 		order := compareStreams(lefts, rights)
 		var left, right Values
 		if order >= 0 {
-			keyType.Copy(key, rights.records.Record())
+			keyType.Copy(key, rights.first[0])
 			right = rights.values()
 		}
 		if order <= 0 {
-			keyType.Copy(key, lefts.records.Record())
+			keyType.Copy(key, lefts.first[0])
 			left = lefts.values()
+		}
+		if normalise && !keyer.Exact() {
+			encoded := string(keyer.Append(nil, key))
+			keyType.Clear(key, 1)
+			keyer.DecodeAll([]string{encoded}, key, 0)
 		}
 		out.Begin()
 		if call(key, left, right); !out.End() {
-			return nil
+			return
 		}
-		for _, v := range [...]Values{right, left} {
-			if v.stream == nil {
-				continue
-			}
-			if err := v.stream.next(); err != nil {
-				return err
-			}
+		if right.Exists() {
+			rights.next()
+		}
+		if left.Exists() {
+			lefts.next()
 		}
 	}
 	out.Flush()
-	return nil
 }

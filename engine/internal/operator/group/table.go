@@ -10,166 +10,173 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/exec/hashtable"
+	"fletch/engine/exec/mergesort"
 	"fletch/engine/internal/layout"
+	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
 )
 
-// rowGroups knows which rows of some batches belong to each key.
+// groupTable holds records in memory, and knows which of them belong to each key. Its owner takes the memory.
 //
-// For example, take the rows b1, a2, b3 and c4, with a letter as the key. The groups are numbered in the order of their first
-// rows, so b is group 0, a is 1 and c is 2. After index, the fields are:
-//
-//	group   0 1 0 2       of each row
-//	rows    b1 b3 a2 c4   by group
-//	starts  0 2 3 4       of each group in rows, and the end
-type rowGroups struct {
-	table   *hashtable.Table // the number of each key's group
-	records []arrow.Record
-	first   int // the first row of records[0] that is held
-	group   []uint32
-	starts  []int
-	rows    []rowID // within a group, in the order in which they came
-
-	vector batch.Vector
-	at     [exec.VectorRows]uint32
-	fresh  [exec.VectorRows]bool
-}
-
-// rowID is a row of rowGroups.records.
-type rowID struct{ record, row uint32 }
-
-// number adds the groups of n rows, whose keys are in g.vector.
-func (g *rowGroups) number(n int) {
-	known := uint32(g.table.Len())
-	g.table.Locate(&g.vector, g.at[:], g.fresh[:])
-	accs := g.table.Accs()
-	for i := range n {
-		acc := (*uint32)(accs.At(int(g.at[i])))
-		if g.fresh[i] {
-			*acc = known
-			known++
-		}
-		g.group = append(g.group, *acc)
-	}
-}
-
-// count prepares a counting sort, which keeps the order of the rows of a group. Afterwards starts[n+1] is where the next row of group n goes.
-// When all rows have been placed, that is where the group ends.
-func (g *rowGroups) count() {
-	g.starts = make([]int, g.table.Len()+2)
-	for _, n := range g.group {
-		g.starts[n+2]++
-	}
-	for n := 2; n < len(g.starts); n++ {
-		g.starts[n] += g.starts[n-1]
-	}
-}
-
-// index fills rows and starts.
-func (g *rowGroups) index() {
-	g.count()
-	g.rows = make([]rowID, len(g.group))
-	rec, row := 0, g.first
-	for _, n := range g.group {
-		for row == int(g.records[rec].NumRows()) {
-			rec, row = rec+1, 0
-		}
-		g.rows[g.starts[n+1]] = rowID{uint32(rec), uint32(row)}
-		g.starts[n+1]++
-		row++
-	}
-}
-
-// groupTable holds records in memory, as the batches in which they came, with their groups. Its owner takes the memory.
+// For example, take the rows b1, a2, b3 and c4, with a letter as the key. The groups are numbered in the order of their
+// first rows, so b is group 0, a is 1 and c is 2, and the rows have the groups 0 1 0 2. A counting sort by these numbers
+// gives b1 b3 a2 c4. It keeps the order within a group, so values that came sorted need no sorting.
 type groupTable struct {
-	rowGroups
-	task     *exec.Task
-	typ      *exec.Type // a KV
-	key      *layout.Layout
-	keyer    *batch.RowKeyer
-	decoders []*batch.RowDecoder // of records
-	read     layout.Values
-	copied   int64 // the most bytes that decoding a record copies, by the averages of the batches
-	// Small values are decoded in the order of the batches and copied to their groups. Decoding them by group would miss the processor's
-	// cache for each field. Value is nil for other types, and values takes the place of rows otherwise.
-	value       *layout.Layout
-	valueOffset uintptr
-	values      layout.Values
+	task    *exec.Task
+	typ     *exec.Type // a KV
+	keyer   *batch.RowKeyer
+	sorted  bool             // the values of each group have an order
+	table   *hashtable.Table // of groupEntry
+	records *held.Records
+	batches []batchRows // one for each batch of records
+	rows    int         // in batches
+
+	decoder *batch.RowDecoder
+	read    layout.Values
+	keys    batch.Vector // of read
+	places  [exec.VectorRows]uint32
+	fresh   [exec.VectorRows]bool
 }
 
-func newGroupTable(t *exec.Task, node int, in *keyed.Side) *groupTable {
-	table := hashtable.New(reflect.TypeFor[uint32](), t.Share, hashtable.MinSlots, hashtable.Of(node))
-	g := &groupTable{
-		rowGroups: rowGroups{table: table}, task: t, typ: in.Type, key: layout.Of(in.Fields[0].Type), keyer: in.RowKeyer.Clone(), read: in.Type.Make(exec.VectorRows),
-	}
-	if f := in.Type.Type.Field(1); f.Type.Size() <= exec.SmallBytes && batch.RowListed(f.Type) == nil && !in.Type.Codec().Converts() {
-		g.value, g.valueOffset = layout.Of(f.Type), f.Offset
-	}
-	return g
+// groupEntry is the accumulator of a key.
+type groupEntry struct{ number uint32 }
+
+// batchRows describes consecutive rows of a batch.
+type batchRows struct {
+	first    int // the earlier rows have been spilled
+	groups   []uint32
+	prefixes []uint64 // of the sort keys, if the values are sorted
 }
 
-// rowBytes returns the memory of a row in addition to its batch: in group, which may be half empty, in starts, and in rows or values.
-func (g *groupTable) rowBytes() int64 {
-	if g.value != nil {
-		return 8 + 8 + int64(g.value.Size)
-	}
-	return 8 + 8 + int64(unsafe.Sizeof(rowID{}))
-}
-
-// arrange fills starts, and rows or values.
-func (g *groupTable) arrange() {
-	if g.value == nil {
-		g.index()
-		return
-	}
-	g.count()
-	g.values = g.value.Make(len(g.group))
-	groups, read := g.group, g.read.Field(g.valueOffset) // of the rows that are being added, only g.vector is needed
-	for i, from := 0, g.first; len(groups) > 0; {
-		n := min(exec.VectorRows, g.decoders[i].Len()-from, len(groups))
-		if n == 0 {
-			i, from = i+1, 0
-			continue
-		}
-		g.task.MaybeYield()
-		g.decoders[i].Read(g.read.First, from, n)
-		for k, group := range groups[:n] {
-			g.value.Copy(g.values.At(g.starts[group+1]), read.At(k))
-			g.starts[group+1]++
-		}
-		groups, from = groups[n:], from+n
+// newGroupTable returns an empty table. Order may be nil.
+func newGroupTable(t *exec.Task, node int, in *keyed.Side, order exec.SortKey) *groupTable {
+	return &groupTable{
+		task: t, typ: in.Type, keyer: in.RowKeyer.Clone(), sorted: order != nil,
+		table:   hashtable.New(reflect.TypeFor[groupEntry](), t.Share, hashtable.MinSlots, hashtable.Of(node)),
+		records: held.New(t, in.Type, order),
+		decoder: in.Type.Codec().NewDecoder(), read: in.Type.Make(exec.VectorRows),
 	}
 }
 
-// add adds a batch, and owns it afterwards. Before it adds a vector of rows, it calls reserve with the number of the first one. Their
-// keys are in g.vector.
-func (g *groupTable) add(rec arrow.Record, reserve func(from int)) error {
-	d := g.typ.Codec().NewDecoder()
-	g.records, g.decoders = append(g.records, rec), append(g.decoders, d)
-	g.copied = max(g.copied, g.typ.CopiedBytes(rec))
+// lastBytes returns the memory of the last batch so far, including what arrange will need for its rows.
+func (g *groupTable) lastBytes() int64 {
+	const groupBytes, startBytes = 4, 4
+	rowBytes := int64(groupBytes + startBytes + mergesort.RowBytes)
+	if g.sorted {
+		rowBytes += mergesort.RowBytes // first the prefix, and then the sorter's scratch
+	}
+	return g.records.LastBytes() + rowBytes*int64(g.decoder.Len())
+}
+
+// add adds a batch, and owns it afterwards. Before it adds a vector of rows, it calls reserve, which may empty the table.
+// Their keys are in g.keys.
+func (g *groupTable) add(rec arrow.Record, reserve func()) error {
+	rows := batchRows{groups: make([]uint32, 0, rec.NumRows())}
+	if g.sorted {
+		rows.prefixes = make([]uint64, 0, rec.NumRows())
+	}
+	g.batches = append(g.batches, rows)
+	if err := g.records.Add(rec); err != nil {
+		return g.task.Blame(err, nil)
+	}
 	rec.Retain()
-	_, err := exec.BatchVectors(g.task, g.typ, d, rec, g.read.First, func(first unsafe.Pointer, from, n int) bool {
-		g.keyer.Normalise(&g.vector, first, g.typ.Size, n)
-		reserve(from)
-		g.number(n)
+	_, err := exec.BatchVectors(g.task, g.typ, g.decoder, rec, g.read.First, func(first unsafe.Pointer, from, n int) bool {
+		g.keyer.Normalise(&g.keys, first, g.typ.Size, n)
+		reserve()
+		g.records.Keep(first, from, n)
+		last := &g.batches[len(g.batches)-1]
+		last.groups = g.appendGroups(last.groups)
+		if g.sorted {
+			last.prefixes = g.appendPrefixes(last.prefixes, from, n)
+		}
+		g.rows += n
 		return true
 	})
 	return err
 }
 
-// clear releases all rows. If the last batch is still being added, it keeps that batch from a given row on.
-func (g *groupTable) clear(adding bool, from int) {
-	n := len(g.records)
+// appendGroups appends the group of each key in g.keys.
+func (g *groupTable) appendGroups(groups []uint32) []uint32 {
+	known := uint32(g.table.Len())
+	g.table.Locate(&g.keys, g.places[:], g.fresh[:])
+	entries := g.table.Accs()
+	for i, place := range g.places[:len(g.keys.Words)] {
+		entry := (*groupEntry)(entries.At(int(place)))
+		if g.fresh[i] {
+			entry.number = known
+			known++
+		}
+		groups = append(groups, entry.number)
+	}
+	return groups
+}
+
+// appendPrefixes appends the prefixes of the sort keys of the n records in g.read.
+func (g *groupTable) appendPrefixes(prefixes []uint64, from, n int) []uint64 {
+	for i := range n {
+		g.task.Advance()
+		g.task.SetRow(from + i)
+		prefixes = append(prefixes, g.records.AddKey(g.read.At(i), from+i))
+	}
+	g.task.SetRow(-1)
+	return prefixes
+}
+
+// arrange returns the rows by group, and where each group starts, followed by the end. The table must be emptied before
+// more rows are added.
+func (g *groupTable) arrange() (rows []mergesort.Row, starts []uint32) {
+	// While rows are placed, starts[n+1] is where the next row of group n goes. Afterwards that is the group's end.
+	starts = make([]uint32, g.table.Len()+2)
+	for _, b := range g.batches {
+		g.task.MaybeYield()
+		for _, n := range b.groups {
+			starts[n+2]++
+		}
+	}
+	for n := 2; n < len(starts); n++ {
+		starts[n] += starts[n-1]
+	}
+	rows = make([]mergesort.Row, g.rows)
+	for i, b := range g.batches {
+		g.task.MaybeYield()
+		b.place(rows, starts[1:], held.At(i, b.first))
+		g.batches[i] = batchRows{first: b.first + len(b.groups)}
+	}
+	starts = starts[:len(starts)-1]
+	if g.sorted {
+		sorter := mergesort.Sorter{Pause: g.task.MaybeYield, Tail: g.records.Tails()}
+		for n, end := range starts[1:] {
+			sorter.Sort(rows[starts[n]:end])
+		}
+	}
+	return rows, starts
+}
+
+// place stores each row at the next place of its group. At is that of the first row.
+func (b *batchRows) place(rows []mergesort.Row, next []uint32, at uint64) {
+	for i, n := range b.groups {
+		row := mergesort.Row{At: at + uint64(i)}
+		if b.prefixes != nil {
+			row.Prefix = b.prefixes[i]
+		}
+		rows[next[n]] = row
+		next[n]++
+	}
+}
+
+// clear releases all rows. If the last batch is still being added, it stays for the rest of its rows.
+func (g *groupTable) clear(adding bool) {
+	n := len(g.batches)
 	if adding {
 		n--
+	} else {
+		g.typ.Clear(g.read.First, exec.VectorRows)
 	}
-	exec.ReleaseAll(g.records[:n])
-	g.typ.Clear(g.read.First, exec.VectorRows)
-	g.records, g.decoders = slices.Delete(g.records, 0, n), slices.Delete(g.decoders, 0, n)
-	g.first, g.group, g.rows, g.starts, g.values = from, g.group[:0], nil, nil, layout.Values{}
+	g.records.Release(n)
+	g.batches, g.rows = slices.Delete(g.batches, 0, n), 0
 }
 
 func (g *groupTable) release() {
-	g.clear(false, 0)
+	g.clear(false)
 	g.table.Release()
 }

@@ -1,0 +1,64 @@
+package held
+
+import (
+	"cmp"
+	"unsafe"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/batch"
+	"fletch/engine/exec/mergesort"
+)
+
+// heldBatch is a batch with the tails of its rows' sort keys: what follows their prefixes.
+type heldBatch struct {
+	rec     arrow.Record
+	decoder *batch.RowDecoder // nil if the records are decoded
+	decoded unsafe.Pointer    // the first record
+	bytes   int64             // of rec and the decoded records
+	keys    int               // rows whose sort keys have been computed
+	// tails has the tails of all rows one after another, and ends where each of them ends. Both are empty if no key is
+	// longer than its prefix. Shorter keys still compare correctly by their padded prefixes, as no key is a prefix of
+	// another one.
+	tails []byte
+	ends  []uint32
+	// omitted is the size of the tails if they are left out until one is needed. Their memory counts nevertheless.
+	omitted int
+}
+
+func (b *heldBatch) rows() int { return int(b.rec.NumRows()) }
+
+func (b *heldBatch) hasTails() bool { return b.ends != nil || b.omitted > 0 }
+
+// addTail adds the tail of a row's key, after those of the earlier rows.
+func (b *heldBatch) addTail(row int, key []byte) {
+	if len(key) <= mergesort.PrefixBytes && b.ends == nil {
+		return
+	}
+	tail := key[min(mergesort.PrefixBytes, len(key)):]
+	if b.ends == nil {
+		b.ends = make([]uint32, row, b.rows())
+		b.tails = make([]byte, 0, cmp.Or(b.omitted, min(b.rows()*len(tail), int(batch.SizeOf(b.rec)))))
+	}
+	b.tails = append(b.tails, tail...)
+	b.ends = append(b.ends, uint32(len(b.tails)))
+}
+
+// tail returns the tail of a row's key.
+func (b *heldBatch) tail(row uint32) []byte {
+	if b.ends == nil {
+		return nil
+	}
+	start := uint32(0)
+	if row > 0 {
+		start = b.ends[row-1]
+	}
+	return b.tails[start:b.ends[row]]
+}
+
+func (b *heldBatch) tailBytes() int64 {
+	if !b.hasTails() {
+		return 0
+	}
+	return int64(4*b.rows() + cap(b.tails) + b.omitted)
+}

@@ -1,0 +1,189 @@
+// Package held keeps the records of a sort or a grouping in memory, and returns them in any order.
+//
+// Records are decoded once, a vector at a time, when their batch arrives. Decoding them in their final order would take
+// a call and a cache miss for each field. The operators order only mergesort.Rows, and they take the memory.
+package held
+
+import (
+	"slices"
+	"unsafe"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/batch"
+	"fletch/engine/exec"
+	"fletch/engine/exec/mergesort"
+	"fletch/engine/internal/layout"
+)
+
+const (
+	// maxDecodedBytes is the most memory that a record may take in addition to its batch. Larger records are decoded again
+	// when they are fetched, and so are those with maps or codecs, which take many times the size of their columns.
+	maxDecodedBytes = 1 << 10
+	// longTail is the length from which it pays to leave out tails. Rows whose prefixes differ early need none.
+	longTail = 24
+)
+
+// Records holds batches. A batch is added in steps: Add, and then Keep and AddKey for its rows in their order.
+type Records struct {
+	task    *exec.Task
+	typ     *exec.Type
+	key     exec.SortKey                   // nil if the records are not sorted
+	listed  func(rec unsafe.Pointer) int64 // what decoding has allocated; nil if it never does
+	batches []heldBatch
+	copied  int64  // the most bytes that decoding a record copies, by the averages of the batches
+	tied    bool   // the tails of long keys have been needed
+	scratch []byte // a key
+
+	fetched [exec.VectorRows]unsafe.Pointer
+	late    layout.Values // where Fetch decodes the records that were not kept
+	loaded  byte          // keeps the compiler from removing the reads of load
+}
+
+// New returns an empty set of records. The key may be nil.
+func New(t *exec.Task, typ *exec.Type, key exec.SortKey) *Records {
+	return &Records{task: t, typ: typ, key: key, listed: batch.RowListed(typ.Type)}
+}
+
+// At returns mergesort.Row.At for a row of a batch.
+func At(batch, row int) uint64 { return uint64(batch)<<32 | uint64(row) }
+
+// Batches returns the number of batches.
+func (r *Records) Batches() int { return len(r.batches) }
+
+func (r *Records) last() *heldBatch { return &r.batches[len(r.batches)-1] }
+
+// Add adds a batch, and owns it afterwards, even after an error.
+func (r *Records) Add(rec arrow.Record) error {
+	r.batches = append(r.batches, heldBatch{rec: rec, bytes: batch.SizeOf(rec) + exec.BatchOverhead})
+	b, size, copied := r.last(), int64(r.typ.Size), r.typ.CopiedBytes(rec)
+	r.copied = max(r.copied, copied)
+	if r.typ.Codec().Converts() || size+copied > maxDecodedBytes {
+		b.decoder = r.typ.Codec().NewDecoder()
+		return b.decoder.Reset(rec)
+	}
+	b.bytes += size * rec.NumRows()
+	if r.listed != nil {
+		b.decoded = r.typ.Make(b.rows()).First
+	} else { // the garbage collector need not scan them: their strings are views of rec
+		b.decoded = unsafe.Pointer(unsafe.SliceData(make([]uint64, size*rec.NumRows()/8+1)))
+	}
+	return nil
+}
+
+// Keep takes n records of the last batch, which the caller has decoded from the given row on.
+func (r *Records) Keep(first unsafe.Pointer, from, n int) {
+	b := r.last()
+	if b.decoder != nil {
+		return
+	}
+	to := r.typ.Values(b.decoded).At(from)
+	if r.listed == nil {
+		size := uintptr(n) * r.typ.Size
+		copy(unsafe.Slice((*byte)(to), size), unsafe.Slice((*byte)(first), size))
+		return
+	}
+	r.typ.CopyAll(to, first, n)
+	for i := range n {
+		b.bytes += r.listed(r.typ.Values(first).At(i))
+	}
+}
+
+// AddKey computes the sort key of a row of the last batch. It keeps the key's tail, and returns its prefix.
+func (r *Records) AddKey(rec unsafe.Pointer, row int) (prefix uint64) {
+	b, key := r.last(), r.key(r.scratch, rec)
+	if cap(key) > cap(r.scratch) && cap(key) <= exec.BatchBytes { // nothing counts it
+		r.scratch = key[:0]
+	}
+	tail := max(len(key)-mergesort.PrefixBytes, 0)
+	if b.omitted > 0 || row == 0 && tail >= longTail && b.decoder == nil && !r.tied {
+		b.omitted += tail
+	} else {
+		b.addTail(row, key)
+	}
+	b.keys++
+	return mergesort.Prefix(key)
+}
+
+// LastBytes returns the memory of the last batch so far.
+func (r *Records) LastBytes() int64 { return r.last().bytes + r.last().tailBytes() }
+
+// Tails returns the function that finds the tail of a row's key. It is nil if no key is longer than its prefix.
+func (r *Records) Tails() func(at uint64) []byte {
+	if !slices.ContainsFunc(r.batches, func(b heldBatch) bool { return b.hasTails() }) {
+		return nil
+	}
+	return r.tail
+}
+
+func (r *Records) tail(at uint64) []byte {
+	b := &r.batches[at>>32]
+	if b.omitted > 0 {
+		r.restoreTails(b)
+	}
+	return b.tail(uint32(at))
+}
+
+// restoreTails makes the tails that were left out. Later batches are likely to need theirs, too.
+func (r *Records) restoreTails(b *heldBatch) {
+	node := r.task.Node()
+	for row := range b.keys {
+		b.addTail(row, r.key(r.scratch, r.typ.Values(b.decoded).At(row)))
+	}
+	b.omitted, r.tied = 0, true
+	r.task.Enter(node)
+}
+
+// FetchLimit returns how many records may be fetched at a time.
+func (r *Records) FetchLimit() int { return exec.CopiedRows(r.copied + int64(r.typ.Size)) }
+
+// Fetch returns the addresses of some records, which are valid until its next call. It loads the records into the
+// processor's cache together, so that their misses overlap.
+func (r *Records) Fetch(rows []mergesort.Row) []unsafe.Pointer {
+	r.task.CountRun(int64(len(rows)) * r.copied)
+	recs := r.fetched[:len(rows)]
+	for i, row := range rows {
+		b, number := &r.batches[row.At>>32], int(uint32(row.At))
+		if b.decoder == nil {
+			recs[i] = r.typ.Values(b.decoded).At(number)
+			continue
+		}
+		if r.late.First == nil {
+			r.late = r.typ.Make(r.FetchLimit())
+		}
+		recs[i] = r.late.At(i)
+		b.decoder.Read(recs[i], number, 1)
+	}
+	r.load(recs)
+	return recs
+}
+
+// load reads a byte from each cache line of some records, and from the ends of their strings.
+func (r *Records) load(recs []unsafe.Pointer) {
+	const line = 64
+	size, sum := r.typ.Size, byte(0)
+	for offset := uintptr(0); size > 0 && offset < size-1+line; offset += line {
+		at := min(offset, size-1)
+		for _, rec := range recs {
+			sum += *(*byte)(unsafe.Add(rec, at))
+		}
+	}
+	for _, offset := range r.typ.Texts() {
+		for _, rec := range recs {
+			if text := *(*string)(unsafe.Add(rec, offset)); text != "" {
+				sum += text[0] + text[len(text)/2] + text[len(text)-1]
+			}
+		}
+	}
+	r.loaded = sum
+}
+
+// Release releases the first n batches. The others are numbered from zero afterwards.
+func (r *Records) Release(n int) {
+	for i := range n {
+		r.batches[i].rec.Release()
+	}
+	r.batches = slices.Delete(r.batches, 0, n)
+	clear(r.fetched[:])
+	r.late = layout.Values{}
+}
