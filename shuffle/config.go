@@ -19,9 +19,8 @@ type Config struct {
 	// that its share guarantees, but at least 256 KiB. Default: 128 KiB for each partition of its largest exchange, from 8 to 32 MiB, and
 	// at least 32 KiB for each.
 	BufferBytes int64
-	// FrameBytes is the size at which a partition's rows become a frame. By default, the frames of an exchange's partitions fill a quarter
-	// of the writer's buffers together, up to 1 MiB each. Then the builders keep their memory. If that makes frames of less than 16 KiB, they
-	// have up to 64 KiB instead, and the largest builders are encoded and freed whenever the buffers are full.
+	// FrameBytes is the size that frames should have, if the buffers allow it. By default, a writer collects 32 KiB for each
+	// partition but at least 1 MiB, and cuts frames at 256 KiB.
 	FrameBytes int
 
 	// Durable makes committed outputs outlive the Store and its process, so none stays in the process's memory. MemoryBytes then limits the
@@ -46,12 +45,12 @@ type Config struct {
 const (
 	defaultBufferBytes  = 8 << 20
 	partitionBytes      = 32 << 10  // with less, frames are so small that their fixed costs and their index dominate
-	roomyPartitionBytes = 128 << 10 // holds a builder of frames of 32 KiB, with its unused capacity
+	roomyPartitionBytes = 128 << 10 // holds a frame's rows, with unused capacity, and the frame
 	roomyBufferBytes    = 32 << 20
 	minBufferBytes      = 256 << 10
 	bufferShare         = 8 // of the minimum that a Writer's share guarantees
-	minFrameBytes       = 16 << 10
-	crowdedFrameBytes   = 64 << 10
+	defaultFrameBytes   = 32 << 10
+	minFlushBytes       = 1 << 20
 	maxFrameBytes       = 1 << 20
 	defaultAheadBytes   = 64 << 20
 	defaultTryTimeout   = 10 * time.Second
@@ -84,13 +83,14 @@ func (c *Config) bufferBytes(partitions int, sureBytes int64) int64 {
 	return min(wanted, max(sureBytes/bufferShare, minBufferBytes))
 }
 
-// frameBytes returns the size of a frame for an exchange whose partitions share that many bytes of buffers.
-func (c *Config) frameBytes(partitions int, buffers int64) int64 {
-	if c.FrameBytes > 0 {
-		return int64(c.FrameBytes)
-	}
-	if size := buffers / int64(4*partitions); size >= minFrameBytes {
-		return min(size, maxFrameBytes)
-	}
-	return crowdedFrameBytes
+// frameBytes returns the size from which the fixed costs of a frame don't matter.
+func (c *Config) frameBytes() int64 { return int64(cmp.Or(c.FrameBytes, defaultFrameBytes)) }
+
+// longFrameBytes returns about the size at which a partition's rows are cut into several frames.
+func (c *Config) longFrameBytes() int64 { return int64(cmp.Or(c.FrameBytes, mergedBytes)) }
+
+// flushBytes returns how many bytes of rows an exchange should collect. With more, the columns would leave the processor's
+// cache while their rows are picked.
+func (c *Config) flushBytes(partitions int) int64 {
+	return max(int64(partitions)*c.frameBytes(), int64(cmp.Or(c.FrameBytes, minFlushBytes)))
 }

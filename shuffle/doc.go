@@ -4,8 +4,8 @@
 //
 // # Life of an output
 //
-//	Port.Write   rows -> builders, one per partition                  (up to Config.BufferBytes per writer)
-//	   full      builder -> encoded frame                             (in memory, up to Config.MemoryBytes)
+//	Port.Write   rows -> the port's buffer, in their order            (up to Config.BufferBytes per writer)
+//	   full      buffer -> a frame for each partition                 (in memory, up to Config.MemoryBytes)
 //	   refused   the writer's frames -> a segment of its file         (one extent per partition)
 //	Commit       writes the rest; what is in memory stays there, a file gets its index and its name
 //	   Durable   all frames go to a file, or to a memfd of the process that serves it
@@ -34,7 +34,7 @@
 //
 //  1. All frames in memory, committed or not, have at most Config.MemoryBytes together. No writer waits for that budget: a refused writer
 //     spills its own frames. No reader waits for Config.AheadBytes: a refused reader fetches what it needs next.
-//  2. Bytes that were handed to frame.Decode are never changed or reused, because strings of user code point into them. So frames in
+//  2. Bytes that a Reader has decoded are never changed or reused, because strings of user code point into them. So frames in
 //     memory are immutable, and Remove leaves them to the garbage collector.
 //  3. While an I/O goroutine works for a Writer or a stream, its coroutine touches none of its memory, even when it is cancelled.
 //  4. A Reader returns what the Writers were given, in the same order, or it returns an error.

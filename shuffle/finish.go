@@ -2,15 +2,13 @@ package shuffle
 
 import "time"
 
-// finish encodes what the builders hold and moves all frames to their final place.
+// finish packs what the buffers hold and moves all frames to their final place.
 func (w *Writer) finish() (*output, error) {
 	for _, p := range w.ports {
-		for i := range p.blocks {
-			if err := w.encode(p, &p.blocks[i]); err != nil {
-				return nil, err
-			}
+		if err := p.flush(); err != nil {
+			return nil, err
 		}
-		w.store.spare.put(p)
+		w.store.spare.put(p.schema, p.buffer)
 	}
 	if !w.store.config.Durable && !w.spilled && len(w.arena) == 0 {
 		return w.inMemory(), nil

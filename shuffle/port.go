@@ -1,36 +1,36 @@
 package shuffle
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch/frame"
 	"fletch/engine/batch/gather"
+	"fletch/fault"
 	"fletch/shuffle/extent"
 )
 
-// maxScatterBytes is the size up to which a record is scattered at once, unless the buffers are smaller. A larger record is cut in halves,
-// and these again. So between two checks of its size, a builder grows by no more than this, or by one larger row.
-const maxScatterBytes = 4 << 20
+// maxStepBytes is the size up to which a record is taken at once, unless the buffers are smaller. A larger record is cut in
+// halves, and these again. So between two checks of its size, a buffer grows by no more than this.
+const maxStepBytes = 4 << 20
 
 // Port writes rows into the partitions of one exchange.
 type Port struct {
-	writer     *Writer
-	exchange   int
-	schema     *arrow.Schema
-	frameBytes int64
-	source     *gather.Source
-	selection  gather.Selection
-	encoder    *frame.Encoder
-	blocks     []block // by partition
+	writer   *Writer
+	exchange int
+	schema   *arrow.Schema
+	source   *gather.Source
+	buffer   *rowBuffer
+	pieces   []gather.Piece // that are being packed
+	blocks   []block        // by partition
 }
 
-// block is what has been written for one partition. Rows go from the builder to frames and from there to extents, always in order.
+// block is what has been written for one partition. Rows go to frames and from there to extents, always in order.
 type block struct {
-	builder   *gather.Builder // nil before the first row
-	capacity  int64           // of builder, as counted in Writer.buffered
 	frames    [][]byte        // encoded and not spilled
 	frameRows int64           // in frames
 	extents   []extent.Extent // spilled
@@ -39,8 +39,8 @@ type block struct {
 
 // The memory overhead of lists, including their unused capacity.
 const (
-	// blockBytes is for one block, with its place in the selection and in the index.
-	blockBytes = int64(unsafe.Sizeof(block{})) + 4 + int64(unsafe.Sizeof([]extent.Extent{}))
+	// blockBytes is for one block, with its place in the selection, among the pieces and in the index.
+	blockBytes = int64(unsafe.Sizeof(block{}) + 4 + unsafe.Sizeof(gather.Piece{}) + unsafe.Sizeof([]extent.Extent{}))
 	// frameListBytes is for one frame in memory.
 	frameListBytes = 2 * int64(unsafe.Sizeof([]byte{}))
 	// extentListBytes is for one frame in the file, or for an end mark. It includes the extent, which may consist of a single frame.
@@ -56,7 +56,11 @@ func (p *Port) Write(rec arrow.Record, parts []uint32) error {
 	if int64(len(parts)) != rec.NumRows() {
 		return fmt.Errorf("shuffle: %d partitions for %d rows", len(parts), rec.NumRows())
 	}
-	if err := p.scatter(rec, parts); err != nil {
+	err := p.checkPartitions(parts)
+	if err == nil {
+		err = p.add(rec, parts)
+	}
+	if err != nil {
 		w.err = fmt.Errorf("write to exchange %d: %w", p.exchange, err)
 		return w.err
 	}
@@ -67,78 +71,145 @@ func (p *Port) Write(rec arrow.Record, parts []uint32) error {
 // Copies says that the caller of Write may use the memory of a batch again.
 func (*Port) Copies() bool { return true }
 
-func (p *Port) scatter(rec arrow.Record, parts []uint32) error {
-	if err := p.source.Reset(rec); err != nil {
-		return err
-	}
-	size := p.source.Bytes()
-	large := size > min(maxScatterBytes, p.writer.bufferBytes)
-	switch {
-	case !large:
-	case len(parts) > 1:
-		return p.halves(rec, parts)
-	default:
-		if err := p.writer.holdRow(size); err != nil {
-			return err
+func (p *Port) checkPartitions(parts []uint32) error {
+	for i, part := range parts {
+		if int(part) >= len(p.blocks) {
+			return fmt.Errorf("row %d belongs to partition %d of %d", i, part, len(p.blocks))
 		}
-		defer p.writer.share.Give(2 * size)
-	}
-	if err := p.selection.Group(parts, len(p.blocks)); err != nil {
-		return err
-	}
-	for i := range p.blocks {
-		if rows := p.selection.Rows(i); len(rows) > 0 {
-			if err := p.add(&p.blocks[i], rows, large); err != nil {
-				return err
-			}
-		}
-	}
-	if p.writer.buffered > p.writer.bufferBytes {
-		return p.writer.encodeLargest()
 	}
 	return nil
 }
 
-// halves scatters the two halves of rec, one after the other.
+func (p *Port) add(rec arrow.Record, parts []uint32) error {
+	if err := p.source.Reset(rec); err != nil {
+		return err
+	}
+	w, size := p.writer, p.source.Bytes()
+	switch large := size > min(maxStepBytes, w.bufferBytes); {
+	case large && len(parts) > 1:
+		return p.halves(rec, parts)
+	case large:
+		return p.addLargeRow(rec, parts, size)
+	case len(p.buffer.parts) == 0 && fewRuns(parts, int(size/w.store.config.frameBytes())):
+		return p.partition(rec, parts) // they are partitioned already, so waiting for more gains nothing
+	}
+	p.buffer.rows.AppendAll(p.source)
+	p.buffer.parts = append(p.buffer.parts, parts...)
+	if p.full() {
+		if err := p.flush(); err != nil {
+			return err
+		}
+	}
+	return w.limitBuffers()
+}
+
+// fewRuns reports whether parts consists of at most the given number of runs of equal values.
+func fewRuns(parts []uint32, most int) bool {
+	runs := 1
+	for i := 1; i < len(parts) && runs <= most; i++ {
+		if parts[i] != parts[i-1] {
+			runs++
+		}
+	}
+	return runs <= most
+}
+
+// full reports whether the buffer has enough rows for a frame of each partition, or as many as it may.
+func (p *Port) full() bool {
+	w := p.writer
+	return p.buffer.bytes() >= min(w.store.config.flushBytes(len(p.blocks)), w.bufferBytes/2/int64(len(w.ports)))
+}
+
+// addLargeRow gives a row that is larger than the buffers a separate frame.
+func (p *Port) addLargeRow(rec arrow.Record, parts []uint32, size int64) error {
+	if err := p.writer.holdRow(size); err != nil {
+		return err
+	}
+	defer p.writer.share.Give(2 * size)
+	if err := p.flush(); err != nil {
+		return err
+	}
+	return p.partition(rec, parts)
+}
+
+// halves adds the two halves of rec, one after the other.
 func (p *Port) halves(rec arrow.Record, parts []uint32) error {
 	middle := len(parts) / 2
 	first, second := rec.NewSlice(0, int64(middle)), rec.NewSlice(int64(middle), int64(len(parts)))
 	defer first.Release()
 	defer second.Release()
-	if err := p.scatter(first, parts[:middle]); err != nil {
+	if err := p.add(first, parts[:middle]); err != nil {
 		return err
 	}
-	return p.scatter(second, parts[middle:])
+	return p.add(second, parts[middle:])
 }
 
-// add appends rows of the source to a partition, and encodes the partition's rows when there are enough. A large row gets a separate frame.
-func (p *Port) add(b *block, rows []uint32, large bool) error {
-	w := p.writer
-	if b.builder == nil {
-		var err error
-		if b.builder, err = gather.NewBuilder(p.schema); err != nil {
-			return err
-		}
-	}
-	if large {
-		if err := w.encode(p, b); err != nil {
-			return err
-		}
-	}
-	b.builder.Append(p.source, rows)
-	capacity := b.builder.Capacity()
-	w.buffered += capacity - b.capacity
-	b.capacity = capacity
-	if b.builder.Bytes() < p.frameBytes {
+// flush makes frames of the rows in the buffer.
+func (p *Port) flush() error {
+	defer p.buffer.reset()
+	return p.partition(p.buffer.rows.Record(), p.buffer.parts)
+}
+
+// partition makes at least one frame for each partition of a record.
+func (p *Port) partition(rec arrow.Record, parts []uint32) error {
+	if len(parts) == 0 {
 		return nil
 	}
-	if err := w.encode(p, b); err != nil {
+	selection := &p.buffer.selection
+	if err := cmp.Or(p.source.Reset(rec), selection.Group(parts, len(p.blocks))); err != nil {
 		return err
 	}
-	if b.capacity > 4*p.frameBytes {
-		w.free(b)
+	rowBytes := p.source.Bytes()/int64(len(parts)) + 1
+	frameRows := int(p.writer.store.config.longFrameBytes()/rowBytes + 1)
+	p.pieces = p.pieces[:0]
+	for i := range p.blocks {
+		for rows := range slices.Chunk(selection.Rows(i), frameRows) {
+			p.pieces = append(p.pieces, gather.Piece{Rows: rows})
+		}
+	}
+	defer clear(p.pieces)
+	p.source.Measure(p.pieces)
+	for rest := p.pieces; len(rest) > 0; {
+		n, err := p.pack(rest, parts)
+		if err != nil {
+			return err
+		}
+		rest = rest[n:]
 	}
 	return nil
+}
+
+// pack makes frames of as many pieces as the Writer's arena could hold, but of at least one. It returns their number.
+func (p *Port) pack(pieces []gather.Piece, parts []uint32) (n int, _ error) {
+	w, size := p.writer, 0
+	for ; n < len(pieces) && (n == 0 || size+frameLength(&pieces[n]) <= w.arenaRoom()); n++ {
+		size += frameLength(&pieces[n])
+	}
+	if size > frame.MaxBytes {
+		return 0, fault.WithClass(fault.User, fmt.Errorf("%w: %d bytes, at most %d", frame.ErrTooLarge, size, frame.MaxBytes))
+	}
+	pieces = pieces[:n]
+	memory := w.allocate(size, n)
+	for i := range pieces {
+		length := frameLength(&pieces[i])
+		pieces[i].To, memory = beginFrame(memory[:0:length]), memory[length:]
+	}
+	p.source.Pack(pieces)
+	compress := w.store.disk.slow()
+	for i := range pieces {
+		piece := &pieces[i]
+		if compress {
+			piece.To = compressFrame(piece.To)
+		}
+		b := &p.blocks[parts[piece.Rows[0]]]
+		b.frames = append(b.frames, frame.Finish(piece.To, 0, len(piece.Rows)))
+		b.frameRows += int64(len(piece.Rows))
+		b.rowBytes += int64(piece.RowBytes)
+		piece.To = nil
+	}
+	w.metrics.BytesOut += int64(size)
+	w.metrics.ShuffleBytes += int64(size)
+	return n, w.spillIfRefused()
 }
 
 // sizes returns the bytes of each partition's rows.

@@ -27,7 +27,7 @@ type Store struct {
 	network bottleneck
 	disk    bottleneck
 	files   files
-	spare   spareBuilders
+	spare   spareBuffers
 	madeDir bool
 
 	mu struct {
@@ -102,7 +102,7 @@ func (s *Store) NewWriter(c *coro.Coroutine, share *budget.Share, attempt string
 func (s *Store) NewReader(c *coro.Coroutine, producers []Producer, exchange int, schema *arrow.Schema, lo, hi int) *Reader {
 	return &Reader{
 		c: c, store: s, producers: producers, position: position{exchange: exchange, partition: lo, hi: hi},
-		decoder: decoder{schema: schema},
+		decoder: newDecoder(schema),
 	}
 }
 

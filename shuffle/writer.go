@@ -1,7 +1,6 @@
 package shuffle
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -36,15 +35,15 @@ type Writer struct {
 	file    pendingFile
 	err     error // sticky
 
-	// bufferBytes limits buffered. It stays taken from the share as long as there are builders, however little they hold: a table that is
-	// being written needs them after it has taken everything else.
+	// bufferBytes is for the buffers of the ports, which get three quarters, and for the arena beyond arenaBytes. It stays
+	// taken from the share, however little they hold: a table that is being written needs them after it has taken
+	// everything else.
 	bufferBytes int64
-	// listBytes is what the blocks of all ports and their builders take in addition to rows and frames. It is taken from the share, too.
+	// listBytes is what the blocks of all ports take in addition to rows and frames. It is taken from the share, too.
 	listBytes int64
 	reserved  int64  // of the share
-	buffered  int64  // the capacity of the builders of all ports
 	held      int64  // taken from the Store's budget, for the frames in memory
-	arena     []byte // frames are encoded here, and stay until the next spill if the budget refused them
+	arena     []byte // the frames that the budget refused, until the next spill
 	spilled   bool
 	metrics   plan.Metrics
 }
@@ -62,25 +61,18 @@ func (w *Writer) Port(exchange int, schema *arrow.Schema, partitions int) (*Port
 			return nil, fmt.Errorf("shuffle: exchange %d already has a port", exchange)
 		}
 	}
-	first, err := gather.NewBuilder(schema)
+	w.bufferBytes = max(w.bufferBytes, w.store.config.bufferBytes(partitions, w.share.Sure()))
+	buffer, err := w.store.spare.take(schema, w.bufferRoom())
 	if err != nil {
 		return nil, fmt.Errorf("shuffle: exchange %d: %w", exchange, err)
 	}
-	w.bufferBytes = max(w.bufferBytes, w.store.config.bufferBytes(partitions, w.share.Sure()))
+	if err := w.hold(int64(partitions) * blockBytes); err != nil {
+		return nil, fmt.Errorf("%d partitions: %w", partitions, err)
+	}
 	p := &Port{
-		writer:     w,
-		exchange:   exchange,
-		schema:     schema,
-		frameBytes: w.store.config.frameBytes(partitions, w.bufferBytes),
-		source:     gather.NewSource(schema),
-		encoder:    frame.NewEncoder(schema),
+		writer: w, exchange: exchange, schema: schema, source: gather.NewSource(schema), buffer: buffer,
+		blocks: make([]block, partitions),
 	}
-	if err := w.hold(int64(partitions) * (blockBytes + first.Size())); err != nil {
-		return nil, fmt.Errorf("%d partitions of records with %d columns: %w", partitions, schema.NumFields(), err)
-	}
-	p.blocks = make([]block, partitions)
-	p.blocks[0].builder = first
-	w.store.spare.take(p)
 	w.ports = append(w.ports, p)
 	return p, nil
 }
@@ -154,7 +146,7 @@ func (w *Writer) reserve(n int64) {
 	w.reserved = n
 }
 
-// holdRow takes memory for a row that is larger than the buffers. The row is in a builder and in its frame at the same time. The caller
+// holdRow takes memory for a row that is larger than the buffers. The row is in its batch and in its frame at the same time. The caller
 // returns the memory.
 func (w *Writer) holdRow(bytes int64) error {
 	if bytes > frame.MaxBytes {
@@ -180,48 +172,57 @@ func (w *Writer) releaseBudget() {
 func (w *Writer) end() {
 	w.err = errEnded
 	for _, p := range w.ports {
-		p.blocks = nil
+		p.blocks, p.buffer, p.source = nil, nil, nil
 	}
 	w.ports, w.arena = nil, nil
 	w.reserve(0)
 }
 
-// encode makes a frame of the rows of b. The frame stays in memory if the budget has room for it. Otherwise it goes to the arena, to be
-// spilled.
-func (w *Writer) encode(p *Port, b *block) error {
-	if b.builder == nil || b.builder.Rows() == 0 {
-		return nil
+// bufferRoom returns by how many bytes the buffers of the ports may grow.
+func (w *Writer) bufferRoom() int64 {
+	room := w.bufferBytes - w.bufferBytes/4
+	for _, p := range w.ports {
+		room -= p.buffer.capacity()
+	}
+	return room
+}
+
+// limitBuffers flushes and frees buffers, the largest first, until they are within their limit.
+func (w *Writer) limitBuffers() error {
+	for w.bufferRoom() < 0 {
+		p := slices.MaxFunc(w.ports, func(a, b *Port) int { return cmp.Compare(a.buffer.capacity(), b.buffer.capacity()) })
+		if err := p.flush(); err != nil {
+			return err
+		}
+		p.buffer.free()
+		p.source = gather.NewSource(p.schema) // it is a view of the buffer
+	}
+	return nil
+}
+
+// arenaLimit returns the size that only a single frame makes the arena exceed.
+func (w *Writer) arenaLimit() int { return arenaBytes + int(min(w.bufferBytes/4, maxStepBytes)) }
+
+func (w *Writer) arenaRoom() int { return w.arenaLimit() - len(w.arena) }
+
+// allocate returns memory for some frames. They stay there if the budget has room for them. Otherwise the memory is in the
+// arena, and they will be spilled.
+func (w *Writer) allocate(size, frames int) []byte {
+	if kept := int64(size) + int64(frames)*frameListBytes; w.store.budget.take(kept) {
+		w.held += kept
+		return make([]byte, size)
 	}
 	start := len(w.arena)
-	if need := int(b.builder.Bytes()) + 1<<10; need > cap(w.arena)-start { // append would grow it by only a quarter
-		w.arena = slices.Grow(w.arena, max(need, start))
+	if need := start + size; need > cap(w.arena) { // the earlier frames stay where they are
+		w.arena = make([]byte, start, max(need, min(2*need, w.arenaLimit())))
 	}
-	var err error
-	if w.arena, err = p.appendFrame(w.arena, b.builder); err != nil {
-		if errors.Is(err, frame.ErrTooLarge) {
-			err = fault.WithClass(fault.User, err)
-		}
-		return err
-	}
-	w.metrics.BytesOut += int64(len(w.arena) - start)
-	w.metrics.ShuffleBytes += int64(len(w.arena) - start)
-	if w.store.disk.slow() {
-		w.arena = compressFrame(w.arena, start, b.builder.Rows())
-	}
-	encoded := w.arena[start:]
-	b.frameRows += int64(b.builder.Rows())
-	b.rowBytes += b.builder.RowBytes()
-	if b.builder.Reset(); len(encoded) > maxScatterBytes {
-		w.free(b) // before the frame is copied, or waits for the disk
-	}
-	if kept := int64(len(encoded)) + frameListBytes; w.store.budget.take(kept) {
-		w.held += kept
-		w.truncateArena(start)
-		b.frames = append(b.frames, bytes.Clone(encoded))
-		return nil
-	}
-	b.frames = append(b.frames, encoded)
-	if w.held > 0 || len(w.arena) >= arenaBytes {
+	w.arena = w.arena[:start+size]
+	return w.arena[start:]
+}
+
+// spillIfRefused spills if the budget has refused frames, and either that returns memory to it or they are worth a write.
+func (w *Writer) spillIfRefused() error {
+	if len(w.arena) > 0 && w.held > 0 || len(w.arena) >= arenaBytes {
 		return w.spill()
 	}
 	return nil
@@ -241,15 +242,10 @@ func (w *Writer) spill() error {
 	}
 	w.wrote(start)
 	w.releaseBudget()
-	w.truncateArena(0)
-	return nil
-}
-
-// truncateArena keeps n bytes of the arena, but not the capacity that a large row has left.
-func (w *Writer) truncateArena(n int) {
-	if w.arena = w.arena[:n]; cap(w.arena) > 4*arenaBytes {
-		w.arena = bytes.Clone(w.arena)
+	if w.arena = w.arena[:0]; cap(w.arena) > w.arenaLimit() {
+		w.arena = nil
 	}
+	return nil
 }
 
 // segment turns all frames into extents after the current end of the file. It returns the bytes to append and the new end.
@@ -270,46 +266,6 @@ func (w *Writer) segment() (chunks [][]byte, end int64) {
 		}
 	}
 	return chunks, end
-}
-
-// encodeLargest encodes builders, the largest first, until they hold at most half of their limit.
-func (w *Writer) encodeLargest() error {
-	type candidate struct {
-		port  *Port
-		block *block
-	}
-	var full []candidate
-	for _, p := range w.ports {
-		for i := range p.blocks {
-			switch b := &p.blocks[i]; {
-			case b.builder == nil:
-			case b.builder.Rows() == 0:
-				w.free(b)
-			default:
-				full = append(full, candidate{p, b})
-			}
-		}
-	}
-	slices.SortFunc(full, func(a, b candidate) int { return cmp.Compare(b.block.capacity, a.block.capacity) })
-	for _, c := range full {
-		if w.buffered <= w.bufferBytes/2 {
-			return nil
-		}
-		if err := w.encode(c.port, c.block); err != nil {
-			return err
-		}
-		w.free(c.block)
-	}
-	return nil
-}
-
-// free releases the memory of b's builder, which is empty.
-func (w *Writer) free(b *block) {
-	if b.builder != nil {
-		b.builder.Free()
-		w.buffered -= b.capacity
-		b.capacity = 0
-	}
 }
 
 // wrote counts what has gone to a file in the Store's directory since start.

@@ -21,32 +21,41 @@ const shortBytes = 32
 
 func (c *binary) append(src *view, rows []uint32) {
 	c.valid.append(src, rows)
-	size, offsets := 0, src.offsets
-	for _, r := range rows {
-		size += int(uint32(offsets[r+1] - offsets[r]))
-	}
-	at := len(c.values)
+	at, size := len(c.values), src.length(rows)
 	if at+size > math.MaxInt32 {
 		panic("gather: a builder outgrows 32-bit offsets")
 	}
 	c.values = grow(c.values, size+shortBytes)[:at+size]
-	ends := growOffsets(&c.offsets, len(rows))
+	gatherBinary(c.values[:cap(c.values)], at, growOffsets(&c.offsets, len(rows)), src, rows)
+}
+
+func (c *binary) appendAll(src *view) {
+	c.valid.appendRange(src.valid, src.bit, src.rows)
+	appendOffsets(&c.offsets, src.offsets)
+	values := src.values[src.offsets[0]:src.offsets[src.rows]]
+	c.values = append(grow(c.values, len(values)), values...)
+}
+
+// gatherBinary copies values to an offset in to, stores where each ends, and returns the last end. It may overwrite the
+// rest of to. The caller has measured the rows, which checks that they exist.
+func gatherBinary(to []byte, at int, ends []int32, src *view, rows []uint32) int {
 	for i := 0; ; i++ {
 		var n int
-		n, at = copyShort(unsafe.Pointer(unsafe.SliceData(c.values)), at, ends[i:], src, rows[i:])
+		n, at = copyShort(to, at, ends[i:], src, rows[i:])
 		if i += n; i == len(rows) {
-			return
+			return at
 		}
-		at += copy(c.values[at:], src.values[offsets[rows[i]]:offsets[rows[i]+1]])
+		at += copy(to[at:], src.values[src.offsets[rows[i]]:src.offsets[rows[i]+1]])
 		ends[i] = int32(at)
 	}
 }
 
-// copyShort copies values to an offset in to, up to the first one that is not short. It returns their number and their end. The loop makes
-// no call, so its variables stay in registers. The caller has checked that the rows exist, and that to has room for them and shortBytes more.
-func copyShort(to unsafe.Pointer, at int, ends []int32, src *view, rows []uint32) (n, end int) {
+// copyShort is gatherBinary up to the first value that is not short. It returns their number and their end. The loop makes
+// no call, so its variables stay in registers.
+func copyShort(dst []byte, at int, ends []int32, src *view, rows []uint32) (n, end int) {
 	offsets, from := unsafe.Pointer(unsafe.SliceData(src.offsets)), unsafe.Pointer(unsafe.SliceData(src.values))
-	last := len(src.values) - shortBytes
+	to, last := unsafe.Pointer(unsafe.SliceData(dst)), len(src.values)-shortBytes
+	rows = rows[:min(len(rows), (len(dst)-at)/shortBytes)]
 	ends = ends[:len(rows)]
 	for i, r := range rows {
 		bounds := (*[2]uint32)(unsafe.Add(offsets, 4*uintptr(r)))
@@ -64,6 +73,19 @@ func copyShort(to unsafe.Pointer, at int, ends []int32, src *view, rows []uint32
 	return len(rows), at
 }
 
+// appendOffsets appends the ends of the values that have the offsets src.
+func appendOffsets(offsets *[]int32, src []int32) {
+	n := len(src) - 1
+	ends := growOffsets(offsets, n)
+	shift := (*offsets)[len(*offsets)-n-1] - src[0]
+	if int(shift)+int(src[n]) > math.MaxInt32 {
+		panic("gather: a builder outgrows 32-bit offsets")
+	}
+	for i, end := range src[1:][:len(ends)] {
+		ends[i] = end + shift
+	}
+}
+
 // growOffsets makes room for the ends of n more values and returns it.
 func growOffsets(offsets *[]int32, n int) []int32 {
 	if len(*offsets) == 0 {
@@ -73,8 +95,6 @@ func growOffsets(offsets *[]int32, n int) []int32 {
 	*offsets = grow(*offsets, n)[:have+n]
 	return (*offsets)[have:]
 }
-
-func (c *binary) size() int64 { return int64(unsafe.Sizeof(*c)) }
 
 func (c *binary) bytes() int64 {
 	return c.valid.bytes() + int64(4*len(c.offsets)) + int64(len(c.values))

@@ -1,7 +1,7 @@
 package gather
 
 import (
-	"unsafe"
+	"math/bits"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -19,13 +19,43 @@ func (b *bitmap) gather(src []byte, bit int, rows []uint32) int {
 	b.grow(len(rows))
 	out, n, set := b.bits, b.n, 0
 	for _, r := range rows {
-		at := bit + int(r)
-		v := src[at>>3] >> (at & 7) & 1
+		v := bitAt(src, bit+int(r))
 		out[n>>3] |= v << (n & 7)
 		set += int(v)
 		n++
 	}
 	b.n = n
+	return set
+}
+
+func bitmapBytes(n int) int { return (n + 7) / 8 }
+
+func bitAt(src []byte, at int) byte { return src[at>>3] >> (at & 7) & 1 }
+
+// gatherBits is gather for a whole bitmap.
+func gatherBits(to, src []byte, bit int, rows []uint32) {
+	for i := range to {
+		eight, v := rows[8*i:min(8*i+8, len(rows))], byte(0)
+		for k := len(eight) - 1; k >= 0; k-- {
+			v += v + bitAt(src, bit+int(eight[k]))
+		}
+		to[i] = v
+	}
+}
+
+// appendRange appends n bits of src from the given one on, and returns how many of them are set.
+func (b *bitmap) appendRange(src []byte, bit, n int) (set int) {
+	b.grow(n)
+	for end := bit + n; bit < end; {
+		v, count := bitAt(src, bit), 1
+		if b.n&7 == 0 && bit+16 <= end {
+			v, count = byte((uint(src[bit>>3])|uint(src[bit>>3+1])<<8)>>(bit&7)), 8
+		}
+		b.bits[b.n>>3] |= v << (b.n & 7)
+		set += bits.OnesCount8(v)
+		b.n += count
+		bit += count
+	}
 	return set
 }
 
@@ -71,6 +101,20 @@ func (v *validity) append(src *view, rows []uint32) {
 	v.rows += len(rows)
 }
 
+// appendRange appends n rows whose bitmap begins at a bit of valid. That is nil if none of them is null.
+func (v *validity) appendRange(valid []byte, bit, n int) {
+	switch {
+	case valid != nil:
+		if len(v.bits) == 0 {
+			v.fill(v.rows)
+		}
+		v.nulls += n - v.bitmap.appendRange(valid, bit, n)
+	case len(v.bits) > 0:
+		v.fill(n)
+	}
+	v.rows += n
+}
+
 // bytes returns the length of the buffer. A bitmap without a null is left out.
 func (v *validity) bytes() int64 { return int64(len(v.buffer())) }
 
@@ -109,7 +153,11 @@ func (c *boolean) append(src *view, rows []uint32) {
 	c.values.gather(src.values, src.bit, rows)
 }
 
-func (c *boolean) size() int64     { return int64(unsafe.Sizeof(*c)) }
+func (c *boolean) appendAll(src *view) {
+	c.valid.appendRange(src.valid, src.bit, src.rows)
+	c.values.appendRange(src.values, src.bit, src.rows)
+}
+
 func (c *boolean) bytes() int64    { return c.valid.bytes() + int64(len(c.values.bits)) }
 func (c *boolean) rowBytes() int64 { return int64(c.valid.rows) }
 func (c *boolean) capacity() int64 { return c.valid.capacity() + int64(cap(c.values.bits)) }

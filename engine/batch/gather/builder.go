@@ -3,7 +3,6 @@ package gather
 import (
 	"fmt"
 	"slices"
-	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -36,6 +35,12 @@ func (b *Builder) Append(src *Source, rows []uint32) {
 	b.rows += len(rows)
 }
 
+// AppendAll appends all rows of src.
+func (b *Builder) AppendAll(src *Source) {
+	b.columns.appendAll(src.columns)
+	b.rows += src.rows
+}
+
 // Rows returns the number of rows held.
 func (b *Builder) Rows() int { return b.rows }
 
@@ -44,9 +49,6 @@ func (b *Builder) Bytes() int64 { return b.columns.bytes() }
 
 // RowBytes returns what shuffle.RowBytes does for the Builder's record, without making that.
 func (b *Builder) RowBytes() int64 { return int64(b.rows) + b.columns.rowBytes() }
-
-// Size returns the bytes of the Builder itself, without rows.
-func (b *Builder) Size() int64 { return int64(unsafe.Sizeof(*b)) + b.columns.size() }
 
 // Capacity returns how many bytes of memory the Builder holds for rows, used or not.
 func (b *Builder) Capacity() int64 { return b.columns.capacity() }
@@ -98,12 +100,11 @@ func (b *Builder) Free() {
 // column collects the rows of one column, and of the columns below it.
 type column interface {
 	append(src *view, rows []uint32)
-	size() int64 // without rows
+	appendAll(src *view)
 	bytes() int64
 	capacity() int64
 	rowBytes() int64
 	data() arrow.ArrayData
-	pack(dst []byte) []byte
 	reset()
 	free()
 }
@@ -117,11 +118,10 @@ func (all columns) append(src []view, rows []uint32) {
 	}
 }
 
-func (all columns) size() (n int64) {
-	for _, c := range all {
-		n += int64(unsafe.Sizeof(c)) + c.size() // with the reference to it
+func (all columns) appendAll(src []view) {
+	for i, c := range all {
+		c.appendAll(&src[i])
 	}
-	return n
 }
 
 func (all columns) bytes() (n int64) {

@@ -15,17 +15,32 @@ type fixed[W uint8 | uint16 | uint32 | uint64 | [2]uint64] struct {
 
 func (c *fixed[W]) append(src *view, rows []uint32) {
 	c.valid.append(src, rows)
-	var w W
-	values := unsafe.Slice((*W)(unsafe.Pointer(unsafe.SliceData(src.values))), len(src.values)/int(unsafe.Sizeof(w)))
 	have := len(c.values)
 	c.values = grow(c.values, len(rows))[:have+len(rows)]
-	out := c.values[have:]
+	gatherFixed(c.values[have:], src.values, rows)
+}
+
+func (c *fixed[W]) appendAll(src *view) {
+	c.valid.appendRange(src.valid, src.bit, src.rows)
+	c.values = append(grow(c.values, src.rows), valuesOf[W](src.values)...)
+}
+
+func gatherFixed[W any](to []W, from []byte, rows []uint32) {
+	values := valuesOf[W](from)
+	to = to[:len(rows)]
 	for i, r := range rows {
-		out[i] = values[r]
+		to[i] = values[r]
 	}
 }
 
-func (c *fixed[W]) size() int64     { return int64(unsafe.Sizeof(*c)) }
+// valuesOf views bytes as numbers.
+func valuesOf[W any](b []byte) []W {
+	if len(b) == 0 {
+		return nil
+	}
+	return unsafe.Slice((*W)(unsafe.Pointer(&b[0])), int64(len(b))/width64[W]())
+}
+
 func (c *fixed[W]) bytes() int64    { return c.valid.bytes() + int64(len(c.raw())) }
 func (c *fixed[W]) rowBytes() int64 { return int64(len(c.raw())) }
 func (c *fixed[W]) capacity() int64 { return c.valid.capacity() + int64(cap(c.values))*width64[W]() }

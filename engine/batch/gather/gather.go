@@ -1,6 +1,6 @@
-// Package gather partitions records: it moves their rows into builders, one column at a time. A Selection groups the rows of a record by
-// partition. A Source is a raw view of the record's columns. Each partition has a Builder, which collects the selected rows of many records
-// in its buffers.
+// Package gather partitions records: it moves their rows one column at a time. A Selection groups the rows of a record by
+// partition. A Source is a raw view of the record's columns. Selected rows go to a Builder, which collects those of many
+// records, or are packed as a Piece for the shuffle. An Unpacker makes records of packed rows.
 //
 // Builder.Append makes one dynamic call for each column, never one for each row. Builders are measured in bytes. The record of a Builder
 // uses the Builder's buffers, so it must be encoded or dropped before the next Append or Reset. Nothing in the package is reference counted
@@ -58,13 +58,14 @@ func supported(name string, dt arrow.DataType) error {
 	return nil
 }
 
-// grow makes room for n more elements. It doubles the capacity, while append does that only for short slices. A builder grows to some ten
-// thousand values, and if it grew by a quarter at a time, each value would be moved four times on the way.
+// grow makes room for n more elements. Small slices double, because growing by a quarter, as append does, would move each
+// value four times. Large ones grow by a quarter, to waste less memory.
 func grow[E any](s []E, n int) []E {
-	if cap(s)-len(s) >= n {
-		return s
+	const smallBytes = 256 << 10
+	if cap(s)-len(s) < n && int64(cap(s))*width64[E]() < smallBytes {
+		n = max(n, 2*cap(s)-len(s))
 	}
-	return slices.Grow(s, max(n, 2*cap(s)-len(s)))
+	return slices.Grow(s, n)
 }
 
 // Rows returns some rows of a record, in memory of their own.

@@ -2,7 +2,6 @@ package gather
 
 import (
 	"math"
-	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 )
@@ -38,7 +37,11 @@ func (c *list) append(src *view, rows []uint32) {
 	c.child.append(&src.children[0], c.below)
 }
 
-func (c *list) size() int64 { return int64(unsafe.Sizeof(*c)) + c.child.size() }
+func (c *list) appendAll(src *view) {
+	c.valid.appendRange(src.valid, src.bit, src.rows)
+	appendOffsets(&c.offsets, src.offsets)
+	c.child.appendAll(&src.children[0])
+}
 
 func (c *list) bytes() int64 {
 	return c.valid.bytes() + int64(4*len(c.offsets)) + c.child.bytes()
@@ -84,7 +87,10 @@ func (c *fixedList) append(src *view, rows []uint32) {
 	c.child.append(&src.children[0], c.below)
 }
 
-func (c *fixedList) size() int64 { return int64(unsafe.Sizeof(*c)) + c.child.size() }
+func (c *fixedList) appendAll(src *view) {
+	c.valid.appendRange(src.valid, src.bit, src.rows)
+	c.child.appendAll(&src.children[0])
+}
 
 func (c *fixedList) bytes() int64 { return c.valid.bytes() + c.child.bytes() }
 
@@ -120,7 +126,11 @@ func (c *structure) append(src *view, rows []uint32) {
 	c.children.append(src.children, rows)
 }
 
-func (c *structure) size() int64     { return int64(unsafe.Sizeof(*c)) + c.children.size() }
+func (c *structure) appendAll(src *view) {
+	c.valid.appendRange(src.valid, src.bit, src.rows)
+	c.children.appendAll(src.children)
+}
+
 func (c *structure) bytes() int64    { return c.valid.bytes() + c.children.bytes() }
 func (c *structure) rowBytes() int64 { return c.children.rowBytes() }
 func (c *structure) capacity() int64 { return c.valid.capacity() + c.children.capacity() }

@@ -1,6 +1,9 @@
 package gather
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Selection groups the rows of one record by partition and keeps their order. It is a counting sort.
 type Selection struct {
@@ -13,9 +16,7 @@ func (s *Selection) Group(parts []uint32, partitions int) error {
 	if cap(s.ends) < partitions {
 		s.ends = make([]uint32, partitions)
 	}
-	if cap(s.rows) < len(parts) {
-		s.rows = make([]uint32, len(parts))
-	}
+	s.rows = slices.Grow(s.rows[:0], len(parts))
 	s.ends, s.rows = s.ends[:partitions], s.rows[:len(parts)]
 	clear(s.ends)
 	ends, rows := s.ends, s.rows
@@ -38,6 +39,9 @@ func (s *Selection) Group(parts []uint32, partitions int) error {
 	}
 	return nil
 }
+
+// Capacity returns how many bytes of memory the Selection holds for rows.
+func (s *Selection) Capacity() int64 { return 4 * int64(cap(s.rows)) }
 
 // Rows returns the rows of a partition, in increasing order. It is valid until the next Group.
 func (s *Selection) Rows(partition int) []uint32 {

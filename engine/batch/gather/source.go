@@ -11,6 +11,7 @@ import (
 type Source struct {
 	schema  *arrow.Schema
 	columns []view
+	rows    int
 }
 
 // NewSource returns a Source for records of schema.
@@ -27,6 +28,7 @@ func (s *Source) Reset(rec arrow.Record) error {
 	if rec.Schema() != s.schema && !rec.Schema().Equal(s.schema) {
 		return fmt.Errorf("record has schema %v, expected is %v", rec.Schema(), s.schema)
 	}
+	s.rows = int(rec.NumRows())
 	for i := range s.columns {
 		s.columns[i].load(rec.Column(i).Data(), 0, rec.Column(i).Len())
 	}
@@ -65,6 +67,7 @@ func rowBytes(columns []view, lo, hi int) (n int) {
 
 // view is a range of an array's rows, without the array. Row i of the view is row i in each of its slices.
 type view struct {
+	typ      arrow.DataType
 	kind     arrow.Type
 	width    int     // of a value, for the fixed widths
 	size     int     // of a FixedSizeList
@@ -73,11 +76,13 @@ type view struct {
 	values   []byte  // fixed width: of the rows; Boolean: the bitmap; String and Binary: all bytes, which offsets point into
 	offsets  []int32 // String, Binary, List: one more than rows
 	children []view  // Struct: of the rows; List: from offsets[0]; FixedSizeList: size values for each row
+	rows     int
 	bytes    int64
+	elements []uint32 // scratch of eachElement
 }
 
 func newView(dt arrow.DataType) view {
-	v := view{kind: dt.ID(), width: width(dt)}
+	v := view{typ: dt, kind: dt.ID(), width: width(dt)}
 	switch dt := dt.(type) {
 	case *arrow.ListType:
 		v.children = []view{newView(dt.Elem())}
@@ -95,7 +100,7 @@ func newView(dt arrow.DataType) view {
 // load makes the view one of n rows of data from row lo on.
 func (v *view) load(data arrow.ArrayData, lo, n int) {
 	at := data.Offset() + lo
-	v.bit = at
+	v.bit, v.rows = at, n
 	v.bytes = 0
 	v.loadValid(data, n)
 	switch v.kind {

@@ -1,0 +1,184 @@
+package gather
+
+import (
+	"unsafe"
+
+	"github.com/apache/arrow/go/v15/arrow"
+)
+
+// Piece is some rows of a Source that are packed together. Their packed form is the buffers of their Arrow columns, depth
+// first, without metadata or padding: see docs/format/shuffle.md.
+type Piece struct {
+	Rows []uint32 // in increasing order
+	// Measure adds the size of the packed form to Bytes, and what Source.RowBytes counts to RowBytes.
+	Bytes, RowBytes int
+	// Pack appends the packed form to To, which must have the capacity for it. It may overwrite all of that capacity.
+	To []byte
+}
+
+// Measure finds the sizes of pieces.
+func (s *Source) Measure(pieces []Piece) {
+	for i := range pieces {
+		pieces[i].RowBytes += len(pieces[i].Rows)
+	}
+	eachColumn(s.columns, pieces, (*view).measure)
+}
+
+// Pack copies the rows of pieces straight to their packed forms.
+func (s *Source) Pack(pieces []Piece) { eachColumn(s.columns, pieces, (*view).pack) }
+
+// eachColumn calls visit with each piece and column, depth first. It finishes a column before it begins the next one, so
+// that the column stays in the processor's cache while the pieces pick their rows.
+func eachColumn(columns []view, pieces []Piece, visit func(*view, *Piece)) {
+	for c := range columns {
+		v := &columns[c]
+		for i := range pieces {
+			visit(v, &pieces[i])
+		}
+		if v.kind == arrow.STRUCT {
+			eachColumn(v.children, pieces, visit)
+		}
+	}
+}
+
+// span returns the elements of a row of a list.
+func (v *view) span(row uint32) (lo, hi int) {
+	if v.kind == arrow.FIXED_SIZE_LIST {
+		return int(row) * v.size, int(row+1) * v.size
+	}
+	return int(v.offsets[row] - v.offsets[0]), int(v.offsets[row+1] - v.offsets[0])
+}
+
+// eachElement is eachColumn for the elements of a piece's lists.
+func (v *view) eachElement(p *Piece, visit func(*view, *Piece)) {
+	rows, elements := p.Rows, v.elements[:0]
+	for _, row := range rows {
+		for at, hi := v.span(row); at < hi; at++ {
+			elements = append(elements, uint32(at))
+		}
+	}
+	p.Rows = elements
+	eachColumn(v.children, unsafe.Slice(p, 1), visit)
+	if p.Rows = rows; cap(elements) <= maxKeptElements {
+		v.elements = elements
+	}
+}
+
+// maxKeptElements limits view.elements, which no budget counts.
+const maxKeptElements = 32 << 10
+
+// flat reports whether a list's elements are numbers without nulls, so that those of a row can be copied at once.
+func (v *view) flat() bool { return v.children[0].width > 0 && v.children[0].valid == nil }
+
+// length returns the bytes of some rows' strings, or the elements of their lists.
+func (v *view) length(rows []uint32) (n int) {
+	if v.kind == arrow.FIXED_SIZE_LIST {
+		return len(rows) * v.size
+	}
+	offsets := v.offsets
+	for _, r := range rows {
+		n += int(uint32(offsets[r+1] - offsets[r]))
+	}
+	return n
+}
+
+func (v *view) measure(p *Piece) {
+	n := len(p.Rows)
+	values := n * v.width
+	if p.Bytes++; v.valid != nil {
+		p.Bytes += bitmapBytes(n)
+	}
+	if v.offsets != nil {
+		p.Bytes += 4
+		values = 4 * n
+	}
+	switch v.kind {
+	case arrow.BOOL:
+		p.Bytes += bitmapBytes(n)
+		p.RowBytes += n
+	case arrow.STRING, arrow.BINARY:
+		values += v.length(p.Rows)
+	case arrow.LIST, arrow.FIXED_SIZE_LIST:
+		if v.flat() {
+			p.Bytes++
+			values += v.length(p.Rows) * v.children[0].width
+		} else {
+			v.eachElement(p, (*view).measure)
+		}
+	}
+	p.Bytes += values
+	p.RowBytes += values
+}
+
+// extend appends n bytes with undefined contents, and returns them.
+func (p *Piece) extend(n int) []byte {
+	p.To = p.To[:len(p.To)+n]
+	return p.To[len(p.To)-n:]
+}
+
+// extendOffsets appends the offsets of a column, and returns those after the first one.
+func (p *Piece) extendOffsets() (ends []int32) {
+	offsets := valuesOf[int32](p.extend(4 * (len(p.Rows) + 1)))
+	offsets[0] = 0
+	return offsets[1:]
+}
+
+func (v *view) pack(p *Piece) {
+	if v.valid == nil {
+		p.extend(1)[0] = 0
+	} else {
+		p.extend(1)[0] = 1
+		gatherBits(p.extend(bitmapBytes(len(p.Rows))), v.valid, v.bit, p.Rows)
+	}
+	switch v.kind {
+	case arrow.STRUCT:
+	case arrow.BOOL:
+		gatherBits(p.extend(bitmapBytes(len(p.Rows))), v.values, v.bit, p.Rows)
+	case arrow.STRING, arrow.BINARY:
+		ends := p.extendOffsets()
+		p.extend(gatherBinary(p.To[len(p.To):cap(p.To)], 0, ends, v, p.Rows))
+	case arrow.LIST, arrow.FIXED_SIZE_LIST:
+		v.packLists(p)
+	default:
+		v.packFixed(p.extend(len(p.Rows)*v.width), p.Rows)
+	}
+}
+
+func (v *view) packLists(p *Piece) {
+	if v.kind == arrow.LIST {
+		ends, end := p.extendOffsets(), int32(0)
+		for i, r := range p.Rows {
+			end += v.offsets[r+1] - v.offsets[r]
+			ends[i] = end
+		}
+	}
+	if !v.flat() {
+		v.eachElement(p, (*view).pack)
+		return
+	}
+	p.extend(1)[0] = 0
+	values, width := v.children[0].values, v.children[0].width
+	for _, row := range p.Rows {
+		lo, hi := v.span(row)
+		copy(p.extend((hi-lo)*width), values[lo*width:])
+	}
+}
+
+func (v *view) packFixed(to []byte, rows []uint32) {
+	if n := len(rows); n > 0 && int(rows[n-1]-rows[0]) == n-1 {
+		copy(to, v.values[int(rows[0])*v.width:])
+		return
+	}
+	switch v.width {
+	case 1:
+		gatherFixed(to, v.values, rows)
+	case 2:
+		gatherFixed(valuesOf[uint16](to), v.values, rows)
+	case 4:
+		gatherFixed(valuesOf[uint32](to), v.values, rows)
+	case 8:
+		gatherFixed(valuesOf[uint64](to), v.values, rows)
+	default:
+		gatherFixed(valuesOf[[2]uint64](to), v.values, rows)
+	}
+}
