@@ -21,6 +21,7 @@ import (
 type Scale struct {
 	// Parts is the division of the second case, by the size of the input.
 	Parts plan.Grain
+	Few   FewParts
 	// Inner replaces Parts for runs that make no files, unless functions of the job follow. InnerCopies replaces Folding.Copies in both cases.
 	Inner       plan.Grain
 	InnerCopies int64
@@ -46,6 +47,8 @@ type scaler struct {
 	tasks    int     // that keep the slots busy
 	refined  []bool  // by node: it is not divided as in version 1.8; nil if none is
 	shown    []bool  // by node: the order in which records leave it can show in an output
+	// beforePieces says by node whether it leads to a checkpoint or a loop.
+	beforePieces []bool
 
 	taskRules map[int]plan.TaskRule // by stage, unless Rules.taskRule applies; divide sets it
 }
@@ -58,6 +61,7 @@ func (r *Rules) newScaler(j Job, upstream []int64, stored []int) *scaler {
 	}
 	if r.Scale != (Scale{}) {
 		sc.refined, sc.shown = refinedNodes(j.Graph, stored), shownOrder(j.Graph, j.Quarantines)
+		sc.beforePieces = leadsTo(j.Graph, func(n *plan.Node) bool { return n.Checkpoint != nil || n.Loop != nil })
 	}
 	return sc
 }
@@ -97,10 +101,10 @@ func (sc *scaler) divide(stages []plan.Stage) {
 	sc.taskRules = map[int]plan.TaskRule{}
 	// All passes over a root get the same tasks. They find quarantined records by the index of their task, and number the requests of a call by it.
 	// Other stages with the same root are samples, or variants of a join, of which one runs.
-	passes, again, shownTasks := map[int]work{}, map[int]bool{}, sc.shownTasks(stages)
+	passes, again, shownTasks := map[int][]*plan.Stage{}, map[int]bool{}, sc.shownTasks(stages)
 	for i := range stages {
 		if s := &stages[i]; !s.Sampled {
-			passes[s.Root], again[s.Root] = sc.addWork(passes[s.Root], s, shownTasks), again[s.Root] || s.Pass > 0
+			passes[s.Root], again[s.Root] = append(passes[s.Root], s), again[s.Root] || s.Pass > 0
 		}
 	}
 	for i := range stages {
@@ -108,16 +112,20 @@ func (sc *scaler) divide(stages []plan.Stage) {
 		if !sc.refines(s.Root) {
 			continue
 		}
-		w := passes[s.Root]
+		sharing := passes[s.Root]
 		if s.Sampled || !again[s.Root] {
-			w = sc.addWork(work{}, s, shownTasks)
+			sharing = []*plan.Stage{s}
+		}
+		var w work
+		for _, pass := range sharing {
+			w = sc.addWork(w, pass, shownTasks)
 		}
 		var rule plan.TaskRule
 		switch base := sc.rules.taskRule(sc.Graph, s); base.Kind {
 		case plan.EachSplit, plan.EqualItems:
-			rule, s.Grain = sc.slice(base, s.Root, w)
+			rule, s.Grain = sc.slice(base, s.Root, w, sc.partGrain(sharing, w))
 		case plan.GroupedPartitions:
-			rule, s.Grain = sc.coalesce(base, stages, s, w)
+			rule, s.Grain = sc.coalesce(base, stages, s, w, sc.partGrain(sharing, w))
 		}
 		if s.Grain = cmp.Or(s.Grain, "whole"); rule.Kind != 0 {
 			sc.taskRules[i] = rule
@@ -126,14 +134,14 @@ func (sc *scaler) divide(stages []plan.Stage) {
 }
 
 // slice returns the task rule and the Grain of a stage that reads a source. They are zero if the base rule stays.
-func (sc *scaler) slice(base plan.TaskRule, root int, w work) (rule plan.TaskRule, grain string) {
+func (sc *scaler) slice(base plan.TaskRule, root int, w work, parts plan.Grain) (rule plan.TaskRule, grain string) {
 	n, scale := &sc.Graph.Nodes[root], &sc.rules.Scale
 	splits, bytes, _ := measure(&sc.Facts, n) //nolint:errcheck // upstreamBytes has reported it
 	// A program may make its items in any order if one task makes them all.
 	if n.Connector != nil || n.Listed() && sc.Graph.SplitBytes > 0 || !n.Listed() && splits == 1 {
 		return rule, ""
 	}
-	tasks := scale.Parts.Of(bytes, sc.rules.MaxAutoPartitions)
+	tasks := parts.Of(bytes, sc.rules.MaxAutoPartitions)
 	losesSlices := sc.Quarantines && n.Source.Cut == plan.CutBlocks && !n.ReadsTable() // a damaged block costs the slice that has it
 	if grain = fmt.Sprint(tasks, " slices"); !w.showsCuts && !losesSlices {
 		for _, split := range sc.Facts.Splits[root] {
@@ -152,7 +160,9 @@ func (sc *scaler) slice(base plan.TaskRule, root int, w work) (rule plan.TaskRul
 }
 
 // coalesce returns the task rule and the Grain of a stage that reads an exchange. The Grain is zero if each partition stays a run.
-func (sc *scaler) coalesce(base plan.TaskRule, stages []plan.Stage, s *plan.Stage, w work) (plan.TaskRule, string) {
+func (sc *scaler) coalesce(
+	base plan.TaskRule, stages []plan.Stage, s *plan.Stage, w work, parts plan.Grain,
+) (plan.TaskRule, string) {
 	g, r, scale := sc.Graph, sc.rules, &sc.rules.Scale
 	n, upstream := &g.Nodes[s.Inputs(g)[0]], sc.upstream[s.Root]
 	// Few records can be a lot of work for functions. With a small input, the fixed costs of more tasks would matter more often.
@@ -166,7 +176,7 @@ func (sc *scaler) coalesce(base plan.TaskRule, stages []plan.Stage, s *plan.Stag
 		}
 		return base, ""
 	}
-	rule := plan.TaskRule{Kind: plan.CoalescedPartitions, Tasks: sc.tasks, GroupBytes: r.PartitionBytes, GroupPartitions: r.MaxParts, Runs: scale.Parts}
+	rule := plan.TaskRule{Kind: plan.CoalescedPartitions, Tasks: sc.tasks, GroupBytes: r.PartitionBytes, GroupPartitions: r.MaxParts, Runs: parts}
 	if root := &g.Nodes[s.Root]; root.Kind == plan.Join && !w.checkpoints { // a piece is that of whole partitions
 		rule.Striped, rule.StripeBytes = [2]bool{slices.Contains(root.Lookup, 1), slices.Contains(root.Lookup, 0)}, scale.StripeBytes
 	}

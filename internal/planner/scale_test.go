@@ -111,6 +111,12 @@ func TestScale(t *testing.T) {
 		f := plan.Facts{Splits: map[int][]plan.Split{}, Partitions: int(size("partitions"))}
 		for i := range g.Nodes {
 			f.Splits[i] = oneFile(size("input"))
+			if sink := g.Nodes[i].Sink; sink != nil {
+				d.MaybeScanArgs(t, "suffix", &sink.Suffix)
+			}
+			if source := g.Nodes[i].Source; source != nil && d.HasArg("blocks") {
+				source.Cut = plan.CutBlocks
+			}
 		}
 		var b strings.Builder
 		for _, f.Slots = range []int{2, 64} {
@@ -213,6 +219,28 @@ func TestPiecesOfRuns(t *testing.T) {
 	}
 	if layout(scaled, 64) != layout(scaled, 2) {
 		t.Error("a machine with other slots could not use the pieces")
+	}
+}
+
+// TestCheckpointOfVersion19 has a stage that writes both files and the input of a checkpoint.
+func TestCheckpointOfVersion19(t *testing.T) {
+	g, err := plantest.Parse("a = read in | shuffle hash\na | shuffle hash | checkpoint c | write out\na | write other")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const c = 3
+	g.Checkpoints, g.Earlier = &plan.Checkpoints{Dir: "dir"}, &plan.Earlier{Stored: []plan.Stored{{Node: c}}}
+	layout := func(r Rules) string {
+		p, err := r.Plan(Job{Graph: g, Facts: plan.Facts{Splits: map[int][]plan.Split{0: oneFile(100 << 20)}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return NewReuse(g, plan.Executed(p.Stages), p.RulesID, nil).Layout(c)
+	}
+	earlier := scaled
+	earlier.Scale.Few = FewParts{}
+	if layout(scaled) != layout(earlier) {
+		t.Error("the checkpoint would be computed again")
 	}
 }
 

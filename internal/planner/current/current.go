@@ -57,6 +57,8 @@ func Rules() planner.Rules {
 			// Twice as many parts as a large machine has cores, so that it does not wait for a few last ones. Smaller files cost their readers more
 			// than they gain. Larger inputs have enough parts for hundreds of workers.
 			Parts: plan.Grain{SingleBytes: 4 << 20, Count: 128, MinBytes: 2 << 20, MaxBytes: 16 << 20},
+			// A run of a compressed result then has at most PartitionBytes.
+			Few: planner.FewParts{Count: 16, Bytes: 128 << 20, Compression: 4},
 			// Such runs cost less than files, so some megabytes are worth several tasks.
 			Inner:       plan.Grain{Count: 16, MinBytes: 256 << 10, MaxBytes: 2 << 20},
 			InnerCopies: 16,
