@@ -21,10 +21,9 @@ const (
 )
 
 const (
-	// A frame is small if it has at most smallRows and, for each column, less than smallColumnBytes. Up to there, copying
-	// the rows to those of other frames costs less than a record of their own.
-	smallRows        = 1024
-	smallColumnBytes = 4 << 10
+	// smallFrameBytes is the size below which a frame is merged with its neighbours, because operators have a fixed cost
+	// for each record.
+	smallFrameBytes = 64 << 10
 	// A record that is merged from small frames ends when it reaches one of these sizes.
 	mergedRows  = 4096
 	mergedBytes = 256 << 10
@@ -72,29 +71,14 @@ func decompress(payload []byte) ([]byte, error) {
 	return nil, errors.New("a compressed frame does not agree with its lengths")
 }
 
-// decoder turns the frames of a Reader into records. It merges consecutive small frames, and copies no others.
+// decoder turns the frames of a Reader into records.
 type decoder struct {
-	small      *gather.Unpacker
-	large      *gather.Unpacker // a single frame, which follows the small ones
-	smallBytes int
+	small *gather.Unpacker
+	large *gather.Unpacker // a single frame, which follows the small ones
 }
 
 func newDecoder(schema *arrow.Schema) decoder {
-	return decoder{
-		small: gather.NewUnpacker(schema), large: gather.NewUnpacker(schema),
-		smallBytes: min(countColumns(schema.Fields())*smallColumnBytes, mergedBytes/2),
-	}
-}
-
-// countColumns counts fields, including nested ones.
-func countColumns(fields []arrow.Field) int {
-	n := len(fields)
-	for _, f := range fields {
-		if nested, ok := f.Type.(arrow.NestedType); ok {
-			n += countColumns(nested.Fields())
-		}
-	}
-	return n
+	return decoder{small: gather.NewUnpacker(schema, frame.MaxBytes), large: gather.NewUnpacker(schema, frame.MaxBytes)}
 }
 
 // add verifies and decodes a frame, and returns the number of its rows. The decoder must not be full. After an error it has the same rows
@@ -110,7 +94,7 @@ func (d *decoder) add(b []byte) (rows int, err error) {
 	if rows == 0 || len(payload) < magicBytes || binary.LittleEndian.Uint32(payload) != packedMagic {
 		return 0, errors.New("a frame without packed rows")
 	}
-	if rows <= smallRows && len(payload) < d.smallBytes {
+	if len(payload) < smallFrameBytes {
 		return rows, d.small.Add(payload[magicBytes:], rows)
 	}
 	return rows, d.large.Add(payload[magicBytes:], rows)

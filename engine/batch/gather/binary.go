@@ -38,7 +38,7 @@ func (c *binary) appendAll(src *view) {
 
 // gatherBinary copies values to an offset in to, stores where each ends, and returns the last end. It may overwrite the
 // rest of to. The caller has measured the rows, which checks that they exist.
-func gatherBinary(to []byte, at int, ends []int32, src *view, rows []uint32) int {
+func gatherBinary[E int32 | byte](to []byte, at int, ends []E, src *view, rows []uint32) int {
 	for i := 0; ; i++ {
 		var n int
 		n, at = copyShort(to, at, ends[i:], src, rows[i:])
@@ -46,13 +46,13 @@ func gatherBinary(to []byte, at int, ends []int32, src *view, rows []uint32) int
 			return at
 		}
 		at += copy(to[at:], src.values[src.offsets[rows[i]]:src.offsets[rows[i]+1]])
-		ends[i] = int32(at)
+		ends[i] = E(at)
 	}
 }
 
 // copyShort is gatherBinary up to the first value that is not short. It returns their number and their end. The loop makes
 // no call, so its variables stay in registers.
-func copyShort(dst []byte, at int, ends []int32, src *view, rows []uint32) (n, end int) {
+func copyShort[E int32 | byte](dst []byte, at int, ends []E, src *view, rows []uint32) (n, end int) {
 	offsets, from := unsafe.Pointer(unsafe.SliceData(src.offsets)), unsafe.Pointer(unsafe.SliceData(src.values))
 	to, last := unsafe.Pointer(unsafe.SliceData(dst)), len(src.values)-shortBytes
 	rows = rows[:min(len(rows), (len(dst)-at)/shortBytes)]
@@ -68,7 +68,7 @@ func copyShort(dst []byte, at int, ends []int32, src *view, rows []uint32) (n, e
 		target[0] = source[0]
 		target[1] = source[1]
 		at += size
-		ends[i] = int32(at)
+		ends[i] = E(at)
 	}
 	return len(rows), at
 }

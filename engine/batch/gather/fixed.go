@@ -17,7 +17,10 @@ func (c *fixed[W]) append(src *view, rows []uint32) {
 	c.valid.append(src, rows)
 	have := len(c.values)
 	c.values = grow(c.values, len(rows))[:have+len(rows)]
-	gatherFixed(c.values[have:], src.values, rows)
+	out, values := c.values[have:], valuesOf[W](src.values)
+	for i, r := range rows {
+		out[i] = values[r]
+	}
 }
 
 func (c *fixed[W]) appendAll(src *view) {
@@ -25,17 +28,9 @@ func (c *fixed[W]) appendAll(src *view) {
 	c.values = append(grow(c.values, src.rows), valuesOf[W](src.values)...)
 }
 
-func gatherFixed[W any](to []W, from []byte, rows []uint32) {
-	values := valuesOf[W](from)
-	to = to[:len(rows)]
-	for i, r := range rows {
-		to[i] = values[r]
-	}
-}
-
 // valuesOf views bytes as numbers.
 func valuesOf[W any](b []byte) []W {
-	if len(b) == 0 {
+	if int64(len(b)) < width64[W]() {
 		return nil
 	}
 	return unsafe.Slice((*W)(unsafe.Pointer(&b[0])), int64(len(b))/width64[W]())

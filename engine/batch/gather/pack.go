@@ -16,15 +16,24 @@ type Piece struct {
 	To []byte
 }
 
-// Measure finds the sizes of pieces.
+// Measure chooses how the columns are packed, and finds the sizes of pieces.
 func (s *Source) Measure(pieces []Piece) {
 	for i := range pieces {
 		pieces[i].RowBytes += len(pieces[i].Rows)
 	}
+	chooseEncodings(s.columns, s.key())
 	eachColumn(s.columns, pieces, (*view).measure)
 }
 
-// Pack copies the rows of pieces straight to their packed forms.
+// key returns the first column, or nil if there is none.
+func (s *Source) key() *view {
+	if len(s.columns) == 0 {
+		return nil
+	}
+	return &s.columns[0]
+}
+
+// Pack copies the rows of measured pieces straight to their packed forms.
 func (s *Source) Pack(pieces []Piece) { eachColumn(s.columns, pieces, (*view).pack) }
 
 // eachColumn calls visit with each piece and column, depth first. It finishes a column before it begins the next one, so
@@ -84,30 +93,41 @@ func (v *view) length(rows []uint32) (n int) {
 
 func (v *view) measure(p *Piece) {
 	n := len(p.Rows)
-	values := n * v.width
-	if p.Bytes++; v.valid != nil {
+	if p.Bytes++; v.flags&flagNulls != 0 {
 		p.Bytes += bitmapBytes(n)
 	}
-	if v.offsets != nil {
-		p.Bytes += 4
-		values = 4 * n
-	}
-	switch v.kind {
+	var plain, packed int
+	switch narrow := v.flags&flagNarrow != 0; v.kind {
 	case arrow.BOOL:
-		p.Bytes += bitmapBytes(n)
-		p.RowBytes += n
+		plain, packed = n, bitmapBytes(n)
 	case arrow.STRING, arrow.BINARY:
-		values += v.length(p.Rows)
-	case arrow.LIST, arrow.FIXED_SIZE_LIST:
-		if v.flat() {
-			p.Bytes++
-			values += v.length(p.Rows) * v.children[0].width
-		} else {
-			v.eachElement(p, (*view).measure)
+		length := v.length(p.Rows)
+		if plain, packed = 4*n+length, 4*(n+1)+length; narrow {
+			packed = n + length
+		}
+	case arrow.LIST:
+		plain, packed = 4*n, 4*(n+1)
+		v.measureElements(p)
+	case arrow.FIXED_SIZE_LIST:
+		v.measureElements(p)
+	default:
+		if plain, packed = n*v.width, n*v.width; narrow {
+			packed = windowBytes + v.width + n*v.window.width
 		}
 	}
-	p.Bytes += values
-	p.RowBytes += values
+	if p.RowBytes += plain; v.flags&flagKey == 0 {
+		p.Bytes += packed
+	}
+}
+
+func (v *view) measureElements(p *Piece) {
+	if !v.flat() {
+		v.eachElement(p, (*view).measure)
+		return
+	}
+	size := v.length(p.Rows) * v.children[0].width
+	p.Bytes += 1 + size
+	p.RowBytes += size
 }
 
 // extend appends n bytes with undefined contents, and returns them.
@@ -124,23 +144,22 @@ func (p *Piece) extendOffsets() (ends []int32) {
 }
 
 func (v *view) pack(p *Piece) {
-	if v.valid == nil {
-		p.extend(1)[0] = 0
-	} else {
-		p.extend(1)[0] = 1
+	if p.extend(1)[0] = v.flags; v.flags&flagNulls != 0 {
 		gatherBits(p.extend(bitmapBytes(len(p.Rows))), v.valid, v.bit, p.Rows)
+	}
+	if v.flags&flagKey != 0 {
+		return
 	}
 	switch v.kind {
 	case arrow.STRUCT:
 	case arrow.BOOL:
 		gatherBits(p.extend(bitmapBytes(len(p.Rows))), v.values, v.bit, p.Rows)
 	case arrow.STRING, arrow.BINARY:
-		ends := p.extendOffsets()
-		p.extend(gatherBinary(p.To[len(p.To):cap(p.To)], 0, ends, v, p.Rows))
+		v.packTexts(p)
 	case arrow.LIST, arrow.FIXED_SIZE_LIST:
 		v.packLists(p)
 	default:
-		v.packFixed(p.extend(len(p.Rows)*v.width), p.Rows)
+		v.packFixed(p)
 	}
 }
 
@@ -164,21 +183,28 @@ func (v *view) packLists(p *Piece) {
 	}
 }
 
-func (v *view) packFixed(to []byte, rows []uint32) {
-	if n := len(rows); n > 0 && int(rows[n-1]-rows[0]) == n-1 {
-		copy(to, v.values[int(rows[0])*v.width:])
+func (v *view) packTexts(p *Piece) {
+	if v.flags&flagNarrow == 0 {
+		ends := p.extendOffsets()
+		p.extend(gatherBinary(p.To[len(p.To):cap(p.To)], 0, ends, v, p.Rows))
 		return
 	}
-	switch v.width {
-	case 1:
-		gatherFixed(to, v.values, rows)
-	case 2:
-		gatherFixed(valuesOf[uint16](to), v.values, rows)
-	case 4:
-		gatherFixed(valuesOf[uint32](to), v.values, rows)
-	case 8:
-		gatherFixed(valuesOf[uint64](to), v.values, rows)
-	default:
-		gatherFixed(valuesOf[[2]uint64](to), v.values, rows)
+	lengths := p.extend(len(p.Rows))
+	p.extend(gatherBinary(p.To[len(p.To):cap(p.To)], 0, lengths, v, p.Rows))
+	start := byte(0)
+	for i, end := range lengths { // the low bytes of two ends tell the length between them
+		lengths[i], start = end-start, end
+	}
+}
+
+func (v *view) packFixed(p *Piece) {
+	w := window{0, v.width}
+	if v.flags&flagNarrow != 0 {
+		w = v.window
+		copy(p.extend(windowBytes), []byte{byte(w.offset), byte(w.width)})
+		copy(p.extend(v.width), v.values)
+	}
+	if w.width > 0 {
+		windowLoops[w.width].gather(p.extend(len(p.Rows)*w.width), v.values[w.offset:], v.width, p.Rows)
 	}
 }

@@ -78,6 +78,10 @@ type view struct {
 	children []view  // Struct: of the rows; List: from offsets[0]; FixedSizeList: size values for each row
 	rows     int
 	bytes    int64
+
+	// These are for packing.
+	flags    byte
+	window   window
 	elements []uint32 // scratch of eachElement
 }
 
