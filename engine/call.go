@@ -11,6 +11,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/call"
+	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/sorting"
 	"fletch/internal/plan"
 )
@@ -147,7 +148,7 @@ func (in dataset) answers(name string, c *call.Operator, typ reflect.Type, failu
 		return c.WriteAnswers(t, numbered.node, port, partitions, numbered.typ, failures)
 	}
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return sorting.Sort(t, numbered.node, src, numbered.typ, call.ByNumber, to)
+		return sorting.Sort(t, numbered.node, src, numbered.typ, held.Order{Key: call.ByNumber}, to)
 	}
 	out := numbered.narrow(in.op().Op+".check", typ, plan.KeepsOrder, nil, func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
 		return c.Check(t, out.node, numbered.typ, out.typ, to)

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"iter"
 	"reflect"
+	"sync"
 	"unsafe"
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/group"
+	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/plan"
 )
@@ -100,11 +102,10 @@ func (in dataset) group(name string, kv, typ reflect.Type, f group.Grouper, wron
 
 func (in dataset) groupSorted(kv, typ reflect.Type, f group.Grouper, isGiven bool, by criteria) dataset {
 	out, g := in.grouping("GroupSorted", kv, typ, f, cmp.Or(given(isGiven), by.check()), nil)
-	offset := kv.Field(1).Offset
+	offset, columns := kv.Field(1).Offset, sync.OnceValue(by.columnsWithFields)
 	out.op().Given = []uint64{by.directions()}
 	out.op().Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		key := by.key(t, out.node)
-		return g.RunSorted(t, to, src, func(dst []byte, rec unsafe.Pointer) []byte { return key(dst, unsafe.Add(rec, offset)) })
+		return g.RunSorted(t, to, src, held.NewOrder(t, out.node, columns(), offset))
 	}
 	return out
 }

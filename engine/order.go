@@ -11,6 +11,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/getter"
 	"fletch/engine/internal/operator/aggregate"
+	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/sorting"
 	"fletch/engine/plan"
 	"fletch/internal/convert"
@@ -89,28 +90,24 @@ func (all criteria) fields() (known []exec.OrderField) {
 
 // key returns the sort key of one task. Comparing its bytes compares the records.
 func (all criteria) key(t *exec.Task, node int) exec.SortKey {
-	type column struct {
-		criterion
-		keyer batch.RowKeyer
-		value unsafe.Pointer
-	}
-	columns := make([]column, len(all))
+	return held.NewOrder(t, node, all.columns(), 0).Key
+}
+
+func (all criteria) columns() []held.Criterion {
+	columns := make([]held.Criterion, len(all))
 	for i, c := range all {
-		keyer, _ := batch.RowKeyerOf(c.key) //nolint:errcheck // see check
-		columns[i] = column{c, keyer, reflect.New(c.key).UnsafePointer()}
+		columns[i] = held.Criterion{Type: c.key, Get: c.get, Descending: c.flip != 0}
 	}
-	return func(dst []byte, rec unsafe.Pointer) []byte {
-		t.Enter(node)
-		for i := range columns {
-			c, start := &columns[i], len(dst)
-			c.get(c.value, rec)
-			dst = c.keyer.AppendPart(dst, c.value)
-			for k := start; c.flip != 0 && k < len(dst); k++ {
-				dst[k] ^= c.flip
-			}
-		}
-		return dst
+	return columns
+}
+
+// columnsWithFields also finds out which functions only return a field.
+func (all criteria) columnsWithFields() []held.Criterion {
+	columns := all.columns()
+	for i, c := range all {
+		columns[i].Field, _ = getter.Field(c.function, c.get)
 	}
+	return columns
 }
 
 // TopN returns the first n records in the given order, in that order: TopN(counts, 10, Desc(count), Asc(word)). Equal records are taken in

@@ -2,8 +2,10 @@ package engine
 
 import (
 	"reflect"
+	"sync"
 
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/sorting"
 	"fletch/engine/plan"
 	internalplan "fletch/internal/plan"
@@ -45,6 +47,7 @@ func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
 	}
 
 	op = sorted.op()
+	columns := sync.OnceValue(by.columnsWithFields)
 	op.Moved, op.Sides, op.Given = sorted.typ.Schema(), []int{bounds.node}, []uint64{by.directions()}
 	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
 		var between exec.Records
@@ -54,7 +57,7 @@ func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
 		return sorting.WriteRanges(t, sorted.node, port, sorted.typ, by.key(t, sorted.node), between)
 	}
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return sorting.Sort(t, sorted.node, src, sorted.typ, by.key(t, sorted.node), to)
+		return sorting.Sort(t, sorted.node, src, sorted.typ, held.NewOrder(t, sorted.node, columns(), 0), to)
 	}
 	return sorted
 }
@@ -75,7 +78,7 @@ func (in dataset) shuffle(typ reflect.Type, seed uint64) dataset {
 		return sorting.WriteUniform(t, op.ID, port, out.typ, key(t), partitions)
 	}
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return sorting.Sort(t, op.ID, src, out.typ, key(t), to)
+		return sorting.Sort(t, op.ID, src, out.typ, held.Order{Key: key(t)}, to)
 	}
 	return out
 }

@@ -9,6 +9,7 @@ import (
 
 	"fletch/engine/batch/frame"
 	"fletch/engine/batch/gather"
+	"fletch/internal/bufpool"
 )
 
 // The first four bytes of a frame's payload say what it is. A worker serves frames without looking
@@ -47,7 +48,8 @@ func compressFrame(dst []byte) []byte {
 	if len(payload) > maxLZ4Bytes {
 		return dst
 	}
-	block := make([]byte, len(payload)*7/8)
+	block := bufpool.Get(len(payload) * 7 / 8)
+	defer bufpool.Put(block)
 	n, err := lz4.CompressBlock(payload, block, nil)
 	if err != nil || n == 0 || lz4Header+n > len(block) { // it does not fit
 		return dst

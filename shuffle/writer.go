@@ -15,6 +15,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/bufpool"
 	"fletch/shuffle/extent"
 )
 
@@ -210,11 +211,11 @@ func (w *Writer) arenaRoom() int { return w.arenaLimit() - len(w.arena) }
 func (w *Writer) allocate(size, frames int) []byte {
 	if kept := int64(size) + int64(frames)*frameListBytes; w.store.budget.take(kept) {
 		w.held += kept
-		return make([]byte, size)
+		return bufpool.Unzeroed(size)
 	}
 	start := len(w.arena)
 	if need := start + size; need > cap(w.arena) { // the earlier frames stay where they are
-		w.arena = make([]byte, start, max(need, min(2*need, w.arenaLimit())))
+		w.arena = bufpool.Unzeroed(max(need, min(2*need, w.arenaLimit())))
 	}
 	w.arena = w.arena[:start+size]
 	return w.arena[start:]

@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"fletch/engine/batch/frame"
+	"fletch/internal/bufpool"
 )
 
 // Cursor is the unread rest of a list of extents.
@@ -48,7 +49,7 @@ type Section struct {
 // of the portion for other things. Unless these are zero, there may be no room for a frame.
 func (c *Cursor) Take(used int) ([]Section, int) {
 	sections, length := c.take(used)
-	buffer := make([]byte, length)
+	buffer := bufpool.Unzeroed(length)
 	for i, s := range sections {
 		sections[i].Bytes, buffer = buffer[:s.length], buffer[s.length:]
 	}

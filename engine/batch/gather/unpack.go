@@ -3,11 +3,12 @@ package gather
 import (
 	"bytes"
 	"fmt"
-	"slices"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"fletch/internal/bufpool"
 )
 
 // Unpacker turns packed pieces into records. It joins several pieces in one record, because operators have a fixed cost for
@@ -110,10 +111,6 @@ func (u *Unpacker) texts() []byte {
 	if first := u.column[0].values; u.pieces == 1 && len(first) >= u.bytes*3/4 {
 		return first
 	}
-	return u.join()
-}
-
-func (u *Unpacker) join() []byte {
 	u.joined = u.joined[:0]
 	for _, c := range u.column {
 		u.joined = append(u.joined, c.values)
@@ -122,10 +119,7 @@ func (u *Unpacker) join() []byte {
 }
 
 func (u *Unpacker) numbers(rows, width int) []byte {
-	if !slices.ContainsFunc(u.column, func(c *packedColumn) bool { return c.narrow }) {
-		return u.join()
-	}
-	all := make([]byte, rows*width)
+	all := bufpool.Unzeroed(rows * width)
 	rest := all
 	for _, c := range u.column {
 		if c.narrow {
@@ -149,7 +143,7 @@ func (c *packedColumn) widen(to []byte, width int) {
 }
 
 func (u *Unpacker) offsets(rows int) []byte {
-	all := make([]int32, 1, rows+1)
+	all := append(valuesOf[int32](bufpool.Unzeroed(4 * (rows + 1)))[:0], 0)
 	for _, c := range u.column {
 		if !c.narrow {
 			appendOffsets(&all, valuesOf[int32](c.head))

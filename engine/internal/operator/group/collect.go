@@ -27,13 +27,13 @@ type groupCollector struct {
 	records mergesort.Cursor // the merge of the runs, after open
 }
 
-// newGroupCollector returns an empty collector. If order is not nil, it sorts the values of each key.
-func newGroupCollector(t *exec.Task, node int, in *keyed.Side, ordered bool, order exec.SortKey) *groupCollector {
+// newGroupCollector returns an empty collector. Unless order is zero, it sorts the values of each key.
+func newGroupCollector(t *exec.Task, node int, in *keyed.Side, ordered bool, order held.Order) *groupCollector {
 	g := &groupCollector{task: t, ordered: ordered, groups: newGroupTable(t, node, in, order)}
 	key := keyed.Order(node, in.RowKeyer.Clone(), ordered)
-	if order != nil {
+	if order.Key != nil {
 		g.ordered, g.prefix = true, in.RowKeyer.AppendPart
-		key = func(dst []byte, rec unsafe.Pointer) []byte { return order(g.prefix(dst, rec), rec) }
+		key = func(dst []byte, rec unsafe.Pointer) []byte { return order.Key(g.prefix(dst, rec), rec) }
 	}
 	g.runs = spill.NewRuns(t, node, in.Type, key, nil)
 	return g

@@ -5,6 +5,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/layout"
+	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
 )
 
@@ -25,16 +26,16 @@ type Operator struct {
 
 // Run groups one partition of each input.
 func (g *Operator) Run(t *exec.Task, to exec.Stream, srcs ...exec.Source) error {
-	return g.run(t, to, srcs, nil)
+	return g.run(t, to, srcs, held.Order{})
 }
 
 // RunSorted is Run for one input whose values come in the order of a key, and in that of the input where it is equal.
 // Keys come in increasing order.
-func (g *Operator) RunSorted(t *exec.Task, to exec.Stream, src exec.Source, order exec.SortKey) error {
+func (g *Operator) RunSorted(t *exec.Task, to exec.Stream, src exec.Source, order held.Order) error {
 	return g.run(t, to, []exec.Source{src}, order)
 }
 
-func (g *Operator) run(t *exec.Task, to exec.Stream, srcs []exec.Source, order exec.SortKey) error {
+func (g *Operator) run(t *exec.Task, to exec.Stream, srcs []exec.Source, order held.Order) error {
 	inputs := make([]*groupCollector, len(srcs))
 	for i, src := range srcs {
 		inputs[i] = newGroupCollector(t, g.Node, g.In[i], g.Ordered, order)
@@ -57,7 +58,7 @@ func (g *Operator) run(t *exec.Task, to exec.Stream, srcs []exec.Source, order e
 		}
 		streams[i] = newGroupStream(t, g.In[i].Type, cursor)
 	}
-	g.feed(t, streams[0], streams[1], order == nil, to)
+	g.feed(t, streams[0], streams[1], order.Key == nil, to)
 	for _, in := range inputs {
 		in.drop()
 	}

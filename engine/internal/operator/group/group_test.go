@@ -14,6 +14,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
 	"fletch/fault"
@@ -210,7 +211,7 @@ func TestSkippedValuesAreProgress(t *testing.T) {
 func TestSpilledBatchesAreFreed(t *testing.T) {
 	optest.OnCoroutine(t, func(task *exec.Task) error {
 		src := optest.Shrinking()
-		g := newGroupCollector(task, 0, optest.SideOf(optest.CodecOf[optest.TextPair]()), true, nil)
+		g := newGroupCollector(task, 0, optest.SideOf(optest.CodecOf[optest.TextPair]()), true, held.Order{})
 		defer g.release()
 		err := errors.Join(g.collect(src), g.spillRest())
 		if src.Count(); src.Most > 1 {
@@ -295,7 +296,7 @@ func TestWork(t *testing.T) { optest.CheckWork(t, map[string]optest.WorkOperator
 
 func groupWork(t *exec.Task, rows []optest.WorkRow, w *optest.Work) (in, out int, err error) {
 	codec := optest.NormalisedCodec[string, int64]()
-	g := newGroupCollector(t, 0, optest.SideOf(codec), false, nil)
+	g := newGroupCollector(t, 0, optest.SideOf(codec), false, held.Order{})
 	err = g.collect(optest.WorkSource(t, rows))
 	w.Probes = float64(g.groups.table.Probes())
 	g.release()

@@ -12,6 +12,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
 )
@@ -29,7 +30,7 @@ func groupSortedAll[K any](t *exec.Task, records []batch.KV[K, string], batchRow
 	}}
 	keep := optest.Consuming(func(g group) bool { out = append(out, g); return len(out) < stop })
 	byLength := optest.SortKey(func(dst []byte, kv *batch.KV[K, string]) []byte { return append(dst, byte(len(kv.Value))) })
-	err = g.RunSorted(t, keep, optest.NewSource(optest.Arriving(t), codec, records, batchRows), byLength)
+	err = g.RunSorted(t, keep, optest.NewSource(optest.Arriving(t), codec, records, batchRows), held.Order{Key: byLength})
 	return out, err
 }
 

@@ -55,12 +55,23 @@ func Seq[V any](v Values) iter.Seq[V] {
 		v.stream = new(groupStream)
 	}
 	return func(yield func(V) bool) {
-		v.Each(func(value unsafe.Pointer) bool { return yield(*(*V)(value)) })
+		s := v.stream
+		if !s.ended() && s.task.Check {
+			v.Each(func(value unsafe.Pointer) bool { return yield(*(*V)(value)) })
+			return
+		}
+		for recs := v.begin(); len(recs) > 0; recs = s.cursor.more() {
+			for _, rec := range recs {
+				if s.task.Advance(); !yield(*(*V)(unsafe.Add(rec, s.value.Offset))) {
+					return
+				}
+			}
+		}
 	}
 }
 
-// Each calls f with the values in the order in which they came.
-func (v Values) Each(f func(value unsafe.Pointer) bool) {
+// begin returns the first records, if the values may be ranged over.
+func (v Values) begin() []unsafe.Pointer {
 	s := v.stream
 	if v.number != s.number {
 		panic("the values of a group are ranged over after its function has returned; collect them (slices.Collect) to keep them")
@@ -68,10 +79,17 @@ func (v Values) Each(f func(value unsafe.Pointer) bool) {
 	if s.ranged {
 		panic("the values of a group can be ranged over once; collect them (slices.Collect) to use them again")
 	}
-	if s.ranged = true; !s.ended() && s.task.Check {
+	s.ranged = true
+	return s.first
+}
+
+// Each calls f with the values in their order.
+func (v Values) Each(f func(value unsafe.Pointer) bool) {
+	s, recs := v.stream, v.begin()
+	if !s.ended() && s.task.Check {
 		f = check.Values(s.task, s.value.Type, f)
 	}
-	for recs := s.first; len(recs) > 0; recs = s.cursor.more() {
+	for ; len(recs) > 0; recs = s.cursor.more() {
 		for _, rec := range recs {
 			s.task.Advance()
 			if !f(unsafe.Add(rec, s.value.Offset)) {

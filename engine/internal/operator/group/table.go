@@ -14,6 +14,7 @@ import (
 	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/bufpool"
 )
 
 // groupTable holds records in memory, and knows which of them belong to each key. Its owner takes the memory.
@@ -22,14 +23,15 @@ import (
 // first rows, so b is group 0, a is 1 and c is 2, and the rows have the groups 0 1 0 2. A counting sort by these numbers
 // gives b1 b3 a2 c4. It keeps the order within a group, so values that came sorted need no sorting.
 type groupTable struct {
-	task    *exec.Task
-	typ     *exec.Type // a KV
-	keyer   *batch.RowKeyer
-	sorted  bool             // the values of each group have an order
-	table   *hashtable.Table // of groupEntry
-	records *held.Records
-	batches []batchRows // one for each batch of records
-	rows    int         // in batches
+	task     *exec.Task
+	typ      *exec.Type // a KV
+	keyer    *batch.RowKeyer
+	sorted   bool             // the values of each group have an order
+	table    *hashtable.Table // of groupEntry
+	records  *held.Records
+	batches  []batchRows     // one for each batch of records
+	rows     int             // in batches
+	arranged []mergesort.Row // the result of arrange
 
 	decoder *batch.RowDecoder
 	read    layout.Values
@@ -48,10 +50,10 @@ type batchRows struct {
 	prefixes []uint64 // of the sort keys, if the values are sorted
 }
 
-// newGroupTable returns an empty table. Order may be nil.
-func newGroupTable(t *exec.Task, node int, in *keyed.Side, order exec.SortKey) *groupTable {
+// newGroupTable returns an empty table. Order may be zero.
+func newGroupTable(t *exec.Task, node int, in *keyed.Side, order held.Order) *groupTable {
 	return &groupTable{
-		task: t, typ: in.Type, keyer: in.RowKeyer.Clone(), sorted: order != nil,
+		task: t, typ: in.Type, keyer: in.RowKeyer.Clone(), sorted: order.Key != nil,
 		table:   hashtable.New(reflect.TypeFor[groupEntry](), t.Share, hashtable.MinSlots, hashtable.Of(node)),
 		records: held.New(t, in.Type, order),
 		decoder: in.Type.Codec().NewDecoder(), read: in.Type.Make(exec.VectorRows),
@@ -71,9 +73,9 @@ func (g *groupTable) lastBytes() int64 {
 // add adds a batch, and owns it afterwards. Before it adds a vector of rows, it calls reserve, which may empty the table.
 // Their keys are in g.keys.
 func (g *groupTable) add(rec arrow.Record, reserve func()) error {
-	rows := batchRows{groups: make([]uint32, 0, rec.NumRows())}
+	rows := batchRows{groups: bufpool.GetSlice[uint32](int(rec.NumRows()))[:0]}
 	if g.sorted {
-		rows.prefixes = make([]uint64, 0, rec.NumRows())
+		rows.prefixes = bufpool.GetSlice[uint64](int(rec.NumRows()))[:0]
 	}
 	g.batches = append(g.batches, rows)
 	if err := g.records.Add(rec); err != nil {
@@ -87,7 +89,7 @@ func (g *groupTable) add(rec arrow.Record, reserve func()) error {
 		last := &g.batches[len(g.batches)-1]
 		last.groups = g.appendGroups(last.groups)
 		if g.sorted {
-			last.prefixes = g.appendPrefixes(last.prefixes, from, n)
+			last.prefixes = g.records.AddKeys(last.prefixes, g.read, n, true)
 		}
 		g.rows += n
 		return true
@@ -111,17 +113,6 @@ func (g *groupTable) appendGroups(groups []uint32) []uint32 {
 	return groups
 }
 
-// appendPrefixes appends the prefixes of the sort keys of the n records in g.read.
-func (g *groupTable) appendPrefixes(prefixes []uint64, from, n int) []uint64 {
-	for i := range n {
-		g.task.Advance()
-		g.task.SetRow(from + i)
-		prefixes = append(prefixes, g.records.AddKey(g.read.At(i), from+i))
-	}
-	g.task.SetRow(-1)
-	return prefixes
-}
-
 // arrange returns the rows by group, and where each group starts, followed by the end. The table must be emptied before
 // more rows are added.
 func (g *groupTable) arrange() (rows []mergesort.Row, starts []uint32) {
@@ -136,10 +127,13 @@ func (g *groupTable) arrange() (rows []mergesort.Row, starts []uint32) {
 	for n := 2; n < len(starts); n++ {
 		starts[n] += starts[n-1]
 	}
-	rows = make([]mergesort.Row, g.rows)
+	rows = bufpool.GetSlice[mergesort.Row](g.rows)
+	g.arranged = rows
 	for i, b := range g.batches {
 		g.task.MaybeYield()
 		b.place(rows, starts[1:], held.At(i, b.first))
+		bufpool.PutSlice(b.groups)
+		bufpool.PutSlice(b.prefixes)
 		g.batches[i] = batchRows{first: b.first + len(b.groups)}
 	}
 	starts = starts[:len(starts)-1]
@@ -173,7 +167,8 @@ func (g *groupTable) clear(adding bool) {
 		g.typ.Clear(g.read.First, exec.VectorRows)
 	}
 	g.records.Release(n)
-	g.batches, g.rows = slices.Delete(g.batches, 0, n), 0
+	bufpool.PutSlice(g.arranged)
+	g.batches, g.rows, g.arranged = slices.Delete(g.batches, 0, n), 0, nil
 }
 
 func (g *groupTable) release() {

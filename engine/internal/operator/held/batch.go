@@ -8,6 +8,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec/mergesort"
+	"fletch/internal/bufpool"
 )
 
 // heldBatch is a batch with the tails of its rows' sort keys: what follows their prefixes.
@@ -15,6 +16,7 @@ type heldBatch struct {
 	rec     arrow.Record
 	decoder *batch.RowDecoder // nil if the records are decoded
 	decoded unsafe.Pointer    // the first record
+	pooled  []byte            // its memory, if that is from bufpool
 	bytes   int64             // of rec and the decoded records
 	keys    int               // rows whose sort keys have been computed
 	// tails has the tails of all rows one after another, and ends where each of them ends. Both are empty if no key is
@@ -22,13 +24,15 @@ type heldBatch struct {
 	// another one.
 	tails []byte
 	ends  []uint32
+	// tailWidth replaces ends if it is not zero: all tails have that length.
+	tailWidth int
 	// omitted is the size of the tails if they are left out until one is needed. Their memory counts nevertheless.
 	omitted int
 }
 
 func (b *heldBatch) rows() int { return int(b.rec.NumRows()) }
 
-func (b *heldBatch) hasTails() bool { return b.ends != nil || b.omitted > 0 }
+func (b *heldBatch) hasTails() bool { return b.ends != nil || b.tailWidth > 0 || b.omitted > 0 }
 
 // addTail adds the tail of a row's key, after those of the earlier rows.
 func (b *heldBatch) addTail(row int, key []byte) {
@@ -47,7 +51,7 @@ func (b *heldBatch) addTail(row int, key []byte) {
 // tail returns the tail of a row's key.
 func (b *heldBatch) tail(row uint32) []byte {
 	if b.ends == nil {
-		return nil
+		return b.tails[int(row)*b.tailWidth:][:b.tailWidth]
 	}
 	start := uint32(0)
 	if row > 0 {
@@ -57,8 +61,16 @@ func (b *heldBatch) tail(row uint32) []byte {
 }
 
 func (b *heldBatch) tailBytes() int64 {
-	if !b.hasTails() {
-		return 0
+	if b.ends == nil && b.omitted == 0 {
+		return int64(cap(b.tails))
 	}
 	return int64(4*b.rows() + cap(b.tails) + b.omitted)
+}
+
+func (b *heldBatch) release() {
+	b.rec.Release()
+	bufpool.Put(b.pooled)
+	if b.tailWidth > 0 {
+		bufpool.Put(b.tails)
+	}
 }

@@ -14,21 +14,20 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/exec/mergesort"
 	"fletch/engine/internal/layout"
+	"fletch/internal/bufpool"
 )
 
 const (
 	// maxDecodedBytes is the most memory that a record may take in addition to its batch. Larger records are decoded again
 	// when they are fetched, and so are those with maps or codecs, which take many times the size of their columns.
 	maxDecodedBytes = 1 << 10
-	// longTail is the length from which it pays to leave out tails. Rows whose prefixes differ early need none.
-	longTail = 24
 )
 
-// Records holds batches. A batch is added in steps: Add, and then Keep and AddKey for its rows in their order.
+// Records holds batches. A batch is added in steps: Add, and then Keep and AddKeys for its rows in their order.
 type Records struct {
 	task    *exec.Task
 	typ     *exec.Type
-	key     exec.SortKey                   // nil if the records are not sorted
+	order   Order
 	listed  func(rec unsafe.Pointer) int64 // what decoding has allocated; nil if it never does
 	batches []heldBatch
 	copied  int64  // the most bytes that decoding a record copies, by the averages of the batches
@@ -40,9 +39,9 @@ type Records struct {
 	loaded  byte          // keeps the compiler from removing the reads of load
 }
 
-// New returns an empty set of records. The key may be nil.
-func New(t *exec.Task, typ *exec.Type, key exec.SortKey) *Records {
-	return &Records{task: t, typ: typ, key: key, listed: batch.RowListed(typ.Type)}
+// New returns an empty set of records. The order may be zero.
+func New(t *exec.Task, typ *exec.Type, order Order) *Records {
+	return &Records{task: t, typ: typ, order: order, listed: batch.RowListed(typ.Type)}
 }
 
 // At returns mergesort.Row.At for a row of a batch.
@@ -62,11 +61,13 @@ func (r *Records) Add(rec arrow.Record) error {
 		b.decoder = r.typ.Codec().NewDecoder()
 		return b.decoder.Reset(rec)
 	}
-	b.bytes += size * rec.NumRows()
 	if r.listed != nil {
 		b.decoded = r.typ.Make(b.rows()).First
+		b.bytes += size * rec.NumRows()
 	} else { // the garbage collector need not scan them: their strings are views of rec
-		b.decoded = unsafe.Pointer(unsafe.SliceData(make([]uint64, size*rec.NumRows()/8+1)))
+		b.pooled = bufpool.Get(int(size) * b.rows())
+		b.decoded = unsafe.Pointer(unsafe.SliceData(b.pooled))
+		b.bytes += int64(cap(b.pooled))
 	}
 	return nil
 }
@@ -89,50 +90,8 @@ func (r *Records) Keep(first unsafe.Pointer, from, n int) {
 	}
 }
 
-// AddKey computes the sort key of a row of the last batch. It keeps the key's tail, and returns its prefix.
-func (r *Records) AddKey(rec unsafe.Pointer, row int) (prefix uint64) {
-	b, key := r.last(), r.key(r.scratch, rec)
-	if cap(key) > cap(r.scratch) && cap(key) <= exec.BatchBytes { // nothing counts it
-		r.scratch = key[:0]
-	}
-	tail := max(len(key)-mergesort.PrefixBytes, 0)
-	if b.omitted > 0 || row == 0 && tail >= longTail && b.decoder == nil && !r.tied {
-		b.omitted += tail
-	} else {
-		b.addTail(row, key)
-	}
-	b.keys++
-	return mergesort.Prefix(key)
-}
-
 // LastBytes returns the memory of the last batch so far.
 func (r *Records) LastBytes() int64 { return r.last().bytes + r.last().tailBytes() }
-
-// Tails returns the function that finds the tail of a row's key. It is nil if no key is longer than its prefix.
-func (r *Records) Tails() func(at uint64) []byte {
-	if !slices.ContainsFunc(r.batches, func(b heldBatch) bool { return b.hasTails() }) {
-		return nil
-	}
-	return r.tail
-}
-
-func (r *Records) tail(at uint64) []byte {
-	b := &r.batches[at>>32]
-	if b.omitted > 0 {
-		r.restoreTails(b)
-	}
-	return b.tail(uint32(at))
-}
-
-// restoreTails makes the tails that were left out. Later batches are likely to need theirs, too.
-func (r *Records) restoreTails(b *heldBatch) {
-	node := r.task.Node()
-	for row := range b.keys {
-		b.addTail(row, r.key(r.scratch, r.typ.Values(b.decoded).At(row)))
-	}
-	b.omitted, r.tied = 0, true
-	r.task.Enter(node)
-}
 
 // FetchLimit returns how many records may be fetched at a time.
 func (r *Records) FetchLimit() int { return exec.CopiedRows(r.copied + int64(r.typ.Size)) }
@@ -181,7 +140,7 @@ func (r *Records) load(recs []unsafe.Pointer) {
 // Release releases the first n batches. The others are numbered from zero afterwards.
 func (r *Records) Release(n int) {
 	for i := range n {
-		r.batches[i].rec.Release()
+		r.batches[i].release()
 	}
 	r.batches = slices.Delete(r.batches, 0, n)
 	clear(r.fetched[:])

@@ -11,8 +11,8 @@ import (
 
 // Sort feeds the records of src to a stream in the order of their keys. Records with equal keys keep the order of the input. They are
 // sorted in memory if the task's share has room for them, and otherwise by a merge of spilled runs.
-func Sort(t *exec.Task, node int, src exec.Source, typ *exec.Type, key exec.SortKey, to exec.Stream) error {
-	s := newSorter(t, node, typ, key)
+func Sort(t *exec.Task, node int, src exec.Source, typ *exec.Type, order held.Order, to exec.Stream) error {
+	s := newSorter(t, node, typ, order)
 	defer s.release()
 	if err := s.collect(src); err != nil {
 		return err

@@ -18,6 +18,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/optest"
 	"fletch/fault"
 	"fletch/fault/faulttest"
@@ -61,7 +62,7 @@ func TestSort(t *testing.T) {
 		mem := memory.NewCheckedAllocator(memory.NewGoAllocator())
 		spill := &optest.MemorySpill{}
 		err := optest.RunOnCoroutine(t, &exec.Task{Spill: spill, Memory: mem}, share, func(task *exec.Task) error {
-			return Sort(task, 0, optest.NewSource(mem, codec, in, batchRows), optest.TypeOf(codec), wordOrder, optest.Consuming(func(w word) bool {
+			return sortByKey(task, 0, optest.NewSource(mem, codec, in, batchRows), optest.TypeOf(codec), wordOrder, optest.Consuming(func(w word) bool {
 				got = append(got, word{strings.Clone(w.Text), w.Seq})
 				return len(got) < stop
 			}))
@@ -93,7 +94,7 @@ func TestSortLongKeys(t *testing.T) {
 	var got []word
 	mem := memory.NewGoAllocator()
 	err = optest.RunOnCoroutine(t, &exec.Task{Memory: mem}, 1<<30, func(task *exec.Task) error {
-		return Sort(task, 0, optest.NewSource(mem, codec, in, 500), optest.TypeOf(codec), wordOrder, optest.Consuming(func(w word) bool {
+		return sortByKey(task, 0, optest.NewSource(mem, codec, in, 500), optest.TypeOf(codec), wordOrder, optest.Consuming(func(w word) bool {
 			if got = append(got, word{strings.Clone(w.Text), w.Seq}); len(got) == 1 {
 				runtime.GC()
 			}
@@ -116,7 +117,7 @@ func TestSortFails(t *testing.T) {
 	for at, spill := range optest.FailingSpills(t) {
 		rows := 0
 		err := optest.RunOnCoroutine(t, &exec.Task{Spill: spill}, 600<<10, func(task *exec.Task) error {
-			return Sort(task, 0, optest.NewSource(memory.NewGoAllocator(), codec, in, 500), optest.TypeOf(codec), wordOrder, optest.Consuming(func(word) bool { rows++; return true }))
+			return sortByKey(task, 0, optest.NewSource(memory.NewGoAllocator(), codec, in, 500), optest.TypeOf(codec), wordOrder, optest.Consuming(func(word) bool { rows++; return true }))
 		})
 		if spill.Calls < at { // no call has failed
 			if spill.Calls < 9 || err != nil || rows != len(in) {
@@ -139,7 +140,7 @@ func TestSortTooLarge(t *testing.T) {
 	}
 	in := []word{{string(bytes.Repeat([]byte("x"), 1<<20)), 0}}
 	err = optest.RunOnCoroutine(t, &exec.Task{}, 1<<20, func(task *exec.Task) error {
-		return Sort(task, 0, optest.NewSource(memory.NewGoAllocator(), codec, in, 1), optest.TypeOf(codec), wordOrder, optest.Consuming(func(word) bool { return true }))
+		return sortByKey(task, 0, optest.NewSource(memory.NewGoAllocator(), codec, in, 1), optest.TypeOf(codec), wordOrder, optest.Consuming(func(word) bool { return true }))
 	})
 	faulttest.Want(t, err, fault.User, "MiB are needed at once", "--memory")
 }
@@ -168,7 +169,7 @@ func BenchmarkSort(b *testing.B) {
 	optest.OnCoroutine(b, func(t *exec.Task) error {
 		for b.Loop() {
 			sink := exec.Sink(t, 0, optest.PortFunc(func(arrow.Record, []uint32) error { return nil }), optest.TypeOf(codec))
-			if err := Sort(t, 0, optest.Replay(recs), optest.TypeOf(codec), optest.SortKey(key), sink); err != nil {
+			if err := sortByKey(t, 0, optest.Replay(recs), optest.TypeOf(codec), optest.SortKey(key), sink); err != nil {
 				return err
 			}
 			if err := sink.Finish(); err != nil {
@@ -200,7 +201,7 @@ func TestLargeCopiesEndVector(t *testing.T) {
 	codec, in := optest.CodecOf[blob](), slices.Repeat([]blob{{Value: make([]byte, exec.BatchBytes/4)}}, 20)
 	optest.OnCoroutine(t, func(task *exec.Task) error {
 		rows, most := 0, 0
-		err := Sort(task, 0, optest.NewSource(memory.NewGoAllocator(), codec, in, 2), optest.TypeOf(codec), func(dst []byte, _ unsafe.Pointer) []byte { return dst },
+		err := sortByKey(task, 0, optest.NewSource(memory.NewGoAllocator(), codec, in, 2), optest.TypeOf(codec), func(dst []byte, _ unsafe.Pointer) []byte { return dst },
 			exec.Stream{Consume: func(v exec.Vector) bool {
 				rows, most = rows+len(v.Rows), max(most, len(v.Rows))
 				return true
@@ -217,7 +218,7 @@ func TestFewRunsWhenOthersKeepAll(t *testing.T) {
 		codec, keyer := optest.CodecOf[batch.KV[int64, string]](), optest.KeyerOf[int64]()
 		key := func(dst []byte, kv *batch.KV[int64, string]) []byte { return keyer.Append(dst, &kv.Key) }
 		src := optest.NewSource(optest.Arriving(task), codec, records, d.BatchRows)
-		return Sort(task, 0, src, optest.TypeOf(codec), optest.SortKey(key), optest.Consuming(func(batch.KV[int64, string]) bool { return true }))
+		return sortByKey(task, 0, src, optest.TypeOf(codec), optest.SortKey(key), optest.Consuming(func(batch.KV[int64, string]) bool { return true }))
 	})
 }
 
@@ -231,10 +232,14 @@ func sortWork(every int) optest.WorkOperator {
 		key := optest.SortKey(func(dst []byte, r *optest.WorkRow) []byte { w.Keys++; return append(dst, r.Key...) })
 		count := optest.Consuming(func(optest.WorkRow) bool { out += every; return true })
 		if every == 1 {
-			err = Sort(t, 0, optest.WorkSource(t, rows), optest.TypeOf(optest.NormalisedCodec[string, int64]()), key, count)
+			err = sortByKey(t, 0, optest.WorkSource(t, rows), optest.TypeOf(optest.NormalisedCodec[string, int64]()), key, count)
 		} else {
 			err = PullTop(t, 0, optest.WorkSource(t, rows), optest.TypeOf(optest.NormalisedCodec[string, int64]()), topOf(len(rows)/every, key), count)
 		}
 		return len(rows), out, err
 	}
+}
+
+func sortByKey(t *exec.Task, node int, src exec.Source, typ *exec.Type, key exec.SortKey, to exec.Stream) error {
+	return Sort(t, node, src, typ, held.Order{Key: key}, to)
 }

@@ -34,9 +34,9 @@ type sorter struct {
 	some    [exec.VectorRows]mergesort.Row // the rows that are being fetched
 }
 
-func newSorter(t *exec.Task, node int, typ *exec.Type, key exec.SortKey) *sorter {
+func newSorter(t *exec.Task, node int, typ *exec.Type, order held.Order) *sorter {
 	return &sorter{
-		task: t, runs: spill.NewRuns(t, node, typ, key, nil), records: held.New(t, typ, key),
+		task: t, runs: spill.NewRuns(t, node, typ, order.Key, nil), records: held.New(t, typ, order),
 		decoder: typ.Codec().NewDecoder(), vector: typ.Make(exec.VectorRows),
 	}
 }
@@ -83,17 +83,13 @@ func (s *sorter) add(rec arrow.Record) error {
 
 // readKeys decodes the last batch, and adds its rows to pending.
 func (s *sorter) readKeys() {
-	t, n, last := s.task, s.decoder.Len(), s.records.Batches()-1
+	var prefixes [exec.VectorRows]uint64
+	n, last := s.decoder.Len(), s.records.Batches()-1
 	for from := 0; from < n; from += exec.VectorRows {
 		rows := min(exec.VectorRows, n-from)
 		s.decoder.Read(s.vector.First, from, rows)
 		s.records.Keep(s.vector.First, from, rows)
-		for i := range rows {
-			t.Advance()
-			if !s.counted {
-				t.SetRow(from + i)
-			}
-			prefix := s.records.AddKey(s.vector.At(i), from+i)
+		for i, prefix := range s.records.AddKeys(prefixes[:0], s.vector, rows, !s.counted) {
 			s.pending = append(s.pending, mergesort.Row{Prefix: prefix, At: held.At(last, from+i)})
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/held"
 )
 
 // WriteTop returns the stream that writes the first n of its records, in their order, to the only partition.
@@ -77,7 +78,7 @@ func newTop(t *exec.Task, node int, typ *exec.Type, order *exec.Top) *top {
 }
 
 func (p *top) newSorter() *sorter {
-	s := newSorter(p.task, p.node, p.typ, p.key)
+	s := newSorter(p.task, p.node, p.typ, held.Order{Key: p.key})
 	s.counted = true
 	return s
 }
