@@ -186,7 +186,7 @@ func DistinctBy[K, T any](in Dataset[T], key func(T) K, opts ...Option) Dataset[
 	kv := reflect.TypeFor[KV[K, T]]()
 	pairs := in.d.mapTo("DistinctBy.key", kv, exec.Keying(key), key != nil)
 	a := reduction("DistinctBy", kv, aggregate.Reducing(func(first, _ T) T { return first }))
-	a.selects = true
+	a.selects, a.fold.Borrows = true, true
 	firsts := pairs.aggregatePairs(kv, a, opts)
 	return Dataset[T]{d: firsts.mapTo("DistinctBy.record", a.acc, exec.Mapping(func(kv KV[K, T]) T { return kv.Value }), true)}
 }

@@ -101,6 +101,8 @@ func (in dataset) summary(s *fold.Summary, result reflect.Type, opts []Option) d
 		p := newPartials(in, s)
 		in, x.Key, x.Value = p.all(a), p.key, p.acc
 		a.fold, a.must = aggregate.Fold{Add: s.Merge, Merge: s.Merge}, ""
+	} else {
+		x.KeyCopies = s.KeyCopies()
 	}
 	return in.aggregate(a, x, opts).withOptions(s.Signature)
 }

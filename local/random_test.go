@@ -125,6 +125,18 @@ var steps = []step{
 	{"Max", func(s, _ stream) stream {
 		return stream{engine.Max(s.in), pairs(fold(s.want, func(a, b int64) int64 { return max(a, b) })), true}
 	}},
+	{"MaxBy of wide records", func(s, _ stream) stream {
+		type wide struct {
+			Padding [8]int64
+			Record  kv
+		}
+		records := engine.Map(s.in, func(r kv) wide { return wide{Record: r} })
+		best := engine.Summarize(records, func(w *wide, r *engine.KV[string, wide]) agg.Columns {
+			return agg.Columns{agg.Key(&r.Key, &w.Record.Key), agg.MaxBy(&r.Value, w, &w.Record.Value)}
+		})
+		want := pairs(fold(s.want, func(a, b int64) int64 { return max(a, b) }))
+		return stream{engine.Map(engine.Values(best), func(w wide) kv { return w.Record }), want, true}
+	}},
 	{"Distinct", func(s, _ stream) stream {
 		want := slices.Clone(s.want)
 		slices.SortFunc(want, byRecord)

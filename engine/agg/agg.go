@@ -135,7 +135,8 @@ func extreme(name string, into, of field.Pointer, keep aggregate.Folder) Column 
 		keep(f)
 	}
 	merge := func(f aggregate.Folding) { fold.Present(f, seen, add) }
-	c := simple(name, into, fold.State{Name: name, Type: typ, Add: ofField(add), Merge: merge, Exact: true}, of)
+	state := fold.State{Name: name, Type: typ, Add: ofField(add), Merge: merge, Exact: true, Selects: true}
+	c := simple(name, into, state, of)
 	c.Bounded = of.Type.Kind() != reflect.String && !fold.Of(of.Type).Inexact // bounds may cut strings off, and leave out NaN
 	return c
 }

@@ -13,6 +13,7 @@ import (
 type Entries struct {
 	slots  slots
 	long   *longKeys
+	wide   *wideAccs
 	byHash bool // sorted by rank, and by key within a rank
 	use    Use
 }
@@ -23,7 +24,10 @@ func (e *Entries) Len() int { return e.slots.n }
 // Key returns the normalised key of an entry.
 func (e *Entries) Key(i int) string { return e.slots.at(i).key(e.long) }
 
-// Accs returns the accumulators of the entries, of which there is at least one.
+// Acc returns the accumulator of an entry.
+func (e *Entries) Acc(i int) unsafe.Pointer { return e.wide.of(e.slots.at(i)) }
+
+// Accs returns the accumulators of the entries, of which there is at least one. They must be small: see Table.Accs.
 func (e *Entries) Accs() layout.Values { return e.slots.accs() }
 
 // SortKey returns the bytes that the entries are sorted by: the key, or the big-endian rank and the key. They are a view of

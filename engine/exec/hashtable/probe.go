@@ -168,6 +168,9 @@ func (t *Table) locateLong(w *batch.Words, key string) (place uint32, fresh bool
 // added counts a key that has been added at a place.
 func (t *Table) added(w *batch.Words, place uint64) {
 	passed := (place - t.begin(w.Hash)) & uint64(t.slots.n-1)
+	if t.wide.layout != nil {
+		*(*uint32)(t.slots.at(int(place)).value()) = uint32(t.used)
+	}
 	t.used++
 	t.probes += int64(passed) + 1
 	t.clustered = t.clustered || passed > maxProbes
@@ -181,7 +184,7 @@ const maxProbes = 512
 
 // scatter moves the keys to the places that another factor gives them.
 func (t *Table) scatter() {
-	copies := t.slotBytes(t.used)
+	copies := int64(t.used) * int64(t.slots.Stride)
 	t.must(copies)
 	defer t.give(copies)
 	used := t.Compact().slots

@@ -21,6 +21,9 @@ func (s *slot) key(long *longKeys) string {
 	return unsafe.String((*byte)(unsafe.Pointer(&s.lo)), int(s.hi>>56)-1)
 }
 
+// value returns what follows the key: the accumulator, or its number in wideAccs.
+func (s *slot) value() unsafe.Pointer { return unsafe.Add(unsafe.Pointer(s), unsafe.Sizeof(*s)) }
+
 // hash returns the hash of the slot's key. It is wrong for a long key after the slots have been sorted by key.
 func (s *slot) hash() uint64 { return batch.HashOf(s.lo, s.hi) }
 

@@ -35,7 +35,7 @@ func (t *Table) Sort(byHash bool, pause func()) Entries {
 func (t *Table) Compact() Entries {
 	all, n := &t.slots, 0
 	if t.compacted {
-		return Entries{slots: all.cut(0, t.used), long: &t.long, use: t.use}
+		return t.entries()
 	}
 	t.compacted = true
 	var wrapped []int32
@@ -49,9 +49,12 @@ func (t *Table) Compact() Entries {
 	for _, i := range wrapped {
 		all.at(int(i)).hi = 0
 	}
-	for i := range all.n {
-		if s := all.at(i); s.hi != 0 {
-			all.copy(all.at(n), s)
+	var buffer [256]uint32
+	for from := 0; from < all.n; {
+		var places []uint32
+		places, from = t.Used(buffer[:], from)
+		for _, place := range places {
+			all.copy(all.at(n), all.at(int(place)))
 			n++
 		}
 	}
@@ -61,7 +64,12 @@ func (t *Table) Compact() Entries {
 	}
 	rest := all.cut(n, all.n)
 	rest.clear() // of what accumulators point to
-	return Entries{slots: all.cut(0, n), long: &t.long, use: t.use}
+	return t.entries()
+}
+
+// entries returns those of a compacted table.
+func (t *Table) entries() Entries {
+	return Entries{slots: t.slots.cut(0, t.used), long: &t.long, wide: &t.wide, use: t.use}
 }
 
 // rankedBefore orders slots by their ranks, and by their keys within a rank.
@@ -107,13 +115,14 @@ func (c *comparedSlots) Swap(i, k int)      { c.swap(i, k) }
 type slotSort struct {
 	long  *longKeys
 	pause func()
-	moved int // slots since the last call of pause
+	few   slots // room for maxCompared
+	moved int   // slots since the last call of pause
 }
 
 const (
 	wordBytes = 8
 	// maxCompared is the number of slots up to which comparing is faster than counting.
-	maxCompared = 24
+	maxCompared = 32
 	// maxDepth is how many bytes counting looks at; after that, slots are compared. Each word is a level of recursion.
 	maxDepth = 64 * wordBytes
 	// pauseSlots is how many slots are moved between two calls of pause.
@@ -121,6 +130,7 @@ const (
 )
 
 func (s *slotSort) sort(slots slots) {
+	s.few = slots.make(min(slots.n, maxCompared))
 	s.load(slots, 0)
 	s.sortWord(slots, 0)
 }
@@ -146,22 +156,70 @@ func (s *slotSort) word(e *slot, depth int) uint64 {
 
 // sortWord sorts slots whose keys have the same bytes before depth, and possibly the same first bytes of the word there.
 func (s *slotSort) sortWord(slots slots, depth int) {
-	if slots.n <= maxCompared {
-		s.insertion(slots, depth)
+	if slots.n <= 2 {
+		if slots.n == 2 && s.before(slots.at(1), slots.at(0), depth) {
+			slots.swap(0, 1)
+		}
 		return
 	}
 	first, differ := s.word(slots.at(0), depth), uint64(0)
 	for i := range slots.n {
 		differ |= first ^ s.word(slots.at(i), depth)
 	}
-	if differ == 0 {
+	switch equalBits := uint(bits.LeadingZeros64(differ)); {
+	case differ == 0:
 		s.sortRest(slots, depth+wordBytes)
-		return
+	case slots.n <= maxCompared:
+		s.sortFew(slots, depth, equalBits)
+	default:
+		s.sortMany(slots, depth, equalBits)
 	}
+}
+
+func (s *slotSort) before(a, b *slot, depth int) bool {
+	x, y := s.word(a, depth), s.word(b, depth)
+	return x < y || x == y && compare(a, b, s.long) < 0
+}
+
+// sortFew is sortWord for up to maxCompared slots whose words begin with so many equal bits. The place of a slot is
+// the number of smaller words. Counting these takes no branches, which would be unpredictable.
+func (s *slotSort) sortFew(slots slots, depth int, equalBits uint) {
+	var buffer, sorted [maxCompared]uint64
+	words := buffer[:slots.n]
+	for i := range words { // the slot's number replaces the lowest bits, so that no two are equal
+		words[i] = s.word(slots.at(i), depth)<<(equalBits&63)&^(maxCompared-1) | uint64(i)
+	}
+	slots.layout.CopyAll(s.few.First, slots.First, slots.n)
+	for i, word := range words {
+		place := countLess(words, word)
+		sorted[place] = word / maxCompared
+		slots.copy(slots.at(place), s.few.at(i))
+	}
+	for from, to := 0, 1; from < slots.n; from, to = to, to+1 {
+		for to < slots.n && sorted[to] == sorted[from] {
+			to++
+		}
+		if to-from > 1 {
+			s.sortWord(slots.cut(from, to), depth)
+		}
+	}
+}
+
+func countLess(words []uint64, than uint64) int {
+	var n uint64
+	for _, word := range words {
+		_, less := bits.Sub64(word, than, 0)
+		n, _ = bits.Add64(n, 0, less)
+	}
+	return int(n)
+}
+
+// sortMany is sortFew for any number of slots. It sorts them by the next digit, and then each bucket by itself.
+func (s *slotSort) sortMany(slots slots, depth int, equalBits uint) {
 	var ends [256]int
-	s.partition(slots, depth, uint(bits.Len64(differ)-1)&^7, &ends)
+	s.partition(slots, depth, 56-min(equalBits, 56), &ends)
 	from := 0
-	for _, end := range ends {
+	for _, end := range &ends {
 		if end-from > 1 {
 			s.sortWord(slots.cut(from, end), depth)
 		}
@@ -169,26 +227,32 @@ func (s *slotSort) sortWord(slots slots, depth int) {
 	}
 }
 
-// partition sorts slots by one byte of the word at depth. It stores where the slots of each value of the byte end.
+// partition sorts slots by eight bits of the word at depth. It stores where the slots of each value of these end.
 func (s *slotSort) partition(slots slots, depth int, shift uint, ends *[256]int) {
 	for i := range slots.n {
 		ends[byte(s.word(slots.at(i), depth)>>(shift&63))]++
 	}
 	var next [256]int
-	sum := 0
+	var open [256]byte // the buckets that have misplaced slots
+	sum, opened := 0, 0
 	for b, n := range ends {
-		next[b] = sum
-		sum += n
-		ends[b] = sum
+		next[b], ends[b], open[byte(opened)] = sum, sum+n, byte(b)
+		sum, opened = sum+n, opened+min(n, 1)
 	}
-	for b := range next {
-		s.progress(ends[b] - next[b])
-		for next[b] < ends[b] {
-			to := byte(s.word(slots.at(next[b]), depth) >> (shift & 63))
-			if int(to) != b {
-				slots.swap(next[b], next[to])
+	// Each swap puts one slot into its bucket. The slot that comes back waits for the next sweep, so that no swap
+	// depends on the one before, and the processor overlaps them.
+	for opened > 1 {
+		sweep := open[:opened]
+		opened = 0
+		for _, b := range sweep {
+			s.progress(ends[b] - next[b])
+			for i, end := next[b], ends[b]; i < end; i++ {
+				to := &next[byte(s.word(slots.at(i), depth)>>(shift&63))]
+				slots.swap(i, *to)
+				*to++
 			}
-			next[to]++
+			open[byte(opened)] = b
+			opened += min(ends[b]-next[b], 1)
 		}
 	}
 }
@@ -232,21 +296,11 @@ func (s *slotSort) shared(slots slots, depth int) int {
 	return len(prefix)
 }
 
-func (s *slotSort) insertion(slots slots, depth int) {
-	for i := 1; i < slots.n; i++ {
-		word := s.word(slots.at(i), depth)
-		for k := i; k > 0; k-- {
-			before := s.word(slots.at(k-1), depth)
-			if before < word || before == word && compare(slots.at(k-1), slots.at(k), s.long) <= 0 {
-				break
-			}
-			slots.swap(k, k-1)
-		}
-	}
-}
-
 // compared sorts slots by comparing whole keys.
 func (s *slotSort) compared(slots slots) {
+	if slots.n < 2 {
+		return
+	}
 	sort.Sort(&comparedSlots{slots, func(a, b *slot) bool {
 		s.progress(1)
 		return compare(a, b, s.long) < 0

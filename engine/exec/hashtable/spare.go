@@ -14,7 +14,7 @@ import (
 type Spare struct {
 	mu     sync.Mutex
 	slots  int
-	unused []weak.Pointer[slots]
+	unused []weak.Pointer[memory]
 }
 
 // Reuse is New for a table that has the size of the last one that was recycled, and if possible its memory.
@@ -30,15 +30,15 @@ func (t *Table) Recycle(s *Spare) {
 	if t.used < t.slots.n/8 { // it has the size of a much larger task's table
 		s.leave(SlotsFor(int64(t.used)), nil)
 	} else {
-		s.leave(t.slots.n, new(t.slots))
+		s.leave(t.slots.n, new(t.memory))
 	}
 	t.Release()
 }
 
-func (s *Spare) take() (n int, unused slots) {
+func (s *Spare) take() (n int, unused memory) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for len(s.unused) > 0 && unused.n == 0 {
+	for len(s.unused) > 0 && unused.slots.n == 0 {
 		last := len(s.unused) - 1
 		if p := s.unused[last].Value(); p != nil {
 			unused = *p
@@ -48,7 +48,7 @@ func (s *Spare) take() (n int, unused slots) {
 	return s.slots, unused
 }
 
-func (s *Spare) leave(n int, unused *slots) {
+func (s *Spare) leave(n int, unused *memory) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.slots = n

@@ -53,7 +53,7 @@ func TestSpareFollowsSmallTablesAndKeepsNoMemory(t *testing.T) {
 	newCounter(t, large).add(numbered("a", 10_000))
 	large.Recycle(&spare)
 	runtime.GC()
-	if _, unused := spare.take(); unused.n != 0 {
+	if _, unused := spare.take(); unused.slots.n != 0 {
 		t.Error("unused slots have survived a collection")
 	}
 	small := Reuse(countType, &spare, nil, Combining)

@@ -6,6 +6,7 @@ package hashtable
 import (
 	"math/bits"
 	"reflect"
+	"unsafe"
 
 	"fletch/engine/batch"
 	"fletch/engine/budget"
@@ -32,11 +33,10 @@ import (
 //
 // The memory of slots and long keys is taken from a share. The table does not see what accumulators point to: see Hold.
 type Table struct {
-	slots  slots  // a power of two; none after Release
+	memory
 	factor uint64 // of a hash, for its place; it is use unless keys have clustered
 	shift  uint   // by which that product becomes a place
 	use    Use
-	used   int
 	long   longKeys
 	share  *budget.Share // nil if the owner has taken the memory
 	taken  int64         // from share
@@ -47,6 +47,13 @@ type Table struct {
 	probes    int64 // see Probes
 	compacted bool  // the keys are no longer where searches find them
 	clustered bool  // a search has passed more than maxProbes slots
+}
+
+// memory is the part of a table that a later one can reuse.
+type memory struct {
+	slots slots // a power of two; none after Release
+	wide  wideAccs
+	used  int // keys
 }
 
 // MinSlots is the size of the smallest table. A vector of keys fits into it. Its memory is taken even if the share refuses.
@@ -83,7 +90,11 @@ func New(acc reflect.Type, share *budget.Share, n int, use Use) *Table {
 }
 
 func withoutSlots(acc reflect.Type, share *budget.Share, use Use) *Table {
-	t := &Table{slots: slots{layout: slotLayout(acc)}, factor: uint64(use), use: use, share: share}
+	t := &Table{factor: uint64(use), use: use, share: share}
+	if isWide(acc) {
+		t.wide.layout, acc = layout.Of(acc), reflect.TypeFor[uint32]()
+	}
+	t.slots.layout = slotLayout(acc)
 	if share != nil {
 		t.sparse = min(sparseBytes, share.Sure()/32)
 	}
@@ -113,7 +124,10 @@ func (t *Table) allocate(n int) int {
 	return MinSlots
 }
 
-func (t *Table) slotBytes(n int) int64 { return int64(n) * int64(t.slots.layout.Size) }
+// slotBytes returns the size of n slots with their accumulators.
+func (t *Table) slotBytes(n int) int64 {
+	return int64(n)*int64(t.slots.layout.Size) + t.wide.bytes(capacity(n))
+}
 
 func (t *Table) take(bytes int64) bool {
 	if t.share == nil {
@@ -142,7 +156,8 @@ func (t *Table) give(bytes int64) {
 
 func (t *Table) resize(n int) {
 	t.setSlots(t.slots.make(n))
-	preferHugePages(t.slots.First, uintptr(t.slotBytes(n)))
+	preferHugePages(t.slots.First, uintptr(n)*t.slots.Stride)
+	t.wide.resize(capacity(n), t.used)
 }
 
 func (t *Table) setSlots(s slots) {
@@ -164,7 +179,23 @@ func (t *Table) Moves() int { return t.moves }
 func (t *Table) Clustered() bool { return t.clustered }
 
 // Accs returns the accumulators by their places. They are valid until the next Reserve, Locate, Sort or Clear.
+// It is only for types of a few words, which are in the slots. Acc and AccsAt are for any type.
 func (t *Table) Accs() layout.Values { return t.slots.accs() }
+
+// Acc returns the accumulator at a place.
+func (t *Table) Acc(place uint32) unsafe.Pointer { return t.wide.of(t.slots.at(int(place))) }
+
+// AccsAt returns all accumulators, and the numbers of those at some places. It may store these in buffer.
+func (t *Table) AccsAt(places, buffer []uint32) (accs layout.Values, numbers []uint32) {
+	values := t.slots.accs()
+	if t.wide.layout == nil {
+		return values, places
+	}
+	for i, place := range places {
+		buffer[i] = *(*uint32)(values.At(int(place)))
+	}
+	return t.wide.Values, buffer[:len(places)]
+}
 
 // Bytes returns what the table has taken from its share.
 func (t *Table) Bytes() int64 { return t.taken }
@@ -289,7 +320,7 @@ func (t *Table) Hash(place uint32) uint64 { return t.slots.at(int(place)).hash()
 // Clear removes all keys. The table keeps as many of its slots as the share grants, or half of them if few were in use: then the memory
 // is needed for long keys or for what accumulators point to.
 func (t *Table) Clear() {
-	old, n := t.slots, t.slots.n
+	old, n := t.memory, t.slots.n
 	if t.used < n/8 {
 		n /= 2
 	}
@@ -298,18 +329,21 @@ func (t *Table) Clear() {
 }
 
 // empty gives a table without slots n empty ones, or as many as the share grants. They are the old ones if their number is the same.
-func (t *Table) empty(old slots, n int) {
-	if n = t.allocate(n); n != old.n {
+func (t *Table) empty(old memory, n int) {
+	if n = t.allocate(n); n != old.slots.n {
 		t.resize(n)
 		return
 	}
-	old.clear()
-	t.setSlots(old)
+	old.slots.clear()
+	old.wide.clear(old.used)
+	t.setSlots(old.slots)
+	t.wide = old.wide
 }
 
 // Release gives back all memory. Only Clear makes the table usable again.
 func (t *Table) Release() {
 	t.give(t.taken)
 	t.moves++
-	t.slots, t.used, t.long, t.ready, t.clustered = slots{layout: t.slots.layout}, 0, longKeys{}, false, false
+	t.memory = memory{slots: slots{layout: t.slots.layout}, wide: wideAccs{layout: t.wide.layout}}
+	t.long, t.ready, t.clustered = longKeys{}, false, false
 }

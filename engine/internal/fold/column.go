@@ -53,6 +53,8 @@ type State struct {
 	Add   func(f aggregate.Folding, of []uintptr)
 	Merge aggregate.Folder
 	Exact bool // its value is the same for any order and grouping of the records
+	// Selects is set if the state begins with the first field of one of the records, and allocates nothing.
+	Selects bool
 	// Custom is set if the job supplies the fold. Only such folds can be wrong, so only they are checked.
 	Custom bool
 	Grows  int64 // see aggregate.Fold

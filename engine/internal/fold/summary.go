@@ -227,11 +227,14 @@ func (s *Summary) Fold() aggregate.Fold {
 		}
 	}
 	counts := len(s.States) == 1 && s.States[0].Name == Count.Name && s.States[0].Valid == nil
-	return aggregate.Fold{Merge: s.Merge, Counts: counts, Grows: grows, AddCount: s.addCount(), Add: func(f aggregate.Folding) {
+	addAll := func(f aggregate.Folding) {
 		for _, add := range all {
 			add(f)
 		}
-	}}
+	}
+	return aggregate.Fold{
+		Add: addAll, Merge: s.Merge, Counts: counts, Grows: grows, Borrows: s.borrows(), AddCount: s.addCount(),
+	}
 }
 
 // addCount returns aggregate.Fold.AddCount, or nil if a column needs more than the number of records and the bounds of exact values.

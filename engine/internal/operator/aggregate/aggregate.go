@@ -25,7 +25,7 @@ func Pull(t *exec.Task, src exec.Source, x *Keyed, ordered bool, to exec.Stream)
 	}
 	out := newResults(t, x, to)
 	if x.Total && g.table.Len() == 0 && len(g.runs.All) == 0 {
-		out.add([]string{""}, g.acc.Make(1))
+		out.add([]string{""}, []unsafe.Pointer{g.acc.Make(1).First})
 	}
 	if err := g.feed(out, to.Top); err != nil {
 		return err
@@ -48,10 +48,10 @@ type aggregator struct {
 	table   *hashtable.Table
 	ordered bool
 	runs    spill.Runs
-	// pointed returns the bytes that an accumulator points to. Some of them may be in the batches that were read. It is nil if
-	// accumulators point to nothing.
-	pointed func(acc unsafe.Pointer) int64
-	keys    [exec.VectorRows]string // that are being fed
+	views   bool // accumulators may point into the batches that were read
+	// allocated returns the bytes that decoding and merging an accumulator may allocate. It is nil if there are none.
+	allocated func(acc unsafe.Pointer) int64
+	keys      [exec.VectorRows]string // that are being fed
 }
 
 func newAggregator(t *exec.Task, x *Keyed, ordered bool) *aggregator {
@@ -59,7 +59,11 @@ func newAggregator(t *exec.Task, x *Keyed, ordered bool) *aggregator {
 	t.AbortOn(err) // cannot fail: strings have an order
 	g := &aggregator{
 		task: t, keyed: x, acc: layout.Of(x.Acc), keyer: keyer, table: hashtable.Reuse(x.Acc, &x.aggregating, t.Share, hashtable.Of(x.Node)),
-		ordered: ordered, pointed: batch.RowPointed(x.Acc),
+		ordered: ordered, allocated: batch.RowPointed(x.Acc),
+	}
+	g.views = g.allocated != nil
+	if x.Fold.Borrows {
+		g.allocated = batch.RowListed(x.Acc)
 	}
 	g.runs = spill.NewRuns(t, x.Node, x.Moved, keyed.Order(x.Node, &g.keyer, ordered), g.fold)
 	return g
@@ -78,10 +82,11 @@ func (g *aggregator) collect(src exec.Source) error {
 	counted, typ := g.task.Views().Read, g.keyed.Moved
 	return exec.Vectors(g.task, src, typ, func(first unsafe.Pointer, _, n int) bool {
 		values := typ.Values(first).Field(accOffset)
-		if g.pointed != nil {
+		g.keyed.restoreKeyCopies(first, n)
+		if g.views {
 			bytes := g.task.Views().Read - counted
-			for i := range n {
-				bytes += g.pointed(values.At(i))
+			for i := 0; g.allocated != nil && i < n; i++ {
+				bytes += g.allocated(values.At(i))
 			}
 			g.table.Hold(bytes)
 			counted = g.task.Views().Read
@@ -91,7 +96,9 @@ func (g *aggregator) collect(src exec.Source) error {
 			g.task.AbortOn(g.makeRoom(&vector))
 		}
 		g.table.Locate(&vector, at, fresh)
-		g.keyed.Fold.Merge(Folding{Fresh: fresh[:n], at: at, accs: g.table.Accs(), values: values})
+		f := Folding{Fresh: fresh[:n], values: values}
+		f.accs, f.at = g.table.AccsAt(at[:n], at)
+		g.keyed.Fold.Merge(f)
 		return true
 	})
 }
@@ -148,15 +155,19 @@ func (g *aggregator) feedMerged(out *results) error {
 		return err
 	}
 	return g.runs.MergeFolded(open, func(p unsafe.Pointer, _ []byte) bool {
-		more := out.add(unsafe.Slice((*string)(p), 1), layout.Values{First: unsafe.Add(p, accOffset)})
+		more := out.add(unsafe.Slice((*string)(p), 1), []unsafe.Pointer{unsafe.Add(p, accOffset)})
 		return more && (!g.task.DropIsDue() || out.Flush()) // a result may be a small part of a large accumulator
 	})
 }
 
 // feedEntries feeds keys that are in memory only.
 func (g *aggregator) feedEntries(entries hashtable.Entries, out *results) {
+	var buffer [exec.VectorRows]unsafe.Pointer
 	for entries.Len() > 0 {
-		accs := entries.Accs()
+		accs := buffer[:min(len(buffer), entries.Len())]
+		for i := range accs {
+			accs[i] = entries.Acc(i)
+		}
 		if !out.add(entries.Take(g.keys[:]), accs) {
 			return
 		}
@@ -188,7 +199,7 @@ func (c *entryCursor) Key() []byte { return c.entries.SortKey(c.at, &c.buf) }
 
 func (c *entryCursor) Record() unsafe.Pointer {
 	*(*string)(c.rec) = c.entries.Key(c.at)
-	c.acc.Copy(unsafe.Add(c.rec, accOffset), c.entries.Accs().At(c.at))
+	c.acc.Copy(unsafe.Add(c.rec, accOffset), c.entries.Acc(c.at))
 	return c.rec
 }
 

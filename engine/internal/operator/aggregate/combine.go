@@ -39,15 +39,16 @@ type combiner struct {
 	places     [exec.VectorRows]uint32 // that are being written or located
 
 	// Of the current vector:
-	keys  batch.Vector
-	at    [exec.VectorRows]uint32
-	fresh [exec.VectorRows]bool
+	keys    batch.Vector
+	at      [exec.VectorRows]uint32
+	numbers [exec.VectorRows]uint32 // for Table.AccsAt
+	fresh   [exec.VectorRows]bool
 }
 
 func newCombiner(t *exec.Task, port exec.Port, partitions int, x *Keyed) *combiner {
 	c := &combiner{
 		task: t, keyed: x, keyer: Form(t, &x.Keyer), out: exec.NewEncoder(t, x.Node, port, x.Moved), partitions: partitions, rowBytes: 5 + int(x.Acc.Size()),
-		benefit: benefit{judgeAt: firstKeys}, pointed: newPointedBytes(t, x), acc: layout.Of(x.Acc),
+		benefit: newBenefit(int(x.Acc.Size())), pointed: newPointedBytes(t, x), acc: layout.Of(x.Acc),
 		table: hashtable.Reuse(x.Acc, &x.combining, t.Share, hashtable.Combining),
 	}
 	c.folded = t.Folded(x.Node)
@@ -105,7 +106,7 @@ func (c *combiner) consume(first unsafe.Pointer, n int) {
 func (c *combiner) take(recs layout.Values, n int) {
 	values, fold := recs.Field(c.keyed.Value.Offset), &c.keyed.Fold
 	if len(c.keyed.Key) == 0 && c.table.Len() == 1 && c.pointed.acc == nil && !fold.Sends { // c.at has the place of the only key
-		fold.Add(Folding{Fresh: noneFresh[:n], at: c.at[:n], accs: layout.Values{First: c.table.Accs().At(int(c.at[0]))}, values: values})
+		fold.Add(Folding{Fresh: noneFresh[:n], at: c.at[:n], accs: layout.Values{First: c.table.Acc(c.at[0])}, values: values})
 		return
 	}
 	coding, done := c.takeCached(recs, n)
@@ -146,7 +147,8 @@ func (c *combiner) add(values layout.Values, n int, hasCodes bool) {
 
 // fold adds values to the accumulators at c.at.
 func (c *combiner) fold(values layout.Values, fresh []bool) {
-	f := Folding{Fresh: fresh, at: c.at[:len(fresh)], accs: c.table.Accs(), values: values}
+	f := Folding{Fresh: fresh, values: values}
+	f.accs, f.at = c.table.AccsAt(c.at[:len(fresh)], c.numbers[:])
 	if c.keyed.Fold.Sends {
 		f.send = c.send
 	}
@@ -170,10 +172,11 @@ func (c *combiner) added(n int) {
 }
 
 // send implements Folding.Send. The encoder has room for a vector.
-func (c *combiner) send(place uint32) {
+func (c *combiner) send(value int) {
+	place := c.at[value]
 	c.stage(place, c.table.Key(place), c.table.Hash(place))
 	c.out.Filled(1)
-	c.acc.Clear(c.table.Accs().At(int(place)), 1)
+	c.acc.Clear(c.table.Acc(place), 1)
 }
 
 // stage makes the key and the accumulator at a place the encoder's next record.
@@ -181,8 +184,9 @@ func (c *combiner) stage(place uint32, key string, hash uint64) {
 	rec := c.out.Next()
 	*(*string)(rec) = key
 	if c.acc.Size > 0 {
-		c.acc.Copy(unsafe.Add(rec, accOffset), c.table.Accs().At(int(place)))
+		c.acc.Copy(unsafe.Add(rec, accOffset), c.table.Acc(place))
 	}
+	c.keyed.dropKeyCopies(rec, 1)
 	c.assign(hash, key)
 }
 
@@ -194,7 +198,7 @@ func (c *combiner) assign(hash uint64, key string) {
 
 // bypass writes n records without the table, each as an accumulator of one value.
 func (c *combiner) bypass(values layout.Values, n int) {
-	if c.pointed.acc == nil {
+	if c.pointed.acc == nil || c.keyed.Fold.Borrows {
 		c.bypassAll(values, n)
 	} else {
 		c.bypassEach(values, n)
@@ -212,16 +216,18 @@ func (c *combiner) bypassAll(values layout.Values, n int) {
 		*(*string)(recs.At(i)) = key
 		c.assign(c.keys.Words[i].Hash, key)
 	}
+	c.keyed.dropKeyCopies(recs.First, n)
 	c.out.Filled(n)
 }
 
-// bypassEach is for accumulators that point to memory. They may be much larger than their values, so the encoder has to see their sizes.
+// bypassEach is for accumulators that allocate memory. They may be much larger than their values, so the encoder has to see their sizes.
 func (c *combiner) bypassEach(values layout.Values, n int) {
 	for i := range n {
 		rec := c.out.Next()
 		c.keyed.Moved.Clear(rec, 1)
 		*(*string)(rec) = c.keys.Key(i)
 		c.keyed.Fold.Add.One(unsafe.Add(rec, accOffset), values.At(i), true)
+		c.keyed.dropKeyCopies(rec, 1)
 		c.assign(c.keys.Words[i].Hash, c.keys.Key(i))
 		c.out.Added()
 	}

@@ -2,30 +2,50 @@ package aggregate
 
 import "fletch/engine/exec"
 
-// benefit decides whether a combiner's table is worth its cost. It is not if more than three of four records have a new key:
-// then the table does not make the output much smaller. The next records bypass the table, and after a while another one is
-// tried.
+// benefit decides whether a combiner's table is worth its cost. It judges the table whenever the keys have doubled.
 //
-// For example, a table has 64Ki keys after 80,000 records. That is more than 60,000, three quarters of the records. So the table
-// is emptied, the next 640,000 records bypass it, and then the combiner tries again.
+// If more than three of four records have had a new key, the table does not make the output much smaller. It still
+// grows if new keys become rarer so fast that it will soon have them all. Otherwise the next records bypass it, and
+// after a while another one is tried. For example, a table has 64Ki keys after 68,000 records, as it would with a
+// million keys in all. So it is emptied, the next 544,000 records bypass it, and then the combiner tries again.
 //
-// A table is also emptied, and not bypassed, if new keys are common and have not become rarer while their number has doubled. Then equal keys come
+// A table is also emptied, and not bypassed, if new keys are common and have not become rarer. Then equal keys come
 // close together, and a table that stays in the processor's cache finds as many as a larger one.
 type benefit struct {
-	judged, step int64 // seen at the last judgement, and by how much it had grown since the one before
-	seen         int64 // records that were folded since the table was empty
-	all          int64 // records, folded or not
-	judgeAt      int   // the number of keys at which the table is judged next
-	bypassing    int64 // records that still bypass the table
+	judged    tally // at the last judgement
+	step      tally // between that and the one before
+	seen      int64 // records that were folded since the table was empty
+	all       int64 // records, folded or not
+	judgeAt   int   // the number of keys at which the table is judged next
+	trial     int   // the number of keys from which it may be bypassed
+	bypassing int64 // records that still bypass the table
 }
 
+// tally is a number of records, and how many of them had a new key.
+type tally struct{ records, keys int64 }
+
+func (t tally) newShare() float64 { return float64(t.keys) / float64(t.records) }
+
 const (
-	// firstKeys is the number of keys at which a table is first judged, and trialKeys that from which it may be bypassed.
+	// firstKeys is the number of keys at which a table is first judged.
 	firstKeys = trialKeys / 16
-	trialKeys = 64 << 10
+	// A trial has trialKeys. If their accumulators exceed trialBytes, the first trials are shorter.
+	trialKeys  = 64 << 10
+	trialBytes = 2 << 20
+	// promisingFactor is how many times the keys of a trial there may be in all for a table to go on. With more, a
+	// task is likely to end before the table has paid off.
+	promisingFactor = 8
 	// bypassFactor is how many records bypass the table for each record of a table that was not worth its cost.
 	bypassFactor = 8
 )
+
+func newBenefit(accBytes int) benefit {
+	b := benefit{judgeAt: firstKeys, trial: trialKeys}
+	for b.trial > 2*firstKeys && b.trial*accBytes > trialBytes {
+		b.trial /= 2
+	}
+	return b
+}
 
 // before returns how many of the next n records come before the next decision, and counts all n. Decisions are made after every exec.VectorRows
 // records, if the table has enough keys by then.
@@ -54,12 +74,22 @@ func (b *benefit) tooSmall(n, keys int) bool {
 	if keys < b.judgeAt || b.seen%exec.VectorRows != 0 {
 		return false
 	}
-	step, earlier := b.seen-b.judged, b.step
-	b.judgeAt, b.judged, b.step = 2*b.judgeAt, b.seen, step
+	now := tally{b.seen, int64(keys)}
+	step, earlier := tally{now.records - b.judged.records, now.keys - b.judged.keys}, b.step
+	b.judgeAt, b.judged, b.step = 2*b.judgeAt, now, step
 	if !b.worth(keys) {
-		return keys >= trialKeys
+		return keys >= b.trial && !b.promising(earlier)
 	}
-	return keys >= trialKeys/4 && step <= 2*earlier+earlier/8 && b.seen < 8*int64(keys)
+	steady := step.records <= 2*earlier.records+earlier.records/8
+	return keys >= trialKeys/4 && steady && b.seen < 8*int64(keys)
+}
+
+// promising reports whether there seem to be few enough keys in all. If keys come at random, the share of new ones
+// falls linearly as the table fills. It extends the line through the last two steps to where no key is new.
+func (b *benefit) promising(earlier tally) bool {
+	fallPerKey := (earlier.newShare() - b.step.newShare()) / (float64(earlier.keys+b.step.keys) / 2)
+	room := int64(promisingFactor*b.trial) - (b.judged.keys - b.step.keys/2)
+	return room > 0 && fallPerKey*float64(room) >= b.step.newShare()
 }
 
 func (b *benefit) worth(keys int) bool { return int64(keys) <= b.seen/4*3 }
@@ -68,8 +98,8 @@ func (b *benefit) worth(keys int) bool { return int64(keys) <= b.seen/4*3 }
 func (b *benefit) emptied(keys int) bool {
 	worth := b.worth(keys)
 	if !worth {
-		b.bypassing = bypassFactor * b.seen
+		b.bypassing, b.trial = bypassFactor*b.seen, min(2*b.trial, trialKeys)
 	}
-	b.seen, b.judged, b.step, b.judgeAt = 0, 0, 0, firstKeys
+	b.seen, b.judged, b.step, b.judgeAt = 0, tally{}, tally{}, firstKeys
 	return worth
 }

@@ -18,6 +18,8 @@ type Fold struct {
 	Counts bool
 	// Grows is how many bytes Add may allocate for a value, on average, besides what the value points to.
 	Grows int64
+	// Borrows is set if Add and Merge allocate nothing: accumulators point only to what their values point to.
+	Borrows bool
 	// Custom is the part of the fold that the job supplies, if there is another part. check.Fold tests only that.
 	Custom *Fold
 
@@ -37,7 +39,7 @@ type Folding struct {
 	at     []uint32 // the place of each value's accumulator in accs
 	accs   layout.Values
 	values layout.Values
-	send   func(place uint32) // see Send
+	send   func(value int) // see Send
 }
 
 // Acc returns the address of a value's accumulator.
@@ -64,7 +66,7 @@ func (f *Folding) Value(i int) unsafe.Pointer { return f.values.At(i) }
 
 // Send writes the accumulator of a value to the shuffle and clears it. Only the Add of a Fold that sends may call it, and not after only one
 // value.
-func (f *Folding) Send(i int) { f.send(f.at[i]) }
+func (f *Folding) Send(i int) { f.send(i) }
 
 // inOrder and allFresh are those of a Folding in which each value has a new accumulator.
 var inOrder, allFresh = func() (at [exec.VectorRows]uint32, fresh [exec.VectorRows]bool) {
@@ -173,6 +175,9 @@ type Keyed struct {
 	Value batch.KeyField
 	// Acc is the type of the accumulators.
 	Acc reflect.Type
+	// KeyCopies are the offsets of the strings in an accumulator that always equal its normalised key. They cross the
+	// shuffle empty.
+	KeyCopies []uintptr
 	// Out is the type of the results, and OutKey the fields that get the key. Finish fills in the rest.
 	Out    *exec.Type
 	OutKey []batch.KeyField
@@ -217,4 +222,25 @@ func (x *Keyed) Compile() (moved *exec.Type, err error) {
 	}
 	x.Moved = exec.TypeWith(codec)
 	return x.Moved, nil
+}
+
+// dropKeyCopies empties the KeyCopies of n records of Moved.
+func (x *Keyed) dropKeyCopies(first unsafe.Pointer, n int) {
+	for _, offset := range x.KeyCopies {
+		copies := x.Moved.Values(first).Field(accOffset + offset)
+		for i := range n {
+			*(*string)(copies.At(i)) = ""
+		}
+	}
+}
+
+// restoreKeyCopies undoes dropKeyCopies.
+func (x *Keyed) restoreKeyCopies(first unsafe.Pointer, n int) {
+	keys := x.Moved.Values(first)
+	for _, offset := range x.KeyCopies {
+		copies := keys.Field(accOffset + offset)
+		for i := range n {
+			*(*string)(copies.At(i)) = *(*string)(keys.At(i))
+		}
+	}
 }

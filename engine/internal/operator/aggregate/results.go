@@ -1,9 +1,10 @@
 package aggregate
 
 import (
+	"unsafe"
+
 	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/internal/layout"
 )
 
 // results makes the records of an aggregation from its keys and accumulators.
@@ -19,7 +20,7 @@ func newResults(t *exec.Task, x *Keyed, to exec.Stream) *results {
 }
 
 // add adds the results of normalised keys, which may be kept. It returns false if no more are wanted.
-func (r *results) add(keys []string, accs layout.Values) bool {
+func (r *results) add(keys []string, accs []unsafe.Pointer) bool {
 	r.task.EnterMany(r.keyed.Node)
 	for done := 0; done < len(keys); {
 		some := keys[done:min(len(keys), done+r.Room())]
@@ -27,7 +28,7 @@ func (r *results) add(keys []string, accs layout.Values) bool {
 		r.keyer.DecodeAll(some, r.Next(), r.keyed.Out.Size)
 		for range some {
 			r.task.Advance()
-			r.keyed.Finish(r.Next(), accs.At(done))
+			r.keyed.Finish(r.Next(), accs[done])
 			done++
 			if !r.Added(-1) {
 				return false

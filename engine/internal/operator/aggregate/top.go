@@ -78,7 +78,7 @@ func (g *aggregator) feedTop(top *exec.Top, out *results) bool {
 	}
 	s.trim()
 	for _, c := range s.candidates {
-		if !out.add([]string{strings.Clone(entries.Key(c.entry))}, layout.Values{First: entries.Accs().At(c.entry)}) {
+		if !out.add([]string{strings.Clone(entries.Key(c.entry))}, []unsafe.Pointer{entries.Acc(c.entry)}) {
 			break
 		}
 	}
@@ -93,12 +93,12 @@ func overlaps(fields []batch.KeyField, f batch.KeyField) bool {
 
 // considerVector considers the entries from one on. It decodes only the keys of those that their aggregates don't rule out.
 func (g *aggregator) considerVector(s *selection, entries *hashtable.Entries, from int, keyer *batch.RowKeyer) {
-	x, accs := g.keyed, entries.Accs()
+	x := g.keyed
 	numbers := exec.Numbers(s.entries[:min(exec.VectorRows, entries.Len()-from)])
 	x.Out.Clear(s.recs.First, len(numbers))
 	for i := range numbers {
 		g.task.Advance()
-		x.Finish(s.recs.At(i), accs.At(from+i))
+		x.Finish(s.recs.At(i), entries.Acc(from+i))
 	}
 	if s.cutoff != nil {
 		numbers = exec.Narrow(s.Fields[:s.aggregates], s.recs, numbers, s.cutoff)
