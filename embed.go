@@ -24,7 +24,7 @@ import (
 //go:embed engine/graph/*.go engine/httpcall/*.go engine/minhash/*.go engine/protobuf/*.go
 //go:embed format/fileio/*.go format/warcio/*.go format/delta/*.go internal/suspect/*.go
 //go:embed format/internal/table/*.go format/internal/tablescan/*.go format/internal/tablesink/*.go internal/dirstore/*.go
-//go:embed format/internal/javazone/*.go internal/fileurl/*.go
+//go:embed format/internal/javazone/*.go format/internal/zstdenc/*.go format/internal/zstdenc/*.s internal/fileurl/*.go
 //go:embed internal/commit/*/*.go format/internal/drift/*.go
 //go:embed connector/*.go connector/postgres/*.go connector/connectortest/*.go
 //go:embed internal/subprocess/*.go format/internal/pool/*.go

@@ -42,7 +42,7 @@ func TestWhereAfterShortBatches(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out buffer
-	w, err := new(compressors).newWriter(codec.Schema(), 1000, &out)
+	w, err := newWriter(codec.Schema(), 1000, &out)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ import (
 func fileWith[T any](t testing.TB, batches ...[]T) []byte {
 	codec, _ := batch.CodecOf[T]()
 	var out bytes.Buffer
-	w, err := new(compressors).newWriter(codec.Schema(), 1000, &out)
+	w, err := newWriter(codec.Schema(), 1000, &out)
 	b := codec.NewBuilder(memory.DefaultAllocator)
 	for i := 0; i < len(batches) && err == nil; i++ {
 		b.Append(batches[i])
@@ -83,7 +83,7 @@ func TestListsOfSlicedBatch(t *testing.T) {
 	b := codec.NewBuilder(memory.DefaultAllocator)
 	b.Append(lists)
 	var out bytes.Buffer
-	w, _ := new(compressors).newWriter(codec.Schema(), 1000, &out)
+	w, _ := newWriter(codec.Schema(), 1000, &out)
 	if w.Write(b.Record().NewSlice(3, 8)) != nil || w.Close() != nil || !bytes.Equal(out.Bytes(), fileWith(t, lists[3:8])) {
 		t.Error("a slice of a batch gives another file than its records do")
 	}

@@ -1,17 +1,13 @@
 package parquetio
 
 import (
-	"hash/crc32"
 	"io"
-	"math/bits"
-	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/klauspost/compress/zstd"
 
 	"fletch/format/internal/flat"
-	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
+	"fletch/format/internal/zstdenc"
 )
 
 // pageBytes is the size at which a page ends, before it is encoded.
@@ -21,7 +17,6 @@ const pageBytes = 1 << 20
 type chunkWriter struct {
 	node   *parquet.Node
 	encode encode
-	zstd   *zstd.Encoder
 	tally  *tally // of all row groups; nil unless the file belongs to a table
 
 	// The page that is being filled:
@@ -36,15 +31,14 @@ type chunkWriter struct {
 	places   []parquet.PagePlace
 	stats    []parquet.Statistics
 	done     parquet.ChunkPages
-	buffer   *[]byte // for the body of a page; all columns share it
 
 	firstPage, dictValues compressibility // for fileBytes
 }
 
 func (c *chunkWriter) reset() {
 	*c = chunkWriter{
-		node: c.node, encode: c.encode, zstd: c.zstd, tally: c.tally,
-		values: c.values, def: c.def, rep: c.rep, dict: newDictionary(c.node.Width()), buffer: c.buffer,
+		node: c.node, encode: c.encode, tally: c.tally,
+		values: c.values, def: c.def, rep: c.rep, dict: newDictionary(c.node.Width()),
 	}
 	if c.node.Type == parquet.Boolean {
 		c.dict = nil
@@ -88,12 +82,12 @@ func (c *chunkWriter) size() int {
 func (c *chunkWriter) fileBytes() int64 {
 	n := int64(c.data.bytes)
 	if c.done.Values == 0 {
-		n += c.firstPage.bytesOf(c.values, c)
+		n += c.firstPage.bytesOf(c.values, c.node.Type)
 	} else {
 		n += n * int64(c.entries) / c.done.Values
 	}
 	if c.dict != nil {
-		n += c.dictValues.bytesOf(c.dict.values, c)
+		n += c.dictValues.bytesOf(c.dict.values, c.node.Type)
 	}
 	return n + int64(c.dictPage.bytes)
 }
@@ -105,22 +99,19 @@ func (c *chunkWriter) endPage(rows int64) {
 	}
 	h := parquet.PageHeader{Kind: parquet.DataPage, Values: c.entries, Encoding: parquet.PlainEncoding}
 	stats := parquet.Statistics{Nulls: int64(c.entries - c.values.Len()), AllNull: c.values.Len() == 0}
-	body := slices.Grow((*c.buffer)[:0], c.values.Size())
-	if c.node.MaxRep > 0 {
-		body = parquet.AppendLevels(body, c.rep, c.node.MaxRep)
-	}
-	if c.node.MaxDef > 0 {
-		body = parquet.AppendLevels(body, c.def, c.node.MaxDef)
-	}
-	numbers, ok := c.numbers()
-	if ok {
+	numbers, coded := c.numbers()
+	p := borrowPacker()
+	defer p.recycle()
+	p.addLevels(c.rep, c.node.MaxRep)
+	p.addLevels(c.def, c.node.MaxDef)
+	var page []byte
+	if coded {
 		h.Encoding = parquet.RLEDictionary
 		stats.Min, stats.Max = extremesOf(c.node, c.dict.values, c.dict.used)
-		width := max(bits.Len(uint(c.dict.values.Len()-1)), 1)
-		body = parquet.AppendHybrid(append(body, byte(width)), numbers, width)
+		page = c.pack(p, &h, p.indices(numbers, c.dict.values.Len()))
 	} else {
 		stats.Min, stats.Max = extremesOf(c.node, c.values, nil)
-		body = parquet.AppendPlain(body, c.values, c.node.Type)
+		page = c.pack(p, &h, p.plain(c.values, c.node.Type))
 	}
 	if c.tally != nil {
 		c.tally.add(c.values, stats)
@@ -128,10 +119,7 @@ func (c *chunkWriter) endPage(rows int64) {
 	stats.Min, stats.Max = boundsOf(c.node, stats.Min, stats.Max)
 	if c.values.Size() > 2*pageBytes { // the buffers of a large record are not kept
 		c.values, c.def, c.rep = flat.NewValues(c.node.Width()), nil, nil
-	} else {
-		*c.buffer = body
 	}
-	page := c.pack(&h, body)
 	c.places = append(c.places, parquet.PagePlace{Start: int64(c.data.bytes), Bytes: int64(len(page)), Row: c.rows})
 	c.data.add(page)
 	c.stats = append(c.stats, stats)
@@ -156,17 +144,17 @@ func (c *chunkWriter) numbers() ([]uint32, bool) {
 func (c *chunkWriter) closeDictionary() {
 	if c.dict != nil && c.dict.values.Len() > 0 {
 		h := parquet.PageHeader{Kind: parquet.DictionaryPage, Values: c.dict.values.Len(), Encoding: parquet.PlainEncoding}
-		c.dictPage.add(c.pack(&h, parquet.AppendPlain(nil, c.dict.values, c.node.Type)))
+		p := borrowPacker()
+		defer p.recycle()
+		c.dictPage.add(c.pack(p, &h, p.plain(c.dict.values, c.node.Type)))
 	}
 	c.dict = nil
 }
 
 // pack returns a page with its header.
-func (c *chunkWriter) pack(h *parquet.PageHeader, body []byte) []byte {
-	packed := c.zstd.EncodeAll(body, input.Unzeroed(len(body) / 2)[:0])
-	h.Size, h.Compressed, h.CRC = len(body), len(packed), crc32.ChecksumIEEE(packed)
-	page := append(parquet.AppendPageHeader(make([]byte, 0, 64+len(packed)), h), packed...)
-	c.done.Size += int64(len(page) - len(packed) + len(body))
+func (c *chunkWriter) pack(p *pagePacker, h *parquet.PageHeader, values zstdenc.Section) []byte {
+	page := p.pack(h, values)
+	c.done.Size += int64(len(page) - h.Compressed + h.Size)
 	return page
 }
 

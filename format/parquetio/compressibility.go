@@ -1,6 +1,8 @@
 package parquetio
 
 import (
+	"sort"
+
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 )
@@ -11,7 +13,7 @@ const minSampleBytes, maxSampleBytes = 4 << 10, 64 << 10
 // compressibility estimates the compressed size of values that only grow, from their beginning.
 type compressibility struct{ sampled, compressed int }
 
-func (c *compressibility) bytesOf(v *flat.Values, column *chunkWriter) int64 {
+func (c *compressibility) bytesOf(v *flat.Values, t parquet.Type) int64 {
 	if v.Size() < minSampleBytes {
 		return int64(v.Size())
 	}
@@ -20,11 +22,20 @@ func (c *compressibility) bytesOf(v *flat.Values, column *chunkWriter) int64 {
 		sample /= 4
 	}
 	if sample != c.sampled {
-		plain := v.Fixed
-		if v.Width == 0 {
-			plain = parquet.AppendPlain((*column.buffer)[:0], v, column.node.Type)
-		}
-		c.sampled, c.compressed = sample, len(column.zstd.EncodeAll(plain[:min(sample, len(plain))], nil))
+		p := borrowPacker()
+		defer p.recycle()
+		plain := p.plain(beginning(v, sample), t)
+		plain.Data = plain.Data[:min(sample, len(plain.Data))]
+		c.sampled, c.compressed = sample, len(p.compress(plain))
 	}
 	return int64(v.Size()) * int64(c.compressed) / int64(c.sampled)
+}
+
+// beginning returns the first values, which have at least size bytes.
+func beginning(v *flat.Values, size int) *flat.Values {
+	if v.Width > 0 {
+		return &flat.Values{Width: v.Width, Fixed: v.Fixed[:size]}
+	}
+	n := sort.Search(v.Len(), func(i int) bool { return 4*i+int(v.Offsets[i]) >= size })
+	return &flat.Values{Offsets: v.Offsets[:n+1], Bytes: v.Bytes[:v.Offsets[n]]}
 }

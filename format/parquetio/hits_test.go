@@ -74,7 +74,7 @@ func (h hit) digest() uint64 {
 func writeHits(t *testing.T, path string, all []hit, groupRows, pageRows int) {
 	codec, _ := batch.CodecOf[hit]()
 	var out buffer
-	w, err := new(compressors).newWriter(codec.Schema(), 1000, &out)
+	w, err := newWriter(codec.Schema(), 1000, &out)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -41,7 +41,7 @@ func eventFileWith(t *testing.T, groups, rows int, change func(*event), indexed 
 		t.Fatal(err)
 	}
 	var out buffer
-	w, err := new(compressors).newWriter(codec.Schema(), 1000, &out)
+	w, err := newWriter(codec.Schema(), 1000, &out)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -69,7 +69,7 @@ func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
 
 // opener returns the function that begins a file, and an error if the records can't be written with these options.
 func opener(records *arrow.Schema, dir string, options []sink.Option) (func(*engine.Task, io.Writer) (engine.Writer, error), error) {
-	unit, idle := timeNanos(options), new(compressors)
+	unit := timeNanos(options)
 	newOutput := func() (*writecheck.Output, error) {
 		return writecheck.NewOutput(writeOp, dir, records, options, writecheck.UTF8, writecheck.UniqueKeys)
 	}
@@ -82,7 +82,7 @@ func opener(records *arrow.Schema, dir string, options []sink.Option) (func(*eng
 		if err != nil {
 			return nil, err
 		}
-		w, err := idle.newWriter(columns.Schema, unit, out)
+		w, err := newWriter(columns.Schema, unit, out)
 		if err != nil {
 			return nil, err
 		}

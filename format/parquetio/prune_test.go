@@ -32,7 +32,7 @@ func fileOf[T any](t testing.TB, groups [][][]T, change func(*writer)) (*writer,
 		t.Fatal(err)
 	}
 	var out buffer
-	w, err := new(compressors).newWriter(codec.Schema(), 1000, &out)
+	w, err := newWriter(codec.Schema(), 1000, &out)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -99,7 +99,7 @@ func written(t testing.TB, rows, perGroup int) []byte {
 		t.Fatal(err)
 	}
 	var out buffer
-	w, err := new(compressors).newWriter(codec.Schema(), 1000, &out)
+	w, err := newWriter(codec.Schema(), 1000, &out)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -291,7 +291,7 @@ func TestColumnsThatAreRead(t *testing.T) {
 		}
 	}
 	var out buffer
-	w, err := new(compressors).newWriter(schema, 1000, &out)
+	w, err := newWriter(schema, 1000, &out)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -311,7 +311,7 @@ func TestColumnsThatAreRead(t *testing.T) {
 func TestWhereReadsLess(t *testing.T) {
 	schema := arrow.NewSchema([]arrow.Field{{Name: "n", Type: arrow.PrimitiveTypes.Int64}, {Name: "random", Type: arrow.PrimitiveTypes.Uint64}}, nil)
 	var out buffer
-	w, err := new(compressors).newWriter(schema, 1000, &out)
+	w, err := newWriter(schema, 1000, &out)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -357,7 +357,7 @@ func TestLongStrings(t *testing.T) {
 	}
 	const rows = 300
 	var out buffer
-	w, err := new(compressors).newWriter(codec.Schema(), 1000, &out)
+	w, err := newWriter(codec.Schema(), 1000, &out)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -407,7 +407,7 @@ func TestDecimals(t *testing.T) {
 		b.Field(0).(*array.Decimal128Builder).AppendValues(values, nil)
 		b.Field(0).AppendNull()
 		var out buffer
-		w, err := new(compressors).newWriter(schema(3), 1000, &out)
+		w, err := newWriter(schema(3), 1000, &out)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -292,7 +292,7 @@ func TestSelection(t *testing.T) {
 	for range 4 {
 		var out buffer
 		var all []mixed
-		w, err := new(compressors).newWriter(codec.Schema(), 1000, &out)
+		w, err := newWriter(codec.Schema(), 1000, &out)
 		if err != nil {
 			t.Fatal(err)
 		}

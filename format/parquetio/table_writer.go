@@ -23,13 +23,12 @@ func (*options) Encoding(records *arrow.Schema) (*tablescan.Encoding, error) {
 		}
 	}
 	e.NewShredder = func() tablescan.Shredder { return newShredder(root, e.Encode) }
-	idle := new(compressors)
 	e.NewWriter = func(out io.Writer) (tablescan.Writer, error) {
 		s := newShredder(root, e.Encode)
 		for _, c := range s.columns {
 			c.tally = &tally{node: c.node}
 		}
-		return s.writeTo(out, idle)
+		return s.writeTo(out)
 	}
 	return e, nil
 }

@@ -4,10 +4,8 @@ import (
 	"fmt"
 	"io"
 	"sort"
-	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/klauspost/compress/zstd"
 
 	"fletch/engine/batch/gather"
 	"fletch/engine/exec"
@@ -46,10 +44,7 @@ type writer struct {
 	written   int64 // in earlier ones
 	groups    []parquet.GroupPages
 	indexes   []pageIndex
-	zstd      *zstd.Encoder
-	idle      *compressors
-	buffer    []byte // see chunkWriter
-	pageBytes int    // at which a page ends
+	pageBytes int // at which a page ends
 }
 
 // pageIndex is the index of a column's pages, which is written after all row groups.
@@ -59,12 +54,12 @@ type pageIndex struct {
 	stats         []parquet.Statistics // nil if a page has values but no bounds
 }
 
-func (idle *compressors) newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer) (*writer, error) {
+func newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer) (*writer, error) {
 	root, err := schemaOf(schema, timeNanos)
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	w, err := newShredder(root, encodingsOf(root, schema)).writeTo(out, idle)
+	w, err := newShredder(root, encodingsOf(root, schema)).writeTo(out)
 	if err == nil {
 		w.arrow, err = arrowSchemaOf(root)
 	}
@@ -72,28 +67,13 @@ func (idle *compressors) newWriter(schema *arrow.Schema, timeNanos int64, out io
 }
 
 // writeTo begins a file with the shredder's columns.
-func (s *shredder) writeTo(out io.Writer, idle *compressors) (_ *writer, err error) {
-	w := &writer{out: &counter{out: out}, shred: s, idle: idle, check: func(arrow.Record) {}}
+func (s *shredder) writeTo(out io.Writer) (*writer, error) {
+	w := &writer{out: &counter{out: out}, shred: s, check: func(arrow.Record) {}}
 	w.pageBytes = min(max(openPagesBytes/max(len(s.columns), 1), minPageBytes), pageBytes)
-	if w.zstd, err = idle.take(); err != nil {
-		return nil, err
-	}
 	for _, c := range s.columns {
-		c.zstd, c.buffer = w.zstd, &w.buffer
 		c.reset()
 	}
 	return w, w.write([]byte(parquet.Magic))
-}
-
-// compressors are those of a sink's closed files. A new one takes longer to allocate than a small file takes to compress. Jobs share none,
-// because each has a channel, which must not leave the synctest bubble of a job's test.
-type compressors struct{ pool sync.Pool }
-
-func (idle *compressors) take() (*zstd.Encoder, error) {
-	if e, ok := idle.pool.Get().(*zstd.Encoder); ok {
-		return e, nil
-	}
-	return zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(pageBytes), zstd.WithEncoderCRC(false))
 }
 
 // encodingsOf returns the encoding of each column of a result of schemaOf.
@@ -267,6 +247,5 @@ func (w *writer) Close() error {
 			return err
 		}
 	}
-	w.idle.pool.Put(w.zstd)
 	return w.write(parquet.AppendFooter(nil, w.shred.root, w.groups, createdBy, w.arrow))
 }

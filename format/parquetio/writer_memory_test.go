@@ -19,7 +19,7 @@ func TestOpenPagesOfManyColumns(t *testing.T) {
 	}
 	schema, values := arrow.NewSchema(fields, nil), array.NewFloat64Builder(memory.DefaultAllocator)
 	values.AppendValues(make([]float64, rows), nil)
-	w, err := new(compressors).newWriter(schema, 1000, io.Discard)
+	w, err := newWriter(schema, 1000, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}

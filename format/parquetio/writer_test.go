@@ -38,7 +38,7 @@ func TestWriterIgnoresBatches(t *testing.T) {
 		}
 	}
 	write := func(rows int) (out buffer, buffered int64) {
-		w, err := new(compressors).newWriter(codec.Schema(), 1000, &out)
+		w, err := newWriter(codec.Schema(), 1000, &out)
 		b := codec.NewBuilder(memory.DefaultAllocator)
 		for some := range slices.Chunk(in, rows) {
 			err = errors.Join(err, b.Append(some), w.Write(b.Record()))
