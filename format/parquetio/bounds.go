@@ -3,6 +3,7 @@ package parquetio
 import (
 	"bytes"
 	"encoding/binary"
+	"math/bits"
 	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
@@ -16,30 +17,30 @@ import (
 const maxBoundBytes = 64
 
 // extremesOf returns the least and the greatest of the values. They are nil if the values have no order that readers
-// agree on. Strings are views of the values. used says which values count; nil: all.
-func extremesOf(n *parquet.Node, v *flat.Values, used []bool) (lo, hi []byte) {
+// agree on. Strings are views of the values.
+func extremesOf(n *parquet.Node, v *flat.Values) (lo, hi []byte) {
 	unsigned := n.Logical.Kind == parquet.Integer && !n.Logical.Signed
 	switch {
 	case v.Len() == 0:
 		return nil, nil
 	case n.Logical.Kind == parquet.Decimal && n.Type == parquet.FixedLenByteArray:
-		return decimalBounds(v, used)
+		return decimalBounds(v)
 	case n.Type == parquet.ByteArray || n.Type == parquet.FixedLenByteArray:
-		return textBounds(v, used)
+		return textBounds(v)
 	case n.Type == parquet.Boolean:
-		return numberBounds[uint8](v, used)
+		return []byte{byte(one(bytes.IndexByte(v.Fixed, 0) < 0))}, []byte{byte(one(bytes.IndexByte(v.Fixed, 1) >= 0))}
 	case n.Type == parquet.Int32 && unsigned:
-		return numberBounds[uint32](v, used)
+		return numberBounds[uint32](v)
 	case n.Type == parquet.Int32:
-		return numberBounds[int32](v, used)
+		return numberBounds[int32](v)
 	case n.Type == parquet.Int64 && unsigned:
-		return numberBounds[uint64](v, used)
+		return numberBounds[uint64](v)
 	case n.Type == parquet.Int64:
-		return numberBounds[int64](v, used)
+		return numberBounds[int64](v)
 	case n.Type == parquet.Float:
-		return numberBounds[float32](v, used)
+		return numberBounds[float32](v)
 	}
-	return numberBounds[float64](v, used)
+	return numberBounds[float64](v)
 }
 
 // extremesAmong is extremesOf for single values, of which some may be nil.
@@ -52,7 +53,7 @@ func extremesAmong(n *parquet.Node, values ...[]byte) (lo, hi []byte) {
 			all.Append(v)
 		}
 	}
-	return extremesOf(n, all, nil)
+	return extremesOf(n, all)
 }
 
 // boundsOf returns the results of extremesOf as a file's statistics have them.
@@ -69,25 +70,19 @@ func boundsOf(n *parquet.Node, lo, hi []byte) (_, _ []byte) {
 
 // numberBounds returns no bounds if there is a NaN. DuckDB, Spark and Polars sort it above all numbers, and would skip its row by bounds
 // that leave it out. As the format asks, a zero has the sign that includes the other zero.
-func numberBounds[E exact.Number](v *flat.Values, used []bool) (lo, hi []byte) {
-	var least, most E
-	found := false
-	for i, x := range flat.View[E](v.Fixed) {
-		if used != nil && !used[i] {
-			continue
-		}
-		if x != x {
+func numberBounds[E exact.Number](v *flat.Values) (lo, hi []byte) {
+	values := flat.View[E](v.Fixed)
+	least, most := values[0], values[0]
+	for _, x := range values {
+		switch { // min and max of floats are slow
+		case x >= least && x <= most:
+		case x < least:
+			least = x
+		case x > most:
+			most = x
+		default:
 			return nil, nil
 		}
-		if !found {
-			least, most, found = x, x, true
-		}
-		if x < least || x > most { // min and max of floats are slow
-			least, most = min(least, x), max(most, x)
-		}
-	}
-	if !found {
-		return nil, nil
 	}
 	return storedNumber(least, true), storedNumber(most, false)
 }
@@ -103,12 +98,9 @@ func storedNumber[E exact.Number](v E, least bool) []byte {
 }
 
 // decimalBounds compares decimals of 8 to 16 bytes by their first and their last word, which may overlap.
-func decimalBounds(v *flat.Values, used []bool) (lo, hi []byte) {
+func decimalBounds(v *flat.Values) (lo, hi []byte) {
 	var least, most decimal128.Num
 	for i := range v.Len() {
-		if used != nil && !used[i] {
-			continue
-		}
 		s := v.Fixed[i*v.Width:][:v.Width]
 		key := decimal128.New(int64(binary.BigEndian.Uint64(s)), binary.BigEndian.Uint64(s[len(s)-8:]))
 		if lo == nil || key.Less(least) {
@@ -121,18 +113,31 @@ func decimalBounds(v *flat.Values, used []bool) (lo, hi []byte) {
 	return bytes.Clone(lo), bytes.Clone(hi)
 }
 
-func textBounds(v *flat.Values, used []bool) (lo, hi []byte) {
+// textBounds first compares the eight bytes after the prefix that the bounds so far have in common. For most values,
+// these show that they are between the bounds.
+func textBounds(v *flat.Values) (lo, hi []byte) {
+	lo, hi = v.At(0), v.At(0)
+	var common int
+	var least, most uint64
 	for i := range v.Len() {
-		if used != nil && !used[i] {
+		s := v.At(i)
+		if len(s) > common {
+			word := bits.ReverseBytes64(firstWord(s[common:]))
+			if least < word && word < most && (common == 0 || bytes.Equal(s[:common], lo[:common])) {
+				continue
+			}
+		}
+		if bytes.Compare(s, hi) > 0 {
+			hi = s
+		} else if bytes.Compare(s, lo) < 0 {
+			lo = s
+		} else {
 			continue
 		}
-		s := v.At(i)
-		if lo == nil || bytes.Compare(s, lo) < 0 {
-			lo = s
+		for common = 0; common+8 <= min(len(lo), len(hi)) && firstWord(lo[common:]) == firstWord(hi[common:]); {
+			common += 8
 		}
-		if hi == nil || bytes.Compare(s, hi) > 0 {
-			hi = s
-		}
+		least, most = bits.ReverseBytes64(firstWord(lo[common:])), bits.ReverseBytes64(firstWord(hi[common:]))
 	}
 	if v.Width > 0 {
 		return bytes.Clone(lo), bytes.Clone(hi)

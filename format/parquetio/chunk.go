@@ -40,29 +40,31 @@ func (c *chunkWriter) reset() {
 		node: c.node, encode: c.encode, tally: c.tally,
 		values: c.values, def: c.def, rep: c.rep, dict: newDictionary(c.node.Width()),
 	}
-	if c.node.Type == parquet.Boolean {
-		c.dict = nil
-	}
 }
 
 // add adds the entries of some rows, which are whole.
 func (c *chunkWriter) add(a arrow.Array, e entries) error {
 	if c.node.MaxDef > 0 {
-		c.def = append(c.def, e.def...)
+		c.def = append(grow(c.def, e.n), e.def...)
 	}
 	if c.node.MaxRep > 0 {
-		c.rep = append(c.rep, e.rep...)
+		c.rep = append(grow(c.rep, e.n), e.rep...)
 	}
 	c.entries += e.n
-	rows := e.rows
-	if rows != nil {
-		rows = make([]int32, 0, len(e.rows))
-		for _, row := range e.rows {
-			if row >= 0 {
-				rows = append(rows, row)
-			}
-		}
+	if e.rows == nil {
+		return c.addValues(a, nil, e.n)
 	}
+	rows, n := flat.View[int32](borrow(4*e.n)), 0
+	defer recycle(flat.Bytes(rows))
+	for _, row := range e.rows {
+		rows[n], n = row, n+one(row >= 0)
+	}
+	return c.addValues(a, rows[:n], n)
+}
+
+// addValues adds the n values in some rows, or in all if rows is nil.
+func (c *chunkWriter) addValues(a arrow.Array, rows []int32, n int) error {
+	c.values.Fixed = grow(c.values.Fixed, n*c.values.Width)
 	return c.encode(c.values, a, rows)
 }
 
@@ -107,10 +109,11 @@ func (c *chunkWriter) endPage(rows int64) {
 	var page []byte
 	if coded {
 		h.Encoding = parquet.RLEDictionary
-		stats.Min, stats.Max = extremesOf(c.node, c.dict.values, c.dict.used)
+		stats.Min, stats.Max = extremesOf(c.node, c.dict.valuesOf(numbers))
 		page = c.pack(p, &h, p.indices(numbers, c.dict.values.Len()))
+		recycleRows(numbers)
 	} else {
-		stats.Min, stats.Max = extremesOf(c.node, c.values, nil)
+		stats.Min, stats.Max = extremesOf(c.node, c.values)
 		page = c.pack(p, &h, p.plain(c.values, c.node.Type))
 	}
 	if c.tally != nil {
@@ -142,12 +145,16 @@ func (c *chunkWriter) numbers() ([]uint32, bool) {
 
 // closeDictionary makes a page of the dictionary. The following pages of the row group are written without it.
 func (c *chunkWriter) closeDictionary() {
-	if c.dict != nil && c.dict.values.Len() > 0 {
+	if c.dict == nil {
+		return
+	}
+	if c.dict.values.Len() > 0 {
 		h := parquet.PageHeader{Kind: parquet.DictionaryPage, Values: c.dict.values.Len(), Encoding: parquet.PlainEncoding}
 		p := borrowPacker()
 		defer p.recycle()
 		c.dictPage.add(c.pack(p, &h, p.plain(c.dict.values, c.node.Type)))
 	}
+	c.dict.recycle()
 	c.dict = nil
 }
 
@@ -175,6 +182,15 @@ func (c *chunkWriter) write(out io.Writer, at int64) (parquet.ChunkPages, error)
 	}
 	c.done.Stats = total(c.node, c.stats)
 	return c.done, c.data.write(out)
+}
+
+// recycle gives up the memory for open pages, after the last one.
+func (c *chunkWriter) recycle() {
+	recycleValues(c.values)
+	recycle(c.values.Bytes)
+	recycle(c.def)
+	recycle(c.rep)
+	c.values, c.def, c.rep = flat.NewValues(c.node.Width()), nil, nil
 }
 
 // total combines the statistics of a column's pages.

@@ -1,8 +1,11 @@
 package parquetio
 
 import (
-	"hash/maphash"
-	"math/bits"
+	"bytes"
+	"encoding/binary"
+	"math/rand/v2"
+
+	"github.com/zeebo/xxh3"
 
 	"fletch/format/internal/flat"
 )
@@ -10,173 +13,158 @@ import (
 // maxDictBytes is the size at which a dictionary is complete. Pages with other values are then written without it.
 const maxDictBytes = 2 << 20
 
-// dictionary numbers the distinct values of a column in the order in which they come. It is a hash table with open addressing.
+// dictionary numbers the distinct values of a column in the order in which they come.
+//
+// It looks values up by a key of 64 bits. A number or a short string is its own key, and any other value has its hash.
+// If two values have one key, the dictionary takes no more pages, as if it were full.
 type dictionary struct {
 	values *flat.Values
-	slots  []slot // a power of two, at most half of them in use
-	used   []bool // by entry: the current page has it
-	seed   maphash.Seed
+	table  keyTable
 }
-
-type slot struct {
-	hash  uint32
-	entry uint32 // its number and one; zero: none
-}
-
-const firstSlots = 1 << 10
 
 // newDictionary returns an empty dictionary. It is nil for values of a width that is rare or not worth it.
 func newDictionary(width int) *dictionary {
-	if width != 0 && width != 4 && width != 8 {
+	if width != 0 && (width < 4 || width > 16) {
 		return nil
 	}
-	return &dictionary{values: flat.NewValues(width), seed: maphash.MakeSeed()}
+	d := &dictionary{values: flat.NewValues(width), table: keyTable{factor: goldenRatio}}
+	if width == 0 { // so that nobody can prepare strings that collide; the numbers don't depend on it
+		d.table.factor = rand.Uint64() | 1
+	}
+	return d
 }
 
-// number returns the entries of values. It returns false if there are too many distinct ones; the dictionary has then no more of them than
-// before, and takes no further values.
+// keysAtOnce keeps keys and their values in the processor's first cache.
+const keysAtOnce = 256
+
+// number returns the entries of a page's values, in borrowed memory. It returns false if there are too many distinct
+// ones; the dictionary has then no more of them than before, and takes no further values.
 func (d *dictionary) number(v *flat.Values) (entries []uint32, ok bool) {
 	before, n := d.values.Len(), v.Len()
-	if before == 0 && d.mostlyDistinct(v) {
-		return nil, false
+	most := before + n
+	if before == 0 {
+		if most = worthwhileEntries(v); most == 0 {
+			return nil, false
+		}
 	}
-	if d.slots == nil { // in proportion to the page, as there may be thousands of columns
-		d.slots = make([]slot, min(2<<bits.Len(uint(n/32)), firstSlots))
+	entries = borrowRows(n)
+	var buffer [keysAtOnce]uint64
+	for from := 0; from < n; from += keysAtOnce {
+		some := entries[from:min(from+keysAtOnce, n)]
+		keys := keysOf(buffer[:len(some)], v, from)
+		if d.table.number(some, keys); len(d.table.keys) > most || !d.adopt(v, from, keys, some) {
+			d.values.Truncate(before)
+			recycleRows(entries)
+			return nil, false
+		}
 	}
-	entries = make([]uint32, n)
-	clear(d.used)
-	switch v.Width {
-	case 0:
-		ok = d.strings(v, entries)
+	return entries, true
+}
+
+// adopt adds those of the values from a position on that have got new entries. It returns false if the dictionary has
+// become too large, or if a value differs from its entry.
+func (d *dictionary) adopt(v *flat.Values, from int, keys []uint64, entries []uint32) bool {
+	have := d.values.Len()
+	switch added := d.table.keys[have:]; v.Width {
 	case 4:
-		ok = numberFixed(d, flat.View[uint32](v.Fixed), entries)
+		for i, out := 0, flat.Extend[uint32](d.values, len(added)); i < len(added); i++ {
+			out[i] = uint32(added[i])
+		}
+	case 8:
+		d.values.Fixed = append(grow(d.values.Fixed, 8*len(added)), flat.Bytes(added)...)
 	default:
-		ok = numberFixed(d, flat.View[uint64](v.Fixed), entries)
-	}
-	if ok && (before > 0 || d.values.Len() <= n/2) {
-		return entries, true
-	}
-	d.used = d.used[:before]
-	if d.values.Width == 0 {
-		d.values.Offsets = d.values.Offsets[:before+1]
-		d.values.Bytes = d.values.Bytes[:d.values.Offsets[before]]
-	} else {
-		d.values.Fixed = d.values.Fixed[:before*d.values.Width]
-	}
-	return nil, false
-}
-
-// mostlyDistinct reports whether more than half of the values are certainly distinct. It counts their hashes in a bitmap, which is much cheaper
-// than a dictionary. It gives up early if the first values repeat.
-func (d *dictionary) mostlyDistinct(v *flat.Values) bool {
-	const trial, hashBits = 4096, 20
-	n, distinct := v.Len(), 0
-	if n <= trial {
-		return false
-	}
-	seen := make([]uint64, 1<<hashBits/64)
-	short, long := flat.View[uint32](v.Fixed), flat.View[uint64](v.Fixed)
-	for i := 0; i < n && distinct <= n/2; i++ {
-		if i == trial && distinct < trial*3/4 {
-			return false
-		}
-		var hash uint64
-		switch v.Width {
-		case 0:
-			hash = maphash.Bytes(d.seed, v.String(i))
-		case 4:
-			hash = uint64(short[i]) * 0x9e3779b97f4a7c15
-		default:
-			hash = long[i] * 0x9e3779b97f4a7c15
-		}
-		word, bit := &seen[hash>>(64-hashBits)/64], hash>>(64-hashBits)%64
-		distinct += int(^*word >> bit & 1)
-		*word |= 1 << bit
-	}
-	return distinct > n/2
-}
-
-func numberFixed[E uint32 | uint64](d *dictionary, in []E, entries []uint32) bool {
-	shift := 64 - bits.Len(uint(len(d.slots)-1))
-	known := flat.View[E](d.values.Fixed)
-	for i, v := range in {
-		hash := uint64(v) * 0x9e3779b97f4a7c15
-		at := hash >> shift
-		for ; ; at = (at + 1) & uint64(len(d.slots)-1) {
-			s := d.slots[at]
-			if s.entry == 0 {
-				flat.Extend[E](d.values, 1)[0] = v
-				known = flat.View[E](d.values.Fixed)
-				entries[i] = uint32(len(known) - 1)
-				if !d.add(at, uint32(hash>>32)) {
+		for i, entry := range entries {
+			if int(entry) == have {
+				if have++; !d.add(v.At(from + i)) {
 					return false
 				}
-				shift = 64 - bits.Len(uint(len(d.slots)-1))
-				break
-			}
-			if known[s.entry-1] == v {
-				entries[i] = s.entry - 1
-				d.used[s.entry-1] = true
-				break
-			}
-		}
-	}
-	return true
-}
-
-func (d *dictionary) strings(v *flat.Values, entries []uint32) bool {
-	for i := range entries {
-		text := v.String(i)
-		hash := uint32(maphash.Bytes(d.seed, text) >> 32)
-		at := d.home(hash)
-		for ; ; at = (at + 1) & uint64(len(d.slots)-1) {
-			s := d.slots[at]
-			if s.entry == 0 {
-				if len(text) > maxDictBytes {
-					return false
-				}
-				entries[i] = uint32(d.values.Len())
-				d.values.Append(text)
-				if !d.add(at, hash) {
-					return false
-				}
-				break
-			}
-			if s.hash == hash && string(d.values.String(int(s.entry-1))) == string(text) {
-				entries[i] = s.entry - 1
-				d.used[s.entry-1] = true
-				break
-			}
-		}
-	}
-	return true
-}
-
-// home returns the first slot for a hash.
-func (d *dictionary) home(hash uint32) uint64 {
-	return uint64(hash) >> (32 - bits.Len(uint(len(d.slots)-1)))
-}
-
-// add puts the last value into a free slot. It returns false if the dictionary has become too large.
-func (d *dictionary) add(at uint64, hash uint32) bool {
-	n := d.values.Len()
-	d.slots[at] = slot{hash, uint32(n)}
-	d.used = append(d.used, true)
-	if 2*n > len(d.slots) {
-		old := d.slots
-		d.slots = make([]slot, 2*len(old))
-		for _, s := range old {
-			if s.entry > 0 {
-				at := d.home(s.hash)
-				for d.slots[at].entry > 0 {
-					at = (at + 1) & uint64(len(d.slots)-1)
-				}
-				d.slots[at] = s
+			} else if keys[i]&hashedKey != 0 && !bytes.Equal(v.At(from+i), d.values.At(int(entry))) {
+				return false
 			}
 		}
 	}
 	return d.values.Size() <= maxDictBytes
 }
 
+// add adds a value, unless the dictionary has no room for it.
+func (d *dictionary) add(value []byte) bool {
+	switch {
+	case d.values.Size()+len(value) > maxDictBytes:
+		return false
+	case d.values.Width > 0:
+		d.values.Fixed = append(grow(d.values.Fixed, len(value)), value...)
+	default:
+		d.values.Bytes, d.values.Offsets = grow(d.values.Bytes, len(value)), grow(d.values.Offsets, 1)
+		d.values.Append(value)
+	}
+	return true
+}
+
+// hashedKey tells the keys that are hashes from those of short strings, which have their length in the highest byte.
+const hashedKey = 1 << 63
+
+// keysOf returns the keys of as many values as a buffer holds, from a position on.
+func keysOf(buffer []uint64, v *flat.Values, from int) []uint64 {
+	switch v.Width {
+	case 0:
+		text, start := v.Bytes, int(v.Offsets[from])
+		for i, end := range v.Offsets[from+1:][:len(buffer)] {
+			if n := uint64(int(end) - start); n >= 8 {
+				buffer[i] = xxh3.Hash(text[start:end]) | hashedKey
+			} else {
+				buffer[i] = firstWord(text[start:])&(1<<(8*n)-1) | n<<56
+			}
+			start = int(end)
+		}
+	case 4:
+		for i, number := range flat.View[uint32](v.Fixed)[from:][:len(buffer)] {
+			buffer[i] = uint64(number)
+		}
+	case 8:
+		return flat.View[uint64](v.Fixed)[from:][:len(buffer)]
+	default:
+		for i := range buffer {
+			buffer[i] = xxh3.Hash(v.At(from+i)) | hashedKey
+		}
+	}
+	return buffer
+}
+
+// firstWord returns up to eight bytes as a little-endian number.
+func firstWord(text []byte) (word uint64) {
+	if len(text) >= 8 {
+		return binary.LittleEndian.Uint64(text)
+	}
+	for i, b := range text {
+		word |= uint64(b) << (8 * i)
+	}
+	return word
+}
+
+// valuesOf returns the distinct values that some entries stand for.
+func (d *dictionary) valuesOf(entries []uint32) *flat.Values {
+	used := borrow(d.values.Len())
+	defer recycle(used)
+	clear(used)
+	for _, entry := range entries {
+		used[entry] = 1
+	}
+	distinct, n := borrowRows(len(used)), 0
+	defer recycleRows(distinct)
+	for entry, is := range used {
+		distinct[n], n = uint32(entry), n+int(is)
+	}
+	if n == len(used) {
+		return d.values
+	}
+	return picked(d.values, distinct[:n])
+}
+
 // size returns the memory of the dictionary.
-func (d *dictionary) size() int { return d.values.Size() + 8*len(d.slots) + len(d.used) }
+func (d *dictionary) size() int { return d.values.Size() + d.table.size() }
+
+func (d *dictionary) recycle() {
+	d.table.recycle()
+	recycleValues(d.values)
+	recycle(d.values.Bytes)
+}

@@ -21,31 +21,14 @@ type encode = tablescan.Encode
 
 // encodingOf returns how the values of a type become those of a column.
 func encodingOf(n *parquet.Node, t arrow.DataType) encode {
-	if size, ok := cast.ByteArray(t); ok {
-		return byValue(size, func(a arrow.Array) func(dst []byte, row int) {
-			data := a.(*array.FixedSizeList).ListValues().(*array.Uint8).Uint8Values()
-			first := a.Data().Offset()
-			return func(dst []byte, row int) { copy(dst, data[(first+row)*size:]) }
-		})
+	if _, ok := cast.ByteArray(t); ok {
+		return encodeByteArrays
 	}
 	switch t.ID() {
 	case arrow.BOOL:
-		return byValue(1, func(a arrow.Array) func(dst []byte, row int) {
-			values := a.(*array.Boolean)
-			return func(dst []byte, row int) {
-				if dst[0] = 0; values.Value(row) {
-					dst[0] = 1
-				}
-			}
-		})
+		return encodeBools
 	case arrow.DECIMAL128:
-		return byValue(16, func(a arrow.Array) func(dst []byte, row int) {
-			values := a.(*array.Decimal128).Values()
-			return func(dst []byte, row int) {
-				binary.BigEndian.PutUint64(dst, uint64(values[row].HighBits()))
-				binary.BigEndian.PutUint64(dst[8:], values[row].LowBits())
-			}
-		})
+		return encodeDecimals
 	case arrow.STRING, arrow.BINARY:
 		return encodeStrings
 	case arrow.STRUCT:
@@ -64,24 +47,55 @@ func encodingOf(n *parquet.Node, t arrow.DataType) encode {
 	return encodeNumbers[uint64, uint64]
 }
 
-// byValue encodes one value after the other. of returns the function that writes the value in a row.
-func byValue(width int, of func(a arrow.Array) func(dst []byte, row int)) encode {
-	return func(dst *flat.Values, a arrow.Array, rows []int32) error {
-		put, n := of(a), a.Len()
-		if rows != nil {
-			n = len(rows)
-		}
-		out := dst.Extend(n)
-		for i := range n {
-			row := i
-			if rows != nil {
-				row = int(rows[i])
-			}
-			put(out[i*width:][:width], row)
-		}
+// countRows returns how many values an encode adds.
+func countRows(a arrow.Array, rows []int32) int {
+	if rows == nil {
+		return a.Len()
+	}
+	return len(rows)
+}
+
+// rowAt returns the row of the ith of these values.
+func rowAt(rows []int32, i int) int {
+	if rows == nil {
+		return i
+	}
+	return int(rows[i])
+}
+
+// bitAt returns a bit of one of Arrow's bitmaps, without a branch.
+func bitAt(bitmap []byte, i int) uint8 { return bitmap[i>>3] >> (i & 7) & 1 }
+
+func encodeBools(dst *flat.Values, a arrow.Array, rows []int32) error {
+	out := dst.Extend(countRows(a, rows))
+	if len(out) == 0 {
 		return nil
 	}
+	bitmap, first := a.Data().Buffers()[1].Bytes(), a.Data().Offset()
+	for i := range out {
+		out[i] = bitAt(bitmap, first+rowAt(rows, i))
+	}
+	return nil
 }
+
+func encodeByteArrays(dst *flat.Values, a arrow.Array, rows []int32) error {
+	data, first := a.(*array.FixedSizeList).ListValues().(*array.Uint8).Uint8Values(), a.Data().Offset()
+	for i := range countRows(a, rows) {
+		dst.Fixed = append(dst.Fixed, data[(first+rowAt(rows, i))*dst.Width:][:dst.Width]...)
+	}
+	return nil
+}
+
+func encodeDecimals(dst *flat.Values, a arrow.Array, rows []int32) error {
+	in, out := a.(*array.Decimal128).Values(), flat.Extend[[16]byte](dst, countRows(a, rows))
+	for i := range out {
+		v := in[rowAt(rows, i)]
+		binary.BigEndian.PutUint64(out[i][:], uint64(v.HighBits()))
+		binary.BigEndian.PutUint64(out[i][8:], v.LowBits())
+	}
+	return nil
+}
+
 func encodeNumbers[S, D exact.Number](dst *flat.Values, a arrow.Array, rows []int32) error {
 	in := flat.View[S](a.Data().Buffers()[1].Bytes())[a.Data().Offset():][:a.Len()]
 	if rows == nil {
@@ -117,40 +131,48 @@ func encodeStrings(dst *flat.Values, a arrow.Array, rows []int32) error {
 	if len(dst.Bytes) > math.MaxInt32-int(offsets[data.Len()]-offsets[0]) {
 		return errPageTooLarge
 	}
-	if rows == nil {
-		move := int32(len(dst.Bytes)) - offsets[0]
-		dst.Bytes = append(dst.Bytes, text[offsets[0]:offsets[data.Len()]]...)
-		for _, end := range offsets[1:] {
-			dst.Offsets = append(dst.Offsets, end+move)
-		}
+	n := countRows(a, rows)
+	if n == 0 {
+		return nil
+	}
+	start, end := offsets[rowAt(rows, 0)], offsets[rowAt(rows, n-1)+1]
+	have, size := len(dst.Offsets), int32(len(dst.Bytes))
+	dst.Offsets = grow(dst.Offsets, n)[:have+n]
+	for i, ends := 0, dst.Offsets[have:]; i < len(ends); i++ {
+		row := rowAt(rows, i)
+		size += offsets[row+1] - offsets[row]
+		ends[i] = size
+	}
+	added := int(size) - len(dst.Bytes)
+	if dst.Bytes = grow(dst.Bytes, added); added == int(end-start) { // the rows in between are empty, like most nulls
+		dst.Bytes = append(dst.Bytes, text[start:end]...)
 		return nil
 	}
 	for _, row := range rows {
-		dst.Append(text[offsets[row]:offsets[row+1]])
+		dst.Bytes = append(dst.Bytes, text[offsets[row]:offsets[row+1]]...)
 	}
 	return nil
 }
 
-// encodeTimes writes times in a unit. It does not round, because that would lose something silently.
+// encodeTimes writes times in microseconds or nanoseconds. It does not round, because that would lose something
+// silently.
 func encodeTimes(nanos int64) encode {
 	perSecond := int64(time.Second) / nanos
+	tooFar := math.MaxInt64 / perSecond
 	return func(dst *flat.Values, a arrow.Array, rows []int32) error {
 		secs, rest := a.(*array.Struct).Field(0).(*array.Timestamp).TimestampValues(), a.(*array.Struct).Field(1).(*array.Int32).Int32Values()
-		n := len(secs)
-		if rows != nil {
-			n = len(rows)
-		}
-		out := flat.Extend[int64](dst, n)
+		out := flat.Extend[int64](dst, countRows(a, rows))
 		for i := range out {
-			row := i
-			if rows != nil {
-				row = int(rows[i])
-			}
+			row := rowAt(rows, i)
 			sec, nano := int64(secs[row]), int64(rest[row])
-			if out[i] = sec*perSecond + nano/nanos; nano%nanos != 0 {
+			units := nano
+			if nanos != 1 {
+				units /= int64(time.Microsecond) // a constant divisor becomes a multiplication
+			}
+			if out[i] = sec*perSecond + units; units*nanos != nano {
 				return wrongTime(sec, nano, "is more exact than a microsecond, and most programs read no such column: round it in the job with Truncate(time.Microsecond), or for plain files, give WriteWith the option parquetio.Nanoseconds()")
 			}
-			if sec >= math.MaxInt64/perSecond || sec <= math.MinInt64/perSecond {
+			if sec >= tooFar || sec <= -tooFar {
 				return wrongTime(sec, nano, "is too far from 1970 for the column")
 			}
 		}

@@ -3,7 +3,6 @@ package parquetio
 import (
 	"hash/crc32"
 	"math/bits"
-	"slices"
 	"sync"
 
 	"fletch/format/internal/flat"
@@ -47,7 +46,7 @@ func (p *pagePacker) plain(v *flat.Values, t parquet.Type) zstdenc.Section {
 	if v.Width > 0 && t != parquet.Boolean {
 		return zstdenc.Section{Data: v.Fixed, Stride: v.Width}
 	}
-	p.values = parquet.AppendPlain(slices.Grow(p.values[:0], v.Size()), v, t)
+	p.values = parquet.AppendPlain(p.values[:0], v, t)
 	if v.Width == 0 && haveOneLength(v) {
 		return zstdenc.Section{Data: p.values, Stride: len(p.values) / v.Len()}
 	}

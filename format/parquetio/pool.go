@@ -3,6 +3,7 @@ package parquetio
 import (
 	"math/bits"
 	"sync"
+	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
@@ -10,8 +11,9 @@ import (
 	"fletch/format/internal/input"
 )
 
-// pools has the buffers that readers are done with, by size. Reusing them saves page faults and runs of the garbage collector, which also
-// empties the pools. The bytes of a batch's strings never come here, as records refer to them.
+// pools has the buffers that readers and writers are done with, by size. Reusing them saves page faults and runs of
+// the garbage collector, which also empties the pools.
+// The bytes of a batch's strings never come here, as records refer to them.
 var pools [4 * 32]sync.Pool
 
 // Smaller buffers are not worth keeping, and larger ones would be much memory that no task counts.
@@ -41,6 +43,17 @@ func recycle(b []byte) {
 		class, _ := sizeClass(cap(b))
 		pools[class].Put(&b)
 	}
+}
+
+// grow is slices.Grow with borrowed memory. It recycles the old memory.
+func grow[E uint8 | int32](s []E, n int) []E {
+	if len(s)+n <= cap(s) {
+		return s
+	}
+	size := max(len(s)+n, cap(s)+cap(s)/2) * int(unsafe.Sizeof(E(0)))
+	larger := append(flat.View[E](borrow(size))[:0], s...)
+	recycle(flat.Bytes(s))
+	return larger
 }
 
 // borrowValues returns no values, with room for n unless that is very much.

@@ -1,8 +1,8 @@
 package parquetio
 
 import (
-	"bytes"
 	"fmt"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -15,22 +15,25 @@ import (
 // entries are what a column stores for the rows of an array: a value, a null or an empty list each, with their levels.
 type entries struct {
 	n        int
-	lists    uint8   // around the field
 	def, rep []uint8 // nil: all are zero
 	rows     []int32 // by entry, -1 where there is none; nil: entry i is row i
 }
 
-func (e *entries) row(i int) int {
-	if e.rows == nil {
-		return i
+func (e *entries) row(i int) int { return rowAt(e.rows, i) }
+
+// levelAt returns the level of an entry.
+func levelAt(levels []uint8, i int) uint8 {
+	if levels == nil {
+		return 0
 	}
-	return int(e.rows[i])
+	return levels[i]
 }
 
 // shredder divides the columns of batches into the columns of a file.
 type shredder struct {
-	root    *parquet.Node
-	columns []*chunkWriter
+	root     *parquet.Node
+	columns  []*chunkWriter
+	borrowed [][]byte // for the entries of the current field
 }
 
 func newShredder(root *parquet.Node, encodings []encode) *shredder {
@@ -43,13 +46,37 @@ func newShredder(root *parquet.Node, encodings []encode) *shredder {
 
 // record adds the rows of a batch.
 func (s *shredder) record(rec arrow.Record) error {
-	all := entries{n: int(rec.NumRows())}
-	for i, f := range rec.Schema().Fields() {
-		if err := s.field(s.root.Children[i], f, rec.Column(i), all); err != nil {
+	for i := range int(rec.NumCols()) {
+		if err := s.column(rec, i); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// column adds one column of a batch.
+func (s *shredder) column(rec arrow.Record, i int) error {
+	err := s.field(s.root.Children[i], rec.Schema().Field(i), rec.Column(i), entries{n: int(rec.NumRows())})
+	for _, b := range s.borrowed {
+		recycle(b)
+	}
+	s.borrowed = slices.Delete(s.borrowed, 0, len(s.borrowed))
+	return err
+}
+
+// borrow returns n bytes with any content, which are valid until column returns.
+func (s *shredder) borrow(n int) []byte {
+	s.borrowed = append(s.borrowed, borrow(n))
+	return s.borrowed[len(s.borrowed)-1]
+}
+
+// equalLevels is borrow for n times one level.
+func (s *shredder) equalLevels(level uint8, n int) []uint8 {
+	levels := s.borrow(n)
+	for done := copy(levels, []uint8{level}); done < n; done *= 2 {
+		copy(levels[done:], levels[:done])
+	}
+	return levels
 }
 
 // field adds an array to the columns of its node. A table's node may be required although the field is nullable, or the reverse.
@@ -59,16 +86,16 @@ func (s *shredder) field(n *parquet.Node, f arrow.Field, a arrow.Array, e entrie
 	}
 	if inner, ok := jsontext.Boxed(f); ok {
 		box := a.(*array.Struct)
-		return s.field(n, inner, box.Field(0), without(box, e))
+		return s.field(n, inner, box.Field(0), s.without(box, e))
 	}
 	if n.Repetition == parquet.Optional {
-		e = present(a, e)
+		e = s.present(a, e)
 	}
 	if !n.IsGroup() {
 		return s.columns[n.Column].add(a, e)
 	}
 	if lists, ok := a.(array.ListLike); ok {
-		return s.list(n, f, lists.ListValues(), lists.ValueOffsets, e)
+		return s.list(n, f, lists, e)
 	}
 	for i, inner := range f.Type.(*arrow.StructType).Fields() {
 		if err := s.field(n.Children[i], inner, a.(*array.Struct).Field(i), e); err != nil {
@@ -91,108 +118,83 @@ func hasNull(a arrow.Array, e entries) bool {
 	return false
 }
 
-// without drops the rows where the box of an Optional has no value. The column in it then has none either.
-func without(box arrow.Array, e entries) entries {
-	if box.NullN() == 0 {
+// without drops the rows where an array has no value.
+func (s *shredder) without(a arrow.Array, e entries) entries {
+	if a.NullN() == 0 {
 		return e
 	}
-	out := entries{n: e.n, lists: e.lists, def: e.def, rep: e.rep, rows: make([]int32, e.n)}
-	for i := range out.rows {
-		if out.rows[i] = int32(e.row(i)); out.rows[i] >= 0 && box.IsNull(int(out.rows[i])) {
-			out.rows[i] = -1
-		}
+	rows, valid, first := flat.View[int32](s.borrow(4*e.n)), a.NullBitmapBytes(), a.Data().Offset()
+	for i := range rows {
+		row := e.row(i)
+		rows[i] = int32(row) | (int32(bitAt(valid, first+max(row, 0))) - 1) // a branch on nulls would be mispredicted
 	}
-	return out
+	e.rows = rows
+	return e
 }
 
 // present raises the definition level of entries that have a value, and drops the rows of the others.
-func present(a arrow.Array, e entries) entries {
-	out := entries{n: e.n, lists: e.lists, def: make([]uint8, e.n), rep: e.rep, rows: e.rows}
-	copy(out.def, e.def)
-	if a.NullN() == 0 && e.rows == nil {
-		for i := range out.def {
-			out.def[i]++
-		}
-		return out
+func (s *shredder) present(a arrow.Array, e entries) entries {
+	if e = s.without(a, e); e.rows == nil && e.n > 0 {
+		e.def = s.equalLevels(levelAt(e.def, 0)+1, e.n) // all are equal, because each entry has a row
+		return e
 	}
-	out.rows = make([]int32, e.n)
-	for i := range out.def {
-		row := e.row(i)
-		if row >= 0 && a.IsValid(row) {
-			out.def[i]++
-		} else {
-			row = -1
-		}
-		out.rows[i] = int32(row)
+	def := s.borrow(e.n)
+	for i, row := range e.rows {
+		def[i] = levelAt(e.def, i) + uint8(one(row >= 0))
 	}
-	return out
+	e.def = def
+	return e
 }
 
-// list adds the entries for the elements of lists. An empty list has one entry, too.
-func (s *shredder) list(n *parquet.Node, f arrow.Field, values arrow.Array, offsets func(i int) (start, end int64), e entries) error {
+// list adds the entries for the elements of lists. A null or an empty list has one entry, too.
+func (s *shredder) list(n *parquet.Node, f arrow.Field, lists array.ListLike, e entries) error {
+	if e.n == 0 {
+		return nil
+	}
 	element, _ := elementOf(f.Type)
-	inner := n.Children[0] // the entries of a map
+	repeated, inner := n.Children[0], n.Children[0] // the entries of a map
 	if n.Logical.Kind == parquet.List {
 		inner = inner.Children[0]
 	}
-	if dense, ok := denseElements(offsets, e); ok {
-		first, _ := offsets(0)
-		used := array.NewSlice(values, first, first+int64(dense.n))
-		defer used.Release()
-		return s.field(inner, element, used, dense)
+	var first, last int64 // the range of the lists' elements
+	if lists.Len() > 0 {
+		first, _ = lists.ValueOffsets(0)
+		_, last = lists.ValueOffsets(lists.Len() - 1)
 	}
-	out := entries{lists: e.lists + 1}
-	add := func(i int, rep, def uint8, row int64) {
-		if e.def != nil {
-			def += e.def[i]
-		}
-		out.n++
-		out.rep, out.def, out.rows = append(out.rep, rep), append(out.def, def), append(out.rows, int32(row))
-	}
+	room := int(last-first) + e.n
+	def, rep := s.equalLevels(repeated.MaxDef, room), s.equalLevels(repeated.MaxRep, room)
+	starts := flat.View[listStart](s.borrow(8 * (e.n + 1)))
+	at, dense := 0, true
 	for i := range e.n {
-		rep := uint8(0)
-		if e.rep != nil {
-			rep = e.rep[i]
+		var start, end int64
+		if row := e.row(i); row >= 0 {
+			start, end = lists.ValueOffsets(row)
 		}
-		row := e.row(i)
-		if row < 0 {
-			add(i, rep, 0, -1)
-			continue
-		}
-		start, end := offsets(row)
+		rep[at], starts[i] = levelAt(e.rep, i), listStart{int32(at), int32(start - first)}
 		if start == end {
-			add(i, rep, 0, -1)
+			def[at], starts[i].row, dense = levelAt(e.def, i), -1, false
 		}
-		for at := start; at < end; at++ {
-			add(i, rep, 1, at)
-			rep = out.lists
-		}
+		at += max(int(end-start), 1)
 	}
+	out := entries{n: at, def: def[:at], rep: rep[:at]}
+	if starts[e.n].entry = int32(at); !dense || at != int(last-first) {
+		out.rows = s.elementRows(starts)
+	}
+	values := array.NewSlice(lists.ListValues(), first, last)
+	defer values.Release()
 	return s.field(inner, element, values, out)
 }
 
-// denseElements returns the entries for the elements of lists of which none is null or empty, such as embeddings. They are adjacent values.
-func denseElements(offsets func(i int) (start, end int64), e entries) (out entries, ok bool) {
-	if e.rows != nil || e.n == 0 {
-		return out, false
-	}
-	first, _ := offsets(0)
-	_, last := offsets(e.n - 1)
-	out = entries{n: int(last - first), lists: e.lists + 1}
-	out.rep = bytes.Repeat([]byte{out.lists}, out.n)
-	for i := range e.n {
-		start, end := offsets(i)
-		if start == end {
-			return out, false
-		}
-		if out.rep[start-first] = 0; e.rep != nil {
-			out.rep[start-first] = e.rep[i]
+// listStart is the first entry of a list, and its row among the elements, or -1.
+type listStart struct{ entry, row int32 }
+
+// elementRows returns the rows of all entries. The last start is the end of the lists.
+func (s *shredder) elementRows(starts []listStart) []int32 {
+	rows := flat.View[int32](s.borrow(4 * int(starts[len(starts)-1].entry)))
+	for i, start := range starts[:len(starts)-1] {
+		for j := range starts[i+1].entry - start.entry {
+			rows[start.entry+j] = start.row + j
 		}
 	}
-	def := uint8(1)
-	if e.def != nil {
-		def += e.def[0] // all are equal, because each entry has a row
-	}
-	out.def = bytes.Repeat([]byte{def}, out.n)
-	return out, true
+	return rows
 }

@@ -48,7 +48,7 @@ func (s *shredder) Shred(rec arrow.Record, field int) error {
 		c.values.Reset()
 		c.def, c.rep = c.def[:0], c.rep[:0]
 	}
-	return s.field(s.root.Children[field], rec.Schema().Field(field), rec.Column(field), entries{n: int(rec.NumRows())})
+	return s.column(rec, field)
 }
 
 // Column implements tablescan.Shredder.

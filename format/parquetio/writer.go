@@ -232,6 +232,9 @@ func (w *writer) Close() error {
 	if err := w.endGroup(); err != nil {
 		return err
 	}
+	for _, c := range w.shred.columns {
+		c.recycle()
+	}
 	for _, x := range w.indexes {
 		pages := &w.groups[x.group].Columns[x.column]
 		if x.stats != nil {

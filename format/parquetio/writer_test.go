@@ -31,7 +31,7 @@ func TestWriterIgnoresBatches(t *testing.T) {
 	}
 	r, in := rand.New(rand.NewPCG(1, 2)), make([]row, 140_000)
 	for i := range in {
-		n := int64(i * 2 / 5)
+		n := int64(i/5000*2300 + i%2300)
 		in[i] = row{A: n, B: n, C: n, D: n, E: n, F: n, Pair: [2]float32{r.Float32(), 1}, Words: slices.Repeat([]string{strconv.Itoa(i)}, 1+i%2)}
 		if i%7 == 0 {
 			in[i].Rare = batch.Some(i%2 == 0)

@@ -43,6 +43,13 @@ func (v *Values) Reset() {
 	}
 }
 
+// Truncate keeps the first n values.
+func (v *Values) Truncate(n int) {
+	if v.Fixed = v.Fixed[:n*v.Width]; v.Width == 0 {
+		v.Offsets, v.Bytes = v.Offsets[:n+1], v.Bytes[:v.Offsets[n]]
+	}
+}
+
 // String returns a string of the values. It is valid until Reset.
 func (v *Values) String(i int) []byte { return v.Bytes[v.Offsets[i]:v.Offsets[i+1]] }
 

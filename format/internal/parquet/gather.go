@@ -141,9 +141,18 @@ func AppendPlain(dst []byte, v *flat.Values, t Type) []byte {
 	case v.Width > 0:
 		return append(dst, v.Fixed...)
 	}
-	for i := range v.Len() {
-		s := v.String(i)
-		dst = append(binary.LittleEndian.AppendUint32(dst, uint32(len(s))), s...)
+	const short = 32 // a copy of a known size takes no call; the next string overwrites the surplus
+	at, text, start := len(dst), v.Bytes, int(v.Offsets[0])
+	dst = slices.Grow(dst, v.Size()+short)[:at+v.Size()+short]
+	for _, end := range v.Offsets[1:] {
+		n, out := int(end)-start, (*[4 + short]byte)(dst[at:])
+		if binary.LittleEndian.PutUint32(out[:], uint32(n)); n <= short && start+short <= len(text) {
+			in := (*[short]byte)(text[start:])
+			*(*[16]byte)(out[4:]), *(*[16]byte)(out[20:]) = [16]byte(in[:]), [16]byte(in[16:])
+		} else {
+			copy(dst[at+4:], text[start:end])
+		}
+		at, start = at+4+n, int(end)
 	}
-	return dst
+	return dst[:at]
 }

@@ -3,6 +3,10 @@ package parquet
 import (
 	"encoding/binary"
 	"math/bits"
+	"slices"
+	"unsafe"
+
+	"fletch/format/internal/flat"
 )
 
 // AppendHybrid adds integers of up to width bits in the encoding of levels and dictionary entries.
@@ -17,7 +21,7 @@ func AppendHybrid[E uint8 | uint32](dst []byte, values []E, width int) []byte {
 			continue
 		}
 		groups := 1 // of eight, up to a run that is worth it
-		for 8*groups < len(values) && equal(values[8*groups:min(8*groups+16, len(values))]) < 16 {
+		for 8*groups < len(values) && !beginsRun(values[8*groups:]) {
 			groups++
 		}
 		dst = binary.AppendUvarint(dst, uint64(groups)<<1|1)
@@ -27,37 +31,73 @@ func AppendHybrid[E uint8 | uint32](dst []byte, values []E, width int) []byte {
 	return dst
 }
 
-// equal returns how many values are equal to the first one.
+// beginsRun reports whether the first 16 values are equal.
+func beginsRun[E uint8 | uint32](values []E) bool {
+	const n = 16
+	if len(values) < n {
+		return false
+	}
+	le, first, second := binary.LittleEndian, flat.Bytes(values[:n-1]), flat.Bytes(values[1:n])
+	last := len(first) - 8
+	differ := le.Uint64(first) ^ le.Uint64(second) | (le.Uint64(first[last:]) ^ le.Uint64(second[last:]))
+	return differ == 0 && string(first) == string(second)
+}
+
+// equal returns how many values are equal to the first one. It compares words with those one value later.
 func equal[E uint8 | uint32](values []E) int {
-	for i, v := range values {
-		if v != values[0] {
-			return i
+	data, size, at := flat.Bytes(values), int(unsafe.Sizeof(E(0))), 0
+	for ; at+size+8 <= len(data); at += 8 {
+		if differ := binary.LittleEndian.Uint64(data[at:]) ^ binary.LittleEndian.Uint64(data[at+size:]); differ != 0 {
+			return (at+bits.TrailingZeros64(differ)/8)/size + 1
 		}
 	}
-	return len(values)
+	n := at/size + 1
+	for n < len(values) && values[n] == values[0] {
+		n++
+	}
+	return n
 }
 
 // appendBits packs values, and fills the last group of eight with zeros.
 func appendBits[E uint8 | uint32](dst []byte, values []E, width int) []byte {
-	end := len(dst) + (len(values)+7)/8*width
-	var word uint64
-	have := 0
-	for _, v := range values {
-		word |= uint64(v) << have
-		if have += width; have >= 32 {
-			dst = binary.LittleEndian.AppendUint32(dst, uint32(word))
-			word >>= 32
-			have -= 32
+	const spare = 16 // for stores of whole words
+	whole, size := len(values)/8, (len(values)+7)/8*width
+	dst = slices.Grow(dst, size+spare)
+	out := dst[len(dst):cap(dst)]
+	packGroups(out, values[:8*whole], uint(width))
+	if rest := values[8*whole:]; len(rest) > 0 {
+		var last [8]E
+		copy(last[:], rest)
+		packGroups(out[whole*width:], last[:], uint(width))
+	}
+	return dst[:len(dst)+size]
+}
+
+// packGroups packs groups of eight values into width bytes each. It may overwrite the following 16 bytes.
+func packGroups[E uint8 | uint32](dst []byte, values []E, width uint) {
+	le := binary.LittleEndian
+	if width > 16 {
+		var word uint64
+		var have, at uint
+		for _, v := range values {
+			word, have = word|uint64(v)<<have, have+width
+			le.PutUint64(dst[at:], word)
+			word, have, at = word>>(have&56), have&7, at+have/8
 		}
+		return
 	}
-	for ; have > 0; have -= 8 {
-		dst = append(dst, byte(word))
-		word >>= 8
+	for ; len(values) >= 8; values, dst = values[8:], dst[width:] {
+		low := four(values[0], values[1], values[2], values[3], width)
+		high := four(values[4], values[5], values[6], values[7], width)
+		le.PutUint64(dst[8:], high>>(64-4*width))
+		le.PutUint64(dst, low|high<<(4*width))
 	}
-	for len(dst) < end {
-		dst = append(dst, 0)
-	}
-	return dst
+}
+
+// four packs four values of up to 16 bits.
+func four[E uint8 | uint32](a, b, c, d E, width uint) uint64 {
+	width &= 31
+	return ((uint64(d)<<width|uint64(c))<<width|uint64(b))<<width | uint64(a)
 }
 
 // AppendLevels adds levels with their length before them, as a DataPage has them.

@@ -21,7 +21,7 @@ type Encoding struct {
 	NewShredder func() Shredder
 }
 
-// Encode adds the values in some rows of an array to those of a column. If rows is nil, it adds all of them.
+// Encode adds the values in some ascending rows of an array to those of a column. If rows is nil, it adds all of them.
 type Encode func(dst *flat.Values, a arrow.Array, rows []int32) error
 
 // Writer writes one file. An error of the class fault.User is about a record.
