@@ -6,9 +6,11 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	_ "github.com/duckdb/duckdb-go/v2" // registers the driver "duckdb"
 )
@@ -18,6 +20,8 @@ type Config struct {
 	Output string // path for the result
 	Cores  int
 	Memory string // memory limit, such as 512MB; empty for DuckDB's default
+	// Timing, if not nil, gets a line such as "took 0.25s". That time excludes opening and closing the database.
+	Timing io.Writer
 }
 
 // Copy writes the rows of a query in any order. It returns when they are on the disk.
@@ -43,19 +47,25 @@ func write(ctx context.Context, query, options string, c Config) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	statements := []string{
-		"set temp_directory = " + quote(temporary),
-		fmt.Sprintf("copy (%s) to %s (%s)", query, quote(c.Output), options),
-	}
+	settings := "set temp_directory = " + quote(temporary)
 	if c.Memory != "" {
-		statements = append([]string{"set memory_limit = " + quote(c.Memory)}, statements...)
+		settings += "; set memory_limit = " + quote(c.Memory)
 	}
-	for _, s := range statements {
-		if _, err := db.ExecContext(ctx, s); err != nil {
-			return err
-		}
+	if _, err := db.ExecContext(ctx, settings); err != nil {
+		return err
 	}
-	return sync(c.Output)
+	began := time.Now()
+	statement := fmt.Sprintf("copy (%s) to %s (%s)", query, quote(c.Output), options)
+	if _, err := db.ExecContext(ctx, statement); err != nil {
+		return err
+	}
+	if err := sync(c.Output); err != nil {
+		return err
+	}
+	if c.Timing != nil {
+		fmt.Fprintln(c.Timing, "took", time.Since(began))
+	}
+	return nil
 }
 
 // sync waits until the files of a directory are on the disk. The other contestants do the same.

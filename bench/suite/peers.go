@@ -8,15 +8,18 @@ import (
 )
 
 // peers returns the engines that a user could take instead of Fletch. All do the same work with the same flags.
+//
+// Starting DuckDB or Python takes longer than many queries, so each peer reports the time from when it is ready for a
+// query until the result is on the disk. Fletch starts in a few milliseconds, and is timed as a whole process.
 func peers(c Config, work, input string, flags ...string) []entrant {
 	args := inputOutput(input, append(flags, "--work", work)...)
 	with := func(engine string) func(output string) []string {
 		return func(output string) []string { return append(args(output), "--engine", engine) }
 	}
 	return []entrant{
-		{name: duckdb, module: c.Module, command: "./cmd/duck", args: args},
-		{name: polars, module: c.Module, command: "./python/run.py", args: with(polars)},
-		{name: datafusion, module: c.Module, command: "./python/run.py", args: with(datafusion)},
+		{name: duckdb, module: c.Module, command: "./cmd/duck", args: args, reportsTime: true},
+		{name: polars, module: c.Module, command: "./python/run.py", args: with(polars), reportsTime: true},
+		{name: datafusion, module: c.Module, command: "./python/run.py", args: with(datafusion), reportsTime: true},
 	}
 }
 

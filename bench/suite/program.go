@@ -22,6 +22,8 @@ type entrant struct {
 	command string // package in the module, or Python program
 	args    func(output string) []string
 	env     []string
+
+	reportsTime bool // see contest.Contestant
 }
 
 // compete builds the programs of the entrants and lets them do the same work. bytes is the size of the input.
@@ -40,6 +42,7 @@ func compete(ctx context.Context, c Config, name string, bytes int64, judge cont
 // prepare builds the program, or installs what a Python program needs.
 func (e entrant) prepare(ctx context.Context, c Config) (contest.Contestant, error) {
 	contestant := contest.Contestant{Name: e.name, Program: c.bin(path.Base(e.command)), Args: e.args, Env: e.env}
+	contestant.ReportsTime = e.reportsTime
 	if path.Ext(e.command) != ".py" {
 		return contestant, build(ctx, c, e.module, e.command)
 	}

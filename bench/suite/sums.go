@@ -24,6 +24,7 @@ func spill(ctx context.Context, c Config) ([]report.Row, error) {
 	peer := entrant{name: duckdb, module: c.Module, command: "./cmd/duck", args: func(output string) []string {
 		return append([]string{"--work", "sums", "--output", output, "--memory", memorySize(largeMemory)}, flags...)
 	}}
+	peer.reportsTime = true
 	name := fmt.Sprintf("sum %s rows by %s keys", count(rows), count(keys))
 	table, err := compete(ctx, c, name, 0, keysAndValues(), peer, sums(largeMemory), sums(c.MemoryBytes))
 	if err != nil {

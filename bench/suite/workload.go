@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"os/exec"
-	"path"
 	"path/filepath"
 
 	"fletch/bench/contest"
@@ -54,8 +53,7 @@ func withAndWithoutNewOperators(command string) []queryJob {
 	}
 }
 
-// againstPeers lets the peers and Fletch's jobs answer the queries. Starting Python takes longer than most queries, so Polars and
-// DataFusion report the time after their imports. The others are measured as whole processes.
+// againstPeers lets the peers and Fletch's jobs answer the queries.
 func (w workload) againstPeers(ctx context.Context, c Config) ([]report.Row, error) {
 	db, err := newDatabase(ctx, c, w, 1)
 	if err != nil {
@@ -72,7 +70,6 @@ func (w workload) againstPeers(ctx context.Context, c Config) ([]report.Row, err
 		if err != nil {
 			return nil, err
 		}
-		contestant.ReportsTime = path.Ext(e.command) == ".py"
 		contestants = append(contestants, contestant)
 	}
 	rows, err := db.ask(ctx, c, contestants...)

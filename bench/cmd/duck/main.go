@@ -16,6 +16,7 @@ import (
 	"context"
 	"flag"
 	"log"
+	"os"
 	"runtime"
 
 	"fletch/bench/analyses"
@@ -42,7 +43,7 @@ func main() {
 	number := flag.Int("query", 1, "number of the query in its set")
 	rows := flag.Int64("rows", 1e8, "number of rows to sum up")
 	keys := flag.Int64("keys", 2e7, "number of distinct keys")
-	var c duck.Config
+	c := duck.Config{Timing: os.Stdout}
 	flag.StringVar(&c.Output, "output", "", "directory for the result")
 	flag.IntVar(&c.Cores, "cores", runtime.GOMAXPROCS(0), "cores to use")
 	flag.StringVar(&c.Memory, "memory", "", "memory limit, such as 512MB")
