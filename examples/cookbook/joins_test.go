@@ -2,9 +2,9 @@ package cookbook
 
 import (
 	"cmp"
+	"iter"
 
 	"fletch/engine"
-	"fletch/engine/agg"
 )
 
 func Example_innerJoin() {
@@ -84,16 +84,40 @@ func Example_asOfJoin() {
 		Since    engine.Date
 		Discount int64
 	}
-	rates := engine.FromSlice(orders.Job(), []rate{{"NEW", engine.NewDate(2026, 1, 1), 10}, {"NEW", engine.NewDate(2026, 2, 1), 5}})
-	candidates := engine.JoinOn(orders, rates,
-		func(o *order, r *rate) engine.Match {
-			return engine.Equal(&o.Coupon.Value, &r.Coupon).
-				And(engine.If(o, r, func(o order, r rate) bool { return o.Day >= r.Since }))
-		},
-		func(o order, r rate) engine.KV[int64, rate] { return engine.Pair(o.ID, r) })
-	show(engine.Summarize(candidates, func(c *engine.KV[int64, rate], r *engine.KV[int64, int64]) agg.Columns {
-		return agg.Columns{agg.Key(&r.Key, &c.Key), agg.MaxBy(&r.Value, &c.Value.Discount, &c.Value.Since)}
-	}))
+	rates := engine.FromSlice(orders.Job(), []rate{
+		{"NEW", engine.NewDate(2026, 1, 1), 10},
+		{"NEW", engine.NewDate(2026, 2, 10), 7},
+		{"NEW", engine.NewDate(2026, 2, 10), 5},
+		{"VIP", engine.NewDate(2026, 2, 1), 20},
+	})
+	type event struct {
+		Day          engine.Date
+		IsOrder      bool
+		ID, Discount int64
+	}
+	type row struct{ ID, Discount int64 }
+	withCoupon := engine.Filter(orders, func(o order) bool { return o.Coupon.Valid })
+	events := engine.Union(
+		engine.Map(withCoupon, func(o order) engine.KV[string, event] {
+			return engine.Pair(o.Coupon.Value, event{Day: o.Day, IsOrder: true, ID: o.ID})
+		}),
+		engine.Map(rates, func(r rate) engine.KV[string, event] {
+			return engine.Pair(r.Coupon, event{Day: r.Since, Discount: r.Discount})
+		}))
+	byDay := engine.Asc(func(e event) engine.Date { return e.Day })
+	ratesFirst := engine.Asc(func(e event) bool { return e.IsOrder })
+	show(engine.GroupSorted(events, func(_ string, group iter.Seq[event]) iter.Seq[row] {
+		return func(yield func(row) bool) {
+			var discount engine.Optional[int64]
+			for e := range group {
+				if !e.IsOrder {
+					discount = engine.Some(e.Discount)
+				} else if discount.Valid && !yield(row{e.ID, discount.Value}) {
+					return
+				}
+			}
+		}
+	}, byDay, ratesFirst))
 	// Unordered output:
 	// 1  10
 	// 4  5
