@@ -146,7 +146,7 @@ test-released:
 	cd test/released && $(TEST) ./...
 
 # These check that the benchmarks run. TestTPCH is not among them, because it checks the engine's answers against DuckDB's.
-CONTESTS = '^Test(SmallContests|Iterate|Sweep|WordCount|TPCDS)$$'
+CONTESTS = '^Test(SmallContests|Iterate|Sweep|WordCount|TPCDS|ETL)$$'
 
 test-bench: ## Run the contests of the benchmarks on tiny inputs; needs what test-integration needs
 	cd bench && $(TEST) -tags=integration -run=$(CONTESTS) ./...

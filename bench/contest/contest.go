@@ -128,6 +128,9 @@ func (r *rounds) run(ctx context.Context, round, i int) error {
 	if err != nil {
 		return err
 	}
+	if usage.Output, err = outputOf(output); err != nil {
+		return err
+	}
 	if round > 0 {
 		r.usages[i] = append(r.usages[i], usage)
 	}
@@ -164,7 +167,7 @@ func (r *rounds) check(output string) error {
 
 // summary takes the times from the first rounds, and the memory from all.
 func summary(usages []Usage, timed int) Usage {
-	var u Usage
+	u := Usage{Output: usages[0].Output}
 	var walls, cpus []time.Duration
 	for _, of := range usages {
 		walls = append(walls, of.Wall)

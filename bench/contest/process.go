@@ -21,6 +21,7 @@ type Usage struct {
 	Wall      time.Duration
 	CPU       time.Duration // user and system, of the program and of the processes that it waited for; 0 if servers or a session do the work
 	PeakBytes int64         // the memory peak: see proc.Memory; 0 if a small program ended before it was measured
+	Output    Output
 }
 
 // process is a program to run.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -68,22 +69,18 @@ func write(ctx context.Context, query, options string, c Config) (err error) {
 	return nil
 }
 
-// sync waits until the files of a directory are on the disk. The other contestants do the same.
-func sync(dir string) error {
-	files, err := filepath.Glob(filepath.Join(dir, "*"))
-	if err != nil {
-		return err
-	}
-	for _, path := range append(files, dir) {
+// sync waits until a file, or a directory with all that it holds, is on the disk. The other contestants do the same.
+func sync(output string) error {
+	return filepath.WalkDir(output, func(path string, _ fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
 		file, err := os.Open(path)
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(file.Sync(), file.Close()); err != nil {
-			return err
-		}
-	}
-	return nil
+		return errors.Join(file.Sync(), file.Close())
+	})
 }
 
 func quote(s string) string {

@@ -3,7 +3,6 @@ package duck
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 )
 
 // sixColumns are what the job jobs/columns copies.
@@ -19,10 +18,4 @@ func Convert(ctx context.Context, input string, c Config) error {
 func Columns(ctx context.Context, input string, c Config) error {
 	query := fmt.Sprintf("select %s from read_parquet(%s)", sixColumns, quote(input))
 	return write(ctx, query, "format parquet, compression zstd, per_thread_output true", c)
-}
-
-// Summary writes one line that is the same for directories of files with the same six columns, whatever the order of their rows.
-func Summary(ctx context.Context, input string, c Config) error {
-	query := fmt.Sprintf("select concat(count(*), ' ', sum(hash(%s)::hugeint)) from read_parquet(%s)", sixColumns, quote(filepath.Join(input, "*.parquet")))
-	return CopyLines(ctx, query, c)
 }

@@ -5,6 +5,7 @@
     run.py --engine datafusion --work join --question N --input FILE --with FILE --output PATH
     run.py --engine datafusion --work tpch --query N --input DIR --output PATH
     run.py --engine datafusion --work sort --input FILE --output PATH
+    run.py --engine polars --work etl --query N --input DIR --output PATH
     run.py --engine polars --work columns --input FILE --output PATH
 
 Each engine uses all cores, like Fletch. The output is a file or a directory. It is on the disk when the program ends.
@@ -33,7 +34,7 @@ Y = {1: SMALL, 2: MEDIUM, 3: MEDIUM, 4: MEDIUM, 5: KEYS | {"v2": float}}  # by q
 BENCH = pathlib.Path(__file__).parents[1]
 
 # The tables of each set of queries: see package queries.
-TABLES = {path.parent.name: (path.parent / "tables.txt").read_text().split() for path in BENCH.glob("*/queries")}
+TABLES = {path.parent.name: path.read_text().split() for path in BENCH.glob("*/tables.txt")}
 
 
 def main():
@@ -59,6 +60,8 @@ def work(flags):
             words = re.findall(r"\w+", query)  # opening the other tables would cost time
             tables = {name: (f"{flags.input}/{name}.parquet", None) for name in TABLES[flags.work] if name in words}
             engine.answer(query, tables, flags.output, in_order=True)
+        case "etl":
+            engine.run_etl(flags.query, flags.input, flags.output)
         case "sort":
             engine.sort_lines(flags.input, flags.output)
         case "columns":
@@ -70,7 +73,7 @@ def work(flags):
 def parse(arguments):
     parser = argparse.ArgumentParser()
     parser.add_argument("--engine", choices=["polars", "datafusion", "duckdb", "spark", "daft"], required=True)
-    parser.add_argument("--work", choices=["wordcount", "groupby", "join", "sort", "columns", *TABLES], required=True)
+    parser.add_argument("--work", choices=["wordcount", "groupby", "join", "sort", "columns", "etl", *TABLES], required=True)
     parser.add_argument("--question", type=int, help="number of the group-by or join question")
     parser.add_argument("--query", type=int, help="number of the query in its set")
     parser.add_argument("--input", required=True, help="file to read")
@@ -92,7 +95,7 @@ def numbered_query(name, number, engine):
 
 def sync(output):
     """Waits until the output is on the disk. The other contestants do the same."""
-    for path in [*output.glob("*"), output]:
+    for path in [*output.rglob("*"), output]:
         file = os.open(path, os.O_RDONLY)
         os.fsync(file)
         os.close(file)

@@ -5,7 +5,11 @@ Each result is one file. Writing several files is no faster, nor is using the in
 
 import polars as pl
 
+import polars_etl
+
 TYPES = {str: pl.String, int: pl.Int32, float: pl.Float64}
+
+run_etl = polars_etl.run
 
 
 def count_words(text, output):

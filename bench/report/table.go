@@ -21,6 +21,8 @@ type Row struct {
 	Rate       float64            `json:"mb_per_s,omitempty"`      // of input; 1 MB is 10^6 bytes
 	CoreRate   float64            `json:"mb_per_s_core,omitempty"` // input per second of CPU time, user and system
 	PeakMB     float64            `json:"peak_mb,omitempty"`
+	Files      int                `json:"files,omitempty"` // of the result
+	OutputMB   float64            `json:"output_mb,omitempty"`
 	Speed      map[string]float64 `json:"speed,omitempty"` // by contestant: how many times as fast as that one
 	Bytes      float64            `json:"bytes,omitempty"` // in benchmarks that measure memory
 	Targets    []Target           `json:"targets,omitempty"`

@@ -69,6 +69,11 @@ func startCluster(ctx context.Context, c Config, masters, workers int, flags ...
 	return l, nil
 }
 
+// startFittedCluster starts three masters, and two workers that together have a slot for each core.
+func startFittedCluster(ctx context.Context, c Config) (*localCluster, error) {
+	return startCluster(ctx, c, 3, 2, "--slots", strconv.Itoa(max(runtime.NumCPU()/2, 1)))
+}
+
 // up starts the processes that are not running.
 func (l *localCluster) up(ctx context.Context, flags ...string) error {
 	began := time.Now()
@@ -199,7 +204,7 @@ func clusterWordCount(ctx context.Context, c Config) (rows []report.Row, err err
 	if err != nil {
 		return nil, err
 	}
-	fitted, err := startCluster(ctx, c, 3, 2, "--slots", strconv.Itoa(max(runtime.NumCPU()/2, 1)))
+	fitted, err := startFittedCluster(ctx, c)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"fletch/bench/contest"
+	"fletch/bench/etl"
+	"fletch/bench/report"
 	"fletch/internal/machine"
 )
 
@@ -103,6 +105,27 @@ func TestTPCH(t *testing.T) { testWorkload(t, tpchWorkload, 20e6) }
 // At this scale, queries 3, 19 and 65 find no rows.
 func TestTPCDS(t *testing.T) { testWorkload(t, tpcdsWorkload, 10e6) }
 
+// All engines must give the same rows. Each job has a target for its files, and all but the funnel for their time.
+func TestETL(t *testing.T) {
+	rows, err := etlAgainstPeers(t.Context(), newConfig(t))
+	rows = slices.DeleteFunc(rows, func(r report.Row) bool { return r.Peer })
+	if err != nil || len(rows) != len(etl.Titles)+1 {
+		t.Fatalf("%d rows; error %v", len(rows), err)
+	}
+	for n := range etl.Titles {
+		targets := 2
+		if n == etl.Funnel {
+			targets = 1
+		}
+		if r := rows[n-1]; len(r.Targets) != targets || r.OutputMB <= 0 {
+			t.Errorf("%+v", r)
+		}
+	}
+	if countries, files := 8, rows[etl.Partitioned-1].Files; files != countries {
+		t.Errorf("%d files for %d countries", files, countries)
+	}
+}
+
 // Starting Python would take most of the time, so only Fletch's jobs are checked here. TestSmallContests checks the peers.
 func TestClickBench(t *testing.T) {
 	c := newConfig(t)
@@ -112,8 +135,7 @@ func TestClickBench(t *testing.T) {
 	}
 	contestants := make([]contest.Contestant, len(db.jobs))
 	for i, job := range db.jobs {
-		e := entrant{name: job.name, module: c.Module, command: job.command, args: inputOutput(db.dir, job.flags...)}
-		if contestants[i], err = e.prepare(t.Context(), c); err != nil {
+		if contestants[i], err = job.entrant(c, db).prepare(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
 	}

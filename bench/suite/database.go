@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
 	"fletch/bench/contest"
 	"fletch/bench/report"
@@ -44,24 +45,41 @@ func (db database) ask(ctx context.Context, c Config, contestants ...contest.Con
 	if err := build(ctx, c, c.Module, "./cmd/duck"); err != nil {
 		return nil, err
 	}
-	judge := contest.Answer{Want: filepath.Join(c.data(), "answer.csv"), Floats: db.floats}
-	defer func() { err = errors.Join(err, os.RemoveAll(judge.Want)) }()
+	answer := filepath.Join(c.data(), "answer")
+	defer func() { err = errors.Join(err, os.RemoveAll(answer)) }()
 	for _, n := range db.queries.Numbers() {
 		flags := []string{"--query", strconv.Itoa(n)}
-		if err := duck(ctx, c, db.queries.Name, db.dir, judge.Want, flags...); err != nil {
+		judge, err := db.judge(ctx, c, answer, flags)
+		if err != nil {
 			return rows, err
 		}
 		asked := slices.Clone(contestants)
 		for i, contestant := range contestants {
 			asked[i].Args = func(output string) []string { return append(contestant.Args(output), flags...) }
 		}
-		more, err := run(ctx, c, fmt.Sprintf("%s, Q%d", db.name, n), 0, judge, asked...)
+		name := strings.TrimSpace(fmt.Sprintf("%s, Q%d %s", db.name, n, db.titles[n]))
+		more, err := run(ctx, c, name, 0, judge, asked...)
 		if err != nil {
 			return rows, err
 		}
 		rows = append(rows, more...)
 	}
 	return rows, nil
+}
+
+// judge lets DuckDB write its answer to a query, and returns a judge that compares results with it.
+func (db database) judge(ctx context.Context, c Config, answer string, flags []string) (contest.Judge, error) {
+	if err := os.RemoveAll(answer); err != nil {
+		return nil, err
+	}
+	if err := duck(ctx, c, db.queries.Name, db.dir, answer, flags...); err != nil {
+		return nil, err
+	}
+	if !db.parquet {
+		return contest.Answer{Want: answer, Floats: db.floats}, nil
+	}
+	judge := &sameRows{ctx: ctx, config: c, floats: db.floats}
+	return judge, judge.Check(answer)
 }
 
 // means returns a row for each contestant of ask, with the geometric mean of its times and the highest of its memory peaks.

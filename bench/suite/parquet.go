@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"fletch/bench/contest"
 	"fletch/bench/report"
 )
 
@@ -57,25 +59,18 @@ func toParquet(ctx context.Context, c Config, csv string) (string, error) {
 type sameRows struct {
 	ctx    context.Context
 	config Config
-	want   string
+	floats []string // the columns whose last digits may differ
+	want   string   // the file with the summary of the first result
 }
 
+// Check adds a summary to the directory of a result, and compares it with that of the first result.
 func (s *sameRows) Check(result string) error {
-	summary := filepath.Join(s.config.data(), "summary")
-	if err := duck(s.ctx, s.config, "summary", result, summary); err != nil {
+	summary := filepath.Join(result, "_summary.csv")
+	if err := duck(s.ctx, s.config, "summary", result, summary, "--floats", strings.Join(s.floats, ",")); err != nil {
 		return err
 	}
-	text, err := os.ReadFile(summary)
-	if err := errors.Join(err, os.Remove(summary)); err != nil {
-		return err
-	}
-	if s.want == "" {
-		s.want = string(text)
-	}
-	if s.want != string(text) {
-		return fmt.Errorf("%s has different rows from the first result: %q instead of %q", result, text, s.want)
-	}
-	return nil
+	s.want = cmp.Or(s.want, summary)
+	return contest.Answer{Want: s.want, Floats: []string{"floats"}}.Check(summary)
 }
 
 // duck lets DuckDB do work that no contest measures.

@@ -84,6 +84,8 @@ func rowsOf(name string, bytes int64, scores []contest.Score) []report.Row {
 			Seconds:    s.Wall.Seconds(),
 			Rate:       float64(bytes) / 1e6 / s.Wall.Seconds(),
 			PeakMB:     float64(s.PeakBytes) / 1e6,
+			Files:      s.Output.Files,
+			OutputMB:   float64(s.Output.Bytes) / 1e6,
 			Speed:      map[string]float64{},
 		}
 		for _, wall := range s.Rounds {

@@ -79,12 +79,12 @@ func headline(ctx context.Context, c Config) ([]report.Row, error) {
 // headlineSuites takes at most three rounds, because the mean of many queries is steadier than a single contest.
 func headlineSuites(ctx context.Context, c Config) ([]report.Row, error) {
 	c.Rounds = min(c.Rounds, 3)
-	return inTurn(ctx, c,
-		tpchWorkload.againstPeers, clickBenchWorkload.againstPeers, tpcdsWorkload.againstPeers, analysesWorkload.againstPeers, storeTPCH)
+	return inTurn(ctx, c, etlAgainstPeers, tpchWorkload.againstPeers, clickBenchWorkload.againstPeers,
+		tpcdsWorkload.againstPeers, analysesWorkload.againstPeers, storeTPCH)
 }
 
 var benchmarks = map[string]benchmark{
-	"headline":         {"the rows of the README: four suites of queries, TPC-H from a store, a word count, a sort and a join; slow", headline},
+	"headline":         {"the rows of the README: ETL jobs, four suites of queries, TPC-H from a store, a word count, a sort and a join; slow", headline},
 	"wordcount":        {"word count of Zipf text", wordCount},
 	"terasort":         {"2 GB of lines sorted by 10-byte keys in little memory, against GNU sort, which compares whole lines", teraSort},
 	"sort":             {"1 GB sorted by whole lines in plenty of memory, against GNU sort, DuckDB, Polars and DataFusion", sortInMemory},
@@ -98,8 +98,11 @@ var benchmarks = map[string]benchmark{
 	"analyses":         {"ten untuned analyses of 4 million rows of CI logs, from Parquet to CSV", analysesWorkload.againstPeers},
 	"rivals":           {"word count, sort and TPC-H at scale 3 against Spark and Daft; needs Java; slow", rivals},
 	"dedup":            {"the example dedup on 1 GB against datatrove; in little memory on 2 and 16 slots and on a cluster; slow", dedup},
-	"tpch-large":       {"TPC-H at scale 10 in 512 MiB, against scale 1; slow", tpchLarge},
-	"tpch-cluster":     {"TPC-H at scale 1 on a local cluster against one process", tpchCluster},
+	"tpch-large":       {"TPC-H at scale 10 in 512 MiB, against scale 1; slow", tpchWorkload.tenfold(10)},
+	"tpch-cluster":     {"TPC-H at scale 1 on a local cluster against one process", tpchWorkload.clustered(1, 0)},
+	"etl":              {"14 jobs that move every record and write Parquet, against DuckDB and Polars", etlAgainstPeers},
+	"etl-large":        {"these jobs at scale 10 in 512 MiB, against scale 1; slow", etlWorkload.tenfold(12)},
+	"etl-cluster":      {"these jobs at scale 10 on a cluster against one process; slow", etlWorkload.clustered(10, 1.15)},
 	"clickbench":       {"the 43 queries of ClickBench on 5 million generated rows, from Parquet to CSV", clickBenchWorkload.againstPeers},
 	"queries-memory":   {"TPC-H, ClickBench and TPC-DS in 128 and 256 MiB: answers and peak memory; slow", queriesInLittleMemory},
 	"tables":           {"TPC-H from Iceberg and Delta Lake against the same files as plain Parquet; a query with each kind of deletes", lakeTables},

@@ -6,6 +6,7 @@ import (
 	"math"
 	"os/exec"
 	"path/filepath"
+	"slices"
 
 	"fletch/bench/contest"
 	"fletch/bench/queries"
@@ -20,6 +21,16 @@ type workload struct {
 	jobs    []queryJob // benchmarks that need only one take the first
 	// generate writes the tables into an empty directory. scale is a decimal number; 1 is the standard size.
 	generate func(ctx context.Context, c Config, scale, dir string) error
+
+	titles         map[int]string // of the queries that have one, by number
+	parquet        bool           // the answers are Parquet files with rows in any order, instead of sorted CSV
+	absentPeer     string         // a peer that does not take part
+	otherAlgorithm []int          // the queries that the peers answer in another way; queryJob.worst does not apply
+}
+
+// peers returns the peers that answer the queries from the tables in dir.
+func (w workload) peers(c Config, dir string) []entrant {
+	return slices.DeleteFunc(peers(c, w.queries.Name, dir), func(e entrant) bool { return e.name == w.absentPeer })
 }
 
 // generateWithPython returns a generator that runs a script of the directory python, with the scale and the directory as its arguments.
@@ -45,6 +56,10 @@ type queryJob struct {
 	worst         float64            // target for each query's time divided by DuckDB's; 0 for none
 }
 
+func (j queryJob) entrant(c Config, db database) entrant {
+	return entrant{name: j.name, module: c.Module, command: j.command, args: inputOutput(db.dir, j.flags...)}
+}
+
 // withAndWithoutNewOperators returns a job that has the flag --released twice, with the targets for ClickBench and TPC-DS.
 func withAndWithoutNewOperators(command string) []queryJob {
 	return []queryJob{
@@ -59,10 +74,10 @@ func (w workload) againstPeers(ctx context.Context, c Config) ([]report.Row, err
 	if err != nil {
 		return nil, err
 	}
-	entrants := peers(c, w.queries.Name, db.dir)
+	entrants := w.peers(c, db.dir)
 	peers := len(entrants)
 	for _, job := range w.jobs {
-		entrants = append(entrants, entrant{name: job.name, module: c.Module, command: job.command, args: inputOutput(db.dir, job.flags...)})
+		entrants = append(entrants, job.entrant(c, db))
 	}
 	var contestants []contest.Contestant
 	for _, e := range entrants {
@@ -86,8 +101,12 @@ func (w workload) againstPeers(ctx context.Context, c Config) ([]report.Row, err
 				own.Targets = append(own.Targets, report.AtMost("mean peak of "+peer.Contestant, peaks[peers+i]/peaks[j], 1, "times"))
 			}
 		}
-		for j := peers + i; j < len(rows); j += len(contestants) {
-			addTimeRatio(&rows[j], duckdb, 1/rows[j].Speed[duckdb], job.worst)
+		for j, n := range w.queries.Numbers() {
+			r, bound := &rows[j*len(contestants)+peers+i], job.worst
+			if slices.Contains(w.otherAlgorithm, n) {
+				r.Notes, bound = append(r.Notes, "the peers use another algorithm"), 0
+			}
+			addTimeRatio(r, duckdb, 1/r.Speed[duckdb], bound)
 		}
 	}
 	return append(rows, means...), nil

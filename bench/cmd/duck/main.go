@@ -4,12 +4,13 @@
 //	duck --work groupby --question N --input FILE --output DIR
 //	duck --work join --question N --input FILE --with FILE --output DIR
 //	duck --work tpch --query N --input DIR --output FILE
+//	duck --work etl --query N --input DIR --output DIR
 //	duck --work sort --input FILE --output FILE
 //	duck --work sums --rows N --keys N --output DIR
 //	duck --work columns --input FILE --output DIR
 //	duck --work convert --input FILE --output FILE
 //	duck --work hits --input FILE --output FILE
-//	duck --work summary --input PATH --output FILE
+//	duck --work summary --floats NAMES --input DIR --output FILE
 package main
 
 import (
@@ -18,6 +19,7 @@ import (
 	"log"
 	"os"
 	"runtime"
+	"strings"
 
 	"fletch/bench/analyses"
 	"fletch/bench/clickbench"
@@ -36,13 +38,14 @@ var sets = map[string]queries.Set{
 }
 
 func main() {
-	work := flag.String("work", "wordcount", "benchmark to run: wordcount, groupby, join, sort, sums, columns or a set of queries, such as tpch; or convert, hits or summary")
+	work := flag.String("work", "wordcount", "benchmark to run: wordcount, groupby, join, sort, sums, columns, etl or a set of queries, such as tpch; or convert, hits or summary")
 	input := flag.String("input", "", "file to read")
 	with := flag.String("with", "", "file to join the input with")
 	question := flag.Int("question", 1, "number of the group-by or join question")
 	number := flag.Int("query", 1, "number of the query in its set")
 	rows := flag.Int64("rows", 1e8, "number of rows to sum up")
 	keys := flag.Int64("keys", 2e7, "number of distinct keys")
+	floats := flag.String("floats", "", "columns that a summary adds up instead of hashing them, separated by commas")
 	c := duck.Config{Timing: os.Stdout}
 	flag.StringVar(&c.Output, "output", "", "directory for the result")
 	flag.IntVar(&c.Cores, "cores", runtime.GOMAXPROCS(0), "cores to use")
@@ -69,7 +72,13 @@ func main() {
 	case "hits":
 		query, write = *input, duck.Hits
 	case "summary":
-		query, write = *input, duck.Summary
+		query = *input
+		write = func(ctx context.Context, dir string, c duck.Config) error {
+			return duck.Summary(ctx, dir, strings.Split(*floats, ","), c)
+		}
+	case "etl":
+		query = *input
+		write = func(ctx context.Context, dir string, c duck.Config) error { return duck.ETL(ctx, *number, dir, c) }
 	default:
 		set, ok := sets[*work]
 		if !ok {

@@ -1,0 +1,1 @@
+from '$input/customers.parquet' qualify row_number() over (partition by id order by version desc) = 1

@@ -1,0 +1,1 @@
+select id, customer, ts, unnest(items, recursive := true) from '$input/baskets.parquet'

@@ -1,0 +1,39 @@
+package suite
+
+import (
+	"context"
+	"fmt"
+
+	"fletch/bench/etl"
+	"fletch/bench/report"
+)
+
+var etlWorkload = workload{
+	title:          "ETL",
+	queries:        etl.Set,
+	titles:         etl.Titles,
+	generate:       generateWithPython("make_etl.py"),
+	floats:         []string{"score", "rank"},
+	parquet:        true,
+	absentPeer:     datafusion,
+	otherAlgorithm: []int{etl.Funnel},
+	jobs: []queryJob{
+		{name: fletch, command: "./jobs/etl", mean: map[string]float64{duckdb: 0.8, polars: 1.1}, worst: 1.5},
+	},
+}
+
+// etlAgainstPeers also shows the sizes of the results, and has a target for the number of files in a small one.
+func etlAgainstPeers(ctx context.Context, c Config) ([]report.Row, error) {
+	const smallMB, maxFiles = 128, 16
+	rows, err := etlWorkload.againstPeers(ctx, c)
+	for i, r := range rows {
+		if r.Files == 0 { // a mean
+			continue
+		}
+		rows[i].Notes = append(r.Notes, fmt.Sprintf("wrote %.1f MB", r.OutputMB))
+		if !r.Peer && r.OutputMB < smallMB {
+			rows[i].Targets = append(r.Targets, report.AtMost("files", float64(r.Files), maxFiles, ""))
+		}
+	}
+	return rows, err
+}
