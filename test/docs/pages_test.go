@@ -68,6 +68,13 @@ func TestGuidesAreShort(t *testing.T) {
 	}
 }
 
+func TestBenchmarksAreShort(t *testing.T) {
+	const page, limit = "docs/benchmarks.md", 3_500
+	if words := len(strings.Fields(files(t, page)[page])); words > limit {
+		t.Errorf("%s has %d words, more than %d: leave details to the output of make bench", page, words, limit)
+	}
+}
+
 func TestIndexIsComplete(t *testing.T) {
 	pages := files(t, "docs/*.md", "examples/*.md")
 	for index, text := range files(t, "docs/README.md", "docs/format/README.md", "examples/README.md") {
