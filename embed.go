@@ -27,7 +27,7 @@ import (
 //go:embed format/internal/javazone/*.go format/internal/zstdenc/*.go format/internal/zstdenc/*.s internal/fileurl/*.go
 //go:embed internal/commit/*/*.go format/internal/drift/*.go
 //go:embed connector/*.go connector/postgres/*.go connector/connectortest/*.go
-//go:embed internal/subprocess/*.go format/internal/pool/*.go
+//go:embed internal/bufpool/*.go internal/subprocess/*.go format/internal/pool/*.go
 //go:embed internal/probe/*.go worker/internal/saved/*.go internal/checkpoint/*.go internal/describe/*.go internal/upload/*.go
 //go:embed internal/advice/*.go internal/credentials/*.go internal/mask/*.go internal/outage/*.go internal/shipped/*.go internal/lease/*.go internal/vfs/*.go
 //go:embed api/*.go client/*.go plugins/*.go plugins/host/*.go plugins/open/*.go cmd/executor/*.go

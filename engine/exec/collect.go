@@ -36,7 +36,7 @@ type collector struct {
 
 	recs  vectorBuffer
 	n     int   // records in recs
-	taken int   // earlier records of the vector, which take has had; zero unless exact is set
+	taken int   // earlier records of the vector, which take has had
 	bytes int64 // of the large records of the vector
 }
 
@@ -55,38 +55,46 @@ func (c *collector) stream(node int, finish func() error) Stream {
 
 func (c *collector) consume(v Vector) bool {
 	recs, n := c.typ.Values(v.First), len(v.Rows)
-	if n > 1 && c.typ.Sizer.Bound(recs.First, recs.Stride, uintptr(n)) <= LargeBytes {
-		c.addSmall(recs, n)
-		return true
+	small := n > 1 && c.typ.Sizer.Bound(recs.First, recs.Stride, uintptr(n)) <= LargeBytes
+	if c.exact == nil && n >= longVector && c.taken+c.n > 0 {
+		c.flush() // so that it is not cut in two
 	}
-	for i := range n {
-		c.typ.Copy(c.recs.At(c.n), recs.At(i))
-		if bytes := c.typ.Sizer.Of(recs.At(i)); bytes > LargeBytes {
-			c.bytes += bytes
+	for done := 0; done < n; {
+		first, some := recs.At(done), min(n-done, c.most-c.taken-c.n)
+		if !small {
+			some = c.countLarge(c.typ.Values(first), some)
 		}
-		if c.n++; c.taken+c.n >= c.most || c.bytes >= VectorBytes {
+		c.add(first, some)
+		if done += some; c.taken+c.n == c.most || c.bytes >= VectorBytes {
 			c.flush()
 		}
 	}
 	return true
 }
 
-// addSmall adds records of which none is large.
-func (c *collector) addSmall(recs layout.Values, n int) {
-	if c.taken+c.n == 0 && n == c.most || c.exact == nil && n >= longVector && n <= c.most {
-		if c.n > 0 {
-			c.flush()
+// countLarge counts the large records among n, up to the one that fills the vector. It returns how many it has seen.
+func (c *collector) countLarge(recs layout.Values, n int) (seen int) {
+	for ; seen < n && c.bytes < VectorBytes; seen++ {
+		if bytes := c.typ.Sizer.Of(recs.At(seen)); bytes > LargeBytes {
+			c.bytes += bytes
 		}
-		c.take(recs.First, n)
-		c.ended()
-		return
 	}
-	for done := 0; done < n; {
-		some := min(n-done, c.most-c.taken-c.n)
-		c.typ.CopyAll(c.recs.At(c.n), recs.At(done), some)
-		if c.n, done = c.n+some, done+some; c.taken+c.n == c.most {
-			c.flush()
-		}
+	return seen
+}
+
+// add adds records that belong to the vector.
+func (c *collector) add(first unsafe.Pointer, n int) {
+	switch {
+	case n == 1:
+		c.typ.Copy(c.recs.At(c.n), first)
+		c.n++
+	case n < longVector:
+		c.typ.CopyAll(c.recs.At(c.n), first, n)
+		c.n += n
+	default:
+		c.handOver()
+		c.taken += n
+		c.take(first, n)
 	}
 }
 

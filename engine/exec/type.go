@@ -17,7 +17,7 @@ type Type struct {
 	codec *batch.RowCodec
 	Sizer batch.Sizer
 	texts []uintptr // the offsets of the strings, if the type is plain
-	// plain is set if records are small and point to nothing but strings. Others may point to memory that the job's function uses again for
+	// plain is set if records point to nothing but strings. Others may point to memory that the job's function uses again for
 	// its next result, so they are passed on one at a time.
 	plain bool
 	// extents are the strings and slices of a type that has other pointers than strings.
@@ -39,7 +39,7 @@ func TypeWith(codec *batch.RowCodec) *Type {
 	t := codec.Type()
 	texts, only := batch.Texts(t)
 	typ := &Type{
-		Layout: layout.Of(t), codec: codec, Sizer: batch.NewSizer(t), texts: texts, plain: only && t.Size() <= LargeBytes, copies: batch.RowListed(t) != nil,
+		Layout: layout.Of(t), codec: codec, Sizer: batch.NewSizer(t), texts: texts, plain: only, copies: batch.RowListed(t) != nil,
 	}
 	if !only {
 		typ.extents = appendExtents(nil, t, 0)

@@ -42,20 +42,21 @@ func (v Vector) cut(typ *Type, from, to int) Vector {
 type vectorBuffer struct {
 	layout.Values
 	typ   *Type
+	rows  int
 	stale bool // it still has a full vector
 }
 
-func (r *Type) newBuffer(n int) vectorBuffer { return vectorBuffer{Values: r.Make(n), typ: r} }
+func (r *Type) newBuffer(n int) vectorBuffer { return vectorBuffer{Values: r.Make(n), typ: r, rows: n} }
 
 // used follows the use of the first n records. Later vectors may be too short to overwrite them, and each may keep another batch in memory.
 // So it clears them, except for a full vector, which is usually followed by another one. The next short or empty one clears that too.
 func (b *vectorBuffer) used(n int) {
 	switch {
 	case b.typ.plain && len(b.typ.texts) == 0:
-	case n == VectorRows:
+	case n == b.rows && n > 1:
 		b.stale = true
 	case b.stale:
-		b.typ.Clear(b.First, VectorRows)
+		b.typ.Clear(b.First, b.rows)
 		b.stale = false
 	default:
 		b.typ.Clear(b.First, n)
@@ -107,7 +108,7 @@ func (t *Task) vectorLimit(typ *Type) int {
 	if !typ.plain {
 		return 1
 	}
-	return t.blamedRows()
+	return min(t.blamedRows(), max(VectorBytes/max(int(typ.Size), 1), 1))
 }
 
 // blamedRows is the size of vectors for an operator that calls functions of the job. In a search or a checked run, a failure has to

@@ -9,6 +9,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/exec/mergesort"
+	"fletch/engine/internal/operator/held"
 )
 
 // Bound is where a partition begins: at the first record that is not less than it.
@@ -27,13 +28,13 @@ const (
 func Bounds(t *exec.Task, node int, src exec.Source, samples *exec.Type, partitions int, to exec.Stream) error {
 	// A Sampled is not small, so its key is computed once while records are collected, and again when runs are merged.
 	total, size, collecting := 0.0, 0.0, true
-	s := newSorter(t, node, samples, func(dst []byte, p unsafe.Pointer) []byte {
+	s := newSorter(t, node, samples, held.Order{Key: func(dst []byte, p unsafe.Pointer) []byte {
 		rec := (*Sampled)(p)
 		if collecting {
 			total, size = total+rec.Weight, size+rec.Bytes
 		}
 		return append(dst, rec.Key...)
-	})
+	}})
 	defer s.release()
 	if err := s.collect(src); err != nil {
 		return err
