@@ -105,23 +105,31 @@ func TestSmallBlocksAreReadTogether(t *testing.T) {
 	}
 }
 
+// unfinishedFrame returns a frame of rows, without its header's contents.
+func unfinishedFrame(tb testing.TB, of []row) []byte {
+	tb.Helper()
+	rec, _ := record(of)
+	source, pieces := gather.NewSource(pairs), make([]gather.Piece, 1)
+	if err := source.Reset(rec); err != nil {
+		tb.Fatal(err)
+	}
+	for i := range of {
+		pieces[0].Rows = append(pieces[0].Rows, uint32(i))
+	}
+	source.Measure(pieces)
+	pieces[0].To = beginFrame(make([]byte, 0, frameLength(&pieces[0])))
+	source.Pack(pieces)
+	return pieces[0].To
+}
+
 // FuzzPayload decodes payloads with valid checksums. Every row that is accepted can be read.
 func FuzzPayload(f *testing.F) {
-	rec, _ := record(append(rows(3, 1), row{}))
-	source := gather.NewSource(pairs)
-	b, err := gather.NewBuilder(pairs)
-	if err != nil || source.Reset(rec) != nil {
-		f.Fatal("no builder")
-	}
-	b.Append(source, firstRows[:4])
-	f.Add(b.Pack([]byte("FLPK")), uint16(4))
-	message, err := frame.NewEncoder(pairs).Append(nil, rec)
-	if err != nil {
-		f.Fatal(err)
-	}
-	f.Add(compressFrame(message, 0, 4)[frame.HeaderBytes:], uint16(4))
+	f.Add(unfinishedFrame(f, append(rows(3, 1), row{}))[frame.HeaderBytes:], uint16(4))
+	long := unfinishedFrame(f, []row{{key: strings.Repeat("x", 300), value: -1}, {}})
+	f.Add(slices.Clone(long[frame.HeaderBytes:]), uint16(2))
+	f.Add(compressFrame(long)[frame.HeaderBytes:], uint16(2))
 	f.Fuzz(func(t *testing.T, payload []byte, rows uint16) {
-		d := decoder{schema: pairs}
+		d := newDecoder(pairs)
 		if _, err := d.add(frame.Finish(append(frame.Begin(nil), payload...), 0, int(rows))); err != nil {
 			return
 		}
@@ -133,26 +141,18 @@ func FuzzPayload(f *testing.F) {
 
 // Operators keep merged records and count only the lengths of their buffers.
 func TestMergedRecordsHaveNoSpareCapacity(t *testing.T) {
-	rec, _ := record(rows(1000, 1))
-	source := gather.NewSource(pairs)
-	b, err := gather.NewBuilder(pairs)
-	if err != nil || source.Reset(rec) != nil {
-		t.Fatal("no builder")
-	}
-	d := decoder{schema: pairs}
-	merge := func(rows []uint32) arrow.Record {
-		b.Reset()
-		b.Append(source, rows)
+	all, d := rows(1000, 1), newDecoder(pairs)
+	merge := func(some []row) arrow.Record {
 		for range 5 {
-			if err := d.merge(b.Pack(nil), len(rows)); err != nil {
+			if _, err := d.add(frame.Finish(unfinishedFrame(t, some), 0, len(some))); err != nil {
 				t.Fatal(err)
 			}
 		}
 		return d.take()
 	}
-	first := merge(firstRows[:500])
+	first := merge(all[:500])
 	before := fmt.Sprint(first.Columns())
-	if merge(firstRows[500:1000]); fmt.Sprint(first.Columns()) != before || d.take() != nil {
+	if merge(all[500:1000]); fmt.Sprint(first.Columns()) != before || d.take() != nil {
 		t.Error("the next record has changed the first one, or rows are left")
 	}
 	for _, c := range first.Columns() {

@@ -261,7 +261,8 @@ func TestSeveralExchanges(t *testing.T) {
 					total += n
 				}
 			}
-			if m.ShuffleBytes <= total || m.BytesOut != m.ShuffleBytes || (m.SpilledBytes > 0) != (budget == 0) {
+			// Packing saves less than half of these rows.
+			if m.ShuffleBytes <= total/2 || m.ShuffleBytes >= total || m.BytesOut != m.ShuffleBytes || (m.SpilledBytes > 0) != (budget == 0) {
 				t.Errorf("metrics are %+v, the rows have %d bytes", m, total)
 			}
 			got, err := read(c, s, []string{"a"}, 2, 3)

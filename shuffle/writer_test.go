@@ -25,9 +25,9 @@ func TestConfig(t *testing.T) {
 	}
 	var c Config
 	c.setDefaults()
-	for partitions, want := range map[int]int64{1: 1 << 20, 16: 128 << 10, 1000: 64 << 10} {
-		if got := c.frameBytes(partitions, 8<<20); got != want {
-			t.Errorf("frames of %d partitions have %d bytes, want %d", partitions, got, want)
+	for partitions, want := range map[int]int64{1: 1 << 20, 16: 1 << 20, 1024: 32 << 20} {
+		if got := c.flushBytes(partitions); got != want {
+			t.Errorf("%d partitions collect %d bytes, want %d", partitions, got, want)
 		}
 	}
 }
@@ -91,8 +91,8 @@ func TestMisuse(t *testing.T) {
 	}
 }
 
-// After every write, the builders hold no more than they may, however the rows are spread.
-func TestBuildersStayInTheirBudget(t *testing.T) {
+// After every write, the buffers hold no more than they may, however the rows are spread.
+func TestBuffersStayInTheirBudget(t *testing.T) {
 	sched := startScheduler(t)
 	const bufferBytes, partitions = 100_000, 50
 	s := newStore(t, Config{BufferBytes: bufferBytes, MemoryBytes: math.MaxInt64})
@@ -116,14 +116,8 @@ func TestBuildersStayInTheirBudget(t *testing.T) {
 			if err := port.Write(rec, parts); err != nil {
 				return err
 			}
-			var held int64
-			for i := range port.blocks {
-				if b := port.blocks[i].builder; b != nil {
-					held += b.Capacity()
-				}
-			}
-			if held != w.buffered || held > bufferBytes {
-				return fmt.Errorf("the builders hold %d bytes, counted are %d, allowed %d", held, w.buffered, bufferBytes)
+			if held := port.buffer.capacity(); held > bufferBytes {
+				return fmt.Errorf("the buffer holds %d bytes, allowed are %d", held, bufferBytes)
 			}
 		}
 		if _, err := w.Commit(); err != nil {
@@ -204,11 +198,6 @@ func TestRowLargerThanAFrame(t *testing.T) {
 func TestManyPartitions(t *testing.T) {
 	sched := startScheduler(t)
 	s := newStore(t, Config{MemoryBytes: math.MaxInt64})
-	fields := make([]arrow.Field, 16)
-	for i := range fields {
-		fields[i] = arrow.Field{Name: fmt.Sprint("f", i), Type: arrow.BinaryTypes.String}
-	}
-	wide := arrow.NewSchema(fields, nil)
 	err := sched.run(func(c *coro.Coroutine) error {
 		share, err := budget.NewPool(16<<20, 1, 1).Join(c)
 		if err != nil {
@@ -219,15 +208,15 @@ func TestManyPartitions(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		if _, err := w.Port(1, wide, 3000); err != nil {
+		if _, err := w.Port(1, pairs, 30_000); err != nil {
 			return err
 		}
 		used := share.Used()
-		if lists := used - w.bufferBytes - arenaBytes; lists < 3000*2000 {
-			t.Errorf("%d bytes are counted for 3000 partitions of 16 columns", lists)
+		if lists := used - w.bufferBytes - arenaBytes; lists < 30_000*150 {
+			t.Errorf("%d bytes are counted for 30,000 partitions", lists)
 		}
-		for _, partitions := range []int{3000, 20_000} { // half of the share is not enough for the two
-			_, err = w.Port(2, wide, partitions)
+		for _, partitions := range []int{30_000, 60_000} { // half of the share is not enough for the two
+			_, err = w.Port(2, pairs, partitions)
 			if fault.ClassOf(err) != fault.User || !strings.Contains(err.Error(), "fewer partitions") || share.Used() != used {
 				t.Errorf("%d partitions more: %v of class %v", partitions, err, fault.ClassOf(err))
 			}

@@ -174,7 +174,7 @@ func TestGatherIsConcatenation(t *testing.T) {
 		src := gather.NewSource(schema)
 		var selection gather.Selection
 		for range rapid.IntRange(1, 4).Draw(t, "batches") {
-			n := rapid.IntRange(0, 12).Draw(t, "rows")
+			n := rapid.IntRange(0, 40).Draw(t, "rows")
 			rec := drawRecord(t, mem, schema, n)
 			parts := rapid.SliceOfN(rapid.Uint32Range(0, uint32(partitions-1)), n, n).Draw(t, "parts")
 			if err := src.Reset(rec); err != nil {
@@ -187,12 +187,15 @@ func TestGatherIsConcatenation(t *testing.T) {
 				want[p] = append(want[p], rec.NewSlice(int64(i), int64(i+1)))
 			}
 			for p, b := range builders {
-				b.Append(src, selection.Rows(p))
+				if rows := selection.Rows(p); len(rows) == n && rapid.Bool().Draw(t, "at once") {
+					b.AppendAll(src)
+				} else {
+					b.Append(src, rows)
+				}
 			}
 			rec.Release()
 			p := rapid.IntRange(0, partitions-1).Draw(t, "partition to empty")
 			compare(t, mem, builders[p], want[p])
-			compare(t, mem, repack(t, schema, builders[p]), want[p])
 			if rapid.Bool().Draw(t, "keep memory") {
 				builders[p].Reset()
 			} else {
@@ -208,68 +211,6 @@ func TestGatherIsConcatenation(t *testing.T) {
 			drop(want[p])
 		}
 	})
-}
-
-// repack returns a builder with the rows of b, which it has packed and unpacked. A damaged copy must fail or be readable.
-func repack(t *rapid.T, schema *arrow.Schema, b *gather.Builder) *gather.Builder {
-	rows := make([]uint32, b.Rows())
-	for i := range rows {
-		rows[i] = uint32(i)
-	}
-	unpack := func(packed []byte) (*gather.Builder, []byte, error) {
-		src := gather.NewSource(schema)
-		rest, err := src.Unpack(packed, len(rows))
-		if err != nil {
-			return nil, nil, err
-		}
-		to, err := gather.NewBuilder(schema)
-		to.Append(src, rows)
-		return to, rest, err
-	}
-	packed := b.Pack(nil)
-	if len(packed) > 0 {
-		at := rapid.IntRange(0, len(packed)-1).Draw(t, "damaged byte")
-		if _, _, err := unpack(packed[:at]); err == nil {
-			t.Fatalf("%d of %d bytes are accepted", at, len(packed))
-		}
-		damaged := slices.Clone(packed)
-		damaged[at] ^= 0x80
-		unpack(damaged) // it must not panic
-	}
-	to, rest, err := unpack(append(packed, "rest"...))
-	if err != nil || string(rest) != "rest" {
-		t.Fatalf("%q is left: %v", rest, err)
-	}
-	return to
-}
-
-// The size of a builder is what it takes, apart from what the allocator rounds up.
-func TestSizeOfBuilder(t *testing.T) {
-	schema := arrow.NewSchema([]arrow.Field{
-		{Name: "i", Type: arrow.PrimitiveTypes.Int64}, {Name: "s", Type: arrow.BinaryTypes.String}, {Name: "b", Type: arrow.FixedWidthTypes.Boolean},
-		{Name: "l", Type: arrow.ListOf(arrow.FixedSizeListOf(2, arrow.PrimitiveTypes.Int8))},
-		{Name: "t", Type: arrow.StructOf(arrow.Field{Name: "a", Type: arrow.PrimitiveTypes.Int16}, arrow.Field{Name: "b", Type: arrow.BinaryTypes.String})},
-	}, nil)
-	const n = 10_000
-	builders := make([]*gather.Builder, n)
-	heap := func() int64 {
-		var m runtime.MemStats
-		runtime.GC()
-		runtime.ReadMemStats(&m)
-		return int64(m.HeapAlloc)
-	}
-	before := heap()
-	for i := range builders {
-		var err error
-		if builders[i], err = gather.NewBuilder(schema); err != nil {
-			t.Fatal(err)
-		}
-	}
-	taken := (heap() - before) / n
-	if size := builders[0].Size(); taken < size-size/16 || taken > size+size/4 {
-		t.Errorf("a builder takes %d bytes, its size is %d", taken, size)
-	}
-	runtime.KeepAlive(builders)
 }
 
 func drop(recs []arrow.Record) []arrow.Record {

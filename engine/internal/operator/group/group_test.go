@@ -194,15 +194,17 @@ func TestValuesEnd(t *testing.T) {
 	}
 }
 
-// TestSkippedValuesAreProgress has a group whose values are not ranged over. Skipping them must count as progress.
+// TestSkippedValuesAreProgress has a spilled group whose values are not ranged over. Reading past them must count as
+// progress, as spilling them does. Values in memory are skipped at once.
 func TestSkippedValuesAreProgress(t *testing.T) {
 	codec := optest.CodecOf[batch.KV[string, string]]()
-	records := optest.PairsOf(rand.New(rand.NewPCG(1, 2)), optest.Texts, 5000, 1)
-	optest.OnCoroutine(t, func(task *exec.Task) error {
+	records := optest.PairsOf(rand.New(rand.NewPCG(1, 2)), optest.Texts, 15_000, 1)
+	optest.OnCoroutineWithin(t, 600<<10, func(task *exec.Task) error {
+		var before int64
 		src := optest.NewSource(optest.Arriving(task), codec, records, 500)
-		err := GroupOf(task, src, codec, true, func(string, iter.Seq[string]) {})
-		if optest.Ticks(task) < int64(len(records)) {
-			t.Errorf("%d ticks for %d skipped values", optest.Ticks(task), len(records))
+		err := GroupOf(task, src, codec, true, func(string, iter.Seq[string]) { before = optest.Ticks(task) })
+		if ticks := optest.Ticks(task) - before; ticks < int64(len(records)-1) {
+			t.Errorf("%d ticks for %d skipped values", ticks, len(records))
 		}
 		return err
 	})

@@ -79,9 +79,9 @@ func (g *groupTable) add(rec arrow.Record, reserve func()) error {
 	}
 	g.batches = append(g.batches, rows)
 	if err := g.records.Add(rec); err != nil {
+		rec.Release()
 		return g.task.Blame(err, nil)
 	}
-	rec.Retain()
 	_, err := exec.BatchVectors(g.task, g.typ, g.decoder, rec, g.read.First, func(first unsafe.Pointer, from, n int) bool {
 		g.keyer.Normalise(&g.keys, first, g.typ.Size, n)
 		reserve()

@@ -13,12 +13,17 @@ import (
 
 // heldBatch is a batch with the tails of its rows' sort keys: what follows their prefixes.
 type heldBatch struct {
+	rows  int
+	bytes int64 // without the tails
+
+	// Either the batch is retained, or its records are decoded and only the bytes of their strings are left of it.
 	rec     arrow.Record
-	decoder *batch.RowDecoder // nil if the records are decoded
-	decoded unsafe.Pointer    // the first record
-	pooled  []byte            // its memory, if that is from bufpool
-	bytes   int64             // of rec and the decoded records
-	keys    int               // rows whose sort keys have been computed
+	decoder *batch.RowDecoder
+	decoded unsafe.Pointer // the first record
+	pooled  []byte         // their memory, if that is from bufpool
+	texts   [][]byte
+
+	keys int // rows whose sort keys have been computed
 	// tails has the tails of all rows one after another, and ends where each of them ends. Both are empty if no key is
 	// longer than its prefix. Shorter keys still compare correctly by their padded prefixes, as no key is a prefix of
 	// another one.
@@ -30,7 +35,21 @@ type heldBatch struct {
 	omitted int
 }
 
-func (b *heldBatch) rows() int { return int(b.rec.NumRows()) }
+// keepTexts keeps the buffers of a column that decoded strings point into.
+func (b *heldBatch) keepTexts(column arrow.ArrayData) {
+	switch column.DataType().ID() {
+	case arrow.STRING, arrow.BINARY:
+		if text := column.Buffers()[2]; text != nil {
+			b.texts = append(b.texts, text.Bytes())
+			b.bytes += int64(text.Len())
+		}
+	case arrow.DICTIONARY:
+		b.keepTexts(column.Dictionary())
+	}
+	for _, child := range column.Children() {
+		b.keepTexts(child)
+	}
+}
 
 func (b *heldBatch) hasTails() bool { return b.ends != nil || b.tailWidth > 0 || b.omitted > 0 }
 
@@ -41,8 +60,8 @@ func (b *heldBatch) addTail(row int, key []byte) {
 	}
 	tail := key[min(mergesort.PrefixBytes, len(key)):]
 	if b.ends == nil {
-		b.ends = make([]uint32, row, b.rows())
-		b.tails = make([]byte, 0, cmp.Or(b.omitted, min(b.rows()*len(tail), int(batch.SizeOf(b.rec)))))
+		b.ends = make([]uint32, row, b.rows)
+		b.tails = make([]byte, 0, cmp.Or(b.omitted, min(b.rows*len(tail), int(b.bytes))))
 	}
 	b.tails = append(b.tails, tail...)
 	b.ends = append(b.ends, uint32(len(b.tails)))
@@ -64,11 +83,13 @@ func (b *heldBatch) tailBytes() int64 {
 	if b.ends == nil && b.omitted == 0 {
 		return int64(cap(b.tails))
 	}
-	return int64(4*b.rows() + cap(b.tails) + b.omitted)
+	return int64(4*b.rows + cap(b.tails) + b.omitted)
 }
 
 func (b *heldBatch) release() {
-	b.rec.Release()
+	if b.rec != nil {
+		b.rec.Release()
+	}
 	bufpool.Put(b.pooled)
 	if b.tailWidth > 0 {
 		bufpool.Put(b.tails)

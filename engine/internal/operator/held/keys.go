@@ -41,7 +41,7 @@ func (r *Records) addFixedKeys(prefixes []uint64, recs layout.Values, n int) []u
 	if width := size - mergesort.PrefixBytes; width > 0 {
 		type longest = [maxFixedBytes - mergesort.PrefixBytes]byte
 		if b.tails == nil {
-			b.tails, b.tailWidth = bufpool.Get(b.rows()*width+len(longest{})), width
+			b.tails, b.tailWidth = bufpool.Get(b.rows*width+len(longest{})), width
 		}
 		tails := b.tails[b.keys*width:]
 		for i := range n { // the next tail overwrites the surplus

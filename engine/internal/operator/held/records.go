@@ -52,20 +52,28 @@ func (r *Records) Batches() int { return len(r.batches) }
 
 func (r *Records) last() *heldBatch { return &r.batches[len(r.batches)-1] }
 
-// Add adds a batch, and owns it afterwards, even after an error.
+// RetainsLast reports whether the last batch has been retained, because its records are not kept decoded.
+func (r *Records) RetainsLast() bool { return r.last().rec != nil }
+
+// Add adds a batch, which still belongs to the caller.
 func (r *Records) Add(rec arrow.Record) error {
-	r.batches = append(r.batches, heldBatch{rec: rec, bytes: batch.SizeOf(rec) + exec.BatchOverhead})
+	r.batches = append(r.batches, heldBatch{rows: int(rec.NumRows()), bytes: exec.BatchOverhead})
 	b, size, copied := r.last(), int64(r.typ.Size), r.typ.CopiedBytes(rec)
 	r.copied = max(r.copied, copied)
 	if r.typ.Codec().Converts() || size+copied > maxDecodedBytes {
-		b.decoder = r.typ.Codec().NewDecoder()
+		rec.Retain()
+		b.rec, b.decoder = rec, r.typ.Codec().NewDecoder()
+		b.bytes += batch.SizeOf(rec)
 		return b.decoder.Reset(rec)
 	}
+	for _, column := range rec.Columns() {
+		b.keepTexts(column.Data())
+	}
 	if r.listed != nil {
-		b.decoded = r.typ.Make(b.rows()).First
+		b.decoded = r.typ.Make(b.rows).First
 		b.bytes += size * rec.NumRows()
-	} else { // the garbage collector need not scan them: their strings are views of rec
-		b.pooled = bufpool.Get(int(size) * b.rows())
+	} else { // the garbage collector need not scan them: their strings are views of b.texts
+		b.pooled = bufpool.Get(int(size) * b.rows)
 		b.decoded = unsafe.Pointer(unsafe.SliceData(b.pooled))
 		b.bytes += int64(cap(b.pooled))
 	}

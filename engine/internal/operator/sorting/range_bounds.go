@@ -26,20 +26,19 @@ const (
 // Bounds computes the bounds of a number of partitions from the samples of src, and feeds them to a stream. There are fewer bounds if
 // the samples have too few different keys, or represent few bytes. The planner knows only the size of the job's input.
 func Bounds(t *exec.Task, node int, src exec.Source, samples *exec.Type, partitions int, to exec.Stream) error {
-	// A Sampled is not small, so its key is computed once while records are collected, and again when runs are merged.
-	total, size, collecting := 0.0, 0.0, true
 	s := newSorter(t, node, samples, held.Order{Key: func(dst []byte, p unsafe.Pointer) []byte {
-		rec := (*Sampled)(p)
-		if collecting {
+		return append(dst, (*Sampled)(p).Key...)
+	}})
+	var total, size float64
+	s.observe = func(first unsafe.Pointer, n int) {
+		for _, rec := range unsafe.Slice((*Sampled)(first), n) {
 			total, size = total+rec.Weight, size+rec.Bytes
 		}
-		return append(dst, rec.Key...)
-	}})
+	}
 	defer s.release()
 	if err := s.collect(src); err != nil {
 		return err
 	}
-	collecting = false
 	if t.FewParts && t.Stage().Grain != "" && size > rangeBytes {
 		partitions = int(min(float64(partitions), math.Ceil(size/coalescedRangeBytes)))
 	} else if t.FewParts {

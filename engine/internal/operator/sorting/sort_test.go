@@ -185,7 +185,8 @@ func TestSpilledBatchesAreFreed(t *testing.T) {
 	typ := optest.TypeFor[optest.TextPair]()
 	optest.OnCoroutine(t, func(task *exec.Task) error {
 		src := optest.Shrinking()
-		s := newSorter(task, 0, typ, optest.SortKey(func(dst []byte, rec *optest.TextPair) []byte { return append(dst, rec.Key...) }))
+		key := optest.SortKey(func(dst []byte, rec *optest.TextPair) []byte { return append(dst, rec.Key...) })
+		s := newSorter(task, 0, typ, held.Order{Key: key})
 		defer s.release()
 		err := errors.Join(s.collect(src), s.spillAll())
 		if src.Count(); src.Most > 1 {

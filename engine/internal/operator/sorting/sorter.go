@@ -22,10 +22,11 @@ type sorter struct {
 	task    *exec.Task
 	runs    spill.Runs
 	records *held.Records
-	chunks  [][]mergesort.Row // sorted rows of the records, those of earlier batches first
-	pending []mergesort.Row   // the rows after them, which are not sorted yet
-	bytes   int64             // of the records and their rows in chunks
-	counted bool              // the batches are from the task's allocator, which has taken their bytes, and not from its source
+	chunks  [][]mergesort.Row                 // sorted rows of the records, those of earlier batches first
+	pending []mergesort.Row                   // the rows after them, which are not sorted yet
+	bytes   int64                             // of the records and their rows in chunks
+	counted bool                              // the batches are from the task's allocator, which has taken their bytes, and not from its source
+	observe func(first unsafe.Pointer, n int) // sees each vector that is added; may be nil
 
 	takenForRecords, takenForPending int64 // from the task's share
 
@@ -54,6 +55,7 @@ func (s *sorter) collect(src exec.Source) error {
 
 // add adds a batch, and owns it afterwards. If memory is short, it spills the earlier batches.
 func (s *sorter) add(rec arrow.Record) error {
+	defer rec.Release()
 	if err := cmp.Or(s.records.Add(rec), s.decoder.Reset(rec)); err != nil {
 		return s.task.Blame(err, nil)
 	}
@@ -61,7 +63,7 @@ func (s *sorter) add(rec arrow.Record) error {
 	s.takePending()
 	bytes := s.records.LastBytes() + rec.NumRows()*mergesort.RowBytes
 	n := bytes
-	if s.counted {
+	if s.counted && s.records.RetainsLast() {
 		n -= batch.SizeOf(rec)
 	}
 	granted, err := s.task.Grant(n, s.bytes)
@@ -88,6 +90,9 @@ func (s *sorter) readKeys() {
 	for from := 0; from < n; from += exec.VectorRows {
 		rows := min(exec.VectorRows, n-from)
 		s.decoder.Read(s.vector.First, from, rows)
+		if s.observe != nil {
+			s.observe(s.vector.First, rows)
+		}
 		s.records.Keep(s.vector.First, from, rows)
 		for i, prefix := range s.records.AddKeys(prefixes[:0], s.vector, rows, !s.counted) {
 			s.pending = append(s.pending, mergesort.Row{Prefix: prefix, At: held.At(last, from+i)})
