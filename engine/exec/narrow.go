@@ -57,7 +57,8 @@ func Keying[K, T any](key func(T) K) Mapper {
 		for i, row := range in.Rows {
 			t.Advance()
 			t.row = int(row)
-			results[i].Key, results[i].Value = key(recs[i]), recs[i]
+			results[i].Key = key(recs[i])
+			results[i].Value = recs[i]
 			if bytes += textBytes(unsafe.Pointer(&results[i]), texts); bytes >= VectorBytes {
 				return i + 1, bytes
 			}

@@ -39,14 +39,15 @@ func (r *Records) addFixedKeys(prefixes []uint64, recs layout.Values, n int) []u
 		prefixes = append(prefixes, binary.BigEndian.Uint64(keys[i*fixedStride:])&used)
 	}
 	if width := size - mergesort.PrefixBytes; width > 0 {
-		type longest = [maxFixedBytes - mergesort.PrefixBytes]byte
 		if b.tails == nil {
-			b.tails, b.tailWidth = bufpool.Get(b.rows*width+len(longest{})), width
+			b.tails, b.tailWidth = bufpool.Get(b.rows*width+8), width
 		}
 		tails := b.tails[b.keys*width:]
-		for i := range n { // the next tail overwrites the surplus
-			tail := longest(keys[i*fixedStride+mergesort.PrefixBytes:])
-			*(*longest)(tails[i*width:]) = tail
+		for i := range n {
+			for at := 0; at < width; at += 8 { // the next tail overwrites the surplus
+				word := binary.LittleEndian.Uint64(keys[i*fixedStride+mergesort.PrefixBytes+at:])
+				binary.LittleEndian.PutUint64(tails[i*width+at:], word)
+			}
 		}
 	}
 	b.keys += n

@@ -129,11 +129,11 @@ func (r *Records) Fetch(rows []mergesort.Row) []unsafe.Pointer {
 func (r *Records) load(recs []unsafe.Pointer) {
 	const line = 64
 	size, sum := r.typ.Size, byte(0)
-	for offset := uintptr(0); size > 0 && offset < size-1+line; offset += line {
-		at := min(offset, size-1)
-		for _, rec := range recs {
-			sum += *(*byte)(unsafe.Add(rec, at))
+	for i := 0; i < len(recs) && size > 0; i++ {
+		for at := uintptr(0); at < size; at += line {
+			sum += *(*byte)(unsafe.Add(recs[i], at))
 		}
+		sum += *(*byte)(unsafe.Add(recs[i], size-1))
 	}
 	for _, offset := range r.typ.Texts() {
 		for _, rec := range recs {
