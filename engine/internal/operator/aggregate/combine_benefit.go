@@ -98,7 +98,10 @@ func (b *benefit) worth(keys int) bool { return int64(keys) <= b.seen/4*3 }
 func (b *benefit) emptied(keys int) bool {
 	worth := b.worth(keys)
 	if !worth {
-		b.bypassing, b.trial = bypassFactor*b.seen, min(2*b.trial, trialKeys)
+		b.bypassing = bypassFactor * b.seen
+		if keys >= b.trial { // a short trial has cost about as much as a long one
+			b.bypassing, b.trial = max(b.bypassing, bypassFactor*trialKeys/2), min(2*b.trial, trialKeys)
+		}
 	}
 	b.seen, b.judged, b.step, b.judgeAt = 0, tally{}, tally{}, firstKeys
 	return worth
