@@ -18,7 +18,7 @@ import (
 // cheaper and the same in every run, or in no order if nothing downstream depends on it. What the task's share does not grant is
 // spilled.
 func Pull(t *exec.Task, src exec.Source, x *Keyed, ordered bool, to exec.Stream) error {
-	g := newAggregator(t, x, ordered && !t.AnyOrder())
+	g := newAggregator(t, x, ordered && keyOrderMatters(t, x))
 	defer g.table.Release()
 	if err := g.collect(src); err != nil {
 		return err
@@ -36,6 +36,19 @@ func Pull(t *exec.Task, src exec.Source, x *Keyed, ordered bool, to exec.Stream)
 	}
 	g.runs.Drop()
 	return nil
+}
+
+// keyOrderMatters reports whether an operator downstream needs sorted keys, or gains from them. Joins gain if keys
+// begin with a number: they index these by value, and save more cache misses than the sort costs.
+func keyOrderMatters(t *exec.Task, x *Keyed) bool {
+	var kinds []reflect.Kind
+	for _, f := range x.Key {
+		f.Leaves(func(leaf batch.KeyField, _ []uintptr) { kinds = append(kinds, leaf.Type.Kind()) })
+	}
+	if len(kinds) > 0 && kinds[0] == reflect.String && t.OnlyJoinsSeeOrder() {
+		return false
+	}
+	return !t.AnyOrder()
 }
 
 // aggregator holds one accumulator per key, in a table and in spilled runs. If a key is in several of them, their accumulators
