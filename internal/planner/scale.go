@@ -13,8 +13,8 @@ import (
 // Splits are cut into slices. Exchanges get many partitions, and neighbouring ones are coalesced into runs once their sizes are known. No output may
 // depend on the slots, so there are three cases:
 //
-//   - Nothing can tell where a slice or a run ends. Then their number follows the slots, and a small machine pays nothing for large ones. An example
-//     is a source whose records are counted by key.
+//   - Nothing can tell where a slice or a run ends. Then the tasks follow the slots, and a small machine pays nothing
+//     for large ones. An example is a source whose records are counted by key.
 //   - Something can: each makes a part, or the order of the records depends on the partitions. Then their number follows only from sizes, and the
 //     slots decide which runs share a task.
 //   - The division is that of version 1.8, because users have stored what depends on it: a Sample, or a complete checkpoint.
@@ -88,8 +88,9 @@ func (sc *scaler) partitions(root int, x *plan.Shuffle, n int) int {
 		return n
 	case sc.shown[root] || x.Partitioning != plan.ByHash:
 		return max(n, min(parts.Count, most), parts.Of(sc.upstream[root], most))
-	default:
-		return max(n, min(sc.tasks, most))
+	default: // enough for the slots, and for runs that fit into the processor's cache
+		bySize := min(sc.upstream[root]/sc.rules.Scale.MinTaskBytes, int64(parts.Count))
+		return max(n, min(max(sc.tasks, int(bySize)), most))
 	}
 }
 
@@ -181,7 +182,7 @@ func (sc *scaler) coalesce(
 		rule.Striped, rule.StripeBytes = [2]bool{slices.Contains(root.Lookup, 1), slices.Contains(root.Lookup, 0)}, scale.StripeBytes
 	}
 	if !sc.shown[s.Root] {
-		rule.Runs, rule.Tasks = plan.Grain{Count: sc.tasks, MinBytes: least, MaxBytes: scale.Parts.MaxBytes}, plan.MaxPartitions
+		rule.Runs = plan.Grain{Count: sc.tasks, MinBytes: least, MaxBytes: scale.Inner.MaxBytes}
 		return rule, "any runs"
 	}
 	copies := scale.Folding.Copies
