@@ -1,11 +1,8 @@
 package parquetio
 
 import (
-	"bytes"
-	"encoding/binary"
 	"math/rand/v2"
-
-	"github.com/zeebo/xxh3"
+	"slices"
 
 	"fletch/format/internal/flat"
 )
@@ -33,9 +30,6 @@ func newDictionary(width int) *dictionary {
 	}
 	return d
 }
-
-// keysAtOnce keeps keys and their values in the processor's first cache.
-const keysAtOnce = 256
 
 // number returns the entries of a page's values, in borrowed memory. It returns false if there are too many distinct
 // ones; the dictionary has then no more of them than before, and takes no further values.
@@ -73,15 +67,15 @@ func (d *dictionary) adopt(v *flat.Values, from int, keys []uint64, entries []ui
 	case 8:
 		d.values.Fixed = append(grow(d.values.Fixed, 8*len(added)), flat.Bytes(added)...)
 	default:
-		for i, entry := range entries {
-			if int(entry) == have {
-				if have++; !d.add(v.At(from + i)) {
-					return false
-				}
-			} else if keys[i]&hashedKey != 0 && !bytes.Equal(v.At(from+i), d.values.At(int(entry))) {
+		for i := 0; have < len(d.table.keys); i++ {
+			if int(entries[i]) != have {
+				continue
+			}
+			if have++; !d.add(v.At(from + i)) {
 				return false
 			}
 		}
+		return !slices.ContainsFunc(keys, isHashed) || equalEntries(v, from, d.values, entries)
 	}
 	return d.values.Size() <= maxDictBytes
 }
@@ -98,47 +92,6 @@ func (d *dictionary) add(value []byte) bool {
 		d.values.Append(value)
 	}
 	return true
-}
-
-// hashedKey tells the keys that are hashes from those of short strings, which have their length in the highest byte.
-const hashedKey = 1 << 63
-
-// keysOf returns the keys of as many values as a buffer holds, from a position on.
-func keysOf(buffer []uint64, v *flat.Values, from int) []uint64 {
-	switch v.Width {
-	case 0:
-		text, start := v.Bytes, int(v.Offsets[from])
-		for i, end := range v.Offsets[from+1:][:len(buffer)] {
-			if n := uint64(int(end) - start); n >= 8 {
-				buffer[i] = xxh3.Hash(text[start:end]) | hashedKey
-			} else {
-				buffer[i] = firstWord(text[start:])&(1<<(8*n)-1) | n<<56
-			}
-			start = int(end)
-		}
-	case 4:
-		for i, number := range flat.View[uint32](v.Fixed)[from:][:len(buffer)] {
-			buffer[i] = uint64(number)
-		}
-	case 8:
-		return flat.View[uint64](v.Fixed)[from:][:len(buffer)]
-	default:
-		for i := range buffer {
-			buffer[i] = xxh3.Hash(v.At(from+i)) | hashedKey
-		}
-	}
-	return buffer
-}
-
-// firstWord returns up to eight bytes as a little-endian number.
-func firstWord(text []byte) (word uint64) {
-	if len(text) >= 8 {
-		return binary.LittleEndian.Uint64(text)
-	}
-	for i, b := range text {
-		word |= uint64(b) << (8 * i)
-	}
-	return word
 }
 
 // valuesOf returns the distinct values that some entries stand for.

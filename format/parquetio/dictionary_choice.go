@@ -62,9 +62,8 @@ func repeatsEnough(v *flat.Values, distinct int) bool {
 	seen.reserve(n / step)
 	defer seen.recycle()
 	var key [1]uint64
-	var number [1]uint32
 	for i := range n / step {
-		if seen.number(number[:], keysOf(key[:], v, sampledAt(i, step))); i-len(seen.keys) >= enoughPairs {
+		if seen.add(keysOf(key[:], v, sampledAt(i, step))[0]); i-len(seen.keys) >= enoughPairs {
 			return true
 		}
 	}

@@ -57,10 +57,12 @@ func TestDictionaryChoice(t *testing.T) {
 }
 
 func TestDictionaryEndsAtEqualHashes(t *testing.T) {
-	d, values := newDictionary(16), numberedValues(16, 10, func(int) int { return 1 })
-	d.number(values)
-	d.values.Fixed[0]++ // as if another value had this hash
-	if _, ok := d.number(values); ok || d.values.Len() != 1 {
-		t.Errorf("got %v and %d entries", ok, d.values.Len())
+	for _, width := range []int{0, 16} {
+		d, values := newDictionary(width), numberedValues(width, 10, func(int) int { return 11 })
+		d.number(values)
+		d.values.At(0)[0]++ // as if another value had this hash
+		if _, ok := d.number(values); ok || d.values.Len() != 1 {
+			t.Errorf("width %d: got %v and %d entries", width, ok, d.values.Len())
+		}
 	}
 }
