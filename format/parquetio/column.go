@@ -134,15 +134,24 @@ func (c *column) entriesOf(n, most int) (entries, rows int) {
 		rows = min(n, c.len-c.at)
 		return rows, rows
 	}
-	for i, level := range c.rep[c.at:] {
-		if level == 0 {
-			if rows == n || i >= most {
-				return i, rows
+	const step = 256 // levels that are counted at once
+	rep := c.rep[c.at:]
+	for ; entries+step <= min(len(rep), most); entries += step {
+		begun := count(rep[entries:entries+step], 0)
+		if rows+begun > n {
+			break
+		}
+		rows += begun
+	}
+	for ; entries < len(rep); entries++ {
+		if rep[entries] == 0 {
+			if rows == n || entries >= most {
+				return entries, rows
 			}
 			rows++
 		}
 	}
-	return c.len - c.at, rows
+	return entries, rows
 }
 
 // take adds n entries of the page to p, or fewer if there are more than most bytes of strings.
@@ -250,18 +259,30 @@ func (c *column) skipTo(row int64, most int) error {
 			}
 			continue
 		}
-		if rest := int64(c.len - c.at); c.rep == nil && rest <= row-c.row {
-			c.row, c.left, c.at = c.row+rest, c.left-rest, c.len
-			continue
-		}
-		n := int(min(row-c.row, batchRows, int64(most/c.rowBytes+1)))
-		p := c.newColumnBatch(n)
-		if err := c.read(p, n, most); err != nil {
+		if err := c.skipInPage(int(min(row-c.row, int64(c.len))), most); err != nil {
 			return err
 		}
-		c.stream.file.memory.drop(p.held)
-		p.release(true)
 	}
+	return nil
+}
+
+// skipInPage leaves out up to n of the rows that begin in the page.
+func (c *column) skipInPage(n, most int) error {
+	entries, rows := c.entriesOf(n, c.len)
+	mayGoOn := c.rep != nil && c.at+entries == c.len // the last row, in the next page
+	if mayGoOn {
+		entries, rows = max(bytes.LastIndexByte(c.rep[c.at:], 0), 0), max(rows-1, 0)
+	}
+	c.row, c.left = c.row+int64(rows), c.left-int64(entries)
+	if err := c.skip(c.leaf, entries); err != nil || !mayGoOn {
+		return err
+	}
+	p := c.newColumnBatch(1)
+	if err := c.read(p, 1, most); err != nil {
+		return err
+	}
+	c.stream.file.memory.drop(p.held)
+	p.release(true)
 	return nil
 }
 

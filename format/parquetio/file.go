@@ -36,8 +36,9 @@ type file struct {
 	in     plan.FileRange
 	stored storage.File
 	footer *parquet.Footer
-	held   int   // for the footer
-	read   int64 // bytes that were read from the file
+	shared *sharedFile // nil if the task has read the footer alone
+	held   int         // for the footer
+	read   int64       // bytes that were read from the file
 
 	ahead *input.Prefetcher // of its reader; nil unless the file is remote
 	// refill moves the window of ahead to where the columns are.

@@ -20,8 +20,14 @@ type footers struct {
 
 type sharedFooter struct {
 	lock       chan struct{} // guards the other fields; capacity 1, never closed
-	footer     weak.Pointer[parquet.Footer]
+	file       weak.Pointer[sharedFile]
 	held, read int64 // bytes in memory, and bytes of the file
+}
+
+// sharedFile is what the tasks that have a file open share.
+type sharedFile struct {
+	footer *parquet.Footer
+	pages  sharedPages
 }
 
 func newFooters() *footers { return &footers{byFile: map[plan.FileRange]*sharedFooter{}} }
@@ -50,13 +56,13 @@ func (f *file) shareFooter(want func(*parquet.Footer) []int) error {
 		case <-f.ctx.Done():
 			return nil, context.Cause(f.ctx)
 		}
-		if f.footer = e.footer.Value(); f.footer != nil {
-			want(f.footer)
-		} else if f.footer, err = e.fill(f, want, most); ofStorage(err) {
+		if f.shared = e.file.Value(); f.shared != nil {
+			want(f.shared.footer)
+		} else if f.shared, err = e.fill(f, want, most); ofStorage(err) {
 			return nil, err
 		}
-		if f.footer != nil {
-			held, f.read = e.held, e.read
+		if f.shared != nil {
+			f.footer, held, f.read = f.shared.footer, e.held, e.read
 		}
 		return nil, nil
 	}); err != nil {
@@ -66,7 +72,7 @@ func (f *file) shareFooter(want func(*parquet.Footer) []int) error {
 }
 
 // fill reads a footer that needs at most so many bytes.
-func (e *sharedFooter) fill(f *file, want func(*parquet.Footer) []int, most int64) (*parquet.Footer, error) {
+func (e *sharedFooter) fill(f *file, want func(*parquet.Footer) []int, most int64) (*sharedFile, error) {
 	e.held, e.read = 0, 0
 	footer, err := f.readFooter(func(at int64, n int) ([]byte, error) {
 		e.read += int64(n)
@@ -77,6 +83,10 @@ func (e *sharedFooter) fill(f *file, want func(*parquet.Footer) []int, most int6
 		}
 		return nil
 	})
-	e.footer = weak.Make(footer)
-	return footer, err
+	if err != nil {
+		return nil, err
+	}
+	shared := &sharedFile{footer, sharedPages{byPlace: map[pagePlace]*pageSlot{}}}
+	e.file = weak.Make(shared)
+	return shared, nil
 }

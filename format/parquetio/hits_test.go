@@ -72,6 +72,11 @@ func (h hit) digest() uint64 {
 
 // writeHits writes a file in which the column Text is PLAIN and compressed with Snappy, as DuckDB writes long strings.
 func writeHits(t *testing.T, path string, all []hit, groupRows, pageRows int) {
+	writePaddedHits(t, path, all, groupRows, pageRows, 0)
+}
+
+// writePaddedHits adds unused bytes to the first row group, so that tasks divide it.
+func writePaddedHits(t *testing.T, path string, all []hit, groupRows, pageRows, padding int) {
 	codec, _ := batch.CodecOf[hit]()
 	var out buffer
 	w, err := newWriter(codec.Schema(), 1000, &out)
@@ -86,6 +91,9 @@ func writeHits(t *testing.T, path string, all []hit, groupRows, pageRows int) {
 			for _, c := range w.shred.columns {
 				c.endPage(w.rows)
 			}
+		}
+		if len(w.groups) == 0 {
+			w.shred.columns[0].data.add(make([]byte, padding))
 		}
 		err = errors.Join(err, toSnappy(w.shred.columns[last]), w.endGroup())
 		w.groups[len(w.groups)-1].Columns[last].Codec = parquet.Snappy

@@ -56,6 +56,9 @@ func (l *memoryAccount) crowds(size int) bool {
 	return false
 }
 
+// spares reports whether n more bytes leave half of the share free.
+func (l *memoryAccount) spares(n int) bool { return l.used+n <= l.share()/2 }
+
 func (l *memoryAccount) drop(n int) { l.used -= n }
 
 // trim returns the memory of a large page once that is dropped, so that the task can repay its loan.

@@ -32,6 +32,11 @@ type pages struct {
 	// unpacked is the memory for decompressed pages. Nothing refers to a page once the next one begins.
 	unpacked []byte
 	window   parquet.Window // takes its place for a large page of strings
+
+	// sharedValues is the number of values from which a data page is shared with other tasks; zero if no page is.
+	sharedValues int64
+	// These keep the current pages available to those tasks.
+	sharedDict, sharedData *sharedPage
 }
 
 // close ends the chunk.
@@ -43,7 +48,7 @@ func (p *pages) close() {
 	p.stream.close()
 	recycle(p.def)
 	recycle(p.window.Spare())
-	if recycle(p.unpacked); p.dict != nil {
+	if recycle(p.unpacked); p.dict != nil && p.sharedDict == nil {
 		recycle(p.dict.stored.Fixed)
 	}
 	*p = pages{decompressor: p.decompressor}
@@ -54,6 +59,7 @@ func (p *pages) suspend() {
 	p.dropDictionary()
 	p.stream.file.memory.drop(p.held)
 	p.held, p.values, p.def, p.rep, p.unpacked, p.window = 0, nil, nil, nil, nil, parquet.Window{}
+	p.sharedData = nil
 	p.stream.suspend()
 }
 
@@ -72,23 +78,19 @@ func (p *pages) resume(c *leaf) error {
 	if at >= p.len {
 		return errors.New("the file was changed while the job ran: run the job again once nothing writes to it")
 	}
-	p.at = at
-	if c.as == nil {
+	return p.skip(c, at)
+}
+
+// skip leaves out the next n entries of the page.
+func (p *pages) skip(c *leaf, n int) error {
+	values := n
+	if p.def != nil {
+		values = count(p.def[p.at:p.at+n], c.node.MaxDef)
+	}
+	if p.at += n; c.as == nil || p.at == p.len {
 		return nil
 	}
-	if p.def != nil {
-		at = count(p.def[:at], c.node.MaxDef)
-	}
-	used := flat.NewValues(c.node.Width())
-	for at > 0 {
-		used.Reset()
-		n, err := p.values.Decode(used, min(at, 512), minReadBytes)
-		if err != nil {
-			return err
-		}
-		at -= n
-	}
-	return nil
+	return parquet.Skip(p.values, values, c.node.Width())
 }
 
 // maxPageBytes is more than writers put into a page, and keeps offsets within 31 bits.
@@ -198,21 +200,26 @@ func (p *pages) body(h *parquet.PageHeader, plain int, held *int) ([]byte, error
 	if err != nil || !isPacked {
 		return packed, err
 	}
-	if plain > h.Size {
-		return nil, errCut
-	}
 	if cap(p.unpacked) < h.Size {
 		recycle(p.unpacked)
 		p.unpacked = borrow(h.Size)
 	}
 	data := p.unpacked[:h.Size]
-	copy(data, packed[:plain])
 	p.stream.file.memory.drop(h.Compressed)
 	*held -= h.Compressed
-	if err := p.decompressor.Decompress(p.chunk.Codec, data[plain:], packed[plain:]); err != nil {
-		return nil, parquet.Damagef("a page can't be decompressed (%v): %w", p.chunk.Codec, err)
+	return data, p.decompress(data, packed, plain)
+}
+
+// decompress fills the body of a page, whose first bytes are not compressed.
+func (p *pages) decompress(body, packed []byte, plain int) error {
+	if plain > len(body) {
+		return errCut
 	}
-	return data, nil
+	copy(body, packed[:plain])
+	if err := p.decompressor.Decompress(p.chunk.Codec, body[plain:], packed[plain:]); err != nil {
+		return parquet.Damagef("a page can't be decompressed (%v): %w", p.chunk.Codec, err)
+	}
+	return nil
 }
 
 // fullDictionary is the size from which a writer may have given a dictionary up. Most do so at 1 MiB.
@@ -225,22 +232,9 @@ func (p *pages) dictionary(c *leaf, h *parquet.PageHeader, at, skip int64) error
 	if p.dictAt = at; h.Size >= fullDictionary && skip >= int64(h.Values) && skip > 0 {
 		return p.stream.seek(p.stream.pos + int64(h.Compressed))
 	}
-	defer func(unpacked []byte) { recycle(p.unpacked); p.unpacked = unpacked }(p.unpacked) // data pages may be much smaller
-	p.unpacked = nil
-	data, err := p.body(h, 0, &p.dictHeld)
+	stored, err := p.dictionaryValues(c, h)
 	if err != nil || c.as == nil {
 		return err
-	}
-	stored := flat.NewValues(c.node.Width())
-	if stored.Width == 0 {
-		stored.Bytes = input.Unzeroed(len(data))[:0]
-	}
-	if size := h.Values * stored.Width; p.unpacked != nil && size > 0 && size <= len(data) && c.node.Type != parquet.Boolean && c.node.Calendar == nil {
-		stored.Fixed, p.unpacked = data[:size], nil // the page has the values as they are needed
-	} else if decoder, err := parquet.NewDecoder(c.node, parquet.PlainEncoding, data, h.Values, nil); err != nil {
-		return err
-	} else if n, err := decoder.Decode(stored, h.Values, math.MaxInt32); err != nil || n < h.Values {
-		return cmp.Or(err, errCut)
 	}
 	if size := h.Values * c.codec.Width; c.codec.Convert != nil && p.chunk.Values > 2*int64(h.Values) { // see fieldsOf
 		if err := p.hold(size, &p.dictHeld); err != nil {
@@ -251,9 +245,50 @@ func (p *pages) dictionary(c *leaf, h *parquet.PageHeader, at, skip int64) error
 	return nil
 }
 
+// dictionaryValues reads the values of a dictionary page. They are nil if the column needs none.
+func (p *pages) dictionaryValues(c *leaf, h *parquet.PageHeader) (_ *flat.Values, err error) {
+	if c.as != nil && p.shares(h) {
+		if p.sharedDict, err = p.shared(c, h, &p.dictHeld); err != nil {
+			return nil, err
+		}
+		return new(*p.sharedDict.dict), nil // a lookup may replace its slices by longer ones
+	}
+	// Data pages may be much smaller, so they don't get this buffer.
+	defer func(unpacked []byte) { recycle(p.unpacked); p.unpacked = unpacked }(p.unpacked)
+	p.unpacked = nil
+	data, err := p.body(h, 0, &p.dictHeld)
+	if err != nil || c.as == nil {
+		return nil, err
+	}
+	size, asNeeded := h.Values*c.node.Width(), c.node.Type != parquet.Boolean && c.node.Calendar == nil
+	if p.unpacked != nil && asNeeded && size > 0 && size <= len(data) {
+		p.unpacked = nil
+		return &flat.Values{Width: c.node.Width(), Fixed: data[:size]}, nil
+	}
+	return decodeDictionary(c.node, data, h.Values)
+}
+
+// decodeDictionary returns copies of the n values in a dictionary page.
+func decodeDictionary(column *parquet.Node, data []byte, n int) (*flat.Values, error) {
+	values := flat.NewValues(column.Width())
+	if room := input.Unzeroed(len(data))[:0]; values.Width == 0 {
+		values.Bytes = room
+	} else {
+		values.Fixed = room
+	}
+	decoder, err := parquet.NewDecoder(column, parquet.PlainEncoding, data, n, nil)
+	if err != nil {
+		return nil, err
+	}
+	if done, err := decoder.Decode(values, n, math.MaxInt32); err != nil || done < n {
+		return nil, cmp.Or(err, errCut)
+	}
+	return values, nil
+}
+
 func (p *pages) dropDictionary() {
 	p.stream.file.memory.drop(p.dictHeld)
-	p.dict, p.dictHeld = nil, 0
+	p.dict, p.dictHeld, p.sharedDict = nil, 0, nil
 }
 
 // dictionaryAgain reads a dictionary that was dropped, and returns to the current place.
@@ -272,7 +307,7 @@ func (p *pages) dictionaryAgain(c *leaf) error {
 func (p *pages) data(c *leaf, h *parquet.PageHeader) error {
 	p.stream.file.memory.drop(p.held)
 	recycle(p.def)
-	p.held, p.def, p.rep, p.at, p.len = 0, nil, nil, 0, 0
+	p.held, p.def, p.rep, p.at, p.len, p.sharedData = 0, nil, nil, 0, 0, nil
 	if h.Values == 0 {
 		return p.stream.seek(p.stream.pos + int64(h.Compressed))
 	}
@@ -284,21 +319,35 @@ func (p *pages) data(c *leaf, h *parquet.PageHeader) error {
 			return err
 		}
 	}
-	views := c.takesViews(h)
-	if views && h.IsCompressed && h.DefEncoding != parquet.BitPacked && parquet.Windowed(p.chunk.Codec, h.Size) {
+	canWindow := h.IsCompressed && h.DefEncoding != parquet.BitPacked && parquet.Windowed(p.chunk.Codec, h.Size)
+	shares := p.shares(h)
+	if canWindow && c.takesViews(h) && !shares {
 		return p.windowed(c, h)
 	}
-	p.window = parquet.Window{}
+	if p.window = (parquet.Window{}); shares {
+		page, err := p.shared(c, h, &p.held)
+		if err != nil {
+			return err
+		}
+		recycle(p.unpacked)
+		p.sharedData, p.unpacked = page, nil
+		return p.decode(c, h, page.body, &page.marks)
+	}
 	data, err := p.body(h, h.DefBytes+h.RepBytes, &p.held)
 	if err != nil {
 		return err
 	}
+	return p.decode(c, h, data, nil)
+}
+
+// decode begins the levels and the values of a decompressed data page. Marks may be nil.
+func (p *pages) decode(c *leaf, h *parquet.PageHeader, data []byte, marks *parquet.Bookmarks) error {
 	data, present, err := p.allLevels(c, h, data)
 	if err != nil || c.as == nil {
 		return err
 	}
-	if views {
-		p.values = parquet.NewViewsOf(data, present)
+	if c.takesViews(h) {
+		p.values = parquet.NewViewsOf(data, present, marks)
 		return nil
 	}
 	var dict *flat.Values

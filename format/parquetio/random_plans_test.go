@@ -28,7 +28,7 @@ func TestRandomPlans(t *testing.T) {
 	random, dir := seed.Rand(t), t.TempDir()
 	all := drawHits(random, 14_000)
 	writeHits(t, dir+"/0", all[:300], 300, 100)
-	writeHits(t, dir+"/1", all[300:10_000], 9000, 9000)
+	writePaddedHits(t, dir+"/1", all[300:10_000], 9000, 9000, 3*blockBytes)
 	writeHits(t, dir+"/2", all[10_000:12_500], 150, 100)
 	writeHits(t, dir+"/3", all[12_500:], 1500, 700)
 	for name, check := range map[string]func(*trial){
@@ -38,7 +38,7 @@ func TestRandomPlans(t *testing.T) {
 			t.Run(fmt.Sprint(name, " ", i), func(t *testing.T) {
 				r := rand.New(rand.NewPCG(seed.Get(t), uint64(crc32.ChecksumIEEE([]byte(t.Name())))))
 				config := local.Config{
-					Parallelism: oneOf(r, 1, 2, 7, 64), MemoryBytes: oneOf[int64](r, 64<<20, 256<<20, 4<<30), SplitBytes: oneOf[int64](r, 0, 100<<10, 1<<30),
+					Parallelism: oneOf(r, 1, 2, 7, 64), MemoryBytes: oneOf[int64](r, 64<<20, 256<<20, 4<<30), SplitBytes: oneOf[int64](r, 0, 200<<10, 1<<30),
 					Partitions: oneOf(r, 0, 1, 5), MaxFailedRecords: oneOf(r, 0, 0, 0, 0, 1), TempDir: t.TempDir(),
 				}
 				t.Logf("%+v", config)

@@ -157,6 +157,9 @@ func (r *reader) beginGroup(g *group) error {
 		if err := c.in(c.open(r.file, &g.Columns[i], g.Rows, g.runs[len(g.runs)-1].to, readBytes)); err != nil {
 			return err
 		}
+		if fraction := r.sharedFraction(g.Group); fraction > 0 {
+			c.share(fraction)
+		}
 		if g.places != nil {
 			c.index = g.places[i]
 		}

@@ -10,15 +10,24 @@ import (
 const blockBytes = 4 << 20
 
 // A file with manyGroups has work for each of its splits even if groups of up to wholeGroupBytes are not divided.
-const manyGroups, wholeGroupBytes = 16, 64 << 20
+const manyGroups, wholeGroupBytes = 8, 64 << 20
 
-// rowsOf returns the rows of a group that belong to the scan. The tasks that share a group each decompress its dictionaries and the pages at
-// their boundaries, which for some writers is all of it.
+// rowsOf returns the rows of a group that belong to the scan. The tasks that divide a group all need its
+// dictionaries and the pages at their boundaries, which for some writers is all of it.
 func (s *scan) rowsOf(g *parquet.Group) rows {
 	if len(s.file.footer.Groups) >= manyGroups && g.Bytes <= min(s.pushdown.RealignBytes, wholeGroupBytes) {
 		return rowsIn(g, s.file.in, wholeGroupBytes)
 	}
 	return rowsIn(g, s.file.in, blockBytes)
+}
+
+// sharedFraction returns about how much of a group each of the tasks has that read it at the same time, or zero. Two
+// tasks reach a small group at different times, as it ends the rows of one and begins those of the other.
+func (s *scan) sharedFraction(g *parquet.Group) float64 {
+	if s.file.shared == nil || g.Bytes <= s.file.in.Length || s.rowsOf(g) == (rows{0, g.Rows}) {
+		return 0
+	}
+	return float64(s.file.in.Length) / float64(g.Bytes)
 }
 
 // rowsIn returns the rows of a group whose blocks belong to a range of the file: those whose middle byte is in the range. Ranges that cover

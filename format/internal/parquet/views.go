@@ -13,16 +13,17 @@ import (
 // Views is a Decoder of PLAIN strings that can also leave them where they are.
 type Views struct {
 	page   *Window
-	left   int  // strings that are to come
-	shared bool // the page's bytes are those of the caller
+	left   int        // strings that are to come
+	shared bool       // the page's bytes are those of the caller
+	marks  *Bookmarks // may be nil
 }
 
 // NewViews returns the decoder of the count strings that a window has left.
 func NewViews(page *Window, count int) *Views { return &Views{page: page, left: count} }
 
-// NewViewsOf is NewViews for a page that is decompressed already.
-func NewViewsOf(data []byte, count int) *Views {
-	return &Views{page: &Window{size: len(data), done: len(data), buf: data}, left: count, shared: true}
+// NewViewsOf is NewViews for a page that is decompressed already. Marks may be nil.
+func NewViewsOf(data []byte, count int, marks *Bookmarks) *Views {
+	return &Views{page: &Window{size: len(data), done: len(data), buf: data}, left: count, shared: true, marks: marks}
 }
 
 // Next finds the next n strings, or fewer if there are then more than most bytes. It stores them in dst as the values 1, 3, 5 and so on; the
@@ -47,7 +48,9 @@ func (d *Views) Next(dst *flat.Values, n, most int) (done int, err error) {
 		}
 	}
 	dst.Offsets, dst.Bytes, d.left = offsets[:2*done+1], dst.Bytes[:at], d.left-done
-	d.page.Discard(at)
+	if d.page.Discard(at); d.marks != nil {
+		d.marks.add(bookmark{d.left, d.page.left()})
+	}
 	return done, nil
 }
 

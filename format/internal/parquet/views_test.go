@@ -16,7 +16,7 @@ import (
 func viewsOf(t *testing.T, packed []byte, size, count int) (*Views, error) {
 	if !vectors {
 		page := make([]byte, size)
-		return NewViewsOf(page, count), unsnappy(page, packed)
+		return NewViewsOf(page, count, nil), unsnappy(page, packed)
 	}
 	w, held := new(Window), 0
 	t.Cleanup(func() {
