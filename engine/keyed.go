@@ -114,6 +114,7 @@ func (in dataset) groupSorted(kv, typ reflect.Type, f group.Grouper, isGiven boo
 func (in dataset) grouping(name string, kv, typ reflect.Type, f group.Grouper, wrong error, opts []Option) (dataset, *group.Operator) {
 	side, err := byKey(kv, keyOf(kv), nil)
 	out := in.scatter(name, typ, plan.UsesOrder, side, opts, err, wrong)
+	out.op().Repeats = true
 	return out, &group.Operator{Node: out.node, In: []*keyed.Side{side}, Out: out.typ, Call: f, Ordered: out.op().Exchange.Ordered}
 }
 

@@ -183,10 +183,11 @@ func (g *groupCollector) spillRest() error {
 	return err
 }
 
-// open returns the groups of all records. The memory for reading them has been reserved.
-func (g *groupCollector) open() (groupCursor, error) {
+// open returns the groups of all records. The memory for reading them has been reserved. With anyOrder, keys
+// are sorted only if runs have to be merged.
+func (g *groupCollector) open(anyOrder bool) (groupCursor, error) {
 	if len(g.runs.All) == 0 && g.groups.rows > 0 {
-		return newTableCursor(g.groups, g.ordered), nil
+		return newTableCursor(g.groups, g.ordered && !anyOrder), nil
 	}
 	var inMemory []mergesort.Cursor
 	if g.groups.rows > 0 {

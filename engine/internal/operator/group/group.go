@@ -52,7 +52,7 @@ func (g *Operator) run(t *exec.Task, to exec.Stream, srcs []exec.Source, order h
 	}
 	streams := [2]*groupStream{1: new(groupStream)}
 	for i, in := range inputs {
-		cursor, err := in.open()
+		cursor, err := in.open(len(inputs) == 1 && t.AnyOrder())
 		if err != nil {
 			return err
 		}
@@ -65,14 +65,20 @@ func (g *Operator) run(t *exec.Task, to exec.Stream, srcs []exec.Source, order h
 	return nil
 }
 
+// results is the feed of the stage's root. It lasts as long as the stage's run, which may group many partitions.
+type results struct{ *exec.Feed }
+
 // feed calls the function with the groups of two streams, and with groups of equal keys together. Equal keys may differ,
 // as -0 and 0 do. The function gets their normal form if normalise is set, and otherwise the key of the first record.
 func (g *Operator) feed(t *exec.Task, lefts, rights *groupStream, normalise bool, to exec.Stream) {
 	keyType, keyer := layout.Of(g.In[0].Fields[0].Type), g.In[0].RowKeyer.Clone()
 	key := keyType.Make(1).First
 	t.SetKey(func() any { return keyType.Interface(key) })
-	out := exec.NewFeed(t, g.Node, "yield", g.Out, to)
-	call := g.Call(out)
+	out := exec.StateOf[results](t.RunState())
+	if out.Feed == nil {
+		out.Feed = exec.NewFeed(t, g.Node, "yield", g.Out, to)
+	}
+	call := g.Call(out.Feed)
 	for !lefts.ended() || !rights.ended() {
 		t.Advance()
 		order := compareStreams(lefts, rights)
@@ -102,4 +108,5 @@ func (g *Operator) feed(t *exec.Task, lefts, rights *groupStream, normalise bool
 		}
 	}
 	out.Flush()
+	t.SetKey(nil)
 }

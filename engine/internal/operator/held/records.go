@@ -36,12 +36,13 @@ type Records struct {
 
 	fetched [exec.VectorRows]unsafe.Pointer
 	late    layout.Values // where Fetch decodes the records that were not kept
-	loaded  byte          // keeps the compiler from removing the reads of load
+	loader  loader
+	loaded  byte // see loader.load
 }
 
 // New returns an empty set of records. The order may be zero.
 func New(t *exec.Task, typ *exec.Type, order Order) *Records {
-	return &Records{task: t, typ: typ, order: order, listed: batch.RowListed(typ.Type)}
+	return &Records{task: t, typ: typ, order: order, listed: batch.RowListed(typ.Type), loader: newLoader(typ.Type, 2)}
 }
 
 // At returns mergesort.Row.At for a row of a batch.
@@ -121,28 +122,8 @@ func (r *Records) Fetch(rows []mergesort.Row) []unsafe.Pointer {
 		recs[i] = r.late.At(i)
 		b.decoder.Read(recs[i], number, 1)
 	}
-	r.load(recs)
+	r.loaded = r.loader.load(recs)
 	return recs
-}
-
-// load reads a byte from each cache line of some records, and from the ends of their strings.
-func (r *Records) load(recs []unsafe.Pointer) {
-	const line = 64
-	size, sum := r.typ.Size, byte(0)
-	for i := 0; i < len(recs) && size > 0; i++ {
-		for at := uintptr(0); at < size; at += line {
-			sum += *(*byte)(unsafe.Add(recs[i], at))
-		}
-		sum += *(*byte)(unsafe.Add(recs[i], size-1))
-	}
-	for _, offset := range r.typ.Texts() {
-		for _, rec := range recs {
-			if text := *(*string)(unsafe.Add(rec, offset)); text != "" {
-				sum += text[0] + text[len(text)/2] + text[len(text)-1]
-			}
-		}
-	}
-	r.loaded = sum
 }
 
 // Release releases the first n batches. The others are numbered from zero afterwards.
