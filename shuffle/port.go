@@ -86,6 +86,8 @@ func (p *Port) add(rec arrow.Record, parts []uint32) error {
 	}
 	w, size := p.writer, p.source.Bytes()
 	switch large := size > min(maxStepBytes, w.bufferBytes); {
+	case len(parts) == 0:
+		return nil
 	case large && len(parts) > 1:
 		return p.halves(rec, parts)
 	case large:
@@ -93,9 +95,7 @@ func (p *Port) add(rec arrow.Record, parts []uint32) error {
 	case len(p.buffer.parts) == 0 && fewRuns(parts, int(size/w.store.config.frameBytes())):
 		return p.partition(rec, parts) // they are partitioned already, so waiting for more gains nothing
 	}
-	p.buffer.rows.AppendAll(p.source)
-	p.buffer.parts = append(p.buffer.parts, parts...)
-	if p.full() {
+	if p.buffer.add(p.source, parts, p.flushBytes()); p.buffer.bytes() >= p.flushBytes() {
 		if err := p.flush(); err != nil {
 			return err
 		}
@@ -114,10 +114,10 @@ func fewRuns(parts []uint32, most int) bool {
 	return runs <= most
 }
 
-// full reports whether the buffer has enough rows for a frame of each partition, or as many as it may.
-func (p *Port) full() bool {
+// flushBytes returns the size at which the buffer has enough rows for a frame of each partition, or as many as it may.
+func (p *Port) flushBytes() int64 {
 	w := p.writer
-	return p.buffer.bytes() >= min(w.store.config.flushBytes(len(p.blocks)), w.bufferBytes/2/int64(len(w.ports)))
+	return min(w.store.config.flushBytes(len(p.blocks)), w.bufferBytes/2/int64(len(w.ports)))
 }
 
 // addLargeRow gives a row that is larger than the buffers a separate frame.

@@ -1,6 +1,7 @@
 package shuffle
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -15,8 +16,22 @@ type rowBuffer struct {
 	selection gather.Selection
 }
 
-// bytes returns the size of the rows, with their places in parts and in the selection.
-func (b *rowBuffer) bytes() int64 { return b.rows.Bytes() + 8*int64(len(b.parts)) }
+// placeBytes is what a row takes in parts and in the selection.
+const placeBytes = 8
+
+// add adds at least one row. The buffer will be flushed when it has limit bytes.
+func (b *rowBuffer) add(src *gather.Source, parts []uint32, limit int64) {
+	n := int64(len(parts))
+	batches := limit/(src.Bytes()+placeBytes*n) + 1 // like this one
+	b.rows.AppendAll(src, batches*src.Bytes())
+	if have := len(b.parts); have+len(parts) > cap(b.parts) {
+		b.parts = slices.Grow(b.parts, max(min(3*have, int(batches*n)-have), len(parts)))
+	}
+	b.parts = append(b.parts, parts...)
+}
+
+// bytes returns the size of the rows and their places.
+func (b *rowBuffer) bytes() int64 { return b.rows.Bytes() + placeBytes*int64(len(b.parts)) }
 
 // capacity returns the memory of the buffer, including what the selection will need.
 func (b *rowBuffer) capacity() int64 {

@@ -29,11 +29,12 @@ func (c *binary) append(src *view, rows []uint32) {
 	gatherBinary(c.values[:cap(c.values)], at, growOffsets(&c.offsets, len(rows)), src, rows)
 }
 
-func (c *binary) appendAll(src *view) {
+func (c *binary) appendAll(src *view, growth float64) {
 	c.valid.appendRange(src.valid, src.bit, src.rows)
+	c.offsets = reserve(c.offsets, len(src.offsets), growth)
 	appendOffsets(&c.offsets, src.offsets)
 	values := src.values[src.offsets[0]:src.offsets[src.rows]]
-	c.values = append(grow(c.values, len(values)), values...)
+	c.values = append(reserve(c.values, len(values), growth), values...)
 }
 
 // gatherBinary copies values to an offset in to, stores where each ends, and returns the last end. It may overwrite the

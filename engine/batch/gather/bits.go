@@ -153,7 +153,7 @@ func (c *boolean) append(src *view, rows []uint32) {
 	c.values.gather(src.values, src.bit, rows)
 }
 
-func (c *boolean) appendAll(src *view) {
+func (c *boolean) appendAll(src *view, _ float64) {
 	c.valid.appendRange(src.valid, src.bit, src.rows)
 	c.values.appendRange(src.values, src.bit, src.rows)
 }

@@ -35,9 +35,12 @@ func (b *Builder) Append(src *Source, rows []uint32) {
 	b.rows += len(rows)
 }
 
-// AppendAll appends all rows of src.
-func (b *Builder) AppendAll(src *Source) {
-	b.columns.appendAll(src.columns)
+// AppendAll appends all rows of src. Buffers grow in a few large steps towards what the Builder is expected to hold in the
+// end, and little beyond that.
+func (b *Builder) AppendAll(src *Source, expectedBytes int64) {
+	const slack, maxGrowth = 1.125, 4
+	growth := slack * min(max(float64(expectedBytes)/float64(b.Bytes()+src.Bytes()+1), 1), maxGrowth)
+	b.columns.appendAll(src.columns, growth)
 	b.rows += src.rows
 }
 
@@ -100,7 +103,7 @@ func (b *Builder) Free() {
 // column collects the rows of one column, and of the columns below it.
 type column interface {
 	append(src *view, rows []uint32)
-	appendAll(src *view)
+	appendAll(src *view, growth float64)
 	bytes() int64
 	capacity() int64
 	rowBytes() int64
@@ -118,9 +121,9 @@ func (all columns) append(src []view, rows []uint32) {
 	}
 }
 
-func (all columns) appendAll(src []view) {
+func (all columns) appendAll(src []view, growth float64) {
 	for i, c := range all {
-		c.appendAll(&src[i])
+		c.appendAll(&src[i], growth)
 	}
 }
 

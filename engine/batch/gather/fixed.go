@@ -23,9 +23,9 @@ func (c *fixed[W]) append(src *view, rows []uint32) {
 	}
 }
 
-func (c *fixed[W]) appendAll(src *view) {
+func (c *fixed[W]) appendAll(src *view, growth float64) {
 	c.valid.appendRange(src.valid, src.bit, src.rows)
-	c.values = append(grow(c.values, src.rows), valuesOf[W](src.values)...)
+	c.values = append(reserve(c.values, src.rows, growth), valuesOf[W](src.values)...)
 }
 
 // valuesOf views bytes as numbers.

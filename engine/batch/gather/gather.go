@@ -15,6 +15,8 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/internal/bufpool"
 )
 
 // width returns the bytes of a value of a fixed-width type, or zero.
@@ -58,14 +60,22 @@ func supported(name string, dt arrow.DataType) error {
 	return nil
 }
 
-// grow makes room for n more elements. Small slices double, because growing by a quarter, as append does, would move each
-// value four times. Large ones grow by a quarter, to waste less memory.
+// grow makes room for n more elements. It doubles the capacity, while append does that only for short slices. If a builder
+// grew by a quarter at a time, each value would be moved four times on the way.
 func grow[E any](s []E, n int) []E {
-	const smallBytes = 256 << 10
-	if cap(s)-len(s) < n && int64(cap(s))*width64[E]() < smallBytes {
-		n = max(n, 2*cap(s)-len(s))
+	if cap(s)-len(s) >= n {
+		return s
 	}
-	return slices.Grow(s, n)
+	return slices.Grow(s, max(n, 2*cap(s)-len(s)))
+}
+
+// reserve makes room for n more numbers. If it allocates, it takes growth times what is needed.
+func reserve[E any](s []E, n int, growth float64) []E {
+	if cap(s)-len(s) >= n {
+		return s
+	}
+	capacity := int(float64(len(s)+n) * growth)
+	return append(valuesOf[E](bufpool.Unzeroed(capacity * int(width64[E]())))[:0], s...)
 }
 
 // Rows returns some rows of a record, in memory of their own.

@@ -188,7 +188,7 @@ func TestGatherIsConcatenation(t *testing.T) {
 			}
 			for p, b := range builders {
 				if rows := selection.Rows(p); len(rows) == n && rapid.Bool().Draw(t, "at once") {
-					b.AppendAll(src)
+					b.AppendAll(src, 1000)
 				} else {
 					b.Append(src, rows)
 				}

@@ -37,10 +37,11 @@ func (c *list) append(src *view, rows []uint32) {
 	c.child.append(&src.children[0], c.below)
 }
 
-func (c *list) appendAll(src *view) {
+func (c *list) appendAll(src *view, growth float64) {
 	c.valid.appendRange(src.valid, src.bit, src.rows)
+	c.offsets = reserve(c.offsets, len(src.offsets), growth)
 	appendOffsets(&c.offsets, src.offsets)
-	c.child.appendAll(&src.children[0])
+	c.child.appendAll(&src.children[0], growth)
 }
 
 func (c *list) bytes() int64 {
@@ -87,9 +88,9 @@ func (c *fixedList) append(src *view, rows []uint32) {
 	c.child.append(&src.children[0], c.below)
 }
 
-func (c *fixedList) appendAll(src *view) {
+func (c *fixedList) appendAll(src *view, growth float64) {
 	c.valid.appendRange(src.valid, src.bit, src.rows)
-	c.child.appendAll(&src.children[0])
+	c.child.appendAll(&src.children[0], growth)
 }
 
 func (c *fixedList) bytes() int64 { return c.valid.bytes() + c.child.bytes() }
@@ -126,9 +127,9 @@ func (c *structure) append(src *view, rows []uint32) {
 	c.children.append(src.children, rows)
 }
 
-func (c *structure) appendAll(src *view) {
+func (c *structure) appendAll(src *view, growth float64) {
 	c.valid.appendRange(src.valid, src.bit, src.rows)
-	c.children.appendAll(src.children)
+	c.children.appendAll(src.children, growth)
 }
 
 func (c *structure) bytes() int64    { return c.valid.bytes() + c.children.bytes() }
