@@ -214,6 +214,9 @@ func TestSmallInputThatGrows(t *testing.T) {
 			if tasks := tasksOf(summary); (each == 1) != (len(got) == 1) || each > 1 && tasks[len(tasks)-1] < 16 {
 				t.Errorf("%s of %d lines: %d parts, and the stages have %v tasks", name, 400*each, len(got), tasks)
 			}
+			if len(got) > 16 {
+				t.Errorf("%s: a small result has %d parts", name, len(got))
+			}
 		}
 	}
 }

@@ -23,6 +23,10 @@ const (
 	coalescedRangeBytes = 2 << 20
 )
 
+// fewRanges is the number of files of a small result. The planner gives each file equally many ranges, so it reaches
+// that number only from a multiple of it.
+const fewRanges = 16
+
 // Bounds computes the bounds of a number of partitions from the samples of src, and feeds them to a stream. There are fewer bounds if
 // the samples have too few different keys, or represent few bytes. The planner knows only the size of the job's input.
 func Bounds(t *exec.Task, node int, src exec.Source, samples *exec.Type, partitions int, to exec.Stream) error {
@@ -40,7 +44,11 @@ func Bounds(t *exec.Task, node int, src exec.Source, samples *exec.Type, partiti
 		return err
 	}
 	if t.FewParts && t.Stage().Grain != "" && size > rangeBytes {
-		partitions = int(min(float64(partitions), math.Ceil(size/coalescedRangeBytes)))
+		wanted := int(min(float64(partitions), math.Ceil(size/coalescedRangeBytes)))
+		if wanted > fewRanges && !t.Program().PinsPlacement() {
+			wanted = (wanted + fewRanges - 1) / fewRanges * fewRanges
+		}
+		partitions = min(partitions, wanted)
 	} else if t.FewParts {
 		partitions = int(min(float64(partitions), math.Ceil(size/rangeBytes)))
 	}
