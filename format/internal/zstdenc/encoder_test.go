@@ -14,6 +14,18 @@ import (
 	"fletch/test/seed"
 )
 
+func checkFrame(t *testing.T, frame, want []byte) {
+	t.Helper()
+	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecodeAllCapLimit(true))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+	if got, err := d.DecodeAll(frame, make([]byte, 0, len(want))); err != nil || !bytes.Equal(got, want) {
+		t.Fatalf("%d bytes were decoded to %d other ones, error %v", len(want), len(got), err)
+	}
+}
+
 // compressChecked returns the frame of some sections, which the library must decode. A new encoder without assembly
 // must make the same frame.
 func compressChecked(t *testing.T, e *Encoder, sections ...Section) []byte {
@@ -23,14 +35,7 @@ func compressChecked(t *testing.T, e *Encoder, sections ...Section) []byte {
 		want = append(want, s.Data...)
 	}
 	frame := e.Append([]byte{1}, sections...)[1:]
-	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecodeAllCapLimit(true))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer d.Close()
-	if got, err := d.DecodeAll(frame, make([]byte, 0, len(want))); err != nil || !bytes.Equal(got, want) {
-		t.Fatalf("%d bytes were decoded to %d other ones, error %v", len(want), len(got), err)
-	}
+	checkFrame(t, frame, want)
 	defer func(was bool) { assembly = was }(assembly)
 	if assembly = false; !bytes.Equal(new(Encoder).Append(nil, sections...), frame) {
 		t.Fatal("the frame depends on earlier ones, or on the processor")
@@ -119,5 +124,19 @@ func TestSizesOfColumns(t *testing.T) {
 		if got := float64(len(compressChecked(t, new(Encoder), s))) / values; got > c.mostBytes {
 			t.Errorf("%s: %.2f bytes for each value, want at most %.2f", name, got, c.mostBytes)
 		}
+	}
+}
+
+// TestUnusualLiterals has a single byte, and weights that are all equal, which the format can't always describe.
+func TestUnusualLiterals(t *testing.T) {
+	r := seed.Rand(t)
+	for _, last := range []int{0, 1, 2, 64, 128, 192, 224} {
+		var literals []byte
+		for i := range 256 * 20 {
+			literals = append(literals, byte(min(i%256, last)))
+		}
+		r.Shuffle(len(literals), func(i, j int) { literals[i], literals[j] = literals[j], literals[i] })
+		e := &Encoder{block: block{literals: literals}}
+		checkFrame(t, e.appendBlock(appendFrameHeader(nil, len(literals)), literals, true), literals)
 	}
 }

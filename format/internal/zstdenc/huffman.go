@@ -135,16 +135,16 @@ func (h *huffmanCode) appendStream(dst, data []byte) []byte {
 	for _, b := range slices.Backward(data[whole:]) {
 		w = w.add(h.codes[b], uint(h.lengths[b])).flush(buf)
 	}
-	return h.addGroups(w, buf, data[:whole]).endMarked(buf)
+	if assembly {
+		addGroupsBMI2(h, &w, buf, data[:whole])
+	} else {
+		w = h.addGroups(w, buf, data[:whole])
+	}
+	return w.endMarked(buf)
 }
 
 // addGroups adds the codes of whole groups to a writer that is flushed.
 func (h *huffmanCode) addGroups(w bitWriter, buf, data []byte) bitWriter {
-	if assembly {
-		end := w
-		addGroupsBMI2(h, &end, buf, data)
-		return end
-	}
 	for ; len(data) >= groupBytes; data = data[:len(data)-groupBytes] {
 		g := (*[groupBytes]byte)(data[len(data)-groupBytes:])
 		w = w.add(h.codes[g[4]], uint(h.lengths[g[4]]))

@@ -34,9 +34,12 @@ type lengthScale [1 << shortLog]struct{ symbol, extraBits uint8 }
 
 const shortLog = 7
 
+// So many of the shortest lengths are their own symbols.
+const exactLiterals, exactMatches = 16, 32
+
 var (
-	literalsScale = newLengthScale(16, 1, 1, 1, 1, 2, 2, 3, 3, 4, 6)
-	matchScale    = newLengthScale(32, 1, 1, 1, 1, 2, 2, 3, 3, 4, 4, 5)
+	literalsScale = newLengthScale(exactLiterals, 1, 1, 1, 1, 2, 2, 3, 3, 4, 6)
+	matchScale    = newLengthScale(exactMatches, 1, 1, 1, 1, 2, 2, 3, 3, 4, 4, 5)
 )
 
 // newLengthScale takes the number of symbols without extra bits, and the extra bits of the following ones.
@@ -51,13 +54,16 @@ func newLengthScale(exact int, extraBits ...uint8) (s lengthScale) {
 	return s
 }
 
-// of returns the symbol of a length, and how many of the length's low bits have to follow.
-func (s *lengthScale) of(length uint32) (symbol, extraBits uint8) {
-	if length < 1<<shortLog {
-		return s[length].symbol, s[length].extraBits
+// addLength returns the symbol of a length, and shifts the length's low bits into the extra bits.
+func (s *codedSequence) addLength(scale *lengthScale, length uint32) (symbol uint8) {
+	r := scale[min(length, 1<<shortLog-1)]
+	if length >= 1<<shortLog {
+		r.extraBits = uint8(bits.Len32(length) - 1)
+		r.symbol += r.extraBits - (shortLog - 1)
 	}
-	log := uint8(bits.Len32(length) - 1)
-	return s[len(s)-1].symbol + 1 + log - shortLog, log
+	s.extra = s.extra<<r.extraBits | uint64(length)&(1<<r.extraBits-1)
+	s.extraBits += r.extraBits
+	return r.symbol
 }
 
 // count finds the symbols of the sequences.
@@ -72,25 +78,18 @@ func (c *sequenceCodes) count(sequences []sequence) {
 			offset = sameOffset
 		}
 		previous = s.offset
-		literals, literalsBits := literalsScale.of(s.literals)
-		length, lengthBits := matchScale.of(s.length - minMatch)
-		offsetBits := uint8(bits.Len32(offset|1) - 1)
-
-		out := &coded[i]
-		out.symbols[literalsField], out.symbols[offsetField], out.symbols[lengthField] = literals, offsetBits, length
-		out.extra, out.extraBits = uint64(offset&^(1<<(offsetBits&31))), offsetBits+lengthBits+literalsBits
-		if lengthBits+literalsBits > 0 {
-			out.extra = withLowBits(withLowBits(out.extra, s.length-minMatch, lengthBits), s.literals, literalsBits)
+		out, offsetBits := &coded[i], uint8(bits.Len32(offset|1)-1)
+		out.extra, out.extraBits = uint64(offset&^(1<<(offsetBits&31))), offsetBits
+		literals, length := uint8(s.literals), uint8(s.length-minMatch)
+		if s.literals >= exactLiterals || s.length-minMatch >= exactMatches {
+			length = out.addLength(&matchScale, s.length-minMatch)
+			literals = out.addLength(&literalsScale, s.literals)
 		}
+		out.symbols[literalsField], out.symbols[offsetField], out.symbols[lengthField] = literals, offsetBits, length
 		c.counts[literalsField][literals%maxSymbols]++
 		c.counts[offsetField][offsetBits%maxSymbols]++
 		c.counts[lengthField][length%maxSymbols]++
 	}
-}
-
-// withLowBits shifts the n low bits of a value into a word.
-func withLowBits(word uint64, value uint32, n uint8) uint64 {
-	return word<<(n&63) | uint64(value)&(1<<(n&63)-1)
 }
 
 // estimateBits returns about how large the sequences are that were counted last.
@@ -138,31 +137,47 @@ func appendSequenceCount(dst []byte, n int) []byte {
 	return appendUint(append(dst, 0xff), n-0x7f00, 2)
 }
 
+// states has the state of each field's code.
+type states struct{ literals, offset, length uint32 }
+
 // appendStream adds the bits of the sequences, from the last to the first.
 func (c *sequenceCodes) appendStream(dst []byte) []byte {
 	const maxSequenceBytes = 10
-	coded := c.coded
-	buf, w := beginBits(dst, maxSequenceBytes*len(coded))
-	last := &coded[len(coded)-1]
-	literals := c.codes[literalsField].begin(last.symbols[literalsField])
-	offset := c.codes[offsetField].begin(last.symbols[offsetField])
-	length := c.codes[lengthField].begin(last.symbols[lengthField])
-	w = w.add(last.extra, uint(last.extraBits)).flush(buf)
-	for i := len(coded) - 2; i >= 0; i-- {
+	buf, w := beginBits(dst, maxSequenceBytes*len(c.coded))
+	earlier, last := c.coded[:len(c.coded)-1], &c.coded[len(c.coded)-1]
+	s := states{
+		literals: c.codes[literalsField].begin(last.symbols[literalsField]),
+		offset:   c.codes[offsetField].begin(last.symbols[offsetField]),
+		length:   c.codes[lengthField].begin(last.symbols[lengthField]),
+	}
+	if w = w.add(last.extra, uint(last.extraBits)).flush(buf); assembly {
+		addSequencesBMI2(&c.codes, &w, buf, earlier, &s)
+	} else {
+		w, s = c.addSequences(w, buf, earlier, s)
+	}
+	w = w.add(c.codes[lengthField].end(s.length))
+	w = w.add(c.codes[offsetField].end(s.offset))
+	return w.add(c.codes[literalsField].end(s.literals)).endMarked(buf)
+}
+
+// fewExtraBits fit into a flushed bitWriter together with the bits of all states.
+const fewExtraBits = 63 - 7 - fields*maxStateLog
+
+// addSequences adds sequences to a writer that is flushed.
+func (c *sequenceCodes) addSequences(w bitWriter, buf []byte, coded []codedSequence, s states) (bitWriter, states) {
+	for i := len(coded) - 1; i >= 0; i-- {
 		var shed uint64
 		var n uint
-		s := &coded[i]
-		offset, shed, n = c.codes[offsetField].encode(offset, s.symbols[offsetField])
+		next := &coded[i]
+		s.offset, shed, n = c.codes[offsetField].encode(s.offset, next.symbols[offsetField])
 		w = w.add(shed, n)
-		length, shed, n = c.codes[lengthField].encode(length, s.symbols[lengthField])
+		s.length, shed, n = c.codes[lengthField].encode(s.length, next.symbols[lengthField])
 		w = w.add(shed, n)
-		literals, shed, n = c.codes[literalsField].encode(literals, s.symbols[literalsField])
-		if w = w.add(shed, n); w.bits+uint(s.extraBits) > 63 {
+		s.literals, shed, n = c.codes[literalsField].encode(s.literals, next.symbols[literalsField])
+		if w = w.add(shed, n); next.extraBits > fewExtraBits {
 			w = w.flush(buf)
 		}
-		w = w.add(s.extra, uint(s.extraBits)).flush(buf)
+		w = w.add(next.extra, uint(next.extraBits)).flush(buf)
 	}
-	w = w.add(c.codes[lengthField].end(length))
-	w = w.add(c.codes[offsetField].end(offset))
-	return w.add(c.codes[literalsField].end(literals)).endMarked(buf)
+	return w, s
 }
