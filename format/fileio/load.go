@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/format/internal/input"
+	"fletch/internal/bufpool"
 )
 
 // Content of an unknown length is read in buffers, which grow from minBuffer to maxBuffer bytes.
@@ -60,7 +61,7 @@ func join(buffers [][]byte, total int64, release bool) []byte {
 	if len(buffers[0]) == int(total) {
 		return buffers[0][:total:total]
 	}
-	all := input.Unzeroed(int(total))[:0]
+	all := bufpool.Unzeroed(int(total))[:0]
 	for _, rest := range buffers {
 		for len(rest) > 0 {
 			part := rest[:min(len(rest), maxBuffer)]

@@ -10,6 +10,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
+	"fletch/internal/bufpool"
 	"fletch/storage"
 )
 
@@ -52,7 +53,7 @@ func (s *stored) load(at int64) (err error) {
 		}
 	}
 	if s.chunk == nil {
-		s.chunk = input.Unzeroed(int(min(chunkBytes, s.in.Size)))
+		s.chunk = bufpool.Unzeroed(int(min(chunkBytes, s.in.Size)))
 	}
 	s.chunk, s.at = s.chunk[:min(chunkBytes, s.in.Size-at)], at
 	n, err := s.file.ReadAt(s.chunk, at)

@@ -15,6 +15,7 @@ import (
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
+	"fletch/internal/bufpool"
 )
 
 // assembler builds the columns of a batch from column batches with equal row counts. Parquet stores a nested field as the levels of the
@@ -344,8 +345,8 @@ func spread(p *columnBatch, s slots, n int) *flat.Values {
 		}
 		return out
 	}
-	at, withZero := borrowRows(n), *p.Values
-	defer recycleRows(at)
+	at, withZero := bufpool.GetSlice[uint32](n), *p.Values
+	defer bufpool.PutSlice(at)
 	zero := withZero.Len()
 	withZero.Zeros(1)
 	for i, level := range def {

@@ -8,6 +8,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/zstdenc"
+	"fletch/internal/bufpool"
 )
 
 // pageBytes is the size at which a page ends, before it is encoded.
@@ -54,8 +55,8 @@ func (c *chunkWriter) add(a arrow.Array, e entries) error {
 	if e.rows == nil {
 		return c.addValues(a, nil, e.n)
 	}
-	rows, n := flat.View[int32](borrow(4*e.n)), 0
-	defer recycle(flat.Bytes(rows))
+	rows, n := bufpool.GetSlice[int32](e.n), 0
+	defer bufpool.PutSlice(rows)
 	for _, row := range e.rows {
 		rows[n], n = row, n+one(row >= 0)
 	}
@@ -111,7 +112,7 @@ func (c *chunkWriter) endPage(rows int64) {
 		h.Encoding = parquet.RLEDictionary
 		stats.Min, stats.Max = extremesOf(c.node, c.dict.valuesOf(numbers))
 		page = c.pack(p, &h, p.indices(numbers, c.dict.values.Len()))
-		recycleRows(numbers)
+		bufpool.PutSlice(numbers)
 	} else {
 		stats.Min, stats.Max = extremesOf(c.node, c.values)
 		page = c.pack(p, &h, p.plain(c.values, c.node.Type))
@@ -187,9 +188,9 @@ func (c *chunkWriter) write(out io.Writer, at int64) (parquet.ChunkPages, error)
 // recycle gives up the memory for open pages, after the last one.
 func (c *chunkWriter) recycle() {
 	recycleValues(c.values)
-	recycle(c.values.Bytes)
-	recycle(c.def)
-	recycle(c.rep)
+	bufpool.Put(c.values.Bytes)
+	bufpool.Put(c.def)
+	bufpool.Put(c.rep)
 	c.values, c.def, c.rep = flat.NewValues(c.node.Width()), nil, nil
 }
 

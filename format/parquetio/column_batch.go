@@ -5,6 +5,7 @@ import (
 
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
+	"fletch/internal/bufpool"
 )
 
 // columnBatch holds the entries that were read from one column. An entry is a value, a null or an empty list. The values are as the file
@@ -50,7 +51,7 @@ func (p *columnBatch) addLevels(def []uint8, n int) {
 		}
 	}
 	if p.def == nil {
-		p.def = borrow(max(p.entries+n, p.room))[:0]
+		p.def = bufpool.Get(max(p.entries+n, p.room))[:0]
 		full(p.entries)
 	}
 	if def == nil {
@@ -119,7 +120,7 @@ func (p *columnBatch) release(last bool) {
 	if p.Values != nil {
 		recycleValues(p.Values)
 	}
-	recycle(p.def)
-	recycle(flat.Bytes(p.present))
-	recycleRows(p.at)
+	bufpool.Put(p.def)
+	bufpool.PutSlice(p.present)
+	bufpool.PutSlice(p.at)
 }

@@ -10,6 +10,7 @@ import (
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
+	"fletch/internal/bufpool"
 )
 
 // shortEntryBytes is the length of a dictionary's strings up to which the size of a batch follows from the longest. Longer ones are added up.
@@ -51,8 +52,8 @@ func (d *chunkDictionary) verdictsOf(m *member, n int) []uint8 {
 	v := d.verdictsFor(m)
 	if v.asked += n; !v.complete && v.asked > d.stored.Len()*(2-one(m.isText())) {
 		v.of, v.complete = make([]uint8, d.stored.Len()), true
-		entries := ascending(borrowRows(len(v.of)))
-		defer recycleRows(entries)
+		entries := ascending(bufpool.GetSlice[uint32](len(v.of)))
+		defer bufpool.PutSlice(entries)
 		for _, entry := range m.matchKeys(convertValues(m.keys, d.stored, nil), entries) {
 			v.of[entry] = 1
 		}

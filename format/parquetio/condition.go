@@ -11,6 +11,7 @@ import (
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/names"
 	"fletch/format/internal/parquet"
+	"fletch/internal/bufpool"
 )
 
 // filter is a condition on the rows of a file. Rows are numbered from the beginning of a batch, and are in ascending order.
@@ -250,9 +251,9 @@ func (c *combination) match(batches []*columnBatch, rows []uint32) (_ []uint32, 
 
 // matchAny is filter.match for n alternatives. Each one gets the rows that no earlier one has matched.
 func matchAny(rows []uint32, n int, match func(i int, rows []uint32) ([]uint32, error)) ([]uint32, error) {
-	matched, open := borrow(int(rows[len(rows)-1])+1), borrowRows(len(rows))
-	defer recycle(matched)
-	defer recycleRows(open)
+	matched, open := bufpool.Get(int(rows[len(rows)-1])+1), bufpool.GetSlice[uint32](len(rows))
+	defer bufpool.Put(matched)
+	defer bufpool.PutSlice(open)
 	clear(matched)
 	for i := range n {
 		left := 0

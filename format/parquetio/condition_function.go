@@ -14,6 +14,7 @@ import (
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
+	"fletch/internal/bufpool"
 )
 
 // function matches the rows for whose value in a column a function of the job returns true.
@@ -90,14 +91,14 @@ func (f *function) match(batches []*columnBatch, rows []uint32) ([]uint32, error
 	p.dict.keep() // the function may keep its strings
 	c := calls{function: f, rows: rows, memo: p.dict.memoOf(f)}
 	c.values, c.entries = p.stored(rows)
-	defer recycleRows(c.entries)
+	defer bufpool.PutSlice(c.entries)
 	if c.at = c.entries; f.conversion.Convert != nil {
 		stored := picked(c.values, c.entries)
 		c.values = convertValues(f.conversion, stored, func(i int, why string) { c.unfit = append(c.unfit, badValue{i, why}) })
-		c.at = ascending(borrowRows(len(rows)))
+		c.at = ascending(bufpool.GetSlice[uint32](len(rows)))
 		recycleValues(stored)
 		defer recycleValues(c.values)
-		defer recycleRows(c.at)
+		defer bufpool.PutSlice(c.at)
 	}
 	for ; c.next < len(rows); c.next++ {
 		if why := c.run(); why != "" {

@@ -6,12 +6,13 @@ import (
 	"unsafe"
 
 	"fletch/format/internal/parquet"
+	"fletch/internal/bufpool"
 )
 
 // matchTexts keeps the rows whose strings pass the test of a filter. All have one. An entry of a dictionary is tested once.
 func matchTexts(f filter, p *columnBatch, rows []uint32, test func(string) bool) []uint32 {
 	values, at := p.stored(rows)
-	defer recycleRows(at)
+	defer bufpool.PutSlice(at)
 	kept := 0
 	if memo := p.dict.memoOf(f); memo != nil {
 		for i, entry := range at[:len(rows)] {
@@ -69,7 +70,7 @@ func (s *substring) match(batches []*columnBatch, rows []uint32) ([]uint32, erro
 // search is match for strings that lie in the order of their rows. One search passes all that lack the needle.
 func (s *substring) search(p *columnBatch, rows []uint32) []uint32 {
 	values, at := p.stored(rows)
-	defer recycleRows(at)
+	defer bufpool.PutSlice(at)
 	text, kept, found := values.Bytes[:values.Offsets[at[len(at)-1]+1]], 0, -1
 	for i, row := range rows {
 		from, to := int(values.Offsets[at[i]]), int(values.Offsets[at[i]+1])

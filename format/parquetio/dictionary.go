@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"fletch/format/internal/flat"
+	"fletch/internal/bufpool"
 )
 
 // maxDictBytes is the size at which a dictionary is complete. Pages with other values are then written without it.
@@ -41,14 +42,14 @@ func (d *dictionary) number(v *flat.Values) (entries []uint32, ok bool) {
 			return nil, false
 		}
 	}
-	entries = borrowRows(n)
+	entries = bufpool.GetSlice[uint32](n)
 	var buffer [keysAtOnce]uint64
 	for from := 0; from < n; from += keysAtOnce {
 		some := entries[from:min(from+keysAtOnce, n)]
 		keys := keysOf(buffer[:len(some)], v, from)
 		if d.table.number(some, keys); len(d.table.keys) > most || !d.adopt(v, from, keys, some) {
 			d.values.Truncate(before)
-			recycleRows(entries)
+			bufpool.PutSlice(entries)
 			return nil, false
 		}
 	}
@@ -96,14 +97,14 @@ func (d *dictionary) add(value []byte) bool {
 
 // valuesOf returns the distinct values that some entries stand for.
 func (d *dictionary) valuesOf(entries []uint32) *flat.Values {
-	used := borrow(d.values.Len())
-	defer recycle(used)
+	used := bufpool.Get(d.values.Len())
+	defer bufpool.Put(used)
 	clear(used)
 	for _, entry := range entries {
 		used[entry] = 1
 	}
-	distinct, n := borrowRows(len(used)), 0
-	defer recycleRows(distinct)
+	distinct, n := bufpool.GetSlice[uint32](len(used)), 0
+	defer bufpool.PutSlice(distinct)
 	for entry, is := range used {
 		distinct[n], n = uint32(entry), n+int(is)
 	}
@@ -119,5 +120,5 @@ func (d *dictionary) size() int { return d.values.Size() + d.table.size() }
 func (d *dictionary) recycle() {
 	d.table.recycle()
 	recycleValues(d.values)
-	recycle(d.values.Bytes)
+	bufpool.Put(d.values.Bytes)
 }

@@ -8,6 +8,7 @@ import (
 
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
+	"fletch/internal/bufpool"
 )
 
 // hashedKey is set in the keys that are hashes.
@@ -51,8 +52,9 @@ func equalEntries(v *flat.Values, from int, dict *flat.Values, entries []uint32)
 		}
 	}
 	text := v.Bytes[offsets[0]:offsets[len(entries)]]
-	known.Bytes = borrow(len(text) + minPooled)[:0] // Pick needs some spare room
-	defer recycle(known.Bytes)
+	const spareBytes = 64 // without which Pick would allocate
+	known.Bytes = bufpool.Get(len(text) + spareBytes)[:0]
+	defer bufpool.Put(known.Bytes)
 	parquet.Pick(known, dict, entries)
 	return bytes.Equal(text, known.Bytes)
 }

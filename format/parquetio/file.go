@@ -13,6 +13,7 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
+	"fletch/internal/bufpool"
 	"fletch/storage"
 	"fletch/storage/content"
 )
@@ -120,7 +121,7 @@ func (f *file) hold(n int64) error {
 }
 
 // fetch returns a part of the file, in borrowed memory. It may run on any goroutine.
-func (f *file) fetch(at int64, n int) ([]byte, error) { return f.fetchInto(borrow(n), at) }
+func (f *file) fetch(at int64, n int) ([]byte, error) { return f.fetchInto(bufpool.Get(n), at) }
 
 func (f *file) fetchInto(data []byte, at int64) ([]byte, error) {
 	if got, err := f.stored.ReadAt(data, at); got < len(data) {

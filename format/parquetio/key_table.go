@@ -3,7 +3,7 @@ package parquetio
 import (
 	"math/bits"
 
-	"fletch/format/internal/flat"
+	"fletch/internal/bufpool"
 )
 
 // keyTable numbers distinct keys in the order in which they come. It is a hash table with open addressing.
@@ -62,8 +62,8 @@ func (t *keyTable) add(key uint64) uint32 {
 func (t *keyTable) reserve(n int) {
 	const minKeys, fewKeys = 16, 1 << 14
 	n = 1 << bits.Len(uint(max(n, minKeys)-1))
-	keys := append(flat.View[uint64](borrow(8 * n))[:0:n], t.keys...)
-	slots := borrowRows(max(2*n, 4*min(n, fewKeys)))
+	keys := append(bufpool.GetSlice[uint64](n)[:0:n], t.keys...)
+	slots := bufpool.GetSlice[uint32](max(2*n, 4*min(n, fewKeys)))
 	clear(slots)
 	t.recycle()
 	t.keys, t.slots, t.shift = keys, slots, bits.LeadingZeros64(uint64(len(slots)-1))
@@ -80,7 +80,7 @@ func (t *keyTable) reserve(n int) {
 func (t *keyTable) size() int { return 8*len(t.keys) + 4*len(t.slots) }
 
 func (t *keyTable) recycle() {
-	recycle(flat.Bytes(t.keys))
-	recycleRows(t.slots)
+	bufpool.PutSlice(t.keys)
+	bufpool.PutSlice(t.slots)
 	t.keys, t.slots = nil, nil
 }

@@ -1,6 +1,9 @@
 package parquetio
 
-import "fletch/format/internal/parquet"
+import (
+	"fletch/format/internal/parquet"
+	"fletch/internal/bufpool"
+)
 
 // allLevels reads the levels of a data page. It returns the data after them, and the number of values.
 func (p *pages) allLevels(c *leaf, h *parquet.PageHeader, data []byte) (_ []byte, present int, err error) {
@@ -14,7 +17,7 @@ func (p *pages) allLevels(c *leaf, h *parquet.PageHeader, data []byte) (_ []byte
 		return nil, 0, err
 	} else if p.def != nil {
 		if present = count(p.def, c.node.MaxDef); present == h.Values {
-			recycle(p.def)
+			bufpool.Put(p.def)
 			p.def = nil
 		}
 	}
@@ -45,7 +48,7 @@ func (p *pages) levels(most uint8, h *parquet.PageHeader, encoding parquet.Encod
 	if err := p.hold(h.Values, &p.held); err != nil {
 		return nil, nil, err
 	}
-	levels = borrow(h.Values)
+	levels = bufpool.Get(h.Values)
 	if h.Kind != parquet.DataPageV2 {
 		rest, err = parquet.Levels(levels, most, encoding, data, true)
 		return levels, rest, err

@@ -6,9 +6,9 @@ import (
 	"sync"
 
 	"fletch/format/internal/flat"
-	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/zstdenc"
+	"fletch/internal/bufpool"
 )
 
 // pagePacker encodes and compresses a page. Writers take one only for that time, so a process has about one for each
@@ -29,7 +29,7 @@ func borrowPacker() *pagePacker {
 }
 
 func (p *pagePacker) recycle() {
-	if max(cap(p.levels), cap(p.values), cap(p.packed)) <= maxPooled {
+	if max(cap(p.levels), cap(p.values), cap(p.packed)) <= bufpool.MaxBytes {
 		pagePackers.Put(p)
 	}
 }
@@ -81,5 +81,5 @@ func (p *pagePacker) pack(h *parquet.PageHeader, values zstdenc.Section) []byte 
 	const maxHeaderBytes = 64
 	body := p.compress(values)
 	h.Size, h.Compressed, h.CRC = len(p.levels)+len(values.Data), len(body), crc32.ChecksumIEEE(body)
-	return append(parquet.AppendPageHeader(input.Unzeroed(maxHeaderBytes + len(body))[:0], h), body...)
+	return append(parquet.AppendPageHeader(bufpool.Unzeroed(maxHeaderBytes + len(body))[:0], h), body...)
 }

@@ -7,6 +7,7 @@ import (
 
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
+	"fletch/internal/bufpool"
 )
 
 // The strings of a PLAIN page are not copied out of it. A part of the page becomes a dictionary for one batch, so conditions select indices.
@@ -22,14 +23,14 @@ func (c *leaf) takesViews(h *parquet.PageHeader) bool {
 
 // windowed begins a page that is decompressed as it is read.
 func (p *pages) windowed(c *leaf, h *parquet.PageHeader) error {
-	recycle(p.unpacked)
+	bufpool.Put(p.unpacked)
 	p.unpacked = nil
 	p.stream.counted = true
 	packed, err := p.stored(h, h.Compressed, &p.held)
 	if p.stream.counted = false; err != nil {
 		return err
 	}
-	p.window.Allocate = borrow
+	p.window.Allocate = bufpool.Get
 	levels := packed[:h.DefBytes+h.RepBytes]
 	if err := p.window.Reset(packed[len(levels):], h.Size-len(levels), func(n int) error { return p.hold(n, &p.held) }); err != nil {
 		return err

@@ -8,8 +8,8 @@ import (
 	"math"
 
 	"fletch/format/internal/flat"
-	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
+	"fletch/internal/bufpool"
 )
 
 // pages reads the pages of a column chunk.
@@ -46,10 +46,10 @@ func (p *pages) close() {
 	}
 	p.stream.file.memory.drop(p.held + p.dictHeld)
 	p.stream.close()
-	recycle(p.def)
-	recycle(p.window.Spare())
-	if recycle(p.unpacked); p.dict != nil && p.sharedDict == nil {
-		recycle(p.dict.stored.Fixed)
+	bufpool.Put(p.def)
+	bufpool.Put(p.window.Spare())
+	if bufpool.Put(p.unpacked); p.dict != nil && p.sharedDict == nil {
+		bufpool.Put(p.dict.stored.Fixed)
 	}
 	*p = pages{decompressor: p.decompressor}
 }
@@ -201,8 +201,8 @@ func (p *pages) body(h *parquet.PageHeader, plain int, held *int) ([]byte, error
 		return packed, err
 	}
 	if cap(p.unpacked) < h.Size {
-		recycle(p.unpacked)
-		p.unpacked = borrow(h.Size)
+		bufpool.Put(p.unpacked)
+		p.unpacked = bufpool.Get(h.Size)
 	}
 	data := p.unpacked[:h.Size]
 	p.stream.file.memory.drop(h.Compressed)
@@ -254,7 +254,7 @@ func (p *pages) dictionaryValues(c *leaf, h *parquet.PageHeader) (_ *flat.Values
 		return new(*p.sharedDict.dict), nil // a lookup may replace its slices by longer ones
 	}
 	// Data pages may be much smaller, so they don't get this buffer.
-	defer func(unpacked []byte) { recycle(p.unpacked); p.unpacked = unpacked }(p.unpacked)
+	defer func(unpacked []byte) { bufpool.Put(p.unpacked); p.unpacked = unpacked }(p.unpacked)
 	p.unpacked = nil
 	data, err := p.body(h, 0, &p.dictHeld)
 	if err != nil || c.as == nil {
@@ -271,7 +271,7 @@ func (p *pages) dictionaryValues(c *leaf, h *parquet.PageHeader) (_ *flat.Values
 // decodeDictionary returns copies of the n values in a dictionary page.
 func decodeDictionary(column *parquet.Node, data []byte, n int) (*flat.Values, error) {
 	values := flat.NewValues(column.Width())
-	if room := input.Unzeroed(len(data))[:0]; values.Width == 0 {
+	if room := bufpool.Unzeroed(len(data))[:0]; values.Width == 0 {
 		values.Bytes = room
 	} else {
 		values.Fixed = room
@@ -306,7 +306,7 @@ func (p *pages) dictionaryAgain(c *leaf) error {
 // data begins a data page.
 func (p *pages) data(c *leaf, h *parquet.PageHeader) error {
 	p.stream.file.memory.drop(p.held)
-	recycle(p.def)
+	bufpool.Put(p.def)
 	p.held, p.def, p.rep, p.at, p.len, p.sharedData = 0, nil, nil, 0, 0, nil
 	if h.Values == 0 {
 		return p.stream.seek(p.stream.pos + int64(h.Compressed))
@@ -329,7 +329,7 @@ func (p *pages) data(c *leaf, h *parquet.PageHeader) error {
 		if err != nil {
 			return err
 		}
-		recycle(p.unpacked)
+		bufpool.Put(p.unpacked)
 		p.sharedData, p.unpacked = page, nil
 		return p.decode(c, h, page.body, &page.marks)
 	}

@@ -5,7 +5,7 @@ import (
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
-	"fletch/format/internal/input"
+	"fletch/internal/bufpool"
 )
 
 // The methods in this file take a selection: ascending numbers of rows, counted from the beginning of the reader's batch.
@@ -30,7 +30,7 @@ func (p *columnBatch) positions(rows []uint32) []uint32 {
 		return rows
 	}
 	if p.at == nil {
-		p.at = borrowRows(p.rows)
+		p.at = bufpool.GetSlice[uint32](p.rows)
 	}
 	at, offset := p.at[:len(rows)], p.offset
 	if p.def == nil {
@@ -77,10 +77,10 @@ func (p *columnBatch) rowsOf(at []uint32) []uint32 {
 // countValues fills p.present.
 func (p *columnBatch) countValues() {
 	words := (len(p.def) + 31) / 32
-	bitmap := borrowRows(words)
-	defer recycleRows(bitmap)
+	bitmap := bufpool.GetSlice[uint32](words)
+	defer bufpool.PutSlice(bitmap)
 	atLeast(flat.Bytes(bitmap), p.def, p.most)
-	p.present = flat.View[uint64](borrow(8 * words))
+	p.present = flat.View[uint64](bufpool.Get(8 * words))
 	before := 0
 	for i, word := range bitmap {
 		p.present[i] = uint64(before)<<32 | uint64(word)
@@ -98,7 +98,7 @@ func (p *columnBatch) only(rows []uint32) (out *columnBatch, at []uint32) {
 	}
 	if p.rep == nil {
 		if p.def != nil {
-			def, from, offset := input.Unzeroed(len(rows))[:len(rows)], p.def, p.offset
+			def, from, offset := bufpool.Unzeroed(len(rows))[:len(rows)], p.def, p.offset
 			for i, row := range rows {
 				def[i] = from[row-offset]
 			}
@@ -159,7 +159,7 @@ func (p *columnBatch) pick(at []uint32) *flat.Values {
 // stored returns values as the file has them, and the numbers of those of some rows, all of which have one. It copies no value. The caller
 // recycles the numbers.
 func (p *columnBatch) stored(rows []uint32) (values *flat.Values, at []uint32) {
-	if at = append(borrowRows(len(rows))[:0], p.positions(rows)...); p.dict == nil {
+	if at = append(bufpool.GetSlice[uint32](len(rows))[:0], p.positions(rows)...); p.dict == nil {
 		return p.Values, at
 	}
 	indices := flat.View[uint32](p.Fixed)

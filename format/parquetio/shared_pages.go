@@ -5,8 +5,8 @@ import (
 	"weak"
 
 	"fletch/format/internal/flat"
-	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
+	"fletch/internal/bufpool"
 )
 
 // sharedPages lets the tasks of a process that divide a row group decompress its large pages once. Some writers put a
@@ -102,11 +102,11 @@ func (p *pages) shared(c *leaf, h *parquet.PageHeader, held *int) (*sharedPage, 
 	}
 	return slot.fill(func() (*sharedPage, error) {
 		if h.Kind != parquet.DictionaryPage {
-			page := &sharedPage{body: input.Unzeroed(h.Size)}
+			page := &sharedPage{body: bufpool.Unzeroed(h.Size)}
 			return page, p.decompress(page.body, packed, h.DefBytes+h.RepBytes)
 		}
-		body := borrow(h.Size)
-		defer recycle(body)
+		body := bufpool.Get(h.Size)
+		defer bufpool.Put(body)
 		if err := p.decompress(body, packed, 0); err != nil {
 			return nil, err
 		}

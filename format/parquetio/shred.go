@@ -10,6 +10,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/parquet"
+	"fletch/internal/bufpool"
 )
 
 // entries are what a column stores for the rows of an array: a value, a null or an empty list each, with their levels.
@@ -58,7 +59,7 @@ func (s *shredder) record(rec arrow.Record) error {
 func (s *shredder) column(rec arrow.Record, i int) error {
 	err := s.field(s.root.Children[i], rec.Schema().Field(i), rec.Column(i), entries{n: int(rec.NumRows())})
 	for _, b := range s.borrowed {
-		recycle(b)
+		bufpool.Put(b)
 	}
 	s.borrowed = slices.Delete(s.borrowed, 0, len(s.borrowed))
 	return err
@@ -66,7 +67,7 @@ func (s *shredder) column(rec arrow.Record, i int) error {
 
 // borrow returns n bytes with any content, which are valid until column returns.
 func (s *shredder) borrow(n int) []byte {
-	s.borrowed = append(s.borrowed, borrow(n))
+	s.borrowed = append(s.borrowed, bufpool.Get(n))
 	return s.borrowed[len(s.borrowed)-1]
 }
 

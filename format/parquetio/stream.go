@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"fletch/format/internal/parquet"
+	"fletch/internal/bufpool"
 )
 
 // stream reads the pages of one column chunk from front to back. It keeps one read ahead of its user.
@@ -99,10 +100,10 @@ func (s *stream) peek(n int) ([]byte, error) {
 			s.use(next)
 		} else {
 			if size := len(s.data) + len(next); cap(s.data) < size {
-				s.use(append(borrow(max(n, size))[:0], s.data...))
+				s.use(append(bufpool.Get(max(n, size))[:0], s.data...))
 			}
 			s.data = append(s.data, next...)
-			recycle(next)
+			bufpool.Put(next)
 		}
 		if len(s.data) >= n && (s.file.ahead != nil || s.sparse == 0) {
 			s.readAhead(0)
@@ -115,7 +116,7 @@ func (s *stream) peek(n int) ([]byte, error) {
 func (s *stream) complete(n int) ([]byte, error) {
 	have, n := len(s.data), int(min(int64(n+headerBytes), s.end-s.pos))
 	if cap(s.data) < n {
-		s.use(append(borrow(n)[:0], s.data...))
+		s.use(append(bufpool.Get(n)[:0], s.data...))
 	}
 	f, at, data, whole := s.file, s.pos+int64(have), s.data[:n], s.whole
 	s.whole = nil // a cancelled read may go on
@@ -131,7 +132,7 @@ func (s *stream) complete(n int) ([]byte, error) {
 
 // use replaces the buffer.
 func (s *stream) use(data []byte) {
-	recycle(s.whole)
+	bufpool.Put(s.whole)
 	s.data, s.whole = data, data
 }
 
@@ -181,7 +182,7 @@ func (s *stream) drop() error {
 	if err != nil {
 		return err
 	}
-	recycle(data)
+	bufpool.Put(data)
 	s.file.read += int64(n)
 	return nil
 }

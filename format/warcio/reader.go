@@ -16,6 +16,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
+	"fletch/internal/bufpool"
 	"fletch/storage"
 )
 
@@ -138,7 +139,7 @@ func (r *reader) add() error {
 		if err := r.hold.Await(r.hold.Grow(size), r.current()+": to read the record"); err != nil {
 			return err
 		}
-		r.contents = input.Unzeroed(size)[:0]
+		r.contents = bufpool.Unzeroed(size)[:0]
 	}
 	if err := r.in.content(r.contents[start:end]); err != nil {
 		return err

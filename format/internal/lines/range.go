@@ -6,6 +6,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
+	"fletch/internal/bufpool"
 )
 
 // rangeReader reads one range of a file as blocks. Only one goroutine may use it at a time.
@@ -85,7 +86,7 @@ func (in *rangeReader) skipLong(long *input.Long, hold *input.Hold) (Block, erro
 	if in.Long == nil {
 		return Block{}, TooLong(input.Position(long.File, long.Offset), in.MaxLine)
 	}
-	for buf := input.Unzeroed(in.Chunk); in.Context.Err() == nil; {
+	for buf := bufpool.Unzeroed(in.Chunk); in.Context.Err() == nil; {
 		n, eof, err := in.file.Fill(buf)
 		if err != nil {
 			return Block{}, err
@@ -139,7 +140,7 @@ func (in *rangeReader) reserve(size int, hold *input.Hold) (n int, missing int64
 // read returns a copy of buf followed by the next bytes of the file, and whether the file ends there. The copy has room
 // for one more byte.
 func (in *rangeReader) read(buf []byte, n int) (grown []byte, eof bool, err error) {
-	grown = input.Unzeroed(len(buf) + n + 1)
+	grown = bufpool.Unzeroed(len(buf) + n + 1)
 	copy(grown, buf)
 	got, eof, err := in.file.Fill(grown[len(buf) : len(buf)+n])
 	return grown[:len(buf)+got], eof, err

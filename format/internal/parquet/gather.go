@@ -7,7 +7,7 @@ import (
 	"unsafe"
 
 	"fletch/format/internal/flat"
-	"fletch/format/internal/input"
+	"fletch/internal/bufpool"
 )
 
 // maxReserved is the most room that is made for strings before they are there.
@@ -18,7 +18,7 @@ func reserve(v *flat.Values, n, length int) {
 	if v.Width == 0 && n <= maxReserved/4 {
 		v.Offsets = slices.Grow(v.Offsets, n)
 		if size := min(n*max(length+1, 1)+spareBytes, maxReserved); v.Bytes == nil {
-			v.Bytes = input.Unzeroed(size)[:0]
+			v.Bytes = bufpool.Unzeroed(size)[:0]
 		} else {
 			v.Bytes = slices.Grow(v.Bytes, size)
 		}
@@ -39,7 +39,7 @@ func copySpare(to, from unsafe.Pointer) {
 // Pick adds to v the values of src that have the given numbers, all of which exist.
 func Pick(v, src *flat.Values, at []uint32) {
 	if v.Width == 0 && v.Bytes == nil {
-		v.Bytes = input.Unzeroed(src.TextBytes(at) + spareBytes)[:0]
+		v.Bytes = bufpool.Unzeroed(src.TextBytes(at) + spareBytes)[:0]
 	}
 	if _, err := gather(v, src, at, math.MaxInt32); err != nil {
 		panic(err)

@@ -7,7 +7,7 @@ import (
 	"unsafe"
 
 	"fletch/format/internal/flat"
-	"fletch/format/internal/input"
+	"fletch/internal/bufpool"
 )
 
 // Views is a Decoder of PLAIN strings that can also leave them where they are.
@@ -71,7 +71,7 @@ func findStrings(bounds []int32, data []byte, at, last int) (n int) {
 func (d *Views) Keep(v *flat.Values) {
 	w := d.page
 	if d.shared || len(v.Bytes) < cap(w.buf)/2 {
-		v.Bytes = append(input.Unzeroed(len(v.Bytes) + spareBytes)[:0], v.Bytes...)
+		v.Bytes = append(bufpool.Unzeroed(len(v.Bytes) + spareBytes)[:0], v.Bytes...)
 		return
 	}
 	before := int32(w.at - len(v.Bytes))

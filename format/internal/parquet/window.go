@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"fletch/format/internal/input"
+	"fletch/internal/bufpool"
 )
 
 // Window decompresses a page of Snappy as it is read. Some writers put a whole column chunk into a page. In pieces, that stays in the processor's
@@ -96,7 +96,7 @@ func (w *Window) allocate(size int) ([]byte, error) {
 		w.held += more
 		return buf, w.hold(more)
 	}
-	return input.Unzeroed(size)[:0], nil
+	return bufpool.Unzeroed(size)[:0], nil
 }
 
 // Discard skips bytes that Peek has returned.
