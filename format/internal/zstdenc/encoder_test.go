@@ -94,7 +94,7 @@ func TestMatchBeyondTheWindow(t *testing.T) {
 	compressChecked(t, new(Encoder), Section{Data: data})
 	s := new(searcher)
 	s.reset(len(data))
-	if _, offset := s.next(data, len(data)-len(text)); offset != 0 {
+	if _, offset := s.next(data, len(data)-len(text), 1); offset != 0 {
 		t.Errorf("a match has the offset %d", offset)
 	}
 }
@@ -138,5 +138,17 @@ func TestUnusualLiterals(t *testing.T) {
 		r.Shuffle(len(literals), func(i, j int) { literals[i], literals[j] = literals[j], literals[i] })
 		e := &Encoder{block: block{literals: literals}}
 		checkFrame(t, e.appendBlock(appendFrameHeader(nil, len(literals)), literals, true), literals)
+	}
+}
+
+// TestNumberedStrings needs matches that keep their offset. Without them, each string takes over two bytes.
+func TestNumberedStrings(t *testing.T) {
+	const values = 20_000
+	var text []byte
+	for i := range values {
+		text = fmt.Appendf(text, "user%d@example.com", i)
+	}
+	if n := len(compressChecked(t, new(Encoder), Section{Data: text})); n > values {
+		t.Errorf("%d strings take %d bytes", values, n)
 	}
 }

@@ -5,6 +5,8 @@ import "math/bits"
 const (
 	// hashedBytes is the length of the shortest match that a search finds.
 	hashedBytes = 6
+	// repeatedBytes replaces it for the offset of the previous match, which takes almost no bits.
+	repeatedBytes = 4
 	// maxTableLog keeps the table near the processor.
 	maxTableLog = 14
 	// The step of a search grows by one for each 1<<patienceLog bytes without a match.
@@ -25,26 +27,36 @@ func (s *searcher) reset(size int) {
 
 func (s *searcher) match(b *block, data []byte, from int) {
 	sequences := b.sequences[:0]
-	for done := from; ; {
-		start, offset := s.next(data, done)
+	for done, last := from, 1; ; {
+		start, offset := s.next(data, done, last)
 		if offset == 0 {
 			break
 		}
-		end := matchEnd(data, start+hashedBytes, offset)
-		for start > done && start > offset && data[start-1] == data[start-1-offset] {
+		end := matchEnd(data, start+repeatedBytes, offset)
+		earliest := done
+		if offset == last { // it is only cheap after a literal
+			earliest++
+		}
+		for start > earliest && start > offset && data[start-1] == data[start-1-offset] {
 			start--
 		}
 		sequences = append(sequences, sequence{uint32(start - done), uint32(end - start), uint32(offset)})
-		done = end
+		if done, last = end, offset; end+margin < len(data) { // later matches often begin near the end of this one
+			s.swap(load64(data, end-2), end-2)
+		}
 	}
 	b.set(data[from:], sequences)
 }
 
-// next returns the first match that it finds from a position on. The offset is zero if there is none.
-func (s *searcher) next(data []byte, from int) (at, offset int) {
+// next returns the first match that it finds from a position on. The offset is zero if there is none. It prefers
+// the last offset, at which similar values often go on after a few different bytes.
+func (s *searcher) next(data []byte, from, last int) (at, offset int) {
 	for at = from; at+margin < len(data); at += 2 + (at-from)>>patienceLog {
 		word := load64(data, at)
 		first, second := s.swap(word, at), s.swap(word>>8, at+1)
+		if uint32(load64(data, at+2-last)) == uint32(word>>16) {
+			return at + 2, last
+		}
 		if hashed(load64(data, first)^word) == 0 && inWindow(at-first) {
 			return at, at - first
 		}
