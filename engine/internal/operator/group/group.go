@@ -50,9 +50,10 @@ func (g *Operator) run(t *exec.Task, to exec.Stream, srcs []exec.Source, order h
 	if err := reserveReading(t, inputs...); err != nil {
 		return err
 	}
+	anyOrder := len(inputs) == 1 && t.AnyOrder() && t.MaxFailed == 0 // the order shows in the list of failed records
 	streams := [2]*groupStream{1: new(groupStream)}
 	for i, in := range inputs {
-		cursor, err := in.open(len(inputs) == 1 && t.AnyOrder())
+		cursor, err := in.open(anyOrder)
 		if err != nil {
 			return err
 		}
