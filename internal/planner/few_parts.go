@@ -34,11 +34,13 @@ func (sc *scaler) partGrain(stages []*plan.Stage, w work) plan.Grain {
 	if !compressedAlready && !slices.ContainsFunc(sinks, uncompressed) {
 		few.Bytes *= few.Compression
 	}
-	// The size of an aggregation is measured, so the grain has more parts if it is large.
-	onlyAggregates := root.Exchange != nil && root.Exchange.Combine && !w.calls
-	if bytes <= few.Bytes || onlyAggregates {
+	switch {
+	case bytes <= few.Bytes:
 		grain.Count = min(grain.Count, few.Count)
 		grain.MaxBytes = max(grain.MaxBytes, few.Bytes/int64(few.Count))
+	case root.Exchange != nil && root.Exchange.Combine && !w.calls:
+		// An aggregation is often small, but the work of merging its accumulators grows with the sources.
+		grain.Count = min(grain.Count, max(few.Count, int(bytes/sc.rules.Scale.Few.Bytes)))
 	}
 	return grain
 }
