@@ -41,6 +41,10 @@ func (c *chunkWriter) reset() {
 		node: c.node, encode: c.encode, tally: c.tally,
 		values: c.values, def: c.def, rep: c.rep, dict: newDictionary(c.node.Width()),
 	}
+	// Java's writers give this type no dictionary by default, so the engines that read tables may not expect one.
+	if c.tally != nil && c.node.Type == parquet.FixedLenByteArray {
+		c.dict = nil
+	}
 }
 
 // add adds the entries of some rows, which are whole.
