@@ -29,6 +29,7 @@ type combiner struct {
 	out        *exec.Encoder
 	partitions int
 	rowBytes   int // about the size of a written row without its key
+	dense      denseAccs
 	benefit    benefit
 	pointed    pointedBytes
 	frequent   keyed.Frequent
@@ -58,6 +59,7 @@ func newCombiner(t *exec.Task, port exec.Port, partitions int, x *Keyed) *combin
 	}
 	t.AddCombiner(c)
 	t.AtEnd(c.table.Release)
+	t.AtEnd(c.releaseDense)
 	return c
 }
 
@@ -107,6 +109,9 @@ func (c *combiner) take(recs layout.Values, n int) {
 	values, fold := recs.Field(c.keyed.Value.Offset), &c.keyed.Fold
 	if len(c.keyed.Key) == 0 && c.table.Len() == 1 && c.pointed.acc == nil && !fold.Sends { // c.at has the place of the only key
 		fold.Add(Folding{Fresh: noneFresh[:n], at: c.at[:n], accs: layout.Values{First: c.table.Acc(c.at[0])}, values: values})
+		return
+	}
+	if c.takeDense(recs, n) {
 		return
 	}
 	coding, done := c.takeCached(recs, n)
@@ -236,7 +241,7 @@ func (c *combiner) bypassEach(values layout.Values, n int) {
 // Held returns the memory that emptying the table may release.
 func (c *combiner) Held() int64 {
 	if c.table.Len() == 0 && c.table.Slots() <= hashtable.MinSlots {
-		return 0
+		return c.dense.bytes
 	}
 	return c.table.Bytes()
 }
@@ -259,6 +264,9 @@ func (c *combiner) Empty(others bool) error {
 
 // write sends the table's accumulators to their partitions.
 func (c *combiner) write() error {
+	if err := c.writeDense(); err != nil {
+		return err
+	}
 	var keys [exec.VectorRows]string
 	var hashes [exec.VectorRows]uint64
 	for from := 0; from < c.table.Slots(); {
