@@ -58,7 +58,7 @@ func nullable(fields []arrow.Field, path string) string {
 func (in dataset) forward(name string, typ reflect.Type) dataset {
 	out := in.exchange(name, typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByInput}, nil)
 	op := out.op()
-	op.Moved = out.typ.Schema()
+	op.Moved, op.Repeats = out.typ.Schema(), true
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream { return exec.Sink(t, out.node, port, out.typ) }
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error { return exec.Pull(t, src, out.typ, to) }
 	return out

@@ -158,7 +158,9 @@ func (in inputs) join(name string, kind joinKind, typ reflect.Type, result func(
 	j.RightFromSource, j.Residual = in.sides[1].fromSource(), in.residual
 	op := out.withOptions(in.fields()).op()
 	op.Join, op.Probe, op.Lookup, op.Filtered = j.Run, j.Probe, j.Lookups(), j.Filtered()
+	op.Repeats = true
 	for side, exchange := range op.Inputs {
+		j.Constant[side] = out.job.varies(out.node) && !out.job.varies(exchange)
 		out.job.ops[exchange].Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
 			return j.Scatter(t, side, port, partitions)
 		}

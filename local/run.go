@@ -178,7 +178,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 func (l *loop) limitMemory(engineBytes, processBytes int64) {
 	left := l.config
 	left.MemoryBytes = engineBytes
-	l.attempts.Pool.SetLimit(attempt.PoolBytes(engineBytes))
+	l.attempts.SetPoolLimit(attempt.PoolBytes(engineBytes))
 	l.attempts.Shuffle.SetMemory(left.blockBytes(), 0) // no blocks come from other processes
 	if left.ownsHeap {
 		machine.LimitProcess(processBytes + l.attempts.Shuffle.ExcessBytes()) // or the collector would run all the time

@@ -7,17 +7,31 @@ package budget
 // otherwise wait forever. So the pool may be overdrawn by the amount of common memory.
 type Common struct {
 	pool *Pool
+	part int64 // it takes memory while all common memory is within this part of the limit
 	used int64 // guarded by the pool's lock
 }
 
 // NewCommon returns an empty Common. Its owner ends it with Close.
-func (p *Pool) NewCommon() *Common { return &Common{pool: p} }
+func (p *Pool) NewCommon() *Common { return &Common{pool: p, part: commonPart} }
+
+// NewCache is NewCommon for data that only saves time. It leaves room for other common memory.
+func (p *Pool) NewCache() *Common { return &Common{pool: p, part: cachePart} }
+
+// HasRoomForCaches reports whether the common memory is within the limit of caches.
+func (p *Pool) HasRoomForCaches() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.mu.common <= p.mu.limit/cachePart
+}
 
 // Cores returns how many attempts can work on common memory at a time.
 func (p *Pool) Cores() int { return p.cores }
 
-// commonPart is the part of the limit that may be taken in common: a quarter.
-const commonPart = 4
+// A quarter of the limit may be taken in common, and an eighth by caches.
+const (
+	commonPart = 4
+	cachePart  = 8
+)
 
 // Take takes n bytes if they are free and within the limit for common memory. It never waits, because common memory may be held for a long
 // time. Loans count as free: they are brief, and a refusal lasts for a whole stage.
@@ -26,7 +40,7 @@ func (c *Common) Take(n int64) bool {
 	p := c.pool
 	p.mu.Lock()
 	defer p.unlock()
-	if n > p.mu.limit/commonPart-p.mu.common || n > p.mu.limit-p.mu.common-p.mu.asideBytes-p.mu.used+p.mu.lent {
+	if n > p.mu.limit/c.part-p.mu.common || n > p.mu.limit-p.mu.common-p.mu.asideBytes-p.mu.used+p.mu.lent {
 		return false
 	}
 	p.mu.common += n

@@ -41,7 +41,7 @@ type Operator struct {
 	Moved *arrow.Schema
 	// Pull drives the records of src into the consumer out. Sources have it, and exchanges for their reading side.
 	Pull func(t *Task, src Source, out Stream) error
-	// Repeats is set if Pull holds no memory once it has returned, so that one run of a stage may call it many times.
+	// Repeats is set if Pull or Join holds no memory once it has returned, so that one run of a stage may call it many times.
 	Repeats bool
 	// Holds is set if Write may keep much memory that it does not release for other operators.
 	Holds bool
@@ -87,12 +87,10 @@ func (p Program) Run(t *Task, stage *plan.Stage, ports map[int]Port, srcs ...Sou
 		out.Consume = t.countRecords(out.Consume)
 	}
 	t.label(stage.Root)
-	if root.Kind == plan.Join {
-		err = root.Join(t, &input{Source: srcs[0], task: t}, &input{Source: srcs[1], task: t}, out)
-	} else if runs, ok := srcs[0].(Runs); ok {
-		err = root.pullRuns(t, runs, out)
+	if _, ok := srcs[0].(Runs); ok {
+		err = root.driveRuns(t, srcs, out)
 	} else {
-		err = root.Pull(t, &input{Source: srcs[0], task: t, distant: t.SteppedAside != nil}, out)
+		err = root.drive(t, srcs, out)
 	}
 	t.row = -1
 	// Each stream was built after the streams that it feeds, so the last one is finished first.

@@ -17,20 +17,36 @@ type Runs interface {
 // over for each run, and through no operator that sees where a run ends.
 func (p Program) SpansRuns(stage *plan.Stage) bool {
 	return p[stage.Root].Repeats && !slices.ContainsFunc(stage.Nodes, func(id int) bool {
-		op := p[id]
-		return (op.Kind != plan.Narrow || op.Order != plan.KeepsOrder) && (op.Kind != plan.Exchange || !op.Exchange.Combine || op.Holds)
+		switch op := p[id]; {
+		case op.Kind == plan.Narrow:
+			return op.Order != plan.KeepsOrder
+		case slices.Contains(stage.Outputs, id):
+			return op.Kind != plan.Exchange || !op.Exchange.Combine || op.Holds
+		default: // the root, or a lookup and its input
+			return op.Holds
+		}
 	})
 }
 
-func (op *Operator) pullRuns(t *Task, runs Runs, out Stream) (err error) {
+// drive feeds out from the source of a root, or from the two inputs of a join.
+func (op *Operator) drive(t *Task, srcs []Source, out Stream) error {
+	if op.Kind == plan.Join {
+		return op.Join(t, &input{Source: srcs[0], task: t}, &input{Source: srcs[1], task: t}, out)
+	}
+	return op.Pull(t, &input{Source: srcs[0], task: t, distant: t.SteppedAside != nil}, out)
+}
+
+// driveRuns is drive for sources that are Runs.
+func (op *Operator) driveRuns(t *Task, srcs []Source, out Stream) (err error) {
 	consume, more := out.Consume, true
 	out.Consume = func(v Vector) bool {
 		more = consume(v)
 		return more
 	}
 	for more && err == nil {
-		if err = op.Pull(t, &input{Source: runs, task: t}, out); more && err == nil {
-			more, err = runs.NextRun()
+		err = op.drive(t, srcs, out)
+		for i := 0; i < len(srcs) && more && err == nil; i++ {
+			more, err = srcs[i].(Runs).NextRun()
 		}
 	}
 	return err

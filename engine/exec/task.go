@@ -66,14 +66,19 @@ type Task struct {
 	FiltersJoin bool
 	// SideInput opens the partitions lo to hi-1 of a side input of the stage, one after another. The caller closes it.
 	SideInput func(exchange, lo, hi int) (Source, error)
-	// Writers identifies the attempts that wrote a side input.
+	// Writers identifies the attempts whose blocks of an exchange the task reads.
 	Writers func(exchange int) string
 	// Shared holds what all attempts at the stage share within the process, such as lookup tables and the permits of calls.
 	Shared *State
+	// Kept holds what the attempts of a process share over the rounds of a loop. It is nil outside loops.
+	Kept *State
+	// Fetches is set in a loop if some of the blocks that the task reads are on other workers.
+	Fetches bool
 	// ObservePart, unless it is nil, is called at the start of each part of a step that the stage's attempts may divide among them, such as
 	// reading a lookup's table. A step begins with part 0. Its result is called at the part's end.
 	ObservePart func(part int) (end func())
-	// Rounds and Converged say how the loop has ended whose outcome the stage reads.
+	// Rounds and Converged say how the loop has ended whose outcome the stage reads. Within a loop, Rounds is the
+	// number of finished rounds.
 	Rounds    int
 	Converged bool
 	// Job is the ID of the job.

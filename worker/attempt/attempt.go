@@ -80,10 +80,12 @@ func (j *Job) Run(ctx context.Context, c *coro.Coroutine, spec Spec, done func(p
 	if j.Stages[spec.Task.Stage].Loop == 0 { // a loop would go on without the record, to another result
 		a.maxFailed = j.MaxFailed
 	}
+	a.kept = j.joinLoop(&j.Stages[spec.Task.Stage])
 	leaveResources := j.Program.Enter(j.Stages, spec.Task.Stage, &j.Ledger)
 	defer func() {
 		leaveResources()
 		j.leave(spec.Task.Stage)
+		j.leaveLoop(a.kept)
 		a.found.close()
 		done(a.result, a.explain(a.err))
 	}()
@@ -102,6 +104,7 @@ type attempt struct {
 	coroutine *coro.Coroutine
 	spec      Spec
 	shared    *sharedState
+	kept      *sharedState // nil outside loops
 	maxFailed int
 	pointer   atomic.Pointer[error] // describes the first input file that is a pointer, as of Git LFS
 
@@ -189,7 +192,10 @@ func (a *attempt) newRun(search *exec.Failures) *run {
 			r.task.CountedForLater = append(r.task.CountedForLater, o.Nodes...)
 		}
 	}
-	r.task.Writers, r.task.Shared, r.task.FiltersJoin = spec.writers, &a.shared.state, spec.Task.FiltersJoin
+	r.task.Writers, r.task.Shared, r.task.FiltersJoin = r.writers, &a.shared.state, spec.Task.FiltersJoin
+	if a.kept != nil {
+		r.task.Kept, r.task.Fetches = &a.kept.state, spec.fetches()
+	}
 	r.task.Job, r.task.Limits, r.task.OpenSaved, r.task.Ledger = spec.job, j.Limits, openSaved, &j.Ledger
 	if j.Graph != nil && j.Graph.Run != nil && j.Graph.Run.Progress != nil {
 		r.task.Published = j.Graph.Run.Progress.Published

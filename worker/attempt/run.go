@@ -179,12 +179,14 @@ func (r *run) work() error {
 			return srcs, err
 		})
 	}
-	if runs := plan.Runs(&t); len(runs) > 1 && r.task.MaxFailed == 0 && r.task.Search == nil && r.job.Program.SpansRuns(r.stage) {
-		return r.runStage(t.Lo, func() ([]exec.Source, error) { return []exec.Source{r.newRunsSource(runs)}, nil })
-	}
-	inputs := []int{root.ID}
-	if root.Kind == plan.Join {
-		inputs = root.Inputs
+	inputs := plan.InputsOf(&root.Node)
+	if runs := plan.Runs(&t); len(runs) > 1 && r.spansRuns() {
+		return r.runStage(t.Lo, func() (srcs []exec.Source, _ error) {
+			for _, exchange := range inputs {
+				srcs = append(srcs, r.newRunsSource(exchange, runs))
+			}
+			return srcs, nil
+		})
 	}
 	for _, run := range plan.Runs(&t) {
 		if r.task.SearchIsOver() {
@@ -209,6 +211,11 @@ func (r *run) work() error {
 		}
 	}
 	return nil
+}
+
+// spansRuns reports whether the stage runs once over all of the task's runs of partitions.
+func (r *run) spansRuns() bool {
+	return r.task.MaxFailed == 0 && r.task.Search == nil && !r.orders.Stored && r.job.Program.SpansRuns(r.stage)
 }
 
 // read opens the partitions lo to hi-1 that some producers have written to an exchange.

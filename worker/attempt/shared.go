@@ -1,10 +1,12 @@
 package attempt
 
 import (
+	"slices"
 	"strings"
 	"sync"
 
 	"fletch/engine/exec"
+	"fletch/internal/plan"
 )
 
 // sharedStates holds what the attempts of a job share, for each stage with started attempts. They include those that wait for a seat in the
@@ -12,7 +14,8 @@ import (
 type sharedStates struct {
 	sync.Mutex
 	stages  map[int]*sharedState
-	expired map[int]int // by loop: the latest plan.Orders.BlocksFrom
+	loops   map[int]*sharedState // by loop: what outlasts its rounds
+	expired map[int]int          // by loop: the latest plan.Orders.BlocksFrom
 }
 
 // expires reports whether an attempt is the first one with a later BlocksFrom for its loop.
@@ -34,6 +37,14 @@ type sharedState struct {
 	users int
 }
 
+// leave ends one use, and reports whether it was the last. That one gives back the memory.
+func (u *sharedState) leave() (last bool) {
+	if u.users--; u.users == 0 {
+		u.state.Close()
+	}
+	return u.users == 0
+}
+
 // join returns the state of a stage for one more attempt, which calls leave when it has ended.
 func (j *Job) join(stage int) *sharedState {
 	s := &j.shared
@@ -51,23 +62,22 @@ func (j *Job) join(stage int) *sharedState {
 	return u
 }
 
-// leave ends the use by one attempt. The last one gives back the memory.
+// leave ends the use by one attempt.
 func (j *Job) leave(stage int) {
 	s := &j.shared
 	s.Lock()
 	defer s.Unlock()
-	u := s.stages[stage]
-	if u.users--; u.users == 0 {
+	if s.stages[stage].leave() {
 		delete(s.stages, stage)
-		u.state.Close()
 	}
 }
 
-// writers identifies the attempts that wrote an exchange. A name has no comma.
-func (s *Spec) writers(exchange int) string {
-	names := make([]string, len(s.Producers[exchange]))
-	for i := range names {
-		names[i] = s.Producers[exchange][i].Attempt
+// writers identifies the attempts whose blocks of an exchange the run reads. A name has no comma.
+func (r *run) writers(exchange int) string {
+	input := slices.Index(r.job.Program[r.stage.Root].Inputs, exchange)
+	var names []string
+	for _, p := range plan.Striped(&r.spec.Task, input, r.spec.Producers[exchange]) {
+		names = append(names, p.Attempt)
 	}
 	return strings.Join(names, ",")
 }

@@ -62,19 +62,20 @@ func (s *blockSource) Position(row int) string {
 type runsSource struct {
 	*blockSource // of the current run
 	run          *run
+	exchange     int
 	left         []plan.Run
 }
 
-func (r *run) newRunsSource(runs []plan.Run) *runsSource {
-	s := &runsSource{run: r, left: runs}
+func (r *run) newRunsSource(exchange int, runs []plan.Run) *runsSource {
+	s := &runsSource{run: r, exchange: exchange, left: runs}
 	s.open()
 	return s
 }
 
 func (s *runsSource) open() {
 	r, next := s.run, s.left[0]
-	s.left, r.task.Ordinal, r.task.Origin = s.left[1:], next.Lo, next.Lo
-	s.blockSource = r.read(r.stage.Root, r.spec.Producers[r.stage.Root], next.Lo, next.Hi)
+	s.left, r.task.Ordinal, r.task.Origin, r.task.OrdinalEnd = s.left[1:], next.Lo, next.Lo, next.Hi
+	s.blockSource = r.read(s.exchange, r.spec.Producers[s.exchange], next.Lo, next.Hi)
 }
 
 func (s *runsSource) NextRun() (bool, error) {

@@ -40,7 +40,7 @@ func (l *limits) poolBytes() int64 { return attempt.PoolBytes(l.memoryBytes) }
 func (j *job) limit(l limits) {
 	j.attempts.Ledger.SetTotal(l.memoryBytes, func(engineBytes, processBytes int64) {
 		left := limits{memoryBytes: engineBytes}
-		j.attempts.Pool.SetLimit(left.poolBytes())
+		j.attempts.SetPoolLimit(left.poolBytes())
 		j.attempts.Shuffle.SetMemory(left.shuffleBytes(), left.aheadBytes())
 		machine.LimitHeap(max(processBytes, leastHeap) + l.taskBytes)
 	})

@@ -58,6 +58,9 @@ func (j *Operator) Scatter(t *exec.Task, side int, port exec.Port, partitions in
 		return to
 	}
 	f := &joinFilter{task: t, filters: filters, node: exchanges[side], other: exchanges[1-side], in: j.In[side], of: j.In[1-side], keyer: j.In[side].NewKeyer()}
+	if filters {
+		f.tables = j.tablesOf(t, 1-side)
+	}
 	if keysOnly {
 		f.recent = new(recentKeys)
 		t.Share.Must(recentBytes)
@@ -84,8 +87,9 @@ type joinFilter struct {
 	node, other int  // the exchanges
 	in, of      *keyed.Side
 	keyer       *keyed.Keyer
-	sets        *filterSets // nil before its first use
-	recent      *recentKeys // nil if records with equal keys are needed
+	tables      *sharedTables // which have the sets; nil unless it filters
+	sets        *filterSets   // nil before its first use
+	recent      *recentKeys   // nil if records with equal keys are needed
 
 	// Of the current vector:
 	filterKeys
@@ -178,7 +182,7 @@ func (f *joinFilter) build() *filterSets {
 		bytes += keyset.Bytes(partLog)
 	}
 	defer t.Aside(f.node)()
-	made, err := exec.StateOf[sharedTables](t.Shared).get(t, f.node, f.other, func(t *exec.Task, c *crew, memory inputMemory) (any, error) {
+	made, err := f.tables.get(t, f.node, f.other, func(t *exec.Task, c *crew, memory inputMemory) (any, error) {
 		if !memory.Take(bytes) {
 			return nil, errNoMemory
 		}

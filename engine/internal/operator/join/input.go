@@ -20,6 +20,7 @@ type joinInput struct {
 	taken   int64 // from memory
 	unused  int64 // the part of taken that its table no longer needs
 	shared  bool  // it is a whole side input
+	kept    bool  // its table serves all rounds of a loop
 	ended   bool  // src has no more batches
 }
 
@@ -28,6 +29,20 @@ type inputMemory interface {
 	Take(bytes int64) (granted bool)
 	Give(bytes int64)
 }
+
+// taskMemory is a task's share. Combiners downstream may have filled it during earlier runs, and then have to give way.
+type taskMemory struct{ task *exec.Task }
+
+func (m taskMemory) Take(bytes int64) bool {
+	for !m.task.Share.Take(bytes) {
+		if !m.task.EmptyLargest(nil) {
+			return false
+		}
+	}
+	return true
+}
+
+func (m taskMemory) Give(bytes int64) { m.task.Share.Give(bytes) }
 
 // fill reads one more batch into memory. It returns false if the memory is refused, but keeps the batch.
 func (in *joinInput) fill() (granted bool, err error) {

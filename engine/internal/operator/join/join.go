@@ -1,6 +1,7 @@
 package join
 
 import (
+	"slices"
 	"unsafe"
 
 	"fletch/engine/exec"
@@ -30,6 +31,8 @@ type Operator struct {
 	Keyed bool
 	// RightFromSource is set if each task gets the same right records in every run, in the same order.
 	RightFromSource bool
+	// Constant says for each input of a join in a loop whether it is the same in all rounds. At most one is.
+	Constant [2]bool
 
 	Pairs   bool    // each left record makes a result with each right record of its key
 	Matched bool    // each left record whose key is on the right makes one result
@@ -63,11 +66,14 @@ func (j *Operator) marks(side int) bool { return j.Alone[side] || side == leftSi
 // smaller one. It stays in memory, and the other one streams past a table of its keys. If the share has no room for that, both
 // are split into buckets that fit.
 func (j *Operator) Run(t *exec.Task, left, right exec.Source, to exec.Stream) error {
+	if side := slices.Index(j.Constant[:], true); side >= 0 {
+		return j.runInLoop(t, side, [2]exec.Source{left, right}, to)
+	}
 	return j.run(t, left, right, exec.NewOutput(t, j.Node, j.Out, to))
 }
 
 func (j *Operator) run(t *exec.Task, left, right exec.Source, out *exec.Output) error {
-	l, r := &joinInput{task: t, memory: t.Share, src: left}, &joinInput{task: t, memory: t.Share, src: right}
+	l, r := &joinInput{task: t, memory: taskMemory{t}, src: left}, &joinInput{task: t, memory: taskMemory{t}, src: right}
 	defer l.release()
 	defer r.release()
 	granted, err := fillBoth(l, r)
@@ -91,11 +97,16 @@ func (j *Operator) hash(t *exec.Task, side int, build *joinInput, probe exec.Sou
 	if err != nil {
 		return err
 	}
+	return j.stream(t, table, probe, out)
+}
+
+// stream joins a table with the other input.
+func (j *Operator) stream(t *exec.Task, table *joinTable, probe exec.Source, out *exec.Output) error {
 	p, err := j.newProber(t, table, out)
 	if err != nil {
 		return err
 	}
-	err = exec.Vectors(t, probe, j.In[1-side].Type, func(first unsafe.Pointer, _, n int) bool {
+	err = exec.Vectors(t, probe, p.in.Type, func(first unsafe.Pointer, _, n int) bool {
 		return p.probe(exec.NewVector(first, n)) && !p.settled()
 	})
 	if err == nil && out.More() {

@@ -92,7 +92,7 @@ func (l *lookupJoin) begin() {
 // getTable returns a *joinTable, or nil if there is no memory for it.
 func (l *lookupJoin) getTable() (any, error) {
 	t := l.task
-	made, err := exec.StateOf[sharedTables](t.Shared).get(t, l.join.Node, l.exchange, l.build)
+	made, err := l.join.tablesOf(t, l.side).get(t, l.join.Node, l.exchange, l.build)
 	if made == nil && err == nil && t.Search != nil {
 		// A search needs records to fail one at a time, which spilled records don't. Few operators compete for memory in a search.
 		if made, err = l.build(t, newCrew(1), t.Share); errors.Is(err, errNoMemory) {
@@ -106,7 +106,7 @@ func (l *lookupJoin) getTable() (any, error) {
 func (l *lookupJoin) build(t *exec.Task, c *crew, memory inputMemory) (any, error) {
 	ranges := make([]*joinInput, c.size)
 	for i := range ranges {
-		ranges[i] = &joinInput{memory: memory, shared: true}
+		ranges[i] = &joinInput{memory: memory, shared: true, kept: l.join.Constant[l.side]}
 		defer ranges[i].release()
 	}
 	err := c.readRanges(t, l.exchange, func(t *exec.Task, i int, src exec.Source) error {

@@ -27,6 +27,7 @@ type prober struct {
 	residual func(left, right unsafe.Pointer) bool // see Operator.residualOf
 
 	unfiltered int // how many more vectors skip the sets, because these have dropped few records
+	unsifted   int // likewise for the filter
 
 	decoders []*batch.RowDecoder // of batches
 	decoded  unsafe.Pointer      // one of their records
@@ -114,28 +115,64 @@ func (p *prober) emitStreamed(v exec.Vector, n int) bool {
 
 // emitPairs emits the pairs of the n records of the vector that have a match.
 func (p *prober) emitPairs(v exec.Vector, n int) bool {
-	recs, hits := p.in.Type.Values(v.First), p.hits[:n]
 	if p.starts == nil {
-		p.load(hits)
-		for i, number := range p.numbers[:n] {
-			if !p.emit(recs.At(int(number)), p.record(hits[i]), v.Rows[number]) {
+		return p.emitEach(v, p.numbers[:n], p.hits[:n])
+	}
+	var ends, places [exec.VectorRows]uint32
+	var numbers [exec.VectorRows]int32
+	for i, group := range p.hits[:n] {
+		p.hits[i], ends[i] = p.starts[group], p.starts[group+1]
+	}
+	pairs := 0
+	for i, number := range p.numbers[:n] {
+		for place := p.hits[i]; place < ends[i]; place++ {
+			numbers[pairs], places[pairs] = number, place
+			if pairs++; pairs < len(places) {
+				continue
+			}
+			if pairs = 0; !p.emitEach(v, numbers[:], places[:]) {
 				return false
 			}
 		}
-		return true
 	}
-	for i, number := range p.numbers[:n] {
-		for _, row := range p.members[p.starts[hits[i]]:p.starts[hits[i]+1]] {
-			if !p.emit(recs.At(int(number)), p.record(row), v.Rows[number]) {
-				return false
-			}
+	return p.emitEach(v, numbers[:pairs], places[:pairs])
+}
+
+// emitEach emits the pairs of some records of the vector with those at some places of members.
+func (p *prober) emitEach(v exec.Vector, numbers []int32, places []uint32) bool {
+	recs := p.in.Type.Values(v.First)
+	p.load(places)
+	if p.places == nil && p.outKey == nil {
+		return p.emitDecoded(v, numbers, places)
+	}
+	for i, number := range numbers {
+		if !p.emit(recs.At(int(number)), p.record(places[i]), v.Rows[number]) {
+			return false
 		}
 	}
 	return true
 }
 
-// load replaces groups by their only rows, and brings their records into the processor's cache. Both are scattered over memory. Each of the two
-// has its own loop, in which the cache misses of the vector overlap.
+// emitDecoded is the loop of emitEach if no record has to be decoded and no key normalised, as is usual.
+func (p *prober) emitDecoded(v exec.Vector, numbers []int32, rows []uint32) bool {
+	recs, t, out := p.in.Type.Values(v.First), p.task, p.out
+	for i, number := range numbers {
+		left, right := recs.At(int(number)), p.recs.At(int(rows[i]))
+		if p.side == leftSide {
+			left, right = right, left
+		}
+		t.Advance()
+		t.SetRow(int(v.Rows[number]))
+		p.join.Result(out.Next(), left, right)
+		if !out.Added(v.Rows[number]) {
+			return false
+		}
+	}
+	return true
+}
+
+// load replaces places in members by their rows, and brings their records into the processor's cache. Both are scattered
+// over memory. Each of the two has its own loop, in which the cache misses of the vector overlap.
 func (p *prober) load(hits []uint32) {
 	for i := 0; i < len(hits) && p.members != nil; i++ {
 		hits[i] = p.members[hits[i]]
@@ -150,12 +187,12 @@ func (p *prober) load(hits []uint32) {
 	}
 }
 
-// cachedRows is the size of a table whose strings stay in the processor's cache by themselves.
+// cachedRows is the size of a table whose keys and strings stay in the processor's cache by themselves.
 const cachedRows = 16 << 10
 
 // loadTexts is load for the strings of the records, which later operators are likely to read.
 func (p *prober) loadTexts(rows []uint32) {
-	if p.groups < cachedRows {
+	if p.rows < cachedRows {
 		return
 	}
 	var texts [exec.VectorRows]string

@@ -41,6 +41,9 @@ func (p *prober) dropKeyless(flags layout.Values, n int) (kept int) {
 	return kept
 }
 
+// pausedVectors is how many vectors skip a test that has dropped few records.
+const pausedVectors = 32
+
 // preselect returns the numbers of the first n records whose parts are in the table's sets. Testing a bit takes much less time than a search in
 // a hash table. It returns false if that has not been done, or has dropped too few records.
 func (p *prober) preselect(recs layout.Values, n int) ([]int32, bool) {
@@ -61,7 +64,7 @@ func (p *prober) preselect(recs layout.Values, n int) ([]int32, bool) {
 		numbers = numbers[:kept]
 	}
 	if len(numbers) > n/2 {
-		p.unfiltered = 32
+		p.unfiltered = pausedVectors
 	}
 	return numbers, p.unfiltered == 0
 }
@@ -73,7 +76,10 @@ func (p *prober) findHashed(recs layout.Values, rows int) (n int) {
 	}
 	numbers, ok := p.preselect(recs, rows)
 	if !ok {
-		return p.search(recs, rows)
+		p.encodeKeys(recs, rows)
+		if numbers, ok = p.sift(); !ok {
+			return p.search(rows)
+		}
 	}
 	if len(numbers) == 0 {
 		return 0
@@ -82,7 +88,8 @@ func (p *prober) findHashed(recs layout.Values, rows int) (n int) {
 		p.gathered = p.in.Type.Make(exec.VectorRows).First
 	}
 	p.in.Type.Gather(p.gathered, recs, numbers)
-	n = p.search(p.in.Type.Values(p.gathered), len(numbers))
+	p.encodeKeys(p.in.Type.Values(p.gathered), len(numbers))
+	n = p.search(len(numbers))
 	for i, number := range p.numbers[:n] {
 		p.numbers[i] = numbers[number]
 	}
@@ -90,8 +97,8 @@ func (p *prober) findHashed(recs layout.Values, rows int) (n int) {
 	return n
 }
 
-// search looks for records in the hash table.
-func (p *prober) search(recs layout.Values, rows int) (n int) {
+// encodeKeys stores the keys of records in p.vector.
+func (p *prober) encodeKeys(recs layout.Values, rows int) {
 	keys := p.integers[:rows]
 	if p.in.IntegerKind != reflect.Invalid {
 		p.in.Integers(keys, recs.First)
@@ -99,6 +106,22 @@ func (p *prober) search(recs layout.Values, rows int) (n int) {
 	} else {
 		p.keyer.Normalise(&p.vector, recs.First, rows)
 	}
+}
+
+// sift is preselect by the table's filter, for the keys in p.vector.
+func (p *prober) sift() ([]int32, bool) {
+	if p.unsifted = max(p.unsifted-1, 0); p.unsifted > 0 || p.filter == nil {
+		return nil, false
+	}
+	numbers := p.filter.find(&p.vector, p.candidates[:])
+	if len(numbers) > len(p.vector.Words)/3 { // these keys are encoded twice
+		p.unsifted = pausedVectors
+	}
+	return numbers, p.unsifted == 0
+}
+
+// search looks for the keys in p.vector in the hash table.
+func (p *prober) search(rows int) (n int) {
 	p.hashed.Find(&p.vector, p.at[:], p.found[:])
 	for i := range rows {
 		p.hits[i] = p.foundGroup(i)

@@ -41,6 +41,14 @@ type sharedTable struct {
 // the memory is refused, for which it must not wait.
 type buildTable func(t *exec.Task, c *crew, memory inputMemory) (any, error)
 
+// tablesOf returns where the tables of one input are. Those of a constant input serve all rounds of its loop.
+func (j *Operator) tablesOf(t *exec.Task, side int) *sharedTables {
+	if j.Constant[side] && t.Kept != nil {
+		return exec.StateOf[sharedTables](t.Kept)
+	}
+	return exec.StateOf[sharedTables](t.Shared)
+}
+
 // Close gives back the memory of all tables. It follows the end of the last attempt.
 func (s *sharedTables) Close() {
 	s.mu.Lock()

@@ -17,16 +17,19 @@ import (
 // joinTable is the build side of a join. The rows with one key are a group. Once it is made, several attempts may read it at a time.
 type joinTable struct {
 	side int
+	rows int64
 
 	// One of these finds the group of a key:
 	ranks *rankIndex
 	table *hashtable.Table // of uint32; integer keys are in it as int64
 
+	filter hashFilter // of the keys in table; nil if that is small
+
 	groups  int
 	present []bool   // by group: it has a row; nil if all have
 	group   []uint32 // by row, or noGroup; nil unless records make results of their own
 	starts  []uint32 // by group: where it begins in members, and then the end of the last one; nil if each has one row
-	members []uint32 // the rows by group; nil if each row has its own number as its group
+	members []uint32 // the rows by group; nil if that is their order
 
 	// The records are in one of these, unless only their keys matter. A function may change a list, so each pair decodes lists again.
 	recs    layout.Values
@@ -53,7 +56,7 @@ func (j *Operator) keeps(side int) (decoded, batches bool) {
 
 // tableBytes returns the most memory that the table of an input takes, given the size of its batches, which it includes.
 func (j *Operator) tableBytes(side int, rows, bytes int64) int64 {
-	perRow := int64(4 + 4 + 4 + 1 + 1) // in group, starts, members and present, and whether it has matched
+	perRow := int64(4 + 4 + 4 + 1 + 1 + 1) // in group, starts, members, present and filter, and whether it has matched
 	if decoded, batches := j.keeps(side); decoded {
 		perRow += int64(j.In[side].Type.Size)
 	} else if batches {

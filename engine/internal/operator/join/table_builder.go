@@ -23,7 +23,7 @@ type tableBuilder struct {
 	crew    *crew // nil if the task works alone
 	in      *keyed.Side
 	integer bool // the keys are integers
-	rows    int64
+	grows   bool // the hash table grows with its keys, which is worth the time if it is kept
 	parts   []tablePart
 
 	// For the hash table, which only the task fills:
@@ -50,6 +50,11 @@ func (j *Operator) newTable(t *exec.Task, c *crew, side int, inputs ...*joinInpu
 	in := j.In[side]
 	b := &tableBuilder{joinTable: &joinTable{side: side}, task: t, in: in, integer: in.IntegerKind != reflect.Invalid, keyer: in.NewCompactKeyer()}
 	b.divide(inputs)
+	// A table that grows has its earlier slots too, for a moment.
+	if extra := indexBytes(b.rows) / 2; inputs[0].kept && inputs[0].take(extra) {
+		b.grows = true
+		defer inputs[0].give(extra)
+	}
 	decoded, batches := j.keeps(side)
 	if decoded {
 		b.recs = in.Type.Make(int(b.rows))
@@ -81,11 +86,17 @@ func (j *Operator) newTable(t *exec.Task, c *crew, side int, inputs ...*joinInpu
 			}
 		}
 	}
+	if b.table != nil {
+		inputs[0].unused += indexBytes(b.rows) - int64(b.table.Slots())*slotBytes
+	}
 	if decoded || batches {
 		b.arrange()
 	}
 	if !j.marks(side) {
 		b.group = nil
+		if decoded && inputs[0].kept && j.Residual == nil {
+			b.cluster(inputs[0])
+		}
 	}
 	return b.joinTable, nil
 }
@@ -121,7 +132,14 @@ func (b *tableBuilder) each(do func(p *tablePart, t *exec.Task) error) error {
 }
 
 func (b *tableBuilder) newHashTable() {
-	b.table = hashtable.New(reflect.TypeFor[uint32](), nil, hashtable.SlotsFor(b.rows+exec.VectorRows), hashtable.Aggregating)
+	slots := hashtable.SlotsFor(b.rows + exec.VectorRows)
+	if b.grows {
+		slots = hashtable.MinSlots
+	}
+	b.table = hashtable.New(reflect.TypeFor[uint32](), nil, slots, hashtable.Aggregating)
+	if b.rows >= cachedRows {
+		b.filter = newHashFilter(b.rows)
+	}
 }
 
 // read adds all records of the part's input.
@@ -185,7 +203,13 @@ func (p *tablePart) add(first unsafe.Pointer, from, n int) bool {
 
 // number stores the groups of the keys in b.vector. Groups are numbered in the order of their first rows.
 func (b *tableBuilder) number(groups []uint32) {
+	if b.grows {
+		b.table.Reserve(&b.vector) // it has no share to refuse
+	}
 	b.table.Locate(&b.vector, b.at[:], b.fresh[:])
+	if b.filter != nil {
+		b.filter.add(&b.vector)
+	}
 	accs := b.table.Accs()
 	for i := range groups {
 		acc := (*uint32)(accs.At(int(b.at[i])))
@@ -286,6 +310,23 @@ func (b *tableBuilder) arrange() {
 			b.starts[group+1]++
 		}
 	}
+}
+
+// cluster moves the records of each group together, if the input can take the memory for a copy. A match then costs
+// one cache miss, and not one for each record.
+func (b *tableBuilder) cluster(in *joinInput) {
+	typ := b.in.Type
+	bytes := b.rows * int64(typ.Size)
+	if b.starts == nil || !in.take(bytes) {
+		return
+	}
+	defer in.give(bytes)
+	recs := typ.Make(len(b.members))
+	for i, row := range b.members {
+		b.task.MaybeYield()
+		typ.Copy(recs.At(i), b.recs.At(int(row)))
+	}
+	b.recs, b.members = recs, nil
 }
 
 // integerKeyer normalises integer keys of any type, after they have been widened. It needs no memory of its own.

@@ -1,0 +1,110 @@
+package join
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"testing"
+
+	"fletch/engine/budget"
+	"fletch/engine/exec"
+	"fletch/engine/internal/operator/optest"
+	"fletch/test/seed"
+)
+
+// joinLoop runs the rounds of a join with a constant input, in one process.
+type joinLoop struct {
+	*joinInputs
+	kind     string
+	constant int
+	fetches  bool
+	writers  string
+	pool     *budget.Pool
+	kept     exec.State
+	rounds   int
+}
+
+// run checks the results of some rounds, and returns how many of them have read the constant input.
+func (l *joinLoop) run(t *testing.T, rounds int) (reads int) {
+	t.Helper()
+	want, spill := l.naive(l.kind), new(optest.MemorySpill)
+	defer spill.Close()
+	for range rounds {
+		var got []string
+		j, to := l.of(l.kind, func(s string) bool { got = append(got, s); return true }).compile()
+		j.Constant[l.constant] = true
+		task := &exec.Task{Shared: new(exec.State), Kept: &l.kept, Rounds: l.rounds, Fetches: l.fetches, Spill: spill}
+		task.Writers = func(int) string { return l.writers }
+		var in [2]countedSource
+		err := optest.RunInPool(t, task, l.pool, func(task *exec.Task) error {
+			task.Program()[0].Inputs = []int{7, 7}
+			in[leftSide].Source = optest.NewSource(optest.Arriving(task), l.lc, l.left, 50)
+			in[rightSide].Source = optest.NewSource(optest.Arriving(task), l.rc, l.right, 50)
+			return j.Run(task, &in[leftSide], &in[rightSide], to)
+		})
+		task.Share.Close()
+		if slices.Sort(got); err != nil || !slices.Equal(got, want) {
+			t.Fatalf("%s join, round %d: %d records, want %d: %v", l.kind, l.rounds, len(got), len(want), err)
+		}
+		l.rounds, reads = l.rounds+1, reads+int(min(in[l.constant].rows, 1))
+	}
+	return reads
+}
+
+func TestKeptTables(t *testing.T) {
+	inputs := newJoinInputs(t, seed.Rand(t), 1000, 1000, 1000)
+	for _, kind := range joinKinds {
+		for side := range 2 {
+			for memory, want := range map[int64]int{1 << 30: 2, joinShare: 4} {
+				pool := budget.NewPool(memory, 1, 1)
+				l := &joinLoop{joinInputs: inputs, kind: kind, constant: side, fetches: true, pool: pool}
+				reads := l.run(t, 4)
+				if l.kept.Close(); reads != want || pool.Used() != 0 {
+					t.Errorf("%s join in %d bytes: %d reads, %d bytes left", kind, memory, reads, pool.Used())
+				}
+			}
+		}
+	}
+}
+
+func TestTableIsKeptOnceItPays(t *testing.T) {
+	for name, c := range map[string]struct{ constant, other, keys, reads int }{
+		"all match":   {400, 40, 10, 13},
+		"few match":   {1000, 20, 200, 5},
+		"it is small": {40, 400, 100, 2},
+	} {
+		inputs := newJoinInputs(t, seed.Rand(t), c.constant, c.other, c.keys)
+		l := &joinLoop{joinInputs: inputs, kind: "inner", pool: budget.NewPool(1<<30, 1, 1)}
+		if reads := l.run(t, 15); reads != c.reads {
+			t.Errorf("%s: %d reads, want %d", name, reads, c.reads)
+		}
+	}
+}
+
+// After a loss, other attempts may write other records. The outdated tables must not pile up.
+func TestKeptTableIsReplaced(t *testing.T) {
+	r, l := seed.Rand(t), &joinLoop{kind: "full", fetches: true, pool: budget.NewPool(1<<30, 1, 1)}
+	var used []int64
+	for attempt := range 4 {
+		l.joinInputs, l.writers = newJoinInputs(t, r, 500, 500, 500), fmt.Sprint(attempt)
+		l.run(t, idleRounds+2)
+		used = append(used, l.pool.Used())
+	}
+	if slices.Max(used) >= 2*slices.Min(used) {
+		t.Errorf("the tables take %v bytes", used)
+	}
+}
+
+// A large table has a hashFilter, which is used if few keys match.
+func TestLargeTables(t *testing.T) {
+	for _, keys := range []int{cachedRows, 20 * cachedRows} {
+		b := newJoinInputs(t, seed.Rand(t), cachedRows, cachedRows, keys)
+		optest.OnCoroutine(t, func(task *exec.Task) error {
+			got, err := b.join(task, "full", 1000, math.MaxInt)
+			if !slices.Equal(got, b.naive("full")) {
+				t.Errorf("%d keys: wrong results", keys)
+			}
+			return err
+		})
+	}
+}
