@@ -3,7 +3,7 @@ package plan
 import "slices"
 
 // Version is the latest version of plans that a program of this build can run: see Graph.PlanVersion.
-const Version = 1
+const Version = 2
 
 // Plan is what the planner has decided for a job whose sources are listed. Masters store it, and never compute it again.
 type Plan struct {

@@ -31,11 +31,11 @@ func coalescedShares(s *plan.Spec, stages []plan.Spec, bytes []int64, f *plan.Fa
 	if len(hot) > 0 {
 		taskBytes = min(taskBytes, stripeBytes)
 	}
-	return isolate(tasksOfRuns(runs, bytes, max(int64(rule.Tasks), plan.CeilDiv(total, taskBytes)), rule.GroupPartitions), hot)
+	return isolate(tasksOfRuns(runs, bytes, max(int64(rule.Tasks), plan.CeilDiv(total, taskBytes)), rule), hot)
 }
 
-// tasksOfRuns makes about n tasks of equal size, each of which has at most most runs.
-func tasksOfRuns(runs []plan.Share, bytes []int64, n int64, most int) []plan.Share {
+// tasksOfRuns makes about n tasks of equal size, each of which has at most rule.GroupPartitions runs.
+func tasksOfRuns(runs []plan.Share, bytes []int64, n int64, rule *plan.TaskRule) []plan.Share {
 	if n >= int64(len(runs)) {
 		return runs
 	}
@@ -43,7 +43,11 @@ func tasksOfRuns(runs []plan.Share, bytes []int64, n int64, most int) []plan.Sha
 	for i, r := range runs {
 		sizes[i] = plan.Sum(bytes[r.Lo:r.Hi])
 	}
-	tasks := balanced(sizes, int(n), most)
+	divide := balanced
+	if rule.GroupBytes >= loopTaskBytes { // each slot has one task, so it would wait long for a further one
+		divide = equalSums
+	}
+	tasks := divide(sizes, int(n), rule.GroupPartitions)
 	for i, t := range tasks {
 		tasks[i] = plan.Share{Lo: runs[t.Lo].Lo, Hi: runs[t.Hi-1].Hi}
 		for _, r := range runs[t.Lo+1 : t.Hi] {
@@ -58,8 +62,13 @@ func tasksOfRuns(runs []plan.Share, bytes []int64, n int64, most int) []plan.Sha
 func evenly(count, n int) int { return max(int(plan.CeilDiv(int64(count), int64(max(count/n, 1)))), 1) }
 
 // balanced divides sizes into about n ranges with equal sums, or into more if a range would have more than most sizes. Zeros stay with their neighbours.
-func balanced(sizes []int64, n, most int) (ranges []plan.Share) {
+func balanced(sizes []int64, n, most int) []plan.Share {
 	n = evenly(len(slices.DeleteFunc(slices.Clone(sizes), func(size int64) bool { return size == 0 })), n)
+	return equalSums(sizes, n, most)
+}
+
+// equalSums is balanced without raising n.
+func equalSums(sizes []int64, n, most int) (ranges []plan.Share) {
 	left, lo, sum := plan.Sum(sizes), 0, int64(0) // left is the sum from lo on
 	for i, size := range sizes {
 		// The target follows what is left, so that one large size does not leave too few ranges for the others.

@@ -23,13 +23,30 @@ func (vb *variantBuilder) filter(join *plan.Node, small int) (added bool) {
 	}
 	for _, p := range before {
 		if p.alone() {
-			p.stage.Filter = &plan.KeyFilter{Exchange: side, MaxBytes: min(vb.rules.Filter.Bytes, vb.upstream[large]/2)}
+			p.stage.Filter = &plan.KeyFilter{Exchange: side, MaxBytes: vb.filterBytes(join, large, p)}
 			p.stage.Sides, p.parents = union(p.stage.Sides, []int{side}), append(p.parents, smallWriters...)
 			vb.fused += len(smallWriters)
 			added = true
 		}
 	}
 	return added
+}
+
+// filterBytes returns KeyFilter.MaxBytes for a stage that writes the large input of a join. The filter pays only if
+// that input is clearly the larger one. Its sources tell its size, except after a self-join, which usually multiplies
+// the records. A join whose order shows has no such exception, because checkpoints don't record their filters.
+func (vb *variantBuilder) filterBytes(join *plan.Node, large int, writer *linkedStage) int64 {
+	hidden := vb.scaler.refines(join.ID) && !vb.scaler.shown[join.ID]
+	if hidden && slices.ContainsFunc(writer.stage.Nodes, vb.isSelfJoin) {
+		return vb.rules.Filter.Bytes
+	}
+	return min(vb.rules.Filter.Bytes, vb.upstream[large]/2)
+}
+
+// isSelfJoin reports whether a node is an inner join whose inputs seem to be the same records, as their estimates are.
+func (vb *variantBuilder) isSelfJoin(id int) bool {
+	n := &vb.graph.Nodes[id]
+	return len(n.Lookup) == 2 && vb.sizes[n.Inputs[0]] == vb.sizes[n.Inputs[1]]
 }
 
 // mostBlocks returns a bound on the blocks that stages write to an exchange. The actual number may depend on the memory and the slots.

@@ -79,6 +79,9 @@ func (vb *variantBuilder) addLookups() {
 		if n.Kind != plan.Join {
 			continue
 		}
+		if vb.addLoopLookup(n) {
+			continue
+		}
 		small := 1
 		if vb.upstream[n.Inputs[0]] < vb.upstream[n.Inputs[1]] {
 			small = 0

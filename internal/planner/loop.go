@@ -18,3 +18,91 @@ func markLoops(g *plan.Graph, stages []plan.Stage) {
 func (vb *variantBuilder) repeatsInvariant(join *plan.Node, before []*linkedStage) bool {
 	return vb.heads[join.ID] != 0 && slices.ContainsFunc(before, func(p *linkedStage) bool { return plan.HeadAmong(vb.heads, p.reads) == 0 })
 }
+
+// loopsVersion is the version of plans from which programs keep the table of a constant input over the rounds, and
+// a combiner over the runs of a join or of a loop's state.
+const loopsVersion = 2
+
+// addLoopLookup adds the lookup variant of a join in a loop, and reports whether it did. Estimates say little there,
+// because the state counts as large as all that the loop reads. A constant input is the better one to look up, as it is
+// sent and indexed only once. Otherwise the state should stay where it is.
+func (vb *variantBuilder) addLoopLookup(join *plan.Node) bool {
+	head := vb.heads[join.ID]
+	if head == 0 || vb.graph.PlanVersion < loopsVersion || !vb.scaler.refines(join.ID) {
+		return false
+	}
+	readsState := func(p *linkedStage) bool { return p.stage.Root == head }
+	for _, small := range slices.Backward(join.Lookup) {
+		large := join.Inputs[1-small]
+		if vb.heads[join.Inputs[small]] != 0 && !slices.ContainsFunc(vb.writers(large), readsState) {
+			continue
+		}
+		for _, p := range vb.writers(large) {
+			if readsState(p) {
+				vb.detach(p, large)
+			}
+		}
+		if vb.addLookup(join, small) {
+			vb.filter(join, small)
+			return true
+		}
+	}
+	return false
+}
+
+// detach moves one output of a stage to a new stage that reads the same root, unless a function would then run twice.
+// A lookup needs such a stage, and reading a loop's state again costs much less than shuffling it.
+func (vb *variantBuilder) detach(p *linkedStage, output int) {
+	others := slices.DeleteFunc(slices.Clone(p.stage.Outputs), func(out int) bool { return out == output })
+	own, rest := p.stage.Without(vb.graph, others), p.stage.Without(vb.graph, []int{output})
+	sharesOnlyRoot := len(own.Nodes)+len(rest.Nodes) == len(p.stage.Nodes)+1
+	if len(others) == 0 || !sharesOnlyRoot || len(vb.stages) >= vb.rules.MaxStages {
+		return
+	}
+	detached := &linkedStage{stage: *own, reads: own.Reads(vb.graph), parents: slices.Clone(p.parents)}
+	p.stage, p.reads = *rest, rest.Reads(vb.graph)
+	vb.examined += len(vb.stages)
+	for _, reader := range vb.stages {
+		if slices.Contains(reader.reads, output) {
+			reader.parents = append(reader.parents, detached)
+		}
+	}
+	vb.stages = append(vb.stages, detached)
+}
+
+// loopTaskBytes limits the input of a task that lengthenLoopTasks plans, and so the work that a failure costs.
+const loopTaskBytes = 512 << 20
+
+// lengthenLoopTasks plans only one task for each slot where a round aggregates its state or a join. Such a stage sends
+// messages along the edges of a graph, so each task sees most keys, and its combiner writes them all. The runs stay.
+func (sc *scaler) lengthenLoopTasks(stages []plan.Stage) {
+	g := sc.Graph
+	if g.PlanVersion < loopsVersion {
+		return
+	}
+	combines := func(out int) bool { return g.Nodes[out].Exchange.Combine }
+	for id, rule := range sc.taskRules {
+		s := &stages[id]
+		spreads := s.Loop != 0 && (s.Root == s.Loop || g.Nodes[s.Root].Order == plan.LosesOrder)
+		if !spreads || s.Pass > 0 || !all(s.Outputs, combines) {
+			continue
+		}
+		slots := max(sc.tasks/sc.rules.Scale.TasksPerSlot, 1)
+		if rule.GroupBytes = loopTaskBytes; rule.Kind == plan.CoalescedPartitions {
+			rule.Tasks = slots
+		} else {
+			rule.GroupPartitions = (s.Partitions + slots - 1) / slots
+		}
+		sc.taskRules[id] = rule
+	}
+}
+
+// passesStateOn reports whether an output is the next state of a loop, and comes from the current one or from a join.
+// Even a small state then needs several partitions, because a lookup may multiply its records in the next round.
+func (sc *scaler) passesStateOn(root, out *plan.Node) bool {
+	if !out.Forwards() || sc.Graph.PlanVersion < loopsVersion {
+		return false
+	}
+	_, isNext := plan.LoopEnds(sc.Graph)[out.ID]
+	return isNext && (root.Loop != nil || root.Order == plan.LosesOrder)
+}

@@ -37,6 +37,7 @@ func (r *Rules) settle(j Job, stages []plan.Stage) ([]plan.Stage, *scaler, error
 	}
 	markOrder(g, stages)
 	markLoops(g, stages)
+	sc.lengthenLoopTasks(stages)
 	return stages, sc, nil
 }
 

@@ -24,6 +24,7 @@ import (
 //	cogroup a b | write c              the groups of two shuffles, by key
 //	words | Map with a b | ...         sides, which are shuffles
 //	words | checkpoint x | ...         a checkpoint named x
+//	state = words | iterate            the head of a loop, whose ends are the following "next" and "done"
 //
 // A shuffle takes hash, row, range or one, combine, ordered, sample and a number of partitions; any other first word of a
 // operator is a narrow operator of that name. What they do about order is what the engine's operators do that are like them;
@@ -41,6 +42,7 @@ func Parse(text string) (*plan.Graph, error) {
 type parser struct {
 	graph *plan.Graph
 	names map[string]int
+	loop  *plan.Loop // the latest
 }
 
 func (p *parser) line(number int, l string) error {
@@ -81,6 +83,7 @@ func (p *parser) line(number int, l string) error {
 		if err := describe(&n, words); err != nil {
 			return err
 		}
+		p.describeLoop(&n)
 		p.graph.Nodes = append(p.graph.Nodes, n)
 		inputs = []int{n.ID}
 	}
@@ -88,6 +91,23 @@ func (p *parser) line(number int, l string) error {
 		p.names[name] = inputs[0]
 	}
 	return nil
+}
+
+// describeLoop makes a node the head or an end of a loop, if it has the name of one.
+func (p *parser) describeLoop(n *plan.Node) {
+	by := plan.ByInput
+	switch n.Op {
+	case "iterate":
+		p.loop = &plan.Loop{Rounds: 10}
+		n.Loop = p.loop
+	case "next":
+		p.loop.Next = n.ID
+	case "done":
+		p.loop.Done, n.Order, by = n.ID, plan.MakesOrder, plan.ByNothing
+	default:
+		return
+	}
+	n.Kind, n.Exchange = plan.Exchange, &plan.Shuffle{Partitioning: by}
 }
 
 // describe fills in what the words of an operator say.
