@@ -102,7 +102,7 @@ func (q *queue) compare(r *queue) int {
 
 // replanned forgets the tasks of a stage that has other ones now, and stops their attempts.
 func (q *queue) replanned(stage int, d *Decision) {
-	q.stages[stage] = stageQueue{}
+	q.stages[stage] = stageQueue{affinity: q.stages[stage].affinity.nextRound()}
 	for id, a := range q.attempts {
 		for ; id.stage == stage && a != nil; a = a.next {
 			if err := q.fence(a); a.counts && err != nil {

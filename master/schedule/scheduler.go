@@ -162,7 +162,7 @@ func (s *Scheduler) queue(job string) *queue {
 //   - The user with the fewest running attempts for their weight comes first.
 //   - Among a user's jobs, that with the fewest running attempts for its priority comes first, then the higher priority, then the earlier submission.
 //   - Within a job the latest stage comes first, because it frees what the earlier ones wrote.
-//   - Within a stage the lowest index comes first.
+//   - Within a stage the lowest index comes first, except in a loop: see familiar.
 //
 // Of the workers that may run the task, the one with the most free slots gets it: see place. A running task is not started again, unless it is slow
 // and nothing else needs the slot. Tasks that make calls need no slot: see startCalls. Nor do those below a fair share: see startExtra.
@@ -186,7 +186,7 @@ func (s *Scheduler) Assign(jobs []*state.Job, args Args) Decision {
 			}
 			t, w := s.place(q, args, func(_ *state.Task, matches func(*worker) bool) *worker { return s.free.first(matches) })
 			if t != nil {
-				s.start(q, t, w, args, &d)
+				s.start(q, q.familiar(t, w), w, args, &d)
 			}
 			return t != nil
 		}}.run(users)

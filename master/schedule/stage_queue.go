@@ -15,6 +15,8 @@ type stageQueue struct {
 	next    int     // the first task that was not looked at yet
 	retry   indexes // earlier tasks that failed, lost their output, or whose attempt has gone
 	waiting waits   // earlier tasks that must wait after a failure
+
+	affinity affinity
 }
 
 // take returns the next task to start, or nil.
