@@ -49,7 +49,7 @@ func estimateRuns(v *flat.Values) int {
 	return v.Len() * changes / sample
 }
 
-// repeatsEnough reports whether a sample has about as many repeats as it would if at most so many values were distinct.
+// repeatsEnough reports whether a sample has about as many repeats as it would with so many distinct values.
 //
 // If n values have d distinct ones, a sample of m is expected to have at least m²/2n * (n/d - 1) equal pairs. So the
 // sample needs to grow only with the square root of n.

@@ -38,7 +38,8 @@ func TestRandomPlans(t *testing.T) {
 			t.Run(fmt.Sprint(name, " ", i), func(t *testing.T) {
 				r := rand.New(rand.NewPCG(seed.Get(t), uint64(crc32.ChecksumIEEE([]byte(t.Name())))))
 				config := local.Config{
-					Parallelism: oneOf(r, 1, 2, 7, 64), MemoryBytes: oneOf[int64](r, 64<<20, 256<<20, 4<<30), SplitBytes: oneOf[int64](r, 0, 200<<10, 1<<30),
+					Parallelism: oneOf(r, 1, 2, 7, 64), MemoryBytes: oneOf[int64](r, 64<<20, 256<<20, 4<<30),
+					SplitBytes: oneOf[int64](r, 0, 200<<10, 1<<30),
 					Partitions: oneOf(r, 0, 1, 5), MaxFailedRecords: oneOf(r, 0, 0, 0, 0, 1), TempDir: t.TempDir(),
 				}
 				t.Logf("%+v", config)

@@ -25,7 +25,8 @@ type fseCode struct {
 	states [1 << maxStateLog]uint16 // sorted by their symbol
 }
 
-// fseStep leads from any state to one of a symbol. The state sheds low bits until it is below twice the symbol's share.
+// fseStep leads from any state to one of a symbol. The state sheds low bits until it is below twice the symbol's
+// share.
 type fseStep struct {
 	shed  uint32 // added to the state, this has the number of those bits in its upper half
 	index uint32 // added to what is left of the state, this is an index of states
