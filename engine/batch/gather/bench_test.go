@@ -11,49 +11,55 @@ import (
 	"fletch/engine/batch/gather"
 )
 
-// BenchmarkGather moves batches of 8192 rows (words of about 10 bytes, a count) into builders that are emptied at 64 KiB.
-func BenchmarkGather(b *testing.B) {
-	schema := arrow.NewSchema([]arrow.Field{
-		{Name: "key", Type: arrow.BinaryTypes.String},
-		{Name: "value", Type: arrow.PrimitiveTypes.Int64},
-	}, nil)
-	const rows = 8192
-	rb := array.NewRecordBuilder(memory.DefaultAllocator, schema)
+// benchmarkPieces measures a function of the pieces of a batch, whose rows are a word of about 10 bytes and a count.
+func benchmarkPieces(b *testing.B, run func(*testing.B, *arrow.Schema, *gather.Source, []gather.Piece)) {
+	const rows = 1 << 16
+	words, counts := array.NewStringBuilder(memory.DefaultAllocator), array.NewInt64Builder(memory.DefaultAllocator)
 	for i := range rows {
-		rb.Field(0).(*array.StringBuilder).Append(fmt.Sprintf("word %d", i*7919%100_000))
-		rb.Field(1).(*array.Int64Builder).Append(int64(i))
+		words.Append(fmt.Sprintf("word %d", i*7919%100_000))
+		counts.Append(int64(i))
 	}
-	rec := rb.NewRecord()
+	rec := recordOf(words.NewArray(), counts.NewArray())
 	for _, partitions := range []int{1, 32, 1000} {
 		b.Run(fmt.Sprint(partitions), func(b *testing.B) {
 			parts := make([]uint32, rows)
 			for i := range parts {
-				parts[i] = uint32(i) * 2654435761 % uint32(partitions)
+				parts[i] = uint32(i) * 2654435761 >> 16 % uint32(partitions)
 			}
-			builders := make([]*gather.Builder, partitions)
-			for p := range builders {
-				builders[p], _ = gather.NewBuilder(schema)
-			}
-			src := gather.NewSource(schema)
-			var selection gather.Selection
+			src, pieces := pack(b, rec, parts, partitions)
 			b.ReportAllocs()
-			b.ResetTimer()
-			for range b.N {
-				if err := src.Reset(rec); err != nil {
-					b.Fatal(err)
-				}
-				if err := selection.Group(parts, partitions); err != nil {
-					b.Fatal(err)
-				}
-				for p, builder := range builders {
-					builder.Append(src, selection.Rows(p))
-					if builder.Bytes() > 64<<10 {
-						builder.Reset()
-					}
-				}
-			}
-			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*rows), "ns/row")
 			b.SetBytes(src.Bytes())
+			run(b, rec.Schema(), src, pieces)
+			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*rows), "ns/row")
 		})
 	}
+}
+
+func BenchmarkPack(b *testing.B) {
+	benchmarkPieces(b, func(b *testing.B, _ *arrow.Schema, src *gather.Source, pieces []gather.Piece) {
+		for b.Loop() {
+			for i, p := range pieces {
+				pieces[i] = gather.Piece{Rows: p.Rows, To: p.To[:0]}
+			}
+			src.Measure(pieces)
+			src.Pack(pieces)
+		}
+	})
+}
+
+// BenchmarkUnpack joins small pieces, as the reader of a shuffle does.
+func BenchmarkUnpack(b *testing.B) {
+	benchmarkPieces(b, func(b *testing.B, schema *arrow.Schema, _ *gather.Source, pieces []gather.Piece) {
+		u := gather.NewUnpacker(schema, 1<<30)
+		for b.Loop() {
+			for _, p := range pieces {
+				if err := u.Add(p.To, len(p.Rows)); err != nil {
+					b.Fatal(err)
+				}
+				if u.Rows() >= 4096 {
+					u.Take().Release()
+				}
+			}
+		}
+	})
 }
