@@ -17,12 +17,6 @@ import (
 	"fletch/internal/bufpool"
 )
 
-const (
-	// maxDecodedBytes is the most memory that a record may take in addition to its batch. Larger records are decoded again
-	// when they are fetched, and so are those with maps or codecs, which take many times the size of their columns.
-	maxDecodedBytes = 1 << 10
-)
-
 // Records holds batches. A batch is added in steps: Add, and then Keep and AddKeys for its rows in their order.
 type Records struct {
 	task    *exec.Task
@@ -59,9 +53,9 @@ func (r *Records) RetainsLast() bool { return r.last().rec != nil }
 // Add adds a batch, which still belongs to the caller.
 func (r *Records) Add(rec arrow.Record) error {
 	r.batches = append(r.batches, heldBatch{rows: int(rec.NumRows()), bytes: exec.BatchOverhead})
-	b, size, copied := r.last(), int64(r.typ.Size), r.typ.CopiedBytes(rec)
-	r.copied = max(r.copied, copied)
-	if r.typ.Codec().Converts() || size+copied > maxDecodedBytes {
+	b, size := r.last(), int64(r.typ.Size)
+	r.copied = max(r.copied, r.typ.CopiedBytes(rec))
+	if !r.keepsDecoded(rec) {
 		rec.Retain()
 		b.rec, b.decoder = rec, r.typ.Codec().NewDecoder()
 		b.bytes += batch.SizeOf(rec)
@@ -79,6 +73,16 @@ func (r *Records) Add(rec arrow.Record) error {
 		b.bytes += int64(cap(b.pooled))
 	}
 	return nil
+}
+
+// keepsDecoded reports whether the records of a batch are worth their memory. Otherwise they are decoded again when they
+// are fetched. That costs little for large records, and others can take many times the size of their columns, such as those
+// with maps, codecs or skipped fields.
+func (r *Records) keepsDecoded(rec arrow.Record) bool {
+	const maxRecordBytes, maxGrowth = 1 << 10, 5
+	size := int64(r.typ.Size)
+	return !r.typ.Codec().Converts() && size+r.typ.CopiedBytes(rec) <= maxRecordBytes &&
+		size*rec.NumRows() <= maxGrowth*batch.SizeOf(rec)
 }
 
 // Keep takes n records of the last batch, which the caller has decoded from the given row on.
