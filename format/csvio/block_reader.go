@@ -7,6 +7,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
+	"fletch/internal/bufpool"
 )
 
 // settings says how the files of a split are read.
@@ -221,7 +222,7 @@ func (b *blockReader) joinRest(p chunk) (text []byte, start int64, err error) {
 			return nil, 0, err
 		}
 		b.recycle(p.buf)
-		b.buf = input.Unzeroed(n + len(text) + padding)
+		b.buf = bufpool.Unzeroed(n + len(text) + padding)
 		text = pad(b.buf[:copy(b.buf, b.rest)+copy(b.buf[n:], text)])
 	} else if n > 0 {
 		text = p.buf[headroom-n:][:n+len(text)]

@@ -6,6 +6,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
+	"fletch/internal/bufpool"
 )
 
 // maxPeekBytes limits how much of a range is buffered while its first record is being located.
@@ -246,7 +247,7 @@ func (b *boundary) view(at int64, least, n int) ([]byte, error) {
 		return nil, memoryError(missing)
 	}
 	if n+padding > cap(b.text) {
-		b.text = input.Unzeroed(n + padding)
+		b.text = bufpool.Unzeroed(n + padding)
 	}
 	n, eof, err := b.file.Fill(b.text[:n])
 	b.text, b.start, b.eof = pad(b.text[:n]), at, eof

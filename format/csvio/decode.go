@@ -14,8 +14,8 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/batch/decimal"
-	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
+	"fletch/internal/bufpool"
 )
 
 // fields are the fields of one column in all records of a text.
@@ -203,7 +203,7 @@ func decodeStrings(f fields) (*array.Data, *badField) {
 	for _, s := range f.spans {
 		size += int(s.to&^doubled - s.from)
 	}
-	offsets, data := make([]int32, len(f.spans)+1), input.Unzeroed(size+padding)
+	offsets, data := make([]int32, len(f.spans)+1), bufpool.Unzeroed(size+padding)
 	from, to, at := unsafe.Pointer(unsafe.SliceData(f.text)), unsafe.Pointer(unsafe.SliceData(data)), 0
 	for row, s := range f.spans {
 		if n := int(s.to - s.from); n <= padding { // so it has no doubled quotes

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"fletch/format/internal/input"
+	"fletch/internal/bufpool"
 )
 
 // peeked keeps adjacent bytes of the current file that were read in advance, until they are read again. It is the memory of a reader, so that
@@ -37,7 +38,7 @@ func (p *peeked) add(at int64, n int) []byte {
 	if p.mu.stopped || at != p.mu.end || !p.TryHold(int64(n)) {
 		return nil
 	}
-	chunk := input.Unzeroed(n)
+	chunk := bufpool.Unzeroed(n)
 	p.mu.chunks, p.mu.end = append(p.mu.chunks, chunk), at+int64(n)
 	return chunk
 }

@@ -7,6 +7,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
+	"fletch/internal/bufpool"
 )
 
 const (
@@ -80,7 +81,7 @@ func (s *rangeReader) next(buf []byte, n int) (chunk, error) {
 func (s *rangeReader) read(buf []byte, n int) (chunk, error) {
 	s.alive()
 	if len(buf) < headroom+n+padding {
-		buf = input.Unzeroed(headroom + n + padding)
+		buf = bufpool.Unzeroed(headroom + n + padding)
 	}
 	p := chunk{buf: buf, start: s.file.Pos()}
 	n, eof, err := s.file.Fill(buf[headroom : headroom+n])
@@ -105,7 +106,7 @@ func (s *rangeReader) open(buf []byte, n int) error {
 	s.file = &peekedFile{File: f, peeked: s.peeked}
 	s.in.Offset, s.end = f.Range()
 	if len(buf) < headroom+n+padding {
-		buf = input.Unzeroed(headroom + n + padding)
+		buf = bufpool.Unzeroed(headroom + n + padding)
 	}
 	if s.in.Offset > 0 {
 		n = input.OverrunBytes
@@ -159,7 +160,7 @@ func (s *rangeReader) readHead() (chunk, error) {
 			if missing := b.hold.Grow(need); missing > 0 {
 				return chunk{missing: missing, wanting: b.hold, purpose: s.in.Path + ": to read the first record"}, nil
 			}
-			grown := input.Unzeroed(need)
+			grown := bufpool.Unzeroed(need)
 			copy(grown, b.buf[:min(len(b.buf), headroom+b.size)])
 			b.buf = grown
 		}

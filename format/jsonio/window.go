@@ -7,6 +7,7 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/lines"
+	"fletch/internal/bufpool"
 )
 
 // window is the part of a file's text that is being read. It is usually one chunk of the file. If a record continues in the
@@ -203,7 +204,7 @@ func (w *window) extendLine(most int) error {
 			if err := w.joinedHold.Expect(2 * size); err != nil || w.joinedHold.Grow(2*size) > 0 {
 				return err
 			}
-			w.joined = input.Unzeroed(2 * size)[:0]
+			w.joined = bufpool.Unzeroed(2 * size)[:0]
 		}
 		if err := w.extend(0); err != nil {
 			return err
@@ -223,7 +224,7 @@ func (w *window) reserve(size int) error {
 	if err := w.joinedHold.Await(w.joinedHold.Grow(size), input.Position(w.in.Path, w.offset())+": to read the record"); err != nil {
 		return err
 	}
-	w.joined = append(input.Unzeroed(size)[:0], w.joined...)
+	w.joined = append(bufpool.Unzeroed(size)[:0], w.joined...)
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"fletch/engine/exec"
+	"fletch/internal/bufpool"
 	"fletch/internal/suspect"
 )
 
@@ -24,7 +25,7 @@ func (f *File) checkRest() {
 	}
 	read, err := f.pos, f.damage
 	if err == nil && f.in.Size-f.text.file.n <= NearStoredBytes {
-		buf := Unzeroed(bufferBytes)
+		buf := bufpool.Unzeroed(bufferBytes)
 		for err == nil && !f.ended && f.text.verified.plain < read && f.pos < read+NearTextBytes {
 			_, _, err = f.fillText(buf)
 		}

@@ -14,6 +14,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/bufpool"
 	"fletch/internal/probe"
 	"fletch/storage"
 	"fletch/storage/content"
@@ -60,7 +61,7 @@ func Open(ctx context.Context, in plan.FileRange) (*File, error) {
 	if in.Offset > 0 {
 		most = content.HeadBytes
 	}
-	head := Unzeroed(int(min(most, in.Size)))
+	head := bufpool.Unzeroed(int(min(most, in.Size)))
 	n, err := fill(io.NewSectionReader(file, 0, in.Size), head)
 	if err != nil {
 		return nil, errors.Join(f.explain(err), file.Close())

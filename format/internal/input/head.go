@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"fletch/engine/plan"
+	"fletch/internal/bufpool"
 	"fletch/storage/content"
 )
 
@@ -14,7 +15,7 @@ func Head(ctx context.Context, in plan.FileRange, n int) (text []byte, stored in
 	if err != nil {
 		return nil, 0, err
 	}
-	text = Unzeroed(int(min(int64(n), f.size)))
+	text = bufpool.Unzeroed(int(min(int64(n), f.size)))
 	if f.text == nil {
 		n, _, err = f.Fill(text)
 		return text[:n], int64(n), errors.Join(err, f.Close())

@@ -3,8 +3,6 @@ package input
 import (
 	"errors"
 	"fmt"
-	"strings"
-	"unsafe"
 
 	"fletch/engine/budget"
 	"fletch/fault"
@@ -90,16 +88,3 @@ func (h *Hold) Release() { h.Shrink(0) }
 // ReadSize returns how much to read after a text of the given size that does not contain a whole record. It doubles the
 // text, but stops once the record is known to be longer than most, which is an error. It returns at least n.
 func ReadSize(n, size, most int) int { return max(n, min(size, most+2-size)) }
-
-// Unzeroed returns n bytes of new memory with arbitrary content. Otherwise the runtime would clear a buffer that is
-// about to be overwritten, which takes a third of the time of reading lines. strings.Builder is the only way to such
-// memory in the standard library. The byte written first makes its buffer addressable.
-func Unzeroed(n int) []byte {
-	if n == 0 {
-		return nil
-	}
-	var b strings.Builder
-	b.Grow(n)
-	b.WriteByte(0)
-	return unsafe.Slice(unsafe.StringData(b.String()), n)
-}

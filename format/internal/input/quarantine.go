@@ -11,6 +11,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/engine/plan"
+	"fletch/internal/bufpool"
 )
 
 // Verify is the engine.Source.Verify of text: it decompresses all of a file that is compressed.
@@ -24,7 +25,7 @@ func Verify(t *engine.Task, in plan.FileRange) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	hold, buf := NewHold(t), Unzeroed(headBytes)
+	hold, buf := NewHold(t), bufpool.Unzeroed(headBytes)
 	defer hold.Release()
 	err = hold.Await(hold.Grow(f.Window()), in.Path+": to decompress it")
 	for eof := f.text == nil || f.text.packed.open == nil; !eof && err == nil; t.Alive() {
