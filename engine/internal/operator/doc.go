@@ -11,5 +11,6 @@
 //	pipe       records through another program
 //	check      the checks of a job's functions
 //
-// They share the packages keyed (keys and their partitions), spill (sorted runs) and optest (for tests).
+// They share the packages keyed (keys and their partitions), held (records in memory), spill (sorted runs) and
+// optest (for tests).
 package operator

@@ -113,7 +113,11 @@ func (g *groupCollector) maxHeld() int64 {
 }
 
 // spillLarger spills the input that holds more memory. Of this input, the last batch is kept.
+// It empties a combiner instead if one still holds the results of earlier partitions, because that costs less.
 func (g *groupCollector) spillLarger() error {
+	if g.task.EmptyLargest(nil) {
+		return nil
+	}
 	if g.earlier != nil && g.earlier.held() > g.held() {
 		return g.earlier.spillRest()
 	}
