@@ -41,7 +41,8 @@ type Operator struct {
 	Moved *arrow.Schema
 	// Pull drives the records of src into the consumer out. Sources have it, and exchanges for their reading side.
 	Pull func(t *Task, src Source, out Stream) error
-	// Repeats is set if Pull or Join holds no memory once it has returned, so that one run of a stage may call it many times.
+	// Repeats is set if Pull or Join holds no memory once it has returned, so that one run of a stage may call it
+	// many times.
 	Repeats bool
 	// Holds is set if Write may keep much memory that it does not release for other operators.
 	Holds bool

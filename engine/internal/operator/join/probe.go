@@ -171,8 +171,8 @@ func (p *prober) emitDecoded(v exec.Vector, numbers []int32, rows []uint32) bool
 	return true
 }
 
-// load replaces places in members by their rows, and brings their records into the processor's cache. Both are scattered
-// over memory. Each of the two has its own loop, in which the cache misses of the vector overlap.
+// load replaces places in members by their rows, and brings their records into the processor's cache. Both are
+// scattered over memory. Each of the two has its own loop, in which the cache misses of the vector overlap.
 func (p *prober) load(hits []uint32) {
 	for i := 0; i < len(hits) && p.members != nil; i++ {
 		hits[i] = p.members[hits[i]]
