@@ -167,8 +167,10 @@ func (p *Port) partition(rec arrow.Record, parts []uint32) error {
 			p.pieces = append(p.pieces, gather.Piece{Rows: rows})
 		}
 	}
+	for p.source.Measure(p.pieces); slices.ContainsFunc(p.pieces, tooLong); p.source.Measure(p.pieces) {
+		p.pieces = halveLong(p.pieces)
+	}
 	defer clear(p.pieces)
-	p.source.Measure(p.pieces)
 	for rest := p.pieces; len(rest) > 0; {
 		n, err := p.pack(rest, parts)
 		if err != nil {
@@ -177,6 +179,21 @@ func (p *Port) partition(rec arrow.Record, parts []uint32) error {
 		rest = rest[n:]
 	}
 	return nil
+}
+
+// tooLong reports whether a piece has to be cut, because its rows are far larger than the average.
+func tooLong(piece gather.Piece) bool { return piece.RowBytes > maxFrameBytes && len(piece.Rows) > 1 }
+
+// halveLong returns pieces that are not measured.
+func halveLong(pieces []gather.Piece) (cut []gather.Piece) {
+	for _, piece := range pieces {
+		rows := piece.Rows
+		if middle := len(rows) / 2; tooLong(piece) {
+			cut, rows = append(cut, gather.Piece{Rows: rows[:middle]}), rows[middle:]
+		}
+		cut = append(cut, gather.Piece{Rows: rows})
+	}
+	return cut
 }
 
 // pack makes frames of as many pieces as the Writer's arena could hold, but of at least one. It returns their number.

@@ -166,6 +166,35 @@ func TestLargeRows(t *testing.T) {
 	closeStore(t, s)
 }
 
+// A partition that gets the few long rows among many short ones still has frames that a reader has memory for.
+func TestLongRowsInOnePartition(t *testing.T) {
+	sched := startScheduler(t)
+	s := newStore(t, Config{MemoryBytes: math.MaxInt64})
+	all := rows(10_000, 1)
+	for i := range 30 {
+		all[300*i] = row{key: strings.Repeat("x", 100<<10), value: int64(i), partition: 1}
+	}
+	err := sched.run(func(c *coro.Coroutine) error {
+		if _, err := write(c, s, "a", all, len(all), 2); err != nil {
+			return err
+		}
+		for _, f := range s.output("a").memory[1][1].frames {
+			if len(f) > maxFrameBytes {
+				t.Errorf("a frame has %d bytes", len(f))
+			}
+		}
+		got, err := read(c, s, []string{"a"}, 1, 2)
+		if !slices.Equal(got, of(all, 1)) {
+			t.Error("the long rows came back changed")
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	closeStore(t, s)
+}
+
 // A row that no frame can hold is the user's to mend. Its pages are never touched.
 func TestRowLargerThanAFrame(t *testing.T) {
 	sched := startScheduler(t)

@@ -4,6 +4,8 @@ import (
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/internal/bufpool"
 )
 
 // Piece is some rows of a Source that are packed together. Their packed form is the buffers of their Arrow columns, depth
@@ -60,7 +62,7 @@ func (v *view) span(row uint32) (lo, hi int) {
 
 // eachElement is eachColumn for the elements of a piece's lists.
 func (v *view) eachElement(p *Piece, visit func(*view, *Piece)) {
-	rows, elements := p.Rows, v.elements[:0]
+	rows, elements := p.Rows, bufpool.GetSlice[uint32](v.length(p.Rows))[:0]
 	for _, row := range rows {
 		for at, hi := v.span(row); at < hi; at++ {
 			elements = append(elements, uint32(at))
@@ -68,13 +70,9 @@ func (v *view) eachElement(p *Piece, visit func(*view, *Piece)) {
 	}
 	p.Rows = elements
 	eachColumn(v.children, unsafe.Slice(p, 1), visit)
-	if p.Rows = rows; cap(elements) <= maxKeptElements {
-		v.elements = elements
-	}
+	p.Rows = rows
+	bufpool.PutSlice(elements)
 }
-
-// maxKeptElements limits view.elements, which no budget counts.
-const maxKeptElements = 32 << 10
 
 // flat reports whether a list's elements are numbers without nulls, so that those of a row can be copied at once.
 func (v *view) flat() bool { return v.children[0].width > 0 && v.children[0].valid == nil }

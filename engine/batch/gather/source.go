@@ -80,9 +80,8 @@ type view struct {
 	bytes    int64
 
 	// These are for packing.
-	flags    byte
-	window   window
-	elements []uint32 // scratch of eachElement
+	flags  byte
+	window window
 }
 
 func newView(dt arrow.DataType) view {
