@@ -30,8 +30,7 @@ func (sc *scaler) partGrain(stages []*plan.Stage, w work) plan.Grain {
 	if root.Kind == plan.Source {
 		_, bytes, _ = measure(&sc.Facts, root) //nolint:errcheck // upstreamBytes has reported it
 	}
-	compressedAlready := root.Kind == plan.Source && root.Source.Cut == plan.CutBlocks
-	if !compressedAlready && !slices.ContainsFunc(sinks, uncompressed) {
+	if !slices.ContainsFunc(sinks, uncompressed) {
 		few.Bytes *= few.Compression
 	}
 	switch {
