@@ -5,7 +5,7 @@
 //   - Run joins one partition of both inputs. If neither fits in memory, it spills both in buckets (spill.go, split.go).
 //   - Probe is a lookup, also called a broadcast join: all attempts in a process share one table of a whole input (lookup.go).
 //
-// In a loop, a process keeps the tables of a constant input from round to round (loop.go, shared_tables.go).
+// In a loop, a process keeps the tables of a constant input from round to round (loop.go, kept_tables.go).
 //
 // The planner decides which of them a job uses. This package decides only which input a task holds, and whether it spills.
 package join

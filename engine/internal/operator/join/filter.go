@@ -58,9 +58,7 @@ func (j *Operator) Scatter(t *exec.Task, side int, port exec.Port, partitions in
 		return to
 	}
 	f := &joinFilter{task: t, filters: filters, node: exchanges[side], other: exchanges[1-side], in: j.In[side], of: j.In[1-side], keyer: j.In[side].NewKeyer()}
-	if filters {
-		f.tables = j.tablesOf(t, 1-side)
-	}
+	f.constant = j.Constant[1-side]
 	if keysOnly {
 		f.recent = new(recentKeys)
 		t.Share.Must(recentBytes)
@@ -87,9 +85,9 @@ type joinFilter struct {
 	node, other int  // the exchanges
 	in, of      *keyed.Side
 	keyer       *keyed.Keyer
-	tables      *sharedTables // which have the sets; nil unless it filters
-	sets        *filterSets   // nil before its first use
-	recent      *recentKeys   // nil if records with equal keys are needed
+	constant    bool        // the other input is: see Operator.Constant
+	sets        *filterSets // nil before its first use
+	recent      *recentKeys // nil if records with equal keys are needed
 
 	// Of the current vector:
 	filterKeys
@@ -182,12 +180,14 @@ func (f *joinFilter) build() *filterSets {
 		bytes += keyset.Bytes(partLog)
 	}
 	defer t.Aside(f.node)()
-	made, err := f.tables.get(t, f.node, f.other, func(t *exec.Task, c *crew, memory inputMemory) (any, error) {
+	tables := exec.StateOf[sharedTables](t.Shared)
+	build := func(t *exec.Task, c *crew, memory inputMemory) (any, error) {
 		if !memory.Take(bytes) {
 			return nil, errNoMemory
 		}
 		return f.read(t, c)
-	})
+	}
+	made, err := tables.get(t, f.node, f.other, f.constant, build)
 	if made == nil && err == nil {
 		t.AbortOn(t.TakeForSideInput(bytes))
 		made, err = f.read(t, newCrew(1))

@@ -11,13 +11,15 @@ import (
 // its partitions to other tasks.
 const idleRounds = 2
 
-// keptTables holds the tables of constant inputs that a process keeps for the next rounds of a loop. All methods may
-// be called from any goroutine.
+// keptTables holds the tables of constant inputs that a process keeps for the next rounds of a loop. Their users take
+// them out, so all that it holds are idle, and can be evicted. All methods may be called from any goroutine.
 type keptTables struct {
 	mu struct {
 		sync.Mutex
 		round  int // of the latest visit
 		tables map[keptID]*keptTable
+		shared map[tableID]*sharedTable
+		closed bool
 	}
 }
 
@@ -36,13 +38,25 @@ type keptTable struct {
 	memory *budget.Common // nil without a table
 }
 
-// visit returns the table if it is kept, or else whether the caller should build it. That is tried only once.
-func (k *keptTables) visit(id keptID, round int) (table *joinTable, builds bool) {
+func (x *keptTable) drop() {
+	if x.table != nil {
+		x.memory.Close()
+		x.table, x.memory = nil, nil
+	}
+}
+
+// visit takes out the table if it is kept, or says whether the caller should build it. That is tried only once.
+func (k *keptTables) visit(id keptID, round int) (table *joinTable, memory *budget.Common, builds bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if round != k.mu.round {
 		k.mu.round = round
-		k.dropLocked(func(x *keptTable) bool { return x.round < round-1-idleRounds })
+		for id, x := range k.mu.tables {
+			if x.round < round-1-idleRounds {
+				x.drop()
+				delete(k.mu.tables, id)
+			}
+		}
 	}
 	x := k.mu.tables[id]
 	if x == nil {
@@ -50,11 +64,12 @@ func (k *keptTables) visit(id keptID, round int) (table *joinTable, builds bool)
 			k.mu.tables = map[keptID]*keptTable{}
 		}
 		k.mu.tables[id] = &keptTable{round: round}
-		return nil, false
+		return nil, nil, false
 	}
 	builds = !x.tried && x.missed >= buildCost
 	x.round, x.tried = round, x.tried || builds
-	return x.table, builds
+	table, memory, x.table, x.memory = x.table, x.memory, nil, nil
+	return table, memory, builds
 }
 
 // miss notes what a table would have saved.
@@ -77,21 +92,66 @@ func (k *keptTables) keep(id keptID, table *joinTable, memory *budget.Common) {
 	}
 }
 
-// Close gives back the memory of all tables.
-func (k *keptTables) Close() {
+// takeShared takes out the table of a whole input, or returns nil. It drops one that other attempts have written.
+func (k *keptTables) takeShared(id tableID) *sharedTable {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.dropLocked(func(*keptTable) bool { return true })
-}
-
-func (k *keptTables) dropLocked(unneeded func(*keptTable) bool) {
-	for id, x := range k.mu.tables {
-		if !unneeded(x) {
-			continue
-		}
-		delete(k.mu.tables, id)
-		if x.memory != nil {
+	found := k.mu.shared[id]
+	delete(k.mu.shared, id)
+	for other, x := range k.mu.shared {
+		if other.node == id.node {
 			x.memory.Close()
+			delete(k.mu.shared, other)
 		}
 	}
+	return found
+}
+
+// keepShared takes over the table of a whole input.
+func (k *keptTables) keepShared(id tableID, x *sharedTable) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.mu.closed || k.mu.shared[id] != nil {
+		x.memory.Close()
+		return
+	}
+	if k.mu.shared == nil {
+		k.mu.shared = map[tableID]*sharedTable{}
+	}
+	k.mu.shared[id] = x
+}
+
+// evict gives back the memory of all tables. Those of partitions are not built again.
+func (k *keptTables) evict() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, x := range k.mu.tables {
+		x.drop()
+	}
+	for _, x := range k.mu.shared {
+		x.memory.Close()
+	}
+	k.mu.shared = nil
+}
+
+// Close evicts all tables, and refuses those of stages that end later.
+func (k *keptTables) Close() {
+	k.mu.Lock()
+	k.mu.closed = true
+	k.mu.Unlock()
+	k.evict()
+}
+
+// evicting is common memory for a table that a stage needs now. Kept tables give way to it.
+type evicting struct {
+	*budget.Common
+	kept *keptTables
+}
+
+func (m evicting) Take(bytes int64) bool {
+	if m.Common.Take(bytes) {
+		return true
+	}
+	m.kept.evict()
+	return m.Common.Take(bytes)
 }

@@ -92,7 +92,8 @@ func (l *lookupJoin) begin() {
 // getTable returns a *joinTable, or nil if there is no memory for it.
 func (l *lookupJoin) getTable() (any, error) {
 	t := l.task
-	made, err := l.join.tablesOf(t, l.side).get(t, l.join.Node, l.exchange, l.build)
+	tables := exec.StateOf[sharedTables](t.Shared)
+	made, err := tables.get(t, l.join.Node, l.exchange, l.join.Constant[l.side], l.build)
 	if made == nil && err == nil && t.Search != nil {
 		// A search needs records to fail one at a time, which spilled records don't. Few operators compete for memory in a search.
 		if made, err = l.build(t, newCrew(1), t.Share); errors.Is(err, errNoMemory) {

@@ -23,25 +23,23 @@ func (j *Operator) runInLoop(t *exec.Task, side int, srcs [2]exec.Source, to exe
 	tables := exec.StateOf[keptTables](t.Kept)
 	writers := t.Writers(t.Program()[j.Node].Inputs[side])
 	id := keptID{node: j.Node, lo: t.Ordinal, hi: t.OrdinalEnd, writers: unique.Make(writers)}
-	table, builds := tables.visit(id, t.Rounds)
+	table, memory, builds := tables.visit(id, t.Rounds)
 	if table != nil {
 		t.CountRows(int(table.rows))
 	}
 	if builds {
-		memory := t.Share.Pool().NewCache()
+		memory = t.Share.Pool().NewCache()
 		in := &joinInput{task: t, memory: memory, src: srcs[side], kept: true}
 		defer in.release()
 		var err error
-		switch table, err = j.newKeptTable(t, side, in); {
-		case err == nil:
-			defer tables.keep(id, table, memory)
-		case errors.Is(err, errNoMemory):
+		if table, err = j.newKeptTable(t, side, in); errors.Is(err, errNoMemory) {
 			srcs[side] = in // it repeats what it has read
-		default:
+		} else if err != nil {
 			return err
 		}
 	}
 	if table != nil {
+		defer tables.keep(id, table, memory)
 		return j.stream(t, table, srcs[1-side], exec.NewOutput(t, j.Node, j.Out, to))
 	}
 	saving, err := j.runAndJudge(t, side, srcs, to)

@@ -108,3 +108,45 @@ func TestLargeTables(t *testing.T) {
 		})
 	}
 }
+
+// Each step is a stage of a loop that looks up a table. A thousand bytes may be taken in common.
+func TestKeptLookups(t *testing.T) {
+	pool, kept := budget.NewPool(4000, 1, 1), new(exec.State)
+	for _, step := range []struct {
+		name, writers string
+		node          int // 0 has a constant input
+		bytes, left   int64
+		builds, gets  bool
+	}{
+		{name: "refused", bytes: 2000, builds: true},
+		{name: "tried again", bytes: 400, left: 400, builds: true, gets: true},
+		{name: "kept", left: 400, gets: true},
+		{name: "written again", writers: "b", bytes: 300, left: 300, builds: true, gets: true},
+		{name: "beside another", node: 1, bytes: 600, left: 300, builds: true, gets: true},
+		{name: "evicted by another", node: 1, bytes: 900, builds: true, gets: true},
+		{name: "built again", writers: "b", bytes: 300, left: 300, builds: true, gets: true},
+	} {
+		var tables sharedTables
+		var table any
+		built := false
+		build := func(_ *exec.Task, _ *crew, memory inputMemory) (any, error) {
+			if built = true; !memory.Take(step.bytes) {
+				return nil, errNoMemory
+			}
+			return "table", nil
+		}
+		task := &exec.Task{Shared: new(exec.State), Kept: kept, Writers: func(int) string { return step.writers }}
+		err := optest.RunInPool(t, task, pool, func(task *exec.Task) (err error) {
+			table, err = tables.get(task, step.node, 7, step.node == 0, build)
+			return err
+		})
+		task.Share.Close()
+		tables.Close()
+		if err != nil || built != step.builds || (table != nil) != step.gets || pool.Used() != step.left {
+			t.Errorf("%s: built %t, got %v, %d bytes left: %v", step.name, built, table, pool.Used(), err)
+		}
+	}
+	if kept.Close(); pool.Used() != 0 {
+		t.Errorf("%d bytes are left after the loop", pool.Used())
+	}
+}

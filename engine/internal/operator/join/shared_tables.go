@@ -32,6 +32,7 @@ type tableID struct {
 type sharedTable struct {
 	memory *budget.Common
 	crew   *crew
+	keeper *keptTables // which gets it after the stage; nil unless its input is a constant of a loop
 	// These are set before the crew is dismissed.
 	table any  // nil if it does not fit in memory, so that the other attempts need not try
 	made  bool // false if an attempt has failed
@@ -41,29 +42,25 @@ type sharedTable struct {
 // the memory is refused, for which it must not wait.
 type buildTable func(t *exec.Task, c *crew, memory inputMemory) (any, error)
 
-// tablesOf returns where the tables of one input are. Those of a constant input serve all rounds of its loop.
-func (j *Operator) tablesOf(t *exec.Task, side int) *sharedTables {
-	if j.Constant[side] && t.Kept != nil {
-		return exec.StateOf[sharedTables](t.Kept)
-	}
-	return exec.StateOf[sharedTables](t.Shared)
-}
-
-// Close gives back the memory of all tables. It follows the end of the last attempt.
+// Close gives back the memory of all tables, except those that a loop keeps. It follows the last attempt.
 func (s *sharedTables) Close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, x := range s.mu.tables {
-		x.memory.Close()
+	for id, x := range s.mu.tables {
+		if x.keeper != nil && x.table != nil {
+			x.keeper.keepShared(id, x)
+		} else {
+			x.memory.Close()
+		}
 	}
 	s.mu.tables = nil
 }
 
 // get returns the table that a node makes of a side input, or nil if the memory does not suffice.
-func (s *sharedTables) get(t *exec.Task, node, exchange int, build buildTable) (any, error) {
+func (s *sharedTables) get(t *exec.Task, node, exchange int, constant bool, build buildTable) (any, error) {
 	for id := (tableID{node, t.Writers(exchange)}); ; {
 		var err error
-		x, added := s.find(t, id, exchange)
+		x, added := s.find(t, id, exchange, constant)
 		if added {
 			err = s.lead(t, id, x, build)
 		} else {
@@ -79,7 +76,7 @@ func (s *sharedTables) get(t *exec.Task, node, exchange int, build buildTable) (
 }
 
 // find returns the entry of a table, and adds it if there is none.
-func (s *sharedTables) find(t *exec.Task, id tableID, exchange int) (x *sharedTable, added bool) {
+func (s *sharedTables) find(t *exec.Task, id tableID, exchange int, constant bool) (x *sharedTable, added bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if x := s.mu.tables[id]; x != nil {
@@ -88,9 +85,17 @@ func (s *sharedTables) find(t *exec.Task, id tableID, exchange int) (x *sharedTa
 	if s.mu.tables == nil {
 		s.mu.tables = map[tableID]*sharedTable{}
 	}
+	var keeper *keptTables
+	if constant && t.Kept != nil {
+		keeper = exec.StateOf[keptTables](t.Kept)
+		if x := keeper.takeShared(id); x != nil {
+			s.mu.tables[id] = x
+			return x, false
+		}
+	}
 	pool := t.Share.Pool()
 	x = &sharedTable{memory: pool.NewCommon(), crew: newCrew(max(min(t.Partitions(exchange), pool.Cores(), maxCrew), 1))}
-	s.mu.tables[id] = x
+	x.keeper, s.mu.tables[id] = keeper, x
 	return x, true
 }
 
@@ -105,7 +110,11 @@ func (s *sharedTables) lead(t *exec.Task, id tableID, x *sharedTable, build buil
 		}
 		x.crew.dismiss()
 	}()
-	table, err := build(t, x.crew, x.memory)
+	var memory inputMemory = x.memory
+	if t.Kept != nil {
+		memory = evicting{x.memory, exec.StateOf[keptTables](t.Kept)}
+	}
+	table, err := build(t, x.crew, memory)
 	switch {
 	case err == nil:
 		x.table, x.made = table, true
