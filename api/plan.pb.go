@@ -408,6 +408,7 @@ type TaskRule struct {
 	StripesLeft      bool                   `protobuf:"varint,12,opt,name=stripes_left,json=stripesLeft,proto3" json:"stripes_left,omitempty"`
 	StripesRight     bool                   `protobuf:"varint,13,opt,name=stripes_right,json=stripesRight,proto3" json:"stripes_right,omitempty"`
 	StripeBytes      int64                  `protobuf:"varint,14,opt,name=stripe_bytes,json=stripeBytes,proto3" json:"stripe_bytes,omitempty"`
+	Exact            bool                   `protobuf:"varint,15,opt,name=exact,proto3" json:"exact,omitempty"` // since version 4 of the cluster
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -538,6 +539,13 @@ func (x *TaskRule) GetStripeBytes() int64 {
 		return x.StripeBytes
 	}
 	return 0
+}
+
+func (x *TaskRule) GetExact() bool {
+	if x != nil {
+		return x.Exact
+	}
+	return false
 }
 
 // Division has a column for each field of the shares, with an entry for each share.
@@ -1032,7 +1040,7 @@ const file_fletch_v1_plan_proto_rawDesc = "" +
 	"\x05needs\x18\x06 \x01(\v2\x10.fletch.v1.NeedsR\x05needs\x1a7\n" +
 	"\x05Limit\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x1a\n" +
-	"\battempts\x18\x02 \x01(\x05R\battempts\"\x82\x06\n" +
+	"\battempts\x18\x02 \x01(\x05R\battempts\"\x98\x06\n" +
 	"\bTaskRule\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x14\n" +
 	"\x05tasks\x18\x02 \x01(\x05R\x05tasks\x12\x14\n" +
@@ -1051,7 +1059,8 @@ const file_fletch_v1_plan_proto_rawDesc = "" +
 	"\afolding\x18\v \x01(\v2\x1b.fletch.v1.TaskRule.FoldingR\afolding\x12!\n" +
 	"\fstripes_left\x18\f \x01(\bR\vstripesLeft\x12#\n" +
 	"\rstripes_right\x18\r \x01(\bR\fstripesRight\x12!\n" +
-	"\fstripe_bytes\x18\x0e \x01(\x03R\vstripeBytes\x1az\n" +
+	"\fstripe_bytes\x18\x0e \x01(\x03R\vstripeBytes\x12\x14\n" +
+	"\x05exact\x18\x0f \x01(\bR\x05exact\x1az\n" +
 	"\x05Grain\x12!\n" +
 	"\fsingle_bytes\x18\x01 \x01(\x03R\vsingleBytes\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x05R\x05count\x12\x1b\n" +

@@ -112,6 +112,9 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 			return c, err
 		}
 	}
+	if version.number < 4 { // an older master does not know plan.TaskRule.Exact
+		graph.PlanVersion = min(graph.PlanVersion, 1)
+	}
 	if version.number < 3 { // an older master derives the plan, and drops what programs say since 1.9
 		if slices.ContainsFunc(graph.Nodes, func(n plan.Node) bool { return n.Enumerates() }) {
 			return c, version.require(3, "jobs with Enumerate")

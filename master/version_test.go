@@ -100,6 +100,9 @@ func TestSubmissionByVersion(t *testing.T) {
 		if latest := test.version >= 2; err == nil && (have.Code.Protocol != test.want || have.Unlisted != latest || g.Filters() != latest || g.HasOptional() != latest) {
 			t.Errorf("case %d: %+v, with %+v", i, have, g)
 		}
+		if err == nil && (g.PlanVersion > 1) != (test.version > 3) {
+			t.Errorf("case %d: plans of version %d", i, g.PlanVersion)
+		}
 		if legacy := test.version < 3; err == nil && (have.Legacy != legacy || (g.PlanVersion == 0) != legacy || legacy && g.Run != nil) {
 			t.Errorf("case %d: legacy %t, for plans of version %d", i, have.Legacy, g.PlanVersion)
 		}

@@ -6,6 +6,8 @@ type TaskRule struct {
 	// Tasks is the number of tasks, for EqualItems, EqualPartitions and SpacedPartitions. SlicedSplits makes about so many, and
 	// CoalescedPartitions too, if it has enough runs and no task gets more than GroupBytes.
 	Tasks int
+	// Exact keeps CoalescedPartitions from making more tasks in order to give them equal numbers of runs.
+	Exact bool
 	// Items and ItemBytes are those of the source's Input, for EqualItems.
 	Items, ItemBytes int64
 	// Neighbouring partitions share a task up to GroupBytes of measured size, and up to GroupPartitions. A larger partition has a task to itself.

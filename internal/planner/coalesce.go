@@ -44,7 +44,7 @@ func tasksOfRuns(runs []plan.Share, bytes []int64, n int64, rule *plan.TaskRule)
 		sizes[i] = plan.Sum(bytes[r.Lo:r.Hi])
 	}
 	divide := balanced
-	if rule.GroupBytes >= loopTaskBytes { // each slot has one task, so it would wait long for a further one
+	if rule.Exact {
 		divide = equalSums
 	}
 	tasks := divide(sizes, int(n), rule.GroupPartitions)

@@ -23,18 +23,29 @@ func (vb *variantBuilder) repeatsInvariant(join *plan.Node, before []*linkedStag
 // a combiner over the runs of a join or of a loop's state.
 const loopsVersion = 2
 
+// reshapesLoop reports whether a node of a loop may have other stages and runs than in version 1.9. Before a checkpoint
+// it may not, because those are part of the checkpoint's layout.
+func (sc *scaler) reshapesLoop(node int) bool {
+	return sc.Graph.PlanVersion >= loopsVersion && sc.refines(node) && !sc.beforeCheckpoint[node]
+}
+
 // addLoopLookup adds the lookup variant of a join in a loop, and reports whether it did. Estimates say little there,
 // because the state counts as large as all that the loop reads. A constant input is the better one to look up, as it is
-// sent and indexed only once. Otherwise the state should stay where it is.
+// sent and indexed only once. So is an aggregate that updates the state, which then stays where it is.
 func (vb *variantBuilder) addLoopLookup(join *plan.Node) bool {
 	head := vb.heads[join.ID]
-	if head == 0 || vb.graph.PlanVersion < loopsVersion || !vb.scaler.refines(join.ID) {
+	if head == 0 || !vb.scaler.reshapesLoop(join.ID) {
 		return false
 	}
 	readsState := func(p *linkedStage) bool { return p.stage.Root == head }
+	aggregates := func(p *linkedStage) bool {
+		x := vb.graph.Nodes[p.stage.Root].Exchange
+		return x != nil && x.Combine
+	}
 	for _, small := range slices.Backward(join.Lookup) {
 		large := join.Inputs[1-small]
-		if vb.heads[join.Inputs[small]] != 0 && !slices.ContainsFunc(vb.writers(large), readsState) {
+		updates := all(vb.writers(join.Inputs[small]), aggregates) && all(vb.writers(large), readsState)
+		if vb.heads[join.Inputs[small]] != 0 && !updates {
 			continue
 		}
 		for _, p := range vb.writers(large) {
@@ -89,7 +100,7 @@ func (sc *scaler) lengthenLoopTasks(stages []plan.Stage) {
 		}
 		slots := max(sc.tasks/sc.rules.Scale.TasksPerSlot, 1)
 		if rule.GroupBytes = loopTaskBytes; rule.Kind == plan.CoalescedPartitions {
-			rule.Tasks = slots
+			rule.Tasks, rule.Exact = slots, true
 		} else {
 			rule.GroupPartitions = (s.Partitions + slots - 1) / slots
 		}
@@ -100,7 +111,7 @@ func (sc *scaler) lengthenLoopTasks(stages []plan.Stage) {
 // passesStateOn reports whether an output is the next state of a loop, and comes from the current one or from a join.
 // Even a small state then needs several partitions, because a lookup may multiply its records in the next round.
 func (sc *scaler) passesStateOn(root, out *plan.Node) bool {
-	if !out.Forwards() || sc.Graph.PlanVersion < loopsVersion {
+	if !out.Forwards() || !sc.reshapesLoop(out.ID) {
 		return false
 	}
 	_, isNext := plan.LoopEnds(sc.Graph)[out.ID]

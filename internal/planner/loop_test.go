@@ -2,6 +2,7 @@ package planner
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -20,8 +21,7 @@ func jobOf(t *testing.T, text string, version uint32) Job {
 	return Job{Graph: g, Facts: plan.Facts{Splits: map[int][]plan.Split{0: oneFile(40 << 20)}, Slots: 2}}
 }
 
-func TestRoundOfPageRank(t *testing.T) {
-	const text = `edges = read links
+const pageRank = `edges = read links
 ranks = edges | shuffle combine | iterate
 a = edges | shuffle keep
 b = ranks | shuffle keep
@@ -31,7 +31,9 @@ d = sums | shuffle keep
 new = left c d
 last = new | next
 new | done
-last | write out`
+last | `
+
+func TestRoundOfPageRank(t *testing.T) {
 	for _, c := range []struct {
 		version uint32
 		bytes   int64    // of each exchange
@@ -41,7 +43,7 @@ last | write out`
 		{plan.Version, 60 << 20, []string{"2 [4] 4", "5 [6] 2", "6 [8] 1", "2 [7] 32", "9 [10 11] 4"}},
 		{1, 3 << 20, []string{"2 [4 7] 13", "5 [6] 4", "6 [8] 1", "9 [10 11] 4"}},
 	} {
-		p, tasks, err := runAll(&scaled, jobOf(t, text, c.version), model{bytes: c.bytes, keys: 100})
+		p, tasks, err := runAll(&scaled, jobOf(t, pageRank+"write out", c.version), model{bytes: c.bytes, keys: 100})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -53,6 +55,35 @@ last | write out`
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("version %d, %d bytes: %#v", c.version, c.bytes, got)
+		}
+	}
+}
+
+// The stages decide the layout of a checkpoint, and which input is looked up.
+func TestLoopsThatKeepTheirStages(t *testing.T) {
+	const kMeans = `points = read points
+centres = items 10 8 | iterate
+all = centres | shuffle one
+a = points | shuffle row | Nearest with all | shuffle keep
+b = centres | shuffle keep
+new = inner a b | shuffle combine
+last = new | next
+new | done
+last | write out`
+	for _, text := range []string{kMeans, pageRank + "checkpoint x | write out"} {
+		stagesOf := func(version uint32) []plan.Stage {
+			j := jobOf(t, text, version)
+			stages, err := scaled.Stages(j.Graph)
+			if err == nil {
+				stages, err = scaled.Settle(j.Graph, stages, j.Facts)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			return stages
+		}
+		if got, want := stagesOf(plan.Version), stagesOf(1); !reflect.DeepEqual(got, want) {
+			t.Errorf("%s:\n%+v, want\n%+v", text, got, want)
 		}
 	}
 }

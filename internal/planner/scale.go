@@ -49,6 +49,8 @@ type scaler struct {
 	shown    []bool  // by node: the order in which records leave it can show in an output
 	// beforePieces says by node whether it leads to a checkpoint or a loop.
 	beforePieces []bool
+	// beforeCheckpoint says by node whether it leads to a checkpoint.
+	beforeCheckpoint []bool
 
 	taskRules map[int]plan.TaskRule // by stage, unless Rules.taskRule applies; divide sets it
 }
@@ -61,6 +63,7 @@ func (r *Rules) newScaler(j Job, upstream []int64, stored []int) *scaler {
 	}
 	if r.Scale != (Scale{}) {
 		sc.refined, sc.shown = refinedNodes(j.Graph, stored), shownOrder(j.Graph, j.Quarantines)
+		sc.beforeCheckpoint = leadsTo(j.Graph, func(n *plan.Node) bool { return n.Checkpoint != nil })
 		sc.beforePieces = leadsTo(j.Graph, func(n *plan.Node) bool { return n.Checkpoint != nil || n.Loop != nil })
 	}
 	return sc
