@@ -114,9 +114,6 @@ func TestScale(t *testing.T) {
 			if sink := g.Nodes[i].Sink; sink != nil {
 				d.MaybeScanArgs(t, "suffix", &sink.Suffix)
 			}
-			if source := g.Nodes[i].Source; source != nil && d.HasArg("blocks") {
-				source.Cut = plan.CutBlocks
-			}
 		}
 		var b strings.Builder
 		for _, f.Slots = range []int{2, 64} {
