@@ -70,34 +70,6 @@ func appendFrameHeader(dst []byte, size int) []byte {
 	return binary.LittleEndian.AppendUint32(dst, uint32(size))
 }
 
-// A sample is a sixteenth of a section, within these limits. Fewer values than minSampleValues would say too little.
-const minSampleBytes, maxSampleBytes, minSampleValues = 4 << 10, 32 << 10, 16
-
-// matcherFor returns the faster matcher, unless the other one makes a sample of the section clearly smaller.
-func (e *Encoder) matcherFor(s Section) matcher {
-	size := min(max(len(s.Data)/16, minSampleBytes), maxSampleBytes, len(s.Data))
-	if s.Stride > minMatch && size >= minSampleValues*s.Stride {
-		sample := s.Data[(len(s.Data)-size)/2/s.Stride*s.Stride:][:size]
-		compare := neighbours(s.Stride).match
-		e.searcher.reset(size)
-		searched := e.estimateBits(e.searcher.match, sample)
-		if e.estimateBits(compare, sample) <= searched+searched/32 {
-			return compare
-		}
-	}
-	e.searcher.reset(len(s.Data))
-	return e.searcher.match
-}
-
-// estimateBits returns about how large a sample is after compression, without the descriptions of its codes.
-func (e *Encoder) estimateBits(match matcher, sample []byte) int {
-	match(&e.block, sample, 0)
-	var literals byteCounts
-	literals.add(e.block.literals)
-	e.codes.count(e.block.sequences)
-	return entropyBits(literals[:]) + e.codes.estimateBits()
-}
-
 // The types of blocks, which are also those of their literals.
 const rawBlock, repeatedBlock, compressedBlock = 0, 1, 2
 

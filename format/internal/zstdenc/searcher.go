@@ -8,9 +8,13 @@ const (
 	// repeatedBytes replaces it for the offset of the previous match, which takes almost no bits.
 	repeatedBytes = 4
 	// maxTableLog keeps the table near the processor.
-	maxTableLog = 14
+	maxTableLog = 15
 	// The step of a search grows by one for each 1<<patienceLog bytes without a match.
 	patienceLog = 5
+	// After maxGrowth, the step starts over. Longer or constant steps could pass all recorded positions of a repeat.
+	maxGrowth = 1<<8 - 1
+	// offsetBytes is how much further a match must reach to pay for a new offset.
+	offsetBytes = 4
 )
 
 // searcher finds matches through a hash table, and takes the first that it finds.
@@ -49,16 +53,19 @@ func (s *searcher) match(b *block, data []byte, from int) {
 }
 
 // next returns the first match that it finds from a position on. The offset is zero if there is none. It prefers
-// the last offset, at which similar values often go on after a few different bytes.
+// the last offset, at which similar values often go on after a few different bytes, unless another is clearly better.
 func (s *searcher) next(data []byte, from, last int) (at, offset int) {
-	for at = from; at+margin < len(data); at += 2 + (at-from)>>patienceLog {
+	for at = from; at+margin < len(data); at += 2 + (at-from)>>patienceLog&maxGrowth {
 		word := load64(data, at)
 		first, second := s.swap(word, at), s.swap(word>>8, at+1)
-		if uint32(load64(data, at+2-last)) == uint32(word>>16) {
-			return at + 2, last
-		}
+		goesOn := uint32(load64(data, at+2-last)) == uint32(word>>16)
 		if hashed(load64(data, first)^word) == 0 && inWindow(at-first) {
-			return at, at - first
+			if !goesOn || matchEnd(data, at, at-first) > matchEnd(data, at+2, last)+offsetBytes {
+				return at, at - first
+			}
+		}
+		if goesOn {
+			return at + 2, last
 		}
 		if hashed(load64(data, second)^word>>8) == 0 && inWindow(at+1-second) {
 			return at + 1, at + 1 - second
