@@ -17,7 +17,7 @@ const (
 )
 
 // worthwhileEntries returns how many distinct values the first page of a column may have for a dictionary to pay. It
-// returns zero if a sample shows that there are more.
+// returns zero if a sample shows that too few values repeat.
 func worthwhileEntries(v *flat.Values) int {
 	n := v.Len()
 	most := n / 2
@@ -27,15 +27,14 @@ func worthwhileEntries(v *flat.Values) int {
 	if len(v.Bytes) >= longStringBytes*n {
 		most = n - n/8
 	}
-	switch runs := estimateRuns(v); {
-	case runs <= n/longRun, v.Width == 0 && runs <= most:
-		return most
-	case !repeatsEnough(v, most):
-		return 0
-	case v.Width > 0: // a short run of numbers is compressed to about one number
-		return max(runs/2, n/longRun)
+	runs, distinct := estimateRuns(v), most
+	if v.Width > 0 { // a short run of numbers is compressed to about one number, so only runs that recur gain
+		distinct = min(most, runs-runs/4)
 	}
-	return most
+	if runs <= max(n/longRun, distinct) || runsRecur(v, runs, distinct) {
+		return most
+	}
+	return 0
 }
 
 // estimateRuns returns about how many values differ from the previous one.
@@ -49,25 +48,38 @@ func estimateRuns(v *flat.Values) int {
 	return v.Len() * changes / sample
 }
 
-// repeatsEnough reports whether a sample has about as many repeats as it would with so many distinct values.
+// runsRecur reports whether a sample of the runs has about as many repeats as it would with so many distinct values.
 //
-// If n values have d distinct ones, a sample of m is expected to have at least m²/2n * (n/d - 1) equal pairs. So the
+// If n runs have d distinct values, a sample of m is expected to have at least m²/2n * (n/d - 1) equal pairs. So the
 // sample needs to grow only with the square root of n.
-func repeatsEnough(v *flat.Values, distinct int) bool {
-	const expectedPairs, enoughPairs = 48, 32
+func runsRecur(v *flat.Values, runs, distinct int) bool {
+	const expectedPairs = 48
+	enoughPairs := min(32, runs-distinct)
 	n := v.Len()
-	size := int(math.Sqrt(float64(2 * expectedPairs * n * distinct / (n - distinct))))
+	size := int(math.Sqrt(float64(2 * expectedPairs * runs * distinct / (runs - distinct))))
 	step := max(n/size, 1)
 	seen := keyTable{factor: goldenRatio}
 	seen.reserve(n / step)
 	defer seen.recycle()
 	var key [1]uint64
-	for i := range n / step {
-		if seen.add(keysOf(key[:], v, sampledAt(i, step))[0]); i-len(seen.keys) >= enoughPairs {
+	for i, at := 0, 0; i < n/step; i++ {
+		if at = nextRun(v, max(at, sampledAt(i, step))); at == n {
+			break
+		}
+		if seen.add(keysOf(key[:], v, at)[0]); i-len(seen.keys) >= enoughPairs {
 			return true
 		}
 	}
 	return false
+}
+
+// nextRun returns the first position after at that has another value, or the number of values.
+func nextRun(v *flat.Values, at int) int {
+	value, n := v.At(at), v.Len()
+	for at++; at < n && bytes.Equal(v.At(at), value); {
+		at++
+	}
+	return at
 }
 
 // sampledAt returns a position among the ith step values. It is irregular, since the values may have a period.

@@ -40,6 +40,7 @@ func TestDictionaryChoice(t *testing.T) {
 		"short runs":      {func(i int) int { return i / 4 }, false, true},
 		"long runs":       {func(i int) int { return i / 50 }, true, true},
 		"runs that recur": {func(i int) int { return i / 4 % 100 }, true, true},
+		"some runs recur": {func(i int) int { return i / 8 % (n / 13) }, true, true},
 	} {
 		for width, want := range map[int]bool{0: c.strings, 4: c.numbers, 8: c.numbers, 16: c.numbers} {
 			d, values := newDictionary(width), numberedValues(width, n, c.number)
