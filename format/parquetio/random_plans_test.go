@@ -25,12 +25,14 @@ var randomPlans = flag.Int("plans", 12, "how many random plans of each kind to r
 
 // TestRandomPlans compares jobs with plain Go. Their operators let the reader skip rows, and keep views of its pages and dictionaries.
 func TestRandomPlans(t *testing.T) {
-	random, dir := seed.Rand(t), t.TempDir()
+	random, dir, padded := seed.Rand(t), t.TempDir(), t.TempDir()
 	all := drawHits(random, 14_000)
-	writeHits(t, dir+"/0", all[:300], 300, 100)
-	writePaddedHits(t, dir+"/1", all[300:10_000], 9000, 9000, 3*blockBytes)
-	writeHits(t, dir+"/2", all[10_000:12_500], 150, 100)
-	writeHits(t, dir+"/3", all[12_500:], 1500, 700)
+	for to, padding := range map[string]int{dir: 0, padded: 3 * blockBytes} {
+		writeHits(t, to+"/0", all[:300], 300, 100)
+		writePaddedHits(t, to+"/1", all[300:10_000], 9000, 9000, padding)
+		writeHits(t, to+"/2", all[10_000:12_500], 150, 100)
+		writeHits(t, to+"/3", all[12_500:], 1500, 700)
+	}
 	for name, check := range map[string]func(*trial){
 		"scan": (*trial).scan, "join": (*trial).join, "top": (*trial).top, "summary": (*trial).summary, "totals": (*trial).totals, "top groups": (*trial).topGroups,
 	} {
@@ -43,7 +45,12 @@ func TestRandomPlans(t *testing.T) {
 					Partitions: oneOf(r, 0, 1, 5), MaxFailedRecords: oneOf(r, 0, 0, 0, 0, 1), TempDir: t.TempDir(),
 				}
 				t.Logf("%+v", config)
-				check(&trial{T: t, r: r, number: i, config: config, job: engine.NewJob("random"), dir: dir, all: all})
+				p := &trial{T: t, r: r, number: i, config: config, job: engine.NewJob("random"), dir: dir, all: all}
+				// topGroups compares the orders of two jobs, which have the same partitions only for a small input.
+				if i%3 == 0 && name != "top groups" {
+					p.dir = padded
+				}
+				check(p)
 			})
 		}
 	}
