@@ -175,6 +175,7 @@ func (w *Writer) end() {
 	for _, p := range w.ports {
 		p.blocks, p.buffer, p.source = nil, nil, nil
 	}
+	bufpool.Put(w.arena)
 	w.ports, w.arena = nil, nil
 	w.reserve(0)
 }
@@ -202,7 +203,7 @@ func (w *Writer) limitBuffers() error {
 }
 
 // arenaLimit returns the size that only a single frame makes the arena exceed.
-func (w *Writer) arenaLimit() int { return arenaBytes + int(min(w.bufferBytes/4, maxStepBytes)) }
+func (w *Writer) arenaLimit() int { return int(min(arenaBytes+w.bufferBytes/4, bufpool.MaxBytes)) }
 
 func (w *Writer) arenaRoom() int { return w.arenaLimit() - len(w.arena) }
 
@@ -215,7 +216,7 @@ func (w *Writer) allocate(size, frames int) []byte {
 	}
 	start := len(w.arena)
 	if need := start + size; need > cap(w.arena) { // the earlier frames stay where they are
-		w.arena = bufpool.Unzeroed(max(need, min(2*need, w.arenaLimit())))
+		w.arena = bufpool.Get(max(need, min(2*need, w.arenaLimit())))
 	}
 	w.arena = w.arena[:start+size]
 	return w.arena[start:]
@@ -244,6 +245,7 @@ func (w *Writer) spill() error {
 	w.wrote(start)
 	w.releaseBudget()
 	if w.arena = w.arena[:0]; cap(w.arena) > w.arenaLimit() {
+		bufpool.Put(w.arena)
 		w.arena = nil
 	}
 	return nil
