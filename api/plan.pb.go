@@ -408,7 +408,8 @@ type TaskRule struct {
 	StripesLeft      bool                   `protobuf:"varint,12,opt,name=stripes_left,json=stripesLeft,proto3" json:"stripes_left,omitempty"`
 	StripesRight     bool                   `protobuf:"varint,13,opt,name=stripes_right,json=stripesRight,proto3" json:"stripes_right,omitempty"`
 	StripeBytes      int64                  `protobuf:"varint,14,opt,name=stripe_bytes,json=stripeBytes,proto3" json:"stripe_bytes,omitempty"`
-	Exact            bool                   `protobuf:"varint,15,opt,name=exact,proto3" json:"exact,omitempty"` // since version 4 of the cluster
+	Exact            bool                   `protobuf:"varint,15,opt,name=exact,proto3" json:"exact,omitempty"`                    // since version 4 of the cluster
+	FewRuns          int32                  `protobuf:"varint,16,opt,name=few_runs,json=fewRuns,proto3" json:"few_runs,omitempty"` // likewise
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -546,6 +547,13 @@ func (x *TaskRule) GetExact() bool {
 		return x.Exact
 	}
 	return false
+}
+
+func (x *TaskRule) GetFewRuns() int32 {
+	if x != nil {
+		return x.FewRuns
+	}
+	return 0
 }
 
 // Division has a column for each field of the shares, with an entry for each share.
@@ -1040,7 +1048,7 @@ const file_fletch_v1_plan_proto_rawDesc = "" +
 	"\x05needs\x18\x06 \x01(\v2\x10.fletch.v1.NeedsR\x05needs\x1a7\n" +
 	"\x05Limit\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x1a\n" +
-	"\battempts\x18\x02 \x01(\x05R\battempts\"\x98\x06\n" +
+	"\battempts\x18\x02 \x01(\x05R\battempts\"\xb3\x06\n" +
 	"\bTaskRule\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x14\n" +
 	"\x05tasks\x18\x02 \x01(\x05R\x05tasks\x12\x14\n" +
@@ -1060,7 +1068,8 @@ const file_fletch_v1_plan_proto_rawDesc = "" +
 	"\fstripes_left\x18\f \x01(\bR\vstripesLeft\x12#\n" +
 	"\rstripes_right\x18\r \x01(\bR\fstripesRight\x12!\n" +
 	"\fstripe_bytes\x18\x0e \x01(\x03R\vstripeBytes\x12\x14\n" +
-	"\x05exact\x18\x0f \x01(\bR\x05exact\x1az\n" +
+	"\x05exact\x18\x0f \x01(\bR\x05exact\x12\x19\n" +
+	"\bfew_runs\x18\x10 \x01(\x05R\afewRuns\x1az\n" +
 	"\x05Grain\x12!\n" +
 	"\fsingle_bytes\x18\x01 \x01(\x03R\vsingleBytes\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x05R\x05count\x12\x1b\n" +

@@ -112,7 +112,7 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 			return c, err
 		}
 	}
-	if version.number < 4 { // an older master does not know plan.TaskRule.Exact
+	if version.number < 4 { // an older master does not know plan.TaskRule.Exact and FewRuns
 		graph.PlanVersion = min(graph.PlanVersion, 1)
 	}
 	if version.number < 3 { // an older master derives the plan, and drops what programs say since 1.9

@@ -8,6 +8,8 @@ type TaskRule struct {
 	Tasks int
 	// Exact keeps CoalescedPartitions from making more tasks in order to give them equal numbers of runs.
 	Exact bool
+	// FewRuns is a number of runs that it does not exceed in order to give them equal numbers of partitions.
+	FewRuns int
 	// Items and ItemBytes are those of the source's Input, for EqualItems.
 	Items, ItemBytes int64
 	// Neighbouring partitions share a task up to GroupBytes of measured size, and up to GroupPartitions. A larger partition has a task to itself.

@@ -21,17 +21,26 @@ func coalescedShares(s *plan.Spec, stages []plan.Spec, bytes []int64, f *plan.Fa
 	var runs []plan.Share
 	switch folded := f.Folded[s.Root]; {
 	case rule.Folding == plan.Folding{}:
-		runs = balanced(bytes, rule.Runs.Of(total, s.Partitions), s.Partitions)
+		runs = equalSums(bytes, countRuns(rule, total, s.Partitions, countFilled(bytes)), s.Partitions)
 	case folded == nil:
 		runs = equalShares(int64(s.Partitions), 1)
 	default: // the measured sizes depend on the memory
-		runs = equalShares(int64(s.Partitions), evenly(s.Partitions, rule.Runs.Of(rule.Folding.Bytes(folded), s.Partitions)))
+		runs = equalShares(int64(s.Partitions), countRuns(rule, rule.Folding.Bytes(folded), s.Partitions, s.Partitions))
 	}
 	taskBytes := max(rule.GroupBytes, 1)
 	if len(hot) > 0 {
 		taskBytes = min(taskBytes, stripeBytes)
 	}
 	return isolate(tasksOfRuns(runs, bytes, max(int64(rule.Tasks), plan.CeilDiv(total, taskBytes)), rule), hot)
+}
+
+// countRuns returns the number of runs for partitions with so many bytes, of which some are filled.
+func countRuns(rule *plan.TaskRule, bytes int64, partitions, filled int) int {
+	wanted := rule.Runs.Of(bytes, partitions)
+	if wanted <= rule.FewRuns {
+		return min(evenly(filled, wanted), rule.FewRuns)
+	}
+	return evenly(filled, wanted)
 }
 
 // tasksOfRuns makes about n tasks of equal size, each of which has at most rule.GroupPartitions runs.
@@ -43,11 +52,10 @@ func tasksOfRuns(runs []plan.Share, bytes []int64, n int64, rule *plan.TaskRule)
 	for i, r := range runs {
 		sizes[i] = plan.Sum(bytes[r.Lo:r.Hi])
 	}
-	divide := balanced
-	if rule.Exact {
-		divide = equalSums
+	if !rule.Exact {
+		n = int64(evenly(countFilled(sizes), int(n)))
 	}
-	tasks := divide(sizes, int(n), rule.GroupPartitions)
+	tasks := equalSums(sizes, int(n), rule.GroupPartitions)
 	for i, t := range tasks {
 		tasks[i] = plan.Share{Lo: runs[t.Lo].Lo, Hi: runs[t.Hi-1].Hi}
 		for _, r := range runs[t.Lo+1 : t.Hi] {
@@ -61,13 +69,12 @@ func tasksOfRuns(runs []plan.Share, bytes []int64, n int64, rule *plan.TaskRule)
 // things and the others one, a stage would wait for those.
 func evenly(count, n int) int { return max(int(plan.CeilDiv(int64(count), int64(max(count/n, 1)))), 1) }
 
-// balanced divides sizes into about n ranges with equal sums, or into more if a range would have more than most sizes. Zeros stay with their neighbours.
-func balanced(sizes []int64, n, most int) []plan.Share {
-	n = evenly(len(slices.DeleteFunc(slices.Clone(sizes), func(size int64) bool { return size == 0 })), n)
-	return equalSums(sizes, n, most)
+func countFilled(sizes []int64) int {
+	return len(slices.DeleteFunc(slices.Clone(sizes), func(size int64) bool { return size == 0 }))
 }
 
-// equalSums is balanced without raising n.
+// equalSums divides sizes into about n ranges with equal sums, or into more if a range would have more than most sizes.
+// Zeros stay with their neighbours.
 func equalSums(sizes []int64, n, most int) (ranges []plan.Share) {
 	left, lo, sum := plan.Sum(sizes), 0, int64(0) // left is the sum from lo on
 	for i, size := range sizes {

@@ -17,6 +17,9 @@ type FewParts struct {
 	Compression int64
 }
 
+// fewRunsVersion is the version of plans from which all masters know plan.TaskRule.FewRuns.
+const fewRunsVersion = 2
+
 // partGrain returns the division of a root whose slices or runs show in an output. The stages are those that share
 // this division, and w is their work.
 func (sc *scaler) partGrain(stages []*plan.Stage, w work) plan.Grain {

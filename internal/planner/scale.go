@@ -188,6 +188,9 @@ func (sc *scaler) coalesce(
 		rule.Runs = plan.Grain{Count: sc.tasks, MinBytes: least, MaxBytes: scale.Inner.MaxBytes}
 		return rule, "any runs"
 	}
+	if parts != scale.Parts && g.PlanVersion >= fewRunsVersion {
+		rule.FewRuns = parts.Count
+	}
 	copies := scale.Folding.Copies
 	switch {
 	case w.directories: // each file takes time, and a run may have only so many

@@ -23,8 +23,8 @@ const (
 	coalescedRangeBytes = 2 << 20
 )
 
-// fewRanges is the number of files of a small result. The planner gives each file equally many ranges, so it reaches
-// that number only from a multiple of it.
+// fewRanges is the number of files of a small result. They have equal sizes only if the number of ranges
+// is a multiple of it.
 const fewRanges = 16
 
 // Bounds computes the bounds of a number of partitions from the samples of src, and feeds them to a stream. There are fewer bounds if
