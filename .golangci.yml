@@ -94,7 +94,7 @@ linters:
         batch:
           list-mode: lax
           files: ["${config-path}/engine/batch/**", "!$test"]
-          allow: [fletch/internal/convert, fletch/fault, fletch/engine/batch, fletch/engine/internal/layout]
+          allow: [fletch/internal/bufpool, fletch/internal/convert, fletch/fault, fletch/engine/batch, fletch/engine/internal/layout]
           deny:
             - { pkg: fletch, desc: "plan, batch and coro import neither each other nor what is built on them" }
         coro:
@@ -118,7 +118,7 @@ linters:
         operators:
           list-mode: lax
           files: ["${config-path}/engine/internal/operator/**", "!$test"]
-          allow: [fletch/internal/subprocess, fletch/internal/backoff, fletch/internal/ratelimit, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/internal/plan$, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/internal/field, fletch/engine/exec, fletch/engine/internal/operator]
+          allow: [fletch/internal/bufpool, fletch/internal/subprocess, fletch/internal/backoff, fletch/internal/ratelimit, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/internal/plan$, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/internal/field, fletch/engine/exec, fletch/engine/internal/operator]
           deny:
             - { pkg: fletch, desc: "operators are built on exec and what is below it; package engine declares them" }
         optest:
@@ -190,7 +190,7 @@ linters:
         shuffle:
           list-mode: lax
           files: ["${config-path}/shuffle/**", "!$test"]
-          allow: [fletch/internal/backoff, fletch/internal/regular, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/shuffle]
+          allow: [fletch/internal/bufpool, fletch/internal/backoff, fletch/internal/regular, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/shuffle]
           deny:
             - { pkg: fletch, desc: "the shuffle and the engine meet in worker/attempt" }
         shuffle-small:
@@ -212,7 +212,7 @@ linters:
         format:
           list-mode: lax
           files: ["${config-path}/format/**", "${config-path}/internal/probe/**", "!$test"]
-          allow: [fletch/internal/probe, fletch/connector$, fletch/internal/subprocess, fletch/internal/backoff, fletch/internal/dirstore, fletch/internal/vfs$, fletch/internal/plan$, fletch/internal/convert, fletch/internal/keyset, fletch/internal/mask, fletch/internal/vended, fletch/internal/stamps, fletch/internal/fileurl, fletch/internal/suspect, fletch/internal/timetext, fletch/internal/units, fletch/fault, fletch/engine, fletch/storage, fletch/format]
+          allow: [fletch/internal/bufpool, fletch/internal/probe, fletch/connector$, fletch/internal/subprocess, fletch/internal/backoff, fletch/internal/dirstore, fletch/internal/vfs$, fletch/internal/plan$, fletch/internal/convert, fletch/internal/keyset, fletch/internal/mask, fletch/internal/vended, fletch/internal/stamps, fletch/internal/fileurl, fletch/internal/suspect, fletch/internal/timetext, fletch/internal/units, fletch/fault, fletch/engine, fletch/storage, fletch/format]
           deny:
             - { pkg: fletch, desc: "a format is built on engine and storage" }
         connector:

@@ -9,8 +9,11 @@ import (
 	"unsafe"
 )
 
-// Smaller buffers are not worth keeping, and larger ones would be much memory that no task counts.
-const minBytes, MaxBytes = 256, 4 << 20
+const (
+	// MaxBytes is the largest buffer that is kept. Larger ones would be much memory that no task counts.
+	MaxBytes = 4 << 20
+	minBytes = 256 // smaller ones are not worth keeping
+)
 
 var pools [4 * 32]sync.Pool // of *[]byte, by size class
 

@@ -2,6 +2,7 @@ package gather
 
 import (
 	"math/bits"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -36,8 +37,8 @@ func bitAt(src []byte, at int) byte { return src[at>>3] >> (at & 7) & 1 }
 func gatherBits(to, src []byte, bit int, rows []uint32) {
 	for i := range to {
 		eight, v := rows[8*i:min(8*i+8, len(rows))], byte(0)
-		for k := len(eight) - 1; k >= 0; k-- {
-			v += v + bitAt(src, bit+int(eight[k]))
+		for _, row := range slices.Backward(eight) {
+			v += v + bitAt(src, bit+int(row))
 		}
 		to[i] = v
 	}
