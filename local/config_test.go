@@ -35,7 +35,7 @@ func TestBlockBytes(t *testing.T) {
 		memoryMiB, cores int64
 		byDefault        bool
 		wantMiB          int64
-	}{{100, 2, false, 20}, {256, 2, false, 32}, {12 << 10, 2, false, 1536}, {12 << 10, 1, true, 32}, {12 << 10, 64, true, 1024}} {
+	}{{100, 2, false, 20}, {256, 2, false, 32}, {12 << 10, 2, false, 1536}, {12 << 10, 1, true, 64}, {12 << 10, 64, true, 1536}} {
 		c := Config{MemoryBytes: test.memoryMiB << 20, Parallelism: int(test.cores), defaultMemory: test.byDefault}
 		if got := c.blockBytes() >> 20; got != test.wantMiB {
 			t.Errorf("%+v: blocks get %d MiB", test, got)

@@ -32,7 +32,7 @@ import (
 // most of all for small blocks. But blocks stay until their last reader is done, and the garbage collector's headroom grows with them. So
 // unless the user has granted the memory, there is only enough for what the cores shuffle in about a second.
 func (c *Config) blockBytes() int64 {
-	const defaultCoreBlockBytes = 128 << 20
+	const defaultCoreBlockBytes = 64 << 20
 	wanted := c.MemoryBytes / 8
 	if c.defaultMemory {
 		wanted = min(wanted, int64(c.Parallelism)*defaultCoreBlockBytes)
