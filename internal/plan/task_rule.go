@@ -6,7 +6,7 @@ type TaskRule struct {
 	// Tasks is the number of tasks, for EqualItems, EqualPartitions and SpacedPartitions. SlicedSplits makes about so many, and
 	// CoalescedPartitions too, if it has enough runs and no task gets more than GroupBytes.
 	Tasks int
-	// Exact keeps CoalescedPartitions from making more tasks in order to give them equal numbers of runs.
+	// Exact makes CoalescedPartitions aim at a multiple of Tasks, so that the slots don't wait for one last task.
 	Exact bool
 	// FewRuns is a number of runs that it does not exceed in order to give them equal numbers of partitions.
 	FewRuns int

@@ -31,7 +31,11 @@ func coalescedShares(s *plan.Spec, stages []plan.Spec, bytes []int64, f *plan.Fa
 	if len(hot) > 0 {
 		taskBytes = min(taskBytes, stripeBytes)
 	}
-	return isolate(tasksOfRuns(runs, bytes, max(int64(rule.Tasks), plan.CeilDiv(total, taskBytes)), rule), hot)
+	tasks := max(int64(rule.Tasks), plan.CeilDiv(total, taskBytes))
+	if wave := int64(rule.Tasks); rule.Exact && wave > 0 {
+		tasks = plan.CeilDiv(tasks, wave) * wave
+	}
+	return isolate(tasksOfRuns(runs, bytes, tasks, rule), hot)
 }
 
 // countRuns returns the number of runs for partitions with so many bytes, of which some are filled.
@@ -52,8 +56,9 @@ func tasksOfRuns(runs []plan.Share, bytes []int64, n int64, rule *plan.TaskRule)
 	for i, r := range runs {
 		sizes[i] = plan.Sum(bytes[r.Lo:r.Hi])
 	}
-	if !rule.Exact {
-		n = int64(evenly(countFilled(sizes), int(n)))
+	const manyRuns = 4 // for each task; then one more matters little
+	if filled := countFilled(sizes); !rule.Exact || filled < manyRuns*int(n) {
+		n = int64(evenly(filled, int(n)))
 	}
 	tasks := equalSums(sizes, int(n), rule.GroupPartitions)
 	for i, t := range tasks {

@@ -17,8 +17,8 @@ type FewParts struct {
 	Compression int64
 }
 
-// fewRunsVersion is the version of plans from which all masters know plan.TaskRule.FewRuns.
-const fewRunsVersion = 2
+// exactVersion is the version of plans from which all masters know plan.TaskRule.Exact and FewRuns.
+const exactVersion = 2
 
 // partGrain returns the division of a root whose slices or runs show in an output. The stages are those that share
 // this division, and w is their work.

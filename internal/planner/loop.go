@@ -100,7 +100,7 @@ func (sc *scaler) lengthenLoopTasks(stages []plan.Stage) {
 		}
 		slots := max(sc.tasks/sc.rules.Scale.TasksPerSlot, 1)
 		if rule.GroupBytes = loopTaskBytes; rule.Kind == plan.CoalescedPartitions {
-			rule.Tasks, rule.Exact = slots, true
+			rule.Tasks = slots
 		} else {
 			rule.GroupPartitions = (s.Partitions + slots - 1) / slots
 		}

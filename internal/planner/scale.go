@@ -181,6 +181,7 @@ func (sc *scaler) coalesce(
 		return base, ""
 	}
 	rule := plan.TaskRule{Kind: plan.CoalescedPartitions, Tasks: sc.tasks, GroupBytes: r.PartitionBytes, GroupPartitions: r.MaxParts, Runs: parts}
+	rule.Exact = g.PlanVersion >= exactVersion
 	if root := &g.Nodes[s.Root]; root.Kind == plan.Join && !w.checkpoints { // a piece is that of whole partitions
 		rule.Striped, rule.StripeBytes = [2]bool{slices.Contains(root.Lookup, 1), slices.Contains(root.Lookup, 0)}, scale.StripeBytes
 	}
@@ -188,7 +189,7 @@ func (sc *scaler) coalesce(
 		rule.Runs = plan.Grain{Count: sc.tasks, MinBytes: least, MaxBytes: scale.Inner.MaxBytes}
 		return rule, "any runs"
 	}
-	if parts != scale.Parts && g.PlanVersion >= fewRunsVersion {
+	if parts != scale.Parts && g.PlanVersion >= exactVersion {
 		rule.FewRuns = parts.Count
 	}
 	copies := scale.Folding.Copies
