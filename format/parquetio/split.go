@@ -9,6 +9,9 @@ import (
 // row group have equal parts of it. A smaller one is a block.
 const blockBytes = 4 << 20
 
+// smallBlockBytes replaces it for small slices, unless something stored depends on where they end.
+const smallBlockBytes = 1 << 20
+
 // A file with manyGroups has work for each of its splits even if groups of up to wholeGroupBytes are not divided.
 const manyGroups, wholeGroupBytes = 8, 64 << 20
 
@@ -17,6 +20,9 @@ const manyGroups, wholeGroupBytes = 8, 64 << 20
 func (s *scan) rowsOf(g *parquet.Group) rows {
 	if len(s.file.footer.Groups) >= manyGroups && g.Bytes <= min(s.pushdown.RealignBytes, wholeGroupBytes) {
 		return rowsIn(g, s.file.in, wholeGroupBytes)
+	}
+	if slice := s.pushdown.RealignBytes; slice > 0 && slice < min(g.Bytes, blockBytes) { // some would get no block
+		return rowsIn(g, s.file.in, smallBlockBytes)
 	}
 	return rowsIn(g, s.file.in, blockBytes)
 }
