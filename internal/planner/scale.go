@@ -93,6 +93,9 @@ func (sc *scaler) partitions(root int, x *plan.Shuffle, n int) int {
 		return max(n, min(parts.Count, most), parts.Of(sc.upstream[root], most))
 	default: // enough for the slots, and for runs that fit into the processor's cache
 		bySize := min(sc.upstream[root]/sc.rules.Scale.MinTaskBytes, int64(parts.Count))
+		if !x.Combine { // all records move, and may be several times as large as their compressed files
+			bySize = max(bySize, min(sc.upstream[root]/sc.rules.MinPartitionBytes, int64(most)))
+		}
 		return max(n, min(max(sc.tasks, int(bySize)), most))
 	}
 }
