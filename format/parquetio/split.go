@@ -10,7 +10,7 @@ import (
 const blockBytes = 4 << 20
 
 // smallBlockBytes replaces it for small slices, unless something stored depends on where they end.
-const smallBlockBytes = 1 << 20
+const smallBlockBytes = 64 << 10
 
 // A file with manyGroups has work for each of its splits even if groups of up to wholeGroupBytes are not divided.
 const manyGroups, wholeGroupBytes = 8, 64 << 20
