@@ -66,7 +66,8 @@ func (c *combiner) considersDense() bool {
 		return false
 	}
 	key := c.keyed.Key[0].Type
-	return key.Kind() <= reflect.Uint64 && key.Size() >= 4 // keyCodes serves shorter integers
+	// A type that encodes itself may make one key of several numbers. keyCodes serves shorter integers.
+	return c.keyer.Exact() && key.Kind() <= reflect.Uint64 && key.Size() >= 4
 }
 
 // locate stores the places of keys, and reports whether all are in the range.
