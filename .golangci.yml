@@ -312,7 +312,7 @@ linters:
         describe:
           list-mode: lax
           files: ["${config-path}/internal/describe/**", "!$test"]
-          allow: [fletch/internal/credentials, fletch/internal/machine, fletch/internal/mask, fletch/internal/plan$, fletch/fault, fletch/engine$, fletch/storage$, fletch/api]
+          allow: [fletch/internal/backoff, fletch/internal/credentials, fletch/internal/machine, fletch/internal/mask, fletch/internal/plan$, fletch/fault, fletch/engine$, fletch/storage$, fletch/api]
           deny:
             - { pkg: fletch, desc: "describe asks a job for its graph, and knows nothing of clients, masters or workers" }
         opening:

@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/backoff"
 	"fletch/internal/failpoint"
-	"fletch/worker/confine"
 )
 
 // process is an executor's operating system process with everything that it starts: they share a process group.
@@ -69,7 +69,7 @@ func (ps *process) start(s *spawner, executable, dir string, prepare func(*exec.
 		return errors.Join(err, ps.pipes[0].Close())
 	}
 	defer stderr.Close()
-	err = confine.RetryBusy(func() error {
+	err = backoff.RetryBusy(func() error {
 		ps.cmd = ps.command(executable, dir, inherited)
 		ps.cmd.Stdout, ps.cmd.Stderr = stdout, stderr
 		if err := prepare(ps.cmd); err != nil {

@@ -20,6 +20,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/fault"
+	"fletch/internal/backoff"
 	"fletch/internal/credentials"
 	"fletch/internal/mask"
 	"fletch/internal/plan"
@@ -89,7 +90,11 @@ func Job(ctx context.Context, config Config) (*Description, error) {
 	// The kernel kills the child when this thread ends, which may be earlier than the process.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	d, err := startDescriber(config)
+	var d *describer
+	err := backoff.RetryBusy(func() (err error) {
+		d, err = startDescriber(config)
+		return err
+	})
 	if err != nil {
 		return nil, fmt.Errorf("start a process for the job's code: %w", err)
 	}

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
@@ -407,4 +408,19 @@ func TestUsesTime(t *testing.T) {
 			t.Errorf("%s: %+v, %v", path, got, err)
 		}
 	}
+}
+
+// A program that has just been unpacked may still be open for writing, in a child that another goroutine has forked.
+func TestBusyProgram(t *testing.T) {
+	program, err := os.OpenFile(t.TempDir()+"/program", os.O_WRONLY|os.O_CREATE, 0o700)
+	if err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		time.AfterFunc(500*time.Millisecond, func() { _ = program.Close() })
+		// Once it is closed, the kernel finds that it is empty.
+		if _, err := Job(t.Context(), Config{Executable: program.Name()}); !errors.Is(err, syscall.ENOEXEC) {
+			t.Errorf("the error is %v, want %v", err, syscall.ENOEXEC)
+		}
+	})
 }

@@ -7,7 +7,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"syscall"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -72,24 +71,11 @@ func Reap(program *os.Process, signals <-chan os.Signal) error {
 
 func start(path string, args []string, files []*os.File) (p *os.Process, err error) {
 	env := programEnvironment()
-	err = RetryBusy(func() error {
+	err = backoff.RetryBusy(func() error {
 		p, err = os.StartProcess(path, args, &os.ProcAttr{Files: files, Env: env})
 		return err
 	})
 	return p, err
-}
-
-// RetryBusy calls start again while it fails with ETXTBSY, for one to two seconds. A process that was forked while an executable was
-// being written holds that file open for a moment.
-func RetryBusy(start func() error) error {
-	const retries = 12
-	pauses := backoff.Backoff{First: time.Millisecond, Max: 512 * time.Millisecond}
-	for try := 0; ; try++ {
-		if err := start(); !errors.Is(err, unix.ETXTBSY) || try == retries {
-			return err
-		}
-		time.Sleep(pauses.Next())
-	}
 }
 
 // Status converts the wait status of the init process to that of its program.

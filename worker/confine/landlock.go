@@ -13,6 +13,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/backoff"
 )
 
 // Landlock has only rules that allow, and a rule for a directory covers all that is below it. So a path is hidden by allowing everything
@@ -64,7 +66,7 @@ func (o *spec) runWithLandlock() error {
 		return os.NewSyscallError("prctl", err)
 	}
 	env := programEnvironment(hiddenVariable + "=" + strings.Join(o.Hide, string(filepath.ListSeparator)))
-	return RetryBusy(func() error { return syscall.Exec(o.Program, o.Args, env) })
+	return backoff.RetryBusy(func() error { return syscall.Exec(o.Program, o.Args, env) })
 }
 
 func (o *spec) restrict() error {
