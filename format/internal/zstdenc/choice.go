@@ -65,11 +65,11 @@ func valuesRecur(s Section) bool {
 			return false
 		}
 		hash := uint32(xxh3.Hash(s.Data[at : at+stretch]))
-		slot := &seen[hash%uint32(len(seen))]
-		if *slot == hash {
+		slot := hash % uint32(len(seen))
+		if seen[slot] == hash {
 			pairs++
 		}
-		*slot = hash
+		seen[slot] = hash
 	}
 	return true
 }
