@@ -10,20 +10,15 @@ import (
 
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/fold"
-	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/aggregate"
 )
 
 // MinBy is a field of the record in which another field, by, is smallest. Of several such records it takes the first. To get the whole
 // record, pass the input itself instead of a field.
-func MinBy[V any, B Ordered](into, of *V, by *B) Column {
-	return best("MinBy", field.To(into), field.To(of), field.To(by), false)
-}
+func MinBy[V any, B Ordered](into, of *V, by *B) Column { return best("MinBy", into, of, by, false) }
 
 // MaxBy is MinBy for the greatest.
-func MaxBy[V any, B Ordered](into, of *V, by *B) Column {
-	return best("MaxBy", field.To(into), field.To(of), field.To(by), true)
-}
+func MaxBy[V any, B Ordered](into, of *V, by *B) Column { return best("MaxBy", into, of, by, true) }
 
 // Bottom is MinBy for the n smallest, in increasing order.
 func Bottom[V any, B Ordered](into *[]V, of *V, by *B, n int) Column {
@@ -60,35 +55,27 @@ func better(by reflect.Type, greatest bool) func(a, b unsafe.Pointer) bool {
 	return before
 }
 
-// best returns a column whose state is the value, what it is ordered by unless the value has that, and whether there
-// is a value.
-func best(name string, into, of, by field.Pointer, greatest bool) Column {
-	typ := fold.StructOf(of.Type, reflect.TypeFor[bool]())
-	byAt := uintptr(by.Address) - uintptr(of.Address)
-	separate := !fold.Carries(of.Type, byAt)
-	if separate {
-		typ = fold.StructOf(of.Type, by.Type, reflect.TypeFor[bool]())
-		byAt = typ.Field(1).Offset
+//go:noinline
+func best[V, B any](name string, into, of *V, by *B, greatest bool) Column {
+	// Value may contain By. But stored checkpoints depend on the names of these fields, and on their size.
+	type state struct {
+		Value V
+		By    B
+		Seen  bool
 	}
-	seenAt := typ.Field(typ.NumField() - 1).Offset
-	value, order, beats := layout.Of(of.Type), layout.Of(by.Type), better(by.Type, greatest)
+	beats := better(reflect.TypeFor[B](), greatest)
 	add := func(f aggregate.Folding, of []uintptr) {
 		for i := range f.Fresh {
-			acc, by := f.Acc(i), unsafe.Add(f.Value(i), of[1])
-			seen := (*bool)(unsafe.Add(acc, seenAt))
-			if *seen && !beats(by, unsafe.Add(acc, byAt)) {
-				continue
-			}
-			*seen = true
-			value.Copy(acc, unsafe.Add(f.Value(i), of[0]))
-			if separate {
-				order.Copy(unsafe.Add(acc, byAt), by)
+			if s, by := (*state)(f.Acc(i)), unsafe.Add(f.Value(i), of[1]); !s.Seen || beats(by, unsafe.Pointer(&s.By)) {
+				*s = state{*(*V)(unsafe.Add(f.Value(i), of[0])), *(*B)(by), true}
 			}
 		}
 	}
-	seen, fields := []uintptr{seenAt}, []uintptr{0, byAt}
+	var zero state
+	seen, fields := []uintptr{unsafe.Offsetof(zero.Seen)}, []uintptr{0, unsafe.Offsetof(zero.By)}
 	merge := func(f aggregate.Folding) { fold.Present(f, seen, func(f aggregate.Folding) { add(f, fields) }) }
-	return simple(name, into, fold.State{Type: typ, Add: add, Merge: merge, Selects: true}, of, by)
+	selected := fold.State{Type: reflect.TypeFor[state](), Add: add, Merge: merge, Selects: true}
+	return simple(name, field.To(into), selected, field.To(of), field.To(by))
 }
 
 // maxFirst limits the lists of Top and Bottom, into which values are inserted one at a time.

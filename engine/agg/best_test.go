@@ -19,8 +19,8 @@ type revision struct {
 	Padding [20]int64
 }
 
-// TestBestOfManyKeys has wide records, of which some are folded and some bypass the combiner. Their key and version
-// cross the shuffle only once.
+// TestBestOfManyKeys has wide records, of which some are folded and some bypass the combiner. Their key crosses the
+// shuffle only once.
 func TestBestOfManyKeys(t *testing.T) {
 	type result struct {
 		ID            string
@@ -69,5 +69,23 @@ func TestBestByAFieldThatIsNotEncoded(t *testing.T) {
 	}), local.Config{})
 	if got[0].Text != "6" {
 		t.Errorf("the best is %v, want 6", got)
+	}
+}
+
+// TestBestKeepsItsState pins the state of version 1.9. The fingerprints of checkpoints and outputs have its type if a
+// summary also counts distinct values, and its size decides which records the pieces of a checkpoint get.
+func TestBestKeepsItsState(t *testing.T) {
+	type version struct{ ID, Number int64 }
+	type result struct {
+		Latest version
+		IDs    int64
+	}
+	job := engine.NewJob("test")
+	engine.Summarize(engine.FromSlice(job, []version{{}}), func(in *version, r *result) agg.Columns {
+		return agg.Columns{agg.MaxBy(&r.Latest, in, &in.Number), agg.CountDistinct(&r.IDs, &in.ID)}
+	})
+	const want = "struct<Value: struct<ID: int64, Number: int64>, By: int64, Seen: bool>"
+	if folds := job.Program()[1]; !strings.Contains(folds.Type, want) {
+		t.Errorf("%s has the type %s, want one with %s", folds.Op, folds.Type, want)
 	}
 }

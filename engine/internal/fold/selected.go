@@ -7,9 +7,9 @@ import (
 	"fletch/engine/batch"
 )
 
-// Carries reports whether values of a type have a field at an offset that crosses a shuffle as it would by itself.
+// carries reports whether values of a type have a field at an offset that crosses a shuffle as it would by itself.
 // That is not known if a part of the type encodes itself.
-func Carries(t reflect.Type, offset uintptr) bool {
+func carries(t reflect.Type, offset uintptr) bool {
 	if offset >= t.Size() {
 		return false
 	}
@@ -28,7 +28,7 @@ func (s *Summary) KeyCopies() (offsets []uintptr) {
 		if !p.Selects || p.Valid != nil {
 			continue
 		}
-		if offset := s.Key[0].Offset - p.Of[0].Offset; Carries(p.Of[0].Type, offset) {
+		if offset := s.Key[0].Offset - p.Of[0].Offset; carries(p.Of[0].Type, offset) {
 			offsets = append(offsets, p.At+offset)
 		}
 	}
