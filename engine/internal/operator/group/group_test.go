@@ -194,6 +194,25 @@ func TestValuesEnd(t *testing.T) {
 	}
 }
 
+// TestPulledValuesEnd goes on with a range that began in time, during the next group.
+func TestPulledValuesEnd(t *testing.T) {
+	records := optest.PairsOf(rand.New(rand.NewPCG(1, 2)), optest.Texts, 1000, 2)
+	codec := optest.CodecOf[batch.KV[string, string]]()
+	err := optest.AttemptOf(t, &optest.MemorySpill{}, 1<<40, new(int), func(task *exec.Task) error {
+		var next func() (string, bool)
+		src := optest.NewSource(optest.Arriving(task), codec, records, 500)
+		return GroupOf(task, src, codec, true, func(_ string, values iter.Seq[string]) {
+			if next == nil {
+				var stop func()
+				next, stop = iter.Pull(values)
+				t.Cleanup(stop)
+			}
+			next()
+		})
+	})
+	faulttest.Want(t, err, fault.User, "after its function has returned")
+}
+
 // TestSkippedValuesAreProgress has a spilled group whose values are not ranged over. Reading past them must count as
 // progress, as spilling them does. Values in memory are skipped at once.
 func TestSkippedValuesAreProgress(t *testing.T) {

@@ -65,17 +65,24 @@ func Seq[V any](v Values) iter.Seq[V] {
 				if s.task.Advance(); !yield(*(*V)(unsafe.Add(rec, s.value.Offset))) {
 					return
 				}
+				v.mustBeCurrent()
 			}
 		}
+	}
+}
+
+// mustBeCurrent panics if the stream has left the group, whose records may have been recycled. With iter.Pull, a range
+// that began in time can get there too.
+func (v Values) mustBeCurrent() {
+	if v.number != v.stream.number {
+		panic("the values of a group are ranged over after its function has returned; collect them (slices.Collect) to keep them")
 	}
 }
 
 // begin returns the first records, if the values may be ranged over.
 func (v Values) begin() []unsafe.Pointer {
 	s := v.stream
-	if v.number != s.number {
-		panic("the values of a group are ranged over after its function has returned; collect them (slices.Collect) to keep them")
-	}
+	v.mustBeCurrent()
 	if s.ranged {
 		panic("the values of a group can be ranged over once; collect them (slices.Collect) to use them again")
 	}
@@ -95,6 +102,7 @@ func (v Values) Each(f func(value unsafe.Pointer) bool) {
 			if !f(unsafe.Add(rec, s.value.Offset)) {
 				return
 			}
+			v.mustBeCurrent()
 		}
 	}
 }
