@@ -58,7 +58,7 @@ func (s *blockSource) Position(row int) string {
 	return fmt.Sprintf("%d of partition %d", s.rows+int64(row), s.partition)
 }
 
-// runsSource is the exec.Runs of a task that reads an exchange.
+// runsSource is the exec.Runs of a task that reads an exchange. It knows no stripes, because a striped task has one run.
 type runsSource struct {
 	*blockSource // of the current run
 	run          *run

@@ -82,7 +82,7 @@ func mix(x uint64) uint64 {
 func (u Use) Rank(hash uint64) uint64 { return hash * uint64(u) }
 
 // New returns an empty table of accumulators of a type. It has n slots, a power of two, or fewer if the share does not grant them.
-// A table without a share always has that many, and must not be given more keys than fit: see SlotsFor.
+// A table without a share always gets that many, and its owner accounts for any growth: see SlotsFor.
 func New(acc reflect.Type, share *budget.Share, n int, use Use) *Table {
 	t := withoutSlots(acc, share, use)
 	t.resize(t.allocate(n))

@@ -100,26 +100,6 @@ func (l *Layout) CopyAll(dst, src unsafe.Pointer, n int) {
 	copy(unsafe.Slice((*byte)(dst), size), unsafe.Slice((*byte)(src), size))
 }
 
-// CopyEach assigns n values that need not be adjacent.
-func (l *Layout) CopyEach(dst, src Values, n int) {
-	switch {
-	case len(l.pointers) == 0 && l.Size == 4:
-		copyEach[[4]byte](dst, src, n)
-	case len(l.pointers) == 0 && l.Size == 8:
-		copyEach[[8]byte](dst, src, n)
-	default:
-		for i := range n {
-			l.Copy(dst.At(i), src.At(i))
-		}
-	}
-}
-
-func copyEach[E any](dst, src Values, n int) {
-	for i := range n {
-		*(*E)(dst.At(i)) = *(*E)(src.At(i))
-	}
-}
-
 // Gather assigns the values of src that have the given numbers to adjacent ones at dst.
 func (l *Layout) Gather(dst unsafe.Pointer, src Values, numbers []int32) {
 	to := Values{dst, l.Size}

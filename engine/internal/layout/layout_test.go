@@ -119,7 +119,6 @@ func methods[T any](t *testing.T, value func(i int) T) {
 		check("CopyAll", func(dst Values) { l.CopyAll(dst.At(1), from.At(2), some) }, func(dst []T) { copy(dst[1:], src[2:2+some]) })
 		check("Clear", func(dst Values) { l.Clear(dst.At(1), some) }, func(dst []T) { clear(dst[1 : 1+some]) })
 	}
-	check("CopyEach", func(dst Values) { l.CopyEach(Values{dst.At(1), 2 * l.Size}, scattered, 2) }, func(dst []T) { dst[1], dst[3] = fields[0].Value, fields[1].Value })
 	check("Gather", func(dst Values) { l.Gather(dst.At(1), scattered, []int32{5, 0, 5}) }, func(dst []T) {
 		dst[1], dst[2], dst[3] = fields[5].Value, fields[0].Value, fields[5].Value
 	})
@@ -147,9 +146,8 @@ func TestCollectorSeesPointers(t *testing.T) {
 		numbers[i] = int32(i)
 	}
 	for name, move := range map[string]func(to, from Values){
-		"CopyAll":  func(to, from Values) { l.CopyAll(to.First, from.First, n) },
-		"CopyEach": func(to, from Values) { l.CopyEach(to, from, n) },
-		"Gather":   func(to, from Values) { l.Gather(to.First, from, numbers) },
+		"CopyAll": func(to, from Values) { l.CopyAll(to.First, from.First, n) },
+		"Gather":  func(to, from Values) { l.Gather(to.First, from, numbers) },
 		"Swap": func(to, from Values) {
 			for i := range n {
 				l.Swap(to.At(i), from.At(i))

@@ -89,7 +89,8 @@ func (c *combiner) addCount(records int64) {
 	c.folded.Records += records
 }
 
-// consume takes n records. It decides about the table after the same records however they arrive, because that affects sums of floats.
+// consume takes n records. It judges the table's benefit after the same records however they arrive, because that
+// affects the last digits of sums of floats.
 func (c *combiner) consume(first unsafe.Pointer, n int) {
 	row := c.task.EnterMany(c.keyed.Node)
 	recs := c.keyed.In.Values(first)
