@@ -33,7 +33,7 @@ type Contest struct {
 	Name        string
 	Scratch     string // directory for results and temporary files, which are removed at the end
 	Rounds      int
-	NoWarmUp    bool          // the contestants read no files, so the first round counts, too
+	NoWarmUp    bool          // the contestants read no files or run for long, so the first round counts, too
 	Timeout     time.Duration // of one run
 	Judge       Judge
 	Contestants []Contestant

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"math"
 	"os"
@@ -20,12 +21,18 @@ import (
 type database struct {
 	workload
 	name, dir string
+	large     bool // the queries take so long that warming up gains nothing
 }
 
 // newDatabase makes the tables if they are missing. They have the given scale if the word count's text has 1 GB, and at least a hundredth of it.
 func newDatabase(ctx context.Context, c Config, w workload, scale float64) (database, error) {
 	text := strconv.FormatFloat(scale*max(0.01, float64(c.Bytes)/1e9), 'g', 6, 64)
-	db := database{workload: w, name: w.title + " scale " + text, dir: filepath.Join(c.data(), w.queries.Name+"-"+text)}
+	db := database{
+		workload: w,
+		name:     w.title + " scale " + text,
+		dir:      filepath.Join(c.data(), w.queries.Name+"-"+text),
+		large:    scale >= 10,
+	}
 	if _, err := os.Stat(db.dir); !errors.Is(err, fs.ErrNotExist) {
 		return db, err
 	}
@@ -49,7 +56,7 @@ func (db database) ask(ctx context.Context, c Config, contestants ...contest.Con
 	defer func() { err = errors.Join(err, os.RemoveAll(answer)) }()
 	for _, n := range db.queries.Numbers() {
 		flags := []string{"--query", strconv.Itoa(n)}
-		judge, err := db.judge(ctx, c, answer, flags)
+		judge, err := db.judge(ctx, c, answer, n)
 		if err != nil {
 			return rows, err
 		}
@@ -58,28 +65,55 @@ func (db database) ask(ctx context.Context, c Config, contestants ...contest.Con
 			asked[i].Args = func(output string) []string { return append(contestant.Args(output), flags...) }
 		}
 		name := strings.TrimSpace(fmt.Sprintf("%s, Q%d %s", db.name, n, db.titles[n]))
-		more, err := run(ctx, c, name, 0, judge, asked...)
+		scores, err := contest.Contest{
+			Name:        name,
+			Scratch:     c.data(),
+			Rounds:      c.Rounds,
+			NoWarmUp:    db.large,
+			Timeout:     c.Timeout,
+			Judge:       judge,
+			Contestants: asked,
+			Progress:    c.Progress,
+		}.Run(ctx)
 		if err != nil {
 			return rows, err
 		}
-		rows = append(rows, more...)
+		rows = append(rows, rowsOf(name, 0, scores)...)
 	}
 	return rows, nil
 }
 
-// judge lets DuckDB write its answer to a query, and returns a judge that compares results with it.
-func (db database) judge(ctx context.Context, c Config, answer string, flags []string) (contest.Judge, error) {
-	if err := os.RemoveAll(answer); err != nil {
-		return nil, err
-	}
-	if err := duck(ctx, c, db.queries.Name, db.dir, answer, flags...); err != nil {
-		return nil, err
-	}
+// judge returns a judge that compares results with DuckDB's answer to a query. The summary of an answer in Parquet
+// stays with the tables, because DuckDB needs as long for it as a contestant.
+func (db database) judge(ctx context.Context, c Config, answer string, query int) (contest.Judge, error) {
 	if !db.parquet {
-		return contest.Answer{Want: answer, Floats: db.floats}, nil
+		return contest.Answer{Want: answer, Floats: db.floats}, db.answer(ctx, c, answer, query)
 	}
-	judge := &sameRows{ctx: ctx, config: c, floats: db.floats}
-	return judge, judge.Check(answer)
+	sql, err := db.queries.SQL(query)
+	if err != nil {
+		return nil, err
+	}
+	kept := filepath.Join(db.dir, fmt.Sprintf("_answer-%d-%08x.csv", query, crc32.ChecksumIEEE([]byte(sql))))
+	judge := &sameRows{ctx: ctx, config: c, floats: db.floats, want: kept}
+	if _, err := os.Stat(kept); !errors.Is(err, fs.ErrNotExist) {
+		return judge, err
+	}
+	if err := db.answer(ctx, c, answer, query); err != nil {
+		return nil, err
+	}
+	summary, err := judge.summarize(answer)
+	if err != nil {
+		return nil, err
+	}
+	return judge, os.Rename(summary, kept)
+}
+
+// answer lets DuckDB write its answer to a query.
+func (db database) answer(ctx context.Context, c Config, output string, query int) error {
+	if err := os.RemoveAll(output); err != nil {
+		return err
+	}
+	return duck(ctx, c, db.queries.Name, db.dir, output, "--query", strconv.Itoa(query))
 }
 
 // means returns a row for each contestant of ask, with the geometric mean of its times and the highest of its memory peaks.

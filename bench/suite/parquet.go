@@ -60,17 +60,23 @@ type sameRows struct {
 	ctx    context.Context
 	config Config
 	floats []string // the columns whose last digits may differ
-	want   string   // the file with the summary of the first result
+	want   string   // the file with the right summary; if empty, that of the first result
 }
 
-// Check adds a summary to the directory of a result, and compares it with that of the first result.
+// Check compares the summary of a result with the wanted one.
 func (s *sameRows) Check(result string) error {
-	summary := filepath.Join(result, "_summary.csv")
-	if err := duck(s.ctx, s.config, "summary", result, summary, "--floats", strings.Join(s.floats, ",")); err != nil {
+	summary, err := s.summarize(result)
+	if err != nil {
 		return err
 	}
 	s.want = cmp.Or(s.want, summary)
 	return contest.Answer{Want: s.want, Floats: []string{"floats"}}.Check(summary)
+}
+
+// summarize adds a summary to the directory of a result, and returns its file.
+func (s *sameRows) summarize(result string) (string, error) {
+	summary := filepath.Join(result, "_summary.csv")
+	return summary, duck(s.ctx, s.config, "summary", result, summary, "--floats", strings.Join(s.floats, ","))
 }
 
 // duck lets DuckDB do work that no contest measures.

@@ -66,8 +66,14 @@ func (w workload) clustered(scale, bound float64) measurement {
 		if err != nil {
 			return nil, err
 		}
-		if rows, err = db.ask(ctx, c, own, l.contestant(onCluster, plugin, own.Args)); err != nil {
+		cluster := l.contestant(onCluster, plugin, own.Args)
+		cluster.Servers = nil // measuring their memory would take another round
+		if rows, err = db.ask(ctx, c, own, cluster); err != nil {
 			return rows, err
+		}
+		for i := 1; i < len(rows); i += 2 {
+			rows[i].PeakMB = 0 // it is that of the client
+			addTimeRatio(&rows[i], embedded, 1/rows[i].Speed[embedded], 0)
 		}
 		means := db.means(rows)
 		addTimeRatio(&means[1], embedded, means[1].Seconds/means[0].Seconds, bound)
