@@ -67,3 +67,21 @@ func TestDictionaryEndsAtEqualHashes(t *testing.T) {
 		}
 	}
 }
+
+// TestDictionarySizeIgnoresCollisions fills a table exactly, and looks its keys up again. The size decides where
+// dictionaries and row groups end, so the random factor of the hash function must have no effect on it.
+func TestDictionarySizeIgnoresCollisions(t *testing.T) {
+	keys := make([]uint64, 16)
+	for i := range keys {
+		keys[i] = uint64(i)
+	}
+	sizeWith := func(factor uint64) int {
+		table, numbers := keyTable{factor: factor}, make([]uint32, len(keys))
+		table.number(numbers, keys)
+		table.number(numbers, keys)
+		return table.size()
+	}
+	if spread, crowded := sizeWith(goldenRatio), sizeWith(1); spread != crowded {
+		t.Errorf("the table has %d bytes without collisions, and %d with them", spread, crowded)
+	}
+}

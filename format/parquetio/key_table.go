@@ -23,6 +23,7 @@ const keysAtOnce = 256
 // number stores the numbers of up to keysAtOnce keys.
 func (t *keyTable) number(numbers []uint32, keys []uint64) {
 	if len(t.keys) == 0 {
+		t.reserve(1)
 		t.add(keys[0])
 	}
 	// The first pass looks only at each key's first slot. It has no branches, so its cache misses overlap.
@@ -42,16 +43,18 @@ func (t *keyTable) number(numbers []uint32, keys []uint64) {
 // home returns the first slot for a key.
 func (t *keyTable) home(key uint64) int { return int(key * t.factor >> (t.shift & 63)) }
 
-// add returns the number of a key, which may be new.
+// add returns the number of a key, which may be new. The table must have slots. It grows only for a new key, so that
+// its size does not depend on which keys collide.
 func (t *keyTable) add(key uint64) uint32 {
-	if len(t.keys) == cap(t.keys) {
-		t.reserve(2 * len(t.keys))
-	}
 	at := t.home(key)
 	for ; t.slots[at] != 0; at = (at + 1) & (len(t.slots) - 1) {
 		if t.keys[t.slots[at]-1] == key {
 			return t.slots[at] - 1
 		}
+	}
+	if len(t.keys) == cap(t.keys) {
+		t.reserve(2 * len(t.keys))
+		return t.add(key)
 	}
 	t.keys = append(t.keys, key)
 	t.slots[at] = uint32(len(t.keys))
