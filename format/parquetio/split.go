@@ -21,7 +21,7 @@ func (s *scan) rowsOf(g *parquet.Group) rows {
 	if len(s.file.footer.Groups) >= manyGroups && g.Bytes <= min(s.pushdown.RealignBytes, wholeGroupBytes) {
 		return rowsIn(g, s.file.in, wholeGroupBytes)
 	}
-	if slice := s.pushdown.RealignBytes; slice > 0 && slice < min(g.Bytes, blockBytes) { // some would get no block
+	if slice := s.pushdown.RealignBytes; slice > 0 && slice < blockBytes { // some would get no block
 		return rowsIn(g, s.file.in, smallBlockBytes)
 	}
 	return rowsIn(g, s.file.in, blockBytes)

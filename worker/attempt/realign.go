@@ -16,8 +16,10 @@ const readSlices = 4
 func (j *Job) realignBytes(source int, sliceBytes int64) int64 {
 	isFunction := func(op *exec.Operator) bool { return op.Kind == plan.Narrow && slices.Contains(op.Inputs, source) }
 	switch {
-	case j.Graph != nil && j.Graph.SplitBytes > 0, j.feedsSort(source):
+	case j.feedsSort(source):
 		return 0
+	case j.Graph != nil && j.Graph.SplitBytes > 0:
+		return j.Graph.SplitBytes
 	case sliceBytes == 0:
 		return math.MaxInt64
 	case slices.ContainsFunc(j.Program, isFunction): // it may be slow, so each task needs rows
