@@ -194,6 +194,33 @@ func TestSplitSize(t *testing.T) {
 	}
 }
 
+// TestMoreTasksForASmallResult follows both kinds of advice for a last stage that leaves cores idle.
+func TestMoreTasksForASmallResult(t *testing.T) {
+	in := linesFile(t, 40_000, func(i int) string { return fmt.Sprintf("%0999d", i) })
+	type lines = engine.Dataset[string]
+	asItIs := func(in lines) lines { return in }
+	for _, c := range []struct {
+		partitions int
+		then       func(lines) lines
+		tasks      int
+	}{
+		{0, asItIs, 16},
+		{128, asItIs, 128},
+		{0, func(in lines) lines { return engine.Repartition(in, 128) }, 128},
+	} {
+		got, summary := runLines(t, local.Config{Parallelism: 64, Partitions: c.partitions}, func(job *engine.Job) lines {
+			byLine := engine.KeyBy(textio.Read(job, in), func(s string) string { return s })
+			keys := engine.GroupByKey(byLine, func(key string, _ iter.Seq[string]) iter.Seq[string] {
+				return slices.Values([]string{key})
+			})
+			return engine.Map(c.then(keys), strings.ToUpper)
+		})
+		if tasks := tasksOf(summary); tasks[len(tasks)-1] != c.tasks || len(got) != c.tasks {
+			t.Errorf("the stages have %v tasks and write %d parts, want %d of both at the end", tasks, len(got), c.tasks)
+		}
+	}
+}
+
 // TestSmallInputThatGrows makes 40 MB of 400 numbers.
 func TestSmallInputThatGrows(t *testing.T) {
 	for name, shuffle := range map[string]func(engine.Dataset[string]) engine.Dataset[string]{

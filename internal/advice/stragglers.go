@@ -158,7 +158,8 @@ func (a *analysis) fewTasks(f *figures, cores int) *report.Advice {
 	case f.root.Partitions > 0:
 		remedy = named(&f.root) + " fixes that number, so --partitions will not help. Raise it there if you can, or do the slow work before that operator"
 	case slices.ContainsFunc(f.Writes, func(id int) bool { return a.operators[id].Kind == "sink" }):
-		remedy += ". It has at most one task for each part. To lift that limit, put Repartition(records, 1) directly before the write"
+		remedy = fmt.Sprintf("It has at most one task for each part of its output. "+
+			"If it has many keys, --partitions %d gives it more of both%s", 2*cores, repartition)
 	}
 	return say("tasks", f.ID, 0, "Stage %d has %s, but %d could run at a time. %s.", f.ID, units.Plural(tasks, "task"), cores, remedy)
 }
