@@ -22,12 +22,12 @@ func Summary(ctx context.Context, dir string, floats []string, c Config) error {
 		return err
 	}
 	var exact []string
-	weighted := "0"
+	weighted := []string{"0"}
 	for _, column := range columns {
 		name, kind := strings.ToLower(column.Name()), column.DatabaseTypeName()
 		switch {
 		case kind == "DOUBLE" && slices.Contains(floats, name):
-			weighted += fmt.Sprintf(" + %q * (1 + hash(row_hash, %s) %% 1000)", name, quote(name))
+			weighted = append(weighted, fmt.Sprintf("%q * (1 + hash(row_hash, %s) %% 1000)", name, quote(name)))
 		case strings.HasPrefix(kind, "TIMESTAMP"): // engines differ in the unit, and in whether they mark it as UTC
 			exact = append(exact, fmt.Sprintf("%s, epoch_us(%q)", quote(name), name))
 		default:
@@ -36,7 +36,7 @@ func Summary(ctx context.Context, dir string, floats []string, c Config) error {
 	}
 	slices.Sort(exact)
 	query := fmt.Sprintf(`select count(*) as count, sum(row_hash) as checksum, fsum(%s) as floats
-		from (select *, hash(%s) as row_hash from %s)`, weighted, strings.Join(exact, ", "), table)
+		from (select *, hash(%s) as row_hash from %s)`, strings.Join(weighted, " + "), strings.Join(exact, ", "), table)
 	return CopyInOrder(ctx, query, c)
 }
 
