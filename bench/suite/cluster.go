@@ -160,15 +160,14 @@ func (l *localCluster) contestant(name, plugin string, args func(output string) 
 
 // timeOnly runs a contest without the additional round that measures the memory of servers. Its rows have no memory.
 func timeOnly(ctx context.Context, c Config, game contest.Contest) ([]report.Row, error) {
-	game.Scratch, game.Timeout, game.Progress = c.data(), c.Timeout, c.Progress
 	for i := range game.Contestants {
 		game.Contestants[i].Servers = nil
 	}
-	scores, err := game.Run(ctx)
-	for i := range scores {
-		scores[i].PeakBytes = 0
+	rows, err := runContest(ctx, c, 0, game)
+	for i := range rows {
+		rows[i].PeakMB = 0
 	}
-	return rowsOf(game.Name, 0, scores), err
+	return rows, err
 }
 
 // workers returns the PIDs of the workers.

@@ -65,20 +65,13 @@ func (db database) ask(ctx context.Context, c Config, contestants ...contest.Con
 			asked[i].Args = func(output string) []string { return append(contestant.Args(output), flags...) }
 		}
 		name := strings.TrimSpace(fmt.Sprintf("%s, Q%d %s", db.name, n, db.titles[n]))
-		scores, err := contest.Contest{
-			Name:        name,
-			Scratch:     c.data(),
-			Rounds:      c.Rounds,
-			NoWarmUp:    db.large,
-			Timeout:     c.Timeout,
-			Judge:       judge,
-			Contestants: asked,
-			Progress:    c.Progress,
-		}.Run(ctx)
+		more, err := runContest(ctx, c, 0, contest.Contest{
+			Name: name, Rounds: c.Rounds, NoWarmUp: db.large, Judge: judge, Contestants: asked,
+		})
 		if err != nil {
 			return rows, err
 		}
-		rows = append(rows, rowsOf(name, 0, scores)...)
+		rows = append(rows, more...)
 	}
 	return rows, nil
 }

@@ -61,16 +61,20 @@ func installPython(ctx context.Context, module string) (string, error) {
 
 // run lets the contestants do the same work. bytes is the size of the input.
 func run(ctx context.Context, c Config, name string, bytes int64, judge contest.Judge, contestants ...contest.Contestant) ([]report.Row, error) {
+	return runContest(ctx, c, bytes, contest.Contest{Name: name, Rounds: c.Rounds, Judge: judge, Contestants: contestants})
+}
+
+// runContest is run for a contest with its own rounds or warm-up.
+func runContest(ctx context.Context, c Config, bytes int64, game contest.Contest) ([]report.Row, error) {
 	if err := os.MkdirAll(c.data(), 0o755); err != nil {
 		return nil, err
 	}
-	scores, err := contest.Contest{
-		Name: name, Scratch: c.data(), Rounds: c.Rounds, Timeout: c.Timeout, Judge: judge, Contestants: contestants, Progress: c.Progress,
-	}.Run(ctx)
+	game.Scratch, game.Timeout, game.Progress = c.data(), c.Timeout, c.Progress
+	scores, err := game.Run(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return rowsOf(name, bytes, scores), nil
+	return rowsOf(game.Name, bytes, scores), nil
 }
 
 // rowsOf returns the scores as rows, with the speed of each contestant relative to the others.

@@ -129,9 +129,7 @@ func sweepCells(ctx context.Context, c Config, operator string, shape sweepShape
 		})
 	}
 	name := operator + ", " + shape.name
-	scores, err := contest.Contest{
-		Name: name, Scratch: c.data(), Rounds: c.Rounds, NoWarmUp: true, Timeout: c.Timeout, Judge: &contest.Checksums{},
-		Contestants: contestants, Progress: c.Progress,
-	}.Run(ctx)
-	return rowsOf(name, 0, scores), err
+	return runContest(ctx, c, 0, contest.Contest{
+		Name: name, Rounds: c.Rounds, NoWarmUp: true, Judge: &contest.Checksums{}, Contestants: contestants,
+	})
 }
