@@ -64,7 +64,7 @@ func run(ctx context.Context, c Config, name string, bytes int64, judge contest.
 	return runContest(ctx, c, bytes, contest.Contest{Name: name, Rounds: c.Rounds, Judge: judge, Contestants: contestants})
 }
 
-// runContest is run for a contest with its own rounds or warm-up.
+// runContest runs a contest with the scratch directory, the timeout and the progress output of c.
 func runContest(ctx context.Context, c Config, bytes int64, game contest.Contest) ([]report.Row, error) {
 	if err := os.MkdirAll(c.data(), 0o755); err != nil {
 		return nil, err
