@@ -64,37 +64,37 @@ linters:
             - { pkg: fletch, desc: "the oracle must share no mistake with the code that it judges" }
         failpoint:
           list-mode: lax
-          files: ["${config-path}/internal/failpoint/**", "!$test"]
-          allow: [fletch/internal/flock, fletch/internal/failpoint]
+          files: ["${config-path}/internal/diag/failpoint/**", "!$test"]
+          allow: [fletch/internal/sys/flock, fletch/internal/diag/failpoint]
           deny:
             - { pkg: fletch, desc: "whatever may crash passes failpoints: they know nothing of it" }
         outcome:
           list-mode: lax
-          files: ["${config-path}/internal/commit/outcome/**", "!$test"]
+          files: ["${config-path}/internal/coord/outcome/**", "!$test"]
           deny:
             - { pkg: fletch, desc: "masters link outcome, so it imports the standard library alone" }
         ratelimit:
           list-mode: lax
-          files: ["${config-path}/internal/ratelimit/**", "!$test"]
+          files: ["${config-path}/internal/coord/ratelimit/**", "!$test"]
           deny:
             - { pkg: fletch, desc: "ratelimit imports the standard library alone" }
         plan:
           list-mode: lax
-          files: ["${config-path}/engine/plan/**", "${config-path}/internal/plan/**", "${config-path}/internal/planner/**", "!$test"]
-          allow: [fletch/internal/timetext, fletch/internal/units, fletch/fault, fletch/engine/plan/where, fletch/internal/plan]
+          files: ["${config-path}/engine/plan/**", "${config-path}/internal/plan/**", "${config-path}/internal/plan/planner/**", "!$test"]
+          allow: [fletch/internal/text/timetext, fletch/internal/text/units, fletch/fault, fletch/engine/plan/where, fletch/internal/plan]
           deny:
             - { pkg: fletch, desc: "plan, batch and coro import neither each other nor what is built on them" }
             - { pkg: "net", desc: "plan is pure" }
             - { pkg: "os", desc: "plan is pure" }
         frozen:
           list-mode: lax
-          files: ["${config-path}/internal/planner/frozen/**", "${config-path}/engine/plan/**", "${config-path}/internal/plan/**", "${config-path}/internal/planner/*.go", "!$test"]
+          files: ["${config-path}/internal/plan/planner/frozen/**", "${config-path}/engine/plan/**", "${config-path}/internal/plan/**", "${config-path}/internal/plan/planner/*.go", "!$test"]
           deny:
-            - { pkg: fletch/internal/planner/current, desc: "old logs are applied with this code, so it must not depend on today's rules" }
+            - { pkg: fletch/internal/plan/planner/current, desc: "old logs are applied with this code, so it must not depend on today's rules" }
         batch:
           list-mode: lax
           files: ["${config-path}/engine/batch/**", "!$test"]
-          allow: [fletch/internal/bufpool, fletch/internal/convert, fletch/fault, fletch/engine/batch, fletch/engine/internal/layout]
+          allow: [fletch/internal/data/bufpool, fletch/internal/data/convert, fletch/fault, fletch/engine/batch, fletch/engine/internal/layout]
           deny:
             - { pkg: fletch, desc: "plan, batch and coro import neither each other nor what is built on them" }
         coro:
@@ -106,19 +106,19 @@ linters:
         budget:
           list-mode: lax
           files: ["${config-path}/engine/budget/**", "!$test"]
-          allow: [fletch/internal/units, fletch/fault, fletch/engine/coro, fletch/engine/budget]
+          allow: [fletch/internal/text/units, fletch/fault, fletch/engine/coro, fletch/engine/budget]
           deny:
             - { pkg: fletch, desc: "the accountant knows bytes and coroutines, not what they are for" }
         exec:
           list-mode: lax
           files: ["${config-path}/engine/exec/**", "!$test"]
-          allow: [fletch/internal/ratelimit, fletch/internal/warning, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/internal/plan$, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/exec, fletch/internal/mask]
+          allow: [fletch/internal/coord/ratelimit, fletch/internal/diag/warning, fletch/internal/data/keyset, fletch/fault, fletch/engine/plan, fletch/internal/plan$, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/exec, fletch/internal/auth/mask]
           deny:
             - { pkg: fletch, desc: "exec is built on plan, batch, coro and budget alone; worker/attempt plugs the rest in" }
         operators:
           list-mode: lax
           files: ["${config-path}/engine/internal/operator/**", "!$test"]
-          allow: [fletch/internal/bufpool, fletch/internal/subprocess, fletch/internal/backoff, fletch/internal/ratelimit, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/internal/plan$, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/internal/field, fletch/engine/exec, fletch/engine/internal/operator]
+          allow: [fletch/internal/data/bufpool, fletch/internal/sys/subprocess, fletch/internal/coord/backoff, fletch/internal/coord/ratelimit, fletch/internal/data/keyset, fletch/fault, fletch/engine/plan, fletch/internal/plan$, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/internal/field, fletch/engine/exec, fletch/engine/internal/operator]
           deny:
             - { pkg: fletch, desc: "operators are built on exec and what is below it; package engine declares them" }
         optest:
@@ -129,7 +129,7 @@ linters:
         engine:
           list-mode: lax
           files: ["${config-path}/engine/*.go", "!$test"]
-          allow: [fletch/internal/convert, fletch/internal/plan$, fletch/fault, fletch/engine]
+          allow: [fletch/internal/data/convert, fletch/internal/plan$, fletch/fault, fletch/engine]
           deny:
             - { pkg: fletch, desc: "the engine knows no format, storage, shuffle or cluster; they are built on it or plugged in" }
         layout:
@@ -140,7 +140,7 @@ linters:
         aggregates:
           list-mode: lax
           files: ["${config-path}/engine/agg/**", "${config-path}/engine/internal/**", "!${config-path}/engine/internal/operator/**", "!$test"]
-          allow: [fletch/internal/convert, fletch/engine/batch, fletch/engine/exec, fletch/engine/internal, fletch/engine/agg$]
+          allow: [fletch/internal/data/convert, fletch/engine/batch, fletch/engine/exec, fletch/engine/internal, fletch/engine/agg$]
           deny:
             - { pkg: fletch, desc: "these describe fields and folds; package engine makes operators of them" }
         libraries:
@@ -184,13 +184,13 @@ linters:
         protobuf:
           list-mode: lax
           files: ["${config-path}/engine/protobuf/**", "!$test"]
-          allow: [fletch/internal/convert]
+          allow: [fletch/internal/data/convert]
           deny:
             - { pkg: fletch, desc: "protobuf supplies conversions; batch and the formats use them" }
         shuffle:
           list-mode: lax
           files: ["${config-path}/shuffle/**", "!$test"]
-          allow: [fletch/internal/bufpool, fletch/internal/backoff, fletch/internal/regular, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/shuffle]
+          allow: [fletch/internal/data/bufpool, fletch/internal/coord/backoff, fletch/internal/sys/vfs, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/shuffle]
           deny:
             - { pkg: fletch, desc: "the shuffle and the engine meet in worker/attempt" }
         shuffle-small:
@@ -201,7 +201,7 @@ linters:
         storage:
           list-mode: lax
           files: ["${config-path}/storage/**", "!$test"]
-          allow: [fletch/internal/commit/manifest, fletch/internal/commit/consumed, fletch/internal/commit/ledger, fletch/internal/commit/newfiles, fletch/internal/lease, fletch/internal/plan$, fletch/internal/outage, fletch/internal/backoff, fletch/internal/vfs$, fletch/internal/failpoint, fletch/internal/durable, fletch/internal/readcount, fletch/internal/stamps, fletch/internal/fileurl, fletch/internal/suspect, fletch/internal/vended, fletch/fault, fletch/engine/plan, fletch/storage]
+          allow: [fletch/internal/files/manifest, fletch/internal/files/consumed, fletch/internal/files/ledger, fletch/internal/files/newfiles, fletch/internal/coord/lease, fletch/internal/plan$, fletch/internal/diag/outage, fletch/internal/coord/backoff, fletch/internal/sys/vfs$, fletch/internal/diag/failpoint, fletch/internal/sys/durable, fletch/internal/files/readnotes, fletch/internal/files/fileref, fletch/internal/files/fileref, fletch/internal/files/readnotes, fletch/internal/auth/catalogcreds, fletch/fault, fletch/engine/plan, fletch/storage]
           deny:
             - { pkg: fletch, desc: "storage moves bytes: it knows no records and nothing that is built on it" }
         storage-small:
@@ -212,13 +212,13 @@ linters:
         format:
           list-mode: lax
           files: ["${config-path}/format/**", "${config-path}/internal/probe/**", "!$test"]
-          allow: [fletch/internal/bufpool, fletch/internal/probe, fletch/connector$, fletch/internal/subprocess, fletch/internal/backoff, fletch/internal/dirstore, fletch/internal/vfs$, fletch/internal/plan$, fletch/internal/convert, fletch/internal/keyset, fletch/internal/mask, fletch/internal/vended, fletch/internal/stamps, fletch/internal/fileurl, fletch/internal/suspect, fletch/internal/timetext, fletch/internal/units, fletch/fault, fletch/engine, fletch/storage, fletch/format]
+          allow: [fletch/internal/data/bufpool, fletch/internal/probe, fletch/connector$, fletch/internal/sys/subprocess, fletch/internal/coord/backoff, fletch/internal/commit/dirstore, fletch/internal/sys/vfs$, fletch/internal/plan$, fletch/internal/data/convert, fletch/internal/data/keyset, fletch/internal/auth/mask, fletch/internal/auth/catalogcreds, fletch/internal/files/fileref, fletch/internal/files/fileref, fletch/internal/files/readnotes, fletch/internal/text/timetext, fletch/internal/text/units, fletch/fault, fletch/engine, fletch/storage, fletch/format]
           deny:
             - { pkg: fletch, desc: "a format is built on engine and storage" }
         connector:
           list-mode: lax
           files: ["${config-path}/connector/*.go", "!$test"]
-          allow: [fletch/internal/lease, fletch/internal/plan$, fletch/fault, fletch/engine]
+          allow: [fletch/internal/coord/lease, fletch/internal/plan$, fletch/fault, fletch/engine]
           deny:
             - { pkg: fletch, desc: "package connector is built on the engine alone; internal/commit/steps calls what it declares" }
         connectortest:
@@ -236,34 +236,34 @@ linters:
             - { pkg: "net", desc: "the packages of the stores have the network" }
         checkpoint:
           list-mode: lax
-          files: ["${config-path}/internal/checkpoint/**", "!$test"]
+          files: ["${config-path}/internal/commit/checkpoint/**", "!$test"]
           allow: [fletch/fault, fletch/engine/batch, fletch/internal/plan$, fletch/storage$]
           deny:
             - { pkg: fletch, desc: "checkpoints are frames in a folder: every job's plugin carries this package" }
         attempt:
           list-mode: lax
           files: ["${config-path}/worker/attempt/**", "!$test"]
-          allow: [fletch/internal/checkpoint, fletch/internal/ratelimit, fletch/internal/readcount, fletch/internal/suspect, fletch/worker/internal/saved, fletch/internal/failpoint, fletch/internal/machine, fletch/internal/plan$, fletch/internal/planner$, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
+          allow: [fletch/internal/commit/checkpoint, fletch/internal/coord/ratelimit, fletch/internal/files/readnotes, fletch/internal/files/readnotes, fletch/worker/internal/saved, fletch/internal/diag/failpoint, fletch/internal/sys/machine, fletch/internal/plan$, fletch/internal/plan/planner$, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
           deny:
             - { pkg: fletch, desc: "an attempt joins engine, shuffle and storage, and knows nothing above" }
         worker:
           list-mode: lax
-          files: ["${config-path}/worker/**", "${config-path}/internal/commit/**", "${config-path}/internal/checkpoint/**", "${config-path}/cmd/fletch/internal/checkpoints/**", "!$test"]
-          allow: [fletch/internal/commit, fletch/internal/checkpoint, fletch/internal/dirstore, fletch/internal/vfs$, fletch/internal/fileurl, fletch/internal/suspect, fletch/internal/lease, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/readcount, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/durable, fletch/internal/queue, fletch/internal/trust, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planner/current, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/report, fletch/internal/mask, fletch/internal/shipped, fletch/internal/credentials, fletch/internal/units]
+          files: ["${config-path}/worker/**", "${config-path}/internal/commit/**", "${config-path}/internal/commit/checkpoint/**", "${config-path}/cmd/fletch/internal/checkpoints/**", "!$test"]
+          allow: [fletch/internal/commit, fletch/internal/commit/checkpoint, fletch/internal/commit/dirstore, fletch/internal/sys/vfs$, fletch/internal/files/fileref, fletch/internal/files/readnotes, fletch/internal/coord/lease, fletch/internal/diag/outage, fletch/internal/coord/ratelimit, fletch/internal/files/readnotes, fletch/internal/coord/backoff, fletch/internal/sys/flock, fletch/internal/diag/failpoint, fletch/internal/text/logtext, fletch/internal/sys/machine, fletch/internal/sys/vfs, fletch/internal/sys/durable, fletch/internal/coord/queue, fletch/internal/auth/trust, fletch/internal/plan$, fletch/internal/plan/planner$, fletch/internal/plan/planner/current, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/report, fletch/internal/auth/mask, fletch/internal/submit/jobfiles, fletch/internal/auth/storecreds, fletch/internal/text/units]
           deny:
             - { pkg: fletch, desc: "master and worker meet in api" }
         master:
           list-mode: lax
-          files: ["${config-path}/master/**", "${config-path}/internal/advice/**", "${config-path}/internal/planning/**", "!$test"]
-          allow: [fletch/internal/commit/outcome, fletch/internal/advice, fletch/internal/planning, fletch/internal/kube, fletch/internal/machine, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/internal/backoff, fletch/internal/flock, fletch/internal/durable, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/internal/plan$, fletch/internal/planner, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
+          files: ["${config-path}/master/**", "${config-path}/internal/control/advice/**", "${config-path}/internal/control/planlog/**", "!$test"]
+          allow: [fletch/internal/coord/outcome, fletch/internal/control/advice, fletch/internal/control/planlog, fletch/internal/sys/kube, fletch/internal/sys/machine, fletch/internal/diag/outage, fletch/internal/coord/ratelimit, fletch/internal/text/units, fletch/internal/coord/backoff, fletch/internal/sys/flock, fletch/internal/sys/durable, fletch/internal/diag/failpoint, fletch/internal/text/logtext, fletch/internal/coord/queue, fletch/internal/auth/trust, fletch/fault, fletch/internal/plan$, fletch/internal/plan/planner, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
           deny:
             - { pkg: fletch, desc: "the master sees plans, never a worker's code or a record" }
             - { pkg: "plugin", desc: "the master never opens a plugin" }
             - { pkg: "github.com/apache/arrow", desc: "the master never sees a record" }
         decisions:
           list-mode: lax
-          files: ["${config-path}/master/state/**", "${config-path}/master/schedule/**", "${config-path}/master/lead/**", "${config-path}/internal/planning/**", "!$test"]
-          allow: [fletch/internal/commit/outcome, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/fault, fletch/internal/plan$, fletch/internal/planner, fletch/internal/planning, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/api]
+          files: ["${config-path}/master/state/**", "${config-path}/master/schedule/**", "${config-path}/master/lead/**", "${config-path}/internal/control/planlog/**", "!$test"]
+          allow: [fletch/internal/coord/outcome, fletch/internal/diag/outage, fletch/internal/coord/ratelimit, fletch/internal/text/units, fletch/fault, fletch/internal/plan$, fletch/internal/plan/planner, fletch/internal/control/planlog, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/api]
           deny:
             - { pkg: fletch, desc: "the replicated state and the scheduler know no other part of the master" }
             - { pkg: "net", desc: "this package is pure: facts and time arrive as arguments" }
@@ -275,20 +275,20 @@ linters:
             - { pkg: "golang.org/x/sync", desc: "this package is pure: facts and time arrive as arguments" }
         one-planner:
           list-mode: lax
-          files: ["${config-path}/master/**", "${config-path}/internal/advice/**", "!${config-path}/master/state/legacy.go", "!$test"]
+          files: ["${config-path}/master/**", "${config-path}/internal/control/advice/**", "!${config-path}/master/state/legacy.go", "!$test"]
           deny:
-            - { pkg: fletch/internal/planner, desc: "the leader plans in internal/planning, and its commands carry the results" }
+            - { pkg: fletch/internal/plan/planner, desc: "the leader plans in internal/control/planlog, and its commands carry the results" }
         no-planner:
           list-mode: lax
           files: ["${config-path}/master/state/**", "${config-path}/master/schedule/**", "${config-path}/master/replica/**", "${config-path}/master/journal/**", "!$test"]
-          allow: [fletch/internal/planner/frozen]
+          allow: [fletch/internal/plan/planner/frozen]
           deny:
-            - { pkg: fletch/internal/planning, desc: "applying a command must not depend on the build" }
-            - { pkg: fletch/internal/planner, desc: "only the frozen rules may decide what a command does" }
+            - { pkg: fletch/internal/control/planlog, desc: "applying a command must not depend on the build" }
+            - { pkg: fletch/internal/plan/planner, desc: "only the frozen rules may decide what a command does" }
         local:
           list-mode: lax
           files: ["${config-path}/local/**", "!$test"]
-          allow: [fletch/internal/commit/outcome, fletch/internal/commit/rerun, fletch/internal/lease, fletch/internal/failpoint, fletch/internal/advice, fletch/internal/outage, fletch/internal/units, fletch/internal/ratelimit, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planning, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/internal/commit/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/vfs$]
+          allow: [fletch/internal/coord/outcome, fletch/internal/submit/rerun, fletch/internal/coord/lease, fletch/internal/diag/failpoint, fletch/internal/control/advice, fletch/internal/diag/outage, fletch/internal/text/units, fletch/internal/coord/ratelimit, fletch/internal/plan$, fletch/internal/plan/planner$, fletch/internal/control/planlog, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/coord/backoff, fletch/internal/commit/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/text/logtext, fletch/internal/sys/machine, fletch/internal/text/spelling, fletch/internal/text/terminal, fletch/local, fletch/internal/auth/mask, fletch/internal/sys/vfs$]
           deny:
             - { pkg: fletch, desc: "local is the engine without a cluster" }
             - { pkg: "github.com/urfave/cli", desc: "local stays small, as every job's plugin carries it" }
@@ -297,7 +297,7 @@ linters:
         simulator:
           list-mode: lax
           files: ["${config-path}/test/sim/**", "!$test"]
-          allow: [fletch/internal/ratelimit, fletch/fault, fletch/internal/plan$, fletch/internal/planning, fletch/master/state, fletch/master/schedule, fletch/master/lead, fletch/master/journal, fletch/api]
+          allow: [fletch/internal/coord/ratelimit, fletch/fault, fletch/internal/plan$, fletch/internal/control/planlog, fletch/master/state, fletch/master/schedule, fletch/master/lead, fletch/master/journal, fletch/api]
           deny:
             - { pkg: fletch, desc: "the simulator runs what decides, and simulates the rest" }
             - { pkg: "net", desc: "a schedule follows from its seed alone" }
@@ -306,13 +306,13 @@ linters:
         plugins:
           list-mode: lax
           files: ["${config-path}/plugins/**", "!${config-path}/plugins/open/**", "!${config-path}/plugins/host/**", "!$test"]
-          allow: [fletch/internal/failpoint, fletch/internal/durable, fletch$, fletch/fault, fletch/plugins$, fletch/plugins/source]
+          allow: [fletch/internal/diag/failpoint, fletch/internal/sys/durable, fletch$, fletch/fault, fletch/plugins$, fletch/plugins/source]
           deny:
-            - { pkg: fletch, desc: "plugins knows how jobs are built, not what they do; plugins/open, plugins/host and internal/describe run their code" }
+            - { pkg: fletch, desc: "plugins knows how jobs are built, not what they do; plugins/open, plugins/host and internal/submit/describe run their code" }
         describe:
           list-mode: lax
-          files: ["${config-path}/internal/describe/**", "!$test"]
-          allow: [fletch/internal/backoff, fletch/internal/credentials, fletch/internal/machine, fletch/internal/mask, fletch/internal/plan$, fletch/fault, fletch/engine$, fletch/storage$, fletch/api]
+          files: ["${config-path}/internal/submit/describe/**", "!$test"]
+          allow: [fletch/internal/coord/backoff, fletch/internal/auth/storecreds, fletch/internal/sys/machine, fletch/internal/auth/mask, fletch/internal/plan$, fletch/fault, fletch/engine$, fletch/storage$, fletch/api]
           deny:
             - { pkg: fletch, desc: "describe asks a job for its graph, and knows nothing of clients, masters or workers" }
         opening:
@@ -323,25 +323,25 @@ linters:
         api:
           list-mode: lax
           files: ["${config-path}/api/**", "!$test"]
-          allow: [fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/trust, fletch/internal/warning, fletch/fault, fletch/engine/plan/where, fletch/internal/plan$, fletch/report, fletch/api, fletch/internal/mask]
+          allow: [fletch/internal/diag/outage, fletch/internal/coord/ratelimit, fletch/internal/auth/trust, fletch/internal/diag/warning, fletch/fault, fletch/engine/plan/where, fletch/internal/plan$, fletch/report, fletch/api, fletch/internal/auth/mask]
           deny:
             - { pkg: fletch, desc: "messages mirror plans, reports and failures; who sends them is above" }
         serve:
           list-mode: lax
           files: ["${config-path}/serve/**", "!$test"]
-          allow: [fletch/serve, fletch/internal/trust]
+          allow: [fletch/serve, fletch/internal/auth/trust]
           deny:
             - { pkg: fletch, desc: "serve knows ports, not what is said there" }
         report:
           list-mode: lax
           files: ["${config-path}/report/**", "!$test"]
-          allow: [fletch/internal/units, fletch/internal/terminal, fletch/internal/warning, fletch/internal/plan$, fletch/fault, fletch/engine/plan, fletch/report]
+          allow: [fletch/internal/text/units, fletch/internal/text/terminal, fletch/internal/diag/warning, fletch/internal/plan$, fletch/fault, fletch/engine/plan, fletch/report]
           deny:
             - { pkg: fletch, desc: "a report is made from facts, not by what runs the job" }
         client:
           list-mode: lax
-          files: ["${config-path}/client/**", "${config-path}/internal/upload/**", "!$test"]
-          allow: [fletch/internal/upload, fletch/internal/commit/rerun, fletch/internal/backoff, fletch/internal/trust, fletch/internal/plan$, fletch/fault, fletch/engine/plan, fletch/report, fletch/client, fletch/api, fletch/internal/shipped, fletch/internal/mask, fletch/internal/describe, fletch/plugins$, fletch/storage$]
+          files: ["${config-path}/client/**", "${config-path}/internal/submit/upload/**", "!$test"]
+          allow: [fletch/internal/submit/upload, fletch/internal/submit/rerun, fletch/internal/coord/backoff, fletch/internal/auth/trust, fletch/internal/plan$, fletch/fault, fletch/engine/plan, fletch/report, fletch/client, fletch/api, fletch/internal/submit/jobfiles, fletch/internal/auth/mask, fletch/internal/submit/describe, fletch/plugins$, fletch/storage$]
           deny:
             - { pkg: fletch, desc: "a client knows the masters' api and the files of jobs, not how masters and workers work" }
 
@@ -365,17 +365,17 @@ linters:
         - pattern: ^(plan\.(Graph\.\w+|Node\b.*|Stage\.(Inputs|Reads))|(plan\.Stage|plan\.Spec|state\.Stage)\.(MakesCalls|Without))$
           msg: the plan describes the stages
         - pattern: ^os\.(Open\w*|Create\w*|Mkdir\w*|Read(File|Dir|link)|WriteFile|Stat|Lstat|SameFile|DirFS|CopyFS)$
-          msg: use internal/vfs
+          msg: use internal/sys/vfs
         - pattern: ^os\.(Link|Symlink|Rename|Remove|RemoveAll|Truncate|Chmod|Chown|Lchown|Chtimes)$
-          msg: use internal/vfs
+          msg: use internal/sys/vfs
         - pattern: ^(unix|syscall)\.(Open|Creat|Mkdir|Link|Symlink|Readlink|Rename|Unlink|Rmdir|Access|Faccess)(at2?)?$
-          msg: use internal/vfs
+          msg: use internal/sys/vfs
         - pattern: ^(unix|syscall)\.(Statx?|[FL]stat(at)?|(C|[FL]c)h(mod|own)(at)?|(T|Ft)runcate|Utime\w*|\w+xattr)$
-          msg: use internal/vfs
+          msg: use internal/sys/vfs
         - pattern: ^(unix|syscall)\.(Flock|FcntlFlock|Fsync|Fdatasync|Sync\w*|Getdents|ReadDirent)$
-          msg: use internal/vfs
+          msg: use internal/sys/vfs
         - pattern: ^(filepath\.(Walk|WalkDir|Glob|EvalSymlinks)|regular\.Open|flock\.\w+|durable\.(Read|Write))$
-          msg: use internal/vfs
+          msg: use internal/sys/vfs
 
     gocritic:
       disabled-checks:
@@ -425,7 +425,7 @@ linters:
       - linters: [errcheck]
         source: defer .*\.Close\(\)
       - linters: [forbidigo]
-        text: use internal/vfs
+        text: use internal/sys/vfs
         path-except: ^(storage/[^/]+$|internal/(commit|checkpoint|dirstore|lease)/|format/internal/table(sink)?/)
       - linters: [forbidigo]
         text: time arrives as an argument

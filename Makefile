@@ -89,7 +89,7 @@ lint: ## Check formatting, the linters' rules and that go.mod is tidy
 		GOWORK=off go mod tidy -diff \
 	); done
 	@untagged=$$(go list -e -f '{{if .TestGoFiles}}{{.ImportPath}}{{end}}' $(INTEGRATION)); $(GO) list -test -export $$untagged >/dev/null
-	! grep -rnE '^\s*go (func\b|[[:alnum:]_.]+\()' --include='*.go' --exclude='*_test.go' master/state internal/planning master/schedule master/lead test/sim || \
+	! grep -rnE '^\s*go (func\b|[[:alnum:]_.]+\()' --include='*.go' --exclude='*_test.go' master/state internal/control/planlog master/schedule master/lead test/sim || \
 		{ echo 'state, planning, schedule, lead and the simulator start no goroutines'; exit 1; }
 
 # The cap limits the memory that linkers and clusters take.
@@ -103,10 +103,10 @@ TEST = $(GO) test $(EXEC) -count=1 -vet=off -p=$$((2 * $(CORES))) -timeout=30m
 TALLY = -json | $(GO) run -C $(CURDIR) ./test/internal/tally
 
 # The packages of make test. The cluster test is last, so that its build of fletch reuses what the others have compiled.
-CORE = ./shuffle/... ./master/state ./master/schedule ./internal/planner \
+CORE = ./shuffle/... ./master/state ./master/schedule ./internal/plan/planner \
 	./engine/batch/... ./engine/budget ./engine/coro ./engine/exec/... ./engine/internal/operator/... ./engine ./engine/agg \
 	./format/textio ./format/csvio ./format/parquetio ./format/internal/lines ./format/internal/parquet \
-	./master/lead ./test/sim ./internal/vfs/... ./test/runsim/... ./test/smoke
+	./master/lead ./test/sim ./internal/sys/vfs/... ./test/runsim/... ./test/smoke
 
 LONG = "$$(sed -n 's/^Test.*/^&$$/p' test/long.txt | paste -sd'|')"
 
@@ -169,13 +169,13 @@ race-core: ## Run the tests of the concurrent core with the race detector; insta
 
 race-cluster:
 	$(RACE) -p=$$(nproc) -tags=integration -skip=$(BULK) ./worker ./master ./master/replica ./worker/attempt ./shuffle/... ./engine/coro ./engine/budget ./client \
-		./serve ./internal/queue ./format/internal/pool
+		./serve ./internal/coord/queue ./format/arrowio/internal/pool
 
 # The names of the tests in some files, as a pattern for -run.
 TESTS_IN = "^($$(grep -ohP '^func \KTest\w+' $(1) | sort -u | paste -sd'|'))$$"
 
 race-services: engine/call_test.go connector/postgres/locks_test.go
-	@$(RACE) -p=1 -skip=$(BULK) -run $(call TESTS_IN,engine/call*_test.go internal/ratelimit/*_test.go) ./engine ./internal/ratelimit
+	@$(RACE) -p=1 -skip=$(BULK) -run $(call TESTS_IN,engine/call*_test.go internal/coord/ratelimit/*_test.go) ./engine ./internal/coord/ratelimit
 	$(RACE) -p=1 -skip=$(BULK) ./worker/internal/saved ./internal/commit/steps ./engine/httpcall ./connector ./connector/connectortest
 	@$(RACE) -tags=integration -run $(call TESTS_IN,connector/postgres/locks_test.go) ./connector/postgres
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"io"
 	"io/fs"
+	"os"
 	"os/exec"
 	"path"
 	"runtime/debug"
@@ -51,6 +52,28 @@ func TestSources(t *testing.T) {
 	}
 	if found < 100 {
 		t.Errorf("go list names %d packages", found)
+	}
+}
+
+func TestUnpackWritesOnlySources(t *testing.T) {
+	dir := t.TempDir()
+	if err := Unpack(dir); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]bool{
+		"go.sum":                     true,
+		"engine/map.go":              true,
+		"format/csvio/marks_amd64.s": true,
+		"engine/example_test.go":     false,
+		"plugins/open/testdata":      false,
+		"api/fletch/v1/graph.proto":  false,
+	} {
+		if _, err := fs.Stat(Sources, name); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := os.Stat(path.Join(dir, name)); (err == nil) != want {
+			t.Errorf("%s: %v, want it unpacked: %t", name, err, want)
+		}
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/tap"
 
 	"fletch/fault"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // callers lists the roles that may call each method. Owner and Anyone may make all calls. Handlers check what depends on the request, such as the owner of a job.

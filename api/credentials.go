@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"fletch/fault"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // credentials let gRPC use authenticated connections. A server gets them from its listener; a client performs the handshake.

@@ -11,7 +11,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"fletch/internal/mask"
+	"fletch/internal/auth/mask"
 )
 
 // The limits of a job's variables and secrets together.

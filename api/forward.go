@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
 
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // The headers of forwarding: see docs/format/raft.md.

@@ -3,7 +3,7 @@ package api
 import (
 	"time"
 
-	"fletch/internal/warning"
+	"fletch/internal/diag/warning"
 	"fletch/report"
 )
 

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/keepalive"
 
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // Limits for messages.

@@ -3,7 +3,7 @@ package api
 import (
 	"time"
 
-	"fletch/internal/ratelimit"
+	"fletch/internal/coord/ratelimit"
 )
 
 // RateRequestsOf returns the message for requests of a job.

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"fletch/internal/ratelimit"
+	"fletch/internal/coord/ratelimit"
 )
 
 func TestRates(t *testing.T) {

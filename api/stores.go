@@ -3,7 +3,7 @@ package api
 import (
 	"time"
 
-	"fletch/internal/outage"
+	"fletch/internal/diag/outage"
 )
 
 // maxStoreText limits the name of a store and its answer, so that both fit into an event.

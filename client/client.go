@@ -23,7 +23,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // Config says where the cluster is.

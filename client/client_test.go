@@ -18,7 +18,7 @@ import (
 
 	"fletch/api"
 	"fletch/engine/plan"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 	"fletch/report"
 )
 

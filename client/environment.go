@@ -16,7 +16,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/shipped"
+	"fletch/internal/submit/jobfiles"
 )
 
 // environment returns the job's variables and secrets. It is nil if the job has neither these nor files.
@@ -40,7 +40,7 @@ func (s *Submission) environment() (*api.Environment, error) {
 
 // putFiles uploads the archive of a job's files, unless the cluster has it already, and returns its SHA-256.
 func (c *Client) putFiles(ctx context.Context, names []string) (sum string, err error) {
-	files, err := shipped.Find(names)
+	files, err := jobfiles.Find(names)
 	if err != nil {
 		return "", fault.WithClass(fault.Permanent, err)
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"fletch/internal/plan"
-	"fletch/internal/upload"
+	"fletch/internal/submit/upload"
 	"fletch/storage"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 	"fletch/internal/plan"
 	"fletch/report"
 )

@@ -14,8 +14,8 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/backoff"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
+	"fletch/internal/coord/backoff"
 )
 
 // Journal returns what has happened to a job, as lines of JSON: its journal, and what it has logged so far. docs/format/journal.md has the

@@ -12,7 +12,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 )
 
 // NoLeaderError means that no leading master was found within the timeout.

@@ -9,10 +9,10 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/commit/rerun"
-	"fletch/internal/describe"
-	"fletch/internal/mask"
-	"fletch/internal/upload"
+	"fletch/internal/auth/mask"
+	"fletch/internal/submit/describe"
+	"fletch/internal/submit/rerun"
+	"fletch/internal/submit/upload"
 	"fletch/plugins"
 	"fletch/report"
 )

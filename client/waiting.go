@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 )
 
 // A submission that takes longer than waitingAfter asks the leader why, every waitingInterval.

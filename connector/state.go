@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"fletch/engine/exec"
-	"fletch/internal/lease"
+	"fletch/internal/coord/lease"
 	"fletch/internal/plan"
 )
 

@@ -12,7 +12,7 @@ import (
 	"html/template"
 	"io"
 
-	"fletch/internal/advice"
+	"fletch/internal/control/advice"
 )
 
 // place is where the journal goes into the page.

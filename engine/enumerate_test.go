@@ -7,8 +7,8 @@ import (
 
 	"fletch/engine"
 	"fletch/internal/plan"
-	"fletch/internal/planner"
-	"fletch/internal/planner/current"
+	"fletch/internal/plan/planner"
+	"fletch/internal/plan/planner/current"
 )
 
 // graphTo returns the graph of a job that writes a dataset. The sink is its last node.

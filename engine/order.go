@@ -14,7 +14,7 @@ import (
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/sorting"
 	"fletch/engine/plan"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // Order is one of the criteria by which records are sorted: see Asc and Desc.

@@ -3,8 +3,8 @@ package local
 import (
 	"testing"
 
-	"fletch/internal/flock/flocktest"
 	"fletch/internal/plan"
+	"fletch/internal/sys/flock/flocktest"
 )
 
 func TestCheckpointsUnlockDuringFork(t *testing.T) {

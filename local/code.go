@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // headBytes is how much of a program or a plugin has its build ID.

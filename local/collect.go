@@ -15,9 +15,9 @@ import (
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/batch/frame"
-	"fletch/internal/commit/rerun"
 	"fletch/internal/plan"
-	"fletch/internal/terminal"
+	"fletch/internal/submit/rerun"
+	"fletch/internal/text/terminal"
 	"fletch/storage"
 )
 

@@ -13,12 +13,12 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/commit/rerun"
-	"fletch/internal/machine"
-	"fletch/internal/mask"
+	"fletch/internal/auth/mask"
 	"fletch/internal/plan"
-	"fletch/internal/terminal"
-	"fletch/internal/units"
+	"fletch/internal/submit/rerun"
+	"fletch/internal/sys/machine"
+	"fletch/internal/text/terminal"
+	"fletch/internal/text/units"
 	"fletch/report"
 	"fletch/storage"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"fletch/internal/spelling"
+	"fletch/internal/text/spelling"
 )
 
 func TestParseSize(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/logtext"
-	"fletch/internal/mask"
+	"fletch/internal/auth/mask"
+	"fletch/internal/text/logtext"
 	"fletch/master/journal"
 	"fletch/master/state"
 	"fletch/report"

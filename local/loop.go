@@ -14,11 +14,11 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/fault"
-	"fletch/internal/advice"
-	"fletch/internal/machine"
-	"fletch/internal/mask"
+	"fletch/internal/auth/mask"
+	"fletch/internal/control/advice"
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
+	"fletch/internal/sys/machine"
 	"fletch/master/schedule"
 	"fletch/master/state"
 	"fletch/report"
@@ -140,7 +140,7 @@ func (l *loop) performAction(ctx context.Context) error {
 	job := l.job()
 	switch job.NextAction {
 	case state.ActionPlan:
-		return l.apply(planning.New().Next(job, time.Now()))
+		return l.apply(planlog.New().Next(job, time.Now()))
 	case state.ActionCommit:
 		return l.apply(state.Publish{Job: l.id, At: time.Now()})
 	default:

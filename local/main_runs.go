@@ -14,8 +14,8 @@ import (
 	"strings"
 
 	"fletch/engine"
-	"fletch/internal/mask"
-	"fletch/internal/terminal"
+	"fletch/internal/auth/mask"
+	"fletch/internal/text/terminal"
 	"fletch/report"
 )
 

@@ -1,7 +1,7 @@
 package local
 
 import (
-	"fletch/internal/mask"
+	"fletch/internal/auth/mask"
 	"fletch/internal/plan"
 )
 

@@ -14,14 +14,14 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/internal/commit/outcome"
-	"fletch/internal/commit/rerun"
+	"fletch/internal/auth/mask"
 	"fletch/internal/commit/steps"
-	"fletch/internal/lease"
-	"fletch/internal/mask"
+	"fletch/internal/control/planlog"
+	"fletch/internal/coord/lease"
+	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
-	"fletch/internal/vfs"
+	"fletch/internal/submit/rerun"
+	"fletch/internal/sys/vfs"
 	"fletch/master/state"
 	"fletch/report"
 	"fletch/storage"
@@ -119,7 +119,7 @@ func (p *prepared) listAndPlan(ctx context.Context) (err error) {
 	p.warn(warnings)
 	p.graph, p.splits = listing.Graph(p.graph), listing.Splits
 	p.steps = p.steps.Listed(p.graph)
-	if p.plan, err = planning.New().ForSlots(p.config.Parallelism).Plan(p.graph, p.splits, p.settings()); err != nil {
+	if p.plan, err = planlog.New().ForSlots(p.config.Parallelism).Plan(p.graph, p.splits, p.settings()); err != nil {
 		return err
 	}
 	p.stages = plan.Executed(p.plan.Stages)
@@ -172,7 +172,7 @@ func (p *prepared) describe() (err error) {
 		c.Log.Warn("--resume has no effect, because the job has no Checkpoint")
 	}
 	if !resumable && !p.idle && !p.graph.OnlyNew() {
-		return planning.New().Check(p.graph)
+		return planlog.New().Check(p.graph)
 	}
 	// What is stored needs the job's time, and the versions of generated records.
 	stored, err := p.job.Submission()
@@ -187,9 +187,9 @@ func (p *prepared) describe() (err error) {
 		unnamed := *p.graph
 		unnamed.Run = new(*unnamed.Run)
 		unnamed.Run.ID = ""
-		return planning.New().Check(&unnamed)
+		return planlog.New().Check(&unnamed)
 	}
-	return planning.New().Check(p.graph)
+	return planlog.New().Check(p.graph)
 }
 
 // configure puts the settings into the graph.

@@ -19,9 +19,9 @@ import (
 	"fletch/format/sink"
 	option "fletch/format/source"
 	"fletch/format/textio"
-	"fletch/internal/commit/consumed"
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/consumed"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/manifest"
 	"fletch/local"
 )
 

@@ -24,8 +24,8 @@ import (
 	"fletch/fault"
 	"fletch/format/arrowio"
 	"fletch/format/textio"
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 	"fletch/shuffle"
 	"fletch/storage"
@@ -169,7 +169,7 @@ func newLossy(t *testing.T, job *engine.Job, partitions int) *lossy {
 		t.Fatal(err)
 	}
 	l := &lossy{t: t, machine: state.New()}
-	o, err := l.machine.Apply(planning.New().Submit(state.Submit{ID: "rerun", Graph: graph, Settings: state.Settings{Partitions: partitions, MaxLost: 9, MaxFailedRecords: 5}}))
+	o, err := l.machine.Apply(planlog.New().Submit(state.Submit{ID: "rerun", Graph: graph, Settings: state.Settings{Partitions: partitions, MaxLost: 9, MaxFailedRecords: 5}}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -218,7 +218,7 @@ func (l *lossy) run() {
 			}
 			return
 		case j.NextAction == state.ActionPlan:
-			l.apply(planning.New().Next(j, time.Time{}))
+			l.apply(planlog.New().Next(j, time.Time{}))
 		case j.NextAction == state.ActionCommit:
 			l.apply(state.Publish{Job: j.ID})
 		case j.NextAction == state.ActionPublish:

@@ -8,9 +8,9 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/internal/commit/rerun"
 	"fletch/internal/commit/steps"
 	"fletch/internal/plan"
+	"fletch/internal/submit/rerun"
 	"fletch/report"
 )
 

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/term"
 
 	"fletch/fault"
-	"fletch/internal/commit/outcome"
 	"fletch/internal/commit/steps"
+	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

@@ -18,9 +18,9 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 	"fletch/internal/plan"
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 	"fletch/report"
 	"fletch/storage"
 )

@@ -11,13 +11,13 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/backoff"
-	"fletch/internal/commit/outcome"
+	"fletch/internal/auth/mask"
 	"fletch/internal/commit/steps"
-	"fletch/internal/mask"
+	"fletch/internal/control/planlog"
+	"fletch/internal/coord/backoff"
+	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 	"fletch/master/state"
 	"fletch/storage"
 )
@@ -191,7 +191,7 @@ func (l *loop) replan(ctx context.Context, f state.Fail) state.Command {
 			return l.abort(err)
 		}
 	}
-	return planning.New().Replan(l.job(), f, splits)
+	return planlog.New().Replan(l.job(), f, splits)
 }
 
 // commit commits the outputs, and returns the command that ends the job. The end of ctx interrupts no try, whose outcome would be unknown.

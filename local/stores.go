@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"fletch/internal/backoff"
-	"fletch/internal/mask"
-	"fletch/internal/outage"
+	"fletch/internal/auth/mask"
+	"fletch/internal/coord/backoff"
+	"fletch/internal/diag/outage"
 	"fletch/master/state"
 )
 

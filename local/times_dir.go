@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/internal/commit/rerun"
 	"fletch/internal/plan"
+	"fletch/internal/submit/rerun"
 	"fletch/storage"
 )
 

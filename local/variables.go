@@ -1,6 +1,6 @@
 package local
 
-import "fletch/internal/spelling"
+import "fletch/internal/text/spelling"
 
 // misspelt returns the environment variables that look like misspelt settings of a standalone program. Other variables may be meant for the
 // command fletch.

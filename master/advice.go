@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"fletch/internal/advice"
+	"fletch/internal/control/advice"
 	"fletch/master/archive"
 	"fletch/master/journal"
 	"fletch/master/state"

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/advice"
+	"fletch/internal/control/advice"
 	"fletch/master/archive"
 	"fletch/report"
 )

@@ -14,8 +14,8 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/backoff"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
+	"fletch/internal/coord/backoff"
 	"fletch/master/state"
 	"fletch/serve"
 )

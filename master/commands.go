@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/internal/backoff"
-	"fletch/internal/failpoint"
+	"fletch/internal/coord/backoff"
+	"fletch/internal/diag/failpoint"
 	"fletch/master/lead"
 	"fletch/master/replica"
 	"fletch/master/state"

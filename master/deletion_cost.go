@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/kube"
+	"fletch/internal/sys/kube"
 )
 
 // deletionCosts rank the workers by what their removal costs. A Deployment that shrinks deletes the pods with the lowest cost first.

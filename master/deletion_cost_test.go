@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"fletch/internal/kube"
+	"fletch/internal/sys/kube"
 )
 
 // podServer is a mock of the Kubernetes API that accepts the token "valid".

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 	"fletch/master/state"
 )
 

@@ -15,8 +15,8 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/backoff"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
+	"fletch/internal/coord/backoff"
 )
 
 // A client behind a tunnel or a load balancer reaches only one master, so a follower forwards its calls to the leader. The follower has

@@ -14,7 +14,7 @@ import (
 
 	"fletch/api"
 	"fletch/client"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 	"fletch/plugins"
 	"fletch/test/harness"
 	"fletch/test/loopback"

@@ -11,8 +11,8 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
-	"fletch/internal/backoff"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
+	"fletch/internal/coord/backoff"
 	"fletch/master/archive"
 	"fletch/master/journal"
 	"fletch/master/state"

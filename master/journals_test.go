@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 	"fletch/test/fakeworker"
 )
 

@@ -7,8 +7,8 @@ import (
 	"syscall"
 	"time"
 
-	"fletch/internal/failpoint"
-	"fletch/internal/planning"
+	"fletch/internal/control/planlog"
+	"fletch/internal/diag/failpoint"
 	"fletch/master/lead"
 	"fletch/master/state"
 )
@@ -27,9 +27,9 @@ func (l *leader) Propose(c state.Command, then lead.Then) {
 }
 
 // Plan implements lead.Host.
-func (l *leader) Plan(work func(*planning.Planner, time.Time) state.Command, then func(time.Time, state.Command)) {
+func (l *leader) Plan(work func(*planlog.Planner, time.Time) state.Command, then func(time.Time, state.Command)) {
 	l.work.Go(func() error {
-		next := work(planning.New(), time.Now())
+		next := work(planlog.New(), time.Now())
 		failpoint.Pass(failpoint.MasterPlanning)
 		l.post(func() { then(time.Now(), next) })
 		return nil

@@ -17,7 +17,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 	"fletch/master/archive"
 	"fletch/master/journal"
 	"fletch/master/state"

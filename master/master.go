@@ -32,9 +32,9 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
-	"fletch/internal/kube"
-	"fletch/internal/logtext"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
+	"fletch/internal/sys/kube"
+	"fletch/internal/text/logtext"
 	"fletch/master/archive"
 	"fletch/master/replica"
 	"fletch/master/schedule"

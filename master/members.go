@@ -10,7 +10,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 	"fletch/master/replica"
 	"fletch/master/state"
 )

@@ -5,7 +5,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/queue"
+	"fletch/internal/coord/queue"
 )
 
 // outbox holds the messages for one worker until its stream takes them, so the leader's loop never waits for a slow

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // peers holds the connections to the other masters. A connection is made when it is first needed.

@@ -15,7 +15,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 	"fletch/plugins"
 )
 

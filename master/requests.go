@@ -8,7 +8,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // mutatingMethods are the calls with which users change something.

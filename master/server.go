@@ -10,8 +10,8 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/planning"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
+	"fletch/internal/control/planlog"
 	"fletch/master/replica"
 	"fletch/master/state"
 	"fletch/master/view"
@@ -259,7 +259,7 @@ func (s *clusterServer) ExplainJob(ctx context.Context, r *api.GetJobRequest) (*
 	if j == nil || !canSee(ctx, j) {
 		return nil, &api.NotFound{What: "job " + r.GetId()}
 	}
-	return &api.ExplainReply{Text: planning.Explain(j)}, nil
+	return &api.ExplainReply{Text: planlog.Explain(j)}, nil
 }
 
 // statusJobs is how many jobs Status lists.

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/internal/disktest"
+	"fletch/internal/sys/disktest"
 	"fletch/master/state"
 	"fletch/test/fakeworker"
 	"fletch/test/harness"

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 	"fletch/master/replica"
 	"fletch/plugins"
 )

@@ -13,9 +13,9 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/auth/trust"
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
-	"fletch/internal/trust"
 	"fletch/master/state"
 )
 
@@ -229,7 +229,7 @@ func graphOf(m *api.Graph) (*plan.Graph, error) {
 	if graph.Earlier = nil; graph.Run != nil { // only a list step says these
 		graph.Run.Progress = nil
 	}
-	return graph, planning.New().Check(graph)
+	return graph, planlog.New().Check(graph)
 }
 
 // nameOf returns the authenticated name of the user, or else the name that the client claims.

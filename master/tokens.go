@@ -11,7 +11,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 	"fletch/master/state"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/trust"
-	"fletch/internal/units"
+	"fletch/internal/auth/trust"
+	"fletch/internal/text/units"
 	"fletch/master/state"
 	"fletch/plugins"
 )

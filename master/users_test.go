@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 	"fletch/master/replica"
 	"fletch/test/fakeworker"
 	"fletch/test/harness"

@@ -9,7 +9,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 	"fletch/master/state"
 )
 

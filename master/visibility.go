@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"fletch/api"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 	"fletch/master/state"
 )
 

@@ -3,7 +3,7 @@ package master
 import (
 	"testing"
 
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 	"fletch/master/state"
 )
 

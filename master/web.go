@@ -20,7 +20,7 @@ import (
 	"fletch/api"
 	"fletch/dashboard"
 	"fletch/fault"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 	"fletch/master/archive"
 	"fletch/master/lead"
 	"fletch/master/state"

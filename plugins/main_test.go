@@ -12,7 +12,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"fletch/internal/gobuild"
+	"fletch/test/gobuild"
 )
 
 // scratch is the directory of what the tests build.

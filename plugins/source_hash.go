@@ -26,6 +26,9 @@ var shared = sync.OnceValue(func() map[string]string {
 		if err != nil || !d.IsDir() {
 			return err
 		}
+		if d.Name() == "testdata" {
+			return fs.SkipDir
+		}
 		hash, files, err := hashPackage(fletch.Sources, name)
 		if files > 0 {
 			hashes[path.Join(module, name)] = hash

@@ -19,8 +19,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/fault"
-	"fletch/internal/durable"
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
+	"fletch/internal/sys/durable"
 )
 
 // Store keeps plugins in a directory, each under its SHA-256:

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/disktest"
+	"fletch/internal/sys/disktest"
 )
 
 // content is what stands for a plugin; large enough for several writes.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 )
 
 // Abandoned is the result of giving up an unfinished run.

@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 )
 
 // Advice names something that has made a job slow, and says what to do about it.

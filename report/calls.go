@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // A stage that makes calls reads all its requests at once and then waits for a service, so its progress is the share of them that is answered.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 )
 
 // maxInputColumns limits a pattern in the summary.

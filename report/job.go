@@ -14,9 +14,9 @@ import (
 	"io"
 	"time"
 
+	"fletch/internal/diag/warning"
 	"fletch/internal/plan"
-	"fletch/internal/terminal"
-	"fletch/internal/warning"
+	"fletch/internal/text/terminal"
 )
 
 // State is the lifecycle state of a job.

@@ -3,7 +3,7 @@ package report
 import (
 	"fmt"
 
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // layout divides the columns of a terminal among the cells of a stage's line: name, bar, tasks, rows, bytes, rate,

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // Loop is a snapshot of a loop. The figures of its stages are the sums over all rounds.

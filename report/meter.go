@@ -3,7 +3,7 @@ package report
 import (
 	"time"
 
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // A rate covers the last rateSpan, or less at the start, but at least minRateSpan. Samples are at least rateInterval apart. A single call may

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // quiet is the shortest time between two lines about a stage that neither starts nor ends.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 )
 
 // Progress shows the progress of one job. It is safe for concurrent use, so log lines may come from any goroutine.

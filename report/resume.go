@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 )
 
 var plainWord = regexp.MustCompile(`^[A-Za-z0-9_@%+=:,./-]+$`)

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/terminal"
-	"fletch/internal/units"
+	"fletch/internal/text/terminal"
+	"fletch/internal/text/units"
 )
 
 // RunTable writes a line for each run, with its rows in each output, and then what is pending or not yet read.

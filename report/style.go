@@ -3,7 +3,7 @@ package report
 import (
 	"strings"
 
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 )
 
 // color is a colour of text, as the parameter of a terminal's SGR sequence.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/terminal"
-	"fletch/internal/units"
+	"fletch/internal/text/terminal"
+	"fletch/internal/text/units"
 )
 
 // The summary shortens stage names so that its lines fit into summaryColumns, but never below minName.

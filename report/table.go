@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 )
 
 // column is one column of a table. A column without text is not shown.

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // speed returns a rate, always in MB/s so that rates are easy to compare. It is empty if nothing was read or no time

@@ -5,7 +5,7 @@ import (
 	"io"
 	"slices"
 
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 )
 
 // TimePart is a part of a job's wall time. The parts don't overlap, and add up to all of it.

@@ -6,7 +6,7 @@ import (
 	"net"
 	"sync"
 
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // maxWaiting is how many connections of one protocol may wait to be accepted. More are closed.

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 const (

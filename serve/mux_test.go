@@ -21,7 +21,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // TestMuxServesAll runs a server for each protocol behind one port, with several clients of each at once.

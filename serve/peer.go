@@ -4,7 +4,7 @@ import (
 	"context"
 	"net"
 
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // Peer describes the other end of a connection that a Mux has passed on.

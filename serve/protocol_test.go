@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // TestProtocolsByRole begins each protocol in each role, and without encryption. Its server must learn the peer's identity, and unauthenticated gRPC

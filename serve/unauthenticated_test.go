@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // TestUnauthenticatedLimit keeps more connections open than a port allows. The oldest unauthenticated one is closed.

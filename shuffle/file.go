@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"fletch/internal/regular"
+	"fletch/internal/sys/vfs"
 	"fletch/shuffle/extent"
 )
 
@@ -55,7 +55,7 @@ var osFiles = files{
 	create: func(path string) (io.WriteCloser, error) {
 		return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	},
-	open:   func(path string) (readableFile, error) { return regular.Open(path) },
+	open:   func(path string) (readableFile, error) { return vfs.OpenRegularOS(path) },
 	ioWait: ioWait,
 }
 
@@ -75,7 +75,7 @@ func (keptOpen) Close() error { return nil }
 // Open opens the file again, so that the caller has a separate position.
 func (f *File) Open() (*os.File, error) {
 	if f.memfd == nil {
-		return regular.Open(f.name)
+		return vfs.OpenRegularOS(f.name)
 	}
 	raw, err := f.memfd.SyscallConn()
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 
 	"fletch/engine/batch/frame"
 	"fletch/engine/batch/gather"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // The first four bytes of a frame's payload say what it is. A worker serves frames without looking

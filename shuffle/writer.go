@@ -15,7 +15,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/plan"
 	"fletch/fault"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 	"fletch/shuffle/extent"
 )
 

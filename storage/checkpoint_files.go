@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/commit/manifest"
-	"fletch/internal/vfs"
+	"fletch/internal/files/manifest"
+	"fletch/internal/sys/vfs"
 )
 
 // FolderFile is a file of a Folder that is being written. Its owner calls Commit or Discard.

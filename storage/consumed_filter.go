@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/internal/commit/consumed"
-	"fletch/internal/commit/ledger"
+	"fletch/internal/files/consumed"
+	"fletch/internal/files/ledger"
 )
 
 // consumedFilter lets a listing drop the files that all outputs have consumed as it finds them, so that they take no memory. Files that have

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 
 	"fletch/engine/plan"
-	"fletch/internal/readcount"
+	"fletch/internal/files/readnotes"
 )
 
 type countedFile struct {
@@ -15,7 +15,7 @@ type countedFile struct {
 
 // counted returns the file of a range, with the counter of the context if it has one.
 func counted(ctx context.Context, f File, r plan.FileRange) File {
-	if bytes := readcount.Of(ctx); bytes != nil && !r.Blocks { // the readers of blocks use further methods of a store's files
+	if bytes := readnotes.ByteCounter(ctx); bytes != nil && !r.Blocks { // the readers of blocks use further methods of a store's files
 		return countedFile{f, bytes}
 	}
 	return f

@@ -12,7 +12,7 @@ import (
 	"sync"
 
 	"fletch/engine/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // DirectoryParts writes one part of an output as several files. Each is in a directory such as country=DE, or in "." for the output itself.

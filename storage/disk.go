@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // diskFile is a PartFile in a file system.

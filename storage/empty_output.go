@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 )
 
 // isEmptyOutput reports whether a manifest says that its output has no parts. That happens if a job with sink.By wrote no records. Such a

@@ -3,7 +3,7 @@ package storage
 import (
 	"testing"
 
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // Tests that use package storagetest can't be in this package, which it imports.

@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/fault"
-	"fletch/internal/durable"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/durable"
+	"fletch/internal/sys/vfs"
 )
 
 // Folder is a directory, or a prefix in a store, whose files never change. Any number of goroutines, processes and

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // use replaces the file system until the test ends. That affects the whole process, so the test can't be parallel.

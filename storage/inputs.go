@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/newfiles"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
 )
 

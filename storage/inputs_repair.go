@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"fletch/internal/commit/consumed"
-	"fletch/internal/commit/ledger"
+	"fletch/internal/files/consumed"
+	"fletch/internal/files/ledger"
 )
 
 // A repair reads files that the outputs have consumed. So it lists all, chooses among them by the ledgers' entries, and

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/internal/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // unreadable is a file system that can't tell whether the files with a name exist.

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 )
 
 func TestNoLatestPartAfterAllWereMoved(t *testing.T) {

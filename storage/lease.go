@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
-	"fletch/internal/durable"
-	"fletch/internal/lease"
+	"fletch/internal/coord/lease"
+	"fletch/internal/sys/durable"
 )
 
 // Leased is an Output whose location has a Lease. Those of NewOutput and AdoptOutput are, except outputs in memory.

@@ -9,12 +9,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/commit/consumed"
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/manifest"
-	"fletch/internal/durable"
+	"fletch/internal/files/consumed"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/durable"
+	"fletch/internal/sys/vfs"
 )
 
 // ErrConflict is wrapped by the error of a commit if the output's position is no longer the one from which the job has

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/engine/plan"
-	"fletch/internal/disktest"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/disktest"
+	"fletch/internal/sys/vfs"
 )
 
 // Outputs are published as a whole, and nothing remains, also on file systems and kernels that lack features of most

@@ -16,8 +16,8 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
-	"fletch/internal/commit/manifest"
-	"fletch/internal/vfs"
+	"fletch/internal/files/manifest"
+	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/glob"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan/where"
-	"fletch/internal/stamps"
+	"fletch/internal/files/fileref"
 	"fletch/storage/internal/glob"
 	"fletch/storage/internal/table"
 )
@@ -34,7 +34,7 @@ func provided(ctx context.Context, p Provider, pattern string, conditions []wher
 		if _, options, err = p.Resolve(pattern); err != nil {
 			return out, err
 		}
-		options = stamps.OfObject(options, "")
+		options = fileref.Stamp(options, "")
 		var drop func(Object) bool
 		if filter != nil {
 			drop = func(o Object) bool { return !excluded(o.Name) && filter.has(fileOf(o)) }

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/commit/consumed"
-	"fletch/internal/vfs"
+	"fletch/internal/files/consumed"
+	"fletch/internal/sys/vfs"
 )
 
 // statsAtOnce is how many files of a directory are looked at in parallel. On a network file system, each takes a round trip.

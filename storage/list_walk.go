@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"fletch/engine/plan/where"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/glob"
 )
 

@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // swappingFS is a disk on which a commit swaps a directory, and begins to empty it, just after a reader has opened it.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // local is the Provider for the local file system.

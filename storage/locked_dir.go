@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // A directory that must not outlive its process contains a file that the process keeps locked (flock). The kernel

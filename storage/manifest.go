@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
-	"fletch/internal/commit/manifest"
-	"fletch/internal/vfs"
+	"fletch/internal/files/manifest"
+	"fletch/internal/sys/vfs"
 )
 
 const (

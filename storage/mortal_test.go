@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"fletch/engine/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 var errDied = errors.New("the process died")

@@ -12,10 +12,10 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/commit/consumed"
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/newfiles"
-	"fletch/internal/vfs"
+	"fletch/internal/files/consumed"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/newfiles"
+	"fletch/internal/sys/vfs"
 )
 
 // examine gathers the evidence about the files. A run that takes only a step of a backlog opens only the files of that

@@ -16,11 +16,11 @@ import (
 
 	"fletch/fault"
 	"fletch/fault/faulttest"
-	"fletch/internal/commit/consumed"
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/consumed"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // ingest is a job that reads only new files.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/newfiles"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/newfiles"
 )
 
 // findStale looks for repairs of the outputs that the job reads. Half a commit is completed first.

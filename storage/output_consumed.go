@@ -11,9 +11,9 @@ import (
 	"slices"
 
 	"fletch/engine/plan"
-	"fletch/internal/commit/consumed"
-	"fletch/internal/commit/manifest"
-	"fletch/internal/vfs"
+	"fletch/internal/files/consumed"
+	"fletch/internal/files/manifest"
+	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/glob"
 )
 

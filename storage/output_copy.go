@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 )
 

@@ -13,12 +13,12 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/commit/manifest"
-	"fletch/internal/durable"
-	"fletch/internal/failpoint"
-	"fletch/internal/lease"
+	"fletch/internal/coord/lease"
+	"fletch/internal/diag/failpoint"
+	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/durable"
+	"fletch/internal/sys/vfs"
 )
 
 // dirOutput publishes a directory. Until then everything is in a staging directory next to it, on the same file system:

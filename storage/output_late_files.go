@@ -12,9 +12,9 @@ import (
 	"syscall"
 
 	"fletch/engine/plan"
-	"fletch/internal/commit/manifest"
-	"fletch/internal/durable"
-	"fletch/internal/vfs"
+	"fletch/internal/files/manifest"
+	"fletch/internal/sys/durable"
+	"fletch/internal/sys/vfs"
 )
 
 // Late files are those that other programs add, replace or delete between an append's links and its exchange. The

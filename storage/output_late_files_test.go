@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // A job dies just after its swap, and the output changes before another process completes its commit.

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/backoff"
-	"fletch/internal/vfs"
+	"fletch/internal/coord/backoff"
+	"fletch/internal/sys/vfs"
 )
 
 // An exchange has no condition. So a publisher needs the turn at the old directory from its checks until its exchange, or it could undo another

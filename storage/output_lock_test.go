@@ -14,7 +14,7 @@ import (
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/internal/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 const term = time.Minute

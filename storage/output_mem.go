@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"fletch/engine/plan"
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 )
 
 // memScheme is the beginning of the path of an output in memory.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"syscall"
 
-	"fletch/internal/durable"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/durable"
+	"fletch/internal/sys/vfs"
 )
 
 // merge repeats in an output what other programs have changed in the old directory between an append's links and its

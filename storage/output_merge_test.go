@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"fletch/engine/plan"
-	"fletch/internal/commit/manifest"
-	"fletch/internal/vfs"
+	"fletch/internal/files/manifest"
+	"fletch/internal/sys/vfs"
 )
 
 // theirFiles are the contents of another program's files, by name. An empty one does not exist.

@@ -10,7 +10,7 @@ import (
 	"regexp"
 
 	"fletch/engine/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // place also gives a committed part its final name: by a link, or by a rename if the file system has no links. It

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/commit/consumed"
-	"fletch/internal/commit/manifest"
-	"fletch/internal/durable"
+	"fletch/internal/files/consumed"
+	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/durable"
+	"fletch/internal/sys/vfs"
 )
 
 // repairedOutput is a StoreOutput whose commits can remove parts.

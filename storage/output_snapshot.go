@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/internal/commit/manifest"
-	"fletch/internal/vfs"
+	"fletch/internal/files/manifest"
+	"fletch/internal/sys/vfs"
 )
 
 // snapshot has the files below a directory, by their relative paths. The path of a directory ends in a slash, and its

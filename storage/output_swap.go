@@ -9,12 +9,12 @@ import (
 	"strings"
 	"syscall"
 
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/manifest"
-	"fletch/internal/durable"
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/durable"
+	"fletch/internal/sys/vfs"
 )
 
 // An output that replaces or extends a directory is swapped with it atomically (RENAME_EXCHANGE), so the path always names

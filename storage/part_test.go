@@ -11,7 +11,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/fault"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // failingFile has limited room, in bytes, and fails after that. It also fails in each step for which an error is set.

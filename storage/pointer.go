@@ -5,12 +5,12 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/fault"
-	"fletch/internal/suspect"
-	"fletch/internal/vfs"
+	"fletch/internal/files/readnotes"
+	"fletch/internal/sys/vfs"
 	"fletch/storage/content"
 )
 
-// smallFile reports to package suspect if it is a pointer, such as that of Git LFS. It looks only at what its reader
+// smallFile reports to package readnotes if it is a pointer, such as that of Git LFS. It looks only at what its reader
 // asks for, so it costs no request.
 type smallFile struct {
 	File
@@ -29,7 +29,7 @@ func watched(ctx context.Context, f File, r plan.FileRange) File {
 func (f smallFile) ReadAt(p []byte, at int64) (int, error) {
 	n, err := f.File.ReadAt(p, at)
 	if int64(n) == f.Size() {
-		suspect.Report(f.ctx, content.PointerError(f.name, p[:n]))
+		readnotes.ReportDoubt(f.ctx, content.PointerError(f.name, p[:n]))
 	}
 	return n, err
 }

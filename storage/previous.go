@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/engine/plan"
-	"fletch/internal/commit/manifest"
-	"fletch/internal/vfs"
+	"fletch/internal/files/manifest"
+	"fletch/internal/sys/vfs"
 )
 
 // checkPrevious returns an error unless an output may replace or extend what is at its path.

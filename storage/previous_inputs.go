@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // checkReplaced returns an error if a job reads files from a directory that it replaces. If the job were repeated, its input would be

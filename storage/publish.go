@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 )
 
 // An error of Publish wraps one of these, unless the job has certainly not published the output. A user who takes a published output for a

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 
 	"fletch/engine/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // TestErrorsSayWhatIsPublished breaks the disk at each step of publishing, in one process and in a master.

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 
 	"fletch/engine/plan"
-	"fletch/internal/commit/manifest"
-	"fletch/internal/vfs"
+	"fletch/internal/files/manifest"
+	"fletch/internal/sys/vfs"
 )
 
 // QuarantineOf returns the path of an output's quarantine file. For standard output it returns "standard error".

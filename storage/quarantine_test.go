@@ -13,7 +13,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 )
 
 // TestQuarantineAfterDeath publishes a quarantine. The first master dies at each step in turn, and the next one

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"fletch/internal/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // reservedOutput is a StoreOutput that can tell who has reserved it.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"fletch/internal/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/glob"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/fault"
-	"fletch/internal/durable"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/durable"
+	"fletch/internal/sys/vfs"
 )
 
 // Several processes share the output of a cluster's job, on one machine or on several that have the same file system

@@ -18,7 +18,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 	"fletch/test/seed"
 )
 

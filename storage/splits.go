@@ -13,7 +13,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 	"fletch/storage/content"
 	"fletch/storage/internal/table"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // staging is the directory in which a job's parts wait for its commit. That of a job in one process has a lock, until it is pinned: see

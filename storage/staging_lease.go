@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/durable"
-	"fletch/internal/lease"
-	"fletch/internal/vfs"
+	"fletch/internal/coord/lease"
+	"fletch/internal/sys/durable"
+	"fletch/internal/sys/vfs"
 )
 
 // A lease on a disk is a file in the staging directory. Pinning and a takeover both begin by renaming it, so only one of them succeeds.

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 
 	"fletch/engine/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // TestStalePublisher stalls a publisher at each of its steps on a disk. Meanwhile another process aborts or publishes the job, and the next

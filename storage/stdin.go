@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // stdinName stands for standard input wherever a file is named: in ranges, in errors and in the quarantine.

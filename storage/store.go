@@ -5,11 +5,11 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
-	"fletch/internal/stamps"
+	"fletch/internal/files/fileref"
 )
 
 // UnknownVersion ends an Object.Version that is only a hint, because the content may change while it stays the same.
-const UnknownVersion = stamps.Unknown
+const UnknownVersion = fileref.UnknownVersion
 
 // Object is a file with a version, so that its provider can detect when it is replaced.
 type Object struct {

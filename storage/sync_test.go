@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"fletch/engine/plan"
-	"fletch/internal/disktest"
+	"fletch/internal/sys/disktest"
 )
 
 // Each part of an output is durable before the next step depends on it: the reservation before a job runs, a part and

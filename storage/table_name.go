@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/fileurl"
+	"fletch/internal/files/fileref"
 	"fletch/storage/internal/table"
 )
 
@@ -14,14 +14,14 @@ import (
 //
 // ResolveTable is not an API: it is exported for Fletch's own packages.
 func ResolveTable(ctx context.Context, name string) (bare, options string, err error) {
-	path, isFile := fileurl.Path(name)
+	path, isFile := fileref.LocalPath(name)
 	if isFile {
 		name = path
 	}
 	if bare, options, err = Resolve(name); err != nil || !isFile && schemeOf(name) == "" {
 		return bare, options, err
 	}
-	decoded := fileurl.Unescape(bare)
+	decoded := fileref.Unescape(bare)
 	if decoded == bare {
 		return bare, options, nil
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/glob"
 	"fletch/storage/internal/table"
 )

@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"fletch/engine/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/glob"
 	"fletch/storage/internal/table"
 )

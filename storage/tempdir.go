@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 var tempName = regexp.MustCompile(`^fletch-[0-9a-f]{16}(\.dead)?$`)

@@ -15,7 +15,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 	"fletch/plugins"
 	"fletch/shuffle/transfer"
 )

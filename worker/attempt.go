@@ -9,7 +9,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 	"fletch/internal/plan"
 )
 

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/api"
-	"fletch/internal/queue"
+	"fletch/internal/coord/queue"
 	"fletch/worker/confine"
 )
 

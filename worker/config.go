@@ -9,8 +9,8 @@ import (
 	"runtime"
 	"time"
 
-	"fletch/internal/machine"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
+	"fletch/internal/sys/machine"
 	"fletch/plugins"
 )
 

@@ -3,7 +3,7 @@ package worker
 import (
 	"time"
 
-	"fletch/internal/machine"
+	"fletch/internal/sys/machine"
 	"fletch/worker/confine"
 )
 

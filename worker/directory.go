@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/durable"
-	"fletch/internal/flock"
-	"fletch/internal/machine"
+	"fletch/internal/sys/durable"
+	"fletch/internal/sys/flock"
+	"fletch/internal/sys/machine"
 )
 
 // directory is a worker's data directory:

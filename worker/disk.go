@@ -9,8 +9,8 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/machine"
-	"fletch/internal/units"
+	"fletch/internal/sys/machine"
+	"fletch/internal/text/units"
 )
 
 // disk watches the worker's disk. Jobs and their programs write without asking, so the agent takes surveys. If jobs have filled the disk, it

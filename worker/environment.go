@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"fletch/api"
-	"fletch/internal/mask"
-	"fletch/internal/shipped"
+	"fletch/internal/auth/mask"
+	"fletch/internal/submit/jobfiles"
 )
 
 // jobEnvironment is what an executor gets from its job's submitter. The agent provides it when it starts the process, and masks what comes
@@ -43,7 +43,7 @@ func (e *jobEnvironment) unpack(ctx context.Context, dir string) (names map[stri
 	f, err := os.Open(e.archive)
 	if err == nil {
 		defer f.Close()
-		names, err = shipped.Unpack(ctx, f, dir)
+		names, err = jobfiles.Unpack(ctx, f, dir)
 	}
 	if err != nil {
 		if path, ok := errors.AsType[*fs.PathError](err); ok && path.Path == e.archive {

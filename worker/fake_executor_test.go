@@ -25,7 +25,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/machine"
+	"fletch/internal/sys/machine"
 	"fletch/shuffle"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"fletch/api"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 	"fletch/serve"
 	"fletch/shuffle/transfer"
 )

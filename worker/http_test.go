@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 	"fletch/shuffle"
 	"fletch/shuffle/transfer"
 )

@@ -14,8 +14,8 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/backoff"
-	"fletch/internal/queue"
+	"fletch/internal/coord/backoff"
+	"fletch/internal/coord/queue"
 )
 
 // link maintains the stream to the leader. If there is none, it keeps looking for the leader among the masters.

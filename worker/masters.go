@@ -11,8 +11,8 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
-	"fletch/internal/backoff"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
+	"fletch/internal/coord/backoff"
 )
 
 // masters are the masters that the worker knows: those of its configuration, and the members that a leader has named

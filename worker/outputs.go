@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/regular"
+	"fletch/internal/sys/vfs"
 	"fletch/shuffle"
 	"fletch/shuffle/transfer"
 )
@@ -199,7 +199,7 @@ func (j *jobOutputs) open(attempt string) (*os.File, error) {
 	case m.file != nil:
 		f, err = j.all.registry.Open(j.job, attempt)
 	case committed:
-		f, err = regular.Open(j.path(attempt))
+		f, err = vfs.OpenRegularOS(j.path(attempt))
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -337,7 +337,7 @@ func (j *jobOutputs) write(ctx context.Context, attempt string) error {
 		return err
 	}
 	defer from.Close()
-	if err = os.Remove(j.path(attempt)); err != nil && !errors.Is(err, fs.ErrNotExist) { // it may be a link; see package regular
+	if err = os.Remove(j.path(attempt)); err != nil && !errors.Is(err, fs.ErrNotExist) { // it may be a link; see package vfs
 		return err
 	}
 	to, err := os.OpenFile(j.path(attempt), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

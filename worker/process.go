@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/backoff"
-	"fletch/internal/failpoint"
+	"fletch/internal/coord/backoff"
+	"fletch/internal/diag/failpoint"
 )
 
 // process is an executor's operating system process with everything that it starts: they share a process group.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/internal/ratelimit"
+	"fletch/internal/coord/ratelimit"
 )
 
 // rates is what an agent knows about rate limits. It only relays their messages between executors and the leader: see

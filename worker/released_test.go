@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/disktest"
-	"fletch/internal/durable"
+	"fletch/internal/sys/disktest"
+	"fletch/internal/sys/durable"
 	"fletch/test/loopback"
 )
 

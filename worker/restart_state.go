@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"fletch/api"
-	"fletch/internal/durable"
+	"fletch/internal/sys/durable"
 	"fletch/shuffle"
 )
 

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"fletch/internal/credentials"
+	"fletch/internal/auth/storecreds"
 	"fletch/worker/confine"
 )
 
@@ -87,7 +87,7 @@ func (w *Worker) sandbox(keep ...string) *confine.Sandbox {
 func (w *Worker) prepareCommand(c *child, limits *confine.Group, masker *confine.Masker) func(*exec.Cmd) error {
 	return func(cmd *exec.Cmd) error {
 		limits.Apply(cmd)
-		cmd.Env = credentials.Inherited(cmd.Env, c.env.variables)
+		cmd.Env = storecreds.Inherited(cmd.Env, c.env.variables)
 		if c.data == "" {
 			cmd.Env = append(cmd.Env, c.env.variables...)
 			return nil

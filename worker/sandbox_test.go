@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/fault"
-	"fletch/internal/disktest"
-	"fletch/internal/kerneltest"
+	"fletch/internal/sys/disktest"
+	"fletch/internal/sys/kerneltest"
 )
 
 // newConfinedBench starts a worker in dir that confines its executors.

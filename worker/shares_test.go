@@ -7,7 +7,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/queue"
+	"fletch/internal/coord/queue"
 )
 
 func TestShares(t *testing.T) {

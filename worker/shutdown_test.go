@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/api"
-	"fletch/internal/durable"
+	"fletch/internal/sys/durable"
 	"fletch/shuffle"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"fletch/api"
-	"fletch/internal/disktest"
+	"fletch/internal/sys/disktest"
 )
 
 func TestBrokenDisk(t *testing.T) {

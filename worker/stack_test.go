@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"fletch/api"
-	"fletch/internal/mask"
+	"fletch/internal/auth/mask"
 )
 
 // TestNoStack has an executor that would exit if it were asked for a stack, as those before version 1.8 do.

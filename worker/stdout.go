@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"fletch/internal/mask"
+	"fletch/internal/auth/mask"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/internal/outage"
+	"fletch/internal/diag/outage"
 	"fletch/storage"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/internal/machine"
+	"fletch/internal/sys/machine"
 )
 
 // survey is one measurement of the disk. The loop prepares it, and an actor takes it.

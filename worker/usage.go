@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/internal/machine"
+	"fletch/internal/sys/machine"
 )
 
 // usage adds up what the worker's executors have used. It is safe for concurrent use.

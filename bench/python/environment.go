@@ -13,7 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"fletch/internal/flock"
+	"fletch/internal/sys/flock"
 )
 
 //go:embed requirements.txt

@@ -22,9 +22,9 @@ import (
 	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/internal/commit/steps"
-	"fletch/internal/machine"
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
+	"fletch/internal/sys/machine"
 	"fletch/master/schedule"
 	"fletch/master/state"
 	"fletch/shuffle"
@@ -159,7 +159,7 @@ func (s *simulation) submit(ctx context.Context, job *engine.Job, cores int) err
 		return err
 	}
 	return s.serially("planning", func() (err error) {
-		if c.Plan, err = planning.New().ForSlots(cores).Plan(c.Graph, c.Splits, c.Settings); err != nil {
+		if c.Plan, err = planlog.New().ForSlots(cores).Plan(c.Graph, c.Splits, c.Settings); err != nil {
 			return err
 		}
 		s.attempts.Graph, s.attempts.Stages = c.Graph, plan.Executed(c.Plan.Stages)
@@ -176,7 +176,7 @@ func (s *simulation) step(ctx context.Context) error {
 		}
 		return s.endFirst()
 	case state.ActionPlan:
-		return s.serially("planning", func() error { return s.apply(planning.New().Next(j, s.time())) })
+		return s.serially("planning", func() error { return s.apply(planlog.New().Next(j, s.time())) })
 	case state.ActionCommit:
 		return s.serially("publishing", func() error { return s.apply(state.Publish{Job: jobID, At: s.time()}) })
 	default:

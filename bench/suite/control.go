@@ -16,7 +16,7 @@ import (
 	"fletch/bench/report"
 	"fletch/client"
 	"fletch/engine/plan"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 	"fletch/plugins"
 	rep "fletch/report"
 	"fletch/test/fakeworker"

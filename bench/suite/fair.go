@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/bench/report"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 	rep "fletch/report"
 )
 

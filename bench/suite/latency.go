@@ -12,7 +12,7 @@ import (
 
 	"fletch/bench/report"
 	"fletch/client"
-	"fletch/internal/describe"
+	"fletch/internal/submit/describe"
 	"fletch/plugins"
 	rep "fletch/report"
 )

@@ -10,7 +10,7 @@ import (
 
 	"fletch/bench/contest"
 	"fletch/bench/report"
-	"fletch/internal/machine"
+	"fletch/internal/sys/machine"
 )
 
 // sweepOperators are the operators of jobs/sweep: all that hold data and can spill it.

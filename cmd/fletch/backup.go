@@ -13,8 +13,8 @@ import (
 	"fletch/api"
 	"fletch/client"
 	"fletch/cmd/fletch/config"
-	"fletch/internal/durable"
-	"fletch/internal/terminal"
+	"fletch/internal/sys/durable"
+	"fletch/internal/text/terminal"
 	"fletch/master/replica"
 )
 

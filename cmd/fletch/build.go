@@ -10,7 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/internal/durable"
+	"fletch/internal/sys/durable"
 	"fletch/plugins"
 	"fletch/plugins/build"
 )

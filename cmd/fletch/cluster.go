@@ -19,9 +19,9 @@ import (
 	"fletch/cmd/fletch/cluster"
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/userdir"
-	"fletch/internal/machine"
-	"fletch/internal/terminal"
-	"fletch/internal/units"
+	"fletch/internal/sys/machine"
+	"fletch/internal/text/terminal"
+	"fletch/internal/text/units"
 	"fletch/plugins"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/fletch/config"
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 )
 
 // errInterrupted means that a signal ended the command.

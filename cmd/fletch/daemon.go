@@ -11,7 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/fletch/config"
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 )
 
 // logSettings say how a daemon logs to standard error.

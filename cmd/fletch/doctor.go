@@ -11,7 +11,7 @@ import (
 
 	"fletch/cmd/fletch/cluster"
 	"fletch/cmd/fletch/doctor"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 	"fletch/local"
 	"fletch/worker/confine"
 )

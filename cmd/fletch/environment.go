@@ -11,8 +11,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/api"
-	"fletch/internal/mask"
-	"fletch/internal/shipped"
+	"fletch/internal/auth/mask"
+	"fletch/internal/submit/jobfiles"
 )
 
 // environmentFlags returns the flags with which run and submit give a job variables, secrets and files. The flag for secrets is not --secret,
@@ -78,7 +78,7 @@ func environmentOf(c *cli.Context) (e environment, err error) {
 		return e, usagef("%w", err)
 	}
 	e.files = valuesOf(c, "file")
-	if _, err := shipped.Find(e.files); err != nil {
+	if _, err := jobfiles.Find(e.files); err != nil {
 		return e, usagef("--file: %w", err)
 	}
 	return e, nil

@@ -8,7 +8,7 @@ import (
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/internal/inspect"
 	"fletch/cmd/fletch/scaffold"
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 )
 
 func initCommand() *cli.Command {

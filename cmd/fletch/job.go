@@ -14,7 +14,7 @@ import (
 	"fletch/api"
 	"fletch/client"
 	"fletch/cmd/fletch/config"
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 	"fletch/report"
 )
 

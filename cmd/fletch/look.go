@@ -13,7 +13,7 @@ import (
 
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/internal/inspect"
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 )
 
 const pathHelp = `PATH is a file, a directory or a glob in quotes, on a disk or in a store. It may be a pipe,

@@ -9,7 +9,7 @@ import (
 
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/internal/inspect"
-	"fletch/internal/timetext"
+	"fletch/internal/text/timetext"
 )
 
 // lookSettings override what is detected about an input.

@@ -15,8 +15,8 @@ import (
 	"fletch/client"
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/userdir"
-	"fletch/internal/kube"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
+	"fletch/internal/sys/kube"
 	"fletch/master"
 	"fletch/master/replica"
 )

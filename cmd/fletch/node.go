@@ -9,7 +9,7 @@ import (
 
 	"fletch/client"
 	"fletch/cmd/fletch/config"
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 )
 
 func nodeCommand() *cli.Command {

@@ -17,7 +17,7 @@ import (
 	"github.com/google/pprof/profile"
 
 	"fletch/client"
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/fletch/config"
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 	"fletch/local"
 	"fletch/plugins/build"
 )

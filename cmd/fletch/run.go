@@ -15,8 +15,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/fletch/launch"
-	"fletch/internal/commit/rerun"
-	"fletch/internal/describe"
+	"fletch/internal/submit/describe"
+	"fletch/internal/submit/rerun"
 	"fletch/local"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/fletch/launch"
-	"fletch/internal/describe"
+	"fletch/internal/submit/describe"
 	"fletch/local"
 )
 

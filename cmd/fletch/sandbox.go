@@ -8,7 +8,7 @@ import (
 
 	"fletch/client"
 	"fletch/cmd/fletch/cluster"
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 	"fletch/worker/confine"
 )
 

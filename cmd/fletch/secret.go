@@ -12,7 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/fletch/config"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // secretSetting is the same for daemons and commands.

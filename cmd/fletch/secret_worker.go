@@ -9,9 +9,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/internal/backoff"
-	"fletch/internal/kube"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
+	"fletch/internal/coord/backoff"
+	"fletch/internal/sys/kube"
 )
 
 func secretWorkerCommand() *cli.Command {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"fletch/cmd/fletch/doctor"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // TestDoctorOnWorker has the settings of a worker's pod.

@@ -13,7 +13,7 @@ import (
 
 	"fletch/client"
 	"fletch/cmd/fletch/top"
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 	"fletch/report"
 )
 

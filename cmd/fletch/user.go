@@ -11,7 +11,7 @@ import (
 
 	"fletch/client"
 	"fletch/cmd/fletch/config"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 	"fletch/master/state"
 )
 

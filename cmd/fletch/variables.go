@@ -7,8 +7,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/internal/failpoint"
-	"fletch/internal/spelling"
+	"fletch/internal/diag/failpoint"
+	"fletch/internal/text/spelling"
 	"fletch/local"
 	"fletch/plugins/build"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/spelling"
+	"fletch/internal/text/spelling"
 	"fletch/local"
 )
 

@@ -13,9 +13,9 @@ import (
 
 	"fletch/client"
 	"fletch/cmd/fletch/config"
-	"fletch/internal/commit/rerun"
-	"fletch/internal/terminal"
-	"fletch/internal/upload"
+	"fletch/internal/submit/rerun"
+	"fletch/internal/submit/upload"
+	"fletch/internal/text/terminal"
 	"fletch/local"
 	"fletch/report"
 )

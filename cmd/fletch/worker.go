@@ -10,8 +10,8 @@ import (
 
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/userdir"
-	"fletch/internal/machine"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
+	"fletch/internal/sys/machine"
 	"fletch/master"
 	"fletch/worker"
 )

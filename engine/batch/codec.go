@@ -11,7 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // ErrTooLarge means that a batch cannot hold the records appended to it: a column of strings, bytes or lists ends at

@@ -7,7 +7,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // ValueError means that a value could not be encoded or decoded by its type's methods or codec. Functions that return no error, such as

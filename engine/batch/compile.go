@@ -12,7 +12,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"fletch/engine/batch/decimal"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // UnsupportedError means that records of a type can't become columns.

@@ -10,7 +10,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/batch/decimal"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // keyCode encodes and decodes one value at p.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"unsafe"
 
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 var errSameKey = errors.New("two keys of the map are stored as the same key, as NaNs are, or one time in two zones: use other keys")

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unsafe"
 
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // commonMap handles the most common types of maps without reflection, which takes several times as long.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // field is one column of a record or a struct: a Go value at a fixed offset.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // Owner returns a function that copies a record's slices, maps and pointed-to values if another record shares them. It returns nil for a

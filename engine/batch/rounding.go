@@ -10,7 +10,7 @@ import (
 	"time"
 	"unsafe"
 
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"reflect"
 
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // KV is a key with a value.

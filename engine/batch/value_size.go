@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"unsafe"
 
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // Pointed returns a function that counts the bytes that a record's strings, slices, pointers and maps point to, or nil for a type without any. Bytes that

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"sync"
 
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 const (

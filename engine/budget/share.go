@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"fletch/engine/coro"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // Share is the memory that one attempt holds. Repay and the methods that park belong to its coroutine. The others may be called from any

@@ -5,7 +5,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/plan/where"
-	"fletch/internal/keyset"
+	"fletch/internal/data/keyset"
 )
 
 // Restricted is a Source that can read less if it knows what its consumers need.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unsafe"
 
-	"fletch/internal/mask"
+	"fletch/internal/auth/mask"
 )
 
 // The limits of what is kept of a record and of an error, in bytes.

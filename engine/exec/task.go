@@ -11,9 +11,9 @@ import (
 	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/plan"
+	"fletch/internal/coord/ratelimit"
+	"fletch/internal/diag/warning"
 	internalplan "fletch/internal/plan"
-	"fletch/internal/ratelimit"
-	"fletch/internal/warning"
 )
 
 // Task is one attempt, as its operators see it. The attempt fills in the exported fields. It then calls Program.Run, once per

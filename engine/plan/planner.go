@@ -2,8 +2,8 @@ package plan
 
 import (
 	"fletch/internal/plan"
-	"fletch/internal/planner"
-	"fletch/internal/planner/frozen"
+	"fletch/internal/plan/planner"
+	"fletch/internal/plan/planner/frozen"
 )
 
 // Diff compares two builds of one job: want was submitted, have was built here. The error names the first operator that differs.

@@ -17,7 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 func init() { convert.Message = conversionOf }

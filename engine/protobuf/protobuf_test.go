@@ -39,7 +39,7 @@ import (
 	"fletch/format/parquetio"
 	"fletch/format/sink"
 	"fletch/format/source"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 	"fletch/local"
 	"fletch/report"
 	"fletch/test/seed"

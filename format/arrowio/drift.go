@@ -9,13 +9,13 @@ import (
 
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/drift"
-	"fletch/internal/suspect"
+	"fletch/internal/files/readnotes"
 )
 
 // noteUnread notes the columns of the file that no field takes.
 func (f *file) noteUnread() {
 	fields := driftColumns(arrowconv.ExportSchema(f.schema).Fields())
-	suspect.NoteUnread(f.ctx, f.in.Path, drift.Unread(f.columns.driftColumns(), fields))
+	readnotes.NoteUnread(f.ctx, f.in.Path, drift.Unread(f.columns.driftColumns(), fields))
 }
 
 // borrowedFile is a storage.File that its owner closes.

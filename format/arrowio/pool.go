@@ -6,7 +6,7 @@ import (
 	"unsafe"
 
 	"fletch/engine"
-	"fletch/format/internal/pool"
+	"fletch/format/arrowio/internal/pool"
 )
 
 // Program describes the processes of a Pool. Each reads an Arrow stream from its standard input, and writes one to its standard output: for

@@ -14,9 +14,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/ipc"
 
 	"fletch/engine/exec"
+	"fletch/format/arrowio/internal/pool"
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/input"
-	"fletch/format/internal/pool"
 )
 
 // maxAnswerBytes limits the memory for decoding one answer. A stream has no size that its lengths could be compared with.

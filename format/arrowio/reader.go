@@ -11,7 +11,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
-	"fletch/internal/suspect"
+	"fletch/internal/files/readnotes"
 )
 
 // settings are what a reader needs from its task.
@@ -93,7 +93,7 @@ func (r *reader) next() error {
 			}
 			continue
 		}
-		if found.rec.NumRows() > 0 && suspect.WantsUnread(r.ctx) {
+		if found.rec.NumRows() > 0 && readnotes.WantsUnread(r.ctx) {
 			r.file.noteUnread()
 		}
 		r.last, r.in, r.names.records = found, r.file.in, true

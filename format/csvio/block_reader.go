@@ -7,7 +7,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // settings says how the files of a split are read.

@@ -6,7 +6,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // maxPeekBytes limits how much of a range is buffered while its first record is being located.

@@ -15,7 +15,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/batch/decimal"
 	"fletch/format/internal/jsontext"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // fields are the fields of one column in all records of a text.

@@ -11,8 +11,8 @@ import (
 
 	"fletch/format/internal/drift"
 	"fletch/format/internal/input"
+	"fletch/internal/files/readnotes"
 	"fletch/internal/probe"
-	"fletch/internal/suspect"
 )
 
 // noteUnread notes the columns of a block that no field has taken, and such members of the JSON in its cells.
@@ -23,7 +23,7 @@ func (r *reader) noteUnread(b *block) {
 			unread = append(unread, cmp.Or(b.head.names[column], fmt.Sprintf("#%d", column+1)))
 		}
 	}
-	suspect.NoteUnread(r.blocks.ctx, b.in.Path, append(unread, r.records.unread...))
+	readnotes.NoteUnread(r.blocks.ctx, b.in.Path, append(unread, r.records.unread...))
 	r.records.unread = nil
 }
 

@@ -7,7 +7,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
-	"fletch/internal/suspect"
+	"fletch/internal/files/readnotes"
 )
 
 // maxLineLimit keeps offsets in a text within the 31 bits that a span has for them.
@@ -28,7 +28,7 @@ func newReader(files []plan.FileRange, schema *arrow.Schema, l *layout, how sett
 	how.peeked = &peeked{Memory: how.memory}
 	how.memory = how.peeked
 	records := newRecords(schema, l, how.options)
-	records.wantsUnread = suspect.WantsUnread(how.ctx)
+	records.wantsUnread = readnotes.WantsUnread(how.ctx)
 	return &reader{blocks: newBlockReader(files, &how), records: records, hold: input.NewHold(how.memory)}
 }
 

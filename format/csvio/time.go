@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"fletch/engine/batch"
-	"fletch/internal/timetext"
+	"fletch/internal/text/timetext"
 )
 
 // timeParser parses the times of a column.

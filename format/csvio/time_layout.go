@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/timetext"
+	"fletch/internal/text/timetext"
 )
 
 // timeLayout is a layout that was given to Read.

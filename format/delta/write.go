@@ -9,7 +9,7 @@ import (
 	"fletch/engine"
 	"fletch/format/internal/tablesink"
 	"fletch/format/sink"
-	"fletch/internal/fileurl"
+	"fletch/internal/files/fileref"
 )
 
 const writeOp = "delta.Write"
@@ -23,7 +23,7 @@ func Write[T any](in engine.Dataset[T], name string, options ...sink.Option) {
 
 func target(name string, options []sink.Option) tablesink.Target {
 	to := tablesink.Target{Op: writeOp, Name: name, Shelter: tablesink.Shelter{Within: logDir}}
-	if path, ok := fileurl.Path(name); ok && !strings.HasPrefix(name, "file://") {
+	if path, ok := fileref.LocalPath(name); ok && !strings.HasPrefix(name, "file://") {
 		to.Name = "file://" + path // Spark's file:/a would pass for a relative path
 	}
 	var zone *time.Location

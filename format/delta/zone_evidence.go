@@ -8,8 +8,8 @@ import (
 
 	"fletch/format/internal/javazone"
 	"fletch/format/internal/table"
-	"fletch/internal/fileurl"
-	"fletch/internal/timetext"
+	"fletch/internal/files/fileref"
+	"fletch/internal/text/timetext"
 )
 
 // observe looks at a file for partitionTimes.evidence.
@@ -59,7 +59,7 @@ func timeOfPartition(a *fileAction, f *table.Field) time.Time {
 	if _, rest, inPath := strings.Cut("/"+a.Path, "/"+f.Stored[0]+"="); inPath && hasZone(text) {
 		meant, known = timetext.ParseUTC([]byte(text))
 		directory, _, _ := strings.Cut(rest, "/")
-		text = fileurl.Unescape(fileurl.Unescape(directory)) // as a name, and again as a URI
+		text = fileref.Unescape(fileref.Unescape(directory)) // as a name, and again as a URI
 	}
 	local, valid := timetext.ParseUTC([]byte(text))
 	if offset := local.Sub(meant); known && valid && offset.Abs() <= javazone.MaxOffset {

@@ -9,7 +9,7 @@ import (
 	"fletch/engine"
 	"fletch/fault"
 	"fletch/format/internal/input"
-	"fletch/internal/suspect"
+	"fletch/internal/files/readnotes"
 )
 
 // findDamage reads the current entry again after a function has failed, which may have been before a checksum. A job
@@ -29,7 +29,7 @@ func (s *entries) findDamage() error {
 	return fault.WithClass(fault.User, fmt.Errorf("%s: %w", s.Position(0), err))
 }
 
-// checkRest reports to package suspect if the job ends early within a tar archive whose checksum is near, and wrong.
+// checkRest reports to package readnotes if the job ends early within a tar archive whose checksum is near, and wrong.
 func (s *entries) checkRest() {
 	a, ok := s.archive.(*tarArchive)
 	if !ok || s.damage != nil || s.task.Context().Err() != nil || s.file.in.Size-s.file.at > input.NearStoredBytes {
@@ -38,6 +38,6 @@ func (s *entries) checkRest() {
 	_, err := io.Copy(io.Discard, io.LimitReader(a.stream.Reader, input.NearTextBytes))
 	if err != nil && s.file.err == nil && !errors.Is(err, io.ErrUnexpectedEOF) {
 		err = fmt.Errorf("%s: %w; its members may be garbled", s.at.Path, err)
-		suspect.Report(s.task.Context(), engine.Damaged(s.at.Path, 0, err))
+		readnotes.ReportDoubt(s.task.Context(), engine.Damaged(s.at.Path, 0, err))
 	}
 }

@@ -3,11 +3,11 @@ package fileio
 import (
 	"io"
 
-	"fletch/internal/suspect"
+	"fletch/internal/files/readnotes"
 	"fletch/storage/content"
 )
 
-// smallMember reports to package suspect if it is a pointer, as in the archive of a repository that uses Git LFS.
+// smallMember reports to package readnotes if it is a pointer, as in the archive of a repository that uses Git LFS.
 // Package storage does that for files.
 type smallMember struct {
 	io.Reader
@@ -25,7 +25,7 @@ func (s *entries) watched(member io.Reader) io.Reader {
 func (m smallMember) Read(p []byte) (int, error) {
 	n, err := m.Reader.Read(p)
 	if int64(n) == m.of.size && content.PointerError("", p[:n]) != nil { // the name is too slow for every member
-		suspect.Report(m.of.task.Context(), content.PointerError(m.of.Position(0), p[:n]))
+		readnotes.ReportDoubt(m.of.task.Context(), content.PointerError(m.of.Position(0), p[:n]))
 	}
 	return n, err
 }

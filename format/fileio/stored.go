@@ -10,7 +10,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 	"fletch/storage"
 )
 

@@ -13,7 +13,7 @@ import (
 	"fletch/format/iceberg/internal/catalog"
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablesink"
-	"fletch/internal/dirstore"
+	"fletch/internal/commit/dirstore"
 	"fletch/internal/plan"
 )
 

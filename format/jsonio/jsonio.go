@@ -17,7 +17,7 @@ import (
 	"fletch/format/internal/lines"
 	"fletch/format/sink"
 	"fletch/format/source"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // Read returns the records of the JSON files that the patterns name. Each pattern is a path, a directory (all files below

@@ -17,7 +17,7 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/lines"
-	"fletch/internal/suspect"
+	"fletch/internal/files/readnotes"
 )
 
 const (
@@ -116,8 +116,8 @@ func (r *reader) next() (arrow.Record, error) {
 			}
 		}
 	}
-	if suspect.WantsUnread(r.ctx) {
-		suspect.NoteUnread(r.ctx, r.in.Path, r.records.TakeUnread())
+	if readnotes.WantsUnread(r.ctx) {
+		readnotes.NoteUnread(r.ctx, r.in.Path, r.records.TakeUnread())
 	}
 	r.rows = r.records.Len()
 	return r.records.Take(), nil

@@ -7,7 +7,7 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/lines"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // window is the part of a file's text that is being read. It is usually one chunk of the file. If a record continues in the

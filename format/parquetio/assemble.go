@@ -15,7 +15,7 @@ import (
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // assembler builds the columns of a batch from column batches with equal row counts. Parquet stores a nested field as the levels of the

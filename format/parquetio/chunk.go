@@ -7,8 +7,8 @@ import (
 
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/format/internal/zstdenc"
-	"fletch/internal/bufpool"
+	"fletch/format/parquetio/internal/zstdenc"
+	"fletch/internal/data/bufpool"
 )
 
 // pageBytes is the size at which a page ends, before it is encoded.

@@ -5,7 +5,7 @@ import (
 
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // columnBatch holds the entries that were read from one column. An entry is a value, a null or an empty list. The values are as the file

@@ -10,7 +10,7 @@ import (
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // shortEntryBytes is the length of a dictionary's strings up to which the size of a batch follows from the longest. Longer ones are added up.

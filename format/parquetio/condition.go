@@ -11,7 +11,7 @@ import (
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/names"
 	"fletch/format/internal/parquet"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // filter is a condition on the rows of a file. Rows are numbered from the beginning of a batch, and are in ascending order.

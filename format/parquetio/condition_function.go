@@ -14,7 +14,7 @@ import (
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // function matches the rows for whose value in a column a function of the job returns true.

@@ -11,7 +11,7 @@ import (
 	"fletch/engine/plan/where"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/internal/keyset"
+	"fletch/internal/data/keyset"
 )
 
 // member matches the rows whose key in a column is in a set.

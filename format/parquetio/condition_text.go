@@ -6,7 +6,7 @@ import (
 	"unsafe"
 
 	"fletch/format/internal/parquet"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // matchTexts keeps the rows whose strings pass the test of a filter. All have one. An entry of a dictionary is tested once.

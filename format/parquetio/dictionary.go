@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"fletch/format/internal/flat"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // maxDictBytes is the size at which a dictionary is complete. Pages with other values are then written without it.

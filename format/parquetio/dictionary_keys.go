@@ -8,7 +8,7 @@ import (
 
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // hashedKey is set in the keys that are hashes.

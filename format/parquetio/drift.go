@@ -7,13 +7,13 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/internal/drift"
 	"fletch/format/internal/parquet"
-	"fletch/internal/suspect"
+	"fletch/internal/files/readnotes"
 )
 
 // noteUnread notes the columns of a file that no field takes.
 func (r *reader) noteUnread(f *file) {
 	fields, _ := schemaOf(r.records, 1) //nolint:errcheck // it also has the names of fields that can't be written
-	suspect.NoteUnread(r.ctx, f.in.Path, drift.Unread(driftColumns(f.footer.Root), driftColumns(fields)))
+	readnotes.NoteUnread(r.ctx, f.in.Path, drift.Unread(driftColumns(f.footer.Root), driftColumns(fields)))
 }
 
 // maxComparedBytes limits the memory for the footer of an earlier part.

@@ -13,7 +13,7 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 	"fletch/storage"
 	"fletch/storage/content"
 )

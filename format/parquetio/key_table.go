@@ -3,7 +3,7 @@ package parquetio
 import (
 	"math/bits"
 
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // keyTable numbers distinct keys in the order in which they come. It is a hash table with open addressing.

@@ -6,7 +6,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
-	"fletch/internal/suspect"
+	"fletch/internal/files/readnotes"
 )
 
 const (
@@ -99,7 +99,7 @@ func (r *reader) openNext() error {
 	if !s.unplanned() {
 		return r.closeIfDone(s)
 	}
-	if suspect.WantsUnread(r.ctx) {
+	if readnotes.WantsUnread(r.ctx) {
 		r.noteUnread(s.file)
 	}
 	if r.names != nil {

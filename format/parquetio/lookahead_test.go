@@ -19,7 +19,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/plan"
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/keyset"
+	"fletch/internal/data/keyset"
 	"fletch/internal/probe"
 	"fletch/storage"
 	"fletch/storage/object/objecttest"

@@ -12,7 +12,7 @@ import (
 	"fletch/format/internal/writecheck"
 	"fletch/format/sink"
 	"fletch/format/source"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // Option configures how Read reads files. The options of package source can be assigned to it.

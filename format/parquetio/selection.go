@@ -5,7 +5,7 @@ import (
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // The methods in this file take a selection: ascending numbers of rows, counted from the beginning of the reader's batch.

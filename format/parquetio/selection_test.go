@@ -29,7 +29,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/parquet"
-	"fletch/internal/keyset"
+	"fletch/internal/data/keyset"
 	"fletch/storage/storagetest"
 	"fletch/test/seed"
 )

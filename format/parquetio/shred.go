@@ -10,7 +10,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/parquet"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // entries are what a column stores for the rows of an array: a value, a null or an empty list each, with their levels.

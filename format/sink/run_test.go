@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 
 	"fletch/engine"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 	"fletch/local"
 	"fletch/report"
 )

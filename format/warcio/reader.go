@@ -16,7 +16,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 	"fletch/storage"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan/where"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // Input describes what a source reads: files, or a number of items without storage.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // Limits of needs.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // OnlyNew reports whether the graph has a source with a position.

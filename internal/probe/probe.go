@@ -16,7 +16,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/plan"
 	"fletch/format/source"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // With returns a format with some of its own options, as in With[csvio.Option]() or With(csvio.NoHeader()).

@@ -18,7 +18,7 @@ import (
 	"sync"
 	"time"
 
-	"fletch/internal/queue"
+	"fletch/internal/coord/queue"
 	"fletch/master/journal"
 	"fletch/master/state"
 )

@@ -14,8 +14,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/journal"
 	"fletch/master/state"
 )
@@ -43,7 +43,7 @@ func newLog() log {
 		}
 	}
 	return log{
-		{planning.New().Submit(state.Submit{ID: "life", Graph: graph, At: at})},
+		{planlog.New().Submit(state.Submit{ID: "life", Graph: graph, At: at})},
 		{state.Plan{Job: "life", Tasks: tasks, At: at}},
 		{commit(0)},
 		{commit(1), commit(2)},

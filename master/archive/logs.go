@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 	"fletch/master/journal"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"fletch/fault"
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 )
 
@@ -23,11 +23,11 @@ func TestUnfinished(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	apply(planning.New().Submit(state.Submit{ID: "j", At: at, Graph: &plan.Graph{Job: "test", Nodes: []plan.Node{
+	apply(planlog.New().Submit(state.Submit{ID: "j", At: at, Graph: &plan.Graph{Job: "test", Nodes: []plan.Node{
 		{ID: 0, Kind: plan.Source, Op: "Range", Site: "test:1", Type: "value: int64", Source: &plan.Input{Items: 10, ItemBytes: 32 << 20}},
 		{ID: 1, Kind: plan.Sink, Op: "Write", Site: "test:2", Type: "value: int64", Inputs: []int{0}, Sink: &plan.Location{Path: "/out", Suffix: ".txt"}},
 	}}}))
-	apply(planning.New().Next(m.Job("j"), at))
+	apply(planlog.New().Next(m.Job("j"), at))
 	calls := plan.CallCounts{Done: 1, Reused: 2, Failed: 3, Retried: 4, InFlight: 5, LimitWaitNanos: 6}
 	running := []state.Ordered{
 		{Attempt: state.AttemptID{Job: "j", Task: 0, Term: 1, Number: 1}, At: at},

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 	"fletch/master/state"
 )
 

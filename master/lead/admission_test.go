@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"fletch/api"
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 )
 
@@ -16,7 +16,7 @@ func (w *world) submitAs(user, id string, files int, needs plan.Needs) {
 	w.t.Helper()
 	submit := state.Submit{ID: id, User: user, Graph: graphOf(id), Splits: map[int][]plan.Split{0: make([]plan.Split, files)}, At: w.now}
 	submit.Graph.Nodes[0].Needs = needs
-	if _, err := w.machine.Apply(planning.New().Submit(submit)); err != nil {
+	if _, err := w.machine.Apply(planlog.New().Submit(submit)); err != nil {
 		w.t.Fatal(err)
 	}
 	w.pass(2 * TickInterval)

@@ -8,7 +8,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/ratelimit"
+	"fletch/internal/coord/ratelimit"
 	"fletch/master/schedule"
 	"fletch/master/state"
 )

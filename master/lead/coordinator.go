@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/internal/planning"
-	"fletch/internal/ratelimit"
+	"fletch/internal/control/planlog"
+	"fletch/internal/coord/ratelimit"
 	"fletch/master/schedule"
 	"fletch/master/state"
 )
@@ -31,7 +31,7 @@ type Host interface {
 	// Propose asks for a command to be applied. Commands are applied in the order in which they were proposed.
 	Propose(c state.Command, then Then)
 	// Plan calls work, which may take long, on any goroutine, and passes on its command. Work uses only snapshots.
-	Plan(work func(p *planning.Planner, now time.Time) state.Command, then func(now time.Time, c state.Command))
+	Plan(work func(p *planlog.Planner, now time.Time) state.Command, then func(now time.Time, c state.Command))
 	// Probe finds out whether an address refuses connections, because no process listens there any more.
 	Probe(address string, then func(now time.Time, refused bool))
 }

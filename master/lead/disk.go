@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 	"fletch/master/state"
 )
 

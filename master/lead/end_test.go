@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 )
 
@@ -32,7 +32,7 @@ func TestRecalledAttemptsAreNoFailures(t *testing.T) {
 	w.pass(lostAfter)
 	graph, remote := graphOf("a"), plan.Split{Files: []plan.FileRange{{Path: "s3://b/x", Length: 1, Size: 1, Stamp: " 1"}}, Bytes: 1}
 	graph.PlanVersion = 1
-	if _, err := w.machine.Apply(planning.New().Submit(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: slices.Repeat([]plan.Split{remote}, 3)}, At: w.now})); err != nil {
+	if _, err := w.machine.Apply(planlog.New().Submit(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: slices.Repeat([]plan.Split{remote}, 3)}, At: w.now})); err != nil {
 		t.Fatal(err)
 	}
 	w.settle()

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 	"fletch/master/state"
 )
 

@@ -7,11 +7,11 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/commit/outcome"
-	"fletch/internal/outage"
+	"fletch/internal/control/planlog"
+	"fletch/internal/coord/outcome"
+	"fletch/internal/coord/ratelimit"
+	"fletch/internal/diag/outage"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
-	"fletch/internal/ratelimit"
 	"fletch/master/state"
 )
 
@@ -160,7 +160,7 @@ func (l *Coordinator) beginAction(j *job) (propose func(time.Time, state.Command
 // runAction starts the next action of a job. Its result is a command.
 func (l *Coordinator) runAction(now time.Time, j *job) {
 	snapshot, propose := j.state, l.beginAction(j)
-	next := func(p *planning.Planner, now time.Time) state.Command { return p.Next(snapshot, now) }
+	next := func(p *planlog.Planner, now time.Time) state.Command { return p.Next(snapshot, now) }
 	switch {
 	case snapshot.NextAction == state.ActionList:
 		l.list(now, j)

@@ -9,8 +9,8 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 )
 
@@ -115,7 +115,7 @@ func (l *Coordinator) proposeSubmit(c state.Submit, then Then) {
 		return
 	}
 	slots := l.plannedSlots()
-	l.host.Plan(func(p *planning.Planner, _ time.Time) state.Command { return p.ForSlots(slots).Submit(c) }, func(now time.Time, planned state.Command) {
+	l.host.Plan(func(p *planlog.Planner, _ time.Time) state.Command { return p.ForSlots(slots).Submit(c) }, func(now time.Time, planned state.Command) {
 		if refusal, refused := planned.(state.Abort); refused {
 			then(now, state.Outcome{}, fault.WithClass(refusal.Class, errors.New(refusal.Message)))
 		} else {
@@ -166,7 +166,7 @@ func (l *Coordinator) listed(j *job) func(time.Time, stepEnd) {
 			}
 		}
 		slots := l.plannedSlots()
-		l.host.Plan(func(p *planning.Planner, now time.Time) state.Command {
+		l.host.Plan(func(p *planlog.Planner, now time.Time) state.Command {
 			return p.ForSlots(slots).Listed(snapshot, listing, now)
 		}, propose)
 	}

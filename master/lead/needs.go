@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"fletch/internal/plan"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // needs returns what the tasks of a stage ask for. The number may come from a worker, so it need not be valid.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"fletch/internal/plan"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 	"fletch/master/state"
 )
 

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"fletch/api"
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 	"fletch/master/view"
 )
@@ -20,7 +20,7 @@ func TestProgressOfCalls(t *testing.T) {
 		{ID: 1, Kind: plan.Exchange, Op: "Call", Inputs: []int{0}, Exchange: &plan.Shuffle{Partitions: 2}, Calls: &plan.Calls{Concurrency: 10}},
 		{ID: 2, Kind: plan.Sink, Op: "Write", Inputs: []int{1}, Sink: &plan.Location{Path: "/out"}},
 	}}
-	if _, err := w.machine.Apply(planning.New().Submit(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: make([]plan.Split, 1)}, At: w.now})); err != nil {
+	if _, err := w.machine.Apply(planlog.New().Submit(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: make([]plan.Split, 1)}, At: w.now})); err != nil {
 		t.Fatal(err)
 	}
 	w.settle()

@@ -3,7 +3,7 @@ package lead
 import (
 	"fmt"
 
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 	"fletch/master/state"
 )
 

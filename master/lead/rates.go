@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/internal/ratelimit"
+	"fletch/internal/coord/ratelimit"
 )
 
 // Rates handles what an executor asks about rate limits. The next Advance sends the answers.

@@ -5,8 +5,8 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 )
 
@@ -56,7 +56,7 @@ func (l *Coordinator) holdForReplan(now time.Time, a *attempt, fail state.Fail) 
 // replan proposes the first held failure of a job with a new plan, which is made from a snapshot.
 func (l *Coordinator) replan(j *job, s *state.Job, splits []plan.Split) {
 	h := j.held[0]
-	l.host.Plan(func(p *planning.Planner, _ time.Time) state.Command { return p.Replan(s, h.fail, splits) }, func(_ time.Time, c state.Command) {
+	l.host.Plan(func(p *planlog.Planner, _ time.Time) state.Command { return p.Replan(s, h.fail, splits) }, func(_ time.Time, c state.Command) {
 		if len(j.held) == 0 { // the job has ended, and the attempt was refused
 			return
 		}

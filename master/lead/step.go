@@ -10,7 +10,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/commit/outcome"
+	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
 	"fletch/master/state"
 )

@@ -10,8 +10,8 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 )
 
@@ -308,7 +308,7 @@ func TestListWaitsForCleanUp(t *testing.T) {
 		one := w.workers(at(api.Step_CLEAN_UP, hangs))[0]
 		first, second := graphOf("a"), graphOf("a")
 		first.Checkpoints, first.Earlier = &plan.Checkpoints{Dir: "/c"}, &plan.Earlier{}
-		if _, err := w.machine.Apply(planning.New().Submit(state.Submit{ID: "first", Graph: first, Splits: map[int][]plan.Split{0: {{}}}, At: w.now})); err != nil {
+		if _, err := w.machine.Apply(planlog.New().Submit(state.Submit{ID: "first", Graph: first, Splits: map[int][]plan.Split{0: {{}}}, At: w.now})); err != nil {
 			t.Fatal(err)
 		}
 		w.settle()

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/internal/outage"
+	"fletch/internal/diag/outage"
 	"fletch/master/state"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/internal/commit/outcome"
+	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
 	"fletch/master/state"
 )

@@ -12,8 +12,8 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/api"
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 )
 
@@ -76,8 +76,8 @@ func (w *world) Propose(c state.Command, then Then) {
 	})
 }
 
-func (w *world) Plan(work func(*planning.Planner, time.Time) state.Command, then func(time.Time, state.Command)) {
-	w.work = append(w.work, func() { then(w.now, work(planning.New(), w.now)) })
+func (w *world) Plan(work func(*planlog.Planner, time.Time) state.Command, then func(time.Time, state.Command)) {
+	w.work = append(w.work, func() { then(w.now, work(planlog.New(), w.now)) })
 }
 
 func (w *world) Probe(address string, then func(time.Time, bool)) {
@@ -132,7 +132,7 @@ func (w *world) cancel(id string) {
 func (w *world) submit(id string, files int, settings state.Settings) {
 	w.t.Helper()
 	submit := state.Submit{ID: id, Graph: graphOf(id), Splits: map[int][]plan.Split{0: make([]plan.Split, files)}, Settings: settings, Environment: w.environment, At: w.now}
-	if _, err := w.machine.Apply(planning.New().Submit(submit)); err != nil {
+	if _, err := w.machine.Apply(planlog.New().Submit(submit)); err != nil {
 		w.t.Fatal(err)
 	}
 	w.settle()

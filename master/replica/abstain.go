@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 )
 
 // A master with an empty directory can't tell whether it is starting the cluster together with the others, or has lost

@@ -15,8 +15,8 @@ import (
 	"github.com/hashicorp/raft"
 	"go.uber.org/goleak"
 
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 	"fletch/test/loopback"
 )
@@ -316,7 +316,7 @@ func submitOf(id string, tasks int) state.Submit {
 }
 
 // planned returns a submission with the plan for its graph, or with none if it is that of a legacy job.
-func planned(c state.Submit) state.Submit { return planning.New().Submit(c).(state.Submit) }
+func planned(c state.Submit) state.Submit { return planlog.New().Submit(c).(state.Submit) }
 
 func legacy(c state.Submit) state.Submit {
 	c.Legacy, c.Plan = true, nil

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 	"fletch/master/archive"
 	"fletch/master/state"
 )

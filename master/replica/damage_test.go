@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/internal/durable"
+	"fletch/internal/sys/durable"
 	"fletch/test/loopback"
 )
 

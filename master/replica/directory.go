@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"fletch/internal/durable"
-	"fletch/internal/flock"
+	"fletch/internal/sys/durable"
+	"fletch/internal/sys/flock"
 )
 
 // The contents of a replica's directory; see docs/format/raft.md.

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"fletch/internal/flock/flocktest"
+	"fletch/internal/sys/flock/flocktest"
 )
 
 func TestCloseUnlocksDuringFork(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"fletch/internal/durable"
+	"fletch/internal/sys/durable"
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"fletch/fault"
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 )
 
@@ -312,7 +312,7 @@ func TestTasksAreCompact(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if payload, err := encodeCommand(planning.New().Next(o.Job, epoch)); err != nil || len(payload) < tasks || len(payload) > tasks+100 {
+	if payload, err := encodeCommand(planlog.New().Next(o.Job, epoch)); err != nil || len(payload) < tasks || len(payload) > tasks+100 {
 		t.Errorf("%d tasks take %d bytes: %v", tasks, len(payload), err)
 	}
 }

@@ -14,9 +14,9 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"fletch/internal/disktest"
-	"fletch/internal/durable"
 	"fletch/internal/plan"
+	"fletch/internal/sys/disktest"
+	"fletch/internal/sys/durable"
 	"fletch/master/state"
 	"fletch/test/loopback"
 )

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 	"fletch/master/state"
 	"fletch/test/loopback"
 )

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 )
 
 // transferPause is the pause between tries to start a term while a transfer of leadership is under way, which may fail.

@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
 
-	"fletch/internal/durable"
+	"fletch/internal/sys/durable"
 )
 
 // tail describes the last file of the log, up to the end of its last complete write.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // raftLog writes the messages of raft and its stores to a slog.Logger. Warnings and errors keep their level, and

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // Messages that raft repeats do not fill the disk.

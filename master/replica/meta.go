@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/raft-wal/types"
 
-	"fletch/internal/durable"
+	"fletch/internal/sys/durable"
 )
 
 // metaName is the file beside the log's own files.

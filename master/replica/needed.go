@@ -13,7 +13,7 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/segment"
 
-	"fletch/internal/durable"
+	"fletch/internal/sys/durable"
 	"fletch/master/state"
 )
 

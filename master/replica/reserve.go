@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	host "fletch/internal/machine"
+	host "fletch/internal/sys/machine"
 )
 
 // reserve is a file that holds the disk space into which the log and the snapshots will grow. Neither this master's other files,

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/disktest"
+	"fletch/internal/sys/disktest"
 	"fletch/master/state"
 )
 

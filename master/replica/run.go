@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
 
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 	"fletch/master/state"
 )
 

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"sync"
 
-	"fletch/internal/durable"
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
+	"fletch/internal/sys/durable"
 )
 
 // errCancelled is the result of checking a cancelled snapshot.

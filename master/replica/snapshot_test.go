@@ -16,8 +16,8 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 )
 
@@ -49,14 +49,14 @@ func fullStateOf(t testing.TB, prepare func(state.Submit) state.Submit) *state.M
 		if id == "waiting" {
 			continue
 		}
-		apply(planning.New().Next(m.Job(id), epoch))
+		apply(planlog.New().Next(m.Job(id), epoch))
 		switch id {
 		case "running":
 			failed := shuffleCommit(id, 0, 1, "w2", m)
 			apply(shuffleCommit(id, 0, 0, "w1", m), state.Fail{Attempt: failed.Attempt, Worker: "w2", Epoch: w2.Epoch, Class: fault.User, Message: "no", At: epoch, ExceededBytes: 1 << 30})
 		case "done":
 			apply(shuffleCommit(id, 0, 0, "w1", m), shuffleCommit(id, 0, 1, "w2", m))
-			apply(planning.New().Next(m.Job(id), epoch))
+			apply(planlog.New().Next(m.Job(id), epoch))
 			for i := range m.Job(id).Stages[1].Len() {
 				apply(shuffleCommit(id, 1, i, "w1", m))
 			}
@@ -126,7 +126,7 @@ func loopStep(m *state.Machine) state.Command {
 			return c
 		}
 	}
-	return planning.New().Next(j, epoch)
+	return planlog.New().Next(j, epoch)
 }
 
 func shuffleCommit(job string, stage, task int, worker string, m *state.Machine) state.Commit {
@@ -178,7 +178,7 @@ func TestListingMustFitItsJob(t *testing.T) {
 }
 
 func TestSnapshotKeepsEverything(t *testing.T) {
-	otherBuild := planning.New()
+	otherBuild := planlog.New()
 	otherBuild.Rules.GroupBytes = 1
 	for name, prepare := range map[string]func(state.Submit) state.Submit{
 		"logged": planned,

@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // stream makes the connections between masters, as a raft.StreamLayer. Every connection starts with the preamble, so

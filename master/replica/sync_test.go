@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"fletch/internal/disktest"
+	"fletch/internal/sys/disktest"
 )
 
 // A replica that forgets its identity in a crash of its machine could vote as another master.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 )
 
 // transport carries raft's messages to the other masters.

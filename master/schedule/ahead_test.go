@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 )
 
@@ -16,7 +16,7 @@ func addReads(t *testing.T, m *state.Machine, path string, bytes int64, planVers
 		splits[i] = plan.Split{Files: []plan.FileRange{{Path: path, Length: bytes, Size: bytes, Stamp: " 1"}}, Bytes: bytes}
 	}
 	g := &plan.Graph{Job: "a", Nodes: addChain(nil), PlanVersion: planVersion}
-	planNext(t, m, mustApply(t, m, planning.New().Submit(state.Submit{ID: "a", Graph: g, Splits: map[int][]plan.Split{0: splits}})))
+	planNext(t, m, mustApply(t, m, planlog.New().Submit(state.Submit{ID: "a", Graph: g, Splits: map[int][]plan.Split{0: splits}})))
 }
 
 func TestShortRemoteTasksStartAhead(t *testing.T) {

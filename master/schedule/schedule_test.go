@@ -11,8 +11,8 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/fault"
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 )
 
@@ -190,11 +190,11 @@ func submit(t fataler, m *state.Machine, id string, nodes []plan.Node, splits in
 			all[n.ID] = make([]plan.Split, splits)
 		}
 	}
-	return planNext(t, m, mustApply(t, m, planning.New().Submit(state.Submit{ID: id, Graph: &plan.Graph{Job: id, Nodes: nodes}, Splits: all, Settings: settings})))
+	return planNext(t, m, mustApply(t, m, planlog.New().Submit(state.Submit{ID: id, Graph: &plan.Graph{Job: id, Nodes: nodes}, Splits: all, Settings: settings})))
 }
 
 func planNext(t fataler, m *state.Machine, j *state.Job) *state.Job {
-	return mustApply(t, m, planning.New().Next(j, time.Time{}))
+	return mustApply(t, m, planlog.New().Next(j, time.Time{}))
 }
 
 // commit commits an attempt with large partitions, so that each becomes a task, and plans the next stages.

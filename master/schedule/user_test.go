@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 )
 
@@ -32,7 +32,7 @@ func newShared(t *testing.T, workers ...Worker) *shared {
 func (c *shared) submit(id string, tasks, priority int, needs plan.Needs) {
 	g := &plan.Graph{Job: id, Nodes: addChain(nil)}
 	g.Nodes[0].Needs = needs
-	planNext(c.t, c.m, mustApply(c.t, c.m, planning.New().Submit(state.Submit{
+	planNext(c.t, c.m, mustApply(c.t, c.m, planlog.New().Submit(state.Submit{
 		ID: id, User: id[:1] + " from " + id, Graph: g, Splits: map[int][]plan.Split{0: make([]plan.Split, tasks)},
 		Settings: state.Settings{SingleAttempts: true, Priority: priority},
 	})))

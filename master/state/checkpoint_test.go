@@ -6,7 +6,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/plan"
-	"fletch/internal/planner"
+	"fletch/internal/plan/planner"
 )
 
 // oneCheckpoint is a job of three stages.

@@ -10,7 +10,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/plan"
-	"fletch/internal/planner"
+	"fletch/internal/plan/planner"
 )
 
 // fataler is a *testing.T or a *rapid.T.

@@ -7,7 +7,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/plan"
-	"fletch/internal/planner/frozen"
+	"fletch/internal/plan/planner/frozen"
 )
 
 // The commands and snapshots of a legacy job lack the planner's decisions: see Job.Legacy. This file derives them as masters of version 1.8

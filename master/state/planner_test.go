@@ -6,7 +6,7 @@ import (
 	"fletch/internal/plan"
 )
 
-// Planner is package planning, which imports this one. So the external test package has to provide it.
+// Planner is package planlog, which imports this one. So the external test package has to provide it.
 var Planner interface {
 	Submit(Submit) Command
 	Listed(*Job, plan.Listing, time.Time) Command

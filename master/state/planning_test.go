@@ -1,8 +1,8 @@
 package state_test
 
 import (
-	"fletch/internal/planning"
+	"fletch/internal/control/planlog"
 	"fletch/master/state"
 )
 
-func init() { state.Planner = planning.New() }
+func init() { state.Planner = planlog.New() }

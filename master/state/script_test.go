@@ -13,7 +13,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/plan"
-	"fletch/internal/planner"
+	"fletch/internal/plan/planner"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

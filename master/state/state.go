@@ -3,7 +3,7 @@
 // order: an event loop in one process, or a Raft log on a cluster. The package is pure. Times and identities arrive in
 // the commands; there is no clock, I/O, goroutine or randomness. So every replica reaches the same state.
 //
-// The package does not plan. The owner does, with package planning, and the commands carry the results. So the state does not depend on the
+// The package does not plan. The owner does, with package planlog, and the commands carry the results. So the state does not depend on the
 // build that applies them. Only legacy jobs are planned here, by rules that never change: see docs/format/plan.md.
 //
 // The owner applies a command, looks at the job that comes back, and performs the job's next action: it plans the next

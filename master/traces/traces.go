@@ -20,7 +20,7 @@ import (
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
 
-	"fletch/internal/queue"
+	"fletch/internal/coord/queue"
 	"fletch/master/journal"
 	"fletch/report"
 )

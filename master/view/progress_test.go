@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 )
 
@@ -29,7 +29,7 @@ func TestProgress(t *testing.T) {
 		}
 		m := state.New()
 		for _, c := range []state.Command{
-			planning.New().Submit(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: splits}}),
+			planlog.New().Submit(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: splits}}),
 			state.Plan{Job: "a", Tasks: tasks},
 			state.Commit{Attempt: state.AttemptID{Job: "a"}, Result: plan.Result{Parts: []plan.Part{{Sink: 1, Name: "p"}}}},
 		} {

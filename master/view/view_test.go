@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 	"fletch/master/state"
 	"fletch/report"
 )
@@ -30,7 +30,7 @@ func TestJob(t *testing.T) {
 		}
 		return o.Job
 	}
-	apply(planning.New().Submit(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: {split}}, At: submitted}))
+	apply(planlog.New().Submit(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: {split}}, At: submitted}))
 	j := apply(state.Plan{Job: "a", Tasks: []plan.Task{{Split: &split}}, At: at(1)})
 
 	running := Job(j, []Attempt{{Stage: 0, Rows: 3, Bytes: 40}}, at(5))
@@ -62,7 +62,7 @@ func TestCancelledJob(t *testing.T) {
 	m := state.New()
 	var j *state.Job
 	for _, c := range []state.Command{
-		planning.New().Submit(state.Submit{ID: "a", Graph: graph, At: time.Unix(10, 0)}),
+		planlog.New().Submit(state.Submit{ID: "a", Graph: graph, At: time.Unix(10, 0)}),
 		state.Plan{Job: "a", Tasks: []plan.Task{{Split: &plan.Split{Count: 1}}}, At: time.Unix(11, 0)},
 		state.Cancel{Job: "a", Reason: "not wanted", At: time.Unix(13, 0)},
 	} {
@@ -102,10 +102,10 @@ func TestSkippedStagesAreLeftOut(t *testing.T) {
 		}
 		return o.Job
 	}
-	j := apply(planning.New().Submit(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: split(100), 2: split(10)}}))
-	apply(planning.New().Next(j, time.Time{}))
+	j := apply(planlog.New().Submit(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: split(100), 2: split(10)}}))
+	apply(planlog.New().Next(j, time.Time{}))
 	apply(state.Commit{Attempt: state.AttemptID{Job: "a"}, Result: plan.Result{Shuffles: []plan.ShuffleOutput{{Exchange: 3, Bytes: []int64{5}}}}})
-	out := Job(apply(planning.New().Next(m.Job("a"), time.Time{})), nil, time.Now())
+	out := Job(apply(planlog.New().Next(m.Job("a"), time.Time{})), nil, time.Now())
 	var names []string
 	for _, s := range out.Stages {
 		names = append(names, s.Name)

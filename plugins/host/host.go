@@ -15,8 +15,8 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/internal/describe"
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
+	"fletch/internal/submit/describe"
 	"fletch/local"
 	"fletch/plugins"
 	"fletch/plugins/open"

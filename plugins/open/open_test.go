@@ -11,7 +11,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"fletch/internal/gobuild"
+	"fletch/test/gobuild"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

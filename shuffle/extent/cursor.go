@@ -6,7 +6,7 @@ import (
 	"io"
 
 	"fletch/engine/batch/frame"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // Cursor is the unread rest of a list of extents.

@@ -21,12 +21,12 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
-	"fletch/internal/vended"
+	"fletch/internal/auth/catalogcreds"
 	"fletch/storage/object"
 	"fletch/storage/object/transport"
 )
 
-func init() { object.Register("az", open, "account", "endpoint", vended.Option) }
+func init() { object.Register("az", open, "account", "endpoint", catalogcreds.Option) }
 
 // web sends the requests of this package.
 var web = &http.Client{Transport: transport.New("az", nil)}
@@ -36,7 +36,7 @@ func open(_ context.Context, bucket string, options url.Values) (object.Client, 
 	if err != nil {
 		return nil, err
 	}
-	a.vendedKey = options.Get(vended.Option)
+	a.vendedKey = options.Get(catalogcreds.Option)
 	return newClient(a, bucket, web)
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/bloberror"
 
 	"fletch/fault"
-	"fletch/internal/vended"
+	"fletch/internal/auth/catalogcreds"
 	"fletch/storage/object"
 	"fletch/storage/object/retry"
 )
@@ -32,7 +32,7 @@ var (
 // do sends a request for a key, and retries transient failures.
 func (c *client) do(ctx context.Context, need right, key string, request func(context.Context) error) error {
 	return retry.Do(ctx, "az://"+c.name, func(ctx context.Context) error {
-		err := vended.Use(ctx, c.vendedKey, "az://"+c.name+"/"+key, request, isRefusal)
+		err := catalogcreds.Use(ctx, c.vendedKey, "az://"+c.name+"/"+key, request, isRefusal)
 		switch {
 		case err == nil, errors.Is(err, object.ErrNotFound), errors.Is(err, object.ErrChanged):
 			return err
@@ -47,7 +47,7 @@ func (c *client) do(ctx context.Context, need right, key string, request func(co
 // nor the store's explanation.
 func (c *client) explain(need right, key string, err error) error {
 	where := fmt.Sprintf("%s az://%s/%s in the storage account %s", need.verb, c.name, key, c.account.name)
-	if _, ok := errors.AsType[*vended.Error](err); ok {
+	if _, ok := errors.AsType[*catalogcreds.Error](err); ok {
 		return fmt.Errorf("%s: %w", where, err)
 	}
 	if answer, ok := errors.AsType[*azcore.ResponseError](err); ok {

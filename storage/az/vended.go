@@ -8,7 +8,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 
-	"fletch/internal/vended"
+	"fletch/internal/auth/catalogcreds"
 )
 
 // vendedSAS adds the SAS token that client.do has chosen to a request.
@@ -17,7 +17,7 @@ type vendedSAS struct{}
 // Do implements policy.Policy.
 func (vendedSAS) Do(r *policy.Request) (*http.Response, error) {
 	u := r.Raw().URL
-	u.RawQuery = strings.TrimPrefix(u.RawQuery+"&"+vended.In(r.Raw().Context()).Token, "&")
+	u.RawQuery = strings.TrimPrefix(u.RawQuery+"&"+catalogcreds.In(r.Raw().Context()).Token, "&")
 	return r.Next()
 }
 

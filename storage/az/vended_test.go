@@ -12,7 +12,7 @@ import (
 
 	"fletch/fault"
 	"fletch/fault/faulttest"
-	"fletch/internal/vended"
+	"fletch/internal/auth/catalogcreds"
 	"fletch/storage/object"
 )
 
@@ -29,11 +29,11 @@ func TestVendedCredentials(t *testing.T) {
 	defer server.Close()
 	t.Setenv("AZURE_STORAGE_CONNECTION_STRING", "AccountName=lake;AccountKey=b3du;BlobEndpoint="+server.URL+"/lake")
 	fetches := 0
-	vended.Register(t.Name(), func(context.Context) ([]*vended.Credentials, error) {
+	catalogcreds.Register(t.Name(), func(context.Context) ([]*catalogcreds.Credentials, error) {
 		fetches++
-		return []*vended.Credentials{{Prefix: "az://bucket/table/", Token: fmt.Sprint("sig=", fetches)}}, nil
+		return []*catalogcreds.Credentials{{Prefix: "az://bucket/table/", Token: fmt.Sprint("sig=", fetches)}}, nil
 	})
-	c, err := open(t.Context(), "bucket", url.Values{vended.Option: {t.Name()}, "account": {"lake"}})
+	c, err := open(t.Context(), "bucket", url.Values{catalogcreds.Option: {t.Name()}, "account": {"lake"}})
 	if err != nil {
 		t.Fatal(err)
 	}

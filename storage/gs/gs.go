@@ -21,13 +21,13 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/internal/vended"
+	"fletch/internal/auth/catalogcreds"
 	"fletch/storage/object"
 	"fletch/storage/object/retry"
 	"fletch/storage/object/transport"
 )
 
-func init() { object.Register("gs", open, "anonymous", "billing_project", vended.Option) }
+func init() { object.Register("gs", open, "anonymous", "billing_project", catalogcreds.Option) }
 
 // client is an object.Client for one bucket.
 type client struct {
@@ -48,7 +48,7 @@ var projectForm = regexp.MustCompile(`^[A-Za-z0-9.:_-]*$`)
 
 func open(_ context.Context, bucket string, options url.Values) (object.Client, error) {
 	c := &client{bucket: bucket, endpoint: defaultEndpoint, http: &http.Client{Transport: transport.New("gs", nil)}}
-	c.billingProject, c.vendedKey = options.Get("billing_project"), options.Get(vended.Option)
+	c.billingProject, c.vendedKey = options.Get("billing_project"), options.Get(catalogcreds.Option)
 	if !projectForm.MatchString(c.billingProject) {
 		return nil, retry.Permanentf("billing_project=%q: give the ID or the number of a project", c.billingProject)
 	}

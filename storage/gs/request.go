@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/vended"
+	"fletch/internal/auth/catalogcreds"
 	"fletch/storage/object/retry"
 )
 
@@ -85,7 +85,7 @@ func (c *client) get(ctx context.Context, r request, unmarshal func([]byte, any)
 
 // send is sendOnce, but renews a catalog's credentials if the store refuses them.
 func (c *client) send(ctx context.Context, r request) (answer *http.Response, err error) {
-	err = vended.Use(ctx, c.vendedKey, "gs://"+c.bucket+"/"+r.key, func(ctx context.Context) error {
+	err = catalogcreds.Use(ctx, c.vendedKey, "gs://"+c.bucket+"/"+r.key, func(ctx context.Context) error {
 		answer, err = c.sendOnce(ctx, r) //nolint:bodyclose // the caller closes it
 		return err
 	}, isRefusal)
@@ -110,7 +110,7 @@ func (c *client) sendOnce(ctx context.Context, r request) (*http.Response, error
 		h.Header.Set(name, value)
 	}
 	if c.vendedKey != "" {
-		h.Header.Set("Authorization", "Bearer "+vended.In(ctx).Token)
+		h.Header.Set("Authorization", "Bearer "+catalogcreds.In(ctx).Token)
 	} else if c.credentials != nil {
 		if err := c.credentials.sign(h); err != nil {
 			return nil, err

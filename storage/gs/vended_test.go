@@ -12,7 +12,7 @@ import (
 
 	"fletch/fault"
 	"fletch/fault/faulttest"
-	"fletch/internal/vended"
+	"fletch/internal/auth/catalogcreds"
 	"fletch/storage/object"
 )
 
@@ -28,11 +28,11 @@ func TestVendedCredentials(t *testing.T) {
 	defer server.Close()
 	t.Setenv("STORAGE_EMULATOR_HOST", server.URL)
 	fetches := 0
-	vended.Register(t.Name(), func(context.Context) ([]*vended.Credentials, error) {
+	catalogcreds.Register(t.Name(), func(context.Context) ([]*catalogcreds.Credentials, error) {
 		fetches++
-		return []*vended.Credentials{{Prefix: "gs://bucket/table/", Token: fmt.Sprint("sig=", fetches)}}, nil
+		return []*catalogcreds.Credentials{{Prefix: "gs://bucket/table/", Token: fmt.Sprint("sig=", fetches)}}, nil
 	})
-	c, err := open(t.Context(), "bucket", url.Values{vended.Option: {t.Name()}})
+	c, err := open(t.Context(), "bucket", url.Values{catalogcreds.Option: {t.Name()}})
 	if err != nil {
 		t.Fatal(err)
 	}

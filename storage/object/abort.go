@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/internal/commit/manifest"
-	"fletch/internal/lease"
+	"fletch/internal/coord/lease"
+	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/storage/object/retry"
 )

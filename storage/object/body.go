@@ -6,7 +6,7 @@ import (
 	"io"
 	"time"
 
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 	"fletch/storage/object/transport"
 )
 

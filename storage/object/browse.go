@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"fletch/internal/stamps"
+	"fletch/internal/files/fileref"
 	"fletch/storage"
 )
 
@@ -64,7 +64,7 @@ func (s *store) Browse(ctx context.Context, pattern, prefix, after string, enoug
 			return nil, false, err
 		}
 		for _, o := range page.Objects {
-			found = append(found, storage.Object{Info: storage.Info{Name: n.with(o.Key).String(), Size: o.Size}, Version: stamps.OfObject(n.options, o.Version)})
+			found = append(found, storage.Object{Info: storage.Info{Name: n.with(o.Key).String(), Size: o.Size}, Version: fileref.Stamp(n.options, o.Version)})
 		}
 		if page.Next == "" || len(found) >= enough || c.Limits().Unordered {
 			return found, page.Next != "", nil

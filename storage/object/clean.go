@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 )
 
 // survey is what an output has, and who has reserved it.

@@ -10,9 +10,9 @@ import (
 	"os"
 	"path"
 
-	"fletch/internal/commit/consumed"
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/consumed"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/manifest"
 	"fletch/storage/internal/glob"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"fletch/engine/plan"
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 	"fletch/storage/object/retry"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"fletch/fault"
-	"fletch/internal/stamps"
+	"fletch/internal/files/fileref"
 	"fletch/storage"
 	"fletch/storage/internal/glob"
 	"fletch/storage/object/retry"
@@ -112,7 +112,7 @@ func newListing(c Client, n name, skip func(string) bool) *listing {
 
 // found returns an object as Find does.
 func (l *listing) found(o Object) storage.Object {
-	return storage.Object{Info: storage.Info{Name: l.name.with(o.Key).String(), Size: o.Size}, Version: stamps.OfObject(l.name.options, o.Version)}
+	return storage.Object{Info: storage.Info{Name: l.name.with(o.Key).String(), Size: o.Size}, Version: fileref.Stamp(l.name.options, o.Version)}
 }
 
 // fixed is what all keys begin with that the name can mean.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"fletch/internal/commit/ledger"
+	"fletch/internal/files/ledger"
 	"fletch/storage/object/objecttest"
 )
 

@@ -6,8 +6,8 @@ import (
 	"errors"
 
 	"fletch/engine/plan"
-	"fletch/internal/commit/manifest"
-	"fletch/internal/lease"
+	"fletch/internal/coord/lease"
+	"fletch/internal/files/manifest"
 )
 
 // The first manifest of an output is written on the condition that there is none. No other process can make that write fail, except by

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 	"fletch/storage"
 	"fletch/storage/object/retry"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 	"fletch/storage/object/retry"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"fletch/engine/plan"
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"

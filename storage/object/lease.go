@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"fletch/internal/lease"
+	"fletch/internal/coord/lease"
 	"fletch/storage"
 	"fletch/storage/object/retry"
 )

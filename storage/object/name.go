@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/stamps"
+	"fletch/internal/files/fileref"
 	"fletch/storage/object/retry"
 )
 
@@ -91,7 +91,7 @@ func (n name) with(key string) name {
 // listed takes apart what Find has returned.
 func listed(path, stamp string) (n name, version string, err error) {
 	n, err = parse(path, nil)
-	if n.options, version = stamps.ParseObject(stamp); strings.HasPrefix(version, stamps.Immutable) {
+	if n.options, version = fileref.ParseStamp(stamp); strings.HasPrefix(version, fileref.ImmutableVersion) {
 		version = ""
 	}
 	return n, version, err

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 
 	"fletch/engine/plan"
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 	"fletch/storage"
 	"fletch/storage/object/retry"
 )

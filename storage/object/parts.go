@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"fletch/engine/plan"
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 	"fletch/storage/object/retry"
 )
 

@@ -10,9 +10,9 @@ import (
 	"slices"
 
 	"fletch/engine/plan"
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/manifest"
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/manifest"
 	"fletch/storage"
 	"fletch/storage/object/retry"
 )

@@ -14,7 +14,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/sink"
 	"fletch/format/textio"
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 	"fletch/local"
 	"fletch/storage"
 	"fletch/storage/object"

@@ -12,7 +12,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
 	"fletch/fault"
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 	"fletch/storage/object/retry"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 )
 

@@ -8,7 +8,7 @@ import (
 	"io"
 
 	"fletch/engine/plan"
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 	"fletch/storage/object/retry"
 )
 

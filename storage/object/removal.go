@@ -3,7 +3,7 @@ package object
 import (
 	"context"
 
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/fault"
-	"fletch/internal/commit/ledger"
-	"fletch/internal/lease"
+	"fletch/internal/coord/lease"
+	"fletch/internal/files/ledger"
 	"fletch/storage"
 	"fletch/storage/object/retry"
 )

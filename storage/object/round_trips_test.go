@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"fletch/engine/plan"
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"

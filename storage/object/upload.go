@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"sync"
 
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 	"fletch/storage/object/retry"
 )
 

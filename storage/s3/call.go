@@ -9,7 +9,7 @@ import (
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
-	"fletch/internal/vended"
+	"fletch/internal/auth/catalogcreds"
 	"fletch/storage/object/retry"
 )
 
@@ -19,7 +19,7 @@ func (c *client) call(ctx context.Context, action, key string, try func(context.
 	renewed := false
 	err := retry.Do(ctx, "s3://"+c.bucket, func(ctx context.Context) error {
 		region := c.region.Load().(string)
-		err := vended.Use(ctx, c.vendedKey, "s3://"+c.bucket+"/"+key, try, isRefusal)
+		err := catalogcreds.Use(ctx, c.vendedKey, "s3://"+c.bucket+"/"+key, try, isRefusal)
 		switch {
 		case err == nil || ctx.Err() != nil:
 			return err

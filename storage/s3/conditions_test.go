@@ -10,7 +10,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
-	"fletch/internal/dirstore"
+	"fletch/internal/commit/dirstore"
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"

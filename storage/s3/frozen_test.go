@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

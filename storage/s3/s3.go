@@ -34,7 +34,7 @@ import (
 	"github.com/aws/smithy-go/logging"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
-	"fletch/internal/vended"
+	"fletch/internal/auth/catalogcreds"
 	"fletch/storage/object"
 	"fletch/storage/object/retry"
 	"fletch/storage/object/transport"
@@ -43,8 +43,8 @@ import (
 func init() {
 	object.Register("s3", func(ctx context.Context, bucket string, options url.Values) (object.Client, error) {
 		return open(ctx, bucket, options)
-	}, "endpoint", "region", "path_style", "profile", "anonymous", "requester_pays", "piece_mib", "encryption", "kms_key", vended.Option)
-	vended.SignV4 = signV4
+	}, "endpoint", "region", "path_style", "profile", "anonymous", "requester_pays", "piece_mib", "encryption", "kms_key", catalogcreds.Option)
+	catalogcreds.SignV4 = signV4
 }
 
 // defaultRegion answers requests for buckets of all regions: it says where they are.
@@ -71,7 +71,7 @@ func open(ctx context.Context, bucket string, options url.Values) (*client, erro
 		return nil, err
 	}
 	c := &client{
-		bucket: bucket, directory: isDirectoryBucket(bucket), anonymous: anonymous, pays: pays, vendedKey: options.Get(vended.Option),
+		bucket: bucket, directory: isDirectoryBucket(bucket), anonymous: anonymous, pays: pays, vendedKey: options.Get(catalogcreds.Option),
 		credentials: aws.NewCredentialsCache(&credentials{load: load}), http: transport.New("s3", trusted(settings)),
 	}
 	if anonymous {

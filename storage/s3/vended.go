@@ -11,12 +11,12 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
-	"fletch/internal/vended"
+	"fletch/internal/auth/catalogcreds"
 )
 
 // vendedCredentials gives the SDK the credentials that call has chosen. They depend on the object, so the SDK must not cache them.
 func vendedCredentials(ctx context.Context) (aws.Credentials, error) {
-	c := vended.In(ctx)
+	c := catalogcreds.In(ctx)
 	return aws.Credentials{AccessKeyID: c.KeyID, SecretAccessKey: c.Secret, SessionToken: c.Token}, nil
 }
 
@@ -34,7 +34,7 @@ func isRefusal(err error) bool {
 	return expired[code] || refused[code] || code == "AccessDenied"
 }
 
-// signV4 is vended.SignV4.
+// signV4 is catalogcreds.SignV4.
 func signV4(r *http.Request, body []byte, service, region string) error {
 	settings, err := loadSettings(r.Context(), "")
 	if err != nil {

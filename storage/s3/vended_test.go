@@ -12,7 +12,7 @@ import (
 
 	"fletch/fault"
 	"fletch/fault/faulttest"
-	"fletch/internal/vended"
+	"fletch/internal/auth/catalogcreds"
 	"fletch/storage/object"
 )
 
@@ -29,11 +29,11 @@ func TestVendedCredentials(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "own")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "own")
 	fetches := 0
-	vended.Register(t.Name(), func(context.Context) ([]*vended.Credentials, error) {
+	catalogcreds.Register(t.Name(), func(context.Context) ([]*catalogcreds.Credentials, error) {
 		fetches++
-		return []*vended.Credentials{{Prefix: "s3://bucket/table/", KeyID: "id", Secret: "secret", Token: fmt.Sprint("sig=", fetches)}}, nil
+		return []*catalogcreds.Credentials{{Prefix: "s3://bucket/table/", KeyID: "id", Secret: "secret", Token: fmt.Sprint("sig=", fetches)}}, nil
 	})
-	c, err := open(t.Context(), "bucket", url.Values{vended.Option: {t.Name()}, "endpoint": {server.URL}})
+	c, err := open(t.Context(), "bucket", url.Values{catalogcreds.Option: {t.Name()}, "endpoint": {server.URL}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/manifest"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

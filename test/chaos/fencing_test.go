@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"fletch/client"
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 	"fletch/test/harness"
 )
 

@@ -18,9 +18,9 @@ import (
 
 	"fletch/engine"
 	"fletch/format/parquetio"
-	"fletch/internal/failpoint"
-	"fletch/internal/gobuild"
+	"fletch/internal/diag/failpoint"
 	"fletch/local"
+	"fletch/test/gobuild"
 	"fletch/test/harness"
 )
 

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 	"fletch/test/harness"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 	"fletch/test/harness"
 	"fletch/test/servers"
 )

@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/gobuild"
 	"fletch/report"
+	"fletch/test/gobuild"
 	"fletch/test/harness"
 )
 

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"syscall"
 
-	"fletch/internal/failpoint"
-	"fletch/internal/kerneltest"
+	"fletch/internal/diag/failpoint"
+	"fletch/internal/sys/kerneltest"
 	"fletch/test/harness"
 )
 

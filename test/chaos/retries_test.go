@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 	"fletch/test/harness"
 	"fletch/test/servers"
 )

@@ -23,9 +23,9 @@ import (
 
 	"fletch/engine"
 	"fletch/format/delta"
-	"fletch/internal/failpoint"
-	"fletch/internal/gobuild"
+	"fletch/internal/diag/failpoint"
 	"fletch/local"
+	"fletch/test/gobuild"
 	"fletch/test/harness"
 	"fletch/test/loopback"
 	"fletch/test/mockapi"

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"testing"
 
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 	"fletch/test/harness"
 	"fletch/test/servers"
 )

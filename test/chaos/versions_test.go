@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/manifest"
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/manifest"
 	"fletch/test/harness"
 	"fletch/test/servers"
 )

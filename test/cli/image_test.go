@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/kerneltest"
+	"fletch/internal/sys/kerneltest"
 	"fletch/test/harness"
 	"fletch/test/internal/clitest"
 )

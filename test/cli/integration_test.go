@@ -5,7 +5,7 @@ package cli
 import (
 	"testing"
 
-	"fletch/internal/kerneltest"
+	"fletch/internal/sys/kerneltest"
 	"fletch/test/internal/clitest"
 )
 

@@ -3,7 +3,7 @@ package cli
 import (
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"fletch/internal/gobuild"
+	"fletch/test/gobuild"
 	"fletch/test/internal/clitest"
 )
 

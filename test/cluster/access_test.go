@@ -24,8 +24,8 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
-	"fletch/internal/kerneltest"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
+	"fletch/internal/sys/kerneltest"
 	"fletch/test/harness"
 )
 

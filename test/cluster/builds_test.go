@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"fletch/client"
-	"fletch/internal/describe"
+	"fletch/internal/submit/describe"
 	"fletch/report"
 	"fletch/test/harness"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/durable"
+	"fletch/internal/sys/durable"
 	"fletch/plugins"
 	"fletch/test/harness"
 	"fletch/test/loopback"

@@ -16,8 +16,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/kerneltest"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
+	"fletch/internal/sys/kerneltest"
 	"fletch/test/harness"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 	"fletch/test/harness"
 )
 

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/disktest"
+	"fletch/internal/sys/disktest"
 	"fletch/test/harness"
 )
 

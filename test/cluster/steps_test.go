@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"fletch/internal/kerneltest"
+	"fletch/internal/sys/kerneltest"
 	"fletch/test/harness"
 )
 

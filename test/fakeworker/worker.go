@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 	"fletch/test/loopback"
 )
 

@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"strings"
 
-	"fletch/internal/gobuild"
+	"fletch/test/gobuild"
 )
 
 // BuildFletch builds the command fletch into a file.

@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"fletch/client"
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 	"fletch/test/loopback"
 )
 

@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"testing"
 
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 )
 
 // running is a process.

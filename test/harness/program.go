@@ -31,8 +31,8 @@ import (
 
 	"go.uber.org/goleak"
 
-	"fletch/internal/gobuild"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
+	"fletch/test/gobuild"
 )
 
 // Program is the fletch program of a package's tests, with everything that they create.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"fletch/internal/gobuild"
+	"fletch/test/gobuild"
 )
 
 // Released builds fletch from a commit of this repository. It returns the program and the directory with that commit's sources. It is

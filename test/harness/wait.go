@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 )
 
 // Timeout is how long anything may take. Only something that hangs takes that long.

@@ -248,5 +248,5 @@ func qualify(p *types.Package) string {
 
 // isPlan reports whether engine/plan has aliases for types of a package.
 func isPlan(p *types.Package) bool {
-	return p.Path() == "fletch/internal/plan" || p.Path() == "fletch/internal/planner"
+	return p.Path() == "fletch/internal/plan" || p.Path() == "fletch/internal/plan/planner"
 }

@@ -11,7 +11,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"fletch/internal/commit/ledger"
+	"fletch/internal/files/ledger"
 	"fletch/test/runsim/internal/script"
 )
 

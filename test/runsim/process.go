@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/internal/vfs"
-	"fletch/internal/vfs/memfs"
+	"fletch/internal/sys/vfs"
+	"fletch/internal/sys/vfs/memfs"
 	"fletch/local"
 	"fletch/report"
 	"fletch/test/runsim/internal/backend"

@@ -34,7 +34,7 @@ var planted = []file{
 		{"a retry keeps an outdated list", `case «changed || pinned.Rebased(n, l.Originals)»:`, "false", simulator},
 		{"a retry does not name late files", `«d.Pinned != nil» && len(late)`, "false", simulator},
 	}},
-	{"internal/commit/newfiles/judge.go", []safeguard{
+	{"internal/files/newfiles/judge.go", []safeguard{
 		{"a changed file is read again", `case «e.Known»:`, "false", simulator},
 		{"a file that only some outputs have is skipped", `&& «lacking != nil»:`, "false", simulator},
 		{"a compressed file is read again", `case «duplicated || twin.Gone || relocated»:`, "false", simulator},
@@ -64,13 +64,13 @@ var planted = []file{
 	{"format/internal/tablesink/removal.go", []safeguard{
 		{"a redo leaves the old rows in a table", `if !r.All && «len(r.Files) == 0» {`, "true", repairs},
 	}},
-	{"internal/commit/ledger/position.go", []safeguard{
+	{"internal/files/ledger/position.go", []safeguard{
 		{"two jobs share a position", `p.IsNew && «len(readers) > 0» {`, "false", simulator},
 	}},
-	{"internal/commit/ledger/restore.go", []safeguard{
+	{"internal/files/ledger/restore.go", []safeguard{
 		{"a restore is ignored", `if «len(audit.Undone)+len(audit.Revived) == 0» {`, "true", simulator},
 	}},
-	{"internal/commit/ledger/commit.go", []safeguard{
+	{"internal/files/ledger/commit.go", []safeguard{
 		{"a stalled run acts on an outdated decision", `if «rival != nil» {`, "false", simulator},
 		{"a late retry replaces newer partitions", `if «p == nil» ||`, "true", simulator},
 	}},
@@ -94,10 +94,10 @@ var planted = []file{
 	{"internal/commit/steps/commit_connector.go", []safeguard{
 		{"a connector's commit is not recognised", `case err != nil || «l.Manifest.Has(s.to.Update)»:`, "false", simulator},
 	}},
-	{"internal/dirstore/put_new.go", []safeguard{
+	{"internal/commit/dirstore/put_new.go", []safeguard{
 		{"a table's commit is not synced again", `return «durable.SyncDir(f.String())»`, "nil", simulator},
 	}},
-	{"internal/dirstore/create.go", []safeguard{
+	{"internal/commit/dirstore/create.go", []safeguard{
 		{"a table's data is not synced", `errors.Join(«f.Sync()»,`, "nil", simulator},
 	}},
 	{"format/internal/tablesink/cleanup.go", []safeguard{
@@ -106,14 +106,14 @@ var planted = []file{
 	{"format/internal/tablesink/state.go", []safeguard{
 		{"a table's state is overwritten", `|| «!bytes.Equal(was.content, ch.old)» {`, "false", simulator},
 	}},
-	{"internal/commit/consumed/change.go", []safeguard{
+	{"internal/files/consumed/change.go", []safeguard{
 		{"two jobs consume one file", `case «BaseOf(m) != c.Base» || `, "false", simulator},
 	}},
-	{"internal/commit/manifest/state.go", []safeguard{
+	{"internal/files/manifest/state.go", []safeguard{
 		{"a run commits twice", `if «s.HasRun(u)» {`, "false", simulator},
 		{"two jobs advance one position", `if «s.Positions[a.Source] != a.From» {`, "false", overtaken},
 	}},
-	{"internal/commit/consumed/copy.go", []safeguard{
+	{"internal/files/consumed/copy.go", []safeguard{
 		{"a compaction undoes an append", `case «head.Replaces != hashOf(m)»:`, "false", overtaken},
 	}},
 	{"storage/part.go", []safeguard{

@@ -63,26 +63,26 @@ var table = []file{
 			"TestEveryFlippedBitIsFound shuffle.TestEveryFlippedByteIsFound shuffle.TestDamagedMemory shuffle/spill.TestFlippedBits"},
 		{"a stream that lacks frames", `if «wantFrames != uint64(frames) || wantRows != uint64(rows)» {`, "false", "TestStreamThatIsNotWhatWasWritten"},
 	}},
-	{"internal/checkpoint/dir.go", []safeguard{
+	{"internal/commit/checkpoint/dir.go", []safeguard{
 		{"a damaged index, seal or record", `case «crc32.Checksum(text, castagnoli) != sum»:`, "false", "TestEveryDamageIsFound"},
 	}},
-	{"internal/checkpoint/piece.go", []safeguard{
+	{"internal/commit/checkpoint/piece.go", []safeguard{
 		{"a piece under another name", `return «x.Name == name» && `, "true", "TestEveryDamageIsFound"},
 		{"a piece that only its own run may use", `«!p.index.Reusable»`, "false", "TestPieceThatIsNotReusable"},
 	}},
-	{"internal/checkpoint/seal.go", []safeguard{
+	{"internal/commit/checkpoint/seal.go", []safeguard{
 		{"a damaged copy of a quarantine", `«sum != part.CRC32C»`, "false", "TestDamagedQuarantine"},
 	}},
-	{"internal/checkpoint/begin.go", []safeguard{
+	{"internal/commit/checkpoint/begin.go", []safeguard{
 		{"an append after the resumed job was listed", `if «published» {`, "false", "TestAppendAfterListing"},
 		{"a commit while the resumed job begins", `«d.checkAsListed(ctx, &r)»; err != nil { // again`, "nil", "TestCommitDuringBegin"},
 	}},
-	{"internal/checkpoint/commit.go", []safeguard{
+	{"internal/commit/checkpoint/commit.go", []safeguard{
 		{"a resumed job that begins during a commit", `if err = «d.checkNotResumed(ctx, job)»; err == nil {`, "nil", "TestBeginDuringCommit"},
 		{"a late begin after a later run", `case «found.owner() == *r.Replaces» ||`, "true", "TestLateBeginSparesALaterRun"},
 		{"a commit that has failed in doubt", `} else if «refused(err)» {`, "true", "internal/commit/steps.TestResumeAfterAFailedCommit"},
 	}},
-	{"internal/checkpoint/cleanup.go", []safeguard{
+	{"internal/commit/checkpoint/cleanup.go", []safeguard{
 		{"a resumed job that begins during a clean-up", `err != nil || «found.owner().Run == job» {`, "true", "TestRunDuringRemovalOfTheRecord"},
 		{"outputs count as published after a success", `«r.Runs = nil» //`, skipped, "TestRunAfterASuccessCommits"},
 	}},
@@ -111,13 +111,13 @@ var table = []file{
 	{"engine/internal/operator/call/markers.go", []safeguard{
 		{"a new failure after the failures are written", `if «written» {`, "false", "local.TestFailuresAreCommittedFirst"},
 	}},
-	{"internal/dirstore/dirstore.go", []safeguard{
+	{"internal/commit/dirstore/dirstore.go", []safeguard{
 		{"a swap of another value", `if err == nil && «!bytes.Equal(is, old)» {`, "false", "internal/commit/runs.TestSwapsInAFolder"},
 	}},
 	{"internal/commit/steps/commit_connector.go", []safeguard{
 		{"a commit whose answer was lost", `case err != nil || «l.Manifest.Has(s.to.Update)»:`, "false", "local.TestOutageAtEachCall"},
 	}},
-	{"internal/commit/newfiles/judge.go", []safeguard{
+	{"internal/files/newfiles/judge.go", []safeguard{
 		{"outputs that disagree about a file", `&& «lacking != nil»:`, "false", "local.TestAddedOutput"},
 		{"an input that was copied", `|| «relocated»:`, "false", "local.TestCopiedInput"},
 	}},
@@ -201,10 +201,10 @@ var table = []file{
 	{"storage/object/lease.go", []safeguard{
 		{"a renewal after the end of its job", `return o.wrap(«o.client.Delete(ctx, key)»)`, "nil", "TestInterleavings/publisher,renewer,clean-up"},
 	}},
-	{"internal/vfs/os_file.go", []safeguard{
+	{"internal/sys/vfs/os_file.go", []safeguard{
 		{"a job that has gone on without the lock", `«mark.Type == unix.F_RDLCK»`, "false", "storage.TestAppendBypassesAScriptsLock"},
 	}},
-	{"internal/commit/consumed/change.go", []safeguard{
+	{"internal/files/consumed/change.go", []safeguard{
 		{"a list that another job has changed", `case «BaseOf(m) != c.Base» || `, "false", "storage.TestConsumeLosesTheRename"},
 	}},
 	{"storage/output_late_files.go", []safeguard{
@@ -259,7 +259,7 @@ var table = []file{
 		{"a living owner's directory", `if locked, err := lock.TryLock(); «!locked» {`, "false", "TestOutputSweepsTheDead"},
 		{"a directory that was half removed", `if «vfs.Rename(o.dir, dead, vfs.Replace) != nil» {`, "true", "TestHalfRemoved"},
 	}},
-	{"internal/durable/durable.go", []safeguard{
+	{"internal/sys/durable/durable.go", []safeguard{
 		{"a damaged identity, term or vote", `if «sum != checksumLine(text)» {`, "false",
 			"TestEveryFlippedBitAndCutIsFound master/replica.TestEveryFlippedByteIsFound master/replica.TestOpenRefuses worker.TestForeignDirectory"},
 		{"fsync of an identity, a term or a vote", `err = «f.Sync()»`, "nil",
@@ -341,11 +341,11 @@ var table = []file{
 		{"a copy of a worker's restart state", `if «state.Fingerprint != here» {`, "false", "TestInvalidRestartState/copied_directory"},
 		{"an output that was cut after the shutdown", `if «info.Size() != bytes» {`, "false", "TestInvalidRestartState/output_cut"},
 	}},
-	{"internal/planner/describe.go", []safeguard{
+	{"internal/plan/planner/describe.go", []safeguard{
 		{"a quarantine that another pass misses", `«alignPasses(p.Stages)»`, skipped, "master/state.TestPassesHaveTheSameTasks"},
 	}},
-	{"internal/planner/reuse.go", []safeguard{
-		{"a checkpoint of other rules", `if «r.rulesID != ""» {`, "false", "internal/planning.TestCheckpointNamesItsRules"},
+	{"internal/plan/planner/reuse.go", []safeguard{
+		{"a checkpoint of other rules", `if «r.rulesID != ""» {`, "false", "internal/control/planlog.TestCheckpointNamesItsRules"},
 		{"pieces of other slices or runs", `if «s.Grain != ""» {`, "false", "TestPiecesOfRuns"},
 		{"a checkpoint of other stages", `«seal.Layout != r.Layout(c)»`, "false", "TestCheckpointMustFit"},
 		{"checkpoints of two results of a volatile stage", `«r.Used[other].Origin != seal.Origin»`, "false", "TestCheckpointsMustAgree"},

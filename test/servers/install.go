@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/flock"
-	"fletch/internal/gobuild"
+	"fletch/internal/sys/flock"
+	"fletch/test/gobuild"
 )
 
 // install runs commands in a copy of the directory name of files, and returns that copy. It is made once, in the user's directory for caches,

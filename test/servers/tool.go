@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/gobuild"
+	"fletch/test/gobuild"
 )
 
 // tool returns a server's program, of the version that tools/NAME/go.mod pins. Go compiles it once, which takes minutes, and keeps it in its cache.

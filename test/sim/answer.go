@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 )
 
 // answer is the right result of a job.
@@ -81,7 +81,7 @@ func functionsOf(j *job) map[route][]int {
 	if j.settings.MaxFailedRecords == 0 {
 		return functions
 	}
-	stages, err := planning.New().Rules.Stages(j.graph)
+	stages, err := planlog.New().Rules.Stages(j.graph)
 	if err != nil {
 		j.world.violated(rightAnswer, "job %s can't be cut into stages: %v", j.id, err)
 	}

@@ -1,14 +1,14 @@
 package sim
 
 import (
+	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
-	"fletch/internal/planning"
 )
 
 // newPlanner returns the planner of a master's process. Half of them have rules of their own, as another build would. So a job is often planned
 // by one build and continued by another.
-func (w *world) newPlanner() *planning.Planner {
-	p := planning.New()
+func (w *world) newPlanner() *planlog.Planner {
+	p := planlog.New()
 	if r := &p.Rules; w.chance(1, 2) {
 		r.GroupBytes, r.MaxParts = 1<<w.rand.IntN(26), 1<<w.rand.IntN(8)
 		r.Lookup.Bytes, r.Lookup.Blocks, r.Filter.Bytes = 1<<w.rand.IntN(28), 1<<w.rand.IntN(14), 1<<w.rand.IntN(28)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/internal/ratelimit"
+	"fletch/internal/coord/ratelimit"
 )
 
 // executor is a job's process on a worker, as far as rate limits go: the real ratelimit.Gate, and the agent that relays for it.

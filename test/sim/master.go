@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/internal/planning"
+	"fletch/internal/control/planlog"
 	"fletch/master/lead"
 	"fletch/master/state"
 )
@@ -20,8 +20,8 @@ type master struct {
 	process    *process
 	skew       time.Duration // of its clock
 	replica    *replica
-	planner    *planning.Planner // of its build, which may be another one after each start
-	leaderTerm *leaderTerm       // nil if it does not lead, as far as it knows
+	planner    *planlog.Planner // of its build, which may be another one after each start
+	leaderTerm *leaderTerm      // nil if it does not lead, as far as it knows
 }
 
 func newMaster(w *world, name string) *master {
@@ -202,7 +202,7 @@ func (r *leaderTerm) land(batch []proposal, outcomes []outcome) {
 }
 
 // Plan implements lead.Host.
-func (r *leaderTerm) Plan(work func(*planning.Planner, time.Time) state.Command, then func(time.Time, state.Command)) {
+func (r *leaderTerm) Plan(work func(*planlog.Planner, time.Time) state.Command, then func(time.Time, state.Command)) {
 	r.later(r.world.skewed(time.Millisecond, r.world.luck.duty), func() { then(r.clock(), work(r.planner, r.clock())) })
 }
 

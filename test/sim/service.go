@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/internal/ratelimit"
+	"fletch/internal/coord/ratelimit"
 )
 
 // service is what jobs call. It checks each call against limits, pauses and earlier calls.

@@ -7,7 +7,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/ratelimit"
+	"fletch/internal/coord/ratelimit"
 )
 
 // worker is a machine on which a worker's processes run, one after another.

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"testing"
 
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 	"fletch/test/harness"
 	"fletch/test/seed"
 )

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/disktest"
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
+	"fletch/internal/sys/disktest"
 )
 
 var record = flag.Bool("record", false, "write the fixtures first: only for record.sh")

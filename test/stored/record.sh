@@ -19,6 +19,9 @@ trap 'rm -rf "$sources"' EXIT
 git -C ../.. archive "$commit" | tar -x -C "$sources" --exclude=test/stored
 mkdir -p "$sources/test/stored/testdata/$version"
 cp ./*.go "$sources/test/stored"
+if [[ ! -d $sources/internal/sys ]]; then # up to 1.9, internal/ is flat
+	sed -i -E 's#"fletch/internal/(sys|diag)/#"fletch/internal/#' "$sources"/test/stored/*.go
+fi
 
 go test -C "$sources/test/stored" -tags=integration -count=1 . "$@" -record
 cp -r "$sources/test/stored/testdata" .

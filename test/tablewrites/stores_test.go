@@ -15,7 +15,7 @@ import (
 	"fletch/fault"
 	"fletch/format/jsonio"
 	"fletch/format/sink"
-	"fletch/internal/disktest"
+	"fletch/internal/sys/disktest"
 	"fletch/local"
 )
 

@@ -15,10 +15,9 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/coord/ratelimit"
+	"fletch/internal/files/readnotes"
 	"fletch/internal/plan"
-	"fletch/internal/ratelimit"
-	"fletch/internal/readcount"
-	"fletch/internal/suspect"
 	"fletch/shuffle"
 	"fletch/storage"
 )
@@ -165,7 +164,7 @@ func (a *attempt) newRun(search *exec.Failures) *run {
 	if split := spec.Task.Split; split != nil {
 		ctx = storage.Expect(ctx, split.Files)
 		if slices.ContainsFunc(split.Files, func(f plan.FileRange) bool { return f.Whole }) {
-			ctx = readcount.With(ctx, &spec.Progress.FileBytes)
+			ctx = readnotes.CountBytes(ctx, &spec.Progress.FileBytes)
 		}
 	}
 	a.runs++
@@ -178,7 +177,7 @@ func (a *attempt) newRun(search *exec.Failures) *run {
 		r.task.Origin = spec.Task.Lo
 	}
 	r.notes.WantsUnread = j.Graph != nil && j.Graph.Copy() != nil
-	r.task.Context = suspect.WithNotes(a.watchFiles(r), &r.notes)
+	r.task.Context = readnotes.WithNotes(a.watchFiles(r), &r.notes)
 	r.task.RealignBytes = j.realignBytes(stage.Root, spec.Task.SliceBytes)
 	r.storing, r.stopStoring = context.WithCancel(a.ctx)
 	if plan.IsRemote(spec.Task.Split) {

@@ -6,13 +6,13 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/suspect"
+	"fletch/internal/files/readnotes"
 )
 
 // watchFiles returns a context that turns doubts about input files into warnings. Of the pointers it names only the
 // first, because a repository may have thousands.
 func (a *attempt) watchFiles(r *run) context.Context {
-	return suspect.Watch(r.task.Context, func(doubt error) {
+	return readnotes.WatchDoubts(r.task.Context, func(doubt error) {
 		if exec.DamageOf(doubt) == nil {
 			a.pointer.CompareAndSwap(nil, &doubt)
 			doubt = *a.pointer.Load()

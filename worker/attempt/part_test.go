@@ -19,7 +19,7 @@ import (
 	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/plan"
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 	"fletch/shuffle"
 	"fletch/storage"
 	"fletch/worker/attempt"

@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/coro"
-	"fletch/internal/checkpoint"
+	"fletch/internal/commit/checkpoint"
 	"fletch/internal/plan"
 )
 

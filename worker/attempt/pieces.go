@@ -14,9 +14,9 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/internal/checkpoint"
+	"fletch/internal/commit/checkpoint"
 	"fletch/internal/plan"
-	"fletch/internal/planner"
+	"fletch/internal/plan/planner"
 	"fletch/shuffle"
 )
 

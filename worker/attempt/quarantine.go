@@ -14,7 +14,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/checkpoint"
+	"fletch/internal/commit/checkpoint"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

@@ -15,10 +15,10 @@ import (
 	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/internal/failpoint"
-	"fletch/internal/machine"
+	"fletch/internal/diag/failpoint"
+	"fletch/internal/files/readnotes"
 	"fletch/internal/plan"
-	"fletch/internal/suspect"
+	"fletch/internal/sys/machine"
 	"fletch/shuffle"
 	"fletch/shuffle/spill"
 	"fletch/storage"
@@ -49,7 +49,7 @@ type run struct {
 	committing  []*coro.Future[plan.Part] // of the latest files and pieces
 	reused      map[string]int64          // counts the pieces that it has taken
 
-	notes    suspect.Notes
+	notes    readnotes.Notes
 	cutLine  bool // it has failed because it read only the beginning of a line
 	found    *findings
 	inspects bool // it only looks for damaged files

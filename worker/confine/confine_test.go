@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/disktest"
+	"fletch/internal/sys/disktest"
 )
 
 // TestMain lets the test binary be the confining program, and the one that is confined.

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 )
 
 // The process that sets up the namespaces stays as their init process. The program must not be PID 1 itself: some programs name files after their PID, the

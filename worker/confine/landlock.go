@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 )
 
 // Landlock has only rules that allow, and a rule for a directory covers all that is below it. So a path is hidden by allowing everything

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/kerneltest"
+	"fletch/internal/sys/kerneltest"
 )
 
 func TestLandlock(t *testing.T) {

@@ -17,8 +17,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/disktest"
-	"fletch/internal/kerneltest"
+	"fletch/internal/sys/disktest"
+	"fletch/internal/sys/kerneltest"
 )
 
 // confined runs this program in a sandbox. It returns what it has printed.

@@ -10,9 +10,9 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/failpoint"
-	"fletch/internal/logtext"
+	"fletch/internal/diag/failpoint"
 	"fletch/internal/plan"
+	"fletch/internal/text/logtext"
 	"fletch/shuffle"
 	"fletch/worker/attempt"
 	"fletch/worker/confine"

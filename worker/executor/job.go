@@ -12,7 +12,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/trust"
+	"fletch/internal/auth/trust"
 	"fletch/shuffle"
 	"fletch/shuffle/transfer"
 	"fletch/storage"

@@ -4,7 +4,7 @@ import (
 	"runtime/debug"
 
 	"fletch/api"
-	"fletch/internal/machine"
+	"fletch/internal/sys/machine"
 	"fletch/worker/attempt"
 )
 

@@ -14,8 +14,8 @@ import (
 	"fletch/engine"
 	"fletch/fault"
 	"fletch/internal/commit/steps"
+	"fletch/internal/coord/ratelimit"
 	"fletch/internal/plan"
-	"fletch/internal/ratelimit"
 )
 
 // description is the job as the agent has described it.

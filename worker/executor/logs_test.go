@@ -12,8 +12,8 @@ import (
 	"fletch/api"
 	"fletch/engine"
 	"fletch/engine/coro"
-	"fletch/internal/logtext"
 	"fletch/internal/plan"
+	"fletch/internal/text/logtext"
 	"fletch/shuffle/transfer"
 	"fletch/worker/attempt"
 )

@@ -7,8 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"fletch/api"
-	"fletch/internal/queue"
-	"fletch/internal/ratelimit"
+	"fletch/internal/coord/queue"
+	"fletch/internal/coord/ratelimit"
 )
 
 // logBytes limits the log records that wait to be sent.

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"fletch/api"
-	"fletch/internal/describe"
+	"fletch/internal/submit/describe"
 	"fletch/test/harness"
 )
 

@@ -17,8 +17,8 @@ import (
 	"fletch/engine"
 	"fletch/engine/coro"
 	"fletch/fault"
-	"fletch/internal/outage"
-	"fletch/internal/ratelimit"
+	"fletch/internal/coord/ratelimit"
+	"fletch/internal/diag/outage"
 )
 
 // Opener opens a plugin and returns its function Job, which is called with these arguments. The plugin's code also

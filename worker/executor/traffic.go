@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"fletch/api"
-	"fletch/internal/outage"
+	"fletch/internal/diag/outage"
 	"fletch/storage"
 	"fletch/storage/object/transport"
 )

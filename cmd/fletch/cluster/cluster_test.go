@@ -16,7 +16,7 @@ import (
 	"go.uber.org/goleak"
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/disktest"
+	"fletch/internal/sys/disktest"
 	"fletch/test/loopback"
 )
 

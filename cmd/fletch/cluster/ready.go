@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/client"
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 )
 
 // readyInterval is the time between two checks of a starting process.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/internal/disktest"
+	"fletch/internal/sys/disktest"
 )
 
 // TestSaveOnFullDisk saves longer and shorter states. One that needs more space leaves the file as it was.

@@ -22,7 +22,7 @@ import (
 
 	"fletch/client"
 	"fletch/cmd/fletch/flock"
-	"fletch/internal/machine"
+	"fletch/internal/sys/machine"
 )
 
 // Config says what to start.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"fletch/internal/plan"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 	"fletch/local"
 )
 

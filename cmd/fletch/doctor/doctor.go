@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/cmd/fletch/userdir"
-	"fletch/internal/machine"
+	"fletch/internal/sys/machine"
 	"fletch/plugins/source"
 	"fletch/storage"
 )

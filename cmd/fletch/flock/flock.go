@@ -1,4 +1,4 @@
-// Package flock takes locks on files by path. Unlike internal/flock, it allows the holder to remove the locked file. This package is not an API.
+// Package flock takes locks on files by path. Unlike internal/sys/flock, it allows the holder to remove the locked file. This package is not an API.
 package flock
 
 import (
@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"fletch/internal/backoff"
-	"fletch/internal/flock"
+	"fletch/internal/coord/backoff"
+	"fletch/internal/sys/flock"
 )
 
 // Take creates the file if necessary and locks it. Closing the file releases the lock, and so does the end of the

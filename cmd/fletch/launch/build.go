@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"fletch/cmd/fletch/userdir"
-	"fletch/internal/machine"
+	"fletch/internal/sys/machine"
 	"fletch/plugins"
 	"fletch/plugins/build"
 	"fletch/plugins/source"

@@ -17,8 +17,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/credentials"
-	"fletch/internal/describe"
+	"fletch/internal/auth/storecreds"
+	"fletch/internal/submit/describe"
 	"fletch/local"
 )
 
@@ -46,7 +46,7 @@ func start(ctx context.Context, p program, config Config) (*child, error) {
 	c.cmd.Args[0] = p.name
 	c.cmd.Stdin, c.cmd.Stdout, c.cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	c.cmd.ExtraFiles = []*os.File{status}
-	c.cmd.Env = append(append(credentials.Inherited(os.Environ(), config.Env), config.Env...), local.StatusEnv+"="+strconv.Itoa(statusFD))
+	c.cmd.Env = append(append(storecreds.Inherited(os.Environ(), config.Env), config.Env...), local.StatusEnv+"="+strconv.Itoa(statusFD))
 	// An inherited value must not keep the job from running.
 	c.cmd.Env = append(c.cmd.Env, local.RunsEnv+"="+config.Runs)
 	// SIGTERM lets an orphaned child clean up: local.Main cancels the job and does not wait for functions that hang.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"fletch/cmd/fletch/internal/inspect"
-	"fletch/internal/terminal"
+	"fletch/internal/text/terminal"
 )
 
 // input is what the templates of a job for an input need, as Go code.

@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 
 	"fletch/client"
-	"fletch/internal/terminal"
-	"fletch/internal/units"
+	"fletch/internal/text/terminal"
+	"fletch/internal/text/units"
 	"fletch/report"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // width returns the bytes of a value of a fixed-width type, or zero.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // Piece is some rows of a Source that are packed together. Their packed form is the buffers of their Arrow columns, depth

@@ -8,7 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // Unpacker turns packed pieces into records. It joins several pieces in one record, because operators have a fixed cost for

@@ -10,7 +10,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/batch"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // Pointer is the address of a field, with its type.

@@ -8,7 +8,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/internal/operator/aggregate"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // Nils carries what a key loses: which of a record's empty slices and maps are nil. Sinks write these as nulls. The accumulator is a

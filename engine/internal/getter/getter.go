@@ -15,7 +15,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/batch/decimal"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // Field returns the field that a function returns. The function takes a record and returns a key. Call calls it with their addresses.

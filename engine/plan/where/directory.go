@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/internal/timetext"
+	"fletch/internal/text/timetext"
 )
 
 // NullDirectory is the value in a directory name that stands for null or an empty string.

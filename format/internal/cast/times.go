@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"fletch/format/internal/flat"
-	"fletch/internal/timetext"
+	"fletch/internal/text/timetext"
 )
 
 // Instant is a time.Time as package batch has it, in one value.

@@ -9,7 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/format/internal/jsontext"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // SampleRecords is how many records of a text file are compared.

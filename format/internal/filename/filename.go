@@ -15,7 +15,7 @@ import (
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/missingfield"
 	"fletch/format/internal/names"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // Index returns the field that would take a column of this name, or -1.

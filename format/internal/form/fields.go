@@ -7,7 +7,7 @@ import (
 	"unicode"
 
 	"fletch/engine/batch/decimal"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // jsonField is a field of a struct, or of a struct embedded in it, as encoding/json sees it.

@@ -14,7 +14,7 @@ import (
 	"fletch/format/internal/jsontext"
 	"fletch/format/sink"
 	"fletch/format/source"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // Source is for records of any type. A format converts it to that of its records at the end, so that little of the format is generic.

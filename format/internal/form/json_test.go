@@ -13,7 +13,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/format/internal/jsontext"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // oldForm is that of Fletch 1.7, which had one for all formats.

@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // record adds to a form what applies to the record as a whole: a pointer to a struct has the struct's columns, and the columns of

@@ -13,7 +13,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/format/internal/jsontext"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // unmarshaler reads the JSON of a type that has a method for it. It also reads the old form: Fletch 1.7 ignored methods and tags, and wrote

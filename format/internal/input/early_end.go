@@ -6,8 +6,8 @@ import (
 	"io"
 
 	"fletch/engine/exec"
-	"fletch/internal/bufpool"
-	"fletch/internal/suspect"
+	"fletch/internal/data/bufpool"
+	"fletch/internal/files/readnotes"
 )
 
 // A reader that stops early, as under a Limit, has returned text that no checksum has confirmed. It reads on to the
@@ -17,7 +17,7 @@ const (
 	NearTextBytes   = 16 << 20
 )
 
-// checkRest reports to package suspect if the text that was read may be garbled. That is no error, because the damage
+// checkRest reports to package readnotes if the text that was read may be garbled. That is no error, because the damage
 // may just as well be in the rest.
 func (f *File) checkRest() {
 	if f.text == nil || f.text.packed.open == nil || f.pos == 0 || f.ended {
@@ -31,6 +31,6 @@ func (f *File) checkRest() {
 		}
 	}
 	if d := exec.DamageOf(err); d != nil && d.Offset < read && !errors.Is(err, io.ErrUnexpectedEOF) {
-		suspect.Report(f.ctx, fmt.Errorf("%w; its earlier records may be garbled", err))
+		readnotes.ReportDoubt(f.ctx, fmt.Errorf("%w; its earlier records may be garbled", err))
 	}
 }

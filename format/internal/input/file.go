@@ -14,7 +14,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/fault"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 	"fletch/internal/probe"
 	"fletch/storage"
 	"fletch/storage/content"

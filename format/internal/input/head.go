@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"fletch/engine/plan"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 	"fletch/storage/content"
 )
 

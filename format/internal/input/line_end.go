@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"io"
 
-	"fletch/internal/suspect"
+	"fletch/internal/files/readnotes"
 	"fletch/storage"
 	"fletch/storage/content"
 )
@@ -50,6 +50,6 @@ func (f *File) watchLastLine(text []byte) {
 	fromListedEnd := text[max(0, int64(len(text))-(f.pos-f.in.Size)-1):]
 	f.lastLineEnded = bytes.IndexByte(fromListedEnd, '\n') >= 0
 	if !f.lastLineEnded && f.pos == f.size {
-		suspect.NoteUnended(f.ctx, suspect.Unended{File: f.in, End: f.size})
+		readnotes.NoteUnended(f.ctx, readnotes.Unended{File: f.in, End: f.size})
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/engine/plan"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // Verify is the engine.Source.Verify of text: it decompresses all of a file that is compressed.

@@ -8,7 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/batch/decimal"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // column collects the values of one column from JSON.

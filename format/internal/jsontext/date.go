@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/engine/batch"
-	"fletch/internal/timetext"
+	"fletch/internal/text/timetext"
 )
 
 // Dates writes dates as 2026-05-01, without quotes.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"unsafe"
 
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // ParseValue returns a JSON value as encoding/json does with UseNumber. Its strings may be views of text.

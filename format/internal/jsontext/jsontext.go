@@ -12,7 +12,7 @@
 //	maps               objects, if the keys are strings, integers or dates
 //	null               null; an Optional that holds a nil value is also written as null
 //
-// The marks of package internal/convert change how a column is written and read. Reading accepts more: see package jsonio.
+// The marks of package internal/data/convert change how a column is written and read. Reading accepts more: see package jsonio.
 package jsontext
 
 import (
@@ -26,7 +26,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/engine/batch/decimal"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // Encoder writes the values of one column, batch by batch. It is not safe for concurrent use.

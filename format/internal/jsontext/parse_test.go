@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/batch"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // optionals has nullable fields of each kind, at each level.

@@ -9,7 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/internal/timetext"
+	"fletch/internal/text/timetext"
 )
 
 // varlen are values of varying length.

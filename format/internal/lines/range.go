@@ -6,7 +6,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // rangeReader reads one range of a file as blocks. Only one goroutine may use it at a time.

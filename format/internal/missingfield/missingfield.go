@@ -12,7 +12,7 @@ import (
 
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/names"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 )
 
 // A warning quotes up to maxNames names of the input, and up to maxNameRunes of each.

@@ -7,7 +7,7 @@ import (
 	"unsafe"
 
 	"fletch/format/internal/flat"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // maxReserved is the most room that is made for strings before they are there.

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // The methods in this file concern what a Scan with Since can't deliver as appended rows.

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"fletch/format/internal/tablescan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 )
 
 // Bounds is what metadata says about the values of a field. Min and Max are of the type Value.

@@ -21,7 +21,7 @@ import (
 	"fletch/format/internal/tablescan"
 	"fletch/format/parquetio"
 	"fletch/format/source"
-	"fletch/internal/fileurl"
+	"fletch/internal/files/fileref"
 	"fletch/internal/probe"
 	"fletch/storage"
 )
@@ -81,7 +81,7 @@ type tableSource struct {
 }
 
 func (s *tableSource) declare(name string) form.Source {
-	if path, ok := fileurl.Path(name); ok {
+	if path, ok := fileref.LocalPath(name); ok {
 		s.fileURL, name = name, path
 	}
 	o := s.options

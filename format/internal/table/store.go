@@ -10,10 +10,9 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
-	"fletch/internal/dirstore"
-	"fletch/internal/fileurl"
-	"fletch/internal/stamps"
-	"fletch/internal/units"
+	"fletch/internal/commit/dirstore"
+	"fletch/internal/files/fileref"
+	"fletch/internal/text/units"
 	"fletch/storage"
 )
 
@@ -48,7 +47,7 @@ var schemes = map[string]string{"s3a": "s3", "s3n": "s3", "gcs": "gs", "abfs": "
 
 // normalize spells a location as Fletch does. host is set for Hadoop's form of Azure's names, container@account.dfs.core.windows.net.
 func normalize(location string) (name, host string) {
-	if path, ok := fileurl.Path(location); ok {
+	if path, ok := fileref.LocalPath(location); ok {
 		return path, ""
 	}
 	scheme, rest, _ := strings.Cut(location, "://")
@@ -116,12 +115,12 @@ func (s Store) File(location string, size int64) (plan.FileRange, error) {
 	if err == nil && size < 0 {
 		err = Errorf("the metadata gives the file %.200q a negative size", location)
 	}
-	return plan.FileRange{Path: name, Length: size, Size: size, Blocks: true, Stamp: stamps.OfObject(options, s.Version)}, err
+	return plan.FileRange{Path: name, Length: size, Size: size, Blocks: true, Stamp: fileref.Stamp(options, s.Version)}, err
 }
 
 // at returns the store for the data of a snapshot.
 func (s Store) at(snapshot string) Store {
-	s.Version = fmt.Sprintf("%s%x", stamps.Immutable, crc32.ChecksumIEEE([]byte(snapshot)))
+	s.Version = fmt.Sprintf("%s%x", fileref.ImmutableVersion, crc32.ChecksumIEEE([]byte(snapshot)))
 	return s
 }
 
@@ -156,7 +155,7 @@ func (s Store) List(ctx context.Context, prefix, after string) ([]storage.Object
 // Open opens a file of metadata, to be read from front to back. A size of zero is unknown, which costs a request.
 func (s Store) Open(ctx context.Context, location string, size int64) (storage.File, error) {
 	r, err := s.File(location, size)
-	switch options, _ := stamps.ParseObject(r.Stamp); {
+	switch options, _ := fileref.ParseStamp(r.Stamp); {
 	case err != nil:
 		return nil, err
 	case schemeOf(r.Path) == "":

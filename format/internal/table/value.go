@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"fletch/format/internal/exact"
-	"fletch/internal/timetext"
+	"fletch/internal/text/timetext"
 )
 
 // Value is a value of a field, encoded as its Kind says. That is also how Parquet encodes statistics. nil is null; an empty string is not nil.

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/fault"
-	"fletch/internal/dirstore"
+	"fletch/internal/commit/dirstore"
 )
 
 func (s *sink) cleanup(ctx context.Context, id string) error {

@@ -15,7 +15,7 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/table"
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 	"fletch/storage"
 )
 

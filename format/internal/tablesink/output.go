@@ -13,7 +13,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablescan"
-	"fletch/internal/dirstore"
+	"fletch/internal/commit/dirstore"
 	"fletch/storage"
 )
 

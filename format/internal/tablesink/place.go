@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/format/internal/table"
-	"fletch/internal/dirstore"
+	"fletch/internal/commit/dirstore"
 	"fletch/storage"
 )
 

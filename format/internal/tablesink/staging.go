@@ -18,9 +18,9 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/format/internal/table"
-	"fletch/internal/backoff"
-	"fletch/internal/fileurl"
-	"fletch/internal/vfs"
+	"fletch/internal/coord/backoff"
+	"fletch/internal/files/fileref"
+	"fletch/internal/sys/vfs"
 )
 
 const stagingFormat = 1
@@ -222,7 +222,7 @@ func isElsewhere(ctx context.Context, name string, store table.Store) bool {
 	}
 	within := func(root string) bool { return strings.HasPrefix(resolved(root), resolved(store.Root)) }
 	other, err := table.OpenStore(ctx, name)
-	if err != nil || within(other.Root) || within(fileurl.Unescape(other.Root)) { // a file URL has become a path
+	if err != nil || within(other.Root) || within(fileref.Unescape(other.Root)) { // a file URL has become a path
 		return false
 	}
 	return certain

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/newfiles"
 	"fletch/internal/commit/repair"
 	"fletch/internal/commit/runs"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/commit/decide"
-	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/runs"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
 

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/newfiles"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
 )
 

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"fletch/internal/commit/decide"
-	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/runs"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/runs"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
 

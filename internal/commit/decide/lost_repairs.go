@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/newfiles"
 	"fletch/internal/commit/runs"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
 )
 

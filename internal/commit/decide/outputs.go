@@ -3,8 +3,8 @@ package decide
 import (
 	"slices"
 
-	"fletch/internal/commit/newfiles"
 	"fletch/internal/commit/runs"
+	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
 )
 

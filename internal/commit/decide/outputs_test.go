@@ -3,7 +3,7 @@ package decide_test
 import (
 	"testing"
 
-	"fletch/internal/commit/ledger"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
 

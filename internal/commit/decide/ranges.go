@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/manifest"
-	"fletch/internal/commit/newfiles"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/manifest"
+	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/commit/ledger"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
 

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/repair"
 	"fletch/internal/commit/runs"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
 

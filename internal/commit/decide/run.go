@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"fletch/fault"
-	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/runs"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
 

@@ -3,8 +3,8 @@ package decide_test
 import (
 	"testing"
 
-	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/runs"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
 

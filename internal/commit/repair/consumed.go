@@ -4,7 +4,7 @@ import (
 	"path"
 	"slices"
 
-	"fletch/internal/commit/ledger"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
 

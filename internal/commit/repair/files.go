@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/commit/ledger"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // Listing is all that a job's sources have now.

@@ -3,7 +3,7 @@ package repair
 import (
 	"slices"
 
-	"fletch/internal/commit/ledger"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
 

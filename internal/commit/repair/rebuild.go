@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/commit/ledger"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // findAll checks that the job can write all rows of its outputs again.

@@ -3,9 +3,9 @@ package repair
 import (
 	"slices"
 
-	"fletch/internal/commit/ledger"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // findRun finds the entries of the run to redo, and checks what has happened to each output since.

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/newfiles"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
 )
 

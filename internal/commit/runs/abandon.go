@@ -4,7 +4,7 @@ import (
 	"context"
 	"reflect"
 
-	"fletch/internal/lease"
+	"fletch/internal/coord/lease"
 )
 
 // Seize makes the job the holder of a run that it is going to abandon, unless that has changed since the snapshot.

@@ -10,7 +10,7 @@ import (
 	"sort"
 	"strings"
 
-	"fletch/internal/commit/ledger"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/commit/ledger"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
 

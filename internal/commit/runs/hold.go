@@ -7,8 +7,8 @@ import (
 	"errors"
 	"slices"
 
-	"fletch/internal/dirstore"
-	"fletch/internal/lease"
+	"fletch/internal/commit/dirstore"
+	"fletch/internal/coord/lease"
 )
 
 // ErrNotHeld is wrapped by the error of a job that no longer holds its run.

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/engine/exec"
-	"fletch/internal/lease"
+	"fletch/internal/coord/lease"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

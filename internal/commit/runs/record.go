@@ -15,8 +15,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/backoff"
-	"fletch/internal/dirstore"
+	"fletch/internal/commit/dirstore"
+	"fletch/internal/coord/backoff"
 	"fletch/internal/plan"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/commit/ledger"
-	"fletch/internal/lease"
+	"fletch/internal/coord/lease"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
 

@@ -15,7 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/engine/exec"
-	"fletch/internal/dirstore"
+	"fletch/internal/commit/dirstore"
 	"fletch/internal/plan"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"fletch/internal/checkpoint"
-	"fletch/internal/commit/ledger"
+	"fletch/internal/auth/mask"
+	"fletch/internal/commit/checkpoint"
 	"fletch/internal/commit/runs"
-	"fletch/internal/mask"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 	"fletch/report"
 	"fletch/storage"

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/internal/commit/consumed"
+	"fletch/internal/auth/mask"
 	"fletch/internal/commit/decide"
-	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/runs"
-	"fletch/internal/mask"
+	"fletch/internal/files/consumed"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/internal/commit/dirstore"
 	"fletch/internal/commit/runs"
-	"fletch/internal/dirstore"
 	"fletch/report"
 	"fletch/storage"
 )

@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"fletch/fault"
-	"fletch/internal/checkpoint"
-	"fletch/internal/commit/outcome"
+	"fletch/internal/commit/checkpoint"
 	"fletch/internal/commit/runs"
-	"fletch/internal/failpoint"
+	"fletch/internal/coord/outcome"
+	"fletch/internal/diag/failpoint"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

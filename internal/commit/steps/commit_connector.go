@@ -8,7 +8,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/commit/ledger"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
 

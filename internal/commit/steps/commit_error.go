@@ -6,7 +6,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/commit/decide"
-	"fletch/internal/commit/outcome"
+	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

@@ -5,7 +5,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/commit/outcome"
+	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

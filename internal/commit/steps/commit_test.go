@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/internal/commit/outcome"
+	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 	"fletch/storage"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 	"fletch/storage"
 )
 

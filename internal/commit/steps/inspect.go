@@ -8,13 +8,13 @@ import (
 	"sync"
 	"time"
 
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/overview"
+	"fletch/internal/auth/mask"
 	"fletch/internal/commit/runs"
-	"fletch/internal/lease"
-	"fletch/internal/mask"
+	"fletch/internal/commit/steps/overview"
+	"fletch/internal/coord/lease"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 	"fletch/report"
 )
 

@@ -8,14 +8,14 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/commit/consumed"
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/newfiles"
-	"fletch/internal/commit/overview"
-	"fletch/internal/fileurl"
-	"fletch/internal/mask"
+	"fletch/internal/auth/mask"
+	"fletch/internal/commit/steps/overview"
+	"fletch/internal/files/consumed"
+	"fletch/internal/files/fileref"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 	"fletch/report"
 	"fletch/storage"
 )
@@ -69,7 +69,7 @@ func (in *inspection) writers(all []report.Run, file string) []report.Run {
 
 // inputNamed returns a file as a ledger would have it. It has a size and a version only if it is on a disk.
 func inputNamed(name string) (ledger.Input, error) {
-	if path, ok := fileurl.Path(name); ok {
+	if path, ok := fileref.LocalPath(name); ok {
 		name = path
 	} else if strings.Contains(name, "://") {
 		return ledger.Object(name, 0, ""), nil

@@ -10,7 +10,7 @@ import (
 	"fletch/engine"
 	"fletch/format/sink"
 	"fletch/format/textio"
-	"fletch/internal/commit/outcome"
+	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

@@ -7,9 +7,9 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/manifest"
 	"fletch/internal/commit/runs"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

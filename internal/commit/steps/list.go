@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/checkpoint"
+	"fletch/internal/commit/checkpoint"
 	"fletch/internal/commit/decide"
-	"fletch/internal/commit/ledger"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
-	"fletch/internal/planner"
-	"fletch/internal/planner/current"
+	"fletch/internal/plan/planner"
+	"fletch/internal/plan/planner/current"
 	"fletch/storage"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/commit/decide"
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/newfiles"
 	"fletch/internal/commit/runs"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

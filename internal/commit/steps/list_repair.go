@@ -8,9 +8,9 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/commit/decide"
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/newfiles"
 	"fletch/internal/commit/repair"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

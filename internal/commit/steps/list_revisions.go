@@ -7,8 +7,8 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/commit/decide"
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/newfiles"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/newfiles"
 )
 
 // checkRevisions returns an error if the writer of a table has redone rows that the job has read, and the job's own runs

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"time"
 
-	"fletch/internal/checkpoint"
+	"fletch/internal/commit/checkpoint"
 	"fletch/internal/commit/decide"
-	"fletch/internal/commit/ledger"
+	"fletch/internal/commit/dirstore"
 	"fletch/internal/commit/runs"
-	"fletch/internal/dirstore"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

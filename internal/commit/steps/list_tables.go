@@ -12,9 +12,9 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/commit/repair"
-	"fletch/internal/fileurl"
+	"fletch/internal/files/fileref"
 	"fletch/internal/plan"
-	"fletch/internal/vfs"
+	"fletch/internal/sys/vfs"
 	"fletch/storage"
 )
 
@@ -157,10 +157,10 @@ func tableAt(name string) string {
 
 // placeOf returns the same text for all spellings of a table's name.
 func placeOf(name string) string {
-	if path, ok := fileurl.Path(name); ok {
+	if path, ok := fileref.LocalPath(name); ok {
 		name = path
 	}
-	return withoutLinks(fileurl.Unescape(withoutLinks(name)))
+	return withoutLinks(fileref.Unescape(withoutLinks(name)))
 }
 
 func withoutLinks(name string) string {

@@ -9,9 +9,9 @@ import (
 	"slices"
 
 	"fletch/internal/commit/decide"
-	"fletch/internal/commit/ledger"
-	"fletch/internal/commit/manifest"
 	"fletch/internal/commit/runs"
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 )
 

@@ -14,7 +14,7 @@ import (
 	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/format/textio"
-	"fletch/internal/commit/outcome"
+	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

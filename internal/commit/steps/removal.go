@@ -9,8 +9,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/commit/ledger"
 	"fletch/internal/commit/repair"
+	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

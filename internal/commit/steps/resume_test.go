@@ -9,8 +9,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/checkpoint"
-	"fletch/internal/commit/outcome"
+	"fletch/internal/commit/checkpoint"
+	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
 	"fletch/internal/plan/plantest"
 	"fletch/storage"

@@ -9,9 +9,9 @@ import (
 	"slices"
 
 	"fletch/fault"
+	"fletch/internal/commit/dirstore"
 	"fletch/internal/commit/runs"
-	"fletch/internal/dirstore"
-	"fletch/internal/failpoint"
+	"fletch/internal/diag/failpoint"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

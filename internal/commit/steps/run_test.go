@@ -9,7 +9,7 @@ import (
 
 	"fletch/connector"
 	"fletch/engine"
-	"fletch/internal/commit/outcome"
+	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
 )
 

@@ -19,11 +19,11 @@ import (
 	"sync/atomic"
 
 	"fletch/engine/exec"
-	"fletch/internal/checkpoint"
-	"fletch/internal/commit/consumed"
-	"fletch/internal/commit/outcome"
+	"fletch/internal/commit/checkpoint"
 	"fletch/internal/commit/runs"
-	"fletch/internal/failpoint"
+	"fletch/internal/coord/outcome"
+	"fletch/internal/diag/failpoint"
+	"fletch/internal/files/consumed"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

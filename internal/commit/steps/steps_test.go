@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/commit/outcome"
+	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

@@ -1,6 +1,6 @@
 package glob
 
-import "fletch/internal/commit/manifest"
+import "fletch/internal/files/manifest"
 
 var everything = New("")
 

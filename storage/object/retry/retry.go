@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/backoff"
-	"fletch/internal/outage"
+	"fletch/internal/coord/backoff"
+	"fletch/internal/diag/outage"
 )
 
 // MaxElapsed is how long Do keeps retrying. An outage of a minute must not fail a job.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"syscall"
 
-	"fletch/internal/outage"
+	"fletch/internal/diag/outage"
 )
 
 // answerOf describes the error of a connection. It never uses the error's text, which may quote a signed URL or the password of a proxy.

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"fletch/internal/outage"
+	"fletch/internal/diag/outage"
 	"fletch/storage/object/retry"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/internal/backoff"
+	"fletch/internal/coord/backoff"
 )
 
 // reply waits, and then sends a response.

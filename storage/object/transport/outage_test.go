@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/internal/outage"
+	"fletch/internal/diag/outage"
 	"fletch/storage/object/retry"
 )
 

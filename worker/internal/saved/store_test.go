@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/fault"
-	"fletch/internal/disktest"
+	"fletch/internal/sys/disktest"
 	"fletch/storage"
 	"fletch/storage/storagetest"
 )

@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch/decimal"
-	"fletch/internal/checkpoint"
+	"fletch/internal/commit/checkpoint"
 )
 
 // leaves are the types without parts that package batch makes, except for decimals.

@@ -9,7 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/batch/frame"
-	"fletch/internal/checkpoint"
+	"fletch/internal/commit/checkpoint"
 )
 
 // FuzzColumns decodes an intact frame with columns that need not be its own.

@@ -11,9 +11,9 @@ import (
 
 	"fletch/cmd/fletch/internal/checkpoints"
 	"fletch/engine/plan"
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 	"fletch/internal/probe"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // splitName returns the directory of a file, with the options of a store, and its name.

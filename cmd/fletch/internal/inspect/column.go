@@ -6,7 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/convert"
+	"fletch/internal/data/convert"
 	"fletch/internal/probe"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"fletch/format/csvio"
 	"fletch/internal/probe"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // inferCSV finds the options and the columns of CSV files.

@@ -5,10 +5,10 @@ import (
 	"sync"
 
 	"fletch/engine/exec"
-	"fletch/internal/suspect"
+	"fletch/internal/files/readnotes"
 )
 
-// doubts holds what the readers have reported to package suspect. Its fields are valid once the readers are closed.
+// doubts holds what the readers have reported to package readnotes. Its fields are valid once the readers are closed.
 type doubts struct {
 	mu              sync.Mutex
 	pointer, damage error
@@ -16,7 +16,7 @@ type doubts struct {
 
 // watch returns a context whose doubts go to d. Files are read in parallel, so it keeps the first by name.
 func (d *doubts) watch(ctx context.Context) context.Context {
-	return suspect.Watch(ctx, func(doubt error) {
+	return readnotes.WatchDoubts(ctx, func(doubt error) {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		kept := &d.pointer

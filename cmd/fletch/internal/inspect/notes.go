@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"fletch/internal/probe"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // note states a guess and the flag that overrides it. It must not quote a record, because fletch init writes it into the job.

@@ -15,7 +15,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/probe"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 	"fletch/storage"
 )
 

@@ -9,7 +9,7 @@ import (
 	"unicode"
 
 	"fletch/internal/probe"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 // Source is the Go code that reads an input.

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/text/width"
 
 	"fletch/internal/probe"
-	"fletch/internal/units"
+	"fletch/internal/text/units"
 )
 
 const (

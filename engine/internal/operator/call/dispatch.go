@@ -15,8 +15,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/layout"
 	"fletch/fault"
-	"fletch/internal/backoff"
-	"fletch/internal/ratelimit"
+	"fletch/internal/coord/backoff"
+	"fletch/internal/coord/ratelimit"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/backoff"
-	"fletch/internal/ratelimit"
+	"fletch/internal/coord/backoff"
+	"fletch/internal/coord/ratelimit"
 )
 
 // Limit is a rate limit of a Call. Its functions may be nil.

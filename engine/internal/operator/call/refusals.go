@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"fletch/internal/ratelimit"
+	"fletch/internal/coord/ratelimit"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"fletch/internal/ratelimit"
+	"fletch/internal/coord/ratelimit"
 )
 
 // sharedCalls is what the attempts at one stage of calls share within a process. All methods may be called from any goroutine.

@@ -14,7 +14,7 @@ import (
 	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // groupTable holds records in memory, and knows which of them belong to each key. Its owner takes the memory.

@@ -8,7 +8,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec/mergesort"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // heldBatch is a batch with the tails of its rows' sort keys: what follows their prefixes.

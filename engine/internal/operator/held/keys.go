@@ -8,7 +8,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/exec/mergesort"
 	"fletch/engine/internal/layout"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // longTail is the length from which it pays to leave out tails. Rows whose prefixes differ early need none.

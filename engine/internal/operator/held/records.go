@@ -14,7 +14,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/exec/mergesort"
 	"fletch/engine/internal/layout"
-	"fletch/internal/bufpool"
+	"fletch/internal/data/bufpool"
 )
 
 // Records holds batches. A batch is added in steps: Add, and then Keep and AddKeys for its rows in their order.

@@ -11,7 +11,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/exec/hashtable"
 	"fletch/engine/internal/layout"
-	"fletch/internal/keyset"
+	"fletch/internal/data/keyset"
 )
 
 // joinTable is the build side of a join. The rows with one key are a group. Once it is made, several attempts may read it at a time.

@@ -7,7 +7,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/internal/keyset"
+	"fletch/internal/data/keyset"
 )
 
 // Part is a signed integer or a string in a key. Equal keys have equal parts.

@@ -10,7 +10,7 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/internal/subprocess"
+	"fletch/internal/sys/subprocess"
 )
 
 const (

@@ -18,7 +18,7 @@ import (
 
 	"fletch/fault"
 	"fletch/fault/faulttest"
-	"fletch/internal/vended"
+	"fletch/internal/auth/catalogcreds"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -130,11 +130,11 @@ func TestParseRefuses(t *testing.T) {
 }
 
 func TestRequests(t *testing.T) {
-	vended.SignV4 = func(r *http.Request, _ []byte, service, region string) error {
+	catalogcreds.SignV4 = func(r *http.Request, _ []byte, service, region string) error {
 		r.Header.Set("Authorization", service+"/"+region)
 		return nil
 	}
-	defer func() { vended.SignV4 = nil }()
+	defer func() { catalogcreds.SignV4 = nil }()
 	const route = "/v1/namespaces/eu%1Fsales/tables/a%20b%2Fc"
 	for _, test := range []struct {
 		options, variable, config string
@@ -228,7 +228,7 @@ func TestRetriesWithTheSameToken(t *testing.T) {
 var stores = []struct {
 	name, options, variable, fields string
 	want, object                    string
-	credentials                     vended.Credentials
+	credentials                     catalogcreds.Credentials
 }{
 	{name: "disk", fields: `"metadata": {"location": "/t"}, "config": {"client.region": "eu", ` + keys + `}`},
 	{name: "own endpoint", variable: "AWS_ENDPOINT_URL=http://own", fields: inS3 + `, "config": {"s3.endpoint": "http://s"}`},
@@ -236,18 +236,18 @@ var stores = []struct {
 		fields: inS3 + `, "remote-signing-config": {}, "config": {"s3.endpoint": "http://s", ` + keys + `}`},
 	{name: "config", want: "endpoint=http%3A%2F%2Fs&path_style=false&vended=KEY", object: "s3://c/1",
 		fields:      inS3 + `, "config": {"s3.endpoint": "http://s/", "s3.path-style-access": "false", "s3.remote-signing-enabled": "true", ` + keys + `}`,
-		credentials: vended.Credentials{Prefix: "s3://", KeyID: "id", Secret: secret}},
+		credentials: catalogcreds.Credentials{Prefix: "s3://", KeyID: "id", Secret: secret}},
 	{name: "grant before config", want: "region=eu&vended=KEY", object: "s3://b/t/1",
 		fields: inS3 + `, "config": {` + keys + `}, "storage-credentials": [{"prefix": "s3a", "config": {` + keys + `,
 			"client.region": "eu", "s3.session-token": "t", "s3.session-token-expires-at-ms": "9000000000000"}}]`,
-		credentials: vended.Credentials{Prefix: "s3://", KeyID: "id", Secret: secret, Token: "t", Expires: time.UnixMilli(9e12)}},
+		credentials: catalogcreds.Credentials{Prefix: "s3://", KeyID: "id", Secret: secret, Token: "t", Expires: time.UnixMilli(9e12)}},
 	{name: "Google", want: "vended=KEY", object: "gs://b/t/1",
 		fields:      `"metadata": {"location": "gs://b/t"}, "config": {"gcs.oauth2.token": "t", "gcs.oauth2.token-expires-at": "9000000000000"}`,
-		credentials: vended.Credentials{Prefix: "gs://", Token: "t", Expires: time.UnixMilli(9e12)}},
+		credentials: catalogcreds.Credentials{Prefix: "gs://", Token: "t", Expires: time.UnixMilli(9e12)}},
 	{name: "Azure", want: "account=a&vended=KEY", object: "az://c/t/1",
 		fields: `"metadata": {"location": "abfss://c@a.dfs.core.windows.net/t"}, "storage-credentials": [{"prefix": "abfss://c@a.dfs.core.windows.net/t",
 			"config": {"adls.sas-token.a.dfs.core.windows.net": "?sig=t", "adls.sas-token-expires-at-ms.a": "9000000000000"}}]`,
-		credentials: vended.Credentials{Prefix: "az://c/t", Token: "sig=t", Expires: time.UnixMilli(9e12)}},
+		credentials: catalogcreds.Credentials{Prefix: "az://c/t", Token: "sig=t", Expires: time.UnixMilli(9e12)}},
 }
 
 func TestStores(t *testing.T) {
@@ -262,9 +262,9 @@ func TestStores(t *testing.T) {
 				return
 			}
 			for _, want := range []int{2, 4} { // first in the process that has loaded the table, then as in one that has only parsed its name
-				var got vended.Credentials
-				err := vended.Use(t.Context(), table.key(), test.object, func(ctx context.Context) error {
-					got = *vended.In(ctx)
+				var got catalogcreds.Credentials
+				err := catalogcreds.Use(t.Context(), table.key(), test.object, func(ctx context.Context) error {
+					got = *catalogcreds.In(ctx)
 					return nil
 				}, nil)
 				if got != test.credentials || len(requests()) != want {
@@ -288,7 +288,7 @@ func FuzzAnswer(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if options, _ := table.storeOptions(r); len(options.Encode()) > 4*maxEndpointBytes || options.Has("endpoint") && !options.Has(vended.Option) {
+		if options, _ := table.storeOptions(r); len(options.Encode()) > 4*maxEndpointBytes || options.Has("endpoint") && !options.Has(catalogcreds.Option) {
 			t.Errorf("options %q", options)
 		}
 		if route, err := table.route(r.Config); err == nil {

@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/mask"
-	"fletch/internal/vended"
+	"fletch/internal/auth/catalogcreds"
+	"fletch/internal/auth/mask"
 	"fletch/storage/object/retry"
 	"fletch/storage/object/transport"
 )
@@ -161,10 +161,10 @@ func (e *exchange) call(ctx context.Context, route string, body []byte, maxBytes
 		r.Header.Set("X-Iceberg-Access-Delegation", "vended-credentials")
 	}
 	switch service := e.options.Get("sigv4"); {
-	case service != "" && vended.SignV4 == nil:
+	case service != "" && catalogcreds.SignV4 == nil:
 		return nil, retry.Permanentf(`sigv4 needs the package for S3: add import _ "fletch/storage/s3" to the job`)
 	case service != "":
-		if err := vended.SignV4(r, body, service, e.options.Get("region")); err != nil {
+		if err := catalogcreds.SignV4(r, body, service, e.options.Get("region")); err != nil {
 			return nil, err
 		}
 	case strings.ContainsFunc(e.token, func(c rune) bool { return c <= ' ' || c > '~' }):
@@ -218,7 +218,7 @@ func (e *exchange) explain(r *http.Request, answer *http.Response, advice string
 	case e.token == "":
 		advice = fmt.Sprintf("set %s or %s, and pass it to a cluster with --secret-env; for AWS, add the option sigv4", e.variable("TOKEN"), e.variable("CREDENTIAL"))
 	case status == http.StatusForbidden:
-		advice = "ask for the right to read the table and its data, or " + vended.OwnAdvice
+		advice = "ask for the right to read the table and its data, or " + catalogcreds.OwnAdvice
 	case e.clientSecret != "":
 		advice = "check the options scope and oauth2_server"
 	default:

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/vended"
+	"fletch/internal/auth/catalogcreds"
 	"fletch/storage/object/retry"
 )
 
@@ -83,10 +83,10 @@ func (p place) account() string {
 }
 
 // credentials returns all that the catalog vends for the table's kind of store. Those of the configuration come last and fit every object.
-func (r *result) credentials() (all []*vended.Credentials) {
+func (r *result) credentials() (all []*catalogcreds.Credentials) {
 	for _, g := range append(slices.Clone(r.Grants), grant{Config: r.Config}) {
 		at, p := placeOf(cmp.Or(g.Prefix, r.root.scheme)), g.Config
-		c, expires := &vended.Credentials{Prefix: at.name}, ""
+		c, expires := &catalogcreds.Credentials{Prefix: at.name}, ""
 		switch at.scheme {
 		case "s3":
 			c.KeyID, c.Secret = p["s3.access-key-id"], p["s3.secret-access-key"]
@@ -124,7 +124,7 @@ func (r *result) settings() properties {
 func (t *Table) storeOptions(r *result) (url.Values, error) {
 	options := url.Values{}
 	if t.wantsVending() && len(r.credentials()) > 0 {
-		options.Set(vended.Option, t.key())
+		options.Set(catalogcreds.Option, t.key())
 	}
 	switch r.root.scheme {
 	case "az":
@@ -144,9 +144,9 @@ func (t *Table) storeOptions(r *result) (url.Values, error) {
 }
 
 func (t *Table) addS3Options(options url.Values, r *result) error {
-	p, vends := r.settings(), options.Has(vended.Option)
+	p, vends := r.settings(), options.Has(catalogcreds.Option)
 	if !vends && t.wantsVending() && (r.Signing != nil || strings.EqualFold(p["s3.remote-signing-enabled"], "true")) {
-		return retry.Permanentf("it demands remote signing, which Fletch does not support: let it vend credentials, or %s", vended.OwnAdvice)
+		return retry.Permanentf("it demands remote signing, which Fletch does not support: let it vend credentials, or %s", catalogcreds.OwnAdvice)
 	}
 	options.Set("region", cmp.Or(p["s3.region"], p["client.region"], t.options.Get("region")))
 	if byPath, err := strconv.ParseBool(p["s3.path-style-access"]); err == nil {

@@ -1,5 +1,5 @@
 // Package catalog is a client of Iceberg REST catalogs. Parse names a table, and Load returns its metadata and the options of its store.
-// Credentials that a catalog vends go to the stores through package vended, never to the caller. The package does not interpret the metadata.
+// Credentials that a catalog vends go to the stores through package catalogcreds, never to the caller. The package does not interpret the metadata.
 // docs/reference/catalogs.md has the options and variables.
 package catalog
 
@@ -14,7 +14,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/vended"
+	"fletch/internal/auth/catalogcreds"
 	"fletch/storage/object/retry"
 )
 
@@ -51,7 +51,7 @@ func Parse(catalogURL, table string) (*Table, error) {
 	if len(t.levels) < 2 || slices.Contains(t.levels, "") || strings.Contains(table, "://") {
 		return nil, retry.Permanentf("%q is not the name of a table in a catalog: give its namespace and its name, as in sales.orders", table)
 	}
-	vended.Register(t.key(), t.credentials)
+	catalogcreds.Register(t.key(), t.credentials)
 	return t, nil
 }
 
@@ -136,12 +136,12 @@ func (t *Table) loadWith(ctx context.Context, optionsOf func(*result) (url.Value
 	if err != nil {
 		return Loaded{}, t.fail(err)
 	}
-	vended.Register(t.key(), t.credentials, r.credentials()...)
+	catalogcreds.Register(t.key(), t.credentials, r.credentials()...)
 	return Loaded{Metadata: r.Metadata, Location: r.Location, Options: options.Encode()}, nil
 }
 
-// credentials is a vended.Fetch. It loads the table without its history, because not all catalogs have the route for credentials alone.
-func (t *Table) credentials(ctx context.Context) ([]*vended.Credentials, error) {
+// credentials is a catalogcreds.Fetch. It loads the table without its history, because not all catalogs have the route for credentials alone.
+func (t *Table) credentials(ctx context.Context) ([]*catalogcreds.Credentials, error) {
 	r, err := t.load(ctx, "?snapshots=refs")
 	if err != nil {
 		return nil, err

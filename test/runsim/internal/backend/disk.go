@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"fletch/internal/vfs"
-	"fletch/internal/vfs/memfs"
+	"fletch/internal/sys/vfs"
+	"fletch/internal/sys/vfs/memfs"
 	"fletch/test/runsim/internal/sched"
 )
 

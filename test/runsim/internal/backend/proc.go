@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/vfs"
-	"fletch/internal/vfs/memfs"
+	"fletch/internal/sys/vfs"
+	"fletch/internal/sys/vfs/memfs"
 )
 
 // Identity is what a process learns about itself from /proc.

@@ -1,0 +1,142 @@
+package upload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"fletch/api"
+	"fletch/fault"
+	"fletch/internal/plan"
+	"fletch/internal/submit/describe"
+	"fletch/internal/submit/rerun"
+	"fletch/plugins"
+	"fletch/report"
+)
+
+// CancelWait is how long a submitter that is interrupted waits for the end of the job that it has cancelled.
+const CancelWait = 10 * time.Second
+
+// ErrNoRepairs means that the job's program would ignore --redo and --rebuild.
+var ErrNoRepairs = errors.New("--redo and --rebuild need a job that is built with version 1.10 or later: " +
+	"update its copy of Fletch (fletch vendor), and build it again")
+
+// Command submits the jobs that one command needs: see package rerun.
+type Command struct {
+	Cluster Cluster
+	Config  describe.Config
+	Known   Known
+	// ID is the ID of the command's own job. Default: a new one for each try.
+	ID string
+	// RunID and Checkpoints are as in client.Submission.
+	RunID, Checkpoints string
+	// Repairs says that the command has --redo or --rebuild. It joins no job, because that may have the faulty code.
+	Repairs bool
+	// Warn gets warnings for people. It is needed only with a RunID.
+	Warn func(warnings ...string)
+	// Add submits a job.
+	Add func(id string, job Job) error
+	// Await waits for a job that finishes an earlier run, and returns an error unless it has succeeded: see rerun.Command.
+	Await func(id string) error
+	// Join reports whether the cluster has a job with this ID that is a try of the command's run and has not ended.
+	Join func(id string) bool
+	// Waiting is told for people which job the command waits for. It may be nil.
+	Waiting func(reason string)
+}
+
+// Submit sends the plugin and the program that Config names, and returns the ID of the job that it has added or joined. With an error, it
+// returns the ID of the latest job that it may have added, if there is one.
+func (c *Command) Submit(ctx context.Context) (id string, err error) {
+	if !c.Known.Final {
+		if c.Config.Verified, err = plugins.FileVersion(c.Config.Path); err != nil { // send verifies it before the job is described
+			return "", err
+		}
+	}
+	sent, err := send(ctx, c.Cluster, c.Config, c.Known)
+	if err != nil {
+		return "", err
+	}
+	if c.Repairs && sent.KnownProtocol < api.RepairProtocol {
+		return "", fault.WithClass(fault.Permanent, ErrNoRepairs)
+	}
+	timesDir := c.timesDir(ctx, sent.Description)
+	err = rerun.Command(ctx, func(t rerun.Try) error {
+		job, err := c.jobOf(ctx, sent, t, timesDir)
+		if err != nil {
+			return err
+		}
+		if id = c.ID; id == "" || t.Finishes {
+			id = report.NewID(job.Graph.Job)
+		}
+		err = c.add(ctx, id, job)
+		switch busy, is := errors.AsType[*plan.BusyError](err); {
+		case is && busy.Same && !t.Finishes && !c.Repairs && c.Join(busy.Job):
+			id, err = busy.Job, nil
+		case is:
+			id = ""
+		case err == nil && t.Finishes:
+			err = c.Await(id)
+		}
+		return err
+	}, func(busy *plan.BusyError) {
+		if c.Waiting != nil {
+			c.Waiting(busy.Error())
+		}
+	})
+	return id, err
+}
+
+// timesDir returns the plan.RunSpec.TimesDir of the command's jobs. It may be relative.
+func (c *Command) timesDir(ctx context.Context, job *describe.Description) string {
+	if c.RunID == "" || !job.UsesTime {
+		return ""
+	}
+	dir, warnings := rerun.TimesDir(job.Graph, c.Checkpoints, func(age time.Duration) (*plan.Graph, error) {
+		config := c.Config
+		config.Submitted, config.Stderr = job.Graph.Submitted-int64(age), nil
+		earlier, err := describe.Job(ctx, config)
+		if err != nil {
+			return nil, err
+		}
+		return earlier.Graph, nil
+	})
+	if ctx.Err() == nil {
+		c.Warn(warnings...)
+	}
+	return dir
+}
+
+// jobOf returns the job for a try.
+func (c *Command) jobOf(ctx context.Context, job Job, t rerun.Try, timesDir string) (_ Job, err error) {
+	if t.Submitted != 0 {
+		config := c.Config
+		config.Submitted = t.Submitted
+		if job.Description, err = describe.Job(ctx, config); err != nil {
+			return job, &DescribeError{err}
+		}
+	}
+	job.Description = new(*job.Description)
+	job.Graph = new(*job.Graph)
+	// The client fills in the rest.
+	job.Graph.Run = &plan.RunSpec{Finishes: t.Finishes, TimesDir: timesDir, Backdated: t.Submitted != 0}
+	return job, nil
+}
+
+// add submits a job, and sends its files again if the cluster has lost them.
+func (c *Command) add(ctx context.Context, id string, job Job) error {
+	for sentAgain := false; ; sentAgain = true {
+		if !c.Known.Final { // so the plugin that is described is the one that is sent
+			if now, err := plugins.FileVersion(c.Config.Path); err != nil || now != c.Config.Verified {
+				return fmt.Errorf("%s changed while it was being read: try again when it is complete", c.Config.Path)
+			}
+		}
+		err := c.Add(id, job)
+		if _, gone := errors.AsType[*api.NotFound](err); !gone || sentAgain { // masters that are short of space keep an upload only briefly
+			return err
+		}
+		if _, err := send(ctx, c.Cluster, c.Config, c.Known); err != nil {
+			return err
+		}
+	}
+}
