@@ -7,7 +7,7 @@ import (
 	"fletch/engine/plan"
 )
 
-// Names in the directory of an output. docs/format/output.md describes them.
+// Names in the directory of an output. docs/format/output-store.md describes them.
 //
 // A job writes reservedName first. Then its parts appear one by one, and manifestName commits them atomically. What it replaces is
 // removed after that, and reservedName last of all. So while there is no reservation, all files of the directory are published,

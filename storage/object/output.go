@@ -17,7 +17,7 @@ import (
 	"fletch/storage/object/retry"
 )
 
-// output is an output in a store. docs/format/output.md has its layout and the order of requests. Each of them may find its work already done: by an
+// output is an output in a store. docs/format/output-store.md has its layout and the order of requests. Each of them may find its work already done: by an
 // earlier call, by a process that has died since, or by one that does the same at the same time.
 type output struct {
 	client Client

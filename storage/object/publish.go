@@ -31,7 +31,7 @@ import (
 //
 // They rest on one rule. A request for a key that all jobs share (the reservation, the manifest, the quarantine) is conditional on a version,
 // or belongs to an upload. The process gets that version or begins that upload before it checks that the job still has the output.
-// docs/format/output.md has the limits.
+// docs/format/output-store.md has the limits.
 
 // Parallel is how many small requests a process makes at once while it publishes an output.
 const Parallel = 256
