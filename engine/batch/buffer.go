@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/internal/layout"
+	"fletch/internal/data/zerocopy"
 )
 
 // maxKeptBytes limits the buffers that follow a large record.
@@ -45,7 +46,7 @@ func (b *buffer[E]) grow(atLeast int) {
 	} else {
 		b.raw = b.mem.Reallocate(want*b.size(), b.raw)
 	}
-	b.data = unsafe.Slice((*E)(unsafe.Pointer(unsafe.SliceData(b.raw))), want)[:used]
+	b.data = zerocopy.Slice[E](b.raw)[:used:want]
 }
 
 // bytes is the size of what the buffer holds.

@@ -9,6 +9,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/bitutil"
 	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"fletch/internal/data/zerocopy"
 )
 
 // stringColumn holds strings: offsets and bytes in Arrow.
@@ -163,7 +165,7 @@ func (r *entryReader) read(base unsafe.Pointer, stride uintptr, from, n int) {
 		return
 	}
 	if r.entries == nil {
-		offsets, text := r.offsets, unsafe.String(unsafe.SliceData(r.data), len(r.data))
+		offsets, text := r.offsets, zerocopy.String(r.data)
 		for i, index := range r.indices[from:][:n] {
 			*(*string)(unsafe.Add(base, uintptr(i)*stride)) = text[offsets[index]:offsets[index+1]]
 		}

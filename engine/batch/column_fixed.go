@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"slices"
 	"time"
 	"unsafe"
 
@@ -8,6 +9,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/bitutil"
 	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"fletch/internal/data/zerocopy"
 )
 
 // fixedColumn holds numbers: E is both the Go value and the Arrow value.
@@ -69,8 +72,7 @@ func valuesOf[E any](data arrow.ArrayData, i int) []E {
 	if buf == nil || buf.Len() == 0 {
 		return nil
 	}
-	b := buf.Bytes()
-	return unsafe.Slice((*E)(unsafe.Pointer(unsafe.SliceData(b))), len(b)/int(unsafe.Sizeof(*new(E))))
+	return slices.Clip(zerocopy.Slice[E](buf.Bytes()))
 }
 
 // newData builds array data over buffers whose ownership it takes; nil buffers are absent.

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"unsafe"
+
+	"fletch/internal/data/zerocopy"
 )
 
 // HashVersion names the function that HashOf and Normalise compute over a key's normalised bytes. Partitions depend on it: a key goes to
@@ -49,7 +51,7 @@ func hashLast(seed, lo, hi uint64) uint64 {
 
 // HashBytes returns the hash of a normalised key.
 func HashBytes(key []byte) uint64 {
-	s := unsafe.String(unsafe.SliceData(key), len(key))
+	s := zerocopy.String(key)
 	if len(s) > 15 {
 		return hashLong(s)
 	}

@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"slices"
 	"unsafe"
+
+	"fletch/internal/data/zerocopy"
 )
 
 // Keyer normalises keys of type K: it encodes a key as bytes that compare as the keys do, so that one table, one sort and one hash serve
@@ -177,7 +179,7 @@ func (e *RowKeyer) decode(encoded string, p unsafe.Pointer) {
 	case kindUint64:
 		*(*uint64)(p) = bits.ReverseBytes64(load64(from))
 	default:
-		e.code.decode(unsafe.Slice((*byte)(from), len(encoded)), p)
+		e.code.decode(zerocopy.StringBytes(encoded), p)
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"slices"
 	"unsafe"
+
+	"fletch/internal/data/zerocopy"
 )
 
 // integers normalises keys that consist of integers. Each field has the same place in all keys, and short keys are written straight into
@@ -74,6 +76,6 @@ func setIntegers[T uint8 | uint16 | uint32 | uint64](c keyColumn, n int, outStri
 func getIntegers[T uint8 | uint16 | uint32 | uint64](c keyColumn, encoded []string, from int, flip uint64) {
 	size := int(unsafe.Sizeof(T(0)))
 	for i, key := range encoded {
-		*(*T)(c.at(i)) = T(loadBig(unsafe.Slice(unsafe.StringData(key), len(key))[from:], size) ^ flip)
+		*(*T)(c.at(i)) = T(loadBig(zerocopy.StringBytes(key)[from:], size) ^ flip)
 	}
 }

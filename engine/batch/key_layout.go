@@ -9,6 +9,8 @@ import (
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
+
+	"fletch/internal/data/zerocopy"
 )
 
 // keyLayout encodes and decodes a vector of keys a field at a time, so that each loop knows its type and makes no calls. The bytes are those of
@@ -215,6 +217,6 @@ func (l *keyLayout) decode(encoded []string, first unsafe.Pointer, stride uintpt
 		return
 	}
 	for i, key := range encoded {
-		rest.decode(unsafe.Slice(unsafe.StringData(key), len(key))[from:], unsafe.Add(first, uintptr(i)*stride))
+		rest.decode(zerocopy.StringBytes(key)[from:], unsafe.Add(first, uintptr(i)*stride))
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"fletch/engine/batch/decimal"
 	"fletch/internal/data/convert"
+	"fletch/internal/data/zerocopy"
 )
 
 // keyCode encodes and decodes one value at p.
@@ -321,7 +322,7 @@ func (c textCode) decode(src []byte, p unsafe.Pointer) []byte {
 	case len(text) == 0:
 		*(*string)(p) = "" // a view could point beyond src
 	default:
-		*(*string)(p) = unsafe.String(unsafe.SliceData(text), len(text))
+		*(*string)(p) = zerocopy.String(text)
 	}
 	return rest
 }

@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"slices"
 	"unsafe"
+
+	"fletch/internal/data/zerocopy"
 )
 
 // structCode holds the fields of a struct, one after the other, and those of structs and short arrays within it. Its loops work on strings
@@ -112,7 +114,7 @@ func (c structCode) decode(src []byte, p unsafe.Pointer) []byte {
 				src = f.code.decode(src, at)
 				continue
 			}
-			*(*string)(at) = unsafe.String(unsafe.SliceData(src), n)
+			*(*string)(at) = zerocopy.String(src[:n])
 			src = src[n+2:]
 		case field4:
 			*(*uint32)(at) = binary.BigEndian.Uint32(src) ^ uint32(f.flip)

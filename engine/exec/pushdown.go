@@ -1,11 +1,10 @@
 package exec
 
 import (
-	"unsafe"
-
 	"fletch/engine/batch"
 	"fletch/engine/plan/where"
 	"fletch/internal/data/keyset"
+	"fletch/internal/data/zerocopy"
 )
 
 // Restricted is a Source that can read less if it knows what its consumers need.
@@ -40,7 +39,7 @@ type Restriction struct {
 
 // TextKey returns the integer that stands for a string in Restriction.Keys: its hash as a key.
 func TextKey(s string) int64 {
-	return int64(batch.HashBytes(unsafe.Slice(unsafe.StringData(s), len(s))))
+	return int64(batch.HashBytes(zerocopy.StringBytes(s)))
 }
 
 // Wanted is a restriction of the field at an offset of the records. Its Column is not set.

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"fletch/internal/data/convert"
+	"fletch/internal/data/zerocopy"
 )
 
 func init() { convert.Message = conversionOf }
@@ -87,13 +88,13 @@ var wire = storage{
 	typ: reflect.TypeFor[string](),
 	encode: func(v protoreflect.Value, to reflect.Value) error {
 		data, err := proto.MarshalOptions{Deterministic: true, AllowPartial: true}.Marshal(v.Message().Interface())
-		to.SetString(unsafe.String(unsafe.SliceData(data), len(data)))
+		to.SetString(zerocopy.String(data))
 		return err
 	},
 	decode: func(from reflect.Value, empty protoreflect.Value) (protoreflect.Value, error) {
 		// A lazy field would grow after the message's memory was counted. Merge saves resetting an empty message.
 		options := proto.UnmarshalOptions{AllowPartial: true, NoLazyDecoding: true, Merge: true}
-		return empty, options.Unmarshal(unsafe.Slice(unsafe.StringData(from.String()), from.Len()), empty.Message().Interface())
+		return empty, options.Unmarshal(zerocopy.StringBytes(from.String()), empty.Message().Interface())
 	},
 }
 

@@ -3,6 +3,7 @@ package csvio
 import (
 	"encoding/base64"
 	"errors"
+	"slices"
 	"strconv"
 	"time"
 	"unsafe"
@@ -16,6 +17,7 @@ import (
 	"fletch/engine/batch/decimal"
 	"fletch/format/internal/jsontext"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/zerocopy"
 )
 
 // fields are the fields of one column in all records of a text.
@@ -307,8 +309,7 @@ func newData(t arrow.DataType, n int, buffers ...*memory.Buffer) *array.Data {
 
 // bufferOf returns a buffer that shares the memory of values.
 func bufferOf[E any](values []E) *memory.Buffer {
-	p := unsafe.Pointer(unsafe.SliceData(values))
-	return memory.NewBufferBytes(unsafe.Slice((*byte)(p), len(values)*int(unsafe.Sizeof(*new(E)))))
+	return memory.NewBufferBytes(zerocopy.SliceBytes(slices.Clip(values)))
 }
 
 func stringAt(p unsafe.Pointer, from, to int) string {

@@ -16,6 +16,7 @@ import (
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/zerocopy"
 )
 
 // assembler builds the columns of a batch from column batches with equal row counts. Parquet stores a nested field as the levels of the
@@ -361,7 +362,7 @@ func spread(p *columnBatch, s slots, n int) *flat.Values {
 func dataOf(t arrow.DataType, v *flat.Values, n int, valid *memory.Buffer, nulls int) arrow.ArrayData {
 	switch t := t.(type) {
 	case *arrow.StringType, *arrow.BinaryType:
-		offsets := recycled(flat.Bytes(v.Offsets))
+		offsets := recycled(zerocopy.SliceBytes(v.Offsets))
 		defer offsets.Release()
 		return array.NewData(t, n, []*memory.Buffer{valid, offsets, memory.NewBufferBytes(v.Bytes)}, nil, nulls, 0)
 	case *arrow.BooleanType:
@@ -373,7 +374,7 @@ func dataOf(t arrow.DataType, v *flat.Values, n int, valid *memory.Buffer, nulls
 	case *arrow.StructType: // a time
 		sec, nano := borrowValues(8, n), borrowValues(4, n)
 		secs, nanos := flat.Extend[int64](sec, n), flat.Extend[int32](nano, n)
-		for i, v := range flat.View[cast.Instant](v.Fixed) {
+		for i, v := range zerocopy.Slice[cast.Instant](v.Fixed) {
 			secs[i], nanos[i] = v.Sec, v.Nano
 		}
 		recycleValues(v)

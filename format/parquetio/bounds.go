@@ -11,6 +11,7 @@ import (
 	"fletch/format/internal/exact"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
+	"fletch/internal/data/zerocopy"
 )
 
 // maxBoundBytes is the length to which bounds of strings are cut.
@@ -71,7 +72,7 @@ func boundsOf(n *parquet.Node, lo, hi []byte) (_, _ []byte) {
 // numberBounds returns no bounds if there is a NaN. DuckDB, Spark and Polars sort it above all numbers, and would skip its row by bounds
 // that leave it out. As the format asks, a zero has the sign that includes the other zero.
 func numberBounds[E exact.Number](v *flat.Values) (lo, hi []byte) {
-	values := flat.View[E](v.Fixed)
+	values := zerocopy.Slice[E](v.Fixed)
 	least, most := values[0], values[0]
 	for _, x := range values {
 		switch { // min and max of floats are slow
@@ -94,7 +95,7 @@ func storedNumber[E exact.Number](v E, least bool) []byte {
 	if v == 0 && least {
 		v = -v
 	}
-	return flat.Bytes([]E{v})
+	return zerocopy.SliceBytes([]E{v})
 }
 
 // decimalBounds compares decimals of 8 to 16 bytes by their first and their last word, which may overlap.

@@ -6,6 +6,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/zerocopy"
 )
 
 // columnBatch holds the entries that were read from one column. An entry is a value, a null or an empty list. The values are as the file
@@ -63,7 +64,7 @@ func (p *columnBatch) addLevels(def []uint8, n int) {
 // expand replaces indices by their values, so that the dictionary can go.
 func (p *columnBatch) expand() {
 	if p != nil && p.dict != nil {
-		p.Values, p.dict, p.textBytes = picked(p.dict.stored, flat.View[uint32](p.Fixed)), nil, 0
+		p.Values, p.dict, p.textBytes = picked(p.dict.stored, zerocopy.Slice[uint32](p.Fixed)), nil, 0
 	}
 }
 
@@ -100,7 +101,7 @@ func (p *columnBatch) from(row int64) *columnBatch {
 	}
 	if p.Width > 0 {
 		if tail.Fixed = slices.Clone(p.Fixed[values*p.Width:]); p.textBytes > 0 {
-			tail.textBytes = p.dict.stored.TextBytes(flat.View[uint32](tail.Fixed))
+			tail.textBytes = p.dict.stored.TextBytes(zerocopy.Slice[uint32](tail.Fixed))
 		}
 		return tail
 	}

@@ -11,6 +11,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/zerocopy"
 )
 
 // shortEntryBytes is the length of a dictionary's strings up to which the size of a batch follows from the longest. Longer ones are added up.
@@ -116,7 +117,7 @@ var codedStrings = &arrow.DictionaryType{IndexType: arrow.PrimitiveTypes.Int32, 
 // dataOf turns n indices into a dictionary array of strings.
 func (d *chunkDictionary) dataOf(indices *flat.Values, n int, valid *memory.Buffer, nulls int) arrow.ArrayData {
 	if d.strings == nil {
-		buffers := []*memory.Buffer{nil, memory.NewBufferBytes(flat.Bytes(d.stored.Offsets)), memory.NewBufferBytes(d.stored.Bytes)}
+		buffers := []*memory.Buffer{nil, memory.NewBufferBytes(zerocopy.SliceBytes(d.stored.Offsets)), memory.NewBufferBytes(d.stored.Bytes)}
 		d.strings = array.NewData(arrow.BinaryTypes.String, d.stored.Len(), buffers, nil, 0, 0)
 	}
 	numbers := recycled(indices.Fixed)

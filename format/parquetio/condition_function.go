@@ -15,6 +15,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/zerocopy"
 )
 
 // function matches the rows for whose value in a column a function of the job returns true.
@@ -50,7 +51,7 @@ func callerOf(f reflect.Value, as arrow.DataType) func(*flat.Values, int) bool {
 		return func(v *flat.Values, i int) bool { return (*(*func(string) bool)(p))(textAt(v, i)) }
 	case arrow.STRUCT:
 		return func(v *flat.Values, i int) bool {
-			t := flat.View[cast.Instant](v.Fixed)[i]
+			t := zerocopy.Slice[cast.Instant](v.Fixed)[i]
 			return (*(*func(time.Time) bool)(p))(time.Unix(t.Sec, int64(t.Nano)).UTC())
 		}
 	case arrow.BOOL, arrow.INT8, arrow.UINT8:
@@ -74,7 +75,7 @@ func callerOf(f reflect.Value, as arrow.DataType) func(*flat.Values, int) bool {
 
 func fixedCaller[E any](variable unsafe.Pointer) func(*flat.Values, int) bool {
 	f := *(*func(E) bool)(variable)
-	return func(v *flat.Values, i int) bool { return f(flat.View[E](v.Fixed)[i]) }
+	return func(v *flat.Values, i int) bool { return f(zerocopy.Slice[E](v.Fixed)[i]) }
 }
 
 func (f *function) reads() []int { return []int{f.column} }

@@ -5,13 +5,13 @@ import (
 	"math"
 	"math/big"
 	"slices"
-	"unsafe"
 
 	"fletch/engine/exec"
 	"fletch/engine/plan/where"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/keyset"
+	"fletch/internal/data/zerocopy"
 )
 
 // member matches the rows whose key in a column is in a set.
@@ -132,12 +132,12 @@ func (m *member) matchValues(p *columnBatch, rows []uint32) []uint32 {
 		verdicts = p.dict.verdictsOf(m, len(rows))
 	}
 	if verdicts != nil && len(rows) == p.rows {
-		return p.rowsOf(matchAllEntries(verdicts, flat.View[uint32](p.Fixed), rows))
+		return p.rowsOf(matchAllEntries(verdicts, zerocopy.Slice[uint32](p.Fixed), rows))
 	}
 	rows = p.having(rows, true)
 	switch {
 	case verdicts != nil:
-		return matchEntries(verdicts, flat.View[uint32](p.Fixed), p.positions(rows), rows)
+		return matchEntries(verdicts, zerocopy.Slice[uint32](p.Fixed), p.positions(rows), rows)
 	case m.isText():
 		return matchTexts(m, p, rows, m.textTest())
 	}
@@ -195,9 +195,9 @@ func matchAllEntries(verdicts []uint8, entries, buffer []uint32) []uint32 {
 func (m *member) matchKeys(keys *flat.Values, rows []uint32) []uint32 {
 	switch keys.Width {
 	case 4:
-		return matchNumbers(m, flat.View[int32](keys.Fixed), rows)
+		return matchNumbers(m, zerocopy.Slice[int32](keys.Fixed), rows)
 	case 8:
-		return matchNumbers(m, flat.View[int64](keys.Fixed), rows)
+		return matchNumbers(m, zerocopy.Slice[int64](keys.Fixed), rows)
 	}
 	kept, test := 0, m.textTest()
 	for i, row := range rows {
@@ -208,10 +208,7 @@ func (m *member) matchKeys(keys *flat.Values, rows []uint32) []uint32 {
 }
 
 // textAt returns a view of a key that is a string.
-func textAt(keys *flat.Values, i int) string {
-	text := keys.String(i)
-	return unsafe.String(unsafe.SliceData(text), len(text))
-}
+func textAt(keys *flat.Values, i int) string { return zerocopy.String(keys.String(i)) }
 
 // matchNumbers has no branch that depends on a key, as the processor could not predict it.
 func matchNumbers[K int32 | int64](m *member, keys []K, rows []uint32) []uint32 {

@@ -10,6 +10,7 @@ import (
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
+	"fletch/internal/data/zerocopy"
 )
 
 // pair compares two columns.
@@ -74,9 +75,10 @@ func (p *pair) match(batches []*columnBatch, rows []uint32) ([]uint32, error) {
 	}
 	if p.alike && !a.float && a.digits == nil && b.digits == nil && a.keys.Width == b.keys.Width {
 		if a.keys.Width == 4 {
-			return matchPairs(p.holds, flat.View[int32](keys[0].Fixed), flat.View[int32](keys[1].Fixed), rows), nil
+			left, right := zerocopy.Slice[int32](keys[0].Fixed), zerocopy.Slice[int32](keys[1].Fixed)
+			return matchPairs(p.holds, left, right, rows), nil
 		}
-		return matchPairs(p.holds, flat.View[int64](keys[0].Fixed), flat.View[int64](keys[1].Fixed), rows), nil
+		return matchPairs(p.holds, zerocopy.Slice[int64](keys[0].Fixed), zerocopy.Slice[int64](keys[1].Fixed), rows), nil
 	}
 	kept := 0
 	for i, row := range rows {

@@ -3,10 +3,10 @@ package parquetio
 import (
 	"bytes"
 	"slices"
-	"unsafe"
 
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/zerocopy"
 )
 
 // matchTexts keeps the rows whose strings pass the test of a filter. All have one. An entry of a dictionary is tested once.
@@ -45,7 +45,7 @@ func (s *substring) prune(*file, *parquet.Group) (spans[int64], filter, error) {
 }
 
 func (s *substring) test(text string) bool {
-	view := unsafe.Slice(unsafe.StringData(text), len(text))
+	view := zerocopy.StringBytes(text)
 	if s.suffix {
 		return bytes.HasSuffix(view, s.needle)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"fletch/format/internal/flat"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/zerocopy"
 )
 
 // maxDictBytes is the size at which a dictionary is complete. Pages with other values are then written without it.
@@ -66,7 +67,7 @@ func (d *dictionary) adopt(v *flat.Values, from int, keys []uint64, entries []ui
 			out[i] = uint32(added[i])
 		}
 	case 8:
-		d.values.Fixed = append(grow(d.values.Fixed, 8*len(added)), flat.Bytes(added)...)
+		d.values.Fixed = append(grow(d.values.Fixed, 8*len(added)), zerocopy.SliceBytes(added)...)
 	default:
 		for i := 0; have < len(d.table.keys); i++ {
 			if int(entries[i]) != have {

@@ -9,6 +9,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/zerocopy"
 )
 
 // hashedKey is set in the keys that are hashes.
@@ -18,9 +19,9 @@ const hashedKey = 1 << 63
 func keysOf(buffer []uint64, v *flat.Values, from int) []uint64 {
 	switch v.Width {
 	case 8:
-		return flat.View[uint64](v.Fixed)[from:][:len(buffer)]
+		return zerocopy.Slice[uint64](v.Fixed)[from:][:len(buffer)]
 	case 4:
-		for i, number := range flat.View[uint32](v.Fixed)[from:][:len(buffer)] {
+		for i, number := range zerocopy.Slice[uint32](v.Fixed)[from:][:len(buffer)] {
 			buffer[i] = uint64(number)
 		}
 		return buffer

@@ -15,6 +15,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/tablescan"
+	"fletch/internal/data/zerocopy"
 )
 
 type encode = tablescan.Encode
@@ -97,7 +98,7 @@ func encodeDecimals(dst *flat.Values, a arrow.Array, rows []int32) error {
 }
 
 func encodeNumbers[S, D exact.Number](dst *flat.Values, a arrow.Array, rows []int32) error {
-	in := flat.View[S](a.Data().Buffers()[1].Bytes())[a.Data().Offset():][:a.Len()]
+	in := zerocopy.Slice[S](a.Data().Buffers()[1].Bytes())[a.Data().Offset():][:a.Len()]
 	if rows == nil {
 		out := flat.Extend[D](dst, len(in))
 		if same, ok := any(out).([]S); ok {
@@ -123,7 +124,7 @@ func encodeStrings(dst *flat.Values, a arrow.Array, rows []int32) error {
 	if data.Len() == 0 {
 		return nil
 	}
-	offsets := flat.View[int32](data.Buffers()[1].Bytes())[data.Offset():][:data.Len()+1]
+	offsets := zerocopy.Slice[int32](data.Buffers()[1].Bytes())[data.Offset():][:data.Len()+1]
 	var text []byte
 	if b := data.Buffers()[2]; b != nil {
 		text = b.Bytes()

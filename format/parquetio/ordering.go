@@ -15,6 +15,7 @@ import (
 	"fletch/format/internal/exact"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
+	"fletch/internal/data/zerocopy"
 )
 
 // ordering turns the stored values of a column into keys that compare as the values do: int32, int64 or strings. Conditions compare keys,
@@ -48,7 +49,7 @@ func orderingOf(n *parquet.Node, field arrow.Type, raw bool) *ordering {
 	case s.Kind == cast.Time:
 		o.kind, o.unit = where.Time, exact.Power(-9)
 		o.wide(func(stored *flat.Values, i int) decimal128.Num {
-			t := int96(flat.View[[12]byte](stored.Fixed)[i])
+			t := int96(zerocopy.Slice[[12]byte](stored.Fixed)[i])
 			return decimal128.FromI64(t.Sec).Mul(decimal128.FromI64(1e9)).Add(decimal128.FromI64(int64(t.Nano)))
 		})
 	case s.Kind == cast.Date:
@@ -62,7 +63,7 @@ func orderingOf(n *parquet.Node, field arrow.Type, raw bool) *ordering {
 		o.keys = cast.Each(8, func(v uint32) int64 { return int64(v) })
 	case s.Kind == cast.Uint:
 		o.wide(func(stored *flat.Values, i int) decimal128.Num {
-			return decimal128.FromU64(flat.View[uint64](stored.Fixed)[i])
+			return decimal128.FromU64(zerocopy.Slice[uint64](stored.Fixed)[i])
 		})
 	case s.Kind == cast.Int:
 	case s.Kind == cast.Bool:
@@ -163,11 +164,11 @@ func floatKeys(t cast.Type) cast.Conversion {
 	return cast.Conversion{Width: 8, Convert: func(dst, src *flat.Values, _ func(int, string)) {
 		out := flat.Extend[int64](dst, src.Len())
 		if doubles.Convert != nil {
-			wide := &flat.Values{Width: 8, Fixed: flat.Bytes(out)[:0]}
+			wide := &flat.Values{Width: 8, Fixed: zerocopy.SliceBytes(out)[:0]}
 			doubles.Convert(wide, src, nil)
 			src = wide
 		}
-		for i, f := range flat.View[float64](src.Fixed) {
+		for i, f := range zerocopy.Slice[float64](src.Fixed) {
 			out[i] = floatKey(f)
 		}
 	}}

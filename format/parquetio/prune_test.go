@@ -19,9 +19,9 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
-	"fletch/format/internal/flat"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/parquet"
+	"fletch/internal/data/zerocopy"
 	"fletch/storage/storagetest"
 )
 
@@ -289,7 +289,7 @@ func TestBoundsInLegacyCalendar(t *testing.T) {
 	n := &parquet.Node{Type: parquet.Int32, Logical: parquet.Logical{Kind: parquet.Date}, Calendar: &parquet.HybridCalendar{}}
 	s := &statistics{ordering: orderingOf(n, 0, false), node: n, trust: parquet.Trust{Nulls: true, Bounds: true}}
 	for least, known := range map[int32]bool{-141_428: false, -141_427: true} {
-		if e, ok := s.extent(parquet.Statistics{Min: flat.Bytes([]int32{least}), Max: make([]byte, 4)}, 2); !ok || (e.keys != nil) != known {
+		if e, ok := s.extent(parquet.Statistics{Min: zerocopy.SliceBytes([]int32{least}), Max: make([]byte, 4)}, 2); !ok || (e.keys != nil) != known {
 			t.Errorf("from day %d: %+v", least, e)
 		}
 	}

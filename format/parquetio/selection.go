@@ -6,6 +6,7 @@ import (
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/zerocopy"
 )
 
 // The methods in this file take a selection: ascending numbers of rows, counted from the beginning of the reader's batch.
@@ -79,8 +80,8 @@ func (p *columnBatch) countValues() {
 	words := (len(p.def) + 31) / 32
 	bitmap := bufpool.GetSlice[uint32](words)
 	defer bufpool.PutSlice(bitmap)
-	atLeast(flat.Bytes(bitmap), p.def, p.most)
-	p.present = flat.View[uint64](bufpool.Get(8 * words))
+	atLeast(zerocopy.SliceBytes(bitmap), p.def, p.most)
+	p.present = zerocopy.Slice[uint64](bufpool.Get(8 * words))
 	before := 0
 	for i, word := range bitmap {
 		p.present[i] = uint64(before)<<32 | uint64(word)
@@ -137,10 +138,10 @@ func (p *columnBatch) converted(at []uint32, c cast.Conversion, bad func(i int, 
 		defer p.recycle(v)
 		if bad != nil && c.Convert != nil && !p.viewed() { // for the records, which always have the same conversion
 			if fields := p.dict.fieldsOf(c, v.Len()); fields != nil {
-				return picked(fields, flat.View[uint32](v.Fixed))
+				return picked(fields, zerocopy.Slice[uint32](v.Fixed))
 			}
 		}
-		v = picked(p.dict.stored, flat.View[uint32](v.Fixed))
+		v = picked(p.dict.stored, zerocopy.Slice[uint32](v.Fixed))
 	}
 	if c.Convert != nil {
 		defer p.recycle(v)
@@ -162,7 +163,7 @@ func (p *columnBatch) stored(rows []uint32) (values *flat.Values, at []uint32) {
 	if at = append(bufpool.GetSlice[uint32](len(rows))[:0], p.positions(rows)...); p.dict == nil {
 		return p.Values, at
 	}
-	indices := flat.View[uint32](p.Fixed)
+	indices := zerocopy.Slice[uint32](p.Fixed)
 	for i, position := range at {
 		at[i] = indices[position]
 	}

@@ -30,6 +30,7 @@ import (
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/keyset"
+	"fletch/internal/data/zerocopy"
 	"fletch/storage/storagetest"
 	"fletch/test/seed"
 )
@@ -477,8 +478,8 @@ func TestStoredDecimals(t *testing.T) {
 			switch key := keyAt(keys, i); {
 			case v.IsInt64() && key != v.Int64(), !v.IsInt64() && key != map[int]int64{-1: math.MinInt64, 1: math.MaxInt64}[v.Sign()],
 				textAt(texts, i) != orderedText(v), strings.Compare(textAt(texts, i), textAt(texts, other)) != v.Cmp(cast.BigInt(stored.At(other))),
-				noDecimal[i] == isDecimal, isDecimal && flat.View[decimal128.Num](decimals.Fixed)[i] != decimal,
-				noFloat[i] == isFloat, isFloat && flat.View[float64](floats.Fixed)[i] != float:
+				noDecimal[i] == isDecimal, isDecimal && zerocopy.Slice[decimal128.Num](decimals.Fixed)[i] != decimal,
+				noFloat[i] == isFloat, isFloat && zerocopy.Slice[float64](floats.Fixed)[i] != float:
 				t.Fatalf("%x of %v", stored.At(i), n)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/zerocopy"
 )
 
 // entries are what a column stores for the rows of an array: a value, a null or an empty list each, with their levels.
@@ -124,7 +125,7 @@ func (s *shredder) without(a arrow.Array, e entries) entries {
 	if a.NullN() == 0 {
 		return e
 	}
-	rows, valid, first := flat.View[int32](s.borrow(4*e.n)), a.NullBitmapBytes(), a.Data().Offset()
+	rows, valid, first := zerocopy.Slice[int32](s.borrow(4*e.n)), a.NullBitmapBytes(), a.Data().Offset()
 	for i := range rows {
 		row := e.row(i)
 		rows[i] = int32(row) | (int32(bitAt(valid, first+max(row, 0))) - 1) // a branch on nulls would be mispredicted
@@ -164,7 +165,7 @@ func (s *shredder) list(n *parquet.Node, f arrow.Field, lists array.ListLike, e 
 	}
 	room := int(last-first) + e.n
 	def, rep := s.equalLevels(repeated.MaxDef, room), s.equalLevels(repeated.MaxRep, room)
-	starts := flat.View[listStart](s.borrow(8 * (e.n + 1)))
+	starts := zerocopy.Slice[listStart](s.borrow(8 * (e.n + 1)))
 	at, dense := 0, true
 	for i := range e.n {
 		var start, end int64
@@ -191,7 +192,7 @@ type listStart struct{ entry, row int32 }
 
 // elementRows returns the rows of all entries. The last start is the end of the lists.
 func (s *shredder) elementRows(starts []listStart) []int32 {
-	rows := flat.View[int32](s.borrow(4 * int(starts[len(starts)-1].entry)))
+	rows := zerocopy.Slice[int32](s.borrow(4 * int(starts[len(starts)-1].entry)))
 	for i, start := range starts[:len(starts)-1] {
 		for j := range starts[i+1].entry - start.entry {
 			rows[start.entry+j] = start.row + j

@@ -7,6 +7,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/tablescan"
+	"fletch/internal/data/zerocopy"
 )
 
 // tally collects the statistics of a column for a table's metadata. The footer's statistics don't serve: Spark answers
@@ -24,9 +25,9 @@ func (t *tally) add(values *flat.Values, page parquet.Statistics) {
 	}
 	switch t.node.Type {
 	case parquet.Float:
-		addFloats(t, flat.View[float32](values.Fixed), page)
+		addFloats(t, zerocopy.Slice[float32](values.Fixed), page)
 	case parquet.Double:
-		addFloats(t, flat.View[float64](values.Fixed), page)
+		addFloats(t, zerocopy.Slice[float64](values.Fixed), page)
 	case parquet.ByteArray: // cutting strings keeps their order
 		page.Min = page.Min[:min(len(page.Min), tablescan.MaxExactBytes+1)]
 		page.Max = page.Max[:min(len(page.Max), tablescan.MaxExactBytes+1)]

@@ -12,6 +12,7 @@ import (
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
+	"fletch/internal/data/zerocopy"
 )
 
 // A VARIANT is a group with the columns metadata and value, which hold a binary encoding of any JSON-like value. A writer may shred it: it
@@ -138,7 +139,7 @@ func (a *assembler) variant(f *field, s slots) arrow.ArrayData {
 	if a.err != nil {
 		return noneOf(f.Type, stored.Len()).Data()
 	}
-	buffers := []*memory.Buffer{stored.Data().Buffers()[0], memory.NewBufferBytes(flat.Bytes(offsets)), memory.NewBufferBytes(w.text)}
+	buffers := []*memory.Buffer{stored.Data().Buffers()[0], memory.NewBufferBytes(zerocopy.SliceBytes(offsets)), memory.NewBufferBytes(w.text)}
 	return array.NewData(f.Type, stored.Len(), buffers, nil, stored.NullN(), 0)
 }
 

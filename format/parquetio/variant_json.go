@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"slices"
-	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/format/internal/jsontext"
+	"fletch/internal/data/zerocopy"
 )
 
 // errVariant continues a sentence that begins with the column.
@@ -165,12 +165,10 @@ func (w *variantWriter) appendMembers(members []variantMember, object []byte) ([
 		if id >= w.names.n || w.names.offset(id) > w.names.offset(id+1) {
 			return nil, errVariant
 		}
-		members = append(members, variantMember{name: view(w.names.data[w.names.offset(id):w.names.offset(id+1)]), value: l.data[l.offset(i):]})
+		members = append(members, variantMember{name: zerocopy.String(w.names.data[w.names.offset(id):w.names.offset(id+1)]), value: l.data[l.offset(i):]})
 	}
 	return members, nil
 }
-
-func view(text []byte) string { return unsafe.String(unsafe.SliceData(text), len(text)) }
 
 // value appends the encoded value that data begins with.
 func (w *variantWriter) value(data []byte, depth int) error {

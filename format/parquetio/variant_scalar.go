@@ -12,6 +12,7 @@ import (
 	"fletch/engine/batch/decimal"
 	"fletch/format/internal/cast"
 	"fletch/format/internal/jsontext"
+	"fletch/internal/data/zerocopy"
 )
 
 // primitive is the type of a value in the binary encoding of a VARIANT.
@@ -92,7 +93,7 @@ func appendScalarJSON(dst, data []byte) (_ []byte, ok bool) {
 		}
 		return decimal.Append(dst, units, int(v[0])), true
 	case variantString:
-		return jsontext.AppendString(dst, view(v)), true
+		return jsontext.AppendString(dst, zerocopy.String(v)), true
 	case variantBinary:
 		dst = base64.StdEncoding.AppendEncode(append(dst, '"'), v)
 	case variantUUID:

@@ -7,6 +7,8 @@ import (
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/internal/data/zerocopy"
 )
 
 // Each packed byte is checksummed twice, and may be written, sent and read. So packing leaves out what is cheap to restore
@@ -87,7 +89,7 @@ func windowOf(values []byte, width int) window {
 	}
 	var w window
 	for block := range slices.Chunk(values, blockBytes) {
-		differ[0], differ[1] = differences(valuesOf[[2]uint64](block), first[0], first[1], differ[0], differ[1])
+		differ[0], differ[1] = differences(zerocopy.Slice[[2]uint64](block), first[0], first[1], differ[0], differ[1])
 		for i, b := range block[len(block)&^15:] {
 			differBytes[i] |= b ^ firstBytes[i]
 		}
@@ -135,14 +137,14 @@ var windowLoops = [...]struct {
 }
 
 func gatherWindows[W any](to, values []byte, stride int, rows []uint32) {
-	windows := valuesOf[W](to)[:len(rows)]
+	windows := zerocopy.Slice[W](to)[:len(rows)]
 	for i, r := range rows {
 		windows[i] = *(*W)(unsafe.Pointer(&values[int(r)*stride]))
 	}
 }
 
 func spreadWindows[W any](values, from []byte, stride int) {
-	for i, w := range valuesOf[W](from) {
+	for i, w := range zerocopy.Slice[W](from) {
 		*(*W)(unsafe.Pointer(&values[i*stride])) = w
 	}
 }

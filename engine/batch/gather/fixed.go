@@ -1,9 +1,12 @@
 package gather
 
 import (
+	"slices"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/internal/data/zerocopy"
 )
 
 // fixed is a column of values as wide as W.
@@ -17,7 +20,7 @@ func (c *fixed[W]) append(src *view, rows []uint32) {
 	c.valid.append(src, rows)
 	have := len(c.values)
 	c.values = grow(c.values, len(rows))[:have+len(rows)]
-	out, values := c.values[have:], valuesOf[W](src.values)
+	out, values := c.values[have:], zerocopy.Slice[W](src.values)
 	for i, r := range rows {
 		out[i] = values[r]
 	}
@@ -25,15 +28,7 @@ func (c *fixed[W]) append(src *view, rows []uint32) {
 
 func (c *fixed[W]) appendAll(src *view, growth float64) {
 	c.valid.appendRange(src.valid, src.bit, src.rows)
-	c.values = append(reserve(c.values, src.rows, growth), valuesOf[W](src.values)...)
-}
-
-// valuesOf views bytes as numbers.
-func valuesOf[W any](b []byte) []W {
-	if int64(len(b)) < width64[W]() {
-		return nil
-	}
-	return unsafe.Slice((*W)(unsafe.Pointer(&b[0])), int64(len(b))/width64[W]())
+	c.values = append(reserve(c.values, src.rows, growth), zerocopy.Slice[W](src.values)...)
 }
 
 func (c *fixed[W]) bytes() int64    { return c.valid.bytes() + int64(len(c.raw())) }
@@ -43,9 +38,7 @@ func (c *fixed[W]) capacity() int64 { return c.valid.capacity() + int64(cap(c.va
 func (c *fixed[W]) data() arrow.ArrayData { return c.valid.new(c.dt, nil, c.raw()) }
 
 // raw returns the values as bytes.
-func (c *fixed[W]) raw() []byte {
-	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(c.values))), int64(len(c.values))*width64[W]())
-}
+func (c *fixed[W]) raw() []byte { return zerocopy.SliceBytes(slices.Clip(c.values)) }
 
 func (c *fixed[W]) reset() {
 	c.valid.reset()

@@ -17,6 +17,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/zerocopy"
 )
 
 // width returns the bytes of a value of a fixed-width type, or zero.
@@ -75,7 +76,7 @@ func reserve[E any](s []E, n int, growth float64) []E {
 		return s
 	}
 	capacity := int(float64(len(s)+n) * growth)
-	return append(valuesOf[E](bufpool.Unzeroed(capacity * int(width64[E]())))[:0], s...)
+	return append(zerocopy.Slice[E](bufpool.Unzeroed(capacity * int(width64[E]())))[:0], s...)
 }
 
 // Rows returns some rows of a record, in memory of their own.

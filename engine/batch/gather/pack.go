@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/zerocopy"
 )
 
 // Piece is some rows of a Source that are packed together. Their packed form is the buffers of their Arrow columns, depth
@@ -136,7 +137,7 @@ func (p *Piece) extend(n int) []byte {
 
 // extendOffsets appends the offsets of a column, and returns those after the first one.
 func (p *Piece) extendOffsets() (ends []int32) {
-	offsets := valuesOf[int32](p.extend(4 * (len(p.Rows) + 1)))
+	offsets := zerocopy.Slice[int32](p.extend(4 * (len(p.Rows) + 1)))
 	offsets[0] = 0
 	return offsets[1:]
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/internal/data/zerocopy"
 )
 
 // packedColumn is one column of a piece, as views of the packed bytes.
@@ -111,7 +113,7 @@ func sum(lengths []byte) (n int) {
 
 // lastOffset checks the offsets of a column, and returns the last one.
 func (p *parser) lastOffset(b []byte) int {
-	offsets := valuesOf[int32](b)
+	offsets := zerocopy.Slice[int32](b)
 	if p.err == nil && (offsets[0] != 0 || !slices.IsSorted(offsets)) {
 		p.err = errors.New("decreasing offsets")
 	}

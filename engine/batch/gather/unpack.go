@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/zerocopy"
 )
 
 // Unpacker turns packed pieces into records. It joins several pieces in one record, because operators have a fixed cost for
@@ -143,10 +144,10 @@ func (c *packedColumn) widen(to []byte, width int) {
 }
 
 func (u *Unpacker) offsets(rows int) []byte {
-	all := append(valuesOf[int32](bufpool.Unzeroed(4 * (rows + 1)))[:0], 0)
+	all := append(zerocopy.Slice[int32](bufpool.Unzeroed(4 * (rows + 1)))[:0], 0)
 	for _, c := range u.column {
 		if !c.narrow {
-			appendOffsets(&all, valuesOf[int32](c.head))
+			appendOffsets(&all, zerocopy.Slice[int32](c.head))
 			continue
 		}
 		end := all[len(all)-1]

@@ -6,6 +6,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/internal/layout"
+	"fletch/internal/data/zerocopy"
 )
 
 // Entries are the keys of a table, or some of them, with their accumulators. They are a view of the table's memory, and valid
@@ -39,7 +40,7 @@ func (e *Entries) SortKey(i int, buf *[]byte) []byte {
 		*buf = append(binary.BigEndian.AppendUint64((*buf)[:0], e.use.Rank(s.hash())), key...)
 		return *buf
 	}
-	return unsafe.Slice(unsafe.StringData(key), len(key))
+	return zerocopy.StringBytes(key)
 }
 
 // Take removes the first entries, as many as keys has room for, and returns their keys. These stay valid if the table is recycled.

@@ -9,6 +9,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/internal/operator/aggregate"
 	"fletch/internal/data/convert"
+	"fletch/internal/data/zerocopy"
 )
 
 // Nils carries what a key loses: which of a record's empty slices and maps are nil. Sinks write these as nulls. The accumulator is a
@@ -55,7 +56,7 @@ func (n *Nils) Fold() aggregate.Fold {
 			for i := range f.Fresh {
 				bits, at = bits[:0], 0
 				n.walk(reflect.NewAt(n.typ, f.Value(i)).Elem(), visit)
-				keep(&f, i, unsafe.String(unsafe.SliceData(bits), len(bits)))
+				keep(&f, i, zerocopy.String(bits))
 			}
 		},
 		Merge: func(f aggregate.Folding) {

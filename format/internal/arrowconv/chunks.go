@@ -4,13 +4,13 @@ import (
 	"iter"
 	"slices"
 	"time"
-	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
+	"fletch/internal/data/zerocopy"
 )
 
 // A chunk ends after so many values or bytes of strings. No task counts the memory of chunks, so they stay small.
@@ -79,8 +79,7 @@ func load(dst *flat.Values, a arrow.Array, at []int) {
 		move(dst.Extend(len(at)), ascending[:len(at)], shared(a, dst.Width)[0].Bytes(), at, dst.Width)
 	} else {
 		for get := bytesOf(a); len(at) > 0 && len(dst.Bytes) < chunkBytes; at = at[1:] {
-			s := get(at[0])
-			dst.Append(unsafe.Slice(unsafe.StringData(s), len(s)))
+			dst.Append(zerocopy.StringBytes(get(at[0])))
 		}
 	}
 }
@@ -91,7 +90,7 @@ func loadTimes(dst *flat.Values, a *array.Struct, at []int) {
 	load(seconds, a.Field(0), at)
 	times, _ := cast.Find(StoredType(a.Field(0).DataType()), a.DataType())
 	times.Convert(dst, seconds, nil)
-	instants := flat.View[cast.Instant](dst.Fixed)
+	instants := zerocopy.Slice[cast.Instant](dst.Fixed)
 	for i, v := range instants {
 		instants[i] = cast.InstantOf(v.Time().Add(time.Duration(nanos.Value(at[i]))))
 	}
@@ -111,15 +110,15 @@ func move(dst []byte, to []int, src []byte, from []int, width int) {
 	case 1:
 		moveAs(dst, to, src, from)
 	case 2:
-		moveAs(flat.View[uint16](dst), to, flat.View[uint16](src), from)
+		moveAs(zerocopy.Slice[uint16](dst), to, zerocopy.Slice[uint16](src), from)
 	case 4:
-		moveAs(flat.View[uint32](dst), to, flat.View[uint32](src), from)
+		moveAs(zerocopy.Slice[uint32](dst), to, zerocopy.Slice[uint32](src), from)
 	case 8:
-		moveAs(flat.View[uint64](dst), to, flat.View[uint64](src), from)
+		moveAs(zerocopy.Slice[uint64](dst), to, zerocopy.Slice[uint64](src), from)
 	case 16:
-		moveAs(flat.View[[2]uint64](dst), to, flat.View[[2]uint64](src), from)
+		moveAs(zerocopy.Slice[[2]uint64](dst), to, zerocopy.Slice[[2]uint64](src), from)
 	default: // a decimal of 256 bits
-		moveAs(flat.View[[4]uint64](dst), to, flat.View[[4]uint64](src), from)
+		moveAs(zerocopy.Slice[[4]uint64](dst), to, zerocopy.Slice[[4]uint64](src), from)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/jsontext"
+	"fletch/internal/data/zerocopy"
 )
 
 // values converts what a column holds to a type. It returns the buffers after the bitmap, and the children. Where a value is
@@ -73,7 +74,7 @@ func makeBuffer[E any](c *converter, n int) ([]E, *memory.Buffer) {
 	}
 	raw := c.mem.Allocate(n * size)
 	clear(raw)
-	return unsafe.Slice((*E)(unsafe.Pointer(unsafe.SliceData(raw))), n), memory.NewBufferBytes(raw)
+	return zerocopy.Slice[E](raw)[:n:n], memory.NewBufferBytes(raw)
 }
 
 // shared returns the buffer of a column of values of a fixed size that already has the wanted type. Making the array has
@@ -109,7 +110,7 @@ func (c *converter) times(n int, chunks iter.Seq2[[]int, *flat.Values], t *arrow
 	seconds, first := makeBuffer[int64](c, n)
 	nanos, second := makeBuffer[int32](c, n)
 	for rows, chunk := range chunks {
-		for i, v := range flat.View[cast.Instant](chunk.Fixed) {
+		for i, v := range zerocopy.Slice[cast.Instant](chunk.Fixed) {
 			seconds[rows[i]], nanos[rows[i]] = v.Sec, v.Nano
 		}
 	}
@@ -122,10 +123,7 @@ func (c *converter) times(n int, chunks iter.Seq2[[]int, *flat.Values], t *arrow
 // bytesOf returns the function that reads a column of strings or of bytes.
 func bytesOf(a arrow.Array) func(int) string {
 	if a, ok := a.(interface{ Value(i int) []byte }); ok {
-		return func(i int) string {
-			v := a.Value(i)
-			return unsafe.String(unsafe.SliceData(v), len(v))
-		}
+		return func(i int) string { return zerocopy.String(a.Value(i)) }
 	}
 	return a.(interface{ Value(i int) string }).Value
 }

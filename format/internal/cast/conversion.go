@@ -8,6 +8,7 @@ import (
 
 	"fletch/format/internal/flat"
 	"fletch/format/internal/jsontext"
+	"fletch/internal/data/zerocopy"
 )
 
 // Conversion turns stored values into those of a field. It has no state, so tasks may share it.
@@ -60,7 +61,7 @@ func ByteArray(t arrow.DataType) (size int, ok bool) {
 // Each returns the conversion that calls f for each value. width is that of D.
 func Each[S, D any](width int, f func(S) D) Conversion {
 	return Conversion{Width: width, Convert: func(dst, src *flat.Values, _ func(int, string)) {
-		in := flat.View[S](src.Fixed)
+		in := zerocopy.Slice[S](src.Fixed)
 		out := flat.Extend[D](dst, len(in))
 		for i, v := range in {
 			out[i] = f(v)

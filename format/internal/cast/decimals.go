@@ -13,6 +13,7 @@ import (
 
 	"fletch/format/internal/exact"
 	"fletch/format/internal/flat"
+	"fletch/internal/data/zerocopy"
 )
 
 // Widen sets out to the digits of as many decimals of src, from the one with the number first on. Digits that need more than 128 bits become
@@ -27,11 +28,11 @@ func (t Type) Widen(out []decimal128.Num, src *flat.Values, first int) {
 			out[i] = Saturated(src.At(first + i))
 		}
 	case t.Width == 4:
-		widenIntegers(out, flat.View[int32](in))
+		widenIntegers(out, zerocopy.Slice[int32](in))
 	case t.Width == 8:
-		widenIntegers(out, flat.View[int64](in))
+		widenIntegers(out, zerocopy.Slice[int64](in))
 	case t.Width == 16:
-		copy(out, flat.View[decimal128.Num](in))
+		copy(out, zerocopy.Slice[decimal128.Num](in))
 	default:
 		var buf [32]byte
 		for i := range out {
@@ -49,7 +50,7 @@ func widenIntegers[S int32 | int64](out []decimal128.Num, in []S) {
 // widenBytes converts decimals of a fixed length of up to 16 bytes. It loads each with the bytes after it, and shifts those out.
 func widenBytes(out []decimal128.Num, in []byte, width int) {
 	if width == 16 { // as Fletch writes them
-		for i, v := range flat.View[[16]byte](in)[:len(out)] {
+		for i, v := range zerocopy.Slice[[16]byte](in)[:len(out)] {
 			out[i] = decimal128.New(int64(binary.BigEndian.Uint64(v[:])), binary.BigEndian.Uint64(v[8:]))
 		}
 		return

@@ -8,6 +8,7 @@ import (
 
 	"fletch/format/internal/exact"
 	"fletch/format/internal/flat"
+	"fletch/internal/data/zerocopy"
 )
 
 // toNumbers converts integers, floats and decimals to one of these types. The values decide: one that does not fit is bad.
@@ -96,7 +97,7 @@ func between[S, D exact.Number](from Type, to arrow.FixedWidthDataType) Conversi
 	return Conversion{Width: to.Bytes(), Convert: func(dst, src *flat.Values, bad func(int, string)) {
 		out := flat.Extend[D](dst, src.Len())
 		var ok bool
-		for i, v := range flat.View[S](src.Fixed) {
+		for i, v := range zerocopy.Slice[S](src.Fixed) {
 			if out[i], ok = exact.Convert[D](v); !ok {
 				bad(i, from.unfit(fmt.Sprint(v), to))
 			}
@@ -118,7 +119,7 @@ func (t Type) within(other Type) bool {
 // unchecked is Each without a call for each value.
 func unchecked[S, D exact.Number](width int) Conversion {
 	return Conversion{Width: width, Convert: func(dst, src *flat.Values, _ func(int, string)) {
-		in := flat.View[S](src.Fixed)
+		in := zerocopy.Slice[S](src.Fixed)
 		out := flat.Extend[D](dst, len(in))
 		for i, v := range in {
 			out[i] = D(v)
@@ -151,7 +152,7 @@ func numbersToDecimals[S exact.Number](from Type, to *arrow.Decimal128Type) Conv
 	return Conversion{Width: 16, Convert: func(dst, src *flat.Values, bad func(int, string)) {
 		out := flat.Extend[decimal128.Num](dst, src.Len())
 		var ok bool
-		for i, v := range flat.View[S](src.Fixed) {
+		for i, v := range zerocopy.Slice[S](src.Fixed) {
 			if out[i], ok = exact.ToDecimal(v, to.Scale); !ok {
 				bad(i, from.unfit(fmt.Sprint(v), to))
 			}

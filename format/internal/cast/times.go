@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"fletch/format/internal/flat"
+	"fletch/internal/data/zerocopy"
 	"fletch/internal/text/timetext"
 )
 
@@ -36,7 +37,7 @@ func toTimes(from Type) (Conversion, bool) {
 		nanos, units := from.Nanos, int64(time.Second)/from.Nanos
 		return Conversion{Width: InstantBytes, Convert: func(dst, src *flat.Values, _ func(int, string)) {
 			out := flat.Extend[Instant](dst, src.Len())
-			for i, v := range flat.View[int64](src.Fixed) {
+			for i, v := range zerocopy.Slice[int64](src.Fixed) {
 				var sec int64
 				switch units { // a constant divisor becomes a multiplication
 				case 1e3:
@@ -86,7 +87,7 @@ func parseDates(dst, src *flat.Values, bad func(int, string)) {
 func midnights(dst, src *flat.Values, bad func(int, string)) {
 	out := flat.Extend[int32](dst, src.Len())
 	var err error
-	for i, v := range flat.View[Instant](src.Fixed) {
+	for i, v := range zerocopy.Slice[Instant](src.Fixed) {
 		if out[i], err = timetext.DateOf(v.Time()); err != nil {
 			bad(i, fmt.Sprintf("has the value %s, which is not a valid date: %v", v.Time().Format(time.RFC3339Nano), err))
 		}
@@ -106,7 +107,7 @@ func toDurations(from Type) (Conversion, bool) {
 	least, most := math.MinInt64/nanos, math.MaxInt64/nanos
 	return Conversion{Width: 8, Convert: func(dst, src *flat.Values, bad func(int, string)) {
 		out := flat.Extend[int64](dst, src.Len())
-		for i, v := range flat.View[int64](src.Fixed) {
+		for i, v := range zerocopy.Slice[int64](src.Fixed) {
 			if out[i] = v * nanos; v < least || v > most {
 				bad(i, fmt.Sprintf("has the value %d in units of %s, which is more than a time.Duration can hold (%s)", v, time.Duration(nanos), time.Duration(math.MaxInt64)))
 			}

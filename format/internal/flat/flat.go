@@ -3,7 +3,8 @@ package flat
 
 import (
 	"slices"
-	"unsafe"
+
+	"fletch/internal/data/zerocopy"
 )
 
 // Values are decoded values of a column, without nulls: those of a fixed width one after another, or strings with their offsets. A bool is
@@ -96,17 +97,5 @@ func (v *Values) Zeros(n int) {
 
 // Extend adds n values, with any content, of a type of the Values' width, and returns them.
 func Extend[E any](v *Values, n int) []E {
-	return View[E](v.Extend(n))
-}
-
-// View returns bytes as values, with their capacity. The bytes must have the alignment of E.
-func View[E any](b []byte) []E {
-	size := int(unsafe.Sizeof(*new(E)))
-	return unsafe.Slice((*E)(unsafe.Pointer(unsafe.SliceData(b))), cap(b)/size)[:len(b)/size]
-}
-
-// Bytes is the reverse of View.
-func Bytes[E any](values []E) []byte {
-	size := int(unsafe.Sizeof(*new(E)))
-	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(values))), cap(values)*size)[:len(values)*size]
+	return zerocopy.Slice[E](v.Extend(n))
 }

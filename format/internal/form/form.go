@@ -15,6 +15,7 @@ import (
 	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/internal/data/convert"
+	"fletch/internal/data/zerocopy"
 )
 
 // Source is for records of any type. A format converts it to that of its records at the end, so that little of the format is generic.
@@ -152,7 +153,7 @@ var anyInColumn = convert.To(func(p unsafe.Pointer) (batch.Optional[convert.JSON
 
 func encodeAny(p unsafe.Pointer) (convert.JSON, error) {
 	text, err := jsontext.AppendValue(nil, *(*any)(p))
-	return convert.JSON(unsafe.String(unsafe.SliceData(text), len(text))), err
+	return convert.JSON(zerocopy.String(text)), err
 }
 
 func decodeAny(text convert.JSON, p unsafe.Pointer) (err error) {

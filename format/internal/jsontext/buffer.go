@@ -1,9 +1,12 @@
 package jsontext
 
 import (
+	"slices"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"fletch/internal/data/zerocopy"
 )
 
 // Reserve is asked before a buffer of the given size is allocated. Its error ends the reading. The buffers are those of
@@ -65,8 +68,7 @@ func (b *buffer[E]) resize(n int) error {
 // take hands over the values and starts again.
 func (b *buffer[E]) take() *memory.Buffer {
 	b.hint = min(len(b.values), maxKeptBytes/int(unsafe.Sizeof(*new(E))))
-	p := unsafe.Pointer(unsafe.SliceData(b.values))
-	out := memory.NewBufferBytes(unsafe.Slice((*byte)(p), len(b.values)*int(unsafe.Sizeof(*new(E)))))
+	out := memory.NewBufferBytes(zerocopy.SliceBytes(slices.Clip(b.values)))
 	b.values = nil
 	return out
 }

@@ -4,9 +4,9 @@ import (
 	"encoding/json"
 	"errors"
 	"strconv"
-	"unsafe"
 
 	"fletch/internal/data/convert"
+	"fletch/internal/data/zerocopy"
 )
 
 // ParseValue returns a JSON value as encoding/json does with UseNumber. Its strings may be views of text.
@@ -42,7 +42,7 @@ func (t *Text) value(at, depth int) (value any, next int, err error) {
 	if next, err = t.skip(at, depth); err != nil {
 		return nil, at, err
 	}
-	switch word := unsafe.String(&t.Bytes[at], next-at); word {
+	switch word := zerocopy.String(t.Bytes[at:next]); word {
 	case "null":
 		return nil, next, nil
 	case "true", "false":
@@ -59,7 +59,7 @@ func (t *Text) value(at, depth int) (value any, next int, err error) {
 func (t *Text) view(at int) (s string, next int, err error) {
 	text, next, err := t.text(at)
 	if len(text) > 0 && &text[0] == &t.Bytes[at+1] { // nothing was replaced
-		return unsafe.String(&text[0], len(text)), next, nil
+		return zerocopy.String(text), next, nil
 	}
 	return string(text), next, err
 }

@@ -4,7 +4,6 @@ import (
 	"math"
 	"strconv"
 	"time"
-	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -13,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/batch/decimal"
+	"fletch/internal/data/zerocopy"
 )
 
 // scalars are values of a fixed width.
@@ -148,7 +148,7 @@ func float32At(t *Text, at int) (v float32, next int) {
 // JSON lacks.
 func anyFloat(t *Text, at, next, size int) (float64, int) {
 	if next > at {
-		v, err := strconv.ParseFloat(unsafe.String(&t.Bytes[at], next-at), size)
+		v, err := strconv.ParseFloat(zerocopy.String(t.Bytes[at:next]), size)
 		if err != nil {
 			return 0, at
 		}
@@ -232,7 +232,7 @@ func decimalAt(places int) func(t *Text, at int) (decimal128.Num, int) {
 		if next == at {
 			return decimal128.Num{}, at
 		}
-		units, err := decimal.Parse(unsafe.String(&t.Bytes[at], next-at), places)
+		units, err := decimal.Parse(zerocopy.String(t.Bytes[at:next]), places)
 		if err != nil {
 			return decimal128.Num{}, at
 		}

@@ -8,6 +8,7 @@ import (
 
 	"fletch/format/internal/flat"
 	"fletch/format/internal/javazone"
+	"fletch/internal/data/zerocopy"
 )
 
 // HybridCalendar is the calendar of java.util, which is Julian before 15 October 1582. Spark calls it legacy. Parquet and Go are
@@ -60,14 +61,14 @@ func (d *rebased) Decode(dst *flat.Values, n, most int) (int, error) {
 	}
 	switch added := dst.Fixed[before:]; d.column.Type {
 	case Int32:
-		days := flat.View[int32](added)
+		days := zerocopy.Slice[int32](added)
 		for i, day := range days {
 			days[i] += int32(julianShift(int64(day)))
 		}
 	case Int64:
-		err = d.timestamps(flat.View[int64](added))
+		err = d.timestamps(zerocopy.Slice[int64](added))
 	default:
-		err = d.int96s(flat.View[[12]byte](added))
+		err = d.int96s(zerocopy.Slice[[12]byte](added))
 	}
 	return n, err
 }

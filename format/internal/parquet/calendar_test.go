@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"fletch/format/internal/flat"
+	"fletch/internal/data/zerocopy"
 )
 
 // TestJulianShift counts the days of the Julian calendar backwards from its last one.
@@ -73,7 +74,7 @@ func TestCalendarInFooter(t *testing.T) {
 // An unknown zone matters only for the timestamps that need it.
 func TestUnknownZone(t *testing.T) {
 	n := &Node{Type: Int64, Logical: Logical{Kind: Timestamp, Nanos: 1e6}, Calendar: &HybridCalendar{zoneName: "Mars/Olympus"}}
-	d, err := NewDecoder(n, PlainEncoding, flat.Bytes([]int64{year1900 * 1000, year1900*1000 - 1}), 2, nil)
+	d, err := NewDecoder(n, PlainEncoding, zerocopy.SliceBytes([]int64{year1900 * 1000, year1900*1000 - 1}), 2, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"fletch/format/internal/flat"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/zerocopy"
 )
 
 // maxReserved is the most room that is made for strings before they are there.
@@ -55,11 +56,11 @@ func gather(v, dict *flat.Values, entries []uint32, most int) (n int, err error)
 	case 0:
 		return gatherStrings(v, dict, entries, most), nil
 	case 4:
-		pick(flat.Extend[uint32](v, len(entries)), flat.View[uint32](dict.Fixed), entries)
+		pick(flat.Extend[uint32](v, len(entries)), zerocopy.Slice[uint32](dict.Fixed), entries)
 	case 8:
-		pick(flat.Extend[uint64](v, len(entries)), flat.View[uint64](dict.Fixed), entries)
+		pick(flat.Extend[uint64](v, len(entries)), zerocopy.Slice[uint64](dict.Fixed), entries)
 	case 16:
-		pick(flat.Extend[[2]uint64](v, len(entries)), flat.View[[2]uint64](dict.Fixed), entries)
+		pick(flat.Extend[[2]uint64](v, len(entries)), zerocopy.Slice[[2]uint64](dict.Fixed), entries)
 	default:
 		out, width := v.Extend(len(entries)), v.Width
 		for _, e := range entries {

@@ -7,7 +7,7 @@ import (
 	"math/bits"
 	"unsafe"
 
-	"fletch/format/internal/flat"
+	"fletch/internal/data/zerocopy"
 )
 
 var errPage = Damagef("the values of a page end too early: the file is damaged")
@@ -110,11 +110,12 @@ func unpackRun[E uint8 | uint32](dst []E, src []byte, bit, width int) {
 	unpackBits(dst[:done], src, bit, width)
 	switch rest, from := dst[done:], src[(bit+done*width)/8:]; {
 	case unsafe.Sizeof(E(0)) == 4 && width > 0:
-		done += unpackGroups(flat.View[uint32](flat.Bytes(rest)), from, width)
+		done += unpackGroups(zerocopy.Slice[uint32](zerocopy.SliceBytes(rest)), from, width)
 	case width == 1: // the levels of a column that can be null
 		const ones = 0x0101010101010101
 		for i, b := range from[:len(rest)/8] {
-			binary.LittleEndian.PutUint64(flat.Bytes(rest)[8*i:], (uint64(b)*ones&0x8040201008040201+0x7f*ones)>>7&ones)
+			spread := (uint64(b)*ones&0x8040201008040201 + 0x7f*ones) >> 7 & ones
+			binary.LittleEndian.PutUint64(zerocopy.SliceBytes(rest)[8*i:], spread)
 		}
 		done += len(rest) &^ 7
 	}

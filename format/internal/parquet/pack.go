@@ -6,7 +6,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"fletch/format/internal/flat"
+	"fletch/internal/data/zerocopy"
 )
 
 // AppendHybrid adds integers of up to width bits in the encoding of levels and dictionary entries.
@@ -37,7 +37,7 @@ func beginsRun[E uint8 | uint32](values []E) bool {
 	if len(values) < n {
 		return false
 	}
-	le, first, second := binary.LittleEndian, flat.Bytes(values[:n-1]), flat.Bytes(values[1:n])
+	le, first, second := binary.LittleEndian, zerocopy.SliceBytes(values[:n-1]), zerocopy.SliceBytes(values[1:n])
 	last := len(first) - 8
 	differ := le.Uint64(first) ^ le.Uint64(second) | (le.Uint64(first[last:]) ^ le.Uint64(second[last:]))
 	return differ == 0 && string(first) == string(second)
@@ -45,7 +45,7 @@ func beginsRun[E uint8 | uint32](values []E) bool {
 
 // equal returns how many values are equal to the first one. It compares words with those one value later.
 func equal[E uint8 | uint32](values []E) int {
-	data, size, at := flat.Bytes(values), int(unsafe.Sizeof(E(0))), 0
+	data, size, at := zerocopy.SliceBytes(values), int(unsafe.Sizeof(E(0))), 0
 	for ; at+size+8 <= len(data); at += 8 {
 		if differ := binary.LittleEndian.Uint64(data[at:]) ^ binary.LittleEndian.Uint64(data[at+size:]); differ != 0 {
 			return (at+bits.TrailingZeros64(differ)/8)/size + 1

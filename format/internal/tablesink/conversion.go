@@ -16,6 +16,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablescan"
+	"fletch/internal/data/zerocopy"
 )
 
 // conversion appends a field's values to those of a column. It stops at a value that the column can't hold exactly, and describes that. It
@@ -107,7 +108,7 @@ func narrowDecimals(f *table.Field) conversion {
 	least := limit.Negate()
 	return func(dst, src *flat.Values) string {
 		out, width := dst.Extend(src.Len()), dst.Width
-		for i, v := range flat.View[decimal128.Num](src.Fixed) {
+		for i, v := range zerocopy.Slice[decimal128.Num](src.Fixed) {
 			switch {
 			case !v.Less(limit) || !least.Less(v):
 				return "the value " + cast.DecimalText(v.BigInt(), f.Scale)
@@ -126,7 +127,7 @@ func narrowDecimals(f *table.Field) conversion {
 
 func toTimesOfDay(dst, src *flat.Values) string {
 	out := flat.Extend[int64](dst, src.Len())
-	for i, d := range flat.View[time.Duration](src.Fixed) {
+	for i, d := range zerocopy.Slice[time.Duration](src.Fixed) {
 		if out[i] = d.Microseconds(); d < 0 || d >= 24*time.Hour || d%time.Microsecond != 0 {
 			return "the duration " + d.String()
 		}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"unsafe"
+
+	"fletch/internal/data/zerocopy"
 )
 
 const (
@@ -44,16 +46,10 @@ func Put(b []byte) {
 }
 
 // GetSlice is Get for n elements, which must have no pointers.
-func GetSlice[E any](n int) []E {
-	size := int(unsafe.Sizeof(*new(E)))
-	b := Get(n * size)
-	return unsafe.Slice((*E)(unsafe.Pointer(unsafe.SliceData(b))), cap(b)/size)[:n]
-}
+func GetSlice[E any](n int) []E { return zerocopy.Slice[E](Get(n * int(unsafe.Sizeof(*new(E))))) }
 
 // PutSlice is Put for such elements.
-func PutSlice[E any](s []E) {
-	Put(unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(s))), cap(s)*int(unsafe.Sizeof(*new(E)))))
-}
+func PutSlice[E any](s []E) { Put(zerocopy.SliceBytes(s)) }
 
 // Unzeroed returns n new bytes with any content, for a caller that overwrites them all.
 func Unzeroed(n int) []byte {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"unsafe"
+
+	"fletch/internal/data/zerocopy"
 )
 
 // An empty interface is stored as a tag and the value. JSON would not do: a function would get an int from the task's own records and a
@@ -161,7 +163,7 @@ func (d *dynamicDecoder) text() string {
 	if bytes.IndexByte(text, 0) >= 0 {
 		text = bytes.ReplaceAll(text, []byte{0, 0xff}, []byte{0})
 	}
-	return unsafe.String(unsafe.SliceData(text), len(text))
+	return zerocopy.String(text)
 }
 
 func (d *dynamicDecoder) value(depth int) any {

@@ -8,6 +8,7 @@ import (
 	"fletch/engine/exec/hashtable"
 	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/zerocopy"
 )
 
 // prober joins records that stream with the table of the other input.
@@ -243,7 +244,7 @@ func (p *prober) normalise(result unsafe.Pointer) {
 	key := p.keyer.RowKeyer.Append(p.keyBytes, result)
 	p.keyBytes = key[len(key):]
 	p.outKey.Clear(result, 1)
-	p.keyer.RowKeyer.DecodeAll([]string{unsafe.String(unsafe.SliceData(key), len(key))}, result, 0)
+	p.keyer.RowKeyer.DecodeAll([]string{zerocopy.String(key)}, result, 0)
 }
 
 // finish emits the results that the records of the table make by themselves.
