@@ -80,7 +80,8 @@ fmt: ## Format the code
 
 # Each module is linted in a workspace with the main module. Otherwise the linter would analyse the main module again in each clone.
 # The linters and make test-integration set build tags, so lint also checks that the tests compile without them.
-lint: ## Check formatting, the linters' rules and that go.mod is tidy
+lint: ## Check formatting, the layers, the linters' rules and that go.mod is tidy
+	$(TEST) ./test/layers
 	@work=$$(mktemp -d); trap 'rm -r "$$work"' EXIT; \
 	for module in $(MODULES); do ( \
 		echo "lint $$module"; cd -P $$module; \
