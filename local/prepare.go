@@ -4,12 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"fletch/engine"
@@ -21,7 +17,6 @@ import (
 	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
 	"fletch/internal/submit/rerun"
-	"fletch/internal/sys/vfs"
 	"fletch/master/state"
 	"fletch/report"
 	"fletch/storage"
@@ -39,6 +34,7 @@ type prepared struct {
 	steps      *steps.Job
 	tries      outcome.Tries // of the commit
 	storeWatch *storeWatch
+	onProgress func(report.Job) // may be nil
 	probe      *steps.Probe
 	try        rerun.Try
 	timesDir   string   // as in plan.RunSpec
@@ -155,7 +151,12 @@ func (p *prepared) warn(warnings []string) {
 }
 
 func (p *prepared) settings() state.Settings {
-	return state.Settings{Partitions: p.config.Partitions, MaxUser: 1, MaxFailedRecords: p.config.MaxFailedRecords, MaxFailedShare: p.config.MaxFailedShare}
+	return state.Settings{
+		Partitions:       p.config.Partitions,
+		MaxUser:          1,
+		MaxFailedRecords: p.config.MaxFailedRecords,
+		MaxFailedShare:   p.config.MaxFailedShare,
+	}
 }
 
 // describe makes the job's graph, with the settings that belong there.
@@ -203,9 +204,19 @@ func (p *prepared) configure() (err error) {
 	}
 	g.Adopt, g.SplitBytes = c.Adopt, c.SplitBytes
 	g.Run = &plan.RunSpec{
-		ID: c.RunID, Lease: c.Lease, Resume: c.Resume, Finishes: p.try.Finishes, MaxFiles: int64(c.MaxNewFiles), MaxBytes: c.MaxNewBytes,
-		Recompute: c.Recompute, Reread: c.Reread, Dir: cmp.Or(c.recordDir, g.DefaultCheckpoints()),
-		TimesDir: p.timesDir, Backdated: p.try.Submitted != 0, Redo: c.Redo, Rebuild: c.Rebuild,
+		ID:        c.RunID,
+		Lease:     c.Lease,
+		Resume:    c.Resume,
+		Finishes:  p.try.Finishes,
+		MaxFiles:  int64(c.MaxNewFiles),
+		MaxBytes:  c.MaxNewBytes,
+		Recompute: c.Recompute,
+		Reread:    c.Reread,
+		Dir:       cmp.Or(c.recordDir, g.DefaultCheckpoints()),
+		TimesDir:  p.timesDir,
+		Backdated: p.try.Submitted != 0,
+		Redo:      c.Redo,
+		Rebuild:   c.Rebuild,
 	}
 	if c.Checkpoints != "" {
 		if g.Run.Dir, err = storage.AbsoluteDirectory(c.Checkpoints); err != nil {
@@ -240,30 +251,4 @@ func (p *prepared) checkpointDir() (string, error) {
 	}
 	p.temporary, p.closers = true, append(p.closers, func() { p.logLeftovers(temp, release()) })
 	return temp + "/checkpoints", nil
-}
-
-// lockCheckpoints keeps other processes of this machine out of the job's checkpoint directory, because each would remove the other's pieces.
-// Where it can't lock, such as in a store, the jobs still have correct results, but one of them fails.
-func (p *prepared) lockCheckpoints() (unlock func(), _ error) {
-	c := p.graph.Checkpoints
-	if c == nil || !filepath.IsAbs(c.Dir) || p.graph.TakesTurns() || p.config.tookOver { // then the lease does that
-		return func() {}, nil
-	}
-	_, missing := vfs.Stat(c.Dir)
-	vfs.MkdirAll(c.Dir, 0o777) //nolint:errcheck // the begin step explains why it can't be made
-	dir, err := vfs.OpenFile(c.Dir, os.O_RDONLY|syscall.O_DIRECTORY, 0)
-	if err != nil {
-		return func() {}, nil //nolint:nilerr // likewise
-	}
-	if locked, err := dir.TryLock(); !locked && err == nil {
-		return nil, errors.Join(fault.WithClass(fault.Permanent,
-			fmt.Errorf("another job is running, and keeps its checkpoints in %s: wait for it, or choose another directory (--checkpoints)", c.Dir)), dir.Close())
-	}
-	return func() {
-		if missing != nil {
-			vfs.Rmdir(c.Dir) //nolint:errcheck // it is empty only if the job has not begun
-		}
-		dir.Unlock() //nolint:errcheck // it fails on a file system without locks
-		dir.Close()  //nolint:errcheck // nothing was written
-	}, nil
 }

@@ -1,11 +1,16 @@
 package local
 
 import (
+	"fmt"
+	"maps"
+	"slices"
 	"time"
 
+	"fletch/internal/auth/mask"
 	"fletch/master/state"
 	"fletch/master/view"
 	"fletch/report"
+	"fletch/storage"
 )
 
 // view describes the job's current state, with the resources that this process and its programs have used for it.
@@ -28,5 +33,49 @@ func (l *loop) view() report.Job {
 	out.Parallelism, out.Seconds = l.config.Parallelism, time.Since(l.started).Seconds()
 	cpu, peakBytes := l.meter.Read()
 	out.CPUSeconds, out.PeakMemoryBytes = cpu.Seconds(), peakBytes
+	return out
+}
+
+func (l *loop) show() {
+	if l.onProgress != nil {
+		j := l.view()
+		j.Events = slices.DeleteFunc(j.Events, func(e report.Event) bool { return l.logged[e.Text] })
+		l.onProgress(j)
+	}
+}
+
+// summary is the view of a job that has ended.
+func (l *loop) summary() report.Job {
+	out := l.view()
+	out.Advice, out.WallTime = l.history.Advise(nil)
+	if bill := storage.Bill(); len(bill) > 0 && out.Counters != nil { // the requests that published the outputs
+		out.Counters = maps.Clone(out.Counters)
+		for name, n := range bill {
+			out.Counters[name] += n
+		}
+	}
+	return out
+}
+
+// withError puts a job's error into its report.
+func withError(out report.Job, err error) (report.Job, error) {
+	if err == nil {
+		return out, nil
+	}
+	if out.State == report.Succeeded {
+		err = fmt.Errorf("the job's outputs are published, but: %w", err)
+	}
+	out.Error = mask.Own().Text(err.Error())
+	return out, err
+}
+
+// withWarnings puts the warnings that were already shown into a report.
+func withWarnings(out report.Job, config Config) report.Job {
+	if config.JSON { // scripts for version 1.9 look for them there
+		out.Notes = slices.Concat([]string(*config.warned), out.Notes)
+	}
+	warnings := slices.Clone(*config.warned)
+	warnings.Add(out.Warnings...)
+	out.Warnings = warnings
 	return out
 }

@@ -1,0 +1,219 @@
+package local
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"fletch/engine/budget"
+	"fletch/fault"
+	"fletch/internal/auth/mask"
+	"fletch/internal/coord/ratelimit"
+	"fletch/internal/plan"
+	"fletch/master/schedule"
+	"fletch/master/state"
+	"fletch/shuffle"
+	"fletch/storage"
+	"fletch/worker/attempt"
+)
+
+// ended is the outcome of an attempt.
+type ended struct {
+	id     state.AttemptID
+	result plan.Result
+	err    error
+}
+
+// newAttempts returns what the job's attempts share. On a cluster, each executor makes the same.
+func (p *prepared) newAttempts(tempDir string, blocks *shuffle.Store, outputs map[int]storage.Output) *attempt.Job {
+	capacity := p.config.capacity()
+	return &attempt.Job{
+		Program:      p.job.Program(),
+		Graph:        p.graph,
+		Stages:       p.stages,
+		Outputs:      outputs,
+		SinkID:       p.steps.SinkID,
+		Shuffle:      blocks,
+		Memory:       memory.NewGoAllocator(),
+		Pool:         budget.NewPool(capacity.poolBytes, capacity.seats, capacity.seats),
+		TempDir:      tempDir,
+		MaxLineBytes: p.config.MaxLineBytes,
+		MaxFailed:    p.config.MaxFailedRecords,
+		Check:        p.config.Check,
+		FewParts:     p.config.Partitions == 0,
+		Limits:       ratelimit.Local(),
+	}
+}
+
+func (l *loop) start(ctx context.Context, s schedule.Start) {
+	l.nextAttempt = s.Attempt.Number + 1
+	spec := attempt.Spec{
+		Name:        s.Attempt.String(),
+		Task:        s.Task,
+		Producers:   l.producersOf(s.Task.Stage),
+		Quarantined: l.job().QuarantinedRecords(s.Task.Stage, s.Task.Index),
+		Log:         l.config.Log.With("job", l.id, "stage", s.Attempt.Stage, "task", s.Attempt.Task, "attempt", s.Attempt.Number),
+	}
+	var stores int32
+	spec.Storing = func() {
+		stores++
+		l.storing.Add(1)
+		l.slotFreed()
+	}
+	spec.SteppedAside = l.slotFreed
+	l.reads[s.Attempt] = spec
+	release := func() {}
+	if s.MemoryBytes > 0 {
+		release = l.attempts.Ledger.Reserve(s.MemoryBytes, false)
+	}
+	done := func(result plan.Result, err error) {
+		release()
+		l.storing.Add(-stores)
+		l.ended <- ended{s.Attempt, result, err}
+	}
+	l.running[s.Attempt] = l.attempts.Start(context.WithoutCancel(ctx), l.coroutines, l.id, spec, done)
+}
+
+// slotFreed wakes the loop, because an attempt waits for a store and fills no slot meanwhile.
+func (l *loop) slotFreed() {
+	select {
+	case l.freeSlot <- struct{}{}:
+	default:
+	}
+}
+
+// end applies the outcome of an attempt.
+func (l *loop) end(ctx context.Context, e ended) error {
+	spec, ordered := l.reads[e.id], l.running[e.id].Ordered
+	delete(l.running, e.id)
+	delete(l.reads, e.id)
+	l.taskScheduler.End(e.id)
+	if e.err != nil {
+		return l.fail(ctx, e, ordered)
+	}
+	if err := l.apply(state.Commit{Attempt: e.id, Result: masked(e.result), At: time.Now()}); err != nil {
+		return ignoreStale(err)
+	}
+	l.free(&spec)
+	return nil
+}
+
+// fail applies the failure of an attempt. If its input is lost or damaged, the source is planned again.
+func (l *loop) fail(ctx context.Context, e ended, ordered time.Time) error {
+	job := l.job()
+	counts := job.Fence(e.id) == nil
+	if counts && errors.Is(e.err, plan.ErrLost) && job.Stages[e.id.Stage].Connector != "" {
+		return l.apply(l.replan(ctx, l.failure(e, ordered)))
+	}
+	e.err = l.ofTempDir(e.err)
+	l.causes[e.id] = e.err
+	if class := fault.ClassOf(e.err); class == fault.Retryable || class == fault.FetchFailed {
+		l.config.Log.Warn("an attempt failed", "attempt", e.id, "class", class, "error", e.err)
+	}
+	f := l.failure(e, ordered)
+	if counts && f.Damaged {
+		return l.apply(l.replan(ctx, f))
+	}
+	return ignoreStale(l.apply(f))
+}
+
+// free frees the space of what a committed attempt has read, if nothing needs it any more.
+func (l *loop) free(spec *attempt.Spec) {
+	task := &spec.Task
+	if plan.StripeOf(task).Of > 0 {
+		return // other tasks read the same partition
+	}
+	for _, other := range l.reads {
+		if other.Task.Stage == task.Stage && other.Task.Index == task.Index {
+			return // it still reads
+		}
+	}
+	for _, x := range plan.LastRead(l.graph, l.stages, &l.stages[task.Stage]) {
+		l.freeing.Go(func() { l.attempts.Shuffle.Free(spec.Producers[x], x, task.Lo, task.Hi) })
+	}
+}
+
+// ofTempDir makes errors of the directory for intermediate data permanent, because every attempt needs that directory.
+func (l *loop) ofTempDir(err error) error {
+	class, dir := fault.ClassOf(err), l.attempts.TempDir
+	if fault.IsDiskFull(err) {
+		return fault.WithClass(fault.Permanent, fmt.Errorf("%w: free space in %s, or choose another directory for intermediate data (--tmp)", err, l.config.TempDir))
+	}
+	if class != fault.Retryable && class != fault.FetchFailed {
+		return err
+	}
+	if _, gone := os.Stat(dir); errors.Is(gone, fs.ErrNotExist) {
+		return fault.WithClass(fault.Permanent, fmt.Errorf("the directory for intermediate data, %s, was removed while the job ran: %w", dir, err))
+	}
+	return err
+}
+
+// ignoreStale drops the error of a command that came too late. That is not a failure of the loop.
+func ignoreStale(err error) error {
+	if fault.ClassOf(err) == fault.Fenced {
+		return nil
+	}
+	return err
+}
+
+// failure describes a failed attempt, with the producers whose blocks it could not read.
+func (l *loop) failure(e ended, ordered time.Time) state.Fail {
+	f := state.Fail{
+		Attempt: e.id,
+		Class:   fault.ClassOf(e.err),
+		Message: mask.Own().Text(e.err.Error()),
+		Damaged: errors.Is(e.err, plan.ErrDamaged),
+		At:      time.Now(),
+		Ordered: ordered,
+	}
+	if lost, ok := errors.AsType[*shuffle.LostError](e.err); ok {
+		for _, attempt := range lost.Attempts {
+			if id, err := state.ParseAttemptID(attempt); err == nil {
+				f.Lost = append(f.Lost, id)
+			}
+		}
+	}
+	if f.Ends(l.job()) {
+		f.Running = l.unfinished()
+	}
+	return f
+}
+
+// unfinished returns the running attempts, for a command that ends the job.
+func (l *loop) unfinished() (all []state.Ordered) {
+	for _, id := range slices.SortedFunc(maps.Keys(l.running), state.AttemptID.Compare) {
+		r := l.running[id]
+		all = append(all, state.Ordered{
+			Attempt: id,
+			At:      r.Ordered,
+			Rows:    r.Progress.Rows.Load(),
+			Bytes:   r.Progress.Bytes.Load(),
+			Calls:   r.Progress.Calls.Load(),
+		})
+	}
+	return all
+}
+
+// unwind cancels the running attempts and waits for them. Those that do not end in time are abandoned.
+func (l *loop) unwind() {
+	for _, r := range l.running {
+		r.Stop(context.Canceled)
+	}
+	late := time.NewTimer(unwindWait)
+	defer late.Stop()
+	for len(l.running) > 0 {
+		select {
+		case e := <-l.ended:
+			delete(l.running, e.id)
+		case <-late.C:
+			return
+		}
+	}
+}

@@ -1,0 +1,92 @@
+package local
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"fletch/fault"
+	"fletch/internal/sys/vfs"
+	"fletch/storage"
+)
+
+// workspace is what a job holds on this machine while it runs: its journal, the lock on its checkpoints, and a directory
+// for intermediate data.
+type workspace struct {
+	opened  time.Time
+	journal *journalFile // nil if the user wants none
+	tempDir string
+	release func() // removes tempDir and unlocks the checkpoints
+}
+
+func (p *prepared) openWorkspace() (*workspace, error) {
+	opened := time.Now()
+	journal, err := p.openJournal()
+	if err != nil {
+		return nil, err
+	}
+	unlock, err := p.lockCheckpoints()
+	if err != nil {
+		return nil, errors.Join(err, journal.close())
+	}
+	dir, remove, err := p.tempDir()
+	if err != nil {
+		unlock()
+		return nil, errors.Join(err, journal.close())
+	}
+	release := func() {
+		p.logLeftovers(dir, remove())
+		unlock()
+	}
+	return &workspace{opened: opened, journal: journal, tempDir: dir, release: release}, nil
+}
+
+// close returns an error if the journal is incomplete.
+func (w *workspace) close() error {
+	w.release()
+	return w.journal.close()
+}
+
+// lockCheckpoints keeps other processes of this machine out of the job's checkpoint directory, because each would remove the other's pieces.
+// Where it can't lock, such as in a store, the jobs still have correct results, but one of them fails.
+func (p *prepared) lockCheckpoints() (unlock func(), _ error) {
+	c := p.graph.Checkpoints
+	if c == nil || !filepath.IsAbs(c.Dir) || p.graph.TakesTurns() || p.config.tookOver { // then the lease does that
+		return func() {}, nil
+	}
+	_, missing := vfs.Stat(c.Dir)
+	vfs.MkdirAll(c.Dir, 0o777) //nolint:errcheck // the begin step explains why it can't be made
+	dir, err := vfs.OpenFile(c.Dir, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	if err != nil {
+		return func() {}, nil //nolint:nilerr // likewise
+	}
+	if locked, err := dir.TryLock(); !locked && err == nil {
+		return nil, errors.Join(fault.WithClass(fault.Permanent,
+			fmt.Errorf("another job is running, and keeps its checkpoints in %s: wait for it, or choose another directory (--checkpoints)", c.Dir)), dir.Close())
+	}
+	return func() {
+		if missing != nil {
+			vfs.Rmdir(c.Dir) //nolint:errcheck // it is empty only if the job has not begun
+		}
+		dir.Unlock() //nolint:errcheck // it fails on a file system without locks
+		dir.Close()  //nolint:errcheck // nothing was written
+	}, nil
+}
+
+// tempDir makes a directory for intermediate data, which release removes.
+func (p *prepared) tempDir() (dir string, release func() error, err error) {
+	if dir, release, err = storage.TempDir(p.config.TempDir); err != nil {
+		err = fmt.Errorf("%w: choose another directory for intermediate data (--tmp)", err)
+	}
+	return dir, release, err
+}
+
+// logLeftovers logs intermediate data that could not be removed. That does not change the job's result.
+func (p *prepared) logLeftovers(dir string, err error) {
+	if err != nil {
+		p.config.Log.Warn("could not remove all intermediate data", "dir", dir, "error", err)
+	}
+}
