@@ -81,19 +81,7 @@ func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, e
 	if s.Graph, warnings, err = s.graph(); err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	if s.MaxFailedRecords, err = plan.MaxFailed(s.MaxFailedRecords, s.MaxFailedShare); err != nil {
-		return nil, fault.WithClass(fault.Permanent, err)
-	}
-	request := &api.SubmitRequest{
-		Id: s.ID, Plugin: s.Plugin, Program: s.Program, Args: s.Args, Graph: graphOf(s.Graph), User: api.Text(s.User),
-		Settings: &api.Settings{
-			Partitions: int32(s.Partitions), MaxLineBytes: s.MaxLineBytes, DeadlineMillis: s.Deadline.Milliseconds(), SingleAttempts: s.SingleAttempts,
-			MaxFailedRecords: int32(s.MaxFailedRecords), MaxFailedShare: s.MaxFailedShare, Profile: s.Profile, Priority: int32(s.Priority),
-		},
-	}
-	if request.Environment, err = s.environment(); err == nil {
-		err = request.CheckEnvironment()
-	}
+	request, err := s.request()
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
@@ -109,7 +97,6 @@ func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, e
 	if request.Protocol = api.ProtocolFor(s.Graph, request.GetEnvironment()); s.Protocol > api.Protocol {
 		request.Protocol = s.Protocol
 	}
-	request.Graph.OmitEmpty = s.Graph.OmitEmpty && s.Partitions == 0 // executors see the graph, but not the settings
 	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
 		defer s.reportWaiting(ctx, master)()
 		reply, err := master.Submit(ctx, request, options...)
@@ -117,6 +104,37 @@ func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, e
 		return err
 	})
 	return warnings, err
+}
+
+// request checks the settings and the environment, and returns a request that lacks only files and the protocol.
+func (s *Submission) request() (*api.SubmitRequest, error) {
+	maxFailed, err := plan.MaxFailed(s.MaxFailedRecords, s.MaxFailedShare)
+	if err != nil {
+		return nil, err
+	}
+	r := &api.SubmitRequest{
+		Id:      s.ID,
+		Plugin:  s.Plugin,
+		Program: s.Program,
+		Args:    s.Args,
+		Graph:   graphOf(s.Graph),
+		User:    api.Text(s.User),
+		Settings: &api.Settings{
+			Partitions:       int32(s.Partitions),
+			MaxLineBytes:     s.MaxLineBytes,
+			DeadlineMillis:   s.Deadline.Milliseconds(),
+			SingleAttempts:   s.SingleAttempts,
+			MaxFailedRecords: int32(maxFailed),
+			MaxFailedShare:   s.MaxFailedShare,
+			Profile:          s.Profile,
+			Priority:         int32(s.Priority),
+		},
+	}
+	r.Graph.OmitEmpty = s.Graph.OmitEmpty && s.Partitions == 0 // executors see the graph, but not the settings
+	if r.Environment, err = s.environment(); err != nil {
+		return nil, err
+	}
+	return r, r.CheckEnvironment()
 }
 
 // Job returns a job.
