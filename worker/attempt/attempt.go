@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -16,7 +15,6 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/coord/ratelimit"
-	"fletch/internal/files/readnotes"
 	"fletch/internal/plan"
 	"fletch/shuffle"
 	"fletch/storage"
@@ -118,88 +116,50 @@ type attempt struct {
 func (a *attempt) run() {
 	for {
 		r := a.newRun(nil)
-		if a.runOnce(r); a.err != nil && r.task.Share != nil && r.task.Share.Err() != nil {
+		a.runOnce(r)
+		evicted := a.err != nil && r.task.Share != nil && r.task.Share.Err() != nil
+		switch {
+		case evicted:
 			a.spec.Log.Info("the task starts over, because another one needs its memory: more --memory avoids that")
+		case r.cutLine && a.runs < maxRunsForCutLine:
 			continue
-		}
-		if r.cutLine && a.runs < maxRunsForCutLine {
-			continue
-		}
-		failure := exec.OfRecord(a.err)
-		if a.job.makesCalls(&a.job.Stages[a.spec.Task.Stage]) && fault.ClassOf(a.err) == fault.User {
+		case a.err == nil:
+			return
+		case a.job.makesCalls(&a.job.Stages[a.spec.Task.Stage]) && fault.ClassOf(a.err) == fault.User:
 			a.err = fault.WithClass(fault.Permanent, a.err) // a search or another attempt would repeat the calls
 			return
-		}
-		wrongGuess := errors.Is(a.err, exec.ErrWrongGuess)
-		if !wrongGuess && (failure == nil || a.maxFailed == 0 && failure.Record != "") {
-			return
-		}
-		if a.found.mayRetract() { // a wrong guess can also make another record fail
-			a.found.retract(a.job.TempDir)
-		}
-		failed, search, before := a.err, &a.found.Failures, a.found.Count
-		a.runOnce(a.newRun(search))
-		switch {
-		case a.err != nil && (fault.ClassOf(a.err) != fault.User || exec.DamageOf(a.err) != nil): // the search did not finish
-			return
-		case search.Count == before && !wrongGuess: // no single record causes the failure, or it was temporary
-			a.err = failed
-			return
-		case a.maxFailed == 0:
-			a.err = fault.WithClass(fault.User, search.First[0])
-			return
-		case search.Count > a.maxFailed:
-			a.err = exec.TooManyFailed(search.First, a.maxFailed)
+		case !a.searchFailedRecords():
 			return
 		}
 	}
 }
 
-// newRun returns a run of the attempt. If search is not nil, the run is a search and writes nothing.
-func (a *attempt) newRun(search *exec.Failures) *run {
-	j, spec := a.job, &a.spec
-	orders := cmp.Or(spec.Task.Orders, &plan.Orders{})
-	stage := j.Stages[spec.Task.Stage].Without(j.Graph, orders.Omit)
-	ctx := a.ctx
-	if split := spec.Task.Split; split != nil {
-		ctx = storage.Expect(ctx, split.Files)
-		if slices.ContainsFunc(split.Files, func(f plan.FileRange) bool { return f.Whole }) {
-			ctx = readnotes.CountBytes(ctx, &spec.Progress.FileBytes)
-		}
+// searchFailedRecords looks for the records that have caused a.err, and reports whether another run may skip them.
+// If not, a.err is the attempt's outcome.
+func (a *attempt) searchFailedRecords() (runAgain bool) {
+	failure, wrongGuess := exec.OfRecord(a.err), errors.Is(a.err, exec.ErrWrongGuess)
+	searchHelps := failure != nil && (a.maxFailed != 0 || failure.Record == "")
+	if !searchHelps && !wrongGuess {
+		return false
 	}
-	a.runs++
-	r := &run{job: j, spec: a.spec, number: a.runs, coroutine: a.coroutine, stage: stage, orders: orders, found: &a.found, since: a.since, task: &exec.Task{
-		Context: ctx, Coroutine: a.coroutine, Log: spec.Log, MaxLineBytes: j.MaxLineBytes, Sampled: stage.Sampled,
-		Ordinal: spec.Task.Index, Partitions: j.partitions, Progress: spec.Progress, Weight: cmp.Or(spec.Task.Weight, 1),
-		Search: search, MaxFailed: a.maxFailed, Check: j.Check, FewParts: j.FewParts, Rounds: orders.Round, Converged: orders.Done,
-	}}
-	if r.task.Origin = spec.Task.Index; spec.Task.Hi > 0 {
-		r.task.Origin = spec.Task.Lo
+	if a.found.mayRetract() { // a wrong guess can also make another record fail
+		a.found.retract(a.job.TempDir)
 	}
-	r.notes.WantsUnread = j.Graph != nil && j.Graph.Copy() != nil
-	r.task.Context = readnotes.WithNotes(a.watchFiles(r), &r.notes)
-	r.task.RealignBytes = j.realignBytes(stage.Root, spec.Task.SliceBytes)
-	r.storing, r.stopStoring = context.WithCancel(a.ctx)
-	if plan.IsRemote(spec.Task.Split) {
-		r.task.SteppedAside = spec.SteppedAside
+	failed, search, before := a.err, &a.found.Failures, a.found.Count
+	a.runOnce(a.newRun(search))
+	switch {
+	case a.err != nil && (fault.ClassOf(a.err) != fault.User || exec.DamageOf(a.err) != nil):
+		// The search did not finish.
+	case search.Count == before && !wrongGuess: // no single record causes the failure, or it was temporary
+		a.err = failed
+	case a.maxFailed == 0:
+		a.err = fault.WithClass(fault.User, search.First[0])
+	case search.Count > a.maxFailed:
+		a.err = exec.TooManyFailed(search.First, a.maxFailed)
+	default:
+		return true
 	}
-	r.task.WriterStage = func(exchange int) int { return plan.WriterStage(j.Stages, stage, exchange) }
-	r.task.KeptPartition = func(exchange int) int { return plan.KeptPartition(j.Stages, stage, exchange, r.task.Ordinal) }
-	r.task.SideInput, r.task.CountedElsewhere = r.side, plan.CountedElsewhere(j.Stages, stage)
-	for i := range j.Stages {
-		if o := &j.Stages[i]; o.Root == stage.Root && o.Pass > stage.Pass && !stage.Sampled {
-			r.task.CountedForLater = append(r.task.CountedForLater, o.Nodes...)
-		}
-	}
-	r.task.Writers, r.task.Shared, r.task.FiltersJoin = r.writers, &a.shared.state, spec.Task.FiltersJoin
-	if a.kept != nil {
-		r.task.Kept, r.task.Fetches = &a.kept.state, spec.fetches()
-	}
-	r.task.Job, r.task.Limits, r.task.OpenSaved, r.task.Ledger = spec.job, j.Limits, openSaved, &j.Ledger
-	if j.Graph != nil && j.Graph.Run != nil && j.Graph.Run.Progress != nil {
-		r.task.Published = j.Graph.Run.Progress.Published
-	}
-	return r
+	return false
 }
 
 // runOnce does one run. It records the outcome even if user code ends the goroutine.

@@ -57,6 +57,29 @@ type run struct {
 	rejected failedList
 }
 
+// newRun returns a run of the attempt. If search is not nil, the run is a search and writes nothing.
+func (a *attempt) newRun(search *exec.Failures) *run {
+	j := a.job
+	orders := cmp.Or(a.spec.Task.Orders, &plan.Orders{})
+	a.runs++
+	r := &run{
+		job:       j,
+		spec:      a.spec,
+		coroutine: a.coroutine,
+		stage:     j.Stages[a.spec.Task.Stage].Without(j.Graph, orders.Omit),
+		orders:    orders,
+		number:    a.runs,
+		since:     a.since,
+		found:     &a.found,
+	}
+	r.storing, r.stopStoring = context.WithCancel(a.ctx)
+	r.notes.WantsUnread = j.Graph != nil && j.Graph.Copy() != nil
+	r.task = a.newTask(r, search)
+	r.task.Context = readnotes.WithNotes(a.watchFiles(r), &r.notes)
+	return r
+}
+
+// execute waits for memory, opens the outputs, passes the input through the stage, and commits what that has written.
 func (r *run) execute() (plan.Result, error) {
 	r.task.Profile = profiling.Load()
 	if err := r.join(); err != nil {
@@ -139,78 +162,84 @@ func (r *run) openBlocks() error {
 	return r.openRouters()
 }
 
-// partitions returns the number of partitions of an exchange that some stage writes.
-func (j *Job) partitions(exchange int) int {
-	for i := range j.Stages {
-		if k := slices.Index(j.Stages[i].Outputs, exchange); k >= 0 {
-			return j.Stages[i].OutputPartitions[k]
-		}
+// work runs the stage over the task's input.
+func (r *run) work() error {
+	switch {
+	case r.stage.Seals:
+		return r.seal()
+	case r.spec.Task.Split != nil:
+		return r.mapSplit(*r.spec.Task.Split)
+	default:
+		return r.reducePartitions()
 	}
-	return 0
 }
 
-// work runs the stage over the task's split, or over each of its runs of partitions.
-func (r *run) work() error {
-	t := r.spec.Task
+// mapSplit runs a stage that begins with a source.
+func (r *run) mapSplit(split plan.Split) error {
 	root := r.job.Program[r.stage.Root]
-	if r.stage.Seals {
-		return r.seal()
+	if root.Connector != nil && split.Recorded() {
+		return fmt.Errorf("%v: it is needed after all: %w", root, plan.ErrLost)
 	}
-	if t.Split != nil {
-		if root.Connector != nil && t.Split.Recorded() {
-			return fmt.Errorf("%v: it is needed after all: %w", root, plan.ErrLost)
+	if root.ReadsTable() {
+		if found := r.job.Graph.Nodes[root.ID].Source.Found; found != nil {
+			split.Opaque = []string{found.Layout}
 		}
-		split := *t.Split
-		if root.ReadsTable() {
-			if found := r.job.Graph.Nodes[root.ID].Source.Found; found != nil {
-				split.Opaque = []string{found.Layout}
-			}
-		}
-		if r.inspects {
-			return r.job.Program.Guard(r.task, root.ID, func() error { return r.inspect(root, split) })
-		}
-		r.current, r.last = plan.Runs(&t)[0], true
-		return r.runStage(t.Index, func() (srcs []exec.Source, err error) {
-			err = r.job.Program.Guard(r.task, root.ID, func() error {
-				src, err := r.openSplit(root, split)
-				srcs = []exec.Source{src}
-				return err
-			})
-			return srcs, err
+	}
+	if r.inspects {
+		return r.job.Program.Guard(r.task, root.ID, func() error { return r.inspect(root, split) })
+	}
+	r.current, r.last = plan.Runs(&r.spec.Task)[0], true
+	return r.runStage(r.spec.Task.Index, func() ([]exec.Source, error) {
+		var src exec.Source
+		err := r.job.Program.Guard(r.task, root.ID, func() (err error) {
+			src, err = r.openSplit(root, split)
+			return err
 		})
-	}
-	inputs := plan.InputsOf(&root.Node)
-	if runs := plan.Runs(&t); len(runs) > 1 && r.spansRuns() {
+		return []exec.Source{src}, err
+	})
+}
+
+// reducePartitions runs a stage that begins with a shuffle, over each of the task's ranges of partitions.
+func (r *run) reducePartitions() error {
+	t := &r.spec.Task
+	exchanges, ranges := plan.InputsOf(&r.job.Program[r.stage.Root].Node), plan.Runs(t)
+	if len(ranges) > 1 && r.spansRuns() {
 		return r.runStage(t.Lo, func() (srcs []exec.Source, _ error) {
-			for _, exchange := range inputs {
-				srcs = append(srcs, r.newRunsSource(exchange, runs))
+			for _, exchange := range exchanges {
+				srcs = append(srcs, r.newRunsSource(exchange, ranges))
 			}
 			return srcs, nil
 		})
 	}
-	for _, run := range plan.Runs(&t) {
+	for _, span := range ranges {
 		if r.task.SearchIsOver() {
 			break
 		}
-		r.current, r.last, r.task.Ordinal, r.task.Origin, r.task.OrdinalEnd = run, run.Hi == t.Hi, run.Lo, run.Lo, run.Hi
-		if err := r.runStage(run.Lo, func() (srcs []exec.Source, err error) {
-			if r.orders.Stored {
-				pieces, err := r.newPieceReader(run)
-				if err != nil {
-					return nil, err
-				}
-				r.task.Share.Must(shuffle.ReadBytes)
-				return []exec.Source{&blockSource{Reader: pieces, share: r.task.Share, partition: run.Lo}}, nil
-			}
-			for i, exchange := range inputs {
-				srcs = append(srcs, r.read(exchange, plan.Striped(&t, i, r.spec.Producers[exchange]), run.Lo, run.Hi))
-			}
-			return srcs, nil
-		}); err != nil {
+		r.current, r.last = span, span.Hi == t.Hi
+		r.task.Ordinal, r.task.Origin, r.task.OrdinalEnd = span.Lo, span.Lo, span.Hi
+		open := func() ([]exec.Source, error) { return r.openPartitions(exchanges, span) }
+		if err := r.runStage(span.Lo, open); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// openPartitions opens a range of partitions of each exchange, or of the checkpoint that replaces them.
+func (r *run) openPartitions(exchanges []int, span plan.Run) (srcs []exec.Source, _ error) {
+	if r.orders.Stored {
+		pieces, err := r.newPieceReader(span)
+		if err != nil {
+			return nil, err
+		}
+		r.task.Share.Must(shuffle.ReadBytes)
+		return []exec.Source{&blockSource{Reader: pieces, share: r.task.Share, partition: span.Lo}}, nil
+	}
+	for i, exchange := range exchanges {
+		producers := plan.Striped(&r.spec.Task, i, r.spec.Producers[exchange])
+		srcs = append(srcs, r.read(exchange, producers, span.Lo, span.Hi))
+	}
+	return srcs, nil
 }
 
 // spansRuns reports whether the stage runs once over all of the task's runs of partitions.

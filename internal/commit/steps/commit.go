@@ -80,7 +80,11 @@ func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part,
 func (r *run) checkListed() error {
 	for i := range r.Graph.Nodes {
 		n := &r.Graph.Nodes[i]
-		if in := n.Source; in != nil && in.OnlyNew && !n.HasPosition() && len(r.sinks()) > 0 && (in.Found == nil || in.Found.Files > 0 && r.Graph.Consumes() == "") {
+		readsNewFiles := n.Source != nil && n.Source.OnlyNew && !n.HasPosition()
+		if !readsNewFiles || len(r.sinks()) == 0 {
+			continue
+		}
+		if found := n.Source.Found; found == nil || found.Files > 0 && r.Graph.Consumes() == "" {
 			return permanentf("the commit lacks the list of the files that the job has read")
 		}
 	}

@@ -1,0 +1,101 @@
+package attempt
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"fletch/engine/exec"
+	"fletch/internal/files/readnotes"
+	"fletch/internal/plan"
+	"fletch/storage"
+)
+
+// newTask returns all that the operators of a run know about the world. It connects package exec with the shuffle,
+// the storage and the rest of the job. The run adds the task's memory when it has a share.
+func (a *attempt) newTask(r *run, search *exec.Failures) *exec.Task {
+	j, spec, stage := a.job, &a.spec, r.stage
+	t := &exec.Task{
+		Context:   a.readContext(),
+		Coroutine: a.coroutine,
+		Log:       spec.Log,
+		Progress:  spec.Progress,
+		Search:    search,
+
+		// The job's settings and services.
+		Job:          spec.job,
+		MaxLineBytes: j.MaxLineBytes,
+		MaxFailed:    a.maxFailed,
+		Check:        j.Check,
+		FewParts:     j.FewParts,
+		Limits:       j.Limits,
+		Ledger:       &j.Ledger,
+		OpenSaved:    openSaved,
+
+		// The task's place in the plan.
+		Ordinal:          spec.Task.Index,
+		Origin:           spec.Task.Index,
+		Weight:           cmp.Or(spec.Task.Weight, 1),
+		FiltersJoin:      spec.Task.FiltersJoin,
+		RealignBytes:     j.realignBytes(stage.Root, spec.Task.SliceBytes),
+		Sampled:          stage.Sampled,
+		Rounds:           r.orders.Round,
+		Converged:        r.orders.Done,
+		CountedElsewhere: plan.CountedElsewhere(j.Stages, stage),
+		CountedForLater:  j.nodesOfLaterPasses(stage),
+
+		// The data of other tasks.
+		Partitions:    j.partitions,
+		Writers:       r.writers,
+		WriterStage:   func(exchange int) int { return plan.WriterStage(j.Stages, stage, exchange) },
+		KeptPartition: func(exchange int) int { return plan.KeptPartition(j.Stages, stage, exchange, r.task.Ordinal) },
+		SideInput:     r.side,
+		Shared:        &a.shared.state,
+	}
+	if spec.Task.Hi > 0 {
+		t.Origin = spec.Task.Lo
+	}
+	if plan.IsRemote(spec.Task.Split) {
+		t.SteppedAside = spec.SteppedAside
+	}
+	if a.kept != nil {
+		t.Kept, t.Fetches = &a.kept.state, spec.fetches()
+	}
+	if j.Graph != nil && j.Graph.Run != nil && j.Graph.Run.Progress != nil {
+		t.Published = j.Graph.Run.Progress.Published
+	}
+	return t
+}
+
+// readContext returns a context that tells the storage which files the task will read.
+func (a *attempt) readContext() context.Context {
+	split := a.spec.Task.Split
+	if split == nil {
+		return a.ctx
+	}
+	ctx := storage.Expect(a.ctx, split.Files)
+	if slices.ContainsFunc(split.Files, func(f plan.FileRange) bool { return f.Whole }) {
+		ctx = readnotes.CountBytes(ctx, &a.spec.Progress.FileBytes)
+	}
+	return ctx
+}
+
+// nodesOfLaterPasses returns the operators of the stages that read the same input again.
+func (j *Job) nodesOfLaterPasses(stage *plan.Stage) (nodes []int) {
+	for i := range j.Stages {
+		if other := &j.Stages[i]; other.Root == stage.Root && other.Pass > stage.Pass && !stage.Sampled {
+			nodes = append(nodes, other.Nodes...)
+		}
+	}
+	return nodes
+}
+
+// partitions returns the number of partitions of an exchange that some stage writes.
+func (j *Job) partitions(exchange int) int {
+	for i := range j.Stages {
+		if k := slices.Index(j.Stages[i].Outputs, exchange); k >= 0 {
+			return j.Stages[i].OutputPartitions[k]
+		}
+	}
+	return 0
+}
