@@ -9,8 +9,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/cmd/fletch/internal/checkpoints"
 	"fletch/engine/plan"
+	"fletch/internal/commit/checkpoint"
 	"fletch/internal/data/convert"
 	"fletch/internal/probe"
 	"fletch/internal/text/units"
@@ -35,12 +35,12 @@ func (in *Input) findCheckpoint(ctx context.Context) (err error) {
 	}
 	dir, first := splitName(in.files[0].Path)
 	_, named := splitName(strings.Replace(strings.TrimRight(in.Pattern, "/"), "/?", "?", 1))
-	switch hasPieces := hasFile(func(_, name string) bool { return checkpoints.IsPiece(name) }); {
+	switch hasPieces := hasFile(func(_, name string) bool { return checkpoint.IsPiece(name) }); {
 	case in.config.Format != "" && in.config.Checkpoint == "":
 	case len(in.files) == 1 && hasPieces:
-		in.checkpoint, err = checkpoints.OpenPiece(ctx, dir, first)
-	case hasFile(func(_, name string) bool { return checkpoints.IsRecord(name) }) && !hasFile(func(other, _ string) bool { return other != dir }):
-		in.checkpoint, err = checkpoints.Open(ctx, dir, in.config.Checkpoint)
+		in.checkpoint, err = openPiece(ctx, dir, first)
+	case hasFile(func(_, name string) bool { return checkpoint.IsRecord(name) }) && !hasFile(func(other, _ string) bool { return other != dir }):
+		in.checkpoint, err = openCheckpoint(ctx, dir, in.config.Checkpoint)
 	case hasPieces:
 		err = fmt.Errorf("input %s has pieces of checkpoints, but is not one whole checkpoint directory: name such a directory, or one piece", in.Pattern)
 	case in.config.Checkpoint != "", strings.HasSuffix(named, ".checkpoints"):

@@ -13,7 +13,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/cmd/fletch/internal/checkpoints"
 	"fletch/engine/plan"
 	"fletch/format/textio"
 	"fletch/format/warcio"
@@ -49,7 +48,7 @@ type Input struct {
 	piped    bool     // see IsPipe
 	unended  bool     // only the beginning of the pipe was read, so Rows and Bytes are lower bounds
 
-	checkpoint *checkpoints.Checkpoint // nil unless that is the format
+	checkpoint *storedCheckpoint // nil unless that is the format
 }
 
 // Open examines the table, the files or the pipe that a pattern names.

@@ -1,6 +1,4 @@
-// Package checkpoints reads the records of a checkpoint without its job, for fletch head and fletch schema. Package checkpoint finds the
-// pieces, and this one rebuilds their schema and decodes them. Jobs don't link it.
-package checkpoints
+package inspect
 
 import (
 	"context"
@@ -17,20 +15,14 @@ import (
 	"fletch/storage"
 )
 
-// Checkpoint is a checkpoint, as far as it is stored, or one piece.
-type Checkpoint struct {
+// storedCheckpoint reads the finished pieces of a checkpoint, or a single piece, without the job that wrote them.
+type storedCheckpoint struct {
 	*checkpoint.Contents
 	Schema *arrow.Schema
 }
 
-// IsRecord reports whether a file, by its name, makes its directory one of checkpoints.
-func IsRecord(name string) bool { return checkpoint.IsRecord(name) }
-
-// IsPiece reports whether a file is a piece, by its name.
-func IsPiece(name string) bool { return checkpoint.IsPiece(name) }
-
-// Open returns the checkpoint with a name, which may be empty if the directory has only one.
-func Open(ctx context.Context, dir, name string) (*Checkpoint, error) {
+// openCheckpoint returns the checkpoint with a name, which may be empty if the directory has only one.
+func openCheckpoint(ctx context.Context, dir, name string) (*storedCheckpoint, error) {
 	folder, err := storage.FolderAt(ctx, dir)
 	if err != nil {
 		return nil, err
@@ -38,7 +30,7 @@ func Open(ctx context.Context, dir, name string) (*Checkpoint, error) {
 	names, err := checkpoint.Names(ctx, folder)
 	switch {
 	case err != nil:
-		return nil, advise(err)
+		return nil, explainDamage(err)
 	case len(names) == 0:
 		return nil, fmt.Errorf("%s has no checkpoints, because its job has no engine.Checkpoint", folder)
 	case name == "" && len(names) == 1:
@@ -49,8 +41,8 @@ func Open(ctx context.Context, dir, name string) (*Checkpoint, error) {
 	return withSchema(checkpoint.ContentsOf(ctx, folder, name))
 }
 
-// OpenPiece returns one piece of a directory.
-func OpenPiece(ctx context.Context, dir, name string) (*Checkpoint, error) {
+// openPiece returns one piece of a directory.
+func openPiece(ctx context.Context, dir, name string) (*storedCheckpoint, error) {
 	folder, err := storage.FolderAt(ctx, dir)
 	if err != nil {
 		return nil, err
@@ -58,34 +50,34 @@ func OpenPiece(ctx context.Context, dir, name string) (*Checkpoint, error) {
 	return withSchema(checkpoint.PieceContents(ctx, folder, name))
 }
 
-func withSchema(c *checkpoint.Contents, err error) (*Checkpoint, error) {
+func withSchema(c *checkpoint.Contents, err error) (*storedCheckpoint, error) {
 	switch {
 	case err != nil:
-		return nil, advise(err)
+		return nil, explainDamage(err)
 	case len(c.Pieces) == 0:
 		return nil, fmt.Errorf("checkpoint %s has no finished piece, so it has no records or columns to show", c.Name)
 	case len(c.Columns) == 0:
 		return nil, fmt.Errorf("checkpoint %s does not say what its columns are, because Fletch 1.8 has written it: "+
 			"only its job can read it, so add an output after the checkpoint and run the job with --resume", c.Name)
 	}
-	fields, err := fieldsOf(c.Columns)
+	fields, err := checkpointFields(c.Columns)
 	if err != nil {
 		return nil, fmt.Errorf("checkpoint %s: %w", c.Name, err)
 	}
-	return &Checkpoint{c, arrow.NewSchema(fields, nil)}, nil
+	return &storedCheckpoint{c, arrow.NewSchema(fields, nil)}, nil
 }
 
 // Head returns batches with the first n records. If reading fails, it also returns those before the error.
-func (c *Checkpoint) Head(ctx context.Context, n int64) (batches []arrow.Record, err error) {
+func (c *storedCheckpoint) Head(ctx context.Context, n int64) (batches []arrow.Record, err error) {
 	for i := 0; i < len(c.Pieces) && n > 0 && err == nil; i++ {
 		var more []arrow.Record
 		more, err = c.read(ctx, c.Pieces[i], min(n, c.Pieces[i].Rows))
 		batches, n = append(batches, more...), n-c.Pieces[i].Rows
 	}
-	return batches, advise(err)
+	return batches, explainDamage(err)
 }
 
-func (c *Checkpoint) read(ctx context.Context, part plan.Part, rows int64) (batches []arrow.Record, err error) {
+func (c *storedCheckpoint) read(ctx context.Context, part plan.Part, rows int64) (batches []arrow.Record, err error) {
 	p, err := c.Dir.OpenPiece(ctx, part)
 	if err != nil {
 		return nil, err
@@ -106,7 +98,7 @@ func (c *Checkpoint) read(ctx context.Context, part plan.Part, rows int64) (batc
 	return batches, nil
 }
 
-func advise(err error) error {
+func explainDamage(err error) error {
 	if errors.Is(err, plan.ErrDamaged) {
 		return fmt.Errorf("%w; to see an intact piece, name its file", err)
 	}

@@ -1,4 +1,4 @@
-package checkpoints
+package inspect
 
 import (
 	"encoding/json"
@@ -12,8 +12,8 @@ import (
 	"fletch/internal/commit/checkpoint"
 )
 
-// FuzzColumns decodes an intact frame with columns that need not be its own.
-func FuzzColumns(f *testing.F) {
+// FuzzCheckpointColumns decodes an intact frame with columns that need not be its own.
+func FuzzCheckpointColumns(f *testing.F) {
 	b := array.NewRecordBuilder(memory.NewGoAllocator(), arrow.NewSchema([]arrow.Field{{Name: "n", Type: arrow.PrimitiveTypes.Int64}}, nil))
 	b.Field(0).(*array.Int64Builder).Append(1)
 	encoded, err := frame.NewEncoder(b.Schema()).Append(nil, b.NewRecord())
@@ -31,7 +31,7 @@ func FuzzColumns(f *testing.F) {
 		if json.Unmarshal(text, &columns) != nil {
 			return
 		}
-		if fields, err := fieldsOf(columns); err == nil {
+		if fields, err := checkpointFields(columns); err == nil {
 			frame.Decode(encoded, arrow.NewSchema(fields, nil))
 		}
 	})

@@ -1,4 +1,4 @@
-package checkpoints
+package inspect
 
 import (
 	"fmt"
@@ -10,17 +10,17 @@ import (
 	"fletch/internal/commit/checkpoint"
 )
 
-// leaves are the types without parts that package batch makes, except for decimals.
-var leaves = []arrow.DataType{
+// checkpointLeaves are the types without parts that package batch makes, except for decimals.
+var checkpointLeaves = []arrow.DataType{
 	arrow.PrimitiveTypes.Int8, arrow.PrimitiveTypes.Int16, arrow.PrimitiveTypes.Int32, arrow.PrimitiveTypes.Int64,
 	arrow.PrimitiveTypes.Uint8, arrow.PrimitiveTypes.Uint16, arrow.PrimitiveTypes.Uint32, arrow.PrimitiveTypes.Uint64,
 	arrow.PrimitiveTypes.Float32, arrow.PrimitiveTypes.Float64, arrow.FixedWidthTypes.Boolean, arrow.BinaryTypes.String, arrow.BinaryTypes.Binary,
 	arrow.FixedWidthTypes.Date32, arrow.FixedWidthTypes.Duration_ns, arrow.FixedWidthTypes.Timestamp_s,
 }
 
-func fieldsOf(columns []checkpoint.Column) (fields []arrow.Field, _ error) {
+func checkpointFields(columns []checkpoint.Column) (fields []arrow.Field, _ error) {
 	for _, c := range columns {
-		t, err := typeOf(c)
+		t, err := checkpointType(c)
 		if err != nil {
 			return nil, err
 		}
@@ -29,8 +29,8 @@ func fieldsOf(columns []checkpoint.Column) (fields []arrow.Field, _ error) {
 	return fields, nil
 }
 
-func typeOf(c checkpoint.Column) (arrow.DataType, error) {
-	inner, err := fieldsOf(c.Inner)
+func checkpointType(c checkpoint.Column) (arrow.DataType, error) {
+	inner, err := checkpointFields(c.Inner)
 	switch {
 	case err != nil:
 		return nil, err
@@ -41,8 +41,8 @@ func typeOf(c checkpoint.Column) (arrow.DataType, error) {
 	case c.Type == "fixed_size_list" && len(inner) == 1 && c.Len > 0:
 		return arrow.FixedSizeListOfField(c.Len, inner[0]), nil
 	}
-	if i := slices.IndexFunc(leaves, func(t arrow.DataType) bool { return t.String() == c.Type }); i >= 0 {
-		return leaves[i], nil
+	if i := slices.IndexFunc(checkpointLeaves, func(t arrow.DataType) bool { return t.String() == c.Type }); i >= 0 {
+		return checkpointLeaves[i], nil
 	}
 	for places := range int32(decimal.MaxDigits + 1) {
 		if t := (&arrow.Decimal128Type{Precision: decimal.MaxDigits, Scale: places}); t.String() == c.Type {
