@@ -112,3 +112,15 @@ func TestOperatorWhileTheJobRuns(t *testing.T) {
 		}
 	}
 }
+
+// The stack tells a task from a goroutine that it has started.
+func TestInTask(t *testing.T) {
+	seen := engine.Map(engine.Range(engine.NewJob("stack"), 0, 1), func(int64) [3]bool {
+		child := make(chan bool)
+		go func() { child <- exec.InRun() || exec.InTask() }()
+		return [3]bool{exec.InRun(), exec.InTask(), <-child}
+	})
+	if got, err := local.Collect(t.Context(), seen); err != nil || got[0] != [3]bool{true, true, false} {
+		t.Errorf("InRun, InTask, and either in a child are %v: %v", got, err)
+	}
+}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -181,7 +180,7 @@ func (j *Job) add(op *exec.Operator, out reflect.Type, wrong ...error) dataset {
 	if j == nil {
 		panic(fmt.Sprintf("engine: %s (%s) is given the zero value of a dataset or a job", op.Op, callsite.Caller()))
 	}
-	if j.running.Load() > 0 && inTask() {
+	if j.running.Load() > 0 && exec.InTask() {
 		panic(fmt.Sprintf("%s (%s) is called while the job runs, where it has no effect: call operators in the function that makes the job, "+
 			"not in those that the job runs", op.Op, callsite.Caller()))
 	}
@@ -196,21 +195,6 @@ func (j *Job) add(op *exec.Operator, out reflect.Type, wrong ...error) dataset {
 	}
 	j.ops, j.origins = append(j.ops, op), append(j.origins, callsite.CurrentOrigin())
 	return dataset{j, op.ID, op.Out}.withOptions(nulls)
-}
-
-// inTask reports whether a task called the function that calls inTask. Another goroutine may add operators at the same time.
-func inTask() bool {
-	callers := make([]uintptr, 1000)
-	frames := runtime.CallersFrames(callers[:runtime.Callers(1, callers)])
-	for {
-		frame, more := frames.Next()
-		if strings.HasPrefix(frame.Function, "fletch/engine/exec.Program.") {
-			return true
-		}
-		if !more {
-			return false
-		}
-	}
 }
 
 // mistake records what is wrong with an operator.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"fletch/engine/exec"
 	"fletch/engine/internal/callsite"
 	"fletch/internal/plan"
 )
@@ -32,7 +33,7 @@ func (d dataset) runOn(needs plan.Needs) {
 	switch j, err := d.job, needs.Check(); {
 	case j == nil:
 		panic("engine: " + name + " is given the zero value of a dataset")
-	case j.running.Load() > 0 && inTask():
+	case j.running.Load() > 0 && exec.InTask():
 		panic(name + " is called while the job runs: call it in the function that makes the job")
 	case err != nil:
 		j.errs = append(j.errs, fmt.Errorf("%s: %w", name, err))

@@ -35,7 +35,7 @@ func (j *Job) resource(open func(context.Context) (any, error), isGiven bool) *e
 	switch {
 	case j == nil:
 		panic("engine: " + name + " is given no job")
-	case j.running.Load() > 0 && inTask():
+	case j.running.Load() > 0 && exec.InTask():
 		panic(name + " is called while the job runs: call it in the function that makes the job, and call Get here")
 	case !isGiven:
 		j.errs = append(j.errs, fmt.Errorf("%s: %w", name, errNilFunction))

@@ -1,51 +1,46 @@
 package engine
 
 import (
-	"regexp"
 	"runtime/debug"
+	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 )
 
-// submissions has the times that DeclareAt was given, while it runs. A job's function can't pass its time to NewJob, and other goroutines of the
-// process may make unrelated jobs, so NewJob looks the time up by its goroutine.
-var submissions struct {
-	byGoroutine sync.Map // time.Time by ID
-	count       atomic.Int64
-}
+// submissions has the times that DeclareAt was given, by goroutine ID, while it runs. A job's function can't pass its
+// time to NewJob, and other goroutines may make unrelated jobs meanwhile: see docs/internals/tricks.md.
+var submissions sync.Map
 
 // anyGoroutine is the ID whose time applies to all goroutines that have none.
 const anyGoroutine = "any"
 
 // setSubmission sets the time of the jobs that a goroutine and its children make, until unset is called.
 func setSubmission(goroutine string, at time.Time) (unset func()) {
-	submissions.count.Add(1)
-	submissions.byGoroutine.Store(goroutine, at)
-	return func() {
-		submissions.byGoroutine.Delete(goroutine)
-		submissions.count.Add(-1)
-	}
+	submissions.Store(goroutine, at)
+	return func() { submissions.Delete(goroutine) }
 }
 
 // submission returns when the job that the calling goroutine is making was submitted.
 func submission() time.Time {
-	if submissions.count.Load() > 0 {
-		self, parent := goroutineIDs()
-		for _, id := range []string{self, parent, anyGoroutine} {
-			if at, ok := submissions.byGoroutine.Load(id); ok {
-				return at.(time.Time)
-			}
+	self, parent := goroutineIDs()
+	for _, id := range []string{self, parent, anyGoroutine} {
+		if at, ok := submissions.Load(id); ok {
+			return at.(time.Time)
 		}
 	}
 	return time.Now().Round(0).UTC()
 }
 
-// goroutineIDs returns the IDs of the calling goroutine, and of the one that started it, if any. Go shows them only in stack traces.
+// goroutineIDs returns the IDs of the calling goroutine, and of the one that started it, if any. Go shows them only in
+// a stack trace:
+//
+//	goroutine 7 [running]:
+//	...
+//	created by main.main in goroutine 1
 func goroutineIDs() (self, parent string) {
-	var ids [2]string
-	for i, match := range regexp.MustCompile(`(?m)(?:^|^created by .* in )goroutine (\d+)`).FindAllSubmatch(debug.Stack(), len(ids)) {
-		ids[i] = string(match[1])
-	}
-	return ids[0], ids[1]
+	stack := string(debug.Stack())
+	self, _, _ = strings.Cut(strings.TrimPrefix(stack, "goroutine "), " ")
+	_, creator, _ := strings.Cut(stack, " in goroutine ")
+	parent, _, _ = strings.Cut(creator, "\n")
+	return self, parent
 }

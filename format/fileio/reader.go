@@ -4,9 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"reflect"
-	"runtime"
-	"slices"
 	"sync"
 
 	"fletch/engine"
@@ -33,7 +30,7 @@ func (r *reader) Read(p []byte) (n int, err error) {
 	if r.closed {
 		return 0, errClosed
 	}
-	if c := r.task.Coroutine(); r.err == nil && c.ShouldYield() && onCoroutine() {
+	if c := r.task.Coroutine(); r.err == nil && c.ShouldYield() && exec.InRun() {
 		r.err = c.Yield()
 	}
 	if r.err != nil {
@@ -66,27 +63,10 @@ func block(t *engine.Task, f func() error) error {
 
 // offload runs f, which may block, while other tasks use the core. Unlike Task.Do, it always waits for f, and any goroutine may call it.
 func offload(t *engine.Task, f func() error) error {
-	if !onCoroutine() {
+	if !exec.InRun() { // libraries such as os/exec and zstd read on goroutines of their own
 		return f()
 	}
 	c := t.Coroutine()
 	_, err := coro.Join(c, coro.Go(c, func() (struct{}, error) { return struct{}{}, f() }))
 	return err
-}
-
-// runName is the name of the function that runs a stage on its task's coroutine.
-var runName = runtime.FuncForPC(reflect.ValueOf(exec.Program.Run).Pointer()).Name()
-
-// onCoroutine reports whether the caller runs on a task's coroutine, which only its own goroutine may suspend. Libraries such as os/exec and
-// zstd use a reader on goroutines of their own, and only the stack shows that. A stack that is too deep counts as another goroutine's, which
-// is safe.
-func onCoroutine() bool {
-	var callers [128]uintptr
-	// From the outermost frame, because looking up the generic functions further in is slow.
-	for _, pc := range slices.Backward(callers[:runtime.Callers(2, callers[:])]) {
-		if runtime.FuncForPC(pc-1).Name() == runName {
-			return true
-		}
-	}
-	return false
 }
