@@ -59,16 +59,12 @@ func (d *disk) try(what string, op func() error) error {
 	}
 }
 
-// exitGoroutine ends the goroutine where raft would panic because of an error. The deferred calls answer those who wait for
-// raft, and the owner of the failure shuts raft down.
-func exitGoroutine() { runtime.Goexit() }
-
 // GetLog implements raft.LogStore.
 func (d *disk) GetLog(index uint64, log *raft.Log) error {
 	var found raft.Log // an overdue read may write this after GetLog has returned
 	err := d.try(fmt.Sprintf("read entry %d of the log", index), func() error { return d.read(index, &found) })
 	if err != nil && !errors.Is(err, raft.ErrLogNotFound) {
-		exitGoroutine()
+		return err
 	}
 	*log = found
 	return err
@@ -118,10 +114,7 @@ func (d *disk) SetUint64(key []byte, value uint64) error {
 	if string(key) == voteKey && d.abstains.Load() {
 		return errAbstains
 	}
-	if d.try("write the term", func() error { return d.store.SetUint64(key, value) }) != nil {
-		exitGoroutine()
-	}
-	return nil
+	return d.try("write the term", func() error { return d.store.SetUint64(key, value) })
 }
 
 // IsMonotonic implements raft.MonotonicLogStore. The log can't have gaps, so raft empties it when it installs a
@@ -135,8 +128,7 @@ func (d *disk) IsMonotonic() bool { return true }
 // a stale value, a crash after that would look like damage.
 var endKey = []byte("fletch-end")
 
-// verify reads the whole log, because the disk may have changed it since it was written. Like GetLog, it ends the
-// goroutine if it finds damage.
+// verify reads the whole log, because the disk may have changed it since it was written.
 func (d *disk) verify() error {
 	first, err := d.FirstIndex()
 	if err != nil {
@@ -178,4 +170,27 @@ func (d *disk) markEnd() error {
 		return err
 	}
 	return d.try("write the end of the log", func() error { return d.store.SetUint64(endKey, last) })
+}
+
+// raftDisk is the disk as raft gets it. Raft panics if it can't read an entry or write its term, on goroutines where
+// nothing can recover. So these two calls don't return after a failure: see docs/internals/tricks.md.
+type raftDisk struct{ *disk }
+
+// GetLog implements raft.LogStore.
+func (d raftDisk) GetLog(index uint64, log *raft.Log) error {
+	return exitOnFailure(d.disk.GetLog(index, log))
+}
+
+// SetUint64 implements raft.StableStore.
+func (d raftDisk) SetUint64(key []byte, value uint64) error {
+	return exitOnFailure(d.disk.SetUint64(key, value))
+}
+
+// exitOnFailure ends the goroutine, unless raft can handle err. Raft's deferred calls answer the requests that wait for
+// it, and Replica.Run shuts it down and returns the failure.
+func exitOnFailure(err error) error {
+	if err != nil && !errors.Is(err, raft.ErrLogNotFound) && !errors.Is(err, errAbstains) {
+		runtime.Goexit()
+	}
+	return err
 }

@@ -26,15 +26,6 @@ func openSmallLog(t *testing.T, dir string) (*disk, error) {
 	return &disk{store: log, deadline: testTimeout, failure: f}, nil
 }
 
-// checked returns the result of verify, which ends its goroutine if it finds damage.
-func checked(d *disk) error {
-	var err error
-	var work sync.WaitGroup
-	work.Go(func() { err = d.verify() })
-	work.Wait()
-	return errors.Join(err, d.failure.cause())
-}
-
 // contentOf shows everything that raft stores in a log.
 func contentOf(t *testing.T, d *disk) string {
 	t.Helper()
@@ -119,7 +110,7 @@ func reopened(t *testing.T, dir string) (string, error) {
 		return "", err
 	}
 	defer d.Close()
-	if err := checked(d); err != nil {
+	if err := d.verify(); err != nil {
 		return "", err
 	}
 	return contentOf(t, d), nil
@@ -160,7 +151,7 @@ func TestLastEntryIsGone(t *testing.T) {
 			if err := errors.Join(err, d.DeleteRange(2, 2)); err != nil {
 				t.Fatal(err)
 			}
-			if err := checked(d); errors.Is(err, errDamaged) != orderly {
+			if err := d.verify(); errors.Is(err, errDamaged) != orderly {
 				t.Errorf("the log is found to be: %v", err)
 			}
 		})
@@ -227,7 +218,7 @@ func TestDiskFailsOnce(t *testing.T) {
 	returned := false
 	var work sync.WaitGroup
 	work.Go(func() {
-		_ = d.GetLog(1, entry)
+		_ = raftDisk{d}.GetLog(1, entry)
 		returned = true
 	})
 	work.Wait()
@@ -296,5 +287,31 @@ func TestFaultyDisk(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// If raft stops panicking at a failed disk, raftDisk can be deleted.
+func TestRaftNeedsRaftDisk(t *testing.T) {
+	d, err := openSmallLog(t, t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+	d.failure.set(errors.New("input/output error"))
+	config := raft.DefaultConfig()
+	config.LocalID = "m1"
+	_, network := raft.NewInmemTransport("")
+	for s, panics := range map[store]bool{d: true, raftDisk{d}: false} {
+		var starting sync.WaitGroup
+		starting.Go(func() {
+			defer func() {
+				if v := recover(); (v != nil) != panics {
+					t.Errorf("with a %T, the panic is %v", s, v)
+				}
+			}()
+			_, err := raft.NewRaft(config, nil, s, s, raft.NewInmemSnapshotStore(), network)
+			t.Errorf("with a %T, raft returns %v", s, err)
+		})
+		starting.Wait()
 	}
 }

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -19,48 +18,27 @@ import (
 )
 
 // tail describes the last file of the log, up to the end of its last complete write.
-//
-// raft-wal writes a header and then frames, which are aligned to 8 bytes. There is a frame for each entry. Each write
-// ends with a commit frame, which has the write's checksum. The write that fills the file also has an index of all
-// entries, which seals the file. After that raft-wal adds the next file to the list, and creates it.
 type tail struct {
 	end     int // 0 if no write is complete
 	entries int
 	index   int // where the index starts; 0 if the file is not sealed
 }
 
-const (
-	segmentHeader = 32 // bytes
-	frameBytes    = 8  // of a frame's header; frames are also aligned to this
-
-	// The kinds of frames.
-	entryFrame  = 1
-	indexFrame  = 2
-	commitFrame = 3
-)
-
 // readTail finds the last complete write. Only the last write can have been interrupted: if an entry follows a commit,
 // the commit's write was complete.
 func readTail(content []byte) tail {
-	var before, last tail
-	start, complete := 0, true // of the last write that has a commit
-	now := tail{end: segmentHeader}
-	for now.end+frameBytes <= len(content) {
-		kind, value := content[now.end], binary.LittleEndian.Uint32(content[now.end+4:])
-		switch kind {
+	var before, last, now tail
+	complete := true // the last write that has a commit
+	for f := range logFrames(content, segmentHeader) {
+		switch f.kind {
 		case entryFrame:
 			now.entries++
-			now.end += frameLength(value)
 		case indexFrame:
-			now.index = now.end + frameBytes
-			now.end += frameLength(value)
+			now.index = f.start + frameBytes
 		case commitFrame:
-			complete = crc32.Checksum(content[start:now.end], castagnoli) == value
-			now.end += frameBytes
-			start = now.end
+			complete = crc32.Checksum(content[last.end:f.start], castagnoli) == f.value
+			now.end = f.end
 			before, last = last, now
-		default:
-			now.end = len(content) // nothing else was written
 		}
 	}
 	if complete || now.entries > last.entries {
@@ -83,23 +61,12 @@ func isFollowed(rest []byte) bool {
 
 // startsWithCompleteWrite reports whether content starts with a complete write.
 func startsWithCompleteWrite(content []byte) bool {
-	for at := 0; at+frameBytes <= len(content); {
-		value := binary.LittleEndian.Uint32(content[at+4:])
-		switch content[at] {
-		case entryFrame, indexFrame:
-			at += frameLength(value)
-		case commitFrame:
-			return at > 0 && crc32.Checksum(content[:at], castagnoli) == value
-		default:
-			return false
+	for f := range logFrames(content, 0) {
+		if f.kind == commitFrame {
+			return f.start > 0 && crc32.Checksum(content[:f.start], castagnoli) == f.value
 		}
 	}
 	return false
-}
-
-// frameLength returns the length of a frame whose payload has this many bytes.
-func frameLength(payload uint32) int {
-	return frameBytes + (int(payload)+frameBytes-1)/frameBytes*frameBytes
 }
 
 // repairTail prepares the last file on the list for raft-wal, which can't handle everything that a crash or a full disk

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -117,7 +118,7 @@ func goesOn(t *testing.T, dir string, last uint64) error {
 	if d, err = openSmallLog(t, dir); err != nil {
 		return err
 	}
-	return errors.Join(checked(d), d.Close())
+	return errors.Join(d.verify(), d.Close())
 }
 
 func entryOf(index uint64, bytes int) *raft.Log {
@@ -221,7 +222,7 @@ func TestDamageBeforeTheEnd(t *testing.T) {
 			continue
 		}
 		end, err := d.LastIndex()
-		if errors.Join(err, checked(d)) == nil && end < last {
+		if errors.Join(err, d.verify()) == nil && end < last {
 			t.Errorf("byte %d is damaged, and the log ends at entry %d", at, end)
 		}
 		if err := d.Close(); err != nil {
@@ -283,5 +284,32 @@ func TestReadWritten(t *testing.T) {
 		if err := errors.Join(written, err, f.Close()); err != nil || size != int64(test.size) || !bytes.Equal(content, data[:test.want]) {
 			t.Errorf("%+v: %d of %d bytes: %v", test, len(content), size, err)
 		}
+	}
+}
+
+// TestLogFrames fails if raft-wal changes the layout of its files.
+func TestLogFrames(t *testing.T) {
+	dir := t.TempDir()
+	d, err := openSmallLog(t, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(d.StoreLog(entryOf(1, 21)), d.StoreLog(entryOf(2, 8<<10)), d.Close()); err != nil {
+		t.Fatal(err)
+	}
+	files, _ := filepath.Glob(filepath.Join(dir, "*.wal"))
+	content, err := os.ReadFile(files[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	var kinds []byte
+	for f := range logFrames(content, segmentHeader) {
+		kinds = append(kinds, f.kind)
+	}
+	if want := []byte{entryFrame, commitFrame, entryFrame, indexFrame, commitFrame}; !slices.Equal(kinds, want) {
+		t.Errorf("the frames are %v, want %v", kinds, want)
+	}
+	if got := readTail(content); got.entries != 2 || got.end != len(content) {
+		t.Errorf("the tail of %d bytes is %+v", len(content), got)
 	}
 }

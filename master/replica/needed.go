@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -124,15 +123,10 @@ func readRecords(dir string, first uint64) (*recordLog, error) {
 
 // recordsOf returns the entries of the complete writes in a file of the log.
 func recordsOf(content []byte) (records [][]byte) {
-	for at, end := segmentHeader, readTail(content).end; at < end; {
-		length := binary.LittleEndian.Uint32(content[at+4:])
-		switch content[at] {
-		case commitFrame:
-			length = 0 // the field is a checksum
-		case entryFrame:
-			records = append(records, content[at+frameBytes:][:length])
+	for f := range logFrames(content[:readTail(content).end], segmentHeader) {
+		if f.kind == entryFrame {
+			records = append(records, content[f.start+frameBytes:][:f.value])
 		}
-		at += frameLength(length)
 	}
 	return records
 }

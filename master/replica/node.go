@@ -55,17 +55,15 @@ func newNode(r *Replica, log store) *node {
 	return n
 }
 
-// boot starts raft in another goroutine, because a failing disk ends the goroutine that uses it.
+// boot verifies the log and starts raft.
 func (n *node) boot(files *snapshots) error {
-	var err error
-	var work sync.WaitGroup
-	work.Go(func() {
-		if err = n.disk.verify(); err == nil {
-			n.undamaged = true
-			n.raft, err = n.start(files)
-		}
-	})
-	work.Wait()
+	err := n.disk.verify()
+	if err == nil {
+		n.undamaged = true
+		var starting sync.WaitGroup // raftDisk may end the goroutine
+		starting.Go(func() { n.raft, err = n.start(files) })
+		starting.Wait()
+	}
 	if n.raft != nil {
 		n.stream.raft.Store(n.raft)
 		n.watch.Go(n.watchCandidate)
@@ -110,7 +108,7 @@ func (n *node) start(files *snapshots) (*raft.Raft, error) {
 	if n.replays, err = n.disk.LastIndex(); err != nil {
 		return nil, err
 	}
-	return raft.NewRaft(config, n.machine, n.disk, n.disk, files, n.transport)
+	return raft.NewRaft(config, n.machine, raftDisk{n.disk}, raftDisk{n.disk}, files, n.transport)
 }
 
 // bootstrap writes the first masters into an empty log.
