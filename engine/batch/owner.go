@@ -5,6 +5,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"fletch/engine/internal/layout"
 	"fletch/internal/data/convert"
 )
 
@@ -50,7 +51,7 @@ func compileOwner(t reflect.Type) owner {
 
 // ownConverted copies a value by encoding and decoding it, as only its own code knows what its pointers mean.
 func ownConverted(c conversion) owner {
-	pointers := pointerOffsets(c.typ, 0, false)
+	pointers := pointerOffsets(c.typ, false)
 	if len(pointers) == 0 {
 		return nil
 	}
@@ -78,31 +79,17 @@ func ownConverted(c conversion) owner {
 // isScalar reports whether values of a kind can't be changed.
 func isScalar(k reflect.Kind) bool { return k <= reflect.Float64 || k == reflect.String }
 
-// pointerOffsets returns where a value has pointers, in all of its fields. Those of strings are included if texts is set.
-func pointerOffsets(t reflect.Type, offset uintptr, texts bool) (all []uintptr) {
-	switch t.Kind() {
-	case reflect.Pointer, reflect.Map, reflect.Slice, reflect.UnsafePointer:
-		return []uintptr{offset}
-	case reflect.Interface:
-		return []uintptr{offset + unsafe.Sizeof(offset)}
-	case reflect.String:
-		if texts {
-			return []uintptr{offset}
+// pointerOffsets returns where a value points to its data, in all of its fields. Strings count only if texts is set.
+func pointerOffsets(t reflect.Type, texts bool) []uintptr {
+	return layout.Pointers(t, func(part reflect.Type) bool {
+		switch part.Kind() {
+		case reflect.String:
+			return texts
+		case reflect.Chan, reflect.Func:
+			return false
 		}
-	case reflect.Array:
-		for _, first := range pointerOffsets(t.Elem(), offset, texts) {
-			for i := range uintptr(t.Len()) {
-				all = append(all, first+i*t.Elem().Size())
-			}
-		}
-	case reflect.Struct:
-		for f := range t.Fields() {
-			if !isTime(t) && !convert.IsMessageState(f.Type) {
-				all = append(all, pointerOffsets(f.Type, offset+f.Offset, texts)...)
-			}
-		}
-	}
-	return all
+		return !isTime(part) && !convert.IsMessageState(part)
+	})
 }
 
 func ownPointer(pointee reflect.Type) owner {

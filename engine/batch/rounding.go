@@ -10,6 +10,7 @@ import (
 	"time"
 	"unsafe"
 
+	"fletch/engine/internal/layout"
 	"fletch/internal/data/convert"
 )
 
@@ -240,28 +241,14 @@ func Leaver[T any]() func(rec *T) {
 }
 
 func compileLeaver(t reflect.Type) func(p unsafe.Pointer) {
-	if t.Kind() != reflect.Struct || isTime(t) || isConverted(t) {
-		return nil
-	}
-	var fields []func(p unsafe.Pointer)
-	for f := range t.Fields() {
-		if f.Name == "_" {
-			continue
-		}
-		leave := func(p unsafe.Pointer) { reflect.NewAt(f.Type, p).Elem().SetZero() }
-		if !skipped(f) {
-			leave = compileLeaver(f.Type)
-		}
-		if leave != nil {
-			fields = append(fields, func(p unsafe.Pointer) { leave(unsafe.Add(p, f.Offset)) })
-		}
-	}
-	if fields == nil {
+	keeps := func(f reflect.StructField) bool { return !skipped(f) || f.Name == "_" }
+	dropped := slices.DeleteFunc(layout.Leaves(t, isStoredByFields), keeps)
+	if len(dropped) == 0 {
 		return nil
 	}
 	return func(p unsafe.Pointer) {
-		for _, leave := range fields {
-			leave(p)
+		for i := range dropped {
+			reflect.NewAt(dropped[i].Type, unsafe.Add(p, dropped[i].Offset)).Elem().SetZero()
 		}
 	}
 }

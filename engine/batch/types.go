@@ -41,3 +41,8 @@ func Some[T any](v T) Optional[T] { return Optional[T]{Value: v, Valid: true} }
 
 func isOptional(t reflect.Type) bool { return convert.IsOptional(t) }
 func isTime(t reflect.Type) bool     { return convert.IsTime(t) }
+
+// isStoredByFields reports whether each field of a struct is stored by itself.
+func isStoredByFields(f reflect.StructField) bool {
+	return !skipped(f) && !isTime(f.Type) && !isConverted(f.Type)
+}

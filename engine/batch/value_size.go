@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"unsafe"
 
+	"fletch/engine/internal/layout"
 	"fletch/internal/data/convert"
 )
 
@@ -41,31 +42,22 @@ func NewSizer(t reflect.Type) Sizer {
 	if s.of == nil {
 		return s
 	}
-	if texts, only := textsOf(t, 0, nil); only {
+	if texts, only := textsOf(t); only {
 		s.texts, s.of = texts, nil
 	}
 	return s
 }
 
-// textsOf adds the offsets of a type's strings to texts, if it has nothing else that points.
-func textsOf(t reflect.Type, offset uintptr, texts []uintptr) (all []uintptr, only bool) {
-	switch {
-	case compilePointed(t, false) == nil:
-		return texts, true
-	case isConverted(t):
-		return nil, false
-	case t.Kind() == reflect.String:
-		return append(texts, offset), true
-	case t.Kind() != reflect.Struct:
-		return nil, false
-	}
-	for f := range t.Fields() {
-		if skipped(f) {
+// textsOf returns the offsets of a type's strings, if it has nothing else that points.
+func textsOf(t reflect.Type) (texts []uintptr, only bool) {
+	for _, f := range layout.Leaves(t, isStoredByFields) {
+		if skipped(f) || compilePointed(f.Type, false) == nil {
 			continue
 		}
-		if texts, only = textsOf(f.Type, offset+f.Offset, texts); !only {
+		if f.Type.Kind() != reflect.String || isConverted(f.Type) {
 			return nil, false
 		}
+		texts = append(texts, f.Offset)
 	}
 	return texts, true
 }
@@ -123,7 +115,7 @@ func Texts(t reflect.Type) (offsets []uintptr, only bool) {
 	if !immutable(t) {
 		return nil, false
 	}
-	return textsOf(t, 0, nil)
+	return textsOf(t)
 }
 
 func immutable(t reflect.Type) bool {
@@ -181,7 +173,7 @@ func pointedConverted(c conversion) pointed {
 	if c.Size != nil {
 		return c.Size
 	}
-	if len(pointerOffsets(c.typ, 0, true)) == 0 {
+	if len(pointerOffsets(c.typ, true)) == 0 {
 		return nil
 	}
 	stored := compilePointed(c.As, false)

@@ -42,7 +42,7 @@ func TypeWith(codec *batch.RowCodec) *Type {
 		Layout: layout.Of(t), codec: codec, Sizer: batch.NewSizer(t), texts: texts, plain: only, copies: batch.RowListed(t) != nil,
 	}
 	if !only {
-		typ.extents = appendExtents(nil, t, 0)
+		typ.extents = extentsOf(t)
 	}
 	return typ
 }

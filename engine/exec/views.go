@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/batch"
+	"fletch/engine/internal/layout"
 )
 
 // Views counts the bytes of which a task's records may be views: see "Ownership" in the package's comment. Both counts only grow.
@@ -141,16 +142,14 @@ type extent struct {
 	elementBytes int
 }
 
-// appendExtents adds the extents of a type. It follows no pointers, as measuring a record must cost much less than making it.
-func appendExtents(all []extent, t reflect.Type, offset uintptr) []extent {
-	switch t.Kind() {
-	case reflect.String:
-		return append(all, extent{offset, 1})
-	case reflect.Slice:
-		return append(all, extent{offset, int(t.Elem().Size())})
-	case reflect.Struct:
-		for f := range t.Fields() {
-			all = appendExtents(all, f.Type, offset+f.Offset)
+// extentsOf follows no pointers, as measuring a record must cost much less than making it.
+func extentsOf(t reflect.Type) (all []extent) {
+	for _, f := range layout.Leaves(t, nil) {
+		switch f.Type.Kind() {
+		case reflect.String:
+			all = append(all, extent{f.Offset, 1})
+		case reflect.Slice:
+			all = append(all, extent{f.Offset, int(f.Type.Elem().Size())})
 		}
 	}
 	return all

@@ -20,32 +20,12 @@ type Layout struct {
 
 // Of returns the layout of a type.
 func Of(t reflect.Type) *Layout {
-	pointers := appendPointers(nil, t, 0)
+	pointers := Pointers(t, func(reflect.Type) bool { return true })
 	slices.Sort(pointers)
 	return &Layout{Type: t, Size: t.Size(), pointers: pointers}
 }
 
 const word = unsafe.Sizeof(uintptr(0))
-
-func appendPointers(offsets []uintptr, t reflect.Type, at uintptr) []uintptr {
-	switch t.Kind() {
-	case reflect.Pointer, reflect.UnsafePointer, reflect.Map, reflect.Chan, reflect.Func, reflect.Slice, reflect.String:
-		return append(offsets, at)
-	case reflect.Interface: // the collector ignores the first word, which is the type
-		return append(offsets, at+word)
-	case reflect.Array:
-		for _, first := range appendPointers(nil, t.Elem(), at) {
-			for i := range uintptr(t.Len()) {
-				offsets = append(offsets, first+i*t.Elem().Size())
-			}
-		}
-	case reflect.Struct:
-		for f := range t.Fields() {
-			offsets = appendPointers(offsets, f.Type, at+f.Offset)
-		}
-	}
-	return offsets
-}
 
 // Values are values that lie at equal distances: the elements of a slice, or one field of each.
 type Values struct {

@@ -53,8 +53,13 @@ const (
 func newKeyCodes(t *exec.Task, key []batch.KeyField) *keyCodes {
 	k := &keyCodes{task: t}
 	for _, f := range key {
-		if !k.addField(f) {
-			return nil
+		for _, leaf := range layout.Leaves(f.Type, nil) {
+			kind := leaf.Type.Kind()
+			if len(k.fields) == maxCodedFields || kind > reflect.Uint64 && kind != reflect.String {
+				return nil
+			}
+			field := batch.KeyField{Offset: f.Offset + leaf.Offset, Type: leaf.Type}
+			k.fields = append(k.fields, codedField{KeyField: field})
 		}
 	}
 	bytes := 4*maxCodes + codedFieldBytes*int64(len(k.fields))
@@ -69,19 +74,6 @@ func newKeyCodes(t *exec.Task, key []batch.KeyField) *keyCodes {
 func (k *keyCodes) release() {
 	k.task.Share.Give(k.taken)
 	*k = keyCodes{task: k.task}
-}
-
-func (k *keyCodes) addField(f batch.KeyField) bool {
-	if f.Type.Kind() == reflect.Struct {
-		for inner := range f.Type.Fields() {
-			if !k.addField(batch.KeyField{Offset: f.Offset + inner.Offset, Type: inner.Type}) {
-				return false
-			}
-		}
-		return true
-	}
-	k.fields = append(k.fields, codedField{KeyField: f})
-	return len(k.fields) <= maxCodedFields && (f.Type.Kind() <= reflect.Uint64 || f.Type.Kind() == reflect.String)
 }
 
 // The results of keyCodes.code.
