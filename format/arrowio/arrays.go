@@ -11,6 +11,7 @@ import (
 	flatbuffers "github.com/google/flatbuffers/go"
 
 	"fletch/format/internal/arrowconv"
+	"fletch/internal/data/arrowmeta"
 )
 
 // loader builds arrays from message bodies.
@@ -26,7 +27,7 @@ type loader struct {
 func (l *loader) arrays(m *message, batch flatbuffers.Table, columns []*column, places []int) ([]arrow.Array, error) {
 	parts, extents := partsOf(m, batch, columns, places)
 	b := &body{loader: l, codec: noCodec}
-	if c, ok := table(batch, slotBatchCompression); ok {
+	if c, ok := arrowmeta.Table(batch, arrowmeta.SlotBatchCompression); ok {
 		if b.codec = int(c.GetByteSlot(slotCompressionCodec, codecLZ4)); b.codec > codecZstd {
 			return nil, notArrow(fmt.Sprintf("is compressed with the codec number %d, which this version of Fletch does not know: write it with lz4 or zstd", b.codec))
 		}
@@ -45,7 +46,7 @@ func (l *loader) arrays(m *message, batch flatbuffers.Table, columns []*column, 
 
 // partsOf returns the columns of a batch, and the extents of those at some places.
 func partsOf(m *message, batch flatbuffers.Table, columns []*column, places []int) ([]part, []extent) {
-	rows := batch.GetInt64Slot(slotBatchRows, 0)
+	rows := batch.GetInt64Slot(arrowmeta.SlotBatchRows, 0)
 	all := newLayout(batch, m.end-m.body)
 	parts := make([]part, len(columns))
 	for i, c := range columns {

@@ -11,6 +11,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/data/arrowmeta"
 	"fletch/storage/storagetest"
 )
 
@@ -33,7 +34,7 @@ func TestSharedNames(t *testing.T) {
 	b.Finish(b.EndObject())
 	text := b.FinishedBytes()
 	err := catchPanic(func() error {
-		(&schemaReader{}).read(flatbuffers.Table{Bytes: text, Pos: flatbuffers.GetUOffsetT(text)})
+		(&schemaReader{}).read(arrowmeta.Root(text))
 		return nil
 	})
 	if err == nil {

@@ -6,6 +6,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"fletch/internal/data/arrowmeta"
 )
 
 // dictionary has the values that the batches of some columns refer to by index.
@@ -19,12 +21,12 @@ var errReplaced = errors.New("it has two dictionaries for one column, which only
 
 // addDictionary reads a message with a dictionary, or with an addition to one, unless no column in wanted needs it.
 func (l *loader) addDictionary(m *message, wanted map[int64]*column, isFile bool) error {
-	id := m.header.GetInt64Slot(slotDictionaryID, 0)
+	id := m.Header.GetInt64Slot(slotDictionaryID, 0)
 	c, ok := wanted[id]
 	if !ok {
 		return nil
 	}
-	values, err := l.arrays(m, mustTable(m.header, slotDictionaryData), []*column{c}, []int{0})
+	values, err := l.arrays(m, arrowmeta.MustTable(m.Header, slotDictionaryData), []*column{c}, []int{0})
 	if err != nil {
 		return err
 	}
@@ -33,7 +35,7 @@ func (l *loader) addDictionary(m *message, wanted map[int64]*column, isFile bool
 	case d == nil:
 		d = &dictionary{}
 		l.dictionaries[id] = d
-	case m.header.GetBoolSlot(slotDictionaryDelta, false):
+	case m.Header.GetBoolSlot(slotDictionaryDelta, false):
 	case isFile && !array.Equal(d.joined(&l.mem), values[0]):
 		return errReplaced
 	default:

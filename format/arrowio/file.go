@@ -14,6 +14,7 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/dirs"
+	"fletch/internal/data/arrowmeta"
 	"fletch/storage"
 	"fletch/storage/content"
 )
@@ -107,11 +108,11 @@ func (f *file) begin() error {
 		}
 		f.columns = f.footer.schema
 	case bytes.HasPrefix(head, []byte(continuation)):
-		m, err := f.expect(0, ofSchema)
+		m, err := f.expect(0, arrowmeta.OfSchema)
 		if err != nil {
 			return err
 		}
-		f.columns, f.at = (&schemaReader{version: m.version}).read(m.header), m.end
+		f.columns, f.at = (&schemaReader{version: m.Version}).read(m.Header), m.end
 	case bytes.HasPrefix([]byte(magic), bytes.TrimRight(head, "\x00")), bytes.HasPrefix([]byte(continuation), head):
 		return errIncomplete
 	default:
@@ -127,7 +128,7 @@ func (f *file) begin() error {
 		return nil
 	}
 	for _, b := range f.footer.dictionaries {
-		m, err := f.expect(b.at, ofDictionary)
+		m, err := f.expect(b.at, arrowmeta.OfDictionary)
 		if err == nil {
 			err = f.addDictionary(m, f.needed, true)
 		}
@@ -184,7 +185,7 @@ func (f *file) batch() (result, error) {
 			return result{}, err
 		}
 		found := result{index: f.index, first: f.rows, chosen: c}
-		n := m.header.GetInt64Slot(slotBatchRows, 0)
+		n := m.Header.GetInt64Slot(arrowmeta.SlotBatchRows, 0)
 		if n > 0 && !c.isNothing() {
 			if found.rec, found.badRows, err = f.records(m, int(n)); err != nil {
 				return result{}, err
@@ -211,7 +212,7 @@ func (f *file) find() (*message, chosen, error) {
 		if b.within(f.in) {
 			c := f.sample.choose(b.size)
 			if !c.isNothing() {
-				m, err := f.expect(b.at, ofBatch)
+				m, err := f.expect(b.at, arrowmeta.OfBatch)
 				return m, c, err
 			}
 			f.sample.advance(c)
@@ -230,10 +231,10 @@ func (f *file) findInStream() (*message, chosen, error) {
 		switch {
 		case err != nil:
 			return nil, chosen{}, err
-		case m.kind == ofBatch:
+		case m.Kind == arrowmeta.OfBatch:
 			return m, f.sample.choose(m.end - f.at), nil
-		case m.kind != ofDictionary:
-			return nil, chosen{}, fmt.Errorf("it has a message of the kind %d", m.kind)
+		case m.Kind != arrowmeta.OfDictionary:
+			return nil, chosen{}, fmt.Errorf("it has a message of the kind %d", m.Kind)
 		}
 		if err := f.addDictionary(m, f.needed, false); err != nil {
 			return nil, chosen{}, err
@@ -247,7 +248,7 @@ func (f *file) records(m *message, n int) (arrow.Record, []arrowconv.BadRow, err
 	if f.mismatch != nil {
 		return nil, nil, f.mismatch
 	}
-	columns, err := f.arrays(m, m.header, f.columns.columns, f.places)
+	columns, err := f.arrays(m, m.Header, f.columns.columns, f.places)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -6,6 +6,8 @@ import (
 	"math"
 
 	flatbuffers "github.com/google/flatbuffers/go"
+
+	"fletch/internal/data/arrowmeta"
 )
 
 // part is one column of a record batch: its length and its buffers.
@@ -21,29 +23,22 @@ type extent struct{ from, to int64 }
 
 // layout says where the columns of a record batch are. Its fields are what is left of the batch's lists.
 type layout struct {
-	nodes, buffers, variadics []byte
-	bodyBytes                 int64
+	nodes, buffers arrowmeta.Pairs
+	variadics      []byte
+	bodyBytes      int64
 }
-
-const pairBytes = 16 // two integers: the number of values and nulls, or the offset and length of a buffer
 
 func newLayout(batch flatbuffers.Table, bodyBytes int64) *layout {
 	return &layout{
-		nodes: vector(batch, slotBatchNodes, pairBytes), buffers: vector(batch, slotBatchBuffers, pairBytes),
-		variadics: vector(batch, slotBatchVariadics, 8), bodyBytes: bodyBytes,
+		nodes: arrowmeta.Nodes(batch), buffers: arrowmeta.Buffers(batch),
+		variadics: arrowmeta.Vector(batch, arrowmeta.SlotBatchVariadics, 8), bodyBytes: bodyBytes,
 	}
-}
-
-func pair(list *[]byte) (a, b int64) {
-	a, b = int64(binary.LittleEndian.Uint64(*list)), int64(binary.LittleEndian.Uint64((*list)[8:]))
-	*list = (*list)[pairBytes:]
-	return a, b
 }
 
 // next returns the next column of the batch, which is c.
 func (l *layout) next(c *column) part {
 	p := part{column: c}
-	p.rows, p.nulls = pair(&l.nodes)
+	p.rows, p.nulls = l.nodes.Next()
 	if p.rows < 0 || p.rows > math.MaxInt32 {
 		panic(fmt.Sprintf("column %s has %d values", c.Name, p.rows))
 	}
@@ -54,7 +49,7 @@ func (l *layout) next(c *column) part {
 		buffers += int(min(more, uint64(len(l.buffers)))) // too many make the loop panic
 	}
 	for range buffers {
-		at, n := pair(&l.buffers)
+		at, n := l.buffers.Next()
 		if at < 0 || n < 0 || at > l.bodyBytes || n > l.bodyBytes-at {
 			panic(fmt.Sprintf("column %s is not within its batch", c.Name))
 		}

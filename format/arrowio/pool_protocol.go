@@ -17,6 +17,7 @@ import (
 	"fletch/format/arrowio/internal/pool"
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/input"
+	"fletch/internal/data/arrowmeta"
 )
 
 // maxAnswerBytes limits the memory for decoding one answer. A stream has no size that its lengths could be compared with.
@@ -66,11 +67,11 @@ func (p *protocol) Decode(rows int) (rec arrow.Record, badRows []arrowconv.BadRo
 			case err != nil:
 			case m.end-m.body > maxAnswerBytes:
 				err = errLargeAnswer
-			case m.kind == ofSchema && p.columns == nil:
+			case m.Kind == arrowmeta.OfSchema && p.columns == nil:
 				err = p.match(m)
-			case m.kind == ofDictionary && p.columns != nil:
+			case m.Kind == arrowmeta.OfDictionary && p.columns != nil:
 				err = p.addDictionary(m, p.needed, false)
-			case m.kind == ofBatch && p.columns != nil:
+			case m.Kind == arrowmeta.OfBatch && p.columns != nil:
 				rec, badRows, err = p.records(m, rows)
 			default:
 				err = errors.New("it is not one Arrow stream: write one schema, and then all batches")
@@ -114,7 +115,7 @@ func (p *protocol) next() (*message, error) {
 
 // match finds the answer's fields in a schema. Unlike a file, it may lack none: a misspelled name would leave a slice empty.
 func (p *protocol) match(m *message) (err error) {
-	p.columns = (&schemaReader{version: m.version}).read(m.header)
+	p.columns = (&schemaReader{version: m.Version}).read(m.Header)
 	p.swapped = p.columns.swapped
 	names, fields := p.columns.names, p.answer.Schema().Fields()
 	if len(names) == 1 && p.answer.Codec().Scalar() {
@@ -133,11 +134,11 @@ func (p *protocol) match(m *message) (err error) {
 }
 
 func (p *protocol) records(m *message, rows int) (arrow.Record, []arrowconv.BadRow, error) {
-	if n := m.header.GetInt64Slot(slotBatchRows, 0); n != int64(rows) {
+	if n := m.Header.GetInt64Slot(arrowmeta.SlotBatchRows, 0); n != int64(rows) {
 		return nil, nil, fmt.Errorf("it has %d rows for %d requests: answer each batch with one batch, which has a row for each request; "+
 			"a row can have a null or a list", n, rows)
 	}
-	columns, err := p.arrays(m, m.header, p.columns.columns, p.places)
+	columns, err := p.arrays(m, m.Header, p.columns.columns, p.places)
 	if err != nil {
 		return nil, nil, err
 	}

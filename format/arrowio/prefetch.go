@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/format/internal/input"
+	"fletch/internal/data/arrowmeta"
 )
 
 // aheadBatches is how many batches have their descriptions fetched at a time.
@@ -77,12 +78,12 @@ func (f *file) planBatches(remote input.Remote, whole bool, window int64) {
 	stored := &storedFile{File: remote, size: f.size, alloc: memory.DefaultAllocator}
 	catchPanic(func() error { //nolint:errcheck // reading the batch finds what is wrong with it
 		for _, i := range described {
-			m, err := stored.expect(f.footer.batches[i].at, ofBatch)
+			m, err := stored.expect(f.footer.batches[i].at, arrowmeta.OfBatch)
 			if err != nil {
 				return err
 			}
 			var spans []input.Span
-			_, extents := partsOf(m, m.header, f.columns.columns, f.places)
+			_, extents := partsOf(m, m.Header, f.columns.columns, f.places)
 			for _, r := range runsOf(extents) {
 				spans = append(spans, input.Span{From: m.body + r.from, To: m.body + r.to})
 			}

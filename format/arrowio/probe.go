@@ -11,6 +11,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/input"
+	"fletch/internal/data/arrowmeta"
 	"fletch/internal/probe"
 	"fletch/storage"
 )
@@ -65,8 +66,8 @@ func (f *file) describe(d *probe.Description, batches int) error {
 			d.Rows = int64(float64(d.Rows) * float64(f.size) / float64(f.at))
 			break
 		}
-		d.Rows, f.at = d.Rows+max(m.header.GetInt64Slot(slotBatchRows, 0), 0), m.end
-		l := newLayout(m.header, m.end-m.body)
+		d.Rows, f.at = d.Rows+max(m.Header.GetInt64Slot(arrowmeta.SlotBatchRows, 0), 0), m.end
+		l := newLayout(m.Header, m.end-m.body)
 		for _, c := range f.columns.columns {
 			l.next(c).noteNulls(nulls)
 		}

@@ -7,6 +7,7 @@ import (
 	flatbuffers "github.com/google/flatbuffers/go"
 
 	"fletch/format/internal/arrowconv"
+	"fletch/internal/data/arrowmeta"
 )
 
 // schema says which columns a file has.
@@ -46,7 +47,7 @@ type schemaReader struct {
 
 // bytes returns a vector that is copied for each field. Damaged fields may all have the same one, which would take any amount of memory.
 func (r *schemaReader) bytes(t flatbuffers.Table, slot flatbuffers.VOffsetT, elementBytes int) []byte {
-	all := vector(t, slot, elementBytes)
+	all := arrowmeta.Vector(t, slot, elementBytes)
 	if r.text += len(all); r.text > maxMetadataBytes {
 		panic(fmt.Sprintf("the names in the schema have more than %d bytes", maxMetadataBytes))
 	}
@@ -55,7 +56,7 @@ func (r *schemaReader) bytes(t flatbuffers.Table, slot flatbuffers.VOffsetT, ele
 
 func (r *schemaReader) read(t flatbuffers.Table) *schema {
 	s := &schema{swapped: t.GetInt16Slot(slotSchemaEndianness, 0) != 0}
-	for f := range tables(t, slotSchemaFields) {
+	for f := range arrowmeta.Tables(t, slotSchemaFields) {
 		c := r.column(f, 0)
 		s.columns, s.names = append(s.columns, c), append(s.names, c.Name)
 	}
@@ -67,18 +68,18 @@ func (r *schemaReader) column(t flatbuffers.Table, depth int) *column {
 		panic("the schema has fields that contain each other")
 	}
 	c := &column{Field: arrow.Field{Name: string(r.bytes(t, slotFieldName, 1)), Nullable: t.GetBoolSlot(slotFieldNullable, false)}}
-	for f := range tables(t, slotFieldChildren) {
+	for f := range arrowmeta.Tables(t, slotFieldChildren) {
 		c.inner = append(c.inner, r.column(f, depth+1))
 	}
-	typ, _ := table(t, slotFieldType) // some types have no table
+	typ, _ := arrowmeta.Table(t, slotFieldType) // some types have no table
 	r.setType(c, t.GetByteSlot(slotFieldKind, 0), typ)
-	encoding, ok := table(t, slotFieldDictionary)
+	encoding, ok := arrowmeta.Table(t, slotFieldDictionary)
 	if !ok {
 		return c
 	}
 	index := &column{Field: c.Field, values: c, dictionary: encoding.GetInt64Slot(slotEncodingID, 0)}
 	index.Type, index.widths = arrow.PrimitiveTypes.Int32, []int{1, 4}
-	if t, ok := table(encoding, slotEncodingIndex); ok {
+	if t, ok := arrowmeta.Table(encoding, slotEncodingIndex); ok {
 		index.Type, index.widths[1] = integerOf(t)
 	}
 	index.Type = &arrow.DictionaryType{IndexType: index.Type, ValueType: c.Type}

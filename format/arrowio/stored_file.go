@@ -11,6 +11,7 @@ import (
 	flatbuffers "github.com/google/flatbuffers/go"
 
 	"fletch/engine/plan"
+	"fletch/internal/data/arrowmeta"
 	"fletch/storage"
 )
 
@@ -50,20 +51,11 @@ const (
 	maxMetadataBytes = 64 << 20
 )
 
-// The kinds of messages.
-const (
-	ofSchema     = 1
-	ofDictionary = 2
-	ofBatch      = 3
-)
-
 // message is a message of a file or a stream, without its body.
 type message struct {
-	kind    byte
-	version int16
-	header  flatbuffers.Table
-	body    int64 // where it begins
-	end     int64 // of the body, where the next message begins
+	arrowmeta.Message
+	body int64 // where it begins
+	end  int64 // of the body, where the next message begins
 }
 
 // message reads the message at an offset. It returns io.EOF at the end of a stream.
@@ -89,13 +81,11 @@ func (s *storedFile) message(at int64) (*message, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := flatbuffers.Table{Bytes: meta, Pos: flatbuffers.GetUOffsetT(meta)}
-	m := &message{kind: t.GetByteSlot(slotMessageKind, 0), version: t.GetInt16Slot(slotMessageVersion, 0), header: mustTable(t, slotMessageHeader), body: at + headBytes + n}
-	length := t.GetInt64Slot(slotMessageBody, 0)
-	if length < 0 || length > s.size-m.body {
+	m := &message{Message: arrowmeta.ParseMessage(meta), body: at + headBytes + n}
+	if m.BodyBytes < 0 || m.BodyBytes > s.size-m.body {
 		return nil, errIncomplete
 	}
-	m.end = m.body + length
+	m.end = m.body + m.BodyBytes
 	return m, nil
 }
 
@@ -105,8 +95,8 @@ func (s *storedFile) expect(at int64, kind byte) (*message, error) {
 	switch {
 	case err == io.EOF: //nolint:errorlint // message does not wrap it
 		return nil, errIncomplete
-	case err == nil && m.kind != kind:
-		return nil, fmt.Errorf("a message is of the kind %d instead of %d", m.kind, kind)
+	case err == nil && m.Kind != kind:
+		return nil, fmt.Errorf("a message is of the kind %d instead of %d", m.Kind, kind)
 	}
 	return m, err
 }
@@ -137,9 +127,13 @@ func (s *storedFile) readFooter() (*footer, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := flatbuffers.Table{Bytes: data, Pos: flatbuffers.GetUOffsetT(data)}
+	t := arrowmeta.Root(data)
 	r := &schemaReader{version: t.GetInt16Slot(slotFooterVersion, 0)}
-	return &footer{schema: r.read(mustTable(t, slotFooterSchema)), dictionaries: blocks(t, slotFooterDictionaries), batches: blocks(t, slotFooterBatches)}, nil
+	return &footer{
+		schema:       r.read(arrowmeta.MustTable(t, slotFooterSchema)),
+		dictionaries: blocks(t, slotFooterDictionaries),
+		batches:      blocks(t, slotFooterBatches),
+	}, nil
 }
 
 // within reports whether a batch belongs to a range of its file: the one that has the byte in its middle. Ranges that cover the file contain each
@@ -151,7 +145,7 @@ func (b block) within(in plan.FileRange) bool {
 
 func blocks(t flatbuffers.Table, slot flatbuffers.VOffsetT) []block {
 	const blockBytes = 24 // the offset, the size of the metadata in 8 bytes, and that of the body
-	all := vector(t, slot, blockBytes)
+	all := arrowmeta.Vector(t, slot, blockBytes)
 	out := make([]block, len(all)/blockBytes)
 	for i := range out {
 		b := all[i*blockBytes:]
@@ -175,11 +169,11 @@ func rowsBefore(ctx context.Context, in plan.FileRange, index int) (rows int64, 
 			return err
 		}
 		for _, b := range f.batches[:index] {
-			m, err := s.expect(b.at, ofBatch)
+			m, err := s.expect(b.at, arrowmeta.OfBatch)
 			if err != nil {
 				return err
 			}
-			rows += m.header.GetInt64Slot(slotBatchRows, 0)
+			rows += m.Header.GetInt64Slot(arrowmeta.SlotBatchRows, 0)
 		}
 		return ctx.Err()
 	})

@@ -11,6 +11,7 @@ import (
 	flatbuffers "github.com/google/flatbuffers/go"
 
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/data/arrowmeta"
 	"fletch/internal/probe"
 	"fletch/storage/storagetest"
 )
@@ -26,7 +27,7 @@ func changedStream(t *testing.T, v arrow.Array, change func(field flatbuffers.Ta
 		t.Fatal(err)
 	}
 	meta := out.Bytes()[8:]
-	for field := range tables(mustTable(flatbuffers.Table{Bytes: meta, Pos: flatbuffers.GetUOffsetT(meta)}, slotMessageHeader), slotSchemaFields) {
+	for field := range arrowmeta.Tables(arrowmeta.ParseMessage(meta).Header, slotSchemaFields) {
 		change(field)
 		break
 	}
@@ -36,7 +37,7 @@ func changedStream(t *testing.T, v arrow.Array, change func(field flatbuffers.Ta
 func TestUnsupportedTypes(t *testing.T) {
 	setSize := func(n int32) func(flatbuffers.Table) {
 		return func(field flatbuffers.Table) {
-			typ := mustTable(field, slotFieldType)
+			typ := arrowmeta.MustTable(field, slotFieldType)
 			typ.MutateInt32Slot(4, n)
 		}
 	}

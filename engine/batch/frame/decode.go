@@ -10,7 +10,12 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/bitutil"
 	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"fletch/internal/data/arrowmeta"
 )
+
+// metadataV5 is the version of Arrow's metadata that frames use.
+const metadataV5 = 4
 
 // Decode verifies b, which must be exactly one frame, and returns its record. The record's columns are views of b: the caller must never
 // change or reuse it. Offsets in an error count from the start of b.
@@ -91,37 +96,36 @@ func DecodeMessage(b []byte, schema *arrow.Schema) (rec arrow.Record, rest []byt
 		return nil, nil, errors.New("no Arrow message")
 	}
 	meta, rest := b[8:8+uint64(metaLength)], b[8+uint64(metaLength):]
-	m := parseMessage(meta)
-	if m.kind != messageRecordBatch || m.version != metadataV5 || m.bodyLength > int64(len(rest)) {
+	m := arrowmeta.ParseMessage(meta)
+	if m.Kind != arrowmeta.OfBatch || m.Version != metadataV5 || m.BodyBytes > int64(len(rest)) {
 		return nil, nil, errors.New("an Arrow message that is not a record batch of this length")
 	}
-	batch := m.batch()
-	if batch.compressed || batch.rows < 0 || batch.rows > math.MaxInt32 {
+	rows := m.Header.GetInt64Slot(arrowmeta.SlotBatchRows, 0)
+	if m.Header.Offset(arrowmeta.SlotBatchCompression) != 0 || rows < 0 || rows > math.MaxInt32 {
 		return nil, nil, errors.New("a record batch that is compressed or has an impossible length")
 	}
-	l := loader{nodes: batch.nodes, buffers: batch.buffers, body: rest[:m.bodyLength]}
+	l := loader{nodes: arrowmeta.Nodes(m.Header), buffers: arrowmeta.Buffers(m.Header), body: rest[:m.BodyBytes]}
 	columns := make([]arrow.Array, schema.NumFields())
 	for i := range columns {
-		columns[i] = array.MakeFromData(l.load(schema.Field(i).Type, int(batch.rows)))
+		columns[i] = array.MakeFromData(l.load(schema.Field(i).Type, int(rows)))
 	}
 	if len(l.nodes) != 0 || len(l.buffers) != 0 {
 		return nil, nil, errors.New("more columns than the schema has")
 	}
-	return array.NewRecord(schema, columns, batch.rows), rest[m.bodyLength:], nil
+	return array.NewRecord(schema, columns, rows), rest[m.BodyBytes:], nil
 }
 
 // loader builds arrays over a record batch's body, depth first. It panics on what does not fit, so every row of the arrays that it returns
 // can be read without further checks.
 type loader struct {
-	nodes   []byte
-	buffers []byte
+	nodes   arrowmeta.Pairs
+	buffers arrowmeta.Pairs
 	body    []byte
 }
 
 // load builds the next array, which must have the given length.
 func (l *loader) load(dt arrow.DataType, length int) arrow.ArrayData {
-	var nodeLength, nulls int64
-	nodeLength, nulls, l.nodes = pair(l.nodes)
+	nodeLength, nulls := l.nodes.Next()
 	if nodeLength != int64(length) || length > math.MaxInt32 || nulls < 0 || nulls > nodeLength {
 		panic(fmt.Sprintf("%s column of %d rows and %d nulls, the batch has %d rows", dt, nodeLength, nulls, length))
 	}
@@ -161,8 +165,7 @@ func (l *loader) load(dt arrow.DataType, length int) arrow.ArrayData {
 
 // buffer returns the next buffer of the body.
 func (l *loader) buffer() *memory.Buffer {
-	var offset, length int64
-	offset, length, l.buffers = pair(l.buffers)
+	offset, length := l.buffers.Next()
 	if offset < 0 || length < 0 || offset > int64(len(l.body)) || length > int64(len(l.body))-offset {
 		panic(fmt.Sprintf("buffer of %d bytes at %d in a body of %d", length, offset, len(l.body)))
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/ipc"
 	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"fletch/internal/data/arrowmeta"
 )
 
 // continuation begins an encapsulated Arrow message.
@@ -66,15 +68,15 @@ func (s *payloadSink) Close() error { return nil }
 func (s *payloadSink) WritePayload(p ipc.Payload) error {
 	meta := p.Meta()
 	defer meta.Release()
-	m := parseMessage(meta.Bytes())
-	if m.kind != messageRecordBatch {
+	m := arrowmeta.ParseMessage(meta.Bytes())
+	if m.Kind != arrowmeta.OfBatch {
 		return nil
 	}
 	padded := (meta.Len() + 7) &^ 7
-	if int64(8+padded)+m.bodyLength > MaxBytes-HeaderBytes {
-		return fmt.Errorf("%w: %d bytes, at most %d", ErrTooLarge, m.bodyLength, MaxBytes)
+	if int64(8+padded)+m.BodyBytes > MaxBytes-HeaderBytes {
+		return fmt.Errorf("%w: %d bytes, at most %d", ErrTooLarge, m.BodyBytes, MaxBytes)
 	}
-	s.dst = slices.Grow(s.dst, 8+padded+int(m.bodyLength)+HeaderBytes) // with room for an end mark
+	s.dst = slices.Grow(s.dst, 8+padded+int(m.BodyBytes)+HeaderBytes) // with room for an end mark
 	s.dst = binary.LittleEndian.AppendUint32(s.dst, continuation)
 	s.dst = binary.LittleEndian.AppendUint32(s.dst, uint32(padded))
 	s.dst = append(s.dst, meta.Bytes()...)
