@@ -6,7 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/format/internal/jsontext"
-	"fletch/format/internal/names"
+	"fletch/internal/data/convert"
 )
 
 // layout maps the columns of a batch to the columns of a file.
@@ -19,7 +19,7 @@ type layout struct {
 type node struct {
 	field arrow.Field
 	name  string // of a cell: its column's name in the file
-	// fallback is the name that a cell takes if the file lacks the first: see names.Fallback. It is the same if no tag has options.
+	// fallback is the name that a cell takes if the file lacks the first: see convert.FallbackName. It is the same if no tag has options.
 	fallback string
 	// group marks a struct. Its fields, inner, have columns themselves.
 	group  bool
@@ -67,7 +67,7 @@ type prefix struct{ name, fallback string }
 
 // column adds a column.
 func (l *layout) column(f arrow.Field, outer prefix) *node {
-	plain, ok := names.Fallback(f.Name)
+	plain, ok := convert.FallbackName(f.Name)
 	if !ok {
 		plain = f.Name
 	}

@@ -10,12 +10,12 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/fault"
-	"fletch/format/internal/rows"
+	"fletch/format/internal/lines"
 )
 
 // writer writes batches of one schema.
 type writer struct {
-	*rows.Writer
+	*lines.Writer
 	encoder *rowEncoder
 }
 
@@ -25,7 +25,7 @@ func newWriter(schema *arrow.Schema, out io.Writer) (*writer, error) {
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	return &writer{rows.New(out, t.appendHeader(nil)), t}, nil
+	return &writer{lines.NewWriter(out, t.appendHeader(nil)), t}, nil
 }
 
 func (w *writer) Write(rec arrow.Record) error {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"fletch/format/internal/javazone"
 	"fletch/format/internal/table"
+	"fletch/internal/text/timetext"
 )
 
 const (
@@ -22,7 +22,7 @@ const (
 )
 
 func loadZone(name string) (*time.Location, error) {
-	zone, known := javazone.Load(name)
+	zone, known := timetext.JavaZone(name)
 	if !known || name == "" {
 		return nil, fmt.Errorf("the time zone %.60q is unknown: name one such as Europe/Berlin, UTC or +08:00, "+
 			"or install tzdata on this machine", name)
@@ -82,7 +82,7 @@ func (p *partitionTimes) constants(a *fileAction) (constants []table.Constant, d
 			d.first, d.last = instants(d.local, p.zone)
 			c.Value, d.twice, p.applied = f.Int(d.first.UnixMicro()), true, true
 		case !isPadded(text) || p.evidenceIn(a) != "":
-			d.first, d.last = d.local.Add(-javazone.MaxOffset), d.local.Add(javazone.MaxOffset)
+			d.first, d.last = d.local.Add(-timetext.MaxJavaOffset), d.local.Add(timetext.MaxJavaOffset)
 		}
 		if !d.first.Equal(d.last) {
 			doubts = append(doubts, d)
@@ -112,8 +112,8 @@ func taggedTime(a *fileAction, f *table.Field) (time.Time, bool) {
 // instants returns the times at which the clocks of a zone show a local time, which is given as if it were in UTC. They
 // differ when the clocks are set back. Like Java, it gives a time that the clocks skip the offset from before.
 func instants(local time.Time, zone *time.Location) (first, last time.Time) {
-	first = local.Add(-offsetAt(local.Add(-javazone.MaxOffset), zone))
-	last = local.Add(-offsetAt(local.Add(javazone.MaxOffset), zone))
+	first = local.Add(-offsetAt(local.Add(-timetext.MaxJavaOffset), zone))
+	last = local.Add(-offsetAt(local.Add(timetext.MaxJavaOffset), zone))
 	switch {
 	case local.Sub(last) != offsetAt(last, zone):
 		return first, first

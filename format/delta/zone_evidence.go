@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"fletch/format/internal/javazone"
 	"fletch/format/internal/table"
 	"fletch/internal/files/fileref"
 	"fletch/internal/text/timetext"
@@ -62,7 +61,7 @@ func timeOfPartition(a *fileAction, f *table.Field) time.Time {
 		text = fileref.Unescape(fileref.Unescape(directory)) // as a name, and again as a URI
 	}
 	local, valid := timetext.ParseUTC([]byte(text))
-	if offset := local.Sub(meant); known && valid && offset.Abs() <= javazone.MaxOffset {
+	if offset := local.Sub(meant); known && valid && offset.Abs() <= timetext.MaxJavaOffset {
 		return meant.In(time.FixedZone("", int(offset.Seconds())))
 	}
 	return time.Time{}

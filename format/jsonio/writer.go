@@ -6,12 +6,12 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/format/internal/jsontext"
-	"fletch/format/internal/rows"
+	"fletch/format/internal/lines"
 )
 
 // writer writes batches of one schema.
 type writer struct {
-	*rows.Writer
+	*lines.Writer
 	field  arrow.Field // of a whole record
 	reset  func(columns []arrow.Array)
 	record func(dst []byte, row int) ([]byte, error)
@@ -19,7 +19,7 @@ type writer struct {
 
 // newWriter returns a writer of objects, or of the bare values of the one column if scalar is set.
 func newWriter(schema *arrow.Schema, scalar bool, out io.Writer) *writer {
-	w := &writer{Writer: rows.New(out, nil)}
+	w := &writer{Writer: lines.NewWriter(out, nil)}
 	if scalar {
 		w.field = schema.Field(0)
 		value := jsontext.Compile(w.field)

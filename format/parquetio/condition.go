@@ -9,9 +9,9 @@ import (
 	"fletch/engine/plan/where"
 	"fletch/format/internal/cast"
 	"fletch/format/internal/dirs"
-	"fletch/format/internal/names"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/convert"
 )
 
 // filter is a condition on the rows of a file. Rows are numbered from the beginning of a batch, and are in ascending order.
@@ -62,7 +62,7 @@ func (b *binder) bind(c where.Tree) (filter, error) {
 
 // bindMissing is bind for a column that the file lacks. nearest is the node that lookUp has returned.
 func (b *binder) bindMissing(c where.Tree, name string, nearest *parquet.Node) (filter, error) {
-	isField := slices.ContainsFunc(b.records.Fields(), func(f arrow.Field) bool { return names.Matches(f.Name, name) })
+	isField := slices.ContainsFunc(b.records.Fields(), func(f arrow.Field) bool { return convert.NameMatches(f.Name, name) })
 	switch {
 	case nearest != b.root && (nearest.IsGroup() || nearest.MaxRep > 0) && !isStruct(nearest) && !isField:
 		return nil, fmt.Errorf("the condition on column %q can't be checked, because %q is %s: filter its records in the job", name, nearest.Name, shapeOf(nearest))

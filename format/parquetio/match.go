@@ -9,8 +9,8 @@ import (
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/jsontext"
-	"fletch/format/internal/names"
 	"fletch/format/internal/parquet"
+	"fletch/internal/data/convert"
 )
 
 // field is a column of the records, or a part of one, and the place in a file where its values are.
@@ -91,7 +91,7 @@ func (t *table) find(group *parquet.Node, f arrow.Field, outer string) (*field, 
 	return t.match(node, f, path)
 }
 
-// childOf returns the child with a name, or the only one whose name differs just in case. If there is none, it tries names.Fallback.
+// childOf returns the child with a name, or the only one whose name differs just in case. If there is none, it tries convert.FallbackName.
 func childOf(group *parquet.Node, name string) (found *parquet.Node) {
 	alike := 0
 	for _, n := range group.Children {
@@ -103,7 +103,7 @@ func childOf(group *parquet.Node, name string) (found *parquet.Node) {
 			alike++
 		}
 	}
-	if plain, ok := names.Fallback(name); ok && alike == 0 {
+	if plain, ok := convert.FallbackName(name); ok && alike == 0 {
 		return childOf(group, plain)
 	}
 	if alike != 1 {

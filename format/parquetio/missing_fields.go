@@ -8,8 +8,8 @@ import (
 	"fletch/engine/plan/where"
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/missingfield"
-	"fletch/format/internal/names"
 	"fletch/format/internal/parquet"
+	"fletch/internal/data/convert"
 )
 
 // seenNames collects the columns that the files of a split have. Partial accepts a file that lacks one, so it would hide a wrong name.
@@ -24,7 +24,7 @@ func newNames(records *arrow.Schema, conditions where.Tree) *seenNames {
 	wanted := records.Fields()
 	for _, c := range conditions.Leaves() {
 		for _, column := range columnsOf(c) {
-			if !slices.ContainsFunc(wanted, func(f arrow.Field) bool { return names.Matches(f.Name, column) }) {
+			if !slices.ContainsFunc(wanted, func(f arrow.Field) bool { return convert.NameMatches(f.Name, column) }) {
 				wanted = append(wanted, arrow.Field{Name: column, Type: arrow.Null, Nullable: true})
 			}
 		}

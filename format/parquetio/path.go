@@ -7,8 +7,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/format/internal/jsontext"
-	"fletch/format/internal/names"
 	"fletch/format/internal/parquet"
+	"fletch/internal/data/convert"
 )
 
 // cuts returns the ways to divide a path at a dot, with the longest first name first. Names may have dots themselves.
@@ -56,11 +56,11 @@ func hasField(fields []arrow.Field, path string, is func(arrow.Field) bool) bool
 		if inner, ok := jsontext.Boxed(f); ok {
 			f = inner
 		}
-		if names.Matches(name, path) && is(f) {
+		if convert.NameMatches(name, path) && is(f) {
 			return true
 		}
 		for outer, inner := range cuts(path) {
-			if t, ok := f.Type.(*arrow.StructType); ok && names.Matches(name, outer) && hasField(t.Fields(), inner, is) {
+			if t, ok := f.Type.(*arrow.StructType); ok && convert.NameMatches(name, outer) && hasField(t.Fields(), inner, is) {
 				return true
 			}
 		}

@@ -8,13 +8,13 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/format/internal/rows"
+	"fletch/format/internal/lines"
 )
 
 // writer writes each record of one string column as a line.
-type writer struct{ *rows.Writer }
+type writer struct{ *lines.Writer }
 
-func newWriter(out io.Writer) *writer { return &writer{rows.New(out, nil)} }
+func newWriter(out io.Writer) *writer { return &writer{lines.NewWriter(out, nil)} }
 
 func (w *writer) Write(rec arrow.Record) error {
 	column := rec.Column(0).(*array.String)

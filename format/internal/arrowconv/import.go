@@ -18,7 +18,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/format/internal/jsontext"
-	"fletch/format/internal/names"
+	"fletch/internal/data/convert"
 )
 
 // Error says what is wrong with a column.
@@ -77,7 +77,7 @@ func Has(columns []string, name string) bool {
 
 const absentColumn = -1
 
-// find returns the index of a column. If no name matches exactly, one that differs only in case is used, or else names.Fallback.
+// find returns the index of a column. If no name matches exactly, one that differs only in case is used, or else convert.FallbackName.
 func find(columns []string, name, prefix string) (int, *Error) {
 	for _, same := range []func(a, b string) bool{func(a, b string) bool { return a == b }, strings.EqualFold} {
 		found := absentColumn
@@ -94,7 +94,7 @@ func find(columns []string, name, prefix string) (int, *Error) {
 			return found, nil
 		}
 	}
-	if plain, ok := names.Fallback(name); ok {
+	if plain, ok := convert.FallbackName(name); ok {
 		return find(columns, plain, prefix)
 	}
 	return absentColumn, &Error{prefix + name, fmt.Sprintf("there is none; there are %.200s: name one of them in a tag such as `fletch:\"total\"`",

@@ -9,7 +9,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
 	"fletch/fault"
-	"fletch/format/internal/names"
+	"fletch/internal/data/convert"
 )
 
 // Choose returns the files whose directories match the conditions of source.InDirectories. The listing has already excluded the
@@ -35,7 +35,7 @@ func Choose(files []plan.FileRange, conditions []where.Condition, schema *arrow.
 func Matches(path string, c where.Condition, schema *arrow.Schema) bool {
 	value, _ := valueOf(path, c.Column)
 	text := slices.ContainsFunc(c.Values, func(v where.Value) bool { return v.Kind == where.Text })
-	if i := slices.IndexFunc(schema.Fields(), func(f arrow.Field) bool { return names.Matches(f.Name, c.Column) }); i >= 0 {
+	if i := slices.IndexFunc(schema.Fields(), func(f arrow.Field) bool { return convert.NameMatches(f.Name, c.Column) }); i >= 0 {
 		f := schema.Field(i)
 		if value == where.NullDirectory && f.Nullable && c.Is != where.Equal {
 			return c.Match(where.Value{}) // it is read as null; only = asks for the empty strings that share its name

@@ -14,11 +14,11 @@ import (
 	"fletch/engine/plan/where"
 	"fletch/fault"
 	"fletch/format/internal/jsontext"
-	"fletch/format/internal/names"
+	"fletch/internal/data/convert"
 )
 
 // valueOf returns the value that the directories above a file give a column. If several name it, the innermost one counts. If no name
-// matches exactly, one that differs only in case is used, or else names.Fallback, as for the columns of files.
+// matches exactly, one that differs only in case is used, or else convert.FallbackName, as for the columns of files.
 func valueOf(path, column string) (value string, ok bool) {
 	parts := strings.Split(path, "/")
 	for _, name := range slices.Backward(parts[:len(parts)-1]) {
@@ -30,7 +30,7 @@ func valueOf(path, column string) (value string, ok bool) {
 			value, ok = text, true
 		}
 	}
-	if plain, has := names.Fallback(column); has && !ok {
+	if plain, has := convert.FallbackName(column); has && !ok {
 		return valueOf(path, plain)
 	}
 	return value, ok

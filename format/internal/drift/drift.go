@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/format/internal/names"
+	"fletch/internal/data/convert"
 )
 
 // Column is a column of a file that has a schema.
@@ -44,7 +44,7 @@ func Unread(stored, fields []Column) (paths []string) {
 		i := index(fields, c.Name)
 		if i < 0 {
 			i = slices.IndexFunc(fields, func(f Column) bool {
-				return names.Matches(f.Name, c.Name) && index(stored, f.Name) < 0
+				return convert.NameMatches(f.Name, c.Name) && index(stored, f.Name) < 0
 			})
 		}
 		if i < 0 {

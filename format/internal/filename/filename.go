@@ -14,7 +14,6 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/missingfield"
-	"fletch/format/internal/names"
 	"fletch/internal/data/convert"
 )
 
@@ -26,7 +25,7 @@ func Index(records *arrow.Schema, name string) int {
 	if exact := records.FieldIndices(name); len(exact) > 0 {
 		return exact[0]
 	}
-	return slices.IndexFunc(records.Fields(), func(f arrow.Field) bool { return names.Matches(f.Name, name) })
+	return slices.IndexFunc(records.Fields(), func(f arrow.Field) bool { return convert.NameMatches(f.Name, name) })
 }
 
 // Without returns the columns that are read from the files. These are all if field is empty, or if Add refuses it as missing or the only one.

@@ -9,7 +9,6 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/format/internal/names"
 	"fletch/internal/data/convert"
 )
 
@@ -98,7 +97,7 @@ func newMembers(t arrow.DataType, fields []arrow.Field, reserve Reserve) *member
 	}
 	for i, f := range fields {
 		c.ambiguous = c.ambiguous || c.byGoName.inner[f.Name] != nil
-		if plain, ok := names.Fallback(f.Name); ok {
+		if plain, ok := convert.FallbackName(f.Name); ok {
 			if _, taken := c.byFold[strings.ToLower(plain)]; !taken {
 				c.byFold[strings.ToLower(plain)] = i
 			}

@@ -3,6 +3,7 @@
 // line that began before the range, and reads the last line to its end.
 //
 // A format whose records may span or share lines gets chunks instead, and finds its records itself: see Config.Chunked.
+// All text formats write their records with a Writer.
 package lines
 
 import (

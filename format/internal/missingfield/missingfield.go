@@ -11,7 +11,6 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/format/internal/jsontext"
-	"fletch/format/internal/names"
 	"fletch/internal/data/convert"
 )
 
@@ -81,7 +80,7 @@ func (s *Fields) Add(t arrow.DataType) {
 	for _, f := range have.Fields() {
 		i := slices.IndexFunc(s.fields, func(mine field) bool { return mine.name == f.Name })
 		if i < 0 {
-			i = slices.IndexFunc(s.fields, func(mine field) bool { return names.Matches(mine.name, f.Name) })
+			i = slices.IndexFunc(s.fields, func(mine field) bool { return convert.NameMatches(mine.name, f.Name) })
 		}
 		if i >= 0 {
 			s.fields[i].found, s.fields[i].spelling = true, f.Name

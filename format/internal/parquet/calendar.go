@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"fletch/format/internal/flat"
-	"fletch/format/internal/javazone"
 	"fletch/internal/data/zerocopy"
+	"fletch/internal/text/timetext"
 )
 
 // HybridCalendar is the calendar of java.util, which is Julian before 15 October 1582. Spark calls it legacy. Parquet and Go are
@@ -128,7 +128,7 @@ func (c *HybridCalendar) shift(second int64) (int64, error) {
 }
 
 func (c *HybridCalendar) loadZone() error {
-	zone, known := javazone.Load(c.zoneName)
+	zone, known := timetext.JavaZone(c.zoneName)
 	if !known {
 		return fmt.Errorf("timestamps before 1900 are in Spark's legacy calendar and the time zone %.60q, which this machine does not know: "+
 			"install tzdata, or write the file again with the rebase mode CORRECTED", c.zoneName)

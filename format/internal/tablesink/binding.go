@@ -7,11 +7,11 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/format/internal/names"
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablescan"
 	"fletch/format/parquetio"
+	"fletch/internal/data/convert"
 	"fletch/internal/probe"
 )
 
@@ -53,7 +53,7 @@ func (b *binder) members(group *parquet.Node, fields []*table.Field, prefix stri
 	for k, n := range group.Children {
 		i := slices.IndexFunc(unused, func(f *table.Field) bool { return f.Name == n.Name })
 		if i < 0 {
-			i = slices.IndexFunc(unused, func(f *table.Field) bool { return names.Matches(n.Name, f.Name) })
+			i = slices.IndexFunc(unused, func(f *table.Field) bool { return convert.NameMatches(n.Name, f.Name) })
 		}
 		if i < 0 {
 			return table.Errorf("the table has no column for the field %q, only %.500s: name one with a tag such as `fletch:\"name\"`, "+

@@ -149,18 +149,6 @@ func hasStructure(t reflect.Type, inside map[reflect.Type]bool) bool {
 	}
 }
 
-// ColumnName returns the name in the field's tag, or the field's name.
-func ColumnName(f reflect.StructField) (name string, skip bool) {
-	switch tag := f.Tag.Get("fletch"); tag {
-	case "-":
-		return "", true
-	case "":
-		return f.Name, f.Name == "_"
-	default:
-		return tag, false
-	}
-}
-
 // Visible reports whether a field is exported, or is an embedded struct, whose exported fields are those of the enclosing struct.
 func Visible(f reflect.StructField) bool {
 	t := f.Type

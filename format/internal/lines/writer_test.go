@@ -1,4 +1,4 @@
-package rows_test
+package lines
 
 import (
 	"bytes"
@@ -9,7 +9,6 @@ import (
 
 	"fletch/fault"
 	"fletch/fault/faulttest"
-	"fletch/format/internal/rows"
 )
 
 // writes records the size of each write.
@@ -25,7 +24,7 @@ func (p *writes) Write(b []byte) (int, error) {
 
 func TestBatches(t *testing.T) {
 	var out writes
-	w := rows.New(&out, []byte("head\n"))
+	w := NewWriter(&out, []byte("head\n"))
 	want := []byte("head\n")
 	for range 3 {
 		err := w.Batch(10_000, func(dst []byte, row int) ([]byte, error) {
@@ -50,7 +49,7 @@ func TestBatches(t *testing.T) {
 }
 
 func TestErrorsNameTheRecord(t *testing.T) {
-	w := rows.New(&bytes.Buffer{}, nil)
+	w := NewWriter(&bytes.Buffer{}, nil)
 	record := func(dst []byte, row int) ([]byte, error) {
 		if row == 2 {
 			return dst, errors.New("no")
@@ -81,7 +80,7 @@ func TestFailingOutput(t *testing.T) {
 	const chunk = 64 << 10
 	texts := []string{strings.Repeat("x", chunk), "y"}
 	for _, room := range []int{0, chunk} {
-		w := rows.New(&full{room}, nil)
+		w := NewWriter(&full{room}, nil)
 		err := w.Batch(len(texts), func(dst []byte, row int) ([]byte, error) { return append(dst, texts[row]...), nil })
 		if failed := room == 0; errors.Is(err, errFull) != failed {
 			t.Errorf("room for %d bytes: Batch returns %v", room, err)

@@ -1,6 +1,4 @@
-// Package rows writes records as text, one after the other, for all text formats. It writes the text in large chunks,
-// and its errors say which record could not be written.
-package rows
+package lines
 
 import (
 	"fmt"
@@ -12,15 +10,15 @@ import (
 // flushBytes is how much text a Writer collects before it writes it.
 const flushBytes = 64 << 10
 
-// Writer writes the records of one part.
+// Writer writes the records of one part as text, in large chunks. Its errors say which record could not be written.
 type Writer struct {
 	out  io.Writer
 	buf  []byte
 	rows int64 // in earlier batches
 }
 
-// New returns a Writer whose part begins with head. The Writer takes ownership of head.
-func New(out io.Writer, head []byte) *Writer { return &Writer{out: out, buf: head} }
+// NewWriter returns a Writer whose part begins with head. The Writer takes ownership of head.
+func NewWriter(out io.Writer, head []byte) *Writer { return &Writer{out: out, buf: head} }
 
 // Batch writes n records. record appends the text of one record to dst. Its error has the class User, because the data
 // causes it.
