@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -140,10 +139,7 @@ func ask(ctx context.Context, question string, answers *bufio.Scanner) (yes bool
 func printResult[T any](w io.Writer, config Config, result T, text func(io.Writer, T)) error {
 	var printed bytes.Buffer
 	if config.JSON {
-		encoder := json.NewEncoder(terminal.JSON(&printed))
-		encoder.SetIndent("", "  ")
-		encoder.SetEscapeHTML(false)
-		if err := encoder.Encode(result); err != nil {
+		if err := terminal.PrintJSON(&printed, result); err != nil {
 			return err
 		}
 	} else {

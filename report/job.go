@@ -10,7 +10,6 @@
 package report
 
 import (
-	"encoding/json"
 	"io"
 	"time"
 
@@ -156,12 +155,7 @@ func (j Job) WithLists() Job {
 }
 
 // JSON writes the job as indented JSON.
-func JSON(w io.Writer, j Job) error {
-	encoder := json.NewEncoder(terminal.JSON(w))
-	encoder.SetIndent("", "  ")
-	encoder.SetEscapeHTML(false)
-	return encoder.Encode(j.WithLists())
-}
+func JSON(w io.Writer, j Job) error { return terminal.PrintJSON(w, j.WithLists()) }
 
 // bytesRead returns what the stages have read from files, in the attempts that have won or are running.
 func (j *Job) bytesRead() (n int64) {

@@ -3,10 +3,10 @@ package shuffle
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"syscall"
 
 	"fletch/fault"
+	"fletch/internal/text/units"
 )
 
 // errNoOutput means that the Store has no committed output of an attempt.
@@ -51,12 +51,8 @@ func Exhausted(err error) bool {
 // names lists attempts for a message. Of many it names the first few.
 func names(attempts []string) string {
 	const most = 3
-	switch n := len(attempts); {
-	case n == 1:
+	if len(attempts) == 1 {
 		return "attempt " + attempts[0]
-	case n > most:
-		return fmt.Sprintf("attempts %s and %d more", strings.Join(attempts[:most], ", "), n-most)
-	default:
-		return "attempts " + strings.Join(attempts, ", ")
 	}
+	return "attempts " + units.List(attempts, most)
 }

@@ -9,6 +9,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/text/units"
 )
 
 // killReason is why the loop ends an executor before its job has ended. Attempts that were stopped have their own
@@ -247,12 +248,7 @@ func (j *job) operators(stages map[int32]bool) []string {
 	return names
 }
 
-func abbreviate(names []string) string {
-	if more := len(names) - maxNamed; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), more)
-	}
-	return strings.Join(names, ", ")
-}
+func abbreviate(names []string) string { return units.List(names, maxNamed) }
 
 // killExecutor kills an executor after it has printed its stacks.
 func (a *agent) killExecutor(c *child, v *killReason) {

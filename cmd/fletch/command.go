@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -120,12 +119,7 @@ func interruptibleWithShutdown(c *cli.Context, shutdown func()) (context.Context
 }
 
 // printJSON prints a value as JSON, for programs.
-func printJSON(w io.Writer, v any) error {
-	e := json.NewEncoder(terminal.JSON(w))
-	e.SetIndent("", "  ")
-	e.SetEscapeHTML(false)
-	return e.Encode(v)
-}
+func printJSON(w io.Writer, v any) error { return terminal.PrintJSON(w, v) }
 
 // printTable prints rows below titles, for people.
 func printTable(w io.Writer, titles string, rows [][]string) error {

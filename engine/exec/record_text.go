@@ -1,14 +1,13 @@
 package exec
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"reflect"
 	"strings"
 	"unsafe"
 
 	"fletch/internal/auth/mask"
+	"fletch/internal/data/convert"
 )
 
 // The limits of what is kept of a record and of an error, in bytes.
@@ -20,13 +19,11 @@ const (
 
 // encode returns the JSON of a value; nil if it has none.
 func encode(v any) []byte {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	if err := e.Encode(v); err != nil {
+	text, err := convert.MarshalJSON(v)
+	if err != nil {
 		return nil
 	}
-	return bytes.TrimSuffix(b.Bytes(), []byte{'\n'})
+	return text
 }
 
 // textOf returns a record as JSON. A record without JSON, such as NaN, is formatted by package fmt. Both may call methods of

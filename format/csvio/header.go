@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"fletch/format/internal/dirs"
+	"fletch/internal/text/units"
 )
 
 // byteOrderMark may be at the beginning of a file.
@@ -354,17 +355,11 @@ func find(names []string, is func(column int) bool) (found []int) {
 // quoteAll lists names in a message.
 func quoteAll(names []string) string {
 	const most = 50
-	var b strings.Builder
+	quoted := make([]string, len(names))
 	for i, name := range names[:min(len(names), most)] {
-		if i > 0 {
-			b.WriteString(", ")
-		}
-		fmt.Fprintf(&b, "%.40q", name)
+		quoted[i] = fmt.Sprintf("%.40q", name)
 	}
-	if more := len(names) - most; more > 0 {
-		fmt.Fprintf(&b, " and %d more", more)
-	}
-	return b.String()
+	return units.List(quoted, most)
 }
 
 // inOrder returns the columns of a file without a header. The leftmost ones belong to the cells, in order. A file

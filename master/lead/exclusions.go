@@ -10,6 +10,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/text/units"
 	"fletch/master/state"
 )
 
@@ -214,7 +215,7 @@ func formatExclusions(by map[string][]string) string {
 	}
 	var parts []string
 	for _, why := range sorted(by) {
-		parts = append(parts, fmt.Sprintf("%s: %s", listed(by[why]), why))
+		parts = append(parts, fmt.Sprintf("%s: %s", units.List(by[why], maxNamed), why))
 	}
 	return "no connected worker can run it: " + strings.Join(parts, "; ")
 }
@@ -238,14 +239,6 @@ func (l *Coordinator) WhyNoneCompatible(now time.Time, code state.Code, env *sta
 		by[why] = append(by[why], id)
 	}
 	return formatExclusions(by)
-}
-
-// listed names some of the workers.
-func listed(ids []string) string {
-	if len(ids) <= maxNamed {
-		return strings.Join(ids, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(ids[:maxNamed], ", "), len(ids)-maxNamed)
 }
 
 func firstLine(text string) string {

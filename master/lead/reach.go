@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/internal/text/units"
 )
 
 // Workers fetch blocks from each other, and may be unable to although all reach the leader. So each has a few neighbours, and neighbours probe
@@ -207,7 +208,7 @@ func (c *Connection) neighbours(routes []*route) string {
 		ids[r.from.worker.id], ids[r.to.worker.id] = true, true
 	}
 	delete(ids, c.worker.id)
-	return listed(sorted(ids))
+	return units.List(sorted(ids), maxNamed)
 }
 
 // noteCutOff tells each job that runs why a worker is suspended, once.

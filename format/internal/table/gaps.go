@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"path"
 	"slices"
-	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -25,13 +24,6 @@ func gapAdvice(lost string) string {
 
 // maxNamed is how many skipped commits or files a warning names.
 const maxNamed = 10
-
-func someOf(names []string) string {
-	if len(names) > maxNamed {
-		return fmt.Sprintf("%s and %d more", someOf(names[:maxNamed]), len(names)-maxNamed)
-	}
-	return strings.Join(names, ", ")
-}
 
 // Changed is called for each commit after Since that has changed or deleted rows, such as "version 7 (MERGE)", from the oldest on. If it returns
 // nil, the format skips all of that commit.
@@ -54,7 +46,7 @@ func (s *Scan) skippedWarning() string {
 	case len(s.skipped) == 0:
 		return ""
 	case !s.options.SkipChanges:
-		return "--adopt skips the commits that change or delete rows, with the rows that they add: " + someOf(s.skipped)
+		return "--adopt skips the commits that change or delete rows, with the rows that they add: " + units.List(s.skipped, maxNamed)
 	}
 	return fmt.Sprintf("the run skips %d of the new commits, because they change or delete rows; the first is %s",
 		len(s.skipped), s.skipped[0])
@@ -97,7 +89,7 @@ func (s *Scan) skipGaps(ctx context.Context, snapshot *Snapshot, err error) erro
 	removed, err := s.dropMissing(ctx, snapshot.Store)
 	if len(removed) > 0 {
 		s.gap = fmt.Sprintf("--adopt skips the rows of %d of the %d new files after %s, which were removed: %s",
-			len(removed), total, s.Since, someOf(removed))
+			len(removed), total, s.Since, units.List(removed, maxNamed))
 	}
 	return err
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"fletch/internal/text/units"
 )
 
 // Commit is what one version of a table has done to its data files.
@@ -126,7 +128,7 @@ func (s *Scan) leaveOut(c Commit) error {
 func (s *Scan) checkPresent(ctx context.Context, store Store) error {
 	removed, err := s.dropMissing(ctx, store)
 	if err == nil && len(removed) > 0 {
-		return Errorf("files with rows that the run has read are gone: %s", someOf(removed))
+		return Errorf("files with rows that the run has read are gone: %s", units.List(removed, maxNamed))
 	}
 	return err
 }

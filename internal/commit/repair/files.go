@@ -1,10 +1,8 @@
 package repair
 
 import (
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
@@ -150,9 +148,5 @@ func isOwn(o *Output, r *ledger.Reading) bool {
 const namedFiles = 5
 
 func some(names []string) string {
-	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	if more := len(names) - namedFiles; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:namedFiles], ", "), more)
-	}
-	return strings.Join(names, ", ")
+	return units.List(slices.Compact(slices.Sorted(slices.Values(names))), namedFiles)
 }

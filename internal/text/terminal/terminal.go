@@ -2,6 +2,7 @@
 package terminal
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
@@ -26,6 +27,14 @@ func replace(text, allowed string) string {
 		}
 		return r
 	}, text)
+}
+
+// PrintJSON prints a value as indented JSON.
+func PrintJSON(w io.Writer, v any) error {
+	e := json.NewEncoder(JSON(w))
+	e.SetIndent("", "  ")
+	e.SetEscapeHTML(false)
+	return e.Encode(v)
 }
 
 // JSON returns the writer for a json.Encoder. It escapes the control characters that the encoder leaves as they are.

@@ -1,9 +1,10 @@
-// Package units formats sizes and counts for people.
+// Package units formats sizes, counts and lists for people.
 package units
 
 import (
 	"fmt"
 	"strconv"
+	"strings"
 )
 
 // Bytes formats a size with a decimal unit: 850 B, 1.2 GB.
@@ -57,4 +58,12 @@ func Plural[N int | int64 | string](n N, noun string) string {
 		return number + " " + noun + "s"
 	}
 	return "1 " + noun
+}
+
+// List joins the first few names, and counts the others: a, b and 3 more.
+func List(names []string, most int) string {
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
 }

@@ -33,3 +33,11 @@ func TestPlural(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestList(t *testing.T) {
+	for n, want := range []string{"", "a", "a, b", "a, b and 1 more"} {
+		if got := List([]string{"a", "b", "c"}[:n], 2); got != want {
+			t.Errorf("%d names are %q, want %q", n, got, want)
+		}
+	}
+}
