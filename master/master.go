@@ -120,7 +120,6 @@ func (c Config) hidden() (paths [][]byte) {
 type Master struct {
 	config          Config
 	address         string
-	listener        net.Listener
 	metricsListener net.Listener // of Config.Metrics; nil if there is none
 	mux             *serve.Mux
 	replica         *replica.Replica
@@ -157,7 +156,7 @@ func New(config Config) (*Master, error) {
 	decisions := &decisionLog{}
 	config.Log = slog.New(slog.NewMultiHandler(config.Log.Handler(), logtext.New(decisions.add)))
 	m := &Master{
-		config: config, decisions: decisions, peers: peers{creds: config.Credentials}, listener: listener, mux: serve.NewMux(listener, config.Credentials),
+		config: config, decisions: decisions, peers: peers{creds: config.Credentials}, mux: serve.NewMux(listener, config.Credentials),
 		metrics: newMetrics(), pid: int64(os.Getpid()), dirRemoved: make(chan error, 1), pingTimeout: 500 * time.Millisecond,
 		space: space{jobEnded: make(chan struct{}, 1)}, retention: newRetention(),
 	}

@@ -168,14 +168,14 @@ func (l *Coordinator) Advance(now time.Time) time.Time {
 			l.dismiss(j)
 		}
 	}
-	due = earlier(due, l.advanceSteps(now))
+	due = schedule.Earlier(due, l.advanceSteps(now))
 	for _, s := range active {
-		due = earlier(due, l.renew(now, l.jobs[s.ID]))
+		due = schedule.Earlier(due, l.renew(now, l.jobs[s.ID]))
 	}
 	if l.stale {
 		l.sendEpochs()
 	}
-	return earlier(due, l.assign(now, active))
+	return schedule.Earlier(due, l.assign(now, active))
 }
 
 // assign starts and stops attempts of the jobs that activeJobs returned.

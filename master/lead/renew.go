@@ -8,6 +8,7 @@ import (
 
 	"fletch/api"
 	"fletch/internal/plan"
+	"fletch/master/schedule"
 	"fletch/master/state"
 )
 
@@ -40,7 +41,7 @@ func (l *Coordinator) renew(now time.Time, j *job) (wake time.Time) {
 		if c.worker == nil || c.worker.connection != c { // released or replaced
 			delete(r.open, c)
 		} else if hangs := ordered.Add(max(2*run.RenewEvery(), minRenewalWait)); now.Before(hangs) {
-			wake = earlier(wake, hangs)
+			wake = schedule.Earlier(wake, hangs)
 		}
 	}
 	if !wake.IsZero() {

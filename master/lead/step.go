@@ -12,6 +12,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
+	"fletch/master/schedule"
 	"fletch/master/state"
 )
 
@@ -151,7 +152,7 @@ func (l *Coordinator) advanceSteps(now time.Time) (wake time.Time) {
 			l.advanceStep(now, s)
 		}
 		if !s.done && s.cycle.begins.After(now) {
-			wake = earlier(wake, s.cycle.begins)
+			wake = schedule.Earlier(wake, s.cycle.begins)
 		}
 	}
 	l.steps = slices.DeleteFunc(l.steps, func(s *step) bool { return s.done && len(s.tries) == 0 })
@@ -467,12 +468,4 @@ func (l *Coordinator) interruptTries(now time.Time, w *worker) {
 	for _, t := range slices.Clone(w.tries) {
 		l.endTry(now, t, stepEnd{err: fault.WithClass(fault.Interrupted, fmt.Errorf("worker %s has gone", w.id))})
 	}
-}
-
-// earlier returns the earlier of two times. It ignores a zero time.
-func earlier(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
 }

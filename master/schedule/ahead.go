@@ -70,7 +70,7 @@ func (s *Scheduler) recall(now time.Time, d *Decision) {
 			continue
 		}
 		if due := a.started.Add(recallTime); now.Before(due) {
-			d.Wake = earlier(d.Wake, due)
+			d.Wake = Earlier(d.Wake, due)
 			return
 		}
 		q := s.queues[a.id.Job]

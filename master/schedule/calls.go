@@ -43,7 +43,7 @@ func (s *Scheduler) startCalls(q *queue, args Args, d *Decision) {
 			s.start(q, t, w, args, d)
 			load[w]++
 		}
-		d.Wake = earlier(d.Wake, pending.wake(q, tasks))
+		d.Wake = Earlier(d.Wake, pending.wake(q, tasks))
 	}
 }
 

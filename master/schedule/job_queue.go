@@ -212,7 +212,7 @@ func (q *queue) offer(stage, index int) {
 		return // the stage queue has yet to look at it, or there is no such task
 	}
 	if !q.job.Stages[stage].Task(index).Committed && !q.runs(stage, index) {
-		heap.Push(&q.stages[stage].retry, index)
+		heap.Push(&q.stages[stage].retry, taskIndex(index))
 	}
 }
 
@@ -243,33 +243,16 @@ func (q *queue) startable(stage int) bool {
 func (q *queue) wake() (at time.Time) {
 	for i, s := range q.job.Stages {
 		if len(q.stages[i].waiting) > 0 && q.startable(i) && !q.makesCalls(i) && !q.atLimit(i) {
-			at = earlier(at, q.stages[i].wake(q, s))
+			at = Earlier(at, q.stages[i].wake(q, s))
 		}
 	}
 	return at
 }
 
-// earlier returns the earlier of two times. It ignores a zero time.
-func earlier(a, b time.Time) time.Time {
+// Earlier returns the earlier of two times. It ignores a zero time.
+func Earlier(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b
 	}
 	return a
-}
-
-// queues is a heap of a user's jobs: that with the fewest attempts for its priority first, then by priority and submission.
-type queues []*queue
-
-func (qs queues) Len() int           { return len(qs) }
-func (qs queues) Swap(i, j int)      { qs[i], qs[j] = qs[j], qs[i] }
-func (qs queues) Less(i, j int) bool { return qs[i].compare(qs[j]) < 0 }
-
-// Push implements heap.Interface.
-func (qs *queues) Push(x any) { *qs = append(*qs, x.(*queue)) }
-
-// Pop implements heap.Interface.
-func (qs *queues) Pop() any {
-	last := (*qs)[len(*qs)-1]
-	*qs = (*qs)[:len(*qs)-1]
-	return last
 }

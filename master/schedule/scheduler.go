@@ -200,7 +200,7 @@ func (s *Scheduler) Assign(jobs []*state.Job, args Args) Decision {
 		s.speculate(jobs, args, &d)
 		for _, j := range jobs {
 			if q := s.queues[j.ID]; s.hasFree(q.excluded) && q.wake().After(args.Now) { // a task that is due waits for something else
-				d.Wake = earlier(d.Wake, q.wake())
+				d.Wake = Earlier(d.Wake, q.wake())
 			}
 		}
 	}

@@ -12,9 +12,9 @@ import (
 // running is in retry or in waiting. Both may hold other tasks as well, and some twice. So each task is checked when it
 // is taken out.
 type stageQueue struct {
-	next    int     // the first task that was not looked at yet
-	retry   indexes // earlier tasks that failed, lost their output, or whose attempt has gone
-	waiting waits   // earlier tasks that must wait after a failure
+	next    int                // the first task that was not looked at yet
+	retry   minHeap[taskIndex] // earlier tasks that failed, lost their output, or whose attempt has gone
+	waiting minHeap[wait]      // earlier tasks that must wait after a failure
 
 	affinity affinity
 }
@@ -22,7 +22,7 @@ type stageQueue struct {
 // take returns the next task to start, or nil.
 func (l *stageQueue) take(q *queue, s *state.Stage, now time.Time) *state.Task {
 	for len(l.waiting) > 0 && !mustWait(l.waiting[0].until, now) {
-		heap.Push(&l.retry, heap.Pop(&l.waiting).(wait).index)
+		heap.Push(&l.retry, taskIndex(heap.Pop(&l.waiting).(wait).index))
 	}
 	for {
 		t := l.pop(s)
@@ -46,7 +46,7 @@ func mustWait(until, now time.Time) bool {
 
 func (l *stageQueue) pop(s *state.Stage) *state.Task {
 	if len(l.retry) > 0 {
-		return s.Task(heap.Pop(&l.retry).(int))
+		return s.Task(int(heap.Pop(&l.retry).(taskIndex)))
 	}
 	t := s.NextPending(l.next)
 	if l.next = s.Len(); t != nil {
@@ -66,22 +66,10 @@ func (l *stageQueue) wake(q *queue, s *state.Stage) time.Time {
 	return time.Time{}
 }
 
-// indexes is a heap of tasks, the lowest index first.
-type indexes []int
+// taskIndex is a task of the stage. The lowest one is retried first.
+type taskIndex int
 
-func (x indexes) Len() int           { return len(x) }
-func (x indexes) Swap(i, j int)      { x[i], x[j] = x[j], x[i] }
-func (x indexes) Less(i, j int) bool { return x[i] < x[j] }
-
-// Push implements heap.Interface.
-func (x *indexes) Push(i any) { *x = append(*x, i.(int)) }
-
-// Pop implements heap.Interface.
-func (x *indexes) Pop() any {
-	last := (*x)[len(*x)-1]
-	*x = (*x)[:len(*x)-1]
-	return last
-}
+func (i taskIndex) compare(other taskIndex) int { return cmp.Compare(i, other) }
 
 // wait is a task that must not be tried before a time.
 type wait struct {
@@ -89,21 +77,6 @@ type wait struct {
 	index int
 }
 
-// waits is a heap, the earliest first.
-type waits []wait
-
-func (w waits) Len() int      { return len(w) }
-func (w waits) Swap(i, j int) { w[i], w[j] = w[j], w[i] }
-func (w waits) Less(i, j int) bool {
-	return cmp.Or(w[i].until.Compare(w[j].until), cmp.Compare(w[i].index, w[j].index)) < 0
-}
-
-// Push implements heap.Interface.
-func (w *waits) Push(x any) { *w = append(*w, x.(wait)) }
-
-// Pop implements heap.Interface.
-func (w *waits) Pop() any {
-	last := (*w)[len(*w)-1]
-	*w = (*w)[:len(*w)-1]
-	return last
+func (w wait) compare(other wait) int {
+	return cmp.Or(w.until.Compare(other.until), cmp.Compare(w.index, other.index))
 }

@@ -19,8 +19,8 @@ type user struct {
 	served uint64
 
 	// During a pass:
-	ready queues // the jobs that may have a task to start
-	load  int    // of all jobs
+	ready minHeap[*queue] // the jobs that may have a task to start
+	load  int             // of all jobs
 }
 
 func (u *user) atLimit() bool { return u.maxSlots > 0 && u.running >= u.maxSlots }
