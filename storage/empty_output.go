@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 )
 
 // isEmptyOutput reports whether a manifest says that its output has no parts. That happens if a job with sink.By wrote no records. Such a
@@ -23,9 +24,6 @@ func isEmptyOutput(ctx context.Context, p Provider, manifestName string) bool {
 
 // fileIn returns the name of a file in a directory. The options of a store stay at the end.
 func fileIn(directory, name string) string {
-	options := ""
-	if i := strings.LastIndexByte(directory, '?'); i >= 0 && strings.Contains(directory, "://") {
-		directory, options = directory[:i], directory[i:]
-	}
+	directory, options := plan.SplitOptions(directory)
 	return strings.TrimSuffix(directory, "/") + "/" + name + options
 }

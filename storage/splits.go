@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/engine/plan"
 	"fletch/engine/plan/where"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/storage/content"
 	"fletch/storage/internal/table"
 )
@@ -101,7 +101,7 @@ func (s selection) split(ctx context.Context, in *plan.Input, z sizing) ([]plan.
 	found.Files = len(files)
 	for i := range files {
 		files[i].cut, files[i].multiline = in.Cut, in.Multiline
-		found.Bytes = addSizes(found.Bytes, files[i].Size)
+		found.Bytes = plan.AddCapped(found.Bytes, files[i].Size)
 	}
 	target := cmp.Or(z.bytes, targetBytes(files))
 	uncut := target // the size up to which files are always read whole
@@ -224,7 +224,7 @@ func (f *file) inspect(ctx context.Context, look bool) (err error) {
 func targetBytes(files []file) int64 {
 	var total int64
 	for i := range files {
-		total = addSizes(total, files[i].plainBytes())
+		total = plan.AddCapped(total, files[i].plainBytes())
 	}
 	return max(minSplitBytes, min(maxSplitBytes, total/wantedSplits), min(total/manySplits, hugeSplitBytes))
 }
@@ -243,7 +243,7 @@ func cut(files []file, target int64, limit int) ([]plan.Split, error) {
 	for i := range files {
 		f := &files[i]
 		plain := f.plainBytes()
-		total = addSizes(total, plain)
+		total = plan.AddCapped(total, plain)
 		if plain <= target || !f.cuttable() {
 			if pack.Bytes > 0 && plain > target-pack.Bytes {
 				flush()
@@ -251,7 +251,7 @@ func cut(files []file, target int64, limit int) ([]plan.Split, error) {
 			all := f.all()
 			all.Whole = !f.plain && !f.cuttable() && (plain > target || content.NamedCompressed(f.Name) || f.cut == plan.CutNever)
 			pack.Files = append(pack.Files, all)
-			pack.Bytes = addSizes(pack.Bytes, plain)
+			pack.Bytes = plan.AddCapped(pack.Bytes, plain)
 			continue
 		}
 		flush()
@@ -313,12 +313,4 @@ func (f *file) plainBytes() int64 {
 		return math.MaxInt64
 	}
 	return f.Size * compressedRatio
-}
-
-// addSizes saturates, because sparse files may have any size.
-func addSizes(a, b int64) int64 {
-	if a > math.MaxInt64-b {
-		return math.MaxInt64
-	}
-	return a + b
 }

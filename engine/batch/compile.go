@@ -96,7 +96,7 @@ func compileRecord(t reflect.Type, form convert.Form) (codec *RowCodec, err erro
 // hasColumns separates structs whose fields are columns from the types that are one value.
 func hasColumns(t reflect.Type, form convert.Form) bool {
 	converted, _ := form.Conversion(t)
-	return converted == nil && t.Kind() == reflect.Struct && !isTime(t) && !isOptional(t) && !decimal.Is(t) && !form.Nullable(t) && !convert.IsMessage(t)
+	return converted == nil && t.Kind() == reflect.Struct && !convert.IsTime(t) && !convert.IsOptional(t) && !decimal.Is(t) && !form.Nullable(t) && !convert.IsMessage(t)
 }
 
 // column compiles one value.
@@ -108,7 +108,7 @@ func (c *compiler) column(t reflect.Type, form convert.Form) (column, error) {
 		})
 	}
 	switch {
-	case isTime(t):
+	case convert.IsTime(t):
 		return timeColumn{}, nil
 	case t == durationType:
 		return fixedColumn[int64]{arrow.FixedWidthTypes.Duration_ns}, nil
@@ -116,8 +116,8 @@ func (c *compiler) column(t reflect.Type, form convert.Form) (column, error) {
 		return fixedColumn[int32]{arrow.FixedWidthTypes.Date32}, nil
 	case t == reflect.TypeFor[convert.JSON]():
 		return stringColumn{raw: true}, nil
-	case isOptional(t), form.Nullable(t):
-		c.zeroesNulls = c.zeroesNulls || !isOptional(t)
+	case convert.IsOptional(t), form.Nullable(t):
+		c.zeroesNulls = c.zeroesNulls || !convert.IsOptional(t)
 		return c.optional(t, form)
 	case decimal.Is(t):
 		return c.decimal(t)
@@ -192,7 +192,7 @@ func (c *compiler) entries(t reflect.Type, form convert.Form) (column, error) {
 	if err != nil {
 		return nil, err
 	}
-	if k := t.Key().Kind(); k == reflect.Pointer || k == reflect.Interface || isOptional(t.Key()) {
+	if k := t.Key().Kind(); k == reflect.Pointer || k == reflect.Interface || convert.IsOptional(t.Key()) {
 		return nil, c.refuse(t, "has keys that may be null; use a map with other keys, or a slice of engine.KV")
 	}
 	name := form.MapKey(t.Key())

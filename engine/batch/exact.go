@@ -4,6 +4,7 @@ import (
 	"reflect"
 
 	"fletch/engine/batch/decimal"
+	"fletch/internal/data/convert"
 )
 
 // Exact reports whether equal keys are always the same value, so that one can replace the other. That is not true for floats (-0 equals 0),
@@ -15,7 +16,7 @@ func (e *RowKeyer) Exact() bool { return e.exact }
 
 func exact(t reflect.Type) bool {
 	switch {
-	case isTime(t), isOptional(t), isConverted(t):
+	case convert.IsTime(t), convert.IsOptional(t), isConverted(t):
 		return false
 	case decimal.Is(t):
 		return true

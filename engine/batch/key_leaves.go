@@ -3,6 +3,8 @@ package batch
 import (
 	"reflect"
 	"slices"
+
+	"fletch/internal/data/convert"
 )
 
 // Leaves calls visit with each field inside f that is a part of its key as it is, and is no struct or array. Valid has the offsets of the flags of the Optionals
@@ -14,7 +16,7 @@ func (f KeyField) Leaves(visit func(leaf KeyField, valid []uintptr)) { f.leaves(
 func (f KeyField) leaves(valid []uintptr, visit func(KeyField, []uintptr)) {
 	switch t := f.Type; {
 	case isConverted(t):
-	case isOptional(t):
+	case convert.IsOptional(t):
 		KeyField{f.Offset, t.Field(0).Type}.leaves(append(slices.Clip(valid), f.Offset+t.Field(1).Offset), visit)
 	case t.Kind() == reflect.Array:
 		for i := range uintptr(min(t.Len(), 2)) {

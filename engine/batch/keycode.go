@@ -29,9 +29,9 @@ func compileKey(t reflect.Type, whole bool) keyCode {
 		return convertedCode{c, compileKey(c.As, whole)}
 	}
 	switch {
-	case isTime(t):
+	case convert.IsTime(t):
 		return timeCode{}
-	case isOptional(t):
+	case convert.IsOptional(t):
 		value, _ := t.FieldByName("Value")
 		valid, _ := t.FieldByName("Valid")
 		return optionalCode{compileKey(value.Type, false), valid.Offset}

@@ -23,7 +23,7 @@ func Owner[T any]() func(rec, other *T) {
 type owner func(p, other unsafe.Pointer)
 
 func compileOwner(t reflect.Type) owner {
-	if isTime(t) {
+	if convert.IsTime(t) {
 		return nil
 	}
 	if c := convert.Of(t, convert.Shuffle); c != nil {
@@ -88,7 +88,7 @@ func pointerOffsets(t reflect.Type, texts bool) []uintptr {
 		case reflect.Chan, reflect.Func:
 			return false
 		}
-		return !isTime(part) && !convert.IsMessageState(part)
+		return !convert.IsTime(part) && !convert.IsMessageState(part)
 	})
 }
 

@@ -49,7 +49,7 @@ func magnitude(v reflect.Value) (most float64) {
 		}
 	case reflect.Struct:
 		for f, field := range v.Fields() {
-			if !isTime(v.Type()) && !skipped(f) {
+			if !convert.IsTime(v.Type()) && !skipped(f) {
 				most = max(most, magnitude(field))
 			}
 		}
@@ -112,11 +112,11 @@ func (d *difference) compare(a, b reflect.Value) {
 			}
 		}
 	case reflect.Struct:
-		if isTime(t) {
+		if convert.IsTime(t) {
 			d.other = d.other || !a.Convert(timeType).Interface().(time.Time).Equal(b.Convert(timeType).Interface().(time.Time))
 			return
 		}
-		if isOptional(t) && !a.FieldByName("Valid").Bool() && !b.FieldByName("Valid").Bool() {
+		if convert.IsOptional(t) && !a.FieldByName("Valid").Bool() && !b.FieldByName("Valid").Bool() {
 			return
 		}
 		for f, field := range a.Fields() {

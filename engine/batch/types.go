@@ -39,10 +39,7 @@ func (o *Optional[T]) UnmarshalJSON(text []byte) error {
 // Some returns a present value.
 func Some[T any](v T) Optional[T] { return Optional[T]{Value: v, Valid: true} }
 
-func isOptional(t reflect.Type) bool { return convert.IsOptional(t) }
-func isTime(t reflect.Type) bool     { return convert.IsTime(t) }
-
 // isStoredByFields reports whether each field of a struct is stored by itself.
 func isStoredByFields(f reflect.StructField) bool {
-	return !skipped(f) && !isTime(f.Type) && !isConverted(f.Type)
+	return !skipped(f) && !convert.IsTime(f.Type) && !isConverted(f.Type)
 }

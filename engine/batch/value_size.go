@@ -122,7 +122,7 @@ func immutable(t reflect.Type) bool {
 	switch kind := t.Kind(); {
 	case kind == reflect.Array:
 		return t.Len() == 0 || immutable(t.Elem()) // a decimal has an empty array of pointers
-	case kind == reflect.Struct && !isTime(t):
+	case kind == reflect.Struct && !convert.IsTime(t):
 		for f := range t.Fields() {
 			if !immutable(f.Type) {
 				return false
@@ -136,7 +136,7 @@ func immutable(t reflect.Type) bool {
 
 // compilePointed returns nil for a type that points to nothing.
 func compilePointed(t reflect.Type, decoded bool) pointed {
-	if isTime(t) {
+	if convert.IsTime(t) {
 		return nil // its location is shared
 	}
 	if c := convert.Of(t, convert.Shuffle); c != nil {

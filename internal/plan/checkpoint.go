@@ -93,7 +93,7 @@ func (g *Graph) BesideOutputs() (dirs []string) {
 		if !n.WritesFiles() || n.WritesStdout() || strings.HasPrefix(n.Sink.Path, "mem:") {
 			continue
 		}
-		output, options := splitOptions(n.Sink.Path)
+		output, options := SplitOptions(n.Sink.Path)
 		if parent, base := path.Split(strings.TrimRight(output, "/")); base != "" && !strings.HasSuffix(parent, "://") {
 			dirs = append(dirs, parent+"."+base+".checkpoints"+options)
 		}

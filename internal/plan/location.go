@@ -42,12 +42,12 @@ func (l *Location) Quarantine() string {
 	if l.Path == Stdio {
 		return "standard error"
 	}
-	directory, options := splitOptions(l.Path)
+	directory, options := SplitOptions(l.Path)
 	return strings.TrimSuffix(directory, "/") + "/_quarantine.jsonl" + options
 }
 
-// splitOptions separates the options of a store, with their question mark, from the name of a directory.
-func splitOptions(name string) (directory, options string) {
+// SplitOptions separates the options of a store, with their question mark, from the name of a directory.
+func SplitOptions(name string) (directory, options string) {
 	if i := strings.LastIndexByte(name, '?'); i >= 0 && strings.Contains(name, "://") {
 		return name[:i], name[i:]
 	}

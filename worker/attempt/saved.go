@@ -11,7 +11,7 @@ import (
 type savedStore struct{ *saved.Store }
 
 func openSaved(ctx context.Context, spec exec.SavedSpec) (exec.SavedStore, error) {
-	store, err := saved.Open(ctx, saved.Config(spec))
+	store, err := saved.Open(ctx, spec)
 	if err != nil {
 		return nil, err
 	}

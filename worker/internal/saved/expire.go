@@ -13,7 +13,7 @@ import (
 // Jobs with different maximum ages may share a directory. So each leaves a marker with its own, and results are removed only when they are
 // too old for all.
 const (
-	keepMarker = "keep" // its digest is Config.MaxAge
+	keepMarker = "keep" // its digest is exec.SavedSpec.MaxAge
 	// keepAllFor is how long the marker of a job without a maximum age counts. It has to lapse, or a job that gets one would keep everything.
 	keepAllFor = 100 * 24 * time.Hour
 	// expireFor limits how long a task looks for expired segments, because it reports no progress meanwhile. The next job continues.

@@ -19,6 +19,7 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/engine/batch"
+	"fletch/engine/exec"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"
 )
@@ -94,8 +95,8 @@ func batchOf[U any](rows ...result[U]) arrow.Record {
 	return b.Record()
 }
 
-func configOf[U any](t testing.TB, root string) Config {
-	return Config{
+func configOf[U any](t testing.TB, root string) exec.SavedSpec {
+	return exec.SavedSpec{
 		Root: root, Name: "fetch", Version: "1", Schema: must(batch.CodecOf[result[U]]()).Schema(), Last: math.MaxUint64,
 		Warn: func(text string) { t.Errorf("warning: %s", text) },
 	}

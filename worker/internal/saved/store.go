@@ -22,26 +22,10 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/storage"
 )
-
-// Config describes the saved results of one operator, and the task that uses them.
-type Config struct {
-	// The results are in Root/Name/Version. Root is a path or the URL of an object store.
-	Root, Name, Version string
-	// Schema is that of a result. It begins with the key, a string of 32 lower-case hexadecimal digits, and the time.Time of the call.
-	Schema *arrow.Schema
-	// First and Last are the task's range of the keys' first 8 bytes, inclusive.
-	First, Last uint64
-	// SegmentBytes is the size that merged segments aim for, from 256 KiB to 8 MiB. A merge or a Reader holds about three times as much.
-	SegmentBytes int
-	// MaxAge is the age, at the job's time Submitted, above which the job reuses no result. Zero is no limit. A Reader still returns such results.
-	MaxAge    time.Duration
-	Submitted time.Time
-	// Warn reports a damaged segment. It is called by the goroutine that uses the Store or the Reader.
-	Warn func(text string)
-}
 
 const (
 	minSegmentBytes = 256 << 10
@@ -52,7 +36,7 @@ const (
 
 // Store is one task's access to saved results. One goroutine may use it at a time.
 type Store struct {
-	cfg    Config
+	cfg    exec.SavedSpec
 	folder storage.Folder
 	stored *arrow.Schema       // of the segments
 	types  uint64              // see typesOf
@@ -62,7 +46,7 @@ type Store struct {
 
 // Open makes the directory, and checks that it is writable and has no results of other types. It merges the small segments that earlier
 // tasks have left in the range, and removes the expired ones.
-func Open(ctx context.Context, cfg Config) (*Store, error) {
+func Open(ctx context.Context, cfg exec.SavedSpec) (*Store, error) {
 	for _, part := range []string{cfg.Name, cfg.Version} {
 		if part == "" || part[0] == '.' || strings.ContainsAny(part, "/\\\x00") {
 			return nil, permanentf("%q can't name a directory of saved results: choose a Name and a Version without a slash or a leading dot", part)

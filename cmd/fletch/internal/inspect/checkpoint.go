@@ -9,19 +9,16 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/plan"
 	"fletch/internal/commit/checkpoint"
 	"fletch/internal/data/convert"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 	"fletch/internal/text/units"
 )
 
 // splitName returns the directory of a file, with the options of a store, and its name.
 func splitName(file string) (dir, name string) {
-	options := ""
-	if i := strings.LastIndexByte(file, '?'); i >= 0 && strings.Contains(file, "://") {
-		file, options = file[:i], file[i:]
-	}
+	file, options := plan.SplitOptions(file)
 	if dir, name = path.Split(file); dir == "" {
 		dir = "."
 	}
