@@ -96,7 +96,8 @@ func compileRecord(t reflect.Type, form convert.Form) (codec *RowCodec, err erro
 // hasColumns separates structs whose fields are columns from the types that are one value.
 func hasColumns(t reflect.Type, form convert.Form) bool {
 	converted, _ := form.Conversion(t)
-	return converted == nil && t.Kind() == reflect.Struct && !convert.IsTime(t) && !convert.IsOptional(t) && !decimal.Is(t) && !form.Nullable(t) && !convert.IsMessage(t)
+	return converted == nil && t.Kind() == reflect.Struct && !convert.IsTime(t) && !convert.IsOptional(t) &&
+		!decimal.Is(t) && !form.Nullable(t) && !convert.IsMessage(t)
 }
 
 // column compiles one value.

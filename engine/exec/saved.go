@@ -11,13 +11,16 @@ import (
 type SavedSpec struct {
 	// The results are in Root/Name/Version. Root is a path or the URL of an object store.
 	Root, Name, Version string
-	// Schema is that of a result. It begins with the key, a string of 32 lower-case hexadecimal digits, and the time.Time of the call.
+	// Schema is that of a result. It begins with the key, a string of 32 lower-case hexadecimal digits, and the
+	// time.Time of the call.
 	Schema *arrow.Schema
 	// First and Last are the task's range of the keys' first 8 bytes, inclusive.
 	First, Last uint64
-	// SegmentBytes is the size that merged segments aim for, from 256 KiB to 8 MiB. A merge or a reader holds about three times as much.
+	// SegmentBytes is the size that merged segments aim for, from 256 KiB to 8 MiB. A merge or a reader holds about
+	// three times as much.
 	SegmentBytes int
-	// MaxAge is the age, at the job's time Submitted, above which the job reuses no result. Zero is no limit. A reader still returns such results.
+	// MaxAge is the age, at the job's time Submitted, above which the job reuses no result. Zero is no limit. A reader
+	// still returns such results.
 	MaxAge    time.Duration
 	Submitted time.Time
 	// Warn reports a damaged segment. It is called by the goroutine that uses the store or its reader.

@@ -19,7 +19,8 @@ type layout struct {
 type node struct {
 	field arrow.Field
 	name  string // of a cell: its column's name in the file
-	// fallback is the name that a cell takes if the file lacks the first: see convert.FallbackName. It is the same if no tag has options.
+	// fallback is the name that a cell takes if the file lacks the first: see convert.FallbackName. It is the same if
+	// no tag has options.
 	fallback string
 	// group marks a struct. Its fields, inner, have columns themselves.
 	group  bool

@@ -91,7 +91,8 @@ func (t *table) find(group *parquet.Node, f arrow.Field, outer string) (*field, 
 	return t.match(node, f, path)
 }
 
-// childOf returns the child with a name, or the only one whose name differs just in case. If there is none, it tries convert.FallbackName.
+// childOf returns the child with a name, or the only one whose name differs just in case. If there is none, it tries
+// convert.FallbackName.
 func childOf(group *parquet.Node, name string) (found *parquet.Node) {
 	alike := 0
 	for _, n := range group.Children {

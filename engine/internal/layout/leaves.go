@@ -27,7 +27,8 @@ func Pointers(t reflect.Type, counts func(reflect.Type) bool) (offsets []uintptr
 			continue
 		}
 		switch f.Type.Kind() {
-		case reflect.Pointer, reflect.UnsafePointer, reflect.Map, reflect.Chan, reflect.Func, reflect.Slice, reflect.String:
+		case reflect.Pointer, reflect.UnsafePointer, reflect.Map, reflect.Chan, reflect.Func,
+			reflect.Slice, reflect.String:
 			offsets = append(offsets, f.Offset)
 		case reflect.Interface: // the collector ignores the first word, which is the type
 			offsets = append(offsets, f.Offset+word)

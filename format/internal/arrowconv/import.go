@@ -77,7 +77,8 @@ func Has(columns []string, name string) bool {
 
 const absentColumn = -1
 
-// find returns the index of a column. If no name matches exactly, one that differs only in case is used, or else convert.FallbackName.
+// find returns the index of a column. If no name matches exactly, one that differs only in case is used, or else
+// convert.FallbackName.
 func find(columns []string, name, prefix string) (int, *Error) {
 	for _, same := range []func(a, b string) bool{func(a, b string) bool { return a == b }, strings.EqualFold} {
 		found := absentColumn

@@ -46,7 +46,8 @@ func (s *Scan) skippedWarning() string {
 	case len(s.skipped) == 0:
 		return ""
 	case !s.options.SkipChanges:
-		return "--adopt skips the commits that change or delete rows, with the rows that they add: " + units.List(s.skipped, maxNamed)
+		return "--adopt skips the commits that change or delete rows, with the rows that they add: " +
+			units.List(s.skipped, maxNamed)
 	}
 	return fmt.Sprintf("the run skips %d of the new commits, because they change or delete rows; the first is %s",
 		len(s.skipped), s.skipped[0])

@@ -17,9 +17,9 @@ func ColumnName(f reflect.StructField) (name string, skip bool) {
 	}
 }
 
-// FallbackName returns the name to look for when the input has no column of a field's name: "v" for "v,omitempty". A fletch tag is a plain name,
-// commas included, so only the options of encoding/json are removed: "price, net" must never take the column "price". ok is false if the
-// name has no such options, or nothing else.
+// FallbackName returns the name to look for when the input has no column of a field's name: "v" for "v,omitempty". A
+// fletch tag is a plain name, commas included, so only the options of encoding/json are removed: "price, net" must
+// never take the column "price". ok is false if the name has no such options, or nothing else.
 func FallbackName(name string) (_ string, ok bool) {
 	for {
 		i := strings.LastIndexByte(name, ',')
@@ -30,7 +30,8 @@ func FallbackName(name string) (_ string, ok bool) {
 	}
 }
 
-// NameMatches reports whether a field may take a column: their names differ only in case, or in the options that FallbackName removes.
+// NameMatches reports whether a field may take a column: their names differ only in case, or in the options that
+// FallbackName removes.
 func NameMatches(field, column string) bool {
 	plain, ok := FallbackName(field)
 	return strings.EqualFold(field, column) || ok && strings.EqualFold(plain, column)

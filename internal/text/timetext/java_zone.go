@@ -10,8 +10,8 @@ import (
 // fixedZone matches the names of zones with one offset, such as GMT+08:00.
 var fixedZone = regexp.MustCompile(`^(?:UTC|GMT|UT)?([+-])(\d\d?)(?::?(\d\d))?(?::?(\d\d))?$`)
 
-// javaAliases has the common names that mean another zone to Java: its abbreviations, and zones that the time zone database
-// has merged, although some systems keep their own history.
+// javaAliases has the common names that mean another zone to Java: its abbreviations, and zones that the time zone
+// database has merged, although some systems keep their own history.
 var javaAliases = map[string]string{
 	"AET": "Australia/Sydney", "BET": "America/Sao_Paulo", "CST": "America/Chicago", "CTT": "Asia/Shanghai",
 	"ECT": "Europe/Paris", //nolint:misspell // Java's name
