@@ -332,7 +332,7 @@ var table = []file{
 	}},
 	{"internal/commit/steps/commit.go", []safeguard{
 		{"a refusal after a try that may have committed", `return «!repeated» && `, "true", "TestResumeAfterAFailedCommit"},
-		{"new records without the list of their files", `&& «r.Graph.Consumes() == ""») {`, "false", "TestCommitNeedsTheConsumedFiles"},
+		{"new records without the list of their files", `&& «r.Graph.Consumes() == ""» {`, "false", "TestCommitNeedsTheConsumedFiles"},
 	}},
 	{"worker/directory.go", []safeguard{
 		{"another process's directory", `case «!locked»:`, "false", "TestDirectory"},
