@@ -12,6 +12,13 @@ func GraphOf(g *plan.Graph) *Graph {
 	m := &Graph{Job: g.Job, Nodes: EachAt(g.Nodes, nodeOf), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), RowBytes: g.RowBytes, OmitEmpty: g.OmitEmpty, Steps: g.Steps, PlanVersion: g.PlanVersion, Adopt: g.Adopt}
 	m.Checkpoints, m.Earlier, m.Args, m.SplitBytes = checkpointsOf(g.Checkpoints), earlierOf(g.Earlier), Text(g.Args), g.SplitBytes
 	m.Run = runOf(g.Run)
+	if g.PlanVersion < 2 { // keep the bytes that versions up to 1.9 store for such a graph
+		for _, n := range m.Nodes {
+			if n.Role = 0; n.Sink != nil {
+				n.Sink.Table = false
+			}
+		}
+	}
 	return m
 }
 
@@ -32,8 +39,8 @@ func (m *Graph) Plan() (*plan.Graph, error) {
 
 func nodeOf(n *plan.Node) *Node {
 	m := &Node{
-		Id: narrow(n.ID), Kind: uint32(n.Kind), Op: n.Op, Site: n.Site, Inputs: narrowAll(n.Inputs),
-		Sides: narrowAll(n.Sides), Lookup: narrowAll(n.Lookup), Order: uint32(n.Order),
+		Id: narrow(n.ID), Kind: uint32(n.Kind), Role: uint32(n.Role), Op: n.Op, Site: n.Site,
+		Inputs: narrowAll(n.Inputs), Sides: narrowAll(n.Sides), Lookup: narrowAll(n.Lookup), Order: uint32(n.Order),
 		Type: n.Type, Given: n.Given, Options: n.Options, Filtered: narrowAll(n.Filtered), Reduces: uint32(n.Reduces), Needs: needsOf(n.Needs),
 	}
 	if s := n.Source; s != nil {
@@ -83,6 +90,7 @@ func (c *checker) node(m *Node) plan.Node {
 	n := plan.Node{
 		ID:     c.index("an operator's id", m.GetId(), maxNodes),
 		Kind:   plan.Kind(m.GetKind()),
+		Role:   plan.Role(m.GetRole()),
 		Op:     m.GetOp(),
 		Site:   m.GetSite(),
 		Inputs: c.nodes("inputs", m.GetInputs()),
@@ -153,6 +161,7 @@ func (c *checker) node(m *Node) plan.Node {
 	if l := m.GetLoop(); l != nil {
 		n.Loop = &plan.Loop{Rounds: int(l.GetRounds()), Next: c.index("a loop's end", l.GetNext(), maxNodes), Done: c.index("a loop's end", l.GetDone(), maxNodes)}
 	}
+	plan.RestoreRole(&n)
 	return n
 }
 
@@ -170,11 +179,13 @@ func (c *checker) needs(m *Needs) plan.Needs {
 // LocationOf returns the message for a location.
 func LocationOf(l plan.Location) *Location {
 	return &Location{Path: []byte(l.Path), Suffix: l.Suffix, Mode: uint32(l.Mode), By: l.By, FileBytes: l.FileBytes,
-		FileRows: l.FileRows, Files: int64(l.Files), Consumes: []byte(l.Consumes), CopyOf: []byte(l.CopyOf)}
+		FileRows: l.FileRows, Files: int64(l.Files), Consumes: []byte(l.Consumes), CopyOf: []byte(l.CopyOf),
+		Table: l.Table}
 }
 
 // Plan returns the location in a message.
 func (m *Location) Plan() plan.Location {
 	return plan.Location{Path: string(m.GetPath()), Suffix: m.GetSuffix(), Mode: plan.Mode(m.GetMode()), By: m.GetBy(), FileBytes: m.GetFileBytes(),
-		FileRows: m.GetFileRows(), Files: int(m.GetFiles()), CopyOf: string(m.GetCopyOf()), Consumes: string(m.GetConsumes())}
+		FileRows: m.GetFileRows(), Files: int(m.GetFiles()), CopyOf: string(m.GetCopyOf()),
+		Consumes: string(m.GetConsumes()), Table: m.GetTable()}
 }

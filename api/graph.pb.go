@@ -1029,6 +1029,7 @@ type Node struct {
 	Options       string                 `protobuf:"bytes,20,opt,name=options,proto3" json:"options,omitempty"`       // empty for programs before version 1.8, and unless all masters know it
 	Sort          *Sort                  `protobuf:"bytes,21,opt,name=sort,proto3" json:"sort,omitempty"`             // only with a plan_version
 	Needs         *Needs                 `protobuf:"bytes,22,opt,name=needs,proto3" json:"needs,omitempty"`           // since protocol 3
+	Role          uint32                 `protobuf:"varint,23,opt,name=role,proto3" json:"role,omitempty"`            // plan.Role; since plan_version 2
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1215,6 +1216,13 @@ func (x *Node) GetNeeds() *Needs {
 		return x.Needs
 	}
 	return nil
+}
+
+func (x *Node) GetRole() uint32 {
+	if x != nil {
+		return x.Role
+	}
+	return 0
 }
 
 type Needs struct {
@@ -1794,6 +1802,7 @@ type Location struct {
 	CopyOf        []byte                 `protobuf:"bytes,7,opt,name=copy_of,json=copyOf,proto3" json:"copy_of,omitempty"`        // needs protocol 3
 	FileRows      int64                  `protobuf:"varint,8,opt,name=file_rows,json=fileRows,proto3" json:"file_rows,omitempty"` // masters only display these two
 	Files         int64                  `protobuf:"varint,9,opt,name=files,proto3" json:"files,omitempty"`
+	Table         bool                   `protobuf:"varint,10,opt,name=table,proto3" json:"table,omitempty"` // since plan_version 2
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1889,6 +1898,13 @@ func (x *Location) GetFiles() int64 {
 		return x.Files
 	}
 	return 0
+}
+
+func (x *Location) GetTable() bool {
+	if x != nil {
+		return x.Table
+	}
+	return false
 }
 
 type FileRange struct {
@@ -4075,7 +4091,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x04Loop\x12\x16\n" +
 	"\x06rounds\x18\x01 \x01(\x05R\x06rounds\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x05R\x04next\x12\x12\n" +
-	"\x04done\x18\x03 \x01(\x05R\x04done\"\xac\x05\n" +
+	"\x04done\x18\x03 \x01(\x05R\x04done\"\xc0\x05\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x0e\n" +
@@ -4101,7 +4117,8 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x04loop\x18\x13 \x01(\v2\x0f.fletch.v1.LoopR\x04loop\x12\x18\n" +
 	"\aoptions\x18\x14 \x01(\tR\aoptions\x12#\n" +
 	"\x04sort\x18\x15 \x01(\v2\x0f.fletch.v1.SortR\x04sort\x12&\n" +
-	"\x05needs\x18\x16 \x01(\v2\x10.fletch.v1.NeedsR\x05needs\"B\n" +
+	"\x05needs\x18\x16 \x01(\v2\x10.fletch.v1.NeedsR\x05needs\x12\x12\n" +
+	"\x04role\x18\x17 \x01(\rR\x04role\"B\n" +
 	"\x05Needs\x12\x16\n" +
 	"\x06labels\x18\x01 \x03(\tR\x06labels\x12!\n" +
 	"\fmemory_bytes\x18\x02 \x01(\x03R\vmemoryBytes\"N\n" +
@@ -4152,7 +4169,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\acombine\x18\x03 \x01(\bR\acombine\x12\x18\n" +
 	"\aordered\x18\x04 \x01(\bR\aordered\x12\x12\n" +
 	"\x04thin\x18\x05 \x01(\bR\x04thin\x12\x1a\n" +
-	"\boptional\x18\x06 \x01(\bR\boptional\"\xe1\x01\n" +
+	"\boptional\x18\x06 \x01(\bR\boptional\"\xf7\x01\n" +
 	"\bLocation\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\tR\x06suffix\x12\x12\n" +
@@ -4163,7 +4180,9 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\bconsumes\x18\x06 \x01(\fR\bconsumes\x12\x17\n" +
 	"\acopy_of\x18\a \x01(\fR\x06copyOf\x12\x1b\n" +
 	"\tfile_rows\x18\b \x01(\x03R\bfileRows\x12\x14\n" +
-	"\x05files\x18\t \x01(\x03R\x05files\"\xf3\x01\n" +
+	"\x05files\x18\t \x01(\x03R\x05files\x12\x14\n" +
+	"\x05table\x18\n" +
+	" \x01(\bR\x05table\"\xf3\x01\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x16\n" +

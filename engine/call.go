@@ -131,9 +131,10 @@ func (in dataset) call(name string, c *call.Operator, opts CallOptions[struct{}]
 
 	tally := requests.gather(name+".tally", reflect.TypeFor[call.Tally](), plan.KeepsOrder)
 	tally.op().Write, tally.op().Sides = c.WriteTally, []int{count.node}
+	count.op().Role, tally.op().Role = plan.RoleBookkeeping, plan.RoleBookkeeping
 	c.Tally, c.Tallies = tally.node, tally.typ
 	results = requests.answers(name+".results", c, c.Result, false, wrongResult)
-	failures = requests.answers(name+plan.FailuresSuffix, c, c.Failure, true, nil)
+	failures = requests.answers(name+".failures", c, c.Failure, true, nil)
 	c.Results, c.Failures = results.node, failures.node
 	in.job.calls = append(in.job.calls, c)
 	return results, failures
@@ -144,6 +145,9 @@ func (in dataset) answers(name string, c *call.Operator, typ reflect.Type, failu
 	numbered := in.exchange(name, exec.NumberedType(typ), plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByRange, Ordered: true}, nil, wrong)
 	op := numbered.op()
 	op.Moved, op.Sides = numbered.typ.Schema(), []int{c.Count}
+	if failures {
+		op.Role = plan.RoleCallFailures
+	}
 	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
 		return c.WriteAnswers(t, numbered.node, port, partitions, numbered.typ, failures)
 	}
@@ -153,6 +157,6 @@ func (in dataset) answers(name string, c *call.Operator, typ reflect.Type, failu
 	out := numbered.narrow(in.op().Op+".check", typ, plan.KeepsOrder, nil, func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
 		return c.Check(t, out.node, numbered.typ, out.typ, to)
 	})
-	out.op().Sides = []int{c.Tally}
+	out.op().Role, out.op().Sides = plan.RoleBookkeeping, []int{c.Tally}
 	return out
 }

@@ -2,12 +2,11 @@ package engine
 
 import (
 	"reflect"
-	"slices"
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/sequence"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Enumerate pairs each record with its position in the dataset: 0, 1, 2 and so on, across all parts. No function runs twice for it. Directly
@@ -19,8 +18,7 @@ func Enumerate[T any](in Dataset[T]) Dataset[KV[int64, T]] {
 }
 
 func (in dataset) enumerate(kv reflect.Type) dataset {
-	// These exchanges emit exactly the records that they have moved.
-	if in.job == nil || in.op().Kind != plan.Exchange || !slices.Contains([]string{"Shuffle", "SortBy", "Repartition"}, in.op().Op) {
+	if in.job == nil || !in.op().Permutes {
 		in = in.keep("Enumerate", kv.Field(1).Type, nil)
 	}
 	rows := in.counted("Enumerate")
@@ -28,7 +26,7 @@ func (in dataset) enumerate(kv reflect.Type) dataset {
 	out := in.narrow("Enumerate", kv, plan.KeepsOrder, nil, func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
 		return rows.Enumerate(t, out.node, in.typ, out.typ, to)
 	})
-	out.op().Sides = []int{rows.Counts}
+	out.op().Role, out.op().Sides = plan.RoleEnumerate, []int{rows.Counts}
 	return out
 }
 
@@ -36,7 +34,7 @@ func (in dataset) enumerate(kv reflect.Type) dataset {
 func (in dataset) keep(name string, typ reflect.Type, codec *batch.RowCodec) dataset {
 	out := in.exchange(name+".keep", typ, plan.UsesOrder, plan.Shuffle{Partitioning: plan.ByRange}, nil)
 	op, records := out.op(), out.columns(codec)
-	op.Moved = records.Schema()
+	op.Role, op.Moved = plan.RoleKeep, records.Schema()
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream { return exec.Keep(t, op.ID, port, records) }
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error { return exec.Pull(t, src, records, to) }
 	return out

@@ -9,7 +9,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/check"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // narrow adds an operator that works on each record separately. Order says what it does about the order of records. A wrong value can lose
@@ -114,7 +114,7 @@ func (in dataset) sample(typ reflect.Type, fraction float64, seed uint64) datase
 		given := out.op().Given // those of the submission
 		return exec.Sample(t, out.typ, math.Float64frombits(given[0]), given[1], to)
 	})
-	out.op().Given = []uint64{math.Float64bits(fraction), seed}
+	out.op().Role, out.op().Given = plan.RoleSample, []uint64{math.Float64bits(fraction), seed}
 	out.require(fraction >= 0 && fraction <= 1, "the probability is %v: it must be from 0 to 1", fraction)
 	return out
 }

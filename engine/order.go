@@ -190,7 +190,7 @@ func (in dataset) repartition(typ reflect.Type, n int) dataset {
 	out := in.exchange("Repartition", typ, plan.UsesOrder, plan.Shuffle{Partitioning: plan.ByRow, Partitions: n}, nil)
 	out.require(n >= 1, "the number of partitions, %d, is below 1", n)
 	op := out.op()
-	op.Moved = out.typ.Schema()
+	op.Moved, op.Permutes = out.typ.Schema(), true
 	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
 		return exec.RoundRobin(t, out.node, port, out.typ, partitions)
 	}

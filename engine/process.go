@@ -5,7 +5,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Process calls f for each record, together with the task that runs it. Use it for everything that can fail, count or log. It returns what
@@ -89,7 +89,7 @@ func (in dataset) processBatch(typ reflect.Type, n int, isGiven bool, f func(*Ta
 		expand := func(feed *exec.Feed) func(unsafe.Pointer, int) { return f(taskOf(t, out.op()), feed) }
 		return exec.ProcessBatch(t, out.node, int(out.op().Given[0]), in.typ, out.typ, expand, to)
 	})
-	out.op().Given = []uint64{uint64(n)}
+	out.op().Role, out.op().Given = plan.RoleBatches, []uint64{uint64(n)}
 	out.require(n >= 1, "the size of a batch, %d, is below 1", n)
 	return out
 }

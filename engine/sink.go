@@ -12,7 +12,6 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/callsite"
 	"fletch/engine/plan"
-	internalplan "fletch/internal/plan"
 )
 
 // Writer encodes the batches of one part of a sink; see exec.Writer.
@@ -52,7 +51,7 @@ func (in dataset) columns(codec *batch.RowCodec) *exec.Type {
 
 func (in dataset) to(typ reflect.Type, sink anySink) {
 	switch {
-	case sink.Location.Suffix == internalplan.TableSuffix:
+	case sink.Location.Table:
 		in.toTable(typ, sink)
 	case sink.Location.Path == plan.Stdio:
 		in.toStdout(typ, sink)
@@ -72,7 +71,7 @@ func (in dataset) toParts(typ reflect.Type, sink anySink) *exec.Operator {
 	if sink.Err != nil {
 		in.job.mistake(op, sink.Err)
 	}
-	in.job.require(op.ID, sink.Open != nil || location.Suffix == internalplan.TableSuffix, "the sink has no Open function")
+	in.job.require(op.ID, sink.Open != nil || location.Table, "the sink has no Open function")
 	in.job.require(op.ID, location.Path != "", "no output directory is given")
 	op.Encode = func(t *exec.Task, w io.Writer) (exec.Writer, error) {
 		encoder, err := sink.Open(taskOf(t, op), w)

@@ -29,6 +29,7 @@ func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
 	samples := in.exchange("SortBy.sample", reflect.TypeFor[sorting.Sampled](), plan.UsesOrder, sampled, nil)
 	bounds := samples.gather("SortBy.bounds", reflect.TypeFor[sorting.Bound](), plan.KeepsOrder)
 	sorted := in.exchange("SortBy", typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByRange, Ordered: true}, nil, by.check())
+	sorted.op().Permutes = true
 
 	op := kept.op()
 	op.Moved, op.Sort = kept.typ.Schema(), &internalplan.Sort{Sample: samples.node, Bounds: bounds.node, Ranges: sorted.node}
@@ -72,7 +73,7 @@ func Shuffle[T any](in Dataset[T], seed uint64) Dataset[T] {
 func (in dataset) shuffle(typ reflect.Type, seed uint64) dataset {
 	out := in.exchange("Shuffle", typ, plan.MakesOrder, plan.Shuffle{Partitioning: plan.ByHash, Ordered: true}, nil)
 	op := out.op()
-	op.Moved, op.Given = out.typ.Schema(), []uint64{seed}
+	op.Moved, op.Given, op.Permutes = out.typ.Schema(), []uint64{seed}, true
 	key := func(t *exec.Task) exec.SortKey { return sorting.HashKey(t, op.ID, out.typ, op.Given[0]) }
 	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
 		return sorting.WriteUniform(t, op.ID, port, out.typ, key(t), partitions)

@@ -16,6 +16,8 @@ type Operator struct {
 	plan.Node
 	// Out is the type of the records that come out.
 	Out *Type
+	// Permutes marks an exchange that emits exactly the records that it has moved.
+	Permutes bool
 	// Running is how many calls of the job's code run in this process. All operators of a job share it. None is added at run
 	// time.
 	Running *atomic.Int64

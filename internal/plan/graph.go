@@ -19,6 +19,20 @@ const (
 	Join
 )
 
+// Role marks a node that needs special treatment which its other fields don't imply. Most nodes have none. The numbers
+// are stored.
+type Role uint32
+
+// The roles.
+const (
+	RoleKeep         Role = iota + 1 // see Node.Keeps
+	RoleEnumerate                    // gives records their positions
+	RoleSample                       // chooses records by their positions, so the division of its input must not change
+	RoleBatches                      // passes batches to the job's code, which typically runs a slow model
+	RoleCallFailures                 // yields the failures of a Call
+	RoleBookkeeping                  // only counts the requests or failures of a Call, so users don't see it
+)
+
 // Graph describes a job without its code. A client sends it to a master.
 type Graph struct {
 	Job   string `json:"job"`
@@ -69,6 +83,7 @@ func (g *Graph) Filters() bool {
 type Node struct {
 	ID     int    `json:"id"`
 	Kind   Kind   `json:"kind"`
+	Role   Role   `json:"-"`
 	Op     string `json:"op"`   // the operator's public name, such as FlatMap
 	Site   string `json:"site"` // file:line of the call that made it
 	Inputs []int  `json:"inputs,omitempty"`

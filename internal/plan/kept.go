@@ -1,15 +1,10 @@
 package plan
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // Keeps reports whether the node is an exchange that stores its input in order, and is not optional. Its partitions are ranges of that order: see
 // KeptPartition. Any number of them gives the right result, so masters before version 1.9 can plan it like any other exchange.
-func (n *Node) Keeps() bool {
-	return n.Exchange != nil && n.Exchange.Partitioning == ByRange && n.Order == UsesOrder && strings.HasSuffix(n.Op, ".keep")
-}
+func (n *Node) Keeps() bool { return n.Exchange != nil && n.Role == RoleKeep }
 
 // KeptPartition returns the partition of an exchange that keeps its input, or of a checkpoint, for the records of one split or partition that a stage reads. Each
 // writing stage has an equal range of partitions. So the partitions are in the order in which the blocks of any other exchange are read, and a sort
@@ -31,4 +26,4 @@ func KeptPartition(stages []Stage, s *Stage, exchange, ordinal int) int {
 }
 
 // Enumerates reports whether the node gives records their positions.
-func (n *Node) Enumerates() bool { return n.Kind == Narrow && n.Op == "Enumerate" }
+func (n *Node) Enumerates() bool { return n.Kind == Narrow && n.Role == RoleEnumerate }

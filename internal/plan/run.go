@@ -99,20 +99,18 @@ func (g *Graph) Sinks() (sinks []*Node) {
 // then would be in neither output.
 func (g *Graph) CommitOrder() []*Node {
 	sinks, rank := g.Sinks(), map[*Node]int{}
+	yieldsFailures := func(id int) bool { return g.Nodes[id].Role == RoleCallFailures }
 	for _, n := range sinks {
 		switch {
 		case n.WritesStdout():
 			rank[n] = 1
-		case g.TakesTurns() && slices.ContainsFunc(g.Ancestors(n.ID), func(id int) bool { return strings.HasSuffix(g.Nodes[id].Op, FailuresSuffix) }):
+		case g.TakesTurns() && slices.ContainsFunc(g.Ancestors(n.ID), yieldsFailures):
 			rank[n] = -1
 		}
 	}
 	slices.SortStableFunc(sinks, func(a, b *Node) int { return rank[a] - rank[b] })
 	return sinks
 }
-
-// FailuresSuffix ends the name of the operator that yields the failures of calls.
-const FailuresSuffix = ".failures"
 
 // Lasts reports whether a sink's output outlives the process.
 func (n *Node) Lasts() bool {

@@ -15,11 +15,5 @@ func (n *Node) HasPosition() bool {
 	return n.Source != nil && n.Source.OnlyNew && (n.Connector != nil || n.ReadsTable())
 }
 
-// TableSuffix is the Location.Suffix of a connector that writes a table. No file can have it. Its path is made absolute like that of a directory,
-// and its input is an exchange with the preceding ID, whose tasks write files too.
-const TableSuffix = "/table"
-
-// WritesTable reports whether the node is a sink with TableSuffix.
-func (n *Node) WritesTable() bool {
-	return n.Connector != nil && n.Sink != nil && n.Sink.Suffix == TableSuffix
-}
+// WritesTable reports whether the node is a sink with Location.Table.
+func (n *Node) WritesTable() bool { return n.Connector != nil && n.Sink != nil && n.Sink.Table }

@@ -159,21 +159,14 @@ func between(start, end, now time.Time) float64 {
 func name(g *plan.Graph, s *plan.Stage) string {
 	var names []string
 	for _, n := range s.Nodes {
-		if op := g.Nodes[n].Op; !isBookkeeping(op) {
-			names = append(names, op)
+		if g.Nodes[n].Role != plan.RoleBookkeeping {
+			names = append(names, g.Nodes[n].Op)
 		}
 	}
 	if s.Seals {
 		return "Checkpoint.seal"
 	}
 	return strings.Join(names, " → ")
-}
-
-// isBookkeeping reports whether an operator only counts the requests or the failures of a Call. Users know nothing of it, and it takes no time.
-// The dashboard's journal.js has the same rule.
-func isBookkeeping(op string) bool {
-	call, part, _ := strings.Cut(op, ".")
-	return (call == "Call" || call == "CallBatch") && (part == "count" || part == "tally" || part == "check")
 }
 
 // addOutputs adds what a successful job has published: what it has written itself, and what an earlier try has staged.

@@ -120,6 +120,7 @@ func TestNameLeavesOutBookkeeping(t *testing.T) {
 	g, s := &plan.Graph{}, &plan.Stage{}
 	for i, op := range []string{"Call.results", "Call.check", "Count", "CallBatch", "CallBatch.count", "Call.tally"} {
 		g.Nodes, s.Nodes = append(g.Nodes, plan.Node{ID: i, Op: op}), append(s.Nodes, i)
+		plan.RestoreRole(&g.Nodes[i])
 	}
 	if got := name(g, s); got != "Call.results → Count → CallBatch" {
 		t.Errorf("the name is %q", got)

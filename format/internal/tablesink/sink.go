@@ -69,7 +69,7 @@ type declaration struct {
 func (d *declaration) declare(typ reflect.Type, to Target, set []options.Option) form.Sink {
 	out := options.ApplyPacked(form.Sink{Op: to.Op, Err: to.Err}, set...)
 	given := out.Location
-	out.Location = plan.Location{Path: to.Name, Suffix: plan.TableSuffix}
+	out.Location = plan.Location{Path: to.Name, Table: true, Suffix: plan.TableSuffix}
 	d.create, d.by, d.fileBytes = options.Has(to.Op, CreateOption, set...), given.By, cmp.Or(given.FileBytes, defaultFileBytes)
 	var mistake error
 	switch partitions := options.Has(to.Op, PartitionsOption, set...); {

@@ -32,7 +32,7 @@ func replacedWithoutEntry(w *world) {
 	w.Runs[0].Follows = map[string][]string{w.Runs[0].Sinks[0]: {""}}
 }
 
-func partitioned(w *world) { w.Graph.Nodes[0].Sink.Suffix = plan.TableSuffix }
+func partitioned(w *world) { w.Graph.Nodes[0].Sink.Table = true }
 
 func TestChangesByOtherPrograms(t *testing.T) {
 	check(t, []scenario{{

@@ -73,5 +73,5 @@ func (sc *scaler) needsAllParts(s *plan.Stage) bool {
 
 // isSlow reports whether an operator is of a kind that runs other programs or models.
 func isSlow(n *plan.Node) bool {
-	return n.Kind == plan.Narrow && (n.Order == plan.Varies || n.Op == "ProcessBatch")
+	return n.Kind == plan.Narrow && (n.Order == plan.Varies || n.Role == plan.RoleBatches)
 }

@@ -10,7 +10,7 @@ import (
 // chooses records by their positions, or to one of the stored checkpoints.
 func refinedNodes(g *plan.Graph, stored []int) []bool {
 	refined := leadsTo(g, func(n *plan.Node) bool {
-		return n.Kind == plan.Narrow && n.Op == "Sample" || slices.Contains(stored, n.ID)
+		return n.Role == plan.RoleSample || slices.Contains(stored, n.ID)
 	})
 	for i := range refined {
 		refined[i] = !refined[i]

@@ -172,9 +172,10 @@ func describe(n *plan.Node, words []string) (err error) {
 	case "cogroup":
 		n.Kind, n.Op, n.Order = plan.Join, "CoGroup", plan.UsesOrder
 	case "Sample":
-		n.Kind, n.Op, n.Order = plan.Narrow, "Sample", plan.UsesOrder
+		n.Kind, n.Op, n.Order, n.Role = plan.Narrow, "Sample", plan.UsesOrder, plan.RoleSample
 	default:
 		n.Kind, n.Op = plan.Narrow, words[0]
+		plan.RestoreRole(n)
 	}
 	return err
 }
