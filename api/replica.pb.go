@@ -2209,6 +2209,7 @@ type LogCommand_Abort struct {
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	Class         uint32                 `protobuf:"varint,2,opt,name=class,proto3" json:"class,omitempty"` // fault.Class
 	Message       string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	Ending        uint32                 `protobuf:"varint,4,opt,name=ending,proto3" json:"ending,omitempty"` // state.Ending, since 1.10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2262,6 +2263,13 @@ func (x *LogCommand_Abort) GetMessage() string {
 		return x.Message
 	}
 	return ""
+}
+
+func (x *LogCommand_Abort) GetEnding() uint32 {
+	if x != nil {
+		return x.Ending
+	}
+	return 0
 }
 
 type LogCommand_Cancel struct {
@@ -2398,6 +2406,7 @@ type LogCommand_Lose struct {
 	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	Running       []*LogCommand_Ordered  `protobuf:"bytes,4,rep,name=running,proto3" json:"running,omitempty"`
+	Drained       bool                   `protobuf:"varint,5,opt,name=drained,proto3" json:"drained,omitempty"` // since 1.10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2458,6 +2467,13 @@ func (x *LogCommand_Lose) GetRunning() []*LogCommand_Ordered {
 		return x.Running
 	}
 	return nil
+}
+
+func (x *LogCommand_Lose) GetDrained() bool {
+	if x != nil {
+		return x.Drained
+	}
+	return false
 }
 
 type LogCommand_Ordered struct {
@@ -2554,6 +2570,7 @@ type LogCommand_Note struct {
 	LaterVersion  uint32                `protobuf:"varint,5,opt,name=later_version,json=laterVersion,proto3" json:"later_version,omitempty"`     // 3. Masters of 1.8 must drop it: after a rollback, they would refuse to add their like
 	LatestVersion uint32                `protobuf:"varint,10,opt,name=latest_version,json=latestVersion,proto3" json:"latest_version,omitempty"` // one above 3, which masters of 1.9 must drop
 	Used          *LogCommand_Published `protobuf:"bytes,9,opt,name=used,proto3" json:"used,omitempty"`                                          // the command Used, which is safe to lose as well; since 1.9
+	Incident      *LogCommand_Incident  `protobuf:"bytes,11,opt,name=incident,proto3" json:"incident,omitempty"`                                 // since 1.10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2637,6 +2654,105 @@ func (x *LogCommand_Note) GetUsed() *LogCommand_Published {
 	return nil
 }
 
+func (x *LogCommand_Note) GetIncident() *LogCommand_Incident {
+	if x != nil {
+		return x.Incident
+	}
+	return nil
+}
+
+type LogCommand_Incident struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Stage         int32                  `protobuf:"varint,2,opt,name=stage,proto3" json:"stage,omitempty"`
+	Worker        string                 `protobuf:"bytes,3,opt,name=worker,proto3" json:"worker,omitempty"`
+	Drained       bool                   `protobuf:"varint,4,opt,name=drained,proto3" json:"drained,omitempty"`
+	Store         string                 `protobuf:"bytes,5,opt,name=store,proto3" json:"store,omitempty"`
+	Detail        string                 `protobuf:"bytes,6,opt,name=detail,proto3" json:"detail,omitempty"`
+	Micros        int64                  `protobuf:"varint,7,opt,name=micros,proto3" json:"micros,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogCommand_Incident) Reset() {
+	*x = LogCommand_Incident{}
+	mi := &file_fletch_v1_replica_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogCommand_Incident) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogCommand_Incident) ProtoMessage() {}
+
+func (x *LogCommand_Incident) ProtoReflect() protoreflect.Message {
+	mi := &file_fletch_v1_replica_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogCommand_Incident.ProtoReflect.Descriptor instead.
+func (*LogCommand_Incident) Descriptor() ([]byte, []int) {
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 17}
+}
+
+func (x *LogCommand_Incident) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *LogCommand_Incident) GetStage() int32 {
+	if x != nil {
+		return x.Stage
+	}
+	return 0
+}
+
+func (x *LogCommand_Incident) GetWorker() string {
+	if x != nil {
+		return x.Worker
+	}
+	return ""
+}
+
+func (x *LogCommand_Incident) GetDrained() bool {
+	if x != nil {
+		return x.Drained
+	}
+	return false
+}
+
+func (x *LogCommand_Incident) GetStore() string {
+	if x != nil {
+		return x.Store
+	}
+	return ""
+}
+
+func (x *LogCommand_Incident) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
+func (x *LogCommand_Incident) GetMicros() int64 {
+	if x != nil {
+		return x.Micros
+	}
+	return 0
+}
+
 type LogCommand_Expire struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -2647,7 +2763,7 @@ type LogCommand_Expire struct {
 
 func (x *LogCommand_Expire) Reset() {
 	*x = LogCommand_Expire{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[26]
+	mi := &file_fletch_v1_replica_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2659,7 +2775,7 @@ func (x *LogCommand_Expire) String() string {
 func (*LogCommand_Expire) ProtoMessage() {}
 
 func (x *LogCommand_Expire) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[26]
+	mi := &file_fletch_v1_replica_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2672,7 +2788,7 @@ func (x *LogCommand_Expire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Expire.ProtoReflect.Descriptor instead.
 func (*LogCommand_Expire) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 17}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 18}
 }
 
 func (x *LogCommand_Expire) GetJob() string {
@@ -2700,7 +2816,7 @@ type LogCommand_Audit struct {
 
 func (x *LogCommand_Audit) Reset() {
 	*x = LogCommand_Audit{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[27]
+	mi := &file_fletch_v1_replica_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2712,7 +2828,7 @@ func (x *LogCommand_Audit) String() string {
 func (*LogCommand_Audit) ProtoMessage() {}
 
 func (x *LogCommand_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[27]
+	mi := &file_fletch_v1_replica_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2725,7 +2841,7 @@ func (x *LogCommand_Audit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Audit.ProtoReflect.Descriptor instead.
 func (*LogCommand_Audit) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 18}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 19}
 }
 
 func (x *LogCommand_Audit) GetUser() string {
@@ -2760,7 +2876,7 @@ type LogCommand_SetQuota struct {
 
 func (x *LogCommand_SetQuota) Reset() {
 	*x = LogCommand_SetQuota{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[28]
+	mi := &file_fletch_v1_replica_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2772,7 +2888,7 @@ func (x *LogCommand_SetQuota) String() string {
 func (*LogCommand_SetQuota) ProtoMessage() {}
 
 func (x *LogCommand_SetQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[28]
+	mi := &file_fletch_v1_replica_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2785,7 +2901,7 @@ func (x *LogCommand_SetQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_SetQuota.ProtoReflect.Descriptor instead.
 func (*LogCommand_SetQuota) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 19}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 20}
 }
 
 func (x *LogCommand_SetQuota) GetQuota() *Quota {
@@ -2819,7 +2935,7 @@ type LogCommand_RevokeToken struct {
 
 func (x *LogCommand_RevokeToken) Reset() {
 	*x = LogCommand_RevokeToken{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[29]
+	mi := &file_fletch_v1_replica_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2831,7 +2947,7 @@ func (x *LogCommand_RevokeToken) String() string {
 func (*LogCommand_RevokeToken) ProtoMessage() {}
 
 func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[29]
+	mi := &file_fletch_v1_replica_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2844,7 +2960,7 @@ func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_RevokeToken.ProtoReflect.Descriptor instead.
 func (*LogCommand_RevokeToken) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 20}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 21}
 }
 
 func (x *LogCommand_RevokeToken) GetId() string {
@@ -2873,7 +2989,7 @@ type SnapshotRecord_Head struct {
 
 func (x *SnapshotRecord_Head) Reset() {
 	*x = SnapshotRecord_Head{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[30]
+	mi := &file_fletch_v1_replica_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2885,7 +3001,7 @@ func (x *SnapshotRecord_Head) String() string {
 func (*SnapshotRecord_Head) ProtoMessage() {}
 
 func (x *SnapshotRecord_Head) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[30]
+	mi := &file_fletch_v1_replica_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2943,7 +3059,7 @@ type SnapshotRecord_Worker struct {
 
 func (x *SnapshotRecord_Worker) Reset() {
 	*x = SnapshotRecord_Worker{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[31]
+	mi := &file_fletch_v1_replica_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2955,7 +3071,7 @@ func (x *SnapshotRecord_Worker) String() string {
 func (*SnapshotRecord_Worker) ProtoMessage() {}
 
 func (x *SnapshotRecord_Worker) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[31]
+	mi := &file_fletch_v1_replica_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3025,7 +3141,7 @@ type SnapshotRecord_Audit struct {
 
 func (x *SnapshotRecord_Audit) Reset() {
 	*x = SnapshotRecord_Audit{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[32]
+	mi := &file_fletch_v1_replica_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3037,7 +3153,7 @@ func (x *SnapshotRecord_Audit) String() string {
 func (*SnapshotRecord_Audit) ProtoMessage() {}
 
 func (x *SnapshotRecord_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[32]
+	mi := &file_fletch_v1_replica_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3123,7 +3239,7 @@ type SnapshotRecord_Job struct {
 
 func (x *SnapshotRecord_Job) Reset() {
 	*x = SnapshotRecord_Job{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[33]
+	mi := &file_fletch_v1_replica_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3135,7 +3251,7 @@ func (x *SnapshotRecord_Job) String() string {
 func (*SnapshotRecord_Job) ProtoMessage() {}
 
 func (x *SnapshotRecord_Job) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[33]
+	mi := &file_fletch_v1_replica_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3378,7 +3494,7 @@ type SnapshotRecord_Loop struct {
 
 func (x *SnapshotRecord_Loop) Reset() {
 	*x = SnapshotRecord_Loop{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[34]
+	mi := &file_fletch_v1_replica_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3390,7 +3506,7 @@ func (x *SnapshotRecord_Loop) String() string {
 func (*SnapshotRecord_Loop) ProtoMessage() {}
 
 func (x *SnapshotRecord_Loop) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[34]
+	mi := &file_fletch_v1_replica_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3484,7 +3600,7 @@ type SnapshotRecord_LoopState struct {
 
 func (x *SnapshotRecord_LoopState) Reset() {
 	*x = SnapshotRecord_LoopState{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[35]
+	mi := &file_fletch_v1_replica_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3496,7 +3612,7 @@ func (x *SnapshotRecord_LoopState) String() string {
 func (*SnapshotRecord_LoopState) ProtoMessage() {}
 
 func (x *SnapshotRecord_LoopState) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[35]
+	mi := &file_fletch_v1_replica_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3572,7 +3688,7 @@ type SnapshotRecord_Quarantined struct {
 
 func (x *SnapshotRecord_Quarantined) Reset() {
 	*x = SnapshotRecord_Quarantined{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[36]
+	mi := &file_fletch_v1_replica_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3584,7 +3700,7 @@ func (x *SnapshotRecord_Quarantined) String() string {
 func (*SnapshotRecord_Quarantined) ProtoMessage() {}
 
 func (x *SnapshotRecord_Quarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[36]
+	mi := &file_fletch_v1_replica_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3631,7 +3747,7 @@ type SnapshotRecord_Event struct {
 
 func (x *SnapshotRecord_Event) Reset() {
 	*x = SnapshotRecord_Event{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[37]
+	mi := &file_fletch_v1_replica_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3643,7 +3759,7 @@ func (x *SnapshotRecord_Event) String() string {
 func (*SnapshotRecord_Event) ProtoMessage() {}
 
 func (x *SnapshotRecord_Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[37]
+	mi := &file_fletch_v1_replica_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3685,7 +3801,7 @@ type SnapshotRecord_Output struct {
 
 func (x *SnapshotRecord_Output) Reset() {
 	*x = SnapshotRecord_Output{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[38]
+	mi := &file_fletch_v1_replica_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3697,7 +3813,7 @@ func (x *SnapshotRecord_Output) String() string {
 func (*SnapshotRecord_Output) ProtoMessage() {}
 
 func (x *SnapshotRecord_Output) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[38]
+	mi := &file_fletch_v1_replica_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3749,13 +3865,14 @@ type SnapshotRecord_Failure struct {
 	Message       string                 `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
 	AtUnixNanos   int64                  `protobuf:"varint,5,opt,name=at_unix_nanos,json=atUnixNanos,proto3" json:"at_unix_nanos,omitempty"`
 	ExceededBytes int64                  `protobuf:"varint,6,opt,name=exceeded_bytes,json=exceededBytes,proto3" json:"exceeded_bytes,omitempty"`
+	Ending        uint32                 `protobuf:"varint,7,opt,name=ending,proto3" json:"ending,omitempty"` // state.Ending, since 1.10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SnapshotRecord_Failure) Reset() {
 	*x = SnapshotRecord_Failure{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[39]
+	mi := &file_fletch_v1_replica_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3767,7 +3884,7 @@ func (x *SnapshotRecord_Failure) String() string {
 func (*SnapshotRecord_Failure) ProtoMessage() {}
 
 func (x *SnapshotRecord_Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[39]
+	mi := &file_fletch_v1_replica_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3825,6 +3942,13 @@ func (x *SnapshotRecord_Failure) GetExceededBytes() int64 {
 	return 0
 }
 
+func (x *SnapshotRecord_Failure) GetEnding() uint32 {
+	if x != nil {
+		return x.Ending
+	}
+	return 0
+}
+
 type SnapshotRecord_Stage struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	Stage             *Stage                 `protobuf:"bytes,1,opt,name=stage,proto3" json:"stage,omitempty"`
@@ -3847,7 +3971,7 @@ type SnapshotRecord_Stage struct {
 
 func (x *SnapshotRecord_Stage) Reset() {
 	*x = SnapshotRecord_Stage{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[40]
+	mi := &file_fletch_v1_replica_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3859,7 +3983,7 @@ func (x *SnapshotRecord_Stage) String() string {
 func (*SnapshotRecord_Stage) ProtoMessage() {}
 
 func (x *SnapshotRecord_Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[40]
+	mi := &file_fletch_v1_replica_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3984,7 +4108,7 @@ type SnapshotRecord_Exchange struct {
 
 func (x *SnapshotRecord_Exchange) Reset() {
 	*x = SnapshotRecord_Exchange{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[41]
+	mi := &file_fletch_v1_replica_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3996,7 +4120,7 @@ func (x *SnapshotRecord_Exchange) String() string {
 func (*SnapshotRecord_Exchange) ProtoMessage() {}
 
 func (x *SnapshotRecord_Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[41]
+	mi := &file_fletch_v1_replica_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4035,7 +4159,7 @@ type SnapshotRecord_Tasks struct {
 
 func (x *SnapshotRecord_Tasks) Reset() {
 	*x = SnapshotRecord_Tasks{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[42]
+	mi := &file_fletch_v1_replica_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4047,7 +4171,7 @@ func (x *SnapshotRecord_Tasks) String() string {
 func (*SnapshotRecord_Tasks) ProtoMessage() {}
 
 func (x *SnapshotRecord_Tasks) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[42]
+	mi := &file_fletch_v1_replica_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4091,7 +4215,7 @@ type SnapshotRecord_Task struct {
 
 func (x *SnapshotRecord_Task) Reset() {
 	*x = SnapshotRecord_Task{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[43]
+	mi := &file_fletch_v1_replica_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4103,7 +4227,7 @@ func (x *SnapshotRecord_Task) String() string {
 func (*SnapshotRecord_Task) ProtoMessage() {}
 
 func (x *SnapshotRecord_Task) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[43]
+	mi := &file_fletch_v1_replica_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4220,7 +4344,7 @@ type SnapshotRecord_Holder struct {
 
 func (x *SnapshotRecord_Holder) Reset() {
 	*x = SnapshotRecord_Holder{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[44]
+	mi := &file_fletch_v1_replica_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4232,7 +4356,7 @@ func (x *SnapshotRecord_Holder) String() string {
 func (*SnapshotRecord_Holder) ProtoMessage() {}
 
 func (x *SnapshotRecord_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[44]
+	mi := &file_fletch_v1_replica_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4272,7 +4396,7 @@ type SnapshotRecord_End struct {
 
 func (x *SnapshotRecord_End) Reset() {
 	*x = SnapshotRecord_End{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[45]
+	mi := &file_fletch_v1_replica_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4284,7 +4408,7 @@ func (x *SnapshotRecord_End) String() string {
 func (*SnapshotRecord_End) ProtoMessage() {}
 
 func (x *SnapshotRecord_End) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[45]
+	mi := &file_fletch_v1_replica_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4313,7 +4437,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\n" +
 	"\x17fletch/v1/replica.proto\x12\tfletch.v1\x1a\x15fletch/v1/graph.proto\x1a\x14fletch/v1/plan.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\x98%\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xb5'\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -4412,11 +4536,12 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1b\n" +
 	"\tcpu_nanos\x18\x02 \x01(\x03R\bcpuNanos\x12\x1d\n" +
 	"\n" +
-	"peak_bytes\x18\x03 \x01(\x03R\tpeakBytes\x1aI\n" +
+	"peak_bytes\x18\x03 \x01(\x03R\tpeakBytes\x1aa\n" +
 	"\x05Abort\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\rR\x05class\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\x1a\x7f\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\x12\x16\n" +
+	"\x06ending\x18\x04 \x01(\rR\x06ending\x1a\x7f\n" +
 	"\x06Cancel\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
@@ -4425,19 +4550,20 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\bRegister\x12\x16\n" +
 	"\x06worker\x18\x01 \x01(\tR\x06worker\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
-	"\aaddress\x18\x03 \x01(\tR\aaddress\x1a\x85\x01\n" +
+	"\aaddress\x18\x03 \x01(\tR\aaddress\x1a\x9f\x01\n" +
 	"\x04Lose\x12\x16\n" +
 	"\x06worker\x18\x01 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x127\n" +
-	"\arunning\x18\x04 \x03(\v2\x1d.fletch.v1.LogCommand.OrderedR\arunning\x1a\xd4\x01\n" +
+	"\arunning\x18\x04 \x03(\v2\x1d.fletch.v1.LogCommand.OrderedR\arunning\x12\x18\n" +
+	"\adrained\x18\x05 \x01(\bR\adrained\x1a\xd4\x01\n" +
 	"\aOrdered\x126\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1c.fletch.v1.ReplicatedAttemptR\aattempt\x12\"\n" +
 	"\rat_unix_nanos\x18\x02 \x01(\x03R\vatUnixNanos\x12\x16\n" +
 	"\x06worker\x18\x03 \x01(\tR\x06worker\x12\x12\n" +
 	"\x04rows\x18\x04 \x01(\x03R\x04rows\x12\x14\n" +
 	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12+\n" +
-	"\x05calls\x18\x06 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x1a\xe1\x01\n" +
+	"\x05calls\x18\x06 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x1a\x9d\x02\n" +
 	"\x04Note\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x18\n" +
@@ -4446,7 +4572,16 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\rlater_version\x18\x05 \x01(\rR\flaterVersion\x12%\n" +
 	"\x0elatest_version\x18\n" +
 	" \x01(\rR\rlatestVersion\x123\n" +
-	"\x04used\x18\t \x01(\v2\x1f.fletch.v1.LogCommand.PublishedR\x04used\x1aS\n" +
+	"\x04used\x18\t \x01(\v2\x1f.fletch.v1.LogCommand.PublishedR\x04used\x12:\n" +
+	"\bincident\x18\v \x01(\v2\x1e.fletch.v1.LogCommand.IncidentR\bincident\x1a\xac\x01\n" +
+	"\bIncident\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
+	"\x05stage\x18\x02 \x01(\x05R\x05stage\x12\x16\n" +
+	"\x06worker\x18\x03 \x01(\tR\x06worker\x12\x18\n" +
+	"\adrained\x18\x04 \x01(\bR\adrained\x12\x14\n" +
+	"\x05store\x18\x05 \x01(\tR\x05store\x12\x16\n" +
+	"\x06detail\x18\x06 \x01(\tR\x06detail\x12\x16\n" +
+	"\x06micros\x18\a \x01(\x03R\x06micros\x1aS\n" +
 	"\x06Expire\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x127\n" +
 	"\arunning\x18\x02 \x03(\v2\x1d.fletch.v1.LogCommand.OrderedR\arunning\x1aM\n" +
@@ -4500,7 +4635,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\fR\amembers\x12#\n" +
-	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xcd'\n" +
+	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xe5'\n" +
 	"\x0eSnapshotRecord\x124\n" +
 	"\x04head\x18\x01 \x01(\v2\x1e.fletch.v1.SnapshotRecord.HeadH\x00R\x04head\x12:\n" +
 	"\x06worker\x18\x02 \x01(\v2 .fletch.v1.SnapshotRecord.WorkerH\x00R\x06worker\x127\n" +
@@ -4605,14 +4740,15 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x04sink\x18\x01 \x01(\x05R\x04sink\x12\x14\n" +
 	"\x05parts\x18\x02 \x01(\x05R\x05parts\x12\x12\n" +
 	"\x04rows\x18\x03 \x01(\x03R\x04rows\x12\x14\n" +
-	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x1a\xd4\x01\n" +
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x1a\xec\x01\n" +
 	"\aFailure\x126\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1c.fletch.v1.ReplicatedAttemptR\aattempt\x12\x16\n" +
 	"\x06worker\x18\x02 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05class\x18\x03 \x01(\rR\x05class\x12\x18\n" +
 	"\amessage\x18\x04 \x01(\tR\amessage\x12\"\n" +
 	"\rat_unix_nanos\x18\x05 \x01(\x03R\vatUnixNanos\x12%\n" +
-	"\x0eexceeded_bytes\x18\x06 \x01(\x03R\rexceededBytes\x1a\x86\x04\n" +
+	"\x0eexceeded_bytes\x18\x06 \x01(\x03R\rexceededBytes\x12\x16\n" +
+	"\x06ending\x18\a \x01(\rR\x06ending\x1a\x86\x04\n" +
 	"\x05Stage\x12&\n" +
 	"\x05stage\x18\x01 \x01(\v2\x10.fletch.v1.StageR\x05stage\x12\x1c\n" +
 	"\tcommitted\x18\x02 \x01(\x05R\tcommitted\x12\x16\n" +
@@ -4686,7 +4822,7 @@ func file_fletch_v1_replica_proto_rawDescGZIP() []byte {
 	return file_fletch_v1_replica_proto_rawDescData
 }
 
-var file_fletch_v1_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
+var file_fletch_v1_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_fletch_v1_replica_proto_goTypes = []any{
 	(*LogEntry)(nil),                   // 0: fletch.v1.LogEntry
 	(*LogCommand)(nil),                 // 1: fletch.v1.LogCommand
@@ -4714,149 +4850,151 @@ var file_fletch_v1_replica_proto_goTypes = []any{
 	(*LogCommand_Lose)(nil),            // 23: fletch.v1.LogCommand.Lose
 	(*LogCommand_Ordered)(nil),         // 24: fletch.v1.LogCommand.Ordered
 	(*LogCommand_Note)(nil),            // 25: fletch.v1.LogCommand.Note
-	(*LogCommand_Expire)(nil),          // 26: fletch.v1.LogCommand.Expire
-	(*LogCommand_Audit)(nil),           // 27: fletch.v1.LogCommand.Audit
-	(*LogCommand_SetQuota)(nil),        // 28: fletch.v1.LogCommand.SetQuota
-	(*LogCommand_RevokeToken)(nil),     // 29: fletch.v1.LogCommand.RevokeToken
-	(*SnapshotRecord_Head)(nil),        // 30: fletch.v1.SnapshotRecord.Head
-	(*SnapshotRecord_Worker)(nil),      // 31: fletch.v1.SnapshotRecord.Worker
-	(*SnapshotRecord_Audit)(nil),       // 32: fletch.v1.SnapshotRecord.Audit
-	(*SnapshotRecord_Job)(nil),         // 33: fletch.v1.SnapshotRecord.Job
-	(*SnapshotRecord_Loop)(nil),        // 34: fletch.v1.SnapshotRecord.Loop
-	(*SnapshotRecord_LoopState)(nil),   // 35: fletch.v1.SnapshotRecord.LoopState
-	(*SnapshotRecord_Quarantined)(nil), // 36: fletch.v1.SnapshotRecord.Quarantined
-	(*SnapshotRecord_Event)(nil),       // 37: fletch.v1.SnapshotRecord.Event
-	(*SnapshotRecord_Output)(nil),      // 38: fletch.v1.SnapshotRecord.Output
-	(*SnapshotRecord_Failure)(nil),     // 39: fletch.v1.SnapshotRecord.Failure
-	(*SnapshotRecord_Stage)(nil),       // 40: fletch.v1.SnapshotRecord.Stage
-	(*SnapshotRecord_Exchange)(nil),    // 41: fletch.v1.SnapshotRecord.Exchange
-	(*SnapshotRecord_Tasks)(nil),       // 42: fletch.v1.SnapshotRecord.Tasks
-	(*SnapshotRecord_Task)(nil),        // 43: fletch.v1.SnapshotRecord.Task
-	(*SnapshotRecord_Holder)(nil),      // 44: fletch.v1.SnapshotRecord.Holder
-	(*SnapshotRecord_End)(nil),         // 45: fletch.v1.SnapshotRecord.End
-	nil,                                // 46: fletch.v1.SnapshotRecord.Job.CountersEntry
-	nil,                                // 47: fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	(*NodeSplits)(nil),                 // 48: fletch.v1.NodeSplits
-	(*Graph)(nil),                      // 49: fletch.v1.Graph
-	(*JobPlan)(nil),                    // 50: fletch.v1.JobPlan
-	(*Listing)(nil),                    // 51: fletch.v1.Listing
-	(*Task)(nil),                       // 52: fletch.v1.Task
-	(*Division)(nil),                   // 53: fletch.v1.Division
-	(*Result)(nil),                     // 54: fletch.v1.Result
-	(*Split)(nil),                      // 55: fletch.v1.Split
-	(*CallCounts)(nil),                 // 56: fletch.v1.CallCounts
-	(*Part)(nil),                       // 57: fletch.v1.Part
-	(*Quarantine)(nil),                 // 58: fletch.v1.Quarantine
-	(*Stage)(nil),                      // 59: fletch.v1.Stage
-	(*Metrics)(nil),                    // 60: fletch.v1.Metrics
-	(*Skew)(nil),                       // 61: fletch.v1.Skew
-	(*StageSpec)(nil),                  // 62: fletch.v1.StageSpec
+	(*LogCommand_Incident)(nil),        // 26: fletch.v1.LogCommand.Incident
+	(*LogCommand_Expire)(nil),          // 27: fletch.v1.LogCommand.Expire
+	(*LogCommand_Audit)(nil),           // 28: fletch.v1.LogCommand.Audit
+	(*LogCommand_SetQuota)(nil),        // 29: fletch.v1.LogCommand.SetQuota
+	(*LogCommand_RevokeToken)(nil),     // 30: fletch.v1.LogCommand.RevokeToken
+	(*SnapshotRecord_Head)(nil),        // 31: fletch.v1.SnapshotRecord.Head
+	(*SnapshotRecord_Worker)(nil),      // 32: fletch.v1.SnapshotRecord.Worker
+	(*SnapshotRecord_Audit)(nil),       // 33: fletch.v1.SnapshotRecord.Audit
+	(*SnapshotRecord_Job)(nil),         // 34: fletch.v1.SnapshotRecord.Job
+	(*SnapshotRecord_Loop)(nil),        // 35: fletch.v1.SnapshotRecord.Loop
+	(*SnapshotRecord_LoopState)(nil),   // 36: fletch.v1.SnapshotRecord.LoopState
+	(*SnapshotRecord_Quarantined)(nil), // 37: fletch.v1.SnapshotRecord.Quarantined
+	(*SnapshotRecord_Event)(nil),       // 38: fletch.v1.SnapshotRecord.Event
+	(*SnapshotRecord_Output)(nil),      // 39: fletch.v1.SnapshotRecord.Output
+	(*SnapshotRecord_Failure)(nil),     // 40: fletch.v1.SnapshotRecord.Failure
+	(*SnapshotRecord_Stage)(nil),       // 41: fletch.v1.SnapshotRecord.Stage
+	(*SnapshotRecord_Exchange)(nil),    // 42: fletch.v1.SnapshotRecord.Exchange
+	(*SnapshotRecord_Tasks)(nil),       // 43: fletch.v1.SnapshotRecord.Tasks
+	(*SnapshotRecord_Task)(nil),        // 44: fletch.v1.SnapshotRecord.Task
+	(*SnapshotRecord_Holder)(nil),      // 45: fletch.v1.SnapshotRecord.Holder
+	(*SnapshotRecord_End)(nil),         // 46: fletch.v1.SnapshotRecord.End
+	nil,                                // 47: fletch.v1.SnapshotRecord.Job.CountersEntry
+	nil,                                // 48: fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	(*NodeSplits)(nil),                 // 49: fletch.v1.NodeSplits
+	(*Graph)(nil),                      // 50: fletch.v1.Graph
+	(*JobPlan)(nil),                    // 51: fletch.v1.JobPlan
+	(*Listing)(nil),                    // 52: fletch.v1.Listing
+	(*Task)(nil),                       // 53: fletch.v1.Task
+	(*Division)(nil),                   // 54: fletch.v1.Division
+	(*Result)(nil),                     // 55: fletch.v1.Result
+	(*Split)(nil),                      // 56: fletch.v1.Split
+	(*CallCounts)(nil),                 // 57: fletch.v1.CallCounts
+	(*Part)(nil),                       // 58: fletch.v1.Part
+	(*Quarantine)(nil),                 // 59: fletch.v1.Quarantine
+	(*Stage)(nil),                      // 60: fletch.v1.Stage
+	(*Metrics)(nil),                    // 61: fletch.v1.Metrics
+	(*Skew)(nil),                       // 62: fletch.v1.Skew
+	(*StageSpec)(nil),                  // 63: fletch.v1.StageSpec
 }
 var file_fletch_v1_replica_proto_depIdxs = []int32{
-	1,  // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
-	9,  // 1: fletch.v1.LogCommand.submit:type_name -> fletch.v1.LogCommand.Submit
-	15, // 2: fletch.v1.LogCommand.plan:type_name -> fletch.v1.LogCommand.Plan
-	16, // 3: fletch.v1.LogCommand.commit:type_name -> fletch.v1.LogCommand.Commit
-	17, // 4: fletch.v1.LogCommand.fail:type_name -> fletch.v1.LogCommand.Fail
-	18, // 5: fletch.v1.LogCommand.publish:type_name -> fletch.v1.LogCommand.Publish
-	19, // 6: fletch.v1.LogCommand.published:type_name -> fletch.v1.LogCommand.Published
-	20, // 7: fletch.v1.LogCommand.abort:type_name -> fletch.v1.LogCommand.Abort
-	21, // 8: fletch.v1.LogCommand.cancel:type_name -> fletch.v1.LogCommand.Cancel
-	22, // 9: fletch.v1.LogCommand.register:type_name -> fletch.v1.LogCommand.Register
-	23, // 10: fletch.v1.LogCommand.lose:type_name -> fletch.v1.LogCommand.Lose
-	27, // 11: fletch.v1.LogCommand.audit:type_name -> fletch.v1.LogCommand.Audit
-	25, // 12: fletch.v1.LogCommand.note:type_name -> fletch.v1.LogCommand.Note
-	26, // 13: fletch.v1.LogCommand.expire:type_name -> fletch.v1.LogCommand.Expire
-	9,  // 14: fletch.v1.LogCommand.submit_with_program:type_name -> fletch.v1.LogCommand.Submit
-	9,  // 15: fletch.v1.LogCommand.submit_with_lookups:type_name -> fletch.v1.LogCommand.Submit
-	2,  // 16: fletch.v1.LogCommand.add_token:type_name -> fletch.v1.Token
-	29, // 17: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
-	9,  // 18: fletch.v1.LogCommand.submit_with_filters:type_name -> fletch.v1.LogCommand.Submit
-	9,  // 19: fletch.v1.LogCommand.submit_with_protocol:type_name -> fletch.v1.LogCommand.Submit
-	14, // 20: fletch.v1.LogCommand.reseal:type_name -> fletch.v1.LogCommand.Reseal
-	10, // 21: fletch.v1.LogCommand.listed:type_name -> fletch.v1.LogCommand.Listed
-	11, // 22: fletch.v1.LogCommand.replan:type_name -> fletch.v1.LogCommand.Replan
-	12, // 23: fletch.v1.LogCommand.move:type_name -> fletch.v1.LogCommand.Move
-	13, // 24: fletch.v1.LogCommand.recover:type_name -> fletch.v1.LogCommand.Recover
-	9,  // 25: fletch.v1.LogCommand.submit_with_plan:type_name -> fletch.v1.LogCommand.Submit
-	28, // 26: fletch.v1.LogCommand.set_quota:type_name -> fletch.v1.LogCommand.SetQuota
-	30, // 27: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
-	31, // 28: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
-	32, // 29: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
-	33, // 30: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
-	48, // 31: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
-	40, // 32: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
-	42, // 33: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
-	41, // 34: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
-	33, // 35: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
-	2,  // 36: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
-	33, // 37: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
-	33, // 38: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
-	33, // 39: fletch.v1.SnapshotRecord.job_with_plan:type_name -> fletch.v1.SnapshotRecord.Job
-	8,  // 40: fletch.v1.SnapshotRecord.quota:type_name -> fletch.v1.Quota
-	45, // 41: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
-	49, // 42: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
-	48, // 43: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
-	4,  // 44: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
-	5,  // 45: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	50, // 46: fletch.v1.LogCommand.Submit.plan:type_name -> fletch.v1.JobPlan
-	51, // 47: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
-	50, // 48: fletch.v1.LogCommand.Listed.plan:type_name -> fletch.v1.JobPlan
-	48, // 49: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
-	3,  // 50: fletch.v1.LogCommand.Move.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	44, // 51: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
-	44, // 52: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
-	52, // 53: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
-	53, // 54: fletch.v1.LogCommand.Plan.divisions:type_name -> fletch.v1.Division
-	3,  // 55: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	54, // 56: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
-	3,  // 57: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	3,  // 58: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
-	24, // 59: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
-	50, // 60: fletch.v1.LogCommand.Fail.plan:type_name -> fletch.v1.JobPlan
-	55, // 61: fletch.v1.LogCommand.Fail.splits:type_name -> fletch.v1.Split
-	24, // 62: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
-	24, // 63: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
-	3,  // 64: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	56, // 65: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
-	19, // 66: fletch.v1.LogCommand.Note.used:type_name -> fletch.v1.LogCommand.Published
-	24, // 67: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
-	8,  // 68: fletch.v1.LogCommand.SetQuota.quota:type_name -> fletch.v1.Quota
-	49, // 69: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
-	4,  // 70: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
-	39, // 71: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
-	46, // 72: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	38, // 73: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	37, // 74: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	36, // 75: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
-	5,  // 76: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	34, // 77: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
-	50, // 78: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
-	35, // 79: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
-	35, // 80: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
-	41, // 81: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
-	3,  // 82: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	44, // 83: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
-	57, // 84: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
-	47, // 85: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	58, // 86: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
-	3,  // 87: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	59, // 88: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	60, // 89: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	61, // 90: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	62, // 91: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
-	43, // 92: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	52, // 93: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	44, // 94: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
-	3,  // 95: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	44, // 96: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	54, // 97: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	39, // 98: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	99, // [99:99] is the sub-list for method output_type
-	99, // [99:99] is the sub-list for method input_type
-	99, // [99:99] is the sub-list for extension type_name
-	99, // [99:99] is the sub-list for extension extendee
-	0,  // [0:99] is the sub-list for field type_name
+	1,   // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
+	9,   // 1: fletch.v1.LogCommand.submit:type_name -> fletch.v1.LogCommand.Submit
+	15,  // 2: fletch.v1.LogCommand.plan:type_name -> fletch.v1.LogCommand.Plan
+	16,  // 3: fletch.v1.LogCommand.commit:type_name -> fletch.v1.LogCommand.Commit
+	17,  // 4: fletch.v1.LogCommand.fail:type_name -> fletch.v1.LogCommand.Fail
+	18,  // 5: fletch.v1.LogCommand.publish:type_name -> fletch.v1.LogCommand.Publish
+	19,  // 6: fletch.v1.LogCommand.published:type_name -> fletch.v1.LogCommand.Published
+	20,  // 7: fletch.v1.LogCommand.abort:type_name -> fletch.v1.LogCommand.Abort
+	21,  // 8: fletch.v1.LogCommand.cancel:type_name -> fletch.v1.LogCommand.Cancel
+	22,  // 9: fletch.v1.LogCommand.register:type_name -> fletch.v1.LogCommand.Register
+	23,  // 10: fletch.v1.LogCommand.lose:type_name -> fletch.v1.LogCommand.Lose
+	28,  // 11: fletch.v1.LogCommand.audit:type_name -> fletch.v1.LogCommand.Audit
+	25,  // 12: fletch.v1.LogCommand.note:type_name -> fletch.v1.LogCommand.Note
+	27,  // 13: fletch.v1.LogCommand.expire:type_name -> fletch.v1.LogCommand.Expire
+	9,   // 14: fletch.v1.LogCommand.submit_with_program:type_name -> fletch.v1.LogCommand.Submit
+	9,   // 15: fletch.v1.LogCommand.submit_with_lookups:type_name -> fletch.v1.LogCommand.Submit
+	2,   // 16: fletch.v1.LogCommand.add_token:type_name -> fletch.v1.Token
+	30,  // 17: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
+	9,   // 18: fletch.v1.LogCommand.submit_with_filters:type_name -> fletch.v1.LogCommand.Submit
+	9,   // 19: fletch.v1.LogCommand.submit_with_protocol:type_name -> fletch.v1.LogCommand.Submit
+	14,  // 20: fletch.v1.LogCommand.reseal:type_name -> fletch.v1.LogCommand.Reseal
+	10,  // 21: fletch.v1.LogCommand.listed:type_name -> fletch.v1.LogCommand.Listed
+	11,  // 22: fletch.v1.LogCommand.replan:type_name -> fletch.v1.LogCommand.Replan
+	12,  // 23: fletch.v1.LogCommand.move:type_name -> fletch.v1.LogCommand.Move
+	13,  // 24: fletch.v1.LogCommand.recover:type_name -> fletch.v1.LogCommand.Recover
+	9,   // 25: fletch.v1.LogCommand.submit_with_plan:type_name -> fletch.v1.LogCommand.Submit
+	29,  // 26: fletch.v1.LogCommand.set_quota:type_name -> fletch.v1.LogCommand.SetQuota
+	31,  // 27: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
+	32,  // 28: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
+	33,  // 29: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
+	34,  // 30: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
+	49,  // 31: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
+	41,  // 32: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
+	43,  // 33: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
+	42,  // 34: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
+	34,  // 35: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
+	2,   // 36: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
+	34,  // 37: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
+	34,  // 38: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
+	34,  // 39: fletch.v1.SnapshotRecord.job_with_plan:type_name -> fletch.v1.SnapshotRecord.Job
+	8,   // 40: fletch.v1.SnapshotRecord.quota:type_name -> fletch.v1.Quota
+	46,  // 41: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
+	50,  // 42: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
+	49,  // 43: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
+	4,   // 44: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
+	5,   // 45: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	51,  // 46: fletch.v1.LogCommand.Submit.plan:type_name -> fletch.v1.JobPlan
+	52,  // 47: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
+	51,  // 48: fletch.v1.LogCommand.Listed.plan:type_name -> fletch.v1.JobPlan
+	49,  // 49: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
+	3,   // 50: fletch.v1.LogCommand.Move.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	45,  // 51: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
+	45,  // 52: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
+	53,  // 53: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
+	54,  // 54: fletch.v1.LogCommand.Plan.divisions:type_name -> fletch.v1.Division
+	3,   // 55: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	55,  // 56: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
+	3,   // 57: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	3,   // 58: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
+	24,  // 59: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
+	51,  // 60: fletch.v1.LogCommand.Fail.plan:type_name -> fletch.v1.JobPlan
+	56,  // 61: fletch.v1.LogCommand.Fail.splits:type_name -> fletch.v1.Split
+	24,  // 62: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
+	24,  // 63: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
+	3,   // 64: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	57,  // 65: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
+	19,  // 66: fletch.v1.LogCommand.Note.used:type_name -> fletch.v1.LogCommand.Published
+	26,  // 67: fletch.v1.LogCommand.Note.incident:type_name -> fletch.v1.LogCommand.Incident
+	24,  // 68: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
+	8,   // 69: fletch.v1.LogCommand.SetQuota.quota:type_name -> fletch.v1.Quota
+	50,  // 70: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
+	4,   // 71: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
+	40,  // 72: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
+	47,  // 73: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
+	39,  // 74: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	38,  // 75: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	37,  // 76: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	5,   // 77: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	35,  // 78: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
+	51,  // 79: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
+	36,  // 80: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
+	36,  // 81: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
+	42,  // 82: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
+	3,   // 83: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	45,  // 84: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
+	58,  // 85: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
+	48,  // 86: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	59,  // 87: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	3,   // 88: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	60,  // 89: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	61,  // 90: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	62,  // 91: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	63,  // 92: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
+	44,  // 93: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	53,  // 94: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	45,  // 95: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	3,   // 96: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
+	45,  // 97: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	55,  // 98: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	40,  // 99: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	100, // [100:100] is the sub-list for method output_type
+	100, // [100:100] is the sub-list for method input_type
+	100, // [100:100] is the sub-list for extension type_name
+	100, // [100:100] is the sub-list for extension extendee
+	0,   // [0:100] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_replica_proto_init() }
@@ -4918,7 +5056,7 @@ func file_fletch_v1_replica_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_replica_proto_rawDesc), len(file_fletch_v1_replica_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   48,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -46,9 +46,10 @@ func (w *storeWatch) poll(ctx context.Context) {
 	now := time.Now()
 	for _, s := range outage.Statuses(w.mu.polled) {
 		for _, e := range w.mu.outages.Observe(now, worker, s) {
-			text := mask.Own().Text(e.Text)
-			w.log.Log(ctx, e.Level, text)
-			w.mu.notes = append(w.mu.notes, state.Note{Text: text, At: now})
+			hide := mask.Own().Text
+			e.Text, e.Store, e.Answer = hide(e.Text), hide(e.Store), hide(e.Answer)
+			w.log.Log(ctx, e.Level, e.Text)
+			w.mu.notes = append(w.mu.notes, state.Note{Text: e.Text, Incident: state.OutageIncident(e), At: now})
 		}
 	}
 	w.mu.polled = now

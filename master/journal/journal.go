@@ -116,7 +116,7 @@ func (w *Writer) changed(dst []byte, c state.Change) []byte {
 		}
 	}
 	for _, e := range newEvents(c) {
-		dst = line(dst, Note{"note", w.at(e.At), e.Text})
+		dst = line(dst, Note{"note", w.at(e.At), e.Text, e.Incident})
 	}
 	if c.After.Status.Ended() {
 		end := End{Event: "end", At: w.at(c.After.Finished), Job: w.Describe(c.After, c.After.Finished).WithLists()}
@@ -210,6 +210,8 @@ type (
 		// What its tasks need of a worker:
 		Labels      []string `json:"labels,omitempty"`
 		MemoryBytes int64    `json:"memory_bytes,omitempty"`
+		// CutsFiles says that it writes or measures files of a size. Only the tasks in which a file begins have work.
+		CutsFiles bool `json:"cuts_files,omitempty"`
 	}
 	// Planned says that a stage was planned or skipped.
 	Planned struct {
@@ -252,9 +254,10 @@ type (
 	}
 	// Note is an event of the job.
 	Note struct {
-		Event string `json:"event"` // note
-		At    int64  `json:"at"`
-		Text  string `json:"text"`
+		Event    string         `json:"event"` // note
+		At       int64          `json:"at"`
+		Text     string         `json:"text"`
+		Incident state.Incident `json:"incident,omitzero"`
 	}
 	// End is the last line about the job itself.
 	End struct {
@@ -303,7 +306,11 @@ func (w *Writer) begin(dst []byte, j *state.Job, partial bool) []byte {
 		b.Operators = append(b.Operators, o)
 	}
 	for _, s := range j.Stages {
-		b.Stages = append(b.Stages, Stage{s.ID, s.Nodes, s.Outputs, s.Parents, s.Loop, s.Policy.Needs.Labels, s.Policy.Needs.MemoryBytes})
+		b.Stages = append(b.Stages, Stage{
+			ID: s.ID, Operators: s.Nodes, Writes: s.Outputs, After: s.Parents, Loop: s.Loop,
+			Labels: s.Policy.Needs.Labels, MemoryBytes: s.Policy.Needs.MemoryBytes,
+			CutsFiles: j.Graph.Nodes[s.Root].Keeps() && slices.Contains(s.Sides, s.Root),
+		})
 	}
 	return line(dst, b)
 }

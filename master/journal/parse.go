@@ -52,6 +52,7 @@ func Parse(text []byte) (line any, err error) {
 	if err := json.Unmarshal(text, line); err != nil {
 		return nil, err
 	}
+	restoreFields(line)
 	return line, nil
 }
 

@@ -147,7 +147,12 @@ func New(config Config, host Host, now time.Time) *Coordinator {
 
 // note adds an event to a job.
 func (l *Coordinator) note(job string, now time.Time, text string) {
-	l.host.Propose(state.Note{Job: job, Text: text, At: now}, func(time.Time, state.Outcome, error) {})
+	l.noteIncident(job, now, text, state.Incident{})
+}
+
+// noteIncident adds an event that the advice takes into account.
+func (l *Coordinator) noteIncident(job string, now time.Time, text string, i state.Incident) {
+	l.host.Propose(state.Note{Job: job, Text: text, Incident: i, At: now}, func(time.Time, state.Outcome, error) {})
 }
 
 // Advance does what the state asks for: it performs next actions, ends jobs, starts and stops attempts, and grants calls. Call it

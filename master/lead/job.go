@@ -63,7 +63,7 @@ func newJob(s *state.Job) *job {
 		state: s, producers: map[int]*producers{}, machineFaults: map[string]machineFault{},
 		commits: outcome.Tries{MayHaveCommitted: s.Decided}, endedBefore: s.Status.Ended(),
 		planners: map[*Connection]bool{}, released: map[release]bool{}, usage: usage{byWorker: map[string]state.Usage{}},
-		renewal: renewal{open: map[*Connection]time.Time{}, failures: map[string]int{}}, faults: faults{}, suspects: map[string]string{}, slotWait: slotWait{unnoted: map[string]time.Duration{}},
+		renewal: renewal{open: map[*Connection]time.Time{}, failures: map[string]int{}}, faults: faults{}, suspects: map[string]string{},
 	}
 }
 

@@ -71,13 +71,17 @@ func (l *Coordinator) lose(now time.Time, w *worker, reason string) {
 	} else {
 		l.config.Log.Warn("a worker is lost: its tasks run elsewhere", "worker", w.id, "reason", reason)
 	}
-	l.host.Propose(state.Lose{Worker: w.id, Epoch: w.epoch, Reason: reason, At: now, Running: oldestAttempts(slices.Collect(maps.Values(w.running)))}, func(now time.Time, _ state.Outcome, err error) {
+	c := state.Lose{
+		Worker: w.id, Epoch: w.epoch, Reason: reason, Drained: reason == hasLeft || reason == leftEarly, At: now,
+		Running: oldestAttempts(slices.Collect(maps.Values(w.running))),
+	}
+	l.host.Propose(c, func(now time.Time, _ state.Outcome, err error) {
 		w.losing = false
 		if err != nil {
 			return // another incarnation of the worker has connected meanwhile
 		}
 		l.noteHandover(now, w)
-		l.noteLoss(now, w, reason)
+		l.noteLoss(now, w, c)
 		l.interruptTries(now, w)
 		for _, a := range w.running {
 			delete(l.running, a.id)
@@ -99,14 +103,16 @@ func (l *Coordinator) lose(now time.Time, w *worker, reason string) {
 }
 
 // noteLoss adds an event to each job that had attempts running on a lost worker.
-func (l *Coordinator) noteLoss(now time.Time, w *worker, reason string) {
+func (l *Coordinator) noteLoss(now time.Time, w *worker, c state.Lose) {
 	running := map[string]int{}
 	for id := range w.running {
 		running[id.Job]++
 	}
 	for _, id := range sorted(running) {
 		if l.jobs[id] != nil {
-			l.note(id, now, fmt.Sprintf("%s ended with worker %s, which was lost: %s", units.Plural(running[id], "attempt"), w.id, reason))
+			attempts := units.Plural(running[id], "attempt")
+			text := fmt.Sprintf("%s ended with worker %s, which was lost: %s", attempts, w.id, c.Reason)
+			l.noteIncident(id, now, text, state.Incident{Kind: state.WorkLost, Worker: w.id, Drained: c.Drained})
 		}
 	}
 }

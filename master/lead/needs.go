@@ -8,6 +8,7 @@ import (
 
 	"fletch/internal/plan"
 	"fletch/internal/text/units"
+	"fletch/master/state"
 )
 
 // needs returns what the tasks of a stage ask for. The number may come from a worker, so it need not be valid.
@@ -20,10 +21,10 @@ func (j *job) needs(stage int) plan.Needs {
 
 // watchNeeds adds an event when a job begins to wait for a kind of worker.
 func (l *Coordinator) watchNeeds(now time.Time, j *job) {
-	why := l.whyUnmet(j)
+	why, incident := l.unmetNeed(j)
 	if j.stranded = why != "" && !l.hasAttempts(j.state.ID); why != "" && why != j.unmet && !l.expectsWorkers(now) {
 		j.unmet = why
-		l.note(j.state.ID, now, why)
+		l.noteIncident(j.state.ID, now, why, incident)
 	}
 }
 
@@ -34,8 +35,14 @@ func (l *Coordinator) expectsWorkers(now time.Time) bool {
 
 // whyUnmet says which pending tasks of a job no worker can run because of their needs, or returns "".
 func (l *Coordinator) whyUnmet(j *job) string {
+	why, _ := l.unmetNeed(j)
+	return why
+}
+
+// unmetNeed is whyUnmet, with an incident if the stage has asked for a kind of worker.
+func (l *Coordinator) unmetNeed(j *job) (string, state.Incident) {
 	for s := range l.scheduler.Pending(j.state.ID) {
-		needs := s.Policy.Needs
+		needs, incident := s.Policy.Needs, state.Incident{Kind: state.WorkerNeeded, Stage: s.ID}
 		meets := func(w *worker) bool { return w.kind.Meets(needs) }
 		switch {
 		case l.hasConnected(func(w *worker) bool {
@@ -43,14 +50,17 @@ func (l *Coordinator) whyUnmet(j *job) string {
 		}):
 		case needs.IsZero() && (l.Connected() == 0 || l.hasConnected(meets)):
 		case needs.IsZero():
-			return fmt.Sprintf("stage %d asks for no label, but all workers are dedicated: start one without --dedicated", s.ID)
+			return fmt.Sprintf("stage %d asks for no label, but all workers are dedicated: "+
+				"start one without --dedicated", s.ID), state.Incident{}
 		case l.hasConnected(meets):
-			return fmt.Sprintf("stage %d needs a worker with %v, but those are leaving, suspended or can't run the job (fletch node list says why)", s.ID, needs)
+			return fmt.Sprintf("stage %d needs a worker with %v, but those are leaving, suspended or can't run the job "+
+				"(fletch node list says why)", s.ID, needs), incident
 		default:
-			return fmt.Sprintf("stage %d needs a worker with %v, and there is none: start one with fletch worker %s", s.ID, needs, flagsFor(needs))
+			return fmt.Sprintf("stage %d needs a worker with %v, and there is none: start one with fletch worker %s",
+				s.ID, needs, flagsFor(needs)), incident
 		}
 	}
-	return ""
+	return "", state.Incident{}
 }
 
 // flagsFor returns the flags of the smallest worker that meets some needs.

@@ -8,6 +8,7 @@ import (
 
 	"fletch/api"
 	"fletch/internal/text/units"
+	"fletch/master/state"
 )
 
 // Workers fetch blocks from each other, and may be unable to although all reach the leader. So each has a few neighbours, and neighbours probe
@@ -216,7 +217,8 @@ func (l *Coordinator) noteCutOff(now time.Time, w *worker) {
 	for _, id := range sorted(l.jobs) {
 		if j := l.jobs[id]; !j.heldBack && len(j.cutOff) < maxNamed && !slices.Contains(j.cutOff, w.id) {
 			j.cutOff = append(j.cutOff, w.id)
-			l.note(id, now, fmt.Sprintf("worker %s is suspended: %s", w.id, w.connection.cutOff))
+			incident := state.Incident{Kind: state.WorkerUnreachable, Worker: w.id, Detail: w.connection.cutOff}
+			l.noteIncident(id, now, fmt.Sprintf("worker %s is suspended: %s", w.id, incident.Detail), incident)
 		}
 	}
 }

@@ -3,6 +3,8 @@ package lead
 import (
 	"fmt"
 	"time"
+
+	"fletch/master/state"
 )
 
 const (
@@ -14,12 +16,34 @@ const (
 	maxSlotNotes = 2
 )
 
+// waitReason is why a job lacks slots.
+type waitReason int
+
+const (
+	atUserLimit waitReason = iota
+	noFittingWorker
+	noWorker
+	noMemory
+	noSlot
+)
+
+var waitReasons = [...]struct {
+	kind state.IncidentKind
+	text string
+}{
+	atUserLimit:     {state.QuotaWait, "its user's limit was reached"},
+	noFittingWorker: {state.WorkerWait, "no worker that fits was available"},
+	noWorker:        {state.WorkerWait, "no worker was available"},
+	noMemory:        {state.AdmissionWait, "other jobs had the workers' memory"},
+	noSlot:          {state.SlotWait, "other jobs used them"},
+}
+
 // slotWait is the time that a job has lost in this term for lack of slots.
 type slotWait struct {
 	noted   time.Duration
-	unnoted map[string]time.Duration // by reason
-	blocked bool                     // it has lost a whole tick since its latest order
-	queued  bool                     // it was held back while there were workers
+	unnoted [len(waitReasons)]time.Duration
+	blocked bool // it has lost a whole tick since its latest order
+	queued  bool // it was held back while there were workers
 }
 
 // watchSlots adds a tick to the jobs' waits for slots. A wait gets an event when it is over, and package advice adds these up. A long wait
@@ -46,9 +70,7 @@ func (l *Coordinator) watchSlots(now time.Time) {
 			}
 			w.queued, lost = true, lost+max(l.began.Sub(since), 0)
 		}
-		if lost > 0 {
-			w.unnoted[why] += lost
-		}
+		w.unnoted[why] += lost
 	}
 }
 
@@ -65,18 +87,19 @@ func (l *Coordinator) gotSlot(now time.Time, j *job) {
 func (l *Coordinator) noteSlotWait(now time.Time, j *job, least time.Duration) (noted bool) {
 	w := &j.slotWait
 	least = max(least, leastSlotWait, w.noted/10)
-	for _, why := range sorted(w.unnoted) {
+	for why, reason := range waitReasons {
 		if d := w.unnoted[why]; d >= least {
-			l.note(j.state.ID, now, fmt.Sprintf("waited %v for slots: %s", d.Round(100*time.Millisecond), why))
-			w.noted, noted = w.noted+d, true
-			delete(w.unnoted, why)
+			rounded := d.Round(100 * time.Millisecond)
+			text := fmt.Sprintf("waited %v for slots: %s", rounded, reason.text)
+			l.noteIncident(j.state.ID, now, text, state.Incident{Kind: reason.kind, Micros: rounded.Microseconds()})
+			w.noted, w.unnoted[why], noted = w.noted+d, 0, true
 		}
 	}
 	return noted
 }
 
 // lostTick returns how much of a tick a job loses, and why. With a quarter of the slots that it would fill alone, it loses three quarters.
-func (l *Coordinator) lostTick(j *job, slots, shared, filled int) (lost time.Duration, why string) {
+func (l *Coordinator) lostTick(j *job, slots, shared, filled int) (lost time.Duration, why waitReason) {
 	running, pending := l.scheduler.TasksOf(j.state.ID)
 	if j.heldBack || running == 0 && pending > 0 {
 		lost = TickInterval
@@ -85,17 +108,17 @@ func (l *Coordinator) lostTick(j *job, slots, shared, filled int) (lost time.Dur
 	}
 	switch {
 	case slots == 0 && running == 0:
-		return TickInterval, "no worker was available"
+		return TickInterval, noWorker
 	case lost == 0:
 	case l.atSlotLimit(j):
-		return lost, "its user's limit was reached"
+		return lost, atUserLimit
 	case j.behind != nil, running == 0 && l.whyUnmet(j) != "":
-		return lost, "no worker that fits was available"
+		return lost, noFittingWorker
 	case j.heldBack:
-		return lost, "other jobs had the workers' memory"
+		return lost, noMemory
 	case running > 0 && l.whyUnplaced(j) != "": // its own attempts may fill the workers that fit
 	case filled >= shared, l.whyUnplaced(j) != "":
-		return lost, "other jobs used them"
+		return lost, noSlot
 	}
-	return 0, ""
+	return 0, 0
 }

@@ -27,7 +27,7 @@ func (l *Coordinator) observeStore(now time.Time, w *worker, j *job, s outage.St
 		text := "waiting for " + j.outages.Waits()
 		j.addUnlisted(now, text)
 		if len(events) == 0 { // the outage began earlier, and a draft has no events
-			l.note(j.state.ID, now, text)
+			l.noteIncident(j.state.ID, now, text, state.OutageIncident(outage.Event{Store: s.Store, Answer: s.Answer}))
 		}
 	}
 	l.announce(now, j, events)
@@ -37,7 +37,7 @@ func (l *Coordinator) observeStore(now time.Time, w *worker, j *job, s outage.St
 func (l *Coordinator) announce(now time.Time, j *job, events []outage.Event) {
 	for _, e := range events {
 		l.config.Log.Log(context.Background(), e.Level, e.Text, "job", j.state.ID)
-		l.note(j.state.ID, now, e.Text) // the state refuses it if the job is still a draft
+		l.noteIncident(j.state.ID, now, e.Text, state.OutageIncident(e)) // the state refuses it for a draft
 	}
 }
 

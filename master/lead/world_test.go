@@ -14,6 +14,7 @@ import (
 	"fletch/api"
 	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
+	"fletch/master/journal"
 	"fletch/master/state"
 )
 
@@ -49,7 +50,20 @@ func newWorld(t *testing.T) *world {
 	t.Helper()
 	w := &world{t: t, perform: performed, machine: state.New(), now: time.Unix(1000, 0), refuse: map[string]bool{}, ended: map[string]int{}}
 	w.lead()
+	t.Cleanup(w.checkIncidents)
 	return w
+}
+
+// checkIncidents checks that the incident of each event is what a master of version 1.9 reads from its text.
+func (w *world) checkIncidents() {
+	for _, j := range w.machine.Snapshot().Jobs {
+		for _, e := range j.Events {
+			note, err := journal.Parse(fmt.Appendf(nil, `{"event":"note","text":%q}`, e.Text))
+			if err != nil || note.(*journal.Note).Incident != e.Incident {
+				w.t.Errorf("the event %+v reads as %+v: %v", e, note, err)
+			}
+		}
+	}
 }
 
 // lead begins a new term. The workers have to connect again.

@@ -39,7 +39,9 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		published := &api.LogCommand_Published{Job: api.Text(c.Job), CpuNanos: int64(c.Usage.CPU), PeakBytes: c.Usage.PeakBytes}
 		return &api.LogCommand{Command: &api.LogCommand_Published_{Published: published}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Abort:
-		abort := &api.LogCommand_Abort{Job: api.Text(c.Job), Class: uint32(c.Class), Message: api.Text(c.Message)}
+		abort := &api.LogCommand_Abort{
+			Job: api.Text(c.Job), Class: uint32(c.Class), Message: api.Text(c.Message), Ending: uint32(c.Ending),
+		}
 		return &api.LogCommand{Command: &api.LogCommand_Abort_{Abort: abort}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Cancel:
 		cancel := &api.LogCommand_Cancel{Job: api.Text(c.Job), Reason: api.Text(c.Reason), User: api.Text(c.User), Running: runningOf(c.Running)}
@@ -50,10 +52,13 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		}
 		return &api.LogCommand{Command: &api.LogCommand_Register_{Register: register}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Lose:
-		lose := &api.LogCommand_Lose{Worker: api.Text(c.Worker), Epoch: c.Epoch, Reason: api.Text(c.Reason), Running: runningOf(c.Running)}
+		lose := &api.LogCommand_Lose{
+			Worker: api.Text(c.Worker), Epoch: c.Epoch, Reason: api.Text(c.Reason), Drained: c.Drained,
+			Running: runningOf(c.Running),
+		}
 		return &api.LogCommand{Command: &api.LogCommand_Lose_{Lose: lose}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Note:
-		note := &api.LogCommand_Note{Job: api.Text(c.Job), Text: api.Text(c.Text)}
+		note := &api.LogCommand_Note{Job: api.Text(c.Job), Text: api.Text(c.Text), Incident: incidentOf(c.Incident)}
 		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: note}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Cleaned:
 		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: &api.LogCommand_Note{Cleaned: api.Text(c.Job)}}}, nil
@@ -138,14 +143,19 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		return state.Published{Job: c.Published.GetJob(), At: at, Usage: usage}, nil
 	case *api.LogCommand_Abort_:
 		class, err := classOf(c.Abort.GetClass())
-		return state.Abort{Job: c.Abort.GetJob(), Class: class, Message: c.Abort.GetMessage(), At: at}, err
+		return state.Abort{
+			Job: c.Abort.GetJob(), Class: class, Message: c.Abort.GetMessage(), Ending: ending(c.Abort), At: at,
+		}, err
 	case *api.LogCommand_Cancel_:
 		return state.Cancel{Job: c.Cancel.GetJob(), Reason: c.Cancel.GetReason(), User: c.Cancel.GetUser(), At: at, Running: running(c.Cancel.GetRunning())}, nil
 	case *api.LogCommand_Register_:
 		r := c.Register
 		return state.Register{Worker: r.GetWorker(), Incarnation: r.GetIncarnation(), Address: r.GetAddress(), At: at}, nil
 	case *api.LogCommand_Lose_:
-		return state.Lose{Worker: c.Lose.GetWorker(), Epoch: c.Lose.GetEpoch(), Reason: c.Lose.GetReason(), At: at, Running: running(c.Lose.GetRunning())}, nil
+		return state.Lose{
+			Worker: c.Lose.GetWorker(), Epoch: c.Lose.GetEpoch(), Reason: c.Lose.GetReason(), Drained: drained(c.Lose),
+			At: at, Running: running(c.Lose.GetRunning()),
+		}, nil
 	case *api.LogCommand_Note_:
 		return noted(c.Note, at), nil
 	case *api.LogCommand_Listed_:
@@ -177,17 +187,6 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 	return nil, errUnknownKind
 }
 
-// versionFields returns the cluster's version as masters of 1.8 and 1.9 may know it, and as itself if it is later.
-func versionFields(number uint32) (version, later, latest uint32) {
-	switch {
-	case number <= 2:
-		return number, 0, 0
-	case number == 3:
-		return 2, 3, 0
-	}
-	return 2, 3, number
-}
-
 // noted returns the command that a note carries.
 func noted(m *api.LogCommand_Note, at time.Time) state.Command {
 	switch {
@@ -199,7 +198,24 @@ func noted(m *api.LogCommand_Note, at time.Time) state.Command {
 	case m.GetVersion() > 0:
 		return state.Raise{Version: max(m.GetVersion(), m.GetLaterVersion(), m.GetLatestVersion())}
 	}
-	return state.Note{Job: m.GetJob(), Text: m.GetText(), At: at}
+	return state.Note{Job: m.GetJob(), Text: m.GetText(), Incident: incident(m.GetIncident()), At: at}
+}
+
+func incidentOf(i state.Incident) *api.LogCommand_Incident {
+	if i.Kind == "" {
+		return nil
+	}
+	return &api.LogCommand_Incident{
+		Kind: string(i.Kind), Stage: narrow(i.Stage), Worker: api.Text(i.Worker), Drained: i.Drained,
+		Store: api.Text(i.Store), Detail: api.Text(i.Detail), Micros: i.Micros,
+	}
+}
+
+func incident(m *api.LogCommand_Incident) state.Incident {
+	return state.Incident{
+		Kind: state.IncidentKind(m.GetKind()), Stage: int(m.GetStage()), Worker: m.GetWorker(), Drained: m.GetDrained(),
+		Store: m.GetStore(), Detail: m.GetDetail(), Micros: m.GetMicros(),
+	}
 }
 
 func environmentOf(e *state.Environment) *api.ReplicatedEnvironment {

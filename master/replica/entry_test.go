@@ -82,6 +82,11 @@ func commands() []state.Command {
 		state.Expire{Job: "a", At: at, Running: running},
 		state.Fail{Attempt: commit.Attempt, Damaged: true, ExceededBytes: 1 << 30, Replan: state.Replan{Plan: logged.Plan, Splits: []plan.Split{{Opaque: []string{"\xff"}}}}, At: at, Running: running},
 		state.Note{Job: "a", Text: "another master leads", At: at},
+		state.Note{Job: "a", Incident: state.Incident{
+			Kind: state.WorkLost, Stage: 1, Worker: "w1", Drained: true, Store: "s3://b", Detail: "503", Micros: 2,
+		}},
+		state.Abort{Job: "a", Ending: state.RolledBack},
+		state.Lose{Worker: "w1", Drained: true},
 		state.Expire{Job: "a", At: at},
 		state.Audit{User: "ann", Action: "add master", Subject: "m4", At: at},
 		state.Publish{Job: "without a time"},

@@ -299,6 +299,7 @@ func failureFrom(m *api.SnapshotRecord_Failure) (*state.Failure, error) {
 	}
 	class, err := classOf(m.GetClass())
 	return &state.Failure{
-		Attempt: attempt(m.GetAttempt()), Worker: m.GetWorker(), Class: class, Message: m.GetMessage(), At: timeOf(m.GetAtUnixNanos()), ExceededBytes: m.GetExceededBytes(),
+		Attempt: attempt(m.GetAttempt()), Worker: m.GetWorker(), Class: class, Message: m.GetMessage(),
+		At: timeOf(m.GetAtUnixNanos()), ExceededBytes: m.GetExceededBytes(), Ending: ending(m),
 	}, err
 }

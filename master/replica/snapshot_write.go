@@ -209,6 +209,7 @@ func failureOf(f *state.Failure) *api.SnapshotRecord_Failure {
 		return nil
 	}
 	return &api.SnapshotRecord_Failure{
-		Attempt: attemptOf(f.Attempt), Worker: f.Worker, Class: uint32(f.Class), Message: f.Message, AtUnixNanos: nanos(f.At), ExceededBytes: f.ExceededBytes,
+		Attempt: attemptOf(f.Attempt), Worker: f.Worker, Class: uint32(f.Class), Message: f.Message,
+		AtUnixNanos: nanos(f.At), ExceededBytes: f.ExceededBytes, Ending: uint32(f.Ending),
 	}
 }

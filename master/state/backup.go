@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"fletch/fault"
@@ -25,7 +24,7 @@ func (s Snapshot) Backup(user string, at time.Time) Snapshot {
 	m := New()
 	for _, j := range s.Jobs {
 		if !j.Status.Ended() {
-			why := Failure{Class: fault.Permanent, Message: undecidedMessage, At: at}
+			why := Failure{Class: fault.Permanent, Message: undecidedMessage, Ending: BackedUp, At: at}
 			if j.Decided {
 				why.Message = decidedMessage
 			}
@@ -62,7 +61,7 @@ func (s Snapshot) IsBackup() bool {
 // Unfinished returns the jobs that had not ended when this backup was taken.
 func (s Snapshot) Unfinished() []*Job {
 	return slices.DeleteFunc(slices.Clone(s.Jobs), func(j *Job) bool {
-		return j.Failure == nil || !strings.HasPrefix(j.Failure.Message, restoredMessage) || !j.Finished.Equal(s.Audit[len(s.Audit)-1].At)
+		return j.Failure == nil || j.Failure.Ending != BackedUp || !j.Finished.Equal(s.Audit[len(s.Audit)-1].At)
 	})
 }
 

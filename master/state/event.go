@@ -9,8 +9,9 @@ import (
 
 // Event is something that happened to a job, described for people.
 type Event struct {
-	At   time.Time
-	Text string
+	At       time.Time
+	Text     string
+	Incident Incident
 }
 
 // A job keeps its latest events, and as much of each text as fits on a line.
@@ -21,9 +22,10 @@ const (
 
 // Note adds an event to a job that has not ended.
 type Note struct {
-	Job  string
-	Text string
-	At   time.Time
+	Job      string
+	Text     string
+	Incident Incident
+	At       time.Time
 }
 
 func (c Note) apply(m *Machine) (Outcome, error) {
@@ -31,15 +33,19 @@ func (c Note) apply(m *Machine) (Outcome, error) {
 		if j.Status.Ended() {
 			return j, j.open()
 		}
-		return j.note(c.At, c.Text), nil
+		return j.noteIncident(c.At, c.Text, c.Incident), nil
 	})
 }
 
-// note returns the job with one more event. An event that is already there changes nothing, so a command may be sent
-// again.
-func (j *Job) note(at time.Time, text string) *Job {
-	e := Event{At: at, Text: cut(text, maxEventText)}
-	if slices.Contains(j.Events, e) {
+// note returns the job with one more event.
+func (j *Job) note(at time.Time, text string) *Job { return j.noteIncident(at, text, Incident{}) }
+
+// noteIncident is note with an incident. An event that is already there changes nothing, so a command may be sent
+// again. Incidents are not compared, because some masters may lack them.
+func (j *Job) noteIncident(at time.Time, text string, incident Incident) *Job {
+	incident.Store, incident.Detail = cut(incident.Store, maxEventText), cut(incident.Detail, maxEventText)
+	e := Event{At: at, Text: cut(text, maxEventText), Incident: incident}
+	if slices.ContainsFunc(j.Events, func(old Event) bool { return old.At.Equal(at) && old.Text == e.Text }) {
 		return j
 	}
 	after := *j

@@ -81,13 +81,14 @@ type Abort struct {
 	Job     string
 	Class   fault.Class
 	Message string
+	Ending  Ending
 	At      time.Time
 }
 
 func (c Abort) apply(m *Machine) (Outcome, error) { return m.change(c.Job, c.change) }
 
 func (c Abort) change(j *Job) (*Job, error) {
-	why := Failure{Class: c.Class, Message: cut(c.Message, maxMessage), At: c.At}
+	why := Failure{Class: c.Class, Message: cut(c.Message, maxMessage), Ending: c.Ending, At: c.At}
 	switch {
 	case j.Status == Failed && *j.Failure == why:
 		return j, nil

@@ -123,7 +123,8 @@ func (j *Job) nextRounds(ws workers, at time.Time) *Job {
 			l.Saved.Blocks, l.Current.Pieces = nil, nil
 		}
 		// The round may need blocks of other stages that were given up while no stage read them.
-		j = j.beginRound(&l, at).reopenGone(ws, Failure{Message: "the next round of a loop needs blocks of a lost worker", At: at})
+		why := Failure{Message: "the next round of a loop needs blocks of a lost worker", At: at}
+		j = j.beginRound(&l, at).reopenGone(ws, why, Incident{})
 	}
 	return j
 }
@@ -229,7 +230,8 @@ func (l *loss) rollBack(from *Loop, to LoopState) {
 	loop.Current, loop.Saved = to, to
 	loop.Rollbacks++
 	text := fmt.Sprintf("%s goes back from round %d to round %d: %s", loop.Name, from.Current.Round+1, to.Round+1, l.why.Message)
-	l.job = l.job.beginRound(&loop, l.why.At).note(l.why.At, text)
+	incident := Incident{Kind: LoopRolledBack, Worker: l.incident.Worker, Drained: l.incident.Drained}
+	l.job = l.job.beginRound(&loop, l.why.At).noteIncident(l.why.At, text, incident)
 	for _, s := range l.job.writers(loop.Next) {
 		l.restartReaders(s.ID)
 	}

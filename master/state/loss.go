@@ -51,8 +51,9 @@ type loss struct {
 	job       *Job // as it is after the loss so far
 	workers   workers
 	why       Failure
-	restarted []bool // stages that have restarted all their tasks
-	reopened  int    // committed tasks that became pending again
+	incident  Incident // of kind WorkLost if a lost worker is the cause
+	restarted []bool   // stages that have restarted all their tasks
+	reopened  int      // committed tasks that became pending again
 }
 
 func newLoss(j *Job, ws workers, why Failure) *loss {
@@ -95,8 +96,9 @@ func (l *loss) cutOff(reader AttemptID, worker string) {
 
 // reopenGone makes tasks pending again if no worker holds their blocks and the blocks are still needed, with everything
 // that follows from it.
-func (j *Job) reopenGone(ws workers, why Failure) *Job {
+func (j *Job) reopenGone(ws workers, why Failure, incident Incident) *Job {
 	l := newLoss(j, ws, why)
+	l.incident = incident
 	l.restoreInvariants(len(j.Stages) - 1)
 	return l.withEvent()
 }
@@ -107,9 +109,10 @@ func (l *loss) withEvent() *Job {
 	case 0:
 		return l.job
 	case 1:
-		return l.job.note(l.why.At, "a finished task runs again: "+l.why.Message)
+		return l.job.noteIncident(l.why.At, "a finished task runs again: "+l.why.Message, l.incident)
 	}
-	return l.job.note(l.why.At, fmt.Sprintf("%d finished tasks run again: %s", l.reopened, l.why.Message))
+	text := fmt.Sprintf("%d finished tasks run again: %s", l.reopened, l.why.Message)
+	return l.job.noteIncident(l.why.At, text, l.incident)
 }
 
 // restoreInvariants restores the invariants, from stage last back to the first.

@@ -145,7 +145,19 @@ type Failure struct {
 	At      time.Time
 	// ExceededBytes is the memory of the worker if the attempt was killed for using too much, and otherwise zero.
 	ExceededBytes int64
+	Ending        Ending
 }
+
+// Ending marks the failures of jobs that are shown in a special way. It is zero for all others. The numbers are stored.
+type Ending uint32
+
+// The endings.
+const (
+	// RolledBack is that of Cancel.AfterRollback. A commit that was stopped in doubt has the same class.
+	RolledBack Ending = iota + 1
+	// BackedUp is that of a job that was unfinished in Snapshot.Backup.
+	BackedUp
+)
 
 // failed returns an attempt's failure, or nil.
 func (t *Task) failed(id AttemptID) *Failure {

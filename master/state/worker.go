@@ -46,10 +46,11 @@ type Register struct {
 // Lose declares a worker lost. It is refused as Fenced if the worker has another epoch, because it has come back
 // meanwhile.
 type Lose struct {
-	Worker string
-	Epoch  uint64
-	Reason string // such as "its process has ended"
-	At     time.Time
+	Worker  string
+	Epoch   uint64
+	Reason  string // such as "its process has ended"
+	Drained bool   // see Incident
+	At      time.Time
 	// Running are attempts that ended with the worker. They are for the journals of their jobs.
 	Running []Ordered
 }
@@ -81,7 +82,7 @@ func (c Register) apply(m *Machine) (Outcome, error) {
 	raise := !w.Lost && w.Incarnation != c.Incarnation
 	w = Worker{ID: c.Worker, Incarnation: c.Incarnation, Address: c.Address, Epoch: w.Epoch}
 	if raise {
-		w.Epoch = m.nextEpoch(w, Failure{Worker: w.ID, Message: fmt.Sprintf("worker %s has started again", w.ID), At: c.At})
+		w.Epoch = m.nextEpoch(w, c.At, "has started again", false)
 	}
 	m.workers[w.ID] = w
 	return Outcome{Worker: w}, nil
@@ -108,20 +109,21 @@ func (c Lose) apply(m *Machine) (Outcome, error) {
 		return Outcome{Worker: w}, fault.WithClass(fault.Fenced, fmt.Errorf("worker %s is in epoch %d, not in %d", c.Worker, w.Epoch, c.Epoch))
 	}
 	w.Lost, w.LostAt = true, c.At
-	w.Epoch = m.nextEpoch(w, Failure{Worker: w.ID, Message: fmt.Sprintf("worker %s was lost: %s", w.ID, cut(c.Reason, maxWorkerText)), At: c.At})
+	w.Epoch = m.nextEpoch(w, c.At, "was lost: "+cut(c.Reason, maxWorkerText), c.Drained)
 	m.workers[w.ID] = w
 	return Outcome{Worker: w}, nil
 }
 
 // nextEpoch gives a worker the next epoch and returns it. What the worker held in the earlier one is lost.
-func (m *Machine) nextEpoch(w Worker, why Failure) uint64 {
+func (m *Machine) nextEpoch(w Worker, at time.Time, what string, drained bool) uint64 {
+	why := Failure{Worker: w.ID, Message: fmt.Sprintf("worker %s %s", w.ID, what), At: at}
 	_, known := m.workers[w.ID]
 	m.epoch++
 	w.Epoch = m.epoch
 	m.workers[w.ID] = w
 	for _, j := range m.Active() {
 		if known { // a new worker held nothing
-			m.replace(j, j.reopenGone(m.workers, why))
+			m.replace(j, j.reopenGone(m.workers, why, Incident{Kind: WorkLost, Worker: w.ID, Drained: drained}))
 		}
 	}
 	return m.epoch

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"encoding/json"
 
 	"fletch/master/journal"
 	"fletch/master/state"
@@ -41,6 +42,7 @@ func (j *journals) check(id string, text []byte) {
 		j.world.violated(journalComplete, "%s: %v", id, err)
 		return
 	}
+	j.checkIncidents(text)
 	if r.End.Job.State != "succeeded" {
 		return
 	}
@@ -60,6 +62,20 @@ func (j *journals) check(id string, text []byte) {
 				j.world.violated(journalComplete, "%s: stage %d, task %d has %d attempts that count", id, s.ID, i, n)
 				return
 			}
+		}
+	}
+}
+
+// checkIncidents checks that the incident of each note is what a master of version 1.9 reads from its text.
+func (j *journals) checkIncidents(text []byte) {
+	for line := range bytes.Lines(text) {
+		var note journal.Note
+		if !bytes.HasPrefix(line, []byte(`{"event":"note"`)) || json.Unmarshal(line, &note) != nil {
+			continue
+		}
+		old, err := journal.Parse(bytes.Replace(line, []byte(`"incident":`), []byte(`"unknown":`), 1))
+		if err != nil || old.(*journal.Note).Incident != note.Incident {
+			j.world.violated(journalComplete, "%s reads as %+v: %v", line, old, err)
 		}
 	}
 }

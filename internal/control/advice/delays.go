@@ -4,13 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"fletch/internal/text/units"
 	"fletch/master/journal"
+	"fletch/master/state"
 	"fletch/report"
 )
 
@@ -93,10 +92,10 @@ func (a *analysis) lostWork(cost float64) *report.Advice {
 		what = append(what, units.Plural(running, "running task"))
 	}
 	network := ""
-	for _, n := range a.notes {
-		if match := unreachableEvent.FindStringSubmatch(n.Text); match != nil {
-			network = fmt.Sprintf(" Worker %s was suspended: %s.", match[1], match[2])
-			delete(workers, match[1])
+	for _, n := range a.incidents {
+		if n.Kind == state.WorkerUnreachable {
+			network = fmt.Sprintf(" Worker %s was suspended: %s.", n.Worker, n.Detail)
+			delete(workers, n.Worker)
 		}
 	}
 	remedy := " Before a machine goes away, drain its worker, or run it with --ephemeral, so that it hands its work over."
@@ -109,20 +108,14 @@ func (a *analysis) lostWork(cost float64) *report.Advice {
 		a.part(cost), strings.Join(what, " and "), workerNames("after the loss of", workers), network+remedy)
 }
 
-// unreachableEvent matches the event about a worker that is cut off from its peers, which has the address and the remedy.
-var unreachableEvent = regexp.MustCompile(`^worker (\S+) is suspended: (.* can't reach .*)`)
-
-// lossEvent matches the events about work that was lost with a worker.
-var lossEvent = regexp.MustCompile(`(?: runs? again:| to round \d+:| ended with) worker ([^ ,]+)(?:, which)? (?:was lost|has started again)`)
-
 // lostWorkers returns the workers with which work was lost, and whether all of them had notice. An output may have moved since its attempt,
 // so only the events know which worker has lost it.
 func (a *analysis) lostWorkers() (workers map[string]bool, drained bool) {
 	workers, drained = map[string]bool{}, true
-	for _, n := range a.notes {
-		if match := lossEvent.FindStringSubmatch(n.Text); match != nil {
-			workers[match[1]] = true
-			drained = drained && strings.Contains(n.Text, "was lost: it has left")
+	for _, n := range a.incidents {
+		if n.Kind == state.WorkLost || n.Kind == state.LoopRolledBack && n.Worker != "" {
+			workers[n.Worker] = true
+			drained = drained && n.Drained
 		}
 	}
 	return workers, drained && len(workers) > 0
@@ -160,13 +153,12 @@ func workerNames(preposition string, workers map[string]bool) string {
 type shortage struct{ from, to float64 }
 
 func (a *analysis) shortages() (all []shortage) {
-	for _, n := range a.notes {
-		var id int
-		if _, err := fmt.Sscanf(n.Text, "stage %d needs a worker", &id); err != nil || a.partial {
+	for _, n := range a.incidents {
+		if n.Kind != state.WorkerNeeded || a.partial {
 			continue
 		}
-		s := shortage{float64(n.At), a.total}
-		if i := slices.IndexFunc(a.stages, func(f *figures) bool { return f.ID == id }); i >= 0 {
+		s := shortage{n.at, a.total}
+		if i := slices.IndexFunc(a.stages, func(f *figures) bool { return f.ID == n.Stage }); i >= 0 {
 			for _, t := range a.stages[i].all {
 				if t.end() > s.from && t.outcome != journal.Lost || t.start > s.from {
 					s.to = min(s.to, t.start)
@@ -185,19 +177,17 @@ type slotWait struct {
 }
 
 func (a *analysis) slotWaits() (all []slotWait) {
-	for _, n := range a.notes {
-		text, reason, _ := strings.Cut(strings.TrimPrefix(n.Text, "waited "), " for slots: ")
-		if d, err := time.ParseDuration(text); err == nil && d > 0 {
-			all = append(all, slotWait{float64(n.At), float64(d.Microseconds()), cmp.Or(reasons[reason], noSlot)})
+	for _, n := range a.incidents {
+		if c, isWait := waitCauses[n.Kind]; isWait && n.Micros > 0 {
+			all = append(all, slotWait{n.at, float64(n.Micros), c})
 		}
 	}
 	return all
 }
 
-// reasons has the texts of package lead, which stored journals have too.
-var reasons = map[string]cause{
-	"other jobs had the workers' memory": admission,
-	"no worker was available":            noWorker,
-	"no worker that fits was available":  noWorker,
-	"its user's limit was reached":       userLimit,
+var waitCauses = map[state.IncidentKind]cause{
+	state.AdmissionWait: admission,
+	state.WorkerWait:    noWorker,
+	state.QuotaWait:     userLimit,
+	state.SlotWait:      noSlot,
 }

@@ -8,6 +8,7 @@ import (
 
 	"fletch/internal/plan"
 	"fletch/master/journal"
+	"fletch/master/state"
 )
 
 // History is what the advice needs of a journal. The zero value is ready for the first line. It is not safe for concurrent use.
@@ -20,7 +21,7 @@ type History struct {
 	keys      map[int]*journal.Key // by exchange
 	rounds    map[int]int          // by loop: the current round, from zero
 	stages    []*stage             // by ID
-	notes     []*journal.Note
+	incidents []incident
 	end       *journal.End
 	plans     []float64 // when stages were planned
 	latest    float64   // the end of the last attempt
@@ -33,6 +34,11 @@ const (
 	maxMemoryBytes = 100e6
 	attemptBytes   = 200 // with the references to it
 )
+
+type incident struct {
+	state.Incident
+	at float64
+}
 
 type stage struct {
 	journal.Stage
@@ -116,11 +122,11 @@ func (h *History) take(line any) {
 			h.keys[l.Exchange] = l
 		}
 	case *journal.Note:
-		if strings.Contains(l.Text, " goes back from round ") {
+		if l.Incident.Kind == state.LoopRolledBack {
 			previous.excuse()
 		}
-		if !strings.HasPrefix(l.Text, "an attempt ") { // there may be very many, and the attempts say the same
-			h.notes = append(h.notes, l)
+		if l.Incident.Kind != "" {
+			h.incidents = append(h.incidents, incident{l.Incident, float64(l.At)})
 		}
 	case *journal.Written:
 		h.partial = h.partial || l.Partial

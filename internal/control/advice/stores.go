@@ -4,10 +4,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"fletch/internal/diag/outage"
 	"fletch/master/journal"
+	"fletch/master/state"
 	"fletch/report"
 )
 
@@ -17,21 +17,17 @@ type downtime struct {
 	from, to      float64
 }
 
-// outages reads the events of package outage.
+// outages pairs the beginnings and ends of outages.
 func (a *analysis) outages() (all []*downtime) {
 	open := map[string]*downtime{}
-	for _, n := range a.notes {
-		if rest, ok := strings.CutPrefix(n.Text, "waiting for store "); ok {
-			if store, answer, _ := strings.Cut(rest, ": "); open[store] == nil { // a new leader says it again
-				open[store] = &downtime{store, answer, float64(max(n.At-outage.Threshold.Microseconds(), 0)), float64(n.At)}
-				all = append(all, open[store])
-			}
-		}
-		store, after, _ := strings.Cut(strings.TrimPrefix(n.Text, "store "), " answers again after ")
-		if lasted, err := time.ParseDuration(after); err == nil && open[store] != nil {
-			o := open[store]
-			o.from, o.to = max(min(o.from, float64(n.At-lasted.Microseconds())), 0), float64(n.At)
-			delete(open, store)
+	for _, n := range a.incidents {
+		switch o := open[n.Store]; {
+		case n.Kind == state.StoreDown && o == nil: // a new leader says it again
+			open[n.Store] = &downtime{n.Store, n.Detail, max(n.at-float64(outage.Threshold.Microseconds()), 0), n.at}
+			all = append(all, open[n.Store])
+		case n.Kind == state.StoreUp && o != nil:
+			o.from, o.to = max(min(o.from, n.at-float64(n.Micros)), 0), n.at
+			delete(open, n.Store)
 		}
 	}
 	for store, o := range open {

@@ -18,7 +18,7 @@ func (a *analysis) stragglers(outage bool) (list []*report.Advice) {
 	var done []*attempt
 	for _, f := range a.computing() {
 		done = append(done, f.done...)
-		if w := a.slowWorker(f); w != nil && !outage && !a.cutsFiles(f) && (worker == nil || w.Seconds > worker.Seconds) {
+		if w := a.slowWorker(f); w != nil && !outage && !f.CutsFiles && (worker == nil || w.Seconds > worker.Seconds) {
 			worker = w
 		}
 	}
@@ -27,7 +27,7 @@ func (a *analysis) stragglers(outage bool) (list []*report.Advice) {
 		cores = cmp.Or(a.end.Job.Parallelism, cores)
 	}
 	for _, f := range a.computing() {
-		if a.cutsFiles(f) {
+		if f.CutsFiles {
 			list = append(list, a.fewFiles(f, cores))
 			continue
 		}
@@ -49,15 +49,6 @@ func (a *analysis) stragglers(outage bool) (list []*report.Advice) {
 func (a *analysis) usesLocalPool(f *figures) bool {
 	return f.slowest != nil && f.slowest.worker == "" &&
 		slices.ContainsFunc(f.Operators, func(id int) bool { return strings.HasPrefix(a.operators[id].Op, "arrowio.Pipe") })
-}
-
-// cutsFiles reports whether a stage writes or measures files of a size. Its tasks are not alike: only those in which a file begins have work.
-func (a *analysis) cutsFiles(f *figures) bool {
-	sink, keeps := strings.CutSuffix(f.root.Op, ".keep")
-	return keeps && slices.ContainsFunc(f.Writes, func(id int) bool {
-		out := a.operators[id]
-		return out.Kind == "sink" && out.Op == sink || out.Op == sink+".measure"
-	})
 }
 
 // fewFiles finds such a stage that leaves cores idle.

@@ -27,10 +27,13 @@ type outage struct {
 	ended         time.Time            // when its end was announced; zero before
 }
 
-// Event is the beginning or the end of an outage. The advice about a job parses its text.
+// Event is the beginning or the end of an outage.
 type Event struct {
-	Level slog.Level
-	Text  string
+	Level  slog.Level
+	Text   string
+	Store  string
+	Answer string        // only at the beginning
+	Lasted time.Duration // only at the end
 }
 
 // Observe records a status that a process has reported.
@@ -48,7 +51,7 @@ func (t *Tracker) Observe(now time.Time, process string, s Status) []Event {
 	}
 	o := &outage{store: s.Store, answer: s.Answer, began: now.Add(-s.Waited), last: now, waiting: map[string]time.Time{process: now}}
 	t.outages = append(t.outages, o)
-	return []Event{{slog.LevelWarn, "waiting for " + o.String()}}
+	return []Event{{Level: slog.LevelWarn, Text: "waiting for " + o.String(), Store: o.store, Answer: o.answer}}
 }
 
 // Tick forgets the processes that have stopped reporting, because they are gone or their requests were cancelled.
@@ -105,7 +108,9 @@ func (o *outage) end(now time.Time) []Event {
 		return nil
 	}
 	o.ended = now
-	return []Event{{slog.LevelInfo, fmt.Sprintf("store %s answers again after %v", o.store, o.last.Sub(o.began).Round(time.Second))}}
+	lasted := o.last.Sub(o.began).Round(time.Second)
+	text := fmt.Sprintf("store %s answers again after %v", o.store, lasted)
+	return []Event{{Level: slog.LevelInfo, Text: text, Store: o.store, Lasted: lasted}}
 }
 
 func (o *outage) String() string { return "store " + o.store + ": " + o.answer }
