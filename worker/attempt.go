@@ -200,7 +200,7 @@ func (a *agent) succeed(t *attempt, m *api.AttemptEnded) {
 func (a *agent) fail(t *attempt, err error) {
 	m := api.ErrorOf(err)
 	if death, ok := errors.AsType[*deathError](err); ok {
-		m.OutOfMemory = death.outOfMemory
+		m.OutOfMemory, m.Disk = death.outOfMemory, death.disk
 	}
 	a.finish(t, &api.AttemptEnded{Attempt: t.name, Error: m})
 }
@@ -223,9 +223,9 @@ func (a *agent) finish(t *attempt, m *api.AttemptEnded) {
 func (a *agent) conclude(epoch uint64, m *api.AttemptEnded) {
 	m.Epoch = epoch
 	a.outcomes.add(m)
-	if lacksSpace(m) || a.namesDisk(m) {
+	if f := a.classify(m); f.noSpace || f.local {
 		a.outcomes.hold(m.GetAttempt(), true)
-		a.disk.failures = append(a.disk.failures, m)
+		a.disk.failures = append(a.disk.failures, f)
 	}
 	a.link.wake()
 }

@@ -20,10 +20,10 @@ type disk struct {
 
 	last      survey
 	surveying bool
-	took      time.Duration       // by the latest survey
-	due       time.Time           // of the next survey
-	failures  []*api.AttemptEnded // that wait for the next survey to explain them
-	filler    string              // a job, or empty
+	took      time.Duration // by the latest survey
+	due       time.Time     // of the next survey
+	failures  []diskFailure // that wait for the next survey to explain them
+	filler    string        // a job, or empty
 	filledAt  time.Time
 }
 
@@ -51,20 +51,25 @@ func (a *agent) exceedsDisk() bool {
 	return a.config.DiskBytes > 0 && a.disk.stored.Load() >= a.config.DiskBytes
 }
 
-// lacksSpace reports whether a failure is that of a full disk. Only the text can tell, as it may come from any program, or an earlier release.
-func lacksSpace(m *api.AttemptEnded) bool {
-	text := strings.ToLower(m.GetError().GetMessage())
-	return strings.Contains(text, syscall.ENOSPC.Error()) || strings.Contains(text, syscall.EDQUOT.Error())
+// diskFailure is the end of an attempt that the disk may have caused.
+type diskFailure struct {
+	end     *api.AttemptEnded
+	job     string
+	noSpace bool // some disk was full
+	local   bool // it is about a file of this worker
 }
 
-// namesDisk reports whether a failure is about a file of this worker.
-func (a *agent) namesDisk(m *api.AttemptEnded) bool {
-	return strings.Contains(m.GetError().GetMessage(), a.dir.path+"/")
-}
-
-func jobOf(m *api.AttemptEnded) string {
-	id, _, _ := strings.Cut(m.GetAttempt(), "_")
-	return id
+// classify returns what the end of an attempt says about the disk. Unless the agent itself has ended the attempt, it
+// looks for the operating system's words: the failure may come from any program that the job runs, such as sort.
+func (a *agent) classify(m *api.AttemptEnded) diskFailure {
+	job, _, _ := strings.Cut(m.GetAttempt(), "_")
+	if m.GetError().GetDisk() == api.Error_EXCEEDED {
+		return diskFailure{end: m, job: job, noSpace: true, local: true}
+	}
+	text := m.GetError().GetMessage()
+	says := func(errno syscall.Errno) bool { return strings.Contains(strings.ToLower(text), errno.Error()) }
+	noSpace := says(syscall.ENOSPC) || says(syscall.EDQUOT)
+	return diskFailure{end: m, job: job, noSpace: noSpace, local: strings.Contains(text, a.dir.path+"/")}
 }
 
 // checkDisk starts a survey if one is due.
@@ -96,7 +101,7 @@ func (a *agent) surveyed(now time.Time, s *survey) {
 		a.collectFiles()
 	}
 	freeing := false
-	if filler := s.filler(&d.last, a.namesDisk); filler != "" {
+	if filler := s.filler(&d.last); filler != "" {
 		if d.filler == "" {
 			d.filler, d.filledAt = filler, now
 			a.config.Log.Warn("a job has filled the disk", "job", filler, "bytes", s.jobs[filler].total(), "free", s.free)
@@ -111,8 +116,9 @@ func (a *agent) surveyed(now time.Time, s *survey) {
 			}
 		}
 	}
-	for _, m := range s.failures {
-		if m.Error.Disk = a.diskCause(m, s); m.Error.Disk == api.Error_CROWDED_OUT {
+	for _, f := range s.failures {
+		m := f.end
+		if m.Error.Disk = a.diskCause(f, s); m.Error.Disk == api.Error_CROWDED_OUT {
 			m.Error.Class, m.Result = uint32(fault.Interrupted), nil // a step without a result is tried again
 		}
 		a.outcomes.hold(m.GetAttempt(), false)
@@ -133,23 +139,25 @@ func (a *agent) stopWriting(id string, s *survey) bool {
 		}
 	}
 	if c := j.child; c.killReason == nil {
-		c.killReason = &killReason{class: fault.Retryable, what: fmt.Sprintf("%v: the job had %s in %s, and %s were left: "+
-			"give the workers larger disks (or --disk), or make the job store less", syscall.ENOSPC, units.Memory(s.jobs[id].total()), a.dir.path+"/", units.Memory(s.free))}
+		what := fmt.Sprintf("%v: the job had %s in %s/, and %s were left: "+
+			"give the workers larger disks (or --disk), or make the job store less",
+			syscall.ENOSPC, units.Memory(s.jobs[id].total()), a.dir.path, units.Memory(s.free))
+		c.killReason = &killReason{what: what, class: fault.Retryable, disk: api.Error_EXCEEDED}
 		c.process.kill()
 	}
 	return true
 }
 
 // diskCause says what the disk has to do with a failure.
-func (a *agent) diskCause(m *api.AttemptEnded, s *survey) api.Error_Disk {
+func (a *agent) diskCause(f diskFailure, s *survey) api.Error_Disk {
 	switch filler := a.disk.filler; {
 	case s.broken:
 		return api.Error_BROKEN
-	case !lacksSpace(m):
+	case !f.noSpace:
 		return api.Error_UNRELATED
-	case filler != "" && filler != jobOf(m):
+	case filler != "" && filler != f.job:
 		return api.Error_CROWDED_OUT
-	case filler == "" && !s.hasRoom() && (s.free == 0 || a.namesDisk(m)): // otherwise an output may be what is full
+	case filler == "" && !s.hasRoom() && (s.free == 0 || f.local): // otherwise an output may be what is full
 		return api.Error_BROKEN
 	}
 	return api.Error_EXCEEDED

@@ -112,14 +112,21 @@ func TestBlameOnALargeDisk(t *testing.T) {
 		"foreign data":             {100, 0, "/worker/x", api.Error_BROKEN},
 		"a job has taken the rest": {900, 0, "/worker/x", api.Error_CROWDED_OUT},
 	} {
-		m := &api.AttemptEnded{Attempt: "b_0", Error: &api.Error{Message: c.path + ": no space left on device"}}
-		s := &survey{size: 1 << 40, used: c.usedMiB << 20, free: c.freeMiB << 20, failures: []*api.AttemptEnded{m},
-			jobs: map[string]footprint{"a": {weight: 1, bytes: c.usedMiB << 20}, "b": {weight: 1}}}
 		a := &agent{Worker: &Worker{dir: &directory{path: "/worker"}}}
-		a.disk.filler = s.filler(s, a.namesDisk)
-		if got := a.diskCause(m, s); got != c.want {
+		f := a.classify(&api.AttemptEnded{Attempt: "b_0", Error: &api.Error{Message: c.path + ": no space left on device"}})
+		s := &survey{size: 1 << 40, used: c.usedMiB << 20, free: c.freeMiB << 20, failures: []diskFailure{f},
+			jobs: map[string]footprint{"a": {weight: 1, bytes: c.usedMiB << 20}, "b": {weight: 1}}}
+		a.disk.filler = s.filler(s)
+		if got := a.diskCause(f, s); got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
+	}
+}
+
+func TestOwnKillNeedsNoText(t *testing.T) {
+	a := &agent{Worker: &Worker{dir: &directory{path: "/worker"}}}
+	if f := a.classify(&api.AttemptEnded{Error: &api.Error{Disk: api.Error_EXCEEDED}}); !f.noSpace || !f.local {
+		t.Errorf("it is classified as %+v", f)
 	}
 }
 
@@ -148,9 +155,9 @@ func TestFiller(t *testing.T) {
 	} {
 		s := of(c.now, c.foreign)
 		if s.passing = c.passing; c.failed != "" {
-			s.failures = []*api.AttemptEnded{{Attempt: c.failed + "_0", Error: &api.Error{Message: "no space left on device"}}}
+			s.failures = []diskFailure{{job: c.failed, noSpace: true, local: true}}
 		}
-		if got := s.filler(of(c.before, c.foreign), func(*api.AttemptEnded) bool { return true }); got != c.want {
+		if got := s.filler(of(c.before, c.foreign)); got != c.want {
 			t.Errorf("%s: the filler is %q, want %q", name, got, c.want)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/api"
 	"fletch/fault"
 	"fletch/worker/confine"
 )
@@ -18,6 +19,7 @@ type deathError struct {
 	text        string
 	frames      string
 	outOfMemory bool
+	disk        api.Error_Disk
 }
 
 func (e *deathError) Error() string { return e.text }

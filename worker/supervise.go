@@ -18,6 +18,7 @@ type killReason struct {
 	what        string
 	class       fault.Class // for attempts that were not stopped
 	outOfMemory bool        // a larger worker may help
+	disk        api.Error_Disk
 }
 
 // respawnAfter is how long the agent waits before it replaces a dead spare.
@@ -186,7 +187,7 @@ func (a *agent) blame(c *child, x exit) {
 		d := parseDump(x.dump)
 		death.frames = d.userFrames()
 	}
-	death.text, death.outOfMemory = v.what, v.outOfMemory
+	death.text, death.outOfMemory, death.disk = v.what, v.outOfMemory, v.disk
 	if v.what != "" {
 		a.config.Log.Warn("an executor died", "job", j.order.GetJob(), "cause", v.what)
 		j.log.add("ERROR", v.what)

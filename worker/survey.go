@@ -10,7 +10,6 @@ import (
 	"syscall"
 	"time"
 
-	"fletch/api"
 	"fletch/internal/sys/machine"
 )
 
@@ -19,7 +18,7 @@ type survey struct {
 	jobs     map[string]footprint
 	owners   map[string]string   // by directory, its job
 	needed   map[string][]string // see neededFiles
-	failures []*api.AttemptEnded // that came before it
+	failures []diskFailure       // that came before it
 
 	size, free int64 // zero if they are unknown
 	used       int64 // by the jobs
@@ -106,12 +105,12 @@ func (s *survey) hasRoom() bool {
 // nearlyFull reports whether only a reserve is left, with which the other jobs go on while the largest one is stopped.
 func (s *survey) nearlyFull() bool { return s.size > 0 && s.free+s.passing < min(s.room()/20, 1<<30) }
 
-// filler returns the job that has filled the disk since the survey before, or "". isLocal says whether a failure is about this disk.
-func (s *survey) filler(before *survey, isLocal func(*api.AttemptEnded) bool) string {
+// filler returns the job that has filled the disk since the survey before, or "".
+func (s *survey) filler(before *survey) string {
 	failed := map[string]bool{}
-	for _, m := range s.failures {
-		if lacksSpace(m) && (isLocal(m) || s.nearlyFull()) {
-			failed[jobOf(m)] = true
+	for _, f := range s.failures {
+		if f.noSpace && (f.local || s.nearlyFull()) {
+			failed[f.job] = true
 		}
 	}
 	switch {
