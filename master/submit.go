@@ -115,23 +115,10 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 	if version.number < 4 { // an older master does not know plan.TaskRule.Exact and FewRuns
 		graph.PlanVersion = min(graph.PlanVersion, 1)
 	}
-	if version.number < 3 { // an older master derives the plan, and drops what programs say since 1.9
-		if slices.ContainsFunc(graph.Nodes, func(n plan.Node) bool { return n.Enumerates() }) {
-			return c, version.require(3, "jobs with Enumerate")
+	if version.number < 3 {
+		if err := makeLegacy(&c, version); err != nil {
+			return c, err
 		}
-		if graph.SplitBytes != 0 {
-			return c, version.require(3, "jobs with --split-size")
-		}
-		c.Legacy, c.Lookups, graph.PlanVersion, graph.Run = true, graph.MayLookUp(), 0, nil
-		for i := range graph.Nodes {
-			graph.Nodes[i].Sort, graph.Nodes[i].Connector = nil, graph.Nodes[i].Connector.Bare()
-		}
-	}
-	if version.number < 2 {
-		if c.Settings.Priority != 0 {
-			return c, version.require(2, "priorities")
-		}
-		dropFilters(graph)
 	}
 	if err := graph.CheckQuarantine(c.Settings.MaxFailedRecords); err != nil {
 		return c, fault.WithClass(fault.Permanent, err)
@@ -166,14 +153,6 @@ func protocolOf(r *api.SubmitRequest, graph *plan.Graph, version clusterVersion)
 		return said, version.require(minVersion, "jobs")
 	}
 	return needed, version.require(2, "jobs with connectors, calls, checkpoints, loops, variables, secrets or files")
-}
-
-// dropFilters removes what masters before version 1.8 would drop from a graph, so that all masters plan the same stages.
-func dropFilters(g *plan.Graph) {
-	for i := range g.Nodes {
-		g.Nodes[i] = g.Nodes[i].WithoutOptional()
-		g.Nodes[i].Filtered, g.Nodes[i].Reduces, g.Nodes[i].Options = nil, 0, ""
-	}
 }
 
 // ensureOnQuorum makes sure that a majority of the masters, including this one, has a plugin or program.

@@ -5,7 +5,6 @@ import (
 
 	"fletch/api"
 	"fletch/internal/diag/outage"
-	"fletch/storage"
 )
 
 // childTraffic is what an executor has reported about its traffic.
@@ -51,16 +50,6 @@ func (a *agent) checkOutages(now time.Time) {
 func (a *agent) logOutages(c *child, events []outage.Event) {
 	for _, e := range events {
 		a.config.Log.Log(a.ctx, e.Level, e.Text, "job", c.job.order.GetJob())
-	}
-}
-
-// bill counts the traffic in the result of an attempt, for executors before version 1.8. Later ones have reported it already.
-func (a *agent) bill(c *child, m *api.AttemptEnded) {
-	if c.traffic.totals != nil {
-		return
-	}
-	for scheme, t := range storage.Billed(m.GetResult().GetCounters()) {
-		a.countTraffic(scheme, nil, &api.StoreTraffic{Requests: t.Requests, ReadBytes: t.Read, WrittenBytes: t.Written})
 	}
 }
 

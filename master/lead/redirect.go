@@ -18,20 +18,6 @@ func (l *Coordinator) readsBefore(a *attempt, moves int) bool {
 	return a.moves < moves && j != nil && j.state.Fence(a.id) == nil && len(j.state.Stages[a.id.Stage].Parents) > 0
 }
 
-// isRead reports whether attempts that can't be redirected may still be reading from a worker what it has handed over. These are the
-// attempts of programs before version 1.8.
-func (l *Coordinator) isRead(w *worker) bool {
-	if w.handover == nil || len(w.handover.moved) == 0 {
-		return false
-	}
-	for _, a := range l.running {
-		if l.readsBefore(a, w.handover.moved[a.id.Job].moves) && !l.jobs[a.id.Job].state.Graph.Steps {
-			return true
-		}
-	}
-	return false
-}
-
 // redirect tells the attempts of a worker where their input has moved. They must know before they hear that an epoch has ended.
 func (l *Coordinator) redirect(c *Connection) {
 	var readers []state.AttemptID

@@ -416,19 +416,6 @@ func (l *Coordinator) stepEnded(now time.Time, c *Connection, e *api.AttemptEnde
 	l.endTry(now, c.worker.tries[i], o)
 }
 
-// endOldExecutor ends the job of a step on a worker of version 1.7, which would give the job's tasks to the step's executor.
-func (l *Coordinator) endOldExecutor(c *Connection, name string) {
-	id, _, _ := strings.Cut(name, "_")
-	if sent := c.jobs[id]; c.hello.GetProtocol() <= api.BaseProtocol && (sent == nil || sent.filesOnly) && !slices.ContainsFunc(c.worker.tries, func(t *try) bool {
-		return t.step.job.state.ID == id && t.name != name
-	}) {
-		c.worker.endJob(id)
-		if j := cmp.Or(l.jobs[id], l.cleaning[id]); j != nil {
-			c.sendStaging(j)
-		}
-	}
-}
-
 // stopOrphans stops the steps that a worker has from an earlier connection. A commit goes on, because its repetition can wait for it.
 // So does a renewal.
 func (l *Coordinator) stopOrphans(c *Connection) {

@@ -7,29 +7,18 @@ import (
 	"fletch/master/state"
 )
 
-// submitMessage returns the message for a submission. That of a legacy job is of the oldest kind that has all of it.
+// submitMessage returns the message for a submission.
 func submitMessage(c *state.Submit) *api.LogCommand {
 	submit := &api.LogCommand_Submit{
 		Id: api.Text(c.ID), Graph: api.GraphOf(c.Graph), Splits: api.SplitsOf(c.Splits), Settings: settingsOf(c.Settings),
 		Plugin: api.Text(c.Code.Plugin), Args: api.BytesOf(c.Args), User: api.Text(c.User),
 		Program: api.Text(c.Code.Program), Protocol: c.Code.Protocol,
 	}
-	m := &api.LogCommand{Command: &api.LogCommand_Submit_{Submit: submit}, AtUnixNanos: nanos(c.At)}
-	switch {
-	case !c.Legacy:
-		submit.Plan, submit.Environment, submit.Unlisted = api.JobPlanOf(c.Plan), environmentOf(&c.Environment), c.Unlisted
-		m.Command = &api.LogCommand_SubmitWithPlan{SubmitWithPlan: submit}
-	case c.Code.Protocol > api.BaseProtocol || c.Unlisted:
-		submit.Lookups, submit.Environment, submit.Unlisted = c.Lookups, environmentOf(&c.Environment), c.Unlisted
-		m.Command = &api.LogCommand_SubmitWithProtocol{SubmitWithProtocol: submit}
-	case c.Lookups && (c.Graph.Filters() || c.Graph.HasOptional()):
-		m.Command = &api.LogCommand_SubmitWithFilters{SubmitWithFilters: submit}
-	case c.Lookups:
-		m.Command = &api.LogCommand_SubmitWithLookups{SubmitWithLookups: submit}
-	case c.Code.Program != "":
-		m.Command = &api.LogCommand_SubmitWithProgram{SubmitWithProgram: submit}
+	if c.Legacy {
+		return legacySubmitMessage(c, submit)
 	}
-	return m
+	submit.Plan, submit.Environment, submit.Unlisted = api.JobPlanOf(c.Plan), environmentOf(&c.Environment), c.Unlisted
+	return &api.LogCommand{Command: &api.LogCommand_SubmitWithPlan{SubmitWithPlan: submit}, AtUnixNanos: nanos(c.At)}
 }
 
 func submit(m *api.LogCommand_Submit, at time.Time) (c state.Submit, err error) {
@@ -44,12 +33,6 @@ func submit(m *api.LogCommand_Submit, at time.Time) (c state.Submit, err error) 
 		return c, err
 	}
 	c.Plan, err = m.GetPlan().Plan()
-	return c, err
-}
-
-func legacySubmit(m *api.LogCommand_Submit, at time.Time, lookups bool) (state.Submit, error) {
-	c, err := submit(m, at)
-	c.Legacy, c.Lookups = true, lookups
 	return c, err
 }
 

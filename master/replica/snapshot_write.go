@@ -119,16 +119,7 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 			return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithPlan{JobWithPlan: m}}
 		}
 	}
-	if j.Code.Protocol > api.BaseProtocol && (!j.Status.Ended() || j.Leftovers) || j.Unlisted && !j.Status.Ended() {
-		return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithProtocol{JobWithProtocol: m}}
-	}
-	if (j.Graph.Filters() || j.Graph.HasOptional()) && !j.Status.Ended() {
-		return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithFilters{JobWithFilters: m}}
-	}
-	if j.Code.Program != "" {
-		return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithProgram{JobWithProgram: m}}
-	}
-	return &api.SnapshotRecord{Record: &api.SnapshotRecord_Job_{Job: m}}
+	return legacyJobRecord(j, m)
 }
 
 // splits writes the splits of a node. It writes at least one record, because a node without splits is not the same as

@@ -75,7 +75,7 @@ const (
 		-fletch/internal/coord/outcome -fletch/internal/coord/ratelimit -fletch/internal/diag/outage`
 
 	planners = `-internal/plan -engine/plan -internal/control/planlog -internal/commit/steps -local -worker/attempt -bench
-		-master/state/legacy.go`
+		-master/state/compat_1_8.go`
 
 	tableUsers = jobs + ` -format/iceberg -format/delta -format/internal/table -format/internal/tablesink
 		-cmd/fletch/internal/inspect -test/tables -test/runsim`

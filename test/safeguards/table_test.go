@@ -33,7 +33,7 @@ var table = []file{
 	{"master/state/listing.go", []safeguard{
 		{"a plan that does not fit its graph", `«err = p.Check(j.Graph)»`, skipped, "TestSubmitRefusesWhatIsTooLarge"},
 	}},
-	{"master/state/legacy.go", []safeguard{
+	{"master/state/compat_1_8.go", []safeguard{
 		{"a plan for an earlier loss", `case «c.Number != j.Replans»:`, "false", "TestReplanFences"},
 	}},
 	{"master/state/replan.go", []safeguard{
@@ -76,10 +76,10 @@ var table = []file{
 	{"internal/commit/checkpoint/begin.go", []safeguard{
 		{"an append after the resumed job was listed", `if «published» {`, "false", "TestAppendAfterListing"},
 		{"a commit while the resumed job begins", `«d.checkAsListed(ctx, &r)»; err != nil { // again`, "nil", "TestCommitDuringBegin"},
-	}},
-	{"internal/commit/checkpoint/commit.go", []safeguard{
-		{"a resumed job that begins during a commit", `if err = «d.checkNotResumed(ctx, job)»; err == nil {`, "nil", "TestBeginDuringCommit"},
 		{"a late begin after a later run", `case «found.owner() == *r.Replaces» ||`, "true", "TestLateBeginSparesALaterRun"},
+	}},
+	{"internal/commit/checkpoint/compat_1_8.go", []safeguard{
+		{"a resumed job that begins during a commit", `if err = «d.checkNotResumed(ctx, job)»; err == nil {`, "nil", "TestBeginDuringCommit"},
 		{"a commit that has failed in doubt", `} else if «refused(err)» {`, "true", "internal/commit/steps.TestResumeAfterAFailedCommit"},
 	}},
 	{"internal/commit/checkpoint/cleanup.go", []safeguard{

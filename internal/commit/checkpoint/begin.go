@@ -96,3 +96,37 @@ func begin(ctx context.Context, g *plan.Graph) error {
 func hasPrefix(name string, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 }
+
+// checkAsListed returns an error if another run has begun, committed a connector's sink or succeeded since the last one in r was listed.
+func (d Dir) checkAsListed(ctx context.Context, r *record) error {
+	if len(r.Runs) < 2 {
+		return d.checkFirstRun(ctx, r)
+	}
+	previous, own := r.Runs[len(r.Runs)-2].ID, r.Runs[len(r.Runs)-1].ID
+	marks, unlisted := d.marks(ctx, startedPrefix)
+	latest, _, err := d.latestRun(ctx) // second, because a clean-up removes the marks after it
+	if err = errors.Join(unlisted, err); err != nil {
+		return err
+	}
+	isNew := func(mark string) bool { return !slices.Contains(r.Marks, mark) && !strings.Contains(mark, "."+own+"-") }
+	if latest != previous && latest != own || slices.ContainsFunc(marks, isNew) {
+		return permanentf("job %s or another run is still using %s: wait for its end, and resume the job only if it has failed", previous, d.folder)
+	}
+	return nil
+}
+
+var errOtherRun = errors.New("only one job at a time may use it")
+
+// checkFirstRun is checkAsListed for a run that resumes none, so only a new owner matters.
+func (d Dir) checkFirstRun(ctx context.Context, r *record) error {
+	var found record
+	switch err := d.readRecord(ctx, &found); {
+	case r.Replaces == nil || errors.Is(err, plan.ErrDamaged): // or missing
+		return nil
+	case err != nil:
+		return err
+	case found.owner() == *r.Replaces || found.owner() == r.owner() && found.Succeeded == "":
+		return nil
+	}
+	return permanentf("another run has used %s since this job was submitted: %w", d.folder, errOtherRun)
+}

@@ -2,9 +2,7 @@ package repair
 
 import (
 	"fmt"
-	"net/url"
 	"slices"
-	"strings"
 
 	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
@@ -41,20 +39,6 @@ func (t *Target) hasUnknownInputs(o *Output) bool {
 	return o.View.Lost || o.View.Foreign || o.isUntracked() || o.History.Incomplete || o.History.Unnamed > 0 ||
 		predatesLedger(o) ||
 		slices.ContainsFunc(o.History.Readings(t.Command.Job).All, isOfUnknownRun)
-}
-
-// predatesLedger reports whether an output has the rows of named runs without entries, as version 1.9 writes them.
-func predatesLedger(o *Output) bool {
-	recorded := map[string]bool{}
-	for _, e := range o.History.Entries {
-		if recorded[e.Label()] = true; e.Replaces {
-			return false
-		}
-		for _, label := range e.Supersedes {
-			recorded[label] = true
-		}
-	}
-	return slices.ContainsFunc(o.View.Runs, func(label string) bool { return !recorded[label] })
 }
 
 // unrecordedPart returns a part of a directory that was appended without an entry, if any. It passes over the parts of
@@ -104,32 +88,6 @@ func (t *Target) otherWriter(o *Output) string {
 		}
 	}
 	return unrecordedWriter(o, job)
-}
-
-// unrecordedWriter returns another job that has written to an output with version 1.9, unless it has read the
-// same input.
-func unrecordedWriter(o *Output, job string) string {
-	known := map[string]bool{job: true}
-	for _, e := range o.History.Entries {
-		if known[e.Job] = true; e.Replaces && !e.Rewrites {
-			return ""
-		}
-	}
-	var writers []string
-	for _, root := range o.View.Roots {
-		known[root.Job] = known[root.Job] || slices.Contains(o.View.Roots, plan.Root{Job: job, Path: root.Path})
-		writers = append(writers, root.Job)
-	}
-	for _, label := range o.View.Runs {
-		escaped, _, _ := strings.Cut(label, "/")
-		if name, err := url.PathUnescape(escaped); err == nil {
-			writers = append(writers, name)
-		}
-	}
-	if i := slices.IndexFunc(writers, func(name string) bool { return !known[name] }); i >= 0 {
-		return writers[i]
-	}
-	return ""
 }
 
 func isAdopted(in ledger.Input) bool { return in.Use == ledger.Adopted || in.Use == ledger.Moved }

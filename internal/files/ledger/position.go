@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"fletch/internal/files/consumed"
 	"fletch/internal/plan"
@@ -107,17 +106,6 @@ func (p *Position) lastRoots() []string {
 }
 
 func (p *Position) rename(name string) { p.Name, p.Index = name, p.Index.In(consumed.SpaceOf(name)) }
-
-// Predates reports whether a file that another position has may have been consumed by this job, before outputs knew
-// their jobs: version 1.8 stores no roots.
-func (p *Position) Predates(in Input) (bool, error) {
-	isAbove := func(r plan.Root) bool { return strings.HasPrefix(in.Name, r.Path) }
-	if !p.ledger.head.Opaque || slices.ContainsFunc(p.ledger.Manifest.Roots, isAbove) {
-		return false, nil
-	}
-	at, _, err := p.Index.In(consumed.Space{}).Find(in.Entry())
-	return at >= 0, err
-}
 
 // Continue makes it the position of another job, which Evidence has named.
 func (p *Position) Continue(job string) {

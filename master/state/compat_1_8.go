@@ -1,3 +1,7 @@
+// The commands and snapshots of version 1.8 lack the planner's decisions: see Job.Legacy. This file derives them as
+// masters of that version do. It is the only one in the package that may read operators or plan, and only by the
+// frozen rules.
+
 package state
 
 import (
@@ -9,9 +13,6 @@ import (
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner/frozen"
 )
-
-// The commands and snapshots of a legacy job lack the planner's decisions: see Job.Legacy. This file derives them as masters of version 1.8
-// do. It is the only one in the package that may read operators or plan, and only by the frozen rules.
 
 // legacyPlan returns the plan of a job that has just got its splits. Lookups is Submit.Lookups.
 func (j *Job) legacyPlan(splits map[int][]plan.Split, lookups bool) (*plan.Plan, error) {

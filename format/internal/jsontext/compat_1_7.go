@@ -1,3 +1,5 @@
+// Version 1.7 ignored json tags, so the files that it wrote have the Go names of fields.
+
 package jsontext
 
 import (
@@ -38,8 +40,8 @@ func (n *goName) add(path []string, field int) {
 // isEmpty reports whether a name leads to no field.
 func (n *goName) isEmpty() bool { return n == nil || n.field == unknown && n.inner == nil }
 
-// isOld reports whether Fletch 1.7 wrote the object at an offset: it has all Go names, some of which no member has, and no name that
-// only a tag has.
+// isOld reports whether Fletch 1.7 wrote the object at an offset: it has all Go names, some of which no member has,
+// and no name that only a tag has.
 func (c *members) isOld(t *Text, at int) bool {
 	found, old, tagged := 0, false, false
 	_, err := t.members(at, func(name []byte, value int) (int, error) {
@@ -53,7 +55,8 @@ func (c *members) isOld(t *Text, at int) bool {
 	return err == nil && found == len(c.byGoName.inner) && old && !tagged
 }
 
-// readGoName reads the value of a field under its Go name, or the fields of an embedded struct from an object of their own.
+// readGoName reads the value of a field under its Go name, or the fields of an embedded struct from an object of their
+// own.
 func (c *members) readGoName(t *Text, at int, n *goName, found *int) (next int, err error) {
 	if n.field != unknown {
 		return c.readField(t, at, n.field, rankGoName, found)
@@ -70,21 +73,4 @@ func (c *members) readGoName(t *Text, at int, n *goName, found *int) (next int, 
 		}
 		return t.skip(value, 2)
 	})
-}
-
-// members calls read for each member of the object at an offset, and returns where the object ends. read returns where the value ends.
-func (t *Text) members(at int, read func(name []byte, value int) (int, error)) (next int, err error) {
-	if next = t.Space(at + 1); t.Bytes[next] == '}' {
-		return next + 1, nil
-	}
-	for more := true; more && err == nil; {
-		var name []byte
-		if name, next, err = t.Key(next); err == nil {
-			next, err = read(name, next)
-		}
-		if err == nil {
-			next, more, err = t.after(next, '}')
-		}
-	}
-	return next, err
 }

@@ -1,24 +1,27 @@
+// A job whose submitter or masters have version 1.8 keeps no record of runs. Marks among its checkpoints say which
+// connectors it has committed.
+
 package checkpoint
 
 import (
 	"context"
-	"errors"
 	"slices"
-	"strings"
 
 	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/storage"
 )
 
-// Commit calls commit for a connector's sink, between two marks. A connector can't be asked whether it has committed, so they tell
-// a resumed job. refused reports whether an error of commit proves that nothing is committed. After a crash:
+// Commit calls commit for a connector's sink, between two marks. A connector can't be asked whether it has committed,
+// so they tell a resumed job. refused reports whether an error of commit proves that nothing is committed. After a
+// crash:
 //
 //	no mark         commit was not called, or has certainly failed; a resumed job commits
 //	committing      commit may have succeeded; a resumed job asks the user
 //	and committed   it has succeeded; a resumed job skips the sink
 //
-// So the first mark must be durable before commit is called. Failing to write the second one, or to remove the first, only causes a question.
+// So the first mark must be durable before commit is called. Failing to write the second one, or to remove the first,
+// only causes a question.
 func Commit(ctx context.Context, g *plan.Graph, job string, sink int, commit func() error, refused func(error) bool) error {
 	id := storage.OutputID(job, sink)
 	d, err := Open(ctx, g)
@@ -42,7 +45,8 @@ func Commit(ctx context.Context, g *plan.Graph, job string, sink int, commit fun
 	return err
 }
 
-// Unmark removes the mark that precedes the commit of a connector's sink. The job must have ended without committing it.
+// Unmark removes the mark that precedes the commit of a connector's sink. The job must have ended without committing
+// it.
 func Unmark(ctx context.Context, g *plan.Graph, job string, sink int) error {
 	d, err := Open(ctx, g)
 	if err != nil {
@@ -52,8 +56,8 @@ func Unmark(ctx context.Context, g *plan.Graph, job string, sink int) error {
 	return d.remove(ctx, startedPrefix, func(name string) bool { return name == mark })
 }
 
-// A job may be resumed while it still runs elsewhere. It writes its mark and then reads the record, and the new run writes the record and then
-// reads the marks. So at least one of them notices the other, and only one commits.
+// A job may be resumed while it still runs elsewhere. It writes its mark and then reads the record, and the new run
+// writes the record and then reads the marks. So at least one of them notices the other, and only one commits.
 
 // checkNotResumed returns an error unless the directory's record is still that of a job.
 func (d Dir) checkNotResumed(ctx context.Context, job string) error {
@@ -65,40 +69,6 @@ func (d Dir) checkNotResumed(ctx context.Context, job string) error {
 		return permanentf("another run has taken over %s, and may commit the same records: only one job at a time may use it", d.folder)
 	}
 	return err
-}
-
-// checkAsListed returns an error if another run has begun, committed a connector's sink or succeeded since the last one in r was listed.
-func (d Dir) checkAsListed(ctx context.Context, r *record) error {
-	if len(r.Runs) < 2 {
-		return d.checkFirstRun(ctx, r)
-	}
-	previous, own := r.Runs[len(r.Runs)-2].ID, r.Runs[len(r.Runs)-1].ID
-	marks, unlisted := d.marks(ctx, startedPrefix)
-	latest, _, err := d.latestRun(ctx) // second, because a clean-up removes the marks after it
-	if err = errors.Join(unlisted, err); err != nil {
-		return err
-	}
-	isNew := func(mark string) bool { return !slices.Contains(r.Marks, mark) && !strings.Contains(mark, "."+own+"-") }
-	if latest != previous && latest != own || slices.ContainsFunc(marks, isNew) {
-		return permanentf("job %s or another run is still using %s: wait for its end, and resume the job only if it has failed", previous, d.folder)
-	}
-	return nil
-}
-
-var errOtherRun = errors.New("only one job at a time may use it")
-
-// checkFirstRun is checkAsListed for a run that resumes none, so only a new owner matters.
-func (d Dir) checkFirstRun(ctx context.Context, r *record) error {
-	var found record
-	switch err := d.readRecord(ctx, &found); {
-	case r.Replaces == nil || errors.Is(err, plan.ErrDamaged): // or missing
-		return nil
-	case err != nil:
-		return err
-	case found.owner() == *r.Replaces || found.owner() == r.owner() && found.Succeeded == "":
-		return nil
-	}
-	return permanentf("another run has used %s since this job was submitted: %w", d.folder, errOtherRun)
 }
 
 // marks returns the names of the marks with a prefix.
