@@ -15,7 +15,7 @@ import (
 // noteUnread notes the columns of the file that no field takes.
 func (f *file) noteUnread() {
 	fields := driftColumns(arrowconv.ExportSchema(f.schema).Fields())
-	readnotes.NoteUnread(f.ctx, f.in.Path, drift.Unread(f.columns.driftColumns(), fields))
+	readnotes.NoteUnread(f.ctx, f.in.Path, drift.Unread(driftColumns(f.columns.fields()), fields))
 }
 
 // borrowedFile is a storage.File that its owner closes.
@@ -29,18 +29,11 @@ func (w *writer) CompareColumns(_ string, part *io.SectionReader) (changes strin
 	err = catchPanic(func() error {
 		footer, err := stored.readFooter()
 		if err == nil {
-			changes = drift.Compare(footer.schema.driftColumns(), driftColumns(w.schema.Fields()))
+			changes = drift.Compare(driftColumns(footer.schema.fields()), driftColumns(w.schema.Fields()))
 		}
 		return err
 	})
 	return changes, cmp.Or(stored.err, err)
-}
-
-func (s *schema) driftColumns() (columns []drift.Column) {
-	for _, c := range s.columns {
-		columns = append(columns, driftColumn(c.Field))
-	}
-	return columns
 }
 
 func driftColumns(fields []arrow.Field) (columns []drift.Column) {

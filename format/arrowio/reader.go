@@ -10,7 +10,9 @@ import (
 	"fletch/engine/batch/gather"
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/format/internal/dirs"
 	"fletch/format/internal/input"
+	"fletch/format/internal/missingfield"
 	"fletch/internal/files/readnotes"
 )
 
@@ -29,7 +31,7 @@ type reader struct {
 	*settings
 	schema *arrow.Schema // of the records
 	sample *sampler
-	names  *names
+	names  *missingfield.Fields // the columns that the files have, to warn of fields that none has
 
 	files       []plan.FileRange // not yet begun
 	file        *file            // with a read in progress; nil before the first file and after the last
@@ -43,7 +45,8 @@ type reader struct {
 }
 
 func newReader(schema *arrow.Schema, split plan.Split, s *settings) *reader {
-	return &reader{settings: s, schema: schema, sample: newSampler(split), names: newNames(schema), files: split.Files}
+	names := missingfield.New(arrow.Field{Type: arrow.StructOf(schema.Fields()...)})
+	return &reader{settings: s, schema: schema, sample: newSampler(split), names: names, files: split.Files}
 }
 
 // Next returns the records of one batch.
@@ -64,7 +67,9 @@ func (r *reader) next() error {
 	for {
 		if r.file == nil {
 			if len(r.files) == 0 {
-				r.names.report(r.warn)
+				if r.warn != nil {
+					r.names.Report(r.warn, r.last.rec != nil, "")
+				}
 				return io.EOF
 			}
 			r.file = &file{ctx: r.ctx, in: r.files[0], schema: r.schema, sample: r.sample}
@@ -87,7 +92,7 @@ func (r *reader) next() error {
 		if found.rec == nil {
 			f := r.file
 			r.file = nil
-			r.names.add(f)
+			r.noteNames(f)
 			if err := f.close(); err != nil {
 				return err
 			}
@@ -96,13 +101,26 @@ func (r *reader) next() error {
 		if found.rec.NumRows() > 0 && readnotes.WantsUnread(r.ctx) {
 			r.file.noteUnread()
 		}
-		r.last, r.in, r.names.records = found, r.file.in, true
+		r.last, r.in = found, r.file.in
 		r.readAhead()
 		return nil
 	}
 }
 
 func (r *reader) readAhead() { r.await, r.join = r.start(r.file.next) }
+
+// noteNames notes the columns of a file that has been read.
+func (r *reader) noteNames(f *file) {
+	if f.columns == nil {
+		return
+	}
+	r.names.Add(arrow.StructOf(f.columns.fields()...))
+	for i, field := range f.schema.Fields() {
+		if dirs.Has(f.in.Path, field.Name) {
+			r.names.Supply(i)
+		}
+	}
+}
 
 // keep returns the rows of the last batch that belong to the sample, without those that are quarantined.
 func (r *reader) keep() (arrow.Record, error) {

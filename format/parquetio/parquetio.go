@@ -59,34 +59,29 @@ func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) 
 func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
 	out := form.Sink{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".parquet"}}
 	codec, err := form.Write(typ, &out, options)
-	if err == nil { // otherwise To says why T is not supported
-		out.Open, out.Err = opener(codec.Schema(), dir, options)
-	} else {
-		out.Open = func(*engine.Task, io.Writer) (engine.Writer, error) { return nil, err }
-	}
-	return sink.ApplyPacked(out, options...)
-}
-
-// opener returns the function that begins a file, and an error if the records can't be written with these options.
-func opener(records *arrow.Schema, dir string, options []sink.Option) (func(*engine.Task, io.Writer) (engine.Writer, error), error) {
 	unit := timeNanos(options)
 	newOutput := func() (*writecheck.Output, error) {
-		return writecheck.NewOutput(writeOp, dir, records, options, writecheck.UTF8, writecheck.UniqueKeys)
+		if err != nil {
+			return nil, err
+		}
+		return writecheck.NewOutput(writeOp, dir, codec.Schema(), options, writecheck.UTF8, writecheck.UniqueKeys)
 	}
-	columns, err := newOutput()
-	if err == nil {
-		_, err = schemaOf(columns.Schema, unit)
+	if columns, wrong := newOutput(); wrong == nil {
+		_, out.Err = schemaOf(columns.Schema, unit)
+	} else if err == nil { // otherwise To says why T is not supported
+		out.Err = wrong
 	}
-	return func(t *engine.Task, out io.Writer) (engine.Writer, error) {
+	out.Open = func(t *engine.Task, to io.Writer) (engine.Writer, error) {
 		columns, err := newOutput()
 		if err != nil {
 			return nil, err
 		}
-		w, err := newWriter(columns.Schema, unit, out)
+		w, err := newWriter(columns.Schema, unit, to)
 		if err != nil {
 			return nil, err
 		}
 		w.check = func(rec arrow.Record) { columns.Check(rec, t.Warn) }
 		return w, nil
-	}, err
+	}
+	return sink.ApplyPacked(out, options...)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"fletch/format/internal/flat"
 	"fletch/storage"
 )
 
@@ -78,7 +79,7 @@ func (r *lineReader) repeat(rows int) error {
 	for i := range offsets {
 		offsets[i] = int32(i * len(name))
 	}
-	r.file, r.names = r.last.In.Path, stringColumn(offsets, bytes.Repeat([]byte(name), rows))
+	r.file, r.names = r.last.In.Path, flat.StringColumn(offsets, bytes.Repeat([]byte(name), rows))
 	return nil
 }
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
-	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/plan"
+	"fletch/format/internal/flat"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
 	"fletch/storage/content"
@@ -86,7 +86,7 @@ func (r *reader) batch(buf []byte) (arrow.Record, error) {
 		offsets[row] = int32(to)
 	}
 	r.bytes += int64(len(buf))
-	return array.NewRecord(schema, []arrow.Array{stringColumn(offsets[:rows+1], buf[:to:to])}, int64(rows)), nil
+	return array.NewRecord(schema, []arrow.Array{flat.StringColumn(offsets[:rows+1], buf[:to:to])}, int64(rows)), nil
 }
 
 // rejectLong quarantines the line that would have been a row, or returns its error.
@@ -98,12 +98,6 @@ func (r *reader) rejectLong(row int, line []byte) error {
 	long := input.NewLong(file, offset, line, r.lines.MaxLine)
 	long.Bytes = int64(len(line))
 	return r.lines.Long(long)
-}
-
-// stringColumn returns a column over memory of the Go heap, so it need not be released.
-func stringColumn(offsets []int32, data []byte) *array.String {
-	buffers := []*memory.Buffer{nil, memory.NewBufferBytes(arrow.Int32Traits.CastToBytes(offsets)), memory.NewBufferBytes(data)}
-	return array.NewStringData(array.NewData(arrow.BinaryTypes.String, len(offsets)-1, buffers, nil, 0, 0))
 }
 
 // BytesRead returns the size of the lines read so far, with their line ends.

@@ -14,6 +14,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/plan"
+	"fletch/format/internal/flat"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
 	"fletch/internal/data/bufpool"
@@ -164,9 +165,8 @@ func (r *reader) take() arrow.Record {
 	}
 	rec := r.builder.Record()
 	defer rec.Release()
-	buffers := []*memory.Buffer{nil, memory.NewBufferBytes(arrow.Int32Traits.CastToBytes(r.ends)), memory.NewBufferBytes(r.contents)}
 	columns := slices.Clone(rec.Columns())
-	columns[rec.Schema().FieldIndices("content")[0]] = array.NewStringData(array.NewData(arrow.BinaryTypes.String, len(r.offsets), buffers, nil, 0, 0))
+	columns[rec.Schema().FieldIndices("content")[0]] = flat.StringColumn(r.ends, r.contents)
 	return array.NewRecord(rec.Schema(), columns, rec.NumRows())
 }
 

@@ -13,6 +13,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/format/internal/flat"
 	"fletch/storage"
 )
 
@@ -95,9 +96,7 @@ func (r *reader) names(rows int) (arrow.Array, error) {
 		if err != nil {
 			return nil, err
 		}
-		offsets := arrow.Int32Traits.CastToBytes([]int32{0, int32(len(name))})
-		buffers := []*memory.Buffer{nil, memory.NewBufferBytes(offsets), memory.NewBufferBytes([]byte(name))}
-		r.file, r.name = file, array.NewData(arrow.BinaryTypes.String, 1, buffers, nil, 0, 0)
+		r.file, r.name = file, flat.StringColumn([]int32{0, int32(len(name))}, []byte(name)).Data().(*array.Data)
 	}
 	if r.zeros.Len() < arrow.Int32Traits.BytesRequired(rows) {
 		r.zeros = memory.NewBufferBytes(arrow.Int32Traits.CastToBytes(make([]int32, rows)))

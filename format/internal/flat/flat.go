@@ -4,6 +4,10 @@ package flat
 import (
 	"slices"
 
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/memory"
+
 	"fletch/internal/data/zerocopy"
 )
 
@@ -98,4 +102,12 @@ func (v *Values) Zeros(n int) {
 // Extend adds n values, with any content, of a type of the Values' width, and returns them.
 func Extend[E any](v *Values, n int) []E {
 	return zerocopy.Slice[E](v.Extend(n))
+}
+
+// StringColumn returns an Arrow column over memory of the Go heap, so it need not be released.
+func StringColumn(offsets []int32, data []byte) *array.String {
+	buffers := []*memory.Buffer{
+		nil, memory.NewBufferBytes(arrow.Int32Traits.CastToBytes(offsets)), memory.NewBufferBytes(data),
+	}
+	return array.NewStringData(array.NewData(arrow.BinaryTypes.String, len(offsets)-1, buffers, nil, 0, 0))
 }

@@ -8,12 +8,12 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
-	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/batch"
 	"fletch/engine/batch/gather"
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/format/internal/flat"
 	"fletch/format/internal/table"
 )
 
@@ -228,8 +228,7 @@ func (r *router) shuffle(rec arrow.Record, runs []run) error {
 			offsets, parts = append(offsets, int32(len(labels))), append(parts, run.part)
 		}
 	}
-	buffers := []*memory.Buffer{nil, memory.NewBufferBytes(arrow.Int32Traits.CastToBytes(offsets)), memory.NewBufferBytes(labels)}
-	first := array.NewStringData(array.NewData(arrow.BinaryTypes.String, len(parts), buffers, nil, 0, 0))
+	first := flat.StringColumn(offsets, labels)
 	out := array.NewRecord(r.exchange.Moved, append([]arrow.Array{first}, rec.Columns()...), rec.NumRows())
 	defer out.Release()
 	return r.to.Write(out, parts)
