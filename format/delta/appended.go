@@ -34,7 +34,11 @@ func (s *scanner) scanAppended(ctx context.Context) (err error) {
 	}
 	f := &follower{target: s, scan: scan, known: newFileSet(l.store)}
 	if base, expired := l.segment(since.version); expired == nil {
-		if err := f.start(ctx, base, since.version); err != nil {
+		observe := func(a *fileAction) error {
+			s.times.observe(a)
+			return nil
+		}
+		if err := f.start(ctx, base, since.version, observe); err != nil {
 			return err
 		}
 	}
@@ -51,8 +55,9 @@ type follower struct {
 	appended bool     // there are new rows, which each later schema must be able to read
 }
 
-// start reads the version at the position. Without its files, a file that is added a second time would pass for new rows.
-func (f *follower) start(ctx context.Context, base *segment, version int64) (err error) {
+// start reads the version at the position, and visits its files. Without these, a file that is added a second time
+// would pass for new rows.
+func (f *follower) start(ctx context.Context, base *segment, version int64, visit func(*fileAction) error) (err error) {
 	if f.header, err = base.header(ctx, nil); err != nil {
 		return err
 	}
@@ -60,9 +65,10 @@ func (f *follower) start(ctx context.Context, base *segment, version int64) (err
 		return err
 	}
 	return base.replay(ctx, nil, func(a *fileAction) error {
-		f.target.times.observe(a)
-		_, err := f.known.add(a, version)
-		return err
+		if _, err := f.known.add(a, version); err != nil {
+			return err
+		}
+		return visit(a)
 	})
 }
 

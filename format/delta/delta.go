@@ -36,7 +36,7 @@ type options struct {
 	probing bool // the command line can't name a zone, so it shows the values as they are
 }
 
-// OpenTable implements probe.Table.
+// OpenTable is table.Probe, for the users of package probe. name is that of Read.
 func (o *options) OpenTable(ctx context.Context, name string) (*probe.Snapshot, error) {
 	o.probing = true
 	return table.Probe(ctx, name, o.open, &o.Options)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -133,7 +132,8 @@ func typeText(f *table.Field, inEveryRow bool) string {
 		var fields []string
 		for _, inner := range f.Fields {
 			required := inEveryRow && inner.Required
-			fields = append(fields, fmt.Sprintf(`{"name":%s,"type":%s,"nullable":%t,"metadata":{}}`, quote(inner.Name), typeText(inner, required), !required))
+			fields = append(fields, fmt.Sprintf(`{"name":%s,"type":%s,"nullable":%t,"metadata":{}}`,
+				table.Quote(inner.Name), typeText(inner, required), !required))
 		}
 		return `{"type":"struct","fields":[` + strings.Join(fields, ",") + "]}"
 	case table.List:
@@ -145,13 +145,8 @@ func typeText(f *table.Field, inEveryRow bool) string {
 	}
 	for name, kind := range kinds {
 		if kind == f.Kind && name != "timestamp_ntz" {
-			return quote(name)
+			return table.Quote(name)
 		}
 	}
 	return `"binary"` // of a fixed length
-}
-
-func quote(text string) string {
-	quoted, _ := json.Marshal(text) //nolint:errcheck // a string has no errors
-	return string(quoted)
 }

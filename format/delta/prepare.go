@@ -60,11 +60,7 @@ func (h head) Prepare(ctx context.Context, c *tablesink.Commit) (tablesink.Publi
 	if c.Key != "" {
 		s.draft.add(record{Txn: &transaction{AppID: appID(c.Key), Version: c.State.File, LastUpdated: new(int64(forever))}})
 	}
-	return s.publish, nil
-}
-
-func (s *successor) publish(ctx context.Context) (bool, error) {
-	return s.draft.put(ctx, s.log.store)
+	return func(ctx context.Context) (bool, error) { return s.draft.put(ctx, s.log.store) }, nil
 }
 
 // describe adds the commit's first action.

@@ -36,19 +36,8 @@ func (s *scanner) scanAllRevised(ctx context.Context) error {
 		return s.scan.Lost(err.Error())
 	}
 	f := &follower{target: s, scan: s.scan, known: newFileSet(s.log.store)}
-	if f.header, err = base.header(ctx, nil); err != nil {
-		return err
-	}
-	if err := f.header.Protocol.check(); err != nil {
-		return err
-	}
 	all := &effect{version: s.until}
-	err = base.replay(ctx, nil, func(a *fileAction) error {
-		if _, err := f.known.add(a, s.until); err != nil {
-			return err
-		}
-		return f.noteRows(all, a)
-	})
+	err = f.start(ctx, base, s.until, func(a *fileAction) error { return f.noteRows(all, a) })
 	if err == nil {
 		err = f.apply(table.Commit{Effect: table.Appends, Added: all.added}, all.files)
 	}

@@ -1,7 +1,6 @@
 package delta
 
 import (
-	"encoding/binary"
 	"encoding/json"
 	"math"
 	"math/big"
@@ -77,7 +76,7 @@ func bound(f *table.Field, value []byte, direction int) table.Value {
 	case err != nil:
 		return nil
 	case f.Kind == table.Timestamp:
-		t, slack := time.UnixMicro(int64(binary.LittleEndian.Uint64(v))), time.Millisecond-time.Microsecond
+		t, slack := f.Time(v), time.Millisecond-time.Microsecond
 		if t.Year() < 1973 { // until then, the offsets of some zones had seconds, which the text omits
 			slack = time.Minute
 		} else if direction == down {
@@ -86,7 +85,7 @@ func bound(f *table.Field, value []byte, direction int) table.Value {
 		return f.Int(t.UnixMicro() + int64(direction)*slack.Microseconds())
 	case f.Kind == table.Float64: // the text may stand for a float, from before the column was widened
 		narrow, err := strconv.ParseFloat(text, 32)
-		if err == nil && (narrow-math.Float64frombits(binary.LittleEndian.Uint64(v)))*float64(direction) > 0 {
+		if err == nil && (narrow-table.FloatOf(v))*float64(direction) > 0 {
 			return f.Float(narrow)
 		}
 	}

@@ -70,7 +70,7 @@ func boundText(f *table.Field, v table.Value, direction int) string {
 		}
 		return strconv.FormatFloat(table.FloatOf(v), 'e', -1, 64)
 	case f.Kind == table.String:
-		return quote(string(v))
+		return table.Quote(string(v))
 	case f.Kind != table.Date && f.Kind != table.Timestamp:
 		return textOf(f, v)
 	}
@@ -82,7 +82,7 @@ func boundText(f *table.Field, v table.Value, direction int) string {
 	case !hasText(t):
 		return ""
 	case f.Kind == table.Date:
-		return quote(textOf(f, v))
+		return table.Quote(textOf(f, v))
 	case f.Local:
 		layout = `"2006-01-02T15:04:05.000"`
 	}
@@ -114,7 +114,7 @@ func objectText(fields []*table.Field, text func(*table.Field) string) string {
 			value = objectText(f.Fields, text)
 		}
 		if value != "" && value != "{}" {
-			members = append(members, quote(f.Stored[0])+":"+value)
+			members = append(members, table.Quote(f.Stored[0])+":"+value)
 		}
 	}
 	return "{" + strings.Join(members, ",") + "}"

@@ -7,6 +7,7 @@ import (
 	"path"
 	"strings"
 
+	"fletch/format/internal/cast"
 	"fletch/format/internal/table"
 )
 
@@ -47,7 +48,7 @@ func (v *vector) resolve(root string) (_ *table.Vector, err error) {
 	case "u":
 		dir := text[:max(len(text)-uuidChars, 0)]
 		if id := decodeZ85(text[len(dir):]); len(id) == 16 {
-			out.Location = root + path.Join("/", dir, fmt.Sprintf("deletion_vector_%x-%x-%x-%x-%x.bin", id[:4], id[4:6], id[6:8], id[8:10], id[10:]))
+			out.Location = root + path.Join("/", dir, fmt.Sprintf("deletion_vector_%s.bin", cast.AppendUUID(nil, id)))
 			return out, nil
 		}
 	case "p":

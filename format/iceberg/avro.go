@@ -37,19 +37,24 @@ type container struct {
 	Meta map[string][]byte
 	Sync [16]byte
 
+	schema   avroSchema
 	lasting  bool // decoded strings and bytes stay valid
 	blocks   []byte
 	inflater io.ReadCloser
 	inflated bytes.Buffer
 }
 
-func parseContainer(data []byte) (c *container, err error) {
+// parseContainer reads the header of a file whose records are decoded into a T.
+func parseContainer[T any](data []byte, schemas *avroSchemas[T]) (c *container, err error) {
 	data, ok := bytes.CutPrefix(data, []byte(avroMagic))
 	if !ok {
 		return nil, errors.New("it is not an Avro file")
 	}
 	c = new(container)
-	c.blocks, err = decode(headerSchema, data, maxHeaderBytes, c)
+	if c.blocks, err = decode(headerSchema, data, maxHeaderBytes, c); err != nil {
+		return nil, err
+	}
+	c.schema, err = schemas.of(c.Meta["avro.schema"])
 	return c, err
 }
 
@@ -65,7 +70,7 @@ func decode(s *avro.Schema, data []byte, limit int, into any) (rest []byte, err 
 
 // each decodes one record after the other into the same value, and calls visit, which must copy the strings and bytes that it keeps. All records
 // together have at most limit bytes.
-func (c *container) each(ctx context.Context, s *avro.Schema, limit int64, record any, visit func() error) error {
+func (c *container) each(ctx context.Context, limit int64, record any, visit func() error) error {
 	var block struct {
 		Count int64
 		Data  []byte
@@ -81,7 +86,7 @@ func (c *container) each(ctx context.Context, s *avro.Schema, limit int64, recor
 			return tooLarge("its content", limit)
 		}
 		for ; err == nil && block.Count > 0 && block.Count <= int64(len(data)); block.Count-- {
-			if data, err = decode(s, data, maxRecordBytes, record); err == nil {
+			if data, err = decode(c.schema.Schema, data, maxRecordBytes, record); err == nil {
 				err = errors.Join(visit(), ctx.Err())
 			}
 		}

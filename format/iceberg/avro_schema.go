@@ -33,10 +33,9 @@ type avroSchemas[T any] struct {
 	byText map[string]avroSchema
 }
 
-func (a *avroSchemas[T]) of(c *container) (avroSchema, error) {
+func (a *avroSchemas[T]) of(text []byte) (avroSchema, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	text := c.Meta["avro.schema"]
 	s, ok := a.byText[string(text)]
 	if ok {
 		return s, nil

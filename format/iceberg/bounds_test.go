@@ -31,7 +31,7 @@ func TestBoundsThatWereCut(t *testing.T) {
 		expect(t, l.plan(Where("c", "=", c.beyond)), "")
 
 		f := new(table.Field)
-		must(setType(f, []byte(quote(c.typ))))
+		must(setType(f, []byte(table.Quote(c.typ))))
 		if (fieldSummary{Lower: &lower, Upper: &upper}).excludes(f, binaryOf(c.stored)) {
 			t.Errorf("ReplacePartitions would keep the %s %v", c.typ, c.stored)
 		}

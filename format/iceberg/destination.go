@@ -75,7 +75,8 @@ func (d *destination) Create(ctx context.Context, def *tablesink.Definition) err
 		} else if def.Source(p).Kind == table.Fixed { // Iceberg 1.12 for Java decodes it as if it had a length
 			return table.Errorf("Spark can't read a table that is partitioned by an array of bytes: make %q a []byte, or partition by a bucket of it", name)
 		}
-		fields = append(fields, fmt.Sprintf(`{"field-id":%d,"source-id":%d,"name":%s,"transform":%q}`, firstPartitionID+i, p.Source, quote(name), p.Transform))
+		fields = append(fields, fmt.Sprintf(`{"field-id":%d,"source-id":%d,"name":%s,"transform":%q}`,
+			firstPartitionID+i, p.Source, table.Quote(name), p.Transform))
 	}
 	return d.table.Create(ctx, catalog.NewTable{
 		Schema:     fmt.Appendf(nil, `{"type":"struct","schema-id":0,"fields":%s}`, fieldsText(def.Fields)),
@@ -87,7 +88,8 @@ func (d *destination) Create(ctx context.Context, def *tablesink.Definition) err
 func fieldsText(fields []*table.Field) string {
 	texts := make([]string, len(fields))
 	for i, f := range fields {
-		texts[i] = fmt.Sprintf(`{"id":%d,"name":%s,"required":%t,"type":%s}`, f.ID, quote(f.Name), f.Required, typeText(f))
+		texts[i] = fmt.Sprintf(`{"id":%d,"name":%s,"required":%t,"type":%s}`,
+			f.ID, table.Quote(f.Name), f.Required, typeText(f))
 	}
 	return "[" + strings.Join(texts, ",") + "]"
 }
@@ -109,13 +111,8 @@ func typeText(f *table.Field) string {
 	}
 	for name, kind := range primitives {
 		if kind == f.Kind && name != "timestamp" {
-			return quote(name)
+			return table.Quote(name)
 		}
 	}
 	return `"int"` // of fewer bits
-}
-
-func quote(text string) string {
-	quoted, _ := json.Marshal(text) //nolint:errcheck // a string has no errors
-	return string(quoted)
 }

@@ -55,7 +55,7 @@ func (o *options) format(name string) (string, table.Format) {
 	return t.Name(), func(ctx context.Context, _, at string) (*table.Snapshot, error) { return o.openCatalog(ctx, t, at) }
 }
 
-// OpenTable implements probe.Table.
+// OpenTable is table.Probe, for the users of package probe. name is that of Read.
 func (o *options) OpenTable(ctx context.Context, name string) (*probe.Snapshot, error) {
 	name, format := o.format(name)
 	return table.Probe(ctx, name, format, &o.Options)

@@ -96,21 +96,17 @@ func (f *contentFile) checkReadable() error {
 
 // parseManifest calls visit for the live files of a manifest whose partitions may match. The file is valid only during the call.
 func (s *scan) parseManifest(ctx context.Context, m *manifest, data []byte, visit func(*contentFile) error) error {
-	c, err := parseContainer(data)
+	c, err := parseContainer(data, &s.entrySchemas)
 	if err != nil {
 		return err
 	}
-	schema, err := s.entrySchemas.of(c)
-	if err != nil {
-		return err
-	}
-	p, err := s.partitionOf(m, c, schema)
+	p, err := s.partitionOf(m, c)
 	if err != nil {
 		return err
 	}
 	var e entry
 	var entries int64
-	err = c.each(ctx, schema.Schema, maxManifestContentBytes, &e, func() error {
+	err = c.each(ctx, maxManifestContentBytes, &e, func() error {
 		entries++
 		if wanted, err := s.admit(m, &e); !wanted || err != nil {
 			return err
@@ -124,7 +120,7 @@ func (s *scan) parseManifest(ctx context.Context, m *manifest, data []byte, visi
 	return cmp.Or(err, m.checkComplete(entries, int64(len(data))))
 }
 
-func (s *scan) partitionOf(m *manifest, c *container, schema avroSchema) (partition, error) {
+func (s *scan) partitionOf(m *manifest, c *container) (partition, error) {
 	id := m.SpecID
 	if id == nil {
 		n, err := strconv.ParseInt(cmp.Or(string(c.Meta["partition-spec-id"]), "0"), 10, 32)
@@ -136,7 +132,7 @@ func (s *scan) partitionOf(m *manifest, c *container, schema avroSchema) (partit
 	if err != nil {
 		return partition{}, err
 	}
-	return newPartition(spec, schema.tuple)
+	return newPartition(spec, c.schema.tuple)
 }
 
 // admit checks an entry, sets its file's sequence number, and reports whether the scan wants it.

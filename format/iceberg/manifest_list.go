@@ -97,17 +97,13 @@ func (s *scan) readList(ctx context.Context, of *snapshot) (list []*manifest, _ 
 }
 
 func (s *scan) parseList(ctx context.Context, data []byte) (list []*manifest, _ error) {
-	c, err := parseContainer(data)
-	if err != nil {
-		return nil, err
-	}
-	schema, err := s.listSchemas.of(c)
+	c, err := parseContainer(data, &s.listSchemas)
 	if err != nil {
 		return nil, err
 	}
 	var m manifest
 	c.lasting = s.writing
-	err = c.each(ctx, schema.Schema, maxListContentBytes, &m, func() error {
+	err = c.each(ctx, maxListContentBytes, &m, func() error {
 		switch {
 		case len(m.Key) > 0:
 			return refusal{encrypted(m.Location)}

@@ -56,7 +56,8 @@ func TestTruncation(t *testing.T) {
 	cut := func(path string) {
 		expect(t, l.plan(), "/a /b /c")
 		whole := must(os.ReadFile(path))
-		for n := len(whole) - 1; n > len(whole)-len(must(parseContainer(whole)).blocks)-20; n-- {
+		blocks := must(parseContainer(whole, new(avroSchemas[struct{}]))).blocks
+		for n := len(whole) - 1; n > len(whole)-len(blocks)-20; n-- {
 			if n%16 == 0 || string(whole[n-16:n]) == string(whole[len(whole)-16:]) {
 				os.Truncate(path, int64(n))
 				expect(t, l.plan(), "error: "+path+" is damaged")
@@ -120,7 +121,7 @@ func TestAvroSchemas(t *testing.T) {
 		"<nil>": doubling[:4], "error: too many": doubling, "error: lacks the field n": nil,
 		"error: unexpected array": {n, optional(2, "x", arrayOf(arrayOf("null")))}, "error: unknown type": {n, optional(2, "x", "top")},
 	} {
-		_, err := new(avroSchemas[target]).of(&container{Meta: map[string][]byte{"avro.schema": []byte(toJSON(record("top", fields...)))}})
+		_, err := new(avroSchemas[target]).of([]byte(toJSON(record("top", fields...))))
 		expect(t, fmt.Sprint(err), want)
 	}
 }

@@ -92,7 +92,7 @@ func (s *successor) writeList(ctx context.Context, list []*manifest) (string, er
 
 // writeAvro encodes with the schema by which the file would be read. That has the same binary form as the one in its header.
 func writeAvro[T any](ctx context.Context, s *successor, suffix string, schemas *avroSchemas[T], text string, records []*T, meta map[string][]byte) (string, int64, error) {
-	schema, err := schemas.of(&container{Meta: map[string][]byte{"avro.schema": []byte(text)}})
+	schema, err := schemas.of([]byte(text))
 	if err != nil {
 		return "", 0, err
 	}

@@ -234,7 +234,7 @@ func (s *successor) request(list string, summary map[string]string) ([]byte, err
 	}
 	requirements := fmt.Appendf(nil, `[{"type":"assert-table-uuid","uuid":%s},{"type":"assert-ref-snapshot-id","ref":"main","snapshot-id":%s},`+
 		`{"type":"assert-current-schema-id","current-schema-id":%d},{"type":"assert-default-spec-id","default-spec-id":%d}]`,
-		quote(s.UUID), s.parentText(), s.SchemaID, s.settings.SpecID)
+		table.Quote(s.UUID), s.parentText(), s.SchemaID, s.settings.SpecID)
 	return json.Marshal(struct {
 		Identifier   catalog.Identifier `json:"identifier"`
 		Requirements json.RawMessage    `json:"requirements"`

@@ -162,21 +162,17 @@ func (s *successor) readEntries(ctx context.Context, m *manifest) (of *spec, ent
 }
 
 func (s *successor) parseEntries(ctx context.Context, m *manifest, data []byte) (_ *spec, entries []*storedEntry, _ error) {
-	c, err := parseContainer(data)
+	c, err := parseContainer(data, &s.storedSchemas)
 	if err != nil {
 		return nil, nil, err
 	}
-	schema, err := s.storedSchemas.of(c)
-	if err != nil {
-		return nil, nil, err
-	}
-	p, err := s.partitionOf(m, c, schema)
+	p, err := s.partitionOf(m, c)
 	if err != nil {
 		return nil, nil, err
 	}
 	var e storedEntry
 	c.lasting = true
-	err = c.each(ctx, schema.Schema, maxManifestBytes, &e, func() error {
+	err = c.each(ctx, maxManifestBytes, &e, func() error {
 		if err := p.set(e.File.Tuple); err != nil || e.Status < existing || e.Status > deleted || len(entries) == maxElements {
 			return cmp.Or(err, fmt.Errorf("entry %d has an unknown status, or is one too many", len(entries)+1))
 		}

@@ -26,7 +26,7 @@ func TestPartitionValues(t *testing.T) {
 		{"day", "timestamp", "1969-12-31T23:59:59.999999", -1}, {"hour", "timestamp", "1969-12-31T23:00:00", -1},
 	} {
 		f := new(table.Field)
-		must(setType(f, []byte(quote(c.typ))))
+		must(setType(f, []byte(table.Quote(c.typ))))
 		if got, _ := table.Integer(must(parseTransform(c.transform, f).apply(nil, must(f.Parse(c.value))))); got != c.want {
 			t.Errorf("%+v: got %d", c, got)
 		}

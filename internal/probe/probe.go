@@ -41,12 +41,6 @@ type Columnar interface {
 	Describe(r *Request, batches int) (Description, error)
 }
 
-// Table is a format of tables, such as Iceberg.
-type Table interface {
-	// OpenTable reads the metadata of the snapshot that the format's options select. name is what its function Read takes.
-	OpenTable(ctx context.Context, name string) (*Snapshot, error)
-}
-
 // Snapshot is a version of a table.
 type Snapshot struct {
 	Description // Rows is estimated if there are delete files

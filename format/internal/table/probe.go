@@ -12,7 +12,7 @@ import (
 	"fletch/internal/probe"
 )
 
-// Probe implements probe.Table for a format. Its Snapshot.Scan is called several times.
+// Probe reads the metadata of the snapshot that the options select. Its Snapshot.Scan is called several times.
 func Probe(ctx context.Context, name string, format Format, o *Options) (_ *probe.Snapshot, err error) {
 	if o.Err != nil {
 		return nil, Errorf("%w", o.Err)

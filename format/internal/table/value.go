@@ -3,6 +3,7 @@ package table
 import (
 	"encoding/binary"
 	"encoding/hex"
+	"encoding/json"
 	"math"
 	"math/big"
 	"strconv"
@@ -164,4 +165,10 @@ func (f *Field) Time(v Value) time.Time {
 		return time.Unix(n*24*60*60, 0).UTC()
 	}
 	return time.UnixMicro(n).UTC()
+}
+
+// Quote returns a text as a JSON string.
+func Quote(text string) string {
+	quoted, _ := json.Marshal(text) //nolint:errcheck // a string has no errors
+	return string(quoted)
 }

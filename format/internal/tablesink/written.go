@@ -2,7 +2,6 @@ package tablesink
 
 import (
 	"context"
-	"encoding/binary"
 	"fmt"
 	"math"
 	"slices"
@@ -100,13 +99,7 @@ func (p Partition) text(source Column, v table.Value) string {
 }
 
 func valueText(kind table.Kind, v table.Value) string {
-	var bits int64
-	switch len(v) {
-	case 4:
-		bits = int64(int32(binary.LittleEndian.Uint32(v)))
-	case 8:
-		bits = int64(binary.LittleEndian.Uint64(v))
-	}
+	bits, _ := table.Integer(v)
 	switch {
 	case v == nil:
 		return "null"
