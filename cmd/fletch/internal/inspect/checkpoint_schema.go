@@ -2,21 +2,13 @@ package inspect
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch/decimal"
 	"fletch/internal/commit/checkpoint"
+	"fletch/internal/probe"
 )
-
-// checkpointLeaves are the types without parts that package batch makes, except for decimals.
-var checkpointLeaves = []arrow.DataType{
-	arrow.PrimitiveTypes.Int8, arrow.PrimitiveTypes.Int16, arrow.PrimitiveTypes.Int32, arrow.PrimitiveTypes.Int64,
-	arrow.PrimitiveTypes.Uint8, arrow.PrimitiveTypes.Uint16, arrow.PrimitiveTypes.Uint32, arrow.PrimitiveTypes.Uint64,
-	arrow.PrimitiveTypes.Float32, arrow.PrimitiveTypes.Float64, arrow.FixedWidthTypes.Boolean, arrow.BinaryTypes.String, arrow.BinaryTypes.Binary,
-	arrow.FixedWidthTypes.Date32, arrow.FixedWidthTypes.Duration_ns, arrow.FixedWidthTypes.Timestamp_s,
-}
 
 func checkpointFields(columns []checkpoint.Column) (fields []arrow.Field, _ error) {
 	for _, c := range columns {
@@ -40,9 +32,13 @@ func checkpointType(c checkpoint.Column) (arrow.DataType, error) {
 		return arrow.ListOfField(inner[0]), nil
 	case c.Type == "fixed_size_list" && len(inner) == 1 && c.Len > 0:
 		return arrow.FixedSizeListOfField(c.Len, inner[0]), nil
+	case c.Type == arrow.FixedWidthTypes.Timestamp_s.String(): // the seconds of a time
+		return arrow.FixedWidthTypes.Timestamp_s, nil
 	}
-	if i := slices.IndexFunc(checkpointLeaves, func(t arrow.DataType) bool { return t.String() == c.Type }); i >= 0 {
-		return checkpointLeaves[i], nil
+	for name, t := range leaves {
+		if name != probe.Time && t.String() == c.Type {
+			return t, nil
+		}
 	}
 	for places := range int32(decimal.MaxDigits + 1) {
 		if t := (&arrow.Decimal128Type{Precision: decimal.MaxDigits, Scale: places}); t.String() == c.Type {
