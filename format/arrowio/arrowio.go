@@ -22,6 +22,11 @@ func Read[T any](job *engine.Job, patterns ...string) engine.Dataset[T] {
 	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), patterns, nil)))
 }
 
+// Option configures how ReadWith reads files. The format has only the options of package source.
+type Option = source.OptionOf[options]
+
+type options struct{}
+
 // ReadWith is Read with options: see package source.
 func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Dataset[T] {
 	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), []string{pattern}, set)))

@@ -32,6 +32,21 @@ func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Data
 	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), []string{pattern}, set)))
 }
 
+// Option configures how ReadWith reads files. The options of package source can be assigned to it.
+type Option = source.OptionOf[options]
+
+type options struct {
+	path []string
+}
+
+// RecordsAt reads the elements of an array within an object: RecordsAt("Records") for {"Records": [...]}, and
+// RecordsAt("data", "items") for {"data": {"items": [...]}}. The array may have any size. Other members are skipped,
+// and null holds no records. A file may have several such objects, and arrays of them where the path expects one. The
+// names must match exactly. An object that lacks one is a failed record. One task reads all of a file.
+func RecordsAt(name string, more ...string) Option {
+	return source.Own(func(o *options) { o.path = append([]string{name}, more...) })
+}
+
 func newSource(typ reflect.Type, patterns []string, set []Option) forms.Source {
 	o, natural := &options{}, source.IsNatural(set...)
 	source.Configure(o, set...)

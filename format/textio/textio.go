@@ -19,6 +19,11 @@ func Read(job *engine.Job, patterns ...string) engine.Dataset[string] {
 	return read(job, patterns, nil)
 }
 
+// Option configures how ReadWith and ReadLinesWith read files. The format has only the options of package source.
+type Option = source.OptionOf[options]
+
+type options struct{}
+
 // ReadWith is Read with options: see package source.
 func ReadWith(job *engine.Job, pattern string, set ...Option) engine.Dataset[string] {
 	return read(job, []string{pattern}, set)

@@ -1,6 +1,7 @@
 package table
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,10 +11,12 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
+	"fletch/fault"
 	"fletch/internal/commit/dirstore"
 	"fletch/internal/files/fileref"
 	"fletch/internal/text/units"
 	"fletch/storage"
+	"fletch/storage/content"
 )
 
 // Store reaches the files of one table. Its methods take locations as metadata has them, without escapes: file:/a, s3a://bucket/a.
@@ -168,6 +171,19 @@ func (s Store) Open(ctx context.Context, location string, size int64) (storage.F
 	default:
 		return storage.Open(ctx, strings.TrimSuffix(r.Path+"?"+options, "?"))
 	}
+}
+
+// openLocal opens a file of metadata on a disk, unless a Git repository has only a pointer in its place.
+func openLocal(ctx context.Context, path string) (storage.File, error) {
+	f, err := storage.Open(ctx, path)
+	if err != nil || f.Size() > content.MaxPointerBytes {
+		return f, err
+	}
+	text, err := io.ReadAll(io.NewSectionReader(f, 0, f.Size()))
+	if err = cmp.Or(err, fault.WithClass(fault.Permanent, content.PointerError(path, text))); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
 }
 
 // ReadAll returns the content of a file that has at most limit bytes. size is that of Open.

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"reflect"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
@@ -117,6 +118,18 @@ func (in *Input) sampleFixed(ctx context.Context, reader probe.Format, record *p
 	parts, err := in.sample(ctx, func(head) (probe.Format, *probe.Column) { return in.reader, in.Record })
 	in.count(parts)
 	return err
+}
+
+// warcRecord returns the columns of warcio.Record.
+func warcRecord() *probe.Column {
+	types := map[reflect.Kind]probe.Type{
+		reflect.String: probe.String, reflect.Int64: probe.Int, reflect.Struct: probe.Time,
+	}
+	record := &probe.Column{Type: probe.Struct}
+	for f := range reflect.TypeFor[warcio.Record]().Fields() {
+		record.Inner = append(record.Inner, &probe.Column{Name: f.Tag.Get("fletch"), Type: types[f.Type.Kind()]})
+	}
+	return record
 }
 
 // source returns a graph that reads the input. Without knowing the format, it assumes the one for which tables are looked for most

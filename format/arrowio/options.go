@@ -1,8 +1,0 @@
-package arrowio
-
-import "fletch/format/source"
-
-// Option configures how ReadWith reads files. The format has only the options of package source.
-type Option = source.OptionOf[options]
-
-type options struct{}
