@@ -97,8 +97,8 @@ addresses of the masters.`,
 				Dir: s.dir, Masters: s.masters, Workers: s.workers, MemoryBytes: s.memory, Cores: runtime.GOMAXPROCS(0), Slots: s.slots, Parallelism: s.parallelism,
 				Program: program, Env: env, Wait: upTimeout,
 			})
-			if usage, ok := errors.AsType[*cluster.UsageError](err); ok {
-				return usagef("%w", usage)
+			if errors.As(err, new(*terminal.UsageError)) {
+				return err
 			}
 			if err != nil {
 				if outdated, unknown := cluster.Outdated(s.dir); unknown == nil && outdated {

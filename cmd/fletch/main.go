@@ -15,12 +15,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/launch"
 	"fletch/internal/text/spelling"
 	"fletch/internal/text/terminal"
 	"fletch/local"
-	"fletch/plugins/source"
 	_ "fletch/storage/az"
 	_ "fletch/storage/gs"
 	_ "fletch/storage/https"
@@ -77,7 +75,7 @@ func codeOf(err error) int {
 	switch {
 	case errors.Is(err, launch.ErrInterrupted), errors.Is(err, errInterrupted):
 		return local.ExitInterrupted
-	case errors.As(err, new(*launch.UsageError)), errors.As(err, new(*config.Error)), errors.As(err, new(*source.Mistake)):
+	case errors.As(err, new(*terminal.UsageError)):
 		return local.ExitUsage
 	case errors.As(err, new(*client.NoLeaderError)), errors.Is(err, errNoCluster):
 		return exitNoLeader
@@ -202,5 +200,5 @@ func arguments(c *cli.Context, most int) error {
 }
 
 func usagef(format string, args ...any) error {
-	return &launch.UsageError{Err: fmt.Errorf(format, args...)}
+	return terminal.Usagef(format, args...)
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/cmd/fletch/launch"
 	"fletch/cmd/fletch/userdir"
 	"fletch/fault"
 	"fletch/internal/auth/mask"
@@ -227,7 +226,7 @@ func describeError(c *cli.Context, err error) error {
 		return exitCode(local.ExitDone)
 	}
 	if usage, ok := errors.AsType[*describe.UsageError](err); ok {
-		return &launch.UsageError{Err: misplaced(c, usage.Err)}
+		return usagef("%w", misplaced(c, usage.Err))
 	}
 	if _, why := plugins.Preflight(c.Args().First(), ""); errors.Is(why, plugins.ErrDamaged) {
 		return why // it names the user's file, not the unpacked copy

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"fletch"
+	"fletch/internal/text/terminal"
 	"fletch/plugins"
 	"fletch/plugins/source"
 )
@@ -51,7 +52,8 @@ type Job struct {
 	Final bool
 }
 
-// Build builds a job. The same source gives the same bytes. The error is a *source.Mistake if the package is not that of a job, or
+// Build builds a job. The same source gives the same bytes.
+// The error is a *terminal.UsageError if the package is not that of a job, or
 // can't be built as a plugin.
 func Build(ctx context.Context, config Config) (job *Job, err error) {
 	tool, err := source.FindTool()
@@ -157,7 +159,7 @@ func (b *builder) checkMachine() error {
 	}
 	problem := fmt.Sprintf("GOOS and GOARCH ask for %s, but this fletch builds plugins only for %s", asked, here)
 	if !b.config.OpenedHere {
-		return source.Mistakef("%s: build on a machine like the workers, or set GOOS=%s GOARCH=%s",
+		return terminal.Usagef("%s: build on a machine like the workers, or set GOOS=%s GOARCH=%s",
 			problem, runtime.GOOS, runtime.GOARCH)
 	}
 	b.warnings = append(b.warnings, problem)

@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/mod/semver"
 
+	"fletch/internal/text/terminal"
 	"fletch/plugins"
-	"fletch/plugins/source"
 )
 
 // pinVersions keeps modules at the versions of the ordinary build, unless Fletch requires later ones. It returns
@@ -56,7 +56,7 @@ func (b *builder) compare(ordinary listing) error {
 		}
 	}
 	if len(patched) > 0 {
-		return source.Mistakef("a plugin can't be built from a vendor directory, and would lack the changes in:%s\n"+
+		return terminal.Usagef("a plugin can't be built from a vendor directory, and would lack the changes in:%s\n"+
 			"To keep them, change a copy of the module instead, and run: "+
 			"go mod edit -replace=MODULE=./COPY && go mod vendor\n"+
 			"To ignore them, add -mod=readonly to GOFLAGS. If the directory is just out of date, run: go mod vendor",
@@ -75,7 +75,7 @@ func (b *builder) compareEngine(ordinary listing) error {
 		switch {
 		case inPlugin == nil || plugins.Shared()[name] == "":
 		case b.user.overlay.changes(inPlugin.Dir):
-			return source.Mistakef("-overlay can't change Fletch's package %s in a plugin: edit its files instead", name)
+			return terminal.Usagef("-overlay can't change Fletch's package %s in a plugin: edit its files instead", name)
 		case b.work.otherEngine && os.Getenv(RootEnv) == "" && len(b.changedFiles(p, inPlugin)) > 0:
 			changed = append(changed, p.Dir)
 		}

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/mod/module"
 	"golang.org/x/mod/zip"
 
-	"fletch/plugins/source"
+	"fletch/internal/text/terminal"
 )
 
 // useProxy makes the go tool download from a directory: two versions of a library, and a module that requires the later
@@ -159,7 +159,7 @@ func TestSameCodeAsGoBuild(t *testing.T) {
 			}
 			b, err := prepared(t, ".")
 			if err != nil || test.err != "" {
-				_, mistake := errors.AsType[*source.Mistake](err)
+				_, mistake := errors.AsType[*terminal.UsageError](err)
 				if !mistake || test.err == "" || !strings.Contains(err.Error(), test.err) {
 					t.Errorf("error %v, want %q", err, test.err)
 				}

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 
 	"fletch"
+	"fletch/internal/text/terminal"
 	"fletch/plugins"
-	"fletch/plugins/source"
 )
 
 // RootEnv names the variable for a directory with Fletch's sources. Jobs are built from it, whatever their go.mod says.
@@ -51,7 +51,7 @@ func checkModule(dir string) error {
 		err = errors.New("its sources are those of a version before 1.1")
 	}
 	if err != nil {
-		return source.Mistakef("%s must name a directory with fletch's sources, or be unset: %w", RootEnv, err)
+		return terminal.Usagef("%s must name a directory with fletch's sources, or be unset: %w", RootEnv, err)
 	}
 	return nil
 }

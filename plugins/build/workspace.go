@@ -14,6 +14,7 @@ import (
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/module"
 
+	"fletch/internal/text/terminal"
 	"fletch/plugins/source"
 )
 
@@ -74,7 +75,7 @@ func (w *workspace) findEngine(ctx context.Context, tool *source.Tool, dir strin
 	if ctx.Err() != nil {
 		return err
 	}
-	return source.Mistakef("find the sources of Fletch that %s names: %w", cmp.Or(w.goMod, w.goWork), err)
+	return terminal.Usagef("find the sources of Fletch that %s names: %w", cmp.Or(w.goMod, w.goWork), err)
 }
 
 // file returns the path of a file that go env names, or an empty text if there is none.
@@ -187,7 +188,7 @@ func (w *workspace) requirements(dir string) (map[string]string, error) {
 	}
 	mod, err := modfile.ParseLax(path, text, nil)
 	if err != nil {
-		return nil, source.Mistakef("%w", err)
+		return nil, terminal.Usagef("%w", err)
 	}
 	versions := map[string]string{}
 	for _, r := range mod.Require {

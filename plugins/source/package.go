@@ -14,6 +14,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"fletch/internal/text/terminal"
 )
 
 // Package is the package of a job.
@@ -26,25 +28,15 @@ type Package struct {
 	Files   []string // the names of the compiled files in Dir
 }
 
-// Mistake means that a name does not refer to a job. Nothing was built.
-type Mistake struct{ Err error }
-
-func (m *Mistake) Error() string { return m.Err.Error() }
-
-func (m *Mistake) Unwrap() error { return m.Err }
-
-// Mistakef returns a Mistake with a formatted message.
-func Mistakef(format string, args ...any) error { return &Mistake{fmt.Errorf(format, args...)} }
-
 // Find finds a package by its directory or import path, and checks that it is a job.
 func Find(ctx context.Context, tool *Tool, name string) (*Package, error) {
 	p := &Package{Name: name, WorkDir: name, Pattern: "."}
 	switch info, err := os.Stat(name); {
 	case err == nil && !info.IsDir():
-		return nil, Mistakef("%s is a file: name the package's directory, %s", name, here(filepath.Dir(name)))
+		return nil, terminal.Usagef("%s is a file: name the package's directory, %s", name, here(filepath.Dir(name)))
 	case err == nil:
 	case strings.HasPrefix(name, ".") || filepath.IsAbs(name):
-		return nil, Mistakef("there is no directory %s", name)
+		return nil, terminal.Usagef("there is no directory %s", name)
 	default:
 		p.WorkDir, p.Pattern = "", name
 	}
@@ -70,11 +62,11 @@ func (p *Package) list(ctx context.Context, tool *Tool) error {
 	case ctx.Err() != nil:
 		return err
 	case p.WorkDir == "" && !strings.Contains(p.Name, "/"):
-		return Mistakef("there is no directory %s", p.Name)
+		return terminal.Usagef("there is no directory %s", p.Name)
 	case p.WorkDir == "":
-		return Mistakef("%s is neither a directory nor a package that can be imported here: %w", p.Name, err)
+		return terminal.Usagef("%s is neither a directory nor a package that can be imported here: %w", p.Name, err)
 	default:
-		return Mistakef("%s is not a package that can be built: %w", p.Name, err)
+		return terminal.Usagef("%s is not a package that can be built: %w", p.Name, err)
 	}
 	var found struct {
 		Dir, ImportPath, Name string
@@ -82,15 +74,15 @@ func (p *Package) list(ctx context.Context, tool *Tool) error {
 	}
 	d := json.NewDecoder(bytes.NewReader(out))
 	if err := d.Decode(&found); errors.Is(err, io.EOF) {
-		return Mistakef("%s matches no package", p.Name)
+		return terminal.Usagef("%s matches no package", p.Name)
 	} else if err != nil {
 		return fmt.Errorf("read the output of go list for %s: %w", p.Name, err)
 	}
 	if d.More() {
-		return Mistakef("%s matches several packages: name one", p.Name)
+		return terminal.Usagef("%s matches several packages: name one", p.Name)
 	}
 	if found.Name != "main" {
-		return Mistakef("%s is package %s, but a job must be package main", p.Name, found.Name)
+		return terminal.Usagef("%s is package %s, but a job must be package main", p.Name, found.Name)
 	}
 	p.Dir, p.Path, p.Files = found.Dir, found.ImportPath, append(found.GoFiles, found.CgoFiles...)
 	return nil
@@ -113,7 +105,7 @@ func (p *Package) declaresJob() error {
 			}
 		}
 	}
-	return Mistakef("%s has no function Job: declare\n\n\tfunc Job(args []string) (*engine.Job, error)\n\n"+
+	return terminal.Usagef("%s has no function Job: declare\n\n\tfunc Job(args []string) (*engine.Job, error)\n\n"+
 		"and call local.Main(Job) in main", p.Name)
 }
 

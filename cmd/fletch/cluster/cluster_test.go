@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/internal/sys/disktest"
+	"fletch/internal/text/terminal"
 	"fletch/test/loopback"
 )
 
@@ -297,7 +298,7 @@ func TestPlan(t *testing.T) {
 		t.Error("masters were added")
 	}
 	_, err = plan(s, Config{Workers: 4, MemoryBytes: 255 << 20})
-	if usage, ok := errors.AsType[*UsageError](err); !ok || !strings.Contains(usage.Error(), "255 MiB of memory are not enough for 4 workers: give them at least 256 MiB") {
+	if usage, ok := errors.AsType[*terminal.UsageError](err); !ok || !strings.Contains(usage.Error(), "255 MiB of memory are not enough for 4 workers: give them at least 256 MiB") {
 		t.Errorf("too little memory: %v", err)
 	}
 	for cores, one := range map[int]bool{3: true, 4: false} {

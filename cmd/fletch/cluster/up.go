@@ -10,6 +10,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	mathrand "math/rand/v2"
 	"net"
 	"os"
 	"path/filepath"
@@ -18,11 +19,10 @@ import (
 	"strings"
 	"time"
 
-	mathrand "math/rand/v2"
-
 	"fletch/client"
 	"fletch/cmd/fletch/flock"
 	"fletch/internal/sys/machine"
+	"fletch/internal/text/terminal"
 )
 
 // Config says what to start.
@@ -58,11 +58,6 @@ type Result struct {
 
 // Addresses returns the addresses of the masters.
 func (r *Result) Addresses() []string { return (&state{Masters: r.Masters}).addresses() }
-
-// UsageError means that the cluster in the directory can't be changed as requested.
-type UsageError struct{ message string }
-
-func (e *UsageError) Error() string { return e.message }
 
 // stopGrace is how long a process may take to end after SIGINT.
 const stopGrace = 12 * time.Second
@@ -111,14 +106,14 @@ func plan(s *state, config Config) (*state, error) {
 	}
 	masters, workers := cmp.Or(config.Masters, len(s.Masters)), cmp.Or(config.Workers, len(s.Workers))
 	if len(s.Masters) > 0 && masters != len(s.Masters) {
-		return nil, &UsageError{fmt.Sprintf("the cluster in %s has %d masters, and this can't be changed: omit --masters, "+
-			"or create a new cluster after fletch cluster down --delete", config.Dir, len(s.Masters))}
+		return nil, terminal.Usagef("the cluster in %s has %d masters, and this can't be changed: omit --masters, "+
+			"or create a new cluster after fletch cluster down --delete", config.Dir, len(s.Masters))
 	}
 	s.MemoryBytes, s.Slots = cmp.Or(config.MemoryBytes, s.MemoryBytes), cmp.Or(config.Slots, s.Slots)
 	s.Parallelism = cmp.Or(config.Parallelism, s.Parallelism)
 	if least := machine.LeastMemory * int64(workers); s.MemoryBytes > 0 && s.MemoryBytes < least {
-		return nil, &UsageError{fmt.Sprintf("%d MiB of memory are not enough for %d workers: give them at least %d MiB, which is %d MiB each, or start fewer --workers",
-			s.MemoryBytes>>20, workers, least>>20, machine.LeastMemory>>20)}
+		return nil, terminal.Usagef("%d MiB of memory are not enough for %d workers: give them at least %d MiB, which is %d MiB each, or start fewer --workers",
+			s.MemoryBytes>>20, workers, least>>20, machine.LeastMemory>>20)
 	}
 	ports := newPorts(s)
 	var err error

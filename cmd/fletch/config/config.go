@@ -23,6 +23,8 @@ import (
 	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"fletch/internal/text/terminal"
 )
 
 // Setting is one setting: the flag --name, the variable FLETCH_NAME, and the key name in its section of the file.
@@ -73,12 +75,6 @@ func (s Section) Flags() []cli.Flag {
 	return flags
 }
 
-// Error means that a setting can't be used or a file can't be read.
-type Error struct{ err error }
-
-func (e *Error) Error() string { return e.err.Error() }
-func (e *Error) Unwrap() error { return e.err }
-
 // FileFlag is the flag that names the file; its variable is FLETCH_CONFIG. Without them, the default file is read if it
 // exists.
 const FileFlag = "config"
@@ -90,7 +86,7 @@ func Read(c *cli.Context, known []Section, sections ...Section) error {
 		err = f.check(known)
 	}
 	if err != nil {
-		return &Error{err}
+		return terminal.Usagef("%w", err)
 	}
 	var errs []error
 	for _, s := range sections {
@@ -99,7 +95,7 @@ func Read(c *cli.Context, known []Section, sections ...Section) error {
 		}
 	}
 	if err := errors.Join(errs...); err != nil {
-		return &Error{err}
+		return terminal.Usagef("%w", err)
 	}
 	return nil
 }
@@ -108,12 +104,12 @@ func Read(c *cli.Context, known []Section, sections ...Section) error {
 func ReadFile(c *cli.Context, s Section) error {
 	f, err := fileOf(c)
 	if err != nil {
-		return &Error{err}
+		return terminal.Usagef("%w", err)
 	}
 	for _, set := range s.Settings {
 		if e, ok := f[s.Name][set.Name]; ok {
 			if err := set.Value.Set(e.text); err != nil {
-				return &Error{fmt.Errorf("%s = %s: %w", e.where, e.text, err)}
+				return terminal.Usagef("%s = %s: %w", e.where, e.text, err)
 			}
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"fletch/internal/text/terminal"
 	"fletch/local"
 )
 
@@ -25,13 +26,6 @@ type Config struct {
 	// Resumable is called with the job's checkpoint directory if the job has not succeeded, and can be resumed. It may be nil.
 	Resumable func(dir string)
 }
-
-// UsageError means that the command line is wrong. Nothing was run.
-type UsageError struct{ Err error }
-
-func (e *UsageError) Error() string { return e.Err.Error() }
-
-func (e *UsageError) Unwrap() error { return e.Err }
 
 // ErrInterrupted means that a signal ended the run before the job could report it.
 var ErrInterrupted = errors.New("interrupted")
@@ -87,7 +81,7 @@ func IsPlugin(job string) (bool, error) {
 	}
 	info, err := os.Stat(job)
 	if err != nil {
-		return false, &UsageError{fmt.Errorf("open the plugin: %w", err)}
+		return false, terminal.Usagef("open the plugin: %w", err)
 	}
 	return !info.IsDir(), nil
 }

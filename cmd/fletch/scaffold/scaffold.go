@@ -20,6 +20,7 @@ import (
 	"golang.org/x/mod/module"
 
 	"fletch/cmd/fletch/internal/inspect"
+	"fletch/internal/text/terminal"
 	"fletch/plugins/source"
 )
 
@@ -67,13 +68,13 @@ func Job(ctx context.Context, dir, name string, from *inspect.Input) (job string
 func checkEmpty(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if info, statErr := os.Stat(dir); statErr == nil && !info.IsDir() {
-		return source.Mistakef("%s is a file: name a new directory", dir)
+		return terminal.Usagef("%s is a file: name a new directory", dir)
 	}
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
 	if err == nil && len(entries) > 0 {
-		err = source.Mistakef("%s exists and is not empty: name a new directory", dir)
+		err = terminal.Usagef("%s exists and is not empty: name a new directory", dir)
 	}
 	return err
 }
@@ -82,17 +83,17 @@ func checkEmpty(dir string) error {
 func checkName(ctx context.Context, tool *source.Tool, name string) error {
 	const mend = "choose another name with --module, such as example.com/jobs"
 	if err := module.CheckImportPath(name); err != nil {
-		return source.Mistakef("%q is not a valid name for a module (%w): %s", name, err, mend)
+		return terminal.Usagef("%q is not a valid name for a module (%w): %s", name, err, mend)
 	}
 	if first, _, _ := strings.Cut(name, "/"); first == "fletch" {
-		return source.Mistakef("%q can't be the module's name, because Fletch's own packages begin with it: %s", name, mend)
+		return terminal.Usagef("%q can't be the module's name, because Fletch's own packages begin with it: %s", name, mend)
 	}
 	_, err := tool.Run(ctx, "/", "list", "-find", "--", name)
 	if ctx.Err() != nil {
 		return err
 	}
 	if err == nil {
-		return source.Mistakef("%q can't be the module's name, because Go has a package with that name: %s", name, mend)
+		return terminal.Usagef("%q can't be the module's name, because Go has a package with that name: %s", name, mend)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/mod/modfile"
 
 	"fletch"
+	"fletch/internal/text/terminal"
 	"fletch/plugins/source"
 )
 
@@ -20,7 +21,7 @@ const sourcesDir = "third_party/fletch"
 func copySources(dir string) error {
 	target := filepath.Join(dir, filepath.FromSlash(sourcesDir))
 	if _, err := os.Stat(filepath.Join(target, ".git")); err == nil {
-		return source.Mistakef("%s is a git repository, which would be deleted: move it away, or name it in go.mod: go mod edit -replace=fletch=./%s", sourcesDir, sourcesDir)
+		return terminal.Usagef("%s is a git repository, which would be deleted: move it away, or name it in go.mod: go mod edit -replace=fletch=./%s", sourcesDir, sourcesDir)
 	}
 	parent := filepath.Dir(target)
 	if err := os.MkdirAll(parent, 0o777); err != nil {
@@ -60,7 +61,7 @@ func Vendor(ctx context.Context) (string, error) {
 	}
 	file := string(out[:max(len(out)-1, 0)])
 	if file == "" || file == os.DevNull {
-		return "", source.Mistakef("there is no go.mod here: run the command in the directory of a job, or make one with fletch init")
+		return "", terminal.Usagef("there is no go.mod here: run the command in the directory of a job, or make one with fletch init")
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -68,10 +69,10 @@ func Vendor(ctx context.Context) (string, error) {
 	}
 	mod, err := modfile.Parse(file, text, nil)
 	if err != nil {
-		return "", source.Mistakef("%w", err)
+		return "", terminal.Usagef("%w", err)
 	}
 	if mod.Module != nil && mod.Module.Mod.Path == "fletch" {
-		return "", source.Mistakef("this is Fletch's own module, which needs no copy of its sources")
+		return "", terminal.Usagef("this is Fletch's own module, which needs no copy of its sources")
 	}
 	dir := filepath.Dir(file)
 	if err := copySources(dir); err != nil {

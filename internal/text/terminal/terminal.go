@@ -1,4 +1,5 @@
 // Package terminal sanitizes untrusted text, so that it can't move a terminal's cursor, change its colours or reorder a line.
+// It also has the error for a wrong command line.
 package terminal
 
 import (
@@ -57,3 +58,11 @@ func (w jsonWriter) Write(p []byte) (int, error) {
 	}
 	return len(p), nil
 }
+
+// UsageError means that a command line or a setting is wrong. Nothing was run.
+type UsageError struct{ error }
+
+func (e *UsageError) Unwrap() error { return e.error }
+
+// Usagef returns a UsageError with a formatted message.
+func Usagef(format string, args ...any) error { return &UsageError{fmt.Errorf(format, args...)} }
