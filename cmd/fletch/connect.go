@@ -86,3 +86,23 @@ func userName() string {
 	}
 	return u.Username
 }
+
+// resultCommand is a clientCommand with a result, which it prints with show, or as JSON.
+func resultCommand[T any](
+	c *cli.Command,
+	get func(context.Context, *cli.Context, *client.Client) (T, error),
+	show func(*cli.Context, T) error,
+	from ...config.Section,
+) *cli.Command {
+	var out output
+	return clientCommand(c, func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
+		result, err := get(ctx, c, cluster)
+		if err != nil {
+			return err
+		}
+		if out.json {
+			return printJSON(c.App.Writer, result)
+		}
+		return show(c, result)
+	}, append(from, out.section())...)
+}

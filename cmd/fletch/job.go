@@ -66,44 +66,33 @@ func printJobs(c *cli.Context, jobs []client.Job) error {
 }
 
 func jobStatusCommand() *cli.Command {
-	var out output
-	return clientCommand(&cli.Command{Name: "status", Usage: "show the state of a job", ArgsUsage: "ID", Description: abbreviated},
-		func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
-			j, err := findJob(ctx, cluster, c.Args().First())
-			if err != nil {
-				return err
-			}
-			if out.json {
-				return printJSON(c.App.Writer, j)
-			}
+	return resultCommand(&cli.Command{Name: "status", Usage: "show the state of a job", ArgsUsage: "ID", Description: abbreviated},
+		func(ctx context.Context, c *cli.Context, cluster *client.Client) (client.Job, error) {
+			return findJob(ctx, cluster, c.Args().First())
+		}, func(c *cli.Context, j client.Job) error {
 			report.Summary(c.App.Writer, j.Job)
 			return nil
-		}, out.section())
+		})
 }
 
 // abbreviated is part of the description of all commands that take a job's ID.
 const abbreviated = "You can shorten ID as long as it identifies one job."
 
 func jobCancelCommand() *cli.Command {
-	var out output
-	return clientCommand(&cli.Command{Name: "cancel", Usage: "cancel a job; it publishes no output", ArgsUsage: "ID", Description: abbreviated},
-		func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
+	return resultCommand(&cli.Command{Name: "cancel", Usage: "cancel a job; it publishes no output", ArgsUsage: "ID", Description: abbreviated},
+		func(ctx context.Context, c *cli.Context, cluster *client.Client) (client.Job, error) {
 			j, err := findJob(ctx, cluster, c.Args().First())
 			if err != nil {
-				return err
+				return j, err
 			}
 			if j.State == report.Succeeded || j.State == report.Failed {
-				return fmt.Errorf("job %s has already %s", j.ID, j.State)
+				return j, fmt.Errorf("job %s has already %s", j.ID, j.State)
 			}
-			if j, err = cluster.Cancel(ctx, j.ID, userName()); err != nil {
-				return err
-			}
-			if out.json {
-				return printJSON(c.App.Writer, j)
-			}
-			_, err = fmt.Fprintf(c.App.ErrWriter, "job %s was cancelled\n", j.ID)
+			return cluster.Cancel(ctx, j.ID, userName())
+		}, func(c *cli.Context, j client.Job) error {
+			_, err := fmt.Fprintf(c.App.ErrWriter, "job %s was cancelled\n", j.ID)
 			return err
-		}, out.section())
+		})
 }
 
 func jobLogsCommand() *cli.Command {
@@ -137,23 +126,18 @@ type explainJSON struct {
 }
 
 func jobExplainCommand() *cli.Command {
-	var out output
-	return clientCommand(&cli.Command{Name: "explain", Usage: "print a job's plan", ArgsUsage: "ID", Description: abbreviated},
-		func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
+	return resultCommand(&cli.Command{Name: "explain", Usage: "print a job's plan", ArgsUsage: "ID", Description: abbreviated},
+		func(ctx context.Context, c *cli.Context, cluster *client.Client) (explainJSON, error) {
 			j, err := findJob(ctx, cluster, c.Args().First())
 			if err != nil {
-				return err
+				return explainJSON{}, err
 			}
 			text, err := cluster.Explain(ctx, j.ID)
-			if err != nil {
-				return err
-			}
-			if out.json {
-				return printJSON(c.App.Writer, explainJSON{ID: j.ID, Plan: text})
-			}
-			_, err = fmt.Fprint(c.App.Writer, terminal.Lines(text))
+			return explainJSON{ID: j.ID, Plan: text}, err
+		}, func(c *cli.Context, e explainJSON) error {
+			_, err := fmt.Fprint(c.App.Writer, terminal.Lines(e.Plan))
 			return err
-		}, out.section())
+		})
 }
 
 // knownJobs is how many jobs findJob searches for a shortened ID. A cluster does not remember more.

@@ -144,48 +144,29 @@ func joinCluster(ctx context.Context, to client.Config, id, address string) (err
 }
 
 func masterListCommand() *cli.Command {
-	var out output
-	return clientCommand(&cli.Command{Name: "list", Usage: "list the masters of a cluster"},
-		func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
+	return resultCommand(&cli.Command{Name: "list", Usage: "list the masters of a cluster"},
+		func(ctx context.Context, _ *cli.Context, cluster *client.Client) ([]client.Master, error) {
 			s, err := cluster.Status(ctx)
-			if err != nil {
-				return err
-			}
-			return showMasters(c, out, s.Masters)
-		}, out.section())
-}
-
-func showMasters(c *cli.Context, out output, masters []client.Master) error {
-	if out.json {
-		return printJSON(c.App.Writer, masters)
-	}
-	return printMasters(c, masters)
+			return s.Masters, err
+		}, printMasters)
 }
 
 func masterAddCommand() *cli.Command {
-	var out output
-	return clientCommand(&cli.Command{Name: "add", Usage: "add a running master to a cluster", ArgsUsage: "NAME HOST:PORT"},
-		func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
+	return resultCommand(&cli.Command{Name: "add", Usage: "add a running master to a cluster", ArgsUsage: "NAME HOST:PORT"},
+		func(ctx context.Context, c *cli.Context, cluster *client.Client) ([]client.Master, error) {
 			var address string
 			if err := config.Address(&address).Set(c.Args().Get(1)); err != nil {
-				return usagef("%s: %w", c.Args().Get(1), err)
+				return nil, usagef("%s: %w", c.Args().Get(1), err)
 			}
 			s, err := cluster.AddMaster(ctx, c.Args().First(), address, userName())
-			if err != nil {
-				return err
-			}
-			return showMasters(c, out, s.Masters)
-		}, out.section())
+			return s.Masters, err
+		}, printMasters)
 }
 
 func masterRemoveCommand() *cli.Command {
-	var out output
-	return clientCommand(&cli.Command{Name: "remove", Usage: "remove a master from a cluster", ArgsUsage: "NAME"},
-		func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
+	return resultCommand(&cli.Command{Name: "remove", Usage: "remove a master from a cluster", ArgsUsage: "NAME"},
+		func(ctx context.Context, c *cli.Context, cluster *client.Client) ([]client.Master, error) {
 			s, err := cluster.RemoveMaster(ctx, c.Args().First(), userName())
-			if err != nil {
-				return err
-			}
-			return showMasters(c, out, s.Masters)
-		}, out.section())
+			return s.Masters, err
+		}, printMasters)
 }

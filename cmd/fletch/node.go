@@ -17,22 +17,17 @@ func nodeCommand() *cli.Command {
 }
 
 func nodeListCommand() *cli.Command {
-	var out output
-	return clientCommand(&cli.Command{Name: "list", Usage: "list the workers"},
-		func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
+	return resultCommand(&cli.Command{Name: "list", Usage: "list the workers"},
+		func(ctx context.Context, _ *cli.Context, cluster *client.Client) ([]client.Worker, error) {
 			s, err := cluster.Status(ctx)
-			if err != nil {
+			return s.Workers, err
+		}, func(c *cli.Context, workers []client.Worker) error {
+			if err := printWorkers(c, workers); err != nil {
 				return err
 			}
-			if out.json {
-				return printJSON(c.App.Writer, s.Workers)
-			}
-			if err := printWorkers(c, s.Workers); err != nil {
-				return err
-			}
-			explainSandboxes(c.App.Writer, s.Workers)
+			explainSandboxes(c.App.Writer, workers)
 			return nil
-		}, out.section())
+		})
 }
 
 func nodeDrainCommand() *cli.Command {

@@ -38,16 +38,10 @@ can read, and name the file with --secret or FLETCH_SECRET:
 }
 
 func tokenListCommand() *cli.Command {
-	var out output
-	return clientCommand(&cli.Command{Name: "list", Usage: "list the tokens of a cluster"},
-		func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
-			tokens, err := cluster.Tokens(ctx)
-			if err != nil {
-				return err
-			}
-			if out.json {
-				return printJSON(c.App.Writer, tokens)
-			}
+	return resultCommand(&cli.Command{Name: "list", Usage: "list the tokens of a cluster"},
+		func(ctx context.Context, _ *cli.Context, cluster *client.Client) ([]client.Token, error) {
+			return cluster.Tokens(ctx)
+		}, func(c *cli.Context, tokens []client.Token) error {
 			var rows [][]string
 			for _, t := range tokens {
 				state := "valid"
@@ -57,7 +51,7 @@ func tokenListCommand() *cli.Command {
 				rows = append(rows, []string{t.ID, t.Name, t.Role, t.Created.Local().Format(time.DateTime), t.Ends.Local().Format(time.DateTime), state, t.By})
 			}
 			return printTable(c.App.Writer, "TOKEN NAME ROLE CREATED ENDS STATE BY", rows)
-		}, out.section())
+		})
 }
 
 func tokenRevokeCommand() *cli.Command {

@@ -20,18 +20,13 @@ func userCommand() *cli.Command {
 }
 
 func userListCommand() *cli.Command {
-	var out output
-	return clientCommand(&cli.Command{Name: "list", Usage: "list what each user has now, and may have"},
-		func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
-			status, err := cluster.Status(ctx)
-			if err != nil {
-				return err
-			}
-			if out.json {
-				return printJSON(c.App.Writer, status.Users)
-			}
+	return resultCommand(&cli.Command{Name: "list", Usage: "list what each user has now, and may have"},
+		func(ctx context.Context, _ *cli.Context, cluster *client.Client) ([]client.User, error) {
+			s, err := cluster.Status(ctx)
+			return s.Users, err
+		}, func(c *cli.Context, users []client.User) error {
 			var rows [][]string
-			for _, u := range status.Users {
+			for _, u := range users {
 				h, q, number := u.Holdings, u.Quota, strconv.Itoa
 				rows = append(rows, []string{
 					u.Name, number(q.Weight), number(q.MaxPriority), withLimit(u.RunningJobs+u.WaitingJobs, q.MaxJobs, number), number(u.WaitingJobs),
@@ -40,7 +35,7 @@ func userListCommand() *cli.Command {
 				})
 			}
 			return printTable(c.App.Writer, "USER WEIGHT MAX-PRIORITY JOBS WAITING SLOTS MEMORY DISK UPLOADS", rows)
-		}, out.section())
+		})
 }
 
 func withLimit[N int | int64](used, limit N, format func(N) string) string {
