@@ -197,17 +197,13 @@ func (c *Client) try(ctx context.Context, to route, f func(context.Context, stri
 		return err
 	}
 	within, cancel := context.WithCancelCause(ctx)
-	watched := make(chan struct{}) // closed when the watch has ended
-	go func() {
-		defer close(watched)
-		c.watch(within, to, cancel)
-	}()
+	defer cancel(nil)
+	stopWatching := backoff.Go(within, func(ctx context.Context) { c.watch(ctx, to, cancel) })
+	defer stopWatching()
 	err = f(to.context(within), to.address, master)
 	if errors.Is(context.Cause(within), errMoved) {
 		err = errMoved
 	}
-	cancel(nil)
-	<-watched
 	return err
 }
 

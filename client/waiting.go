@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"fletch/api"
@@ -20,9 +19,7 @@ func (s *Submission) reportWaiting(ctx context.Context, master api.ClusterClient
 	if s.Waiting == nil {
 		return func() {}
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	var asking sync.WaitGroup
-	asking.Go(func() {
+	return backoff.Go(ctx, func(ctx context.Context) {
 		for pause, last := waitingAfter, ""; backoff.Sleep(ctx, pause) == nil; pause = waitingInterval {
 			// Submit reports what is wrong with the master. Those before version 1.8 answer that there is no such job.
 			if j, err := master.GetJob(ctx, &api.GetJobRequest{Id: s.ID, Submission: true}); err == nil && j.GetWaits() != "" && j.GetWaits() != last {
@@ -31,8 +28,4 @@ func (s *Submission) reportWaiting(ctx context.Context, master api.ClusterClient
 			}
 		}
 	})
-	return func() {
-		cancel()
-		asking.Wait()
-	}
 }

@@ -12,7 +12,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"sync"
 
 	"golang.org/x/sys/unix"
 
@@ -153,16 +152,13 @@ func untilPipeCloses(ctx context.Context, job *engine.Job, config Config) (_ con
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	stdout := []unix.PollFd{{Fd: int32(cmp.Or(config.stdout, os.Stdout).Fd())}}
-	var watching sync.WaitGroup
-	watching.Go(func() {
-		for backoff.Sleep(ctx, progressEvery) == nil {
-			if _, err := unix.Poll(stdout, 0); err == nil && stdout[0].Revents == unix.POLLERR { // a terminal that has hung up also has POLLHUP
-				cancel(errClosedPipe)
-			}
+	stopWatching := backoff.Every(ctx, progressEvery, func(context.Context) {
+		if _, err := unix.Poll(stdout, 0); err == nil && stdout[0].Revents == unix.POLLERR { // a terminal that has hung up also has POLLHUP
+			cancel(errClosedPipe)
 		}
 	})
 	return ctx, func() {
 		cancel(nil)
-		watching.Wait()
+		stopWatching()
 	}
 }

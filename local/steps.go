@@ -115,20 +115,13 @@ func (p *prepared) begin(ctx context.Context) (unshown []string, _ error) {
 
 // renewLeases renews the job's leases until stop is called. If that fails, the job goes on, and only its commit may fail.
 func (p *prepared) renewLeases(ctx context.Context) (stop func()) {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // a cancelled job may still be committing
-	var renewing sync.WaitGroup
-	renewing.Go(func() {
-		for backoff.Sleep(ctx, p.graph.Run.RenewEvery()) == nil {
-			// A call that is left behind could create a lease after the clean-up, so stop waits for it.
-			if err := p.steps.Renew(context.WithoutCancel(ctx)); err != nil {
-				p.config.Log.Debug("could not renew a lease", "error", mask.Own().Text(err.Error()))
-			}
+	ctx = context.WithoutCancel(ctx) // a cancelled job may still be committing
+	return backoff.Every(ctx, p.graph.Run.RenewEvery(), func(context.Context) {
+		// A call that is left behind could create a lease after the clean-up, so stop waits for it.
+		if err := p.steps.Renew(ctx); err != nil {
+			p.config.Log.Debug("could not renew a lease", "error", mask.Own().Text(err.Error()))
 		}
 	})
-	return func() {
-		cancel()
-		renewing.Wait()
-	}
 }
 
 // How long the steps of connectors are tried. Files on this machine get one try, and the clients of stores retry by themselves.

@@ -27,17 +27,7 @@ type storeWatch struct {
 // watchStores watches until stop is called, even after ctx has ended: the clean-up needs the stores, too.
 func watchStores(ctx context.Context, log *slog.Logger) (w *storeWatch, stop func()) {
 	w = &storeWatch{log: log}
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	var polling sync.WaitGroup
-	polling.Go(func() {
-		for backoff.Sleep(ctx, outage.Interval) == nil {
-			w.poll(ctx)
-		}
-	})
-	return w, func() {
-		cancel()
-		polling.Wait()
-	}
+	return w, backoff.Every(context.WithoutCancel(ctx), outage.Interval, w.poll)
 }
 
 func (w *storeWatch) poll(ctx context.Context) {

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -54,16 +53,13 @@ const recheckInterval = time.Second
 // whileValid calls f with a context that ends when the token becomes invalid. A call may follow a job's log for days.
 func (m *Master) whileValid(ctx context.Context, shown trust.Token, f func(context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
-	var watching sync.WaitGroup
-	defer watching.Wait()
 	defer cancel(nil)
-	watching.Go(func() {
-		for backoff.Sleep(ctx, recheckInterval) == nil {
-			if _, err := m.tokenIdentity(shown); err != nil {
-				cancel(err)
-			}
+	stopWatching := backoff.Every(ctx, recheckInterval, func(context.Context) {
+		if _, err := m.tokenIdentity(shown); err != nil {
+			cancel(err)
 		}
 	})
+	defer stopWatching()
 	return f(ctx)
 }
 

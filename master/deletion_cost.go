@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"fletch/internal/coord/backoff"
 	"fletch/internal/sys/kube"
 )
 
@@ -38,10 +39,7 @@ func (l *leader) annotatePods() {
 			l.config.Log.Warn("scaling down may remove busy workers: let the masters reach the Kubernetes API and patch pods", "error", err)
 		}
 		failing = err != nil
-		select {
-		case <-time.After(annotateInterval):
-		case <-l.ctx.Done():
-		}
+		backoff.Sleep(l.ctx, annotateInterval) //nolint:errcheck // the loop checks the context
 	}
 }
 

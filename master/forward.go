@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -74,14 +73,14 @@ func (m *Master) forwardCall(ctx, running context.Context, send func(context.Con
 		return &api.NotLeader{}
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	var watching sync.WaitGroup
-	defer watching.Wait()
 	defer cancel()
 	defer context.AfterFunc(running, cancel)()
-	watching.Go(func() {
-		m.awaitSuccessor(ctx, leader.ID)
-		cancel()
+	stopWatching := backoff.Every(ctx, successorInterval, func(context.Context) {
+		if current, known := m.replica.Leader(); known && current.ID != leader.ID {
+			cancel()
+		}
 	})
+	defer stopWatching()
 	conn, err := m.peers.connection(leader.Address, nameOf(ctx, ""))
 	confidential := api.Caller(ctx).Role != trust.Anyone // what has arrived encrypted may hold a token or a job's secrets
 	var link peer.Peer
@@ -106,15 +105,6 @@ func (m *Master) forwardCall(ctx, running context.Context, send func(context.Con
 
 // successorInterval is how often a forwarded call checks who leads. A leader that hangs keeps its connections open.
 const successorInterval = 100 * time.Millisecond
-
-// awaitSuccessor returns when another master leads, or ctx ends.
-func (m *Master) awaitSuccessor(ctx context.Context, id string) {
-	for backoff.Sleep(ctx, successorInterval) == nil {
-		if leader, known := m.replica.Leader(); known && leader.ID != id {
-			return
-		}
-	}
-}
 
 // forwardStream passes on all requests, and then all replies.
 func forwardStream(client grpc.ServerStream, leader grpc.ClientStream) error {

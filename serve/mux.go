@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/internal/auth/trust"
+	"fletch/internal/coord/backoff"
 )
 
 const (
@@ -101,10 +102,7 @@ func (m *Mux) accept(ctx context.Context, g *errgroup.Group) error {
 			return nil //nolint:nilerr // ctx has ended, which closed the listener
 		case isTransient(err):
 			<-peeking
-			select {
-			case <-time.After(acceptPause):
-			case <-ctx.Done():
-			}
+			backoff.Sleep(ctx, acceptPause) //nolint:errcheck // the loop checks ctx
 		default:
 			return fmt.Errorf("accept connections: %w", err)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"fletch/internal/coord/backoff"
 	"fletch/plugins"
 	"fletch/serve"
 	"fletch/worker/confine"
@@ -123,9 +124,7 @@ func (w *Worker) ID() string { return w.id }
 // can't continue. Everything that it has started has ended when it returns.
 func (w *Worker) Run(ctx context.Context) error {
 	// The thread that starts executors outlives them, because the kernel kills them with it.
-	spawning, stopSpawner := context.WithCancel(context.WithoutCancel(ctx))
-	var spawner errgroup.Group
-	spawner.Go(func() error { w.spawner.run(spawning); return nil })
+	stopSpawner := backoff.Go(context.WithoutCancel(ctx), w.spawner.run)
 
 	g, ctx := errgroup.WithContext(ctx)
 	a := newAgent(ctx, w, g)
@@ -161,5 +160,5 @@ func (w *Worker) Run(ctx context.Context) error {
 		err = nil
 	}
 	stopSpawner()
-	return errors.Join(err, spawner.Wait(), a.close(), w.groups.Close(), w.dir.close())
+	return errors.Join(err, a.close(), w.groups.Close(), w.dir.close())
 }

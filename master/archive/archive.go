@@ -18,6 +18,7 @@ import (
 	"sync"
 	"time"
 
+	"fletch/internal/coord/backoff"
 	"fletch/internal/coord/queue"
 	"fletch/master/journal"
 	"fletch/master/state"
@@ -156,12 +157,8 @@ const (
 
 // Run writes the journals until ctx ends.
 func (a *Archive) Run(ctx context.Context) error {
-	fetching := make(chan struct{})
-	go func() {
-		defer close(fetching)
-		a.fetchLogs(ctx)
-	}()
-	defer func() { <-fetching }()
+	stopFetching := backoff.Go(ctx, a.fetchLogs)
+	defer stopFetching()
 	a.missingLogs()
 	prune := time.NewTicker(pruneInterval)
 	defer prune.Stop()

@@ -1,11 +1,12 @@
 // Package backoff computes the pauses between retries: exponential, capped, and with jitter, so that callers that failed
-// together do not retry together.
+// together do not retry together. It also runs the loops that poll in the background.
 package backoff
 
 import (
 	"context"
 	"crypto/rand"
 	"encoding/binary"
+	"sync"
 	"time"
 )
 
@@ -44,4 +45,24 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+}
+
+// Go runs f in a goroutine. stop cancels f's context, and waits until f has returned.
+func Go(ctx context.Context, f func(context.Context)) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { f(ctx) })
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+// Every is like Go, but calls f repeatedly, with a pause before each call.
+func Every(ctx context.Context, pause time.Duration, f func(context.Context)) (stop func()) {
+	return Go(ctx, func(ctx context.Context) {
+		for Sleep(ctx, pause) == nil {
+			f(ctx)
+		}
+	})
 }

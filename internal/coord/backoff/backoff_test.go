@@ -66,3 +66,22 @@ func TestWait(t *testing.T) {
 		}
 	})
 }
+
+func TestEveryPausesBeforeEachCallAndStopWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began, calls, returned := time.Now(), make(chan time.Duration), false
+		stop := Every(t.Context(), time.Second, func(ctx context.Context) {
+			calls <- time.Since(began)
+			if time.Since(began) == 2*time.Second {
+				<-ctx.Done()
+				returned = Sleep(t.Context(), time.Minute) == nil
+			}
+		})
+		if first, second := <-calls, <-calls; first != time.Second || second != 2*time.Second {
+			t.Errorf("called after %v and %v, want 1s and 2s", first, second)
+		}
+		if stop(); !returned {
+			t.Error("stop did not wait for the running call")
+		}
+	})
+}
