@@ -29,6 +29,7 @@ type frameWriter struct {
 	records uint64
 	bytes   int64
 	buf     []byte
+	err     error // the first error of add
 }
 
 func newFrameWriter(to io.Writer) (*frameWriter, error) {
@@ -59,11 +60,18 @@ func (w *frameWriter) write(r *api.SnapshotRecord) error {
 	return err
 }
 
+// add writes a record, unless an earlier one has failed. end returns the error.
+func (w *frameWriter) add(r *api.SnapshotRecord) {
+	if w.err == nil {
+		w.err = w.write(r)
+	}
+}
+
 // end writes the end mark.
 func (w *frameWriter) end() error {
 	mark := &api.SnapshotRecord{Record: &api.SnapshotRecord_End_{End: &api.SnapshotRecord_End{Records: w.records}}}
-	if err := w.write(mark); err != nil {
-		return err
+	if w.add(mark); w.err != nil {
+		return w.err
 	}
 	return w.to.Flush()
 }

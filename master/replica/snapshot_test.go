@@ -355,3 +355,10 @@ func FuzzLoader(f *testing.F) {
 		}
 	})
 }
+
+func TestSnapshotFailsIfAnEarlierRecordCannotBeEncoded(t *testing.T) {
+	s := state.Snapshot{Audit: []state.AuditEntry{{User: "\xff"}, {User: "ann"}}}
+	if _, err := writeSnapshot(new(bytes.Buffer), &s); err == nil {
+		t.Error("wrote a snapshot that lacks a record")
+	}
+}

@@ -25,33 +25,21 @@ func writeSnapshot(to io.Writer, s *state.Snapshot) (int64, error) {
 	}
 	head := &api.SnapshotRecord_Head{Epoch: s.Epoch}
 	head.Version, head.LaterVersion, head.LatestVersion = versionFields(s.Version)
-	if err := w.write(&api.SnapshotRecord{Record: &api.SnapshotRecord_Head_{Head: head}}); err != nil {
-		return 0, err
-	}
+	w.add(&api.SnapshotRecord{Record: &api.SnapshotRecord_Head_{Head: head}})
 	for _, worker := range s.Workers {
-		if err := w.write(workerRecord(worker)); err != nil {
-			return 0, err
-		}
+		w.add(workerRecord(worker))
 	}
 	for _, entry := range s.Audit {
-		if err := w.write(auditRecord(entry)); err != nil {
-			return 0, err
-		}
+		w.add(auditRecord(entry))
 	}
 	for _, t := range s.Tokens {
-		if err := w.write(&api.SnapshotRecord{Record: &api.SnapshotRecord_Token{Token: tokenMessage(t)}}); err != nil {
-			return 0, err
-		}
+		w.add(&api.SnapshotRecord{Record: &api.SnapshotRecord_Token{Token: tokenMessage(t)}})
 	}
 	for _, user := range slices.Sorted(maps.Keys(s.Quotas)) {
-		if err := w.write(&api.SnapshotRecord{Record: &api.SnapshotRecord_Quota{Quota: QuotaMessage(user, s.Quotas[user])}}); err != nil {
-			return 0, err
-		}
+		w.add(&api.SnapshotRecord{Record: &api.SnapshotRecord_Quota{Quota: QuotaMessage(user, s.Quotas[user])}})
 	}
 	for _, j := range s.Jobs {
-		if err := w.job(j.Save()); err != nil {
-			return 0, err
-		}
+		w.job(j.Save())
 	}
 	return w.bytes, w.end()
 }
@@ -67,31 +55,20 @@ func auditRecord(e state.AuditEntry) *api.SnapshotRecord {
 }
 
 // job writes a job and everything that belongs to it.
-func (w *frameWriter) job(s state.Saved) error {
-	if err := w.write(jobRecord(&s)); err != nil {
-		return err
-	}
+func (w *frameWriter) job(s state.Saved) {
+	w.add(jobRecord(&s))
 	for _, node := range slices.Sorted(maps.Keys(s.Splits)) {
-		if err := w.splits(node, s.Splits[node]); err != nil {
-			return err
-		}
+		w.splits(node, s.Splits[node])
 	}
 	for i := range s.Stages {
 		stage := &s.Stages[i]
-		if err := w.write(stageRecord(stage, s.Job.Legacy)); err != nil {
-			return err
-		}
-		if err := w.tasks(stage, s.Splits[stage.Stage.Root]); err != nil {
-			return err
-		}
+		w.add(stageRecord(stage, s.Job.Legacy))
+		w.tasks(stage, s.Splits[stage.Stage.Root])
 	}
 	for _, node := range slices.Sorted(maps.Keys(s.Bytes)) {
 		m := &api.SnapshotRecord_Exchange{Node: narrow(node), Bytes: s.Bytes[node]}
-		if err := w.write(&api.SnapshotRecord{Record: &api.SnapshotRecord_Exchange_{Exchange: m}}); err != nil {
-			return err
-		}
+		w.add(&api.SnapshotRecord{Record: &api.SnapshotRecord_Exchange_{Exchange: m}})
 	}
-	return nil
 }
 
 func jobRecord(s *state.Saved) *api.SnapshotRecord {
@@ -124,7 +101,7 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 
 // splits writes the splits of a node. It writes at least one record, because a node without splits is not the same as
 // no node.
-func (w *frameWriter) splits(node int, splits []plan.Split) error {
+func (w *frameWriter) splits(node int, splits []plan.Split) {
 	m, bytes := &api.NodeSplits{Node: narrow(node)}, 0
 	for i := range splits {
 		split := api.SplitOf(&splits[i])
@@ -132,12 +109,10 @@ func (w *frameWriter) splits(node int, splits []plan.Split) error {
 		if bytes += proto.Size(split); bytes < recordBytes {
 			continue
 		}
-		if err := w.write(&api.SnapshotRecord{Record: &api.SnapshotRecord_Splits{Splits: m}}); err != nil {
-			return err
-		}
+		w.add(&api.SnapshotRecord{Record: &api.SnapshotRecord_Splits{Splits: m}})
 		m, bytes = &api.NodeSplits{Node: m.GetNode()}, 0
 	}
-	return w.write(&api.SnapshotRecord{Record: &api.SnapshotRecord_Splits{Splits: m}})
+	w.add(&api.SnapshotRecord{Record: &api.SnapshotRecord_Splits{Splits: m}})
 }
 
 func stageRecord(s *state.SavedStage, legacy bool) *api.SnapshotRecord {
@@ -154,7 +129,7 @@ func stageRecord(s *state.SavedStage, legacy bool) *api.SnapshotRecord {
 }
 
 // tasks writes the tasks of a stage.
-func (w *frameWriter) tasks(s *state.SavedStage, splits []plan.Split) error {
+func (w *frameWriter) tasks(s *state.SavedStage, splits []plan.Split) {
 	m, bytes := &api.SnapshotRecord_Tasks{}, 0
 	for t := range s.Tasks {
 		task := taskOf(t, splits)
@@ -162,15 +137,12 @@ func (w *frameWriter) tasks(s *state.SavedStage, splits []plan.Split) error {
 		if bytes += proto.Size(task); bytes < recordBytes {
 			continue
 		}
-		if err := w.write(&api.SnapshotRecord{Record: &api.SnapshotRecord_Tasks_{Tasks: m}}); err != nil {
-			return err
-		}
+		w.add(&api.SnapshotRecord{Record: &api.SnapshotRecord_Tasks_{Tasks: m}})
 		m, bytes = &api.SnapshotRecord_Tasks{}, 0
 	}
-	if len(m.GetTasks()) == 0 {
-		return nil
+	if len(m.GetTasks()) > 0 {
+		w.add(&api.SnapshotRecord{Record: &api.SnapshotRecord_Tasks_{Tasks: m}})
 	}
-	return w.write(&api.SnapshotRecord{Record: &api.SnapshotRecord_Tasks_{Tasks: m}})
 }
 
 func taskOf(t *state.Task, splits []plan.Split) *api.SnapshotRecord_Task {
