@@ -120,10 +120,7 @@ func (c *Client) statusOfAny(ctx context.Context, masters []string) (s Status) {
 	replies := make(chan *api.StatusReply)
 	for _, address := range masters {
 		go func() {
-			reply, err := c.status(ctx, address, &api.StatusRequest{})
-			if err != nil {
-				reply = nil
-			}
+			reply, _ := c.status(ctx, address, &api.StatusRequest{}) //nolint:errcheck // the reply is nil then
 			replies <- reply
 		}()
 	}

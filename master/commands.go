@@ -1,6 +1,7 @@
 package master
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -90,12 +91,6 @@ func (l *leader) apply(ctx context.Context, c state.Command) error {
 	if err := l.do(ctx, func() { l.Propose(c, func(_ time.Time, _ state.Outcome, err error) { result <- err }) }); err != nil {
 		return err
 	}
-	select {
-	case err := <-result:
-		return err
-	case <-l.ctx.Done():
-		return l.notLeader()
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	refusal, err := await(ctx, l, result)
+	return cmp.Or(err, refusal)
 }

@@ -163,3 +163,15 @@ func (l *leader) post(f func()) {
 	case <-l.ctx.Done():
 	}
 }
+
+// await receives from c, unless the term or ctx ends first.
+func await[T any](ctx context.Context, l *leader, c <-chan T) (value T, err error) {
+	select {
+	case value = <-c:
+		return value, nil
+	case <-l.ctx.Done():
+		return value, l.notLeader()
+	case <-ctx.Done():
+		return value, context.Cause(ctx)
+	}
+}

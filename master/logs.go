@@ -44,14 +44,6 @@ func newWorkerClient(creds *trust.Credentials, answerTimeout time.Duration) *htt
 	}
 }
 
-// logLine is a line of a job's log, as workers write and serve it.
-type logLine struct {
-	Attempt string    `json:"attempt"`
-	Time    time.Time `json:"time"`
-	Level   string    `json:"level"`
-	Text    string    `json:"text"`
-}
-
 // JobLogs sends the lines of a job's log that the workers have. Each worker's lines are in order; lines of several
 // workers mix as they arrive. With follow it continues until the job has ended, and also waits for workers that have no
 // line yet.
@@ -158,14 +150,8 @@ func (j *jobLogs) last() bool { return !j.request.GetFollow() || j.leader.hasEnd
 
 // pause waits before workers are asked again.
 func (j *jobLogs) pause(ctx context.Context) error {
-	select {
-	case <-time.After(logPollInterval):
-		return nil
-	case <-j.leader.ctx.Done():
-		return j.leader.notLeader()
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	_, err := await(ctx, j.leader, time.After(logPollInterval))
+	return err
 }
 
 func (j *jobLogs) send(line *api.LogLine) error {
@@ -269,7 +255,7 @@ func (j *jobLogs) fetch(ctx context.Context, w state.Worker) (found bool, err er
 
 // lineOf decodes a line from a worker.
 func lineOf(w state.Worker, text []byte) (*api.LogLine, error) {
-	var line logLine
+	var line logResponse // a worker leaves out its own name
 	if err := json.Unmarshal(text, &line); err != nil {
 		return nil, fmt.Errorf("read its answer: %w", err)
 	}

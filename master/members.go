@@ -134,10 +134,7 @@ func (m *Master) membersAt(ctx context.Context, address string) *api.StatusReply
 	if err != nil {
 		return nil
 	}
-	reply, err := peer.Status(ctx, &api.StatusRequest{Masters: true})
-	if err != nil {
-		return nil
-	}
+	reply, _ := peer.Status(ctx, &api.StatusRequest{Masters: true}) //nolint:errcheck // there is no reply then
 	return reply
 }
 

@@ -238,12 +238,8 @@ func (s *web) demand(ctx context.Context, _ *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	select {
-	case <-l.informed: // within two seconds of the term's beginning
-	case <-l.ctx.Done():
-		return nil, l.notLeader()
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
+	if _, err := await(ctx, l, l.informed); err != nil { // within two seconds of the term's beginning
+		return nil, err
 	}
 	var d lead.Demand
 	if err := l.do(ctx, func() { d = l.lead.Demand() }); err != nil {

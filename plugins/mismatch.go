@@ -1,6 +1,7 @@
 package plugins
 
 import (
+	"cmp"
 	"debug/buildinfo"
 	"fmt"
 	"maps"
@@ -85,9 +86,4 @@ func setting(info *buildinfo.BuildInfo, key string) string {
 	return ""
 }
 
-func orNone(s string) string {
-	if s == "" {
-		return "none"
-	}
-	return s
-}
+func orNone(s string) string { return cmp.Or(s, "none") }

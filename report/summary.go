@@ -153,17 +153,15 @@ func stageTable(stages []Stage) []*column {
 	table = append(table, &column{title: "INPUT"}, &column{title: "OPERATORS"})
 	for i := range stages {
 		s := &stages[i]
-		add := func(column int, cell string) { table[column].cells = append(table[column].cells, cell) }
-		add(0, strconv.Itoa(s.ID))
-		for k, c := range stageColumns {
+		row := []string{strconv.Itoa(s.ID)}
+		for _, c := range stageColumns {
 			cell := ""
 			if s.started() {
 				cell = c.cell(s)
 			}
-			add(k+1, cell)
+			row = append(row, cell)
 		}
-		add(len(table)-2, inputCell(s, stages))
-		add(len(table)-1, terminal.Line(s.Name))
+		addRow(table, append(row, inputCell(s, stages), s.Name)...)
 	}
 	names := table[len(table)-1]
 	room := summaryColumns
@@ -281,21 +279,18 @@ func failure(text string) string {
 
 // counterTable shows every digit, because the user may want to compare the counters.
 func counterTable(counters map[string]int64) []*column {
-	names, values := &column{}, &column{right: true}
+	table := []*column{{}, {right: true}}
 	for _, name := range slices.Sorted(maps.Keys(counters)) {
-		names.cells = append(names.cells, terminal.Line(name))
-		values.cells = append(values.cells, exact(counters[name]))
+		addRow(table, name, exact(counters[name]))
 	}
-	return []*column{names, values}
+	return table
 }
 
 func outputTable(outputs []Output) []*column {
 	table := []*column{{}, {right: true}, {right: true}, {right: true}}
 	for _, o := range outputs {
-		cells := []string{terminal.Line(o.Path), units.Plural(o.Parts, "part"), units.Plural(units.Count(o.Rows), "row"), units.Bytes(o.Bytes)}
-		for i, cell := range cells {
-			table[i].cells = append(table[i].cells, cell)
-		}
+		rows := units.Plural(units.Count(o.Rows), "row")
+		addRow(table, o.Path, units.Plural(o.Parts, "part"), rows, units.Bytes(o.Bytes))
 	}
 	return table
 }

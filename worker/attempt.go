@@ -43,9 +43,7 @@ func (a *agent) start(m *api.StartOrder) {
 	if step == nil {
 		a.metrics.started.Inc()
 	} else {
-		for _, path := range a.hidden {
-			step.Hidden = append(step.Hidden, []byte(path))
-		}
+		step.Hidden = append(step.Hidden, api.BytesOf(a.hidden)...)
 	}
 	if a.leaving.begun() && !a.leaving.shutdown && step == nil { // a job needs its last worker to publish
 		a.refuse(name, errLeaving)

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"runtime"
+	"strings"
 	"time"
 
 	"fletch/internal/auth/trust"
@@ -181,15 +182,9 @@ const maxName = 100
 
 // validName reports whether s can be the name of a job or worker, and so part of a file name.
 func validName(s string) bool {
+	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-."
 	if s == "" || len(s) > maxName || s[0] == '.' || s[0] == '-' {
 		return false
 	}
-	for _, r := range s {
-		switch {
-		case 'a' <= r && r <= 'z', 'A' <= r && r <= 'Z', '0' <= r && r <= '9', r == '-', r == '.':
-		default:
-			return false
-		}
-	}
-	return true
+	return strings.Trim(s, allowed) == ""
 }

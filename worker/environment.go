@@ -24,9 +24,7 @@ type jobEnvironment struct {
 // environmentOf returns the environment of a job whose files are here.
 func (a *agent) environmentOf(j *job) (env jobEnvironment) {
 	given := j.order.GetEnvironment()
-	for _, variable := range slices.Concat(given.GetVariables(), given.GetSecrets()) {
-		env.variables = append(env.variables, string(variable))
-	}
+	env.variables = api.Strings(slices.Concat(given.GetVariables(), given.GetSecrets()))
 	if env.mask = mask.New(given.GetSecrets()); env.mask != nil {
 		env.variables = append(env.variables, mask.Names(given.GetSecrets())) // the executor masks the errors that it writes to outputs
 	}

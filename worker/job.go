@@ -142,8 +142,7 @@ func (a *agent) advance(j *job) {
 	case !c.loaded || c.killReason != nil:
 	case c.plugin != j.order.GetPlugin(), // an earlier leader has left one for steps with files
 		c.unused && c.data != "" && c.view != a.sandbox().View(): // it may not see the staging directories that were made since
-		c.killReason = &killReason{}
-		c.end()
+		c.dismiss()
 	case !c.stages && (j.hasWaitingTasks() || j.preload || c.graph != j.order.GetGraph()): // later steps need what the list step has found
 		if a.hasFiles(j) {
 			a.load(c)
@@ -211,8 +210,7 @@ func (a *agent) loaded(c *child, m *api.Loaded) {
 	c.loadBy = time.Time{}
 	j := c.job
 	if err := m.GetError().Err(); err != nil {
-		c.killReason = &killReason{}
-		c.end()
+		c.dismiss()
 		a.failWaiting(j, fmt.Errorf("load the job: %w", err))
 		return
 	}
@@ -247,8 +245,7 @@ func (a *agent) endJob(id string) {
 	}
 	a.remove(j.outputs.end())
 	if c := j.child; c != nil {
-		c.killReason = &killReason{}
-		c.end()
+		c.dismiss()
 		a.share()
 		return
 	}

@@ -103,8 +103,7 @@ func (c *child) evict() {
 		c.discard()
 		return
 	}
-	c.killReason = &killReason{}
-	c.end()
+	c.dismiss()
 }
 
 // evictExtra makes room for an executor that had enough memory until other jobs got extra attempts beside it. It reports whether those give way.

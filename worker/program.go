@@ -96,8 +96,7 @@ func (a *agent) executorFor(j *job) *child {
 		return c
 	}
 	if c != nil {
-		c.killReason = &killReason{}
-		c.end()
+		c.dismiss()
 	}
 	return a.spawn(program, data, jobEnvironment{})
 }

@@ -257,11 +257,16 @@ func (a *agent) killExecutor(c *child, v *killReason) {
 	c.dumpAndKill(a.config.waits.dump)
 }
 
+// dismiss asks an executor to end, without counting that as its failure.
+func (c *child) dismiss() {
+	c.killReason = &killReason{}
+	c.end()
+}
+
 // discard kills an executor that has nothing to finish, unless it is ending already. Nothing counts against its job.
 func (c *child) discard() {
 	if c.killReason == nil {
-		c.killReason = &killReason{}
-		c.end()
+		c.dismiss()
 		c.process.kill()
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"fletch/api"
 	"fletch/internal/auth/mask"
+	"fletch/internal/auth/storecreds"
 	"fletch/internal/submit/jobfiles"
 )
 
@@ -45,7 +46,8 @@ func valuesOf(c *cli.Context, flag string) []string {
 
 // variableNames returns the names of the job's variables and secrets.
 func variableNames(c *cli.Context) []string {
-	return slices.Collect(maps.Keys(byName(slices.Concat(valuesOf(c, "env"), valuesOf(c, "secret-env")))))
+	given := slices.Concat(valuesOf(c, "env"), valuesOf(c, "secret-env"))
+	return slices.Collect(maps.Keys(storecreds.ByName(given)))
 }
 
 // environment is what these flags say.
@@ -122,14 +124,4 @@ func (e *environment) process() []string {
 		return e.variables
 	}
 	return slices.Concat(e.variables, e.secrets, []string{mask.Names(e.secrets)})
-}
-
-// byName returns variables as a map.
-func byName(variables []string) map[string]string {
-	values := map[string]string{}
-	for _, variable := range variables {
-		name, value, _ := strings.Cut(variable, "=")
-		values[name] = value
-	}
-	return values
 }

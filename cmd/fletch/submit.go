@@ -13,6 +13,7 @@ import (
 	"fletch/cmd/fletch/userdir"
 	"fletch/fault"
 	"fletch/internal/auth/mask"
+	"fletch/internal/auth/storecreds"
 	"fletch/internal/submit/describe"
 	"fletch/internal/submit/rerun"
 	"fletch/internal/submit/upload"
@@ -107,7 +108,7 @@ func (s *submitter) submit(ctx context.Context, c *cli.Context, cluster *client.
 		return "", err
 	}
 	s.Args, s.User = c.Args().Tail(), userName()
-	s.Env, s.Secrets, s.Files = byName(env.variables), byName(env.secrets), env.files
+	s.Env, s.Secrets, s.Files = storecreds.ByName(env.variables), storecreds.ByName(env.secrets), env.files
 
 	job, release, err := builtJob(ctx, c, s.viewer.quiet)
 	defer func() { err = errors.Join(err, release()) }()

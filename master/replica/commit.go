@@ -91,16 +91,15 @@ type flight struct {
 // run proposes entries until ctx ends. Then it waits for those under way and refuses the rest. wait waits for a future.
 func (c *committer) run(ctx context.Context, r *raft.Raft, wait func(raft.Future) error) {
 	flights := make(chan flight, entriesInFlight-1) // closed by this goroutine
-	finished := make(chan struct{})
-	go func() {
-		defer close(finished)
+	var finishing sync.WaitGroup
+	finishing.Go(func() {
 		for f := range flights {
 			f.finish(wait(f.future))
 		}
-	}()
+	})
 	defer func() {
 		close(flights)
-		<-finished
+		finishing.Wait()
 		c.stop(raft.ErrNotLeader)
 	}()
 	for {

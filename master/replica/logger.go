@@ -46,8 +46,8 @@ func (l *raftLog) Accept(name string, level hclog.Level, msg string, args ...any
 	switch {
 	case level < hclog.Info:
 		return
-	case msg == "failed to accept connection" && slices.ContainsFunc(args, isClosed): // the master stops, and its port is closed first
-	case slices.ContainsFunc(args, isKeyRemoved): // expected in the last step of a key rotation
+	case msg == "failed to accept connection" && hasError(args, net.ErrClosed): // the master stops, and its port is closed first
+	case hasError(args, trust.ErrKeyRemoved): // expected in the last step of a key rotation
 		to = slog.LevelInfo
 	case level >= hclog.Error:
 		to = slog.LevelError
@@ -75,14 +75,11 @@ func (l *raftLog) Accept(name string, level hclog.Level, msg string, args ...any
 	l.to.Log(ctx, to, msg, out...)
 }
 
-func isClosed(arg any) bool {
-	err, ok := arg.(error)
-	return ok && errors.Is(err, net.ErrClosed)
-}
-
-func isKeyRemoved(arg any) bool {
-	err, ok := arg.(error)
-	return ok && errors.Is(err, trust.ErrKeyRemoved)
+func hasError(args []any, target error) bool {
+	return slices.ContainsFunc(args, func(arg any) bool {
+		err, ok := arg.(error)
+		return ok && errors.Is(err, target)
+	})
 }
 
 // allow reports whether a text may be logged again, and how many lines were hidden since the last logged one.

@@ -38,10 +38,7 @@ func Perform(ctx context.Context, job *steps.Job, name string, m *api.Step) *api
 }
 
 func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepResult) error {
-	var hidden []string
-	for _, path := range m.GetHidden() {
-		hidden = append(hidden, string(path))
-	}
+	hidden := api.Strings(m.GetHidden())
 	outputs := &steps.Job{ID: job.ID, Graph: job.Graph, Program: job.Program, Files: func(id string, n *plan.Node) steps.Sink {
 		return steps.Shared{ID: id, Location: *n.Sink, Hidden: hidden}
 	}}
@@ -99,13 +96,13 @@ func list(ctx context.Context, job *steps.Job, partitions int, result *api.StepR
 	if err != nil {
 		return err
 	}
-	addWarnings(result, warnings)
+	result.Warnings = append(result.Warnings, api.Each(warnings, api.Text)...)
 	listed := listing.Graph(job.Graph)
 	if result.Listing = api.ListingOf(listing); checkSize(result.GetListing()) != nil {
 		if warnings, err = steps.DropInputs(listing.Progress); err != nil {
 			return err
 		}
-		addWarnings(result, warnings)
+		result.Warnings = append(result.Warnings, api.Each(warnings, api.Text)...)
 		result.Listing = api.ListingOf(listing)
 	}
 	if err := checkSize(result.GetListing()); err != nil {
@@ -116,14 +113,8 @@ func list(ctx context.Context, job *steps.Job, partitions int, result *api.StepR
 		return err
 	}
 	warnings, err = probe.Wait()
-	addWarnings(result, warnings)
+	result.Warnings = append(result.Warnings, api.Each(warnings, api.Text)...)
 	return err
-}
-
-func addWarnings(result *api.StepResult, warnings []string) {
-	for _, text := range warnings {
-		result.Warnings = append(result.Warnings, api.Text(text))
-	}
 }
 
 // reportCommit puts the outcome of a failed commit into a result, and returns its error.

@@ -113,11 +113,7 @@ func readYAML(path string, text []byte) (file, error) {
 	if len(document.Content) == 0 { // it contains only comments
 		return f, nil
 	}
-	return f, f.yamlSections(path, document.Content[0])
-}
-
-func (f file) yamlSections(path string, root *yaml.Node) error {
-	return eachKey(path, "", root, func(name string, value *yaml.Node) error {
+	return f, eachKey(path, "", document.Content[0], func(name string, value *yaml.Node) error {
 		if value.Kind != yaml.MappingNode {
 			return f.addYAML(path, "", name, value)
 		}

@@ -40,10 +40,7 @@ func Switch(to *bool) Value { return switchValue{to} }
 
 // Text is any text.
 func Text(to *string) Value {
-	return valueFunc(func(text string) error {
-		*to = text
-		return nil
-	})
+	return Checked(to, func(string) error { return nil })
 }
 
 // Checked is a text that check accepts.

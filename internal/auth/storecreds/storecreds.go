@@ -14,7 +14,7 @@ import (
 // If the job has credentials for a store, the result has none for that store. It also hides the files and metadata services that the store's
 // library would use instead of the job's.
 func Inherited(environment, job []string) []string {
-	m := &merge{inherited: slices.Clone(environment), theirs: byName(environment), own: byName(job)}
+	m := &merge{inherited: slices.Clone(environment), theirs: ByName(environment), own: ByName(job)}
 	m.aws()
 	m.google()
 	m.azure()
@@ -27,7 +27,8 @@ type merge struct {
 	theirs, own map[string]string
 }
 
-func byName(variables []string) map[string]string {
+// ByName returns the values of variables of the form NAME=value. The last value of a name counts.
+func ByName(variables []string) map[string]string {
 	values := make(map[string]string, len(variables))
 	for _, v := range variables {
 		name, value, _ := strings.Cut(v, "=")

@@ -56,7 +56,7 @@ func TestInherited(t *testing.T) {
 		"account against a string": {azureText, "AZURE_STORAGE_ACCOUNT=j AZURE_STORAGE_KEY=j", azureClosed},
 	} {
 		job := strings.Fields(c.job)
-		got, want := byName(append(Inherited(strings.Fields(c.worker), job), job...)), byName(append(strings.Fields(c.inherited), job...))
+		got, want := ByName(append(Inherited(strings.Fields(c.worker), job), job...)), ByName(append(strings.Fields(c.inherited), job...))
 		if !maps.Equal(got, want) {
 			t.Errorf("%s: the job has\n%v, want\n%v", name, got, want)
 		}
