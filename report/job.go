@@ -192,3 +192,11 @@ func (s *Stage) done() float64 {
 	}
 	return min(share, 0.99)
 }
+
+// Plan is what a job prints with --explain and --json.
+type Plan struct {
+	Graph  *plan.Graph  `json:"graph"`
+	Stages []plan.Stage `json:"stages"`
+	// Notes say what the job would take from earlier runs, or replace.
+	Notes []string `json:"notes,omitempty"`
+}

@@ -1,6 +1,9 @@
 package replica
 
-import "errors"
+import (
+	"context"
+	"errors"
+)
 
 // NotLeaderError means that the command or question was not taken, because this master does not lead.
 type NotLeaderError struct {
@@ -22,3 +25,17 @@ var (
 	// ErrTooLarge means that a command does not fit into an entry of the log. The error says the limit.
 	ErrTooLarge = errors.New("the command is too large")
 )
+
+// failure says why a replica can't be trusted any more. It keeps the first cause, and nothing is tried again after it.
+type failure struct {
+	context context.Context // ends at the first failure
+	set     context.CancelCauseFunc
+}
+
+func newFailure() *failure {
+	ctx, set := context.WithCancelCause(context.Background())
+	return &failure{context: ctx, set: set}
+}
+
+// cause returns the first failure, or nil.
+func (f *failure) cause() error { return context.Cause(f.context) }
