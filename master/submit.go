@@ -39,86 +39,49 @@ func (s *clusterServer) Submit(ctx context.Context, r *api.SubmitRequest) (*api.
 	return reply, err
 }
 
-// submit adds a job. It fails if one with its ID is there.
-func (l *leader) submit(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph) ([]string, error) {
+// submit checks a request, replicates the job's files, and adds the job. It fails if the job's ID is taken.
+func (l *leader) submit(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph) (warnings []string, _ error) {
 	if err := l.checkLogSpace(); err != nil {
 		return nil, err
 	}
-	uploads := slices.DeleteFunc([]string{r.GetPlugin(), r.GetProgram(), r.GetEnvironment().GetFiles()}, func(sum string) bool { return sum == "" })
-	defer l.retention.hold(uploads...)()
+	uploads := []string{r.GetPlugin(), r.GetProgram(), r.GetEnvironment().GetFiles()}
+	uploads = slices.DeleteFunc(uploads, func(sum string) bool { return sum == "" })
+	release := l.retention.hold(uploads...)
+	defer release()
+
 	c, err := l.submission(ctx, r, graph, l.version(ctx))
 	user := (&state.Job{User: c.User}).Owner()
-	if _, gone := errors.AsType[*api.NotFound](err); gone && l.uploadLimit(user) > 0 { // still NotFound, so that the client uploads once more
-		err = overLimit(user, l.uploadLimit(user), fmt.Errorf("%w: it was probably removed because the uploads of user %s need more room", err, user))
-	} else if err == nil {
-		var unpin func()
-		unpin, err = l.charge(ctx, user, 0, uploadsOf(c.Code, c.Environment.Files)...)
-		defer unpin()
+	if _, gone := errors.AsType[*api.NotFound](err); gone && l.uploadLimit(user) > 0 {
+		// The error still wraps NotFound, so that the client uploads once more.
+		err = fmt.Errorf("%w: it was probably removed because the uploads of user %s need more room", err, user)
+		return nil, overLimit(user, l.uploadLimit(user), err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	result := make(chan error, 1)
-	var warnings []string // set before the result is sent
-	var withdraw func(time.Time)
-	err = l.do(ctx, func() {
-		if why := l.lead.WhyNoneCompatible(time.Now(), c.Code, &c.Environment); why != "" {
-			result <- fault.WithClass(fault.Permanent, errors.New(why))
-			return
-		}
-		withdraw = l.lead.Submit(time.Now(), c, func(found []string, err error) { warnings = found; result <- err })
-	})
+	unpin, err := l.charge(ctx, user, 0, uploadsOf(c.Code, c.Environment.Files)...)
+	defer unpin()
 	if err != nil {
 		return nil, err
 	}
-	select {
-	case err := <-result:
-		if err == nil {
-			l.replenish(uploads)
-		}
-		return warnings, err
-	case <-l.ctx.Done():
-		return nil, l.notLeader()
-	case <-ctx.Done():
-		if withdraw != nil {
-			l.post(func() { withdraw(time.Now()) })
-		}
-		return nil, context.Cause(ctx)
+	if warnings, err = l.addJob(ctx, c); err == nil {
+		l.replenish(uploads)
 	}
+	return warnings, err
 }
 
-// submission checks a request, makes sure that a quorum of masters has the job's files, and returns the command without its splits and its plan.
+// submission returns the command for a request, without splits and plan, once a quorum of masters has the job's files.
 func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph, version clusterVersion) (c state.Submit, err error) {
-	settings := r.GetSettings()
 	c = state.Submit{
-		ID: r.GetId(), Graph: graph, Args: r.GetArgs(), User: userOf(ctx, r.GetUser()), Unlisted: version.number >= 2,
-		Code: state.Code{Plugin: r.GetPlugin(), Program: r.GetProgram()},
-		Settings: state.Settings{
-			Partitions: int(settings.GetPartitions()), MaxLineBytes: settings.GetMaxLineBytes(), MaxUser: int(settings.GetMaxUser()),
-			Deadline: time.Duration(settings.GetDeadlineMillis()) * time.Millisecond, SingleAttempts: settings.GetSingleAttempts(),
-			MaxFailedRecords: int(settings.GetMaxFailedRecords()), Profile: settings.GetProfile(), Priority: int(settings.GetPriority()),
-			MaxFailedShare: settings.GetMaxFailedShare(),
-		},
+		ID:       r.GetId(),
+		Graph:    graph,
+		Args:     r.GetArgs(),
+		User:     userOf(ctx, r.GetUser()),
+		Code:     state.Code{Plugin: r.GetPlugin(), Program: r.GetProgram()},
+		Settings: settingsOf(r.GetSettings()),
 	}
-	if c.Code.Protocol, err = protocolOf(r, graph, version); err != nil {
-		return c, fault.WithClass(fault.Permanent, err)
-	}
-	if c.Settings.MaxFailedRecords > plan.MaxInlineRecords || c.Settings.MaxFailedShare != 0 {
-		const jobs = "jobs whose --max-failed-records is a share or exceeds 10000"
-		if graph.PlanVersion == 0 {
-			return c, fault.WithClass(fault.Permanent, errors.New(jobs+" must be built with version 1.9 or later: build it again, or give a lower number"))
-		}
-		if err := version.require(3, jobs); err != nil {
-			return c, err
-		}
-	}
-	if version.number < 4 { // an older master does not know plan.TaskRule.Exact and FewRuns
-		graph.PlanVersion = min(graph.PlanVersion, 1)
-	}
-	if version.number < 3 {
-		if err := makeLegacy(&c, version); err != nil {
-			return c, err
-		}
+	if err := fitToVersions(&c, r, version); err != nil {
+		return c, err
 	}
 	if err := graph.CheckQuarantine(c.Settings.MaxFailedRecords); err != nil {
 		return c, fault.WithClass(fault.Permanent, err)
@@ -135,24 +98,49 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 	return c, err
 }
 
-// protocolOf returns the version of the protocol that a job needs, or an error if its submitter or a master does not know it.
-func protocolOf(r *api.SubmitRequest, graph *plan.Graph, version clusterVersion) (uint32, error) {
-	said, needed := r.GetProtocol(), api.ProtocolFor(graph, r.GetEnvironment())
-	switch {
-	case said > api.Protocol:
-		return 0, errors.New("this fletch is newer than the cluster's masters, which don't support all of the job: upgrade them first")
-	case max(said, needed) == api.RunProtocol && graph.Run == nil:
-		return 0, errors.New("the job uses RunOn or keeps a position in a way that this fletch does not support: build and submit it with version 1.9 or later")
-	case needed == api.RepairProtocol:
-		return needed, version.require(4, "jobs with --redo or --rebuild")
-	case needed == api.RunProtocol:
-		return needed, version.require(3, "jobs with --id, with RunOn, with limits of new files, or with a position and connectors or several outputs")
-	case said > needed: // the job's program has asked for it, and the submitter has dropped what it did not know of the graph
-		return 0, errors.New("the job has calls, connectors, checkpoints or loops, which this fletch does not support: submit it with version 1.8 or later")
-	case needed == api.BaseProtocol:
-		return said, version.require(minVersion, "jobs")
+func settingsOf(m *api.Settings) state.Settings {
+	return state.Settings{
+		Partitions:       int(m.GetPartitions()),
+		MaxLineBytes:     m.GetMaxLineBytes(),
+		MaxUser:          int(m.GetMaxUser()),
+		Deadline:         time.Duration(m.GetDeadlineMillis()) * time.Millisecond,
+		SingleAttempts:   m.GetSingleAttempts(),
+		MaxFailedRecords: int(m.GetMaxFailedRecords()),
+		MaxFailedShare:   m.GetMaxFailedShare(),
+		Profile:          m.GetProfile(),
+		Priority:         int(m.GetPriority()),
 	}
-	return needed, version.require(2, "jobs with connectors, calls, checkpoints, loops, variables, secrets or files")
+}
+
+// addJob passes a submission to the leader's event loop, and waits until it is in the log or refused.
+func (l *leader) addJob(ctx context.Context, c state.Submit) ([]string, error) {
+	result := make(chan error, 1)
+	var warnings []string // set before the result is sent
+	var withdraw func(time.Time)
+	err := l.do(ctx, func() {
+		if why := l.lead.WhyNoneCompatible(time.Now(), c.Code, &c.Environment); why != "" {
+			result <- fault.WithClass(fault.Permanent, errors.New(why))
+			return
+		}
+		withdraw = l.lead.Submit(time.Now(), c, func(found []string, err error) {
+			warnings = found
+			result <- err
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	select {
+	case err := <-result:
+		return warnings, err
+	case <-l.ctx.Done():
+		return nil, l.notLeader()
+	case <-ctx.Done():
+		if withdraw != nil {
+			l.post(func() { withdraw(time.Now()) })
+		}
+		return nil, context.Cause(ctx)
+	}
 }
 
 // ensureOnQuorum makes sure that a majority of the masters, including this one, has a plugin or program.
