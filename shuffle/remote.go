@@ -78,7 +78,7 @@ func (r *remote) over() error { return context.Cause(r.ctx) }
 func (r *remote) next(from workerEpoch) (portion, error) {
 	at := r.of[from]
 	s := r.streams[at]
-	for tried := (retries{limit: r.store.config.RetryTimeout}); len(s.portions) == 0; {
+	for tried := new(retries); len(s.portions) == 0; {
 		if err := r.over(); err != nil {
 			return portion{}, err
 		}
@@ -91,19 +91,10 @@ func (r *remote) next(from workerEpoch) (portion, error) {
 			return portion{}, err // the coroutine is cancelled, and the call still runs
 		}
 		s.call = nil
-		switch {
-		case got.err == nil:
+		if got.err == nil {
 			r.accept(s, got.arrival)
-		case final(got.err):
-			return portion{}, s.blame(got.err, s.partition)
-		default:
-			again, err := tried.wait(r.ctx, r.c)
-			if err != nil {
-				return portion{}, err
-			}
-			if !again {
-				return portion{}, s.blame(tried.exhausted(got.err), s.partition)
-			}
+		} else if err := tried.wait(r, s, s.partition, got.err); err != nil {
+			return portion{}, err
 		}
 	}
 	p := s.portions[0]
@@ -198,23 +189,16 @@ func (r *remote) fetchAgain(p portion, f extent.Frame) ([]byte, error) {
 	s.again.Store(true)
 	defer s.again.Store(false)
 	r.store.epochs.watch(r)
-	for tried := (retries{limit: r.store.config.RetryTimeout}); ; {
+	for tried := new(retries); ; {
 		if err := r.over(); err != nil {
 			return nil, err
 		}
 		b, err := coro.Await(r.c, coro.Go(r.c, func() ([]byte, error) { return s.fetchAgain(r.ctx, p, f) }))
-		switch {
-		case err == nil:
+		if err == nil {
 			return b, nil
-		case final(err):
-			return nil, s.blame(err, p.partition)
 		}
-		again, cancelled := tried.wait(r.ctx, r.c)
-		if cancelled != nil {
-			return nil, cancelled
-		}
-		if !again {
-			return nil, s.blame(tried.exhausted(err), p.partition)
+		if err := tried.wait(r, s, p.partition, err); err != nil {
+			return nil, err
 		}
 	}
 }

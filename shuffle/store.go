@@ -1,6 +1,7 @@
 package shuffle
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -126,12 +127,7 @@ func (s *Store) forget(w *Writer) {
 }
 
 // fetcher returns the Fetcher for other workers' outputs.
-func (s *Store) fetcher() Fetcher {
-	if s.config.Fetch == nil {
-		return noFetcher{}
-	}
-	return s.config.Fetch
-}
+func (s *Store) fetcher() Fetcher { return cmp.Or[Fetcher](s.config.Fetch, noFetcher{}) }
 
 // fileAt returns the output of an attempt at path, with the Store's way to open files.
 func (s *Store) fileAt(attempt, path string) *File {

@@ -36,9 +36,7 @@ func Browse(ctx context.Context, prefix, options, after string, most int) (found
 	}
 	var more bool
 	if b, ok := p.(browser); ok {
-		scheme, rest, _ := strings.Cut(prefix, "://")
-		bucket, _, _ := strings.Cut(rest, "/")
-		found, more, err = b.Browse(ctx, strings.TrimSuffix(scheme+"://"+bucket+"/?"+options, "?"), prefix, after, most)
+		found, more, err = b.Browse(ctx, strings.TrimSuffix(bucketOf(prefix)+"/?"+options, "?"), prefix, after, most)
 	} else {
 		list := providedTree{provider: p}.List
 		if _, isLocal := p.(local); isLocal {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bmatcuk/doublestar/v4"
+
 	"fletch/engine/plan/where"
 	"fletch/internal/files/fileref"
 	"fletch/storage/internal/glob"
@@ -67,7 +69,7 @@ func findPlain(ctx context.Context, p Provider, pattern string, skip func(name s
 	listed, err := p.List(ctx, pattern)
 	base, rest := pattern, ""
 	if glob.Is(pattern) {
-		base, rest = glob.Split(pattern)
+		base, rest = doublestar.SplitPattern(pattern)
 	}
 	named := glob.New(rest)
 	for _, f := range listed {

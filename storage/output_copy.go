@@ -34,9 +34,7 @@ func findCopied(ctx context.Context, g *plan.Graph, splits map[int][]plan.Split)
 	if err != nil {
 		return err
 	}
-	if original.File != nil {
-		defer func() { err = errors.Join(err, original.File.Close()) }()
-	}
+	defer func() { err = errors.Join(err, original.Close()) }()
 	if original.Manifest.Job == "" {
 		return permanentf("it is not the output of a job, because it has no %s of Fletch: give sink.CopyOf the directory that the job reads", manifestName)
 	}

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"sync/atomic"
 
 	"fletch/engine/plan"
 	"fletch/fault"
@@ -10,25 +11,31 @@ import (
 	"fletch/storage/content"
 )
 
-// smallFile reports to package readnotes if it is a pointer, such as that of Git LFS. It looks only at what its reader
-// asks for, so it costs no request.
-type smallFile struct {
+// watchedFile tells package readnotes how many bytes are read, and whether the file is a pointer, such as that of Git
+// LFS. It looks only at what its reader asks for, so it costs no request.
+type watchedFile struct {
 	File
-	ctx  context.Context //nolint:containedctx // that of OpenRange
-	name string
+	ctx   context.Context //nolint:containedctx // that of OpenRange
+	name  string
+	bytes *atomic.Int64 // may be nil
 }
 
-// watched returns the file of a range, as a smallFile if it may be a pointer.
+// watched returns the file of a range, as a watchedFile if there may be anything to tell. The readers of blocks use
+// further methods of a store's files, and refuse a pointer themselves.
 func watched(ctx context.Context, f File, r plan.FileRange) File {
-	if f.Size() > content.MaxPointerBytes || r.Blocks { // see counted; these readers refuse a pointer themselves
+	bytes := readnotes.ByteCounter(ctx)
+	if r.Blocks || bytes == nil && f.Size() > content.MaxPointerBytes {
 		return f
 	}
-	return smallFile{f, ctx, r.Path}
+	return watchedFile{f, ctx, r.Path, bytes}
 }
 
-func (f smallFile) ReadAt(p []byte, at int64) (int, error) {
+func (f watchedFile) ReadAt(p []byte, at int64) (int, error) {
 	n, err := f.File.ReadAt(p, at)
-	if int64(n) == f.Size() {
+	if f.bytes != nil {
+		f.bytes.Add(int64(n))
+	}
+	if int64(n) == f.Size() && n <= content.MaxPointerBytes {
 		readnotes.ReportDoubt(f.ctx, content.PointerError(f.name, p[:n]))
 	}
 	return n, err

@@ -14,9 +14,8 @@ import (
 // gone, unless the job writes a copy of it.
 func checkReplaced(g *plan.Graph, splits map[int][]plan.Split) error {
 	replaced := map[string]*plan.Node{} // by real path, with a slash
-	for i := range g.Nodes {
-		n := &g.Nodes[i]
-		if n.Sink == nil || n.Sink.Mode != plan.Replace || n.WritesStdout() || strings.HasPrefix(n.Sink.Path, memScheme) {
+	for _, n := range g.Sinks() {
+		if n.Sink.Mode != plan.Replace || n.WritesStdout() || strings.HasPrefix(n.Sink.Path, memScheme) {
 			continue
 		}
 		copied, dir, err := realDirectories(n.Sink)
@@ -59,10 +58,9 @@ func realFile(name string, targets map[string]string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if info, err := vfs.Lstat(path); err != nil || info.Mode()&os.ModeSymlink != 0 {
-		if err != nil {
-			return "", err
-		}
+	if info, err := vfs.Lstat(path); err != nil {
+		return "", err
+	} else if info.Mode()&os.ModeSymlink != 0 {
 		return realPath(path)
 	}
 	dir, base := filepath.Split(path)

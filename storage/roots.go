@@ -5,9 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bmatcuk/doublestar/v4"
+
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
-	"fletch/storage/internal/glob"
 )
 
 // Roots returns the directories in which the job's sources of new files begin.
@@ -47,7 +48,7 @@ func rootOf(pattern string) (string, error) {
 	}
 	switch info, err := vfs.Stat(path); {
 	case isMissing(err):
-		path, _ = glob.Split(path)
+		path, _ = doublestar.SplitPattern(path)
 	case err != nil:
 		return "", err
 	case !info.IsDir():

@@ -120,10 +120,8 @@ func sharedInStore(jobID string, loc plan.Location) (StoreOutput, error) {
 	return storeOutput(jobID, loc)
 }
 
+// sharedOutput returns an output for which sharedInStore has returned nil.
 func sharedOutput(jobID string, loc plan.Location) (*dirOutput, error) {
-	if err := checkOutput(jobID, loc); err != nil {
-		return nil, err
-	}
 	if strings.HasPrefix(loc.Path, memScheme) {
 		return nil, permanentf("output %s: a cluster can't keep an output in memory: give a path", loc.Path)
 	}

@@ -48,16 +48,12 @@ func Splits(ctx context.Context, patterns []string) ([]plan.Split, error) {
 // if it is plain text. Small files are packed together. Split.Bytes is the estimated uncompressed size. Files of a table, such as one
 // of Delta Lake, are an error unless its metadata proves that they hold its current rows.
 func Find(ctx context.Context, patterns []string) ([]plan.Split, plan.Found, error) {
-	return findAs(ctx, &plan.Input{Patterns: patterns}, "", sizing{})
-}
-
-// findAs is Find for files of any kind. Their content matters only if they are text. op names the source.
-func findAs(ctx context.Context, in *plan.Input, op string, z sizing) ([]plan.Split, plan.Found, error) {
-	s, err := selectFiles(ctx, in, op, nil)
+	in := &plan.Input{Patterns: patterns}
+	s, err := selectFiles(ctx, in, "", nil)
 	if err != nil {
 		return nil, plan.Found{}, err
 	}
-	return s.split(ctx, in, z)
+	return s.split(ctx, in, sizing{})
 }
 
 // selection holds the files that a source reads.

@@ -98,12 +98,12 @@ func OpenRange(ctx context.Context, r plan.FileRange) (File, error) {
 		if err := listed.check(opened.Size(), stampOf(opened.opened)); err != nil {
 			return nil, errors.Join(err, opened.Close())
 		}
-		return watched(ctx, counted(ctx, asListed(listed, r), r), r), nil
+		return watched(ctx, asListed(listed, r), r), nil
 	}
 	if f.Size() < r.Size {
 		return nil, errors.Join(cmp.Or(refusePointer(r.Path, f), shorter(r.Path, r.Size, f.Size())), f.Close())
 	}
-	return watched(ctx, counted(ctx, f, r), r), nil
+	return watched(ctx, f, r), nil
 }
 
 func shorter(name string, was, is int64) error {

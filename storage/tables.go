@@ -104,10 +104,7 @@ func (t *tables) checkProvided(ctx context.Context, p Provider, pattern string, 
 	if !browses && l.files[0].Name == pattern { // such as a file on a web server, around which nothing can be seen
 		return nil
 	}
-	fixed := bare // what all names begin with that the listing has seen
-	if i := strings.IndexAny(bare, `*?[{\`); i >= 0 {
-		fixed = bare[:i]
-	}
+	fixed := glob.Prefix(bare) // what all names begin with that the listing has seen
 	in := &table.Input{Has: func(dir string) (exists, known bool) {
 		return l.metadata[dir], !browses || strings.HasPrefix(dir, fixed)
 	}}
@@ -121,9 +118,7 @@ func (t *tables) checkProvided(ctx context.Context, p Provider, pattern string, 
 	for _, f := range l.files {
 		in.Files = append(in.Files, table.File{Name: f.Name, Size: f.Size})
 	}
-	_, rest, _ := strings.Cut(bare, "://")
-	bucket, _, _ := strings.Cut(rest, "/")
-	notData, err := t.check(ctx, t.checker(schemeOf(bare)+"://"+bucket+"?"+options, providedTree{p, pattern}), pattern, in)
+	notData, err := t.check(ctx, t.checker(bucketOf(bare)+"?"+options, providedTree{p, pattern}), pattern, in)
 	l.leaveOutAll(func(i int) bool { return notData[l.files[i].Name] })
 	return err
 }

@@ -48,8 +48,8 @@ func TestFailingWrites(t *testing.T) {
 	for at := 0; ; at++ {
 		var writes atomic.Int64
 		err := b.run(func(f *File) error {
-			f.files.create = func(path string) (file, error) {
-				made, err := osFiles.create(path)
+			f.create = func(path string) (file, error) {
+				made, err := createFile(path)
 				return faulty{file: made, write: func(b []byte, offset int64) (int, error) {
 					if writes.Add(1) > int64(at) {
 						n, _ := made.WriteAt(b[:len(b)/2], offset)
@@ -94,7 +94,7 @@ func TestFileThatCannotBeMade(t *testing.T) {
 	b := newBench(t, coro.Config{Runners: 1})
 	for _, want := range []error{syscall.EROFS, syscall.ENOSPC, syscall.EMFILE} {
 		err := b.run(func(f *File) error {
-			f.files.create = func(string) (file, error) { return nil, want }
+			f.create = func(string) (file, error) { return nil, want }
 			_, err := spill(f, small())
 			return err
 		})
@@ -199,8 +199,8 @@ func TestTransientDamageIsReadAgain(t *testing.T) {
 		for _, at := range []int64{e.offset, e.offset + 100, e.offset + 40_000, e.offset + e.length - 1, e.offset + e.length - 30} {
 			var flipped atomic.Bool
 			err := b.run(func(f *File) error {
-				f.files.create = func(path string) (file, error) {
-					made, err := osFiles.create(path)
+				f.create = func(path string) (file, error) {
+					made, err := createFile(path)
 					return faulty{file: made, read: func(b []byte, offset int64) (int, error) {
 						if i := at - offset; i >= 0 && i < int64(len(b)) && !flipped.Swap(true) {
 							b[i] ^= 0x10
@@ -230,8 +230,8 @@ func TestReadErrors(t *testing.T) {
 	b := newBench(t, coro.Config{Runners: 1})
 	for _, want := range []error{syscall.EIO, io.EOF} { // io.EOF: a short read
 		err := b.run(func(f *File) error {
-			f.files.create = func(path string) (file, error) {
-				made, err := osFiles.create(path)
+			f.create = func(path string) (file, error) {
+				made, err := createFile(path)
 				return faulty{file: made, read: func(b []byte, _ int64) (int, error) { return len(b) / 2, want }}, err
 			}
 			run, err := spill(f, small())
@@ -283,10 +283,10 @@ func TestCancelledWriter(t *testing.T) {
 	writing, goOn := make(chan struct{}), make(chan struct{})
 	var seen atomic.Bool
 	c := b.spawn(func(f *File) error {
-		f.files.create = func(path string) (file, error) {
+		f.create = func(path string) (file, error) {
 			close(writing)
 			<-goOn
-			return osFiles.create(path)
+			return createFile(path)
 		}
 		_, err := spill(f, batches("run", 100, 30_000))
 		seen.Store(true)
@@ -317,8 +317,8 @@ func TestCancelledReader(t *testing.T) {
 	b := newBench(t, coro.Config{Runners: 1})
 	reading, goOn := make(chan struct{}), make(chan struct{})
 	c := b.spawn(func(f *File) error {
-		f.files.create = func(path string) (file, error) {
-			made, err := osFiles.create(path)
+		f.create = func(path string) (file, error) {
+			made, err := createFile(path)
 			return faulty{file: made, read: func(b []byte, _ int64) (int, error) {
 				close(reading)
 				<-goOn

@@ -32,7 +32,7 @@ type File struct {
 	c       *coro.Coroutine
 	share   *budget.Share
 	path    string
-	files   files
+	create  func(path string) (file, error) // tests replace it to inject errors
 	space   space
 	writers map[*Writer]struct{} // those that have not ended
 	spares  [][]byte             // unused buffers
@@ -51,12 +51,7 @@ func FileName(attempt string) string { return attempt + ".spill" }
 
 // New returns the file of the attempt that c runs. The memory for writing is taken from share.
 func New(c *coro.Coroutine, share *budget.Share, path string) *File {
-	return &File{c: c, share: share, path: path, files: osFiles, writers: map[*Writer]struct{}{}}
-}
-
-// files is where runs go. Tests replace it to inject errors.
-type files struct {
-	create func(path string) (file, error)
+	return &File{c: c, share: share, path: path, create: createFile, writers: map[*Writer]struct{}{}}
 }
 
 type file interface {
@@ -65,10 +60,8 @@ type file interface {
 	io.Closer
 }
 
-var osFiles = files{
-	create: func(path string) (file, error) {
-		return os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
-	},
+func createFile(path string) (file, error) {
+	return os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 }
 
 // Create begins a run of batches of one schema.
@@ -118,7 +111,7 @@ func (f *File) make() (file, error) {
 	if f.mu.f != nil {
 		return f.mu.f, nil
 	}
-	made, err := f.files.create(f.path)
+	made, err := f.create(f.path)
 	if err != nil {
 		return nil, err
 	}

@@ -122,6 +122,3 @@ const (
 	mayDelete = "storage.objects.delete" + writer
 	mayUpload = "storage.objects.create and storage.multipartUploads.create" + writer
 )
-
-// errGone means that there is nothing to remove.
-var errGone = errors.New("it is gone")

@@ -135,7 +135,8 @@ func (c *client) DeleteVersion(ctx context.Context, key, version string) error {
 }
 
 func (c *client) delete(ctx context.Context, key string, which url.Values) error {
-	r := request{method: http.MethodDelete, path: c.objects() + "/" + escape(key), query: which, key: key, right: mayDelete, absent: errGone}
+	r := request{method: http.MethodDelete, path: c.objects() + "/" + escape(key), query: which,
+		key: key, right: mayDelete, absent: object.ErrNotFound}
 	_, _, err := c.call(ctx, r)
-	return object.Ignore(err, errGone)
+	return object.Ignore(err, object.ErrNotFound)
 }

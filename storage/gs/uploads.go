@@ -83,8 +83,8 @@ func (c *client) completeEmpty(ctx context.Context, key, upload string) error {
 // Abandon implements object.Client.
 func (c *client) Abandon(ctx context.Context, key, upload string) error {
 	_, _, err := c.call(ctx, request{method: http.MethodDelete, path: c.xmlPath(key), query: url.Values{"uploadId": {upload}},
-		key: key, right: "storage.multipartUploads.abort" + writer, absent: errGone})
-	return object.Ignore(err, errGone)
+		key: key, right: "storage.multipartUploads.abort" + writer, absent: object.ErrNotFound})
+	return object.Ignore(err, object.ErrNotFound)
 }
 
 // Unfinished implements object.Client.

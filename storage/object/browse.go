@@ -45,7 +45,7 @@ func (o observer) List(ctx context.Context, prefix string, from Cursor) (Page, e
 		o.observe(o.bucket + listed.Key)
 	}
 	if page.Next != "" && len(page.Objects) > 0 {
-		last := page.Objects[len(page.Objects)-1].Key
+		last := lastKey(page.Objects)
 		o.observe(o.bucket + last[:strings.LastIndexByte(last, '/')+1])
 	}
 	return page, err

@@ -1,7 +1,6 @@
 package object
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -77,10 +76,6 @@ func (o *output) isOccupied(ctx context.Context) (bool, error) {
 // maxHeldList is the size up to which a list is held in memory, in bytes.
 const maxHeldList = 1 << 20
 
-type heldList struct{ *bytes.Reader }
-
-func (heldList) Close() error { return nil }
-
 // download returns a copy of a list, because each listed file needs a read in it. A large one is in a temporary file without a name.
 func (o *output) download(ctx context.Context, d *manifest.Consumed) (consumed.File, error) {
 	is, err := o.client.Stat(ctx, o.key(d.Name))
@@ -93,7 +88,7 @@ func (o *output) download(ctx context.Context, d *manifest.Consumed) (consumed.F
 		if err != nil {
 			return nil, err
 		}
-		return heldList{bytes.NewReader(text)}, nil
+		return consumed.InMemory(text), nil
 	}
 	f, err := os.CreateTemp("", "fletch-consumed-")
 	if err != nil {

@@ -32,11 +32,7 @@ const maxListings = 10
 
 // Find implements storage.Versioned. A pattern names an object, all objects below a prefix, or the matches of a glob.
 func (s *store) Find(ctx context.Context, pattern string, skip func(directory string) bool) (found []storage.Object, left []string, err error) {
-	n, c, err := s.locate(ctx, pattern)
-	if err != nil {
-		return nil, nil, err
-	}
-	return find(ctx, &pager{Client: c}, n, skip, nil)
+	return s.FindObserved(ctx, pattern, skip, func(string) {}, nil)
 }
 
 func find(ctx context.Context, c Client, n name, skip func(string) bool, drop func(storage.Object) bool) (found []storage.Object, left []string, err error) {
@@ -116,12 +112,7 @@ func (l *listing) found(o Object) storage.Object {
 }
 
 // fixed is what all keys begin with that the name can mean.
-func (l *listing) fixed() string {
-	if i := strings.IndexAny(l.name.key, `*?[{\`); i >= 0 {
-		return l.name.key[:i]
-	}
-	return l.name.key
-}
+func (l *listing) fixed() string { return glob.Prefix(l.name.key) }
 
 // directory returns the name as that of a directory.
 func (l *listing) directory() string {
@@ -152,7 +143,7 @@ func (l *listing) read(ctx context.Context) error {
 			return err
 		}
 		covers := func(key string) bool {
-			return strings.HasPrefix(key, prefix) && key > after && (page.Next == "" || len(page.Objects) > 0 && key <= page.Objects[len(page.Objects)-1].Key)
+			return strings.HasPrefix(key, prefix) && key > after && (page.Next == "" || key <= lastKey(page.Objects))
 		}
 		for _, o := range page.Objects {
 			l.markers.note(o)
@@ -165,7 +156,7 @@ func (l *listing) read(ctx context.Context) error {
 		if len(page.Objects) == 0 {
 			continue
 		}
-		after = page.Objects[len(page.Objects)-1].Key
+		after = lastKey(page.Objects)
 		if dir := l.directory(); l.fixed() == l.name.key && !strings.HasPrefix(after, dir) {
 			if after > dir {
 				return nil

@@ -69,10 +69,10 @@ func (o *output) bytes(ctx context.Context, is Object, offset, length int64) ([]
 // readBytes returns length bytes of an object in the bucket of n.
 func readBytes(ctx context.Context, client Client, n name, is Object, offset, length int64) (text []byte, err error) {
 	text = make([]byte, length)
+	if length == 0 {
+		return text, nil
+	}
 	for range maxReads {
-		if length == 0 {
-			return text, nil
-		}
 		var r io.ReadCloser
 		if r, err = client.Get(ctx, is.Key, is.Version, offset, length); err != nil {
 			return nil, err

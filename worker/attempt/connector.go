@@ -63,11 +63,7 @@ func (p *connectorPart) close() error {
 	})
 }
 
-func (p *connectorPart) commit() *coro.Future[plan.Part] {
-	done := new(coro.Future[plan.Part])
-	done.Complete(p.part, nil)
-	return done
-}
+func (p *connectorPart) commit() *coro.Future[plan.Part] { return completed(p.part, nil) }
 
 // discard leaves what is staged to the sink's clean-up.
 func (p *connectorPart) discard() error {

@@ -144,9 +144,7 @@ func (f *files) close() error {
 
 func (f *files) commit() *coro.Future[plan.Part] {
 	if err := f.sync(); err != nil {
-		failed := new(coro.Future[plan.Part])
-		failed.Complete(plan.Part{}, err)
-		return failed
+		return completed(plan.Part{}, err)
 	}
 	return f.run.beginCommit(f.sink, f.parts.Commit)
 }

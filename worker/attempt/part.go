@@ -156,3 +156,10 @@ func (r *run) commitParts() (parts []plan.Part, err error) {
 	}
 	return parts, nil
 }
+
+// completed returns the result of a commit that needs no wait.
+func completed(part plan.Part, err error) *coro.Future[plan.Part] {
+	done := new(coro.Future[plan.Part])
+	done.Complete(part, err)
+	return done
+}

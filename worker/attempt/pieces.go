@@ -114,7 +114,7 @@ func (r *run) reusePieces() (reused []int, _ error) {
 		}
 		if found != nil {
 			found.Sink, found.Partition = node, r.task.Ordinal
-			r.parts, reused = append(r.parts, &piece{part: found.Part}), append(reused, node)
+			r.parts, reused = append(r.parts, &piece{done: completed(found.Part, nil)}), append(reused, node)
 			if len(reused) == len(r.stage.Outputs) { // the input is not read, but a share of failed records refers to all of it
 				r.task.Records += cmp.Or(found.Records, found.Rows)
 			}
@@ -176,13 +176,7 @@ func (p *piece) close() error {
 	return r.limitCommits(p.done)
 }
 
-func (p *piece) commit() *coro.Future[plan.Part] {
-	if p.done == nil {
-		p.done = new(coro.Future[plan.Part])
-		p.done.Complete(p.part, nil)
-	}
-	return p.done
-}
+func (p *piece) commit() *coro.Future[plan.Part] { return p.done }
 
 // discard leaves a complete piece, which another attempt may have taken.
 func (p *piece) discard() error {

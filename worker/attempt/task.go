@@ -9,6 +9,7 @@ import (
 	"fletch/internal/files/readnotes"
 	"fletch/internal/plan"
 	"fletch/storage"
+	"fletch/worker/internal/saved"
 )
 
 // newTask returns all that the operators of a run know about the world. It connects package exec with the shuffle,
@@ -98,4 +99,13 @@ func (j *Job) partitions(exchange int) int {
 		}
 	}
 	return 0
+}
+
+// openSaved opens saved results for the operators, because the engine knows no storage.
+func openSaved(ctx context.Context, spec exec.SavedSpec) (exec.SavedStore, error) {
+	store, err := saved.Open(ctx, spec)
+	if err != nil {
+		return nil, err
+	}
+	return store, nil
 }

@@ -1,6 +1,7 @@
 package consumed
 
 import (
+	"bytes"
 	"cmp"
 	"io"
 
@@ -12,6 +13,13 @@ type File interface {
 	io.ReaderAt
 	io.Closer
 }
+
+// InMemory returns a File with the given content.
+func InMemory(content []byte) File { return memoryFile{bytes.NewReader(content)} }
+
+type memoryFile struct{ *bytes.Reader }
+
+func (memoryFile) Close() error { return nil }
 
 // Output is what an output had at one moment.
 type Output struct {

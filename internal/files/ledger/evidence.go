@@ -69,7 +69,7 @@ func (p *Position) FindReaders(ctx context.Context, files []Input, evidence []Ev
 // Has reports for each of some files whether the position has its name.
 func (p *Position) Has(files []Input) ([]bool, error) {
 	has := make([]bool, len(files))
-	answers, err := find(p.Index, len(files), func(i int) consumed.Entry { return files[i].Entry() })
+	answers, err := find(p.Index, files, Input.Entry)
 	for i, a := range answers {
 		has[i] = a.Position >= 0
 	}
@@ -79,7 +79,7 @@ func (p *Position) Has(files []Input) ([]bool, error) {
 // examineNames is Examine without the twins.
 func (p *Position) examineNames(ctx context.Context, files []Input) ([]Evidence, error) {
 	evidence := make([]Evidence, len(files))
-	answers, err := find(p.Index, len(files), func(i int) consumed.Entry { return files[i].Entry() })
+	answers, err := find(p.Index, files, Input.Entry)
 	for i, a := range answers {
 		evidence[i].Known, evidence[i].Same = a.Position >= 0, a.Same
 	}
@@ -94,7 +94,7 @@ func (p *Position) matchRivals(files []Input, evidence []Evidence) error {
 	for _, r := range p.rivals {
 		for _, entry := range entries {
 			index := p.Index.In(consumed.SpaceOf(r.position))
-			answers, err := find(index, len(files), func(i int) consumed.Entry { return entry(files[i]) })
+			answers, err := find(index, files, entry)
 			if err != nil {
 				return err
 			}

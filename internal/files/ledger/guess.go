@@ -108,7 +108,7 @@ func formerNames(name string, roots []string) (names []string) {
 }
 
 func (s *twinSearch) tryNames(names []string, owners []int) error {
-	answers, err := find(s.Index, len(names), func(i int) consumed.Entry { return Input{Name: names[i]}.Entry() })
+	answers, err := find(s.Index, names, func(name string) consumed.Entry { return Input{Name: name}.Entry() })
 	for i, a := range answers {
 		f := &s.files[owners[i]]
 		if a.Position < 0 || a.Version != f.Entry().Version() && !s.mayBeRewritten(f.Name, names[i]) {
@@ -166,7 +166,7 @@ func (s *twinSearch) followNeighbours() error {
 			names, owners = append(names, was+base, was+f.Stem()), append(owners, i, i)
 		}
 	}
-	answers, err := find(s.Index, len(names), func(i int) consumed.Entry { return Input{Name: names[i]}.Entry() })
+	answers, err := find(s.Index, names, func(name string) consumed.Entry { return Input{Name: name}.Entry() })
 	for i, a := range answers {
 		if a.Position >= 0 {
 			dir, _ := path.Split(s.files[owners[i]].Name)

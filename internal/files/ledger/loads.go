@@ -76,7 +76,7 @@ func (p *Position) matchLoads(ctx context.Context, files []Input, evidence []Evi
 	for _, f := range files {
 		marks = append(marks, loadMark(f), movedLoadMark(f))
 	}
-	answers, err := find(p.Index, len(marks), func(i int) consumed.Entry { return marks[i] })
+	answers, err := find(p.Index, marks, func(e consumed.Entry) consumed.Entry { return e })
 	if err == nil && !p.hasAllLoads && slices.ContainsFunc(answers, func(q consumed.Query) bool { return q.Same }) {
 		var all []*Entry
 		all, err = p.ledger.loadsAfter(ctx, 0, p.job)

@@ -134,8 +134,8 @@ func (t *tracer) compare(l *Lineage, e *Entry) error {
 // compareLoads looks for several full loads that an entry repeats together. Files that each load reads, such as a lookup
 // table, all lead to the latest one.
 func (t *tracer) compareLoads(l *Lineage, e *Entry, origins []string) error {
-	answers, err := find(t.Index, len(origins), func(i int) consumed.Entry {
-		return loadedMark(t.upstream.Name, e, origins[i])
+	answers, err := find(t.Index, origins, func(origin string) consumed.Entry {
+		return loadedMark(t.upstream.Name, e, origin)
 	})
 	sample, repeated := SampleOrigins(origins), map[consumed.Version]bool{}
 	for i, a := range answers {
@@ -157,7 +157,7 @@ func (t *tracer) compareLoads(l *Lineage, e *Entry, origins []string) error {
 }
 
 func (t *tracer) probe(l *Lineage, probes []consumed.Entry) error {
-	answers, err := find(t.Index, len(probes), func(i int) consumed.Entry { return probes[i] })
+	answers, err := find(t.Index, probes, func(e consumed.Entry) consumed.Entry { return e })
 	for _, a := range answers {
 		if a.Position >= 0 && !a.Same && !t.alive[a.Version] {
 			t.earlier[a.Version] = append(t.earlier[a.Version], l)

@@ -134,7 +134,7 @@ func (p *Position) Missed(ctx context.Context, key string, other *Position) (mis
 		}
 		read := slices.DeleteFunc(slices.Clone(e.Inputs), func(in Input) bool { return in.Use != Consumed })
 		var answers []consumed.Query
-		answers, failed = find(p.Index, len(read), func(i int) consumed.Entry { return read[i].Entry() })
+		answers, failed = find(p.Index, read, Input.Entry)
 		lacks := !slices.ContainsFunc(answers, func(q consumed.Query) bool { return q.Position >= 0 })
 		if lacks {
 			missed = append(missed, e)
@@ -149,11 +149,11 @@ func (p *Position) Change() *consumed.Change {
 	return &consumed.Change{Base: consumed.BaseOf(p.ledger.Manifest), Extends: p.Extends, Space: consumed.SpaceOf(p.Name)}
 }
 
-// find looks up one entry for each of n things, and returns the answers in their order.
-func find(index *consumed.List, n int, entry func(i int) consumed.Entry) ([]consumed.Query, error) {
-	queries, answers := make([]consumed.Query, n), make([]consumed.Query, n)
-	for i := range queries {
-		queries[i] = consumed.Query{Entry: entry(i), Index: i}
+// find looks up one entry for each item, and returns the answers in their order.
+func find[T any](index *consumed.List, items []T, entry func(T) consumed.Entry) ([]consumed.Query, error) {
+	queries, answers := make([]consumed.Query, len(items)), make([]consumed.Query, len(items))
+	for i, item := range items {
+		queries[i] = consumed.Query{Entry: entry(item), Index: i}
 	}
 	err := index.FindAll(queries)
 	for _, q := range queries {

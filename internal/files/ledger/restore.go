@@ -152,6 +152,6 @@ func (l *Ledger) rewriteIndex(change *consumed.Change) error {
 	if err != nil {
 		return err
 	}
-	l.Manifest.Consumed, l.File, l.head.IndexRows = next, heldIndex{bytes.NewReader(index.Bytes())}, next.Rows
+	l.Manifest.Consumed, l.File, l.head.IndexRows = next, consumed.InMemory(index.Bytes()), next.Rows
 	return nil
 }

@@ -90,7 +90,7 @@ func (s *twinSearch) askIndex() (suspects []int, _ error) {
 		has := make([]bool, len(s.files))
 		if needed && err == nil {
 			var answers []consumed.Query
-			answers, err = find(s.Index, len(s.files), func(i int) consumed.Entry { return entry(s.files[i]) })
+			answers, err = find(s.Index, s.files, entry)
 			for i, a := range answers {
 				has[i] = a.Position >= 0
 			}

@@ -196,7 +196,7 @@ func (p *Position) staleInIndex(h *History, u *Upstream) (repairs []*Entry, _ er
 		}
 	}
 	names := slices.Sorted(maps.Keys(unnamed))
-	answers, err := find(p.Index, len(names), func(i int) consumed.Entry { return Input{Name: names[i]}.Entry() })
+	answers, err := find(p.Index, names, func(name string) consumed.Entry { return Input{Name: name}.Entry() })
 	for i, a := range answers {
 		if repair := u.Replacement(names[i]); a.Position >= 0 && repair != nil {
 			repairs = append(repairs, repair)

@@ -17,16 +17,12 @@ import (
 // ParseValue returns what the value of a connector has. ok is false if it is damaged.
 func ParseValue(value []byte) (_ consumed.Output, ok bool) {
 	line, index, ok := bytes.Cut(value, []byte("\n"))
-	output := consumed.Output{File: heldIndex{bytes.NewReader(index)}}
+	output := consumed.Output{File: consumed.InMemory(index)}
 	if !ok || json.Unmarshal(line, &output.Manifest) != nil {
 		return consumed.Output{}, len(value) == 0
 	}
 	return output, true
 }
-
-type heldIndex struct{ *bytes.Reader }
-
-func (heldIndex) Close() error { return nil }
 
 // OpenValue returns the ledger in the value of a connector, as it is after what other programs have done.
 func OpenValue(ctx context.Context, name string, value []byte, audit plan.Audit, store Store) (*Ledger, error) {

@@ -48,7 +48,12 @@ func (p *Pattern) Enters(name string, depth int) bool {
 }
 
 // Is reports whether a name may be a glob. Call it only if no file has that name.
-func Is(name string) bool { return strings.ContainsAny(name, `*?[{\`) }
+func Is(name string) bool { return Prefix(name) != name }
 
-// Split divides a glob into the directory that it begins with and the rest.
-func Split(glob string) (directory, rest string) { return doublestar.SplitPattern(glob) }
+// Prefix returns the part of a name before its first wildcard or escape.
+func Prefix(name string) string {
+	if i := strings.IndexAny(name, `*?[{\`); i >= 0 {
+		return name[:i]
+	}
+	return name
+}

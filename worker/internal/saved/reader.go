@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/exec"
 )
 
 // maxAhead is the most segments that a Reader loads at once.
@@ -32,7 +34,7 @@ type Reader struct {
 }
 
 // Read returns a Reader of the segments that overlap the task's range, and whose range of key prefixes is wanted. The caller closes it.
-func (s *Store) Read(ctx context.Context, wanted func(first, last uint64) bool) *Reader {
+func (s *Store) Read(ctx context.Context, wanted func(first, last uint64) bool) exec.SavedReader {
 	r := &Reader{store: s, wanted: func(p segment) bool { return s.overlaps(p.first, p.last) && wanted(p.first, p.last) }}
 	r.ctx, r.cancel = context.WithCancel(ctx)
 	r.nextLevel()
