@@ -86,7 +86,7 @@ func (d *decider) failedBefore(key string) (labels []string) {
 		if other == d.own {
 			break
 		}
-		failed := other.Name != "" && !slices.ContainsFunc(other.Outputs, runs.Output.Pending)
+		failed := other.Name != "" && !other.IsPending()
 		if failed && !other.Incremental && slices.Contains(other.Sinks, key) {
 			labels = append(labels, other.Label(d.graph.Job))
 		}
@@ -105,7 +105,7 @@ func (d *decider) checkDestinations() error {
 		// the same.
 		mayBeOwn := r.Args == d.graph.Args || r.Name == d.spec.ID && (r.Name != "" || d.spec.Resume)
 		for _, o := range r.Outputs {
-			if o.State == runs.Begun || d.sinks[o.Key] != nil || !slices.ContainsFunc(r.Outputs, runs.Output.Pending) {
+			if o.State == runs.Begun || d.sinks[o.Key] != nil || !r.IsPending() {
 				continue
 			}
 			for _, n := range d.graph.Sinks() {

@@ -82,7 +82,7 @@ func (r Record) claim(c *content, t Try, files Files, own []Output, process stri
 	if len(own) > 0 && (r.Graph.Repair() != "" || !mine.Has(Published, Decided, Committing, Refused)) {
 		mine.Files, mine.Inputs = files, nil
 	}
-	if r.Graph.Repair() != "" || !slices.ContainsFunc(mine.Outputs, Output.Pending) {
+	if r.Graph.Repair() != "" || !mine.IsPending() {
 		mine.Repair, mine.Fills = r.Graph.Repair(), t.Fills
 	}
 	if mine.Unlisted = false; mine.Follows == nil {
@@ -297,7 +297,7 @@ func (r Record) Release(ctx context.Context, succeeded bool, cleaned []Output, s
 // release removes the holder. What the clean-up of a complete run without a name has left is only garbage: the next command is a new run, even
 // with --resume.
 func (r *Run) release() {
-	if r.Holder = nil; r.Name != "" || r.Stays || slices.ContainsFunc(r.Outputs, Output.Pending) {
+	if r.Holder = nil; r.Name != "" || r.Stays || r.IsPending() {
 		return
 	}
 	for i, o := range r.Outputs {

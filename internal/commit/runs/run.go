@@ -69,6 +69,9 @@ func (r *Run) HasStaged(id string) bool {
 	return slices.ContainsFunc(r.Outputs, func(o Output) bool { return o.ID == id })
 }
 
+// IsPending reports whether a run has begun a commit that it has not finished. r may be nil.
+func (r *Run) IsPending() bool { return r != nil && slices.ContainsFunc(r.Outputs, Output.Pending) }
+
 // PendingIn reports whether a run has a pending output among some sinks.
 func (r *Run) PendingIn(sinks map[string]*plan.Node) bool {
 	return slices.ContainsFunc(r.Outputs, func(o Output) bool { return o.Pending() && sinks[o.Key] != nil })
@@ -79,7 +82,7 @@ func (r *Run) IsDecided() bool { return r.Has(Decided, Committing, Refused, Lost
 
 // IsRepairing reports whether a repair of the run has left some outputs to be written.
 func (r *Run) IsRepairing() bool {
-	return r.Repair != "" && slices.ContainsFunc(r.Outputs, Output.Pending)
+	return r.Repair != "" && r.IsPending()
 }
 
 // IsNamedBy reports whether a job's --id means the run: it has that name, and the job's arguments or outputs.
@@ -121,7 +124,7 @@ func (r *Run) IsResumedBy(g *plan.Graph) bool {
 // anything again.
 func (c *content) strand(g *plan.Graph) {
 	for _, r := range c.Runs {
-		if r.Holder == nil && r.IsResumedBy(g) && slices.ContainsFunc(r.Outputs, Output.Pending) && !g.Run.Finishes {
+		if r.Holder == nil && r.IsResumedBy(g) && r.IsPending() && !g.Run.Finishes {
 			r.Stranded = !r.PendingIn(Sinks(g))
 		}
 	}

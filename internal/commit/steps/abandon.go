@@ -11,7 +11,6 @@ import (
 	"fletch/internal/auth/mask"
 	"fletch/internal/commit/checkpoint"
 	"fletch/internal/commit/runs"
-	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 	"fletch/report"
 	"fletch/storage"
@@ -265,12 +264,6 @@ func (a *abandoner) gaps(keys []string) (gaps []runs.Gap) {
 		}
 	}
 	return gaps
-}
-
-// inputs returns those of the decided try. Version 1.9 has not recorded them.
-func (a *abandoner) inputs() []ledger.Input {
-	inputs, _ := ledger.DecodeInputs(a.target.Inputs) //nolint:errcheck // they are then unknown too
-	return inputs
 }
 
 func (a *abandoner) note(format string, args ...any) {

@@ -69,7 +69,8 @@ func (a *abandoner) checkRecomputable(ctx context.Context) error {
 	for _, in := range append(followed, slices.Concat(loaded...)...) {
 		listed[in.Entry()] = true
 	}
-	for _, in := range a.inputs() {
+	inputs, _ := ledger.DecodeInputs(a.target.Inputs) //nolint:errcheck // they are then unknown
+	for _, in := range inputs {
 		needed := in.Use == ledger.Consumed || !a.target.Incremental && !tables[in.Name]
 		if needed && !listed[in.Entry()] {
 			return fmt.Errorf("%s has changed, or the job does not find it", in.Name)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"fletch/internal/auth/mask"
+	"fletch/internal/commit/runs"
 	"fletch/internal/commit/steps/overview"
 	"fletch/internal/files/consumed"
 	"fletch/internal/files/fileref"
@@ -127,7 +128,7 @@ func (in *inspection) nextRun(ctx context.Context) (next newInput, err error) {
 	if err != nil {
 		return next, err
 	}
-	if len(in.out.Errors)+len(in.facts.Running) > 0 || slices.ContainsFunc(in.facts.Recorded, overview.IsPending) {
+	if len(in.out.Errors)+len(in.facts.Running) > 0 || slices.ContainsFunc(in.facts.Recorded, (*runs.Run).IsPending) {
 		next.files, err = in.newForFirstOutput(ctx, l)
 		return next, err
 	}

@@ -5,6 +5,7 @@ import (
 
 	"fletch/internal/commit/runs"
 	"fletch/internal/files/ledger"
+	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
 	"fletch/report"
 )
@@ -17,7 +18,7 @@ func (r *run) gapNote(f *Facts, state report.RunState) string {
 	case i < 0:
 		return "its rows are missing from an output that the job no longer has"
 	case r.gaps[i].Repair == plan.Rebuild:
-		return "its rebuild was abandoned, so some outputs keep older rows: " + rebuildAdvice
+		return "its rebuild was abandoned, so some outputs keep older rows: " + newfiles.RebuildAdvice
 	case r.gaps[i].Repair == plan.Redo:
 		return "its redo was abandoned, so some outputs keep older rows: " + r.redoAdvice(f, "repeat it with --redo")
 	case r.gaps[i].Name == "" && !g.OnlyNew():
@@ -28,8 +29,6 @@ func (r *run) gapNote(f *Facts, state report.RunState) string {
 	return r.redoAdvice(f, "--redo adds its rows to the outputs that lack them")
 }
 
-const rebuildAdvice = "rebuild the outputs (--id NEW --rebuild)"
-
 // redoAdvice returns the usual advice, unless a compaction would stop a redo.
 func (r *run) redoAdvice(f *Facts, usual string) string {
 	const why = "it was compacted and can't be redone, so "
@@ -37,7 +36,7 @@ func (r *run) redoAdvice(f *Facts, usual string) string {
 	case !r.isCompacted(f):
 		return usual
 	case f.Graph.OnlyNew():
-		return why + rebuildAdvice
+		return why + newfiles.RebuildAdvice
 	}
 	return why + "repeat the job's runs with new outputs"
 }

@@ -77,7 +77,7 @@ func (r *run) inputs() (all []ledger.Input) {
 
 // StagedInputs returns the inputs of a run whose commit is unfinished. r may be nil.
 func StagedInputs(r *runs.Run) []ledger.Input {
-	if !IsPending(r) {
+	if !r.IsPending() {
 		return nil
 	}
 	inputs, _ := ledger.DecodeInputs(r.Inputs) //nolint:errcheck // version 1.9 has not recorded them

@@ -127,8 +127,8 @@ func (m *merger) addRecord() {
 	isOwn := func(key string) bool { return runs.Output{Key: key}.SinkIn(m.Graph) != nil }
 	for _, recorded := range m.Recorded {
 		// Commands with other outputs may share the record.
-		if slices.ContainsFunc(recorded.Sinks, isOwn) || IsPending(recorded) {
-			if r := m.run(m.Graph.Job, recorded.ID(), recorded.Submitted); !IsPending(r.recorded) {
+		if slices.ContainsFunc(recorded.Sinks, isOwn) || recorded.IsPending() {
+			if r := m.run(m.Graph.Job, recorded.ID(), recorded.Submitted); !r.recorded.IsPending() {
 				r.recorded = recorded
 			}
 		}
@@ -150,11 +150,6 @@ func (m *merger) isCommitted(abandoned runs.Output) bool {
 	}
 	o, isSame := &m.Outputs[i], func(e *ledger.Entry) bool { return e.Commit == abandoned.ID }
 	return slices.Contains(o.State.Commits, abandoned.ID) || slices.ContainsFunc(o.History.Entries, isSame)
-}
-
-// IsPending reports whether a run has begun its commit, and not finished it. r may be nil.
-func IsPending(r *runs.Run) bool {
-	return r != nil && slices.ContainsFunc(r.Outputs, runs.Output.Pending)
 }
 
 func timeOf(nanos int64) time.Time {

@@ -163,7 +163,7 @@ func (r *run) stateInRecord(f *Facts, state report.RunState) (_ report.RunState,
 	switch {
 	case recorded.Holder != nil && slices.Contains(f.Running, recorded.Holder.Job):
 		return report.RunRunning, fmt.Sprintf("job %s holds its lease", recorded.Holder.Job)
-	case IsPending(recorded):
+	case recorded.IsPending():
 		const text = "its %s is unfinished: repeat its command, or give it up with fletch runs abandon"
 		return report.RunUnfinished, fmt.Sprintf(text, cmp.Or(string(recorded.Repair), "commit"))
 	case len(r.gaps) > 0:
