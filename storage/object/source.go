@@ -255,3 +255,31 @@ func (f *source) explain(err error) error {
 	}
 	return err
 }
+
+// Getter is the read-only subset of Client.
+type Getter interface {
+	Get(ctx context.Context, key, version string, offset, length int64) (io.ReadCloser, error)
+}
+
+// ReadAhead returns a file that reads its ranges through g, with the same prefetching as an object of a store.
+func ReadAhead(ctx context.Context, g Getter, version string, in plan.FileRange) storage.File {
+	return newSource(ctx, g, in.Path, version, in)
+}
+
+// Failed wraps the error of an incomplete read. The result matches neither io.EOF nor io.ErrUnexpectedEOF. A closed connection causes these, and
+// formats would take them for the end of the file.
+func Failed(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &failed{err}
+}
+
+// failed has no Unwrap, which would expose the whole chain.
+type failed struct{ error }
+
+func (e *failed) Is(target error) bool {
+	return target != io.EOF && target != io.ErrUnexpectedEOF && errors.Is(e.error, target)
+}
+
+func (e *failed) As(target any) bool { return errors.As(e.error, target) }

@@ -1,3 +1,9 @@
+// Package readnotes carries observations about an input file from the code that reads its bytes to the task or the
+// command that uses its records. They travel in a context, so the formats in between need not know them.
+//
+// A doubt, such as that the file is a Git LFS pointer, is not an error, because the job may still be right. It becomes
+// a warning if the work succeeds, and helps to explain a failure. Notes holds facts whose meaning depends on the job,
+// and CountBytes measures progress.
 package readnotes
 
 import (
@@ -5,6 +11,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"fletch/internal/plan"
 )
@@ -80,4 +87,35 @@ func (n *Notes) Unended() []Unended {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return slices.Clone(n.unended)
+}
+
+type doubtsKey struct{}
+
+// WatchDoubts returns a context whose doubts go to f. Any goroutine may call f.
+func WatchDoubts(ctx context.Context, f func(doubt error)) context.Context {
+	return context.WithValue(ctx, doubtsKey{}, f)
+}
+
+// ReportDoubt passes a doubt to the watcher of a context, if it has one. The doubt names the file. Nil is ignored.
+func ReportDoubt(ctx context.Context, doubt error) {
+	if doubt == nil {
+		return
+	}
+	if f, ok := ctx.Value(doubtsKey{}).(func(error)); ok {
+		f(doubt)
+	}
+}
+
+type counterKey struct{}
+
+// CountBytes returns a context with which storage.OpenRange adds what is read from its files to bytes. That shows how far
+// a task is in a compressed file, whatever its format. Files of blocks are not counted.
+func CountBytes(ctx context.Context, bytes *atomic.Int64) context.Context {
+	return context.WithValue(ctx, counterKey{}, bytes)
+}
+
+// ByteCounter returns the counter of a context, or nil.
+func ByteCounter(ctx context.Context) *atomic.Int64 {
+	bytes, _ := ctx.Value(counterKey{}).(*atomic.Int64)
+	return bytes
 }

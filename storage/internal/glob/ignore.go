@@ -9,6 +9,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"fletch/engine/plan/where"
+	"fletch/internal/files/manifest"
 )
 
 // ignoredNames are globs for the names of files that tools leave next to data. Names that begin with a dot are ignored,
@@ -70,3 +71,8 @@ func names(part, name string) bool {
 	}
 	return part != "" && !strings.ContainsRune(`*?[{`, rune(part[0])) && doublestar.MatchUnvalidated(part, name)
 }
+
+var everything = New("")
+
+// Occupies reports whether a name in an output is that of data, or of a list of consumed files.
+func Occupies(name string) bool { return manifest.IsConsumed(name) || !everything.Ignores(name) }
