@@ -125,8 +125,8 @@ func (f *listedFile) Close() error {
 	return errors.Join(err, f.openFile.Close())
 }
 
-// finalMark ends the stamp of a local file that the job records as consumed. Other files may grow while they are read. This one may not:
-// no later job would read the rest.
+// finalMark ends the stamp of a local file that the job records as consumed. Other files may grow while they are read.
+// This one may not: no later job would read the rest.
 const finalMark = "@final"
 
 func markFinal(splits []plan.Split) {

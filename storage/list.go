@@ -234,8 +234,8 @@ func listError(err error) error {
 // maxListings is how many sources of a job, and how many patterns of a source, are listed at once.
 const maxListings = 32
 
-// listEach lists several inputs at once, because each takes round trips to a store. The error is that of the first one in order that fails,
-// whatever the timing.
+// listEach lists several inputs at once, because each takes round trips to a store. The error is that of the first one
+// in order that fails, whatever the timing.
 func listEach[In, Out any](inputs []In, atOnce int, list func(In) (Out, error)) ([]Out, error) {
 	if len(inputs) == 1 {
 		found, err := list(inputs[0])

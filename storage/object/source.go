@@ -266,8 +266,8 @@ func ReadAhead(ctx context.Context, g Getter, version string, in plan.FileRange)
 	return newSource(ctx, g, in.Path, version, in)
 }
 
-// Failed wraps the error of an incomplete read. The result matches neither io.EOF nor io.ErrUnexpectedEOF. A closed connection causes these, and
-// formats would take them for the end of the file.
+// Failed wraps the error of an incomplete read. The result matches neither io.EOF nor io.ErrUnexpectedEOF. A closed
+// connection causes these, and formats would take them for the end of the file.
 func Failed(err error) error {
 	if err == nil {
 		return nil

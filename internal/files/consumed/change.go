@@ -181,8 +181,9 @@ func (c *Change) formatAfter(m manifest.Manifest) int {
 	return max(c.format, format)
 }
 
-// Next returns what a commit leaves of the manifest m, with the state that follows: the caller extends it by the job's parts. If the change is not
-// nil, the caller also applies it, and records the new list. It must make sure that the output still has m when it commits.
+// Next returns what a commit leaves of the manifest m, with the state that follows: the caller extends it by the job's
+// parts. If the change is not nil, the caller also applies it, and records the new list. It must make sure that the
+// output still has m when it commits.
 func Next(m manifest.Manifest, loc plan.Location) (next manifest.Manifest, change *Change, err error) {
 	if loc.Mode == plan.Append {
 		next = m

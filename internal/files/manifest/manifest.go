@@ -121,8 +121,8 @@ func IsWritten(name string) bool {
 	return strings.HasPrefix(name, "part-") || name == Name || name == QuarantineName || IsConsumed(name)
 }
 
-// ConsumedName is the name of an output's list of consumed files. In a store, a dash and the job follow. It begins with a dot, so that no
-// release of Fletch takes it for data.
+// ConsumedName is the name of an output's list of consumed files. In a store, a dash and the job follow. It begins
+// with a dot, so that no release of Fletch takes it for data.
 const ConsumedName = ".consumed"
 
 // Consumed describes the list of the input files that an output has consumed. Its rows are these files.

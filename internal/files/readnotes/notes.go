@@ -108,8 +108,8 @@ func ReportDoubt(ctx context.Context, doubt error) {
 
 type counterKey struct{}
 
-// CountBytes returns a context with which storage.OpenRange adds what is read from its files to bytes. That shows how far
-// a task is in a compressed file, whatever its format. Files of blocks are not counted.
+// CountBytes returns a context with which storage.OpenRange adds what is read from its files to bytes. That shows how
+// far a task is in a compressed file, whatever its format. Files of blocks are not counted.
 func CountBytes(ctx context.Context, bytes *atomic.Int64) context.Context {
 	return context.WithValue(ctx, counterKey{}, bytes)
 }

@@ -121,7 +121,7 @@ func saveEach(t testing.TB, s *Store, from, to int) {
 func all(_, _ uint64) bool { return true }
 
 // drain returns the rest of a Reader's rows, by request, and closes it.
-func drain[U any](r *Reader) (rows []result[U], err error) {
+func drain[U any](r exec.SavedReader) (rows []result[U], err error) {
 	defer r.Close()
 	d := must(batch.CodecOf[result[U]]()).NewDecoder()
 	for {
