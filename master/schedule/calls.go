@@ -53,11 +53,9 @@ func (s *Scheduler) callLoad(q *queue) map[*worker]int {
 	for _, w := range s.workers {
 		load[w] = 0
 	}
-	for _, a := range q.attempts {
-		for ; a != nil; a = a.next {
-			if a.calls && a.counts {
-				load[a.worker]++
-			}
+	for a := range q.allAttempts {
+		if a.calls && a.counts {
+			load[a.worker]++
 		}
 	}
 	return load

@@ -90,11 +90,9 @@ func (s *Scheduler) overcommit(users []*user, factor int, args Args, d *Decision
 // filled returns how many slots of each worker the job's attempts fill.
 func (q *queue) filled() map[*worker]int {
 	own := map[*worker]int{}
-	for _, a := range q.attempts {
-		for ; a != nil; a = a.next {
-			if a.fillsSlot() {
-				own[a.worker]++
-			}
+	for a := range q.allAttempts {
+		if a.fillsSlot() {
+			own[a.worker]++
 		}
 	}
 	return own

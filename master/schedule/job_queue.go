@@ -17,7 +17,7 @@ type queue struct {
 	rank     int        // in the order of submission
 	decision uint64     // the last decision in which the job had not ended
 	running  int        // attempts that count and fill a slot
-	attempts map[taskID]*attempt
+	attempts map[taskID][]*attempt
 	stages   []stageQueue // by stage
 	rates    []rates      // by stage
 	calls    []int        // the stages that make calls
@@ -38,6 +38,17 @@ type queue struct {
 }
 
 type taskID struct{ stage, index int }
+
+// allAttempts yields the attempts of all tasks, in any order.
+func (q *queue) allAttempts(yield func(*attempt) bool) {
+	for _, attempts := range q.attempts {
+		for _, a := range attempts {
+			if !yield(a) {
+				return
+			}
+		}
+	}
+}
 
 // update brings the queue up to date with a snapshot of its job, and starts a decision.
 func (q *queue) update(j *state.Job, d *Decision) {
@@ -103,20 +114,21 @@ func (q *queue) compare(r *queue) int {
 // replanned forgets the tasks of a stage that has other ones now, and stops their attempts.
 func (q *queue) replanned(stage int, d *Decision) {
 	q.stages[stage] = stageQueue{affinity: q.stages[stage].affinity.nextRound()}
-	for id, a := range q.attempts {
-		for ; id.stage == stage && a != nil; a = a.next {
-			if err := q.fence(a); a.counts && err != nil {
-				q.stop(a, err, d)
-			} else if a.id.StageAttempt < q.job.Stages[stage].FirstAttempt {
-				q.discount(a) // it has won in the previous round, and must not hold up the task that has its index now
-			}
+	for a := range q.allAttempts {
+		if a.id.Stage != stage {
+			continue
+		}
+		if err := q.fence(a); a.counts && err != nil {
+			q.stop(a, err, d)
+		} else if a.id.StageAttempt < q.job.Stages[stage].FirstAttempt {
+			q.discount(a) // it has won in the previous round, and must not hold up the task that has its index now
 		}
 	}
 }
 
 // changed looks at a task that has changed.
 func (q *queue) changed(t *state.Task, d *Decision) {
-	for a := q.attempts[taskID{t.Stage, t.Index}]; a != nil; a = a.next {
+	for _, a := range q.attempts[taskID{t.Stage, t.Index}] {
 		if !a.counts {
 			continue
 		}
@@ -133,11 +145,9 @@ func (q *queue) end(d *Decision) {
 		return
 	}
 	q.job, q.stages, q.rates, q.calls = nil, nil, nil, nil
-	for _, a := range q.attempts {
-		for ; a != nil; a = a.next {
-			if a.counts {
-				q.stop(a, q.fence(a), d)
-			}
+	for a := range q.allAttempts {
+		if a.counts {
+			q.stop(a, q.fence(a), d)
 		}
 	}
 }
@@ -184,26 +194,15 @@ func (q *queue) remove(a *attempt) {
 	q.vacate(a)
 	q.byStage[a.id.Stage]--
 	task := taskID{a.id.Stage, a.id.Task}
-	if q.attempts[task] != a {
-		before := q.attempts[task]
-		for before.next != a {
-			before = before.next
-		}
-		before.next = a.next
-	} else if a.next != nil {
-		q.attempts[task] = a.next
-	} else {
+	q.attempts[task] = slices.DeleteFunc(q.attempts[task], func(other *attempt) bool { return other == a })
+	if len(q.attempts[task]) == 0 {
 		delete(q.attempts, task)
 	}
 }
 
 // runs reports whether the task has a running attempt that may win.
 func (q *queue) runs(stage, index int) bool {
-	a := q.attempts[taskID{stage, index}]
-	for a != nil && !a.counts {
-		a = a.next
-	}
-	return a != nil
+	return slices.ContainsFunc(q.attempts[taskID{stage, index}], func(a *attempt) bool { return a.counts })
 }
 
 // offer puts a task back into its stage queue if it can be started, perhaps later.

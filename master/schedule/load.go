@@ -62,11 +62,9 @@ func (s *Scheduler) TasksOf(job string) (running, pending int) {
 // Attempts yields the attempts of a job that have not ended, in no particular order.
 func (s *Scheduler) Attempts(job string) iter.Seq[state.AttemptID] {
 	return func(yield func(state.AttemptID) bool) {
-		for _, a := range cmp.Or(s.queues[job], &queue{}).attempts {
-			for ; a != nil; a = a.next {
-				if !yield(a.id) {
-					return
-				}
+		for a := range cmp.Or(s.queues[job], &queue{}).allAttempts {
+			if !yield(a.id) {
+				return
 			}
 		}
 	}

@@ -34,7 +34,6 @@ type Scheduler struct {
 type attempt struct {
 	id     state.AttemptID
 	worker *worker
-	next   *attempt // another attempt at the same task
 	// counts says that the attempt may still win, or has won. The first decision after its arrival sets it.
 	counts bool
 	// started is when it was started here, or, if it was only reported, the time of the first decision after that.
@@ -126,8 +125,8 @@ func (s *Scheduler) Filled() (slots int) {
 func (s *Scheduler) add(id state.AttemptID, w *worker) *attempt {
 	q := s.queue(id.Job)
 	task := taskID{id.Stage, id.Task}
-	a := &attempt{id: id, worker: w, next: q.attempts[task]}
-	q.attempts[task], s.attempts[id] = a, a
+	a := &attempt{id: id, worker: w}
+	q.attempts[task], s.attempts[id] = append(q.attempts[task], a), a
 	q.byStage[id.Stage]++
 	w.running++
 	return a
@@ -150,7 +149,7 @@ func (s *Scheduler) drop(a *attempt) {
 func (s *Scheduler) queue(job string) *queue {
 	q := s.queues[job]
 	if q == nil {
-		q = &queue{attempts: make(map[taskID]*attempt), byStage: make(map[int]int)}
+		q = &queue{attempts: make(map[taskID][]*attempt), byStage: make(map[int]int)}
 		s.queues[job] = q
 	}
 	return q
@@ -209,7 +208,7 @@ func (s *Scheduler) Assign(jobs []*state.Job, args Args) Decision {
 
 // hasFree reports whether there is a free worker that is not excluded.
 func (s *Scheduler) hasFree(excluded map[string]bool) bool {
-	return s.free.Len() > 0 && (len(excluded) == 0 || slices.ContainsFunc(s.free, func(w *worker) bool { return !excluded[w.id] }))
+	return slices.ContainsFunc(s.free, func(w *worker) bool { return !excluded[w.id] })
 }
 
 // start starts a task on a worker.

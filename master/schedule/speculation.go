@@ -28,18 +28,12 @@ const (
 
 // rates holds how fast the latest winners of a stage were, in seconds for each byte.
 type rates struct {
-	latest []float64 // a ring
-	next   int
-	long   bool // an attempt was recalled
+	latest []float64 // the oldest first
+	long   bool      // an attempt was recalled
 }
 
 func (p *rates) add(secondsPerByte float64) {
-	if len(p.latest) < maxRates {
-		p.latest = append(p.latest, secondsPerByte)
-		return
-	}
-	p.latest[p.next] = secondsPerByte
-	p.next = (p.next + 1) % maxRates
+	p.latest = append(p.latest[max(len(p.latest)+1-maxRates, 0):], secondsPerByte)
 }
 
 func (p *rates) median() float64 {
@@ -106,9 +100,10 @@ func (s *Scheduler) speculate(jobs []*state.Job, args Args, d *Decision) {
 // is known. A stage whose input was lost in part has none either: another attempt could not read it.
 func (q *queue) slowTasks(now time.Time, slow []slowTask) []slowTask {
 	medians := make(map[int]float64)
-	for id, a := range q.attempts {
+	for id, attempts := range q.attempts {
+		a := attempts[0]
 		elapsed := now.Sub(a.started)
-		if !a.counts || a.finished || a.next != nil || elapsed < minSlowTime {
+		if !a.counts || a.finished || len(attempts) > 1 || elapsed < minSlowTime {
 			continue
 		}
 		s := q.job.Stages[id.stage]
