@@ -204,11 +204,7 @@ func (a *Archive) write(all []observed) {
 			}
 		default:
 			for job, changes := range journal.Jobs(o.Command, o.Changes) {
-				e := a.mu.jobs[job]
-				if e == nil {
-					e = newEntry(a.config.Dir, job)
-					a.mu.jobs[job] = e
-				}
+				e := a.ensureLocked(job)
 				e.take(o, changes)
 				changed[job] = e
 			}
@@ -247,5 +243,13 @@ func (a *Archive) entries() []*entry {
 func (a *Archive) entry(job string) *entry {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	return a.mu.jobs[job]
+}
+
+// ensureLocked returns the entry of a job, which it adds if there is none.
+func (a *Archive) ensureLocked(job string) *entry {
+	if a.mu.jobs[job] == nil {
+		a.mu.jobs[job] = newEntry(a.config.Dir, job)
+	}
 	return a.mu.jobs[job]
 }

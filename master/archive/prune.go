@@ -2,6 +2,7 @@ package archive
 
 import (
 	"errors"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -90,4 +91,19 @@ func (a *Archive) remove(k *storedJob) {
 			a.config.Log.Warn("can't remove an old journal", "job", k.job, "error", err)
 		}
 	}
+}
+
+var errNoRoom = errors.New("no space left on the disk, besides what the master's log needs")
+
+// limited writes to a file as long as Config.HasRoom allows it.
+type limited struct {
+	file    io.Writer
+	hasRoom func(bytes int) bool
+}
+
+func (l limited) Write(p []byte) (int, error) {
+	if !l.hasRoom(len(p)) {
+		return 0, errNoRoom
+	}
+	return l.file.Write(p)
 }

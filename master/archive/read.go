@@ -73,11 +73,7 @@ func (a *Archive) Adopt(job string, from io.Reader) (err error) {
 		return errors.Join(err, os.Remove(f.Name()))
 	}
 	a.mu.Lock()
-	e := a.mu.jobs[job]
-	if e == nil {
-		e = newEntry(a.config.Dir, job)
-		a.mu.jobs[job] = e
-	}
+	e := a.ensureLocked(job)
 	a.mu.Unlock()
 	e.mu.Lock() // what was observed of the job must not get into the new file
 	defer e.mu.Unlock()

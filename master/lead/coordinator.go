@@ -117,7 +117,7 @@ func New(config Config, host Host, now time.Time) *Coordinator {
 		jobs: map[string]*job{}, drafts: map[string]*job{}, cleaning: map[string]*job{}, faults: faults{}, gracePeriod: newGracePeriod(), began: now, ticked: now,
 		sizes: map[string]workerSize{},
 	}
-	var ended, active []*state.Job
+	var all, active []*state.Job
 	host.Read(func(s *state.Machine) {
 		for _, w := range s.Workers() {
 			if !w.Lost {
@@ -126,10 +126,10 @@ func New(config Config, host Host, now time.Time) *Coordinator {
 				l.awaited[w.ID] = true
 			}
 		}
-		ended, active = s.Jobs(), s.Active()
+		all, active = s.Jobs(), s.Active()
 	})
-	l.arbiter = ratelimit.NewArbiter(now, len(ended)+len(active) > 0) // no earlier leader has granted a call if there never was a job
-	for _, j := range ended {
+	l.arbiter = ratelimit.NewArbiter(now, len(all) > 0) // no earlier leader has granted a call if there never was a job
+	for _, j := range all {
 		if j.Leftovers && writesLate(j) { // its attempts may still run
 			l.jobs[j.ID] = newJob(j)
 		} else if j.Leftovers {

@@ -37,18 +37,12 @@ func (l *Coordinator) end(now time.Time, c *Connection, e *api.AttemptEnded) {
 	if w := c.worker; w.ending && w.handover != nil && len(e.GetResult().GetShuffles()) > 0 {
 		return // too late to hand its output over, so it ends with its worker
 	}
-	holder := state.Holder{Worker: c.worker.id, Epoch: e.GetEpoch()}
-	command, err := endOf(now, id, holder, e)
-	if err != nil {
-		command = state.Fail{Attempt: id, Worker: holder.Worker, Epoch: holder.Epoch, Class: fault.Retryable, Message: err.Error(), At: now}
-	}
-	switch c := command.(type) {
+	switch c := endOf(now, a, e).(type) {
 	case state.Commit:
-		c.Ordered = a.ordered
-		command = c
 		if l.running[id] == a {
 			l.scheduler.Finish(id)
 		}
+		l.decide(a, c)
 	case state.Fail:
 		if a.recalled { // the state would count its end against the task
 			l.acknowledge(a, refused, true)
@@ -63,12 +57,11 @@ func (l *Coordinator) end(now time.Time, c *Connection, e *api.AttemptEnded) {
 		if e.GetError().GetOutOfMemory() {
 			l.noteOutOfMemory(a.worker, &c)
 		}
-		if c.Ordered = a.ordered; (e.GetError().GetPlanLost() || c.Damaged) && l.holdForReplan(now, a, c) {
+		if (e.GetError().GetPlanLost() || c.Damaged) && l.holdForReplan(now, a, c) {
 			return
 		}
-		command = c
+		l.decide(a, c)
 	}
-	l.decide(a, command)
 }
 
 // The outcomes of attempts.
@@ -154,18 +147,6 @@ func (c *Connection) done(attempt string, dropped bool) {
 	c.send(&api.MasterMessage{Message: &api.MasterMessage_Done{Done: d}})
 }
 
-// endOf returns the command that reports an attempt's end.
-func endOf(now time.Time, id state.AttemptID, holder state.Holder, e *api.AttemptEnded) (state.Command, error) {
-	if e.GetError() != nil {
-		return failOf(now, id, holder, e.GetError()), nil
-	}
-	result, err := e.GetResult().Plan()
-	if err != nil {
-		return nil, err
-	}
-	return state.Commit{Attempt: id, Result: *result, Worker: holder.Worker, Epoch: holder.Epoch, At: now}, nil
-}
-
 // Limits for what is kept of a failure, so that it fits into a log entry whatever the worker sends. The state keeps
 // even less of the text. Readers report further lost attempts one by one.
 const (
@@ -173,9 +154,23 @@ const (
 	maxFailLost = 10_000
 )
 
-// failOf returns the command for a failure, with what its class needs.
-func failOf(now time.Time, id state.AttemptID, holder state.Holder, e *api.Error) state.Fail {
-	f := state.Fail{Attempt: id, Worker: holder.Worker, Epoch: holder.Epoch, Class: fault.ClassOf(e.Err()), Message: e.GetMessage(), Damaged: e.GetDamaged(), At: now}
+// endOf returns the command that reports an attempt's end.
+func endOf(now time.Time, a *attempt, e *api.AttemptEnded) state.Command {
+	f := state.Fail{Attempt: a.id, Worker: a.worker.id, Epoch: e.GetEpoch(), At: now, Ordered: a.ordered}
+	if e.GetError() != nil {
+		return withError(f, e.GetError())
+	}
+	result, err := e.GetResult().Plan()
+	if err != nil {
+		f.Class, f.Message = fault.Retryable, err.Error()
+		return f
+	}
+	return state.Commit{Attempt: a.id, Result: *result, Worker: f.Worker, Epoch: f.Epoch, At: now, Ordered: a.ordered}
+}
+
+// withError adds a worker's error to a failure, with what its class needs.
+func withError(f state.Fail, e *api.Error) state.Fail {
+	f.Class, f.Message, f.Damaged = fault.ClassOf(e.Err()), e.GetMessage(), e.GetDamaged()
 	for _, name := range e.GetLost()[:min(len(e.GetLost()), maxFailLost)] {
 		if id, err := state.ParseAttemptID(name); err == nil {
 			f.Lost = append(f.Lost, id)
@@ -186,4 +181,19 @@ func failOf(now time.Time, id state.AttemptID, holder state.Holder, e *api.Error
 	}
 	f.Message = f.Message[:min(len(f.Message), maxFailText)]
 	return f
+}
+
+// exceededVersion is the version of the cluster in which all masters keep state.Fail.ExceededBytes.
+const exceededVersion = 3
+
+// noteOutOfMemory makes the task of an attempt that was killed for its memory run on a larger worker. If there is one, the task is not to blame yet.
+func (l *Coordinator) noteOutOfMemory(w *worker, f *state.Fail) {
+	l.host.Read(func(m *state.Machine) {
+		if m.Version() >= exceededVersion {
+			f.ExceededBytes = w.kind.MemoryBytes
+		}
+	})
+	if f.ExceededBytes > 0 && l.scheduler.HasLarger(f.Attempt) {
+		f.Class = fault.Interrupted
+	}
 }

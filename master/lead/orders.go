@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -167,7 +166,7 @@ func (l *Coordinator) producersOf(j *job, stage int) *producers {
 // list fills in which attempts wrote each exchange. An attempt that wrote several exchanges is listed once.
 func (p *producers) list(all map[int][]state.Producer, address func(worker string) string) {
 	holders, attempts := map[state.Holder]uint32{}, map[state.AttemptID]uint32{}
-	for _, exchange := range slices.Sorted(maps.Keys(all)) {
+	for _, exchange := range sorted(all) {
 		m := &api.ExchangeProducers{Exchange: int32(exchange)}
 		for _, producer := range all[exchange] {
 			i, ok := attempts[producer.Attempt]

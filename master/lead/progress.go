@@ -110,14 +110,10 @@ func (l *Coordinator) hasAttempts(job string) bool {
 
 // waits says what a job waits for.
 func (l *Coordinator) waits(j *job) string {
-	connected, slots := 0, 0
 	var gone []string
 	for id, w := range l.workers {
 		if w.connection == nil {
 			gone = append(gone, id)
-		} else {
-			connected++
-			slots += w.slots()
 		}
 	}
 	switch {
@@ -133,11 +129,11 @@ func (l *Coordinator) waits(j *job) string {
 		return l.whyUnmet(j)
 	case l.hasAttempts(j.state.ID):
 		return l.describeRunning(j.state.ID)
-	case connected == 0 && len(gone) > 0:
+	case l.Connected() == 0 && len(gone) > 0:
 		return "no worker is connected, these are gone: " + strings.Join(firstSorted(gone, maxNamed), ", ")
-	case connected == 0:
+	case l.Connected() == 0:
 		return "no worker is connected: start some (fletch worker, fletch cluster up)"
-	case slots == 0:
+	case l.slots() == 0:
 		return "all workers are leaving or suspended: start others"
 	case j.behind != nil && j.behind.unmet != "":
 		return fmt.Sprintf("it needs the same worker as job %s, whose %s", j.behind.state.ID, j.behind.unmet)

@@ -1,7 +1,6 @@
 package lead
 
 import (
-	"slices"
 	"time"
 
 	"fletch/internal/plan"
@@ -11,7 +10,7 @@ import (
 // checkTurn returns a *plan.BusyError if a submission has to wait for another job of this cluster. The list step would find that out too, but
 // only after it has watched the job's lease, and not before the job has begun.
 func (l *Coordinator) checkTurn(m *state.Machine, c state.Submit) error {
-	g, others := c.Graph, slices.Clone(m.Active())
+	g, others := c.Graph, m.Active()
 	if !g.TakesTurns() {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package lead
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -55,12 +56,7 @@ type attempt struct {
 }
 
 // since returns the earliest known time at which the attempt existed.
-func (a *attempt) since() time.Time {
-	if a.ordered.IsZero() {
-		return a.adopted
-	}
-	return a.ordered
-}
+func (a *attempt) since() time.Time { return cmp.Or(a.ordered, a.adopted) }
 
 // slots returns how many attempts the worker may run now.
 func (w *worker) slots() int {

@@ -33,7 +33,7 @@ func (c Commit) apply(m *Machine) (Outcome, error) {
 func (c Commit) change(j *Job, ws workers) (*Job, error) {
 	t := j.task(c.Attempt)
 	// A worker repeats its report to a new leader. Refusing the winner would make it discard blocks that the job counts on.
-	if t != nil && t.Committed && t.Winner == c.Attempt || j.carries(c.Attempt) {
+	if t.wonBy(c.Attempt) || j.carries(c.Attempt) {
 		return j, nil
 	}
 	if err := cmp.Or(j.fence(t, c.Attempt), ws.fence(Holder{c.Worker, c.Epoch})); err != nil {
@@ -130,4 +130,9 @@ func (j *Job) win(t *Task, c *Commit) *Job {
 		stage.Finished = c.At
 	}
 	return j.with(&stage)
+}
+
+// failAt fails the job because of what an attempt has committed.
+func (j *Job) failAt(c *Commit, class fault.Class, message string) *Job {
+	return j.end(Failed, &Failure{Attempt: c.Attempt, Worker: c.Worker, Class: class, Message: message, At: c.At}, c.At)
 }

@@ -110,7 +110,7 @@ func (j *Job) blames(lost []AttemptID, stage int) bool {
 		if id.Job != j.ID || t == nil || !slices.Contains(j.Stages[stage].Parents, id.Stage) {
 			return false
 		}
-		if id.StageAttempt >= t.StageAttempt && (!t.Committed || t.Winner != id) {
+		if id.StageAttempt >= t.StageAttempt && !t.wonBy(id) {
 			return false
 		}
 	}

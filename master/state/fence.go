@@ -10,7 +10,7 @@ import (
 // winner, and while the attempt may still win.
 func (j *Job) Fence(id AttemptID) error {
 	t := j.task(id)
-	if t != nil && t.Committed && t.Winner == id || j.carries(id) {
+	if t.wonBy(id) || j.carries(id) {
 		return nil
 	}
 	return j.fence(t, id)
@@ -42,7 +42,7 @@ func (j *Job) fence(t *Task, id AttemptID) error {
 // HasEnded reports whether an attempt has won or failed, as far as a job that still runs remembers.
 func (j *Job) HasEnded(id AttemptID) bool {
 	t := j.task(id)
-	return t != nil && (t.Committed && t.Winner == id || t.failed(id) != nil) || j.carries(id)
+	return t.wonBy(id) || t != nil && t.failed(id) != nil || j.carries(id)
 }
 
 // task returns an attempt's task. It is nil if there is no such task or the job has ended.

@@ -228,12 +228,7 @@ func (j *Job) Executed() []plan.Stage {
 
 // Runnable reports whether the stage's pending tasks can run: everything that they read is committed.
 func (j *Job) Runnable(stage int) bool {
-	for _, parent := range j.Stages[stage].Parents {
-		if !j.Stages[parent].Complete() {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(j.Stages[stage].Parents, func(parent int) bool { return !j.Stages[parent].Complete() })
 }
 
 // Producer is an attempt whose output is read, and the worker that holds the output.

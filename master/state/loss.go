@@ -67,7 +67,7 @@ func (j *Job) reopen(c *Fail, ws workers) *Job {
 	last, cutOff := 0, false
 	for _, id := range c.Lost {
 		t := l.job.task(id)
-		if t == nil || !t.Committed || t.Winner != id {
+		if !t.wonBy(id) {
 			continue // the job has failed, or another reader has reported the loss
 		}
 		last = max(last, id.Stage)

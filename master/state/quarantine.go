@@ -134,12 +134,11 @@ func (j *Job) quarantine(c *Commit) *Job {
 		total += after.Quarantined[i].Part.Rows
 	}
 	if total > int64(j.Settings.MaxFailedRecords) {
-		why := Failure{Attempt: c.Attempt, Worker: c.Worker, Class: fault.User, Message: after.tooManyFailed(), At: c.At}
-		return after.end(Failed, &why, c.At)
+		return after.failAt(c, fault.User, after.tooManyFailed())
 	}
 	if len(after.Quarantined) > maxQuarantined {
 		message := fmt.Sprintf("records fail in more than %d tasks: raise --split-size, or run the job on one part of the input at a time", maxQuarantined)
-		return after.end(Failed, &Failure{Attempt: c.Attempt, Worker: c.Worker, Class: fault.Permanent, Message: message, At: c.At}, c.At)
+		return after.failAt(c, fault.Permanent, message)
 	}
 	if len(j.Quarantined) > 0 {
 		return &after
@@ -183,7 +182,7 @@ func (j *Job) rerunEarlierPasses(c *Commit, ws workers) *Job {
 	// some task with such an index, so must this master, or it would rebuild another state from their log.
 	if slices.ContainsFunc(earlier, func(e int) bool { return slices.ContainsFunc(tasks, j.Stages[e].tasks.lacks) }) {
 		message := fmt.Sprintf("records fail in stage %d, and an earlier version has planned it so that they can't be quarantined: run the job again", s.ID)
-		return j.end(Failed, &Failure{Attempt: c.Attempt, Worker: c.Worker, Class: fault.Permanent, Message: message, At: c.At}, c.At)
+		return j.failAt(c, fault.Permanent, message)
 	}
 	why := Failure{Attempt: c.Attempt, Worker: c.Worker, At: c.At, Message: fmt.Sprintf("functions of stage %d fail on records that earlier stages have used", s.ID)}
 	l := newLoss(&after, ws, why)

@@ -39,7 +39,7 @@ func (j *Job) checkShare(c *Commit) *Job {
 	}
 	message := fmt.Sprintf("too many records fail: stage %d would lose %.4g%% of its input (%s), and may lose %.4g%% (--max-failed-records). Among them are\n%s",
 		s.ID, 100*share, what, 100*j.Settings.MaxFailedShare, strings.Join(examples, "\n"))
-	return j.end(Failed, &Failure{Attempt: c.Attempt, Worker: c.Worker, Class: fault.User, Message: message, At: c.At}, c.At)
+	return j.failAt(c, fault.User, message)
 }
 
 func ratio(part, all int64) float64 { return float64(part) / float64(max(all, 1)) }

@@ -178,3 +178,6 @@ func (t *Task) countOf(class fault.Class) int {
 	}
 	return n
 }
+
+// wonBy reports whether the task is committed with the result of that attempt. t may be nil.
+func (t *Task) wonBy(id AttemptID) bool { return t != nil && t.Committed && t.Winner == id }
