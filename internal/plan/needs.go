@@ -45,9 +45,7 @@ func (n Needs) WorkerBytes() int64 { return n.MemoryBytes + n.MemoryBytes/2 }
 
 // With returns the needs of a task that has both: all labels, and the larger amount of memory.
 func (n Needs) With(o Needs) Needs {
-	labels := slices.Concat(n.Labels, o.Labels)
-	slices.Sort(labels)
-	return Needs{Labels: slices.Compact(labels), MemoryBytes: max(n.MemoryBytes, o.MemoryBytes)}
+	return Needs{Labels: SortedSet(n.Labels, o.Labels), MemoryBytes: max(n.MemoryBytes, o.MemoryBytes)}
 }
 
 // Check returns an error if a label or the amount of memory is invalid.
@@ -68,7 +66,7 @@ func (n Needs) Check() error {
 
 // ParseLabels returns the labels in a comma-separated list, sorted and without repetitions. An empty text has none.
 func ParseLabels(text string) ([]string, error) {
-	n := Needs{}.With(Needs{Labels: strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })})
+	n := Needs{Labels: SortedSet(strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' }))}
 	return n.Labels, n.Check()
 }
 

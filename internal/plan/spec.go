@@ -36,11 +36,7 @@ type Spec struct {
 }
 
 // Reads returns all exchanges that the stage reads, in increasing order.
-func (s *Spec) Reads() []int {
-	all := slices.Concat(s.Inputs, s.Sides)
-	slices.Sort(all)
-	return slices.Compact(all)
-}
+func (s *Spec) Reads() []int { return SortedSet(s.Inputs, s.Sides) }
 
 // KindOf returns the kind of one of the stage's outputs, and zero for any other node.
 func (s *Spec) KindOf(node int) OutputKind {

@@ -1,6 +1,9 @@
 package plan
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // Stage is a root (a source, an exchange or a join) with nodes that its records reach without passing another exchange. If no node has side
 // inputs, there is one stage for each root, with all such nodes. A node that can be reached from two roots is in two stages. Each record
@@ -90,8 +93,11 @@ func InputsOf(n *Node) []int {
 }
 
 // Reads returns all exchanges that a stage reads, in increasing order.
-func (s *Stage) Reads(g *Graph) []int {
-	all := slices.Concat(s.Inputs(g), s.Sides)
+func (s *Stage) Reads(g *Graph) []int { return SortedSet(s.Inputs(g), s.Sides) }
+
+// SortedSet returns the distinct elements of the lists in increasing order, in a new slice.
+func SortedSet[T cmp.Ordered](lists ...[]T) []T {
+	all := slices.Concat(lists...)
 	slices.Sort(all)
 	return slices.Compact(all)
 }

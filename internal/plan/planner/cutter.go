@@ -181,9 +181,7 @@ func union(a, b []int) []int {
 	}
 	for _, x := range b {
 		if _, found := slices.BinarySearch(a, x); !found {
-			all := slices.Concat(a, b)
-			slices.Sort(all)
-			return slices.Compact(all)
+			return plan.SortedSet(a, b)
 		}
 	}
 	return a

@@ -252,11 +252,9 @@ func (vb *variantBuilder) through(before, after *linkedStage, large, small int, 
 	b, a := &before.stage, &after.stage
 	s := plan.Stage{
 		Root: b.Root, Pass: b.Pass + a.Pass, Sampled: a.Sampled, Nodes: slices.Concat(b.Nodes, a.Nodes), Outputs: a.Outputs,
-		Sides: slices.Concat(b.Sides, a.Sides, []int{small}), Partitions: b.Partitions, OutputPartitions: a.OutputPartitions,
+		Sides: plan.SortedSet(b.Sides, a.Sides, []int{small}), Partitions: b.Partitions, OutputPartitions: a.OutputPartitions,
 		If: slices.Concat(b.If, a.If, []plan.Condition{{Exchange: small, Small: true}}),
 	}
-	slices.Sort(s.Sides)
-	s.Sides = slices.Compact(s.Sides)
 	vb.fused += len(s.Nodes)
 	p := &linkedStage{stage: s, reads: s.Reads(vb.graph), parents: slices.Concat(before.parents, smallWriters)}
 	for _, parent := range after.parents {
@@ -287,8 +285,7 @@ func (vb *variantBuilder) order() []plan.Stage {
 		for _, parent := range p.parents {
 			p.stage.Parents = append(p.stage.Parents, parent.stage.ID)
 		}
-		slices.Sort(p.stage.Parents)
-		p.stage.Parents = slices.Compact(p.stage.Parents)
+		p.stage.Parents = plan.SortedSet(p.stage.Parents)
 		stages = append(stages, p.stage)
 	}
 	for _, p := range vb.stages {
