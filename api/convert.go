@@ -120,3 +120,11 @@ func (c *checker) present(there bool) bool {
 	}
 	return there
 }
+
+// checked returns a converted value, or only the error if a check has failed.
+func checked[T any](c *checker, value *T) (*T, error) {
+	if c.err != nil {
+		return nil, c.err
+	}
+	return value, nil
+}

@@ -164,3 +164,9 @@ func (f *failure) LostAttempts() []string { return f.message.GetLost() }
 
 // Frames returns the lines of the job's code that caused a panic.
 func (f *failure) Frames() string { return f.message.GetFrames() }
+
+// MaxStackBytes limits the text of an attempt's stack.
+const MaxStackBytes = 256 << 10
+
+// StackText makes s valid for Stack.text.
+func StackText(s string) string { return cut(s, MaxStackBytes) }

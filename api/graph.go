@@ -31,10 +31,7 @@ func (m *Graph) Plan() (*plan.Graph, error) {
 	g := &plan.Graph{Job: m.GetJob(), Submitted: m.GetSubmittedUnixNanos(), Zone: m.GetZone(), RowBytes: m.GetRowBytes(), OmitEmpty: m.GetOmitEmpty(), Steps: m.GetSteps(), PlanVersion: m.GetPlanVersion(), Adopt: m.GetAdopt()}
 	g.Checkpoints, g.Earlier, g.Run, g.Args = c.checkpoints(m.GetCheckpoints()), c.earlier(m.GetEarlier()), c.run(m.GetRun()), m.GetArgs()
 	g.SplitBytes, g.Nodes = c.size("the size of splits", m.GetSplitBytes()), Each(m.GetNodes(), c.node)
-	if c.err != nil {
-		return nil, c.err
-	}
-	return g, nil
+	return checked(c, g)
 }
 
 func nodeOf(n *plan.Node) *Node {
@@ -46,9 +43,7 @@ func nodeOf(n *plan.Node) *Node {
 	if s := n.Source; s != nil {
 		m.Source = &Input{Items: s.Items, ItemBytes: s.ItemBytes, Cut: uint32(s.Cut), Multiline: s.Multiline, TablesAsFiles: s.TablesAsFiles, OnlyNew: s.OnlyNew}
 		m.Source.Patterns, m.Source.Table = BytesOf(s.Patterns), []byte(s.Table)
-		for _, condition := range s.Where {
-			m.Source.Where = append(m.Source.Where, condition.Encode())
-		}
+		m.Source.Where = EachAt(s.Where, (*where.Condition).Encode)
 		if f := s.Found; f != nil {
 			m.Source.Found = foundOf(*f)
 		}
@@ -81,12 +76,13 @@ func nodeOf(n *plan.Node) *Node {
 }
 
 func (c *checker) node(m *Node) plan.Node {
-	if m.GetKind() > uint32(plan.Join) {
-		c.fail("operator %d has the unknown kind %d", m.GetId(), m.GetKind())
+	known := func(what string, value, last uint32) {
+		if value > last {
+			c.fail("operator %d has the unknown %s %d", m.GetId(), what, value)
+		}
 	}
-	if m.GetOrder() > uint32(plan.Varies) {
-		c.fail("operator %d has the unknown order %d", m.GetId(), m.GetOrder())
-	}
+	known("kind", m.GetKind(), uint32(plan.Join))
+	known("order", m.GetOrder(), uint32(plan.Varies))
 	n := plan.Node{
 		ID:     c.index("an operator's id", m.GetId(), maxNodes),
 		Kind:   plan.Kind(m.GetKind()),
@@ -122,9 +118,7 @@ func (c *checker) node(m *Node) plan.Node {
 		}
 	}
 	if x := m.GetExchange(); x != nil {
-		if x.GetPartitioning() > uint32(plan.ByInput) {
-			c.fail("operator %d has the unknown partitioning %d", m.GetId(), x.GetPartitioning())
-		}
+		known("partitioning", x.GetPartitioning(), uint32(plan.ByInput))
 		n.Exchange = &plan.Shuffle{
 			Partitioning: plan.Partitioning(x.GetPartitioning()),
 			Partitions:   c.index("an exchange's partitions", x.GetPartitions(), maxPartitions+1),
@@ -135,18 +129,14 @@ func (c *checker) node(m *Node) plan.Node {
 		}
 	}
 	if l := m.GetSink(); l != nil {
-		if l.GetMode() > uint32(plan.Append) {
-			c.fail("operator %d has the unknown mode %d", m.GetId(), l.GetMode())
-		}
+		known("mode", l.GetMode(), uint32(plan.Append))
 		n.Sink = new(l.Plan())
 	}
 	if calls := m.GetCalls(); calls != nil {
 		n.Calls = &plan.Calls{Concurrency: int(calls.GetConcurrency()), Saved: string(calls.GetSaved())}
 	}
 	if connector := m.GetConnector(); connector != nil {
-		if connector.GetEffect() > uint32(plan.Replaces) {
-			c.fail("operator %d has the unknown effect %d", m.GetId(), connector.GetEffect())
-		}
+		known("effect", connector.GetEffect(), uint32(plan.Replaces))
 		n.Connector = &plan.Connector{
 			Name: string(connector.GetName()), Concurrency: int(connector.GetConcurrency()),
 			Effect: plan.Effect(connector.GetEffect()), State: connector.GetState(), Address: connector.GetAddress(),

@@ -115,10 +115,7 @@ func (m *Job) Report() (*report.Job, error) {
 			Bytes: c.size("an output's size", o.GetBytes()),
 		})
 	}
-	if c.err != nil {
-		return nil, c.err
-	}
-	return j, nil
+	return checked(c, j)
 }
 
 func earlierOutputOf(o report.EarlierOutput) *EarlierOutput {

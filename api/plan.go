@@ -71,9 +71,7 @@ func StageSpecOf(s *plan.Spec) *StageSpec {
 		m.Rule.Exact, m.Rule.FewRuns = r.Exact, narrow(r.FewRuns)
 		m.Rule.Folding = &TaskRule_Folding{Copies: f.Copies, KeyBytes: f.KeyBytes, GrowingBytes: f.GrowingBytes, InputBytes: f.InputBytes}
 	}
-	for _, kind := range s.Writes {
-		m.Writes = append(m.Writes, uint32(kind))
-	}
+	m.Writes = Each(s.Writes, func(kind plan.OutputKind) uint32 { return uint32(kind) })
 	for _, l := range s.Policy.Limits {
 		m.Policy.Limits = append(m.Policy.Limits, &Policy_Limit{Node: narrow(l.Node), Attempts: narrow(l.Attempts)})
 	}

@@ -44,10 +44,7 @@ func (m *Result) Plan() (*plan.Result, error) {
 	metrics, err := m.GetMetrics().Plan()
 	c.keep(err)
 	r.Metrics = metrics
-	if c.err != nil {
-		return nil, c.err
-	}
-	return r, nil
+	return checked(c, r)
 }
 
 func (c *checker) folded(m *Folded) plan.Folded {
@@ -75,9 +72,7 @@ func (c *checker) part(p *Part) plan.Part {
 func (c *checker) shuffleOutput(m *ShuffleOutput) plan.ShuffleOutput {
 	s := plan.ShuffleOutput{Exchange: c.index("an exchange", m.GetExchange(), maxNodes)}
 	if c.count("partitions of an exchange", len(m.GetBytes()), maxPartitions) {
-		for _, n := range m.GetBytes() {
-			s.Bytes = append(s.Bytes, c.size("a partition's size", n))
-		}
+		s.Bytes = Each(m.GetBytes(), func(n int64) int64 { return c.size("a partition's size", n) })
 	}
 	return s
 }

@@ -79,10 +79,7 @@ func (m *Stage) Plan() (*plan.Stage, error) {
 	for _, n := range m.GetOutputPartitions() {
 		s.OutputPartitions = append(s.OutputPartitions, c.index("an output's partitions", n, maxPartitions+1))
 	}
-	if c.err != nil {
-		return nil, c.err
-	}
-	return s, nil
+	return checked(c, s)
 }
 
 // SkewOf returns the message for a skew, or nil.
@@ -154,10 +151,7 @@ func (m *Task) Plan() (*plan.Task, error) {
 		c.keep(err)
 		t.Split = split
 	}
-	if c.err != nil {
-		return nil, c.err
-	}
-	return t, nil
+	return checked(c, t)
 }
 
 // coalesced returns how a task reads the partitions lo to hi-1.
@@ -202,10 +196,7 @@ func (m *Split) Plan() (*plan.Split, error) {
 		c.fail("%d items starting at item %d are too many", s.Count, s.First)
 	}
 	s.Opaque, s.Files = Strings(m.GetOpaque()), Each(m.GetFiles(), c.fileRange)
-	if c.err != nil {
-		return nil, c.err
-	}
-	return s, nil
+	return checked(c, s)
 }
 
 func (c *checker) fileRange(m *FileRange) plan.FileRange {
