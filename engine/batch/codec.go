@@ -72,14 +72,15 @@ var codecs sync.Map
 
 // CodecOf returns the codec of T. The error names the field whose type is not supported.
 func CodecOf[T any]() (*Codec[T], error) {
-	c, err := codecOf(reflect.TypeFor[T]())
+	c, err := RowCodecOf(reflect.TypeFor[T]())
 	if err != nil {
 		return nil, err
 	}
 	return &Codec[T]{c}, nil
 }
 
-func codecOf(t reflect.Type) (*RowCodec, error) {
+// RowCodecOf is like CodecOf, for records that are given by their addresses.
+func RowCodecOf(t reflect.Type) (*RowCodec, error) {
 	if c, ok := codecs.Load(t); ok {
 		return c.(*RowCodec), nil
 	}
@@ -102,7 +103,7 @@ func CodecIn[T any](form convert.Form) (*Codec[T], error) {
 
 // RowCodecIn is CodecIn without the type of the records.
 func RowCodecIn(t reflect.Type, form convert.Form) (*RowCodec, error) {
-	if _, err := codecOf(t); err != nil { // forms rely on this
+	if _, err := RowCodecOf(t); err != nil { // forms rely on this
 		return nil, err
 	}
 	return compileRecord(t, form)

@@ -16,7 +16,7 @@ import (
 // If all keys take the same number of bytes, and at most eight, the first column is a Uint64 with the bytes in memory order, followed by
 // zeroes. Otherwise it is Binary.
 func Normalised[K, V any]() (*Codec[KV[string, V]], error) {
-	c, err := codecOf(reflect.TypeFor[KV[string, V]]())
+	c, err := RowCodecOf(reflect.TypeFor[KV[string, V]]())
 	if err != nil {
 		return nil, err
 	}
@@ -25,7 +25,7 @@ func Normalised[K, V any]() (*Codec[KV[string, V]], error) {
 
 // NormalisedRows is Normalised without types. rows is a struct with the fields Key, a string, and Value.
 func NormalisedRows(keyer *RowKeyer, rows reflect.Type) (*RowCodec, error) {
-	c, err := codecOf(rows)
+	c, err := RowCodecOf(rows)
 	if err != nil {
 		return nil, err
 	}

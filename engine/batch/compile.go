@@ -127,7 +127,7 @@ func (c *compiler) column(t reflect.Type, form convert.Form) (column, error) {
 	case convert.IsMessage(t):
 		return nil, c.refuse(t, `is a Protocol Buffers message; add import _ "fletch/engine/protobuf" to the job`)
 	}
-	if s, ok := scalarColumn(t.Kind()); ok {
+	if s, ok := scalarColumns[t.Kind()]; ok {
 		return s, nil
 	}
 	return c.within(t, func() (column, error) { return c.composite(t, form) })
@@ -244,32 +244,19 @@ func (c *compiler) optional(t reflect.Type, form convert.Form) (column, error) {
 	return optional, nil
 }
 
-func scalarColumn(k reflect.Kind) (column, bool) {
-	switch k {
-	case reflect.Bool:
-		return boolColumn{}, true
-	case reflect.Int, reflect.Int64:
-		return fixedColumn[int64]{arrow.PrimitiveTypes.Int64}, true
-	case reflect.Int8:
-		return fixedColumn[int8]{arrow.PrimitiveTypes.Int8}, true
-	case reflect.Int16:
-		return fixedColumn[int16]{arrow.PrimitiveTypes.Int16}, true
-	case reflect.Int32:
-		return fixedColumn[int32]{arrow.PrimitiveTypes.Int32}, true
-	case reflect.Uint, reflect.Uint64:
-		return fixedColumn[uint64]{arrow.PrimitiveTypes.Uint64}, true
-	case reflect.Uint8:
-		return fixedColumn[uint8]{arrow.PrimitiveTypes.Uint8}, true
-	case reflect.Uint16:
-		return fixedColumn[uint16]{arrow.PrimitiveTypes.Uint16}, true
-	case reflect.Uint32:
-		return fixedColumn[uint32]{arrow.PrimitiveTypes.Uint32}, true
-	case reflect.Float32:
-		return fixedColumn[float32]{arrow.PrimitiveTypes.Float32}, true
-	case reflect.Float64:
-		return fixedColumn[float64]{arrow.PrimitiveTypes.Float64}, true
-	case reflect.String:
-		return stringColumn{}, true
-	}
-	return nil, false
+var scalarColumns = map[reflect.Kind]column{
+	reflect.Bool:    boolColumn{},
+	reflect.Int:     fixedColumn[int64]{arrow.PrimitiveTypes.Int64},
+	reflect.Int64:   fixedColumn[int64]{arrow.PrimitiveTypes.Int64},
+	reflect.Int8:    fixedColumn[int8]{arrow.PrimitiveTypes.Int8},
+	reflect.Int16:   fixedColumn[int16]{arrow.PrimitiveTypes.Int16},
+	reflect.Int32:   fixedColumn[int32]{arrow.PrimitiveTypes.Int32},
+	reflect.Uint:    fixedColumn[uint64]{arrow.PrimitiveTypes.Uint64},
+	reflect.Uint64:  fixedColumn[uint64]{arrow.PrimitiveTypes.Uint64},
+	reflect.Uint8:   fixedColumn[uint8]{arrow.PrimitiveTypes.Uint8},
+	reflect.Uint16:  fixedColumn[uint16]{arrow.PrimitiveTypes.Uint16},
+	reflect.Uint32:  fixedColumn[uint32]{arrow.PrimitiveTypes.Uint32},
+	reflect.Float32: fixedColumn[float32]{arrow.PrimitiveTypes.Float32},
+	reflect.Float64: fixedColumn[float64]{arrow.PrimitiveTypes.Float64},
+	reflect.String:  stringColumn{},
 }

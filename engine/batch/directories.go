@@ -20,7 +20,7 @@ const maxName = 255
 
 // CheckDirectories returns an error unless records of type t can be partitioned into directories by the columns in by.
 func CheckDirectories(t reflect.Type, by []string) error {
-	c, err := codecOf(t)
+	c, err := RowCodecOf(t)
 	if err != nil {
 		return err
 	}

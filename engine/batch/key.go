@@ -77,7 +77,7 @@ func RowKeyerOfFields(fields []KeyField) (RowKeyer, error) {
 	p := keyPlan{exact: true}
 	var all structCode
 	for _, f := range fields {
-		if _, err := codecOf(f.Type); err != nil {
+		if _, err := RowCodecOf(f.Type); err != nil {
 			return RowKeyer{}, fmt.Errorf("no order for a key: %w", err)
 		}
 		p.exact = p.exact && exact(f.Type)

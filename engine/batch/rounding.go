@@ -233,14 +233,15 @@ func (d *difference) slices(a, b reflect.Value) {
 // Leaver returns a function that zeroes the fields of a record that have no column, as a shuffle does. It returns nil for a type without
 // such fields. Fields within slices and arrays keep their values.
 func Leaver[T any]() func(rec *T) {
-	leave := compileLeaver(reflect.TypeFor[T]())
+	leave := RowLeaver(reflect.TypeFor[T]())
 	if leave == nil {
 		return nil
 	}
 	return func(rec *T) { leave(unsafe.Pointer(rec)) }
 }
 
-func compileLeaver(t reflect.Type) func(p unsafe.Pointer) {
+// RowLeaver is like Leaver, for records that are given by their addresses.
+func RowLeaver(t reflect.Type) func(rec unsafe.Pointer) {
 	keeps := func(f reflect.StructField) bool { return !skipped(f) || f.Name == "_" }
 	dropped := slices.DeleteFunc(layout.Leaves(t, isStoredByFields), keeps)
 	if len(dropped) == 0 {

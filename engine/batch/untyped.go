@@ -10,9 +10,6 @@ import (
 
 // These functions are the generic ones of similar names for a type that is known only at run time. They take records by their addresses.
 
-// RowCodecOf is like CodecOf.
-func RowCodecOf(t reflect.Type) (*RowCodec, error) { return codecOf(t) }
-
 // RowPointed is like Pointed.
 func RowPointed(t reflect.Type) func(rec unsafe.Pointer) int64 { return compilePointed(t, false) }
 
@@ -21,9 +18,6 @@ func RowListed(t reflect.Type) func(rec unsafe.Pointer) int64 { return compilePo
 
 // RowOwner is like Owner.
 func RowOwner(t reflect.Type) func(rec, other unsafe.Pointer) { return compileOwner(t) }
-
-// RowLeaver is like Leaver.
-func RowLeaver(t reflect.Type) func(rec unsafe.Pointer) { return compileLeaver(t) }
 
 // RowMagnitude is like Magnitude.
 func RowMagnitude(t reflect.Type, rec unsafe.Pointer) float64 {

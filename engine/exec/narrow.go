@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"slices"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -183,4 +184,16 @@ func MapBatches(t *Task, node int, from, typ *Type, f func(arrow.Record) (arrow.
 		}
 		return more
 	}), Finish: e.Finish}
+}
+
+// AnyFalse returns the consumer of booleans that passes one record on if any of them is false.
+func AnyFalse(to Stream, record unsafe.Pointer) Stream {
+	found := false
+	return Stream{Finish: to.Finish, Consume: func(v Vector) bool {
+		if !found && slices.Contains(unsafe.Slice((*bool)(v.First), len(v.Rows)), false) {
+			found = true
+			to.Consume(NewVector(record, 1))
+		}
+		return true // the operators upstream may count records
+	}}
 }
