@@ -165,3 +165,16 @@ func TestSecondAttemptsRespectQuota(t *testing.T) {
 		}
 	}
 }
+
+// TestNoThirdAttempt has so many slots that the limit on speculative attempts would allow another one.
+func TestNoThirdAttempt(t *testing.T) {
+	c := newSlowCluster(t, 4, state.Settings{}, "w1", "w2", "w3", "w4")
+	c.pass(time.Second, "w1")
+	c.assign()
+	for _, want := range []int{1, 0} {
+		c.now = c.now.Add(time.Hour)
+		if d := c.assign(); len(d.Starts) != want {
+			t.Fatalf("started %+v, want %d attempts", d.Starts, want)
+		}
+	}
+}
