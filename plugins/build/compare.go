@@ -73,7 +73,8 @@ func (b *builder) compareEngine(ordinary listing) error {
 	for name, p := range ordinary {
 		inPlugin := b.packages[name]
 		switch {
-		case inPlugin == nil || plugins.Shared()[name] == "":
+		case inPlugin == nil || !inPlugin.inEngine():
+		case b.work.main && plugins.Shared()[name] == "": // in Fletch's own module, such a package is the job's
 		case b.user.overlay.changes(inPlugin.Dir):
 			return terminal.Usagef("-overlay can't change Fletch's package %s in a plugin: edit its files instead", name)
 		case b.work.otherEngine && os.Getenv(RootEnv) == "" && len(b.changedFiles(p, inPlugin)) > 0:

@@ -177,3 +177,12 @@ func TestSameCodeAsGoBuild(t *testing.T) {
 		})
 	}
 }
+
+func TestOverlayOfAnotherVersionsPackage(t *testing.T) {
+	const name = "fletch/internal/vfs" // as of 1.9
+	packages := listing{name: {Dir: "/sdk/vfs", Module: &listedModule{Path: engineModule}}}
+	b := &builder{work: &workspace{}, packages: packages, user: &settings{overlay: overlay{"/sdk/vfs/os.go": "/os.go"}}}
+	if err := b.compareEngine(packages); err == nil || !strings.Contains(err.Error(), name) {
+		t.Errorf("got %v, want a refusal that names the package", err)
+	}
+}
