@@ -120,5 +120,5 @@ func (l *Coordinator) lostTick(j *job, slots, shared, filled int) (lost time.Dur
 	case filled >= shared, l.whyUnplaced(j) != "":
 		return lost, noSlot
 	}
-	return 0, 0
+	return 0, noSlot // without a loss, any reason will do
 }

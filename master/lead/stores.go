@@ -23,11 +23,10 @@ func (l *Coordinator) observeStores(now time.Time, w *worker, statuses []*api.St
 // fail the submission.
 func (l *Coordinator) observeStore(now time.Time, w *worker, j *job, s outage.Status) {
 	events := j.outages.Observe(now, w.id, s)
-	if j.addUnlisted != nil && s.HasHTTPStatus() && j.outages.Waits() != "" {
-		text := "waiting for " + j.outages.Waits()
-		j.addUnlisted(now, text)
+	if e, waits := j.outages.Waiting(); waits && j.addUnlisted != nil && s.HasHTTPStatus() {
+		j.addUnlisted(now, e.Text)
 		if len(events) == 0 { // the outage began earlier, and a draft has no events
-			l.noteIncident(j.state.ID, now, text, state.OutageIncident(outage.Event{Store: s.Store, Answer: s.Answer}))
+			l.noteIncident(j.state.ID, now, e.Text, state.OutageIncident(e))
 		}
 	}
 	l.announce(now, j, events)

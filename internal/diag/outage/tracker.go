@@ -87,6 +87,16 @@ func (t *Tracker) Waits() string {
 	return strings.Join(all, "; ")
 }
 
+// Waiting returns an event with the text of Waits, and the first store that it names.
+func (t *Tracker) Waiting() (_ Event, ok bool) {
+	for _, o := range t.outages {
+		if len(o.waiting) > 0 {
+			return Event{Level: slog.LevelWarn, Text: "waiting for " + t.Waits(), Store: o.store, Answer: o.answer}, true
+		}
+	}
+	return Event{}, false
+}
+
 func (o *outage) observe(now time.Time, process string, s Status) {
 	switch {
 	case !o.ended.IsZero():

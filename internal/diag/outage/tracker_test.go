@@ -58,3 +58,16 @@ func TestFlood(t *testing.T) {
 		t.Errorf("%d events", events)
 	}
 }
+
+func TestWaitingNamesTheFirstStore(t *testing.T) {
+	var tracker Tracker
+	if e, ok := tracker.Waiting(); ok {
+		t.Errorf("without an outage: %+v", e)
+	}
+	tracker.Observe(time.Unix(1, 0), "w1", Status{Store: "a", Answer: "timeout"})
+	tracker.Observe(time.Unix(2, 0), "w1", Status{Store: "b", Answer: "503"})
+	e, _ := tracker.Waiting()
+	if e.Store != "a" || e.Answer != "timeout" || e.Text != "waiting for store a: timeout; store b: 503" {
+		t.Errorf("got %+v", e)
+	}
+}
