@@ -21,7 +21,7 @@ type Location struct {
 	// CopyOf is an output that the job reads completely, and whose position and names of runs this one takes over. It may be empty, or Path.
 	CopyOf string `json:"copy_of,omitempty"`
 	// Table marks a connector that writes a table. Its path is made absolute like that of a directory, and its input
-	// is an exchange with the preceding ID, whose tasks write files too.
+	// is an exchange with the preceding ID, whose tasks write files too. Only the table formats may set it.
 	Table bool `json:"-"`
 
 	// The other fields are set only in the location that the steps of a job pass to package storage.

@@ -96,13 +96,13 @@ func list(ctx context.Context, job *steps.Job, partitions int, result *api.StepR
 	if err != nil {
 		return err
 	}
-	result.Warnings = append(result.Warnings, api.Each(warnings, api.Text)...)
+	addWarnings(result, warnings)
 	listed := listing.Graph(job.Graph)
 	if result.Listing = api.ListingOf(listing); checkSize(result.GetListing()) != nil {
 		if warnings, err = steps.DropInputs(listing.Progress); err != nil {
 			return err
 		}
-		result.Warnings = append(result.Warnings, api.Each(warnings, api.Text)...)
+		addWarnings(result, warnings)
 		result.Listing = api.ListingOf(listing)
 	}
 	if err := checkSize(result.GetListing()); err != nil {
@@ -113,8 +113,12 @@ func list(ctx context.Context, job *steps.Job, partitions int, result *api.StepR
 		return err
 	}
 	warnings, err = probe.Wait()
-	result.Warnings = append(result.Warnings, api.Each(warnings, api.Text)...)
+	addWarnings(result, warnings)
 	return err
+}
+
+func addWarnings(result *api.StepResult, warnings []string) {
+	result.Warnings = append(result.Warnings, api.Each(warnings, api.Text)...)
 }
 
 // reportCommit puts the outcome of a failed commit into a result, and returns its error.
