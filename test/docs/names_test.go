@@ -12,7 +12,7 @@ import (
 
 var (
 	qualified = regexp.MustCompile(`\b(engine|agg|sketch|graph|minhash|httpcall|local|fault|connector|connectortest|postgres|` +
-		`(?:text|csv|json|parquet|arrow|warc|file)io|iceberg|delta|source|sink)\.[A-Z]\w*`)
+		`[a-z]+io|iceberg|delta|source|sink)\.[A-Z]\w*`)
 	olderForm = regexp.MustCompile(`\bengine\.((Left|Right|Full|Semi|Anti)?Join|Sum|Min|Max|Mean|Reduce|Aggregate)\b`)
 )
 
@@ -21,7 +21,7 @@ func TestNamesExist(t *testing.T) {
 	declared := declarations(t)
 	for page, text := range files(t, "*.md") {
 		for _, name := range qualified.FindAllString(text, -1) {
-			if !declared[name] {
+			if !declared[name] && !strings.HasPrefix(name, "bufio.") {
 				t.Errorf("%s uses %s, which does not exist", page, name)
 			}
 		}

@@ -46,15 +46,13 @@ func StoreAt(location, options string) (Store, error) {
 	return s, err
 }
 
-var schemes = map[string]string{"s3a": "s3", "s3n": "s3", "gcs": "gs", "abfs": "az", "abfss": "az", "wasb": "az", "wasbs": "az"}
-
 // normalize spells a location as Fletch does. host is set for Hadoop's form of Azure's names, container@account.dfs.core.windows.net.
 func normalize(location string) (name, host string) {
 	if path, ok := fileref.LocalPath(location); ok {
 		return path, ""
 	}
 	scheme, rest, _ := strings.Cut(location, "://")
-	if scheme = schemes[scheme]; scheme == "" {
+	if scheme = fileref.SchemeAliases[scheme]; scheme == "" {
 		return location, ""
 	}
 	bucket, key, _ := strings.Cut(rest, "/")

@@ -6,6 +6,9 @@ import (
 	"unicode/utf8"
 )
 
+// SchemeAliases maps other engines' names for URL schemes to Fletch's.
+var SchemeAliases = map[string]string{"s3a": "s3", "s3n": "s3", "gcs": "gs", "abfs": "az", "abfss": "az", "wasb": "az", "wasbs": "az"}
+
 // LocalPath returns the path in file:/a, file:///a or file://localhost/a. It leaves percent escapes as they are.
 func LocalPath(name string) (path string, ok bool) {
 	path, ok = strings.CutPrefix(name, "file:")

@@ -59,8 +59,12 @@ func (in *Input) read(ctx context.Context, format probe.Format, record *probe.Co
 	if err != nil {
 		return part{err: err}
 	}
+	measured, ok := reader.(exec.Measured)
+	if bytes > 0 && !ok {
+		return part{err: errors.Join(fmt.Errorf("%T needs the method BytesRead", reader), reader.Close())}
+	}
 	// The text may end with the last byte that is wanted, which only the next read tells.
-	for p.rows < rows || bytes > 0 && reader.(exec.Measured).BytesRead() <= bytes {
+	for p.rows < rows || bytes > 0 && measured.BytesRead() <= bytes {
 		rec, err := reader.Next()
 		if p.err = err; err != nil {
 			break
@@ -73,7 +77,7 @@ func (in *Input) read(ctx context.Context, format probe.Format, record *probe.Co
 	if p.complete = p.err == io.EOF; p.complete { //nolint:errorlint // a wrapped io.EOF is damage
 		p.stored, p.err = float64(h.file.Size), nil
 	} else if bytes > 0 {
-		p.stored = float64(reader.(exec.Measured).BytesRead()) * float64(h.stored) / float64(max(len(h.text), 1))
+		p.stored = float64(measured.BytesRead()) * float64(h.stored) / float64(max(len(h.text), 1))
 	}
 	p.err = errors.Join(p.err, reader.Close())
 	if p.rejected != nil && p.err == nil && !p.complete && isLargeAndCompressed(ctx, h.file) {

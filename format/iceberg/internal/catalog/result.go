@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"fletch/internal/auth/catalogcreds"
+	"fletch/internal/files/fileref"
 	"fletch/storage/object/retry"
 )
 
@@ -64,11 +65,9 @@ type place struct {
 	host         string // only in Azure: ACCOUNT.dfs.core.windows.net
 }
 
-var schemes = map[string]string{"s3a": "s3", "s3n": "s3", "gcs": "gs", "abfs": "az", "abfss": "az", "wasb": "az", "wasbs": "az"}
-
 func placeOf(location string) place {
 	scheme, rest, _ := strings.Cut(location, "://")
-	p := place{scheme: cmp.Or(schemes[scheme], scheme)}
+	p := place{scheme: cmp.Or(fileref.SchemeAliases[scheme], scheme)}
 	authority, path, _ := strings.Cut(rest, "/")
 	if container, host, ok := strings.Cut(authority, "@"); ok {
 		p.host, rest = host, container+"/"+path
