@@ -26,7 +26,7 @@ func checkFrame(t *testing.T, frame, want []byte) {
 	}
 }
 
-// compressChecked returns the frame of some sections, which the library must decode. A new encoder without assembly
+// compressChecked returns the frame of some sections, which the library must decode. A new encoder
 // must make the same frame.
 func compressChecked(t *testing.T, e *Encoder, sections ...Section) []byte {
 	t.Helper()
@@ -36,9 +36,8 @@ func compressChecked(t *testing.T, e *Encoder, sections ...Section) []byte {
 	}
 	frame := e.Append([]byte{1}, sections...)[1:]
 	checkFrame(t, frame, want)
-	defer func(was bool) { assembly = was }(assembly)
-	if assembly = false; !bytes.Equal(new(Encoder).Append(nil, sections...), frame) {
-		t.Fatal("the frame depends on earlier ones, or on the processor")
+	if !bytes.Equal(new(Encoder).Append(nil, sections...), frame) {
+		t.Fatal("the frame depends on earlier ones")
 	}
 	return frame
 }

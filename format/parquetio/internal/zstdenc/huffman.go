@@ -135,12 +135,7 @@ func (h *huffmanCode) appendStream(dst, data []byte) []byte {
 	for _, b := range slices.Backward(data[whole:]) {
 		w = w.add(h.codes[b], uint(h.lengths[b])).flush(buf)
 	}
-	if assembly {
-		addGroupsBMI2(h, &w, buf, data[:whole])
-	} else {
-		w = h.addGroups(w, buf, data[:whole])
-	}
-	return w.endMarked(buf)
+	return h.addGroups(w, buf, data[:whole]).endMarked(buf)
 }
 
 // addGroups adds the codes of whole groups to a writer that is flushed.

@@ -150,11 +150,8 @@ func (c *sequenceCodes) appendStream(dst []byte) []byte {
 		offset:   c.codes[offsetField].begin(last.symbols[offsetField]),
 		length:   c.codes[lengthField].begin(last.symbols[lengthField]),
 	}
-	if w = w.add(last.extra, uint(last.extraBits)).flush(buf); assembly {
-		addSequencesBMI2(&c.codes, &w, buf, earlier, &s)
-	} else {
-		w, s = c.addSequences(w, buf, earlier, s)
-	}
+	w = w.add(last.extra, uint(last.extraBits)).flush(buf)
+	w, s = c.addSequences(w, buf, earlier, s)
 	w = w.add(c.codes[lengthField].end(s.length))
 	w = w.add(c.codes[offsetField].end(s.offset))
 	return w.add(c.codes[literalsField].end(s.literals)).endMarked(buf)
