@@ -22,13 +22,3 @@ func preferHugePages(p unsafe.Pointer, size uintptr) {
 	bytes := unsafe.Slice((*byte)(p), size)
 	unix.Madvise(bytes[first-start:last-start], unix.MADV_HUGEPAGE) //nolint:errcheck // see above
 }
-
-// touchPages writes a zero to each page of new memory. A search reads a slot before it writes it, so each page would
-// otherwise fault twice, and interrupt the other cores.
-func touchPages(p unsafe.Pointer, size uintptr) {
-	const page = 4 << 10
-	bytes := unsafe.Slice((*byte)(p), size)
-	for at := 0; at < len(bytes); at += page {
-		bytes[at] = 0
-	}
-}

@@ -157,7 +157,6 @@ func (t *Table) give(bytes int64) {
 func (t *Table) resize(n int) {
 	t.setSlots(t.slots.make(n))
 	preferHugePages(t.slots.First, uintptr(n)*t.slots.Stride)
-	touchPages(t.slots.First, uintptr(n)*t.slots.Stride)
 	t.wide.resize(capacity(n), t.used)
 }
 
