@@ -1,10 +1,13 @@
 package exec
 
 import (
+	"encoding/binary"
 	"math/bits"
 	"strings"
 	"unicode/utf8"
 	"unsafe"
+
+	"fletch/internal/data/zerocopy"
 )
 
 // Words returns the stream that feeds the words of strings to another stream. It makes no call for each word, as a FlatMap has to.
@@ -102,30 +105,26 @@ func (s *wordSplitter) pass() {
 }
 
 // separatorMask returns a bit for each byte of the block that begins at the given place. It is set if the byte may end a word.
-//
-// It loads a whole block, also beyond the line's end, to avoid a branch on the length. The extra bytes may belong to another
-// object, which the race detector and checkptr would report. They are readable because they are in the same page.
-//
-//go:norace
-//go:nocheckptr
 func separatorMask(line string, at int) uint64 {
-	const page = 4 << 10
-	rest := line[at:]
-	p := unsafe.Pointer(unsafe.StringData(rest))
-	if len(rest) < searchBytes && uintptr(p)%page > page-searchBytes {
-		var short [searchBytes]byte
-		copy(short[:], rest)
-		p = unsafe.Pointer(&short)
+	if len(line) < searchBytes {
+		var padded [searchBytes]byte
+		copy(padded[:], line)
+		return blockMask(&padded) & (1<<len(line) - 1)
 	}
-	w := (*[searchBytes / 8]uint64)(p)
-	ends := separatorBits(w[0]) | separatorBits(w[1])<<8 | separatorBits(w[2])<<16 | separatorBits(w[3])<<24 | separatorBits(w[4])<<32 | separatorBits(w[5])<<40 | separatorBits(w[6])<<48 | separatorBits(w[7])<<56
-	return ends & (1<<uint(len(rest)) - 1)
+	from := min(at, len(line)-searchBytes) // the last block overlaps the previous one
+	return blockMask((*[searchBytes]byte)(zerocopy.StringBytes(line)[from:])) >> (at - from)
+}
+
+func blockMask(b *[searchBytes]byte) uint64 {
+	return separatorBits(b[:]) | separatorBits(b[8:])<<8 | separatorBits(b[16:])<<16 | separatorBits(b[24:])<<24 |
+		separatorBits(b[32:])<<32 | separatorBits(b[40:])<<40 | separatorBits(b[48:])<<48 | separatorBits(b[56:])<<56
 }
 
 // separatorBits returns a bit for each of eight bytes. It is set for control characters, spaces, and bytes outside of ASCII.
-func separatorBits(b uint64) uint64 {
+func separatorBits(text []byte) uint64 {
 	const ones, tops = 0x0101010101010101, 0x8080808080808080
 	const gather = 0x0002040810204081 // moves the top bit of each byte to the highest byte
+	b := binary.LittleEndian.Uint64(text)
 	return ((^((b &^ tops) + (0x7f-' ')*ones) | b) & tops) * gather >> 56
 }
 
