@@ -14,6 +14,9 @@ func StringBytes(s string) []byte { return unsafe.Slice(unsafe.StringData(s), le
 // E must have no pointers, and b must have the alignment of E.
 func Slice[E any](b []byte) []E {
 	size := int(unsafe.Sizeof(*new(E)))
+	if b != nil && cap(b) < size {
+		return []E{} // a pointer to an E would reach beyond the allocation
+	}
 	return unsafe.Slice((*E)(unsafe.Pointer(unsafe.SliceData(b))), cap(b)/size)[:len(b)/size]
 }
 

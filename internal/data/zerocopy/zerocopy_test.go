@@ -1,6 +1,9 @@
 package zerocopy
 
-import "testing"
+import (
+	"testing"
+	"unsafe"
+)
 
 func TestStringSharesMemory(t *testing.T) {
 	b := []byte("a word")[:4]
@@ -24,5 +27,12 @@ func TestSliceSharesMemory(t *testing.T) {
 func TestNil(t *testing.T) {
 	if String(nil) != "" || len(StringBytes("")) != 0 || Slice[int64](nil) != nil || SliceBytes[int64](nil) != nil {
 		t.Error("an empty argument has a result")
+	}
+}
+
+func TestSliceOfTooFewBytes(t *testing.T) {
+	b := make([]byte, 7)
+	if got := Slice[int64](b); got == nil || cap(got) > 0 || unsafe.SliceData(SliceBytes(got)) == &b[0] {
+		t.Errorf("got %#v at %p, want an empty slice that is not at %p", got, got, b)
 	}
 }
