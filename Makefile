@@ -30,7 +30,7 @@ PREFIX   ?= /usr/local
 DESTDIR  ?=
 
 .PHONY: help example build install uninstall dist image fmt lint test test-all test-integration test-released test-peers test-browser test-bench race race-core race-cluster race-services
-.PHONY: test-main-module test-other-modules safeguards libraries machines kernel packages kubernetes airflow fuzz soak bench generate check
+.PHONY: test-purego test-debug test-main-module test-other-modules safeguards libraries machines kernel packages kubernetes airflow fuzz soak bench generate check
 
 # Prints a heading, and the description of each of some targets.
 DESCRIBE = @echo '$(1)'; for target in $(2); do \
@@ -39,7 +39,7 @@ DESCRIBE = @echo '$(1)'; for target in $(2); do \
 help:
 	$(call DESCRIBE,Start here,example build test fmt lint)
 	$(call DESCRIBE,Before you send a change,test-all generate check)
-	$(call DESCRIBE,Parts of make check,test-integration race-core test-bench safeguards)
+	$(call DESCRIBE,Parts of make check,test-integration race-core test-purego test-debug test-bench safeguards)
 	$(call DESCRIBE,Long runs and special machines,bench soak fuzz race libraries machines kernel packages kubernetes airflow)
 	$(call DESCRIBE,Shipping,install uninstall dist image)
 
@@ -152,6 +152,19 @@ CONTESTS = '^Test(SmallContests|Iterate|Sweep|WordCount|TPCDS|ETL)$$'
 test-bench: ## Run the contests of the benchmarks on tiny inputs; needs what test-integration needs
 	cd bench && $(TEST) -tags=integration -run=$(CONTESTS) ./...
 
+PUREGO = -tags=purego -gcflags='fletch/...=-dwarf=false -d=checkptr'
+
+test-purego: ## Run random jobs without assembly and tricks, with checkptr; compare the bytes with an ordinary build's
+	! go list -tags=purego -f '{{.ImportPath}} {{.SFiles}}' ./... | grep -F '.s]'
+	digests=$$(mktemp -d); trap 'rm -r "$$digests"' EXIT; \
+	$(TEST) $(PUREGO) ./local -run='^Test(Random(Jobs|Groups|Files)|EachStep)$$' -digests="$$digests/purego"; \
+	$(TEST) ./local -run='^TestRandomFiles$$' -digests="$$digests/ordinary"; \
+	diff "$$digests/ordinary" "$$digests/purego"
+
+test-debug: ## Run the short tests of the main module with coverage, and without optimizations, as for a debugger
+	@$(TEST) -short -skip=$(LONG) -cover ./... $(TALLY)
+	@$(TEST) -short -skip=$(LONG) -gcflags='-N -l' ./... $(TALLY)
+
 race race-cluster race-services: export GORACE := atexit_sleep_ms=0
 
 # The timers of a synctest bubble share one context of the race detector, which crashes if two cores fire timers that are already due. Any
@@ -250,7 +263,7 @@ generate: ## Generate code
 # The sums of all files, tracked or not, tell what generate changes, whatever else is uncommitted.
 SUMS = git ls-files -z --cached --others --exclude-standard | sort -zu | xargs -0 sha256sum 2>/dev/null || true
 
-check: lint ## Run what continuous integration runs, and generate, test-bench and safeguards
+check: lint ## Run what continuous integration runs, and generate, test-debug, test-bench and safeguards
 	before=$$($(SUMS)); $(MAKE) generate; \
 	diff <(echo "$$before") <($(SUMS)) || { echo 'generated code was out of date: commit what changed'; exit 1; }
-	$(MAKE) test-all race-core test-bench safeguards
+	$(MAKE) test-all race-core test-purego test-debug test-bench safeguards

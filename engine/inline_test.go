@@ -1,3 +1,5 @@
+//go:build !purego
+
 package engine_test
 
 import (

@@ -65,10 +65,6 @@ type stringAppender struct {
 	typ arrow.DataType
 }
 
-// append loads short strings as Vector.strings does.
-//
-//go:norace
-//go:nocheckptr
 func (a *stringAppender) append(base unsafe.Pointer, stride uintptr, n int) error {
 	size := 0
 	for i := range n {
@@ -81,8 +77,9 @@ func (a *stringAppender) append(base unsafe.Pointer, stride uintptr, n int) erro
 	at := 0
 	for i := range ends {
 		s := *(*string)(unsafe.Add(base, uintptr(i)*stride))
-		if from := unsafe.Pointer(unsafe.StringData(s)); uint(len(s)-1) < 16 && at+16 <= len(data) && uintptr(from)%page <= page-16 {
-			*(*[16]byte)(unsafe.Pointer(&data[at])) = *(*[16]byte)(from) // the next string overwrites the surplus
+		if canOverread(s) && at+16 <= len(data) {
+			to := (*[2]uint64)(unsafe.Pointer(&data[at]))
+			to[0], to[1] = overread(s) // the next string overwrites the surplus
 		} else {
 			copy(data[at:], s)
 		}

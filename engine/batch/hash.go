@@ -75,24 +75,19 @@ func wordsOfString(s string) Words {
 
 // strings packs and hashes the strings at base, base+stride, ... A short string becomes its bytes in memory order, followed by zeroes. The
 // last byte is the length plus one, so that no key is all zero, and a key differs from its extension by zero bytes.
-//
-// It loads 16 bytes of each short string and clears those after its end, to avoid a branch on the length. The extra bytes may belong to
-// another object, which the race detector and checkptr would report. They are readable because they are in the same page.
-//
-//go:norace
-//go:nocheckptr
 func (v *Vector) strings(base unsafe.Pointer, stride uintptr) {
 	for i := range v.Words {
 		s := *(*string)(unsafe.Add(base, uintptr(i)*stride))
-		p, n := unsafe.Pointer(unsafe.StringData(s)), len(s)
+		n := len(s)
 		if n > 15 {
 			v.setLong(i, s)
 			continue
 		}
 		var lo, hi uint64
-		if n > 0 && uintptr(p)%page <= page-16 {
+		if canOverread(s) {
 			keep := &firstBytes[n&15]
-			lo, hi = load64(p)&keep[0], load64(unsafe.Add(p, 8))&keep[1]
+			lo, hi = overread(s)
+			lo, hi = lo&keep[0], hi&keep[1]
 		} else {
 			var b [16]byte
 			copy(b[:], s)
@@ -103,9 +98,6 @@ func (v *Vector) strings(base unsafe.Pointer, stride uintptr) {
 		w.Lo, w.Hi, w.Hash = lo, hi, hashWords(lo, hi)
 	}
 }
-
-// page is the least size of a page of memory.
-const page = 4 << 10
 
 // firstBytes has the masks that keep the first bytes of two words, by the number of these bytes.
 var firstBytes = func() (masks [16][2]uint64) {

@@ -160,11 +160,8 @@ func (c keyColumn) put(f *fieldCode, buf []byte, spans []span) {
 	}
 }
 
-// putTexts appends a string to each key. It returns false if one has a zero byte. It loads short strings as Vector.strings does. If valid is
-// not zero, the strings are in Optionals, whose flags have that offset.
-//
-//go:norace
-//go:nocheckptr
+// putTexts appends a string to each key. It returns false if one has a zero byte.
+// If valid is not zero, the strings are in Optionals, whose flags have that offset.
 func (c keyColumn) putTexts(spans []span, valid uintptr) bool {
 	for i := range spans {
 		s, end := *(*string)(c.at(i)), spans[i].end
@@ -178,8 +175,9 @@ func (c keyColumn) putTexts(spans []span, valid uintptr) bool {
 		}
 		p, n, to := unsafe.Pointer(unsafe.StringData(s)), len(s), unsafe.Add(c.buf, end)
 		spans[i].end = end + n + 2
-		if uint(n-1) < 15 && uintptr(p)%page <= page-16 {
-			lo, hi, keep := load64(p), load64(unsafe.Add(p, 8)), &firstBytes[n&15]
+		if n < 16 && canOverread(s) {
+			lo, hi := overread(s)
+			keep := &firstBytes[n&15]
 			if zeroBytes(lo)&keep[0]|zeroBytes(hi)&keep[1] != 0 {
 				return false
 			}

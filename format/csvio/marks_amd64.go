@@ -1,3 +1,5 @@
+//go:build !purego
+
 package csvio
 
 // storeMarks is storeMarksInGo for 16 bytes at a time. It needs only SSE2, which every amd64 processor has.

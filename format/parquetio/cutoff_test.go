@@ -1,5 +1,3 @@
-//go:build !race
-
 package parquetio
 
 import (
@@ -9,17 +7,21 @@ import (
 	"testing"
 
 	"fletch/engine"
+	"fletch/internal/data/purego"
 	"fletch/local"
+	"fletch/test/gobuild"
 	"fletch/test/seed"
 )
 
-// TestTopNReadsLess needs orders that are recognised as getters, which the race detector may prevent.
+// TestTopNReadsLess needs orders that are recognised as getters, which only an ordinary build promises.
 func TestTopNReadsLess(t *testing.T) {
 	all, path := drawHits(seed.Rand(t), 6000), t.TempDir()+"/hits"
 	writeHits(t, path, all, 500, 500)
+	promised := gobuild.Optimized() && !purego.Enabled
 	for i, orders := range hitOrders {
 		rows, _ := mostRead(t, engine.TopN(Read[hit](engine.NewJob("top"), path), 5, orders[1].order))
-		if getter := i < len(hitOrders)-1; (rows < 2000) != getter {
+		getter, skipped := i < len(hitOrders)-1, rows < 2000
+		if skipped != getter && (skipped || promised) {
 			t.Errorf("order %d decodes %d rows", i, rows)
 		}
 	}

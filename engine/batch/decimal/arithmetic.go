@@ -6,6 +6,8 @@ import (
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
+
+	"fletch/internal/data/purego"
 )
 
 // This file has the bodies of Decimal's methods. They are not generic, so that jobs compile them once, and the methods are small enough to
@@ -117,6 +119,9 @@ func toFloat(units decimal128.Num, t typed) float64 {
 //go:nosplit
 //go:nocheckptr
 func onStack(n Number) Number {
+	if purego.Enabled {
+		return n
+	}
 	words := *(*struct{ table, data uintptr })(unsafe.Pointer(&n))
 	return *(*Number)(unsafe.Pointer(&words))
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 	"pgregory.net/rapid"
 
+	"fletch/internal/data/purego"
 	_ "fletch/test/seed" // seeds rapid
 )
 
@@ -164,10 +165,13 @@ func TestProduct(t *testing.T) {
 func TestNoAllocation(t *testing.T) {
 	type price struct{ money }
 	d, rate := money{units: decimal128.FromI64(math.MinInt64)}, Of[Places6](3)
-	var f float64
+	var f, allowed float64
+	if purego.Enabled {
+		allowed = 2 // without onStack, each Number that is passed by value
+	}
 	if n := testing.AllocsPerRun(10, func() {
 		f = d.Add(d).Sub(d).Mul(rate).Float64() + d.Times(7).Float64() + d.Div(&rate).Float64() + Round[Places0](price{d}).Float64()
-	}); n > 0 {
+	}); n > allowed {
 		t.Errorf("%v allocations for %v", n, f)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/data/purego"
 )
 
 const hugePage = 2 << 20
@@ -16,7 +18,7 @@ func preferHugePages(p unsafe.Pointer, size uintptr) {
 	end := start + size
 	first := (start + hugePage - 1) &^ (hugePage - 1)
 	last := end &^ (hugePage - 1)
-	if first+hugePage > last {
+	if purego.Enabled || first+hugePage > last {
 		return
 	}
 	bytes := unsafe.Slice((*byte)(p), size)

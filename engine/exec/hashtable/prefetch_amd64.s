@@ -1,3 +1,5 @@
+//go:build !purego
+
 #include "textflag.h"
 
 // func prefetch(words *batch.Words, n int, slots *byte, size uintptr, factor uint64, shift uint)

@@ -16,11 +16,12 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/batch/decimal"
 	"fletch/internal/data/convert"
+	"fletch/internal/data/purego"
 )
 
 // Field returns the field that a function returns. The function takes a record and returns a key. Call calls it with their addresses.
 func Field(function reflect.Value, call func(key, rec unsafe.Pointer)) (_ batch.KeyField, ok bool) {
-	if function.IsNil() || !onlyMoves(function.UnsafePointer()) {
+	if purego.Enabled || function.IsNil() || !onlyMoves(function.UnsafePointer()) {
 		return batch.KeyField{}, false
 	}
 	record, key := function.Type().In(0), function.Type().Out(0)

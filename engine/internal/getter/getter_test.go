@@ -10,6 +10,8 @@ import (
 	"unsafe"
 
 	"fletch/engine/batch"
+	"fletch/internal/data/purego"
+	"fletch/test/gobuild"
 )
 
 // A small record is passed in registers, and a large one on the stack.
@@ -31,11 +33,11 @@ type (
 
 const none = ^uintptr(0)
 
-// check expects the offset of the field that a function returns. An instrumented function need not be recognised.
+// check expects the offset of the field that a function returns. An unoptimized function need not be recognised.
 func check[T, K any](t *testing.T, want uintptr, f func(T) K) {
 	t.Helper()
 	got, ok := Field(reflect.ValueOf(f), func(key, rec unsafe.Pointer) { *(*K)(key) = f(*(*T)(rec)) })
-	plain := !raceDetector && testing.CoverMode() == "" && (runtime.GOARCH == "amd64" || runtime.GOARCH == "arm64")
+	plain := gobuild.Optimized() && !purego.Enabled && (runtime.GOARCH == "amd64" || runtime.GOARCH == "arm64")
 	if ok && got != (batch.KeyField{Offset: want, Type: reflect.TypeFor[K]()}) || !ok && want != none && plain {
 		t.Errorf("recognised: %t, as %v", ok, got)
 	}

@@ -1,3 +1,5 @@
+//go:build !purego
+
 #include "textflag.h"
 
 // func isUTF8AVX2(s []byte, t *vectorTables) bool

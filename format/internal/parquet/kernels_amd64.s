@@ -1,3 +1,5 @@
+//go:build !purego
+
 #include "textflag.h"
 
 // func unpackAVX2(dst *uint32, src *byte, groups, width int, l *layout)

@@ -1,10 +1,10 @@
-//go:build !amd64
+//go:build !amd64 || purego
 
 package parquet
 
 import "slices"
 
-// There are no loops in assembly for this processor. See kernels_amd64.go.
+// This build has no loops in assembly. See kernels_amd64.go.
 var vectors = false
 
 func unpackGroups([]uint32, []byte, int) int { return 0 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"unsafe"
 
+	"fletch/internal/data/purego"
 	"fletch/internal/data/zerocopy"
 )
 
@@ -55,6 +56,9 @@ func PutSlice[E any](s []E) { Put(zerocopy.SliceBytes(s)) }
 func Unzeroed(n int) []byte {
 	if n == 0 {
 		return nil
+	}
+	if purego.Enabled {
+		return make([]byte, n)
 	}
 	var b strings.Builder // unlike make, it does not clear its memory
 	b.Grow(n)

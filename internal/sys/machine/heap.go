@@ -2,13 +2,8 @@ package machine
 
 import (
 	"os"
-	"runtime"
 	"runtime/debug"
-	"strings"
 	"sync"
-	"unsafe"
-
-	"golang.org/x/sys/unix"
 )
 
 // LeastMemory is the smallest memory budget of a process that runs tasks.
@@ -20,16 +15,11 @@ func DefaultMemory() int64 { return max(Memory()/2, LeastMemory) }
 // ample is the budget from which on there is usually memory to spare.
 const ample = 1 << 30
 
-// ballastBytes is the size of the ballast: memory that the heap contains and nothing touches, so that it is not resident. The
-// collector counts it as live, and lets the rest of the heap grow by half of it, however small that is. A larger one makes
-// sorts a little faster still, but then jobs with few groups need more memory than in other engines.
-const ballastBytes = 32 << 20
-
 // heap is what LimitHeap has set up. The ballast is made once and kept, because memory of an older heap may have been in use.
 var heap struct {
 	sync.Mutex
-	ballast  []byte
-	pointers bool // see ExpectPointers
+	ballast  []byte // nil until a budget is ample
+	pointers bool   // see ExpectPointers
 }
 
 // LimitHeap sets the limit of the garbage collector, which keeps the resident memory within a few MiB of it. It also
@@ -48,9 +38,7 @@ func LimitHeap(bytes int64) {
 	default:
 		debug.SetGCPercent(50)
 		if heap.ballast == nil {
-			heap.ballast = make([]byte, ballastBytes)
-			adviseHugePages()
-			runtime.GC()
+			heap.ballast = prepareHeap()
 		}
 	}
 	debug.SetMemoryLimit(bytes + int64(len(heap.ballast)))
@@ -63,21 +51,6 @@ const codeBytes = 20 << 20
 func LimitProcess(bytes int64) {
 	LimitHeap(bytes)
 	debug.SetMemoryLimit(debug.SetMemoryLimit(-1) - min(codeBytes, max(bytes-LeastMemory, 0)/3))
-}
-
-// hugeBytes is how much of the heap is backed by huge pages if the kernel gives them only on request, as most do.
-const hugeBytes = 128 << 20
-
-// adviseHugePages marks the memory that the heap will use after the next collection. Page faults are otherwise a tenth of a short job. The runtime maps
-// its heap as that grows, which would reset earlier advice. So the heap is grown by an object that nothing touches.
-//
-//go:noinline
-func adviseHugePages() {
-	var untouched strings.Builder // make would clear it all if any of its pages may have been used
-	untouched.Grow(hugeBytes)
-	untouched.WriteByte(0) // an empty string need not have an address
-
-	unix.Madvise(unsafe.Slice(unsafe.StringData(untouched.String()), hugeBytes), unix.MADV_HUGEPAGE) //nolint:errcheck // without them, the job is only slower
 }
 
 // ExpectPointers says that the heap will consist of goroutines and their objects, as when a job has thousands of connections. Collecting

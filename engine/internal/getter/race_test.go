@@ -1,5 +1,0 @@
-//go:build race
-
-package getter
-
-const raceDetector = true

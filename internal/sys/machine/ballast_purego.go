@@ -1,0 +1,5 @@
+//go:build purego
+
+package machine
+
+func prepareHeap() (ballast []byte) { return []byte{} }
