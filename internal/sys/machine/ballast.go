@@ -10,9 +10,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ballastBytes is the size of the ballast: memory that the heap contains and nothing touches, so that it is not resident. The
-// collector counts it as live, and lets the rest of the heap grow by half of it, however small that is. A larger one makes
-// sorts a little faster still, but then jobs with few groups need more memory than in other engines.
+// ballastBytes is the size of the ballast: memory that the heap contains and nothing touches, so that it is not
+// resident. The collector counts it as live, and lets the rest of the heap grow by half of it, however small that is.
+// A larger one makes sorts a little faster still, but then jobs with few groups need more memory than in other
+// engines.
 const ballastBytes = 32 << 20
 
 // prepareHeap allocates the ballast, and asks for huge pages for the memory after it.
@@ -26,8 +27,9 @@ func prepareHeap() (ballast []byte) {
 // hugeBytes is how much of the heap is backed by huge pages if the kernel gives them only on request, as most do.
 const hugeBytes = 128 << 20
 
-// adviseHugePages marks the memory that the heap will use after the next collection. Page faults are otherwise a tenth of a short job. The runtime maps
-// its heap as that grows, which would reset earlier advice. So the heap is grown by an object that nothing touches.
+// adviseHugePages marks the memory that the heap will use after the next collection. Page faults are otherwise a
+// tenth of a short job. The runtime maps its heap as that grows, which would reset earlier advice. So the heap is
+// grown by an object that nothing touches.
 //
 //go:noinline
 func adviseHugePages() {
@@ -35,5 +37,6 @@ func adviseHugePages() {
 	untouched.Grow(hugeBytes)
 	untouched.WriteByte(0) // an empty string need not have an address
 
-	unix.Madvise(unsafe.Slice(unsafe.StringData(untouched.String()), hugeBytes), unix.MADV_HUGEPAGE) //nolint:errcheck // without them, the job is only slower
+	pages := unsafe.Slice(unsafe.StringData(untouched.String()), hugeBytes)
+	unix.Madvise(pages, unix.MADV_HUGEPAGE) //nolint:errcheck // without them, the job is only slower
 }
