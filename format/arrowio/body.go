@@ -61,7 +61,7 @@ func (b *body) buffer(e extent, width int) []byte {
 	if b.codec != noCodec {
 		data = b.decompress(data)
 	}
-	if const8 := uintptr(8); uintptr(unsafe.Pointer(unsafe.SliceData(data)))%const8 != 0 {
+	if uintptr(unsafe.Pointer(unsafe.SliceData(data)))%8 != 0 {
 		data = append(b.mem.Allocate(len(data))[:0], data...) // some programs do not align buffers
 	}
 	if b.swapped {

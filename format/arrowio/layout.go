@@ -55,10 +55,7 @@ func (l *layout) next(c *column) part {
 		}
 		p.buffers = append(p.buffers, extent{at, at + n})
 	}
-	if c.values != nil {
-		return p // the inner columns are in the dictionary
-	}
-	for _, inner := range c.inner {
+	for _, inner := range c.inner { // indices have none: these are in the dictionary
 		p.inner = append(p.inner, l.next(inner))
 	}
 	return p

@@ -52,10 +52,7 @@ func (f *file) describe(d *probe.Description, batches int) error {
 	for ; ; f.index++ {
 		f.mem.begin()
 		m, _, err := f.find()
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if unended && (errors.Is(err, errIncomplete) || f.index == batches) {
+		if errors.Is(err, io.EOF) || unended && (errors.Is(err, errIncomplete) || f.index == batches) {
 			break
 		}
 		if err != nil {

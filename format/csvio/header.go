@@ -63,8 +63,8 @@ func (r *settings) headOf(path string, text []byte, eof, converted bool) (*head,
 	if err != nil {
 		return nil, fmt.Errorf("the first record %w", err)
 	}
-	h.lacks, h.spaces = h.missing(r.cells), h.spaced(r.cells)
-	if h.dirColumns, err = dirColumnsOf(path, r.cells, h.lacks); err != nil {
+	h.spaces = h.spaced(r.cells)
+	if err := h.findLacking(path, r.cells); err != nil {
 		return nil, err
 	}
 	if complete = r.widen(h, s, text, eof); !complete {
@@ -250,14 +250,21 @@ func (r *settings) mayLack(wanted []int, n *node) bool {
 	return n.field.Nullable || n.within != nil && !slices.ContainsFunc(wanted, func(cell int) bool { return cell >= 0 && r.cells[cell].within == n.within })
 }
 
-// missing returns the cells without a column in the file.
-func (h *head) missing(cells []*node) (missing []int) {
-	for cell := range cells {
-		if !slices.Contains(h.wanted, cell) {
-			missing = append(missing, cell)
+// findLacking notes the cells without a column in the file, and the values that its directories have for them.
+func (h *head) findLacking(path string, cells []*node) (err error) {
+	h.dirColumns = dirColumns{}
+	for cell, n := range cells {
+		if slices.Contains(h.wanted, cell) {
+			continue
+		}
+		h.lacks = append(h.lacks, cell)
+		f := n.field
+		f.Name = n.name
+		if h.dirColumns[cell], err = dirs.New(path, f); err != nil {
+			return err
 		}
 	}
-	return missing
+	return nil
 }
 
 // spaced returns the cells whose names have a space before them in the header, but not in the records' type. Their
@@ -365,31 +372,12 @@ func quoteAll(names []string) string {
 // inOrder returns the columns of a file without a header. The leftmost ones belong to the cells, in order. A file
 // without records has no columns.
 func inOrder(columns int, cells []*node) (names []string, wanted []int) {
-	names, wanted = make([]string, columns), make([]int, columns)
-	for i := range wanted {
-		wanted[i] = ignored
-		if i < len(cells) {
-			names[i], wanted[i] = cells[i].name, i
-		}
+	names, wanted = make([]string, columns), slices.Repeat([]int{ignored}, columns)
+	for i := range min(columns, len(cells)) {
+		names[i], wanted[i] = cells[i].name, i
 	}
 	return names, wanted
 }
 
-// dirColumns holds, by cell, the columns whose values come from a file's directory names.
+// dirColumns holds, by cell, the columns whose values come from a file's directory names. Other cells have nil.
 type dirColumns map[int]*dirs.Column
-
-func dirColumnsOf(path string, cells []*node, lacks []int) (dirColumns, error) {
-	g := dirColumns{}
-	for _, cell := range lacks {
-		f := cells[cell].field
-		f.Name = cells[cell].name
-		c, err := dirs.New(path, f)
-		if err != nil {
-			return nil, err
-		}
-		if c != nil {
-			g[cell] = c
-		}
-	}
-	return g, nil
-}

@@ -25,6 +25,7 @@ type node struct {
 	// group marks a struct. Its fields, inner, have columns themselves.
 	group  bool
 	inner  []*node
+	cells  []int // the numbers of the cells that it consists of
 	within *node // the innermost enclosing struct that may have no value; nil if there is none
 }
 
@@ -79,14 +80,15 @@ func (l *layout) column(f arrow.Field, outer prefix) *node {
 		return l.group(f, outer, []arrow.Field{inner}) // inner has the name of f
 	}
 	n := &node{field: f, name: outer.name + f.Name, fallback: outer.fallback + plain}
-	l.cells = append(l.cells, n)
+	n.cells, l.cells = []int{len(l.cells)}, append(l.cells, n)
 	return n
 }
 
 func (l *layout) group(f arrow.Field, outer prefix, fields []arrow.Field) *node {
 	n := &node{field: f, group: true}
 	for _, field := range fields {
-		n.inner = append(n.inner, l.column(field, outer))
+		inner := l.column(field, outer)
+		n.inner, n.cells = append(n.inner, inner), append(n.cells, inner.cells...)
 	}
 	return n
 }
@@ -100,16 +102,4 @@ func (n *node) place(within *node) {
 	for _, inner := range n.inner {
 		inner.place(within)
 	}
-}
-
-// width returns the number of file columns that a node becomes.
-func (n *node) width() int {
-	if !n.group {
-		return 1
-	}
-	w := 0
-	for _, inner := range n.inner {
-		w += inner.width()
-	}
-	return w
 }

@@ -33,13 +33,11 @@ func newReader(files []plan.FileRange, schema *arrow.Schema, l *layout, how sett
 }
 
 // Next returns the records of one block.
-func (r *reader) Next() (arrow.Record, error) {
-	if r.err != nil {
-		return nil, r.err
+func (r *reader) Next() (rec arrow.Record, _ error) {
+	if r.err == nil {
+		rec, r.err = r.next()
 	}
-	rec, err := r.next()
-	r.err = err
-	return rec, err
+	return rec, r.err
 }
 
 func (r *reader) next() (arrow.Record, error) {

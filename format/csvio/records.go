@@ -42,28 +42,23 @@ type column struct {
 
 func newRecords(schema *arrow.Schema, l *layout, o *options) *records {
 	r := &records{schema: schema, options: o}
-	cells := 0
 	for _, n := range l.columns {
-		r.columns = append(r.columns, newColumn(n, o, &cells, nil))
+		r.columns = append(r.columns, newColumn(n, o, nil))
 	}
 	return r
 }
 
-// newColumn compiles a node. cells counts the cells before it; outer holds the optional cells of the enclosing node.
-func newColumn(n *node, o *options, cells *int, outer []int) *column {
-	c := &column{field: n.field, optional: outer}
-	for range n.width() {
-		c.cells = append(c.cells, *cells+len(c.cells))
-	}
+// newColumn compiles a node. outer holds the optional cells of the enclosing node.
+func newColumn(n *node, o *options, outer []int) *column {
+	c := &column{field: n.field, cells: n.cells, optional: outer}
 	if n.field.Nullable {
 		c.optional = c.cells
 	}
 	if !n.group {
 		c.decode = newDecoder(n.field, o)
-		*cells++
 	}
 	for _, inner := range n.inner {
-		c.inner = append(c.inner, newColumn(inner, o, cells, c.optional))
+		c.inner = append(c.inner, newColumn(inner, o, c.optional))
 	}
 	return c
 }

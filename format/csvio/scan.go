@@ -355,19 +355,12 @@ func (s *scanner) dropNonRecords(text []byte, from int, header string) bool {
 	if len(s.wanted) == 1 || !repeated && !empty {
 		return false
 	}
-	none := func(row int) bool {
-		r, e := kind(row)
-		return repeated && r || empty && e
-	}
 	kept := from
 	for row := from; row < s.rows; row++ {
-		if none(row) {
+		if r, e := kind(row); repeated && r || empty && e {
 			continue
 		}
-		s.starts[kept] = s.starts[row]
-		for _, spans := range s.spans {
-			spans[kept] = spans[row]
-		}
+		s.move(kept, row, row+1)
 		kept++
 	}
 	s.rows = kept

@@ -46,7 +46,6 @@ type rowEncoder struct {
 
 // cell is one column of the file.
 type cell struct {
-	name string
 	values
 	above  []*nulls // of its column and the enclosing ones
 	sparse bool     // one of these has nulls
@@ -89,7 +88,7 @@ func (t *rowEncoder) branch(n *node, above []*nulls) branch {
 	if !n.group {
 		f := n.field
 		f.Name = n.name
-		added := &cell{name: f.Name, values: values{encoder: newEncoder(f)}, above: above}
+		added := &cell{values: values{encoder: newEncoder(f)}, above: above}
 		t.cells, t.fields = append(t.cells, added), append(t.fields, f)
 		return func(c arrow.Array) {
 			own.reset(c)
@@ -131,11 +130,11 @@ func (t *rowEncoder) reset(rec arrow.Record) {
 
 func (t *rowEncoder) appendHeader(dst []byte) []byte {
 	start := len(dst)
-	for i, c := range t.cells {
+	for i, f := range t.fields {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = appendField(dst, []byte(c.name))
+		dst = appendField(dst, []byte(f.Name))
 	}
 	return endRow(dst, start)
 }

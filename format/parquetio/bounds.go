@@ -48,10 +48,8 @@ func extremesOf(n *parquet.Node, v *flat.Values) (lo, hi []byte) {
 func extremesAmong(n *parquet.Node, values ...[]byte) (lo, hi []byte) {
 	all := flat.NewValues(n.Width())
 	for _, v := range values {
-		if all.Width > 0 {
-			all.Fixed = append(all.Fixed, v...)
-		} else if v != nil {
-			all.Append(v)
+		if v != nil {
+			all.Add(v)
 		}
 	}
 	return extremesOf(n, all)

@@ -157,11 +157,9 @@ func (c *column) entriesOf(n, most int) (entries, rows int) {
 // take adds n entries of the page to p, or fewer if there are more than most bytes of strings.
 func (c *column) take(p *columnBatch, n, most int) (int, error) {
 	if c.rep != nil { // few bytes of a page may stand for any number of elements
-		size := n * (c.valueBytes + 4 + 2)
-		if err := c.stream.file.memory.take(size, "to read lists"); err != nil {
+		if err := c.stream.file.memory.takeFor(&p.held, n*(c.valueBytes+4+2), "to read lists"); err != nil {
 			return 0, err
 		}
-		p.held += size
 	}
 	var def []uint8
 	present := n

@@ -51,8 +51,7 @@ func callerOf(f reflect.Value, as arrow.DataType) func(*flat.Values, int) bool {
 		return func(v *flat.Values, i int) bool { return (*(*func(string) bool)(p))(textAt(v, i)) }
 	case arrow.STRUCT:
 		return func(v *flat.Values, i int) bool {
-			t := zerocopy.Slice[cast.Instant](v.Fixed)[i]
-			return (*(*func(time.Time) bool)(p))(time.Unix(t.Sec, int64(t.Nano)).UTC())
+			return (*(*func(time.Time) bool)(p))(zerocopy.Slice[cast.Instant](v.Fixed)[i].Time())
 		}
 	case arrow.BOOL, arrow.INT8, arrow.UINT8:
 		return fixedCaller[uint8](p)

@@ -14,11 +14,7 @@ type constantColumn struct {
 
 func newConstantColumn(n *parquet.Node) *constantColumn {
 	value := flat.NewValues(n.Width())
-	if value.Width == 0 {
-		value.Append(n.Constant.Value)
-	} else {
-		copy(value.Extend(1), n.Constant.Value)
-	}
+	value.Add(n.Constant.Value)
 	return &constantColumn{n, newChunkDictionary(value)}
 }
 
@@ -54,11 +50,7 @@ func (c *constantColumn) add(p *columnBatch, n int, hostDef, hostRep []uint8) {
 		return
 	}
 	for range values { // the column was suspended, which has expanded the batch
-		if p.Width == 0 {
-			p.Append(k.Value)
-		} else {
-			copy(p.Extend(1), k.Value)
-		}
+		p.Add(k.Value)
 	}
 }
 

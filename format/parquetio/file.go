@@ -113,11 +113,7 @@ func (f *file) whatIs(read func(at int64, n int) ([]byte, error), err error) err
 
 // hold takes memory for the footer.
 func (f *file) hold(n int64) error {
-	if err := f.memory.take(int(n), "to read the footer"); err != nil {
-		return err
-	}
-	f.held += int(n)
-	return nil
+	return f.memory.takeFor(&f.held, int(n), "to read the footer")
 }
 
 // fetch returns a part of the file, in borrowed memory. It may run on any goroutine.

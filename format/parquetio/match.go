@@ -149,7 +149,7 @@ func columnNames(group *parquet.Node) string {
 func (t *table) match(node *parquet.Node, f arrow.Field, path string) (*field, error) {
 	if inner, ok := jsontext.Boxed(f); ok {
 		out := &field{Field: f, path: path, node: node, kind: ofBox}
-		return out, t.within(out, node, inner)
+		return out, t.within(out, node, inner, path)
 	}
 	before := len(t.columns)
 	out, err := t.matchType(&field{Field: f, path: path, node: node})
@@ -203,8 +203,8 @@ func (t *table) matchType(out *field) (*field, error) {
 }
 
 // within adds what a field holds.
-func (t *table) within(out *field, node *parquet.Node, inner arrow.Field) error {
-	found, err := t.match(node, inner, out.path)
+func (t *table) within(out *field, node *parquet.Node, inner arrow.Field, path string) error {
+	found, err := t.match(node, inner, path)
 	if err != nil {
 		return err
 	}
@@ -255,14 +255,13 @@ func (t *table) listGroup(out *field) (*field, error) {
 		return nil, t.mismatch(out)
 	}
 	repeated := node.Children[0]
-	element := repeated
-	if node.Logical.Kind == parquet.Map || !parquet.IsElement(node, repeated) {
-		element = repeated.Children[0]
-	}
-	if node.Logical.Kind == parquet.Map {
+	switch {
+	case node.Logical.Kind == parquet.Map:
 		return t.entries(out, repeated)
+	case parquet.IsElement(node, repeated):
+		return t.list(out, repeated, repeated)
 	}
-	return t.list(out, repeated, element)
+	return t.list(out, repeated, repeated.Children[0])
 }
 
 // list matches the elements of a list. element is repeated itself or its only child.
@@ -274,18 +273,11 @@ func (t *table) list(out *field, repeated, element *parquet.Node) (*field, error
 	if out.kind = ofList; out.Type.ID() == arrow.FIXED_SIZE_LIST {
 		out.kind = ofArray
 	}
-	if element == repeated { // as an element it occurs once
-		once := *repeated
-		once.Repetition = parquet.Required
-		element = &once
+	if element == repeated {
+		element = repeated.Once()
 	}
 	out.node = levelsFrom(out.node, repeated)
-	found, err := t.match(element, inner, out.path+".[]")
-	if err != nil {
-		return nil, err
-	}
-	out.inner, out.of = []*field{found}, found.of
-	return out, nil
+	return out, t.within(out, element, inner, out.path+".[]")
 }
 
 // levelsFrom returns the node of a list with the levels that it has around its elements.
@@ -296,11 +288,8 @@ func levelsFrom(list, repeated *parquet.Node) *parquet.Node {
 }
 
 func elementOf(t arrow.DataType) (arrow.Field, bool) {
-	switch t := t.(type) {
-	case *arrow.ListType:
-		return t.ElemField(), true
-	case *arrow.FixedSizeListType:
-		return t.ElemField(), true
+	if list, ok := t.(arrow.ListLikeType); ok {
+		return list.ElemField(), true
 	}
 	return arrow.Field{}, false
 }
@@ -312,16 +301,15 @@ func (t *table) entries(out *field, repeated *parquet.Node) (*field, error) {
 	if !ok || !isStruct || pair.NumFields() != 2 || !repeated.IsGroup() || len(repeated.Children) > 2 {
 		return nil, t.mismatch(out)
 	}
-	named := *repeated
+	named := repeated.Once()
 	named.Children = nil
 	for i, n := range repeated.Children {
 		as := *n
 		as.Name = pair.Field(i).Name
 		named.Children = append(named.Children, &as)
 	}
-	named.Repetition = parquet.Required
 	named.Logical = parquet.Logical{}
-	return t.list(out, repeated, &named)
+	return t.list(out, repeated, named)
 }
 
 // mismatch says which types do not fit, and what does.

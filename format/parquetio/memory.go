@@ -42,6 +42,13 @@ func (l *memoryAccount) take(n int, purpose string) error {
 	return nil
 }
 
+// takeFor is take for an owner that counts what it has to drop.
+func (l *memoryAccount) takeFor(held *int, n int, purpose string) error {
+	err := l.take(n, purpose)
+	*held += n * one(err == nil)
+	return err
+}
+
 // crowds reports whether buffers of that size would leave too little for the task's operators.
 func (l *memoryAccount) crowds(size int) bool {
 	share := l.share()

@@ -30,7 +30,6 @@ func (p *pages) windowed(c *leaf, h *parquet.PageHeader) error {
 	if p.stream.counted = false; err != nil {
 		return err
 	}
-	p.window.Allocate = bufpool.Get
 	levels := packed[:h.DefBytes+h.RepBytes]
 	if err := p.window.Reset(packed[len(levels):], h.Size-len(levels), func(n int) error { return p.hold(n, &p.held) }); err != nil {
 		return err

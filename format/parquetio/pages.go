@@ -45,7 +45,7 @@ func (p *pages) close() {
 		return
 	}
 	p.stream.file.memory.drop(p.held + p.dictHeld)
-	p.stream.close()
+	p.stream.suspend()
 	bufpool.Put(p.def)
 	bufpool.Put(p.window.Spare())
 	if bufpool.Put(p.unpacked); p.dict != nil && p.sharedDict == nil {
@@ -185,9 +185,7 @@ func (p *pages) stored(h *parquet.PageHeader, size int, held *int) ([]byte, erro
 }
 
 func (p *pages) hold(size int, held *int) error {
-	err := p.stream.file.memory.take(size, "to read a page")
-	*held += size * one(err == nil)
-	return err
+	return p.stream.file.memory.takeFor(held, size, "to read a page")
 }
 
 // body reads a page, whose first bytes may not be compressed. The memory that it takes is added to held.

@@ -12,6 +12,14 @@ import (
 // rows is a range of rows of a row group.
 type rows struct{ from, to int64 }
 
+// setOfRanges is the reverse of rangesOf. The ranges are in order, and no two are adjacent.
+func setOfRanges(ranges []rows) (set spans[int64]) {
+	for _, r := range ranges {
+		set.edges = append(set.edges, r.from, r.to)
+	}
+	return set
+}
+
 // rangesOf returns the ranges that a set of rows consists of.
 func rangesOf(set spans[int64]) (out []rows) {
 	edges := set.and(spans[int64]{edges: []int64{0, math.MaxInt64}}).edges
@@ -125,24 +133,6 @@ func (m *member) prunePages(f *file, chunk *parquet.Chunk, n int64) (match spans
 		return everything, nil
 	}
 	return union(matching), nil
-}
-
-// intersect returns the rows that are in both lists, which are in order. Adjacent ranges are merged.
-func intersect(a, b []rows) (out []rows) {
-	for len(a) > 0 && len(b) > 0 {
-		both := rows{max(a[0].from, b[0].from), min(a[0].to, b[0].to)}
-		if last := len(out) - 1; both.from < both.to && last >= 0 && out[last].to == both.from {
-			out[last].to = both.to
-		} else if both.from < both.to {
-			out = append(out, both)
-		}
-		if a[0].to < b[0].to {
-			a = a[1:]
-		} else {
-			b = b[1:]
-		}
-	}
-	return out
 }
 
 // indexRatio is how much larger an index may be in memory.

@@ -112,7 +112,7 @@ func (s *scan) plan(sample *sampler) (*group, error) {
 		return g, nil
 	}
 	match, open, err := s.filter.prune(s.file, g.Group)
-	if g.runs = intersect(runs, rangesOf(match)); err != nil || len(g.runs) == 0 {
+	if g.runs = rangesOf(match.and(setOfRanges(runs))); err != nil || len(g.runs) == 0 {
 		return g, err
 	}
 	if open != nil { // of the same type, since some rows may match

@@ -65,12 +65,11 @@ func (s *statistics) extent(stats parquet.Statistics, rows int64) (e extent, ok 
 		return e, true
 	}
 	stored := flat.NewValues(s.node.Width())
-	if stored.Width == 0 {
-		stored.Append(stats.Min)
-		stored.Append(stats.Max)
-	} else if stored.Fixed = append(append(stored.Fixed, stats.Min...), stats.Max...); len(stats.Min) != stored.Width || len(stats.Max) != stored.Width {
+	if stored.Width > 0 && (len(stats.Min) != stored.Width || len(stats.Max) != stored.Width) {
 		return unknown, false
 	}
+	stored.Add(stats.Min)
+	stored.Add(stats.Max)
 	keys := convertValues(s.keys, stored, nil)
 	switch {
 	case s.float && (s.isNaN(keyAt(keys, 0)) || s.isNaN(keyAt(keys, 1))): // NaN may have displaced the other bound, too

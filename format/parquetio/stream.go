@@ -186,12 +186,3 @@ func (s *stream) drop() error {
 	s.file.read += int64(n)
 	return nil
 }
-
-// close ends the chunk.
-func (s *stream) close() {
-	if s.file == nil {
-		return
-	}
-	s.suspend()
-	*s = stream{}
-}

@@ -32,7 +32,7 @@ const shredded = "parquetio.shredded"
 func (t *table) variant(out *field) (*field, error) {
 	stored := storedField(out.node)
 	stored.Nullable, out.kind = out.Nullable, ofVariant
-	return out, t.within(out, out.node, stored)
+	return out, t.within(out, out.node, stored, out.path)
 }
 
 // storedField returns the field that reads a part of a VARIANT as it is stored.

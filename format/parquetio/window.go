@@ -114,10 +114,9 @@ func (r *reader) finish(w *window) error {
 		}
 	}
 	if more := size - r.held; more > 0 {
-		if err := r.memory.take(more, "to decode records"); err != nil {
+		if err := r.memory.takeFor(&r.held, more, "to decode records"); err != nil {
 			return err
 		}
-		r.held = size
 	}
 	for i, p := range w.batches {
 		if p == nil {
@@ -177,11 +176,8 @@ const slowWarning = "parquetio.Read has read some pages several times, because a
 
 // assemble makes a batch of n rows. It leaves out those that are quarantined.
 func (r *reader) assemble(batches []*columnBatch, n int) (arrow.Record, error) {
-	a := &assembler{batches: batches, take: func(bytes int) error {
-		err := r.memory.take(bytes, "to decode records")
-		r.held += bytes * one(err == nil)
-		return err
-	}}
+	take := func(bytes int) error { return r.memory.takeFor(&r.held, bytes, "to decode records") }
+	a := &assembler{batches: batches, take: take}
 	arrays := make([]arrow.Array, len(r.table.fields))
 	for i, f := range r.table.fields {
 		data := a.fieldOf(f, slots{}, n)

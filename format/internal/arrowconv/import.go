@@ -81,18 +81,12 @@ const absentColumn = -1
 // convert.FallbackName.
 func find(columns []string, name, prefix string) (int, *Error) {
 	for _, same := range []func(a, b string) bool{func(a, b string) bool { return a == b }, strings.EqualFold} {
-		found := absentColumn
-		for i, column := range columns {
-			if !same(column, name) {
-				continue
+		matches := func(column string) bool { return same(column, name) }
+		if at := slices.IndexFunc(columns, matches); at >= 0 {
+			if slices.ContainsFunc(columns[at+1:], matches) {
+				return at, &Error{prefix + name, "there are two columns of this name: rename one"}
 			}
-			if found >= 0 {
-				return found, &Error{prefix + name, "there are two columns of this name: rename one"}
-			}
-			found = i
-		}
-		if found >= 0 {
-			return found, nil
+			return at, nil
 		}
 	}
 	if plain, ok := convert.FallbackName(name); ok {

@@ -81,6 +81,15 @@ func (v *Values) Append(s []byte) {
 	v.Offsets = append(v.Offsets, int32(len(v.Bytes)))
 }
 
+// Add adds a value of any width.
+func (v *Values) Add(value []byte) {
+	if v.Width == 0 {
+		v.Append(value)
+	} else {
+		copy(v.Extend(1), value)
+	}
+}
+
 // Extend adds n values of a fixed width, with any content, and returns their bytes.
 func (v *Values) Extend(n int) []byte {
 	have := len(v.Fixed)

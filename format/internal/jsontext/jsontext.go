@@ -99,7 +99,7 @@ func compile(f arrow.Field) Encoder {
 		if inner, ok := Boxed(f); ok {
 			return &boxed{Compile(inner)}
 		}
-		return newObject(f.Name, t)
+		return &object{Object: NewObject(t.Fields()), name: f.Name, columns: make([]arrow.Array, t.NumFields())}
 	}
 	panic(fmt.Sprintf("jsontext: column %s has type %s, which no record has", f.Name, f.Type))
 }

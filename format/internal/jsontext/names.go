@@ -24,23 +24,26 @@ func (c *members) addOther(name []byte) {
 // in their values, and some of the others. They are noted only where a name is not the expected one, which is rare.
 func (r *Records) Seen() arrow.DataType { return seen(r.record) }
 
-func seen(c column) arrow.DataType {
+// membersIn returns the objects that a column holds, also within arrays and Optionals, or nil.
+func membersIn(c column) *members {
 	switch c := c.(type) {
 	case *nulls:
-		return seen(c.value)
+		return membersIn(c.value)
 	case *box:
-		return seen(c.column)
+		return membersIn(c.column)
 	case *elements:
-		return seen(c.element)
+		return membersIn(c.element)
 	case *members:
-		if c.serial > 0 {
-			return c.seen()
-		}
+		return c
 	}
-	return arrow.Null
+	return nil
 }
 
-func (c *members) seen() arrow.DataType {
+func seen(values column) arrow.DataType {
+	c := membersIn(values)
+	if c == nil || c.serial == 0 {
+		return arrow.Null
+	}
 	var fields []arrow.Field
 	for i := range c.fields {
 		if f := &c.fields[i]; f.seen > 0 {
@@ -88,4 +91,24 @@ func (t *Text) largestArray(at, depth int) (path []string, size int) {
 		more = more && err == nil
 	}
 	return path, size
+}
+
+// TakeUnread returns the paths of some members that no field has, in the records since its last call. It is empty only
+// if there were none.
+func (r *Records) TakeUnread() []string { return takeUnread(r.record, "") }
+
+// TakeUnread is like that of Records.
+func (p *Parser) TakeUnread() []string { return takeUnread(p.column, "") }
+
+func takeUnread(values column, prefix string) (paths []string) {
+	if c := membersIn(values); c != nil {
+		for _, name := range c.others {
+			paths = append(paths, prefix+name)
+		}
+		c.others, c.names = nil, c.names[:0] // an expected name would not be noted again
+		for i := range c.fields {
+			paths = append(paths, takeUnread(c.fields[i].column, prefix+c.fields[i].name+".")...)
+		}
+	}
+	return paths
 }

@@ -127,11 +127,6 @@ func (o *Object) Append(dst []byte, row int) (_ []byte, err error) {
 	return append(dst, '}'), nil
 }
 
-// newObject returns the encoder of a column of structs.
-func newObject(name string, t *arrow.StructType) *object {
-	return &object{Object: NewObject(t.Fields()), name: name, columns: make([]arrow.Array, t.NumFields())}
-}
-
 // object writes a column of structs.
 type object struct {
 	*Object

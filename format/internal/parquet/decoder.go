@@ -161,7 +161,6 @@ type plainStrings struct {
 }
 
 func (d *plainStrings) Decode(dst *flat.Values, n, most int) (int, error) {
-	have := len(dst.Offsets)
 	if n > d.left || n > len(d.data)/4 { // each string has its length before it
 		return 0, errPage
 	}
@@ -185,7 +184,6 @@ func (d *plainStrings) Decode(dst *flat.Values, n, most int) (int, error) {
 		data = data[4+size:]
 		dst.Offsets = append(dst.Offsets, int32(len(out)))
 	}
-	dst.Offsets = dst.Offsets[:have+i]
 	d.data, d.left, dst.Bytes = data, d.left-i, out
 	return i, nil
 }

@@ -96,8 +96,7 @@ func ReadFooter(data []byte, size int64, want func(*Footer) []int, hold func(byt
 		case 2:
 			f.Root, f.Columns = d.schema(take)
 		case 4:
-			copied := *d
-			groups = &copied
+			groups = new(*d)
 		case 5:
 			d.list(func() { d.keyValue(&meta) })
 		case 6:
@@ -273,7 +272,7 @@ func (r *groupReader) columnData(c *Chunk, wanted bool) {
 }
 
 func (d *decoder) statistics() Statistics {
-	var lo, hi, oldLo, oldHi []byte
+	var oldLo, oldHi []byte
 	s := Statistics{Nulls: -1}
 	d.structure(func(id int) {
 		switch id {
@@ -284,15 +283,14 @@ func (d *decoder) statistics() Statistics {
 		case 3:
 			s.Nulls = d.int64()
 		case 5:
-			hi = d.binary()
+			s.Max = d.binary()
 		case 6:
-			lo = d.binary()
+			s.Min = d.binary()
 		case 7, 8:
 			s.Loose = !d.bool() || s.Loose
 		}
 	})
-	s.Min, s.Max = lo, hi
-	if lo == nil && hi == nil {
+	if s.Min == nil && s.Max == nil {
 		s.Min, s.Max, s.Old = oldLo, oldHi, true
 	}
 	return s

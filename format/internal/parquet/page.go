@@ -85,7 +85,7 @@ func (d *decoder) pageDetail(h *PageHeader, kind, field int) {
 	switch {
 	case field == 1:
 		h.Values = int(int32(d.count()))
-	case field == 2 && kind != 8:
+	case field == 2 && kind != 8, field == 4 && kind == 8:
 		h.Encoding = Encoding(d.int32())
 	case field == 3 && kind == 5:
 		h.DefEncoding = Encoding(d.int32())
@@ -93,8 +93,6 @@ func (d *decoder) pageDetail(h *PageHeader, kind, field int) {
 		h.RepEncoding = Encoding(d.int32())
 	case field == 3 && kind == 8:
 		h.Rows = int(int32(d.count()))
-	case field == 4 && kind == 8:
-		h.Encoding = Encoding(d.int32())
 	case field == 5 && kind == 8:
 		h.DefBytes = int(int32(d.count()))
 	case field == 6 && kind == 8:

@@ -120,6 +120,13 @@ func (n *Node) Width() int {
 	}
 }
 
+// Once returns a repeated node as the element of a list.
+func (n *Node) Once() *Node {
+	once := *n
+	once.Repetition = Required
+	return &once
+}
+
 // IsGroup reports whether the node is a group rather than a column.
 func (n *Node) IsGroup() bool { return n.Column < 0 }
 

@@ -10,9 +10,6 @@ import (
 // Window decompresses a page of Snappy as it is read. Some writers put a whole column chunk into a page. In pieces, that stays in the processor's
 // cache, takes little memory, and is not decompressed beyond the last row that is needed.
 type Window struct {
-	// Allocate returns bytes with any content. It may be nil.
-	Allocate func(n int) []byte
-
 	block      snappyBlock
 	size, done int    // of the page, and how much of it was decompressed
 	buf        []byte // the last bytes of these
@@ -34,7 +31,7 @@ func (w *Window) Reset(src []byte, size int, hold func(bytes int) error) error {
 	if s <= 0 || declared != uint64(size) {
 		return decompressError(errSize)
 	}
-	*w = Window{Allocate: w.Allocate, block: snappyBlock{src: src, s: s, size: size}, size: size, buf: w.buf[:0], kept: w.kept, hold: hold, held: cap(w.buf)}
+	*w = Window{block: snappyBlock{src: src, s: s, size: size}, size: size, buf: w.buf[:0], kept: w.kept, hold: hold, held: cap(w.buf)}
 	return hold(w.held)
 }
 
@@ -90,13 +87,10 @@ func (w *Window) allocate(size int) ([]byte, error) {
 		return nil, err
 	}
 	w.held = max(w.held, size)
-	if w.Allocate != nil {
-		buf := w.Allocate(size)[:0]
-		more := max(cap(buf)-w.held, 0)
-		w.held += more
-		return buf, w.hold(more)
-	}
-	return bufpool.Unzeroed(size)[:0], nil
+	buf := bufpool.Get(size)[:0]
+	more := max(cap(buf)-w.held, 0)
+	w.held += more
+	return buf, w.hold(more)
 }
 
 // Discard skips bytes that Peek has returned.

@@ -17,7 +17,7 @@ func Probe(ctx context.Context, name string, format Format, o *Options) (_ *prob
 	if o.Err != nil {
 		return nil, Errorf("%w", o.Err)
 	}
-	snapshot, err := format.open(ctx, name, "")
+	snapshot, err := checked(format(ctx, name, ""))
 	if err != nil {
 		return nil, named(name, err)
 	}

@@ -52,9 +52,9 @@ func (p *projection) present(f *Field, stored *parquet.Node) *parquet.Node {
 	case f.Kind == List && n.Repetition == parquet.Repeated: // without a group around it
 		n = *n.Declared
 		n.Repetition, n.MaxDef, n.MaxRep = parquet.Required, stored.MaxDef-1, stored.MaxRep-1
-		p.repeat(&n, f, once(stored))
+		p.repeat(&n, f, stored.Once())
 	case f.Kind == List && wraps && parquet.IsElement(stored, n.Children[0]):
-		p.repeat(&n, f, once(n.Children[0]))
+		p.repeat(&n, f, n.Children[0].Once())
 	case (f.Kind == List || f.Kind == Map) && wraps && len(n.Children[0].Children) == len(f.Fields):
 		p.repeat(&n, f, n.Children[0].Children...)
 	case f.Kind == Struct && n.IsGroup() && len(f.Fields) > 0:
@@ -63,13 +63,6 @@ func (p *projection) present(f *Field, stored *parquet.Node) *parquet.Node {
 		f.Kind < Variant && !n.IsGroup() && n.Logical.Kind == parquet.Plain && n.Type == n.Declared.Type && n.Width() == n.Declared.Width():
 		n.Logical = n.Declared.Logical // some writers leave the annotation to the table
 	}
-	return &n
-}
-
-// once returns a repeated node as the element of a list.
-func once(repeated *parquet.Node) *parquet.Node {
-	n := *repeated
-	n.Repetition = parquet.Required
 	return &n
 }
 

@@ -1,11 +1,13 @@
 package table
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -177,11 +179,7 @@ func sharing(targets []*target) map[int][]*target {
 
 // oldest returns the least sequence number of one or more targets.
 func oldest(targets []*target) int64 {
-	least := targets[0].Sequence
-	for _, t := range targets {
-		least = min(least, t.Sequence)
-	}
-	return least
+	return slices.MinFunc(targets, func(a, b *target) int { return cmp.Compare(a.Sequence, b.Sequence) }).Sequence
 }
 
 func (r *reader) BytesRead() int64 { return r.read + r.Reader.BytesRead() }

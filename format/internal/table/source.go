@@ -108,7 +108,7 @@ func (s *tableSource) scannerFor(schema Schema) tablescan.Scanner {
 func (s *tableSource) list(ctx context.Context, r exec.TableRequest) (out exec.TableListing, err error) {
 	defer func() { err = named(r.Name, err) }()
 	name := cmp.Or(s.fileURL, r.Name)
-	snapshot, err := s.format.open(ctx, name, r.At)
+	snapshot, err := checked(s.format(ctx, name, r.At))
 	if fault.ClassOf(err) == fault.Permanent {
 		if is, unknown := storage.TableFormat(ctx, name); unknown == nil && is != "" && is+".Read" != s.op {
 			err = fmt.Errorf("%w; the directory has a table for %s.Read", err, is)
@@ -140,10 +140,6 @@ func (s *tableSource) list(ctx context.Context, r exec.TableRequest) (out exec.T
 		Revisions: scan.trail.revisions,
 		Applied:   scan.trail.applied,
 	}, err
-}
-
-func (f Format) open(ctx context.Context, name, at string) (*Snapshot, error) {
-	return checked(f(ctx, name, at))
 }
 
 func checked(snapshot *Snapshot, err error) (*Snapshot, error) {

@@ -114,25 +114,20 @@ type Loaded struct {
 }
 
 // Load asks the catalog for the table. It retries transient failures as the stores do.
-func (t *Table) Load(ctx context.Context) (Loaded, error) { return t.loadWith(ctx, t.storeOptions) }
+func (t *Table) Load(ctx context.Context) (Loaded, error) { return t.loadWith(ctx, false) }
 
 // LoadToWrite is Load with the options for encrypting new files. Readers need none, so their plans stay small.
-func (t *Table) LoadToWrite(ctx context.Context) (Loaded, error) {
-	return t.loadWith(ctx, func(r *result) (url.Values, error) {
-		options, err := t.storeOptions(r)
-		if err != nil {
-			return nil, err
-		}
-		return options, r.addEncryption(options)
-	})
-}
+func (t *Table) LoadToWrite(ctx context.Context) (Loaded, error) { return t.loadWith(ctx, true) }
 
-func (t *Table) loadWith(ctx context.Context, optionsOf func(*result) (url.Values, error)) (Loaded, error) {
+func (t *Table) loadWith(ctx context.Context, encryption bool) (Loaded, error) {
 	r, err := t.load(ctx, "")
 	if err != nil {
 		return Loaded{}, err
 	}
-	options, err := optionsOf(r)
+	options, err := t.storeOptions(r)
+	if err == nil && encryption {
+		err = r.addEncryption(options)
+	}
 	if err != nil {
 		return Loaded{}, t.fail(err)
 	}
