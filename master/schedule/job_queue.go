@@ -102,8 +102,8 @@ func (q *queue) load() int {
 // shared returns how many of the slots that all jobs compete for the job fills.
 func (q *queue) shared() int { return max(q.running-q.dedicated, 0) }
 
-// compare orders the jobs of one user by who gets the next slot. If the user has a limit, they compete for that, with attempts of all kinds.
-func (q *queue) compare(r *queue) int {
+// Compare orders the jobs of one user by who gets the next slot. If the user has a limit, they compete for that, with attempts of all kinds.
+func (q *queue) Compare(r *queue) int {
 	own, other := q.load(), r.load()
 	if q.user.maxSlots > 0 {
 		own, other = q.running, r.running

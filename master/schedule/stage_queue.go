@@ -69,7 +69,7 @@ func (l *stageQueue) wake(q *queue, s *state.Stage) time.Time {
 // taskIndex is a task of the stage. The lowest one is retried first.
 type taskIndex int
 
-func (i taskIndex) compare(other taskIndex) int { return cmp.Compare(i, other) }
+func (i taskIndex) Compare(other taskIndex) int { return cmp.Compare(i, other) }
 
 // wait is a task that must not be tried before a time.
 type wait struct {
@@ -77,6 +77,6 @@ type wait struct {
 	index int
 }
 
-func (w wait) compare(other wait) int {
+func (w wait) Compare(other wait) int {
 	return cmp.Or(w.until.Compare(other.until), cmp.Compare(w.index, other.index))
 }

@@ -33,7 +33,7 @@ func (u *user) compare(v *user) int {
 // yieldsLastSlot reports whether the last slot within a user's limit is due to a job without labels.
 func (s *Scheduler) yieldsLastSlot(q *queue) bool {
 	return q.user.running == q.user.maxSlots-1 &&
-		slices.ContainsFunc(q.user.jobs, func(r *queue) bool { return !r.hasLabels && r.compare(q) < 0 && s.competes(r) })
+		slices.ContainsFunc(q.user.jobs, func(r *queue) bool { return !r.hasLabels && r.Compare(q) < 0 && s.competes(r) })
 }
 
 // groupByUser returns the owners of jobs whose queues are up to date.
