@@ -13,6 +13,7 @@ import (
 var (
 	qualified = regexp.MustCompile(`\b(engine|agg|sketch|graph|minhash|httpcall|local|fault|connector|connectortest|postgres|` +
 		`[a-z]+io|iceberg|delta|source|sink)\.[A-Z]\w*`)
+	notOurs   = regexp.MustCompile(`^(bufio|fixedio)\.`) // fixedio is the manual's example of a user's format
 	olderForm = regexp.MustCompile(`\bengine\.((Left|Right|Full|Semi|Anti)?Join|Sum|Min|Max|Mean|Reduce|Aggregate)\b`)
 )
 
@@ -21,7 +22,7 @@ func TestNamesExist(t *testing.T) {
 	declared := declarations(t)
 	for page, text := range files(t, "*.md") {
 		for _, name := range qualified.FindAllString(text, -1) {
-			if !declared[name] && !strings.HasPrefix(name, "bufio.") {
+			if !declared[name] && !notOurs.MatchString(name) {
 				t.Errorf("%s uses %s, which does not exist", page, name)
 			}
 		}
