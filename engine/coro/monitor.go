@@ -1,6 +1,9 @@
 package coro
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // report is what the monitor says about a coroutine whose runner it has replaced.
 type report struct {
@@ -34,7 +37,8 @@ func (s *Scheduler) monitor() {
 func (s *Scheduler) checkRunners() (sleep time.Duration, reports []report) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for !s.busyLocked() && s.mu.phase != ended {
+	busy := func(r *runner) bool { return r.current != nil }
+	for !slices.ContainsFunc(s.mu.runners, busy) && s.mu.phase != ended {
 		s.mu.asleep = true
 		s.mu.awake.Wait()
 	}
@@ -63,15 +67,6 @@ func (s *Scheduler) checkRunners() (sleep time.Duration, reports []report) {
 		}
 	}
 	return sleep, reports
-}
-
-func (s *Scheduler) busyLocked() bool {
-	for _, r := range s.mu.runners {
-		if r.current != nil {
-			return true
-		}
-	}
-	return false
 }
 
 // replaceLocked gives the permit of a runner whose coroutine does not yield to a new runner.

@@ -1,6 +1,7 @@
 package coro
 
 import (
+	"container/heap"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -103,7 +104,7 @@ func (j *job) stage(stage int) *stageQueue {
 // runQueue holds the ready coroutines of all jobs.
 type runQueue struct {
 	jobs map[string]*job // those with live coroutines
-	heap []*job          // those with ready coroutines; the least used first
+	heap jobHeap         // those with ready coroutines; the least used first
 	// floor is the greatest virtual runtime of any job at the time when it was picked, and a picked job has the least of all. A job that
 	// enters the heap is raised to the floor, so it gets no credit for the time that it was away. It can't be far above the floor: since it
 	// was picked, it has used at most one turn on each runner.
@@ -151,9 +152,7 @@ func (q *runQueue) push(c *Coroutine, goesOn bool) {
 	j.ready++
 	if j.ready == 1 {
 		j.used = max(j.used, q.floor)
-		j.index = len(q.heap)
-		q.heap = append(q.heap, j)
-		q.up(j.index)
+		heap.Push(&q.heap, j)
 	}
 }
 
@@ -172,12 +171,7 @@ func (q *runQueue) pop(random *rand.Rand) *Coroutine {
 	q.floor = max(q.floor, j.used)
 	j.ready--
 	if j.ready == 0 {
-		last := len(q.heap) - 1
-		q.heap[0] = q.heap[last]
-		q.heap[0].index = 0
-		q.heap[last] = nil
-		q.heap = q.heap[:last]
-		q.down(0)
+		heap.Pop(&q.heap)
 	}
 	if j.cancelled.count > 0 {
 		return j.cancelled.pop(random)
@@ -196,38 +190,30 @@ func (q *runQueue) charge(c *Coroutine, nanos int64) {
 	c.used += max(nanos, 1)
 	j.used += max(nanos, 1)
 	if j.ready > 0 {
-		q.down(j.index)
+		heap.Fix(&q.heap, j.index)
 	}
 }
 
-func (q *runQueue) up(i int) {
-	for i > 0 {
-		parent := (i - 1) / 2
-		if q.heap[parent].used <= q.heap[i].used {
-			return
-		}
-		q.swap(i, parent)
-		i = parent
-	}
+// jobHeap is a heap.Interface that keeps job.index up to date.
+type jobHeap []*job
+
+func (h jobHeap) Len() int           { return len(h) }
+func (h jobHeap) Less(i, k int) bool { return h[i].used < h[k].used }
+
+func (h jobHeap) Swap(i, k int) {
+	h[i], h[k] = h[k], h[i]
+	h[i].index, h[k].index = i, k
 }
 
-func (q *runQueue) down(i int) {
-	for {
-		least := i
-		for child := 2*i + 1; child <= 2*i+2 && child < len(q.heap); child++ {
-			if q.heap[child].used < q.heap[least].used {
-				least = child
-			}
-		}
-		if least == i {
-			return
-		}
-		q.swap(i, least)
-		i = least
-	}
+func (h *jobHeap) Push(x any) {
+	j := x.(*job)
+	j.index = len(*h)
+	*h = append(*h, j)
 }
 
-func (q *runQueue) swap(i, k int) {
-	q.heap[i], q.heap[k] = q.heap[k], q.heap[i]
-	q.heap[i].index, q.heap[k].index = i, k
+func (h *jobHeap) Pop() any {
+	n := len(*h) - 1
+	last := (*h)[n]
+	*h = slices.Delete(*h, n, n+1)
+	return last
 }
