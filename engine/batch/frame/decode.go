@@ -20,11 +20,11 @@ const metadataV5 = 4
 // Decode verifies b, which must be exactly one frame, and returns its record. The record's columns are views of b: the caller must never
 // change or reuse it. Offsets in an error count from the start of b.
 func Decode(b []byte, schema *arrow.Schema) (arrow.Record, error) {
-	h, payload, err := split(b)
+	payload, rows, err := Payload(b)
 	if err != nil {
 		return nil, err
 	}
-	return h.decode(payload, 0, schema)
+	return decodeAt(payload, rows, 0, schema)
 }
 
 // Verify checks that b is exactly one frame, as it was written. It needs no schema and does not examine the columns.
@@ -35,37 +35,25 @@ func Verify(b []byte) error {
 
 // Payload is Verify, and returns the frame's payload and the number of its rows.
 func Payload(b []byte) (payload []byte, rows int, err error) {
-	h, payload, err := split(b)
+	h, err := parseHeader(b, 0)
 	if err != nil {
 		return nil, 0, err
+	}
+	payload = b[HeaderBytes:]
+	switch {
+	case h.kind != kindBatch:
+		return nil, 0, corrupt(0, "an end mark where a frame should be")
+	case len(payload) < h.length:
+		return nil, 0, cut(0, "payload")
+	case len(payload) > h.length:
+		return nil, 0, corrupt(int64(HeaderBytes+h.length), "more bytes than the frame has")
 	}
 	return payload, h.rows, h.verify(payload, 0)
 }
 
-// split returns the header and the payload of b, which is exactly one frame.
-func split(b []byte) (header, []byte, error) {
-	h, err := parseHeader(b, 0)
-	if err != nil {
-		return header{}, nil, err
-	}
-	payload := b[HeaderBytes:]
-	switch {
-	case h.kind != kindBatch:
-		return header{}, nil, corrupt(0, "an end mark where a frame should be")
-	case len(payload) < h.length:
-		return header{}, nil, cut(0, "payload")
-	case len(payload) > h.length:
-		return header{}, nil, corrupt(int64(HeaderBytes+h.length), "more bytes than the frame has")
-	}
-	return h, payload, nil
-}
-
-// decode verifies payload, which is at offset in the stream, and builds the record over it.
-func (h header) decode(payload []byte, offset int64, schema *arrow.Schema) (arrow.Record, error) {
-	if err := h.verify(payload, offset); err != nil {
-		return nil, err
-	}
-	rec, err := DecodePayload(payload, h.rows, schema)
+// decodeAt is DecodePayload for the frame at an offset of a stream.
+func decodeAt(payload []byte, rows int, offset int64, schema *arrow.Schema) (arrow.Record, error) {
+	rec, err := DecodePayload(payload, rows, schema)
 	if err != nil {
 		return nil, corrupt(offset, err.Error())
 	}

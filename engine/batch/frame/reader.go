@@ -56,7 +56,10 @@ func (r *Reader) next() (arrow.Record, error) {
 	if h.kind == kindEnd {
 		return nil, r.end(h, payload, at)
 	}
-	rec, err := h.decode(payload, at, r.schema)
+	if err := h.verify(payload, at); err != nil {
+		return nil, err
+	}
+	rec, err := decodeAt(payload, h.rows, at, r.schema)
 	if err != nil {
 		return nil, err
 	}

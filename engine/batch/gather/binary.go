@@ -115,5 +115,3 @@ func (c *binary) reset() {
 	c.valid.reset()
 	c.offsets, c.values = c.offsets[:0], c.values[:0]
 }
-
-func (c *binary) free() { *c = binary{dt: c.dt} }

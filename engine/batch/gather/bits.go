@@ -117,13 +117,11 @@ func (v *validity) appendRange(valid []byte, bit, n int) {
 }
 
 // bytes returns the length of the buffer. A bitmap without a null is left out.
-func (v *validity) bytes() int64 { return int64(len(v.buffer())) }
-
-func (v *validity) buffer() []byte {
+func (v *validity) bytes() int64 {
 	if v.nulls == 0 {
-		return nil
+		return 0
 	}
-	return v.bits
+	return int64(len(v.bits))
 }
 
 func (v *validity) capacity() int64 { return int64(cap(v.bits)) }
@@ -141,7 +139,6 @@ func (v *validity) new(dt arrow.DataType, children []arrow.ArrayData, buffers ..
 }
 
 func (v *validity) reset() { *v = validity{bitmap: bitmap{bits: v.bits[:0]}} }
-func (v *validity) free()  { *v = validity{} }
 
 // boolean is a Boolean column.
 type boolean struct {
@@ -171,5 +168,3 @@ func (c *boolean) reset() {
 	c.valid.reset()
 	c.values = bitmap{bits: c.values.bits[:0]}
 }
-
-func (c *boolean) free() { *c = boolean{} }

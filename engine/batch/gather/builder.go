@@ -96,7 +96,9 @@ func (b *Builder) Reset() {
 
 // Free drops the rows and the memory.
 func (b *Builder) Free() {
-	b.columns.free()
+	for i := range b.columns {
+		b.columns[i] = newColumn(b.schema.Field(i).Type)
+	}
 	b.rows = 0
 }
 
@@ -109,7 +111,6 @@ type column interface {
 	rowBytes() int64
 	data() arrow.ArrayData
 	reset()
-	free()
 }
 
 // columns are those of a record, or the fields of a struct.
@@ -151,12 +152,6 @@ func (all columns) capacity() (n int64) {
 func (all columns) reset() {
 	for _, c := range all {
 		c.reset()
-	}
-}
-
-func (all columns) free() {
-	for _, c := range all {
-		c.free()
 	}
 }
 

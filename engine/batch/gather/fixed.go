@@ -45,8 +45,6 @@ func (c *fixed[W]) reset() {
 	c.values = c.values[:0]
 }
 
-func (c *fixed[W]) free() { *c = fixed[W]{dt: c.dt} }
-
 func width64[W any]() int64 {
 	var w W
 	return int64(unsafe.Sizeof(w))

@@ -64,11 +64,6 @@ func (c *list) reset() {
 	c.child.reset()
 }
 
-func (c *list) free() {
-	c.child.free()
-	*c = list{dt: c.dt, child: c.child}
-}
-
 // fixedList is a FixedSizeList column.
 type fixedList struct {
 	dt    *arrow.FixedSizeListType
@@ -110,11 +105,6 @@ func (c *fixedList) reset() {
 	c.child.reset()
 }
 
-func (c *fixedList) free() {
-	c.child.free()
-	*c = fixedList{dt: c.dt, child: c.child}
-}
-
 // structure is a Struct column.
 type structure struct {
 	dt       arrow.DataType
@@ -147,9 +137,4 @@ func (c *structure) data() arrow.ArrayData {
 func (c *structure) reset() {
 	c.valid.reset()
 	c.children.reset()
-}
-
-func (c *structure) free() {
-	c.valid.free()
-	c.children.free()
 }
