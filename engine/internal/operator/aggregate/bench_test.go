@@ -8,6 +8,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/sys/machine"
 )
 
 // BenchmarkCombine sums values by key before the shuffle: with keys that do not repeat, with keys that come eight times, and with
@@ -44,7 +45,7 @@ func benchmarkCombine[K any](b *testing.B, keys []K) {
 		records[i] = batch.KV[K, int64]{Key: k, Value: 1}
 	}
 	optest.OnCoroutine(b, func(t *exec.Task) error {
-		before := optest.CPUTime()
+		before := machine.CPUTime()
 		for b.Loop() {
 			s := Combine(t, &discardPort{}, 32, x)
 			optest.Send(s, records...)
@@ -52,7 +53,7 @@ func benchmarkCombine[K any](b *testing.B, keys []K) {
 				return err
 			}
 		}
-		b.ReportMetric(float64(optest.CPUTime()-before)/float64(b.N*len(keys)), "cpu-ns/record")
+		b.ReportMetric(float64(machine.CPUTime()-before)/float64(b.N*len(keys)), "cpu-ns/record")
 		return nil
 	})
 }
@@ -72,14 +73,14 @@ func benchmarkAggregate[K any](b *testing.B, keys []K, ordered bool, shareBytes 
 	}
 	records := optest.Batches(b, codec, encoded)
 	optest.OnCoroutineWithin(b, shareBytes, func(t *exec.Task) error {
-		before := optest.CPUTime()
+		before := machine.CPUTime()
 		for b.Loop() {
 			t.Spill.(*optest.MemorySpill).Close()
 			if err := Pull(t, optest.Replay(records), x, ordered, exec.Stream{Consume: func(exec.Vector) bool { return true }}); err != nil {
 				return err
 			}
 		}
-		b.ReportMetric(float64(optest.CPUTime()-before)/float64(b.N*len(keys)), "cpu-ns/record")
+		b.ReportMetric(float64(machine.CPUTime()-before)/float64(b.N*len(keys)), "cpu-ns/record")
 		return nil
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/sys/machine"
 )
 
 // BenchmarkGroup groups values by key after the shuffle.
@@ -19,7 +20,7 @@ func benchmarkGroup[K any](b *testing.B, keys []K, ordered bool, shareBytes int6
 	}
 	records := optest.Batches(b, codec, keys)
 	optest.OnCoroutineWithin(b, shareBytes, func(t *exec.Task) error {
-		sum, before := int64(0), optest.CPUTime()
+		sum, before := int64(0), machine.CPUTime()
 		for b.Loop() {
 			t.Spill.(*optest.MemorySpill).Close()
 			err := GroupOf(t, optest.Replay(records), codec, ordered, func(_ K, values iter.Seq[int64]) {
@@ -31,7 +32,7 @@ func benchmarkGroup[K any](b *testing.B, keys []K, ordered bool, shareBytes int6
 				return err
 			}
 		}
-		b.ReportMetric(float64(optest.CPUTime()-before)/float64(b.N*len(keys)), "cpu-ns/record")
+		b.ReportMetric(float64(machine.CPUTime()-before)/float64(b.N*len(keys)), "cpu-ns/record")
 		return nil
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/sys/machine"
 )
 
 // BenchmarkJoin joins records with keys that do not repeat, with keys that repeat on the left or on both sides, and with a few keys
@@ -50,13 +51,13 @@ func benchmarkJoin(b *testing.B, left, right []int64) {
 	optest.OnCoroutine(b, func(t *exec.Task) error {
 		pairs, sum := 0, int64(0)
 		j := JoinOf[int64, int64]{Codec: codec, Pair: func(_, v, w *int64) bool { pairs++; sum += *v ^ *w; return true }}
-		before := optest.CPUTime()
+		before := machine.CPUTime()
 		for b.Loop() {
 			if err := j.Run(t, optest.Replay(lefts), optest.Replay(rights)); err != nil {
 				return err
 			}
 		}
-		b.ReportMetric(float64(optest.CPUTime()-before)/float64(pairs), "cpu-ns/pair")
+		b.ReportMetric(float64(machine.CPUTime()-before)/float64(pairs), "cpu-ns/pair")
 		return nil
 	})
 }

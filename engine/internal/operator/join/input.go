@@ -44,18 +44,27 @@ func (m taskMemory) Take(bytes int64) bool {
 
 func (m taskMemory) Give(bytes int64) { m.task.Share.Give(bytes) }
 
-// fill reads one more batch into memory. It returns false if the memory is refused, but keeps the batch.
-func (in *joinInput) fill() (granted bool, err error) {
+// read reads one more batch into memory, unless the input ends, and returns its size.
+func (in *joinInput) read() (bytes int64, err error) {
 	rec, err := in.task.NextBatch(in.src)
 	if err == io.EOF { //nolint:errorlint // a wrapped io.EOF is damage, not the end of the input
 		in.ended = true
-		return true, nil
+		return 0, nil
 	}
 	if err != nil {
-		return false, err
+		return 0, err
 	}
-	in.keep(rec)
-	return in.take(batch.SizeOf(rec)), nil
+	bytes = batch.SizeOf(rec)
+	in.batches = append(in.batches, rec)
+	in.bytes += bytes
+	in.rows += rec.NumRows()
+	return bytes, nil
+}
+
+// fill reads a batch and takes its memory. It returns false if that is refused, but keeps the batch.
+func (in *joinInput) fill() (granted bool, err error) {
+	bytes, err := in.read()
+	return err == nil && (in.ended || in.take(bytes)), err
 }
 
 // fillAll reads all batches into memory, or returns errNoMemory.
@@ -69,13 +78,6 @@ func (in *joinInput) fillAll() error {
 		}
 	}
 	return nil
-}
-
-// keep adds a batch to those in memory.
-func (in *joinInput) keep(rec arrow.Record) {
-	in.batches = append(in.batches, rec)
-	in.bytes += batch.SizeOf(rec)
-	in.rows += rec.NumRows()
 }
 
 // fillBoth reads two inputs into memory, always from the one that has read less, until one ends or the memory is refused.

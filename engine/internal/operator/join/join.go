@@ -85,8 +85,7 @@ func (j *Operator) run(t *exec.Task, left, right exec.Source, out *exec.Output) 
 	case granted && l.ended && l.take(j.tableBytes(leftSide, l.rows, l.bytes)-l.bytes):
 		return j.hash(t, leftSide, l, r, out)
 	default:
-		_, err := (&graceJoin{task: t, join: j, out: out}).run(l, r)
-		return err
+		return (&graceJoin{task: t, join: j, out: out}).run(l, r)
 	}
 }
 

@@ -1,8 +1,6 @@
 package join
 
 import (
-	"io"
-
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
@@ -28,8 +26,8 @@ func (p bucketPair) drop() {
 	p[rightSide].drop()
 }
 
-// run joins two inputs, of which some batches are in memory. It returns false if no more results are wanted.
-func (g *graceJoin) run(l, r *joinInput) (more bool, err error) {
+// run joins two inputs, of which some batches are in memory.
+func (g *graceJoin) run(l, r *joinInput) error {
 	defer func() { g.task.Share.Give(g.taken) }()
 	inputs := [2]*joinInput{l, r}
 	var sets [2]joinBucketSet
@@ -40,15 +38,15 @@ func (g *graceJoin) run(l, r *joinInput) (more bool, err error) {
 		in.ended = ended
 		in.release()
 		if err != nil {
-			return false, err
+			return err
 		}
 	}
 	if err := g.reserve(g.task.Share.Sure() / 2); err != nil {
-		return false, err
+		return err
 	}
 	for side, in := range inputs {
 		if err := g.split(&sets, side, in, bucketing{}, g.taken); err != nil {
-			return false, err
+			return err
 		}
 	}
 	return g.joinAll(&sets, 0)
@@ -83,23 +81,23 @@ func (g *graceJoin) reserve(n int64) error {
 	return err
 }
 
-// joinAll joins the pairs that a split has made, and deletes them. It returns false if no more results are wanted.
-func (g *graceJoin) joinAll(sets *[2]joinBucketSet, level int) (more bool, err error) {
+// joinAll joins the pairs that a split has made, and deletes them, until no more results are wanted.
+func (g *graceJoin) joinAll(sets *[2]joinBucketSet, level int) error {
 	for i := range sets[leftSide] {
 		pair := bucketPair{&sets[leftSide][i], &sets[rightSide][i]}
-		if more, err := g.joinPair(pair, level, i == hotBucket); err != nil || !more {
-			return false, err
+		if err := g.joinPair(pair, level, i == hotBucket); err != nil || !g.out.More() {
+			return err
 		}
 		pair.drop()
 	}
-	return true, nil
+	return nil
 }
 
 // joinPair joins one pair of buckets. If hot is true, all their keys have the same hash.
-func (g *graceJoin) joinPair(pair bucketPair, level int, hot bool) (more bool, err error) {
+func (g *graceJoin) joinPair(pair bucketPair, level int, hot bool) error {
 	l, r := pair[leftSide], pair[rightSide]
 	if l.rows+r.rows == 0 {
-		return true, nil
+		return nil
 	}
 	side := rightSide
 	if g.join.tableBytes(leftSide, l.rows, l.bytes) < g.join.tableBytes(rightSide, r.rows, r.bytes) {
@@ -107,14 +105,14 @@ func (g *graceJoin) joinPair(pair bucketPair, level int, hot bool) (more bool, e
 	}
 	build, reading := pair[side], max(l.readBytes, r.readBytes)
 	if err := g.reserve(2 * reading); err != nil { // for large records: a chunk has at least one batch
-		return false, err
+		return err
 	}
 	switch room := g.taken - reading; {
 	case build.rows == 0 || g.join.tableBytes(side, build.rows, build.bytes) <= room:
 		defer g.countOnce(pair)()
 		src := build.open()
 		defer src.Close()
-		return g.probe(side, &joinInput{task: g.task, memory: g.task.Share, src: src, rows: build.rows}, pair, false)
+		return g.probe(g.join, side, &joinInput{task: g.task, memory: g.task.Share, src: src, rows: build.rows}, pair)
 	case hot:
 		return g.joinChunks(pair, room)
 	default:
@@ -129,63 +127,56 @@ func (g *graceJoin) countOnce(pair bucketPair) (end func()) {
 }
 
 // splitAndJoin joins a pair by splitting it.
-func (g *graceJoin) splitAndJoin(pair bucketPair, by bucketing, room int64) (more bool, err error) {
+func (g *graceJoin) splitAndJoin(pair bucketPair, by bucketing, room int64) error {
 	var sets [2]joinBucketSet
 	for side := range pair {
 		src := pair[side].open()
 		defer src.Close()
 		if err := g.split(&sets, side, src, by, room); err != nil {
-			return false, err
+			return err
 		}
 	}
 	pair.drop()
 	return g.joinAll(&sets, by.level)
 }
 
-// probe joins some records of one side with the other side of a pair, and releases them.
-func (g *graceJoin) probe(side int, build *joinInput, pair bucketPair, chunk bool) (more bool, err error) {
+// probe applies a join to some records of one side and the other side of a pair, and releases these records.
+func (g *graceJoin) probe(j *Operator, side int, build *joinInput, pair bucketPair) error {
 	defer build.release()
 	src := pair[1-side].open()
 	defer src.Close()
-	j := g.join
-	if chunk {
-		j = j.ofChunk(side)
-	}
-	err = j.hash(g.task, side, build, src, g.out)
-	return err == nil && g.out.More(), err
+	return j.hash(g.task, side, build, src, g.out)
 }
 
 // joinChunks joins a pair of which no side fits into room. Each chunk of the left records meets all right ones. That does not tell
 // which right records have no match, so if these are wanted, the sides then change places.
-func (g *graceJoin) joinChunks(pair bucketPair, room int64) (more bool, err error) {
+func (g *graceJoin) joinChunks(pair bucketPair, room int64) error {
 	defer g.countOnce(pair)()
-	if more, err = g.chunksOf(leftSide, pair, room); err != nil || !more || !g.join.Alone[rightSide] {
-		return more, err
+	if err := g.chunksOf(leftSide, pair, room); err != nil || !g.out.More() || !g.join.Alone[rightSide] {
+		return err
 	}
 	return g.chunksOf(rightSide, pair, room)
 }
 
-func (g *graceJoin) chunksOf(side int, pair bucketPair, room int64) (more bool, err error) {
+func (g *graceJoin) chunksOf(side int, pair bucketPair, room int64) error {
 	src := pair[side].open()
 	defer src.Close()
 	for ended := false; !ended; {
-		chunk := &joinInput{task: g.task, memory: g.task.Share, ended: true}
-		for !ended && (chunk.rows == 0 || g.join.tableBytes(side, chunk.rows, chunk.bytes) < room/2) { // the next batch may double the table
-			rec, err := g.task.NextBatch(src)
-			if ended = err == io.EOF; err != nil && !ended { //nolint:errorlint // a wrapped io.EOF is damage, not the end of the input
+		chunk := &joinInput{task: g.task, memory: g.task.Share, src: src}
+		// The next batch may double the table.
+		for !chunk.ended && (chunk.rows == 0 || g.join.tableBytes(side, chunk.rows, chunk.bytes) < room/2) {
+			if _, err := chunk.read(); err != nil {
 				chunk.release()
-				return false, err
-			}
-			if !ended {
-				chunk.keep(rec)
+				return err
 			}
 		}
+		ended, chunk.ended = chunk.ended, true // the rest of src is for later chunks
 		if chunk.rows == 0 {
 			break
 		}
-		if more, err := g.probe(side, chunk, pair, true); err != nil || !more {
-			return false, err
+		if err := g.probe(g.join.ofChunk(side), side, chunk, pair); err != nil || !g.out.More() {
+			return err
 		}
 	}
-	return true, nil
+	return nil
 }

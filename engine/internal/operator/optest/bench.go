@@ -8,7 +8,6 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
-	"golang.org/x/sys/unix"
 
 	"fletch/engine/batch"
 )
@@ -27,15 +26,6 @@ func Batches[K any](b *testing.B, codec *batch.Codec[batch.KV[K, int64]], keys [
 		records = append(records, builder.Record())
 	}
 	return records
-}
-
-// CPUTime returns the CPU time of this process in nanoseconds. Other processes disturb it less than a clock.
-func CPUTime() int64 {
-	var r unix.Rusage
-	if err := unix.Getrusage(unix.RUSAGE_SELF, &r); err != nil {
-		panic(err)
-	}
-	return r.Utime.Nano() + r.Stime.Nano()
 }
 
 // ReadBenchmark measures an operator that reads records with the given keys after a shuffle.

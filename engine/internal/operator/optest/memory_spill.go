@@ -31,9 +31,7 @@ type MemorySpill struct {
 
 // Close deletes all runs, as the end of an attempt does.
 func (s *MemorySpill) Close() {
-	for _, rec := range s.held {
-		rec.Release()
-	}
+	exec.ReleaseAll(s.held)
 	s.held = nil
 }
 

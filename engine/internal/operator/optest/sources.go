@@ -86,9 +86,7 @@ func (s *ending) Next() (arrow.Record, error) {
 func (s *ending) Position(int) string { return "nowhere" }
 
 func (s *ending) Close() error {
-	for _, rec := range s.records {
-		rec.Release()
-	}
+	exec.ReleaseAll(s.records)
 	*s.closed++
 	return nil
 }

@@ -26,7 +26,8 @@ func GroupByDirectory(t *exec.Task, src exec.Source, schema *arrow.Schema, rows 
 		return err
 	}
 	s := &directorySorter{task: t, buckets: buckets, numbers: map[string]uint32{}, runs: spill.NewList(t, rows)}
-	defer s.release()
+	defer s.runs.Drop()
+	defer s.reset()
 	err = t.EachBatch(src, func(rec arrow.Record) error {
 		t.CountRows(int(rec.NumRows()))
 		return s.add(rec)
@@ -207,8 +208,3 @@ func nextOrNil(src exec.Source) (arrow.Record, error) {
 
 // directoryOf returns the directory of a batch whose rows all have the same one.
 func directoryOf(rec arrow.Record) string { return rec.Column(0).(*array.String).Value(0) }
-
-func (s *directorySorter) release() {
-	s.reset()
-	s.runs.Drop()
-}
