@@ -141,10 +141,7 @@ func findAbandoned(ctx context.Context, tx session, id string) (names []string, 
 
 // dropAbandoned drops a staging table unless its job has renewed the lease or decided to commit since findAbandoned.
 func dropAbandoned(ctx context.Context, tx session, name string) error {
-	if err := lockName(ctx, tx, name); err != nil {
-		return err
-	}
-	s, err := findStagingNamed(ctx, tx, name)
+	s, err := lockStaging(ctx, tx, name)
 	if err != nil {
 		return err
 	}

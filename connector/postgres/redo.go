@@ -8,7 +8,7 @@ import (
 
 // findTargetOf returns the target of a run's commit. redo is nil for an ordinary run.
 func (s *sink) findTargetOf(ctx context.Context, tx session, run string, redo *connector.Redo) (*target, error) {
-	to, err := s.findTarget(ctx, tx)
+	to, err := s.findTarget(ctx, tx, writing)
 	if err != nil {
 		return nil, err
 	}

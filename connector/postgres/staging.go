@@ -70,12 +70,17 @@ func lockName(ctx context.Context, tx session, name string) error {
 	return err
 }
 
-// createStaging creates the table unless it exists. Its schema is that of the option StagingSchema, which may be empty.
-func createStaging(ctx context.Context, tx session, id, schema string, to *target) (staging, error) {
-	if err := lockName(ctx, tx, stagingName(id)); err != nil {
+// lockStaging is findStagingNamed for a transaction that may create or drop the table.
+func lockStaging(ctx context.Context, tx session, name string) (staging, error) {
+	if err := lockName(ctx, tx, name); err != nil {
 		return staging{}, err
 	}
-	if s, err := findStaging(ctx, tx, id); !errors.Is(err, errNoStaging) {
+	return findStagingNamed(ctx, tx, name)
+}
+
+// createStaging creates the table unless it exists. Its schema is that of the option StagingSchema, which may be empty.
+func createStaging(ctx context.Context, tx session, id, schema string, to *target) (staging, error) {
+	if s, err := lockStaging(ctx, tx, stagingName(id)); !errors.Is(err, errNoStaging) {
 		return s, err
 	}
 	place, err := chooseSchema(ctx, tx, schema, to.table)
@@ -182,10 +187,7 @@ func (s staging) winners() string {
 
 // dropStaging drops the table if it exists.
 func dropStaging(ctx context.Context, tx session, id string) error {
-	if err := lockName(ctx, tx, stagingName(id)); err != nil {
-		return err
-	}
-	s, err := findStaging(ctx, tx, id)
+	s, err := lockStaging(ctx, tx, stagingName(id))
 	if errors.Is(err, errNoStaging) {
 		return nil
 	} else if err != nil {

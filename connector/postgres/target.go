@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/jackc/pgx/v5"
-
 	"fletch/connector"
 )
 
@@ -28,11 +26,7 @@ type target struct {
 }
 
 // findTarget takes no lock, so a task that stages rows does not block changes of the table.
-func (s *sink) findTarget(ctx context.Context, tx session) (*target, error) {
-	return s.findTargetFor(ctx, tx, writing)
-}
-
-func (s *sink) findTargetFor(ctx context.Context, tx session, d direction) (to *target, err error) {
+func (s *sink) findTarget(ctx context.Context, tx session, d direction) (to *target, err error) {
 	to = &target{replace: s.replace}
 	if to.table, err = findTable(ctx, tx, s.table); err != nil {
 		return nil, err
@@ -60,7 +54,13 @@ func (s *sink) findTargetFor(ctx context.Context, tx session, d direction) (to *
 
 // bind finds the columns of the fields. A trigger before INSERT, for each row, or a rule may replace a NULL, and then the server decides.
 func (t *target) bind(ctx context.Context, tx session, fields []field, runColumn string, d direction) error {
-	rows, err := tx.Query(ctx, `
+	type attribute struct {
+		Name     string
+		Type     uint32
+		Modifier int32
+		NotNull  bool
+	}
+	attributes, err := structs[attribute](ctx, tx, `
 		SELECT attname::text, atttypid, atttypmod, attnotnull
 			AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid IN (`+t.members()+`) AND tgtype & 7 = 7)
 			AND NOT EXISTS (SELECT FROM pg_rewrite WHERE ev_class = $1)
@@ -68,18 +68,11 @@ func (t *target) bind(ctx context.Context, tx session, fields []field, runColumn
 	if err != nil {
 		return err
 	}
-	var (
-		h        heading
-		name     string
-		id       typeID
-		required bool
-	)
+	var h heading
 	notNull := map[string]bool{}
-	if _, err := pgx.ForEachRow(rows, []any{&name, &id.oid, &id.modifier, &required}, func() error {
-		h.names, h.types, notNull[name] = append(h.names, name), append(h.types, id), required
-		return nil
-	}); err != nil {
-		return err
+	for _, a := range attributes {
+		h.names, h.types = append(h.names, a.Name), append(h.types, typeID{a.Type, a.Modifier})
+		notNull[a.Name] = a.NotNull
 	}
 	t.columns, err = h.bind(ctx, tx, fields, d)
 	for i := range t.columns {

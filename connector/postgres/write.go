@@ -101,7 +101,7 @@ func (s *sink) effect() connector.Effect {
 func (s *sink) begin(ctx context.Context, id string) error {
 	var abandoned []string
 	err := s.step(ctx, func(tx session) error {
-		to, err := s.findTarget(ctx, tx)
+		to, err := s.findTarget(ctx, tx, writing)
 		if err != nil {
 			return err
 		}
@@ -133,7 +133,7 @@ func (s *sink) write(ctx context.Context, id string, record any, records func(fu
 			return err
 		}
 		r.Table = staged.oid
-		to, err := s.findTarget(ctx, tx)
+		to, err := s.findTarget(ctx, tx, writing)
 		if err == nil {
 			r.Schema, err = to.schema, staged.checkTypes(ctx, tx, to.columns)
 		}
@@ -149,7 +149,7 @@ func (s *sink) write(ctx context.Context, id string, record any, records func(fu
 func (s *sink) check(ctx context.Context, record any) (func() error, error) {
 	var to *target
 	err := s.transact(ctx, taskPatience, func(tx session) (err error) {
-		to, err = s.findTargetFor(ctx, tx, checking)
+		to, err = s.findTarget(ctx, tx, checking)
 		return err
 	})
 	if err != nil {
