@@ -13,17 +13,11 @@ import (
 // TestFolder checks that the folders in root, which must be empty, do what storage.Folder promises.
 func TestFolder(t *testing.T, root string) {
 	ctx := t.Context()
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	fill := func(below string, names ...string) storage.Folder {
 		f, err := storage.OpenFolder(ctx, root, below)
-		check(err)
+		must(t, err)
 		for _, name := range names {
-			check(f.Put(ctx, name, []byte("in "+below)))
+			must(t, f.Put(ctx, name, []byte("in "+below)))
 		}
 		return f
 	}
@@ -34,22 +28,22 @@ func TestFolder(t *testing.T, root string) {
 		t.Helper()
 		got := map[string]int64{}
 		for file, err := range f.List(ctx, prefix, func(name string) bool { return name != "a-unwanted" }) {
-			check(err)
+			must(t, err)
 			got[file.Name] = file.Size
 		}
 		if !maps.Equal(got, want) {
 			t.Errorf("the files that begin with %q are %v, want %v", prefix, got, want)
 		}
 	}
-	check(f.Put(ctx, "a-2", []byte("new")))
+	must(t, f.Put(ctx, "a-2", []byte("new")))
 	wantListed("a-", map[string]int64{"a-1": 10, "a-2": 3})
 	for size, want := range []string{"", "n", "ne", "new"} {
 		if got, err := f.Get(ctx, storage.Info{Name: "a-2", Size: int64(size)}); err != nil || string(got) != want {
 			t.Errorf("read %q, %v; want %q", got, err, want)
 		}
 	}
-	check(f.Delete(ctx, "a-1", "missing", "a-2"))
-	check(f.Delete(ctx, "a-1"))
+	must(t, f.Delete(ctx, "a-1", "missing", "a-2"))
+	must(t, f.Delete(ctx, "a-1"))
 	if _, err := f.Get(ctx, storage.Info{Name: "a-2", Size: 3}); !errors.Is(err, storage.ErrGone) {
 		t.Errorf("read a deleted file: %v", err)
 	}
@@ -60,17 +54,17 @@ func TestFolder(t *testing.T, root string) {
 	large := bytes.Repeat([]byte("0123456789"), 2<<20)
 	for name, end := range map[string]func(storage.FolderFile) error{"c-kept": storage.FolderFile.Commit, "c-discarded": storage.FolderFile.Discard} {
 		file, err := f.Create(name)
-		check(err)
+		must(t, err)
 		_, err = file.Write(large)
-		check(errors.Join(err, end(file)))
+		must(t, errors.Join(err, end(file)))
 	}
 	wantListed("c-", map[string]int64{"c-kept": int64(len(large))})
-	check(f.Remove(ctx, "c-")) // it is not empty
+	must(t, f.Remove(ctx, "c-")) // it is not empty
 	file, err := f.Open(ctx, "c-kept")
-	check(err)
+	must(t, err)
 	middle := make([]byte, 4)
 	_, err = file.ReadAt(middle, 15_000_003)
-	if check(errors.Join(err, file.Close())); string(middle) != "3456" {
+	if must(t, errors.Join(err, file.Close())); string(middle) != "3456" {
 		t.Errorf("read %q", middle)
 	}
 	if _, err := f.Open(ctx, "c-discarded"); !errors.Is(err, storage.ErrGone) {

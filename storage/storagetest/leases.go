@@ -33,10 +33,17 @@ func begin(t *testing.T, job string, loc plan.Location, shared bool) (storage.Ou
 		must(t, err)
 		return o, commit(t, o, job, job)
 	}
+	executor := stage(t, job, loc)
+	return adopt(t, job, loc), commit(t, executor, job, job)
+}
+
+// stage begins a job of a cluster, and returns the output of one of its executors.
+func stage(t *testing.T, job string, loc plan.Location) storage.Output {
+	t.Helper()
 	must(t, storage.Stage(job, loc))
 	executor, err := storage.JoinOutput(job, loc)
 	must(t, err)
-	return adopt(t, job, loc), commit(t, executor, job, job)
+	return executor
 }
 
 func adopt(t *testing.T, job string, loc plan.Location) storage.Output {

@@ -46,17 +46,12 @@ func testConsumes(t *testing.T, path string) {
 	publish(t, "words-3-0", loc, "two\n")
 	loser, err := storage.NewOutput("words-4-0", loc)
 	must(t, err)
-	if err := loser.Publish(commit(t, loser, "words-4-0", "two\n")); err == nil || !strings.Contains(err.Error(), "run it again") {
-		t.Errorf("a second job with the same files: %v", err)
-	}
+	wantSays(t, loser.Publish(commit(t, loser, "words-4-0", "two\n")), "run it again")
 	must(t, loser.Abort())
 	loc.Consumes = "-" // as in a job that has ended, which still has to be cleaned up
 	must(t, storage.Stage("words-5-0", loc))
-	invalid, err := storage.AdoptOutput("words-5-0", loc)
-	must(t, err)
-	if err := invalid.Publish(nil); err == nil || !strings.Contains(err.Error(), "is invalid") {
-		t.Errorf("a job with an invalid record: %v", err)
-	}
+	invalid := adopt(t, "words-5-0", loc)
+	wantSays(t, invalid.Publish(nil), "is invalid")
 	must(t, invalid.Abort())
 	wantNew(t, input, path, 0, 2)
 	want(t, path, "one\n", "plain\n", "two\n")

@@ -36,7 +36,7 @@ func attempt(job string, task, number int) string {
 	return fmt.Sprintf("%s_0.0_%d_1.%d", job[:strings.LastIndexByte(job, '-')], task, number)
 }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -67,12 +67,9 @@ func commitLines(t *testing.T, w *storage.PartWriter, text string) plan.Part {
 // publish runs a job of a cluster.
 func publish(t *testing.T, job string, loc plan.Location, texts ...string) {
 	t.Helper()
-	must(t, storage.Stage(job, loc))
-	executor, err := storage.JoinOutput(job, loc)
-	must(t, err)
+	executor := stage(t, job, loc)
 	parts := commit(t, executor, job, texts...)
-	master, err := storage.AdoptOutput(job, loc)
-	must(t, err)
+	master := adopt(t, job, loc)
 	must(t, master.Publish(parts))
 }
 
@@ -117,9 +114,7 @@ func testCluster(t *testing.T, path string) {
 	loc := at(path, plan.Create)
 	must(t, storage.Vacant(loc))
 	must(t, storage.Stage("words-1-0", loc))
-	must(t, storage.Stage("words-1-0", loc))
-	executor, err := storage.JoinOutput("words-1-0", loc)
-	must(t, err)
+	executor := stage(t, "words-1-0", loc)
 	parts := commit(t, executor, "words-1-0", "zero\n", "one\n", "two\n")
 	loser, err := executor.Create(attempt("words-1-0", 1, 2), 1)
 	must(t, err)
@@ -129,8 +124,7 @@ func testCluster(t *testing.T, path string) {
 	must(t, err)
 	wantNothing(t, path)
 	for range 2 {
-		master, err := storage.AdoptOutput("words-1-0", loc)
-		must(t, err)
+		master := adopt(t, "words-1-0", loc)
 		must(t, master.Publish(parts))
 		must(t, master.Abort())
 	}
@@ -175,9 +169,7 @@ func testQuarantine(t *testing.T, path string) {
 		if mode == plan.Replace {
 			texts, quarantined = nil, ""
 		}
-		must(t, storage.Stage(job, loc))
-		executor, err := storage.JoinOutput(job, loc)
-		must(t, err)
+		executor := stage(t, job, loc)
 		parts := commit(t, executor, job, job+"\n")
 		var quarantine []plan.Part
 		for task, n := range []int{2, 30_000, 1} {
@@ -196,8 +188,7 @@ func testQuarantine(t *testing.T, path string) {
 		}
 		texts = append(texts, job+"\n")
 		for range 2 {
-			master, err := storage.AdoptOutput(job, loc)
-			must(t, err)
+			master := adopt(t, job, loc)
 			must(t, master.Publish(parts, quarantine...))
 			want(t, path, texts...)
 			want(t, storage.QuarantineOf(path), quarantined)
@@ -217,8 +208,7 @@ func testReserved(t *testing.T, path string) {
 			t.Errorf("another job begins: %v", err)
 		}
 	}
-	master, err := storage.AdoptOutput("words-1-0", loc)
-	must(t, err)
+	master := adopt(t, "words-1-0", loc)
 	must(t, master.Abort())
 	publish(t, "words-2-0", loc, "text\n")
 	must(t, master.Abort())
@@ -228,14 +218,11 @@ func testReserved(t *testing.T, path string) {
 // testLateBegin repeats the begin and the commit of a job with an empty result of sink.By, after a later job has replaced its output.
 func testLateBegin(t *testing.T, path string) {
 	loc := at(path, plan.Replace)
-	must(t, storage.Stage("empty-1", loc))
-	executor, err := storage.JoinOutput("empty-1", loc)
-	must(t, err)
+	executor := stage(t, "empty-1", loc)
 	part, err := storage.NewDirectoryParts(executor, attempt("empty-1", 0, 1), 0).Commit()
 	must(t, err)
 	commit := func() error {
-		o, err := storage.AdoptOutput("empty-1", loc)
-		must(t, err)
+		o := adopt(t, "empty-1", loc)
 		return o.Publish([]plan.Part{part})
 	}
 	must(t, commit())

@@ -56,9 +56,7 @@ func (r Run) Location(t *testing.T, output string) plan.Location {
 func (r Run) Stage(t *testing.T, output string) (publish func() error) {
 	t.Helper()
 	loc := r.Location(t, output)
-	must(t, storage.Stage(r.Job, loc))
-	executor, err := storage.JoinOutput(r.Job, loc)
-	must(t, err)
+	executor := stage(t, r.Job, loc)
 	files := storage.NewDirectoryParts(executor, attempt(r.Job, 0, 1), 0)
 	for _, text := range r.Parts {
 		w, err := files.Create(path.Dir(text))

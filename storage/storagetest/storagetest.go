@@ -32,8 +32,7 @@ type file struct {
 	read *atomic.Int64
 }
 
-func (f file) Size() int64 { return f.Reader.Size() }
-func (file) Close() error  { return nil }
+func (file) Close() error { return nil }
 func (f file) ReadAt(p []byte, at int64) (int, error) {
 	if f.fail != nil {
 		return 0, f.fail
@@ -89,17 +88,12 @@ func Zip(t testing.TB, suffix string, texts ...[]byte) []byte {
 		var w io.WriteCloser = gzip.NewWriter(&out)
 		if suffix == ".zst" {
 			z, err := zstd.NewWriter(&out, zstd.WithEncoderConcurrency(1))
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			w = z
 		}
-		if _, err := w.Write(text); err != nil {
-			t.Fatal(err)
-		}
-		if err := w.Close(); err != nil {
-			t.Fatal(err)
-		}
+		_, err := w.Write(text)
+		must(t, err)
+		must(t, w.Close())
 	}
 	return out.Bytes()
 }
@@ -109,8 +103,6 @@ func Zip(t testing.TB, suffix string, texts ...[]byte) []byte {
 func ZipWindow(t testing.TB, window int, text []byte) []byte {
 	t.Helper()
 	z, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(window), zstd.WithSingleSegment(false))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return z.EncodeAll(text, nil)
 }

@@ -155,17 +155,13 @@ func testUpload(t *testing.T, c object.Client) {
 	for name, chunks := range map[string][][]byte{"empty": {nil}, "small": {[]byte("x")}, "large": {big, big, []byte("end")}} {
 		key := "up/" + name + " ü"
 		id, err := c.Begin(ctx, key)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		tags := make([]string, len(chunks))
 		for i := len(chunks) - 1; i >= 0; i-- {
-			if _, err := c.Upload(ctx, key, id, i, []byte("an earlier try")); err != nil {
-				t.Fatal(err)
-			}
-			if tags[i], err = c.Upload(ctx, key, id, i, chunks[i]); err != nil {
-				t.Fatal(err)
-			}
+			_, err = c.Upload(ctx, key, id, i, []byte("an earlier try"))
+			must(t, err)
+			tags[i], err = c.Upload(ctx, key, id, i, chunks[i])
+			must(t, err)
 		}
 		if _, err := c.Stat(ctx, key); !errors.Is(err, object.ErrNotFound) {
 			t.Errorf("%s can be seen before it is complete: %v", name, err)
@@ -190,19 +186,13 @@ func testReplace(t *testing.T, c object.Client) {
 	put(t, c, key, was, object.Condition{})
 	for _, text := range []string{"first upload", "other upload"} {
 		id, err := c.Begin(ctx, key)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		tag, err := c.Upload(ctx, key, id, 0, []byte(text))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		if is := get(t, c, key, "", 0, 100); is != was {
 			t.Errorf("during an upload the object is %q, want %q", is, was)
 		}
-		if err := c.Complete(ctx, key, id, []string{tag}); err != nil {
-			t.Fatal(err)
-		}
+		must(t, c.Complete(ctx, key, id, []string{tag}))
 		if was = get(t, c, key, "", 0, 100); was != text {
 			t.Errorf("the object is %q, want %q", was, text)
 		}
@@ -213,12 +203,9 @@ func testReplace(t *testing.T, c object.Client) {
 func testAbandon(t *testing.T, c object.Client) {
 	ctx := t.Context()
 	id, err := c.Begin(ctx, "gone/x")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := c.Upload(ctx, "gone/x", id, 0, []byte("text")); err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	_, err = c.Upload(ctx, "gone/x", id, 0, []byte("text"))
+	must(t, err)
 	for range 2 {
 		if err := c.Abandon(ctx, "gone/x", id); err != nil {
 			t.Errorf("abandon: %v", err)
@@ -244,9 +231,7 @@ func put(t *testing.T, c object.Client, key, text string, when object.Condition)
 func get(t *testing.T, c object.Client, key, version string, offset, length int64) string {
 	t.Helper()
 	r, err := c.Get(t.Context(), key, version, offset, length)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	text, err := io.ReadAll(r)
 	if err := errors.Join(err, r.Close()); err != nil {
 		t.Error(err)
@@ -259,9 +244,7 @@ func list(t *testing.T, c object.Client, prefix string, from object.Cursor) (all
 	t.Helper()
 	for {
 		page, err := c.List(t.Context(), prefix, from)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		all = append(all, page.Objects...)
 		if page.Next == "" {
 			return all
@@ -281,5 +264,12 @@ func remove(t *testing.T, c object.Client, keys ...string) {
 	t.Helper()
 	if err := c.Delete(t.Context(), keys...); err != nil {
 		t.Errorf("delete: %v", err)
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }
