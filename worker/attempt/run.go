@@ -168,15 +168,15 @@ func (r *run) work() error {
 	case r.stage.Seals:
 		return r.seal()
 	case r.spec.Task.Split != nil:
-		return r.mapSplit(*r.spec.Task.Split)
+		return r.mapSplit()
 	default:
 		return r.reducePartitions()
 	}
 }
 
 // mapSplit runs a stage that begins with a source.
-func (r *run) mapSplit(split plan.Split) error {
-	root := r.job.Program[r.stage.Root]
+func (r *run) mapSplit() error {
+	root, split := r.job.Program[r.stage.Root], *r.spec.Task.Split
 	if root.Connector != nil && split.Recorded() {
 		return fmt.Errorf("%v: it is needed after all: %w", root, plan.ErrLost)
 	}
