@@ -137,7 +137,7 @@ var windowLoops = [...]struct {
 }
 
 func gatherWindows[W any](to, values []byte, stride int, rows []uint32) {
-	windows := zerocopy.Slice[W](to)[:len(rows)]
+	windows := zerocopy.Slice[W](slices.Clip(to))[:len(rows)]
 	for i, r := range rows {
 		windows[i] = *(*W)(unsafe.Pointer(&values[int(r)*stride]))
 	}
