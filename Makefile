@@ -155,7 +155,7 @@ test-bench: ## Run the contests of the benchmarks on tiny inputs; needs what tes
 PUREGO = -tags=purego -gcflags='fletch/...=-dwarf=false -d=checkptr'
 
 test-purego: ## Run random jobs without assembly and tricks, with checkptr; compare the bytes with an ordinary build's
-	! go list -tags=purego -f '{{.ImportPath}} {{.SFiles}}' ./... | grep -F '.s]'
+	files=$$(go list -tags=purego -f '{{.ImportPath}} {{.SFiles}}' ./...); ! grep -F '.s]' <<<"$$files"
 	digests=$$(mktemp -d); trap 'rm -r "$$digests"' EXIT; \
 	$(TEST) $(PUREGO) ./local -run='^Test(Random(Jobs|Groups|Files)|EachStep)$$' -digests="$$digests/purego"; \
 	$(TEST) ./local -run='^TestRandomFiles$$' -digests="$$digests/ordinary"; \
