@@ -44,7 +44,7 @@ func TestRandomFiles(t *testing.T) {
 			}
 		}
 		written := map[string]string{}
-		for _, dir := range strings.Fields("text csv json parquet words from-csv from-json from-parquet some top") {
+		for dir := range strings.FieldsSeq("text csv json parquet words from-csv from-json from-parquet some top") {
 			for name, content := range parts(files(t, dir)) {
 				written[dir] += content
 				digest := sha256.Sum256([]byte(content))
