@@ -13,10 +13,17 @@ import (
 	"fletch/storage/object/retry"
 )
 
+// directoryConflict is versitygw's answer to a write if the key is a directory of its file system. It gives the same
+// answer if a concurrent delete removes an empty parent directory during the write. Only a retry tells the two apart.
+const (
+	directoryConflict        = "ExistingObjectIsDirectory"
+	directoryConflictRetries = 4
+)
+
 // call runs try until it succeeds or a retry would not help. The SDK has a retryer too, but gives up sooner. action is the permission
 // that the request needs.
 func (c *client) call(ctx context.Context, action, key string, try func(context.Context) error) error {
-	renewed := false
+	renewed, conflicts := false, 0
 	err := retry.Do(ctx, "s3://"+c.bucket, func(ctx context.Context) error {
 		region := c.region.Load().(string)
 		err := catalogcreds.Use(ctx, c.vendedKey, "s3://"+c.bucket+"/"+key, try, isRefusal)
@@ -28,6 +35,9 @@ func (c *client) call(ctx context.Context, action, key string, try func(context.
 		case !renewed && (expired[code(err)] || refused[code(err)]):
 			renewed = true
 			c.credentials.Invalidate() // somebody may have logged in again
+			return retry.Transient(err, 0)
+		case code(err) == directoryConflict && conflicts < directoryConflictRetries:
+			conflicts++
 			return retry.Transient(err, 0)
 		}
 		return markTransient(err)

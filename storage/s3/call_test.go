@@ -62,6 +62,32 @@ type failing struct{}
 
 func (failing) Read([]byte) (int, error) { return 0, io.ErrUnexpectedEOF }
 
+// TestDirectoryConflict repeats a write whose directory was removed, but soon reports a key that is a directory.
+func TestDirectoryConflict(t *testing.T) {
+	environment(t)
+	synctest.Test(t, func(t *testing.T) {
+		refusals := 0
+		c := asked(t, nil, func(*http.Request) (*http.Response, error) {
+			if refusals--; refusals >= 0 {
+				return refusal(409, directoryConflict, "Existing Object is a directory."), nil
+			}
+			return answer(200, "", "ETag", `"1"`), nil
+		})
+		refusals = 2
+		must(t, write(t, c))
+
+		refusals = 1000
+		began := time.Now()
+		err := write(t, c)
+		if err == nil || !strings.Contains(err.Error(), "is a directory") || retry.IsTransient(err) {
+			t.Errorf("got %v, want the store's refusal", err)
+		}
+		if waited := time.Since(began); waited > 10*time.Second {
+			t.Errorf("the refusal took %v", waited)
+		}
+	})
+}
+
 // TestUnreachable sees that an endpoint which never answers is reported soon.
 func TestUnreachable(t *testing.T) {
 	environment(t)
