@@ -89,6 +89,7 @@ func TestCheck(t *testing.T) {
 		{"format/iceberg/internal/new/new.go", "github.com/twmb/avro", ""},
 		{"shuffle/transfer/new.go", "net/http", ""},
 		{"shuffle/new.go", "net/http", "every job links it"},
+		{"engine/exec/new.go", "fletch/internal/auth/trust", "it links TLS"},
 		{"engine/new.go", "fletch/internal/new", "internal/new is in no layer"},
 		{"engine/new.go", "fletch/shuffle", "layer engine is not built on layer shuffle"},
 		{"engine/exec/new.go", "fletch/engine/internal/operator/join", "not built on layer operators"},

@@ -55,6 +55,7 @@ var bans = []ban{
 
 	// A job links only what it uses.
 	{"every job links it", "local shuffle$ storage$ storage/content worker/internal", "net google.golang.org/grpc github.com/hashicorp/raft"},
+	{"it links TLS", inEveryJob, "fletch/internal/auth/trust fletch/internal/auth/catalogcreds fletch/internal/sys/kube"},
 	{optional, "client internal worker/internal", "fletch/storage -fletch/storage$ fletch/shuffle"},
 	{optional, "engine connector/postgres", "fletch/local"},
 	{optional, "* -engine/agg/sketch " + jobs, "fletch/engine/agg/sketch github.com/axiomhq github.com/DataDog"},
@@ -69,6 +70,8 @@ const (
 	jobs   = "-examples -bench"
 	oracle = "test/runsim/internal/oracle" // it must share no mistake with the code that it judges, nor may its tests
 	pure   = "master/state master/schedule master/lead internal/control/planlog"
+
+	inEveryJob = "engine local shuffle$ storage$ storage/content worker/attempt worker/internal internal"
 
 	impure = `fletch -fletch/fault -fletch/api -fletch/internal/text -fletch/internal/plan -fletch/internal/control/planlog
 		-fletch/master/state -fletch/master/schedule -fletch/master/lead -fletch/master/view
