@@ -44,7 +44,7 @@ func TestRandomFiles(t *testing.T) {
 			}
 		}
 		written := map[string]string{}
-		for dir := range strings.FieldsSeq("text csv json parquet words from-csv from-json from-parquet some top") {
+		for dir := range strings.FieldsSeq("text csv json parquet words from-csv from-json from-parquet some thirds top") {
 			for name, content := range parts(files(t, dir)) {
 				written[dir] += content
 				digest := sha256.Sum256([]byte(content))
@@ -96,6 +96,7 @@ func queryFormats() *engine.Job {
 	writeLabelled(parquet(), "from-parquet")
 	some := parquet(parquetio.Where("label", "!=", "七"), parquetio.Where("note", "contains", "七 1"))
 	writeLabelled(engine.Distinct(some), "some")
+	writeLabelled(parquet(parquetio.Where("value", "if", func(v int64) bool { return v%3 == 0 })), "thirds")
 	writeLabelled(engine.TopN(parquet(), 20, engine.Desc(func(r labelled) int64 { return r.Value })), "top")
 	return job
 }

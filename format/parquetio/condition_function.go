@@ -15,6 +15,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/purego"
 	"fletch/internal/data/zerocopy"
 )
 
@@ -42,39 +43,52 @@ func newFunction(t *table, n *parquet.Node, c where.Tree) (filter, error) {
 		c.Column, parameter, n)
 }
 
-// callerOf returns nil unless the parameter is a single value. A defined type is passed like its underlying one.
+// callerOf returns nil unless the parameter is a single value.
 func callerOf(f reflect.Value, as arrow.DataType) func(*flat.Values, int) bool {
-	variable := reflect.New(f.Type())
-	variable.Elem().Set(f)
-	switch p := variable.UnsafePointer(); as.ID() {
+	switch as.ID() {
 	case arrow.STRING:
-		return func(v *flat.Values, i int) bool { return (*(*func(string) bool)(p))(textAt(v, i)) }
+		call := asPredicate[string](f)
+		return func(v *flat.Values, i int) bool { return call(textAt(v, i)) }
 	case arrow.STRUCT:
-		return func(v *flat.Values, i int) bool {
-			return (*(*func(time.Time) bool)(p))(zerocopy.Slice[cast.Instant](v.Fixed)[i].Time())
-		}
+		call := asPredicate[time.Time](f)
+		return func(v *flat.Values, i int) bool { return call(zerocopy.Slice[cast.Instant](v.Fixed)[i].Time()) }
 	case arrow.BOOL, arrow.INT8, arrow.UINT8:
-		return fixedCaller[uint8](p)
+		return fixedCaller[uint8](f)
 	case arrow.INT16, arrow.UINT16:
-		return fixedCaller[uint16](p)
+		return fixedCaller[uint16](f)
 	case arrow.INT32, arrow.UINT32, arrow.DATE32:
-		return fixedCaller[uint32](p)
+		return fixedCaller[uint32](f)
 	case arrow.INT64, arrow.UINT64, arrow.DURATION:
-		return fixedCaller[uint64](p)
+		return fixedCaller[uint64](f)
 	case arrow.FLOAT32:
-		return fixedCaller[float32](p)
+		return fixedCaller[float32](f)
 	case arrow.FLOAT64:
-		return fixedCaller[float64](p)
+		return fixedCaller[float64](f)
 	case arrow.DECIMAL128:
-		return fixedCaller[decimal128.Num](p)
+		return fixedCaller[decimal128.Num](f)
 	default:
 		return nil
 	}
 }
 
-func fixedCaller[E any](variable unsafe.Pointer) func(*flat.Values, int) bool {
-	f := *(*func(E) bool)(variable)
-	return func(v *flat.Values, i int) bool { return f(zerocopy.Slice[E](v.Fixed)[i]) }
+func fixedCaller[E any](f reflect.Value) func(*flat.Values, int) bool {
+	call := asPredicate[E](f)
+	return func(v *flat.Values, i int) bool { return call(zerocopy.Slice[E](v.Fixed)[i]) }
+}
+
+// asPredicate returns f as a function of E, which must have the memory layout of f's parameter. It relies on Go's
+// calling convention to pass both types alike. See docs/internals/tricks.md.
+func asPredicate[E any](f reflect.Value) func(E) bool {
+	if purego.Enabled {
+		parameter := f.Type().In(0)
+		return func(value E) bool {
+			argument := reflect.NewAt(parameter, unsafe.Pointer(&value)).Elem()
+			return f.Call([]reflect.Value{argument})[0].Bool()
+		}
+	}
+	variable := reflect.New(f.Type())
+	variable.Elem().Set(f)
+	return *(*func(E) bool)(variable.UnsafePointer())
 }
 
 func (f *function) reads() []int { return []int{f.column} }
