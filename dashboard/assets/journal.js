@@ -2,7 +2,7 @@
 
 const portionBytes = 1 << 16;
 
-// bookkeeping matches the operators that only count the requests or the failures of a Call. Stages don't show them.
+// bookkeeping matches the operators with plan.RoleBookkeeping, since journals have no roles. Stages don't show them.
 const bookkeeping = /^Call(Batch)?\.(count|tally|check)$/;
 
 export class Journal {
