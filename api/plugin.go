@@ -7,11 +7,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
 	"google.golang.org/grpc"
+
+	"fletch/internal/sys/platform"
 )
 
 // SendPlugin sends a plugin from r in chunks. If the receiver ends the stream early, SendPlugin returns nil: the
@@ -61,9 +62,8 @@ func LeavePlugin(f *os.File, path string, final bool) error {
 	if !strings.HasPrefix(filepath.Base(path), placePrefix) {
 		return fmt.Errorf("%.100q is no place for a plugin", path)
 	}
-	if final {
-		err := unix.Linkat(unix.AT_FDCWD, "/proc/self/fd/"+strconv.Itoa(int(f.Fd())), unix.AT_FDCWD, path, unix.AT_SYMLINK_FOLLOW)
-		if err == nil {
+	if open, ok := platform.DescriptorPath(f.Fd()); ok && final {
+		if unix.Linkat(unix.AT_FDCWD, open, unix.AT_FDCWD, path, unix.AT_SYMLINK_FOLLOW) == nil {
 			return nil
 		}
 	}

@@ -132,7 +132,7 @@ func declareJob(declare func(args []string) (*engine.Job, error), args []string)
 		return nil, err
 	}
 	job, err := engine.Declare(declare, args)
-	return job, errors.Join(err, unix.Dup3(int(stdout.Fd()), 1, 0), stdout.Close())
+	return job, errors.Join(err, unix.Dup2(int(stdout.Fd()), 1), stdout.Close())
 }
 
 // exitCode returns the exit code for the result of a job, and prints its error.
@@ -183,7 +183,7 @@ func reserveForRecords(config Config, status status) (*os.File, error) {
 func reserveStdout() (*os.File, error) {
 	fd, err := unix.FcntlInt(1, unix.F_DUPFD_CLOEXEC, 3)
 	if err == nil {
-		err = unix.Dup3(2, 1, 0)
+		err = unix.Dup2(2, 1)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("reserve standard output for the result: %w", err)

@@ -11,7 +11,8 @@ import (
 	"os"
 
 	"github.com/klauspost/compress/zstd"
-	"golang.org/x/sys/unix"
+
+	"fletch/internal/sys/platform"
 )
 
 // fletch build writes the program that opens a plugin behind the plugin, so that any fletch can submit the file. What reads a plugin
@@ -159,7 +160,7 @@ func (p *Packed) Program(path string) error {
 
 // StartWriting lets the disk begin to write a new plugin, so that a master on this machine waits less for it.
 func StartWriting(f *os.File) {
-	_ = unix.SyncFileRange(int(f.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WRITE) //nolint:errcheck // the master syncs the file
+	platform.StartWriting(f)
 }
 
 // create writes a new file.

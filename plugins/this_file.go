@@ -4,10 +4,12 @@ import (
 	"os"
 	"strings"
 	"sync"
+
+	"fletch/internal/sys/platform"
 )
 
-// ThisFile is the file of this program, even if it was replaced or removed meanwhile.
-const ThisFile = "/proc/self/exe"
+// ThisFile is the file of this program. On Linux, that holds even if it was replaced or removed meanwhile.
+var ThisFile = platform.Executable()
 
 // sumVariable has the FileVersion of a program, a colon, and the program's SHA-256.
 const sumVariable = "_FLETCH_PROGRAM_SUM"

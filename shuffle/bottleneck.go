@@ -1,9 +1,6 @@
 package shuffle
 
 import (
-	"bufio"
-	"fmt"
-	"os"
 	"sync/atomic"
 	"time"
 )
@@ -52,14 +49,4 @@ func (b *bottleneck) wrote(bytes int64, took time.Duration, ioWait func() time.D
 		took = min(took, max(total-time.Duration(b.ioWait.Swap(int64(total))), 0))
 	}
 	b.add(took - cost)
-}
-
-// ioWait returns how long the machine's cores have been idle while a thread waited for a disk, or zero if that is unknown.
-func ioWait() time.Duration {
-	var other, ticks int64
-	if f, err := os.Open("/proc/stat"); err == nil {
-		defer f.Close()
-		fmt.Fscanf(bufio.NewReader(f), "cpu %d %d %d %d %d", &other, &other, &other, &other, &ticks) //nolint:errcheck // see above
-	}
-	return time.Duration(ticks) * 10 * time.Millisecond
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"fletch/engine/coro"
+	"fletch/internal/sys/machine"
 )
 
 // paced is a body whose reads take time.
@@ -71,7 +72,7 @@ func TestSlowNetworkIsCompressed(t *testing.T) {
 }
 
 func TestIOWait(t *testing.T) {
-	before := ioWait()
+	before := machine.IOWait()
 	stat, err := os.ReadFile("/proc/stat")
 	if err != nil {
 		t.Fatal(err)

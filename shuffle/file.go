@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"fletch/internal/sys/machine"
+	"fletch/internal/sys/platform"
 	"fletch/internal/sys/vfs"
 	"fletch/shuffle/extent"
 )
@@ -56,7 +58,7 @@ var osFiles = files{
 		return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	},
 	open:   func(path string) (readableFile, error) { return vfs.OpenRegularOS(path) },
-	ioWait: ioWait,
+	ioWait: machine.IOWait,
 }
 
 // open opens the file to read at offsets.
@@ -82,7 +84,10 @@ func (f *File) Open() (*os.File, error) {
 		return nil, err
 	}
 	var again *os.File
-	control := raw.Control(func(fd uintptr) { again, err = os.Open(fmt.Sprintf("/proc/self/fd/%d", fd)) })
+	control := raw.Control(func(fd uintptr) {
+		path, _ := platform.DescriptorPath(fd) // a system with memfds has such paths
+		again, err = os.Open(path)
+	})
 	return again, errors.Join(control, err)
 }
 

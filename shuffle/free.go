@@ -4,7 +4,7 @@ import (
 	"maps"
 	"os"
 
-	"golang.org/x/sys/unix"
+	"fletch/internal/sys/platform"
 )
 
 // Free gives back the disk space, and the page cache, of the partitions lo to hi-1 of an exchange, which nothing reads any more. The kernel
@@ -46,7 +46,7 @@ func (f *File) free(exchange, lo, hi int) {
 	for end, start := range starts {
 		// Only whole pages are freed. The kernel would fill the others with zeroes.
 		from, to := (start+pageBytes-1)/pageBytes*pageBytes, end/pageBytes*pageBytes
-		if unix.Fallocate(int(file.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, from, to-from) != nil {
+		if platform.PunchHole(file, from, to-from) != nil {
 			return
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"fletch/engine/plan"
+	"fletch/internal/sys/platform"
 )
 
 // stamp identifies the content of a local file, to detect that the file was replaced. Its times are in seconds of Unix
@@ -30,7 +31,7 @@ type stamp struct {
 func stampOf(info fs.FileInfo) stamp {
 	s := stampAt(info.ModTime())
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-		s.inode, s.at = stat.Ino, stat.Ctim.Sec
+		s.inode, s.at = stat.Ino, platform.ChangeTime(stat).Sec
 	}
 	return s
 }

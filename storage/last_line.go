@@ -2,13 +2,11 @@ package storage
 
 import (
 	"context"
-	"errors"
 	"fmt"
-
-	"golang.org/x/sys/unix"
 
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/sys/platform"
 )
 
 // activeSeconds is how long before its listing a file must have changed to count as finished without another look.
@@ -46,21 +44,8 @@ func CheckLastLine(ctx context.Context, r plan.FileRange, end int64) (warning st
 	return "", nil
 }
 
-// hasWriter reports whether a process is known to have a file open for writing. Linux refuses a read lease on such a
-// file. It tells only the file's owner and root, and network file systems also refuse leases for other reasons.
+// hasWriter reports whether a process is known to have a file open for writing.
 func hasWriter(f *openFile) bool {
 	file, ok := f.File.(interface{ Fd() uintptr })
-	var system unix.Statfs_t
-	if !ok || unix.Fstatfs(int(file.Fd()), &system) != nil {
-		return false
-	}
-	switch system.Type {
-	case unix.NFS_SUPER_MAGIC, unix.CIFS_SUPER_MAGIC, unix.SMB2_SUPER_MAGIC:
-		return false
-	}
-	_, err := unix.FcntlInt(file.Fd(), unix.F_SETLEASE, unix.F_RDLCK)
-	if err == nil {
-		unix.FcntlInt(file.Fd(), unix.F_SETLEASE, unix.F_UNLCK) //nolint:errcheck // closing the file releases it too
-	}
-	return errors.Is(err, unix.EAGAIN)
+	return ok && platform.HasWriter(file.Fd())
 }

@@ -14,6 +14,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/internal/files/manifest"
 	"fletch/internal/sys/durable"
+	"fletch/internal/sys/platform"
 	"fletch/internal/sys/vfs"
 )
 
@@ -105,7 +106,7 @@ func (s *staging) findLateFiles(old string) (*merge, error) {
 	}
 	m := &merge{old: old, output: s.output, trash: s.dir}
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-		m.swappedNanos = stat.Ctim.Nano()
+		m.swappedNanos = platform.ChangeTime(stat).Nano()
 	}
 	if m.removed, err = readSnapshot(s.snapshotPath(removedName, old)); err != nil && !isMissing(err) {
 		return nil, err

@@ -218,7 +218,7 @@ func (s linkSample) add(e fs.DirEntry) bool {
 	}
 	var p permissions
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-		p = permissions{stat.Uid, stat.Gid, stat.Mode}
+		p = permissions{stat.Uid, stat.Gid, uint32(info.Mode())}
 	}
 	first := !s[p]
 	s[p] = true

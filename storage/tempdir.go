@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/sys/platform"
 	"fletch/internal/sys/vfs"
 )
 
@@ -95,10 +96,7 @@ func onDisk(inMemory func(dir string) bool, dirs ...string) string {
 }
 
 // InMemory reports whether a directory's files are in memory (tmpfs).
-func InMemory(dir string) bool {
-	var s unix.Statfs_t
-	return unix.Statfs(dir, &s) == nil && (s.Type == unix.TMPFS_MAGIC || s.Type == unix.RAMFS_MAGIC)
-}
+func InMemory(dir string) bool { return platform.FileSystemOf(dir).InMemory }
 
 func randomHex() string {
 	var b [8]byte

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/sys/platform"
 	"fletch/internal/sys/vfs"
 	"fletch/shuffle"
 	"fletch/shuffle/transfer"
@@ -119,12 +120,11 @@ func (j *jobOutputs) reserve(attempt string, bytes int64) (*os.File, error) {
 	if !j.all.take(bytes) {
 		return nil, nil
 	}
-	fd, err := unix.MemfdCreate("fletch "+attempt, unix.MFD_CLOEXEC)
+	f, err := platform.MemoryFile("fletch " + attempt)
 	if err != nil {
 		j.all.give(bytes)
 		return nil, nil // the attempt writes to a disk file instead, or reports that the disk is full too
 	}
-	f := os.NewFile(uintptr(fd), "memory of "+attempt)
 	theirs, err := duplicate(f)
 	if err != nil {
 		j.all.give(bytes)

@@ -17,6 +17,7 @@ import (
 
 	"fletch/internal/coord/backoff"
 	"fletch/internal/diag/failpoint"
+	"fletch/internal/sys/platform"
 )
 
 // process is an executor's operating system process with everything that it starts: they share a process group.
@@ -47,7 +48,7 @@ func (ps *process) command(executable, dir string, inherited []*os.File) *exec.C
 		Path: executable, Args: []string{"fletch", "executor", "serve"}, Dir: dir, ExtraFiles: inherited,
 		// With "crash" a dump has the stacks of all goroutines, including those that are running at that moment.
 		Env:         []string{"TMPDIR=" + dir, "GOTRACEBACK=crash"},
-		SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL},
+		SysProcAttr: platform.DieWithParent(&syscall.SysProcAttr{Setpgid: true}, syscall.SIGKILL),
 	}
 	for _, variable := range os.Environ() {
 		if name, _, _ := strings.Cut(variable, "="); slices.Contains(environment, name) || storeEnvironment.MatchString(name) {
@@ -105,21 +106,13 @@ func (ps *process) pipe(i int) (theirs *os.File, err error) {
 // limitCrashDamage disables core dumps and makes the process the first victim of the OOM killer. It ignores errors, because the kernel refuses to
 // loosen a stricter limit: no core dumps at all, or a higher score for the whole container.
 func limitCrashDamage(pid int) {
-	// A limit of 1 keeps the kernel from piping the memory to a collector of core dumps. A limit of 0 would not.
-	_ = unix.Prlimit(pid, unix.RLIMIT_CORE, &unix.Rlimit{Cur: 1, Max: 1}, nil)                      //nolint:errcheck // see above
+	platform.DisableCoreDump(pid)
 	_ = os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", pid), []byte(strconv.Itoa(oomScore)), 0) //nolint:errcheck // see above
 }
 
 // wait waits for the end of the process, kills the rest of its group, and reaps it. It then reads its output for at most drain.
 func (ps *process) wait(drain time.Duration) (syscall.WaitStatus, error) {
-	pid := ps.cmd.Process.Pid
-	var err error
-	for {
-		// Don't reap it yet: until then no other process can get its ID, which is also that of the group.
-		if err = unix.Waitid(unix.P_PID, pid, nil, unix.WEXITED|unix.WNOWAIT, nil); !errors.Is(err, unix.EINTR) {
-			break
-		}
-	}
+	err := platform.AwaitExit(ps.cmd.Process.Pid)
 	ps.mu.Lock()
 	ps.signalLocked(-1, unix.SIGKILL)
 	ps.mu.running = false

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/sys/platform"
 )
 
 // sockets are the two sockets that an executor inherits: one for messages, one for file descriptors.
@@ -35,7 +37,7 @@ func newSockets() (*sockets, error) {
 
 // pair creates a socket pair and returns this side's end. The other end is added to theirs.
 func (s *sockets) pair(kind int) (*net.UnixConn, error) {
-	fds, err := unix.Socketpair(unix.AF_UNIX, kind|unix.SOCK_CLOEXEC, 0)
+	fds, err := platform.SocketPair(kind)
 	if err != nil {
 		return nil, fmt.Errorf("create a socket pair: %w", err)
 	}

@@ -20,6 +20,7 @@ import (
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/userdir"
 	"fletch/internal/sys/machine"
+	"fletch/internal/sys/platform"
 	"fletch/internal/text/terminal"
 	"fletch/internal/text/units"
 	"fletch/plugins"
@@ -80,7 +81,7 @@ To add a worker with labels, run fletch worker --labels LABELS --master ADDRESSE
 addresses of the masters.`,
 	},
 		func(c *cli.Context) error {
-			if err := s.defaults(); err != nil {
+			if err := cmp.Or(platform.RequireLinux("a local cluster"), s.defaults()); err != nil {
 				return err
 			}
 			program, err := os.Executable()

@@ -17,6 +17,7 @@ import (
 	"fletch/cmd/fletch/userdir"
 	"fletch/internal/auth/trust"
 	"fletch/internal/sys/kube"
+	"fletch/internal/sys/platform"
 	"fletch/master"
 	"fletch/master/replica"
 )
@@ -78,6 +79,9 @@ The master serves until SIGTERM or Ctrl-C. http://HOST:PORT has /livez, /readyz 
 
 // run runs a master until a signal stops it.
 func (s *masterSettings) run(c *cli.Context) (err error) {
+	if err := platform.RequireLinux("a master"); err != nil {
+		return err
+	}
 	if s.id == "" {
 		if s.id, err = os.Hostname(); err != nil {
 			return fmt.Errorf("find a name for the master: %w: name it with --id", err)

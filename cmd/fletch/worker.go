@@ -12,6 +12,7 @@ import (
 	"fletch/cmd/fletch/userdir"
 	"fletch/internal/auth/trust"
 	"fletch/internal/sys/machine"
+	"fletch/internal/sys/platform"
 	"fletch/master"
 	"fletch/worker"
 )
@@ -105,6 +106,9 @@ const defaultShutdownTimeout = 30 * time.Second
 
 // run runs a worker until it has been drained or a signal stops it.
 func (s *workerSettings) run(c *cli.Context) (err error) {
+	if err := platform.RequireLinux("a worker"); err != nil {
+		return err
+	}
 	if s.dir == "" {
 		if s.dir, err = userdir.State("worker"); err != nil {
 			return err

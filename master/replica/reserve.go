@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	host "fletch/internal/sys/machine"
+	"fletch/internal/sys/platform"
 )
 
 // reserve is a file that holds the disk space into which the log and the snapshots will grow. Neither this master's other files,
@@ -149,7 +150,7 @@ func (r *reserve) fill() error {
 	}
 	f, err := os.OpenFile(r.path(), os.O_CREATE|os.O_WRONLY, 0o600)
 	if err == nil {
-		err = errors.Join(unix.Fallocate(int(f.Fd()), 0, u.Held, more), f.Close())
+		err = errors.Join(platform.Allocate(f, u.Held, more), f.Close())
 	}
 	if isFull(err) || errors.Is(err, errors.ErrUnsupported) || errors.Is(err, unix.EINTR) {
 		return nil // Space says what is missing

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"fletch/internal/sys/platform"
 )
 
 // Tool is the go tool.
@@ -49,7 +51,7 @@ func (t *Tool) Run(ctx context.Context, dir string, args ...string) ([]byte, err
 	cmd.Env = append(cmd.Environ(), t.Env...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = stopWait
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
+	cmd.SysProcAttr = platform.DieWithParent(&syscall.SysProcAttr{}, syscall.SIGTERM)
 	err := cmd.Run()
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)

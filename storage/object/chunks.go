@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/sys/platform"
 	"fletch/storage"
 )
 
@@ -144,7 +145,7 @@ func mapChunk(size int) (*chunk, error) {
 	defer f.Close()
 	err = os.Remove(f.Name())
 	if err == nil { // a mapped file without room on the disk would end the process
-		err = unix.Fallocate(int(f.Fd()), 0, 0, int64(size))
+		err = platform.Allocate(f, 0, int64(size))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("make a temporary file in %s: %w", storage.SystemTemp(), err)

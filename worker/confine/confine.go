@@ -31,6 +31,15 @@ type Sandbox struct {
 	Env []string `json:"-"`
 }
 
+// MaxProcesses is how many processes and threads a confined program may have, with all that it starts.
+const MaxProcesses = 900
+
+// LandlockSignals is the first version of Landlock that keeps a program from sending signals to other processes (Linux 6.12).
+const LandlockSignals = 6
+
+// notice is the name of a file in hidden directories. Explain looks for it.
+const notice = "hidden-from-jobs"
+
 // forProgram is the prefix of the variables in Sandbox.Env until the program starts.
 const forProgram = "confined:"
 

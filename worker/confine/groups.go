@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -150,7 +151,7 @@ func (g *Group) Apply(cmd *exec.Cmd) {
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
-	cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, int(g.dir.Fd())
+	startInGroup(cmd.SysProcAttr, int(g.dir.Fd()))
 }
 
 // UserWeight is the weight to divide among the groups of one user. It is ten times that of a new group.
@@ -195,7 +196,7 @@ func (g *Group) Close() error {
 		if !errors.Is(gone, unix.EBUSY) {
 			return errors.Join(err, gone, g.dir.Close())
 		}
-		unix.Nanosleep(&unix.Timespec{Nsec: 10e6}, nil) //nolint:errcheck // the processes need a moment to end
+		time.Sleep(10 * time.Millisecond) // the processes need a moment to end
 	}
 	return errors.Join(err, fmt.Errorf("a process in %s does not end", g.dir.Name()), g.dir.Close())
 }

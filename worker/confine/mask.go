@@ -4,12 +4,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"sync"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // Masker hides more directories from a program that already runs. What the program has opened there stays open.
@@ -22,7 +19,7 @@ type Masker struct {
 
 // NewMasker returns a masker for one Sandbox.
 func NewMasker() (*Masker, error) {
-	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+	fds, err := maskerSockets()
 	if err != nil {
 		return nil, os.NewSyscallError("socketpair", err)
 	}
@@ -102,19 +99,4 @@ func collect(done <-chan error, results int, wait time.Duration) string {
 		return err.Error()
 	}
 	return ""
-}
-
-// maskDirectory hides a directory, without following a symbolic link.
-func maskDirectory(dir string) (masked bool, err error) {
-	info, err := os.Lstat(dir)
-	if errors.Is(err, fs.ErrPermission) || err == nil && !info.IsDir() {
-		return false, nil
-	}
-	if err == nil {
-		err = mask(dir, nil)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return false, fmt.Errorf("hide %s: %w", dir, err)
-	}
-	return err == nil, nil
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/sys/platform"
 )
 
 // handle is a process to stop. Its pidfd always refers to this process. Without a pidfd, the start time of
@@ -22,7 +24,7 @@ const noPidfd = -1
 // handle returns the handle of the process that now has p's PID. This may be another process. ok is false if there is
 // none.
 func (p *Process) handle() (h handle, ok bool, err error) {
-	fd, err := unix.PidfdOpen(p.PID, 0)
+	fd, err := platform.OpenPidfd(p.PID)
 	switch {
 	case errors.Is(err, unix.ESRCH):
 		return h, false, nil
@@ -127,7 +129,7 @@ func (h handle) kill() error {
 func (h handle) signal(s unix.Signal) error {
 	var err error
 	if h.fd != noPidfd {
-		err = unix.PidfdSendSignal(h.fd, s, nil, 0)
+		err = platform.SignalPidfd(h.fd, s)
 	} else if h.running() {
 		err = unix.Kill(h.PID, s)
 	}

@@ -15,10 +15,9 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"fletch/internal/auth/storecreds"
 	"fletch/internal/submit/describe"
+	"fletch/internal/sys/platform"
 	"fletch/local"
 )
 
@@ -50,7 +49,7 @@ func start(ctx context.Context, p program, config Config) (*child, error) {
 	// An inherited value must not keep the job from running.
 	c.cmd.Env = append(c.cmd.Env, local.RunsEnv+"="+config.Runs)
 	// SIGTERM lets an orphaned child clean up: local.Main cancels the job and does not wait for functions that hang.
-	c.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
+	c.cmd.SysProcAttr = platform.DieWithParent(&syscall.SysProcAttr{}, syscall.SIGTERM)
 	err = c.cmd.Start()
 	if err = errors.Join(err, p.release()); err != nil {
 		return nil, errors.Join(err, status.Close())
@@ -62,8 +61,8 @@ func start(ctx context.Context, p program, config Config) (*child, error) {
 // statusFile returns a file without a name. It is in memory, or in the system's temporary directory if the kernel has
 // no memory files.
 func statusFile() (*os.File, error) {
-	if fd, err := unix.MemfdCreate("status", unix.MFD_CLOEXEC); err == nil {
-		return os.NewFile(uintptr(fd), "status"), nil
+	if f, err := platform.MemoryFile("status"); err == nil {
+		return f, nil
 	}
 	f, err := os.CreateTemp("", "fletch-status-")
 	if err != nil {

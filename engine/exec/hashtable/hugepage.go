@@ -3,16 +3,14 @@ package hashtable
 import (
 	"unsafe"
 
-	"golang.org/x/sys/unix"
-
 	"fletch/internal/data/purego"
+	"fletch/internal/sys/platform"
 )
 
 const hugePage = 2 << 20
 
 // preferHugePages asks the kernel to back large memory with huge pages. A table that is much larger than the processor's
-// caches is read at random, and then address translation takes most of the time. If the kernel refuses, the table is only
-// slower, so the error is ignored.
+// caches is read at random, and then address translation takes most of the time.
 func preferHugePages(p unsafe.Pointer, size uintptr) {
 	start := uintptr(p)
 	end := start + size
@@ -22,5 +20,5 @@ func preferHugePages(p unsafe.Pointer, size uintptr) {
 		return
 	}
 	bytes := unsafe.Slice((*byte)(p), size)
-	unix.Madvise(bytes[first-start:last-start], unix.MADV_HUGEPAGE) //nolint:errcheck // see above
+	platform.PreferHugePages(bytes[first-start : last-start])
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/sys/platform"
 )
 
 // TestProtect does not encrypt what stays with this user on this machine.
@@ -24,7 +26,7 @@ func TestProtect(t *testing.T) {
 	if plain, err := Anonymous("none").Protect(t.Context(), conn); err != nil || plain != conn {
 		t.Errorf("%v, %v", plain, err)
 	}
-	if users, err := listeners(unix.AF_INET, l.Addr().(*net.TCPAddr).Port); err != nil || !slices.Equal(slices.Compact(users), []int{os.Geteuid()}) {
+	if users, err := platform.Listeners(unix.AF_INET, l.Addr().(*net.TCPAddr).Port); err != nil || !slices.Equal(slices.Compact(users), []int{os.Geteuid()}) {
 		t.Errorf("the users that listen: %v, %v", users, err)
 	}
 }

@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -9,14 +10,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/sys/platform"
 	"fletch/internal/sys/vfs"
 )
 
 // A process is named by its number and its machine, for people, and by what distinguishes it from all others: when the machine was started, the
 // namespace of the number, and when the process was started.
-
-// maxProcBytes is more than the files in /proc have that are read here.
-const maxProcBytes = 4 << 10
 
 // ThisProcess names this process.
 func ThisProcess() string {
@@ -29,28 +28,21 @@ func ThisProcess() string {
 
 // place names the space in which a process has its number.
 func place() string {
-	boot, err := vfs.ReadRegular("/proc/sys/kernel/random/boot_id", maxProcBytes)
-	namespace, failed := vfs.Readlink("/proc/self/ns/pid")
-	if errors.Join(err, failed) != nil {
+	space, err := platform.PIDSpace(vfs.Proc{})
+	if err != nil {
 		return "?"
 	}
-	return strings.TrimSpace(string(boot)) + "/" + namespace
+	return space
 }
 
-// started returns when a process was started, in ticks since the start of the machine. It returns "?" if that can't be seen, and "ended" if
-// only its parent has not noticed its end.
+// started returns when a process was started. It returns "?" if that can't be seen, and "ended" if only its parent has
+// not noticed its end.
 func started(pid int) string {
-	stat, err := vfs.ReadRegular(fmt.Sprintf("/proc/%d/stat", pid), maxProcBytes)
-	_, fields, ok := strings.Cut(string(stat[max(0, strings.LastIndexByte(string(stat), ')')):]), ") ")
-	after := strings.Fields(fields)
-	const startTime = 22 - 3 // the name is the second field, and the state the first one after it
-	if err != nil || !ok || len(after) <= startTime {
-		return "?"
-	}
-	if after[0] == "Z" {
+	when, zombie := platform.Started(vfs.Proc{}, pid)
+	if zombie {
 		return "ended"
 	}
-	return after[startTime]
+	return cmp.Or(when, "?")
 }
 
 // Ended reports whether a process has certainly ended. That can be seen only on its own machine.

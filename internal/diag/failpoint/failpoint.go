@@ -16,12 +16,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/sys/platform"
 )
 
 // Variable is the environment variable that names the directory.
@@ -76,7 +77,7 @@ func pass(p Point) error {
 	passing.Lock()
 	o, err := take(*directory.Load(), p)
 	if err == nil && o != nil && o.Action == Stop {
-		err = signalHere(unix.SIGSTOP)
+		err = platform.Raise(unix.SIGSTOP)
 	}
 	passing.Unlock()
 	if err != nil || o == nil {
@@ -84,7 +85,7 @@ func pass(p Point) error {
 	}
 	switch o.Action {
 	case Kill:
-		if err := signalHere(unix.SIGKILL); err != nil {
+		if err := platform.Raise(unix.SIGKILL); err != nil {
 			return fmt.Errorf("failpoint %s: %w", p, err)
 		}
 	case Wait:
@@ -93,13 +94,6 @@ func pass(p Point) error {
 		return fmt.Errorf("failpoint %s: %w", p, errAsked)
 	}
 	return nil
-}
-
-// signalHere sends a signal to this thread, so that it executes nothing more before the process has ended or stopped.
-func signalHere(s unix.Signal) error {
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	return unix.Tgkill(os.Getpid(), unix.Gettid(), s)
 }
 
 var errAsked = errors.New("a test has ordered this error")

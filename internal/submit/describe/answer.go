@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"time"
 
-	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/proto"
 
 	"fletch/api"
@@ -19,6 +18,7 @@ import (
 	"fletch/internal/auth/mask"
 	"fletch/internal/plan"
 	"fletch/internal/sys/machine"
+	"fletch/internal/sys/platform"
 	"fletch/storage"
 )
 
@@ -190,10 +190,5 @@ func writePart(w io.Writer, kind byte, message proto.Message) error {
 // limitData limits the data of this process to half of the machine's memory, but no less than 1 GiB. So the process
 // ends with Go's message about memory before the machine runs out of it.
 func limitData() error {
-	var limit unix.Rlimit
-	if err := unix.Getrlimit(unix.RLIMIT_DATA, &limit); err != nil {
-		return err
-	}
-	limit.Cur = min(max(uint64(machine.Memory()/2), 1<<30), limit.Max)
-	return unix.Setrlimit(unix.RLIMIT_DATA, &limit)
+	return platform.LimitData(max(uint64(machine.Memory()/2), 1<<30))
 }

@@ -17,13 +17,12 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"fletch/fault"
 	"fletch/internal/auth/mask"
 	"fletch/internal/auth/storecreds"
 	"fletch/internal/coord/backoff"
 	"fletch/internal/plan"
+	"fletch/internal/sys/platform"
 )
 
 // Config names the plugin whose graph is wanted. A zero field takes its default.
@@ -83,7 +82,7 @@ type Description struct {
 // printed and the error is flag.ErrHelp. A mistake in the arguments is a UsageError. Any other error of the job's code
 // has class fault.User or fault.Permanent, and may have a method Frames, as exec.OperatorError does.
 func Job(ctx context.Context, config Config) (*Description, error) {
-	config.Executable = cmp.Or(config.Executable, "/proc/self/exe")
+	config.Executable = cmp.Or(config.Executable, platform.Executable())
 	if config.Stderr == nil {
 		config.Stderr = io.Discard
 	}
@@ -132,7 +131,7 @@ func startDescriber(config Config) (*describer, error) {
 	printed := &truncatingWriter{w: config.Mask.Writer(config.Stderr), left: printedBytes}
 	d.cmd.Stdout, d.cmd.Stderr = printed, printed
 	d.cmd.ExtraFiles = []*os.File{w}
-	d.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	d.cmd.SysProcAttr = platform.DieWithParent(&syscall.SysProcAttr{Setpgid: true}, syscall.SIGKILL)
 	d.cmd.WaitDelay = cmp.Or(config.linger, lingerWait)
 	err = d.cmd.Start()
 	if err = errors.Join(err, w.Close()); err != nil {
@@ -142,18 +141,8 @@ func startDescriber(config Config) (*describer, error) {
 		answer, _ := io.ReadAll(io.LimitReader(r, maxAnswerBytes)) //nolint:errcheck // parseAnswer notices a truncated answer
 		d.answer <- answer
 	}()
-	go func() { d.ended <- waitEnded(d.cmd.Process.Pid) }()
+	go func() { d.ended <- platform.AwaitExit(d.cmd.Process.Pid) }()
 	return d, nil
-}
-
-// waitEnded waits until a child has ended, but does not reap it, so that the ID of its process group can't be reused.
-func waitEnded(pid int) error {
-	for {
-		err := unix.Waitid(unix.P_PID, pid, nil, unix.WEXITED|unix.WNOWAIT, nil)
-		if !errors.Is(err, unix.EINTR) {
-			return err
-		}
-	}
 }
 
 // wait returns the child's answer, or why there is none. The child and all of its process group are gone then.
@@ -169,8 +158,7 @@ func (d *describer) wait(ctx context.Context, timeout time.Duration) (*Descripti
 	case <-ctx.Done():
 		why = context.Cause(ctx)
 	}
-	err := unix.Kill(-d.cmd.Process.Pid, unix.SIGKILL)
-	if err != nil && !errors.Is(err, unix.ESRCH) {
+	if err := platform.KillGroup(d.cmd.Process.Pid); err != nil {
 		return nil, fmt.Errorf("stop the process of the job's code: %w", err)
 	}
 	if err := errors.Join(<-d.ended, d.reap()); err != nil {

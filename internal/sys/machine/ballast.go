@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unsafe"
 
-	"golang.org/x/sys/unix"
+	"fletch/internal/sys/platform"
 )
 
 // ballastBytes is the size of the ballast: memory that the heap contains and nothing touches, so that it is not
@@ -38,5 +38,5 @@ func adviseHugePages() {
 	untouched.WriteByte(0) // an empty string need not have an address
 
 	pages := unsafe.Slice(unsafe.StringData(untouched.String()), hugeBytes)
-	unix.Madvise(pages, unix.MADV_HUGEPAGE) //nolint:errcheck // without them, the job is only slower
+	platform.PreferHugePages(pages)
 }

@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"runtime/debug"
 	"testing"
+
+	"fletch/internal/sys/platform"
 )
 
 // TestBallast checks that a heap with little in it is collected seldom.
@@ -33,12 +35,12 @@ var passing []byte // on the heap
 
 // The second call gets the pages of the first one, which the runtime takes for used.
 func TestAdviceTouchesNoMemory(t *testing.T) {
-	before := PeakMemory()
+	before := platform.PeakMemory()
 	for range 2 {
 		adviseHugePages()
 		runtime.GC()
 	}
-	if grown := PeakMemory() - before; grown > hugeBytes/2 {
+	if grown := platform.PeakMemory() - before; grown > hugeBytes/2 {
 		t.Errorf("the peak has grown by %d bytes", grown)
 	}
 }

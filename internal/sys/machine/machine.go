@@ -1,14 +1,17 @@
-// Package machine finds out what the machine provides to a process, and what a process uses.
+// Package machine finds out what the machine provides to a process, and what a process uses. What only /proc
+// tells is zero on other systems.
 package machine
 
 import (
+	"bufio"
 	"fmt"
 	"os"
 	"strconv"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/sys/platform"
 )
 
 // Memory returns how many bytes this process may use: the machine's memory, or the limit of its cgroups if that is
@@ -22,9 +25,8 @@ func Memory() int64 {
 // the memory.
 func MemoryLimit() (bytes int64, file string) {
 	total := int64(1 << 30)
-	var info unix.Sysinfo_t
-	if err := unix.Sysinfo(&info); err == nil {
-		total = int64(info.Totalram) * int64(info.Unit)
+	if bytes, err := platform.TotalMemory(); err == nil {
+		total = int64(bytes)
 	}
 	if limit, file := cgroupLimit(os.DirFS("/")); limit < total {
 		return limit, file
@@ -42,18 +44,12 @@ func OpenFiles() uint64 {
 }
 
 // NoExec reports whether a directory's file system is mounted noexec, so that programs and plugins in it can't run.
-func NoExec(dir string) bool {
-	var s unix.Statfs_t
-	return unix.Statfs(dir, &s) == nil && s.Flags&unix.ST_NOEXEC != 0
-}
+func NoExec(dir string) bool { return platform.FileSystemOf(dir).NoExec }
 
 // Disk returns the size of a directory's file system, and how much of it this process can still fill. Both are zero if that is unknown.
 func Disk(dir string) (bytes, free int64) {
-	var s unix.Statfs_t
-	if err := unix.Statfs(dir, &s); err != nil {
-		return 0, 0
-	}
-	return int64(s.Blocks) * s.Frsize, int64(s.Bavail) * s.Frsize // Bsize is the best size of a write, which may be larger
+	s := platform.FileSystemOf(dir)
+	return s.Bytes, s.FreeBytes
 }
 
 // CPUTime returns the CPU time that this process has used.
@@ -67,19 +63,14 @@ func cpuTimeOf(who int) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// PeakMemory returns the largest resident size of this process so far, in bytes. It does not use Maxrss of getrusage,
-// which includes the size of the process before it executed this program.
-func PeakMemory() int64 {
-	status, err := os.ReadFile("/proc/self/status")
-	if err != nil {
-		return 0
+// IOWait returns how long the machine's cores have been idle while a thread waited for a disk, or zero if that is unknown.
+func IOWait() time.Duration {
+	var other, ticks int64
+	if f, err := os.Open("/proc/stat"); err == nil {
+		defer f.Close()
+		fmt.Fscanf(bufio.NewReader(f), "cpu %d %d %d %d %d", &other, &other, &other, &other, &ticks) //nolint:errcheck // see above
 	}
-	_, rest, _ := strings.Cut(string(status), "\nVmHWM:")
-	var kib int64
-	if _, err := fmt.Sscan(rest, &kib); err != nil {
-		return 0
-	}
-	return kib << 10
+	return time.Duration(ticks) * 10 * time.Millisecond
 }
 
 // Resident returns the resident memory of a process in bytes, or zero if the process has ended.

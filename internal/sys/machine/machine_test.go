@@ -3,11 +3,13 @@ package machine
 import (
 	"os"
 	"testing"
+
+	"fletch/internal/sys/platform"
 )
 
 // TestSizes checks the figures against each other: this process must use less than it may use.
 func TestSizes(t *testing.T) {
-	resident, peak, memory := Resident(os.Getpid()), PeakMemory(), Memory()
+	resident, peak, memory := Resident(os.Getpid()), platform.PeakMemory(), Memory()
 	if resident < 1<<20 || peak < 1<<20 || memory < 64<<20 || resident > memory || peak > memory {
 		t.Errorf("resident %d, at most %d, of %d", resident, peak, memory)
 	}

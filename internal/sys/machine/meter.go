@@ -1,11 +1,12 @@
 package machine
 
 import (
-	"errors"
 	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/sys/platform"
 )
 
 // Meter measures this process together with the programs that it starts.
@@ -25,7 +26,7 @@ func NewMeter() *Meter {
 
 // Sample measures the programs that are running. The kernel keeps the other totals, so they can wait until Read.
 func (m *Meter) Sample() {
-	if hasChildren() {
+	if platform.HasChildren() {
 		tree := TreeUsage(os.Getpid(), 1)
 		m.programCPU = max(m.programCPU, tree.ProgramCPU)
 		m.peakBytes = max(m.peakBytes, Resident(os.Getpid())+tree.ProgramBytes)
@@ -35,11 +36,6 @@ func (m *Meter) Sample() {
 // Read returns the CPU time since NewMeter, and the peak of resident memory. A program's memory counts only if it ran during a Sample.
 func (m *Meter) Read() (cpu time.Duration, peakBytes int64) {
 	m.programCPU = max(m.programCPU, cpuTimeOf(unix.RUSAGE_CHILDREN))
-	m.peakBytes = max(m.peakBytes, PeakMemory())
+	m.peakBytes = max(m.peakBytes, platform.PeakMemory())
 	return CPUTime() + m.programCPU - m.before, m.peakBytes
-}
-
-// hasChildren is much cheaper than asking each thread in /proc. It neither waits nor reaps a child.
-func hasChildren() bool {
-	return !errors.Is(unix.Waitid(unix.P_ALL, 0, new(unix.Siginfo), unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil), unix.ECHILD)
 }

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/sys/platform"
 )
 
 // guardScript kills its process group when its input ends. Only this process has the other end of that pipe, so the kernel closes it however
@@ -58,7 +60,7 @@ func Start(command string, args []string, env ...string) (_ *Process, err error)
 	cmd := osexec.Command(command, args...) //nolint:noctx // Close kills it
 	cmd.Env = append(os.Environ(), env...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = theirs[0], theirs[1], theirs[2]
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: c.group, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = platform.DieWithParent(&syscall.SysProcAttr{Setpgid: true, Pgid: c.group}, syscall.SIGKILL)
 	started := make(chan error, 1)
 	c.helpers.Go(func() {
 		runtime.LockOSThread() // Pdeathsig is sent when the thread ends that has started the program
@@ -175,8 +177,8 @@ type Descriptor int
 
 // open makes a pipe, and returns its other end.
 func (d *Descriptor) open(writes bool) (*os.File, error) {
-	var ends [2]int
-	if err := unix.Pipe2(ends[:], unix.O_CLOEXEC); err != nil {
+	ends, err := platform.Pipe()
+	if err != nil {
 		return nil, err
 	}
 	if writes {
@@ -190,10 +192,7 @@ func (d *Descriptor) open(writes bool) (*os.File, error) {
 func (d *Descriptor) IsOpen() bool { return *d >= 0 }
 
 // Len returns how many bytes are in the pipe, or zero if the descriptor is closed.
-func (d *Descriptor) Len() int {
-	n, _ := unix.IoctlGetUint32(int(*d), unix.TIOCINQ) //nolint:errcheck // FIONREAD can't fail on an open pipe
-	return int(n)
-}
+func (d *Descriptor) Len() int { return platform.Unread(int(*d)) }
 
 // Read returns zero if there is nothing to read now. It closes the descriptor at the end of the data.
 func (d *Descriptor) Read(buf []byte) (int, error) {

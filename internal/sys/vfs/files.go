@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -91,3 +92,12 @@ func IsLinkless(err error) bool {
 	causes := []error{syscall.EPERM, syscall.EACCES, syscall.EINVAL, syscall.EXDEV, syscall.EMLINK, errors.ErrUnsupported}
 	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
 }
+
+// Proc implements platform.Proc with the process's file system.
+type Proc struct{}
+
+// ReadFile calls ReadRegular.
+func (Proc) ReadFile(path string) ([]byte, error) { return ReadRegular(path, math.MaxInt64) }
+
+// Readlink calls FS.Readlink.
+func (Proc) Readlink(path string) (string, error) { return Readlink(path) }

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/sys/platform"
 )
 
 // OS is the file system of the operating system.
@@ -15,7 +17,7 @@ type OS struct{}
 
 // OpenFile implements FS.
 func (OS) OpenFile(path string, flag int, perm fs.FileMode) (File, error) {
-	f, err := os.OpenFile(path, flag, perm)
+	f, err := locate(path).open(flag, perm)
 	if err != nil {
 		return nil, err
 	}
@@ -23,40 +25,55 @@ func (OS) OpenFile(path string, flag int, perm fs.FileMode) (File, error) {
 }
 
 // Stat implements FS.
-func (OS) Stat(path string) (fs.FileInfo, error) { return os.Stat(path) }
+func (OS) Stat(path string) (fs.FileInfo, error) {
+	if l := locate(path); !l.isPlain() {
+		return l.stat("stat", 0)
+	}
+	return os.Stat(path)
+}
 
 // Lstat implements FS.
-func (OS) Lstat(path string) (fs.FileInfo, error) { return os.Lstat(path) }
+func (OS) Lstat(path string) (fs.FileInfo, error) {
+	if l := locate(path); !l.isPlain() {
+		return l.stat("lstat", unix.AT_SYMLINK_NOFOLLOW)
+	}
+	return os.Lstat(path)
+}
 
 // Readlink implements FS.
-func (OS) Readlink(path string) (string, error) { return os.Readlink(path) }
+func (OS) Readlink(path string) (string, error) { return locate(path).readlink() }
 
 // EvalSymlinks implements FS.
 func (OS) EvalSymlinks(path string) (string, error) { return filepath.EvalSymlinks(path) }
 
 // Access implements FS.
 func (OS) Access(path string, mode uint32) error {
-	err := unix.Faccessat2(unix.AT_FDCWD, path, mode, unix.AT_EACCESS)
-	if errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM) {
-		// The kernel is older than Linux 5.8, or seccomp forbids the call. unix.Faccessat would check only the mode and
-		// ignore access control lists.
-		return unix.Access(path, mode)
-	}
-	return err
+	l := locate(path)
+	return platform.Access(l.dir, l.name, mode)
 }
 
 // IsMountPoint implements FS.
 func (OS) IsMountPoint(path string) bool {
-	var stat unix.Statx_t
-	err := unix.Statx(unix.AT_FDCWD, path, unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BASIC_STATS, &stat)
-	return err == nil && stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
+	is, _ := platform.IsMountRoot(path, unix.AT_SYMLINK_NOFOLLOW)
+	return is
 }
 
 // Mkdir implements FS.
-func (OS) Mkdir(path string, perm fs.FileMode) error { return os.Mkdir(path, perm) }
+func (OS) Mkdir(path string, perm fs.FileMode) error {
+	if l := locate(path); !l.isPlain() {
+		return l.do("mkdir", func() error { return unix.Mkdirat(l.dir, l.name, uint32(perm.Perm())) })
+	}
+	return os.Mkdir(path, perm)
+}
 
-// Link implements FS.
-func (OS) Link(from, to string) error { return os.Link(from, to) }
+// Link implements FS. It links a symbolic link itself, which os.Link would follow on macOS.
+func (OS) Link(from, to string) error {
+	a, b := locate(from), locate(to)
+	if err := uninterrupted(func() error { return unix.Linkat(a.dir, a.name, b.dir, b.name, 0) }); err != nil {
+		return &os.LinkError{Op: "link", Old: from, New: to, Err: err}
+	}
+	return nil
+}
 
 // Rename implements FS.
 func (OS) Rename(from, to string, mode RenameMode) error {
@@ -78,57 +95,58 @@ func (OS) Rename(from, to string, mode RenameMode) error {
 }
 
 func rename(from, to string, mode RenameMode) error {
+	a, b := locate(from), locate(to)
 	switch mode {
 	case NoReplace:
-		return unix.Renameat2(unix.AT_FDCWD, from, unix.AT_FDCWD, to, unix.RENAME_NOREPLACE)
+		return platform.RenameAt(a.dir, a.name, b.dir, b.name, platform.RenameNoReplace)
 	case Exchange:
-		return unix.Renameat2(unix.AT_FDCWD, from, unix.AT_FDCWD, to, unix.RENAME_EXCHANGE)
+		return platform.RenameAt(a.dir, a.name, b.dir, b.name, platform.RenameExchange)
 	default:
-		return unix.Rename(from, to)
+		return unix.Renameat(a.dir, a.name, b.dir, b.name)
 	}
 }
 
 // Remove implements FS.
-func (OS) Remove(path string) error { return os.Remove(path) }
+func (OS) Remove(path string) error { return locate(path).remove() }
 
 // Rmdir implements FS.
-func (OS) Rmdir(path string) error { return unix.Rmdir(path) }
+func (OS) Rmdir(path string) error {
+	l := locate(path)
+	return unix.Unlinkat(l.dir, l.name, unix.AT_REMOVEDIR)
+}
 
 // RemoveAll implements FS.
-func (OS) RemoveAll(path string) error { return os.RemoveAll(path) }
+func (OS) RemoveAll(path string) error {
+	if l := locate(path); !l.isPlain() {
+		return l.removeAll()
+	}
+	return os.RemoveAll(path)
+}
 
 // ErrGroup is wrapped by the error of CopyPermissions if this user may not set the group.
 var ErrGroup = errors.New("set the group")
 
-// accessLists are the attributes with a directory's access control lists: its own, and the one for new files in it.
-var accessLists = []string{"system.posix_acl_access", "system.posix_acl_default"}
-
 // CopyPermissions implements FS.
 func (OS) CopyPermissions(from, to string) error {
+	a, b := locate(from), locate(to)
 	var stat unix.Stat_t
-	if err := unix.Stat(from, &stat); err != nil {
-		return &os.PathError{Op: "stat", Path: from, Err: err}
+	if err := a.do("stat", func() error { return unix.Fstatat(a.dir, a.name, &stat, 0) }); err != nil {
+		return err
 	}
-	if unix.Chown(to, int(stat.Uid), int(stat.Gid)) != nil {
-		switch err := os.Chown(to, -1, int(stat.Gid)); {
+	chown := func(user int) error {
+		return b.do("chown", func() error { return unix.Fchownat(b.dir, b.name, user, int(stat.Gid), 0) })
+	}
+	if chown(int(stat.Uid)) != nil {
+		switch err := chown(-1); {
 		case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR):
 			return err
 		case err != nil:
 			return fmt.Errorf("%w: %w", ErrGroup, err)
 		}
 	}
-	for _, name := range accessLists {
-		list := make([]byte, 64<<10)
-		n, err := unix.Getxattr(from, name, list)
-		if err != nil { // there is none
-			continue
-		}
-		if err := unix.Setxattr(to, name, list[:n], 0); err != nil {
-			return fmt.Errorf("copy the access control list of %s: %w", from, err)
-		}
+	if err := platform.CopyAccessLists(from, to); err != nil {
+		return fmt.Errorf("copy the access control list of %s: %w", from, err)
 	}
-	if err := unix.Chmod(to, stat.Mode&0o7777); err != nil {
-		return &os.PathError{Op: "chmod", Path: to, Err: err}
-	}
-	return nil
+	mode := uint32(stat.Mode) & 0o7777 //nolint:unconvert // it has 16 bits on macOS
+	return b.do("chmod", func() error { return unix.Fchmodat(b.dir, b.name, mode, 0) })
 }

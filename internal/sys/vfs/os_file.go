@@ -2,16 +2,29 @@ package vfs
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"fletch/internal/sys/flock"
+	"fletch/internal/sys/platform"
 )
 
 // OSFile is a File of the operating system.
 type OSFile struct{ *os.File }
+
+// ReadDir implements File.
+func (f OSFile) ReadDir(n int) ([]fs.DirEntry, error) {
+	entries, err := f.File.ReadDir(n)
+	if !locate(f.Name()).isPlain() {
+		for i, e := range entries {
+			entries[i] = stableEntry{e, f.Name()}
+		}
+	}
+	return entries, err
+}
 
 // StatEntry implements File.
 func (f OSFile) StatEntry(name string) (size int64, modified time.Time, err error) {
@@ -21,7 +34,12 @@ func (f OSFile) StatEntry(name string) (size int64, modified time.Time, err erro
 }
 
 // StablePath implements File.
-func (f OSFile) StablePath() string { return fmt.Sprintf("/proc/self/fd/%d", f.Fd()) }
+func (f OSFile) StablePath() string {
+	if path, ok := platform.DescriptorPath(f.Fd()); ok {
+		return path
+	}
+	return fmt.Sprint(byDescriptor, f.Fd())
+}
 
 // TryLock implements File.
 func (f OSFile) TryLock() (bool, error) { return flock.Try(f.File) }
@@ -29,13 +47,8 @@ func (f OSFile) TryLock() (bool, error) { return flock.Try(f.File) }
 // Unlock implements File.
 func (f OSFile) Unlock() error { return unix.Flock(int(f.Fd()), unix.LOCK_UN) }
 
-// Mark implements File. On Linux, the locks of fcntl are independent of those of flock.
-func (f OSFile) Mark() {
-	unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_RDLCK}) //nolint:errcheck // see File
-}
+// Mark implements File.
+func (f OSFile) Mark() { platform.Mark(f.Fd()) }
 
 // Marked implements File.
-func (f OSFile) Marked() bool {
-	mark := unix.Flock_t{Type: unix.F_WRLCK}
-	return unix.FcntlFlock(f.Fd(), unix.F_OFD_GETLK, &mark) == nil && mark.Type == unix.F_RDLCK
-}
+func (f OSFile) Marked() bool { return platform.Marked(f.Fd()) }

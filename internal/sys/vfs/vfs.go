@@ -61,13 +61,15 @@ type File interface {
 	// StatEntry is Lstat for a name in this directory. It resolves no path, which matters for millions of files.
 	StatEntry(name string) (size int64, modified time.Time, err error)
 	// StablePath returns a path that refers to this directory while it is open, even if it is renamed or replaced.
+	// Only the methods of FS understand it, except EvalSymlinks and IsMountPoint.
 	StablePath() string
 
 	// TryLock takes an exclusive advisory lock. It returns false if another open file holds it.
 	TryLock() (bool, error)
 	// Unlock releases that lock at once, even if a child process has inherited the file.
 	Unlock() error
-	// Mark takes a shared lock that is independent of TryLock, if the file system has such locks.
+	// Mark takes a shared lock that is independent of TryLock, if the file system has such locks. It does nothing
+	// without platform.HasMarks.
 	Mark()
 	// Marked reports whether another open file has called Mark.
 	Marked() bool

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"fletch/internal/sys/platform"
 )
 
 // info implements fs.FileInfo with a copy of a node.
@@ -28,7 +30,9 @@ func (i *info) Mode() fs.FileMode {
 }
 
 func (i *info) Sys() any {
-	return &syscall.Stat_t{Ino: uint64(i.node.inode), Ctim: syscall.NsecToTimespec(i.node.changed.UnixNano())}
+	stat := &syscall.Stat_t{Ino: uint64(i.node.inode)}
+	*platform.ChangeTime(stat) = syscall.NsecToTimespec(i.node.changed.UnixNano())
+	return stat
 }
 
 // dirEntry implements fs.DirEntry.

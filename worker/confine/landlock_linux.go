@@ -27,8 +27,6 @@ import (
 const (
 	landlockRenames   = 2 // Linux 5.19. Before it, no file can be moved to another directory, as publishing an output does.
 	landlockTruncates = 3 // Linux 6.2
-	// LandlockSignals is the first version that keeps a program from sending signals to other processes (Linux 6.12).
-	LandlockSignals = 6
 )
 
 const (

@@ -6,12 +6,10 @@ import (
 	"math/rand/v2"
 	"os"
 	"strconv"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
-
-// MaxProcesses is how many processes and threads a confined program may have, with all that it starts.
-const MaxProcesses = 900
 
 // reserved is how many low PIDs the kernel does not reuse (RESERVED_PIDS).
 const reserved = 300
@@ -71,3 +69,6 @@ func dropCapabilities() error {
 	}
 	return unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0)
 }
+
+// startInGroup lets a program start in the control group of an open directory.
+func startInGroup(attr *syscall.SysProcAttr, dir int) { attr.UseCgroupFD, attr.CgroupFD = true, dir }

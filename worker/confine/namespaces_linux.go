@@ -3,6 +3,7 @@ package confine
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -128,9 +129,6 @@ func (r *Sandbox) hide() error {
 	return nil
 }
 
-// notice is the name of a file in hidden directories. Explain looks for it.
-const notice = "hidden-from-jobs"
-
 // mask mounts an empty tmpfs over a directory, or /dev/null over a file.
 func mask(path string, binds []bindMount) error {
 	info, err := os.Stat(path)
@@ -165,4 +163,23 @@ func mask(path string, binds []bindMount) error {
 		return err
 	}
 	return errors.Join(unix.MountSetattr(root, "", unix.AT_EMPTY_PATH, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY}), unix.Close(root))
+}
+
+// maskDirectory hides a directory, without following a symbolic link.
+func maskDirectory(dir string) (masked bool, err error) {
+	info, err := os.Lstat(dir)
+	if errors.Is(err, fs.ErrPermission) || err == nil && !info.IsDir() {
+		return false, nil
+	}
+	if err == nil {
+		err = mask(dir, nil)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, fmt.Errorf("hide %s: %w", dir, err)
+	}
+	return err == nil, nil
+}
+
+func maskerSockets() ([2]int, error) {
+	return unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 }

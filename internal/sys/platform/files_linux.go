@@ -1,0 +1,109 @@
+//go:build !fletch_posix
+
+package platform
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"golang.org/x/sys/unix"
+)
+
+// DescriptorPath returns the link in /proc.
+func DescriptorPath(fd uintptr) (path string, ok bool) {
+	return fmt.Sprintf("/proc/self/fd/%d", fd), true
+}
+
+// Access respects access control lists.
+func Access(dir int, path string, mode uint32) error {
+	err := unix.Faccessat2(dir, path, mode, unix.AT_EACCESS)
+	if errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM) {
+		// The kernel is older than Linux 5.8, or seccomp forbids the call. With a flag, unix.Faccessat would check only
+		// the mode.
+		return unix.Faccessat(dir, path, mode, 0)
+	}
+	return err
+}
+
+// IsMountRoot also knows bind mounts, but nothing before Linux 5.8.
+func IsMountRoot(path string, flags int) (is, known bool) {
+	var stat unix.Statx_t
+	if unix.Statx(unix.AT_FDCWD, path, flags, unix.STATX_BASIC_STATS, &stat) != nil {
+		return false, false
+	}
+	return stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0, stat.Attributes_mask&unix.STATX_ATTR_MOUNT_ROOT != 0
+}
+
+// CopyAccessLists copies the directory's own list, and the one for new files in it.
+func CopyAccessLists(from, to string) error {
+	for _, name := range []string{"system.posix_acl_access", "system.posix_acl_default"} {
+		list := make([]byte, 64<<10)
+		n, err := unix.Getxattr(from, name, list)
+		if err != nil { // there is none
+			continue
+		}
+		if err := unix.Setxattr(to, name, list[:n], 0); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// HasMarks is true, because the locks of fcntl are independent of those of flock.
+const HasMarks = true
+
+// Mark takes a read lock with fcntl.
+func Mark(fd uintptr) {
+	unix.FcntlFlock(fd, unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_RDLCK}) //nolint:errcheck // it has no such locks
+}
+
+// Marked looks for such a lock.
+func Marked(fd uintptr) bool {
+	mark := unix.Flock_t{Type: unix.F_WRLCK}
+	return unix.FcntlFlock(fd, unix.F_OFD_GETLK, &mark) == nil && mark.Type == unix.F_RDLCK
+}
+
+// HasWriter asks for a read lease, which Linux refuses on such a file. It tells only the file's owner and root, and
+// network file systems also refuse leases for other reasons.
+func HasWriter(fd uintptr) bool {
+	var system unix.Statfs_t
+	if unix.Fstatfs(int(fd), &system) != nil {
+		return false
+	}
+	switch system.Type {
+	case unix.NFS_SUPER_MAGIC, unix.CIFS_SUPER_MAGIC, unix.SMB2_SUPER_MAGIC:
+		return false
+	}
+	_, err := unix.FcntlInt(fd, unix.F_SETLEASE, unix.F_RDLCK)
+	if err == nil {
+		unix.FcntlInt(fd, unix.F_SETLEASE, unix.F_UNLCK) //nolint:errcheck // closing the file releases it too
+	}
+	return errors.Is(err, unix.EAGAIN)
+}
+
+// Allocate writes nothing.
+func Allocate(f *os.File, offset, bytes int64) error {
+	return unix.Fallocate(int(f.Fd()), 0, offset, bytes)
+}
+
+// PunchHole frees the page cache too.
+func PunchHole(f *os.File, offset, bytes int64) error {
+	return unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, offset, bytes)
+}
+
+// StartWriting calls sync_file_range.
+func StartWriting(f *os.File) {
+	unix.SyncFileRange(int(f.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WRITE) //nolint:errcheck // the sync reports errors
+}
+
+// MemoryFile returns a memfd.
+func MemoryFile(name string) (*os.File, error) {
+	fd, err := unix.MemfdCreate(name, unix.MFD_CLOEXEC)
+	if err != nil {
+		return nil, err
+	}
+	return os.NewFile(uintptr(fd), name), nil
+}
+
+func inMemory(s *unix.Statfs_t) bool { return s.Type == unix.TMPFS_MAGIC || s.Type == unix.RAMFS_MAGIC }

@@ -1,0 +1,37 @@
+package platform
+
+import (
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// RenameNoReplace and RenameExchange are the flags of RenameAt.
+	RenameNoReplace, RenameExchange = unix.RENAME_NOREPLACE, unix.RENAME_EXCHANGE
+
+	noExecFlag, readOnlyFlag = unix.ST_NOEXEC, unix.ST_RDONLY
+	unreadRequest            = unix.TIOCINQ
+)
+
+// RenameAt is renameat with a flag.
+func RenameAt(fromDir int, from string, toDir int, to string, flag uint32) error {
+	return unix.Renameat2(fromDir, from, toDir, to, uint(flag))
+}
+
+// ChangeTime returns the field with the time of the last change to an inode.
+func ChangeTime(s *syscall.Stat_t) *syscall.Timespec { return &s.Ctim }
+
+// TotalMemory returns the machine's memory in bytes.
+func TotalMemory() (uint64, error) {
+	var info unix.Sysinfo_t
+	err := unix.Sysinfo(&info)
+	return info.Totalram * uint64(info.Unit), err
+}
+
+// blockBytes is not Bsize, which is the best size of a write, and may be larger.
+func blockBytes(s *unix.Statfs_t) int64 { return s.Frsize }
+
+func awaitExit(pid int) error {
+	return unix.Waitid(unix.P_PID, pid, nil, unix.WEXITED|unix.WNOWAIT, nil)
+}
