@@ -176,7 +176,8 @@ func (x *PingReply) GetTokens() bool {
 
 type StatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Masters       bool                   `protobuf:"varint,1,opt,name=masters,proto3" json:"masters,omitempty"` // only the masters, without asking whether they can be reached: enough to find the leader
+	Masters       bool                   `protobuf:"varint,1,opt,name=masters,proto3" json:"masters,omitempty"`     // only the masters, without asking whether they can be reached: enough to find the leader
+	Platforms     bool                   `protobuf:"varint,2,opt,name=platforms,proto3" json:"platforms,omitempty"` // with masters: also StatusReply.platforms; since 1.10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -218,6 +219,13 @@ func (x *StatusRequest) GetMasters() bool {
 	return false
 }
 
+func (x *StatusRequest) GetPlatforms() bool {
+	if x != nil {
+		return x.Platforms
+	}
+	return false
+}
+
 type StatusReply struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Cluster string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"` // its id
@@ -227,9 +235,10 @@ type StatusReply struct {
 	Workers []*Worker              `protobuf:"bytes,5,rep,name=workers,proto3" json:"workers,omitempty"` // as the leader knows them; empty from a follower
 	Jobs    []*Job                 `protobuf:"bytes,6,rep,name=jobs,proto3" json:"jobs,omitempty"`       // without stages; the latest ones; empty from a follower
 	// Since 1.8:
-	Leads         bool    `protobuf:"varint,7,opt,name=leads,proto3" json:"leads,omitempty"`       // this is the leader's answer
-	Forwards      bool    `protobuf:"varint,8,opt,name=forwards,proto3" json:"forwards,omitempty"` // this master forwards calls to the leader if the caller allows it
-	Users         []*User `protobuf:"bytes,9,rep,name=users,proto3" json:"users,omitempty"`        // by name: those with a quota, an unfinished job or uploads; empty from a follower; since 1.9
+	Leads         bool     `protobuf:"varint,7,opt,name=leads,proto3" json:"leads,omitempty"`         // this is the leader's answer
+	Forwards      bool     `protobuf:"varint,8,opt,name=forwards,proto3" json:"forwards,omitempty"`   // this master forwards calls to the leader if the caller allows it
+	Users         []*User  `protobuf:"bytes,9,rep,name=users,proto3" json:"users,omitempty"`          // by name: those with a quota, an unfinished job or uploads; empty from a follower; since 1.9
+	Platforms     []string `protobuf:"bytes,10,rep,name=platforms,proto3" json:"platforms,omitempty"` // of the connected workers, such as linux/arm64; sorted and distinct; only on request
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -323,6 +332,13 @@ func (x *StatusReply) GetForwards() bool {
 func (x *StatusReply) GetUsers() []*User {
 	if x != nil {
 		return x.Users
+	}
+	return nil
+}
+
+func (x *StatusReply) GetPlatforms() []string {
+	if x != nil {
+		return x.Platforms
 	}
 	return nil
 }
@@ -3697,9 +3713,10 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\alookups\x18\x06 \x01(\bR\alookups\x12\x18\n" +
 	"\aoutputs\x18\a \x01(\bR\aoutputs\x12\x16\n" +
 	"\x06tokens\x18\b \x01(\bR\x06tokensJ\x04\b\t\x10\n" +
-	"\")\n" +
+	"\"G\n" +
 	"\rStatusRequest\x12\x18\n" +
-	"\amasters\x18\x01 \x01(\bR\amasters\"\xb0\x02\n" +
+	"\amasters\x18\x01 \x01(\bR\amasters\x12\x1c\n" +
+	"\tplatforms\x18\x02 \x01(\bR\tplatforms\"\xce\x02\n" +
 	"\vStatusReply\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -3709,7 +3726,9 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\x04jobs\x18\x06 \x03(\v2\x0e.fletch.v1.JobR\x04jobs\x12\x14\n" +
 	"\x05leads\x18\a \x01(\bR\x05leads\x12\x1a\n" +
 	"\bforwards\x18\b \x01(\bR\bforwards\x12%\n" +
-	"\x05users\x18\t \x03(\v2\x0f.fletch.v1.UserR\x05users\"\xdc\x01\n" +
+	"\x05users\x18\t \x03(\v2\x0f.fletch.v1.UserR\x05users\x12\x1c\n" +
+	"\tplatforms\x18\n" +
+	" \x03(\tR\tplatforms\"\xdc\x01\n" +
 	"\x04User\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12&\n" +
 	"\x05quota\x18\x02 \x01(\v2\x10.fletch.v1.QuotaR\x05quota\x12!\n" +

@@ -57,6 +57,9 @@ func ErrorOf(err error) *Error {
 	if busy, ok := errors.AsType[*plan.BusyError](err); ok {
 		m.BusyJob, m.SameRun = cut(busy.Job, maxMessage), busy.Same
 	}
+	if missing, ok := errors.AsType[*plan.MissingInputError](err); ok {
+		m.MissingInput = cut(missing.Pattern, maxMessage)
+	}
 	m.Unfinished = errors.As(err, new(*plan.UnfinishedError))
 	return m
 }
@@ -99,6 +102,8 @@ func (m *Error) withCode(code codes.Code) error {
 		f.cause = &plan.BusyError{Job: m.GetBusyJob(), Same: m.GetSameRun()}
 	case m.GetUnfinished():
 		f.cause = &plan.UnfinishedError{}
+	case m.GetMissingInput() != "":
+		f.cause = &plan.MissingInputError{Pattern: m.GetMissingInput()}
 	}
 	err := fault.WithClass(m.class(), f)
 	if m.GetOfMachine() {

@@ -104,6 +104,8 @@ type Error struct {
 	Unfinished bool `protobuf:"varint,14,opt,name=unfinished,proto3" json:"unfinished,omitempty"`
 	// out_of_memory says that the attempt's executor was killed because it used too much memory.
 	OutOfMemory bool `protobuf:"varint,15,opt,name=out_of_memory,json=outOfMemory,proto3" json:"out_of_memory,omitempty"`
+	// missing_input is the pattern of an input for which the sender has found no file.
+	MissingInput string `protobuf:"bytes,16,opt,name=missing_input,json=missingInput,proto3" json:"missing_input,omitempty"`
 	// disk is what the agent has found out about a failure to use its disk.
 	Disk          Error_Disk `protobuf:"varint,20,opt,name=disk,proto3,enum=fletch.v1.Error_Disk" json:"disk,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -245,6 +247,13 @@ func (x *Error) GetOutOfMemory() bool {
 	return false
 }
 
+func (x *Error) GetMissingInput() string {
+	if x != nil {
+		return x.MissingInput
+	}
+	return ""
+}
+
 func (x *Error) GetDisk() Error_Disk {
 	if x != nil {
 		return x.Disk
@@ -256,7 +265,7 @@ var File_fletch_v1_error_proto protoreflect.FileDescriptor
 
 const file_fletch_v1_error_proto_rawDesc = "" +
 	"\n" +
-	"\x15fletch/v1/error.proto\x12\tfletch.v1\"\xa3\x04\n" +
+	"\x15fletch/v1/error.proto\x12\tfletch.v1\"\xc8\x04\n" +
 	"\x05Error\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\rR\x05class\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -276,7 +285,8 @@ const file_fletch_v1_error_proto_rawDesc = "" +
 	"\n" +
 	"unfinished\x18\x0e \x01(\bR\n" +
 	"unfinished\x12\"\n" +
-	"\rout_of_memory\x18\x0f \x01(\bR\voutOfMemory\x12)\n" +
+	"\rout_of_memory\x18\x0f \x01(\bR\voutOfMemory\x12#\n" +
+	"\rmissing_input\x18\x10 \x01(\tR\fmissingInput\x12)\n" +
 	"\x04disk\x18\x14 \x01(\x0e2\x15.fletch.v1.Error.DiskR\x04disk\"@\n" +
 	"\x04Disk\x12\r\n" +
 	"\tUNRELATED\x10\x00\x12\n" +

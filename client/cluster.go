@@ -104,6 +104,17 @@ func (c *Client) Status(ctx context.Context) (s Status, err error) {
 	return s, err
 }
 
+// Platforms returns the platforms of the connected workers, such as linux/arm64, sorted and without duplicates. Masters
+// before version 1.10 report none.
+func (c *Client) Platforms(ctx context.Context) (platforms []string, err error) {
+	err = c.callAt(ctx, func(ctx context.Context, address string, master api.ClusterClient) error {
+		reply, err := leaderStatus(ctx, address, master, &api.StatusRequest{Masters: true, Platforms: true})
+		platforms = reply.GetPlatforms()
+		return err
+	})
+	return platforms, err
+}
+
 // leaderStatus accepts only the leader's answer. Any master answers, but only the leader knows the workers, the jobs and the current members.
 func leaderStatus(ctx context.Context, address string, master api.ClusterClient, r *api.StatusRequest) (*api.StatusReply, error) {
 	reply, err := master.Status(ctx, r)

@@ -3,9 +3,12 @@ package master
 import (
 	"fmt"
 	"maps"
+	"path"
+	"slices"
 	"strings"
 	"sync"
 
+	"fletch/api"
 	"fletch/plugins"
 )
 
@@ -40,6 +43,19 @@ func (b *builds) learn(description []byte) (build string) {
 		b.mu.programs[build] = p
 	}
 	return build
+}
+
+// platforms returns the distinct platforms of those workers that are connected, in order.
+func (b *builds) platforms(workers []*api.Worker) (platforms []string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, w := range workers {
+		if program := b.mu.programs[w.GetBuild()]; program != nil {
+			platforms = append(platforms, api.Text(program.Machine()))
+		}
+	}
+	slices.Sort(platforms)
+	return slices.Compact(platforms)
 }
 
 // read reads what a plugin needs, unless that was done before or is being done.
@@ -81,7 +97,7 @@ func (b *builds) incompatibility(sha256, build string, ownProgram bool) (why str
 		return "", known
 	}
 	if needs, has := needs.Machine(), program.Machine(); needs != has {
-		return fmt.Sprintf("the job was built for %s, and this worker is for %s", needs, has), true
+		return fmt.Sprintf("the job was built for %s, and this worker is for %s: build it with GOARCH=%s and --static", needs, has, path.Base(has)), true
 	}
 	if !ownProgram {
 		return "", true

@@ -276,6 +276,9 @@ func (s *clusterServer) Status(ctx context.Context, r *api.StatusRequest) (*api.
 	for _, m := range s.replica.Servers() {
 		reply.Masters = append(reply.Masters, &api.Master{Id: m.ID, Address: m.Address, Leader: m.ID == leader.ID})
 	}
+	if r.GetPlatforms() && l != nil {
+		return reply, l.do(ctx, func() { reply.Platforms = l.builds.platforms(l.lead.Workers(time.Now())) })
+	}
 	if r.GetMasters() || api.Caller(ctx).Role == trust.Worker {
 		return reply, nil
 	}
