@@ -76,7 +76,7 @@ func (c *Client) submitFile(ctx context.Context, file string, s Submission) (id 
 	secrets := api.Strings(env.GetSecrets())
 	config.Env, config.Mask = append(api.Strings(env.GetVariables()), secrets...), mask.New(secrets)
 	known := upload.Known{Final: true, ProgramSum: func() (string, error) { return program, nil }}
-	command := upload.Command{Cluster: c, Config: config, Known: known, ID: s.ID, Waiting: s.Waiting}
+	command := upload.Command{Cluster: c, Config: config, Program: config.Executable, Known: known, ID: s.ID, Waiting: s.Waiting}
 	command.RunID, command.Checkpoints, command.Repairs = s.RunID, s.Checkpoints, s.Redo || s.Rebuild
 	command.Warn = func(texts ...string) { warnings.Add(texts...) }
 	command.Add = func(id string, job upload.Job) error {
@@ -110,6 +110,9 @@ func unpack(file string, to *describe.Config) (program string, err error) {
 	defer packed.Close()
 	if !packed.HasProgram() {
 		return "", fmt.Errorf("%s does not have the program that opens it: make it with fletch build", file)
+	}
+	if err := packed.CheckPlatform(); err != nil {
+		return "", err
 	}
 	if err := errors.Join(packed.Plugin(to.Path), packed.Program(to.Executable)); err != nil {
 		return "", fmt.Errorf("unpack %s: %w", file, err)

@@ -20,6 +20,9 @@ type Manifest struct {
 	Sources     map[string]string `json:"sources"` // the hash of each package that the plugin shares with fletch, by import path
 	Size        int64             `json:"size"`    // of the shared object, which precedes the manifest
 	SHA256      string            `json:"sha256"`  // of the shared object
+	// Static is set if the job is linked into its program: it names the program's platform, such as linux/arm64. Size and
+	// SHA256 then describe the program. A cluster gets the manifest alone, in place of a plugin.
+	Static string `json:"static,omitempty"`
 }
 
 const (
@@ -92,6 +95,7 @@ func readManifest(r io.ReaderAt, size int64) (*Manifest, error) {
 	switch {
 	case m.Format != manifestFormat:
 		return nil, fmt.Errorf("the manifest has format %d, but this fletch reads format %d", m.Format, manifestFormat)
+	case m.Static != "" && at == 0: // it was separated from its program
 	case m.Size != at:
 		return nil, fmt.Errorf("the manifest describes a shared object of %d bytes, but follows one of %d bytes", m.Size, at)
 	}

@@ -12,11 +12,13 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"fletch/fault"
 	"fletch/internal/sys/platform"
 )
 
 // fletch build writes the program that opens a plugin behind the plugin, so that any fletch can submit the file. What reads a plugin
-// passes over the program.
+// passes over the program. A static job has the opposite order, so that its file can be executed: the program, and then a manifest that
+// stands in for the plugin.
 
 const (
 	packedMagic = "FLETCH PROGRAM1\n"
@@ -76,6 +78,14 @@ func Pack(w io.Writer, plugin, program string) error {
 	return buffered.Flush()
 }
 
+// PackStatic writes a static program and its manifest to one file.
+func PackStatic(w io.Writer, manifest, program string) error {
+	if err := copyFile(w, program); err != nil {
+		return err
+	}
+	return copyFile(w, manifest)
+}
+
 func copyFile(w io.Writer, path string) error {
 	f, err := os.Open(path)
 	if err != nil {
@@ -98,10 +108,11 @@ func (c *counter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Packed is a file that may have a program behind its plugin.
+// Packed is a file that fletch build has written. It has a plugin, and usually a program.
 type Packed struct {
 	file *os.File
 	packed
+	static *Manifest // nil unless the file is a static program
 }
 
 // OpenPacked opens a file that fletch build has written.
@@ -110,15 +121,22 @@ func OpenPacked(path string) (*Packed, error) {
 	if err != nil {
 		return nil, err
 	}
+	p := &Packed{file: f}
 	info, err := f.Stat()
-	var p packed
 	if err == nil {
-		p, err = readPacked(f, info.Size())
+		p.packed, err = readPacked(f, info.Size())
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
 	}
-	return &Packed{f, p}, nil
+	// Preflight reports what is wrong with a manifest.
+	if m, err := readManifest(f, info.Size()); err == nil && m.Static != "" && !p.HasProgram() {
+		if checkSum(m.SHA256) != nil || m.Size <= 0 || m.Size > min(MaxBytes, info.Size()) {
+			return nil, errors.Join(fmt.Errorf("%s: %w", path, ErrDamaged), f.Close())
+		}
+		p.static, p.size, p.sum = m, m.Size, m.SHA256
+	}
+	return p, nil
 }
 
 // Close closes the file.
@@ -127,15 +145,32 @@ func (p *Packed) Close() error { return p.file.Close() }
 // HasProgram tells whether the file has a program.
 func (p *Packed) HasProgram() bool { return p.sum != "" }
 
+// IsStatic tells whether the file is a static program.
+func (p *Packed) IsStatic() bool { return p.static != nil }
+
+// CheckPlatform returns an error if the file is a static program that this machine can't run.
+func (p *Packed) CheckPlatform() error {
+	if p.static == nil || p.static.Static == ThisPlatform {
+		return nil
+	}
+	return fault.WithClass(fault.Permanent, fmt.Errorf(
+		"%s is a program for %q, and this machine is %s: run or submit it on such a machine, or name the job's directory instead",
+		p.file.Name(), p.static.Static, ThisPlatform))
+}
+
 // ProgramSum returns the SHA-256 that the program should have.
 func (p *Packed) ProgramSum() string { return p.sum }
 
 // Plugin writes the plugin to a new file.
 func (p *Packed) Plugin(path string) error {
+	var start int64
+	if p.static != nil {
+		start = p.static.Size
+	}
 	return create(path, 0o644, func(f *os.File) error {
-		_, err := p.file.Seek(0, io.SeekStart)
+		_, err := p.file.Seek(start, io.SeekStart)
 		if err == nil {
-			_, err = io.CopyN(f, p.file, p.plugin) // the kernel copies
+			_, err = io.CopyN(f, p.file, p.plugin-start) // the kernel copies
 		}
 		return err
 	})
@@ -143,14 +178,22 @@ func (p *Packed) Plugin(path string) error {
 
 // Program writes the program to a new file.
 func (p *Packed) Program(path string) error {
+	if p.static != nil {
+		return p.writeProgram(path, io.NewSectionReader(p.file, 0, p.size))
+	}
 	z, err := zstd.NewReader(io.NewSectionReader(p.file, p.plugin, p.length))
 	if err != nil {
 		return err
 	}
 	defer z.Close()
+	return p.writeProgram(path, z)
+}
+
+// writeProgram copies the program to a new file, and verifies it.
+func (p *Packed) writeProgram(path string, program io.Reader) error {
 	return create(path, 0o755, func(f *os.File) error {
 		h := sha256.New()
-		n, err := io.Copy(io.MultiWriter(f, h), io.LimitReader(z, p.size+1))
+		n, err := io.Copy(io.MultiWriter(f, h), io.LimitReader(program, p.size+1))
 		if err == nil && (n != p.size || hex.EncodeToString(h.Sum(nil)) != p.sum) {
 			err = ErrDamaged
 		}

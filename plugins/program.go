@@ -9,8 +9,12 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
 	"sync"
 )
+
+// ThisPlatform is the system and the architecture of this program, such as linux/amd64.
+const ThisPlatform = runtime.GOOS + "/" + runtime.GOARCH
 
 // Program describes everything in which a program must agree with the plugins that it opens. Another process can use it
 // to find out which plugins the program can open.
@@ -65,7 +69,7 @@ func machineOf(b *Build) string { return b.Settings["GOOS"] + "/" + b.Settings["
 // Needs is what a plugin requires of a program that opens it.
 type Needs struct {
 	manifest *Manifest
-	build    *buildinfo.BuildInfo
+	build    *buildinfo.BuildInfo // nil for a static job
 }
 
 // ReadNeeds reads the needs of a plugin whose SHA-256 is known. It does not check the rest of the file as Preflight
@@ -84,6 +88,9 @@ func ReadNeeds(path string) (*Needs, error) {
 	if err != nil {
 		return nil, err
 	}
+	if m.Static != "" {
+		return &Needs{manifest: m}, nil
+	}
 	build, err := buildinfo.Read(io.NewSectionReader(f, 0, m.Size))
 	if err != nil {
 		return nil, err
@@ -92,10 +99,18 @@ func ReadNeeds(path string) (*Needs, error) {
 }
 
 // Machine returns the kind of machine that the plugin needs, such as linux/amd64.
-func (n *Needs) Machine() string { return machineOf(buildOf(n.build)) }
+func (n *Needs) Machine() string {
+	if n.build == nil {
+		return n.manifest.Static
+	}
+	return machineOf(buildOf(n.build))
+}
 
 // Differences lists the reasons why a program can't open the plugin. name is the program's name in the text. The list
 // is empty if it can.
 func (n *Needs) Differences(p *Program, name string) []string {
+	if n.build == nil {
+		return []string{"it is a static program"}
+	}
 	return differences(n.manifest, n.build, p.Build, p.Sources, name)
 }

@@ -145,7 +145,7 @@ func (a *agent) exited(c *child, x exit) {
 	}
 	if c.program != "" && !c.hasConnected() && x.failedToExec() {
 		what, _, _ := x.cause()
-		err := fmt.Errorf("this machine can't run the job's program, which may need another architecture or a newer C library: %s", what)
+		err := fmt.Errorf("this machine can't run the job's program, which may need another architecture or a newer C library (--static needs none): %s", what)
 		a.failWaiting(j, fault.OfMachine(fault.WithClass(fault.User, err)))
 	}
 	a.blame(c, x)

@@ -18,17 +18,23 @@ import (
 func buildCommand() *cli.Command {
 	return withHelp(&cli.Command{
 		Name:      "build",
-		Usage:     "build a job as a plugin",
+		Usage:     "build a job as a plugin or a static program",
 		ArgsUsage: "JOB -o FILE.so",
 		Description: `JOB is the directory of a job's package, in fletch's module or in a separate one (fletch init
 makes one). FILE.so contains all that runs the job: fletch run FILE.so
 runs it on this machine, fletch submit FILE.so on a cluster, also with another version of fletch.
 
-Example:
-  fletch build ./examples/wordcount -o wordcount.so`,
+The file is a plugin, unless there is no C compiler, this machine is not Linux, GOARCH names another
+architecture, or the module is vendored. Then it is a static program for Linux, which also runs by
+itself. With --static it is always one, and may have any name.
+
+Examples:
+  fletch build ./examples/wordcount -o wordcount.so
+  GOARCH=arm64 fletch build --static ./examples/wordcount -o wordcount`,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the plugin to `FILE.so`"},
-			&cli.BoolFlag{Name: "json", Usage: "print the plugin's size and SHA-256 as JSON", DisableDefaultText: true},
+			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the job to `FILE.so`"},
+			staticFlag(),
+			&cli.BoolFlag{Name: "json", Usage: "print the file's size and SHA-256 as JSON", DisableDefaultText: true},
 		},
 		Action: buildJob,
 	})
@@ -44,7 +50,7 @@ func buildJob(c *cli.Context) error {
 		return usagef("the job is missing: name its directory, as in fletch build ./examples/wordcount -o wordcount.so")
 	case out == "":
 		return usagef("the output is missing: name the plugin's file, as in fletch build %s -o job.so", pkg)
-	case !strings.HasSuffix(out, ".so"):
+	case !strings.HasSuffix(out, ".so") && formOf(c) != build.Static:
 		return usagef("-o %s: the name of a plugin must end in .so", out)
 	}
 	ctx, stop := interruptible(c)
@@ -52,7 +58,7 @@ func buildJob(c *cli.Context) error {
 	if info, err := os.Stat(out); err == nil && !info.Mode().IsRegular() {
 		return usagef("%s is not a regular file: name the plugin's file, such as job.so", out)
 	}
-	job, release, err := buildPackage(ctx, c, pkg, false)
+	job, release, err := buildPackage(ctx, c, build.Config{Package: pkg, Purpose: build.ForFile})
 	if err == nil {
 		err = pack(job, out)
 	}
@@ -83,7 +89,11 @@ func pack(job *build.Job, path string) error {
 	if err != nil {
 		return fmt.Errorf("make a temporary file next to %s: %w", path, err)
 	}
-	err = plugins.Pack(f, job.Plugin, job.Program)
+	if job.Static {
+		err = plugins.PackStatic(f, job.Plugin, job.Program)
+	} else {
+		err = plugins.Pack(f, job.Plugin, job.Program)
+	}
 	if err == nil {
 		err = f.Chmod(0o755)
 	}

@@ -5,35 +5,76 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"fletch/client"
 	"fletch/cmd/fletch/launch"
 	"fletch/cmd/fletch/userdir"
+	"fletch/internal/submit/describe"
 	"fletch/plugins"
 	"fletch/plugins/build"
 )
 
-// builtJob returns the plugin of the job that the first argument names, and the program that opens it. If the argument is a package,
-// builtJob builds it, and locks the files until release, so that the plugin that is described is the one that is sent. release is
-// valid even if there is an error.
-func builtJob(ctx context.Context, c *cli.Context, quiet bool) (job *build.Job, release func() error, err error) {
-	name, release := c.Args().First(), func() error { return nil }
-	switch isPlugin, err := launch.IsPlugin(name); {
-	case err != nil:
-		return nil, release, err
-	case isPlugin:
-		return launch.Unpack(name)
+// staticFlag chooses the form of a built job.
+func staticFlag() cli.Flag {
+	return &cli.BoolFlag{
+		Name:               "static",
+		Usage:              "build a static program; --static=false builds a plugin (default: a plugin if possible)",
+		DisableDefaultText: true,
 	}
-	return buildPackage(ctx, c, name, quiet)
 }
 
-// buildPackage builds a job's package.
-func buildPackage(ctx context.Context, c *cli.Context, name string, quiet bool) (job *build.Job, release func() error, err error) {
+// formOf returns the form that staticFlag asks for.
+func formOf(c *cli.Context) build.Form {
+	switch {
+	case !c.IsSet("static"):
+		return build.PreferPlugin
+	case c.Bool("static"):
+		return build.Static
+	}
+	return build.Plugin
+}
+
+// builtJob returns the files of the job that the first argument names. If the argument is a package, builtJob builds it for the
+// cluster's workers, and locks the files until release, so that the job that is described is the one that is sent. release is
+// valid even if there is an error.
+func builtJob(ctx context.Context, c *cli.Context, cluster *client.Client, quiet bool) (job *build.Job, release func() error, err error) {
+	name, release := c.Args().First(), func() error { return nil }
+	switch isBuilt, err := launch.IsBuilt(name); {
+	case err != nil:
+		return nil, release, err
+	case isBuilt && c.IsSet("static"):
+		return nil, release, usagef("%s is already built: leave out --static, or name the job's directory", name)
+	case isBuilt:
+		return launch.Unpack(name)
+	}
+	config := build.Config{Package: name, Purpose: build.ForThisMachine, Quiet: quiet}
+	if !describe.AsksHelp(c.Args().Tail()) {
+		config.Purpose, config.Workers = build.ForCluster, workerPlatforms(ctx, cluster)
+	}
+	return buildPackage(ctx, c, config)
+}
+
+// platformsWait is how long a build waits to learn the workers' platforms. It outlasts an election.
+const platformsWait = 3 * time.Second
+
+// workerPlatforms returns the platforms of the cluster's workers, or none if it does not answer. The build goes on then,
+// because the user should hear about mistakes in the job first. The cluster refuses a job that no worker can run.
+func workerPlatforms(ctx context.Context, cluster *client.Client) []string {
+	ctx, cancel := context.WithTimeout(ctx, platformsWait)
+	defer cancel()
+	platforms, _ := cluster.Platforms(ctx) //nolint:errcheck // the submission reports it
+	return platforms
+}
+
+// buildPackage builds a job's package. It adds the command's flags to the configuration.
+func buildPackage(ctx context.Context, c *cli.Context, config build.Config) (job *build.Job, release func() error, err error) {
 	release = func() error { return nil }
-	at, importPath := name, ""
-	if _, err := os.Stat(name); err != nil {
-		at, importPath = ".", name
+	at, importPath := config.Package, ""
+	if _, err := os.Stat(at); err != nil {
+		at, importPath = ".", config.Package
 	}
 	if at, err = filepath.Abs(at); err != nil {
 		return nil, release, err
@@ -42,16 +83,9 @@ func buildPackage(ctx context.Context, c *cli.Context, name string, quiet bool) 
 	if err != nil {
 		return nil, release, err
 	}
-	job, err = build.Build(ctx, build.Config{
-		Package:    name,
-		Dir:        dir.Dir,
-		Log:        c.App.ErrWriter,
-		Quiet:      quiet,
-		Variables:  variableNames(c),
-		HasFiles:   c.IsSet("file"),
-		OpenedHere: c.Command.Name != "build",
-	})
-	if err != nil {
+	config.Dir, config.Log, config.Form = dir.Dir, c.App.ErrWriter, formOf(c)
+	config.Variables, config.HasFiles = variableNames(c), c.IsSet("file")
+	if job, err = build.Build(ctx, config); err != nil {
 		return nil, dir.Unlock, err
 	}
 	// What the next build needs stays.

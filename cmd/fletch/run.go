@@ -18,6 +18,7 @@ import (
 	"fletch/internal/submit/describe"
 	"fletch/internal/submit/rerun"
 	"fletch/local"
+	"fletch/plugins/build"
 )
 
 func runCommand() *cli.Command {
@@ -25,7 +26,7 @@ func runCommand() *cli.Command {
 		Name:      "run",
 		Usage:     "run a job on this machine",
 		ArgsUsage: "[flags] " + jobArguments,
-		Description: `JOB is the directory of a job's package, or a plugin FILE.so that fletch build made. A package is
+		Description: `JOB is the directory of a job's package, or a file that fletch build made. A package is
 built first. The job runs in a separate process. Flags before JOB are those of Fletch, listed
 below. Flags after JOB are those of the job; fletch run JOB --help lists them.
 
@@ -143,20 +144,20 @@ func runWithReport(c *cli.Context, config launch.Config) (code int, err error) {
 }
 
 // fletch links the clients for object stores and web servers. A job's binary does not, because they would make it larger and slower to
-// build. So fletch runs a job as a plugin if its arguments contain such a URL.
+// build. So if its arguments contain such a URL, fletch run builds it as fletch build does, which adds the clients.
 var (
 	storeURL  = regexp.MustCompile(`(^|[^a-z0-9+.-])(s3|gs|az)://`)
 	remoteURL = regexp.MustCompile(`(^|[^a-z0-9+.-])(s3|gs|az|https?)://`)
 )
 
-// linkStores replaces such a job by a plugin, which remove deletes. Call remove even after an error.
+// linkStores replaces such a job by the built file, which remove deletes. Call remove even after an error.
 func linkStores(c *cli.Context, config *launch.Config) (remove func() error, _ error) {
 	names := append(slices.Clip(config.Args), config.Local.Checkpoints)
-	isPlugin, err := launch.IsPlugin(config.Job)
-	if err != nil || isPlugin || !slices.ContainsFunc(names, remoteURL.MatchString) && !namesRemoteTable(config.Job) {
+	isBuilt, err := launch.IsBuilt(config.Job)
+	if err != nil || isBuilt || !slices.ContainsFunc(names, remoteURL.MatchString) && !namesRemoteTable(config.Job) {
 		return func() error { return nil }, err
 	}
-	file, remove, err := pluginFor(c, config.Job, config.Local.Quiet)
+	file, remove, err := buildTemporary(c, config.Job, config.Local.Quiet)
 	switch {
 	case err == nil:
 		config.Job = file
@@ -181,8 +182,8 @@ func namesRemoteTable(dir string) bool {
 	})
 }
 
-// pluginFor builds a job as a plugin in a temporary directory, which remove deletes. Call remove even after an error.
-func pluginFor(c *cli.Context, job string, quiet bool) (file string, remove func() error, err error) {
+// buildTemporary builds a job in a temporary directory, which remove deletes. Call remove even after an error.
+func buildTemporary(c *cli.Context, job string, quiet bool) (file string, remove func() error, err error) {
 	remove = func() error { return nil }
 	dir, err := os.MkdirTemp("", "fletch-job-")
 	if err != nil {
@@ -191,7 +192,7 @@ func pluginFor(c *cli.Context, job string, quiet bool) (file string, remove func
 	remove = func() error { return os.RemoveAll(dir) }
 	ctx, stop := interruptible(c)
 	defer stop()
-	built, release, err := buildPackage(ctx, c, job, quiet)
+	built, release, err := buildPackage(ctx, c, build.Config{Package: job, Purpose: build.ForThisMachine, Quiet: quiet})
 	if err == nil {
 		file = filepath.Join(dir, filepath.Base(built.Plugin))
 		err = pack(built, file)

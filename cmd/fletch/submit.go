@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -42,9 +43,10 @@ func submitCommand() *cli.Command {
 		Name:      "submit",
 		Usage:     "run a job on a cluster",
 		ArgsUsage: jobArguments,
-		Flags:     environmentFlags(),
-		Description: `JOB is the directory of a job's package, or a plugin FILE.so that fletch build made. A package is
-built as a plugin first. Flags before JOB are those of Fletch, listed below. Flags after JOB are
+		Flags:     append(environmentFlags(), staticFlag()),
+		Description: `JOB is the directory of a job's package, or a file that fletch build made. A package is built first:
+as a plugin, or as a static program if this machine can't build a plugin for the workers or the
+module is vendored. Flags before JOB are those of Fletch, listed below. Flags after JOB are
 those of the job. All workers must see the inputs and outputs under the same names.
 On the workers, the job has only the variables, secrets and files that the flags below give it.
 
@@ -110,14 +112,15 @@ func (s *submitter) submit(ctx context.Context, c *cli.Context, cluster *client.
 	s.Args, s.User = c.Args().Tail(), userName()
 	s.Env, s.Secrets, s.Files = storecreds.ByName(env.variables), storecreds.ByName(env.secrets), env.files
 
-	job, release, err := builtJob(ctx, c, s.viewer.quiet)
+	job, release, err := builtJob(ctx, c, cluster, s.viewer.quiet)
 	defer func() { err = errors.Join(err, release()) }()
 	if err != nil {
 		return "", s.explain(ctx, c, cluster, "", err)
 	}
 	command := s.uploadCommand(ctx, c.App.ErrWriter, cluster)
+	command.Program = job.Program
 	command.Config = describe.Config{
-		Executable: job.Program,
+		Executable: cmp.Or(job.Describer, job.Program),
 		Path:       job.Plugin,
 		Args:       s.Args,
 		Env:        env.process(),

@@ -1,25 +1,12 @@
 package build
 
 import (
-	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"maps"
 	"os"
-	"path/filepath"
-	"runtime"
-	"strings"
-	"sync"
 	"time"
 
-	"fletch"
-	"fletch/internal/text/terminal"
-	"fletch/plugins"
 	"fletch/plugins/source"
 )
 
@@ -29,8 +16,8 @@ type Config struct {
 	Package string
 	// Dir keeps what was built, so that an unchanged job is not linked again. Only one Build may use it at a time.
 	Dir string
-	// Log receives two kinds of messages: that the first build takes long because it compiles everything, and warnings about calls
-	// that may return another value on each worker, or about code that differs from what go build compiles.
+	// Log receives notes, such as that the first build takes long because it compiles everything. It also receives warnings about
+	// calls that may return another value on each worker, or about code that differs from what go build compiles.
 	Log io.Writer
 	// Quiet leaves only the warnings.
 	Quiet bool
@@ -38,14 +25,21 @@ type Config struct {
 	// Reading these causes no warning.
 	Variables []string
 	HasFiles  bool
-	// OpenedHere says that the plugin has to be for this machine anyway. Another GOOS or GOARCH is then only a warning.
-	OpenedHere bool
+
+	Form    Form
+	Purpose Purpose
+	// Workers are the platforms of the cluster's workers, such as linux/arm64. It is empty if they are unknown.
+	Workers []string
 }
 
 // Job is a built job.
 type Job struct {
 	Plugin  string // the plugin's file
 	Program string // the program that opens it
+	// Static says that the job's code is in the program. The plugin is then only a manifest.
+	Static bool
+	// Describer is the same job built for this machine. It is empty unless the program is for workers of another platform.
+	Describer string
 	// ProgramSum is the SHA-256 of the program if that was just checked, and otherwise empty.
 	ProgramSum string
 	// Final says that nothing will change the bytes of the plugin's file, though its name may be removed.
@@ -54,7 +48,7 @@ type Job struct {
 
 // Build builds a job. The same source gives the same bytes.
 // The error is a *terminal.UsageError if the package is not that of a job, or
-// can't be built as a plugin.
+// can't be built in the form that is needed.
 func Build(ctx context.Context, config Config) (job *Job, err error) {
 	tool, err := source.FindTool()
 	if err != nil {
@@ -67,6 +61,9 @@ func Build(ctx context.Context, config Config) (job *Job, err error) {
 		return nil, err
 	}
 	slow.Stop()
+	if b.note != "" && !config.Quiet {
+		fmt.Fprintln(config.Log, b.note)
+	}
 	for _, warning := range b.warnings {
 		fmt.Fprintln(config.Log, "warning:", warning)
 	}
@@ -95,211 +92,23 @@ type builder struct {
 	linker   linkerFlags
 	packages listing // what the plugin is compiled from
 	godebug  string  // the job's defaults for GODEBUG
+	note     string  // for the user
 	warnings []string
 }
 
-func (b *builder) build(ctx context.Context) (*Job, error) {
-	if err := b.prepare(ctx); err != nil {
-		return nil, err
+// location returns the directory in which the go tool runs, and the job's package as its argument.
+func (b *builder) location() (dir, pattern string) {
+	if info, err := os.Stat(b.config.Package); err == nil && info.IsDir() {
+		return b.config.Package, "."
 	}
-	engine := b.work.engine
-	if this, err := plugins.ThisBuild(); err == nil && b.fits(this) && b.sameSettings(ctx, this) {
-		job, err := b.forThisProgram(ctx, this)
-		if _, mismatch := errors.AsType[*plugins.Mismatch](err); !mismatch {
-			return job, err
-		}
-	}
-	return b.withItsProgram(ctx, engine)
+	return "", b.config.Package
 }
 
-// prepare finds the job and what it links, and checks that go build would compile the same.
-func (b *builder) prepare(ctx context.Context) (err error) {
-	dir, pattern := "", b.config.Package
-	if info, err := os.Stat(pattern); err == nil && info.IsDir() {
-		dir, pattern = pattern, "."
-	}
+// readSettings reads the user's settings for the job's directory.
+func (b *builder) readSettings(ctx context.Context) (err error) {
+	dir, _ := b.location()
 	if b.user, err = readSettings(ctx, b.tool, dir, b.config.Dir); err != nil {
 		return fmt.Errorf("find the module of %s: %w", b.config.Package, err)
-	}
-	if err := b.checkMachine(); err != nil {
-		return err
-	}
-	var ordinary listing
-	var listed sync.WaitGroup
-	listed.Go(func() { ordinary = listOrdinary(ctx, b.tool.Path, b.user, dir, pattern) })
-	defer listed.Wait()
-	if err := b.findJob(ctx, dir); err != nil {
-		return err
-	}
-	unlisted := b.list(ctx)
-	listed.Wait()
-	if b.pinVersions(ordinary) {
-		if err := b.enter(b.work.engine); err != nil {
-			return err
-		}
-		unlisted = b.list(ctx)
-	}
-	if unlisted != nil {
-		return unlisted
-	}
-	b.godebug = cmp.Or(ordinary[b.job.Path], b.packages[b.job.Path]).DefaultGODEBUG
-	if err := b.compare(ordinary); err != nil {
-		return err
-	}
-	b.linked, err = b.findLinked(ctx)
-	return err
-}
-
-// checkMachine reports that GOOS or GOARCH ask for another kind of machine.
-func (b *builder) checkMachine() error {
-	const here = runtime.GOOS + "/" + runtime.GOARCH
-	asked := b.user.env["GOOS"] + "/" + b.user.env["GOARCH"]
-	if asked == here {
-		return nil
-	}
-	problem := fmt.Sprintf("GOOS and GOARCH ask for %s, but this fletch builds plugins only for %s", asked, here)
-	if !b.config.OpenedHere {
-		return terminal.Usagef("%s: build on a machine like the workers, or set GOOS=%s GOARCH=%s",
-			problem, runtime.GOOS, runtime.GOARCH)
-	}
-	b.warnings = append(b.warnings, problem)
-	return nil
-}
-
-// findJob finds the job's package, its modules and Fletch's sources. The go tool runs in dir.
-func (b *builder) findJob(ctx context.Context, dir string) (err error) {
-	b.tool.Env = b.user.pluginEnv()
-	if b.work, err = findWorkspace(ctx, b.tool, b.user, dir); err != nil {
-		return err
-	}
-	named := b.work.engine
-	if err := b.findSources(); err != nil {
-		return err
-	}
-	b.work.otherEngine = b.work.engine != named
-	if err := b.enter(b.work.engine); err != nil {
-		return err
-	}
-	if b.job, err = source.Find(ctx, b.tool, b.config.Package); err != nil {
-		return err
-	}
-	b.linker, err = b.readLinkerFlags(ctx)
-	return err
-}
-
-// list asks the go tool what the plugin is compiled from.
-func (b *builder) list(ctx context.Context) (err error) {
-	if b.packages, err = listPackages(ctx, b.tool, b.job.WorkDir, b.job.Pattern); err != nil && ctx.Err() == nil {
-		return b.work.vendored(b.job.Failed(err))
-	}
-	return err
-}
-
-// enter makes the go tool take Fletch from a directory.
-func (b *builder) enter(engine string) error {
-	b.work.engine, b.tool.Env = engine, b.user.pluginEnv()
-	path, err := b.work.write(b.config.Dir)
-	if err == nil && path != "" {
-		b.tool.Env = append(b.tool.Env, "GOWORK="+path)
-	}
-	return err
-}
-
-// forThisProgram builds a plugin that this program opens.
-func (b *builder) forThisProgram(ctx context.Context, this *plugins.Build) (*Job, error) {
-	if err := b.enter(cmp.Or(this.Root, b.work.engine)); err != nil {
-		return nil, err
-	}
-	path, err := b.plugin(ctx, flags(this), &plugins.Manifest{Root: this.Root, ModuleCache: this.ModuleCache})
-	if err != nil {
-		return nil, err
-	}
-	if err := plugins.Fits(path); err != nil {
-		return nil, err
-	}
-	return &Job{Plugin: path, Program: plugins.ThisFile, Final: true}, nil
-}
-
-// withItsProgram builds a plugin and the program that opens it, with the sources in a directory. Both are the same wherever they are
-// built.
-func (b *builder) withItsProgram(ctx context.Context, engine string) (*Job, error) {
-	if err := b.enter(engine); err != nil {
-		return nil, err
-	}
-	flags := []string{"-trimpath", "-gcflags=all=-dwarf=false"} // as the Makefile compiles fletch, so that the build cache serves both
-	flags = append(flags, "-tags="+strings.Join(append(b.user.tags(), ownProgramTag), ","))
-	flags = append(flags, b.user.compilerFlags()...)
-	program := filepath.Join(b.config.Dir, "program")
-	if err := b.compile(ctx, flags, program, programPackage); err != nil {
-		return nil, b.linked.blame(fmt.Errorf("build the program that runs the job: %w", err))
-	}
-	path, err := b.plugin(ctx, flags, &plugins.Manifest{})
-	return &Job{Plugin: path, Program: program, Final: true}, err
-}
-
-// ownProgramTag selects no files. It keeps a plugin from fitting any fletch, which would open the plugin without the
-// settings that only its own program has.
-const ownProgramTag = "fletch_own_program"
-
-// programPackage is the package of the program that opens a plugin.
-const programPackage = "fletch/cmd/executor"
-
-// plugin compiles the job and adds the manifest. The sources of Fletch may not change meanwhile.
-func (b *builder) plugin(ctx context.Context, flags []string, m *plugins.Manifest) (path string, err error) {
-	shared := filepath.Join(b.config.Dir, "shared.so")
-	if err := b.compile(ctx, append([]string{"-buildmode=plugin"}, flags...), shared, b.job.Pattern); err != nil {
-		return "", b.work.vendored(b.linked.blame(b.job.Failed(err)))
-	}
-	now, err := hashes(b.work.engine, b.linked.shared)
-	if err != nil {
-		return "", err
-	}
-	if !maps.Equal(now, b.linked.shared) {
-		return "", fmt.Errorf("the sources in %s changed during the build: try again", b.work.engine)
-	}
-	m.Fletch, m.Package, m.Sources = fletch.Version, b.job.Path, b.linked.shared
-	path = filepath.Join(b.config.Dir, "plugin.so") // version 1.1 overwrites a job.so in the same directory, which a master may have linked
-	return path, finish(shared, path, m)
-}
-
-// compile runs go build. It leaves out debugging information, which makes the file a third smaller. Stack traces do not need it. The
-// go tool links nothing if the file is up to date.
-func (b *builder) compile(ctx context.Context, flags []string, out, pkg string) error {
-	ldflags := append([]string{"-s", "-w"}, b.linker...)
-	if pkg == programPackage {
-		// A plugin uses the program's runtime. This is how the go tool passes the defaults of a main package to it.
-		ldflags = append(ldflags, "-X=runtime.godebugDefault="+b.godebug)
-	}
-	args := append([]string{"build", "-ldflags=" + joinQuoted(ldflags), "-o", out}, flags...)
-	_, err := b.tool.Run(ctx, b.job.WorkDir, append(args, "--", pkg)...)
-	return err
-}
-
-// finish copies a shared object, and appends the manifest. It never writes to an existing file, which a master may have linked.
-func finish(shared, path string, m *plugins.Manifest) (err error) {
-	in, err := os.Open(shared)
-	if err != nil {
-		return fmt.Errorf("finish the plugin: %w", err)
-	}
-	defer in.Close()
-	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("finish the plugin: %w", err)
-	}
-	out, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-	if err != nil {
-		return fmt.Errorf("finish the plugin: %w", err)
-	}
-	h := sha256.New()
-	if m.Size, err = io.Copy(io.MultiWriter(out, h), in); err == nil {
-		m.SHA256 = hex.EncodeToString(h.Sum(nil))
-		var text []byte
-		if text, err = m.Append(nil); err == nil {
-			_, err = out.Write(text)
-		}
-	}
-	plugins.StartWriting(out)
-	if err = errors.Join(err, out.Close()); err != nil {
-		return fmt.Errorf("finish the plugin: %w", err)
 	}
 	return nil
 }

@@ -46,6 +46,9 @@ func prepared(t *testing.T, dir string) (*builder, error) {
 		t.Fatal(err)
 	}
 	b := &builder{config: Config{Package: dir, Dir: t.TempDir()}, tool: tool}
+	if err := b.readSettings(t.Context()); err != nil {
+		return nil, err
+	}
 	return b, b.prepare(t.Context())
 }
 

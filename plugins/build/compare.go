@@ -57,7 +57,7 @@ func (b *builder) compare(ordinary listing) error {
 	}
 	if len(patched) > 0 {
 		return terminal.Usagef("a plugin can't be built from a vendor directory, and would lack the changes in:%s\n"+
-			"To keep them, change a copy of the module instead, and run: "+
+			"To keep them, build a static program with --static, or change a copy of the module instead and run: "+
 			"go mod edit -replace=MODULE=./COPY && go mod vendor\n"+
 			"To ignore them, add -mod=readonly to GOFLAGS. If the directory is just out of date, run: go mod vendor",
 			indented(patched))

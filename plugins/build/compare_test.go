@@ -146,7 +146,6 @@ func TestSameCodeAsGoBuild(t *testing.T) {
 			variable: "CGO_ENABLED=0",
 			warning:  "without example.com/job/prod.go",
 		},
-		{name: "another system", variable: "GOOS=darwin", err: "ask for darwin/"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -84,7 +84,7 @@ func (l *linked) blame(err error) error {
 	}
 	problem := "can't be compiled"
 	if strings.Contains(err.Error(), "when dynamic linking") {
-		problem = "has assembly code that can't be part of a Go plugin"
+		problem = "has assembly code that can't be part of a Go plugin, only of a static program (--static)"
 	}
 	for _, module := range modules {
 		err = fmt.Errorf("%w\n\nThe module %s %s %s. Try another version in the job's directory: go get %[2]s@latest\n"+

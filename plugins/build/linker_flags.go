@@ -11,26 +11,26 @@ import (
 // the file of a program, and some, such as those for static linking, would break a plugin.
 type linkerFlags []string
 
-// readLinkerFlags returns those of the last -ldflags that applies to the job's package.
-func (b *builder) readLinkerFlags(ctx context.Context) (linkerFlags, error) {
+// userLinkerFlags returns the list of the last -ldflags that applies to the job's package.
+func (b *builder) userLinkerFlags(ctx context.Context) (string, error) {
 	for _, value := range slices.Backward(b.user.values("-ldflags")) {
 		value = strings.TrimSpace(value)
 		pattern, list, _ := strings.Cut(value, "=")
 		switch {
 		case value == "" || value[0] == '-':
-			return parseLinkerFlags(value, b.job.Path), nil
+			return value, nil
 		case pattern == "all":
-			return parseLinkerFlags(list, b.job.Path), nil
+			return list, nil
 		}
 		matches, err := b.tool.Run(ctx, b.job.WorkDir, "list", "-e", "-find", "--", pattern)
 		if err != nil {
-			return nil, fmt.Errorf("find the packages of -ldflags=%s: %w", pattern, err)
+			return "", fmt.Errorf("find the packages of -ldflags=%s: %w", pattern, err)
 		}
 		if slices.Contains(strings.Fields(string(matches)), b.job.Path) {
-			return parseLinkerFlags(list, b.job.Path), nil
+			return list, nil
 		}
 	}
-	return nil, nil
+	return "", nil
 }
 
 // parseLinkerFlags parses a list of flags for the job with an import path.

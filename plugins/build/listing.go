@@ -18,14 +18,14 @@ type listing map[string]*listedPackage
 
 // listedPackage has the listedFields of go list.
 type listedPackage struct {
-	ImportPath, Dir, DefaultGODEBUG string
-	Module                          *listedModule // nil in the standard library
-	Imports                         []string
+	ImportPath, Name, Dir, DefaultGODEBUG string
+	Module                                *listedModule // nil in the standard library
+	Imports                               []string
 
 	GoFiles, CgoFiles, CFiles, CXXFiles, FFiles, HFiles, SFiles, SysoFiles, EmbedFiles []string
 }
 
-const listedFields = "ImportPath,Dir,DefaultGODEBUG,Module,Imports," +
+const listedFields = "ImportPath,Name,Dir,DefaultGODEBUG,Module,Imports," +
 	"GoFiles,CgoFiles,CFiles,CXXFiles,FFiles,HFiles,SFiles,SysoFiles,EmbedFiles"
 
 type listedModule struct {
@@ -34,10 +34,10 @@ type listedModule struct {
 	Replace            *listedModule
 }
 
-// listPackages lists a package and all that it imports.
-func listPackages(ctx context.Context, tool *source.Tool, dir, pattern string, flags ...string) (listing, error) {
+// listPackages lists packages and all that they import.
+func listPackages(ctx context.Context, tool *source.Tool, dir string, patterns []string, flags ...string) (listing, error) {
 	args := append([]string{"list", "-deps", "-json=" + listedFields}, flags...)
-	out, err := tool.Run(ctx, dir, append(args, "--", pattern)...)
+	out, err := tool.Run(ctx, dir, slices.Concat(args, []string{"--"}, patterns)...)
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +55,7 @@ func listPackages(ctx context.Context, tool *source.Tool, dir, pattern string, f
 // listOrdinary lists an ordinary build without the standard library. It leaves out what that build can't find, which
 // may be everything: a job that lacks Fletch's sources can be built only as a plugin.
 func listOrdinary(ctx context.Context, goTool string, user *settings, dir, pattern string) listing {
-	l, err := listPackages(ctx, &source.Tool{Path: goTool, Env: user.ordinaryEnv()}, dir, pattern, "-e")
+	l, err := listPackages(ctx, &source.Tool{Path: goTool, Env: user.ordinaryEnv()}, dir, []string{pattern}, "-e")
 	if err != nil {
 		return nil
 	}
@@ -65,9 +65,14 @@ func listOrdinary(ctx context.Context, goTool string, user *settings, dir, patte
 
 // withoutEngine returns a package and all that it imports, except through Fletch.
 func (l listing) withoutEngine(root string) listing {
+	return l.reachable(root, func(p *listedPackage) bool { return !p.inEngine() })
+}
+
+// reachable returns a package and all that it imports, but follows only the packages that pass a test.
+func (l listing) reachable(root string, follow func(*listedPackage) bool) listing {
 	found := listing{}
 	for queue := []string{root}; len(queue) > 0; queue = queue[1:] {
-		if p := l[queue[0]]; p != nil && !p.inEngine() && found[p.ImportPath] == nil {
+		if p := l[queue[0]]; p != nil && follow(p) && found[p.ImportPath] == nil {
 			found[p.ImportPath] = p
 			queue = append(queue, p.Imports...)
 		}

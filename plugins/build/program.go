@@ -76,7 +76,7 @@ func (b *builder) selectsSameFiles(ctx context.Context, tags string) bool {
 	if tags == strings.Join(b.user.tags(), ",") {
 		return true
 	}
-	other, err := listPackages(ctx, b.tool, b.job.WorkDir, b.job.Pattern, "-tags="+tags)
+	other, err := listPackages(ctx, b.tool, b.job.WorkDir, []string{b.job.Pattern}, "-tags="+tags)
 	sameFiles := func(p, q *listedPackage) bool { return slices.Equal(p.files(), q.files()) }
 	return err == nil && maps.EqualFunc(b.packages, other, sameFiles)
 }

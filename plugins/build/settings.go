@@ -1,8 +1,12 @@
 package build
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"runtime"
 	"slices"
@@ -34,7 +38,7 @@ func readSettings(ctx context.Context, tool *source.Tool, dir, buildDir string) 
 		}
 		return json.Unmarshal(out, &s.env)
 	}
-	names := []string{"GOFLAGS", "GOOS", "GOARCH", "GOMOD", "GOWORK", "GOVERSION", "GOMODCACHE"}
+	names := []string{"GOFLAGS", "GOOS", "GOARCH", "GOMOD", "GOWORK", "GOVERSION", "GOMODCACHE", "CC"}
 	err := read([]string{"GO111MODULE=on"}, append(names, compilerVariables...)...)
 	if err == nil && s.env["GOARCH"] != runtime.GOARCH {
 		err = read(environment(nil), compilerVariables...) // the go tool shows only those of its target
@@ -97,12 +101,36 @@ func (s *settings) pluginEnv() []string {
 	return append(environment(flags), "CGO_ENABLED=1")
 }
 
-// ordinaryEnv returns the environment of an ordinary build that leaves go.mod alone.
-func (s *settings) ordinaryEnv() []string {
+// ordinaryFlags returns the flags of an ordinary build that leaves go.mod alone.
+func (s *settings) ordinaryFlags() []string {
 	if s.last("-mod") == "mod" {
-		return environment(slices.Concat(s.flags, []string{"-mod=readonly"}))
+		return slices.Concat(s.flags, []string{"-mod=readonly"})
 	}
-	return environment(s.flags)
+	return s.flags
+}
+
+// ordinaryEnv returns the environment of that build for this machine.
+func (s *settings) ordinaryEnv() []string { return environment(s.ordinaryFlags()) }
+
+// vendorDir returns the directory from which the ordinary build takes other modules, or an empty text.
+func (s *settings) vendorDir() string {
+	root, mode := cmp.Or(file(s.env["GOWORK"]), file(s.env["GOMOD"])), s.last("-mod")
+	if root == "" || mode != "" && mode != "vendor" {
+		return ""
+	}
+	dir := filepath.Join(filepath.Dir(root), "vendor")
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+		return ""
+	}
+	return dir
+}
+
+// explainVendor adds an explanation to an error of a plugin's build if the job has a vendor directory.
+func (s *settings) explainVendor(err error) error {
+	if dir := s.vendorDir(); dir != "" {
+		return fmt.Errorf("%w\n\n%s is ignored, because a plugin's modules must come from the module cache: get them with go mod download", err, dir)
+	}
+	return err
 }
 
 // environment returns the variables for a build for this machine. Without version stamps, the same source gives the

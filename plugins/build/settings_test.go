@@ -56,14 +56,6 @@ func TestSameSettings(t *testing.T) {
 	}
 }
 
-func TestSubmitIgnoresAnotherMachine(t *testing.T) {
-	user := &settings{env: map[string]string{"GOOS": "linux", "GOARCH": "riscv64"}}
-	b := &builder{config: Config{OpenedHere: true}, user: user}
-	if err := b.checkMachine(); err != nil || len(b.warnings) != 1 {
-		t.Errorf("error %v and warnings %q, want one warning", err, b.warnings)
-	}
-}
-
 func FuzzLinkerFlags(f *testing.F) {
 	f.Add(`-s -X "main.a=it's here" '-X=main.b="x" y' -X main.c='" -X`)
 	f.Fuzz(func(t *testing.T, list string) {

@@ -196,14 +196,3 @@ func (w *workspace) requirements(dir string) (map[string]string, error) {
 	}
 	return versions, nil
 }
-
-// vendored adds an explanation to an error of the go tool if the job has a vendor directory.
-func (w *workspace) vendored(err error) error {
-	for _, file := range []string{w.goMod, w.goWork} {
-		vendor := filepath.Join(filepath.Dir(file), "vendor")
-		if _, missing := os.Stat(vendor); file != "" && missing == nil {
-			return fmt.Errorf("%w\n\n%s is ignored, because a plugin's modules must come from the module cache: get them with go mod download", err, vendor)
-		}
-	}
-	return err
-}

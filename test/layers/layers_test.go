@@ -24,7 +24,7 @@ func TestImports(t *testing.T) {
 			return fs.SkipDir
 		case !strings.HasSuffix(name, ".go"), strings.HasSuffix(name, "_test.go") && !within(oracle, name):
 			return nil
-		case name == "local/formats.go": // it is never compiled
+		case name == "local/modules.go": // it is never compiled
 			return nil
 		}
 		f, err := parser.ParseFile(token.NewFileSet(), filepath.Join(root, name), nil, parser.ImportsOnly)

@@ -31,7 +31,7 @@ var layers = []layer{
 	{"worker", "worker", "system runtime plan storage shuffle exec engine report commit attempt api serve plugins /internal/submit/jobfiles"},
 	{"master", "master dashboard", "system plan report state control api serve plugins"},
 	{"libraries", "engine/graph engine/minhash connector/postgres connector/connectortest", "/engine$ /engine/batch$ /connector$ /local$"},
-	{"programs", "cmd plugins/open plugins/host examples bench test packaging tools", "*"},
+	{"programs", "cmd plugins/open plugins/host plugins/static plugins/internal examples bench test packaging tools", "*"},
 }
 
 // bans narrows the layers. A path includes those below it unless it ends in $, and a later -path is an exception.

@@ -56,7 +56,7 @@ func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepR
 	case api.Step_BEGIN:
 		err := outputs.Begin(ctx)
 		result.Staged, _ = outputs.Staged()
-		return err
+		return explainMissingParent(job.Graph, err)
 	case api.Step_RENEW:
 		_, result.Missing = outputs.Staged()
 		return outputs.Renew(ctx)

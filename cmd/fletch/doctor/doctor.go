@@ -101,7 +101,7 @@ func compiler(ctx context.Context) (Level, string) {
 	name := cmp.Or(os.Getenv("CC"), "gcc")
 	out, err := exec.CommandContext(ctx, name, "--version").Output()
 	if err != nil {
-		return Warn, fmt.Sprintf("plugins are linked with %s, which does not run here (%v): install it, or set CC", name, err) + onlyForBuilds
+		return Warn, fmt.Sprintf("plugins are linked with %s, which does not run here (%v): jobs are built as static programs until you install it, or set CC", name, err)
 	}
 	first, _, _ := strings.Cut(string(out), "\n")
 	return OK, first

@@ -76,6 +76,7 @@ func open(file string) (p program, err error) {
 
 // Unpack returns the plugin in a file that fletch build has made, and the program that opens it. That is this program if the plugin fits
 // it. The plugin stays in the file unless its file system is mounted noexec: what follows a plugin does no harm when it is opened.
+// A static job is divided into its manifest and a verified copy of its program.
 // release removes the files that Unpack has made, and must also be called after an error.
 func Unpack(file string) (job *build.Job, release func() error, err error) {
 	release = func() error { return nil }
@@ -89,12 +90,15 @@ func Unpack(file string) (job *build.Job, release func() error, err error) {
 		return nil, release, err
 	}
 	defer packed.Close()
-	job = &build.Job{Plugin: file, Program: plugins.ThisFile}
+	job = &build.Job{Plugin: file, Program: plugins.ThisFile, Static: packed.IsStatic()}
 	if !packed.HasProgram() {
 		_, err := plugins.Preflight(file, "") // it tells a damaged plugin from one that does not fit
 		return job, release, err
 	}
-	apart := machine.NoExec(file)
+	if err := packed.CheckPlatform(); err != nil {
+		return nil, release, err
+	}
+	apart := job.Static || machine.NoExec(file)
 	if unfit == nil && !apart {
 		return job, release, nil
 	}

@@ -2,6 +2,7 @@ package launch
 
 import (
 	"context"
+	"debug/elf"
 	"errors"
 	"fmt"
 	"io"
@@ -17,7 +18,7 @@ import (
 
 // Config says what to run.
 type Config struct {
-	Job    string       // a directory or an import path as for go build, or a plugin: a file FILE.so
+	Job    string       // a directory or an import path as for go build, or a file from fletch build
 	Args   []string     // the job's arguments
 	Env    []string     // the job's variables and the engine's settings, as NAME=value; they override this process's environment
 	Local  local.Config // the same settings, parsed
@@ -53,10 +54,10 @@ func Run(ctx context.Context, config Config) (code int, err error) {
 
 // prepare returns the program of the job.
 func prepare(ctx context.Context, config Config) (program, error) {
-	switch isPlugin, err := IsPlugin(config.Job); {
+	switch isBuilt, err := IsBuilt(config.Job); {
 	case err != nil:
 		return program{}, err
-	case isPlugin:
+	case isBuilt:
 		return open(config.Job)
 	}
 	building, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
@@ -74,14 +75,27 @@ func prepare(ctx context.Context, config Config) (program, error) {
 	return p, err
 }
 
-// IsPlugin reports whether a job is given as a plugin, and not as a package. The plugin's file must exist.
-func IsPlugin(job string) (bool, error) {
-	if !strings.HasSuffix(job, ".so") {
-		return false, nil
-	}
+// IsBuilt reports whether a job is given as a file from fletch build, and not as a package. A name that ends in .so must
+// exist.
+func IsBuilt(job string) (bool, error) {
 	info, err := os.Stat(job)
-	if err != nil {
+	switch {
+	case !strings.HasSuffix(job, ".so"):
+		return err == nil && info.Mode().IsRegular() && isELF(job), nil
+	case err != nil:
 		return false, terminal.Usagef("open the plugin: %w", err)
 	}
 	return !info.IsDir(), nil
+}
+
+// isELF tells a program from a source file, for which the build has a better error.
+func isELF(path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	magic := make([]byte, len(elf.ELFMAG))
+	_, err = io.ReadFull(f, magic)
+	return err == nil && string(magic) == elf.ELFMAG
 }

@@ -26,6 +26,8 @@ var ErrNoRepairs = errors.New("--redo and --rebuild need a job that is built wit
 type Command struct {
 	Cluster Cluster
 	Config  describe.Config
+	// Program is the file that the workers run. It differs from Config.Executable if they have another platform.
+	Program string
 	Known   Known
 	// ID is the ID of the command's own job. Default: a new one for each try.
 	ID string
@@ -45,7 +47,7 @@ type Command struct {
 	Waiting func(reason string)
 }
 
-// Submit sends the plugin and the program that Config names, and returns the ID of the job that it has added or joined. With an error, it
+// Submit sends the plugin and the program, and returns the ID of the job that it has added or joined. With an error, it
 // returns the ID of the latest job that it may have added, if there is one.
 func (c *Command) Submit(ctx context.Context) (id string, err error) {
 	if !c.Known.Final {
@@ -53,7 +55,7 @@ func (c *Command) Submit(ctx context.Context) (id string, err error) {
 			return "", err
 		}
 	}
-	sent, err := send(ctx, c.Cluster, c.Config, c.Known)
+	sent, err := c.send(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -84,7 +86,7 @@ func (c *Command) Submit(ctx context.Context) (id string, err error) {
 			c.Waiting(busy.Error())
 		}
 	})
-	return id, err
+	return id, explainMissingInput(ctx, err)
 }
 
 // timesDir returns the plan.RunSpec.TimesDir of the command's jobs. It may be relative.
@@ -135,7 +137,7 @@ func (c *Command) add(ctx context.Context, id string, job Job) error {
 		if _, gone := errors.AsType[*api.NotFound](err); !gone || sentAgain { // masters that are short of space keep an upload only briefly
 			return err
 		}
-		if _, err := send(ctx, c.Cluster, c.Config, c.Known); err != nil {
+		if _, err := c.send(ctx); err != nil {
 			return err
 		}
 	}

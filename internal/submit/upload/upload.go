@@ -46,7 +46,8 @@ type Known struct {
 }
 
 // send uploads the files while the job is described. If describing fails, the cluster removes them after a while.
-func send(ctx context.Context, cluster Cluster, config describe.Config, known Known) (job Job, err error) {
+func (c *Command) send(ctx context.Context) (job Job, err error) {
+	cluster, config, known := c.Cluster, c.Config, c.Known
 	if !known.Final {
 		if job.Plugin, err = known.PluginSum(config.Path); err != nil {
 			return Job{}, err
@@ -59,7 +60,7 @@ func send(ctx context.Context, cluster Cluster, config describe.Config, known Kn
 		if job.Program, err = known.ProgramSum(); err != nil {
 			return err
 		}
-		return cluster.PutPlugin(ctx, config.Executable, job.Program)
+		return cluster.PutPlugin(ctx, c.Program, job.Program)
 	})
 	sending.Go(func() (err error) {
 		if !known.Final {

@@ -59,7 +59,7 @@ func TestUploadIsRepeated(t *testing.T) {
 		err     error
 	}{{2, nil}, {4, nil}, {4, gone}} {
 		var cluster counter
-		command := Command{Cluster: &cluster, Config: describe.Config{Executable: "/proc/self/exe", Path: plugin}, Known: Known{Final: true, ProgramSum: anySum}}
+		command := Command{Cluster: &cluster, Program: "/proc/self/exe", Config: describe.Config{Executable: "/proc/self/exe", Path: plugin}, Known: Known{Final: true, ProgramSum: anySum}}
 		command.Add = func(string, Job) error {
 			if losses--; losses >= 0 {
 				return gone
@@ -134,7 +134,7 @@ func TestPackedFile(t *testing.T) {
 	cluster, submitted := &store{plugins: map[string]string{}, asked: func() {}}, 0
 	known := Known{ProgramSum: anySum, PluginSum: func(string) (string, error) { return fmt.Sprintf("%x", sha256.Sum256([]byte("a plugin"))), nil }}
 	submit := func() error {
-		command := Command{Cluster: cluster, Config: describe.Config{Executable: "/proc/self/exe", Path: file}, Known: known}
+		command := Command{Cluster: cluster, Program: "/proc/self/exe", Config: describe.Config{Executable: "/proc/self/exe", Path: file}, Known: known}
 		command.Add = func(_ string, job Job) error {
 			if submitted++; job.Plugin != fmt.Sprintf("%x", sha256.Sum256([]byte("a plugin"))) || cluster.plugins[job.Plugin] != "a plugin" {
 				t.Errorf("the job names plugin %s, and the cluster has %q", job.Plugin, cluster.plugins)
@@ -164,7 +164,7 @@ func TestPackedFile(t *testing.T) {
 func TestOnlyJobsWithTimeAreDescribedAgain(t *testing.T) {
 	g := &plan.Graph{Nodes: []plan.Node{{Kind: plan.Sink, Sink: &plan.Location{Path: "/out/v2"}}}}
 	for _, usesTime := range []bool{false, true} {
-		command := Command{RunID: "monday", Config: describe.Config{Executable: filepath.Join(t.TempDir(), "missing")}}
+		command := Command{RunID: "monday", Program: "/proc/self/exe", Config: describe.Config{Executable: filepath.Join(t.TempDir(), "missing")}}
 		described := false
 		command.Warn = func(warnings ...string) { described = len(warnings) > 0 }
 		command.timesDir(t.Context(), &describe.Description{Graph: g, UsesTime: usesTime})
