@@ -131,6 +131,7 @@ var benchmarks = map[string]benchmark{
 	"store-reads":      {"TPC-H, 200 Parquet files and 10,000 JSON files from an S3 server that is 30 ms away; slow", storeReads},
 	"store-files":      {"only the Parquet and JSON files of these", storeFiles},
 	"cluster":          {"word count on two sizes of local cluster against one process; its start; its idle memory", clusterWordCount},
+	"static":           {"word count on a cluster, as a static program and as a plugin", staticWordCount},
 	"encryption":       {"word count and sort on a cluster with a secret against an open one; one connection with and without", encryption},
 	"killed":           {"word count on four workers, one of which is killed in the middle", killedWorker},
 	"slow":             {"word count on four workers, one of which is slowed down tenfold, against three workers", slowWorker},
@@ -150,7 +151,7 @@ var benchmarks = map[string]benchmark{
 // Default lists the benchmarks that run if none are named.
 var Default = []string{
 	"wordcount", "small", "terasort", "sort", "tpch", "clickbench", "tpcds", "groupby", "parquet", "join", "join-parquet", "types", "micro",
-	"cluster", "terasort-cluster", "groupby-cluster", "latency", "edit", "control", "shuffle",
+	"cluster", "static", "terasort-cluster", "groupby-cluster", "latency", "edit", "control", "shuffle",
 }
 
 // List describes all benchmarks, one on each line.
