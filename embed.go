@@ -11,10 +11,10 @@ import (
 	"strings"
 )
 
-// Sources holds the directories of these packages, with go.mod and go.sum. Patterns can't leave out tests and their
-// data, so whatever reads Sources skips them.
+// Sources holds the directories of these packages, with go.mod, go.sum and the licence. Patterns can't leave out tests
+// and their data, so whatever reads Sources skips them.
 //
-//go:embed go.mod go.sum embed.go version.go
+//go:embed go.mod go.sum LICENSE embed.go version.go
 //go:embed api client connector engine fault format internal local plugins report shuffle storage
 //go:embed master/journal master/schedule master/state master/view
 //go:embed worker/attempt worker/confine worker/executor worker/internal cmd/executor/*.go
@@ -26,8 +26,8 @@ func Dir() (dir string, ok bool) {
 	return filepath.Dir(file), ok && filepath.IsAbs(file)
 }
 
-// Unpack writes the sources to a directory as a Go module, without tests. It makes the directory if necessary, and replaces files
-// that exist.
+// Unpack writes the sources to a directory as a Go module, with the licence and without tests. It makes the directory
+// if necessary, and replaces files that exist.
 func Unpack(dir string) error {
 	return fs.WalkDir(Sources, ".", func(name string, d fs.DirEntry, err error) error {
 		target := filepath.Join(dir, name)
@@ -38,7 +38,7 @@ func Unpack(dir string) error {
 			return fs.SkipDir
 		case d.IsDir():
 			return os.MkdirAll(target, 0o755)
-		case !isSource(name):
+		case !isSource(name) && name != "LICENSE":
 			return nil
 		}
 		text, err := Sources.ReadFile(name)

@@ -62,6 +62,7 @@ func TestUnpackWritesOnlySources(t *testing.T) {
 	}
 	for name, want := range map[string]bool{
 		"go.sum":                     true,
+		"LICENSE":                    true,
 		"engine/map.go":              true,
 		"format/csvio/marks_amd64.s": true,
 		"engine/example_test.go":     false,

@@ -17,8 +17,10 @@ func initCommand() *cli.Command {
 		Name:      "init",
 		Usage:     "make a directory with a new job",
 		ArgsUsage: "[flags] DIR",
-		Description: `DIR becomes a Go module with a job, its test, sample data and a README. Its directory
-third_party/fletch has Fletch's sources, so the module can be built wherever it is copied.
+		Description: `DIR becomes a Go module with a job, its test, sample data and a README. It takes Fletch from a
+copy of its sources in third_party/fletch, at the top of the git repository or beside go.work, which
+all jobs there share. Without either, the copy is in DIR. The module is added to go.work, if there
+is one.
 
 With --from, the job reads that input, with the type that fletch schema --go prints. None of its
 records is copied: the test has made-up ones.
@@ -51,10 +53,13 @@ func initJob(c *cli.Context, how *lookSettings) error {
 			return usagef("--%s describes the input of --from, which is missing", s.Name)
 		}
 	}
-	name, err := scaffold.Job(c.Context, dir, c.String("module"), nil)
+	ctx, stop := interruptible(c)
+	defer stop()
+	job, err := scaffold.Job(ctx, dir, c.String("module"), nil)
 	if err == nil {
+		printNotes(c, job.Notes)
 		fmt.Fprintf(c.App.ErrWriter, "%s now contains a job. Its README.md describes the next steps:\n\n"+
-			"  cd %s\n  go test ./...\n  fletch run . --input data --output /tmp/%s\n", dir, dir, name)
+			"  cd %s\n  go test ./...\n  fletch run . --input data --output /tmp/%s\n", dir, dir, job.Name)
 	}
 	return err
 }
@@ -76,12 +81,13 @@ func initFrom(c *cli.Context, dir string, how *lookSettings) error {
 	if in.Format == inspect.Checkpoint {
 		return usagef("%s is a checkpoint, which only its own job can read: give --from an input or an output", in.Pattern)
 	}
-	name, err := scaffold.Job(ctx, dir, c.String("module"), in)
+	job, err := scaffold.Job(ctx, dir, c.String("module"), in)
 	if err != nil {
 		return err
 	}
 	printNotes(c, in.Notes())
+	printNotes(c, job.Notes)
 	fmt.Fprintf(c.App.ErrWriter, "%s now contains a job that reads %s. No records were copied: its test has made-up ones.\n%s\n\n"+
-		"  cd %[1]s\n  go test ./...\n  fletch run .%[4]s --output /tmp/%[5]s\n", dir, terminal.Line(in.Pattern), in.Basis(), scaffold.InputFlag(in), name)
+		"  cd %[1]s\n  go test ./...\n  fletch run .%[4]s --output /tmp/%[5]s\n", dir, terminal.Line(in.Pattern), in.Basis(), scaffold.InputFlag(in), job.Name)
 	return nil
 }

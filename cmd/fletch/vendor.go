@@ -12,15 +12,22 @@ func vendorCommand() *cli.Command {
 	return command(&cli.Command{
 		Name:  "vendor",
 		Usage: "copy Fletch's sources into a job's module",
-		Description: `The module is that of the current directory. Its directory third_party/fletch gets the sources of
-this fletch, and its go.mod takes Fletch from there. Commit them with the job: then go test and all
-other tools work wherever the module is copied. Run the command again to change to the version of
-another fletch.`,
+		Description: `The module is that of the current directory. Its go.mod takes Fletch from a copy of this fletch's
+sources in third_party/fletch: at the top of the git repository, beside go.work, or else in the
+module. Commit the copy: then go test and all other tools work in every clone. A vendor directory
+is brought up to date too.
+
+Run the command again to change to the version of another fletch. If several modules share the
+copy, that needs --all.`,
+		Flags: []cli.Flag{
+			&cli.BoolFlag{Name: "all", Usage: "also change the version of the other modules that share the copy"},
+		},
 	}, func(c *cli.Context) error {
 		ctx, stop := interruptible(c)
 		defer stop()
-		dir, err := scaffold.Vendor(ctx)
+		dir, notes, err := scaffold.Vendor(ctx, c.Bool("all"))
 		if err == nil {
+			printNotes(c, notes)
 			fmt.Fprintf(c.App.ErrWriter, "%s now has the sources of this fletch\n", dir)
 		}
 		return err

@@ -2,6 +2,7 @@ package scaffold
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -20,7 +21,8 @@ type input struct {
 	Key, KeyType, Low, High string
 }
 
-func newInput(from *inspect.Input) (*input, error) {
+// newInput describes an input for the job in dir, which is absolute.
+func newInput(from *inspect.Input, dir string) (*input, error) {
 	source, err := from.Source()
 	if err != nil {
 		return nil, err
@@ -39,9 +41,19 @@ func newInput(from *inspect.Input) (*input, error) {
 		in.Default = from.Pattern
 		in.Call = strings.Replace(in.Call, fmt.Sprintf("Catalog(%q)", from.Catalog()), "Catalog(*catalog)", 1)
 	} else if !from.Remote() {
-		in.Default, err = from.Absolute()
+		in.Default, err = defaultPattern(from, dir)
 	}
 	return in, err
+}
+
+// defaultPattern returns the pattern of a local input, as the job in dir names it. A relative pattern stays relative, so
+// that it is right in every clone of the repository.
+func defaultPattern(from *inspect.Input, dir string) (string, error) {
+	absolute, err := from.Absolute()
+	if err != nil || absolute == from.Pattern {
+		return absolute, err
+	}
+	return filepath.Rel(dir, absolute)
 }
 
 // InputFlag returns what a command line needs to run the job on its input, with a space before it. A local input is the job's default. A URL

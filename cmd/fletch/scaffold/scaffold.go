@@ -1,19 +1,21 @@
-// Package scaffold creates a new job: a module with a job, its test, sample data and a README. The module carries Fletch's sources, as
-// fletch vendor copies them, so its text is the same on every machine. This package is not an API.
+// Package scaffold creates a new job, and gives modules a copy of Fletch's sources.
+//
+// [Job] makes a module with a job, its test, sample data and a README. [Vendor] adds a copy to a module, or updates the one
+// that it has. The modules of a project, which is a git repository or a Go workspace, share one copy. Their go.mod files name
+// it by a relative path, so their text is the same on every machine. This package is not an API.
 package scaffold
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"embed"
 	"errors"
 	"fmt"
 	"go/format"
-	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 	"text/template"
 
@@ -34,35 +36,45 @@ var files embed.FS
 type values struct {
 	Module, Name string // the module's path, and its last element
 	Input        *input // nil for the job with sample data
+
+	Version, Replacement string // of Fletch, as go.mod has them
+	Copy                 string // the relative path of Fletch's copy; empty if Fletch comes from elsewhere
+}
+
+// Created describes a new job.
+type Created struct {
+	Name  string
+	Notes []string // about what it shares with other modules
 }
 
 // Job creates the module in a directory, which must be empty or not exist. The module's path is name, or else the
-// directory's name. The job reads the input from, or sample data if that is nil. Job returns the name of the job.
-func Job(ctx context.Context, dir, name string, from *inspect.Input) (job string, err error) {
-	if name == "" {
-		abs, err := filepath.Abs(dir)
-		if err != nil {
-			return "", err
-		}
-		name = filepath.Base(abs)
+// directory's name. The job reads the input from, or sample data if that is nil. If Job fails, it leaves nothing behind.
+func Job(ctx context.Context, dir, name string, from *inspect.Input) (*Created, error) {
+	abs, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, err
 	}
+	name = cmp.Or(name, filepath.Base(abs))
 	if err := checkEmpty(dir); err != nil {
-		return "", err
+		return nil, err
 	}
 	tool, err := source.FindTool()
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	if err := checkName(ctx, tool, name); err != nil {
-		return "", err
+		return nil, err
 	}
-	v := values{Module: name, Name: path.Base(name)}
+	d := &draft{dir: abs, values: values{Module: name, Name: path.Base(name)}}
 	if from != nil {
-		if v.Input, err = newInput(from); err != nil {
-			return "", err
+		if d.values.Input, err = newInput(from, abs); err != nil {
+			return nil, err
 		}
 	}
-	return v.Name, v.write(dir)
+	if err := d.create(ctx, tool); err != nil {
+		return nil, fmt.Errorf("make %s: %w", dir, errors.Join(err, d.discard()))
+	}
+	return &Created{Name: d.values.Name, Notes: d.notes}, nil
 }
 
 func checkEmpty(dir string) error {
@@ -94,67 +106,6 @@ func checkName(ctx context.Context, tool *source.Tool, name string) error {
 	}
 	if err == nil {
 		return terminal.Usagef("%q can't be the module's name, because Go has a package with that name: %s", name, mend)
-	}
-	return nil
-}
-
-// write creates the files. If it fails, it removes those it has created.
-func (v *values) write(dir string) (err error) {
-	var made []string
-	defer func() {
-		if err != nil {
-			for _, path := range slices.Backward(made) {
-				err = errors.Join(err, os.RemoveAll(path))
-			}
-		}
-	}()
-	mkdir := func(path string) error {
-		err := os.Mkdir(path, 0o777)
-		if err == nil {
-			made = append(made, path)
-		}
-		if errors.Is(err, os.ErrExist) {
-			return nil
-		}
-		return err
-	}
-	create := func(name string, d fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		_, below, _ := strings.Cut(name, "/")
-		target := filepath.Join(dir, below)
-		if d.IsDir() {
-			return mkdir(target)
-		}
-		text, err := files.ReadFile(name)
-		if err != nil {
-			return err
-		}
-		target, isTemplate := strings.CutSuffix(target, ".tmpl")
-		if isTemplate {
-			if text, err = v.execute(name, text); err != nil {
-				return err
-			}
-		}
-		made = append(made, target)
-		return os.WriteFile(target, text, 0o666)
-	}
-	roots := []string{"job"}
-	if v.Input != nil {
-		roots = []string{"from", "job/go.mod.tmpl", "job/go.sum"}
-	}
-	for _, root := range roots {
-		if err == nil {
-			err = fs.WalkDir(files, root, create)
-		}
-	}
-	if err == nil {
-		made = append(made, filepath.Join(dir, filepath.Dir(sourcesDir)))
-		err = copySources(dir)
-	}
-	if err != nil {
-		return fmt.Errorf("make %s: %w", dir, err)
 	}
 	return nil
 }

@@ -38,7 +38,11 @@ func TestTidy(t *testing.T) {
 		t.Errorf("go mod tidy changes %s of a new job: run go test ./cmd/fletch/scaffold -update", name)
 		if *update {
 			name = strings.Replace(name, "go.mod", "go.mod.tmpl", 1)
-			after = strings.Replace(after, "module traffic\n", "module {{.Module}}\n", 1)
+			after = strings.NewReplacer(
+				"module traffic\n", "module {{.Module}}\n",
+				"fletch => ./"+sourcesDir, "fletch => {{.Replacement}}",
+				"fletch "+thisVersion, "fletch {{.Version}}",
+			).Replace(after)
 			if err := os.WriteFile(filepath.Join("job", name), []byte(after), 0o644); err != nil {
 				t.Fatal(err)
 			}
@@ -89,7 +93,7 @@ func TestVendor(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if _, err := Vendor(t.Context()); err != nil {
+			if _, _, err := Vendor(t.Context(), false); err != nil {
 				t.Fatal(err)
 			}
 			if text := read(t, filepath.Join(dir, "go.mod")); !strings.Contains(text, "replace fletch => ./"+sourcesDir+"\n") || strings.Contains(text, "/home/ann") {
@@ -108,7 +112,7 @@ func TestVendor(t *testing.T) {
 		})
 	}
 	t.Chdir(t.TempDir())
-	if _, err := Vendor(t.Context()); err == nil || !strings.Contains(err.Error(), "there is no go.mod here") {
+	if _, _, err := Vendor(t.Context(), false); err == nil || !strings.Contains(err.Error(), "there is no go.mod here") {
 		t.Errorf("without a module: %v", err)
 	}
 }

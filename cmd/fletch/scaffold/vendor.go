@@ -6,96 +6,123 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
-	"golang.org/x/mod/modfile"
-
-	"fletch"
 	"fletch/internal/text/terminal"
 	"fletch/plugins/source"
 )
 
-// sourcesDir is where a job's module has Fletch's sources.
-const sourcesDir = "third_party/fletch"
+// Vendor makes the module of the current directory take Fletch from a copy of this program's sources. It refuses to change
+// the version of other modules that share the copy, unless all is set or the copy is this module's own. It returns the copy's
+// directory, and a note for each of the other modules.
+func Vendor(ctx context.Context, all bool) (dir string, notes []string, err error) {
+	tool, err := source.FindTool()
+	if err != nil {
+		return "", nil, err
+	}
+	m, err := currentModule(ctx, tool)
+	if err != nil {
+		return "", nil, err
+	}
+	p, err := findProject(ctx, tool, m.dir)
+	if err != nil {
+		return "", nil, err
+	}
+	copyDir, err := chooseCopy(p, m, all)
+	if err != nil {
+		return "", nil, err
+	}
+	others, err := p.usersOf(copyDir)
+	if err != nil {
+		return "", nil, err
+	}
+	others = slices.DeleteFunc(others, func(other *goModule) bool { return other.dir == m.dir })
+	if isOwn := m.origin().dir == copyIn(m.dir); !all && !isOwn {
+		if err := checkSameVersion(copyDir, others); err != nil {
+			return "", nil, err
+		}
+	}
+	for _, other := range others {
+		notes = append(notes, fmt.Sprintf("%s shares the copy, and now has Fletch %s", shown(other.dir), thisVersion))
+	}
+	return shown(copyDir), notes, p.update(ctx, tool, copyDir, append(others, m))
+}
 
-// copySources writes Fletch's sources into a module's directory. They replace those of another version.
-func copySources(dir string) error {
-	target := filepath.Join(dir, filepath.FromSlash(sourcesDir))
-	if _, err := os.Stat(filepath.Join(target, ".git")); err == nil {
-		return terminal.Usagef("%s is a git repository, which would be deleted: move it away, or name it in go.mod: go mod edit -replace=fletch=./%s", sourcesDir, sourcesDir)
-	}
-	parent := filepath.Dir(target)
-	if err := os.MkdirAll(parent, 0o777); err != nil {
-		return err
-	}
-	temp, err := os.MkdirTemp(parent, ".fletch-")
+func currentModule(ctx context.Context, tool *source.Tool) (*goModule, error) {
+	file, err := goEnv(ctx, alone(tool), "", "GOMOD")
 	if err != nil {
-		return err
+		return nil, err
 	}
-	err = os.Chmod(temp, 0o755)
-	if err == nil {
-		err = fletch.Unpack(temp)
+	if file == "" || file == os.DevNull {
+		return nil, terminal.Usagef("there is no go.mod here: run the command in the directory of a job, " +
+			"or make one with fletch init")
 	}
-	if err == nil {
-		err = os.RemoveAll(target)
+	m, err := readModule(filepath.Dir(file))
+	if err == nil && m.path() == fletchPath {
+		return nil, terminal.Usagef("this is Fletch's own module, which needs no copy of its sources")
 	}
-	if err == nil {
-		err = os.Rename(temp, target)
+	return m, err
+}
+
+// chooseCopy returns the copy for a module: the one that it or its workspace already uses, or else the project's.
+func chooseCopy(p *project, m *goModule, all bool) (string, error) {
+	if p.owns(m.origin()) {
+		return m.origin().dir, nil
+	}
+	if p.inWorkspace(m) {
+		switch from := p.work.origin(m.dir); {
+		case p.owns(from):
+			return from.dir, nil
+		case from != origin{}:
+			return "", terminal.Usagef("the other modules of %s take Fletch from elsewhere, and Go allows only one place: "+
+				"write this into go.mod: replace fletch => %s", shown(p.work.path), from.in(m.dir))
+		}
+		return copyIn(p.root), nil
+	}
+	if shared := copyIn(p.root); all || !hasFletch(shared) || versionIn(shared) == thisVersion {
+		return shared, nil
+	}
+	return copyIn(m.dir), nil // the other jobs keep their version
+}
+
+// update writes a copy, and makes some modules use it. What needs no network comes first. If the rest fails, running the
+// command again completes it.
+func (p *project) update(ctx context.Context, tool *source.Tool, copyDir string, modules []*goModule) error {
+	if err := replaceCopy(copyDir); err != nil {
+		return fmt.Errorf("copy fletch's sources: %w", err)
+	}
+	for _, m := range modules {
+		if err := m.useCopy(copyDir); err != nil {
+			return err
+		}
+	}
+	var err error
+	for _, m := range modules {
+		err = errors.Join(err, p.updateRequirements(ctx, tool, m))
+	}
+	if slices.ContainsFunc(modules, p.inWorkspace) {
+		err = errors.Join(err, p.work.refresh(ctx, tool))
+	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
 	}
 	if err != nil {
-		return errors.Join(err, os.RemoveAll(temp))
+		return fmt.Errorf("fletch's sources are in %s, but %w\n\nfix that, and run fletch vendor again", shown(copyDir), err)
 	}
 	return nil
 }
 
-// Vendor copies Fletch's sources into the module of the current directory, and makes its go.mod take Fletch from there. It returns
-// the directory of the sources.
-func Vendor(ctx context.Context) (string, error) {
-	tool, err := source.FindTool()
-	if err != nil {
-		return "", err
+func (p *project) updateRequirements(ctx context.Context, tool *source.Tool, m *goModule) error {
+	// A member of a workspace may import another one without requiring it, which go mod tidy can't resolve.
+	if err := tidy(ctx, tool, m.dir, thisVersion); err != nil && (!p.inWorkspace(m) || !findsImports(ctx, tool, m.dir)) {
+		return fmt.Errorf("go mod tidy failed in %s: %w", m.dir, err)
 	}
-	tool.Env = []string{"GOWORK=off", "GOFLAGS=-mod=mod"}
-	out, err := tool.Run(ctx, "", "env", "GOMOD")
-	if err != nil {
-		return "", err
+	if !isVendored(m.dir) || p.work != nil && m.dir == p.work.dir() {
+		return nil
 	}
-	file := string(out[:max(len(out)-1, 0)])
-	if file == "" || file == os.DevNull {
-		return "", terminal.Usagef("there is no go.mod here: run the command in the directory of a job, or make one with fletch init")
+	// Otherwise the go tool would refuse to build, or go on using the sources that the vendor directory has.
+	if _, err := alone(tool).Run(ctx, m.dir, "mod", "vendor"); err != nil {
+		return fmt.Errorf("go mod vendor failed in %s: %w", m.dir, err)
 	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return "", err
-	}
-	mod, err := modfile.Parse(file, text, nil)
-	if err != nil {
-		return "", terminal.Usagef("%w", err)
-	}
-	if mod.Module != nil && mod.Module.Mod.Path == "fletch" {
-		return "", terminal.Usagef("this is Fletch's own module, which needs no copy of its sources")
-	}
-	dir := filepath.Dir(file)
-	if err := copySources(dir); err != nil {
-		return "", fmt.Errorf("copy fletch's sources: %w", err)
-	}
-	for _, r := range mod.Replace {
-		if r.Old.Path == "fletch" {
-			err = errors.Join(err, mod.DropReplace(r.Old.Path, r.Old.Version))
-		}
-	}
-	err = errors.Join(err, mod.AddRequire("fletch", "v0.0.0"), mod.AddReplace("fletch", "", "./"+sourcesDir, ""))
-	if err != nil {
-		return "", err
-	}
-	mod.Cleanup()
-	if text, err = mod.Format(); err != nil {
-		return "", err
-	}
-	if err := os.WriteFile(file, text, 0o666); err != nil {
-		return "", err
-	}
-	if _, err := tool.Run(ctx, dir, "mod", "tidy"); err != nil {
-		return "", fmt.Errorf("fletch's sources are in %s, but go mod tidy failed: %w", sourcesDir, err)
-	}
-	return sourcesDir, nil
+	return nil
 }

@@ -1,0 +1,111 @@
+package scaffold
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"golang.org/x/mod/modfile"
+
+	"fletch/internal/text/terminal"
+	"fletch/plugins/source"
+)
+
+// workspace is a go.work file and its modules.
+type workspace struct {
+	path    string
+	text    []byte
+	members []*goModule
+	// overrides says that go.work itself replaces Fletch. Otherwise the go tool wants all members to take it from one place.
+	overrides bool
+}
+
+func readWorkspace(path string) (*workspace, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	file, err := modfile.ParseWork(path, text, nil)
+	if err != nil {
+		return nil, terminal.Usagef("%w", err)
+	}
+	w := &workspace{path: path, text: text, overrides: slices.ContainsFunc(file.Replace, replacesFletch)}
+	for _, use := range file.Use {
+		m, err := readModule(resolve(w.dir(), use.Path))
+		if errors.Is(err, os.ErrNotExist) {
+			continue // it may be the job that is about to be made again
+		}
+		if err != nil {
+			return nil, err
+		}
+		w.members = append(w.members, m)
+	}
+	return w, nil
+}
+
+func (w *workspace) dir() string { return filepath.Dir(w.path) }
+
+// origin returns the origin that the module in a directory must have, because other members have it.
+func (w *workspace) origin(dir string) origin {
+	for _, m := range w.members {
+		if o := m.origin(); !w.overrides && m.dir != dir && o != (origin{}) {
+			return o
+		}
+	}
+	return origin{}
+}
+
+// requirement returns the version of Fletch that a new member should require, if it has this origin. That is the one which
+// the others require, such as v0.0.0 in jobs of 1.9. If two differ, the go tool loads every module that Fletch knows.
+func (w *workspace) requirement(from origin) string {
+	for _, m := range w.members {
+		if m.origin() == from && m.version() != "" {
+			return m.version()
+		}
+	}
+	return from.requirement()
+}
+
+// checkName checks that no member has the path of a new module.
+func (w *workspace) checkName(name string) error {
+	for _, m := range w.members {
+		if m.path() == name {
+			return terminal.Usagef("%s already has a module %q, in %s: choose another name with --module",
+				shown(w.path), name, shown(m.dir))
+		}
+	}
+	return nil
+}
+
+// add makes the module in a directory a member. If it fails, go.work stays as it was.
+func (w *workspace) add(ctx context.Context, tool *source.Tool, dir string) error {
+	if _, err := tool.Run(ctx, w.dir(), "work", "use", relative(w.dir(), dir)); err != nil {
+		return fmt.Errorf("add the module to %s: %w", shown(w.path), err)
+	}
+	if err := w.refreshVendor(ctx, tool); err != nil {
+		return errors.Join(err, os.WriteFile(w.path, w.text, 0o666))
+	}
+	return nil
+}
+
+// refresh brings the workspace up to date after its members have changed. They may now need a later version of Go.
+func (w *workspace) refresh(ctx context.Context, tool *source.Tool) error {
+	if _, err := tool.Run(ctx, w.dir(), "work", "use"); err != nil {
+		return fmt.Errorf("go work use failed in %s: %w", w.dir(), err)
+	}
+	return w.refreshVendor(ctx, tool)
+}
+
+// refreshVendor updates the workspace's vendor directory, if it has one. No member builds while that is out of date.
+func (w *workspace) refreshVendor(ctx context.Context, tool *source.Tool) error {
+	if !isVendored(w.dir()) {
+		return nil
+	}
+	if _, err := tool.Run(ctx, w.dir(), "work", "vendor"); err != nil {
+		return fmt.Errorf("go work vendor failed in %s: %w", w.dir(), err)
+	}
+	return nil
+}
