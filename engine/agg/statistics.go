@@ -56,6 +56,8 @@ func StdDev[V Number](into *float64, of *V) Column {
 
 // moments are sums of the distances of values from the first one. Sums of the values themselves would lose the variance of large ones, such
 // as times (Chan, Golub, LeVeque: Algorithms for Computing the Sample Variance, 1983).
+//
+// The conversions around products keep Go from fusing them with an addition, so that all architectures round alike.
 type moments struct{ N, First, Sum, Squares float64 }
 
 // add adds a value, and returns its distance.
@@ -64,7 +66,7 @@ func (m *moments) add(v float64) float64 {
 		m.First = v
 	}
 	d := v - m.First
-	m.N, m.Sum, m.Squares = m.N+1, m.Sum+d, m.Squares+d*d
+	m.N, m.Sum, m.Squares = m.N+1, m.Sum+d, m.Squares+float64(d*d)
 	return d
 }
 
@@ -74,12 +76,14 @@ func (m *moments) merge(other moments) (shift float64) {
 		m.First = other.First
 	}
 	shift = other.First - m.First
-	m.N, m.Sum, m.Squares = m.N+other.N, m.Sum+other.Sum+other.N*shift, m.Squares+other.Squares+shift*(2*other.Sum+other.N*shift)
+	growth := float64(other.N * shift)
+	m.N, m.Sum = m.N+other.N, m.Sum+other.Sum+growth
+	m.Squares = m.Squares + other.Squares + float64(shift*(float64(2*other.Sum)+growth))
 	return shift
 }
 
 // spread returns the sum of the squared distances from the mean.
-func (m *moments) spread() float64 { return max(m.Squares-m.Sum/m.N*m.Sum, 0) }
+func (m *moments) spread() float64 { return max(m.Squares-float64(m.Sum/m.N*m.Sum), 0) }
 
 // buffers has room for the values of two fields as floats. Tasks share a fold, so it can't have its own.
 var buffers = sync.Pool{New: func() any { return new([2][exec.VectorRows]float64) }}
@@ -122,18 +126,18 @@ func correlation(into, x, y field.Pointer) Column {
 		yFloats(buffer[1][:len(at)], values.Field(of[1]))
 		for i, place := range at {
 			c := (*comoments)(accs.At(int(place)))
-			c.Products += c.X.add(buffer[0][i]) * c.Y.add(buffer[1][i])
+			c.Products += float64(c.X.add(buffer[0][i]) * c.Y.add(buffer[1][i]))
 		}
 		buffers.Put(buffer)
 	}, Merge: aggregate.Each(func(c *comoments, other comoments, _ bool) {
 		if other.X.N > 0 {
 			x, y := c.X.merge(other.X), c.Y.merge(other.Y)
-			c.Products += other.Products + x*other.Y.Sum + y*other.X.Sum + other.X.N*x*y
+			c.Products += other.Products + float64(x*other.Y.Sum) + float64(y*other.X.Sum) + float64(other.X.N*x*y)
 		}
 	})}
 	return statistic("Correlation", into, state, func(c *comoments) (float64, bool) {
 		x, y := c.X.spread(), c.Y.spread()
-		r := (c.Products - c.X.Sum/c.X.N*c.Y.Sum) / (math.Sqrt(x) * math.Sqrt(y))
+		r := (c.Products - float64(c.X.Sum/c.X.N*c.Y.Sum)) / (math.Sqrt(x) * math.Sqrt(y))
 		return max(-1, min(r, 1)), c.X.N > 0 && x != 0 && y != 0
 	}, x, y)
 }

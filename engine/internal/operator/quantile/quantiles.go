@@ -77,8 +77,9 @@ func (q *quantiles) of(bundles group.Values) []float64 {
 	found := q.find(ranks)
 	for i, p := range q.probabilities {
 		v, above := floatOf(found[2*i]), floatOf(found[2*i+1])
-		if part := p*float64(n-1) - float64(ranks[2*i]); found[2*i] != found[2*i+1] {
-			v = v*(1-part) + above*part
+		// The conversions keep Go from fusing a product with an addition, so that all architectures round alike.
+		if part := float64(p*float64(n-1)) - float64(ranks[2*i]); found[2*i] != found[2*i+1] {
+			v = float64(v*(1-part)) + float64(above*part)
 		}
 		q.results = append(q.results, v)
 	}

@@ -46,10 +46,10 @@ func quantilesOf(t *exec.Task, groups [][]float64) (out [][]float64, runs int, e
 func bySorting(values []float64) (out []float64) {
 	sorted := slices.SortedFunc(slices.Values(values), func(a, b float64) int { return cmp.Compare(-b, -a) })
 	for _, p := range probabilities {
-		rank, part := math.Modf(p * float64(len(sorted)-1))
+		rank, part := math.Modf(float64(p * float64(len(sorted)-1)))
 		v := sorted[int(rank)]
 		if part > 0 && sorted[int(rank)+1] != v {
-			v = v*(1-part) + sorted[int(rank)+1]*part
+			v = float64(v*(1-part)) + float64(sorted[int(rank)+1]*part)
 		}
 		out = append(out, v)
 	}
