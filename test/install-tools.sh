@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the programs that make test-integration needs and this machine lacks. The tests themselves install Azurite, an Iceberg catalog
-# and the Python packages, in pinned versions. With the argument postgres, kubernetes, stores or spark, it installs only what those tests need.
+# and the Python packages, in pinned versions. With the argument postgres, kubernetes, stores, spark or qemu, it installs only what those tests need.
 set -euo pipefail
 
 missing=()
@@ -13,6 +13,8 @@ if [[ ${1:-} == kubernetes ]]; then
 elif [[ ${1:-} == stores ]]; then
 	command -v micromamba >/dev/null || { echo 'install micromamba, which fetches the servers from conda-forge' >&2; exit 1; }
 	command -v mvn >/dev/null || missing+=(maven)
+elif [[ ${1:-} == qemu ]]; then
+	command -v qemu-aarch64-static >/dev/null || missing+=(qemu-user-static)
 elif [[ ${1:-} == spark ]]; then
 	command -v javac >/dev/null || missing+=(default-jdk-headless)
 	command -v mvn >/dev/null || missing+=(maven)
