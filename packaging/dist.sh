@@ -18,6 +18,8 @@ install -D -m 644 -t etc/fletch ../../packaging/config.toml
 install -D -m 644 -t lib/systemd/system ../../packaging/*.service
 install -D -m 644 -t lib/systemd/system-preset ../../packaging/*.preset
 install -D -m 644 -t share/doc/fletch ../../packaging/grafana.json
+install -D -m 644 -t share/doc/fletch/wordcount ../../examples/wordcount/main.go
+install -D -m 644 -t share/doc/fletch/wordcount/texts ../../examples/wordcount/texts/*
 ../../packaging/licences.sh > share/doc/fletch/copyright
 
 # The oldest glibc that has what the program calls.

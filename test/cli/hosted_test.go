@@ -33,7 +33,7 @@ func TestHosted(t *testing.T) {
 		t.Fatal(err)
 	}
 	proxies := "file://" + moduleCache + "/cache/download," + usual // a fresh machine has not fetched everything yet
-	const version = "v1.1.0"
+	const version = "v1.10.0"
 	tests := map[string]struct {
 		path string
 		host func(t *testing.T, dir string) (environment []string) // hosts the module below dir
@@ -86,7 +86,7 @@ func TestHosted(t *testing.T) {
 			if err := os.RemoveAll(filepath.Join(job, "third_party")); err != nil {
 				t.Fatal(err)
 			}
-			run(t, job, nil, "go", "mod", "edit", "-replace=fletch="+test.path+"@"+version)
+			run(t, job, nil, "go", "mod", "edit", "-require=fletch@"+version, "-replace=fletch="+test.path+"@"+version)
 			run(t, job, environment, "go", "mod", "tidy")
 			run(t, job, environment, "go", "list", "-deps", ".")
 			if out := run(t, job, environment, "go", "list", "-m", "-f", "{{.Replace}}", "fletch"); strings.TrimSpace(out) != test.path+" "+version {

@@ -1,4 +1,4 @@
-// Package manual runs the commands and the code of the README and the tutorial.
+// Package manual runs the commands and the code of the README and the tutorial, and the guide's Dockerfile.
 package manual
 
 import (
