@@ -230,7 +230,8 @@ STORMS = $(filter-out schedules runs each-call planted history jobs properties u
 # The run simulator uses one core, so this starts a shard of it on each.
 SIMULATE = seq $$(nproc) | xargs -P0 -I{} go test ./test/runsim -count=1 -vet=off -timeout=0 -v -shard={} -shards=$$(nproc)
 
-# Tests for arm64 under qemu-user. They leave out test/smoke, because an emulated worker can't start its executors.
+# qemu-user has no seccomp, which these tests need. Nor can an emulated worker start executors, so test/smoke is left out too.
+SECCOMP = '|^Test(RefusedRename|AccessWithoutFaccessat2|CopyPermissionsWithoutTheGroup)$$'
 ON_ARM64 = CGO_ENABLED=0 GOARCH=arm64 $(TEST) -exec='env -u GOGC $(CURDIR)/test/arm64/qemu.sh' -timeout=0
 
 soak: NEW_SEED := $(or $(SEED),$(shell date +%s))
@@ -254,7 +255,7 @@ soak: ## Run the randomized tests for several hours, with a new seed: RUN=kills,
 	$(if $(filter table-writes,$(RUNS)),test/install-tools.sh spark && go test -tags=spark ./test/tables -count=1 -vet=off -timeout=0 -v -run='^TestWrites' -scale=$(SCALE))
 	$(if $(filter real-stores,$(RUNS)),test/install-tools.sh stores && go test -tags=stores ./test/stores -count=1 -vet=off -timeout=0 -v)
 	$(if $(filter arm64,$(RUNS)),test/install-tools.sh qemu && go test -tags=soak ./test/arm64 -count=1 -vet=off -timeout=0 -v)
-	$(if $(filter arm64,$(RUNS)),@$(ON_ARM64) -short -skip=$(LONG) $(filter-out ./test/smoke,$(CORE)) ./engine/internal/getter $(TALLY))
+	$(if $(filter arm64,$(RUNS)),@$(ON_ARM64) -short -skip=$(LONG)$(SECCOMP) $(filter-out ./test/smoke,$(CORE)) ./engine/internal/getter $(TALLY))
 	$(if $(filter properties,$(RUNS)),RAPID_CHECKS=1000 go test -count=1 -vet=off -timeout=0 \
 		$$(git grep -lE 'pgregory.net/rapid|fletch/test/seed' -- '*_test.go' ':!test' ':!bench' ':!local' | xargs dirname | sort -u | sed 's|^|./|'))
 
