@@ -115,7 +115,7 @@ func (local) list(ctx context.Context, pattern string, conditions []where.Condit
 	case !isMissing(err):
 		return listing{}, listError(err)
 	case !glob.Is(path):
-		return listing{}, cmp.Or(refuseAnnexLink(path), missingf(pattern, "input %s does not exist", pattern))
+		return listing{}, cmp.Or(refuseAnnexLink(path), missingf(pattern, nil, "input %s does not exist", pattern))
 	}
 	return listGlob(ctx, pattern, path, conditions, filter)
 }
@@ -164,7 +164,7 @@ func listDir(ctx context.Context, pattern, path string, conditions []where.Condi
 		return listing{}, listError(err)
 	}
 	if len(w.files) == 0 && filter == nil && !isEmptyOutput(ctx, local{}, filepath.Join(path, manifest.Name)) {
-		return listing{}, missingf(pattern, "input directory %s holds no files%s", pattern, w.whyEmpty(conditions))
+		return listing{}, missingf(pattern, conditions, "input directory %s holds no files%s", pattern, w.whyEmpty(conditions))
 	}
 	return w.listing, nil
 }
@@ -176,13 +176,13 @@ func listGlob(ctx context.Context, pattern, path string, conditions []where.Cond
 	base, rest := doublestar.SplitPattern(path)
 	w := walk{listing: listing{base: base, glob: rest}, ctx: ctx, where: conditions, filter: filter, named: glob.New(rest)}
 	if _, err := vfs.Stat(base); isMissing(err) {
-		return listing{}, missingf(pattern, "input %s: directory %s does not exist", pattern, base)
+		return listing{}, missingf(pattern, nil, "input %s: directory %s does not exist", pattern, base)
 	}
 	if err := w.begin(base); err != nil {
 		return listing{}, listError(err)
 	}
 	if len(w.files) == 0 && filter == nil {
-		return listing{}, missingf(pattern, "no file matches the input %s%s (* stays within a directory, ** does not)",
+		return listing{}, missingf(pattern, conditions, "no file matches the input %s%s (* stays within a directory, ** does not)",
 			pattern, w.whyEmpty(conditions))
 	}
 	return w.listing, nil

@@ -22,7 +22,7 @@ func buildCommand() *cli.Command {
 		ArgsUsage: "JOB -o FILE.so",
 		Description: `JOB is the directory of a job's package, in fletch's module or in a separate one (fletch init
 makes one). FILE.so contains all that runs the job: fletch run FILE.so
-runs it on this machine, fletch submit FILE.so on a cluster, also with another version of fletch.
+runs it on this machine, fletch submit FILE.so on a cluster, also one of another version.
 
 The file is a plugin, unless there is no C compiler, this machine is not Linux, GOARCH names another
 architecture, or the module is vendored. Then it is a static program for Linux, which also runs by

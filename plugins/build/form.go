@@ -62,7 +62,9 @@ func (b *builder) build(ctx context.Context) (*Job, error) {
 	}
 	job, err := b.insteadOfPlugin(ctx, target, "a plugin would ignore the vendor directory")
 	if _, unavailable := errors.AsType[*noStaticError](err); unavailable {
-		return b.buildPlugin(ctx) // it fails if the vendored code differs
+		b.warnings = append(b.warnings, "the job's modules come from the module cache instead of the vendor directory: "+
+			"--static says why")
+		return b.buildPlugin(ctx) // it fails if the vendored code is known to differ
 	}
 	return job, err
 }
@@ -75,6 +77,9 @@ func (b *builder) insteadOfPlugin(ctx context.Context, target, why string) (*Job
 	}
 	if err == nil && b.config.Purpose != ForThisMachine {
 		b.note = "built a static program, because " + why
+		if b.config.Purpose == ForCluster && len(b.config.Workers) == 0 {
+			b.note += "; the workers' architecture is unknown, so it is for GOARCH=" + b.user.env["GOARCH"]
+		}
 	}
 	return job, err
 }

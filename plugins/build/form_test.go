@@ -66,6 +66,14 @@ echo 'package main; import "example.com/lib"; var v string; func Job() { print(l
 echo 'package main; func main() { print(" main") }' > start.go
 `
 
+// embedAll returns a script that makes a package embed its own source files.
+func embedAll(pkg, dir string) string {
+	return fmt.Sprintf(`printf 'package %s\nimport "embed"\n//go:embed *.go\nvar All embed.FS\n' > %s/all.go; `, pkg, dir)
+}
+
+const useWords = `echo 'package main; import "example.com/job/words"
+func init() { files, _ := words.All.ReadDir("."); print(len(files), " file, ") }' > use.go`
+
 // TestForm builds small programs, and so ends before a plugin would be compiled.
 func TestForm(t *testing.T) {
 	useProxy(t)
@@ -100,8 +108,15 @@ func TestForm(t *testing.T) {
 		{name: "plugin without a compiler", script: withStatic, variable: noCompiler, form: Plugin, err: "leave out --static=false"},
 		{name: "plugin with vendor", script: withStatic + patch, form: Plugin, err: "would lack the changes in"},
 		{name: "vendor of an old engine", script: patch, err: "would lack the changes in"},
-		{name: "old engine", variable: noCompiler, err: "was not found), and a static program can't be built: the job's module needs Fletch 1.10"},
+		{name: "old engine", variable: noCompiler, err: "was not found), and a static program can't be built: go build can't load"},
 		{name: "another engine", script: withStatic, variable: RootEnv + "=engine", form: Static, err: RootEnv + " applies only to plugins"},
+		{name: "embedded sources", script: withStatic + embedAll("main", "."), form: Static, err: "narrow its pattern"},
+		{
+			name:   "embedded sources of a library",
+			script: withStatic + "mkdir words\n" + embedAll("words", "words") + useWords,
+			form:   Static,
+			prints: "1 file, 10 main",
+		},
 		{name: "no job", script: withStatic + "rm main.go", form: Static, err: "has no function Job"},
 	}
 	for _, test := range tests {
@@ -136,11 +151,15 @@ func TestStaticForOtherWorkers(t *testing.T) {
 	useProxy(t)
 	t.Setenv("GOFLAGS", "")
 	t.Chdir(smallJob(t))
-	shell(t, "", withStatic)
+	shell(t, "", withStatic+`printf '//go:build '`+otherArch+`'\npackage main\nimport "C"\n' > c.go`)
 	other := "linux/" + otherArch
-	job, err := Build(t.Context(), Config{Package: ".", Dir: t.TempDir(), Log: io.Discard, Purpose: ForCluster, Workers: []string{other}})
+	var log strings.Builder
+	job, err := Build(t.Context(), Config{Package: ".", Dir: t.TempDir(), Log: &log, Purpose: ForCluster, Workers: []string{other}})
 	if err != nil {
 		t.Fatal(err)
+	}
+	if !strings.Contains(log.String(), "cross-compiler:\n\texample.com/job\n") {
+		t.Errorf("no warning names the package with C code:\n%s", &log)
 	}
 	if out, err := exec.Command(job.Describer).CombinedOutput(); err != nil || string(out) != "10 main" {
 		t.Errorf("the describer prints %q (%v)", out, err)

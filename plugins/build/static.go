@@ -19,7 +19,7 @@ import (
 // staticPackage makes a job's program an executor.
 const staticPackage = "fletch/plugins/static"
 
-// noStaticError says that the ordinary build does not have staticPackage.
+// noStaticError says that a job can't be a static program, although it may be a plugin.
 type noStaticError struct{ why string }
 
 func (e *noStaticError) Error() string { return "a static program can't be built: " + e.why }
@@ -27,18 +27,23 @@ func (e *noStaticError) Error() string { return "a static program can't be built
 // buildStatic builds a program that contains the job, with an ordinary go build.
 func (b *builder) buildStatic(ctx context.Context, target string) (*Job, error) {
 	program := filepath.Join(b.config.Dir, "static")
-	if err := b.compileStatic(ctx, target, program); err != nil {
+	b.tool.Env = b.user.staticEnv(target)
+	packages, err := b.compileStatic(ctx, program)
+	if err != nil {
 		return nil, err
+	}
+	if target != plugins.ThisPlatform {
+		b.warnWithoutCgo(ctx, packages)
 	}
 	job := &Job{Plugin: filepath.Join(b.config.Dir, "plugin.so"), Program: program, Final: true, Static: true}
 	if b.config.Purpose == ForCluster && target != plugins.ThisPlatform {
 		job.Describer = filepath.Join(b.config.Dir, "describer")
-		if err := b.compileStatic(ctx, plugins.ThisPlatform, job.Describer); err != nil {
+		b.tool.Env = append(b.user.staticEnv(plugins.ThisPlatform), "CC=", "CXX=", "CGO_ENABLED=") // these are for the target
+		if _, err := b.compileStatic(ctx, job.Describer); err != nil {
 			return nil, err
 		}
 	}
 	m := &plugins.Manifest{Fletch: fletch.Version, Package: b.job.Path, Static: target}
-	var err error
 	if m.SHA256, m.Size, err = plugins.Sum(program); err != nil {
 		return nil, err
 	}
@@ -46,28 +51,40 @@ func (b *builder) buildStatic(ctx context.Context, target string) (*Job, error) 
 	return job, writeManifest(job.Plugin, m)
 }
 
-// compileStatic builds the program for one platform. The platform may select other files of the job.
-func (b *builder) compileStatic(ctx context.Context, platform, out string) (err error) {
-	b.tool.Env = b.user.staticEnv(platform)
+// compileStatic builds the program for the platform of the tool's environment, and returns its packages.
+func (b *builder) compileStatic(ctx context.Context, out string) (listing, error) {
 	packages, err := b.listStatic(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	overlayFile, err := b.writeStaticOverlay(packages)
 	if err != nil {
-		return fmt.Errorf("add the executor to the job: %w", err)
+		return nil, err
 	}
 	userFlags, err := b.userLinkerFlags(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	// A job may have its own copy of a protobuf file of the executor, which is no conflict in the ordinary build.
 	const ldflags = "-s -w -X=google.golang.org/protobuf/reflect/protoregistry.conflictPolicy=warn "
 	args := []string{"build", "-o", out, "-overlay=" + overlayFile, "-ldflags=" + ldflags + userFlags, "--", b.job.Pattern}
 	if _, err := b.tool.Run(ctx, b.job.WorkDir, args...); err != nil {
-		return b.job.Failed(withOriginalNames(err))
+		return nil, b.job.Failed(withOriginalNames(err))
 	}
-	return nil
+	return packages, nil
+}
+
+// warnWithoutCgo names the packages that have lost their C code, because the go tool turns cgo off when it cross-compiles.
+func (b *builder) warnWithoutCgo(ctx context.Context, built listing) {
+	tool := &source.Tool{Path: b.tool.Path, Env: slices.Concat(b.tool.Env, []string{"CGO_ENABLED=1"})}
+	withCgo, _ := listPackages(ctx, tool, b.job.WorkDir, []string{b.job.Pattern}, "-e") //nolint:errcheck // the job was built
+	var lost []string
+	for name, p := range withCgo {
+		if p.Module != nil && len(p.CgoFiles) > 0 && built[name] != nil && len(built[name].CgoFiles) == 0 {
+			lost = append(lost, name)
+		}
+	}
+	b.warnAbout(lost, "these packages are built without their C code; to keep it, set CGO_ENABLED=1 and CC to a cross-compiler")
 }
 
 // listStatic finds the job, and lists what its static program is compiled from.
@@ -97,11 +114,8 @@ func (b *builder) blameStatic(ctx context.Context, jobErr error) error {
 	if err == nil || !inModule || ctx.Err() != nil {
 		return jobErr
 	}
-	advice := "go mod tidy"
-	if b.user.vendorDir() != "" {
-		advice += " and go mod vendor"
-	}
-	return unavailable("the job's module needs Fletch 1.10 or later (fletch vendor copies it), and then %s\n\n%v", advice, err)
+	return unavailable("go build can't load %s. If the job's Fletch is older than 1.10, run fletch vendor; "+
+		"then run go mod tidy, and go mod vendor if the module is vendored\n\n%v", staticPackage, err)
 }
 
 func unavailable(format string, args ...any) error {

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // addedFile is the name of the file that a static build adds to the job's packages.
@@ -28,7 +29,7 @@ import fletchStatic "` + staticPackage + `"
 func main() { fletchStatic.Main(Job, %s) }
 `
 
-// importFile delays the initialisation of a package until the job's arguments are known: see staticPackage.
+// importFile delays the initialisation of a package until the job's arguments and time zone are known: see staticPackage.
 const importFile = "package %s\n\nimport _ \"" + staticPackage + "\"\n"
 
 // writeStaticOverlay writes the overlay that turns the job into a static program, and returns its path. The job's own
@@ -65,10 +66,17 @@ func withOriginalNames(err error) error {
 
 // staticFiles returns the files that a static build adds or changes, by path.
 func (b *builder) staticFiles(packages listing) (map[string][]byte, error) {
+	embedded := packages.embeddedDirs()
+	if embedded[b.job.Dir] {
+		return nil, unavailable("go:embed includes the Go files of %s, which the build has to change: narrow its pattern", b.job.Name)
+	}
 	files := map[string][]byte{}
 	executor := packages.reachable(staticPackage, func(*listedPackage) bool { return true })
+	moduleCache := filepath.Clean(b.user.env["GOMODCACHE"]) + string(filepath.Separator)
 	for name, p := range packages {
-		if p.Module != nil && p.Module.Main && !p.inEngine() && executor[name] == nil {
+		isJobs := p.Module != nil && !p.inEngine() && executor[name] == nil
+		changeable := !strings.HasPrefix(p.Dir, moduleCache) && !embedded[p.Dir]
+		if isJobs && changeable {
 			files[filepath.Join(p.Dir, addedFile)] = fmt.Appendf(nil, importFile, p.Name)
 		}
 	}
@@ -85,6 +93,19 @@ func (b *builder) staticFiles(packages listing) (map[string][]byte, error) {
 	}
 	files[filepath.Join(b.job.Dir, addedFile)] = fmt.Appendf(nil, mainFile, jobMain)
 	return files, nil
+}
+
+// embeddedDirs returns the directories whose Go files a package embeds. A file that is added there would be embedded too.
+func (l listing) embeddedDirs() map[string]bool {
+	dirs := map[string]bool{}
+	for _, p := range l {
+		for _, name := range p.EmbedFiles {
+			if filepath.Ext(name) == ".go" {
+				dirs[filepath.Dir(filepath.Join(p.Dir, name))] = true
+			}
+		}
+	}
+	return dirs
 }
 
 // renameMain renames the function main of a Go file, if it has one. No line moves.
