@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"fletch/internal/coord/backoff"
+	"fletch/internal/sys/platform"
 	"fletch/internal/sys/vfs"
 )
 
@@ -24,6 +25,8 @@ import (
 //     jobs, at least one notices the other. A job counts as announced unless it is known to follow these rules, as one with a lease is.
 //  3. A job that stays announced until its lease expires is taken over. Its exchange fails, because its staging directory is gone.
 //  4. The publishers of one job do not wait for each other beyond lockWait. Each fences the others just before its exchange.
+//
+// macOS has no marks. output_marks.go stands in for them.
 const (
 	// lockWait is how long a process waits for the lock of an output before it looks who may hold it.
 	lockWait = time.Second
@@ -51,6 +54,9 @@ func (o *dirOutput) takeTurn() (previous vfs.File, ready string, err error) {
 		if err == nil {
 			ready = filepath.Join(o.staging.dir, swapName+randomHex()+inodeSuffix(old))
 			err = vfs.Mkdir(ready, 0o777)
+		}
+		if err == nil && !locked {
+			err = o.staging.markBypass(previous, old)
 		}
 		var rivals []*staging
 		if err == nil && !locked {
@@ -153,6 +159,9 @@ func lockDir(path string) (_ vfs.File, locked bool, _ error) {
 	dir, err := vfs.OpenDir(path)
 	if err != nil {
 		return nil, false, err
+	}
+	if !platform.HasMarks {
+		dir = &marklessDir{File: dir}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), lockWait)
 	defer cancel()

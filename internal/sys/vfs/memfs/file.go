@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"syscall"
 	"time"
+
+	"fletch/internal/sys/platform"
 )
 
 // file implements vfs.File. The disk's lock guards its fields.
@@ -205,7 +207,7 @@ func (f *file) Unlock() error {
 
 func (f *file) Mark() {
 	f.call("mark", false, func() error { //nolint:errcheck // vfs.File has no error for it
-		f.marked = f.readable() // a mark is a read lock
+		f.marked = platform.HasMarks && f.readable() // a mark is a read lock
 		return nil
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"fletch/internal/sys/platform"
 	"fletch/internal/sys/vfs"
 	"fletch/internal/sys/vfs/memfs"
 )
@@ -21,7 +22,7 @@ func TestExitAndCrashCloseFiles(t *testing.T) {
 		held.Write([]byte("new"))
 		held.TryLock()
 		held.Mark()
-		if locked, _ := waiting.TryLock(); locked || !waiting.Marked() {
+		if locked, _ := waiting.TryLock(); locked || waiting.Marked() != platform.HasMarks {
 			t.Fatal("another process does not see the lock or the mark")
 		}
 		if crash {
