@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 
 	"fletch/engine/plan"
 	"fletch/internal/sys/vfs"
@@ -17,12 +18,34 @@ import (
 // succeeds if that was already done.
 func (o *dirOutput) place(p plan.Part, to string) error {
 	from, err := o.staged(p.Name)
+	if err == nil {
+		err = o.checkSpelling(filepath.Dir(to))
+	}
 	if err != nil {
 		return err
 	}
 	err = o.move(p, from, to)
 	if errors.Is(err, os.ErrExist) || isMissing(err) {
 		return o.placed(p, from, to, err)
+	}
+	return err
+}
+
+// checkSpelling refuses a directory of sink.By that is another one to the file system, such as country=de beside
+// country=DE. Readers take a row's values from the stored name. dir is in the directory that becomes the output.
+func (o *dirOutput) checkSpelling(dir string) error {
+	inside, err := filepath.Rel(o.staging.dir, dir)
+	if err != nil {
+		return err
+	}
+	ready, below, _ := strings.Cut(inside, "/")
+	return explainSpelling(o.staging.spellings.Check(filepath.Join(o.staging.dir, ready), below))
+}
+
+func explainSpelling(err error) error {
+	if _, ok := errors.AsType[*vfs.SpellingError](err); ok {
+		return permanentf("%w, so rows would be in the wrong partition: give the values one spelling, for example with "+
+			"strings.ToLower, or write to a file system that keeps such names apart", err)
 	}
 	return err
 }

@@ -42,6 +42,8 @@ type staging struct {
 	lock    *lockedDir // nil unless this process holds it
 	partial string     // the path while it is being made, without the digits, which differ for each process
 	dead    string     // the path while it is being removed
+
+	spellings vfs.Spellings // of the directories that parts are placed in
 }
 
 func processStaging(path, job string) *staging {
@@ -50,17 +52,32 @@ func processStaging(path, job string) *staging {
 	return &staging{job: job, output: path, dir: dir, partial: dir + ".new-", dead: dir + deadSuffix}
 }
 
-// processStagings returns those of all jobs that write an output in one process.
+// processStagings returns those of all jobs that write an output in one process. If the file system ignores case, a job
+// may spell the output differently. So the file system decides whether another name is that of such a directory.
 func processStagings(path string) (all []*staging, _ error) {
 	parent, prefix := stagingOf(path)
 	entries, err := vfs.ReadDir(parent)
+	seen := map[string]bool{}
 	for _, e := range entries {
-		id, ok := strings.CutPrefix(e.Name(), prefix)
-		if ok && nameForm.MatchString(id) && !strings.HasSuffix(id, deadSuffix) {
-			all = append(all, processStaging(path, id))
+		id, exact := strings.CutPrefix(e.Name(), prefix)
+		if i := strings.LastIndex(e.Name(), stagingMark); !exact && i > 0 {
+			id = e.Name()[i+len(stagingMark):]
+		} else if !exact {
+			continue
+		}
+		if seen[id] || !nameForm.MatchString(id) || strings.HasSuffix(id, deadSuffix) {
+			continue
+		}
+		if s := processStaging(path, id); exact || s.exists() {
+			all, seen[id] = append(all, s), true
 		}
 	}
 	return all, err
+}
+
+func (s *staging) exists() bool {
+	_, err := vfs.Lstat(s.dir)
+	return err == nil
 }
 
 func reservationOf(path, job string) *staging {

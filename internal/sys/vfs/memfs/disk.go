@@ -21,6 +21,9 @@ import (
 
 // Disk is a file system. It is safe for concurrent use.
 type Disk struct {
+	// Fold, if it is set before the first use, makes names equal if its results are. The first spelling is stored.
+	Fold func(name string) string
+
 	now func() time.Time
 
 	mu       sync.Mutex

@@ -26,7 +26,7 @@ func (d *Disk) find(name string) (*node, error) {
 		n = d.nodes[inode]
 	}
 	for element := range strings.SplitSeq(rest, "/") {
-		switch {
+		switch element := d.stored(n, element); {
 		case element == "":
 		case !n.isDir():
 			return nil, syscall.ENOTDIR
@@ -40,6 +40,18 @@ func (d *Disk) find(name string) (*node, error) {
 		return nil, syscall.ENOTDIR
 	}
 	return n, nil
+}
+
+// stored returns the spelling in which a directory has a name, or else the name itself.
+func (d *Disk) stored(dir *node, name string) string {
+	if d.Fold != nil {
+		for other := range dir.entries {
+			if d.Fold(other) == d.Fold(name) {
+				return other
+			}
+		}
+	}
+	return name
 }
 
 func (d *Disk) isOpen(n *node) bool {
@@ -61,6 +73,7 @@ func (d *Disk) locate(name string) (entry, *node, error) {
 	case base == "":
 		return entry{}, nil, syscall.EBUSY
 	}
+	base = d.stored(dir, base)
 	return entry{dir, base}, dir.entries[base], nil
 }
 
