@@ -470,13 +470,14 @@ func TestSwapRefuses(t *testing.T) {
 		path, replace, extend string // the reasons; empty if the output may do it
 	}{
 		{"/", "root of a file system", "root of a file system"},
-		{"/proc", "root of a file system", "root of a file system"},
+		{"/dev", "root of a file system", "root of a file system"},
 		{home, "home directory", "home directory"},
 		{here, "working directory", "working directory"},
 		{link, "symbolic link", "symbolic link"},
 		{put("file") + "/file", "not a directory", "not a directory"},
 		{put("data.csv"), "no file _SUCCESS", ""},
 		{put("_SUCCESS", "part-0.csv", "notes.txt"), "notes.txt is not part of an output", ""},
+		{put("_SUCCESS", ".DS_Store", "x=1/.DS_Store"), "", ""},
 		{put("_SUCCESS", "src/part-0.csv"), "src is not part of an output", "src is not part of an output"},
 		{put("_SUCCESS", "day=1/notes.txt"), "day=1/notes.txt is not part", ""},
 		{put("_SUCCESS", "day=1/part-0.csv", "._SUCCESS.crc", ".part-0.csv.crc", "_quarantine.jsonl"), "", ""},

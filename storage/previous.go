@@ -96,12 +96,16 @@ func unexpectedAmong(entries []fs.DirEntry, path string, mode plan.Mode) (reason
 			if err != nil || reason != "" {
 				return reason, err
 			}
-		case !e.Type().IsRegular(), mode == plan.Replace && !manifest.IsWritten(e.Name()):
+		case !e.Type().IsRegular(), mode == plan.Replace && !isReplaceable(e.Name()):
 			return inner + " is not part of an output: move it away or choose another output", nil
 		}
 	}
 	return "", nil
 }
+
+// isReplaceable reports whether a file may be removed with an output. The Finder of macOS leaves a .DS_Store in a
+// directory that it has shown.
+func isReplaceable(name string) bool { return manifest.IsWritten(name) || name == ".DS_Store" }
 
 // identity distinguishes a directory from others that had its name before, or get it later. It is the same on all
 // machines that see the directory, and empty if there is none.
