@@ -27,6 +27,7 @@ import (
 	"fletch/internal/plan/planner"
 	"fletch/internal/submit/rerun"
 	"fletch/internal/sys/machine"
+	"fletch/internal/sys/platform"
 	"fletch/internal/text/terminal"
 	"fletch/report"
 	"fletch/storage"
@@ -203,6 +204,9 @@ func interruptible(status status) context.Context {
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	if !signal.Ignored(syscall.SIGHUP) { // as it is under nohup
 		signal.Notify(signals, syscall.SIGHUP)
+	}
+	if status.file != nil { // fletch run has started this process
+		go platform.WatchParent(ctx, syscall.SIGTERM)
 	}
 	go func() {
 		cancel(fmt.Errorf("received %v", <-signals))
