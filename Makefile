@@ -30,7 +30,7 @@ PREFIX   ?= /usr/local
 DESTDIR  ?=
 
 .PHONY: help example build install uninstall dist image fmt lint test test-all test-integration test-released test-peers test-browser test-bench race race-core race-cluster race-services
-.PHONY: test-purego test-debug test-main-module test-other-modules safeguards libraries machines kernel packages kubernetes airflow fuzz soak bench generate check
+.PHONY: test-posix test-purego test-debug test-main-module test-other-modules safeguards libraries machines kernel packages kubernetes airflow fuzz soak bench generate check
 
 # Prints a heading, and the description of each of some targets.
 DESCRIBE = @echo '$(1)'; for target in $(2); do \
@@ -39,7 +39,7 @@ DESCRIBE = @echo '$(1)'; for target in $(2); do \
 help:
 	$(call DESCRIBE,Start here,example build test fmt lint)
 	$(call DESCRIBE,Before you send a change,test-all generate check)
-	$(call DESCRIBE,Parts of make check,test-integration race-core test-purego test-debug test-bench safeguards)
+	$(call DESCRIBE,Parts of make check,test-integration race-core test-purego test-posix test-debug test-bench safeguards)
 	$(call DESCRIBE,Long runs and special machines,bench soak fuzz race libraries machines kernel packages kubernetes airflow)
 	$(call DESCRIBE,Shipping,install uninstall dist image)
 
@@ -89,6 +89,9 @@ lint: ## Check formatting, the layers, the linters' rules and that go.mod is tid
 		$(LINTER) run; \
 		GOWORK=off go mod tidy -diff \
 	); done
+	@linter=$$(GOWORK=off $(GO) tool -modfile=tools/go.mod -n golangci-lint); echo 'lint the POSIX version'; \
+	"$$linter" run --build-tags=fletch_posix ./internal/sys/platform; \
+	GOOS=darwin GOARCH=arm64 "$$linter" run ./internal/sys/platform
 	@untagged=$$(go list -e -f '{{if .TestGoFiles}}{{.ImportPath}}{{end}}' $(INTEGRATION)); $(GO) list -test -export $$untagged >/dev/null
 	! grep -rnE '^\s*go (func\b|[[:alnum:]_.]+\()' --include='*.go' --exclude='*_test.go' master/state internal/control/planlog master/schedule master/lead test/sim || \
 		{ echo 'state, planning, schedule, lead and the simulator start no goroutines'; exit 1; }
@@ -160,6 +163,20 @@ test-purego: ## Run random jobs without assembly and tricks, with checkptr; comp
 	$(TEST) $(PUREGO) ./local -run='^Test(Random(Jobs|Groups|Files)|EachStep)$$' -digests="$$digests/purego"; \
 	$(TEST) ./local -run='^TestRandomFiles$$' -digests="$$digests/ordinary"; \
 	diff "$$digests/ordinary" "$$digests/purego"
+
+# What users can build for macOS.
+PORTABLE = ./cmd/fletch ./client ./local ./engine/... ./format/... ./storage/... ./connector/... ./examples/...
+
+# The tag is in GOFLAGS, so that it also applies to the programs and jobs that the tests build.
+POSIX = GOFLAGS="$$GOFLAGS -tags=fletch_posix" $(TEST) -exec=$(CURDIR)/test/without-proc.sh
+
+# These watch the system calls of their own process through /proc.
+NEED_PROC = '^Test(OutputIsSyncedStepByStep|LocalOutputIsSynced|LesserFileSystems)$$'
+
+test-posix: ## Compile for macOS, and test the code that it runs on Linux, without /proc; needs namespaces
+	GOOS=darwin GOARCH=arm64 CGO_ENABLED=0 $(GO) build $(PORTABLE)
+	$(POSIX) -short -skip=$(NEED_PROC) ./internal/sys/platform ./internal/sys/vfs/... ./internal/coord/lease ./storage
+	$(POSIX) -run='^TestTutorial$$|^TestScripts$$/^(kill|run|signal|pipes|look)$$' ./test/cli/manual ./test/cli/running ./test/cli
 
 test-debug: ## Run the short tests of the main module with coverage, and without optimizations, as for a debugger
 	@$(TEST) -short -skip=$(LONG) -cover ./... $(TALLY)
@@ -272,4 +289,4 @@ SUMS = git ls-files -z --cached --others --exclude-standard | sort -zu | xargs -
 check: lint ## Run what continuous integration runs, and generate, test-debug, test-bench and safeguards
 	before=$$($(SUMS)); $(MAKE) generate; \
 	diff <(echo "$$before") <($(SUMS)) || { echo 'generated code was out of date: commit what changed'; exit 1; }
-	$(MAKE) test-all race-core test-purego test-debug test-bench safeguards
+	$(MAKE) test-all race-core test-purego test-posix test-debug test-bench safeguards

@@ -34,7 +34,7 @@ func CacheEnvironment() ([]string, error) {
 		return nil, err
 	}
 	environment := []string{"XDG_CACHE_HOME=" + cache}
-	for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOFLAGS"} {
+	for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOFLAGS", "GOROOT"} {
 		out, err := exec.Command("go", "env", name).Output() //nolint:noctx // go test has a deadline
 		if err != nil {
 			return nil, fmt.Errorf("go env %s: %w", name, err)

@@ -22,9 +22,9 @@ func Access(dir int, path string, mode uint32) error {
 // IsMountRoot reports whether a path is the root of a mount, if that is known. flags are those of fstatat.
 func IsMountRoot(path string, flags int) (is, known bool) {
 	var file, parent unix.Stat_t
-	above := filepath.Dir(filepath.Clean(path))
+	above := filepath.Join(path, "..")
 	known = unix.Fstatat(unix.AT_FDCWD, path, &file, flags) == nil && unix.Stat(above, &parent) == nil
-	return known && file.Dev != parent.Dev, known
+	return known && (file.Dev != parent.Dev || file.Ino == parent.Ino), known
 }
 
 // CopyAccessLists gives a directory the access control lists of another one, if the system has POSIX's lists.

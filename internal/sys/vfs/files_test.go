@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"fletch/internal/sys/platform"
 	"fletch/internal/sys/vfs"
 	"fletch/internal/sys/vfs/memfs"
 )
@@ -99,7 +100,7 @@ func TestWriteFileAndReadRegular(t *testing.T) {
 	if _, err := vfs.ReadRegular("to-file", 100); err == nil {
 		t.Error("a link was followed")
 	}
-	if got, err := vfs.ReadRegular("/proc/self/stat", 10); len(got) != 10 {
+	if got, err := vfs.ReadRegular("/proc/self/stat", 10); platform.Linux && len(got) != 10 {
 		t.Errorf("a file that reports no size has %q, %v", got, err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"fletch/internal/sys/platform"
 	"fletch/test/harness"
 	"fletch/test/internal/clitest"
 )
@@ -48,6 +49,12 @@ func TestTutorial(t *testing.T) {
 	for _, block := range blocks[1:] {
 		switch language, text := block[1], block[2]; language {
 		case "sh":
+			if !platform.Linux && strings.HasPrefix(text, "fletch cluster up\n") { // on macOS, the tutorial ends here
+				if refusal := r.run("! fletch cluster up 2>&1\n"); !strings.Contains(refusal, "needs Linux") {
+					t.Errorf("fletch cluster up prints %q", refusal)
+				}
+				return
+			}
 			printed = r.run(text)
 		case "text":
 			if !strings.Contains(printed+"\n", text+"\n") {

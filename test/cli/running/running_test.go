@@ -10,5 +10,5 @@ import (
 func TestMain(m *testing.M) { clitest.Main(m) }
 
 func TestScripts(t *testing.T) {
-	clitest.RunScripts(t, "testdata", clitest.Commands{"compress": compress, "damage": damage})
+	clitest.RunScripts(t, "testdata", clitest.Commands{"compress": compress, "damage": damage, "killed": killed})
 }

@@ -239,7 +239,8 @@ func (y *system) list(s step, f vfs.File) string {
 		all = append(all, more...)
 	}
 	slices.SortFunc(all, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
-	if !strings.HasPrefix(f.Name(), "/proc/") && !strings.HasPrefix(f.Name(), "/.") { // stable paths expire
+	isStable := func(prefix string) bool { return strings.HasPrefix(f.Name(), prefix) }
+	if !slices.ContainsFunc([]string{"/proc/", "/(open directory)/", "/."}, isStable) { // stable paths expire
 		y.entries = all
 	}
 	var names []string

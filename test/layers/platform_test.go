@@ -1,0 +1,44 @@
+package layers
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// mayUseLinux has the code that may rely on Linux: package platform, measurements that are zero elsewhere, what only
+// masters and workers run, and what only tests run.
+const mayUseLinux = `internal/sys/platform internal/sys/machine
+	master worker -worker/attempt -worker/internal -worker/executor cmd/fletch/cluster
+	test bench internal/sys/disktest internal/sys/kerneltest internal/sys/flock/flocktest`
+
+// reliesOnLinux matches what would compile for macOS but not work there, and code that only one system compiles. The
+// cross-compilation of make test-posix finds the rest.
+var reliesOnLinux = regexp.MustCompile(
+	`(?m)^//go:build .*\b(linux|darwin|fletch_posix)\b|"/(proc|sys|dev/shm)\b.*|\b(unix|syscall)\.(Raw)?Syscall.*`)
+
+func TestPortableCode(t *testing.T) {
+	err := fs.WalkDir(os.DirFS(root), ".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && (d.Name() == "testdata" || d.Name() == "vendor" || isHidden(d.Name())):
+			return fs.SkipDir
+		case !strings.HasSuffix(name, ".go"), strings.HasSuffix(name, "_test.go"), matches(mayUseLinux, name):
+			return nil
+		case strings.HasSuffix(name, "_linux.go"), strings.HasSuffix(name, "_darwin.go"):
+			t.Errorf("%s is for one system: move what differs to internal/sys/platform", name)
+		}
+		text, err := os.ReadFile(filepath.Join(root, name))
+		if found := reliesOnLinux.Find(text); found != nil {
+			t.Errorf("%s relies on one system: move this to internal/sys/platform:\n%s", name, found)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
