@@ -17,6 +17,7 @@ import (
 	"fletch/internal/auth/catalogcreds"
 	"fletch/storage/object"
 	"fletch/storage/object/retry"
+	"fletch/storage/object/transport"
 )
 
 // right is the permission that a request needs.
@@ -66,7 +67,7 @@ func (c *client) explain(need right, key string, err error) error {
 	if dns, ok := errors.AsType[*net.DNSError](err); ok && dns.IsNotFound {
 		return fault.OfMachine(fault.WithClass(fault.User, fmt.Errorf("%s: there is no host %s: check the account's name", where, dns.Name)))
 	}
-	return retry.Connection(fmt.Errorf("%s: can't reach %s: %w", where, c.endpoint, err))
+	return transport.Connection(fmt.Errorf("%s: can't reach %s: %w", where, c.endpoint, err))
 }
 
 func (c *client) answered(where string, need right, answer *azcore.ResponseError) error {
@@ -86,8 +87,8 @@ func (c *client) answered(where string, need right, answer *azcore.ResponseError
 	switch {
 	case status == http.StatusForbidden || status == http.StatusUnauthorized:
 		return fault.WithClass(fault.User, fmt.Errorf("%s: Azure refuses (%s): %s", where, answer.ErrorCode, c.refusal(need, code, answer.RawResponse.Header)))
-	case retry.IsTransientStatus(status):
-		return retry.Transient(fmt.Errorf("%s: Azure answers %s (%s)", where, answer.RawResponse.Status, answer.ErrorCode), retry.After(answer.RawResponse.Header))
+	case transport.IsTransientStatus(status):
+		return retry.Transient(fmt.Errorf("%s: Azure answers %s (%s)", where, answer.RawResponse.Status, answer.ErrorCode), transport.RetryAfter(answer.RawResponse.Header))
 	}
 	return retry.Permanentf("%s: Azure answers %s (%s)", where, answer.RawResponse.Status, answer.ErrorCode)
 }

@@ -17,6 +17,7 @@ import (
 
 	"fletch/fault"
 	"fletch/storage/object/retry"
+	"fletch/storage/object/transport"
 )
 
 const (
@@ -127,6 +128,6 @@ func (c *credentials) read(path string, text []byte) error {
 // RoundTrip sends a request for a token. It records whether a failure is transient, because the token source's errors don't show that.
 func (c *credentials) RoundTrip(r *http.Request) (*http.Response, error) {
 	answer, err := http.DefaultTransport.RoundTrip(r)
-	c.transient = err != nil || retry.IsTransientStatus(answer.StatusCode)
+	c.transient = err != nil || transport.IsTransientStatus(answer.StatusCode)
 	return answer, err
 }

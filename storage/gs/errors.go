@@ -15,6 +15,7 @@ import (
 	"fletch/fault"
 	"fletch/storage/object"
 	"fletch/storage/object/retry"
+	"fletch/storage/object/transport"
 )
 
 // maxErrorBytes is how much of the text of an error is read.
@@ -72,7 +73,7 @@ func redact(text string) string {
 
 // isTransient reports whether a retry may succeed. Some rate limits use the same status as missing permissions.
 func (e *apiError) isTransient() bool {
-	return retry.IsTransientStatus(e.status) || slices.Contains([]string{"rateLimitExceeded", "userRateLimitExceeded"}, e.code)
+	return transport.IsTransientStatus(e.status) || slices.Contains([]string{"rateLimitExceeded", "userRateLimitExceeded"}, e.code)
 }
 
 // isRefusal reports whether new credentials may help.

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"fletch/storage/object/retry"
+	"fletch/storage/object/transport"
 )
 
 // metadataSource gets tokens for the service account of a machine in Google's cloud. Only such a machine answers.
@@ -60,7 +60,7 @@ func (m *metadataSource) ask(host string) (*oauth2.Token, error) {
 		return nil, err
 	}
 	defer answer.Body.Close()
-	m.credentials.transient = retry.IsTransientStatus(answer.StatusCode)
+	m.credentials.transient = transport.IsTransientStatus(answer.StatusCode)
 	if answer.StatusCode != http.StatusOK || answer.Header.Get("Metadata-Flavor") != "Google" {
 		return nil, fmt.Errorf("its metadata server answers %s", answer.Status)
 	}

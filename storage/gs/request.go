@@ -14,6 +14,7 @@ import (
 
 	"fletch/internal/auth/catalogcreds"
 	"fletch/storage/object/retry"
+	"fletch/storage/object/transport"
 )
 
 const (
@@ -61,7 +62,7 @@ func (c *client) call(ctx context.Context, r request) (body []byte, header http.
 		header = answer.Header
 		body, err = io.ReadAll(io.LimitReader(answer.Body, maxAnswer+1))
 		if err != nil {
-			return retry.Connection(err)
+			return transport.Connection(err)
 		}
 		if len(body) > maxAnswer {
 			return fmt.Errorf("the answer has more than %d bytes", maxAnswer)
@@ -121,7 +122,7 @@ func (c *client) sendOnce(ctx context.Context, r request) (*http.Response, error
 	}
 	answer, err := c.http.Do(h)
 	if err != nil {
-		return nil, retry.Connection(c.noAnswer(err))
+		return nil, transport.Connection(c.noAnswer(err))
 	}
 	if answer.StatusCode/100 == 2 {
 		return answer, nil
@@ -129,7 +130,7 @@ func (c *client) sendOnce(ctx context.Context, r request) (*http.Response, error
 	defer answer.Body.Close()
 	refused := readAPIError(answer)
 	if refused.isTransient() {
-		return nil, retry.Transient(refused, retry.After(answer.Header))
+		return nil, retry.Transient(refused, transport.RetryAfter(answer.Header))
 	}
 	if refused.status == http.StatusUnauthorized && c.credentials != nil {
 		c.credentials.forget()

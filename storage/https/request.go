@@ -75,15 +75,15 @@ func unreachable(host string, err error) error {
 	if dns, ok := errors.AsType[*net.DNSError](err); ok && dns.IsNotFound {
 		return fault.OfMachine(fault.WithClass(fault.User, fmt.Errorf("this machine knows no host %s: check the name", dns.Name)))
 	}
-	return retry.Connection(fmt.Errorf("can't reach %s: %w", host, err))
+	return transport.Connection(fmt.Errorf("can't reach %s: %w", host, err))
 }
 
 // refused explains the answer to a request that has failed.
 func refused(answer *http.Response) error {
 	err := fmt.Errorf("the server answers %s", answer.Status)
 	switch status := answer.StatusCode; {
-	case retry.IsTransientStatus(status):
-		return retry.Transient(err, retry.After(answer.Header))
+	case transport.IsTransientStatus(status):
+		return retry.Transient(err, transport.RetryAfter(answer.Header))
 	case status == http.StatusPreconditionFailed, status == http.StatusRequestedRangeNotSatisfiable:
 		return object.ErrChanged
 	case status == http.StatusUnauthorized, status == http.StatusForbidden, status == http.StatusProxyAuthRequired:
@@ -142,5 +142,5 @@ func cut(err error) error {
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
 	}
-	return retry.Connection(fmt.Errorf("the server's answer was cut off: %w", err))
+	return transport.Connection(fmt.Errorf("the server's answer was cut off: %w", err))
 }

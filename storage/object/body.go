@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"fletch/internal/coord/backoff"
-	"fletch/storage/object/transport"
+	"fletch/storage/object/retry"
 )
 
 const (
@@ -42,7 +42,7 @@ func (b *body) Read(p []byte) (int, error) {
 		if b.open == nil {
 			s, ctx := b.source, b.source.ctx
 			if b.truncations < maxStalls {
-				ctx = transport.Resumable(ctx)
+				ctx = retry.Resumable(ctx)
 			}
 			open, err := s.client.Get(ctx, s.key, s.version, b.at, b.end-b.at)
 			if err != nil {

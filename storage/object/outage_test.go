@@ -14,6 +14,7 @@ import (
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"
 	"fletch/storage/object/retry"
+	"fletch/storage/object/transport"
 )
 
 // absent is a store that has never answered this process, and does not until it is back.
@@ -25,7 +26,7 @@ type absent struct {
 func (a *absent) reach(ctx context.Context) error {
 	return retry.Do(ctx, "s3://bucket", func(context.Context) error {
 		if back := a.back.Load(); back != nil && time.Now().Before(*back) {
-			return retry.Connection(retry.NeverReached(ctx, &net.DNSError{IsNotFound: true}))
+			return transport.Connection(retry.NeverReached(ctx, &net.DNSError{IsNotFound: true}))
 		}
 		return nil
 	})

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"fletch/storage"
-	"fletch/storage/object/transport"
+	"fletch/storage/object/traffic"
 )
 
 // Open returns a client for a bucket. It does not talk to the store yet.
@@ -81,6 +81,6 @@ func (s *store) client(ctx context.Context, n name) (Client, error) {
 
 // Traffic implements storage.Metered.
 func (s *store) Traffic() storage.Traffic {
-	t := transport.Totals()[s.scheme]
+	t := traffic.Totals()[s.scheme]
 	return storage.Traffic{Requests: t.Requests, Read: t.Read, Written: t.Written}
 }

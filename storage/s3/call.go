@@ -11,6 +11,7 @@ import (
 
 	"fletch/internal/auth/catalogcreds"
 	"fletch/storage/object/retry"
+	"fletch/storage/object/transport"
 )
 
 // directoryConflict is versitygw's answer to a write if the key is a directory of its file system. It gives the same
@@ -71,7 +72,7 @@ func (c *client) moved(from string, err error) bool {
 // markTransient marks the errors that a retry may fix.
 func markTransient(err error) error {
 	if _, ok := errors.AsType[*smithyhttp.RequestSendError](err); ok {
-		return retry.Connection(err)
+		return transport.Connection(err)
 	}
 	if e, ok := errors.AsType[interface {
 		error
@@ -84,8 +85,8 @@ func markTransient(err error) error {
 		return retry.Transient(err, 0)
 	}
 	e, ok := errors.AsType[*smithyhttp.ResponseError](err)
-	if ok && (retry.IsTransientStatus(e.Response.StatusCode) || e.Response.StatusCode/100 == 2) { // a success whose text was cut
-		return retry.Transient(err, retry.After(e.Response.Header))
+	if ok && (transport.IsTransientStatus(e.Response.StatusCode) || e.Response.StatusCode/100 == 2) { // a success whose text was cut
+		return retry.Transient(err, transport.RetryAfter(e.Response.Header))
 	}
 	return err
 }

@@ -8,7 +8,7 @@ import (
 	"fletch/api"
 	"fletch/internal/diag/outage"
 	"fletch/storage"
-	"fletch/storage/object/transport"
+	stores "fletch/storage/object/traffic"
 )
 
 // traffic is what the agent knows of the executor's traffic.
@@ -23,7 +23,7 @@ func (x *executor) reportTraffic() {
 	for scheme, t := range storage.Totals() { // a job's own providers are only here
 		m.Totals[api.Text(scheme)] = &api.StoreTraffic{Requests: t.Requests, ReadBytes: t.Read, WrittenBytes: t.Written}
 	}
-	for scheme, t := range transport.Totals() {
+	for scheme, t := range stores.Totals() {
 		m.Totals[scheme] = &api.StoreTraffic{Requests: t.Requests, ReadBytes: t.Read, WrittenBytes: t.Written, Failures: t.Failures, Retries: t.Retries}
 	}
 	if x.job != nil {

@@ -1,15 +1,11 @@
-// Package retry retries transient failures of requests to a store: throttling, overload and lost connections. It knows HTTP, but no store.
-// This package is not an API.
+// Package retry retries transient failures of requests to a store: throttling, overload and lost connections.
+// Package transport says which failures of HTTP are transient. This package is not an API.
 package retry
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
-	"net/http"
-	"strconv"
 	"time"
 
 	"fletch/fault"
@@ -87,6 +83,17 @@ func Slow(ctx context.Context) context.Context { return context.WithValue(ctx, s
 // IsSlow reports whether a context comes from Slow.
 func IsSlow(ctx context.Context) bool { return ctx.Value(slowKey{}) != nil }
 
+type resumableKey struct{}
+
+// Resumable returns a context for a range request whose caller asks for the rest if the body fails. The transport then
+// fails a body that is much slower than its peers, so no byte is fetched twice.
+func Resumable(ctx context.Context) context.Context {
+	return context.WithValue(ctx, resumableKey{}, true)
+}
+
+// IsResumable reports whether a context comes from Resumable.
+func IsResumable(ctx context.Context) bool { return ctx.Value(resumableKey{}) != nil }
+
 type guardKey struct{}
 
 // Guarded returns a context with which Do calls guard before each retry, and ends with its error.
@@ -139,38 +146,4 @@ func Do(ctx context.Context, store string, try func(context.Context) error) erro
 			}
 		}
 	}
-}
-
-// IsTransientStatus reports whether a request that failed with an HTTP status is worth retrying.
-func IsTransientStatus(code int) bool {
-	switch code {
-	case http.StatusRequestTimeout, http.StatusTooManyRequests, http.StatusInternalServerError, http.StatusBadGateway,
-		http.StatusServiceUnavailable, http.StatusGatewayTimeout:
-		return true
-	}
-	return false
-}
-
-// After returns the pause in a response's Retry-After header, or 0.
-func After(header http.Header) time.Duration {
-	seconds, err := strconv.Atoi(header.Get("Retry-After"))
-	if err != nil || seconds < 0 || seconds > int(MaxElapsed/time.Second) {
-		return 0
-	}
-	return time.Duration(seconds) * time.Second
-}
-
-// Connection marks the error of a request without a complete response as Transient. The exceptions are an untrusted certificate and a wrong
-// endpoint: a host that has never answered and does not resolve, or one that does not speak TLS.
-func Connection(err error) error {
-	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok || errors.Is(err, http.ErrSchemeMismatch) {
-		return err
-	}
-	if dns, ok := errors.AsType[*net.DNSError](err); ok && dns.IsNotFound && IsNeverReached(err) {
-		return err
-	}
-	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return err
-	}
-	return Transient(err, 0)
 }

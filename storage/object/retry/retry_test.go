@@ -2,12 +2,7 @@ package retry
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
-	"fmt"
-	"net"
-	"net/http"
-	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -33,7 +28,7 @@ func TestDoWaitsAsLongAsTheStoreAsks(t *testing.T) {
 		begin, tries := time.Now(), 0
 		err := Do(t.Context(), "s3://bucket", func(context.Context) error {
 			if tries++; tries == 1 {
-				return Transient(errBusy, After(http.Header{"Retry-After": {"20"}}))
+				return Transient(errBusy, 20*time.Second)
 			}
 			return nil
 		})
@@ -56,22 +51,5 @@ func TestDoEnds(t *testing.T) {
 	}
 	if err := Do(t.Context(), "s3://bucket", func(context.Context) error { tries++; return errBusy }); err != errBusy || tries != 2 {
 		t.Errorf("an error that stays: %v after %d tries", err, tries-1)
-	}
-}
-
-// TestFirstContact tries to reach a host that has never answered.
-func TestFirstContact(t *testing.T) {
-	for err, most := range map[error]time.Duration{
-		syscall.ECONNREFUSED: maxElapsedUnreached, &net.DNSError{IsNotFound: true}: 0, http.ErrSchemeMismatch: 0, tls.RecordHeaderError{Msg: "no TLS"}: 0,
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			begin := time.Now()
-			got := Do(t.Context(), "s3://bucket", func(context.Context) error {
-				return Connection(fmt.Errorf("can't reach it: %w", NeverReached(t.Context(), err)))
-			})
-			if took := time.Since(begin); !errors.Is(got, err) || took > most || took < most/4 {
-				t.Errorf("%v after %s", got, took)
-			}
-		})
 	}
 }

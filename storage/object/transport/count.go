@@ -12,39 +12,12 @@ import (
 
 	"fletch/internal/diag/outage"
 	"fletch/storage/object/retry"
+	"fletch/storage/object/traffic"
 )
-
-// Traffic is what this process has exchanged with a store.
-type Traffic struct {
-	Requests      int64
-	Read, Written int64 // bytes of bodies
-	Failures      int64 // requests that got no complete response, or one whose status is transient
-	Retries       int64 // requests that repeat a failed one
-}
-
-// Totals returns the traffic with each store that this process has used, by a name such as "s3".
-func Totals() map[string]Traffic {
-	all := map[string]Traffic{}
-	for store, value := range stores.Range {
-		if c := value.(*counts); c.requests.Load() > 0 {
-			all[store.(string)] = Traffic{c.requests.Load(), c.read.Load(), c.written.Load(), c.failures.Load(), c.retries.Load()}
-		}
-	}
-	return all
-}
-
-type counts struct{ requests, read, written, failures, retries atomic.Int64 }
-
-var stores sync.Map // the *counts of each store that was named
-
-func countsOf(store string) *counts {
-	c, _ := stores.LoadOrStore(store, new(counts))
-	return c.(*counts)
-}
 
 // counting counts what passes through it, records it for package outage, and marks the errors of hosts that have never answered.
 type counting struct {
-	counts *counts
+	counts *traffic.Counts
 	next   *http.Transport
 	slow   *http.Transport // for requests that are retry.Slow
 
@@ -73,13 +46,13 @@ func (c *counting) RoundTrip(r *http.Request) (*http.Response, error) {
 		pool = c.slow
 	}
 	send := func(r *http.Request) (*http.Response, error) {
-		c.counts.requests.Add(1)
-		c.counts.written.Add(max(r.ContentLength, 0))
+		c.counts.Requests.Add(1)
+		c.counts.Written.Add(max(r.ContentLength, 0))
 		return pool.RoundTrip(r)
 	}
 	t := try{r.Context(), outage.RequestIn(r.Context()), c.counts}
 	if t.request.IsRetry() {
-		c.counts.retries.Add(1)
+		c.counts.Retries.Add(1)
 	}
 	if r.ContentLength > smallBodyBytes {
 		r = r.WithContext(r.Context()) // a copy
@@ -97,7 +70,7 @@ func (c *counting) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, retry.NeverReached(r.Context(), err)
 	}
 	h.answered.Store(true)
-	failed := retry.IsTransientStatus(response.StatusCode)
+	failed := IsTransientStatus(response.StatusCode)
 	if failed {
 		t.fail(fmt.Sprint(response.StatusCode, " ", http.StatusText(response.StatusCode)))
 	} else {
@@ -117,13 +90,13 @@ func (c *counting) CloseIdleConnections() {
 type try struct {
 	ctx     context.Context //nolint:containedctx // that of the request
 	request *outage.Request
-	counts  *counts
+	counts  *traffic.Counts
 }
 
 func (t try) fail(answer string) {
 	t.request.Failed(answer)
 	if !errors.Is(t.ctx.Err(), context.Canceled) { // readers cancel what they have read ahead
-		t.counts.failures.Add(1)
+		t.counts.Failures.Add(1)
 	}
 }
 
@@ -149,7 +122,7 @@ type responseBody struct {
 func (b *responseBody) Read(p []byte) (int, error) {
 	b.request.Wait()
 	n, err := b.ReadCloser.Read(p)
-	b.counts.read.Add(int64(n))
+	b.counts.Read.Add(int64(n))
 	switch {
 	case b.failed:
 		b.request.Failed("")

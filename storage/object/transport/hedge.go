@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"sync/atomic"
 	"time"
+
+	"fletch/storage/object/retry"
 )
 
 const (
@@ -88,17 +90,9 @@ func (h *hedges) roundTrip(r *http.Request, send func(*http.Request) (*http.Resp
 		return nil, err
 	}
 	h.responses.add(time.Since(began))
-	resumable := response.StatusCode == http.StatusPartialContent && r.Context().Value(resumableKey{}) != nil
+	resumable := response.StatusCode == http.StatusPartialContent && retry.IsResumable(r.Context())
 	response.Body = &watchedBody{ReadCloser: response.Body, hedges: h, cancel: cancel, resumable: resumable}
 	return response, nil
-}
-
-type resumableKey struct{}
-
-// Resumable returns a context for a range request whose caller asks for the rest if the body fails. The transport then fails a body that is much
-// slower than its peers, so no byte is fetched twice.
-func Resumable(ctx context.Context) context.Context {
-	return context.WithValue(ctx, resumableKey{}, true)
 }
 
 var errSlow = errors.New("the response is much slower than others")

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"fletch/internal/coord/backoff"
+	"fletch/storage/object/retry"
+	"fletch/storage/object/traffic"
 )
 
 // reply waits, and then sends a response.
@@ -48,7 +50,7 @@ func TestHedge(t *testing.T) {
 			})
 			began := time.Now()
 			_, text, err := s.fetch(t.Context(), test.method)
-			if n := Totals()[t.Name()]; err != nil || text != test.want || time.Since(began) != test.took || n.Requests != test.requests || n.Failures > 0 {
+			if n := traffic.Totals()[t.Name()]; err != nil || text != test.want || time.Since(began) != test.took || n.Requests != test.requests || n.Failures > 0 {
 				t.Errorf("%s: %q after %v, with %+v: %v", name, text, time.Since(began), n, err)
 			}
 		})
@@ -100,7 +102,7 @@ func TestSlowBody(t *testing.T) {
 			})
 			ctx, began := t.Context(), time.Now()
 			if test.resumable {
-				ctx = Resumable(ctx)
+				ctx = retry.Resumable(ctx)
 			}
 			if _, _, err := s.fetch(ctx, http.MethodGet); (err != nil) != test.cut || test.cut && time.Since(began) != minPatience {
 				t.Errorf("%s: %v after %v", name, err, time.Since(began))

@@ -17,6 +17,7 @@ import (
 
 	"fletch/internal/diag/outage"
 	"fletch/storage/object/retry"
+	"fletch/storage/object/traffic"
 )
 
 // TestOutage looks at a request after five seconds, and after it was cancelled.
@@ -38,7 +39,7 @@ func TestOutage(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var all sync.WaitGroup
-			defer stores.Delete(name)
+			defer traffic.Forget(name)
 			transport := newCounting(name, nil, func(context.Context, string, string) (net.Conn, error) {
 				if test.dial != nil {
 					return nil, test.dial
@@ -72,7 +73,7 @@ func TestOutage(t *testing.T) {
 			if all.Wait(); answer() != "" {
 				t.Errorf("%s: %q is still reported", name, answer())
 			}
-			if n := Totals()[name]; (n.Failures > 0) != test.fails || n.Failures > n.Requests || n.Retries != n.Requests-1 {
+			if n := traffic.Totals()[name]; (n.Failures > 0) != test.fails || n.Failures > n.Requests || n.Retries != n.Requests-1 {
 				t.Errorf("%s: counted %+v", name, n)
 			}
 		})
@@ -87,10 +88,10 @@ func upload(ctx context.Context, transport http.RoundTripper) error {
 	}
 	response, err := transport.RoundTrip(r)
 	if err != nil {
-		return retry.Connection(err)
+		return Connection(err)
 	}
 	defer response.Body.Close()
-	if _, err = io.ReadAll(response.Body); retry.IsTransientStatus(response.StatusCode) {
+	if _, err = io.ReadAll(response.Body); IsTransientStatus(response.StatusCode) {
 		return retry.Transient(errors.New(response.Status), 0)
 	}
 	return err

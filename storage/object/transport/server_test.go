@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"fletch/storage/object/traffic"
 )
 
 // server answers one request on each connection, in a bubble.
@@ -21,7 +23,7 @@ type server struct {
 func newServer(t *testing.T, answer func(ctx context.Context, number int64, w io.Writer)) *server {
 	s := new(server)
 	var all sync.WaitGroup
-	t.Cleanup(func() { all.Wait(); stores.Delete(t.Name()) })
+	t.Cleanup(func() { all.Wait(); traffic.Forget(t.Name()) })
 	s.counting = newCounting(t.Name(), nil, func(context.Context, string, string) (net.Conn, error) {
 		ours, theirs := net.Pipe()
 		all.Go(func() {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"fletch/storage/object/retry"
+	"fletch/storage/object/traffic"
 )
 
 const (
@@ -32,7 +33,7 @@ func New(store string, trust *tls.Config) http.RoundTripper {
 type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
 func newCounting(store string, trust *tls.Config, dial dialFunc) *counting {
-	return &counting{counts: countsOf(store), next: newPool(trust, dial, stallTimeout), slow: newPool(trust, dial, retry.SlowTimeout)}
+	return &counting{counts: traffic.Of(store), next: newPool(trust, dial, stallTimeout), slow: newPool(trust, dial, retry.SlowTimeout)}
 }
 
 // newPool returns a transport whose connections may be silent for so long.

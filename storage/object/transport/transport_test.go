@@ -17,6 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/storage/object/retry"
+	"fletch/storage/object/traffic"
 	"fletch/test/loopback"
 )
 
@@ -65,7 +66,7 @@ func TestCount(t *testing.T) {
 		}
 		all.Wait()
 		n := parallel * (round + 1)
-		if got := Totals()[server.URL]; got != (Traffic{Requests: n, Read: 2 * size * n, Written: size * n}) {
+		if got := traffic.Totals()[server.URL]; got != (traffic.Total{Requests: n, Read: 2 * size * n, Written: size * n}) {
 			t.Errorf("round %d: counted %+v", round, got)
 		}
 	}

@@ -180,7 +180,7 @@ func (e *exchange) send(r *http.Request, maxBytes int64, advice string) ([]byte,
 	r.Header.Set("Accept", "application/json")
 	answer, err := web.RoundTrip(r)
 	if err != nil {
-		return nil, retry.Connection(fmt.Errorf("no answer: check the URL, the network and the proxies: %w", err))
+		return nil, transport.Connection(fmt.Errorf("no answer: check the URL, the network and the proxies: %w", err))
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
@@ -189,7 +189,7 @@ func (e *exchange) send(r *http.Request, maxBytes int64, advice string) ([]byte,
 	body, err := io.ReadAll(io.LimitReader(answer.Body, maxBytes+1))
 	switch {
 	case err != nil:
-		return nil, retry.Connection(fmt.Errorf("read the answer: %w", err))
+		return nil, transport.Connection(fmt.Errorf("read the answer: %w", err))
 	case len(body) > maxTableBytes:
 		return nil, retry.Permanentf("the table's metadata has more than %d MiB: expire old snapshots", maxBytes>>20)
 	case int64(len(body)) > maxBytes:
@@ -208,8 +208,8 @@ func (e *exchange) explain(r *http.Request, answer *http.Response, advice string
 		text += fmt.Sprintf(" (%.500q)", secrets.Text(message))
 	}
 	switch {
-	case retry.IsTransientStatus(status):
-		return retry.Transient(errors.New(text), retry.After(answer.Header))
+	case transport.IsTransientStatus(status):
+		return retry.Transient(errors.New(text), transport.RetryAfter(answer.Header))
 	case status/100 == 3:
 		advice = "redirects are not followed, because requests carry credentials: name the final URL"
 	case r.Method == http.MethodPost, !isUnauthorized(status):

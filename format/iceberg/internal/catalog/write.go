@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/storage/object/retry"
+	"fletch/storage/object/transport"
 )
 
 // Identifier is the protocol's TableIdentifier.
@@ -102,7 +102,7 @@ func (t *Table) Commit(ctx context.Context, request []byte) (won bool, _ error) 
 	switch status := statusOf(answer); {
 	case answer == nil || status == http.StatusConflict:
 		return answer == nil, nil
-	case status/100 != 4 || retry.IsTransientStatus(status):
+	case status/100 != 4 || transport.IsTransientStatus(status):
 		answer = fault.WithClass(fault.Retryable, answer)
 	}
 	return false, fmt.Errorf("commit to the catalog %s: %w", t.base, answer)
