@@ -1802,7 +1802,8 @@ type Location struct {
 	CopyOf        []byte                 `protobuf:"bytes,7,opt,name=copy_of,json=copyOf,proto3" json:"copy_of,omitempty"`        // needs protocol 3
 	FileRows      int64                  `protobuf:"varint,8,opt,name=file_rows,json=fileRows,proto3" json:"file_rows,omitempty"` // masters only display these two
 	Files         int64                  `protobuf:"varint,9,opt,name=files,proto3" json:"files,omitempty"`
-	Table         bool                   `protobuf:"varint,10,opt,name=table,proto3" json:"table,omitempty"` // since plan_version 2
+	Table         bool                   `protobuf:"varint,10,opt,name=table,proto3" json:"table,omitempty"`                             // since plan_version 2
+	ByManifest    bool                   `protobuf:"varint,11,opt,name=by_manifest,json=byManifest,proto3" json:"by_manifest,omitempty"` // needs protocol 4
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1903,6 +1904,13 @@ func (x *Location) GetFiles() int64 {
 func (x *Location) GetTable() bool {
 	if x != nil {
 		return x.Table
+	}
+	return false
+}
+
+func (x *Location) GetByManifest() bool {
+	if x != nil {
+		return x.ByManifest
 	}
 	return false
 }
@@ -4169,7 +4177,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\acombine\x18\x03 \x01(\bR\acombine\x12\x18\n" +
 	"\aordered\x18\x04 \x01(\bR\aordered\x12\x12\n" +
 	"\x04thin\x18\x05 \x01(\bR\x04thin\x12\x1a\n" +
-	"\boptional\x18\x06 \x01(\bR\boptional\"\xf7\x01\n" +
+	"\boptional\x18\x06 \x01(\bR\boptional\"\x98\x02\n" +
 	"\bLocation\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\tR\x06suffix\x12\x12\n" +
@@ -4182,7 +4190,9 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\tfile_rows\x18\b \x01(\x03R\bfileRows\x12\x14\n" +
 	"\x05files\x18\t \x01(\x03R\x05files\x12\x14\n" +
 	"\x05table\x18\n" +
-	" \x01(\bR\x05table\"\xf3\x01\n" +
+	" \x01(\bR\x05table\x12\x1f\n" +
+	"\vby_manifest\x18\v \x01(\bR\n" +
+	"byManifest\"\xf3\x01\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x16\n" +

@@ -11,7 +11,8 @@ import (
 // message, but not for a field that may be ignored. docs/format/executor.md describes the versions.
 const Protocol = RepairProtocol
 
-// RepairProtocol is the version of jobs with --redo or --rebuild. Before version 1.10, they would be ordinary runs.
+// RepairProtocol is the version of jobs with --redo, --rebuild or sink.CommitByManifest. Before version 1.10, they
+// would be ordinary runs, and commit by a swap.
 const RepairProtocol = 4
 
 // RunProtocol is the version of jobs whose steps only a program of version 1.9 or later performs correctly, or that use RunOn.
@@ -22,7 +23,8 @@ const BaseProtocol = 1
 
 // ProtocolFor returns the version that masters and workers must know to run a job. env is nil if the job has none.
 func ProtocolFor(g *plan.Graph, env *Environment) uint32 {
-	if g.Run != nil && (g.Run.Redo || g.Run.Rebuild) {
+	byManifest := func(n *plan.Node) bool { return n.Sink.ByManifest }
+	if g.Run != nil && (g.Run.Redo || g.Run.Rebuild) || slices.ContainsFunc(g.Sinks(), byManifest) {
 		return RepairProtocol
 	}
 	// Version 1.8 keeps the position of files in one directory. This also holds for a graph that has no Run yet.

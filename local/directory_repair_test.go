@@ -27,14 +27,16 @@ func init() {
 
 func TestRepairsOfADirectory(t *testing.T) {
 	t.Run("disk", func(t *testing.T) { repairDirectory(t, t.TempDir()+"/out") })
+	t.Run("manifest", func(t *testing.T) { repairDirectory(t, t.TempDir()+"/out", sink.CommitByManifest()) })
 	t.Run("store", func(t *testing.T) { repairDirectory(t, "repairs://bucket"+t.TempDir()) })
 }
 
-func repairDirectory(t *testing.T, out string) {
+func repairDirectory(t *testing.T, out string, options ...sink.Option) {
+	options = append(options, sink.Append())
 	type row struct{ N int64 }
 	type renamed struct{ M int64 }
 	in := t.TempDir()
-	to := func(rows engine.Dataset[row]) { csvio.WriteWith(rows, out, sink.Append()) }
+	to := func(rows engine.Dataset[row]) { csvio.WriteWith(rows, out, options...) }
 	job := func() *engine.Job {
 		job := engine.NewJob("numbers")
 		to(jsonio.ReadWith[row](job, in, option.OnlyNewFiles()))
@@ -70,10 +72,10 @@ func repairDirectory(t *testing.T, out string) {
 	must(local.Abandon(t.Context(), job(), local.Config{}, func(string) bool { return true }))
 
 	to = func(rows engine.Dataset[row]) {
-		csvio.WriteWith(engine.Map(rows, func(r row) renamed { return renamed{r.N} }), out, sink.Append())
+		csvio.WriteWith(engine.Map(rows, func(r row) renamed { return renamed{r.N} }), out, options...)
 	}
 	run(local.Config{RunID: "c", Rebuild: true}, "1 2 3", 1)
-	to = func(rows engine.Dataset[row]) { jsonio.WriteWith(rows, out, sink.Append()) }
+	to = func(rows engine.Dataset[row]) { jsonio.WriteWith(rows, out, options...) }
 	run(local.Config{RunID: "d", Rebuild: true}, "1 2 3", 1)
 }
 

@@ -20,6 +20,7 @@ import (
 	"fletch/internal/text/terminal"
 	"fletch/master/state"
 	"fletch/storage"
+	_ "fletch/storage/object/dirclient" // commits outputs by manifest
 )
 
 // ownFiles makes a job's outputs of files belong to this process. The map gets each of them, by sink, when it has begun. The part for standard

@@ -47,7 +47,10 @@ func protocolOf(r *api.SubmitRequest, graph *plan.Graph, version clusterVersion)
 	case max(said, needed) == api.RunProtocol && graph.Run == nil:
 		return 0, errors.New("the job uses RunOn or keeps a position in a way that this fletch does not support: build and submit it with version 1.9 or later")
 	case needed == api.RepairProtocol:
-		return needed, version.require(4, "jobs with --redo or --rebuild")
+		return needed, version.require(4, "jobs with --redo, --rebuild or sink.CommitByManifest")
+	case said == api.RepairProtocol: // as below
+		return 0, errors.New("the job has sink.CommitByManifest, which this fletch does not support: " +
+			"submit it with version 1.10 or later")
 	case needed == api.RunProtocol:
 		return needed, version.require(3, "jobs with --id, with RunOn, with limits of new files, or with a position and connectors or several outputs")
 	case said > needed: // the job's program has asked for it, and the submitter has dropped what it did not know of the graph

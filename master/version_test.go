@@ -58,6 +58,9 @@ func TestSubmissionByVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	plain, calls := func() *plan.Graph { return &plan.Graph{} }, func() *plan.Graph { return &plan.Graph{Nodes: []plan.Node{{Calls: &plan.Calls{}}}} }
+	byManifest := func() *plan.Graph {
+		return &plan.Graph{Nodes: []plan.Node{{Kind: plan.Sink, Sink: &plan.Location{ByManifest: true}}}}
+	}
 	run := func(r plan.RunSpec) *plan.Graph { return &plan.Graph{Run: &r} }
 	position := &plan.Graph{Nodes: []plan.Node{{Source: &plan.Input{OnlyNew: true}, Connector: &plan.Connector{}}}}
 	for i, test := range []struct {
@@ -85,7 +88,10 @@ func TestSubmissionByVersion(t *testing.T) {
 		{graph: &plan.Graph{Run: &plan.RunSpec{}, Nodes: []plan.Node{{Needs: plan.Needs{MemoryBytes: 1 << 30}}}}, said: 1, version: 2, refusal: "with RunOn"},
 		{graph: run(plan.RunSpec{ID: "a"}), said: 3, version: 4, want: 3},
 		{graph: run(plan.RunSpec{ID: "a", Redo: true}), said: 4, version: 4, want: 4},
-		{graph: run(plan.RunSpec{ID: "a", Rebuild: true}), said: 4, version: 3, refusal: "--rebuild need version 4"},
+		{graph: run(plan.RunSpec{ID: "a", Rebuild: true}), said: 4, version: 3, refusal: "need version 4"},
+		{graph: byManifest(), said: 4, version: 4, want: 4},
+		{graph: byManifest(), said: 4, version: 3, refusal: "sink.CommitByManifest need version 4"},
+		{graph: run(plan.RunSpec{ID: "a"}), said: 4, version: 4, refusal: "submit it with version 1.10"},
 		{graph: position, said: 2, version: 3, refusal: "submit it with version 1.9"},
 		{graph: calls(), said: api.Protocol + 1, version: 2, refusal: "newer than the cluster's masters"},
 	} {

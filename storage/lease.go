@@ -38,20 +38,44 @@ type leasedPlace interface {
 //
 // TakeOver is not an API: it is exported for Fletch's own packages.
 func TakeOver(ctx context.Context, loc plan.Location) (free bool, err error) {
+	if path, ok := pathOf(loc); ok {
+		return takeOverDirectory(ctx, path, loc.ByManifest)
+	}
 	if o, err := storeOutput("takeover", loc); o != nil || err != nil {
 		if place, ok := o.(leasedPlace); ok && err == nil {
 			return takeOver(ctx, place)
 		}
 		return false, err
 	}
-	path, err := localPath(loc.Path)
-	if err != nil {
+	_, err = localPath(loc.Path)
+	return err == nil, err
+}
+
+// takeOverDirectory is TakeOver for an output on a file system, which jobs of both protocols may hold.
+func takeOverDirectory(ctx context.Context, path string, byManifest bool) (free bool, _ error) {
+	places := []leasedPlace{reservedPath(path)}
+	if o, err := reservedByManifest("takeover", path); err != nil {
 		return false, err
+	} else if o != nil {
+		places = append(places, o)
 	}
-	if free, err = takeOver(ctx, reservedPath(path)); err != nil {
-		err = fmt.Errorf("output %s: %w", path, err)
+	if byManifest { // jobs that swap don't exclude each other
+		all, err := swappingJobs(path)
+		if err != nil {
+			return false, err
+		}
+		for _, s := range all {
+			places = append(places, s)
+		}
 	}
-	return free, err
+	for _, place := range places {
+		if free, err := takeOver(ctx, place); err != nil {
+			return false, fmt.Errorf("output %s: %w", path, err)
+		} else if !free {
+			return false, nil
+		}
+	}
+	return true, nil
 }
 
 func takeOver(ctx context.Context, place leasedPlace) (free bool, err error) {
@@ -80,6 +104,7 @@ func takeOver(ctx context.Context, place leasedPlace) (free bool, err error) {
 //
 // Revoke is not an API: it is exported for Fletch's own packages.
 func Revoke(jobID string, loc plan.Location) error {
+	loc.ByManifest = false // the job may have been another version of this one, so both protocols are tried
 	if o, err := sharedInStore(jobID, loc); o != nil || err != nil || strings.HasPrefix(loc.Path, memScheme) {
 		if o != nil && err == nil {
 			err = o.Abort()
@@ -89,6 +114,13 @@ func Revoke(jobID string, loc plan.Location) error {
 	path, err := localPath(loc.Path)
 	if err != nil {
 		return err
+	}
+	if o, err := reservedByManifest(jobID, path); err != nil {
+		return err
+	} else if o != nil {
+		if err := o.Abort(); err != nil {
+			return err
+		}
 	}
 	err = errors.Join(reservationOf(path, jobID).remove(), processStaging(path, jobID).remove())
 	if err == nil { // the job may have been stopped between its commit and this sync

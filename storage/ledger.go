@@ -35,8 +35,8 @@ func OpenLedger(ctx context.Context, loc plan.Location) (*ledger.Ledger, error) 
 	return ledger.Open(loc.Path, output, ledgerStore(loc.Path))
 }
 
-// syncPublished syncs the directory that has an output's name, before a job skips work because of that output. Its
-// publisher may have failed or died before its own sync. A read-only mount can't be synced.
+// syncPublished syncs the names of an output and its manifest, before a job relies on that output. Its publisher may
+// have failed or died before its own sync. A read-only mount can't be synced.
 func syncPublished(output string) error {
 	if scheme := schemeOf(output); scheme != "" && scheme != "file" {
 		return nil
@@ -45,8 +45,10 @@ func syncPublished(output string) error {
 	if err != nil {
 		return err
 	}
-	if err := durable.SyncDir(filepath.Dir(path)); !errors.Is(err, unix.EROFS) {
-		return err
+	for _, dir := range []string{path, filepath.Dir(path)} {
+		if err := durable.SyncDir(dir); err != nil && !errors.Is(err, unix.EROFS) && !isMissing(err) {
+			return err
+		}
 	}
 	return nil
 }

@@ -23,6 +23,7 @@ type walk struct {
 	filter *consumedFilter // may be nil
 	limit  int             // the walk ends with errEnough at this number of files; zero: never
 	swaps  int             // see isSwapped
+	parts  partsSeen
 }
 
 var errEnough = errors.New("there are more files")
@@ -56,15 +57,15 @@ func (w *walk) dir(d directory, parents []fs.FileInfo) error {
 		return nil
 	}
 	before := w.listing
-	err = w.entries(d, append(parents, self))
-	if errors.Is(err, errEnough) || !isSwapped(d.path, self) {
+	changed, err := w.publishedEntries(d, append(parents, self))
+	if errors.Is(err, errEnough) || !changed && !isSwapped(d.path, self) {
 		return err
 	}
 	if w.swaps++; w.swaps <= maxSwaps {
 		w.listing = before
 		return w.dir(d, parents)
 	}
-	if w.filter != nil { // the next run finds the rest
+	if w.filter != nil && !changed { // the next run finds the rest
 		return err
 	}
 	return fmt.Errorf("other jobs keep changing %s while it is listed: run this one when they have ended", d.path)
@@ -89,7 +90,7 @@ func (w *walk) entries(d directory, parents []fs.FileInfo) error {
 		return err
 	}
 	for _, e := range entries {
-		if err := w.entry(d, e, parents); err != nil {
+		if err := w.entry(d, e, parents); err != nil && !w.defers(d, e, err) {
 			return err
 		}
 	}
@@ -98,6 +99,7 @@ func (w *walk) entries(d directory, parents []fs.FileInfo) error {
 
 func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {
 	in := directory{filepath.Join(d.path, e.Name()), filepath.Join(d.rel, e.Name()), filepath.Join(d.target, e.Name()), d.linked}
+	w.parts.add(e.Name())
 	mode, isLink := e.Type(), e.Type()&fs.ModeSymlink != 0
 	wanted := w.named.Matches(in.rel)
 	enters := (mode.IsDir() || isLink) && w.named.Enters(in.rel, len(parents))

@@ -35,6 +35,9 @@ type consumingOutput interface {
 
 // openConsumed returns what an output has consumed.
 func openConsumed(ctx context.Context, loc plan.Location) (consumed.Output, error) {
+	if path, ok := pathOf(loc); ok && !loc.ByManifest { // then only that protocol knows which files count
+		loc.ByManifest = hasManifestLeftovers(path)
+	}
 	if o, err := storeOutput("list", loc); err != nil {
 		return consumed.Output{}, err
 	} else if c, ok := o.(consumingOutput); ok {
@@ -125,5 +128,8 @@ func (o *dirOutput) writeConsumed(ready string, change *consumed.Change, m manif
 		next, err = change.Apply(w, manifest.ConsumedName, o.jobID, old, m)
 		return err
 	})
+	if err == nil && change.Extends && m.Consumed.Name != manifest.ConsumedName { // it was committed by manifest
+		err = vfs.Remove(filepath.Join(ready, m.Consumed.Name))
+	}
 	return next, err
 }

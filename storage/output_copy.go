@@ -137,6 +137,15 @@ func realDirectories(sink *plan.Location) (from, to string, err error) {
 	return from, to, err
 }
 
+// CopiesInPlace reports whether an output is a copy of itself. It is not an API.
+func CopiesInPlace(loc plan.Location) bool {
+	if loc.CopyOf == "" {
+		return false
+	}
+	from, to, err := realDirectories(&loc)
+	return from == to || err != nil // the answer that protects the quarantine
+}
+
 // CopiedPart reports whether a file that a source has read is a part of the output that the job copies. If so, erased
 // says that whatever this source leaves out is lost: the copy replaces the part, and no other source reads it.
 // It is not an API.

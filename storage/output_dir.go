@@ -104,6 +104,9 @@ func fillStaging(dir, path string, loc plan.Location, process string) error {
 // prepare makes the directory for the staging directory of an output. It returns an error if the output's path holds something
 // that the job may not change.
 func prepare(path string, mode plan.Mode) error {
+	if err := clearManifestLeftovers(path); err != nil {
+		return err
+	}
 	if err := checkPrevious(path, mode); err != nil {
 		return err
 	}
@@ -145,6 +148,9 @@ func SweepOutput(name string) {
 	}
 	if path, err := localPath(name); err == nil {
 		sweepStaging(path, false)
+		if o, err := reservedByManifest("sweep", path); o != nil && err == nil {
+			o.Sweep() //nolint:errcheck // see above
+		}
 	}
 }
 

@@ -48,7 +48,7 @@ func (o *dirOutput) keepForeignFiles(old string) error {
 	now, err := takeSnapshot(old)
 	foreign := snapshot{}
 	for name, id := range now {
-		if strings.HasSuffix(name, "/") || isReplaceable(path.Base(name)) {
+		if strings.HasSuffix(name, "/") || manifest.IsReplaceable(path.Base(name)) {
 			continue
 		}
 		foreign[name] = id

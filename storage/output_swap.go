@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -81,8 +82,15 @@ func probeSwap(staging, path string, mode plan.Mode) error {
 	file, link := filepath.Join(a, "file"), filepath.Join(a, "link")
 	err := errors.Join(vfs.Mkdir(a, 0o777), vfs.Mkdir(b, 0o777), vfs.WriteFile(file, nil, 0o600))
 	if err == nil {
-		if err = errors.Join(vfs.Link(file, link), vfs.Rename(a, b, vfs.Exchange)); err != nil {
-			return permanentf("this file system can't exchange directories atomically, or has no hard links: remove the output first, or choose another: %w", err)
+		if err = vfs.Link(file, link); err != nil {
+			return permanentf("this file system can't exchange directories with their files, because it has no hard "+
+				"links: remove the output first, or choose another: %w", err)
+		}
+		if err = trySwap(a, b); err != nil {
+			return permanentf("this file system can't exchange directories atomically (%w): add "+
+				"sink.CommitByManifest() to the job's output, or remove the output first; with that option, other "+
+				"programs that list the directory during a commit may see only some of the new files, or both old "+
+				"and new ones", err)
 		}
 		err = copyPermissions(path, a)
 	}
@@ -90,6 +98,32 @@ func probeSwap(staging, path string, mode plan.Mode) error {
 		err = probeLinks(path, b)
 	}
 	return errors.Join(err, vfs.RemoveAll(a), vfs.RemoveAll(b))
+}
+
+// trySwap exchanges two directories, and checks that it has happened. Some file systems report success, but ignore the
+// flag: they replace one directory by the other, or do nothing.
+func trySwap(a, b string) error {
+	const fromA, fromB = "from-a", "from-b"
+	err := errors.Join(
+		vfs.WriteFile(filepath.Join(a, fromA), nil, 0o600), vfs.WriteFile(filepath.Join(b, fromB), nil, 0o600))
+	if err == nil {
+		err = vfs.Rename(a, b, vfs.Exchange)
+	}
+	if err != nil {
+		return err
+	}
+	// The kernel swaps its cached names after a success, so a lookup proves nothing. A listing asks the file system.
+	has := func(dir, name string) bool {
+		entries, failed := vfs.ReadDir(dir)
+		if !isMissing(failed) {
+			err = cmp.Or(err, failed)
+		}
+		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == name })
+	}
+	if has(a, fromB) && has(b, fromA) {
+		return nil
+	}
+	return cmp.Or(err, errors.New("it reports success without doing so"))
 }
 
 // probeLinks links the output's files into a scratch directory. It takes the lock if that is free, because another append could remove them

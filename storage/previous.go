@@ -38,10 +38,14 @@ func checkPrevious(path string, mode plan.Mode) error {
 		return fmt.Errorf("output %s: look at what is there: %w", path, err)
 	}
 	if reason != "" {
-		verb := [...]string{plan.Replace: "replace", plan.Append: "append to"}[mode]
-		return permanentf("output %s exists, and the job may not %s it: %s", path, verb, reason)
+		return mayNotChange(path, mode, reason)
 	}
 	return nil
+}
+
+func mayNotChange(path string, mode plan.Mode, reason string) error {
+	verb := [...]string{plan.Replace: "replace", plan.Append: "append to"}[mode]
+	return permanentf("output %s exists, and the job may not %s it: %s", path, verb, reason)
 }
 
 // whyNotSwappable returns why a directory can't be exchanged for another one. It returns an empty string if it can.
@@ -96,16 +100,15 @@ func unexpectedAmong(entries []fs.DirEntry, path string, mode plan.Mode) (reason
 			if err != nil || reason != "" {
 				return reason, err
 			}
-		case !e.Type().IsRegular(), mode == plan.Replace && !isReplaceable(e.Name()):
+		case e.Name() == manifest.StagingName && hasManifestLeftovers(path):
+			return "a job with sink.CommitByManifest is writing it, or has not finished: wait until that job ends, " +
+				"or give this one the option too", nil
+		case !e.Type().IsRegular(), mode == plan.Replace && !manifest.IsReplaceable(e.Name()):
 			return inner + " is not part of an output: move it away or choose another output", nil
 		}
 	}
 	return "", nil
 }
-
-// isReplaceable reports whether a file may be removed with an output. The Finder of macOS leaves a .DS_Store in a
-// directory that it has shown.
-func isReplaceable(name string) bool { return manifest.IsWritten(name) || name == ".DS_Store" }
 
 // identity distinguishes a directory from others that had its name before, or get it later. It is the same on all
 // machines that see the directory, and empty if there is none.

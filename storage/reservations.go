@@ -22,6 +22,7 @@ func Reservations(ctx context.Context, loc plan.Location) (ids []string, err err
 	if strings.HasPrefix(loc.Path, memScheme) || loc.Path == plan.Stdio {
 		return nil, nil
 	}
+	loc.ByManifest = false // as in Revoke
 	if o, err := storeOutput("list", loc); o != nil || err != nil {
 		if reserved, ok := o.(reservedOutput); ok && err == nil {
 			return reserved.Reservations(ctx)
@@ -35,7 +36,12 @@ func Reservations(ctx context.Context, loc plan.Location) (ids []string, err err
 	if ids, err = lastingStagings(path); err != nil {
 		return nil, fmt.Errorf("output %s: look for reservations: %w", path, err)
 	}
-	return ids, nil
+	o, err := reservedByManifest("list", path)
+	if o == nil {
+		return ids, err
+	}
+	more, err := o.Reservations(ctx)
+	return append(ids, more...), err
 }
 
 // lastingStagings is Reservations for a directory.

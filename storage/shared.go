@@ -50,6 +50,9 @@ func Stage(jobID string, loc plan.Location) error {
 // durable, and so is its name. Publish returns an error, and Abort does nothing.
 func JoinOutput(jobID string, loc plan.Location) (Output, error) {
 	if o, err := sharedInStore(jobID, loc); o != nil || err != nil {
+		if onDisk, ok := o.(*manifestOutput); ok {
+			err = onDisk.checkVisible()
+		}
 		return executorOutput{o}, err
 	}
 	o, err := sharedOutput(jobID, loc)
@@ -66,6 +69,10 @@ func JoinOutput(jobID string, loc plan.Location) (Output, error) {
 // either, whatever happened to the one that began. Processes that publish the same parts at the same time don't
 // disturb each other.
 func AdoptOutput(jobID string, loc plan.Location) (Output, error) {
+	loc, err := asStaged(jobID, loc)
+	if err != nil {
+		return nil, err
+	}
 	if o, err := sharedInStore(jobID, loc); o != nil || err != nil {
 		return o, err
 	}
@@ -112,7 +119,19 @@ func Directory(name string) (dir string, ok bool) {
 // StagingDirectory returns the staging directory that Stage creates for the output directory dir.
 func StagingDirectory(jobID, dir string) string { return reservationOf(dir, jobID).dir }
 
-// sharedInStore returns an output in a store, or nil for a path in the file system.
+// SeesStaged reports whether this machine sees what Stage has created for an output on a file system.
+//
+// SeesStaged is not an API: it is exported for Fletch's own packages.
+func SeesStaged(jobID, dir string, byManifest bool) bool {
+	staged := StagingDirectory(jobID, dir)
+	if byManifest {
+		staged = manifestReservation(dir)
+	}
+	_, err := vfs.Lstat(staged)
+	return err == nil
+}
+
+// sharedInStore is storeOutput with a check of its arguments.
 func sharedInStore(jobID string, loc plan.Location) (StoreOutput, error) {
 	if err := checkOutput(jobID, loc); err != nil {
 		return nil, err
@@ -211,6 +230,9 @@ func Vacant(loc plan.Location) error {
 	path, err := localPath(loc.Path)
 	if err != nil {
 		return err
+	}
+	if hasManifestLeftovers(path) { // Stage removes them, or says whose they are
+		return nil
 	}
 	return checkPrevious(path, loc.Mode)
 }

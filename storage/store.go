@@ -93,9 +93,17 @@ var otherNames = map[string]string{
 	"az": azureForm, "azure": azureForm, "abfs": azureForm, "abfss": azureForm, "wasb": azureForm, "wasbs": azureForm,
 }
 
-// storeOutput returns an output in a store. It returns nil for a path in the file system.
+// storeOutput returns an output in a store, or one on a file system that is committed by manifest. It returns nil for
+// all others.
 func storeOutput(jobID string, loc plan.Location) (StoreOutput, error) {
 	scheme := schemeOf(loc.Path)
+	if path, ok := pathOf(loc); ok && loc.ByManifest {
+		o, err := newManifestOutput(jobID, path, loc)
+		if err != nil {
+			return nil, err
+		}
+		return o, nil
+	}
 	if scheme == "" || scheme == "file" || strings.HasPrefix(loc.Path, memScheme) {
 		return nil, nil
 	}

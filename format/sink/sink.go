@@ -27,6 +27,7 @@ type options struct {
 	size, rows   int64 // of each file; 0 for any
 	files        int
 	copyOf       string
+	byManifest   bool
 	err          error
 }
 
@@ -39,13 +40,13 @@ func newOptions(set []Option) *options {
 }
 
 // Replace atomically replaces an existing output when the job succeeds: readers see all of the old output or all of the new
-// one. Part names contain the job's ID, so that readers can't mix the parts of two jobs. Like [Append], it does not work on NFS.
+// one. Part names contain the job's ID, so that readers can't mix the parts of two jobs.
+// On NFS, add [CommitByManifest].
 func Replace() Option { return exists(plan.Replace) }
 
 // Append atomically adds the parts to an existing output. Their names contain the job's ID.
 //
-// On a file system, it swaps two directories atomically. NFS can't do that, so there the job fails at once if the output exists. Object
-// stores and tables have no such limit.
+// On a file system, it swaps two directories atomically. NFS can't do that, so add [CommitByManifest] there.
 func Append() Option { return exists(plan.Append) }
 
 func exists(mode plan.Mode) Option {
@@ -55,6 +56,17 @@ func exists(mode plan.Mode) Option {
 		}
 		o.mode = mode
 	}
+}
+
+// CommitByManifest commits an output on a file system as in an object store: the parts appear one by one in the
+// directory, and writing _SUCCESS commits them. So Replace and Append work on NFS, the directory stays in its place,
+// and an append does not link the existing files.
+//
+// Fletch's readers still see the old output or the new one. A program that reads dir/*.csv during a commit, or after a
+// crash, may see only some of the new parts, or both the old and the new ones. Only one job at a time can write the
+// output. The option has no effect on stores and tables.
+func CommitByManifest() Option {
+	return func(o *options) { o.byManifest = true }
 }
 
 // CopyOf says that the output is a copy of another one, all of which the job reads: for example, in fewer and larger files. The copy takes
@@ -209,6 +221,7 @@ func Apply[T any](s engine.Sink[T], set ...Option) engine.Sink[T] {
 		}
 	}
 	s.Location.Mode, s.Location.By, s.Location.CopyOf = o.mode, o.by, o.copyOf
+	s.Location.ByManifest = o.byManifest
 	s.Location.FileBytes, s.Location.FileRows, s.Location.Files = o.size, o.rows, o.files
 	if o.pack == nil {
 		return s

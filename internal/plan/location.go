@@ -20,6 +20,8 @@ type Location struct {
 	Files     int   `json:"files,omitempty"`
 	// CopyOf is an output that the job reads completely, and whose position and names of runs this one takes over. It may be empty, or Path.
 	CopyOf string `json:"copy_of,omitempty"`
+	// ByManifest makes an output on a file system commit as one in a store does. It has no effect on other outputs.
+	ByManifest bool `json:"by_manifest,omitempty"`
 	// Table marks a connector that writes a table. Its path is made absolute like that of a directory, and its input
 	// is an exchange with the preceding ID, whose tasks write files too. Only the table formats may set it.
 	Table bool `json:"-"`

@@ -96,7 +96,7 @@ func takesSecrets(hello *api.Hello) bool { return hello.GetConfined() || hello.G
 func (l *Coordinator) incompatibilityOf(code state.Code, hello *api.Hello) string {
 	switch {
 	case code.Protocol == api.RepairProtocol && hello.GetProtocol() < api.RepairProtocol:
-		return "--redo and --rebuild need version 1.10: upgrade the worker"
+		return "--redo, --rebuild and sink.CommitByManifest need version 1.10: upgrade the worker"
 	case code.Protocol == api.RunProtocol && hello.GetProtocol() < api.RunProtocol:
 		return "the job has a name, a position or limits of new files, which need version 1.9: upgrade the worker"
 	case code.Protocol > api.BaseProtocol && hello.GetProtocol() <= api.BaseProtocol:

@@ -44,7 +44,8 @@ func (o *output) markAborted(ctx context.Context) error {
 	for tries := 0; ; tries++ {
 		holder, version, err := o.holder(ctx)
 		if errors.Is(err, errDamaged) && o.jobID == unknownJob { // its job may be about to commit, even without parts
-			holder, err = reserved{reservation: reservation{Job: unknownJob, Mode: plan.Append}, Empty: true}, nil
+			unknown := manifest.Reservation{Job: unknownJob, Mode: plan.Append}
+			holder, err = reserved{Reservation: unknown, Empty: true}, nil
 		}
 		if err != nil || holder.Job != o.jobID || holder.Aborted {
 			return err
@@ -92,7 +93,7 @@ func (o *output) retractManifest(ctx context.Context) error {
 	if m.Consumed != nil && m.Consumed.Job == o.jobID {
 		written = append(written, m.Consumed.Name)
 	}
-	if i := slices.IndexFunc(m.Parts, func(p manifest.Part) bool { return wrote(o.jobID, p.Name) }); i >= 0 {
+	if i := slices.IndexFunc(m.Parts, func(p manifest.Part) bool { return manifest.Wrote(o.jobID, p.Name) }); i >= 0 {
 		written = append(written, m.Parts[i].Name)
 	}
 	for _, name := range written {

@@ -160,7 +160,7 @@ func (o *output) release(ctx context.Context) error {
 // orphanedParts returns the keys of parts, lists of consumed files and pages that the manifest does not name. If the
 // output is not reserved, only the parts and the list of this job are certain.
 func orphanedParts(there contents, m manifest.Manifest, reserved, replaced bool) (keys []string) {
-	named, removed := namesIn(m), removedBy(m)
+	named, removed := namesIn(m), m.RemovedSet()
 	for name, f := range there.files {
 		old := replaced && !named[name] && manifest.IsWritten(path.Base(name)) && inColumns(path.Dir(name))
 		isState := manifest.IsPage(name) || m.Consumed != nil && manifest.IsConsumed(name)
@@ -180,11 +180,11 @@ func (o *output) remove(ctx context.Context, keys []string) error {
 }
 
 // uploadsOf returns the uploads that jobs have begun. Those of the quarantine and of pages are theirs only if the
-// output is reserved for them.
+// output is reserved for them. So are all others in a directory, where only Fletch has uploads.
 func (o *output) uploadsOf(jobs map[string]bool, uploads []Upload, reserved bool) (theirs []Upload) {
 	for _, u := range uploads {
 		name := strings.TrimPrefix(u.Key, o.key(""))
-		ofHolder := reserved && (name == manifest.QuarantineName || manifest.IsPage(name))
+		ofHolder := reserved && (name == manifest.QuarantineName || manifest.IsPage(name) || o.name.isPath())
 		for job := range jobs {
 			if ofHolder || belongsTo(job, name) {
 				theirs = append(theirs, u)
@@ -197,9 +197,11 @@ func (o *output) uploadsOf(jobs map[string]bool, uploads []Upload, reserved bool
 
 // belongsTo reports whether only this job writes a name in an output.
 func belongsTo(job, name string) bool {
-	return strings.HasPrefix(name, stagingName+job+"/") || wrote(job, name) || name == consumedName(job)
+	return strings.HasPrefix(name, stagingName+job+"/") || manifest.Wrote(job, name) || name == consumedName(job)
 }
 
 func (o *output) abandon(ctx context.Context, uploads []Upload) error {
-	return ForEach(ctx, uploads, Parallel, func(ctx context.Context, u Upload) error { return o.client.Abandon(ctx, u.Key, u.ID) })
+	return ForEach(ctx, uploads, o.parallel(), func(ctx context.Context, u Upload) error {
+		return o.client.Abandon(ctx, u.Key, u.ID)
+	})
 }

@@ -85,7 +85,7 @@ func (c *contents) isOrphan(name string, named map[string]bool) bool {
 		return true
 	}
 	for job := range c.jobs {
-		if wrote(job, name) || name == consumedName(job) {
+		if manifest.Wrote(job, name) || name == consumedName(job) {
 			return !named[name]
 		}
 	}
@@ -153,7 +153,7 @@ func (o *output) check(c contents, named map[string]bool) error {
 		switch {
 		case o.loc.Mode == plan.Create:
 			return manifest.Exists(o.name.String())
-		case !inColumns(path.Dir(name)), o.loc.Mode == plan.Replace && !manifest.IsWritten(path.Base(name)):
+		case !inColumns(path.Dir(name)), o.loc.Mode == plan.Replace && !manifest.IsReplaceable(path.Base(name)):
 			return retry.Permanentf(verb, o.name, verbs[o.loc.Mode], o.name.with(o.key(name)).String()+" is not part of an output: move it away or choose another output")
 		}
 	}

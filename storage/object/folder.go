@@ -138,7 +138,9 @@ func (f folder) Delete(ctx context.Context, names ...string) error {
 }
 
 func (f folder) Create(name string) (storage.FolderFile, error) {
-	return folderFile{&file{output: &output{client: f.client, name: f.name, inline: MinChunk}, key: f.key + name, listed: true}}, nil
+	file := (&output{client: f.client, name: f.name, inline: MinChunk}).newFile(f.key + name)
+	file.listed = true
+	return folderFile{file}, nil
 }
 
 // folderFile is a file that becomes an object when it is committed.

@@ -17,8 +17,16 @@ import (
 // late_parts.go. If the late manifest comes first, it finds all that it names. Otherwise the clean-up of the job that
 // was faster removes the files.
 
-// expectLateManifest gives the job an active tombstone, unless the output has a manifest.
+// expectLateManifest gives the job an active tombstone, unless the output has a manifest. A file system
+// needs none, because it can stop the write.
 func (o *output) expectLateManifest(ctx context.Context) error {
+	if files, ok := o.client.(FileClient); ok {
+		err := files.Settle(ctx)
+		if err == nil {
+			o.unsettled.Store(false)
+		}
+		return err
+	}
 	if _, version, err := o.readManifest(ctx); err != nil || version != "" {
 		return err
 	}
@@ -53,7 +61,7 @@ func (o *output) noteOrphans(there contents, m manifest.Manifest) {
 	}
 	named := namesIn(m)
 	for name := range there.files {
-		if there.isOrphan(name, named) && isPart(path.Base(name)) && !wrote(o.jobID, name) {
+		if there.isOrphan(name, named) && manifest.IsAttemptPart(path.Base(name)) && !manifest.Wrote(o.jobID, name) {
 			o.sawOrphans.Store(true)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -24,7 +23,7 @@ import (
 const (
 	// tombstoneName is followed by the Unix time, a dash and the job. It sorts just after the reservation, which
 	// listings do not skip. Version 1.9 leaves it alone.
-	tombstoneName = reservedName + "-late-"
+	tombstoneName = stagingName + manifest.TombstonePrefix
 	// tombstoneTime is far longer than a request can be in flight, or than clocks differ.
 	tombstoneTime = 24 * time.Hour
 )
@@ -41,10 +40,8 @@ func parseTombstone(o Object) (_ tombstone, ok bool) {
 	if !ok {
 		return tombstone{}, false
 	}
-	digits, job, _ := strings.Cut(rest, "-")
-	seconds, err := strconv.ParseInt(digits, 10, 64)
-	t := tombstone{dir: dir + "/", job: job, created: time.Unix(seconds, 0), active: o.Size > 0}
-	return t, err == nil && job != "" && !strings.Contains(job, "/")
+	job, created, ok := manifest.ParseTombstone(manifest.TombstonePrefix + rest)
+	return tombstone{dir: dir + "/", job: job, created: created, active: o.Size > 0}, ok
 }
 
 func (t tombstone) key() string {
@@ -80,7 +77,7 @@ func (o *output) updateTombstones(ctx context.Context, there contents, m manifes
 	}
 	for _, t := range all {
 		var err error
-		repaired := slices.ContainsFunc(m.Removed, func(name string) bool { return wrote(t.job, name) })
+		repaired := slices.ContainsFunc(m.Removed, func(name string) bool { return manifest.Wrote(t.job, name) })
 		switch published := m.Job == t.job || hasPartOf(m, t.job); {
 		case published && t.active: // its manifest has landed late
 			_, err = o.client.Put(ctx, t.key(), nil, Condition{})
@@ -100,7 +97,7 @@ func (o *output) activate(ctx context.Context, t tombstone) error {
 }
 
 func hasPartOf(m manifest.Manifest, job string) bool {
-	return slices.ContainsFunc(m.Parts, func(p manifest.Part) bool { return wrote(job, p.Name) })
+	return slices.ContainsFunc(m.Parts, func(p manifest.Part) bool { return manifest.Wrote(job, p.Name) })
 }
 
 // dropLateParts removes the parts that have landed after their clean-up.
@@ -112,7 +109,7 @@ func (l *listing) dropLateParts(ctx context.Context, objects []Object) ([]Object
 		return nil, err
 	}
 	for _, t := range l.tombstones {
-		ofJob := func(o Object) bool { return strings.HasPrefix(o.Key, t.dir) && wrote(t.job, o.Key) }
+		ofJob := func(o Object) bool { return strings.HasPrefix(o.Key, t.dir) && manifest.Wrote(t.job, o.Key) }
 		if !slices.ContainsFunc(objects, ofJob) {
 			continue
 		}
@@ -128,7 +125,7 @@ func (l *listing) dropLateParts(ctx context.Context, objects []Object) ([]Object
 
 // listTombstones finds those that are outside the listing, as with the input counts/part-*.
 func (l *listing) listTombstones(ctx context.Context, objects []Object) error {
-	isAttempts := func(o Object) bool { return isPart(path.Base(o.Key)) }
+	isAttempts := func(o Object) bool { return manifest.IsAttemptPart(path.Base(o.Key)) }
 	for _, dir := range slices.Sorted(maps.Keys(l.suspects)) {
 		if strings.HasPrefix(dir, l.fixed()) || !slices.ContainsFunc(objects, isAttempts) {
 			continue

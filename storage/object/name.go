@@ -2,6 +2,7 @@ package object
 
 import (
 	"net/url"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -80,7 +81,15 @@ func resembles(word string, known []string) bool {
 }
 
 // String returns the name without its options.
-func (n name) String() string { return n.scheme + "://" + n.bucket + "/" + n.key }
+func (n name) String() string {
+	if n.isPath() {
+		return filepath.Join(n.bucket, n.key)
+	}
+	return n.scheme + "://" + n.bucket + "/" + n.key
+}
+
+// isPath reports whether the name is that of a file. Its bucket is a directory then: see InDirectory.
+func (n name) isPath() bool { return n.scheme == "" }
 
 // with returns the name of another key in the same bucket.
 func (n name) with(key string) name {

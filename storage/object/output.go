@@ -54,11 +54,20 @@ func (s *store) Output(jobID string, loc plan.Location) (storage.StoreOutput, er
 	if err != nil {
 		return nil, fmt.Errorf("output %w", err)
 	}
-	return &output{client: client, name: n, jobID: jobID, loc: loc, token: rand.Text(), inline: inlineBytes, together: together}, nil
+	return newOutput(client, n, jobID, loc), nil
+}
+
+func newOutput(client Client, n name, jobID string, loc plan.Location) *output {
+	return &output{
+		client: client, name: n, jobID: jobID, loc: loc, token: rand.Text(), inline: inlineBytes, together: together,
+	}
 }
 
 // copiesInPlace reports whether the job replaces the output that it copies.
 func (o *output) copiesInPlace() bool {
+	if o.name.isPath() {
+		return storage.CopiesInPlace(o.loc)
+	}
 	options, ok := strings.CutPrefix(o.loc.CopyOf, o.name.String())
 	options = strings.TrimLeft(options, "/")
 	return ok && (options == "" || options[0] == '?')
@@ -80,7 +89,7 @@ func (o *output) Create(attempt string, partition int) (*storage.PartWriter, err
 	if strings.HasSuffix(attempt, quarantineMark) {
 		return o.CreateList(attempt, partition)
 	}
-	return o.create(&file{name: stagedName(attempt, partition), part: partName(attempt, partition, o.loc.Suffix)}, partition)
+	return o.create(stagedName(attempt, partition), partName(attempt, partition, o.loc.Suffix), partition, false)
 }
 
 // quarantineMark ends the name of an attempt that writes quarantined records.
@@ -90,20 +99,28 @@ const quarantineMark = "-quarantine"
 // the files is committed after them.
 func (o *output) CreateIn(directory string, number int, attempt string, partition int) (*storage.PartWriter, error) {
 	part := path.Join(directory, partName(fmt.Sprintf("%05d-%s", number, attempt), partition, o.loc.Suffix))
-	return o.create(&file{name: stagedName(fmt.Sprintf("%s-%d", attempt, number), partition), part: part, listed: true}, partition)
+	return o.create(stagedName(fmt.Sprintf("%s-%d", attempt, number), partition), part, partition, true)
 }
 
 // maxKey is how long a key may be in all stores, in bytes. A small part would only fail when the job is published.
 const maxKey = 1024
 
-func (o *output) create(f *file, partition int) (*storage.PartWriter, error) {
-	if !wrote(o.jobID, f.part) || !fs.ValidPath(f.part) {
+func (o *output) create(name, part string, partition int, listed bool) (*storage.PartWriter, error) {
+	f := o.newFile(o.key(part))
+	f.name, f.part, f.listed = name, part, listed
+	if !manifest.Wrote(o.jobID, f.part) || !fs.ValidPath(f.part) {
 		return nil, retry.Permanentf("output %s: job %s can't write a part with the name %s", o.name, o.jobID, f.part)
 	}
-	f.output, f.key = o, o.key(f.part)
 	if len(f.key) > maxKey {
 		return nil, retry.Permanentf("output %s: the name %s would be longer than the %d bytes that stores allow: choose a shorter output, or fewer columns",
 			o.name, o.name.with(f.key), maxKey)
+	}
+	return o.writerOf(f, partition)
+}
+
+func (o *output) writerOf(f *file, partition int) (*storage.PartWriter, error) {
+	if err := f.open(); err != nil {
+		return nil, fmt.Errorf("output %s: begin a part: %w", o.name, err)
 	}
 	return storage.NewPartWriter(f, f.name, partition), nil
 }
@@ -111,21 +128,13 @@ func (o *output) create(f *file, partition int) (*storage.PartWriter, error) {
 // CreateList implements storage.StoreOutput. What the process reads before it publishes the output is an object of its own.
 func (o *output) CreateList(attempt string, partition int) (*storage.PartWriter, error) {
 	name := stagedName(attempt, partition)
-	return storage.NewPartWriter(&file{output: o, name: name, key: o.staged(name)}, name, partition), nil
+	f := o.newFile(o.staged(name))
+	f.name = name
+	return o.writerOf(f, partition)
 }
 
 func stagedName(attempt string, partition int) string {
 	return fmt.Sprintf("%s.%05d", attempt, partition)
-}
-
-// wrote reports whether a job has written the part with this name. job is the ID of one of its outputs: the job's ID, a dash and a number.
-func wrote(job, name string) bool {
-	base := path.Base(name)
-	_, rest, _ := manifest.PartNumber(base)
-	attempt := job[:max(strings.LastIndexByte(job, '-'), 0)] + "_"
-	number, after, _ := strings.Cut(strings.TrimPrefix(rest, "-"), "-")
-	isNumber := strings.Trim(number, "0123456789") == ""
-	return isPart(base) && (strings.HasPrefix(rest, "-"+attempt) || isNumber && strings.HasPrefix(after, attempt))
 }
 
 // readManifest returns the manifest of the output and its version, which is empty if there is none.

@@ -15,6 +15,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/internal/diag/failpoint"
+	"fletch/internal/files/manifest"
 	"fletch/storage/object/retry"
 )
 
@@ -22,7 +23,7 @@ import (
 func (o *output) expandLists(ctx context.Context, parts []plan.Part) ([]plan.Part, error) {
 	files := make([][]plan.Part, len(parts))
 	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(Parallel)
+	g.SetLimit(o.parallel())
 	for i, p := range parts {
 		g.Go(func() (err error) {
 			files[i], err = o.filesOf(ctx, p)
@@ -94,7 +95,7 @@ func (o *output) completePart(ctx context.Context, record Object, p plan.Part) (
 		return "", err
 	}
 	var c committed
-	if err := json.Unmarshal(text, &c); err != nil || !wrote(o.jobID, c.Part) || !fs.ValidPath(c.Part) {
+	if err := json.Unmarshal(text, &c); err != nil || !manifest.Wrote(o.jobID, c.Part) || !fs.ValidPath(c.Part) {
 		return "", retry.Permanentf("%s is not the record of a part", o.name.with(record.Key))
 	}
 	if c.Bytes != p.Bytes {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
@@ -97,7 +96,7 @@ func (l *listing) dropUnpublished(ctx context.Context, objects []Object, before 
 			}
 			continue
 		}
-		var r reservation
+		var r manifest.Reservation
 		if err := json.Unmarshal(text, &r); err != nil {
 			return nil, false, retry.Permanentf("input %v: the reservation %v %w (%w)",
 				l.name, l.name.with(dir+reservedName), errDamaged, err)
@@ -109,22 +108,20 @@ func (l *listing) dropUnpublished(ctx context.Context, objects []Object, before 
 		if !counts.complete(l, objects) && before.reserved[dir] != counts.version {
 			before.reserved[dir], again = counts.version, true // if the manifest stays as it is, somebody has removed parts
 		}
-		objects = slices.DeleteFunc(objects, func(o Object) bool { return strings.HasPrefix(o.Key, dir) && !counts.has(o.Key[len(dir):]) })
+		objects = slices.DeleteFunc(objects, func(o Object) bool { return strings.HasPrefix(o.Key, dir) && !counts.Has(o.Key[len(dir):]) })
 	}
 	return objects, again, nil
 }
 
 // visibleFiles are the files of a reserved output that readers may see.
 type visibleFiles struct {
+	manifest.Visible
 	dir     string
-	parts   map[string]bool // those in the manifest
-	removed map[string]bool // by a repair
-	others  bool            // files that no job of ours has written count as well
-	version string          // of the manifest
+	version string // of the manifest
 }
 
 // published returns the files of a reserved output that readers may see.
-func (l *listing) published(ctx context.Context, dir string, r reservation) (visibleFiles, error) {
+func (l *listing) published(ctx context.Context, dir string, r manifest.Reservation) (visibleFiles, error) {
 	text, version, err := l.content(ctx, dir+manifestName)
 	if err != nil {
 		return visibleFiles{}, err
@@ -136,22 +133,12 @@ func (l *listing) published(ctx context.Context, dir string, r reservation) (vis
 		l.leaveOut(dir)
 		return visibleFiles{}, nil
 	}
-	m := manifest.Parse(text)
-	c := visibleFiles{dir: dir, parts: map[string]bool{}, others: r.Mode == plan.Append || m.Job == "", version: version}
-	c.removed = removedBy(m)
-	for _, p := range m.Parts {
-		c.parts[p.Name] = true
-	}
-	return c, nil
-}
-
-func (c *visibleFiles) has(name string) bool {
-	return c.parts[name] || c.others && !isPart(path.Base(name)) && !c.removed[name]
+	return visibleFiles{manifest.Parse(text).VisibleDuring(r), dir, version}, nil
 }
 
 // complete reports whether a listing has all parts that it should have.
 func (c *visibleFiles) complete(l *listing, objects []Object) bool {
-	for name := range c.parts {
+	for name := range c.Parts {
 		if !has(objects, c.dir+name) && l.means(c.dir+name) {
 			return false
 		}

@@ -217,7 +217,7 @@ func (o *output) quarantineVersion(ctx context.Context) (string, error) {
 
 // writeObject uploads an object of any size, and lets complete make it visible. If that fails, the object stays as it is.
 func (o *output) writeObject(key string, complete func(committed) error, write func(io.Writer) error) error {
-	f := &file{output: o, key: key}
+	f := o.newFile(key)
 	var c committed
 	err := write(f)
 	if err == nil {

@@ -55,15 +55,6 @@ func (o *output) removedParts(m manifest.Manifest, there contents, r *plan.Remov
 	return removed, err
 }
 
-// removedBy returns the set of m.Removed.
-func removedBy(m manifest.Manifest) map[string]bool {
-	removed := make(map[string]bool, len(m.Removed))
-	for _, name := range m.Removed {
-		removed[name] = true
-	}
-	return removed
-}
-
 // remainingLines returns what a repair leaves of the quarantine. It reads only the given version, because a faster
 // publisher of the job may replace the file.
 func (o *output) remainingLines(ctx context.Context, is Object, r plan.Removal) (earlierLines, error) {

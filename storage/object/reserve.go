@@ -13,13 +13,14 @@ import (
 	"fletch/fault"
 	"fletch/internal/coord/lease"
 	"fletch/internal/files/ledger"
+	"fletch/internal/files/manifest"
 	"fletch/storage"
 	"fletch/storage/object/retry"
 )
 
 // reserved is the content of reservedName, with what only the job itself needs.
 type reserved struct {
-	reservation
+	manifest.Reservation
 	Previous string        `json:"previous,omitempty"` // the version of the manifest when the job began
 	Aborted  bool          `json:"aborted,omitempty"`  // a process removes what the job has written
 	Decided  *decision     `json:"decided,omitempty"`  // nil unless the job is about to write the first manifest, or has done so
@@ -38,7 +39,7 @@ func (r reserved) expires() bool { return r.Term > 0 && !r.Pinned }
 // Previous is read before the write. If another job publishes in between, a job that replaces fails at its commit, and removes nothing of it.
 func (o *output) Reserve(shared bool) error {
 	ctx := context.Background()
-	mine := reserved{reservation: reservation{Job: o.jobID, Mode: o.loc.Mode}, Term: o.loc.Lease}
+	mine := reserved{Reservation: manifest.Reservation{Job: o.jobID, Mode: o.loc.Mode}, Term: o.loc.Lease}
 	if !shared {
 		mine.Process = lease.ThisProcess()
 		o.sole.Store(true)
@@ -65,7 +66,7 @@ func (o *output) Reserve(shared bool) error {
 		return o.wrap(err)
 	case lease.Ended(holder.Process): // only its reservation says what it has begun, so that is finished first
 		return o.takeOver(ctx, holder, shared)
-	case holder.reservation == mine.reservation:
+	case holder.Reservation == mine.Reservation:
 		return nil
 	case holder.Job != "":
 		return o.reservedError(holder)
@@ -94,7 +95,7 @@ func (o *output) takeOver(ctx context.Context, dead reserved, shared bool) error
 	if err != nil {
 		return o.wrap(err)
 	}
-	if holder.reservation == dead.reservation { // the store has not removed it, so another try would find it again
+	if holder.Reservation == dead.Reservation { // the store has not removed it, so another try would find it again
 		return o.reservedError(holder)
 	}
 	return o.Reserve(shared)

@@ -5,10 +5,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"sync"
+	"io"
 
-	"fletch/internal/diag/failpoint"
 	"fletch/storage/object/retry"
 )
 
@@ -32,27 +30,39 @@ const maxRecord = 8 << 20
 // keptRecordBytes is how much of its records a sole job keeps in memory, so that it need not read them to publish.
 const keptRecordBytes = 4 << 20
 
-// file is a storage.PartFile. Its chunks are uploaded while it is written.
+// file is a storage.PartFile.
 type file struct {
+	*target
+	uploader
+	name   string // of the staged file
+	part   string // the name of the part; empty if the file is an object as soon as it is committed
+	listed bool   // a list of such files is committed after it
+}
+
+// target is the object that a file becomes.
+type target struct {
 	output *output
-	name   string          // of the staged file
-	part   string          // the name of the part; empty if the file is an object as soon as it is committed
-	key    string          // of the object
-	listed bool            // a list of such files is committed after it
+	key    string
 	parent context.Context // ends all requests but those of Remove; may be nil
+}
 
-	filled *chunk // what is not being uploaded yet; nil if there is nothing
-	bytes  int64
-	sent   int64 // of bytes
+// uploader stores the content of a file, which stays invisible until it is completed.
+type uploader interface {
+	io.WriteCloser
+	// open does what need not wait for the first write. It may be left out.
+	open() error
+	// flush stores what is missing. The result is valid until Close.
+	flush() (committed, error)
+	// abandon removes the upload, if it has begun.
+	abandon() error
+}
 
-	uploads sync.WaitGroup
-	stop    context.CancelFunc // nil until the first chunk is uploaded
-	ctx     context.Context
-	begin   func() (string, error)
-
-	mu   sync.Mutex
-	tags []string
-	err  error // of an upload
+func (o *output) newFile(key string) *file {
+	t := &target{output: o, key: key}
+	if client, ok := o.client.(FileClient); ok {
+		return &file{target: t, uploader: &streamed{target: t, client: client}}
+	}
+	return &file{target: t, uploader: &chunked{target: t}}
 }
 
 // afterReserve returns the context for writing a file. The store has accepted the reservation, if only from another process.
@@ -62,82 +72,7 @@ func (f *file) Name() string { return f.name }
 
 func (f *file) SetContext(ctx context.Context) { f.parent = retry.Reached(ctx) }
 
-func (f *file) context() context.Context { return cmp.Or(f.parent, afterReserve()) }
-
-func (f *file) Write(p []byte) (n int, err error) {
-	for n < len(p) {
-		if f.filled == nil {
-			if err := f.nextChunk(); err != nil {
-				return n, err
-			}
-		}
-		taken := f.filled.write(p[n:])
-		n += taken
-		f.bytes += int64(taken)
-		if f.filled.isFull() {
-			f.send()
-		}
-		if err := f.failed(); err != nil {
-			return n, err
-		}
-	}
-	return n, nil
-}
-
-func (f *file) nextChunk() (err error) {
-	size := cmp.Or(f.output.client.Limits().ChunkBytes, chunkBytes(f.sent))
-	if len(f.tags) == MaxChunks {
-		return retry.Permanentf("%s would have more than the %d chunks of %d MiB that the store allows: write smaller files with the option FileSize, or "+
-			"larger chunks, as with s3://bucket/dir?piece_mib=128", f.output.name.with(f.key), MaxChunks, size>>20)
-	}
-	if f.filled, err = chunkMemory.take(size); err != nil {
-		return fmt.Errorf("hold a chunk of %s: %w", f.output.name.with(f.key), err)
-	}
-	return nil
-}
-
-func (f *file) failed() error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.err
-}
-
-// send uploads the chunk that was filled, while the next one is filled.
-func (f *file) send() {
-	if f.stop == nil {
-		f.ctx, f.stop = context.WithCancel(f.context())
-		f.begin = sync.OnceValues(func() (string, error) { return f.output.client.Begin(f.ctx, f.key) })
-	}
-	p, number := f.filled, len(f.tags)
-	f.filled = nil
-	f.sent = f.bytes
-	f.mu.Lock()
-	f.tags = append(f.tags, "")
-	f.mu.Unlock()
-	chunkMemory.sends(p)
-	f.uploads.Go(func() {
-		defer chunkMemory.release(p)
-		tag, err := f.upload(number, p.content)
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		f.tags[number] = tag
-		if err != nil && f.err == nil {
-			f.err = fmt.Errorf("upload %s: %w", f.output.name.with(f.key), err)
-			f.stop()
-		}
-	})
-}
-
-func (f *file) upload(number int, content []byte) (tag string, err error) {
-	id, err := f.begin()
-	if err == nil {
-		err = failpoint.Check(failpoint.OutputUploading)
-	}
-	if err != nil {
-		return "", err
-	}
-	return f.output.client.Upload(f.ctx, f.key, id, number, content)
-}
+func (t *target) context() context.Context { return cmp.Or(t.parent, afterReserve()) }
 
 // Sync stores what is missing, and then the record that the part is committed. Another attempt may have won, and the job may have published the
 // output and removed the rest. Then Sync returns an error, so that this part is removed as well.
@@ -174,6 +109,7 @@ func (f *file) store() error {
 	if f.part == "" {
 		return f.output.complete(ctx, f.key, c, Condition{})
 	}
+	c.Part = f.part
 	record, err := json.Marshal(c)
 	if err != nil {
 		return err
@@ -186,55 +122,8 @@ func (f *file) store() error {
 	return err
 }
 
-// flush uploads the remaining chunks, unless the file is small. The result is valid until Close.
-func (f *file) flush() (c committed, err error) {
-	c = committed{Part: f.part, Bytes: f.bytes}
-	if f.filled != nil {
-		chunkMemory.shrink(f.filled)
-	}
-	if f.stop == nil && f.bytes <= f.output.inline {
-		if f.filled != nil {
-			c.Content = f.filled.content
-		}
-		return c, nil
-	}
-	if f.filled != nil {
-		f.send()
-	}
-	f.uploads.Wait()
-	if f.err != nil {
-		return c, f.err
-	}
-	c.Upload, err = f.begin()
-	c.Tags = f.tags
-	return c, err
-}
-
-// Close ends the uploads of a file that was not committed.
-func (f *file) Close() error {
-	if f.stop != nil {
-		f.stop()
-	}
-	f.uploads.Wait()
-	if f.filled != nil {
-		chunkMemory.release(f.filled)
-		f.filled = nil
-	}
-	return nil
-}
-
 func (f *file) Remove() error {
 	return errors.Join(f.abandon(), f.output.client.Delete(context.Background(), f.output.staged(f.name)))
-}
-
-// abandon removes the file's upload, if it has begun.
-func (f *file) abandon() (err error) {
-	if f.stop != nil {
-		if id, failed := f.begin(); failed == nil {
-			err = f.output.client.Abandon(context.Background(), f.key, id)
-		}
-	}
-	return err
 }
 
 // completeOnce is complete without regard to requests that land late.

@@ -27,8 +27,11 @@ func Test(t *testing.T, place func(t *testing.T) string) {
 	}
 }
 
+// ByManifest is the name of a directory. Test commits the outputs below it by manifest.
+const ByManifest = "by-manifest"
+
 func at(path string, mode plan.Mode) plan.Location {
-	return plan.Location{Path: path, Suffix: ".txt", Mode: mode}
+	return plan.Location{Path: path, Suffix: ".txt", Mode: mode, ByManifest: strings.Contains(path, "/"+ByManifest+"/")}
 }
 
 // attempt returns the name of an attempt of a job, as the masters give it.

@@ -82,9 +82,10 @@ func (w *world) findings(reported []report.AbandonedOutput, undisturbed bool) (f
 	return findings
 }
 
-// clearLeftovers applies if the record was in a removed output, or a backup has brought back a reservation.
+// clearLeftovers applies if the record was in a removed output, a backup has brought back a reservation, or the
+// other protocol is blocked by what a crash has left.
 func (s *stop) clearLeftovers() func() {
-	if !s.happened("remove", "restore") {
+	if !s.happened("remove", "restore", "switch") {
 		return nil
 	}
 	return func() {

@@ -139,6 +139,7 @@ func (w *world) jobFor(in invocation) *job {
 		regions:  mainRegions,
 		outputs:  in.outputs,
 		wide:     in.wide,
+		switched: in.switched,
 		argument: in.argument,
 		code:     in.build,
 	}

@@ -22,6 +22,7 @@ func TestEachCall(t *testing.T) {
 		"unnamed dir", "unnamed store", "unnamed store db dir",
 		"daily checkpoint partitioned dir db", "daily fresh dir store",
 		"replace store dir", "replace unnamed store", "replace table db",
+		"manifest", "replace unnamed partitioned manifest", "daily fresh manifest db",
 	}
 	// FAULT hits the commit that creates the outputs, or a later one.
 	stories := map[string]string{
@@ -34,7 +35,10 @@ func TestEachCall(t *testing.T) {
 
 // TestEachCallOfRepairs does the same for a redo, a rebuild and an abandonment.
 func TestEachCallOfRepairs(t *testing.T) {
-	pipelines := []string{"repairs dir db", "repairs unnamed store table", "repairs checkpoint db disk-table"}
+	pipelines := []string{
+		"repairs dir db", "repairs unnamed store table", "repairs checkpoint db disk-table",
+		"repairs partitioned manifest",
+	}
 	injectInStories(t, pipelines, map[string]string{
 		"redo":      "run; correct; deploy; redo FAULT; power-cut",
 		"next-run":  "run; deploy; redo FAULT; night; run",

@@ -69,6 +69,7 @@ var verbs = map[string]verb{
 
 	// The code and the arguments. With "stamped", another command has other outputs, and so is another run.
 	"deploy":      {play: (*world).deploy},
+	"switch":      {play: (*world).switchProtocol},
 	"argument":    {play: (*world).changeArgument, applies: lacks("stamped")},
 	"widen":       {play: (*world).widen, applies: appendsInPlace},
 	"add-output":  {play: (*world).addOutput, outputs: outputKinds, applies: lacks("stamped")},

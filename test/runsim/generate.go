@@ -17,11 +17,13 @@ var (
 	// upheavals are the changes that make earlier runs hard to account for.
 	upheavals = []string{
 		"grow", "correct", "rewrite", "archive", "gzip", "remount", "remove", "restore", "rollback", "vacuum",
-		"truncate", "meddle", "argument", "widen", "add-output", "drop-output", siblingJob,
+		"truncate", "meddle", "argument", "widen", "add-output", "drop-output", "switch", siblingJob,
 	}
 )
 
-var weightedOutputs = []string{"dir", "dir", "dir", "store", "store", "db", "db", "table", "table", "disk-table"}
+var weightedOutputs = []string{
+	"dir", "dir", "dir", "manifest", "store", "store", "db", "db", "table", "table", "disk-table",
+}
 
 const minEvents, maxEvents = 24, 40
 
@@ -171,7 +173,9 @@ func (g *generator) event(name string, faulty bool) {
 }
 
 // callsPerOutput is about how many calls a job makes for each kind of output, and for its record there.
-var callsPerOutput = map[string]int{"dir": 200, "store": 60, "table": 80, "disk-table": 400, "db": 30}
+var callsPerOutput = map[string]int{
+	"dir": 200, "manifest": 600, "store": 60, "table": 80, "disk-table": 400, "db": 30,
+}
 
 // faultFor is fault for any verb. An abandonment commits nothing, and makes fewer calls.
 func (g *generator) faultFor(name string, kind sched.Kind, atCommit bool) string {

@@ -30,6 +30,7 @@ type job struct {
 
 	outputs  []*output
 	wide     bool
+	switched bool // see pipeline
 	compacts bool
 }
 
@@ -82,11 +83,11 @@ func (j *job) args() []string {
 func (j *job) declare(p *process) *engine.Job {
 	job := engine.NewJob(j.name)
 	if j.compacts && j.options.Has("narrow") {
-		writeDirectory(j, jsonio.Read[narrowRow](job, j.input), j.input)
+		writeDirectory(j, jsonio.Read[narrowRow](job, j.input), j.upstream)
 		return job
 	}
 	if j.compacts && j.wide {
-		writeDirectory(j, jsonio.Read[wideRow](job, j.input), j.input)
+		writeDirectory(j, jsonio.Read[wideRow](job, j.input), j.upstream)
 		return job
 	}
 	rows := j.read(job)
@@ -138,9 +139,9 @@ func (j *job) write(rows engine.Dataset[oracle.Row], o *output, call backend.Cal
 	switch to := o.Output.(type) {
 	case backend.Directory:
 		if j.wide {
-			writeDirectory(j, engine.Map(rows, widened), to.URL())
+			writeDirectory(j, engine.Map(rows, widened), o)
 		} else {
-			writeDirectory(j, rows, to.URL())
+			writeDirectory(j, rows, o)
 		}
 	case backend.Table:
 		options := []sink.Option{delta.Create(), sink.By("region")}
@@ -163,8 +164,12 @@ func widened(r oracle.Row) wideRow {
 	return wideRow{r.ID, r.Version, r.Night, r.Region, r.Note, engine.Some("web")}
 }
 
-func writeDirectory[T any](j *job, rows engine.Dataset[T], dir string) {
+func writeDirectory[T any](j *job, rows engine.Dataset[T], o *output) {
+	dir := o.URL()
 	var options []sink.Option
+	if o.kind == "manifest" != j.switched || o.keepsOption { // a store ignores it
+		options = append(options, sink.CommitByManifest())
+	}
 	if j.setup.Has("partitioned") {
 		options = append(options, sink.By("region"))
 	}

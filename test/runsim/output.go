@@ -13,8 +13,8 @@ import (
 
 // The kinds of outputs.
 var (
-	directoryKinds = []string{"dir", "store"}        // on the disk, and in the bucket
-	tableKinds     = []string{"disk-table", "table"} // likewise
+	directoryKinds = []string{"dir", "manifest", "store"} // two protocols on the disk, and the bucket
+	tableKinds     = []string{"disk-table", "table"}
 	outputKinds    = slices.Concat(directoryKinds, tableKinds, []string{"db"})
 )
 
@@ -25,7 +25,9 @@ type output struct {
 	backend.Output
 	kind    string
 	restore func() // of its backup; nil if there is none
-	note    string // the content of another program's file in it; empty if there is none
+	// keepsOption says that the user has followed the advice to write it with sink.CommitByManifest.
+	keepsOption bool
+	note        string // the content of another program's file in it; empty if there is none
 }
 
 const noteName = "/.note"

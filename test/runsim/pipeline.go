@@ -12,6 +12,7 @@ type pipeline struct {
 	mart     *output // of the downstream job
 	build    int     // the version of the code
 	argument int     // one that does not affect the rows
+	switched bool    // directories on the disk have the other protocol
 	wide     bool    // directories get one more column
 }
 
@@ -125,6 +126,12 @@ func (w *world) swapsOutputs(opposite string) bool {
 }
 
 func (w *world) deploy(script.Event) { w.pipeline.build++ }
+
+// switchProtocol adds sink.CommitByManifest to the outputs that lack it, and removes it from the others.
+func (w *world) switchProtocol(script.Event) {
+	w.pipeline.switched = !w.pipeline.switched
+	w.pipeline.build++
+}
 
 func (w *world) changeArgument(script.Event) { w.pipeline.argument++ }
 

@@ -46,6 +46,7 @@ var fixes = []remedy{
 	{"use-adopt", phrase(`once with --adopt`), append([]string{siblingJob}, inexactRows...), (*stop).adopt},
 	{"skip-load", phrase(`let those read the rest`), []string{"full-load"}, (*stop).giveUp},
 	{"move-away", phrase(`(\S+) is not part of an output: move it away`), []string{"meddle"}, (*stop).removeNote},
+	{"add-option", phrase(`output (\S+) exists.* give this one the option too`), []string{"switch"}, (*stop).addOption},
 	{"unreserve", phrase(`give it up with fletch runs abandon`), nil, (*stop).clearLeftovers},
 }
 
@@ -223,6 +224,15 @@ func (s *stop) renameRun() func() {
 		s.next.command = &command{job: old.job, night: old.night, name: old.name + "b"}
 		s.commands = append(s.commands, s.next.command)
 	}
+}
+
+func (s *stop) addOption() func() {
+	for _, o := range s.outputs {
+		if o.contains(s.match[1]) {
+			return func() { o.keepsOption = true }
+		}
+	}
+	return nil
 }
 
 func (s *stop) removeNote() func() {

@@ -20,6 +20,7 @@ import (
 	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
 	"fletch/storage"
+	_ "fletch/storage/object/dirclient" // commits outputs by manifest
 	"fletch/worker/confine"
 )
 

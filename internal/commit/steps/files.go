@@ -65,8 +65,8 @@ func (s Shared) Cleanup(context.Context) error {
 func (j *Job) Staged() (some, missing bool) {
 	for _, n := range j.sinks() {
 		if dir, ok := storage.Directory(n.Sink.Path); ok && n.WritesFiles() {
-			_, err := vfs.Lstat(storage.StagingDirectory(storage.OutputID(j.ID, n.ID), dir))
-			some, missing = some || err == nil, missing || err != nil
+			seen := storage.SeesStaged(storage.OutputID(j.ID, n.ID), dir, n.Sink.ByManifest)
+			some, missing = some || seen, missing || !seen
 		}
 	}
 	return some, missing

@@ -121,6 +121,10 @@ func IsWritten(name string) bool {
 	return strings.HasPrefix(name, "part-") || name == Name || name == QuarantineName || IsConsumed(name)
 }
 
+// IsReplaceable reports whether a file does not keep an output from being replaced. The Finder of macOS leaves a
+// .DS_Store in a directory that it has shown.
+func IsReplaceable(name string) bool { return IsWritten(name) || name == ".DS_Store" }
+
 // ConsumedName is the name of an output's list of consumed files. In a store, a dash and the job follow. It begins
 // with a dot, so that no release of Fletch takes it for data.
 const ConsumedName = ".consumed"

@@ -35,6 +35,12 @@ func IsMountRoot(path string, flags int) (is, known bool) {
 	return stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0, stat.Attributes_mask&unix.STATX_ATTR_MOUNT_ROOT != 0
 }
 
+// Revalidate calls statx with AT_STATX_FORCE_SYNC.
+func Revalidate(fd uintptr) {
+	const flags = unix.AT_EMPTY_PATH | unix.AT_STATX_FORCE_SYNC
+	unix.Statx(int(fd), "", flags, unix.STATX_BASIC_STATS, new(unix.Statx_t)) //nolint:errcheck // so would the next call
+}
+
 // CopyAccessLists copies the directory's own list, and the one for new files in it.
 func CopyAccessLists(from, to string) error {
 	for _, name := range []string{"system.posix_acl_access", "system.posix_acl_default"} {

@@ -27,6 +27,9 @@ func IsMountRoot(path string, flags int) (is, known bool) {
 	return known && (file.Dev != parent.Dev || file.Ino == parent.Ino), known
 }
 
+// Revalidate makes a network file system ask its server about an open file, if the system has a call for that.
+func Revalidate(uintptr) {}
+
 // CopyAccessLists gives a directory the access control lists of another one, if the system has POSIX's lists.
 func CopyAccessLists(_, _ string) error { return nil }
 

@@ -138,7 +138,7 @@ func testList(t *testing.T, c object.Client) {
 		t.Errorf("listed %d objects, want %d", len(found), objects)
 	}
 	page, err := c.List(t.Context(), "list/", object.Cursor{})
-	if err != nil || page.Next == "" {
+	if err != nil || page.Next == "" != c.Limits().OnePage {
 		t.Fatalf("the first page: %v, next %q", err, page.Next)
 	}
 	found := keys(list(t, c, "list/", object.Cursor{Token: page.Next, After: "list/1003"}))
@@ -154,15 +154,7 @@ func testUpload(t *testing.T, c object.Client) {
 	big := bytes.Repeat([]byte("0123456789abcdef"), object.MinChunk/16)
 	for name, chunks := range map[string][][]byte{"empty": {nil}, "small": {[]byte("x")}, "large": {big, big, []byte("end")}} {
 		key := "up/" + name + " ü"
-		id, err := c.Begin(ctx, key)
-		must(t, err)
-		tags := make([]string, len(chunks))
-		for i := len(chunks) - 1; i >= 0; i-- {
-			_, err = c.Upload(ctx, key, id, i, []byte("an earlier try"))
-			must(t, err)
-			tags[i], err = c.Upload(ctx, key, id, i, chunks[i])
-			must(t, err)
-		}
+		id, tags := upload(t, c, key, chunks...)
 		if _, err := c.Stat(ctx, key); !errors.Is(err, object.ErrNotFound) {
 			t.Errorf("%s can be seen before it is complete: %v", name, err)
 		}
@@ -185,14 +177,11 @@ func testReplace(t *testing.T, c object.Client) {
 	ctx, was := t.Context(), "put"
 	put(t, c, key, was, object.Condition{})
 	for _, text := range []string{"first upload", "other upload"} {
-		id, err := c.Begin(ctx, key)
-		must(t, err)
-		tag, err := c.Upload(ctx, key, id, 0, []byte(text))
-		must(t, err)
+		id, tags := upload(t, c, key, []byte(text))
 		if is := get(t, c, key, "", 0, 100); is != was {
 			t.Errorf("during an upload the object is %q, want %q", is, was)
 		}
-		must(t, c.Complete(ctx, key, id, []string{tag}))
+		must(t, c.Complete(ctx, key, id, tags))
 		if was = get(t, c, key, "", 0, 100); was != text {
 			t.Errorf("the object is %q, want %q", was, text)
 		}
@@ -202,10 +191,7 @@ func testReplace(t *testing.T, c object.Client) {
 
 func testAbandon(t *testing.T, c object.Client) {
 	ctx := t.Context()
-	id, err := c.Begin(ctx, "gone/x")
-	must(t, err)
-	_, err = c.Upload(ctx, "gone/x", id, 0, []byte("text"))
-	must(t, err)
+	id, _ := upload(t, c, "gone/x", []byte("text"))
 	for range 2 {
 		if err := c.Abandon(ctx, "gone/x", id); err != nil {
 			t.Errorf("abandon: %v", err)
@@ -217,6 +203,29 @@ func testAbandon(t *testing.T, c object.Client) {
 	if _, err := c.Stat(ctx, "gone/x"); !errors.Is(err, object.ErrNotFound) {
 		t.Errorf("an abandoned upload can be seen: %v", err)
 	}
+}
+
+// upload stores chunks without completing them: each twice and in reverse order, or else as a stream.
+func upload(t *testing.T, c object.Client, key string, chunks ...[]byte) (id string, tags []string) {
+	t.Helper()
+	ctx := t.Context()
+	if files, ok := c.(object.FileClient); ok {
+		stream, err := files.Stream(ctx, key)
+		must(t, err)
+		_, err = stream.Write(bytes.Join(chunks, nil))
+		must(t, errors.Join(err, stream.Finish(), stream.Close()))
+		return stream.Upload(), nil
+	}
+	id, err := c.Begin(ctx, key)
+	must(t, err)
+	tags = make([]string, len(chunks))
+	for i, chunk := range slices.Backward(chunks) {
+		_, err = c.Upload(ctx, key, id, i, []byte("an earlier try"))
+		must(t, err)
+		tags[i], err = c.Upload(ctx, key, id, i, chunk)
+		must(t, err)
+	}
+	return id, tags
 }
 
 func put(t *testing.T, c object.Client, key, text string, when object.Condition) string {

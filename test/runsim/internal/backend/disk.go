@@ -49,8 +49,11 @@ func (d *Disk) Mount(call Caller, temp string) *memfs.Process {
 	})
 }
 
-// commitsOnDisk reports whether a call gives an output directory or a table's commit its name.
+// commitsOnDisk reports whether a call gives an output directory, its manifest or a table's commit its name.
 func commitsOnDisk(c memfs.Call) bool {
+	if dir, base := path.Split(c.Path); base == manifestName && !isHidden(dir) {
+		return c.Name == "rename" || c.Name == "link"
+	}
 	return c.Name == "rename" && !isHidden(c.Path) || c.Name == "link" && isTableCommit(c.Path)
 }
 

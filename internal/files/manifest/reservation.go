@@ -1,0 +1,99 @@
+package manifest
+
+import (
+	"path"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"fletch/engine/plan"
+)
+
+// An output that is committed by its manifest, as in a store, may have files that are not published. These names tell
+// readers which: see docs/format/output-store.md.
+const (
+	// StagingName is the directory in the output that has the others.
+	StagingName = "_temporary"
+	// ReservationName is the file with the Reservation.
+	ReservationName = "fletch"
+	// TombstonePrefix is followed by the Unix time, a dash and a job. If that file is not empty, the job's parts count
+	// only if the manifest names them.
+	TombstonePrefix = ReservationName + "-late-"
+	// UploadsName and TurnsName are directories with unfinished writes. Only a file system has them.
+	UploadsName, TurnsName = ".uploads", ".turns"
+	// MadeName is an empty directory. It says that a job has made the output's directory, and not the user.
+	MadeName = ".made"
+)
+
+// Reservation is what readers need to know about the job that is writing an output.
+type Reservation struct {
+	Job  string    `json:"job"` // as in the manifest
+	Mode plan.Mode `json:"mode,omitempty"`
+	// Process is the process that the output belongs to. It is empty if any process may finish it.
+	Process string `json:"process,omitempty"`
+}
+
+// ParseTombstone takes apart the name of a tombstone.
+func ParseTombstone(name string) (job string, created time.Time, ok bool) {
+	rest, ok := strings.CutPrefix(name, TombstonePrefix)
+	digits, job, _ := strings.Cut(rest, "-")
+	seconds, err := strconv.ParseInt(digits, 10, 64)
+	return job, time.Unix(seconds, 0), ok && err == nil && job != "" && !strings.Contains(job, "/")
+}
+
+// attemptPartForm matches the name of an attempt's part. An attempt's name ends in numbers, as in
+// wordcount-7f3a_1.0_17_1.42.
+var attemptPartForm = regexp.MustCompile(
+	`^part-[0-9]{5,}-[^/]+_[0-9]+\.[0-9]+_[0-9]+_[0-9]+\.[0-9]+(\.[A-Za-z0-9]+)*$`)
+
+// IsAttemptPart reports whether the last element of a path is the name of an attempt's part. While there is a
+// reservation, such a file is published only if the manifest names it.
+func IsAttemptPart(name string) bool { return attemptPartForm.MatchString(name) }
+
+// Wrote reports whether a job has written the part with this name. job is the ID of one of its outputs: the job's ID, a
+// dash and a number.
+func Wrote(job, name string) bool {
+	base := path.Base(name)
+	_, rest, _ := PartNumber(base)
+	attempt := job[:max(strings.LastIndexByte(job, '-'), 0)] + "_"
+	number, after, _ := strings.Cut(strings.TrimPrefix(rest, "-"), "-")
+	isNumber := strings.Trim(number, "0123456789") == ""
+	isOwn := strings.HasPrefix(rest, "-"+attempt) || isNumber && strings.HasPrefix(after, attempt)
+	return isOwn && IsAttemptPart(base)
+}
+
+// RemovedSet returns the set of m.Removed.
+func (m Manifest) RemovedSet() map[string]bool {
+	removed := make(map[string]bool, len(m.Removed))
+	for _, name := range m.Removed {
+		removed[name] = true
+	}
+	return removed
+}
+
+// PartSet returns the set of the parts' names.
+func (m Manifest) PartSet() map[string]bool {
+	parts := make(map[string]bool, len(m.Parts))
+	for _, p := range m.Parts {
+		parts[p.Name] = true
+	}
+	return parts
+}
+
+// Visible are the files of a reserved output that readers may see. The zero value has none.
+type Visible struct {
+	Parts   map[string]bool // those in the manifest
+	removed map[string]bool // by a repair
+	others  bool            // files that no job of ours has written count as well
+}
+
+// VisibleDuring returns what readers may see of an output that has this manifest and a reservation.
+func (m Manifest) VisibleDuring(r Reservation) Visible {
+	return Visible{Parts: m.PartSet(), removed: m.RemovedSet(), others: r.Mode == plan.Append || m.Job == ""}
+}
+
+// Has reports whether readers may see the file with a name in the output.
+func (v Visible) Has(name string) bool {
+	return v.Parts[name] || v.others && !IsAttemptPart(path.Base(name)) && !v.removed[name]
+}

@@ -1,0 +1,232 @@
+package storage
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"fletch/engine/plan/where"
+	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
+	"fletch/internal/sys/vfs"
+)
+
+// Any directory may be an output that is committed by manifest, and so have parts that are not published. If its
+// manifest is the same before and after a walk, all parts that it names were there throughout. The staging directory
+// then says which of the other files count: see docs/format/output-manifest.md.
+
+// partsSeen counts the names that a walk has met, to tell which directories may be outputs.
+type partsSeen struct {
+	parts    int   // and staging directories
+	attempts int   // parts with the name of an attempt
+	removed  error // of the latest part or directory of parts that was removed before the walk reached it
+}
+
+func (s *partsSeen) add(name string) {
+	if strings.HasPrefix(name, "part-") || name == manifest.StagingName {
+		s.parts++
+	}
+	if _, rest, _ := manifest.PartNumber(name); strings.Contains(rest, "_") && manifest.IsAttemptPart(name) {
+		s.attempts++
+	}
+}
+
+// defers reports whether the error of an entry may only mean that a clean-up has removed it. publishedEntries decides.
+func (w *walk) defers(d directory, e fs.DirEntry, err error) bool {
+	_, _, isColumn := where.Directory(e.Name())
+	mayBeCleaned := e.IsDir() && isColumn || e.Type().IsRegular() && strings.HasPrefix(e.Name(), "part-")
+	if !mayBeCleaned || !isRemoved(filepath.Join(d.path, e.Name())) {
+		return false
+	}
+	w.parts.parts++
+	w.parts.removed = err
+	return true
+}
+
+// publishedEntries is entries without the files that are not published. It reports whether a job has committed
+// meanwhile, so that the directory must be walked again.
+func (w *walk) publishedEntries(d directory, parents []fs.FileInfo) (changed bool, _ error) {
+	outputs := []string{d.target}
+	for dir := d.target; len(parents) == 1 && isColumnDirectory(dir); dir = filepath.Dir(dir) {
+		outputs = append(outputs, filepath.Dir(dir)) // the walk begins inside of it
+	}
+	before := make([]fs.FileInfo, len(outputs))
+	for i, dir := range outputs {
+		if info, err := vfs.Stat(filepath.Join(dir, manifestName)); err == nil {
+			before[i] = info
+		}
+	}
+	first, outer := len(w.files), w.parts
+	w.parts = partsSeen{}
+	err := w.entries(d, parents)
+	for i := 0; i < len(outputs) && w.parts.parts > 0 && !changed && err == nil; i++ {
+		changed, err = w.dropUnpublished(outputs[i], before[i], first, len(parents) == 1)
+	}
+	seen := w.parts
+	w.parts = outer
+	if len(parents) == 1 || !isColumnDirectory(d.target) { // no directory above can be the output
+		if err == nil && !changed {
+			err = seen.removed
+		}
+		return changed, err
+	}
+	w.parts = partsSeen{outer.parts + seen.parts, outer.attempts + seen.attempts, cmp.Or(seen.removed, outer.removed)}
+	return changed, err
+}
+
+func isColumnDirectory(dir string) bool {
+	_, _, ok := where.Directory(filepath.Base(dir))
+	return ok
+}
+
+// dropUnpublished removes the unpublished files of a directory from w.files[first:]. before is its manifest from before
+// they were listed, or nil. named says that the input names the directory, or one inside of it.
+func (w *walk) dropUnpublished(dir string, before fs.FileInfo, first int, named bool) (changed bool, _ error) {
+	staged, err := readStaged(dir)
+	if errors.Is(err, fs.ErrPermission) && w.parts.attempts == 0 { // it is another program's
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	if staged.isEmpty() && w.parts.attempts == 0 && w.parts.removed == nil {
+		return false, nil
+	}
+	text, after, err := readCurrent(filepath.Join(dir, manifestName))
+	if err != nil || !isSameVersion(before, after) {
+		return err == nil, err
+	}
+	if staged.isEmpty() && after == nil && isColumnDirectory(dir) && !named { // the output is further up
+		return false, nil
+	}
+	m, r := manifest.Parse(text), staged.reservation
+	if r != nil && after == nil && r.Mode != plan.Append && named {
+		return false, permanentf("%s is the output of job %s, which has not published it yet: "+
+			"wait until the job has ended", dir, r.Job)
+	}
+	if r != nil {
+		if err := syncPublished(dir); err != nil {
+			return false, err
+		}
+	}
+	if !staged.isEmpty() || m.Job != "" {
+		w.parts.removed = nil
+	}
+	counts := staged.published(dir, m)
+	kept := slices.DeleteFunc(w.files[first:], func(f file) bool {
+		name, inside := strings.CutPrefix(f.target, dir+"/")
+		return inside && !counts(name)
+	})
+	w.files = w.files[:first+len(kept)]
+	return false, nil
+}
+
+// stagedState is what the staging directory of an output tells its readers.
+type stagedState struct {
+	reservation *manifest.Reservation // nil if there is none
+	hidden      []string              // the jobs with active tombstones
+}
+
+func (s stagedState) isEmpty() bool { return s.reservation == nil && len(s.hidden) == 0 }
+
+// readStaged reads the reservation before the tombstones, because a clean-up activates those before it removes that.
+func readStaged(dir string) (s stagedState, _ error) {
+	entries, err := readStaging(dir)
+	for look := 0; look < 2 && err == nil && s.reservation == nil; look++ { // NFS may hide it while it is replaced
+		if s.reservation, err = readReservation(dir); err != nil {
+			return s, err
+		}
+		entries, err = readStaging(dir)
+	}
+	if err != nil && !isMissing(err) && !isGone(err) {
+		return s, err
+	}
+	for _, e := range entries {
+		job, _, ok := manifest.ParseTombstone(e.Name())
+		if !ok {
+			continue
+		}
+		if info, err := e.Info(); err != nil && !isMissing(err) {
+			return s, err
+		} else if err == nil && info.Size() > 0 {
+			s.hidden = append(s.hidden, job)
+		}
+	}
+	return s, nil
+}
+
+// readReservation returns nil if there is none.
+func readReservation(dir string) (r *manifest.Reservation, _ error) {
+	path := manifestReservation(dir)
+	text, info, err := readCurrent(path)
+	if info == nil || err != nil {
+		return nil, err
+	}
+	if json.Unmarshal(text, &r) != nil || r == nil {
+		return nil, permanentf("the reservation %s is damaged: if no job is running, clear it with fletch runs abandon "+
+			"and the arguments of the job that writes there", path)
+	}
+	return r, nil
+}
+
+// published returns a function that reports whether a listed file of an output counts. m was read after s.
+func (s stagedState) published(dir string, m manifest.Manifest) func(name string) bool {
+	visible := m.VisibleDuring(manifest.Reservation{Mode: plan.Append})
+	if s.reservation != nil {
+		visible = m.VisibleDuring(*s.reservation)
+	}
+	return func(name string) bool {
+		switch {
+		case visible.Parts[name]:
+			return true
+		case slices.ContainsFunc(s.hidden, func(job string) bool { return manifest.Wrote(job, name) }):
+			return false
+		case s.reservation != nil && !visible.Has(name):
+			return false
+		}
+		// A clean-up may have ended since the file was listed.
+		return !strings.HasPrefix(filepath.Base(name), "part-") || !isRemoved(filepath.Join(dir, name))
+	}
+}
+
+// readCurrent reads a file that other machines replace. The results are nil if there is none.
+func readCurrent(path string) (text []byte, info fs.FileInfo, err error) {
+	for range maxSwaps {
+		if text, info, err = readRevalidated(path); !errors.Is(err, syscall.ESTALE) {
+			break
+		}
+	}
+	if isMissing(err) {
+		return nil, nil, nil
+	}
+	return text, info, err
+}
+
+func readRevalidated(path string) ([]byte, fs.FileInfo, error) {
+	f, err := vfs.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer f.Close()
+	vfs.Revalidate(f)
+	info, err := f.Stat()
+	if err != nil {
+		return nil, nil, err
+	}
+	text, err := io.ReadAll(io.LimitReader(f, manifest.MaxBytes))
+	return text, info, err
+}
+
+// isSameVersion reports whether two results of stat, which may be nil, describe the same content.
+func isSameVersion(a, b fs.FileInfo) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return vfs.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
+}

@@ -1,0 +1,107 @@
+package object
+
+import (
+	"cmp"
+	"context"
+	"io"
+
+	"fletch/engine/plan"
+	"fletch/storage"
+)
+
+// FileClient is a Client whose bucket is a directory. Stream replaces Begin and Upload, so that a part is written once,
+// without a buffer.
+type FileClient interface {
+	Client
+	// Stream begins an upload. Complete needs no tags for it.
+	Stream(ctx context.Context, key string) (Stream, error)
+	// Settle returns when no conditional write of a dead process can take effect any more.
+	Settle(ctx context.Context) error
+	// Probe returns an error unless the file system can make conditional writes.
+	Probe(ctx context.Context) error
+}
+
+// Stream receives the content of an upload. Its opener closes it.
+type Stream interface {
+	io.WriteCloser
+	// Upload returns the ID for Complete and Abandon.
+	Upload() string
+	// Finish closes the stream, and makes the upload durable.
+	Finish() error
+}
+
+// InDirectory returns the output that is the whole bucket of a client. path is that directory.
+func InDirectory(client FileClient, path, jobID string, loc plan.Location) storage.ManifestOutput {
+	o := newOutput(client, name{bucket: path, key: "."}, jobID, loc)
+	o.together = inOrder
+	return directory{o, client}
+}
+
+// inOrder replaces together in a directory, where requests take little time and all begin with the same system call.
+// The run simulator could not tell them apart.
+func inOrder(requests ...func() error) (first error) {
+	for _, request := range requests {
+		first = cmp.Or(first, request())
+	}
+	return first
+}
+
+// parallel returns how many lists are read or uploads are abandoned at once: see inOrder.
+func (o *output) parallel() int {
+	if o.name.isPath() {
+		return 1
+	}
+	return Parallel
+}
+
+type directory struct {
+	*output
+	files FileClient
+}
+
+func (d directory) Probe(ctx context.Context) error { return d.wrap(d.files.Probe(ctx)) }
+
+// streamed is the uploader of a FileClient.
+type streamed struct {
+	*target
+	client FileClient
+	stream Stream // nil until open has succeeded
+	bytes  int64
+}
+
+func (f *streamed) open() (err error) {
+	if f.stream == nil {
+		f.stream, err = f.client.Stream(f.context(), f.key)
+	}
+	return err
+}
+
+func (f *streamed) Write(p []byte) (int, error) {
+	if err := f.open(); err != nil {
+		return 0, err
+	}
+	n, err := f.stream.Write(p)
+	f.bytes += int64(n)
+	return n, err
+}
+
+func (f *streamed) flush() (committed, error) {
+	if err := f.open(); err != nil {
+		return committed{}, err
+	}
+	return committed{Bytes: f.bytes, Upload: f.stream.Upload()}, f.stream.Finish()
+}
+
+func (f *streamed) Close() error {
+	if f.stream == nil {
+		return nil
+	}
+	return f.stream.Close()
+}
+
+func (f *streamed) abandon() error {
+	if f.stream == nil {
+		return nil
+	}
+	return f.client.Abandon(context.Background(), f.key, f.stream.Upload())
+}

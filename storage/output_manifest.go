@@ -1,0 +1,216 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"fletch/fault"
+	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
+	"fletch/internal/sys/vfs"
+)
+
+// ManifestOutput is an output on a file system that the protocol of stores commits.
+//
+// ManifestOutput is not an API: it is exported for Fletch's own packages.
+type ManifestOutput interface {
+	StoreOutput
+	Leased
+	leasedPlace
+	reservedOutput
+	consumingOutput
+	repairedOutput
+	ReadQuarantine(context.Context, io.Writer, plan.Part) error
+	// Probe returns an error unless the file system can make the protocol's conditional writes.
+	Probe(context.Context) error
+}
+
+// openManifestOutput is nil unless the program links package dirclient, which this one can't import.
+var openManifestOutput func(jobID, path string, loc plan.Location) ManifestOutput
+
+// RegisterManifestOutputs is for the init function of package dirclient.
+//
+// RegisterManifestOutputs is not an API: it is exported for Fletch's own packages.
+func RegisterManifestOutputs(open func(jobID, path string, loc plan.Location) ManifestOutput) {
+	openManifestOutput = open
+}
+
+// manifestOutput adds what only a file system needs to a ManifestOutput. Above all, it keeps the two protocols apart,
+// because a swap would undo a commit by manifest:
+//
+//  1. This one makes its reservation, and then gives up if it finds the staging directory of a job that swaps.
+//  2. That job makes its staging directory, and before the swap gives up if the output has a directory that no part
+//     belongs in, such as that of the reservation. All releases do that.
+//
+// So of two such jobs, at least one notices the other.
+type manifestOutput struct {
+	ManifestOutput
+	path string
+	mode plan.Mode
+}
+
+func newManifestOutput(jobID, path string, loc plan.Location) (*manifestOutput, error) {
+	if openManifestOutput == nil {
+		return nil, permanentf("output %s is committed by manifest, which this program can't do: "+
+			"run the job with package local or on a cluster", path)
+	}
+	return &manifestOutput{openManifestOutput(jobID, path, loc), path, loc.Mode}, nil
+}
+
+// pathOf returns the path of an output on a file system.
+func pathOf(loc plan.Location) (path string, ok bool) {
+	scheme := schemeOf(loc.Path)
+	if scheme != "" && scheme != "file" || strings.HasPrefix(loc.Path, memScheme) || loc.Path == plan.Stdio {
+		return "", false
+	}
+	path, err := localPath(loc.Path)
+	return path, err == nil
+}
+
+// Vacant implements StoreOutput.
+func (o *manifestOutput) Vacant() error {
+	if err := o.checkDirectory(); err != nil {
+		return err
+	}
+	return o.ManifestOutput.Vacant()
+}
+
+// checkDirectory refuses the paths that a swap refuses too.
+func (o *manifestOutput) checkDirectory() error {
+	info, err := vfs.Lstat(o.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return fmt.Errorf("output %s: %w", o.path, err)
+	}
+	reason := whyNotSwappable(o.path, info)
+	switch {
+	case reason == "":
+		return nil
+	case o.mode == plan.Create:
+		return manifest.Exists(o.path)
+	}
+	return mayNotChange(o.path, o.mode, reason)
+}
+
+// Reserve implements StoreOutput.
+func (o *manifestOutput) Reserve(shared bool) error {
+	parent := filepath.Dir(o.path)
+	synced := existingAbove(parent)
+	if err := o.checkDirectory(); err != nil {
+		return err
+	}
+	if err := vfs.MkdirAll(parent, 0o777); err != nil {
+		return fmt.Errorf("output %s: make its parent directory: %w", o.path, err)
+	}
+	sweepStaging(o.path, true)
+	if err := o.removePublishedStagings(); err != nil {
+		return fmt.Errorf("output %s: %w", o.path, err)
+	}
+	if err := o.checkNoSwap(); err != nil { // already now, or the reservation would make that job fail too
+		return err
+	}
+	err := o.ManifestOutput.Reserve(shared)
+	if _, isReserved := errors.AsType[*ReservedError](err); isReserved || fault.ClassOf(err) == fault.Permanent {
+		return err
+	}
+	if err == nil {
+		err = cmp.Or(o.checkNoSwap(), o.Probe(context.Background()))
+	}
+	if err == nil {
+		err = syncUp(parent, synced)
+	}
+	if err != nil && !shared { // a cluster's job is cleaned up by a step
+		return errors.Join(err, o.Abort())
+	}
+	syncUp(filepath.Dir(synced), "") //nolint:errcheck // these directories are older, unless a job died before its sync
+	return err
+}
+
+// removePublishedStagings removes the staging directories that never expire, if their jobs have committed. A crash can
+// leave one, or bring it back.
+func (o *manifestOutput) removePublishedStagings() error {
+	all, err := swappingJobs(o.path)
+	if err != nil {
+		return err
+	}
+	for _, s := range append(all, reservedPath(o.path).staging()) {
+		if s.job == "" || s.expires() {
+			continue
+		}
+		published, err := PublishedBy(context.Background(), o.path, s.job)
+		if published {
+			err = s.remove()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkNoSwap returns a ReservedError if a job without the option has begun the output.
+func (o *manifestOutput) checkNoSwap() error {
+	if s := reservedPath(o.path).staging(); s.job != "" {
+		return reservedError(o.path, s.job)
+	}
+	all, err := swappingJobs(o.path)
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	reserved := &ReservedError{Holder: all[0].job, Output: o.path, Owner: "which has no sink.CommitByManifest"}
+	if !all[0].expires() {
+		reserved.Remove, reserved.Pinned = all[0].dir, all[0].find(keptName) == nil
+	}
+	return fault.WithClass(fault.Permanent, reserved)
+}
+
+// swappingJobs returns the staging directories of the jobs in one process that have begun an output without the option.
+func swappingJobs(path string) ([]*staging, error) {
+	all, err := processStagings(path)
+	if err != nil && !isMissing(err) {
+		return nil, fmt.Errorf("output %s: look for other jobs: %w", path, err)
+	}
+	return slices.DeleteFunc(all, func(s *staging) bool { return strings.Contains(s.job, ".new-") }), nil
+}
+
+// checkVisible returns an error if this machine does not see the directory that another one has reserved.
+func (o *manifestOutput) checkVisible() error {
+	_, err := withTimeout(o.path, openTimeout, func() (any, error) {
+		_, err := readStaging(o.path)
+		return nil, err
+	}, func(any) {})
+	if isMissing(err) {
+		err = fmt.Errorf("staging directory %s %w", filepath.Join(o.path, manifest.StagingName), ErrNotVisible)
+	}
+	if err != nil {
+		return fault.OfMachine(fmt.Errorf("output %s: %w", o.path, err))
+	}
+	return nil
+}
+
+// Publish implements Output.
+func (o *manifestOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
+	return explainSpelling(o.orNotVisible(o.ManifestOutput.Publish(parts, quarantine...)))
+}
+
+// Keep implements Leased.
+func (o *manifestOutput) Keep(pin bool) error { return o.orNotVisible(o.ManifestOutput.Keep(pin)) }
+
+// orNotVisible adds to an error that this machine may lack the file system, so that a cluster tries another one.
+func (o *manifestOutput) orNotVisible(err error) error {
+	if !errors.Is(err, ErrNotStaged) {
+		return err
+	}
+	if _, missing := vfs.Lstat(o.path); isMissing(missing) {
+		return fault.OfMachine(fmt.Errorf("%w; or the output %w", err, ErrNotVisible))
+	}
+	return err
+}
