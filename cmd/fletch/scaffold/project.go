@@ -90,7 +90,8 @@ func (p *project) usersOf(copyDir string) ([]*goModule, error) {
 	if p.work != nil {
 		users = append(users, p.work.members...)
 	}
-	users = slices.DeleteFunc(users, func(m *goModule) bool { return m.origin().dir != copyDir })
+	// A copy of Fletch's whole tree has modules of its own, such as the benchmarks.
+	users = slices.DeleteFunc(users, func(m *goModule) bool { return m.origin().dir != copyDir || contains(copyDir, m.dir) })
 	slices.SortFunc(users, func(a, b *goModule) int { return strings.Compare(a.dir, b.dir) })
 	return slices.CompactFunc(users, func(a, b *goModule) bool { return a.dir == b.dir }), err
 }
