@@ -19,7 +19,10 @@ contents:
   - { src: lib/systemd/system/*, dst: /usr/lib/systemd/system/ }
   - { src: lib/systemd/system-preset/*, dst: /usr/lib/systemd/system-preset/ }
   - { src: share/man/man1/*, dst: /usr/share/man/man1/ }
-  - { src: share/doc/fletch/*, dst: /usr/share/doc/fletch/ }
+  - { src: share/doc/fletch/copyright, dst: /usr/share/doc/fletch/ }
+  - { src: share/doc/fletch/grafana.json, dst: /usr/share/doc/fletch/ }
+  - { src: share/doc/fletch/wordcount/main.go, dst: /usr/share/doc/fletch/wordcount/ }
+  - { src: share/doc/fletch/wordcount/texts/*, dst: /usr/share/doc/fletch/wordcount/texts/ }
   - { src: share/bash-completion/completions/fletch, dst: /usr/share/bash-completion/completions/fletch }
   - { src: share/fish/vendor_completions.d/fletch.fish, dst: /usr/share/fish/vendor_completions.d/fletch.fish }
   - { src: share/zsh/site-functions/_fletch, dst: /usr/share/zsh/vendor-completions/_fletch, packager: deb }
