@@ -10,6 +10,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"fletch/test/harness"
@@ -44,6 +46,35 @@ func TestWordCount(t *testing.T) {
 		}
 	}
 	t.Error(`no part has the count of "the"`)
+}
+
+// TestCrossBuild has fletch build the word count for arm64.
+func TestCrossBuild(t *testing.T) {
+	const job = "../../examples/wordcount"
+	dir := t.TempDir()
+	fletch, file := filepath.Join(dir, "fletch"), filepath.Join(dir, "job.so")
+	harness.Must(t, harness.BuildFletch(fletch))
+	caches, err := harness.CacheEnvironment()
+	harness.Must(t, err)
+	run := func(variable string, command ...string) (string, error) {
+		cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
+		cmd.Env = slices.Concat(os.Environ(), caches, []string{variable})
+		out, err := cmd.CombinedOutput()
+		return string(out), err
+	}
+	if out, err := run("GOARCH=arm64", fletch, "build", job, "-o", file); err != nil || !strings.Contains(out, "built a static program") {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	if out, err := run("GOARCH=", fletch, "run", file); err == nil || !strings.Contains(out, `is a program for "linux/arm64"`) {
+		t.Errorf("fletch run on amd64: %v\n%s", err, out)
+	}
+	for output, command := range map[string][]string{"amd64": {fletch, "run", job}, "arm64": {"./qemu.sh", file}} {
+		command = append(command, "--input", job+"/texts", "--output", filepath.Join(dir, output))
+		if out, err := run("FLETCH_PARTITIONS=3", command...); err != nil {
+			t.Fatalf("%s: %v\n%s", output, err, out)
+		}
+	}
+	harness.Same(t, filepath.Join(dir, "arm64"), filepath.Join(dir, "amd64"))
 }
 
 // TestFloats checks what docs/reference/execution.md says about architectures.
