@@ -41,6 +41,9 @@ func Revalidate(fd uintptr) {
 	unix.Statx(int(fd), "", flags, unix.STATX_BASIC_STATS, new(unix.Statx_t)) //nolint:errcheck // so would the next call
 }
 
+// Mounts reads the table in /proc.
+func Mounts(proc Proc) ([]byte, error) { return proc.ReadFile("/proc/self/mounts") }
+
 // CopyAccessLists copies the directory's own list, and the one for new files in it.
 func CopyAccessLists(from, to string) error {
 	for _, name := range []string{"system.posix_acl_access", "system.posix_acl_default"} {

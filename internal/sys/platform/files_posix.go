@@ -30,6 +30,9 @@ func IsMountRoot(path string, flags int) (is, known bool) {
 // Revalidate makes a network file system ask its server about an open file, if the system has a call for that.
 func Revalidate(uintptr) {}
 
+// Mounts returns the table of mounted file systems, in the format of fstab.
+func Mounts(Proc) ([]byte, error) { return nil, errors.ErrUnsupported }
+
 // CopyAccessLists gives a directory the access control lists of another one, if the system has POSIX's lists.
 func CopyAccessLists(_, _ string) error { return nil }
 

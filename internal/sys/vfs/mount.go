@@ -13,12 +13,9 @@ type Mount struct {
 	Options []string
 }
 
-// maxMountTable limits how much of the table of mounts is read, in bytes.
-const maxMountTable = 64 << 20
-
 // MountOf returns the mount that has an existing path. It is zero if the system does not tell, as only Linux does.
 func MountOf(path string) Mount {
-	table, err := ReadRegular("/proc/self/mounts", maxMountTable)
+	table, err := platform.Mounts(Proc{})
 	if err == nil {
 		path, err = filepath.Abs(path)
 	}
