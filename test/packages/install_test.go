@@ -70,7 +70,7 @@ func TestWordCountFromHostedModule(t *testing.T) {
 	ann.run(timeout, strings.Join([]string{
 		"URL=" + ann.host(),
 		"git config --global url.$URL.insteadOf https://git.example.com/data/fletch",
-		"export GOPRIVATE=git.example.com GIT_ALLOW_PROTOCOL=file",
+		"export GOPRIVATE=git.example.com GIT_ALLOW_PROTOCOL=file:https",
 		"mkdir words && cd words && go mod init words",
 		"git archive --remote=$URL HEAD:examples/wordcount main.go texts | tar -x",
 		commands(t, "guide/share.md", "Host one copy of Fletch for a team"),
