@@ -15,8 +15,12 @@ func TestExcludedInputIsNotMissing(t *testing.T) {
 	if err := errors.Join(os.Mkdir(dir+"/day=1", 0o700), os.WriteFile(dir+"/day=1/a.csv", []byte("a\n"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
+	otherDay, err := where.New("day", "=", []any{2})
+	if err != nil {
+		t.Fatal(err)
+	}
 	for pattern, want := range map[string]bool{dir: false, dir + "/*/*.csv": false, dir + "/none": true, dir + "/none/*": true} {
-		_, err := local{}.list(t.Context(), pattern, []where.Condition{where.Equal("day", 2)}, nil)
+		_, err := local{}.list(t.Context(), pattern, []where.Condition{otherDay}, nil)
 		if _, missing := errors.AsType[*plan.MissingInputError](err); err == nil || missing != want {
 			t.Errorf("%s: missing is %v for the error %v", pattern, missing, err)
 		}
