@@ -55,10 +55,11 @@ BASH = $(TREE)/share/bash-completion/completions
 ZSH  = $(TREE)/share/zsh/site-functions
 FISH = $(TREE)/share/fish/vendor_completions.d
 
-# A running program can be replaced but not overwritten. Without cgo, the program could open no plugins.
+# A running program can be replaced but not overwritten. The program needs cgo to open plugins, so it has that if there is a C compiler.
 install: ## Install the program, its manual pages and completions: PREFIX=/usr/local DESTDIR=
 	umask 022; mkdir -p $(TREE)/bin $(MAN) $(BASH) $(ZSH) $(FISH); \
-	CGO_ENABLED=1 $(GO) build -ldflags='-s -w' -o $(TREE)/bin/.fletch.new ./cmd/fletch; \
+	if command -v $$(go env CC) >/dev/null; then export CGO_ENABLED=1; fi; \
+	$(GO) build -ldflags='-s -w' -o $(TREE)/bin/.fletch.new ./cmd/fletch; \
 	mv $(TREE)/bin/.fletch.new $(TREE)/bin/fletch; \
 	$(TREE)/bin/fletch man $(MAN); \
 	$(TREE)/bin/fletch completion bash > $(BASH)/fletch; \

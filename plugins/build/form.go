@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/internal/sys/platform"
 	"fletch/internal/text/terminal"
 	"fletch/plugins"
 )
@@ -110,17 +111,20 @@ func (b *builder) target() (string, error) {
 	return plugins.ThisPlatform, nil
 }
 
-func checkPlatform(platform string) (string, error) {
-	if !slices.Contains(workerPlatforms, platform) {
+func checkPlatform(target string) (string, error) {
+	if !slices.Contains(workerPlatforms, target) {
 		return "", terminal.Usagef("a job can't be built for %q: workers run on %s, so set GOARCH to one of these",
-			platform, strings.Join(workerPlatforms, " and "))
+			target, strings.Join(workerPlatforms, " and "))
 	}
-	return platform, nil
+	return target, nil
 }
 
 // pluginObstacle returns why this machine can't build a plugin for a platform, or an empty text.
 func (b *builder) pluginObstacle(target string) string {
-	if target != plugins.ThisPlatform || runtime.GOOS != "linux" {
+	if !platform.Linux {
+		return "a plugin can be built only on Linux"
+	}
+	if target != plugins.ThisPlatform {
 		return fmt.Sprintf("a plugin for %s can't be built on %s", target, plugins.ThisPlatform)
 	}
 	if compiler := splitQuoted(b.user.env["CC"]); len(compiler) > 0 {

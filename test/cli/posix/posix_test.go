@@ -68,7 +68,7 @@ func TestSubmit(t *testing.T) {
 
 	job := []string{"./examples/wordcount", "--input", "examples/wordcount/texts", "--output"}
 	fletch(0, slices.Concat([]string{"run"}, job, []string{out + "/run"})...)
-	fletch(0, slices.Concat([]string{"submit", "--static"}, job, []string{out + "/submit"})...)
+	fletch(0, slices.Concat([]string{"submit"}, job, []string{out + "/submit"})...)
 	s.run(0, "diff", "-r", "-x", "_SUCCESS", out+"/run", out+"/submit")
 	if jobs, _ := fletch(0, "job", "list"); !strings.Contains(jobs, "succeeded") {
 		t.Errorf("the jobs are\n%s", jobs)
