@@ -15,11 +15,16 @@ type FileClient interface {
 	Client
 	// Stream begins an upload. Complete needs no tags for it.
 	Stream(ctx context.Context, key string) (Stream, error)
+	// Size returns the size of an object that List has given UnknownSize, or ErrNotFound.
+	Size(ctx context.Context, key string) (int64, error)
 	// Settle returns when no conditional write of a dead process can take effect any more.
 	Settle(ctx context.Context) error
 	// Probe returns an error unless the file system can make conditional writes.
 	Probe(ctx context.Context) error
 }
+
+// UnknownSize is what a FileClient lists for a published part. Each size would cost a call, and only repairs need it.
+const UnknownSize = -1
 
 // Stream receives the content of an upload. Its opener closes it.
 type Stream interface {

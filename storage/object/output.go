@@ -30,6 +30,7 @@ type output struct {
 	ended  atomic.Bool // this process has published or aborted it
 	sole   atomic.Bool // it was reserved through this value, and nothing else publishes it
 	seen   sync.Map    // the small objects that it has read or written, by their keys: a content each
+	parsed parsedManifest
 	// unpublished is set while no manifest of the job can exist: only this process may write one, and it has not tried.
 	unpublished atomic.Bool
 	unsettled   atomic.Bool                 // its write of a manifest has ended with errUnsettled
@@ -144,13 +145,13 @@ func (o *output) readManifest(ctx context.Context) (m manifest.Manifest, version
 		o.seen.Store(o.key(manifestName), content{})
 		return manifest.Manifest{}, "", nil
 	}
-	return manifest.Parse(text), version, err
+	return o.parsed.parse(text), version, err
 }
 
 // recallManifest is readManifest without a request, if this value has read or written the manifest before. The result may be out of date.
 func (o *output) recallManifest(ctx context.Context) (m manifest.Manifest, version string, err error) {
 	if last, ok := o.seen.Load(o.key(manifestName)); ok {
-		return manifest.Parse(last.(content).text), last.(content).version, nil
+		return o.parsed.parse(last.(content).text), last.(content).version, nil
 	}
 	return o.readManifest(ctx)
 }

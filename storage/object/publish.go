@@ -166,7 +166,7 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 	if err != nil {
 		return m, err
 	}
-	removed, err := o.removedParts(m, there.contents, commit.Run.Removal)
+	removed, err := o.removedParts(ctx, m, there.contents, commit.Run.Removal)
 	if err == nil && change != nil { // like the parts, before the reservation is checked again: see Abort
 		commit.Manifest.Consumed, err = o.writeConsumed(ctx, change, m)
 	}
@@ -234,7 +234,9 @@ var errLate = fmt.Errorf("%s: %w", manifestName, ErrChanged)
 
 // writeManifest is the commit point. An empty version means that there is no manifest yet. The caller must call confirm after it.
 func (o *output) writeManifest(ctx context.Context, m manifest.Manifest, version string) error {
-	err := o.writeSettled(ctx, o.key(manifestName), m.Encode(), Condition{Absent: version == "", Version: version})
+	text := m.Encode()
+	o.parsed.remember(m, text)
+	err := o.writeSettled(ctx, o.key(manifestName), text, Condition{Absent: version == "", Version: version})
 	if errors.Is(err, ErrChanged) {
 		return errLate
 	}

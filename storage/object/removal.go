@@ -24,18 +24,26 @@ func (o *output) CheckRemoval(ctx context.Context, r plan.Removal) error {
 	if err != nil {
 		return o.wrap(err)
 	}
-	_, err = m.Removable(r, there.size)
+	_, err = m.Removable(r, o.sizes(ctx, there))
 	return err
 }
 
-// size is a manifest.Sizes.
-func (c *contents) size(name string) (int64, bool, error) {
-	f, exists := c.files[name]
-	return f.Size, exists, nil
+// sizes returns those of the listed files.
+func (o *output) sizes(ctx context.Context, there contents) manifest.Sizes {
+	return func(name string) (int64, bool, error) {
+		f, exists := there.files[name]
+		if files, ok := o.client.(FileClient); ok && f.Size == UnknownSize {
+			size, err := files.Size(ctx, f.Key)
+			return size, err == nil, Ignore(err, ErrNotFound)
+		}
+		return f.Size, exists, nil
+	}
 }
 
 // removedParts returns the names of the parts that must go once the manifest after m is written. r may be nil.
-func (o *output) removedParts(m manifest.Manifest, there contents, r *plan.Removal) (map[string]bool, error) {
+func (o *output) removedParts(
+	ctx context.Context, m manifest.Manifest, there contents, r *plan.Removal,
+) (map[string]bool, error) {
 	removed := map[string]bool{}
 	if o.loc.Mode != plan.Append {
 		return removed, nil
@@ -48,7 +56,7 @@ func (o *output) removedParts(m manifest.Manifest, there contents, r *plan.Remov
 	if r == nil {
 		return removed, nil
 	}
-	names, err := m.Removable(*r, there.size)
+	names, err := m.Removable(*r, o.sizes(ctx, there))
 	for _, name := range names {
 		removed[name] = true
 	}

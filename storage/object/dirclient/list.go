@@ -79,6 +79,8 @@ func (c *Client) appendFile(
 		return nil, notRegular(c.path(key))
 	case e.Name() == manifest.QuarantineName:
 		is, err = c.stat(key)
+	case strings.HasPrefix(e.Name(), "part-") && !strings.Contains(key, manifest.StagingName+"/"):
+		is.Size = object.UnknownSize
 	default:
 		is.Size, _, err = dir.StatEntry(e.Name())
 	}
@@ -86,6 +88,17 @@ func (c *Client) appendFile(
 		return found, nil
 	}
 	return append(found, is), err
+}
+
+// Size implements object.FileClient.
+func (c *Client) Size(_ context.Context, key string) (int64, error) {
+	info, err := vfs.Lstat(c.path(key))
+	if isMissing(err) {
+		return 0, object.ErrNotFound
+	} else if err != nil {
+		return 0, explain(err)
+	}
+	return info.Size(), nil
 }
 
 // Unfinished implements object.Client. It also returns the drafts of Put.
