@@ -228,7 +228,7 @@ var table = []file{
 		{"two jobs that reserve an output", `text, Condition{Absent: «true»}`, "false", "TestOneReserves"},
 	}},
 	{"storage/object/publish.go", []safeguard{
-		{"a manifest that has appeared", `m.Encode(), Condition{Absent: «version == ""», Version`, "false", "TestLateManifest"},
+		{"a manifest that has appeared", `text, Condition{Absent: «version == ""», Version`, "false", "TestLateManifest"},
 		{"an output that another master has aborted", `if _, _, held := o.held(ctx); «errors.Is(held, errEnded)» {`, "false", "TestAbortedMeanwhile"},
 	}},
 	{"storage/object/clean.go", []safeguard{
@@ -241,6 +241,14 @@ var table = []file{
 	}},
 	{"storage/object/upload.go", []safeguard{
 		{"a part that is committed after the end of its job", `return «held()»`, "nil", "TestLateAttempt"},
+	}},
+	{"storage/object/dirclient/turn.go", []safeguard{
+		{"another writer's turn", `alone := «slices.Equal(turns, []string{id})»`, "turns != nil", "TestStalledWriter"},
+		{"a file that NFS has hidden", `«has(stoppedName)» && has(backupName)`, "false", "TestHalfOfARename"},
+	}},
+	{"storage/object/dirclient/read.go", []safeguard{
+		{"a name that is not synced yet", `«c.sync(filepath.Dir(c.path(key)))»`, "error(nil)", "TestWhatIsSeenIsDurable"},
+		{"a cached lookup", `«c.refresh(filepath.Dir(c.path(key)))»`, "error(nil)", "TestCachedAbsence"},
 	}},
 	{"storage/object/parts.go", []safeguard{
 		{"a damaged part", `«o.checkSum(p.Name, p, crc32.Checksum(c.Content, castagnoli))»`, "nil", "TestWrongParts"},
