@@ -38,7 +38,8 @@ func (r Run) Location(t *testing.T, output string) plan.Location {
 	} else if r.Rebuilds {
 		p.Repair = plan.Rebuild
 	}
-	loc := plan.Location{Path: output, Suffix: cmp.Or(r.Suffix, ".txt"), Mode: plan.Append, Lease: brief}
+	loc := at(output, plan.Append)
+	loc.Suffix, loc.Lease = cmp.Or(r.Suffix, loc.Suffix), brief
 	loc.Update = &plan.Update{
 		Commit:   r.Job,
 		Run:      p.Label(),
