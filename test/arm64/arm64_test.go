@@ -1,7 +1,7 @@
 //go:build soak
 
-// Package arm64 runs jobs for arm64 under qemu-user, and compares their outputs with those on amd64. make soak RUN=arm64 runs
-// these tests, and those of the core through qemu.sh.
+// Package arm64 runs jobs for arm64 under qemu-user, and compares their outputs with those on amd64. make soak
+// RUN=arm64 runs these tests, and those of the core through qemu.sh.
 package arm64
 
 import (
@@ -81,7 +81,7 @@ func TestCrossBuild(t *testing.T) {
 func TestFloats(t *testing.T) {
 	amd64, arm64 := runOnBoth(t, "./testdata/floats")
 	for _, name := range []string{"statistics", "quantiles", "sample", "unfused"} {
-		t.Run(name, func(t *testing.T) { harness.Same(t, filepath.Join(arm64, name), filepath.Join(amd64, name)) })
+		harness.Same(t, filepath.Join(arm64, name), filepath.Join(amd64, name))
 	}
 	if maps.EqualFunc(harness.Parts(t, arm64+"/fused"), harness.Parts(t, amd64+"/fused"), bytes.Equal) {
 		t.Error("the job's own x*y + z is the same on arm64, so this test would not notice fusing")

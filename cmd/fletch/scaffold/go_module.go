@@ -16,7 +16,8 @@ import (
 // fletchPath is the path of Fletch's module.
 const fletchPath = "fletch"
 
-// origin is where a module takes Fletch from: a directory, or a version of a hosted module. The zero value means nowhere.
+// origin is where a module takes Fletch from: a directory, or a version of a hosted module. The zero value means
+// nowhere.
 type origin struct {
 	dir           string
 	path, version string
@@ -105,7 +106,8 @@ func (m *goModule) useCopy(dir string) error {
 // tidy gives the module in a directory the requirements of the Fletch that it uses, which has this version.
 func tidy(ctx context.Context, tool *source.Tool, dir, version string) error {
 	tool = alone(tool)
-	// Without a network, go mod tidy may lack modules that no build needs: those for other systems and for libraries' tests.
+	// Without a network, go mod tidy may lack modules that no build needs: those for other systems and for libraries'
+	// tests.
 	if _, err := tool.Run(ctx, dir, "mod", "tidy"); err != nil && !findsImports(ctx, tool, dir) {
 		return err
 	}

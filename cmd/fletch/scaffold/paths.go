@@ -7,7 +7,8 @@ import (
 	"golang.org/x/mod/modfile"
 )
 
-// The paths in this package are absolute. Symbolic links stay unresolved, as they do when the go tool follows a path in go.mod.
+// The paths in this package are absolute. Symbolic links stay unresolved, as they do when the go tool follows a path in
+// go.mod.
 
 func exists(path string) bool {
 	_, err := os.Lstat(path)

@@ -63,7 +63,8 @@ func canHoldCopy(dir string) bool {
 }
 
 func (p *project) inWorkspace(m *goModule) bool {
-	return p.work != nil && slices.ContainsFunc(p.work.members, func(member *goModule) bool { return member.dir == m.dir })
+	isIt := func(member *goModule) bool { return member.dir == m.dir }
+	return p.work != nil && slices.ContainsFunc(p.work.members, isIt)
 }
 
 // owns reports whether an origin is a copy that belongs to the project, so that Fletch's sources may be written to it.
@@ -91,7 +92,9 @@ func (p *project) usersOf(copyDir string) ([]*goModule, error) {
 		users = append(users, p.work.members...)
 	}
 	// A copy of Fletch's whole tree has modules of its own, such as the benchmarks.
-	users = slices.DeleteFunc(users, func(m *goModule) bool { return m.origin().dir != copyDir || contains(copyDir, m.dir) })
+	users = slices.DeleteFunc(users, func(m *goModule) bool {
+		return m.origin().dir != copyDir || contains(copyDir, m.dir)
+	})
 	slices.SortFunc(users, func(a, b *goModule) int { return strings.Compare(a.dir, b.dir) })
 	return slices.CompactFunc(users, func(a, b *goModule) bool { return a.dir == b.dir }), err
 }
@@ -115,7 +118,8 @@ func modulesBelow(top string) (modules []*goModule, err error) {
 
 const changeAll = "to change the version of all these jobs, run fletch vendor --all in one of them"
 
-// checkSameVersion returns an error if writing this program's sources to a copy would change the version of some modules.
+// checkSameVersion returns an error if writing this program's sources to a copy would change the version of some
+// modules.
 func checkSameVersion(copyDir string, modules []*goModule) error {
 	var changed []string
 	for _, m := range modules {

@@ -1,8 +1,8 @@
 // Package scaffold creates a new job, and gives modules a copy of Fletch's sources.
 //
-// [Job] makes a module with a job, its test, sample data and a README. [Vendor] adds a copy to a module, or updates the one
-// that it has. The modules of a project, which is a git repository or a Go workspace, share one copy. Their go.mod files name
-// it by a relative path, so their text is the same on every machine. This package is not an API.
+// [Job] makes a module with a job, its test, sample data and a README. [Vendor] adds a copy to a module, or updates the
+// one that it has. The modules of a project, which is a git repository or a Go workspace, share one copy. Their go.mod
+// files name it by a relative path, so their text is the same on every machine. This package is not an API.
 package scaffold
 
 import (
@@ -26,8 +26,8 @@ import (
 	"fletch/plugins/source"
 )
 
-// files are the files of the module. Those with the suffix .tmpl are templates and lose the suffix. go.mod and go.sum are as go mod
-// tidy leaves them; a test compares them. A job for an input takes only these two from the directory job.
+// files are the files of the module. Those with the suffix .tmpl are templates and lose the suffix. go.mod and go.sum
+// are as go mod tidy leaves them; a test compares them. A job for an input takes only these two from the directory job.
 //
 //go:embed job from
 var files embed.FS
@@ -48,7 +48,8 @@ type Created struct {
 }
 
 // Job creates the module in a directory, which must be empty or not exist. The module's path is name, or else the
-// directory's name. The job reads the input from, or sample data if that is nil. If Job fails, it leaves nothing behind.
+// directory's name. The job reads the input from, or sample data if that is nil. If Job fails, it leaves nothing
+// behind.
 func Job(ctx context.Context, dir, name string, from *inspect.Input) (*Created, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {

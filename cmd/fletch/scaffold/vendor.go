@@ -12,9 +12,9 @@ import (
 	"fletch/plugins/source"
 )
 
-// Vendor makes the module of the current directory take Fletch from a copy of this program's sources. It refuses to change
-// the version of other modules that share the copy, unless all is set or the copy is this module's own. It returns the copy's
-// directory, and a note for each of the other modules.
+// Vendor makes the module of the current directory take Fletch from a copy of this program's sources. It refuses to
+// change the version of other modules that share the copy, unless all is set or the copy is this module's own. It
+// returns the copy's directory, and a note for each of the other modules.
 func Vendor(ctx context.Context, all bool) (dir string, notes []string, err error) {
 	tool, err := source.FindTool()
 	if err != nil {
@@ -74,8 +74,9 @@ func chooseCopy(p *project, m *goModule, all bool) (string, error) {
 		case p.owns(from):
 			return from.dir, nil
 		case from != origin{}:
-			return "", terminal.Usagef("the other modules of %s take Fletch from elsewhere, and Go allows only one place: "+
-				"write this into go.mod: replace fletch => %s", shown(p.work.path), from.in(m.dir))
+			return "", terminal.Usagef("the other modules of %s take Fletch from elsewhere, "+
+				"and Go allows only one place: write this into go.mod: replace fletch => %s",
+				shown(p.work.path), from.in(m.dir))
 		}
 		return copyIn(p.root), nil
 	}
@@ -85,8 +86,8 @@ func chooseCopy(p *project, m *goModule, all bool) (string, error) {
 	return copyIn(m.dir), nil // the other jobs keep their version
 }
 
-// update writes a copy, and makes some modules use it. What needs no network comes first. If the rest fails, running the
-// command again completes it.
+// update writes a copy, and makes some modules use it. What needs no network comes first. If the rest fails, running
+// the command again completes it.
 func (p *project) update(ctx context.Context, tool *source.Tool, copyDir string, modules []*goModule) error {
 	if err := replaceCopy(copyDir); err != nil {
 		return fmt.Errorf("copy fletch's sources: %w", err)
@@ -107,14 +108,16 @@ func (p *project) update(ctx context.Context, tool *source.Tool, copyDir string,
 		return context.Cause(ctx)
 	}
 	if err != nil {
-		return fmt.Errorf("fletch's sources are in %s, but %w\n\nfix that, and run fletch vendor again", shown(copyDir), err)
+		return fmt.Errorf("fletch's sources are in %s, but %w\n\nfix that, and run fletch vendor again",
+			shown(copyDir), err)
 	}
 	return nil
 }
 
 func (p *project) updateRequirements(ctx context.Context, tool *source.Tool, m *goModule) error {
 	// A member of a workspace may import another one without requiring it, which go mod tidy can't resolve.
-	if err := tidy(ctx, tool, m.dir, thisVersion); err != nil && (!p.inWorkspace(m) || !findsImports(ctx, tool, m.dir)) {
+	err := tidy(ctx, tool, m.dir, thisVersion)
+	if err != nil && (!p.inWorkspace(m) || !findsImports(ctx, tool, m.dir)) {
 		return fmt.Errorf("go mod tidy failed in %s: %w", m.dir, err)
 	}
 	if !isVendored(m.dir) || p.work != nil && m.dir == p.work.dir() {

@@ -19,7 +19,8 @@ type workspace struct {
 	path    string
 	text    []byte
 	members []*goModule
-	// overrides says that go.work itself replaces Fletch. Otherwise the go tool wants all members to take it from one place.
+	// overrides says that go.work itself replaces Fletch. Otherwise the go tool wants all members to take it from one
+	// place.
 	overrides bool
 }
 
@@ -58,8 +59,9 @@ func (w *workspace) origin(dir string) origin {
 	return origin{}
 }
 
-// requirement returns the version of Fletch that a new member should require, if it has this origin. That is the one which
-// the others require, such as v0.0.0 in jobs of 1.9. If two differ, the go tool loads every module that Fletch knows.
+// requirement returns the version of Fletch that a new member should require, if it has this origin. That is the one
+// which the others require, such as v0.0.0 in jobs of 1.9. If two differ, the go tool loads every module that Fletch
+// knows.
 func (w *workspace) requirement(from origin) string {
 	for _, m := range w.members {
 		if m.origin() == from && m.version() != "" {

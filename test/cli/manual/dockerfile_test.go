@@ -17,7 +17,8 @@ import (
 	"fletch/test/harness"
 )
 
-// TestDockerfile builds and runs the guide's image, for a job with its own copy of Fletch and for one with a shared copy.
+// TestDockerfile builds and runs the guide's image, for a job with its own copy of Fletch and for one with a shared
+// copy.
 func TestDockerfile(t *testing.T) {
 	t.Parallel()
 	blocks := codeBlocks(t, "docs/guide/share.md")
@@ -40,7 +41,8 @@ func TestDockerfile(t *testing.T) {
 		}
 		harness.Must(t, program.Close())
 		harness.Must(t, b.start("--input", input, "--output", output))
-		if text := string(harness.Parts(t, output)["part-00000.csv"]); !strings.Contains(text, "\n/authors,5,1,907ms\n") {
+		text := string(harness.Parts(t, output)["part-00000.csv"])
+		if !strings.Contains(text, "\n/authors,5,1,907ms\n") {
 			t.Errorf("%s: the container wrote\n%s", dir, text)
 		}
 	}
