@@ -71,7 +71,7 @@ func newDirOutput(jobID string, loc plan.Location) (*dirOutput, error) {
 	}
 	o := dirOutputAt(path, loc, processStaging(path, jobID))
 	o.synced = existingAbove(filepath.Dir(path))
-	if err := prepare(path, loc.Mode); err != nil {
+	if err := prepare(path, loc); err != nil {
 		return nil, err
 	}
 	if o.staging.lock, err = claimStaging(o.staging.dir); err != nil {
@@ -103,11 +103,11 @@ func fillStaging(dir, path string, loc plan.Location, process string) error {
 
 // prepare makes the directory for the staging directory of an output. It returns an error if the output's path holds something
 // that the job may not change.
-func prepare(path string, mode plan.Mode) error {
-	if err := clearManifestLeftovers(path); err != nil {
+func prepare(path string, loc plan.Location) error {
+	if err := clearManifestLeftovers(path, loc); err != nil {
 		return err
 	}
-	if err := checkPrevious(path, mode); err != nil {
+	if err := checkPrevious(path, loc.Mode); err != nil {
 		return err
 	}
 	if err := vfs.MkdirAll(filepath.Dir(path), 0o777); err != nil {

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -80,11 +81,11 @@ func asStaged(jobID string, loc plan.Location) (plan.Location, error) {
 
 // clearManifestLeftovers lets a job that swaps follow one that has died while it committed by manifest. It begins and
 // aborts a job of that kind, which cleans up after all earlier ones. If one is running, the error is a ReservedError.
-func clearManifestLeftovers(path string) error {
+func clearManifestLeftovers(path string, loc plan.Location) error {
 	if !hasManifestLeftovers(path) {
 		return nil
 	}
-	loc := plan.Location{Path: path, Mode: plan.Append, Lease: time.Minute} // in case this process dies too
+	loc.Lease = cmp.Or(loc.Lease, time.Minute) // in case this process dies too
 	o, err := newManifestOutput("sweep-"+randomHex()+"-0", path, loc)
 	if err != nil {
 		return err

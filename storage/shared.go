@@ -32,7 +32,7 @@ func Stage(jobID string, loc plan.Location) error {
 	}
 	r := o.staging
 	synced := existingAbove(filepath.Dir(o.path))
-	if err := prepare(o.path, o.loc.Mode); err != nil {
+	if err := prepare(o.path, o.loc); err != nil {
 		return err
 	}
 	if err := r.make(o.path, func(dir string) error { return fillStaging(dir, o.path, loc, "") }); err != nil {
