@@ -106,6 +106,9 @@ func (local) list(ctx context.Context, pattern string, conditions []where.Condit
 	if err != nil {
 		return listing{}, err
 	}
+	if err := checkPartitionSpelling(path); err != nil {
+		return listing{}, err
+	}
 	info, err := vfs.Stat(path)
 	switch {
 	case err == nil && info.IsDir():

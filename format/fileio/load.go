@@ -73,7 +73,7 @@ func join(buffers [][]byte, total int64, release bool) []byte {
 	return all
 }
 
-// releasePages frees the whole pages within b, which then read as zeros.
+// releasePages frees the whole pages within b, whose contents are then undefined. macOS frees them only when it needs them.
 func releasePages(b []byte) {
 	page := os.Getpagesize()
 	b = b[min(int(-uintptr(unsafe.Pointer(unsafe.SliceData(b)))%uintptr(page)), len(b)):]
