@@ -3,6 +3,7 @@ package runsim
 import (
 	"flag"
 	"io"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -60,6 +61,10 @@ func playHistories(t *testing.T, generate func(seed uint64) script.Script, count
 	}
 }
 
+// buggyRecord is the record at which a job with the option bug fails. Two attempts may reach one without a call in
+// between, and Go's preemption then decides which is first.
+var buggyRecord = regexp.MustCompile(`, at the record .*(: panic: a bug)`)
+
 // TestDeterminism plays histories twice, and compares all their calls, times and messages.
 func TestDeterminism(t *testing.T) {
 	p, first := newPlayer(t), firstSeed(t)
@@ -73,7 +78,7 @@ func TestDeterminism(t *testing.T) {
 			var log strings.Builder
 			p.log, p.trace = &log, &log
 			p.play(s)
-			lines[k] = strings.Split(log.String()+"end", "\n")
+			lines[k] = strings.Split(buggyRecord.ReplaceAllString(log.String(), "$1")+"end", "\n")
 		}
 		for n, line := range lines[0] {
 			if line != lines[1][n] {
