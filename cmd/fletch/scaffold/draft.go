@@ -57,8 +57,9 @@ func (d *draft) create(ctx context.Context, tool *source.Tool) error {
 	if ctx.Err() != nil || p.work == nil {
 		return context.Cause(ctx)
 	}
-	d.notef("%s now lists the job", shown(p.work.path))
-	return p.work.add(ctx, tool, d.dir)
+	note, err := p.work.add(ctx, tool, d.dir)
+	d.notes = append(d.notes, note)
+	return err
 }
 
 // provideFletch returns the origin of Fletch for the module. It creates a copy if there is none, but never changes one,

@@ -53,6 +53,10 @@ func defaultPattern(from *inspect.Input, dir string) (string, error) {
 	if err != nil || absolute == from.Pattern {
 		return absolute, err
 	}
+	// After a symbolic link, ".." leads somewhere else than the path suggests.
+	if here := workDir(); relative(dir, here) != relative(withoutLinks(dir), withoutLinks(here)) {
+		return absolute, nil
+	}
 	return filepath.Rel(dir, absolute)
 }
 

@@ -33,6 +33,14 @@ func relative(dir, path string) string {
 	return "./" + rel
 }
 
+// withoutLinks resolves the symbolic links in the part of a path that exists.
+func withoutLinks(path string) string {
+	if resolved, err := filepath.EvalSymlinks(path); err == nil || path == filepath.Dir(path) {
+		return resolved
+	}
+	return filepath.Join(withoutLinks(filepath.Dir(path)), filepath.Base(path))
+}
+
 // resolve is the inverse of relative.
 func resolve(dir, path string) string {
 	if filepath.IsAbs(path) {

@@ -80,10 +80,11 @@ func chooseCopy(p *project, m *goModule, all bool) (string, error) {
 		}
 		return copyIn(p.root), nil
 	}
-	if shared := copyIn(p.root); all || !hasFletch(shared) || versionIn(shared) == thisVersion {
+	if shared := copyIn(p.root); all || hasFletch(shared) && versionIn(shared) == thisVersion {
 		return shared, nil
 	}
-	return copyIn(m.dir), nil // the other jobs keep their version
+	// Other jobs keep their version, and scripts expect the first copy inside the module.
+	return copyIn(m.dir), nil
 }
 
 // update writes a copy, and makes some modules use it. What needs no network comes first. If the rest fails, running

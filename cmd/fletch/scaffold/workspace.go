@@ -16,9 +16,9 @@ import (
 
 // workspace is a go.work file and its modules.
 type workspace struct {
-	path    string
-	text    []byte
-	members []*goModule
+	path      string
+	goVersion string
+	members   []*goModule
 	// overrides says that go.work itself replaces Fletch. Otherwise the go tool wants all members to take it from one
 	// place.
 	overrides bool
@@ -33,7 +33,10 @@ func readWorkspace(path string) (*workspace, error) {
 	if err != nil {
 		return nil, terminal.Usagef("%w", err)
 	}
-	w := &workspace{path: path, text: text, overrides: slices.ContainsFunc(file.Replace, replacesFletch)}
+	w := &workspace{path: path, overrides: slices.ContainsFunc(file.Replace, replacesFletch)}
+	if file.Go != nil {
+		w.goVersion = file.Go.Version
+	}
 	for _, use := range file.Use {
 		m, err := readModule(resolve(w.dir(), use.Path))
 		if errors.Is(err, os.ErrNotExist) {
@@ -82,27 +85,29 @@ func (w *workspace) checkName(name string) error {
 	return nil
 }
 
-// add makes the module in a directory a member. If it fails, go.work stays as it was.
-func (w *workspace) add(ctx context.Context, tool *source.Tool, dir string) error {
-	if _, err := tool.Run(ctx, w.dir(), "work", "use", relative(w.dir(), dir)); err != nil {
-		return fmt.Errorf("add the module to %s: %w", shown(w.path), err)
+// add makes the module in a directory a member, and returns what the user should know about that.
+func (w *workspace) add(ctx context.Context, tool *source.Tool, dir string) (note string, err error) {
+	member := relative(w.dir(), dir)
+	if isVendored(w.dir()) { // no member would build until go work vendor has run, and that drops the user's patches
+		return fmt.Sprintf("%s is vendored, so it does not list the job yet: in its directory, run go work use %s && go work vendor",
+			shown(w.path), member), nil
 	}
-	if err := w.refreshVendor(ctx, tool); err != nil {
-		return errors.Join(err, os.WriteFile(w.path, w.text, 0o666))
+	if _, err := tool.Run(ctx, w.dir(), "work", "use", member); err != nil {
+		return "", fmt.Errorf("add the module to %s: %w", shown(w.path), err)
 	}
-	return nil
+	note = shown(w.path) + " now lists the job"
+	if now, err := readWorkspace(w.path); err == nil && now.goVersion != w.goVersion {
+		note += ", and needs Go " + now.goVersion
+	}
+	return note, nil
 }
 
-// refresh brings the workspace up to date after its members have changed. They may now need a later version of Go.
+// refresh brings the workspace up to date after its members have changed. They may now need a later version of Go,
+// and none builds while the vendor directory is out of date.
 func (w *workspace) refresh(ctx context.Context, tool *source.Tool) error {
 	if _, err := tool.Run(ctx, w.dir(), "work", "use"); err != nil {
 		return fmt.Errorf("go work use failed in %s: %w", w.dir(), err)
 	}
-	return w.refreshVendor(ctx, tool)
-}
-
-// refreshVendor updates the workspace's vendor directory, if it has one. No member builds while that is out of date.
-func (w *workspace) refreshVendor(ctx context.Context, tool *source.Tool) error {
 	if !isVendored(w.dir()) {
 		return nil
 	}
