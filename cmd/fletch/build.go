@@ -51,7 +51,7 @@ func buildJob(c *cli.Context) error {
 	case out == "":
 		return usagef("the output is missing: name the plugin's file, as in fletch build %s -o job.so", pkg)
 	case !strings.HasSuffix(out, ".so") && formOf(c) != build.Static:
-		return usagef("-o %s: the name of a plugin must end in .so", out)
+		return usagef("-o %s: the name of a plugin must end in .so; with --static, the file may have any name", out)
 	}
 	ctx, stop := interruptible(c)
 	defer stop()

@@ -133,6 +133,9 @@ func unknownCommand(group string, commands []*cli.Command, name string) error {
 	return usagef("%s no command %q%s\n\n%s lists the commands", has, name, suggestion(cli.SuggestCommand(commands, name)), lists)
 }
 
+// goBuildFlags are the flags of go build that users are likely to try.
+var goBuildFlags = []string{"tags", "ldflags", "gcflags", "mod"}
+
 // usageError returns the error for wrong flags.
 func usageError(c *cli.Context, err error, _ bool) error {
 	help := strings.TrimSpace(c.Command.HelpName) + " --help"
@@ -141,6 +144,9 @@ func usageError(c *cli.Context, err error, _ bool) error {
 		err = fmt.Errorf("there is no flag --%s", name)
 		if asksSubmitToExplain(c, name) {
 			return usagef("%w for fletch submit: %s", err, explainAdvice)
+		}
+		if buildsJobs := takesJobFlags(c.Command) || c.Command.Name == "build"; buildsJobs && slices.Contains(goBuildFlags, name) {
+			return usagef("%w for %s: give the flags of go build in GOFLAGS, as in GOFLAGS=-%s=VALUE", err, c.Command.HelpName, name)
 		}
 		closest := cli.SuggestFlag(c.Command.Flags, name, false)
 		misspelt := closest == "--"+spelling.Similar(name, flagNames(c.Command))

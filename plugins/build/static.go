@@ -114,8 +114,8 @@ func (b *builder) blameStatic(ctx context.Context, jobErr error) error {
 	if err == nil || !inModule || ctx.Err() != nil {
 		return jobErr
 	}
-	return unavailable("go build can't load %s. If the job's Fletch is older than 1.10, run fletch vendor; "+
-		"then run go mod tidy, and go mod vendor if the module is vendored\n\n%v", staticPackage, err)
+	return unavailable("go build can't load %s, which needs Fletch 1.10 (fletch vendor) and its modules "+
+		"(go mod tidy, with a network; then go mod vendor if the module is vendored)\n\n%v", staticPackage, err)
 }
 
 func unavailable(format string, args ...any) error {

@@ -119,7 +119,8 @@ func (p *Package) Failed(err error) error {
 		messages = besideGo.ReplaceAllString(messages, "${1}"+filepath.Clean(p.Name)+"/")
 	}
 	if LacksEngine(err) {
-		messages += "\n\nFletch's sources are not where the job's go.mod says: run fletch vendor in the job's directory"
+		messages += "\n\nUnless an import is misspelt, Fletch's sources are not where the job's go.mod says: " +
+			"run fletch vendor in the job's directory"
 	}
 	return fmt.Errorf("%s can't be built\n\n%s", p.Name, messages)
 }

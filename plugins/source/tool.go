@@ -2,11 +2,14 @@ package source
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -60,7 +63,20 @@ func (t *Tool) Run(ctx context.Context, dir string, args ...string) ([]byte, err
 		if strings.HasPrefix(text, "go: creating work dir:") {
 			text += ": set TMPDIR to a writable directory"
 		}
-		return nil, errors.New(text)
+		return nil, errors.New(shorten(text))
 	}
 	return out.Bytes(), err
+}
+
+// maxLines limits the go tool's messages in an error. Without a network, it reports each package that it can't download.
+const maxLines = 40
+
+// shorten leaves out the progress of downloads, and what follows the first lines.
+func shorten(messages string) string {
+	isProgress := func(line string) bool { return strings.HasPrefix(line, "go: downloading ") }
+	lines := slices.DeleteFunc(strings.Split(messages, "\n"), isProgress)
+	if len(lines) > maxLines {
+		lines = append(lines[:maxLines], fmt.Sprintf("... and %d more lines", len(lines)-maxLines))
+	}
+	return cmp.Or(strings.Join(lines, "\n"), messages)
 }

@@ -89,7 +89,7 @@ func (w *workspace) checkName(name string) error {
 func (w *workspace) add(ctx context.Context, tool *source.Tool, dir string) (note string, err error) {
 	member := relative(w.dir(), dir)
 	if isVendored(w.dir()) { // no member would build until go work vendor has run, and that drops the user's patches
-		return fmt.Sprintf("%s is vendored, so it does not list the job yet: in its directory, run go work use %s && go work vendor",
+		return fmt.Sprintf("%s is vendored, so it does not list the job yet: in the directory of go.work, run go work use %s && go work vendor",
 			shown(w.path), member), nil
 	}
 	if _, err := tool.Run(ctx, w.dir(), "work", "use", member); err != nil {
