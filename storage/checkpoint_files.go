@@ -70,6 +70,7 @@ func (f localFolder) Open(_ context.Context, name string) (File, error) {
 	} else if err != nil {
 		return nil, f.explain(err)
 	}
+	vfs.Revalidate(file)
 	info, err := file.Stat()
 	if err != nil {
 		return nil, f.explain(errors.Join(err, file.Close()))

@@ -118,6 +118,9 @@ func Revoke(jobID string, loc plan.Location) error {
 	if o, err := reservedByManifest(jobID, path); err != nil {
 		return err
 	} else if o != nil {
+		if err := CheckNothingLost(context.Background(), path); err != nil { // or the abort would fence nothing
+			return fmt.Errorf("output %s: %w", path, err)
+		}
 		if err := o.Abort(); err != nil {
 			return err
 		}

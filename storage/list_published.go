@@ -27,9 +27,11 @@ type partsSeen struct {
 	parts    int   // and staging directories
 	attempts int   // parts with the name of an attempt
 	removed  error // of the latest part or directory of parts that was removed before the walk reached it
+	staging  bool  // the directory itself has a staging directory
 }
 
 func (s *partsSeen) add(name string) {
+	s.staging = s.staging || name == manifest.StagingName
 	if strings.HasPrefix(name, "part-") || name == manifest.StagingName {
 		s.parts++
 	}
@@ -37,6 +39,9 @@ func (s *partsSeen) add(name string) {
 		s.attempts++
 	}
 }
+
+// isOrdinary reports whether the names show no trace of a commit by manifest.
+func (s *partsSeen) isOrdinary() bool { return !s.staging && s.attempts == 0 && s.removed == nil }
 
 // defers reports whether the error of an entry may only mean that a clean-up has removed it. publishedEntries decides.
 func (w *walk) defers(d directory, e fs.DirEntry, err error) bool {
@@ -53,9 +58,9 @@ func (w *walk) defers(d directory, e fs.DirEntry, err error) bool {
 // publishedEntries is entries without the files that are not published. It reports whether a job has committed
 // meanwhile, so that the directory must be walked again.
 func (w *walk) publishedEntries(d directory, parents []fs.FileInfo) (changed bool, _ error) {
-	outputs := []string{d.target}
-	for dir := d.target; len(parents) == 1 && isColumnDirectory(dir); dir = filepath.Dir(dir) {
-		outputs = append(outputs, filepath.Dir(dir)) // the walk begins inside of it
+	outputs, jumps := []string{d.target}, len(parents) == 1 || d.isLink
+	for dir := d.target; jumps && isColumnDirectory(dir); dir = filepath.Dir(dir) {
+		outputs = append(outputs, filepath.Dir(dir)) // the walk has not come through it
 	}
 	before := make([]fs.FileInfo, len(outputs))
 	for i, dir := range outputs {
@@ -67,18 +72,33 @@ func (w *walk) publishedEntries(d directory, parents []fs.FileInfo) (changed boo
 	w.parts = partsSeen{}
 	err := w.entries(d, parents)
 	for i := 0; i < len(outputs) && w.parts.parts > 0 && !changed && err == nil; i++ {
+		if i == 0 && w.parts.isOrdinary() && (before[0] == nil || hasManifest(d.target, before[0])) {
+			continue
+		}
 		changed, err = w.dropUnpublished(outputs[i], before[i], first, len(parents) == 1)
 	}
 	seen := w.parts
 	w.parts = outer
-	if len(parents) == 1 || !isColumnDirectory(d.target) { // no directory above can be the output
+	if jumps || !isColumnDirectory(d.target) { // no other directory of the walk can be the output
 		if err == nil && !changed {
 			err = seen.removed
 		}
 		return changed, err
 	}
-	w.parts = partsSeen{outer.parts + seen.parts, outer.attempts + seen.attempts, cmp.Or(seen.removed, outer.removed)}
+	w.parts.parts += seen.parts
+	w.parts.attempts += seen.attempts
+	w.parts.removed = cmp.Or(seen.removed, outer.removed)
 	return changed, err
+}
+
+// hasManifest reports whether a directory is known to still have a version of its manifest.
+func hasManifest(dir string, version fs.FileInfo) bool {
+	f, info, err := openRevalidated(filepath.Join(dir, manifestName))
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return isSameVersion(version, info)
 }
 
 func isColumnDirectory(dir string) bool {
@@ -105,6 +125,10 @@ func (w *walk) dropUnpublished(dir string, before fs.FileInfo, first int, named 
 	if staged.isEmpty() && after == nil && isColumnDirectory(dir) && !named { // the output is further up
 		return false, nil
 	}
+	if !staged.isEmpty() && staged.lost(dir, after != nil) != nil {
+		err := CheckNothingLost(w.ctx, dir)
+		return err == nil, err
+	}
 	m, r := manifest.Parse(text), staged.reservation
 	if r != nil && after == nil && r.Mode != plan.Append && named {
 		return false, permanentf("%s is the output of job %s, which has not published it yet: "+
@@ -129,9 +153,19 @@ func (w *walk) dropUnpublished(dir string, before fs.FileInfo, first int, named 
 
 // stagedState is what the staging directory of an output tells its readers.
 type stagedState struct {
-	reservation *manifest.Reservation // nil if there is none
-	hidden      []string              // the jobs with active tombstones
+	reservation *storedReservation // nil if there is none
+	// hidden are the jobs with active tombstones or with records. Their parts count only if the manifest names them.
+	hidden []string
+	// hiddenReservation is the path of the file, if there are records and the file system has hidden the reservation.
+	hiddenReservation string
 }
+
+type storedReservation struct {
+	manifest.Reservation
+	Previous string `json:"previous"` // empty if there was no manifest when the job began
+}
+
+var errDamagedReservation = errors.New("is damaged")
 
 func (s stagedState) isEmpty() bool { return s.reservation == nil && len(s.hidden) == 0 }
 
@@ -148,6 +182,15 @@ func readStaged(dir string) (s stagedState, _ error) {
 		return s, err
 	}
 	for _, e := range entries {
+		if e.IsDir() && manifest.IsRecordsName(e.Name()) {
+			s.hidden = append(s.hidden, e.Name())
+		}
+	}
+	if s.reservation == nil && len(s.hidden) > 0 {
+		staging := filepath.Join(dir, manifest.StagingName)
+		s.hiddenReservation = findHidden(staging, entries, manifest.ReservationBeginning)
+	}
+	for _, e := range entries {
 		job, _, ok := manifest.ParseTombstone(e.Name())
 		if !ok {
 			continue
@@ -162,15 +205,15 @@ func readStaged(dir string) (s stagedState, _ error) {
 }
 
 // readReservation returns nil if there is none.
-func readReservation(dir string) (r *manifest.Reservation, _ error) {
+func readReservation(dir string) (r *storedReservation, _ error) {
 	path := manifestReservation(dir)
 	text, info, err := readCurrent(path)
 	if info == nil || err != nil {
 		return nil, err
 	}
 	if json.Unmarshal(text, &r) != nil || r == nil {
-		return nil, permanentf("the reservation %s is damaged: if no job is running, clear it with fletch runs abandon "+
-			"and the arguments of the job that writes there", path)
+		return nil, permanentf("the reservation %s %w: if no job is running, clear it with fletch runs abandon "+
+			"and the arguments of the job that writes there", path, errDamagedReservation)
 	}
 	return r, nil
 }
@@ -179,7 +222,7 @@ func readReservation(dir string) (r *manifest.Reservation, _ error) {
 func (s stagedState) published(dir string, m manifest.Manifest) func(name string) bool {
 	visible := m.VisibleDuring(manifest.Reservation{Mode: plan.Append})
 	if s.reservation != nil {
-		visible = m.VisibleDuring(*s.reservation)
+		visible = m.VisibleDuring(s.reservation.Reservation)
 	}
 	return func(name string) bool {
 		switch {
@@ -209,18 +252,26 @@ func readCurrent(path string) (text []byte, info fs.FileInfo, err error) {
 }
 
 func readRevalidated(path string) ([]byte, fs.FileInfo, error) {
-	f, err := vfs.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	f, info, err := openRevalidated(path)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer f.Close()
-	vfs.Revalidate(f)
-	info, err := f.Stat()
+	text, err := io.ReadAll(io.LimitReader(f, manifest.MaxBytes))
+	return text, info, err
+}
+
+func openRevalidated(path string) (vfs.File, fs.FileInfo, error) {
+	f, err := vfs.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return nil, nil, err
 	}
-	text, err := io.ReadAll(io.LimitReader(f, manifest.MaxBytes))
-	return text, info, err
+	vfs.Revalidate(f)
+	info, err := f.Stat()
+	if err != nil {
+		return nil, nil, errors.Join(err, f.Close())
+	}
+	return f, info, nil
 }
 
 // isSameVersion reports whether two results of stat, which may be nil, describe the same content.

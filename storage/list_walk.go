@@ -34,6 +34,7 @@ type directory struct {
 	rel    string // its name relative to the directory where the walk began
 	target string // its real path
 	linked bool   // it was reached through a symbolic link
+	isLink bool   // it is one itself
 }
 
 func (w *walk) begin(path string) error {
@@ -98,7 +99,12 @@ func (w *walk) entries(d directory, parents []fs.FileInfo) error {
 }
 
 func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {
-	in := directory{filepath.Join(d.path, e.Name()), filepath.Join(d.rel, e.Name()), filepath.Join(d.target, e.Name()), d.linked}
+	in := directory{
+		path:   filepath.Join(d.path, e.Name()),
+		rel:    filepath.Join(d.rel, e.Name()),
+		target: filepath.Join(d.target, e.Name()),
+		linked: d.linked,
+	}
 	w.parts.add(e.Name())
 	mode, isLink := e.Type(), e.Type()&fs.ModeSymlink != 0
 	wanted := w.named.Matches(in.rel)
@@ -114,7 +120,7 @@ func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {
 	if isLink || mode.IsRegular() {
 		var err error
 		if info, err = vfs.Stat(in.path); err == nil && isLink {
-			in.linked = true
+			in.linked, in.isLink = true, true
 			in.target, err = realPath(in.path)
 		}
 		if err != nil {

@@ -3,7 +3,6 @@ package storage
 import (
 	"errors"
 	"os"
-	"syscall"
 	"testing"
 
 	"fletch/internal/sys/vfs"
@@ -18,7 +17,7 @@ type swappingFS struct {
 
 func (s *swappingFS) OpenFile(path string, flag int, perm os.FileMode) (vfs.File, error) {
 	f, err := s.OS.OpenFile(path, flag, perm)
-	if err != nil || path != s.path || s.swaps == 0 || flag&syscall.O_DIRECTORY == 0 {
+	if err != nil || path != s.path || s.swaps == 0 {
 		return f, err
 	}
 	s.swaps--

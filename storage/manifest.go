@@ -127,6 +127,11 @@ func checkParts(parts, quarantine []plan.Part, consumes bool) error {
 // manifestAt is readManifest for an output on a disk or in a store.
 func manifestAt(ctx context.Context, output string) (manifest.Manifest, error) {
 	text, err := readIn(ctx, output, manifestName, manifest.MaxBytes)
+	if path, ok := pathOf(plan.Location{Path: output}); ok && text == nil && err == nil {
+		if err = CheckNothingLost(ctx, path); err == nil { // it may be back by now
+			text, err = readIn(ctx, output, manifestName, manifest.MaxBytes)
+		}
+	}
 	return manifest.Parse(text), err
 }
 
@@ -135,6 +140,9 @@ func readIn(ctx context.Context, output, name string, maxBytes int64) ([]byte, e
 	dir, err := FolderAt(ctx, output)
 	if err != nil {
 		return nil, err
+	}
+	if path, ok := dir.(localFolder); ok {
+		refresh(string(path), string(path))
 	}
 	file, err := dir.Open(ctx, name)
 	if errors.Is(err, ErrGone) {

@@ -14,6 +14,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/files/consumed"
 	"fletch/internal/files/ledger"
+	"fletch/internal/files/manifest"
 	"fletch/internal/files/newfiles"
 	"fletch/internal/sys/vfs"
 )
@@ -213,7 +214,8 @@ func (n *newFiles) trace(ctx context.Context) error {
 // upstreamLedger returns the ledger of an input directory, without its index. It may be empty. location is the directory
 // with the options of its store.
 func upstreamLedger(ctx context.Context, dir, location string) (*ledger.Ledger, error) {
-	m, err := manifestAt(ctx, location)
+	text, err := readIn(ctx, location, manifestName, manifest.MaxBytes) // manifestAt would list a plain directory
+	m := manifest.Parse(text)
 	if m.Parts = nil; unlessPermanent(err) != nil {
 		return nil, err
 	}

@@ -36,6 +36,9 @@ type consumingOutput interface {
 // openConsumed returns what an output has consumed.
 func openConsumed(ctx context.Context, loc plan.Location) (consumed.Output, error) {
 	if path, ok := pathOf(loc); ok && !loc.ByManifest { // then only that protocol knows which files count
+		if err := CheckNothingLost(ctx, path); err != nil {
+			return consumed.Output{}, fmt.Errorf("output %s: %w", path, err)
+		}
 		loc.ByManifest = hasManifestLeftovers(path)
 	}
 	if o, err := storeOutput("list", loc); err != nil {

@@ -104,6 +104,9 @@ func fillStaging(dir, path string, loc plan.Location, process string) error {
 // prepare makes the directory for the staging directory of an output. It returns an error if the output's path holds something
 // that the job may not change.
 func prepare(path string, loc plan.Location) error {
+	if err := CheckNothingLost(context.Background(), path); err != nil {
+		return fmt.Errorf("output %s: %w", path, err)
+	}
 	if err := clearManifestLeftovers(path, loc); err != nil {
 		return err
 	}

@@ -30,6 +30,10 @@ type ManifestOutput interface {
 	ReadQuarantine(context.Context, io.Writer, plan.Part) error
 	// Probe returns an error unless the file system can make the protocol's conditional writes.
 	Probe(context.Context) error
+	// Settle ends the conditional writes of dead processes, and restores the files that these have hidden.
+	Settle(context.Context) error
+	// Clear removes what earlier jobs have left, also their tombstones. If one is running, it returns a ReservedError.
+	Clear() error
 }
 
 // openManifestOutput is nil unless the program links package dirclient, which this one can't import.
@@ -91,7 +95,12 @@ func (o *manifestOutput) checkDirectory() error {
 		return fmt.Errorf("output %s: %w", o.path, err)
 	}
 	reason := whyNotSwappable(o.path, info)
+	if reason == "" {
+		reason, err = foreignStaged(o.path)
+	}
 	switch {
+	case err != nil:
+		return fmt.Errorf("output %s: look at what is there: %w", o.path, err)
 	case reason == "":
 		return nil
 	case o.mode == plan.Create:
@@ -106,6 +115,9 @@ func (o *manifestOutput) Reserve(shared bool) error {
 	synced := existingAbove(parent)
 	if err := o.checkDirectory(); err != nil {
 		return err
+	}
+	if err := CheckNothingLost(context.Background(), o.path); err != nil {
+		return fmt.Errorf("output %s: %w", o.path, err)
 	}
 	if err := vfs.MkdirAll(parent, 0o777); err != nil {
 		return fmt.Errorf("output %s: make its parent directory: %w", o.path, err)
@@ -209,7 +221,7 @@ func (o *manifestOutput) orNotVisible(err error) error {
 	if !errors.Is(err, ErrNotStaged) {
 		return err
 	}
-	if _, missing := vfs.Lstat(o.path); isMissing(missing) {
+	if _, missing := lstatCurrent(o.path, o.path); isMissing(missing) {
 		return fault.OfMachine(fmt.Errorf("%w; or the output %w", err, ErrNotVisible))
 	}
 	return err

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"fletch/internal/files/manifest"
@@ -23,34 +22,45 @@ func manifestReservation(dir string) string {
 	return filepath.Join(dir, manifest.StagingName, manifest.ReservationName)
 }
 
-// readStaging lists the staging directory of such an output. It opens the output first, so that NFS checks its cache.
+// readStaging lists the staging directory of such an output.
 func readStaging(dir string) ([]fs.DirEntry, error) {
-	opened, err := vfs.Open(dir)
-	if err != nil {
-		return nil, err
-	}
-	defer opened.Close()
-	vfs.Revalidate(opened)
+	refresh(dir, dir)
 	return vfs.ReadDir(filepath.Join(dir, manifest.StagingName))
 }
 
-// hasManifestLeftovers reports whether a commit by manifest is in progress, or has left something. Spark and Hadoop
-// have a staging directory of the same name.
+// hasManifestLeftovers reports whether a commit by manifest is in progress, or has left something.
 func hasManifestLeftovers(dir string) bool {
-	entries, err := vfs.ReadDir(filepath.Join(dir, manifest.StagingName))
-	isOurs := func(e fs.DirEntry) bool {
-		return strings.HasPrefix(e.Name(), manifest.ReservationName) ||
-			slices.Contains([]string{manifest.UploadsName, manifest.TurnsName, manifest.MadeName}, e.Name())
-	}
+	entries, err := readStaging(dir)
+	isOurs := func(e fs.DirEntry) bool { return manifest.IsStagedName(e.Name()) }
 	return err == nil && (len(entries) == 0 || slices.ContainsFunc(entries, isOurs))
 }
 
-// reservedByManifest returns a job's view of an output that a commit by manifest has reserved, or else nil.
+// foreignStaged describes the first entry of the staging directory that is another program's. It returns an empty
+// string if there is none.
+func foreignStaged(dir string) (reason string, _ error) {
+	entries, err := readStaging(dir)
+	if err != nil && !isMissing(err) {
+		return "", err
+	}
+	for _, e := range entries {
+		if e.IsDir() && !manifest.IsStagedName(e.Name()) { // the protocol refuses files, but can't see directories
+			return notOfOutput(filepath.Join(dir, manifest.StagingName, e.Name())), nil
+		}
+	}
+	return "", nil
+}
+
+// reservedByManifest returns a job's view of an output that a commit by manifest may have reserved, or else nil.
 func reservedByManifest(jobID, path string) (*manifestOutput, error) {
-	if _, err := vfs.Lstat(manifestReservation(path)); isUnseen(err) {
-		return nil, nil
-	} else if err != nil {
+	entries, err := readStaging(path)
+	if err != nil && !isUnseen(err) {
 		return nil, ofMachine(fmt.Errorf("output %s: %w", path, err))
+	}
+	mayBeReserved := func(e fs.DirEntry) bool { // the reservation itself may be hidden
+		return e.Name() == manifest.ReservationName || manifest.IsRecordsName(e.Name()) || e.Name() == manifest.TurnsName
+	}
+	if !slices.ContainsFunc(entries, mayBeReserved) {
+		return nil, nil
 	}
 	return newManifestOutput(jobID, path, plan.Location{Path: path})
 }
@@ -64,7 +74,7 @@ func asStaged(jobID string, loc plan.Location) (plan.Location, error) {
 	}
 	if loc.ByManifest {
 		for _, s := range []*staging{processStaging(path, jobID), reservationOf(path, jobID)} {
-			if _, err := vfs.Lstat(s.dir); err == nil {
+			if _, err := lstatCurrent(path, s.dir); err == nil {
 				loc.ByManifest = false
 			}
 		}
@@ -81,6 +91,7 @@ func asStaged(jobID string, loc plan.Location) (plan.Location, error) {
 
 // clearManifestLeftovers lets a job that swaps follow one that has died while it committed by manifest. It begins and
 // aborts a job of that kind, which cleans up after all earlier ones. If one is running, the error is a ReservedError.
+// The tombstones can go, because a late part would land in the directory that the swap takes away.
 func clearManifestLeftovers(path string, loc plan.Location) error {
 	if !hasManifestLeftovers(path) {
 		return nil
@@ -90,8 +101,5 @@ func clearManifestLeftovers(path string, loc plan.Location) error {
 	if err != nil {
 		return err
 	}
-	if err := o.ManifestOutput.Reserve(false); err != nil {
-		return err
-	}
-	return o.Abort()
+	return o.Clear()
 }

@@ -101,13 +101,17 @@ func unexpectedAmong(entries []fs.DirEntry, path string, mode plan.Mode) (reason
 				return reason, err
 			}
 		case e.Name() == manifest.StagingName && hasManifestLeftovers(path):
-			return "a job with sink.CommitByManifest is writing it, or has not finished: wait until that job ends, " +
-				"or give this one the option too", nil
+			return "a job with sink.CommitByManifest has begun it meanwhile: run this job again when that one has " +
+				"ended, or give this one the option too", nil
 		case !e.Type().IsRegular(), mode == plan.Replace && !manifest.IsReplaceable(e.Name()):
-			return inner + " is not part of an output: move it away or choose another output", nil
+			return notOfOutput(inner), nil
 		}
 	}
 	return "", nil
+}
+
+func notOfOutput(path string) string {
+	return path + " is not part of an output: move it away or choose another output"
 }
 
 // identity distinguishes a directory from others that had its name before, or get it later. It is the same on all

@@ -127,7 +127,7 @@ func SeesStaged(jobID, dir string, byManifest bool) bool {
 	if byManifest {
 		staged = manifestReservation(dir)
 	}
-	_, err := vfs.Lstat(staged)
+	_, err := lstatCurrent(dir, staged)
 	return err == nil
 }
 

@@ -53,6 +53,7 @@ func (o *output) cleanFrom(ctx context.Context, s *survey) (err error) {
 	// Only its own process creates the reservation of a sole job, and only once. So if it is still there after the commit, no other job has
 	// changed the manifest since.
 	alone := s != nil && o.sole.Load() && o.checkHolder(s.holder) == nil
+	committed := s != nil
 	if s == nil {
 		s, err = o.survey(ctx)
 	}
@@ -91,8 +92,10 @@ func (o *output) cleanFrom(ctx context.Context, s *survey) (err error) {
 	if reserved { // the process of another job may have found this reservation
 		mode = holder.Mode
 	}
-	replaced := reserved && mode == plan.Replace && m.Job == o.jobID
-	left := orphanedParts(there, m, reserved, replaced)
+	// A file system can lose the reservation. The job's records then show that no clean-up has ended.
+	owns := reserved || committed && o.name.isPath() && holder.Job == "" && m.Job == o.jobID && len(there.staged) > 0
+	replaced := owns && mode == plan.Replace && m.Job == o.jobID
+	left := orphanedParts(there, m, owns, replaced)
 	mayLand := holder.Aborted || reserved && o.evicts // even a dead process may have a request on its way
 	aborted := mayLand && !o.isPublished(m) && (len(left) > 0 || holder.Empty)
 	if aborted && version != "" {
@@ -109,7 +112,8 @@ func (o *output) cleanFrom(ctx context.Context, s *survey) (err error) {
 	for _, f := range there.staged {
 		staged = append(staged, f.Key)
 	}
-	if alone && len(there.others) == 0 { // the records name only this job, and so does the reservation
+	// The records name only this job, and so does the reservation, unless a file system loses it.
+	if alone && len(there.others) == 0 && !o.name.isPath() {
 		left, staged = append(left, staged...), nil
 	}
 	if version == "" {

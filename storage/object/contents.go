@@ -35,7 +35,11 @@ func (o *output) list(ctx context.Context, enough func(contents) bool) (contents
 		name := ""
 		for _, f := range page.Objects {
 			name = strings.TrimPrefix(f.Key, o.key(""))
-			c.add(name, f, o.jobID)
+			if o.isForeign(name) {
+				c.files[name] = f
+			} else {
+				c.add(name, f, o)
+			}
 		}
 		if page.Next == "" || enough != nil && name > stagingName+"~" && enough(c) {
 			return c, nil
@@ -44,7 +48,7 @@ func (o *output) list(ctx context.Context, enough func(contents) bool) (contents
 	}
 }
 
-func (c *contents) add(name string, f Object, own string) {
+func (c *contents) add(name string, f Object, o *output) {
 	below, isStaged := strings.CutPrefix(name, stagingName)
 	job, part, ofJob := strings.Cut(below, "/")
 	switch {
@@ -54,9 +58,9 @@ func (c *contents) add(name string, f Object, own string) {
 	case !ofJob && strings.HasPrefix(below, probePrefix):
 		c.others = append(c.others, f.Key)
 	case !ofJob && strings.HasPrefix(name, tombstoneName):
-		c.addTombstone(f)
+		c.addTombstone(f, o.clears)
 	case !ofJob: // the reservation
-	case job == own:
+	case job == o.jobID:
 		c.staged[part] = f
 	default:
 		c.jobs[job] = true
@@ -64,7 +68,7 @@ func (c *contents) add(name string, f Object, own string) {
 	}
 }
 
-func (c *contents) addTombstone(f Object) {
+func (c *contents) addTombstone(f Object, expire bool) {
 	t, ok := parseTombstone(f)
 	if !ok {
 		return
@@ -72,7 +76,7 @@ func (c *contents) addTombstone(f Object) {
 	if t.active {
 		c.jobs[t.job] = true
 	}
-	if time.Since(t.created) > tombstoneTime {
+	if expire || time.Since(t.created) > tombstoneTime {
 		c.others = append(c.others, f.Key)
 	} else {
 		c.tombstones = append(c.tombstones, t)
@@ -145,6 +149,7 @@ func (o *output) vacant(ctx context.Context) (m manifest.Manifest, version strin
 func (o *output) check(c contents, named map[string]bool) error {
 	const verb = "output %s exists, and the job may not %s it: %s"
 	there := false
+	_, complete := c.files[manifestName]
 	for _, name := range slices.Sorted(maps.Keys(c.files)) {
 		if manifest.IsPage(name) || c.isOrphan(name, named) {
 			continue
@@ -155,9 +160,12 @@ func (o *output) check(c contents, named map[string]bool) error {
 			return manifest.Exists(o.name.String())
 		case !inColumns(path.Dir(name)), o.loc.Mode == plan.Replace && !manifest.IsReplaceable(path.Base(name)):
 			return retry.Permanentf(verb, o.name, verbs[o.loc.Mode], o.name.with(o.key(name)).String()+" is not part of an output: move it away or choose another output")
+		case o.name.isPath() && !complete && !named[name] && manifest.IsAttemptPart(path.Base(name)):
+			return retry.Permanentf(verb, o.name, verbs[o.loc.Mode],
+				"it has the part "+name+", but has lost its "+manifestName+": "+manifest.LostAdvice)
 		}
 	}
-	if _, complete := c.files[manifestName]; there && !complete && o.loc.Mode == plan.Replace {
+	if there && !complete && o.loc.Mode == plan.Replace {
 		return retry.Permanentf(verb, o.name, verbs[o.loc.Mode], "it has no file "+manifestName+", so it is not the output of a job: remove it or choose another output")
 	}
 	return nil

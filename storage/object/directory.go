@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"regexp"
+	"strings"
 
 	"fletch/engine/plan"
+	"fletch/internal/files/manifest"
 	"fletch/storage"
 )
 
@@ -65,6 +68,32 @@ type directory struct {
 }
 
 func (d directory) Probe(ctx context.Context) error { return d.wrap(d.files.Probe(ctx)) }
+
+func (d directory) Settle(ctx context.Context) error { return d.wrap(d.files.Settle(ctx)) }
+
+func (d directory) Clear() error {
+	d.clears = true
+	if err := d.Reserve(false); err != nil {
+		return err
+	}
+	return d.Abort()
+}
+
+// recordForm matches the names in the directory of a job's records.
+var recordForm = regexp.MustCompile(`^(` + beatName + `|quarantine-[0-9a-f]+|[^/]+\.[0-9]{5,})$`)
+
+// isForeign reports whether another program has staged a file in a directory, as Spark does under the same name.
+func (o *output) isForeign(name string) bool {
+	below, isStaged := strings.CutPrefix(name, stagingName)
+	if !isStaged || !o.name.isPath() {
+		return false
+	}
+	job, record, ofJob := strings.Cut(below, "/")
+	if !ofJob {
+		return !manifest.IsStagedName(below) && !strings.HasPrefix(below, probePrefix)
+	}
+	return job != o.jobID && (!manifest.IsRecordsName(job) || !recordForm.MatchString(record))
+}
 
 // streamed is the uploader of a FileClient.
 type streamed struct {

@@ -27,6 +27,7 @@ type output struct {
 	token  string      // tells this value from those of the job's other processes
 	inline int64       // the size of the largest file that needs no upload
 	evicts bool        // it belongs to another job, and so must leave a pinned reservation alone
+	clears bool        // its clean-up also removes the tombstones that have not expired
 	ended  atomic.Bool // this process has published or aborted it
 	sole   atomic.Bool // it was reserved through this value, and nothing else publishes it
 	seen   sync.Map    // the small objects that it has read or written, by their keys: a content each
@@ -141,6 +142,11 @@ func stagedName(attempt string, partition int) string {
 // readManifest returns the manifest of the output and its version, which is empty if there is none.
 func (o *output) readManifest(ctx context.Context) (m manifest.Manifest, version string, err error) {
 	text, version, err := o.read(ctx, o.key(manifestName))
+	if errors.Is(err, ErrNotFound) && o.name.isPath() {
+		if err = storage.CheckNothingLost(ctx, o.name.bucket); err == nil { // it may be back by now
+			text, version, err = o.read(ctx, o.key(manifestName))
+		}
+	}
 	if errors.Is(err, ErrNotFound) {
 		o.seen.Store(o.key(manifestName), content{})
 		return manifest.Manifest{}, "", nil

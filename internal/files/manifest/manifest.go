@@ -80,6 +80,12 @@ func Parse(text []byte) (m Manifest) {
 	return m
 }
 
+// Beginning is how the text of every manifest begins.
+const Beginning = "{\n  \"job\": "
+
+// LostAdvice says what to do about an output that has lost its manifest.
+const LostAdvice = "restore that file from a backup, or move the output away and write it again"
+
 // Encode returns the text of the manifest.
 func (m Manifest) Encode() []byte {
 	text, err := json.MarshalIndent(m, "", "  ")

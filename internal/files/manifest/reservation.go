@@ -3,6 +3,7 @@ package manifest
 import (
 	"path"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -25,6 +26,23 @@ const (
 	// MadeName is an empty directory. It says that a job has made the output's directory, and not the user.
 	MadeName = ".made"
 )
+
+// ReservationBeginning is how the text of every reservation begins.
+const ReservationBeginning = `{"job":`
+
+// recordsForm matches the ID of an output: that of its job, a dash and a number.
+var recordsForm = regexp.MustCompile(`^[^./][^/]*-[0-9]+$`)
+
+// IsRecordsName reports whether a name in the staging directory can be that of the directory with a job's records.
+func IsRecordsName(name string) bool { return recordsForm.MatchString(name) }
+
+// IsStagedName reports whether Fletch makes such a name in the staging directory of an output on a file system. Spark
+// and Hadoop use that directory too.
+func IsStagedName(name string) bool {
+	_, _, isTombstone := ParseTombstone(name)
+	return isTombstone || IsRecordsName(name) ||
+		slices.Contains([]string{ReservationName, UploadsName, TurnsName, MadeName}, name)
+}
 
 // Reservation is what readers need to know about the job that is writing an output.
 type Reservation struct {

@@ -46,6 +46,11 @@ func findMount(table, path string) (found Mount) {
 	return found
 }
 
+// IsHidden reports whether NFS or FUSE keeps a removed file under a name, because a process has it open.
+func IsHidden(name string) bool {
+	return strings.HasPrefix(name, ".nfs") || strings.HasPrefix(name, ".fuse_hidden")
+}
+
 // Revalidate drops what this machine has cached of an open file if another one has changed it. NFS does that when a
 // file is opened. FUSE keeps the size for a while, and would cut off a file that was replaced by a longer one.
 func Revalidate(f File) {

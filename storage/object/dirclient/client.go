@@ -19,6 +19,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -46,6 +47,7 @@ type Client struct {
 	turns   string
 
 	spellings vfs.Spellings // of the directories of completed uploads
+	mountFits atomic.Bool   // see checkMount
 }
 
 // New returns the client for a directory. It makes that when it first writes, but not its parent.

@@ -87,11 +87,12 @@ func (c *Client) prune(dir string) {
 	}
 }
 
-// tidy removes the staging directory if it has no files, and then an empty root that a client has made. What it can't
-// remove does no harm.
+// tidy removes the staging directory if it has no files and no other program uses it, and then an empty root that a
+// client has made. What it can't remove does no harm.
 func (c *Client) tidy() {
 	entries, err := vfs.ReadDir(c.staging)
-	if err != nil || !removeEmpty(c.staging, entries) {
+	isForeign := func(e fs.DirEntry) bool { return !manifest.IsStagedName(e.Name()) }
+	if err != nil || slices.ContainsFunc(entries, isForeign) || !removeEmpty(c.staging, entries) {
 		return
 	}
 	changed := c.root

@@ -14,11 +14,6 @@ import (
 	"fletch/storage/object"
 )
 
-// isHidden reports whether NFS or FUSE keeps a removed file under a name, because a process has it open.
-func isHidden(name string) bool {
-	return strings.HasPrefix(name, ".nfs") || strings.HasPrefix(name, ".fuse_hidden")
-}
-
 // List implements object.Client. A version would cost a read of each file, so only the quarantine has one. It is the
 // only listed file that the protocol reads and also replaces.
 func (c *Client) List(ctx context.Context, prefix string, from object.Cursor) (page object.Page, _ error) {
@@ -56,7 +51,7 @@ func (c *Client) list(ctx context.Context, found []object.Object, key, start str
 	}
 	for _, e := range entries {
 		switch below := key + e.Name(); {
-		case !strings.HasPrefix(e.Name(), start), isHidden(e.Name()):
+		case !strings.HasPrefix(e.Name(), start), vfs.IsHidden(e.Name()):
 		case !e.IsDir():
 			found, err = c.appendFile(found, dir, e, below)
 		case c.path(below) != c.uploads && c.path(below) != c.turns:

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/object/retry"
 )
@@ -24,15 +25,24 @@ func unfit(lack string, cause error) error {
 	return retry.Permanentf("%w", err)
 }
 
-// Probe implements object.FileClient. One machine can't observe whether it would see the changes of another at once, so
-// it also refuses the mounts that are known to hide them.
+// Probe implements object.FileClient.
 func (c *Client) Probe(ctx context.Context) error {
-	if option := cachingOption(vfs.MountOf(c.root)); option != "" {
-		return retry.Permanentf("%w, because %s hides the changes of other machines, so that commits could be lost: "+
-			"mount it in another way, or choose another output", errUnfit, option)
-	}
 	defer c.tidy()
 	return persist(ctx, func() error { return c.inTurn(ctx, probe) })
+}
+
+// checkMount refuses the mounts that are known to hide the changes of other machines, which no probe can observe. Each
+// client checks before it lists, deletes or takes a turn, because any machine may commit or abort a job.
+func (c *Client) checkMount() error {
+	if c.mountFits.Load() {
+		return nil
+	}
+	if option := cachingOption(vfs.MountOf(filepath.Dir(c.root))); option != "" { // the root may not exist yet
+		return fault.OfMachine(retry.Permanentf("%w, because %s hides the changes of other machines, so that "+
+			"commits could be lost: mount it in another way, or choose another output", errUnfit, option))
+	}
+	c.mountFits.Store(true)
+	return nil
 }
 
 // cachingOption returns the setting with which a mount answers from its cache even when a file is opened, if any.

@@ -25,7 +25,8 @@ import (
 //
 // If a process has a file open, NFS and FUSE replace it in two steps: they first rename it to a hidden name. The second
 // step fails if the turn has ended, or the machine has crashed. So a turn also has a link to the old file, and whoever
-// ends it gives that its name back.
+// ends it gives that its name back. If both steps begin only after the turn has ended, the file stays hidden and has no
+// backup: see storage.CheckNothingLost.
 const (
 	nextName    = "next"    // the new file
 	stoppedName = "stopped" // the same, once it can't be installed any more
@@ -34,8 +35,8 @@ const (
 	deletedName = "deleted" // the file that DeleteVersion has taken away
 )
 
-// turnPatience is how long a turn may last. It bounds the delay that a dead or stalled process causes. Safety does not
-// depend on it.
+// turnPatience is how long a turn may last. It bounds the delay that a dead or stalled process causes. No write
+// succeeds wrongly if a turn is ended early, but on NFS and FUSE its rename may still hide the old file.
 const turnPatience = time.Second
 
 // maxKeyBytes limits how much of keyName is read.
@@ -43,6 +44,9 @@ const maxKeyBytes = 4 << 10
 
 // inTurn takes the first two steps, and lets act take the others.
 func (c *Client) inTurn(ctx context.Context, act func(turn string) error) error {
+	if err := c.checkMount(); err != nil {
+		return err
+	}
 	id := newID()
 	turn := filepath.Join(c.turns, id)
 	var turns []string

@@ -37,6 +37,9 @@ func (c *Client) Put(ctx context.Context, key string, content []byte, when objec
 
 // Settle implements object.FileClient.
 func (c *Client) Settle(ctx context.Context) error {
+	if err := c.checkMount(); err != nil {
+		return err
+	}
 	return persist(ctx, func() error {
 		if err := c.refresh(c.turns); err != nil {
 			return err
