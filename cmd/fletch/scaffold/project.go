@@ -111,7 +111,7 @@ func modulesBelow(top string) (modules []*goModule, err error) {
 				modules = append(modules, m)
 			}
 		}
-		return nil
+		return nil //nolint:nilerr // see above
 	})
 	return modules, err
 }

@@ -21,8 +21,10 @@ const (
 	// TombstonePrefix is followed by the Unix time, a dash and a job. If that file is not empty, the job's parts count
 	// only if the manifest names them.
 	TombstonePrefix = ReservationName + "-late-"
-	// UploadsName and TurnsName are directories with unfinished writes. Only a file system has them.
-	UploadsName, TurnsName = ".uploads", ".turns"
+	// UploadsName is a directory with unfinished files. Only a file system has it.
+	UploadsName = ".uploads"
+	// TurnsName is the same for conditional writes that are under way.
+	TurnsName = ".turns"
 	// MadeName is an empty directory. It says that a job has made the output's directory, and not the user.
 	MadeName = ".made"
 )

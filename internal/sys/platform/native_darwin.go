@@ -8,8 +8,10 @@ import (
 )
 
 const (
-	// RenameNoReplace and RenameExchange are the flags of RenameAt.
-	RenameNoReplace, RenameExchange = unix.RENAME_EXCL, unix.RENAME_SWAP
+	// RenameNoReplace makes RenameAt fail if the new name is taken.
+	RenameNoReplace = unix.RENAME_EXCL
+	// RenameExchange makes it swap the two names.
+	RenameExchange = unix.RENAME_SWAP
 
 	noExecFlag, readOnlyFlag = unix.MNT_NOEXEC, unix.MNT_RDONLY
 	unreadRequest            = 0x4004667f // FIONREAD

@@ -7,8 +7,10 @@ import (
 )
 
 const (
-	// RenameNoReplace and RenameExchange are the flags of RenameAt.
-	RenameNoReplace, RenameExchange = unix.RENAME_NOREPLACE, unix.RENAME_EXCHANGE
+	// RenameNoReplace makes RenameAt fail if the new name is taken.
+	RenameNoReplace = unix.RENAME_NOREPLACE
+	// RenameExchange makes it swap the two names.
+	RenameExchange = unix.RENAME_EXCHANGE
 
 	noExecFlag, readOnlyFlag = unix.ST_NOEXEC, unix.ST_RDONLY
 	unreadRequest            = unix.TIOCINQ

@@ -16,7 +16,6 @@ func Lstat(path string) (fs.FileInfo, error) { return current().Lstat(path) }
 // Readlink calls FS.Readlink.
 func Readlink(path string) (string, error) { return current().Readlink(path) }
 
-
 // Access calls FS.Access.
 func Access(path string, mode uint32) error { return current().Access(path, mode) }
 

@@ -76,7 +76,7 @@ func atEachCall(t *testing.T, ch change, fault func(scene, memfs.Call, func() er
 			if ch.from != "" {
 				must(t, write(s.client, "", ch.from))
 			}
-			_, s.version, _ = load(s.client) //nolint:errcheck // the change fails then
+			_, s.version, _ = load(s.client) // after an error, the change fails
 			calls := 0
 			restore := vfs.Use(s.disk.Process(func(c memfs.Call, perform func() error) error {
 				if calls++; calls-1 != at {
@@ -140,7 +140,7 @@ func TestWhatIsSeenIsDurable(t *testing.T) {
 func TestErrorsOfNFS(t *testing.T) {
 	repeated := func(_ scene, c memfs.Call, perform func() error) error {
 		if slices.Contains([]string{"link", "rename", "mkdir", "rmdir", "remove"}, c.Name) {
-			perform() //nolint:errcheck // this answer is lost
+			perform() // this answer is lost
 		}
 		return perform()
 	}
