@@ -12,6 +12,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/auth/mask"
+	_ "fletch/internal/commit/dirclient" // commits outputs by manifest
 	"fletch/internal/commit/steps"
 	"fletch/internal/control/planlog"
 	"fletch/internal/coord/backoff"
@@ -20,7 +21,6 @@ import (
 	"fletch/internal/text/terminal"
 	"fletch/master/state"
 	"fletch/storage"
-	_ "fletch/storage/object/dirclient" // commits outputs by manifest
 )
 
 // ownFiles makes a job's outputs of files belong to this process. The map gets each of them, by sink, when it has begun. The part for standard

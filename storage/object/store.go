@@ -6,8 +6,8 @@ import (
 	"net/url"
 	"sync"
 
+	"fletch/internal/diag/traffic"
 	"fletch/storage"
-	"fletch/storage/object/traffic"
 )
 
 // Open returns a client for a bucket. It does not talk to the store yet.

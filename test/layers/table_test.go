@@ -56,7 +56,7 @@ var bans = []ban{
 	// A job links only what it uses.
 	{"every job links it", "local shuffle$ storage$ storage/content worker/internal", "net google.golang.org/grpc github.com/hashicorp/raft"},
 	{"it links TLS", inEveryJob, "fletch/internal/auth/trust fletch/internal/auth/catalogcreds fletch/internal/sys/kube"},
-	{optional, "client internal worker/internal", "fletch/storage -fletch/storage$ fletch/shuffle"},
+	{optional, "client internal worker/internal", stores + " fletch/shuffle"},
 	{optional, "engine connector/postgres", "fletch/local"},
 	{optional, "* -engine/agg/sketch " + jobs, "fletch/engine/agg/sketch github.com/axiomhq github.com/DataDog"},
 	{optional, "* -connector/postgres " + jobs, "fletch/connector/postgres github.com/jackc"},
@@ -70,6 +70,9 @@ const (
 	jobs   = "-examples -bench"
 	oracle = "test/runsim/internal/oracle" // it must share no mistake with the code that it judges, nor may its tests
 	pure   = "master/state master/schedule master/lead internal/control/planlog"
+
+	// Every job links the protocol of stores, because it also commits outputs on file systems.
+	stores = "fletch/storage -fletch/storage$ -fletch/storage/object$ -fletch/storage/object/retry"
 
 	inEveryJob = "engine local shuffle$ storage$ storage/content worker/attempt worker/internal internal"
 

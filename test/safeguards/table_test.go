@@ -242,11 +242,11 @@ var table = []file{
 	{"storage/object/upload.go", []safeguard{
 		{"a part that is committed after the end of its job", `return «held()»`, "nil", "TestLateAttempt"},
 	}},
-	{"storage/object/dirclient/turn.go", []safeguard{
+	{"internal/commit/dirclient/turn.go", []safeguard{
 		{"another writer's turn", `alone := «slices.Equal(turns, []string{id})»`, "turns != nil", "TestStalledWriter"},
 		{"a file that NFS has hidden", `«has(stoppedName)» && has(backupName)`, "false", "TestHalfOfARename"},
 	}},
-	{"storage/object/dirclient/read.go", []safeguard{
+	{"internal/commit/dirclient/read.go", []safeguard{
 		{"a name that is not synced yet", `«c.sync(filepath.Dir(c.path(key)))»`, "error(nil)", "TestWhatIsSeenIsDurable"},
 		{"a cached lookup", `«c.refresh(filepath.Dir(c.path(key)))»`, "error(nil)", "TestCachedAbsence"},
 	}},

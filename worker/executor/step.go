@@ -16,11 +16,11 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/commit/decide"
+	_ "fletch/internal/commit/dirclient" // commits outputs by manifest
 	"fletch/internal/commit/steps"
 	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
 	"fletch/storage"
-	_ "fletch/storage/object/dirclient" // commits outputs by manifest
 	"fletch/worker/confine"
 )
 

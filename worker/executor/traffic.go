@@ -7,8 +7,8 @@ import (
 
 	"fletch/api"
 	"fletch/internal/diag/outage"
+	stores "fletch/internal/diag/traffic"
 	"fletch/storage"
-	stores "fletch/storage/object/traffic"
 )
 
 // traffic is what the agent knows of the executor's traffic.

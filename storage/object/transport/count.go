@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 
 	"fletch/internal/diag/outage"
+	"fletch/internal/diag/traffic"
 	"fletch/storage/object/retry"
-	"fletch/storage/object/traffic"
 )
 
 // counting counts what passes through it, records it for package outage, and marks the errors of hosts that have never answered.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"fletch/internal/coord/backoff"
+	"fletch/internal/diag/traffic"
 	"fletch/storage/object/retry"
-	"fletch/storage/object/traffic"
 )
 
 // reply waits, and then sends a response.

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"fletch/internal/diag/outage"
+	"fletch/internal/diag/traffic"
 	"fletch/storage/object/retry"
-	"fletch/storage/object/traffic"
 )
 
 // TestOutage looks at a request after five seconds, and after it was cancelled.

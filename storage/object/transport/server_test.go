@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"fletch/storage/object/traffic"
+	"fletch/internal/diag/traffic"
 )
 
 // server answers one request on each connection, in a bubble.

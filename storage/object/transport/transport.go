@@ -10,8 +10,8 @@ import (
 	"net/http"
 	"time"
 
+	"fletch/internal/diag/traffic"
 	"fletch/storage/object/retry"
-	"fletch/storage/object/traffic"
 )
 
 const (

@@ -16,8 +16,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"fletch/internal/diag/traffic"
 	"fletch/storage/object/retry"
-	"fletch/storage/object/traffic"
 	"fletch/test/loopback"
 )
 

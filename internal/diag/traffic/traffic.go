@@ -1,5 +1,5 @@
 // Package traffic counts what this process exchanges with object stores. It is apart from package transport, which
-// does the counting, so that reading the counts links no network code. This package is not an API.
+// does the counting, so that reading the counts links no network code.
 package traffic
 
 import (

@@ -16,10 +16,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"fletch/internal/commit/dirclient"
 	"fletch/internal/sys/vfs"
 	"fletch/internal/sys/vfs/memfs"
 	"fletch/storage/object"
-	"fletch/storage/object/dirclient"
 )
 
 const key = "dir/key"

@@ -8,7 +8,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"fletch/storage/object/dirclient"
+	"fletch/internal/commit/dirclient"
 	"fletch/storage/object/objecttest"
 	"fletch/storage/storagetest"
 )
