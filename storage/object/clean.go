@@ -60,16 +60,8 @@ func (o *output) cleanFrom(ctx context.Context, s *survey) (err error) {
 	if err = cmp.Or(s.unlisted, err); err != nil {
 		return err
 	}
-	there, holder, reserved, read := s.contents, s.holder, s.holder.Job == o.jobID, o.readManifest
-	if alone {
-		read = o.recallManifest
-	}
-	m, version, err := read(ctx)
-	if err == nil && reserved && holder.Decided != nil && version == "" {
-		if err = o.finishDecided(ctx, holder); err == nil {
-			m, version, err = o.readManifest(ctx)
-		}
-	}
+	there, holder, reserved := s.contents, s.holder, s.holder.Job == o.jobID
+	m, version, err := o.decidedManifest(ctx, holder, alone)
 	if err != nil {
 		return err
 	}
@@ -142,6 +134,22 @@ func (o *output) cleanFrom(ctx context.Context, s *survey) (err error) {
 		return o.client.DeleteVersion(ctx, o.key(reservedName), s.version)
 	}
 	return o.release(ctx)
+}
+
+// decidedManifest returns the manifest and its version, after it has finished a first commit that this job has decided.
+func (o *output) decidedManifest(ctx context.Context, holder reserved, alone bool) (manifest.Manifest, string, error) {
+	read := o.readManifest
+	if alone {
+		read = o.recallManifest
+	}
+	m, version, err := read(ctx)
+	if err != nil || holder.Job != o.jobID || holder.Decided == nil || version != "" {
+		return m, version, err
+	}
+	if err := o.finishDecided(ctx, holder); err != nil {
+		return m, version, err
+	}
+	return o.readManifest(ctx)
 }
 
 // release removes the job's reservation.
