@@ -122,7 +122,8 @@ func tidy(ctx context.Context, tool *source.Tool, dir, version string) error {
 
 // findsImports reports whether the go tool finds all packages that the module in a directory imports.
 func findsImports(ctx context.Context, tool *source.Tool, dir string) bool {
-	_, err := tool.Run(ctx, dir, "list", "-deps", "-test", "./...")
+	// Otherwise the go tool also fails if git refuses the repository, as it does in a container of another user.
+	_, err := tool.Run(ctx, dir, "list", "-buildvcs=false", "-deps", "-test", "./...")
 	return err == nil
 }
 
