@@ -26,6 +26,7 @@ var safeguardOff = os.Getenv("` + variable + `")
 // its safeguards. It returns the overlay's file, for go build.
 func overlay(root, dir string, table []file) (string, error) {
 	files := map[string]string{} // name in the repository -> text
+	var outdated error
 	for _, f := range table {
 		b, err := os.ReadFile(filepath.Join(root, f.name))
 		if err != nil {
@@ -34,11 +35,17 @@ func overlay(root, dir string, table []file) (string, error) {
 		text := string(b)
 		files[filepath.Join(filepath.Dir(f.name), "safeguard_off.go")] = fmt.Sprintf(switches, packageOf(text))
 		for _, s := range f.safeguards {
-			if text, err = s.insert(text, f.id(&s)); err != nil {
-				return "", fmt.Errorf("%s: %w", f.id(&s), err)
+			switched, err := s.insert(text, f.id(&s))
+			if err != nil {
+				outdated = errors.Join(outdated, fmt.Errorf("%s: %w", f.id(&s), err))
+				continue
 			}
+			text = switched
 		}
 		files[f.name] = text
+	}
+	if outdated != nil {
+		return "", outdated
 	}
 	replace := map[string]string{}
 	for name, text := range files {

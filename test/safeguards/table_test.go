@@ -202,7 +202,7 @@ var table = []file{
 		{"a renewal after the end of its job", `return o.wrap(«o.client.Delete(ctx, key)»)`, "nil", "TestInterleavings/publisher,renewer,clean-up"},
 	}},
 	{"internal/sys/vfs/os_file.go", []safeguard{
-		{"a job that has gone on without the lock", `«mark.Type == unix.F_RDLCK»`, "false", "storage.TestAppendBypassesAScriptsLock"},
+		{"a job that has gone on without the lock", `return «platform.Marked(f.Fd())» }`, "false", "storage.TestAppendBypassesAScriptsLock"},
 	}},
 	{"internal/files/consumed/change.go", []safeguard{
 		{"a list that another job has changed", `case «BaseOf(m) != c.Base» || `, "false", "storage.TestConsumeLosesTheRename"},
@@ -221,7 +221,7 @@ var table = []file{
 	{"storage/previous.go", []safeguard{
 		{"the root of a file system", `if «vfs.IsMountPoint(path)» {`, "false", "TestSwapRefuses"},
 		{"a directory that no job has written", `if «mode == plan.Replace && !complete» {`, "false", "TestSwapRefuses"},
-		{"a file that no job has written", `case !e.Type().IsRegular(), «mode == plan.Replace && !manifest.IsWritten(e.Name())»:`, "false",
+		{"a file that no job has written", `case !e.Type().IsRegular(), «mode == plan.Replace && !manifest.IsReplaceable(e.Name())»:`, "false",
 			"TestSwapRefuses TestReplacesWhatWasThere/a_strange_file"},
 	}},
 	{"storage/object/reserve.go", []safeguard{
@@ -233,7 +233,7 @@ var table = []file{
 	}},
 	{"storage/object/clean.go", []safeguard{
 		{"an abort during a commit without parts", `|| «holder.Empty»)`, "false", "TestInterleavings/owner,evictor,next"},
-		{"an abort during the first commit", `«holder.Decided != nil» && version == ""`, "false", "TestDeathBeforeFirstManifest"},
+		{"an abort during the first commit", `«holder.Decided == nil» || version != ""`, "true", "TestDeathBeforeFirstManifest"},
 		{"the quarantine of a process that died after publishing", `if err := «o.publishQuarantine(ctx, m)»; err != nil {`, "nil", "TestErrorsSayWhatIsPublished"},
 	}},
 	{"storage/object/quarantine.go", []safeguard{
