@@ -243,7 +243,7 @@ var table = []file{
 		{"a part that is committed after the end of its job", `return «held()»`, "nil", "TestLateAttempt"},
 	}},
 	{"internal/commit/dirclient/turn.go", []safeguard{
-		{"another writer's turn", `alone := «slices.Equal(turns, []string{id})»`, "turns != nil", "TestStalledWriter"},
+		{"another writer's turn", `alone := «slices.Equal(turns, []string{id})»`, "true", "TestStalledWriter"},
 		{"a file that NFS has hidden", `«has(stoppedName)» && has(backupName)`, "false", "TestHalfOfARename"},
 	}},
 	{"internal/commit/dirclient/read.go", []safeguard{
