@@ -14,7 +14,7 @@ func GraphOf(g *plan.Graph) *Graph {
 	m.Run = runOf(g.Run)
 	if g.PlanVersion < 2 { // keep the bytes that versions up to 1.9 store for such a graph
 		for _, n := range m.Nodes {
-			if n.Role = 0; n.Sink != nil {
+			if n.Role, n.JoinKeys = 0, nil; n.Sink != nil {
 				n.Sink.Table = false
 			}
 		}
@@ -69,6 +69,9 @@ func nodeOf(n *plan.Node) *Node {
 	if s := n.Sort; s != nil {
 		m.Sort = &Sort{Sample: narrow(s.Sample), Bounds: narrow(s.Bounds), Ranges: narrow(s.Ranges)}
 	}
+	if j := n.MultiJoin; j != nil {
+		m.JoinKeys = Each(j.Keys, func(key plan.InputSet) uint64 { return uint64(key) })
+	}
 	if l := n.Loop; l != nil {
 		m.Loop = &Loop{Rounds: narrow(l.Rounds), Next: narrow(l.Next), Done: narrow(l.Done)}
 	}
@@ -100,6 +103,9 @@ func (c *checker) node(m *Node) plan.Node {
 		Filtered: c.nodes("inputs to filter", m.GetFiltered()),
 		Reduces:  uint8(min(m.GetReduces(), math.MaxUint8)),
 		Needs:    c.needs(m.GetNeeds()),
+	}
+	if keys := m.GetJoinKeys(); len(keys) > 0 && c.count("keys of a join", len(keys), maxNodes) {
+		n.MultiJoin = &plan.MultiJoin{Keys: Each(keys, func(key uint64) plan.InputSet { return plan.InputSet(key) })}
 	}
 	if s := m.GetSource(); s != nil {
 		n.Source = &plan.Input{Items: c.size("a source's items", s.GetItems()), ItemBytes: c.size("an item's size", s.GetItemBytes())}

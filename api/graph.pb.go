@@ -84,7 +84,7 @@ func (x Step_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Step_Kind.Descriptor instead.
 func (Step_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{29, 0}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{30, 0}
 }
 
 type StepResult_Published int32
@@ -136,7 +136,7 @@ func (x StepResult_Published) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StepResult_Published.Descriptor instead.
 func (StepResult_Published) EnumDescriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{30, 0}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{31, 0}
 }
 
 type Graph struct {
@@ -1022,14 +1022,15 @@ type Node struct {
 	Given         []uint64               `protobuf:"fixed64,13,rep,packed,name=given,proto3" json:"given,omitempty"`      // none if masters of an older release have dropped them
 	Filtered      []int32                `protobuf:"varint,14,rep,packed,name=filtered,proto3" json:"filtered,omitempty"` // none for programs before version 1.8, and unless all masters know it
 	Reduces       uint32                 `protobuf:"varint,15,opt,name=reduces,proto3" json:"reduces,omitempty"`
-	Calls         *Calls                 `protobuf:"bytes,16,opt,name=calls,proto3" json:"calls,omitempty"`           // since protocol 2
-	Connector     *Connector             `protobuf:"bytes,17,opt,name=connector,proto3" json:"connector,omitempty"`   // since protocol 2
-	Checkpoint    *Checkpoint            `protobuf:"bytes,18,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"` // since protocol 2
-	Loop          *Loop                  `protobuf:"bytes,19,opt,name=loop,proto3" json:"loop,omitempty"`             // since protocol 2
-	Options       string                 `protobuf:"bytes,20,opt,name=options,proto3" json:"options,omitempty"`       // empty for programs before version 1.8, and unless all masters know it
-	Sort          *Sort                  `protobuf:"bytes,21,opt,name=sort,proto3" json:"sort,omitempty"`             // only with a plan_version
-	Needs         *Needs                 `protobuf:"bytes,22,opt,name=needs,proto3" json:"needs,omitempty"`           // since protocol 3
-	Role          uint32                 `protobuf:"varint,23,opt,name=role,proto3" json:"role,omitempty"`            // plan.Role; since plan_version 2
+	Calls         *Calls                 `protobuf:"bytes,16,opt,name=calls,proto3" json:"calls,omitempty"`                               // since protocol 2
+	Connector     *Connector             `protobuf:"bytes,17,opt,name=connector,proto3" json:"connector,omitempty"`                       // since protocol 2
+	Checkpoint    *Checkpoint            `protobuf:"bytes,18,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`                     // since protocol 2
+	Loop          *Loop                  `protobuf:"bytes,19,opt,name=loop,proto3" json:"loop,omitempty"`                                 // since protocol 2
+	Options       string                 `protobuf:"bytes,20,opt,name=options,proto3" json:"options,omitempty"`                           // empty for programs before version 1.8, and unless all masters know it
+	Sort          *Sort                  `protobuf:"bytes,21,opt,name=sort,proto3" json:"sort,omitempty"`                                 // only with a plan_version
+	Needs         *Needs                 `protobuf:"bytes,22,opt,name=needs,proto3" json:"needs,omitempty"`                               // since protocol 3
+	Role          uint32                 `protobuf:"varint,23,opt,name=role,proto3" json:"role,omitempty"`                                // plan.Role; since plan_version 2
+	JoinKeys      []uint64               `protobuf:"varint,24,rep,packed,name=join_keys,json=joinKeys,proto3" json:"join_keys,omitempty"` // plan.MultiJoin.Keys; since plan_version 2
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1223,6 +1224,13 @@ func (x *Node) GetRole() uint32 {
 		return x.Role
 	}
 	return 0
+}
+
+func (x *Node) GetJoinKeys() []uint64 {
+	if x != nil {
+		return x.JoinKeys
+	}
+	return nil
 }
 
 type Needs struct {
@@ -2187,8 +2195,12 @@ type Stage struct {
 	Seals            bool                   `protobuf:"varint,15,opt,name=seals,proto3" json:"seals,omitempty"`
 	Grain            string                 `protobuf:"bytes,16,opt,name=grain,proto3" json:"grain,omitempty"`
 	Ordinals         int32                  `protobuf:"varint,17,opt,name=ordinals,proto3" json:"ordinals,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Since plan_version 2:
+	JoinOrder     []int32     `protobuf:"varint,18,rep,packed,name=join_order,json=joinOrder,proto3" json:"join_order,omitempty"`
+	Transfers     []*Transfer `protobuf:"bytes,19,rep,name=transfers,proto3" json:"transfers,omitempty"`
+	PausesFilters bool        `protobuf:"varint,20,opt,name=pauses_filters,json=pausesFilters,proto3" json:"pauses_filters,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Stage) Reset() {
@@ -2340,6 +2352,79 @@ func (x *Stage) GetOrdinals() int32 {
 	return 0
 }
 
+func (x *Stage) GetJoinOrder() []int32 {
+	if x != nil {
+		return x.JoinOrder
+	}
+	return nil
+}
+
+func (x *Stage) GetTransfers() []*Transfer {
+	if x != nil {
+		return x.Transfers
+	}
+	return nil
+}
+
+func (x *Stage) GetPausesFilters() bool {
+	if x != nil {
+		return x.PausesFilters
+	}
+	return false
+}
+
+type Transfer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	From          int32                  `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
+	To            int32                  `protobuf:"varint,2,opt,name=to,proto3" json:"to,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Transfer) Reset() {
+	*x = Transfer{}
+	mi := &file_fletch_v1_graph_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Transfer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Transfer) ProtoMessage() {}
+
+func (x *Transfer) ProtoReflect() protoreflect.Message {
+	mi := &file_fletch_v1_graph_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Transfer.ProtoReflect.Descriptor instead.
+func (*Transfer) Descriptor() ([]byte, []int) {
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *Transfer) GetFrom() int32 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *Transfer) GetTo() int32 {
+	if x != nil {
+		return x.To
+	}
+	return 0
+}
+
 type KeyFilter struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Exchange      int32                  `protobuf:"varint,1,opt,name=exchange,proto3" json:"exchange,omitempty"`
@@ -2350,7 +2435,7 @@ type KeyFilter struct {
 
 func (x *KeyFilter) Reset() {
 	*x = KeyFilter{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[23]
+	mi := &file_fletch_v1_graph_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2362,7 +2447,7 @@ func (x *KeyFilter) String() string {
 func (*KeyFilter) ProtoMessage() {}
 
 func (x *KeyFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[23]
+	mi := &file_fletch_v1_graph_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2375,7 +2460,7 @@ func (x *KeyFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyFilter.ProtoReflect.Descriptor instead.
 func (*KeyFilter) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{23}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *KeyFilter) GetExchange() int32 {
@@ -2402,7 +2487,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[24]
+	mi := &file_fletch_v1_graph_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2414,7 +2499,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[24]
+	mi := &file_fletch_v1_graph_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2427,7 +2512,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{24}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Condition) GetExchange() int32 {
@@ -2455,7 +2540,7 @@ type Skew struct {
 
 func (x *Skew) Reset() {
 	*x = Skew{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[25]
+	mi := &file_fletch_v1_graph_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2467,7 +2552,7 @@ func (x *Skew) String() string {
 func (*Skew) ProtoMessage() {}
 
 func (x *Skew) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[25]
+	mi := &file_fletch_v1_graph_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2480,7 +2565,7 @@ func (x *Skew) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Skew.ProtoReflect.Descriptor instead.
 func (*Skew) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{25}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Skew) GetPartition() int32 {
@@ -2523,7 +2608,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[26]
+	mi := &file_fletch_v1_graph_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2535,7 +2620,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[26]
+	mi := &file_fletch_v1_graph_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2548,7 +2633,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{26}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Task) GetStage() int32 {
@@ -2640,7 +2725,7 @@ type Coalesced struct {
 
 func (x *Coalesced) Reset() {
 	*x = Coalesced{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[27]
+	mi := &file_fletch_v1_graph_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2652,7 +2737,7 @@ func (x *Coalesced) String() string {
 func (*Coalesced) ProtoMessage() {}
 
 func (x *Coalesced) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[27]
+	mi := &file_fletch_v1_graph_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2665,7 +2750,7 @@ func (x *Coalesced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Coalesced.ProtoReflect.Descriptor instead.
 func (*Coalesced) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{27}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Coalesced) GetCuts() []int32 {
@@ -2721,7 +2806,7 @@ type Orders struct {
 
 func (x *Orders) Reset() {
 	*x = Orders{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[28]
+	mi := &file_fletch_v1_graph_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2733,7 +2818,7 @@ func (x *Orders) String() string {
 func (*Orders) ProtoMessage() {}
 
 func (x *Orders) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[28]
+	mi := &file_fletch_v1_graph_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2746,7 +2831,7 @@ func (x *Orders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orders.ProtoReflect.Descriptor instead.
 func (*Orders) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{28}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Orders) GetOmit() []int32 {
@@ -2886,7 +2971,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[29]
+	mi := &file_fletch_v1_graph_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2898,7 +2983,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[29]
+	mi := &file_fletch_v1_graph_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2911,7 +2996,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{29}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Step) GetKind() Step_Kind {
@@ -2998,7 +3083,7 @@ type StepResult struct {
 
 func (x *StepResult) Reset() {
 	*x = StepResult{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[30]
+	mi := &file_fletch_v1_graph_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3010,7 +3095,7 @@ func (x *StepResult) String() string {
 func (*StepResult) ProtoMessage() {}
 
 func (x *StepResult) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[30]
+	mi := &file_fletch_v1_graph_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3023,7 +3108,7 @@ func (x *StepResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepResult.ProtoReflect.Descriptor instead.
 func (*StepResult) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{30}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *StepResult) GetListing() *Listing {
@@ -3115,7 +3200,7 @@ type Listing struct {
 
 func (x *Listing) Reset() {
 	*x = Listing{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[31]
+	mi := &file_fletch_v1_graph_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3127,7 +3212,7 @@ func (x *Listing) String() string {
 func (*Listing) ProtoMessage() {}
 
 func (x *Listing) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[31]
+	mi := &file_fletch_v1_graph_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3140,7 +3225,7 @@ func (x *Listing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listing.ProtoReflect.Descriptor instead.
 func (*Listing) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{31}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Listing) GetSplits() []*NodeSplits {
@@ -3181,7 +3266,7 @@ type NodeFound struct {
 
 func (x *NodeFound) Reset() {
 	*x = NodeFound{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[32]
+	mi := &file_fletch_v1_graph_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3193,7 +3278,7 @@ func (x *NodeFound) String() string {
 func (*NodeFound) ProtoMessage() {}
 
 func (x *NodeFound) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[32]
+	mi := &file_fletch_v1_graph_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3206,7 +3291,7 @@ func (x *NodeFound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeFound.ProtoReflect.Descriptor instead.
 func (*NodeFound) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{32}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *NodeFound) GetNode() int32 {
@@ -3247,7 +3332,7 @@ type Metrics struct {
 
 func (x *Metrics) Reset() {
 	*x = Metrics{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[33]
+	mi := &file_fletch_v1_graph_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3259,7 +3344,7 @@ func (x *Metrics) String() string {
 func (*Metrics) ProtoMessage() {}
 
 func (x *Metrics) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[33]
+	mi := &file_fletch_v1_graph_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3272,7 +3357,7 @@ func (x *Metrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metrics.ProtoReflect.Descriptor instead.
 func (*Metrics) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{33}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Metrics) GetRowsIn() int64 {
@@ -3402,7 +3487,7 @@ type CallCounts struct {
 
 func (x *CallCounts) Reset() {
 	*x = CallCounts{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[34]
+	mi := &file_fletch_v1_graph_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3414,7 +3499,7 @@ func (x *CallCounts) String() string {
 func (*CallCounts) ProtoMessage() {}
 
 func (x *CallCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[34]
+	mi := &file_fletch_v1_graph_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3427,7 +3512,7 @@ func (x *CallCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallCounts.ProtoReflect.Descriptor instead.
 func (*CallCounts) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{34}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CallCounts) GetDone() int64 {
@@ -3489,7 +3574,7 @@ type ShuffleOutput struct {
 
 func (x *ShuffleOutput) Reset() {
 	*x = ShuffleOutput{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[35]
+	mi := &file_fletch_v1_graph_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3501,7 +3586,7 @@ func (x *ShuffleOutput) String() string {
 func (*ShuffleOutput) ProtoMessage() {}
 
 func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[35]
+	mi := &file_fletch_v1_graph_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3514,7 +3599,7 @@ func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShuffleOutput.ProtoReflect.Descriptor instead.
 func (*ShuffleOutput) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{35}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ShuffleOutput) GetExchange() int32 {
@@ -3547,7 +3632,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[36]
+	mi := &file_fletch_v1_graph_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3559,7 +3644,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[36]
+	mi := &file_fletch_v1_graph_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3572,7 +3657,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{36}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Part) GetSink() int32 {
@@ -3647,7 +3732,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[37]
+	mi := &file_fletch_v1_graph_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3659,7 +3744,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[37]
+	mi := &file_fletch_v1_graph_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3672,7 +3757,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{37}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Result) GetShuffles() []*ShuffleOutput {
@@ -3743,7 +3828,7 @@ type Folded struct {
 
 func (x *Folded) Reset() {
 	*x = Folded{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[38]
+	mi := &file_fletch_v1_graph_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3755,7 +3840,7 @@ func (x *Folded) String() string {
 func (*Folded) ProtoMessage() {}
 
 func (x *Folded) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[38]
+	mi := &file_fletch_v1_graph_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3768,7 +3853,7 @@ func (x *Folded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Folded.ProtoReflect.Descriptor instead.
 func (*Folded) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{38}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Folded) GetExchange() int32 {
@@ -3810,7 +3895,7 @@ type Frequent struct {
 
 func (x *Frequent) Reset() {
 	*x = Frequent{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[39]
+	mi := &file_fletch_v1_graph_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3822,7 +3907,7 @@ func (x *Frequent) String() string {
 func (*Frequent) ProtoMessage() {}
 
 func (x *Frequent) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[39]
+	mi := &file_fletch_v1_graph_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3835,7 +3920,7 @@ func (x *Frequent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frequent.ProtoReflect.Descriptor instead.
 func (*Frequent) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{39}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Frequent) GetExchange() int32 {
@@ -3873,7 +3958,7 @@ type Quarantine struct {
 
 func (x *Quarantine) Reset() {
 	*x = Quarantine{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[40]
+	mi := &file_fletch_v1_graph_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3885,7 +3970,7 @@ func (x *Quarantine) String() string {
 func (*Quarantine) ProtoMessage() {}
 
 func (x *Quarantine) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[40]
+	mi := &file_fletch_v1_graph_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3898,7 +3983,7 @@ func (x *Quarantine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quarantine.ProtoReflect.Descriptor instead.
 func (*Quarantine) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{40}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Quarantine) GetRecords() []byte {
@@ -3950,7 +4035,7 @@ type LostInput struct {
 
 func (x *LostInput) Reset() {
 	*x = LostInput{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[41]
+	mi := &file_fletch_v1_graph_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3962,7 +4047,7 @@ func (x *LostInput) String() string {
 func (*LostInput) ProtoMessage() {}
 
 func (x *LostInput) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[41]
+	mi := &file_fletch_v1_graph_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3975,7 +4060,7 @@ func (x *LostInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostInput.ProtoReflect.Descriptor instead.
 func (*LostInput) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{41}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *LostInput) GetFiles() int64 {
@@ -4099,7 +4184,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x04Loop\x12\x16\n" +
 	"\x06rounds\x18\x01 \x01(\x05R\x06rounds\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x05R\x04next\x12\x12\n" +
-	"\x04done\x18\x03 \x01(\x05R\x04done\"\xc0\x05\n" +
+	"\x04done\x18\x03 \x01(\x05R\x04done\"\xdd\x05\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x0e\n" +
@@ -4126,7 +4211,8 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\aoptions\x18\x14 \x01(\tR\aoptions\x12#\n" +
 	"\x04sort\x18\x15 \x01(\v2\x0f.fletch.v1.SortR\x04sort\x12&\n" +
 	"\x05needs\x18\x16 \x01(\v2\x10.fletch.v1.NeedsR\x05needs\x12\x12\n" +
-	"\x04role\x18\x17 \x01(\rR\x04role\"B\n" +
+	"\x04role\x18\x17 \x01(\rR\x04role\x12\x1b\n" +
+	"\tjoin_keys\x18\x18 \x03(\x04R\bjoinKeys\"B\n" +
 	"\x05Needs\x12\x16\n" +
 	"\x06labels\x18\x01 \x03(\tR\x06labels\x12!\n" +
 	"\fmemory_bytes\x18\x02 \x01(\x03R\vmemoryBytes\"N\n" +
@@ -4215,7 +4301,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\n" +
 	"NodeSplits\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12(\n" +
-	"\x06splits\x18\x02 \x03(\v2\x10.fletch.v1.SplitR\x06splits\"\xe9\x03\n" +
+	"\x06splits\x18\x02 \x03(\v2\x10.fletch.v1.SplitR\x06splits\"\xe2\x04\n" +
 	"\x05Stage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04root\x18\x02 \x01(\x05R\x04root\x12\x14\n" +
@@ -4238,7 +4324,14 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x04loop\x18\x0e \x01(\x05R\x04loop\x12\x14\n" +
 	"\x05seals\x18\x0f \x01(\bR\x05seals\x12\x14\n" +
 	"\x05grain\x18\x10 \x01(\tR\x05grain\x12\x1a\n" +
-	"\bordinals\x18\x11 \x01(\x05R\bordinals\"D\n" +
+	"\bordinals\x18\x11 \x01(\x05R\bordinals\x12\x1d\n" +
+	"\n" +
+	"join_order\x18\x12 \x03(\x05R\tjoinOrder\x121\n" +
+	"\ttransfers\x18\x13 \x03(\v2\x13.fletch.v1.TransferR\ttransfers\x12%\n" +
+	"\x0epauses_filters\x18\x14 \x01(\bR\rpausesFilters\".\n" +
+	"\bTransfer\x12\x12\n" +
+	"\x04from\x18\x01 \x01(\x05R\x04from\x12\x0e\n" +
+	"\x02to\x18\x02 \x01(\x05R\x02to\"D\n" +
 	"\tKeyFilter\x12\x1a\n" +
 	"\bexchange\x18\x01 \x01(\x05R\bexchange\x12\x1b\n" +
 	"\tmax_bytes\x18\x02 \x01(\x03R\bmaxBytes\"=\n" +
@@ -4445,7 +4538,7 @@ func file_fletch_v1_graph_proto_rawDescGZIP() []byte {
 }
 
 var file_fletch_v1_graph_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_fletch_v1_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_fletch_v1_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
 var file_fletch_v1_graph_proto_goTypes = []any{
 	(Step_Kind)(0),            // 0: fletch.v1.Step.Kind
 	(StepResult_Published)(0), // 1: fletch.v1.StepResult.Published
@@ -4472,26 +4565,27 @@ var file_fletch_v1_graph_proto_goTypes = []any{
 	(*Split)(nil),             // 22: fletch.v1.Split
 	(*NodeSplits)(nil),        // 23: fletch.v1.NodeSplits
 	(*Stage)(nil),             // 24: fletch.v1.Stage
-	(*KeyFilter)(nil),         // 25: fletch.v1.KeyFilter
-	(*Condition)(nil),         // 26: fletch.v1.Condition
-	(*Skew)(nil),              // 27: fletch.v1.Skew
-	(*Task)(nil),              // 28: fletch.v1.Task
-	(*Coalesced)(nil),         // 29: fletch.v1.Coalesced
-	(*Orders)(nil),            // 30: fletch.v1.Orders
-	(*Step)(nil),              // 31: fletch.v1.Step
-	(*StepResult)(nil),        // 32: fletch.v1.StepResult
-	(*Listing)(nil),           // 33: fletch.v1.Listing
-	(*NodeFound)(nil),         // 34: fletch.v1.NodeFound
-	(*Metrics)(nil),           // 35: fletch.v1.Metrics
-	(*CallCounts)(nil),        // 36: fletch.v1.CallCounts
-	(*ShuffleOutput)(nil),     // 37: fletch.v1.ShuffleOutput
-	(*Part)(nil),              // 38: fletch.v1.Part
-	(*Result)(nil),            // 39: fletch.v1.Result
-	(*Folded)(nil),            // 40: fletch.v1.Folded
-	(*Frequent)(nil),          // 41: fletch.v1.Frequent
-	(*Quarantine)(nil),        // 42: fletch.v1.Quarantine
-	(*LostInput)(nil),         // 43: fletch.v1.LostInput
-	nil,                       // 44: fletch.v1.Result.CountersEntry
+	(*Transfer)(nil),          // 25: fletch.v1.Transfer
+	(*KeyFilter)(nil),         // 26: fletch.v1.KeyFilter
+	(*Condition)(nil),         // 27: fletch.v1.Condition
+	(*Skew)(nil),              // 28: fletch.v1.Skew
+	(*Task)(nil),              // 29: fletch.v1.Task
+	(*Coalesced)(nil),         // 30: fletch.v1.Coalesced
+	(*Orders)(nil),            // 31: fletch.v1.Orders
+	(*Step)(nil),              // 32: fletch.v1.Step
+	(*StepResult)(nil),        // 33: fletch.v1.StepResult
+	(*Listing)(nil),           // 34: fletch.v1.Listing
+	(*NodeFound)(nil),         // 35: fletch.v1.NodeFound
+	(*Metrics)(nil),           // 36: fletch.v1.Metrics
+	(*CallCounts)(nil),        // 37: fletch.v1.CallCounts
+	(*ShuffleOutput)(nil),     // 38: fletch.v1.ShuffleOutput
+	(*Part)(nil),              // 39: fletch.v1.Part
+	(*Result)(nil),            // 40: fletch.v1.Result
+	(*Folded)(nil),            // 41: fletch.v1.Folded
+	(*Frequent)(nil),          // 42: fletch.v1.Frequent
+	(*Quarantine)(nil),        // 43: fletch.v1.Quarantine
+	(*LostInput)(nil),         // 44: fletch.v1.LostInput
+	nil,                       // 45: fletch.v1.Result.CountersEntry
 }
 var file_fletch_v1_graph_proto_depIdxs = []int32{
 	12, // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
@@ -4503,8 +4597,8 @@ var file_fletch_v1_graph_proto_depIdxs = []int32{
 	5,  // 6: fletch.v1.RunProgress.earlier:type_name -> fletch.v1.StagedTotals
 	8,  // 7: fletch.v1.Earlier.stored:type_name -> fletch.v1.Stored
 	9,  // 8: fletch.v1.Stored.seal:type_name -> fletch.v1.Seal
-	38, // 9: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
-	38, // 10: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
+	39, // 9: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
+	39, // 10: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
 	17, // 11: fletch.v1.Node.source:type_name -> fletch.v1.Input
 	19, // 12: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
 	20, // 13: fletch.v1.Node.sink:type_name -> fletch.v1.Location
@@ -4517,42 +4611,43 @@ var file_fletch_v1_graph_proto_depIdxs = []int32{
 	18, // 20: fletch.v1.Input.found:type_name -> fletch.v1.Found
 	21, // 21: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
 	22, // 22: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
-	26, // 23: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
-	25, // 24: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
-	22, // 25: fletch.v1.Task.split:type_name -> fletch.v1.Split
-	31, // 26: fletch.v1.Task.step:type_name -> fletch.v1.Step
-	30, // 27: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
-	29, // 28: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
-	38, // 29: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
-	38, // 30: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
-	38, // 31: fletch.v1.Orders.skip:type_name -> fletch.v1.Part
-	0,  // 32: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
-	38, // 33: fletch.v1.Step.parts:type_name -> fletch.v1.Part
-	38, // 34: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
-	33, // 35: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
-	1,  // 36: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
-	23, // 37: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
-	34, // 38: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
-	7,  // 39: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
-	4,  // 40: fletch.v1.Listing.progress:type_name -> fletch.v1.RunProgress
-	18, // 41: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
-	36, // 42: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
-	37, // 43: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
-	38, // 44: fletch.v1.Result.parts:type_name -> fletch.v1.Part
-	44, // 45: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
-	35, // 46: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
-	42, // 47: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
-	41, // 48: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
-	32, // 49: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
-	40, // 50: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
-	38, // 51: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
-	38, // 52: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
-	43, // 53: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
-	54, // [54:54] is the sub-list for method output_type
-	54, // [54:54] is the sub-list for method input_type
-	54, // [54:54] is the sub-list for extension type_name
-	54, // [54:54] is the sub-list for extension extendee
-	0,  // [0:54] is the sub-list for field type_name
+	27, // 23: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
+	26, // 24: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
+	25, // 25: fletch.v1.Stage.transfers:type_name -> fletch.v1.Transfer
+	22, // 26: fletch.v1.Task.split:type_name -> fletch.v1.Split
+	32, // 27: fletch.v1.Task.step:type_name -> fletch.v1.Step
+	31, // 28: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
+	30, // 29: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
+	39, // 30: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
+	39, // 31: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
+	39, // 32: fletch.v1.Orders.skip:type_name -> fletch.v1.Part
+	0,  // 33: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
+	39, // 34: fletch.v1.Step.parts:type_name -> fletch.v1.Part
+	39, // 35: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
+	34, // 36: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
+	1,  // 37: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
+	23, // 38: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
+	35, // 39: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
+	7,  // 40: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
+	4,  // 41: fletch.v1.Listing.progress:type_name -> fletch.v1.RunProgress
+	18, // 42: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
+	37, // 43: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
+	38, // 44: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
+	39, // 45: fletch.v1.Result.parts:type_name -> fletch.v1.Part
+	45, // 46: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
+	36, // 47: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
+	43, // 48: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
+	42, // 49: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
+	33, // 50: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
+	41, // 51: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
+	39, // 52: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
+	39, // 53: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
+	44, // 54: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
+	55, // [55:55] is the sub-list for method output_type
+	55, // [55:55] is the sub-list for method input_type
+	55, // [55:55] is the sub-list for extension type_name
+	55, // [55:55] is the sub-list for extension extendee
+	0,  // [0:55] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_graph_proto_init() }
@@ -4566,7 +4661,7 @@ func file_fletch_v1_graph_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_graph_proto_rawDesc), len(file_fletch_v1_graph_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   43,
+			NumMessages:   44,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

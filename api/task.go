@@ -32,7 +32,10 @@ func StageOf(s *plan.Stage) *Stage {
 		Id: narrow(s.ID), Root: narrow(s.Root), Nodes: narrowAll(s.Nodes), Outputs: narrowAll(s.Outputs),
 		Parents: narrowAll(s.Parents), Partitions: narrow(s.Partitions), Pass: narrow(s.Pass), Thin: s.Sampled, Sides: narrowAll(s.Sides),
 		OutputPartitions: narrowAll(s.OutputPartitions), OrderDependent: s.OrderDependent, Loop: narrow(s.Loop), Seals: s.Seals, Grain: s.Grain,
-		Ordinals: narrow(s.Ordinals),
+		Ordinals: narrow(s.Ordinals), JoinOrder: narrowAll(s.JoinOrder), PausesFilters: s.PausesFilters,
+	}
+	for _, t := range s.Transfers {
+		m.Transfers = append(m.Transfers, &Transfer{From: narrow(t.From), To: narrow(t.To)})
 	}
 	if f := s.Filter; f != nil {
 		m.Filter = &KeyFilter{Exchange: narrow(f.Exchange), MaxBytes: f.MaxBytes}
@@ -65,6 +68,13 @@ func (m *Stage) Plan() (*plan.Stage, error) {
 		Seals:          m.GetSeals(),
 		Grain:          m.GetGrain(),
 		Ordinals:       c.index("its ordinals", m.GetOrdinals(), maxTasks+1),
+		JoinOrder:      c.nodes("inputs of a join", m.GetJoinOrder()),
+		PausesFilters:  m.GetPausesFilters(),
+	}
+	c.count("key filters", len(m.GetTransfers()), maxNodes)
+	for _, t := range m.GetTransfers() {
+		from, to := c.index("the source of a key filter", t.GetFrom(), maxNodes), c.index("the target of a key filter", t.GetTo(), maxNodes)
+		s.Transfers = append(s.Transfers, plan.Transfer{From: from, To: to})
 	}
 	if have, want := len(m.GetOutputPartitions()), len(s.Outputs); have != want {
 		c.fail("there are %d outputs, but %d numbers of partitions", want, have)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"fletch/internal/diag/joinrows"
 )
 
 // The limits of counters, as masters keep the counters of each task of a job.
@@ -49,4 +51,12 @@ func (t *Task) Counters() map[string]int64 {
 		all[name] = *n
 	}
 	return all
+}
+
+// CountOf returns the variable for some rows of a join. It is not reported if another stage counts them.
+func (t *Task) CountOf(id joinrows.ID) *int64 {
+	if slices.Contains(t.CountedElsewhere, id.Node) {
+		return new(int64)
+	}
+	return t.JoinRows.Of(id)
 }

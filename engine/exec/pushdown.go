@@ -32,6 +32,9 @@ type Restriction struct {
 	Nulls  bool // match
 	// Keys has signed integers, dates, or the TextKeys of strings. It must not be changed.
 	Keys *keyset.Set
+	// Dropped is increased by the number of rows that the source leaves out because of Keys. Only the task's coroutine may do so. It may
+	// be nil.
+	Dropped *int64
 	// Cutoff returns the last value that is still wanted, or nil for all. It changes while the source is read. NaN is the greatest float.
 	Cutoff     func() *where.Value
 	Descending bool

@@ -12,6 +12,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/plan"
 	"fletch/internal/coord/ratelimit"
+	"fletch/internal/diag/joinrows"
 	"fletch/internal/diag/warning"
 	internalplan "fletch/internal/plan"
 )
@@ -119,6 +120,8 @@ type Task struct {
 	Profile bool
 	// Warnings collects what operators want the job's summary to say.
 	Warnings warning.Set
+	// JoinRows counts the rows of joins and their key filters: see CountOf.
+	JoinRows joinrows.Set
 
 	program Program // of the last call of Run or Guard
 	failure error   // of the last call of Run or Guard

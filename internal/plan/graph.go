@@ -31,6 +31,7 @@ const (
 	RoleBatches                      // passes batches to the job's code, which typically runs a slow model
 	RoleCallFailures                 // yields the failures of a Call
 	RoleBookkeeping                  // only counts the requests or failures of a Call, so users don't see it
+	RolePlainScan                    // reads columns of files and runs none of the job's code, so it may be repeated
 )
 
 // Graph describes a job without its code. A client sends it to a master.
@@ -121,6 +122,7 @@ type Node struct {
 	Checkpoint *Checkpoint `json:"checkpoint,omitempty"` // set for an Exchange that is stored
 	Loop       *Loop       `json:"loop,omitempty"`       // set for the Exchange with which a loop begins
 	Sort       *Sort       `json:"-"`                    // set for the optional Exchange of a sort, unless Graph.PlanVersion is zero
+	MultiJoin  *MultiJoin  `json:"-"`                    // set for the last Join of a chain whose order the planner chooses
 }
 
 // Partitioning is how an exchange chooses a record's partition.

@@ -42,6 +42,13 @@ type Stage struct {
 	Grain string `json:"grain,omitempty"`
 	// Ordinals is the number of splits, slices or partitions that the stage reads, if it keeps their records in fewer partitions. Otherwise it is zero.
 	Ordinals int `json:"ordinals,omitempty"`
+	// JoinOrder is set if the root has a MultiJoin. It has the number of the input that feeds each of Chain.Exchanges: see Reordered.
+	JoinOrder []int `json:"-"`
+	// Transfers are the key filters that the inputs of a MultiJoin pass to each other, in the order in which the stage applies them.
+	Transfers []Transfer `json:"-"`
+	// PausesFilters lets tasks skip Filter and Transfers while these drop little. What they write then depends on how the input is divided,
+	// so it is set only if no output can show the sizes of their exchanges.
+	PausesFilters bool `json:"-"`
 }
 
 // Without returns the stage without some of its outputs, and without the nodes and side inputs that only these need.
@@ -63,6 +70,12 @@ func (s *Stage) Without(g *Graph, outputs []int) *Stage {
 		}
 		for _, in := range slices.Concat(g.Nodes[id].Inputs, g.Nodes[id].Sides) {
 			needed[in] = needed[in] || needed[id]
+		}
+	}
+	out.Transfers = nil
+	for _, t := range s.Transfers {
+		if spare[t.From] = true; needed[t.To] {
+			out.Transfers, needed[t.From] = append(out.Transfers, t), true
 		}
 	}
 	out.Nodes = slices.DeleteFunc(slices.Clone(s.Nodes), func(id int) bool { return !needed[id] })
@@ -128,4 +141,10 @@ func CountedElsewhere(stages []Stage, s *Stage) []int {
 type KeyFilter struct {
 	Exchange int   `json:"exchange"`  // the small input; it is among Stage.Sides
 	MaxBytes int64 `json:"max_bytes"` // the size of the small input up to which the tasks have Task.FiltersJoin set
+}
+
+// Transfer lets a stage drop the records of one input of a MultiJoin whose keys are not in another input. Both are named by their exchanges.
+type Transfer struct {
+	From int // is among Stage.Sides
+	To   int // is among Stage.Nodes
 }

@@ -64,6 +64,7 @@ func (g *Graph) Validate() error {
 	p.copies(g)
 	p.checkpoints(g)
 	p.loops(g)
+	p.multiJoins(g)
 	p.needs(g)
 	return errors.Join(p.found...)
 }

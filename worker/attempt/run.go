@@ -369,6 +369,7 @@ func (r *run) commit() (plan.Result, error) {
 		r.task.Warnings.Add(r.stage.Root, text)
 	}
 	result.Counters = addCounters(result.Counters, r.task.Warnings.Counters(r.stage.ID))
+	result.Counters = addCounters(result.Counters, r.task.JoinRows.Counters())
 	return result, nil
 }
 
