@@ -13,6 +13,7 @@ import (
 	"io"
 	"time"
 
+	"fletch/internal/diag/joinrows"
 	"fletch/internal/diag/warning"
 	"fletch/internal/plan"
 	"fletch/internal/text/terminal"
@@ -122,7 +123,9 @@ func (j *Job) RunTitle() string {
 }
 
 // WithCounters returns the job with the counters and the warnings that are in the sums of its tasks' counters. Stages must be set.
+// The row counts of joins are neither.
 func (j Job) WithCounters(sums map[string]int64) Job {
+	_, sums = joinrows.Split(sums)
 	j.Counters, j.Warnings = warning.Split(sums, func(stage int) int {
 		for i := range j.Stages {
 			if j.Stages[i].ID == stage {
