@@ -9,18 +9,14 @@ import sys
 import duckdb
 import pyarrow.parquet
 
-SEED = 1
+import draws
+
 scale, directory = float(sys.argv[1]), pathlib.Path(sys.argv[2])
 STEPS, TASKS, REPOS, RUNNERS, USERS, FILES = (max(60, int(n * scale)) for n in (3_000_000, 1_000_000, 20_000, 5_000, 150_000, 50_000))
 MACHINES = ["linux-small", "linux-medium", "linux-large", "linux-arm", "windows", "windows-large", "macos", "gpu"]
 WORDS = "api auth billing cache checkout gateway inventory mailer metrics orders payments scheduler search storage users web".split()
 
-# A draw depends on a number and on a name, so that the draws of one row are independent.
-DEFINITIONS = f"""
-    create macro uniform(i, name) as (hash(xor(i::ubigint, hash(name || '{SEED}'))) >> 11)::bigint::double / pow(2, 53);
-    create macro below(n, i, name) as floor(n::double * uniform(i, name))::bigint;
-    create macro skewed(n, i, name) as floor(n::double * pow(uniform(i, name), 3))::bigint;
-    create macro pick(choices, i, name) as choices[1 + skewed(len(choices), i, name)];
+DEFINITIONS = draws.MACROS + f"""
     create macro word(i, name) as {WORDS}[1 + below({len(WORDS)}, i, name)];
     create macro org_number(r) as skewed({REPOS // 20}, r, 'org');
     create macro org_name(r) as word(org_number(r), 'name') || '-labs-' || org_number(r);

@@ -24,6 +24,7 @@ import (
 	"fletch/bench/analyses"
 	"fletch/bench/clickbench"
 	"fletch/bench/duck"
+	"fletch/bench/joins"
 	"fletch/bench/queries"
 	"fletch/bench/tpcds"
 	"fletch/bench/tpch"
@@ -33,6 +34,7 @@ import (
 var sets = map[string]queries.Set{
 	analyses.Set.Name:   analyses.Set,
 	clickbench.Set.Name: clickbench.Set,
+	joins.Set.Name:      joins.Set,
 	tpcds.Set.Name:      tpcds.Set,
 	tpch.Set.Name:       tpch.Set,
 }
