@@ -218,9 +218,15 @@ func (c *combination) reads() (columns []int) {
 }
 
 func (c *combination) prune(f *file, g *parquet.Group) (spans[int64], filter, error) {
+	return c.pruneParts(f, g, func(filter, spans[int64]) {})
+}
+
+// pruneParts is prune. It passes to visit the rows that may match each part, until a part decides the result.
+func (c *combination) pruneParts(f *file, g *parquet.Group, visit func(part filter, match spans[int64])) (spans[int64], filter, error) {
 	rows, rest := spans[int64]{first: !c.any}, &combination{any: c.any}
 	for _, part := range c.parts {
 		some, open, err := part.prune(f, g)
+		visit(part, some)
 		switch {
 		case err != nil, c.any && open == nil, !c.any && some.empty():
 			return some, open, err

@@ -21,8 +21,9 @@ type member struct {
 	texts   spans[string] // if they are strings
 	nulls   bool          // match, too
 
-	joined *keyset.Set // of a restriction: the keys, or the hashes of strings, have to be in it as well
-	pause  int         // for how many batches a restriction is not checked
+	joined  *keyset.Set // of a restriction: the keys, or the hashes of strings, have to be in it as well
+	dropped *int64      // of a restriction; may be nil
+	pause   int         // for how many batches a restriction is not checked
 }
 
 func newMember(s *statistics, c where.Condition) *member {

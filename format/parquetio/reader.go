@@ -59,6 +59,7 @@ type reader struct {
 	limit    int     // of the batch's size
 
 	all, selection []uint32 // each row of a batch, and memory for those that match
+	keyTests       keyTests // of the current batch
 
 	last batchPlace
 	held int // for the last batch

@@ -68,7 +68,7 @@ func (t *table) keepsOrder(f *field) bool {
 
 // newJoined returns the filter for the keys of a join.
 func newJoined(s *statistics, r exec.Restriction) *member {
-	m := &member{statistics: s, nulls: r.Nulls, joined: r.Keys}
+	m := &member{statistics: s, nulls: r.Nulls, joined: r.Keys, dropped: r.Dropped}
 	if s.kind == where.Text {
 		m.texts.first = r.Keys.Min <= r.Keys.Max
 		return m

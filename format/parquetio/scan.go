@@ -111,8 +111,8 @@ func (s *scan) plan(sample *sampler) (*group, error) {
 	if len(runs) == 0 {
 		return g, nil
 	}
-	match, open, err := s.filter.prune(s.file, g.Group)
-	if g.runs = rangesOf(match.and(setOfRanges(runs))); err != nil || len(g.runs) == 0 {
+	match, open, err := s.prune(g, setOfRanges(runs))
+	if g.runs = rangesOf(match); err != nil || len(g.runs) == 0 {
 		return g, err
 	}
 	if open != nil { // of the same type, since some rows may match

@@ -60,7 +60,7 @@ func (r *reader) batch() (rec arrow.Record, err error) {
 		if err := r.fill(w, f.reads()...); err != nil {
 			return nil, err
 		}
-		if w.rows, err = f.match(w.batches, w.rows); err != nil {
+		if err := r.match(w, f); err != nil {
 			return nil, err
 		}
 	}
@@ -70,6 +70,7 @@ func (r *reader) batch() (rec arrow.Record, err error) {
 			return nil, err
 		}
 	}
+	r.keyTests.count(w.n)
 	if err := r.rejectFailed(w); err != nil {
 		return nil, err
 	}

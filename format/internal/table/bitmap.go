@@ -39,6 +39,17 @@ func (b *bitmap) Live(dst []uint32, first int64, n int) []uint32 {
 	return dst
 }
 
+// Count implements tablescan.Deleted.
+func (b *bitmap) Count(from, to int64) int64 { return b.before(to) - b.before(from) }
+
+// before returns the number of deleted rows before a row.
+func (b *bitmap) before(row int64) int64 {
+	if row <= 0 {
+		return 0
+	}
+	return int64(b.Rank(uint32(min(row-1, math.MaxUint32))))
+}
+
 // Both encodings are a list of 32-bit bitmaps, each after four bytes. In the portable one, these are the high bits of its rows. In the one that
 // early versions of Delta Lake wrote, they are its size, and its index gives the high bits.
 var (

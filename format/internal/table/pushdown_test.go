@@ -77,3 +77,13 @@ func TestEqualityDeletesKeepTheirRanges(t *testing.T) {
 		}
 	}
 }
+
+func TestCountOfDeletedRows(t *testing.T) {
+	var deleted bitmap
+	deleted.AddMany([]uint32{0, 5, 6, 70_000})
+	for _, c := range [][3]int64{{0, 0, 0}, {0, 1, 1}, {1, 5, 0}, {5, 7, 2}, {6, 1 << 40, 2}, {1 << 33, 1 << 34, 0}} {
+		if got := deleted.Count(c[0], c[1]); got != c[2] {
+			t.Errorf("%d rows from %d to %d are deleted, want %d", got, c[0], c[1], c[2])
+		}
+	}
+}

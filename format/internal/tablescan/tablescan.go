@@ -60,6 +60,8 @@ type Reader interface {
 type Deleted interface {
 	// Live appends to dst those of the numbers 0 to n-1 for which the row first plus that number is not deleted.
 	Live(dst []uint32, first int64, n int) []uint32
+	// Count returns how many of the rows from one to before another are deleted.
+	Count(from, to int64) int64
 }
 
 // Binding is a Spec that is bound to the schema of a table. Columns are numbered as in that schema.
