@@ -8,6 +8,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/plan"
+	"fletch/engine/plan/where"
 	"fletch/format/internal/filename"
 	"fletch/format/internal/form"
 	"fletch/format/internal/input"
@@ -19,7 +20,7 @@ import (
 // Read returns the records of the Arrow files and streams that the patterns name. Each pattern is a path, a directory (all
 // files below it) or a glob, in which ** matches any directories. Records come in the order of the files' names.
 func Read[T any](job *engine.Job, patterns ...string) engine.Dataset[T] {
-	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), patterns, nil)))
+	return form.Scan[T](job, newSource(reflect.TypeFor[T](), patterns, nil), where.Tree{}, []Option(nil))
 }
 
 // Option configures how ReadWith reads files. The format has only the options of package source.
@@ -29,7 +30,7 @@ type options struct{}
 
 // ReadWith is Read with options: see package source.
 func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Dataset[T] {
-	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), []string{pattern}, set)))
+	return form.Scan[T](job, newSource(reflect.TypeFor[T](), []string{pattern}, set), where.Tree{}, set)
 }
 
 func newSource(typ reflect.Type, patterns []string, set []Option) form.Source {

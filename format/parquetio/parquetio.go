@@ -21,7 +21,7 @@ import (
 // Read returns the records of the Parquet files that a pattern names: a path, a directory (all files below it) or a glob, in which ** matches
 // any directories. Records come in the order of the files' names. Only the columns that T names are read; to count rows, read struct{}.
 func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Dataset[T] {
-	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), pattern, options)))
+	return form.Scan[T](job, newSource(reflect.TypeFor[T](), pattern, options), newOptions(options).conditions, options)
 }
 
 func newSource(typ reflect.Type, pattern string, set []Option) form.Source {

@@ -40,7 +40,7 @@ func Read[T any, O ~source.Option](job *engine.Job, op, name string, format Form
 	if in.KeepBeforeDamage {
 		in.Err = errors.Join(in.Err, errors.New("the files of a table are never quarantined: leave out source.KeepBeforeDamage"))
 	}
-	out := engine.From(job, engine.Source[T](in))
+	out := form.Scan[T](job, in, o.conditions, set)
 	program := job.Program()
 	program[len(program)-1].ListTable = s.list
 	return out

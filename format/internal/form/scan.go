@@ -1,0 +1,56 @@
+package form
+
+import (
+	"reflect"
+	"slices"
+
+	"fletch/engine"
+	"fletch/engine/plan/where"
+	"fletch/format/source"
+	"fletch/internal/data/convert"
+	"fletch/internal/plan"
+)
+
+// Scan is engine.From for a format that stores columns, and so is cheap to read again. Unless reading runs code of the job, it tells the
+// planner that it may repeat the scan. conditions are those that the reader checks, and set has the source's options.
+func Scan[T any, O ~source.Option](job *engine.Job, in Source, conditions where.Tree, set []O) engine.Dataset[T] {
+	out := engine.From(job, engine.Source[T](in))
+	if !hasFunction(conditions) && !decodesByJob(reflect.TypeFor[T](), source.IsNatural(set...)) {
+		program := job.Program()
+		program[len(program)-1].Role = plan.RolePlainScan
+	}
+	return out
+}
+
+func hasFunction(conditions where.Tree) bool {
+	return slices.ContainsFunc(conditions.Leaves(), func(c where.Tree) bool { return c.Is == where.If })
+}
+
+// decodesByJob reports whether a part of a record is decoded by its methods or by a registered codec. RowCodec.Converts can't tell,
+// because it also counts Fletch's own conversions, such as that of a map.
+func decodesByJob(t reflect.Type, natural bool) (found bool) {
+	_, err := codecOf(t, watched{columns{natural}, &found}, nil)
+	return found || err != nil
+}
+
+// watched is a form that notes whether it has returned a conversion that is not Fletch's own.
+type watched struct {
+	convert.Form
+	found *bool
+}
+
+func (w watched) Conversion(t reflect.Type) (*convert.Conversion, convert.Form) {
+	c, stored := w.Form.Conversion(t)
+	if c != nil && c != anyInColumn && c != rawMessageInColumn {
+		*w.found = true
+	}
+	return c, stored
+}
+
+func (w watched) Members(t reflect.Type) ([]convert.Member, bool) {
+	members, ok := w.Form.Members(t)
+	for i := range members {
+		members[i].Form = watched{members[i].Form, w.found}
+	}
+	return members, ok
+}
