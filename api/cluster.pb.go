@@ -1691,6 +1691,7 @@ type Job struct {
 	// Since 1.10, as in report.Job:
 	Repair         string           `protobuf:"bytes,42,opt,name=repair,proto3" json:"repair,omitempty"`
 	EarlierOutputs []*EarlierOutput `protobuf:"bytes,43,rep,name=earlier_outputs,json=earlierOutputs,proto3" json:"earlier_outputs,omitempty"`
+	Joins          []*JobJoin       `protobuf:"bytes,44,rep,name=joins,proto3" json:"joins,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1963,6 +1964,226 @@ func (x *Job) GetEarlierOutputs() []*EarlierOutput {
 	return nil
 }
 
+func (x *Job) GetJoins() []*JobJoin {
+	if x != nil {
+		return x.Joins
+	}
+	return nil
+}
+
+// As report.Join.
+type JobJoin struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          int32                  `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
+	Operator      string                 `protobuf:"bytes,2,opt,name=operator,proto3" json:"operator,omitempty"`
+	Site          string                 `protobuf:"bytes,3,opt,name=site,proto3" json:"site,omitempty"`
+	MultiWay      bool                   `protobuf:"varint,4,opt,name=multi_way,json=multiWay,proto3" json:"multi_way,omitempty"`
+	Inputs        []*JobJoinInput        `protobuf:"bytes,5,rep,name=inputs,proto3" json:"inputs,omitempty"` // in the order in which they were joined
+	Rows          int64                  `protobuf:"varint,6,opt,name=rows,proto3" json:"rows,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobJoin) Reset() {
+	*x = JobJoin{}
+	mi := &file_fletch_v1_cluster_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobJoin) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobJoin) ProtoMessage() {}
+
+func (x *JobJoin) ProtoReflect() protoreflect.Message {
+	mi := &file_fletch_v1_cluster_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobJoin.ProtoReflect.Descriptor instead.
+func (*JobJoin) Descriptor() ([]byte, []int) {
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *JobJoin) GetNode() int32 {
+	if x != nil {
+		return x.Node
+	}
+	return 0
+}
+
+func (x *JobJoin) GetOperator() string {
+	if x != nil {
+		return x.Operator
+	}
+	return ""
+}
+
+func (x *JobJoin) GetSite() string {
+	if x != nil {
+		return x.Site
+	}
+	return ""
+}
+
+func (x *JobJoin) GetMultiWay() bool {
+	if x != nil {
+		return x.MultiWay
+	}
+	return false
+}
+
+func (x *JobJoin) GetInputs() []*JobJoinInput {
+	if x != nil {
+		return x.Inputs
+	}
+	return nil
+}
+
+func (x *JobJoin) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+type JobJoinInput struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Rows          int64                  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`
+	JoinedRows    int64                  `protobuf:"varint,3,opt,name=joined_rows,json=joinedRows,proto3" json:"joined_rows,omitempty"`
+	Filters       []*JobJoinFilter       `protobuf:"bytes,4,rep,name=filters,proto3" json:"filters,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobJoinInput) Reset() {
+	*x = JobJoinInput{}
+	mi := &file_fletch_v1_cluster_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobJoinInput) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobJoinInput) ProtoMessage() {}
+
+func (x *JobJoinInput) ProtoReflect() protoreflect.Message {
+	mi := &file_fletch_v1_cluster_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobJoinInput.ProtoReflect.Descriptor instead.
+func (*JobJoinInput) Descriptor() ([]byte, []int) {
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *JobJoinInput) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *JobJoinInput) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *JobJoinInput) GetJoinedRows() int64 {
+	if x != nil {
+		return x.JoinedRows
+	}
+	return 0
+}
+
+func (x *JobJoinInput) GetFilters() []*JobJoinFilter {
+	if x != nil {
+		return x.Filters
+	}
+	return nil
+}
+
+type JobJoinFilter struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	KeysOf        string                 `protobuf:"bytes,1,opt,name=keys_of,json=keysOf,proto3" json:"keys_of,omitempty"`
+	Dropped       int64                  `protobuf:"varint,2,opt,name=dropped,proto3" json:"dropped,omitempty"`
+	AfterJoin     bool                   `protobuf:"varint,3,opt,name=after_join,json=afterJoin,proto3" json:"after_join,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobJoinFilter) Reset() {
+	*x = JobJoinFilter{}
+	mi := &file_fletch_v1_cluster_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobJoinFilter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobJoinFilter) ProtoMessage() {}
+
+func (x *JobJoinFilter) ProtoReflect() protoreflect.Message {
+	mi := &file_fletch_v1_cluster_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobJoinFilter.ProtoReflect.Descriptor instead.
+func (*JobJoinFilter) Descriptor() ([]byte, []int) {
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *JobJoinFilter) GetKeysOf() string {
+	if x != nil {
+		return x.KeysOf
+	}
+	return ""
+}
+
+func (x *JobJoinFilter) GetDropped() int64 {
+	if x != nil {
+		return x.Dropped
+	}
+	return 0
+}
+
+func (x *JobJoinFilter) GetAfterJoin() bool {
+	if x != nil {
+		return x.AfterJoin
+	}
+	return false
+}
+
 type EarlierOutput struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
@@ -1975,7 +2196,7 @@ type EarlierOutput struct {
 
 func (x *EarlierOutput) Reset() {
 	*x = EarlierOutput{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[24]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1987,7 +2208,7 @@ func (x *EarlierOutput) String() string {
 func (*EarlierOutput) ProtoMessage() {}
 
 func (x *EarlierOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[24]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2000,7 +2221,7 @@ func (x *EarlierOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EarlierOutput.ProtoReflect.Descriptor instead.
 func (*EarlierOutput) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{24}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *EarlierOutput) GetPath() string {
@@ -2042,7 +2263,7 @@ type JobTimePart struct {
 
 func (x *JobTimePart) Reset() {
 	*x = JobTimePart{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[25]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2054,7 +2275,7 @@ func (x *JobTimePart) String() string {
 func (*JobTimePart) ProtoMessage() {}
 
 func (x *JobTimePart) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[25]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2067,7 +2288,7 @@ func (x *JobTimePart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobTimePart.ProtoReflect.Descriptor instead.
 func (*JobTimePart) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{25}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JobTimePart) GetKind() string {
@@ -2103,7 +2324,7 @@ type JobAdvice struct {
 
 func (x *JobAdvice) Reset() {
 	*x = JobAdvice{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[26]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2115,7 +2336,7 @@ func (x *JobAdvice) String() string {
 func (*JobAdvice) ProtoMessage() {}
 
 func (x *JobAdvice) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[26]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2128,7 +2349,7 @@ func (x *JobAdvice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobAdvice.ProtoReflect.Descriptor instead.
 func (*JobAdvice) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{26}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JobAdvice) GetKind() string {
@@ -2173,7 +2394,7 @@ type JobLoop struct {
 
 func (x *JobLoop) Reset() {
 	*x = JobLoop{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[27]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2185,7 +2406,7 @@ func (x *JobLoop) String() string {
 func (*JobLoop) ProtoMessage() {}
 
 func (x *JobLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[27]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2198,7 +2419,7 @@ func (x *JobLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLoop.ProtoReflect.Descriptor instead.
 func (*JobLoop) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{27}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JobLoop) GetName() string {
@@ -2254,7 +2475,7 @@ type JobEvent struct {
 
 func (x *JobEvent) Reset() {
 	*x = JobEvent{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[28]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2266,7 +2487,7 @@ func (x *JobEvent) String() string {
 func (*JobEvent) ProtoMessage() {}
 
 func (x *JobEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[28]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2279,7 +2500,7 @@ func (x *JobEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobEvent.ProtoReflect.Descriptor instead.
 func (*JobEvent) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{28}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *JobEvent) GetTimeUnixNanos() int64 {
@@ -2321,7 +2542,7 @@ type JobStage struct {
 
 func (x *JobStage) Reset() {
 	*x = JobStage{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[29]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2333,7 +2554,7 @@ func (x *JobStage) String() string {
 func (*JobStage) ProtoMessage() {}
 
 func (x *JobStage) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[29]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2346,7 +2567,7 @@ func (x *JobStage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobStage.ProtoReflect.Descriptor instead.
 func (*JobStage) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{29}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *JobStage) GetId() int32 {
@@ -2480,7 +2701,7 @@ type JobOutput struct {
 
 func (x *JobOutput) Reset() {
 	*x = JobOutput{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[30]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2492,7 +2713,7 @@ func (x *JobOutput) String() string {
 func (*JobOutput) ProtoMessage() {}
 
 func (x *JobOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[30]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2505,7 +2726,7 @@ func (x *JobOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobOutput.ProtoReflect.Descriptor instead.
 func (*JobOutput) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{30}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *JobOutput) GetPath() string {
@@ -2546,7 +2767,7 @@ type CancelJobRequest struct {
 
 func (x *CancelJobRequest) Reset() {
 	*x = CancelJobRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[31]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2558,7 +2779,7 @@ func (x *CancelJobRequest) String() string {
 func (*CancelJobRequest) ProtoMessage() {}
 
 func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[31]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2571,7 +2792,7 @@ func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobRequest.ProtoReflect.Descriptor instead.
 func (*CancelJobRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{31}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CancelJobRequest) GetId() string {
@@ -2597,7 +2818,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[32]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2609,7 +2830,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[32]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2622,7 +2843,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{32}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ExplainReply) GetText() string {
@@ -2643,7 +2864,7 @@ type JobLogsRequest struct {
 
 func (x *JobLogsRequest) Reset() {
 	*x = JobLogsRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[33]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2655,7 +2876,7 @@ func (x *JobLogsRequest) String() string {
 func (*JobLogsRequest) ProtoMessage() {}
 
 func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[33]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2668,7 +2889,7 @@ func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLogsRequest.ProtoReflect.Descriptor instead.
 func (*JobLogsRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{33}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *JobLogsRequest) GetId() string {
@@ -2702,7 +2923,7 @@ type JobJournalRequest struct {
 
 func (x *JobJournalRequest) Reset() {
 	*x = JobJournalRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[34]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2714,7 +2935,7 @@ func (x *JobJournalRequest) String() string {
 func (*JobJournalRequest) ProtoMessage() {}
 
 func (x *JobJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[34]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2727,7 +2948,7 @@ func (x *JobJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobJournalRequest.ProtoReflect.Descriptor instead.
 func (*JobJournalRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{34}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *JobJournalRequest) GetId() string {
@@ -2754,7 +2975,7 @@ type JournalPiece struct {
 
 func (x *JournalPiece) Reset() {
 	*x = JournalPiece{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[35]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2766,7 +2987,7 @@ func (x *JournalPiece) String() string {
 func (*JournalPiece) ProtoMessage() {}
 
 func (x *JournalPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[35]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2779,7 +3000,7 @@ func (x *JournalPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPiece.ProtoReflect.Descriptor instead.
 func (*JournalPiece) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{35}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *JournalPiece) GetData() []byte {
@@ -2802,7 +3023,7 @@ type LogLine struct {
 
 func (x *LogLine) Reset() {
 	*x = LogLine{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[36]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2814,7 +3035,7 @@ func (x *LogLine) String() string {
 func (*LogLine) ProtoMessage() {}
 
 func (x *LogLine) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[36]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2827,7 +3048,7 @@ func (x *LogLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLine.ProtoReflect.Descriptor instead.
 func (*LogLine) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{36}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *LogLine) GetWorker() string {
@@ -2876,7 +3097,7 @@ type DrainWorkerRequest struct {
 
 func (x *DrainWorkerRequest) Reset() {
 	*x = DrainWorkerRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[37]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2888,7 +3109,7 @@ func (x *DrainWorkerRequest) String() string {
 func (*DrainWorkerRequest) ProtoMessage() {}
 
 func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[37]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2901,7 +3122,7 @@ func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerRequest.ProtoReflect.Descriptor instead.
 func (*DrainWorkerRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{37}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *DrainWorkerRequest) GetId() string {
@@ -2933,7 +3154,7 @@ type DrainWorkerReply struct {
 
 func (x *DrainWorkerReply) Reset() {
 	*x = DrainWorkerReply{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[38]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2945,7 +3166,7 @@ func (x *DrainWorkerReply) String() string {
 func (*DrainWorkerReply) ProtoMessage() {}
 
 func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[38]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2958,7 +3179,7 @@ func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerReply.ProtoReflect.Descriptor instead.
 func (*DrainWorkerReply) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{38}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{41}
 }
 
 type AddMasterRequest struct {
@@ -2972,7 +3193,7 @@ type AddMasterRequest struct {
 
 func (x *AddMasterRequest) Reset() {
 	*x = AddMasterRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[39]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2984,7 +3205,7 @@ func (x *AddMasterRequest) String() string {
 func (*AddMasterRequest) ProtoMessage() {}
 
 func (x *AddMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[39]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2997,7 +3218,7 @@ func (x *AddMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMasterRequest.ProtoReflect.Descriptor instead.
 func (*AddMasterRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{39}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *AddMasterRequest) GetId() string {
@@ -3031,7 +3252,7 @@ type RemoveMasterRequest struct {
 
 func (x *RemoveMasterRequest) Reset() {
 	*x = RemoveMasterRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[40]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3043,7 +3264,7 @@ func (x *RemoveMasterRequest) String() string {
 func (*RemoveMasterRequest) ProtoMessage() {}
 
 func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[40]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3056,7 +3277,7 @@ func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMasterRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMasterRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{40}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RemoveMasterRequest) GetId() string {
@@ -3082,7 +3303,7 @@ type AuditRequest struct {
 
 func (x *AuditRequest) Reset() {
 	*x = AuditRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[41]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3094,7 +3315,7 @@ func (x *AuditRequest) String() string {
 func (*AuditRequest) ProtoMessage() {}
 
 func (x *AuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[41]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3107,7 +3328,7 @@ func (x *AuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRequest.ProtoReflect.Descriptor instead.
 func (*AuditRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{41}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *AuditRequest) GetLimit() int32 {
@@ -3126,7 +3347,7 @@ type AuditReply struct {
 
 func (x *AuditReply) Reset() {
 	*x = AuditReply{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[42]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3138,7 +3359,7 @@ func (x *AuditReply) String() string {
 func (*AuditReply) ProtoMessage() {}
 
 func (x *AuditReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[42]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3151,7 +3372,7 @@ func (x *AuditReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditReply.ProtoReflect.Descriptor instead.
 func (*AuditReply) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{42}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *AuditReply) GetEntries() []*AuditEntry {
@@ -3173,7 +3394,7 @@ type AuditEntry struct {
 
 func (x *AuditEntry) Reset() {
 	*x = AuditEntry{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[43]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3185,7 +3406,7 @@ func (x *AuditEntry) String() string {
 func (*AuditEntry) ProtoMessage() {}
 
 func (x *AuditEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[43]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3198,7 +3419,7 @@ func (x *AuditEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntry.ProtoReflect.Descriptor instead.
 func (*AuditEntry) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{43}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *AuditEntry) GetTimeUnixNanos() int64 {
@@ -3239,7 +3460,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[44]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3251,7 +3472,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[44]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3264,7 +3485,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{44}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *AddTokenRequest) GetToken() *Token {
@@ -3289,7 +3510,7 @@ type AddTokenReply struct {
 
 func (x *AddTokenReply) Reset() {
 	*x = AddTokenReply{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[45]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3301,7 +3522,7 @@ func (x *AddTokenReply) String() string {
 func (*AddTokenReply) ProtoMessage() {}
 
 func (x *AddTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[45]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3314,7 +3535,7 @@ func (x *AddTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenReply.ProtoReflect.Descriptor instead.
 func (*AddTokenReply) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{45}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{48}
 }
 
 type RevokeTokenRequest struct {
@@ -3326,7 +3547,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[46]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3338,7 +3559,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[46]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3351,7 +3572,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{46}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RevokeTokenRequest) GetId() string {
@@ -3369,7 +3590,7 @@ type RevokeTokenReply struct {
 
 func (x *RevokeTokenReply) Reset() {
 	*x = RevokeTokenReply{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[47]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3381,7 +3602,7 @@ func (x *RevokeTokenReply) String() string {
 func (*RevokeTokenReply) ProtoMessage() {}
 
 func (x *RevokeTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[47]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3394,7 +3615,7 @@ func (x *RevokeTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenReply.ProtoReflect.Descriptor instead.
 func (*RevokeTokenReply) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{47}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{50}
 }
 
 type ListTokensRequest struct {
@@ -3405,7 +3626,7 @@ type ListTokensRequest struct {
 
 func (x *ListTokensRequest) Reset() {
 	*x = ListTokensRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[48]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3417,7 +3638,7 @@ func (x *ListTokensRequest) String() string {
 func (*ListTokensRequest) ProtoMessage() {}
 
 func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[48]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3430,7 +3651,7 @@ func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensRequest.ProtoReflect.Descriptor instead.
 func (*ListTokensRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{48}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{51}
 }
 
 type ListTokensReply struct {
@@ -3442,7 +3663,7 @@ type ListTokensReply struct {
 
 func (x *ListTokensReply) Reset() {
 	*x = ListTokensReply{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[49]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3454,7 +3675,7 @@ func (x *ListTokensReply) String() string {
 func (*ListTokensReply) ProtoMessage() {}
 
 func (x *ListTokensReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[49]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3467,7 +3688,7 @@ func (x *ListTokensReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensReply.ProtoReflect.Descriptor instead.
 func (*ListTokensReply) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{49}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ListTokensReply) GetTokens() []*Token {
@@ -3487,7 +3708,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[50]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3499,7 +3720,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[50]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3512,7 +3733,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{50}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *BackupRequest) GetStale() bool {
@@ -3538,7 +3759,7 @@ type BackupReply struct {
 
 func (x *BackupReply) Reset() {
 	*x = BackupReply{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[51]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3550,7 +3771,7 @@ func (x *BackupReply) String() string {
 func (*BackupReply) ProtoMessage() {}
 
 func (x *BackupReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[51]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3563,7 +3784,7 @@ func (x *BackupReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupReply.ProtoReflect.Descriptor instead.
 func (*BackupReply) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{51}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *BackupReply) GetBackup() []byte {
@@ -3584,7 +3805,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[52]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3596,7 +3817,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[52]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3609,7 +3830,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{52}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RestoreRequest) GetId() string {
@@ -3644,7 +3865,7 @@ type RestoreReply struct {
 
 func (x *RestoreReply) Reset() {
 	*x = RestoreReply{}
-	mi := &file_fletch_v1_cluster_proto_msgTypes[53]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3656,7 +3877,7 @@ func (x *RestoreReply) String() string {
 func (*RestoreReply) ProtoMessage() {}
 
 func (x *RestoreReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_cluster_proto_msgTypes[53]
+	mi := &file_fletch_v1_cluster_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3669,7 +3890,7 @@ func (x *RestoreReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreReply.ProtoReflect.Descriptor instead.
 func (*RestoreReply) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{53}
+	return file_fletch_v1_cluster_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RestoreReply) GetJobs() int32 {
@@ -3833,7 +4054,8 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1e\n" +
 	"\n" +
 	"submission\x18\x14 \x01(\bR\n" +
-	"submission\"\xf4\t\n" +
+	"submission\"\x9e\n" +
+	"\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3875,10 +4097,29 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\x04lost\x18( \x01(\v2\x14.fletch.v1.LostInputR\x04lost\x12\x1a\n" +
 	"\bwarnings\x18) \x03(\tR\bwarnings\x12\x16\n" +
 	"\x06repair\x18* \x01(\tR\x06repair\x12A\n" +
-	"\x0fearlier_outputs\x18+ \x03(\v2\x18.fletch.v1.EarlierOutputR\x0eearlierOutputs\x1a;\n" +
+	"\x0fearlier_outputs\x18+ \x03(\v2\x18.fletch.v1.EarlierOutputR\x0eearlierOutputs\x12(\n" +
+	"\x05joins\x18, \x03(\v2\x12.fletch.v1.JobJoinR\x05joins\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"o\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xaf\x01\n" +
+	"\aJobJoin\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x1a\n" +
+	"\boperator\x18\x02 \x01(\tR\boperator\x12\x12\n" +
+	"\x04site\x18\x03 \x01(\tR\x04site\x12\x1b\n" +
+	"\tmulti_way\x18\x04 \x01(\bR\bmultiWay\x12/\n" +
+	"\x06inputs\x18\x05 \x03(\v2\x17.fletch.v1.JobJoinInputR\x06inputs\x12\x12\n" +
+	"\x04rows\x18\x06 \x01(\x03R\x04rows\"\x8b\x01\n" +
+	"\fJobJoinInput\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x1f\n" +
+	"\vjoined_rows\x18\x03 \x01(\x03R\n" +
+	"joinedRows\x122\n" +
+	"\afilters\x18\x04 \x03(\v2\x18.fletch.v1.JobJoinFilterR\afilters\"a\n" +
+	"\rJobJoinFilter\x12\x17\n" +
+	"\akeys_of\x18\x01 \x01(\tR\x06keysOf\x12\x18\n" +
+	"\adropped\x18\x02 \x01(\x03R\adropped\x12\x1d\n" +
+	"\n" +
+	"after_join\x18\x03 \x01(\bR\tafterJoin\"o\n" +
 	"\rEarlierOutput\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
 	"\x05parts\x18\x02 \x01(\x03R\x05parts\x12\x12\n" +
@@ -4041,7 +4282,7 @@ func file_fletch_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_fletch_v1_cluster_proto_rawDescData
 }
 
-var file_fletch_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_fletch_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_fletch_v1_cluster_proto_goTypes = []any{
 	(*PingRequest)(nil),          // 0: fletch.v1.PingRequest
 	(*PingReply)(nil),            // 1: fletch.v1.PingReply
@@ -4067,128 +4308,134 @@ var file_fletch_v1_cluster_proto_goTypes = []any{
 	(*ListJobsReply)(nil),        // 21: fletch.v1.ListJobsReply
 	(*GetJobRequest)(nil),        // 22: fletch.v1.GetJobRequest
 	(*Job)(nil),                  // 23: fletch.v1.Job
-	(*EarlierOutput)(nil),        // 24: fletch.v1.EarlierOutput
-	(*JobTimePart)(nil),          // 25: fletch.v1.JobTimePart
-	(*JobAdvice)(nil),            // 26: fletch.v1.JobAdvice
-	(*JobLoop)(nil),              // 27: fletch.v1.JobLoop
-	(*JobEvent)(nil),             // 28: fletch.v1.JobEvent
-	(*JobStage)(nil),             // 29: fletch.v1.JobStage
-	(*JobOutput)(nil),            // 30: fletch.v1.JobOutput
-	(*CancelJobRequest)(nil),     // 31: fletch.v1.CancelJobRequest
-	(*ExplainReply)(nil),         // 32: fletch.v1.ExplainReply
-	(*JobLogsRequest)(nil),       // 33: fletch.v1.JobLogsRequest
-	(*JobJournalRequest)(nil),    // 34: fletch.v1.JobJournalRequest
-	(*JournalPiece)(nil),         // 35: fletch.v1.JournalPiece
-	(*LogLine)(nil),              // 36: fletch.v1.LogLine
-	(*DrainWorkerRequest)(nil),   // 37: fletch.v1.DrainWorkerRequest
-	(*DrainWorkerReply)(nil),     // 38: fletch.v1.DrainWorkerReply
-	(*AddMasterRequest)(nil),     // 39: fletch.v1.AddMasterRequest
-	(*RemoveMasterRequest)(nil),  // 40: fletch.v1.RemoveMasterRequest
-	(*AuditRequest)(nil),         // 41: fletch.v1.AuditRequest
-	(*AuditReply)(nil),           // 42: fletch.v1.AuditReply
-	(*AuditEntry)(nil),           // 43: fletch.v1.AuditEntry
-	(*AddTokenRequest)(nil),      // 44: fletch.v1.AddTokenRequest
-	(*AddTokenReply)(nil),        // 45: fletch.v1.AddTokenReply
-	(*RevokeTokenRequest)(nil),   // 46: fletch.v1.RevokeTokenRequest
-	(*RevokeTokenReply)(nil),     // 47: fletch.v1.RevokeTokenReply
-	(*ListTokensRequest)(nil),    // 48: fletch.v1.ListTokensRequest
-	(*ListTokensReply)(nil),      // 49: fletch.v1.ListTokensReply
-	(*BackupRequest)(nil),        // 50: fletch.v1.BackupRequest
-	(*BackupReply)(nil),          // 51: fletch.v1.BackupReply
-	(*RestoreRequest)(nil),       // 52: fletch.v1.RestoreRequest
-	(*RestoreReply)(nil),         // 53: fletch.v1.RestoreReply
-	nil,                          // 54: fletch.v1.Job.CountersEntry
-	(*Quota)(nil),                // 55: fletch.v1.Quota
-	(*Graph)(nil),                // 56: fletch.v1.Graph
-	(*Environment)(nil),          // 57: fletch.v1.Environment
-	(*LostInput)(nil),            // 58: fletch.v1.LostInput
-	(*Metrics)(nil),              // 59: fletch.v1.Metrics
-	(*Skew)(nil),                 // 60: fletch.v1.Skew
-	(*Token)(nil),                // 61: fletch.v1.Token
+	(*JobJoin)(nil),              // 24: fletch.v1.JobJoin
+	(*JobJoinInput)(nil),         // 25: fletch.v1.JobJoinInput
+	(*JobJoinFilter)(nil),        // 26: fletch.v1.JobJoinFilter
+	(*EarlierOutput)(nil),        // 27: fletch.v1.EarlierOutput
+	(*JobTimePart)(nil),          // 28: fletch.v1.JobTimePart
+	(*JobAdvice)(nil),            // 29: fletch.v1.JobAdvice
+	(*JobLoop)(nil),              // 30: fletch.v1.JobLoop
+	(*JobEvent)(nil),             // 31: fletch.v1.JobEvent
+	(*JobStage)(nil),             // 32: fletch.v1.JobStage
+	(*JobOutput)(nil),            // 33: fletch.v1.JobOutput
+	(*CancelJobRequest)(nil),     // 34: fletch.v1.CancelJobRequest
+	(*ExplainReply)(nil),         // 35: fletch.v1.ExplainReply
+	(*JobLogsRequest)(nil),       // 36: fletch.v1.JobLogsRequest
+	(*JobJournalRequest)(nil),    // 37: fletch.v1.JobJournalRequest
+	(*JournalPiece)(nil),         // 38: fletch.v1.JournalPiece
+	(*LogLine)(nil),              // 39: fletch.v1.LogLine
+	(*DrainWorkerRequest)(nil),   // 40: fletch.v1.DrainWorkerRequest
+	(*DrainWorkerReply)(nil),     // 41: fletch.v1.DrainWorkerReply
+	(*AddMasterRequest)(nil),     // 42: fletch.v1.AddMasterRequest
+	(*RemoveMasterRequest)(nil),  // 43: fletch.v1.RemoveMasterRequest
+	(*AuditRequest)(nil),         // 44: fletch.v1.AuditRequest
+	(*AuditReply)(nil),           // 45: fletch.v1.AuditReply
+	(*AuditEntry)(nil),           // 46: fletch.v1.AuditEntry
+	(*AddTokenRequest)(nil),      // 47: fletch.v1.AddTokenRequest
+	(*AddTokenReply)(nil),        // 48: fletch.v1.AddTokenReply
+	(*RevokeTokenRequest)(nil),   // 49: fletch.v1.RevokeTokenRequest
+	(*RevokeTokenReply)(nil),     // 50: fletch.v1.RevokeTokenReply
+	(*ListTokensRequest)(nil),    // 51: fletch.v1.ListTokensRequest
+	(*ListTokensReply)(nil),      // 52: fletch.v1.ListTokensReply
+	(*BackupRequest)(nil),        // 53: fletch.v1.BackupRequest
+	(*BackupReply)(nil),          // 54: fletch.v1.BackupReply
+	(*RestoreRequest)(nil),       // 55: fletch.v1.RestoreRequest
+	(*RestoreReply)(nil),         // 56: fletch.v1.RestoreReply
+	nil,                          // 57: fletch.v1.Job.CountersEntry
+	(*Quota)(nil),                // 58: fletch.v1.Quota
+	(*Graph)(nil),                // 59: fletch.v1.Graph
+	(*Environment)(nil),          // 60: fletch.v1.Environment
+	(*LostInput)(nil),            // 61: fletch.v1.LostInput
+	(*Metrics)(nil),              // 62: fletch.v1.Metrics
+	(*Skew)(nil),                 // 63: fletch.v1.Skew
+	(*Token)(nil),                // 64: fletch.v1.Token
 }
 var file_fletch_v1_cluster_proto_depIdxs = []int32{
 	8,  // 0: fletch.v1.StatusReply.masters:type_name -> fletch.v1.Master
 	9,  // 1: fletch.v1.StatusReply.workers:type_name -> fletch.v1.Worker
 	23, // 2: fletch.v1.StatusReply.jobs:type_name -> fletch.v1.Job
 	4,  // 3: fletch.v1.StatusReply.users:type_name -> fletch.v1.User
-	55, // 4: fletch.v1.User.quota:type_name -> fletch.v1.Quota
+	58, // 4: fletch.v1.User.quota:type_name -> fletch.v1.Quota
 	5,  // 5: fletch.v1.User.holdings:type_name -> fletch.v1.Holdings
-	55, // 6: fletch.v1.SetQuotaRequest.quota:type_name -> fletch.v1.Quota
-	56, // 7: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
+	58, // 6: fletch.v1.SetQuotaRequest.quota:type_name -> fletch.v1.Quota
+	59, // 7: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
 	18, // 8: fletch.v1.SubmitRequest.settings:type_name -> fletch.v1.Settings
-	57, // 9: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
+	60, // 9: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
 	23, // 10: fletch.v1.ListJobsReply.jobs:type_name -> fletch.v1.Job
-	29, // 11: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
-	30, // 12: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
-	54, // 13: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
-	28, // 14: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
-	27, // 15: fletch.v1.Job.loops:type_name -> fletch.v1.JobLoop
-	26, // 16: fletch.v1.Job.advice:type_name -> fletch.v1.JobAdvice
+	32, // 11: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
+	33, // 12: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
+	57, // 13: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
+	31, // 14: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
+	30, // 15: fletch.v1.Job.loops:type_name -> fletch.v1.JobLoop
+	29, // 16: fletch.v1.Job.advice:type_name -> fletch.v1.JobAdvice
 	5,  // 17: fletch.v1.Job.holdings:type_name -> fletch.v1.Holdings
-	25, // 18: fletch.v1.Job.wall_time:type_name -> fletch.v1.JobTimePart
-	58, // 19: fletch.v1.Job.lost:type_name -> fletch.v1.LostInput
-	24, // 20: fletch.v1.Job.earlier_outputs:type_name -> fletch.v1.EarlierOutput
-	59, // 21: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
-	60, // 22: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
-	43, // 23: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
-	61, // 24: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
-	61, // 25: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
-	23, // 26: fletch.v1.RestoreReply.unfinished:type_name -> fletch.v1.Job
-	2,  // 27: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
-	0,  // 28: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
-	10, // 29: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
-	12, // 30: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
-	16, // 31: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
-	12, // 32: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
-	14, // 33: fletch.v1.Cluster.RemovePlugins:input_type -> fletch.v1.RemovePluginsRequest
-	17, // 34: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
-	20, // 35: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
-	22, // 36: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
-	22, // 37: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
-	31, // 38: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
-	22, // 39: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
-	33, // 40: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
-	34, // 41: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
-	37, // 42: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
-	39, // 43: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
-	40, // 44: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
-	41, // 45: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
-	44, // 46: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
-	46, // 47: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
-	48, // 48: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
-	6,  // 49: fletch.v1.Cluster.SetQuota:input_type -> fletch.v1.SetQuotaRequest
-	50, // 50: fletch.v1.Cluster.Backup:input_type -> fletch.v1.BackupRequest
-	52, // 51: fletch.v1.Cluster.Restore:input_type -> fletch.v1.RestoreRequest
-	3,  // 52: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
-	1,  // 53: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
-	11, // 54: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
-	13, // 55: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
-	12, // 56: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
-	13, // 57: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
-	15, // 58: fletch.v1.Cluster.RemovePlugins:output_type -> fletch.v1.RemovePluginsReply
-	19, // 59: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
-	21, // 60: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
-	23, // 61: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
-	23, // 62: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
-	23, // 63: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
-	32, // 64: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
-	36, // 65: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
-	35, // 66: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
-	38, // 67: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
-	3,  // 68: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
-	3,  // 69: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
-	42, // 70: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
-	45, // 71: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
-	47, // 72: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
-	49, // 73: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
-	7,  // 74: fletch.v1.Cluster.SetQuota:output_type -> fletch.v1.SetQuotaReply
-	51, // 75: fletch.v1.Cluster.Backup:output_type -> fletch.v1.BackupReply
-	53, // 76: fletch.v1.Cluster.Restore:output_type -> fletch.v1.RestoreReply
-	52, // [52:77] is the sub-list for method output_type
-	27, // [27:52] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	28, // 18: fletch.v1.Job.wall_time:type_name -> fletch.v1.JobTimePart
+	61, // 19: fletch.v1.Job.lost:type_name -> fletch.v1.LostInput
+	27, // 20: fletch.v1.Job.earlier_outputs:type_name -> fletch.v1.EarlierOutput
+	24, // 21: fletch.v1.Job.joins:type_name -> fletch.v1.JobJoin
+	25, // 22: fletch.v1.JobJoin.inputs:type_name -> fletch.v1.JobJoinInput
+	26, // 23: fletch.v1.JobJoinInput.filters:type_name -> fletch.v1.JobJoinFilter
+	62, // 24: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
+	63, // 25: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
+	46, // 26: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
+	64, // 27: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
+	64, // 28: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
+	23, // 29: fletch.v1.RestoreReply.unfinished:type_name -> fletch.v1.Job
+	2,  // 30: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
+	0,  // 31: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
+	10, // 32: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
+	12, // 33: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
+	16, // 34: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
+	12, // 35: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
+	14, // 36: fletch.v1.Cluster.RemovePlugins:input_type -> fletch.v1.RemovePluginsRequest
+	17, // 37: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
+	20, // 38: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
+	22, // 39: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
+	22, // 40: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
+	34, // 41: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
+	22, // 42: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
+	36, // 43: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
+	37, // 44: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
+	40, // 45: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
+	42, // 46: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
+	43, // 47: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
+	44, // 48: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
+	47, // 49: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
+	49, // 50: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
+	51, // 51: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
+	6,  // 52: fletch.v1.Cluster.SetQuota:input_type -> fletch.v1.SetQuotaRequest
+	53, // 53: fletch.v1.Cluster.Backup:input_type -> fletch.v1.BackupRequest
+	55, // 54: fletch.v1.Cluster.Restore:input_type -> fletch.v1.RestoreRequest
+	3,  // 55: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
+	1,  // 56: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
+	11, // 57: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
+	13, // 58: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
+	12, // 59: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
+	13, // 60: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
+	15, // 61: fletch.v1.Cluster.RemovePlugins:output_type -> fletch.v1.RemovePluginsReply
+	19, // 62: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
+	21, // 63: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
+	23, // 64: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
+	23, // 65: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
+	23, // 66: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
+	35, // 67: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
+	39, // 68: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
+	38, // 69: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
+	41, // 70: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
+	3,  // 71: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
+	3,  // 72: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
+	45, // 73: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
+	48, // 74: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
+	50, // 75: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
+	52, // 76: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
+	7,  // 77: fletch.v1.Cluster.SetQuota:output_type -> fletch.v1.SetQuotaReply
+	54, // 78: fletch.v1.Cluster.Backup:output_type -> fletch.v1.BackupReply
+	56, // 79: fletch.v1.Cluster.Restore:output_type -> fletch.v1.RestoreReply
+	55, // [55:80] is the sub-list for method output_type
+	30, // [30:55] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_cluster_proto_init() }
@@ -4205,7 +4452,7 @@ func file_fletch_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_cluster_proto_rawDesc), len(file_fletch_v1_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   55,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -36,6 +36,7 @@ func JobOf(j *report.Job) *Job {
 		Notes:           Each(j.Notes, Text),
 		Warnings:        Each(j.Warnings, Text),
 		Stages:          EachAt(j.Stages, jobStageOf),
+		Joins:           EachAt(j.Joins, jobJoinOf),
 	}
 	for _, a := range j.Advice {
 		m.Advice = append(m.Advice, &JobAdvice{Kind: Text(a.Kind), Text: Text(a.Text), Stage: narrow(a.Stage), Seconds: a.Seconds})
@@ -59,7 +60,7 @@ func JobOf(j *report.Job) *Job {
 func (m *Job) Report() (*report.Job, error) {
 	c := &checker{message: "Job"}
 	if !c.present(m != nil) || !c.count("stages", len(m.GetStages()), maxNodes) || !c.count("outputs", len(m.GetOutputs()), maxNodes) ||
-		!c.count("events", len(m.GetEvents()), maxNodes) {
+		!c.count("events", len(m.GetEvents()), maxNodes) || !c.count("joins", len(m.GetJoins()), maxNodes) {
 		return nil, c.err
 	}
 	j := &report.Job{
@@ -85,6 +86,7 @@ func (m *Job) Report() (*report.Job, error) {
 		Checkpoints:     m.GetCheckpoints(),
 		Priority:        int(m.GetPriority()),
 		Notes:           m.GetNotes(),
+		Joins:           Each(m.GetJoins(), c.jobJoin),
 	}
 	for _, a := range m.GetAdvice() {
 		j.Advice = append(j.Advice, report.Advice{Kind: a.GetKind(), Text: a.GetText(), Stage: int(a.GetStage()), Seconds: c.seconds(a.GetSeconds())})

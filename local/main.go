@@ -238,7 +238,7 @@ func (p *prepared) explain(w io.Writer) error {
 		e := json.NewEncoder(terminal.JSON(w))
 		e.SetIndent("", "  ")
 		notes := append(plan.ListingNotes(p.graph), p.plan.Notes...)
-		return e.Encode(report.Plan{Graph: p.graph, Stages: p.stages, Notes: notes})
+		return e.Encode(report.Plan{Graph: plan.Reordered(p.graph, p.stages), Stages: p.stages, Notes: notes})
 	}
 	_, err := io.WriteString(w, terminal.Lines(planner.Explain(p.graph, p.plan, plan.Facts{Splits: p.splits, Partitions: p.config.Partitions})))
 	return err

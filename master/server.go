@@ -184,7 +184,7 @@ func (m *Master) list(ctx context.Context, limit int, active bool) (jobs []*api.
 	holdings := m.holdings(ctx, all...)
 	for _, s := range all {
 		j := view.Job(s, nil, time.Now())
-		j.Stages = nil
+		j.Stages, j.Joins = nil, nil
 		out := putJob(s, j)
 		out.Holdings = holdings[s.ID]
 		jobs = append(jobs, out)

@@ -280,7 +280,7 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 		}
 		answer := jobResponseOf(j, running, waits[j.ID])
 		answer.Holdings = holdings[j.ID].Report()
-		answer.Stages = []report.Stage{} // each job has them in its own answer
+		answer.Stages, answer.Joins = []report.Stage{}, nil // each job has them in its own answer
 		*list = append(*list, answer)
 	}
 	return struct {
@@ -350,7 +350,9 @@ func (s *web) job(ctx context.Context, r *http.Request) (any, error) {
 	}{jobResponseOf(known, attempts, waits), []attemptResponse{}}
 	l.advise(ctx, known, &out.Job, attempts)
 	if !known.Status.Ended() {
-		out.Job = out.WithCounters(known.Counters())
+		counters := known.Counters()
+		out.Job = out.WithCounters(counters)
+		out.Joins = view.Joins(known, counters)
 		out.Holdings = s.holdings(ctx, known)[known.ID].Report()
 	}
 	for _, a := range attempts[:min(len(attempts), maxRunning)] {

@@ -66,6 +66,8 @@ type Job struct {
 	Repair string `json:"repair,omitempty"`
 	// EarlierOutputs are those that an earlier try of the run has published. They are not among Outputs.
 	EarlierOutputs []EarlierOutput `json:"earlier_outputs,omitempty"`
+	// Joins are those that have run, in the order of the job's code. Like Counters, they are set once the job has succeeded.
+	Joins []Join `json:"joins,omitempty"`
 }
 
 // Event is something that happened to a job, such as the loss of a worker.

@@ -22,8 +22,8 @@ const (
 // minWait is how long the attempts of a stage must have waited for spilled data before the summary shows it.
 const minWait = 100 * time.Millisecond
 
-// Summary writes the result of a job: a table of its stages, a line about the whole job, the user's counters, the
-// outputs, the advice, and the warnings.
+// Summary writes the result of a job: tables of its stages and its multi-way joins, a line about the whole job, the user's
+// counters, the outputs, the advice, and the warnings.
 func Summary(w io.Writer, j Job) {
 	fmt.Fprintf(w, "%s\n", terminal.Line(strings.TrimSpace(j.Name+"  "+j.ID)))
 	if j.RunID != "" {
@@ -39,6 +39,7 @@ func Summary(w io.Writer, j Job) {
 			fmt.Fprintf(w, "\nstage %d needs %s\n", s.ID, terminal.Line(s.Needs))
 		}
 	}
+	writeJoins(w, j.Joins)
 	fmt.Fprintf(w, "\n%s\n", totals(&j))
 	for i := range j.Stages {
 		fmt.Fprint(w, callSummary(&j, &j.Stages[i]))

@@ -279,8 +279,9 @@ func (w *Writer) begin(dst []byte, j *state.Job, partial bool) []byte {
 	w.Continues = true
 	b := Begin{Event: "job", Format: Format, ID: j.ID, Name: j.Name(), User: j.User, Submitted: j.Submitted, Stages: []Stage{}, Attempt: columns[:], Partial: partial}
 	b.Args = shownArguments(slices.Concat(j.Args, w.Args))
-	for i := range j.Graph.Nodes {
-		n := &j.Graph.Nodes[i]
+	graph := plan.Reordered(j.Graph, j.Executed())
+	for i := range graph.Nodes {
+		n := &graph.Nodes[i]
 		o := Operator{ID: n.ID, Op: n.Op, Site: n.Site, Kind: kinds[n.Kind], Inputs: n.Inputs}
 		if in := n.Source; in != nil {
 			o.Reads = in.Patterns[:min(len(in.Patterns), maxReads)]

@@ -27,6 +27,8 @@ type Attempt struct {
 // Job describes a job at one moment.
 func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 	out := report.Job{ID: j.ID, Name: j.Name(), State: report.State(j.Shown().String()), Seconds: between(j.Submitted, j.Finished, now)}
+	executed := j.Executed()
+	graph := plan.Reordered(j.Graph, executed)
 	input := make(map[int]int64) // by source, which several stages may read
 	for _, s := range j.Stages {
 		if !s.Reuse.Unneeded {
@@ -34,7 +36,7 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 		}
 		unused := s.Loop != 0 && s.FirstAttempt > 0 && s.Len() == 0 // so far; each round decides anew
 		if !s.Skipped && !unused || s.EarlierTasks > 0 {
-			out.Stages = append(out.Stages, stage(j, s, running, now))
+			out.Stages = append(out.Stages, stage(j, graph, s, running, now))
 			out.FailedRecords += j.FailedRecords(s.ID)
 			out.Lost.Add(j.Lost(s.ID))
 		}
@@ -44,7 +46,7 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 	}
 	out.Priority = j.Settings.Priority
 	out.CPUSeconds, out.PeakMemoryBytes = j.Usage.CPU.Seconds(), j.Usage.PeakBytes
-	out.NameInputs(j.Graph, j.Executed())
+	out.NameInputs(graph, executed)
 	out.Loops = loops(j, &out)
 	if !j.Unlisted {
 		out.Notes = append(plan.ListingNotes(j.Graph), j.Notes...)
@@ -61,7 +63,9 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 		}
 	}
 	if j.Status == state.Succeeded {
-		out = out.WithCounters(j.Counters())
+		counters := j.Counters()
+		out = out.WithCounters(counters)
+		out.Joins = Joins(j, counters)
 		addOutputs(&out, j)
 	}
 	if run := j.Graph.Run; run != nil && run.Progress != nil {
@@ -117,9 +121,10 @@ func Done(j *report.Job) float64 {
 	return done / float64(max(len(j.Stages), 1))
 }
 
-func stage(j *state.Job, s *state.Stage, running []Attempt, now time.Time) report.Stage {
+// stage describes a stage. g is the job's graph as it runs.
+func stage(j *state.Job, g *plan.Graph, s *state.Stage, running []Attempt, now time.Time) report.Stage {
 	out := report.Stage{
-		ID: s.ID, Name: name(j.Graph, &s.Stage), Tasks: s.EarlierTasks + s.Len(), Completed: s.EarlierTasks + s.Committed,
+		ID: s.ID, Name: name(g, &s.Stage), Tasks: s.EarlierTasks + s.Len(), Completed: s.EarlierTasks + s.Committed,
 		Attempts: s.EarlierTasks + s.Committed + s.Failed, Seconds: s.EarlierTime.Seconds(), Metrics: s.Metrics, ExpectedBytes: s.InputBytes, Skew: s.Skew,
 		FailedRecords: j.FailedRecords(s.ID), Progress: progress(j, s, running), Needs: s.Policy.Needs.String(),
 	}

@@ -1,0 +1,78 @@
+package view
+
+import (
+	"reflect"
+	"testing"
+
+	"fletch/internal/diag/joinrows"
+	"fletch/internal/plan"
+	"fletch/report"
+)
+
+// joinsGraph has a JoinAll of three inputs (nodes 3 to 8), and a JoinOn of its result with the first source (nodes 10 to 12).
+func joinsGraph() *plan.Graph {
+	source := func(name string) plan.Node {
+		return plan.Node{Kind: plan.Source, Op: "Read", Source: &plan.Input{Patterns: []string{name}}}
+	}
+	exchange := func(op string, input int) plan.Node {
+		return plan.Node{Kind: plan.Exchange, Op: op, Inputs: []int{input}}
+	}
+	join := func(op, site string, left int) plan.Node {
+		return plan.Node{Kind: plan.Join, Op: op, Site: site, Inputs: []int{left, left + 1}}
+	}
+	nodes := []plan.Node{
+		source("orders"), source("customers"), source("nations"),
+		exchange("JoinAll.Order", 0), exchange("JoinAll.Customer", 1), join("JoinAll", "a.go:4", 3),
+		exchange("JoinAll.joined", 5), exchange("JoinAll.Nation", 2), join("JoinAll", "a.go:4", 6),
+		{Kind: plan.Narrow, Op: "Map", Inputs: []int{8}},
+		exchange("JoinOn.left", 9), exchange("JoinOn.right", 0), join("JoinOn", "a.go:6", 10),
+	}
+	for id := range nodes {
+		nodes[id].ID = id
+	}
+	nodes[8].MultiJoin = &plan.MultiJoin{Keys: []plan.InputSet{0b011, 0b110}}
+	return &plan.Graph{Nodes: nodes}
+}
+
+func TestJoins(t *testing.T) {
+	var rows joinrows.Set
+	count := func(kind joinrows.Kind, node, by int, n int64) {
+		*rows.Of(joinrows.ID{Kind: kind, Node: node, By: by}) = n
+	}
+	check := func(want ...report.Join) {
+		t.Helper()
+		got := describeJoins(joinsGraph(), []plan.Stage{{Root: 8, JoinOrder: []int{2, 1, 0}}}, rows.Counters())
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("the joins are\n%+v, want\n%+v", got, want)
+		}
+	}
+	check()
+
+	count(joinrows.Input, 3, 0, 1)
+	count(joinrows.Input, 4, 0, 100)
+	count(joinrows.Dropped, 4, 3, 90)
+	count(joinrows.Results, 5, 0, 10)
+	count(joinrows.Dropped, 6, 7, 2)
+	count(joinrows.Input, 7, 0, 1000)
+	count(joinrows.Dropped, 7, 6, 20)
+	count(joinrows.Dropped, 7, 4, 900)
+	count(joinrows.Results, 8, 0, 80)
+	all := report.Join{Node: 8, Operator: "JoinAll", Site: "a.go:4", MultiWay: true, Rows: 80, Inputs: []report.JoinInput{
+		{Name: "Nation", Rows: 1},
+		{Name: "Customer", Rows: 100, JoinedRows: 10, Filters: []report.JoinFilter{
+			{KeysOf: "Nation", Dropped: 90}, {KeysOf: "Order", Dropped: 2, AfterJoin: true},
+		}},
+		{Name: "Order", Rows: 1000, JoinedRows: 80, Filters: []report.JoinFilter{
+			{KeysOf: "Customer", Dropped: 900}, {KeysOf: "Nation + Customer", Dropped: 20},
+		}},
+	}}
+	check(all)
+
+	count(joinrows.Input, 10, 0, 80)
+	count(joinrows.Results, 12, 0, 5)
+	count(joinrows.Input, 11, 0, -1)     // only a job's own counter can be negative,
+	count(joinrows.Dropped, 11, 99, 100) // or name a node that does not exist
+	check(all, report.Join{Node: 12, Operator: "JoinOn", Site: "a.go:6", Rows: 5, Inputs: []report.JoinInput{
+		{Name: "left: JoinAll (a.go:4)", Rows: 80}, {Name: "right: orders", JoinedRows: 5},
+	}})
+}
