@@ -18,8 +18,9 @@ var assets embed.FS
 
 // modules are the page's scripts, each after those that it imports.
 var modules = []string{
-	"text.js", "dom.js", "widgets.js", "journal.js", "calls.js", "loops.js", "layout.js", "viewport.js", "graph.js", "timeline.js", "spread.js",
-	"tasks.js", "stack.js", "events.js", "logs.js", "users.js", "job.js", "jobs.js", "curves.js", "workers.js", "cluster.js", "session.js", "main.js",
+	"text.js", "dom.js", "widgets.js", "journal.js", "calls.js", "loops.js", "joins.js", "layout.js", "viewport.js", "graph.js",
+	"timeline.js", "spread.js", "tasks.js", "stack.js", "events.js", "logs.js", "users.js", "job.js", "jobs.js", "curves.js", "workers.js",
+	"cluster.js", "session.js", "main.js",
 }
 
 var (

@@ -4,6 +4,7 @@ import { callsTable, concurrencyOf } from './calls.js';
 import { h, inPlaces } from './dom.js';
 import { eventList } from './events.js';
 import { GraphView, operatorsOf, parts } from './graph.js';
+import { joinTables } from './joins.js';
 import { elapsed, figures, runningAttempts } from './journal.js';
 import { LogsView } from './logs.js';
 import { loops } from './loops.js';
@@ -82,6 +83,7 @@ export class JobView {
       this.wallTime?.length > 0 && this.renderWallTime(),
       begin && callsTable(journal, status),
       begin && h('section', null, h('h2', null, 'Stages'), loops(journal), this.graph.render(journal, status, this.chosen()?.id)),
+      joinTables(job),
       begin && this.renderTimeline(),
       begin && this.chosen() && this.renderTasks(this.chosen()),
       this.results(job),
