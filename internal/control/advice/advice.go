@@ -50,7 +50,8 @@ func (h *History) Advise(live *Live) ([]report.Advice, []report.TimePart) {
 	}
 	outages := a.outages()
 	stores, cost := a.stores(outages), a.costs(outages)
-	for _, advice := range slices.Concat(stores, a.delays(cost), a.calls(), a.stragglers(len(stores) > 0), a.slowFunctions(), a.dataFlow()) {
+	found := slices.Concat(stores, a.delays(cost), a.calls(), a.stragglers(len(stores) > 0), a.slowFunctions(), a.dataFlow(), a.joinOrder())
+	for _, advice := range found {
 		if advice != nil {
 			list = append(list, *advice)
 		}

@@ -18,6 +18,7 @@ type History struct {
 
 	rest      []byte // an unfinished line
 	operators map[int]journal.Operator
+	consumers map[int]int          // by operator: how many others take its records
 	keys      map[int]*journal.Key // by exchange
 	rounds    map[int]int          // by loop: the current round, from zero
 	stages    []*stage             // by ID
@@ -137,9 +138,12 @@ func (h *History) take(line any) {
 
 func (h *History) begin(b *journal.Begin) {
 	h.operators, h.keys, h.stages, h.partial = map[int]journal.Operator{}, map[int]*journal.Key{}, nil, h.partial || b.Partial
-	h.rounds = map[int]int{}
+	h.rounds, h.consumers = map[int]int{}, map[int]int{}
 	for i := range b.Operators {
 		h.operators[b.Operators[i].ID] = b.Operators[i]
+		for _, input := range b.Operators[i].Inputs {
+			h.consumers[input]++
+		}
 	}
 	for _, line := range b.Stages {
 		s := &stage{Stage: line, tasks: map[int]*attempt{}}

@@ -1,0 +1,127 @@
+package advice
+
+import (
+	"slices"
+
+	"fletch/internal/text/units"
+	"fletch/master/journal"
+	"fletch/report"
+)
+
+const (
+	// manyJoinedRows is the number of rows from which it is worth a word that a join has made them in vain.
+	manyJoinedRows = 1e6
+	// discardFactor is how many times more rows a join must take than it makes.
+	discardFactor = 10
+)
+
+// discards reports whether a join has thrown away most of many rows. An inner join makes a result for each row that it keeps.
+func discards(taken, made int64) bool { return taken >= manyJoinedRows && made <= taken/discardFactor }
+
+// joinOrder finds the joins whose rows a later join throws away. The counts of a job that has not succeeded prove nothing.
+func (a *analysis) joinOrder() (list []*report.Advice) {
+	if a.job == nil || a.job.State != report.Succeeded {
+		return nil
+	}
+	for i := range a.job.Joins {
+		switch join := &a.job.Joins[i]; {
+		case join.MultiWay:
+			list = append(list, a.pairedTooEarly(join))
+		case isInner(join):
+			for side := range join.Inputs {
+				list = append(list, a.joinedInVain(join, side))
+			}
+		}
+	}
+	return list
+}
+
+// isInner recognises the joins that may change places.
+func isInner(j *report.Join) bool {
+	return j.MultiWay || j.Operator == "JoinOn" || j.Operator == "Join"
+}
+
+// joinedInVain advises on one input of an ordinary join, if an earlier join has made it.
+func (a *analysis) joinedInVain(later *report.Join, side int) *report.Advice {
+	operator := a.operators[later.Node]
+	if side >= len(operator.Inputs) {
+		return nil
+	}
+	earlier := a.joinBefore(operator.Inputs[side])
+	if earlier == nil || !isInner(earlier) {
+		return nil
+	}
+	taken := later.Inputs[side].Rows
+	if !discards(min(taken, earlier.Rows), later.Rows) { // a function between them may drop or add rows
+		return nil
+	}
+	stage, ok := a.costlyStage(earlier.Node, later.Node)
+	if !ok {
+		return nil
+	}
+	first := a.operators[earlier.Node]
+	return say("join", stage, 0, "%s makes %s rows, but %s throws most of them away, and makes only %s. "+
+		"Join the selective input of the later join first, or join all these inputs in one JoinAll, which chooses the order.",
+		named(&first), units.Count(earlier.Rows), named(&operator), units.Count(later.Rows))
+}
+
+// joinBefore returns the join whose rows go to an exchange and nowhere else, or nil.
+func (a *analysis) joinBefore(exchange int) *report.Join {
+	for o := a.operators[exchange]; len(o.Inputs) == 1 && o.Inputs[0] < o.ID; {
+		o = a.operators[o.Inputs[0]]
+		if o.Kind != "narrow" && o.Kind != "join" || a.consumers[o.ID] > 1 {
+			return nil
+		}
+		if i := slices.IndexFunc(a.job.Joins, func(j report.Join) bool { return j.Node == o.ID }); i >= 0 {
+			return &a.job.Joins[i]
+		}
+	}
+	return nil
+}
+
+// pairedTooEarly finds a many-to-many join within a multi-way join, whose rows the next input throws away. Key filters can't prevent that in
+// a cycle, where each row has a match in each neighbour, but few pairs of rows have one.
+func (a *analysis) pairedTooEarly(join *report.Join) *report.Advice {
+	later := a.operators[join.Node]
+	for i := len(join.Inputs) - 1; i >= 2; i-- {
+		earlier, paired, next := a.previousInChain(&later), &join.Inputs[i-1], &join.Inputs[i]
+		before := join.Inputs[i-2].JoinedRows
+		if i == 2 {
+			before = join.Inputs[0].Rows
+		}
+		multiplies := paired.JoinedRows/2 > max(before, paired.Rows)
+		if multiplies && discards(paired.JoinedRows, next.JoinedRows) {
+			if stage, ok := a.costlyStage(earlier.ID, later.ID); ok {
+				return say("join", stage, 0, "%s makes %s rows when it joins %s, but only %s when it then joins %s. "+
+					"Join %[5]s with the input that it refers to in a JoinOn first, and give the result to JoinAll as one input.",
+					named(&later), units.Count(paired.JoinedRows), paired.Name, units.Count(next.JoinedRows), next.Name)
+			}
+		}
+		later = earlier
+	}
+	return nil
+}
+
+// previousInChain returns the join that feeds the left exchange of another one. A damaged journal may have none.
+func (a *analysis) previousInChain(join *journal.Operator) journal.Operator {
+	if len(join.Inputs) > 0 {
+		if exchange := a.operators[join.Inputs[0]]; len(exchange.Inputs) > 0 {
+			return a.operators[exchange.Inputs[0]]
+		}
+	}
+	return journal.Operator{ID: -1}
+}
+
+// costlyStage returns the longest of the stages that run two joins. It returns false if these stages are a small part of the job's time.
+func (a *analysis) costlyStage(earlier, later int) (id int, ok bool) {
+	var sum, longest float64
+	for _, f := range a.stages {
+		if !slices.Contains(f.Operators, earlier) && !slices.Contains(f.Operators, later) {
+			continue
+		}
+		if sum += f.elapsed; f.elapsed > longest {
+			id, longest = f.ID, f.elapsed
+		}
+	}
+	return id, sum >= 2*matters*a.total
+}
