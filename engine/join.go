@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"fmt"
 	"reflect"
 	"unsafe"
 
@@ -135,9 +136,8 @@ type inputs struct {
 	keyed bool  // the records are KVs, and so are the results
 	wrong error // why there are no keys
 
-	on        func(left, right unsafe.Pointer) Match // nil for KVs
-	residual  func(left, right unsafe.Pointer) bool  // see join.Operator
-	signature string                                 // of its fields
+	on    func(left, right unsafe.Pointer) Match // nil for KVs
+	tests []join.Test
 }
 
 func pairsOf(left, right dataset, leftKV, rightKV reflect.Type) inputs {
@@ -155,16 +155,12 @@ func (in inputs) join(name string, kind joinKind, typ reflect.Type, result func(
 		return out // the job has an error
 	}
 	j := &join.Operator{Node: out.node, In: sides, Out: out.typ, Result: result, Keyed: in.keyed, Pairs: kind.pairs, Matched: kind.matched, Alone: kind.alone}
-	j.RightFromSource, j.Residual = in.sides[1].fromSource(), in.residual
+	j.RightFromSource, j.Residual = in.sides[1].fromSource(), join.ResidualOf(in.tests)
 	op := out.withOptions(in.fields()).op()
-	op.Join, op.Probe, op.Lookup, op.Filtered = j.Run, j.Probe, j.Lookups(), j.Filtered()
-	op.Repeats = true
 	for side, exchange := range op.Inputs {
 		j.Constant[side] = out.job.varies(out.node) && !out.job.varies(exchange)
-		out.job.ops[exchange].Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
-			return j.Scatter(t, side, port, partitions)
-		}
 	}
+	j.Attach(out.job.ops)
 	if in.on != nil {
 		naming := in.naming(out)
 		j.Inspect = naming.Pairs
@@ -177,7 +173,11 @@ func (in inputs) join(name string, kind joinKind, typ reflect.Type, result func(
 
 // fields identifies the fields that a join compares.
 func (in inputs) fields() string {
-	return field.Signature(in.sides[0].key...) + field.Signature(in.sides[1].key...) + in.signature
+	signature := field.Signature(in.sides[0].key...) + field.Signature(in.sides[1].key...)
+	for _, t := range in.tests {
+		signature += fmt.Sprint(" if", field.Signature(t.Left.KeyField, t.Right.KeyField), t.Swapped)
+	}
+	return signature
 }
 
 // fromSource reports whether the records come from a source, without a shuffle or a side input in between.

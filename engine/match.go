@@ -9,7 +9,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/internal/field"
-	"fletch/engine/internal/operator/keyed"
+	"fletch/engine/internal/operator/join"
 )
 
 // Match is the condition of a join: at least one Equal, and any number of If, combined by And.
@@ -20,6 +20,13 @@ type term struct {
 	fields [2]field.Pointer
 	test   func(a, b unsafe.Pointer) bool // nil if they must be equal
 	wrong  error
+}
+
+func (t term) name() string {
+	if t.test != nil {
+		return "If"
+	}
+	return "Equal"
 }
 
 // Equal is the condition that a field of the left record equals a field of the right one. Fields are equal as keys are, so two Optionals
@@ -70,10 +77,7 @@ func (in *inputs) findKeys(recs [2]field.Record) {
 
 // addTerm adds a part of the condition to the keys, or to the residual condition.
 func (in *inputs) addTerm(recs [2]field.Record, n int, t term) error {
-	name, pair := "Equal", t.fields
-	if t.test != nil {
-		name = "If"
-	}
+	name, pair := t.name(), t.fields
 	swapped := recs[1].Has(pair[0]) || !recs[0].Has(pair[0]) && recs[0].Has(pair[1])
 	if swapped {
 		pair[0], pair[1] = pair[1], pair[0]
@@ -93,24 +97,7 @@ func (in *inputs) addTerm(recs [2]field.Record, n int, t term) error {
 		}
 	}
 	if t.test != nil {
-		in.addResidual(places[0], places[1], t.test, swapped)
+		in.tests = append(in.tests, join.Test{Left: places[0], Right: places[1], Swapped: swapped, Call: t.test})
 	}
 	return nil
-}
-
-// addResidual adds a test of two fields. If swapped is set, it takes the right one first.
-func (in *inputs) addResidual(left, right field.Place, test func(a, b unsafe.Pointer) bool, swapped bool) {
-	earlier := in.residual
-	in.signature += fmt.Sprint(" if", field.Signature(left.KeyField, right.KeyField), swapped)
-	if earlier == nil && !swapped && left.Offset+right.Offset == 0 && len(left.Valid)+len(right.Valid) == 0 {
-		in.residual = test
-		return
-	}
-	in.residual = func(l, r unsafe.Pointer) bool {
-		a, b := unsafe.Add(l, left.Offset), unsafe.Add(r, right.Offset)
-		if swapped {
-			a, b = b, a
-		}
-		return (earlier == nil || earlier(l, r)) && keyed.Present(l, left.Valid) && keyed.Present(r, right.Valid) && test(a, b)
-	}
 }

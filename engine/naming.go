@@ -13,6 +13,7 @@ import (
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/fold"
 	"fletch/engine/internal/operator/check"
+	"fletch/engine/internal/operator/join"
 )
 
 // Joins and Summarize describe their functions that name fields to package check. Only a checked run calls them again.
@@ -35,10 +36,10 @@ func (in inputs) naming(out dataset) *check.Naming {
 		again := inputs{on: in.on}
 		again.findKeys(placeholders)
 		apply := func(pair [2]unsafe.Pointer) string {
-			if again.residual == nil || pair[0] == nil || pair[1] == nil {
+			if again.tests == nil || pair[0] == nil || pair[1] == nil {
 				return ""
 			}
-			return strconv.FormatBool(again.residual(pair[0], pair[1]))
+			return strconv.FormatBool(join.ResidualOf(again.tests)(pair[0], pair[1]))
 		}
 		return check.Declared{Fields: again.fields(), Apply: apply}, again.wrong
 	}

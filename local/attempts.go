@@ -35,8 +35,8 @@ type ended struct {
 func (p *prepared) newAttempts(tempDir string, blocks *shuffle.Store, outputs map[int]storage.Output) *attempt.Job {
 	capacity := p.config.capacity()
 	return &attempt.Job{
-		Program:      p.job.Program(),
-		Graph:        p.graph,
+		Program:      p.job.Program().Reordered(p.stages),
+		Graph:        plan.Reordered(p.graph, p.stages),
 		Stages:       p.stages,
 		Outputs:      outputs,
 		SinkID:       p.steps.SinkID,

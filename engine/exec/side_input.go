@@ -15,7 +15,7 @@ import (
 // not change them. An attempt reads a side input once, however many partitions it works through, and keeps the records in its
 // share until it ends. ReadSideInput unwinds the run if the side input cannot be read or does not fit into the pool.
 func ReadSideInput(t *Task, exchange int, typ *Type) Records {
-	return CachedSide(t, exchange, func() Records {
+	return CachedSide(t, exchange, exchange, func() Records {
 		row := t.EnterMany(t.op) // the current record is not to blame for the side input
 		all, err := readAllRecords(t, exchange, typ)
 		t.AbortOn(t.WithOperator(err))
@@ -42,17 +42,21 @@ func ReadSingle(t *Task, exchange int, typ *Type) Records {
 }
 
 // CachedSide returns what a node builds from a side input. An attempt calls build once, and keeps the result for its next runs.
-func CachedSide[T any](t *Task, node int, build func() T) T {
-	if known, ok := t.sideCache[node]; ok {
+func CachedSide[T any](t *Task, node, exchange int, build func() T) T {
+	use := sideUse{node, exchange}
+	if known, ok := t.sideCache[use]; ok {
 		return known.(T)
 	}
 	made := build()
 	if t.sideCache == nil {
-		t.sideCache = map[int]any{}
+		t.sideCache = map[sideUse]any{}
 	}
-	t.sideCache[node] = made
+	t.sideCache[use] = made
 	return made
 }
+
+// sideUse is a node with one of the side inputs that it reads.
+type sideUse struct{ node, exchange int }
 
 func readAllRecords(t *Task, exchange int, typ *Type) (all Records, err error) {
 	src, err := t.SideInput(exchange, 0, t.Partitions(exchange))

@@ -131,15 +131,15 @@ type Task struct {
 	metrics                plan.Metrics
 	frequent               []plan.Frequent
 	folded                 []*internalplan.Folded
-	ticks                  int64        // finished so far
-	published              int64        // those of them that Progress.Ticks has
-	views                  Views        // bytes of which records may be views
-	dropped                int64        // views.made at the last dropViews
-	dictionaries           []dictionary // by column; views has counted them
-	sideCache              map[int]any  // what operators have built from side inputs, cached until the attempt ends, by node
-	sideBytes              int64        // taken from the share for sideCache
-	sourceBytes, sinkBytes atomic.Int64 // see Buffers
-	sourceRecord           int64        // largeRecord of the source's current batch
+	ticks                  int64           // finished so far
+	published              int64           // those of them that Progress.Ticks has
+	views                  Views           // bytes of which records may be views
+	dropped                int64           // views.made at the last dropViews
+	dictionaries           []dictionary    // by column; views has counted them
+	sideCache              map[sideUse]any // what operators have built from side inputs, cached until the attempt ends
+	sideBytes              int64           // taken from the share for sideCache
+	sourceBytes, sinkBytes atomic.Int64    // see Buffers
+	sourceRecord           int64           // largeRecord of the source's current batch
 }
 
 // run is the state of one run of a stage. Program.Run begins and ends it.

@@ -5,7 +5,6 @@ import (
 	"sync"
 
 	"fletch/engine/plan"
-	"fletch/internal/files/fileref"
 )
 
 // quoteless holds the stretches of files in which the readers of one source have seen no quote. No quoted field can span a stretch that is longer than
@@ -24,7 +23,7 @@ type stretch struct{ from, to int64 }
 
 // add adds a stretch of a file, and returns the length of the known one that contains it. The receiver may be nil.
 func (q *quoteless) add(in *plan.FileRange, s stretch) int64 {
-	if q == nil || !fileref.HasVersion(in.Stamp) { // the job may run again after the file has changed
+	if q == nil || !in.HasVersion() { // the job may run again after the file has changed
 		return s.to - s.from
 	}
 	q.mu.Lock()

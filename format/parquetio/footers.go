@@ -8,7 +8,6 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/format/internal/parquet"
-	"fletch/internal/files/fileref"
 )
 
 // footers lets the tasks of one source share the footers of the files that they divide. A footer has only the columns that this source needs.
@@ -44,7 +43,7 @@ func (s *footers) of(in plan.FileRange) *sharedFooter {
 
 // shareFooter sets the footer if it can be shared. If it does not, the caller reads the footer, and finds what is wrong with it.
 func (f *file) shareFooter(want func(*parquet.Footer) []int) error {
-	if f.footers == nil || f.in.Length == f.in.Size || !fileref.HasVersion(f.in.Stamp) {
+	if f.footers == nil || f.in.Length == f.in.Size || !f.in.HasVersion() {
 		return nil
 	}
 	e, most, held := f.footers.of(f.in), int64(f.memory.share()/4), int64(0)

@@ -20,4 +20,6 @@ type Facts struct {
 	Folded map[int]*Folded
 	// Damaged are the checkpoints of which a piece could not be read.
 	Damaged []int
+	// Dropped is how many rows each key filter has dropped so far. It is only shown.
+	Dropped map[Transfer]int64
 }

@@ -20,6 +20,14 @@ func (s InputSet) With(input int) InputSet { return s | 1<<input }
 // Without returns the set without an input.
 func (s InputSet) Without(input int) InputSet { return s &^ (1 << input) }
 
+// Members returns the inputs in increasing order.
+func (s InputSet) Members() (inputs []int) {
+	for ; s != 0; s &= s - 1 {
+		inputs = append(inputs, bits.TrailingZeros64(uint64(s)))
+	}
+	return inputs
+}
+
 // MultiJoin describes an inner join of several inputs. The graph has it as a chain of joins: the first joins inputs 0 and 1, and each
 // further one joins the result so far with the next input. That chain is a valid plan, which older masters run.
 //
@@ -68,7 +76,7 @@ func (m *MultiJoin) allows(order []int) bool {
 		}
 		joined = joined.With(input)
 	}
-	return joined == m.All()
+	return joined == m.All() && len(order) == m.Len()
 }
 
 // Chain is the nodes of a MultiJoin.
@@ -78,28 +86,37 @@ type Chain struct {
 	Exchanges []int
 }
 
-// ChainAt returns the chain that ends at a node with a MultiJoin. It returns false if the nodes are not those of a chain.
-func ChainAt(g *Graph, last int) (Chain, bool) {
-	n := g.Nodes[last].MultiJoin.Len()
-	first := last - chainStride*(n-2)
-	if n < 2 || first < 2 {
-		return Chain{}, false
-	}
+// NewChain returns the chain of so many inputs, at least two, that ends at a node. Each of its joins follows its two exchanges.
+func NewChain(last, inputs int) Chain {
+	const stride = 3
+	first := last - stride*(inputs-2)
 	c := Chain{Exchanges: []int{first - 2}}
-	for join := first; join <= last; join += chainStride {
-		node, left, right := &g.Nodes[join], &g.Nodes[join-2], &g.Nodes[join-1]
-		isJoin := node.Kind == Join && slices.Equal(node.Inputs, []int{join - 2, join - 1}) && len(left.Inputs) == 1 && len(right.Inputs) == 1
-		if !isJoin || join < last && node.MultiJoin != nil || join > first && left.Inputs[0] != join-chainStride {
-			return Chain{}, false
-		}
+	for join := first; join <= last; join += stride {
 		c.Joins, c.Exchanges = append(c.Joins, join), append(c.Exchanges, join-1)
 	}
-	isEarlier := func(x int) bool { return g.Nodes[x].Inputs[0] < c.Exchanges[0] }
-	return c, !slices.ContainsFunc(c.Exchanges, func(x int) bool { return !isEarlier(x) })
+	return c
 }
 
-// chainStride is the number of nodes for each join of a chain: its two exchanges, and itself.
-const chainStride = 3
+// Last returns the join that makes the results.
+func (c Chain) Last() int { return c.Joins[len(c.Joins)-1] }
+
+// fits reports whether the nodes of a graph are connected as a chain, so that any input may feed any of its exchanges.
+func (c Chain) fits(g *Graph) bool {
+	if len(c.Joins) == 0 || c.Exchanges[0] < 0 {
+		return false
+	}
+	for i, id := range c.Joins {
+		join, left := &g.Nodes[id], &g.Nodes[id-2]
+		isJoin := join.Kind == Join && slices.Equal(join.Inputs, []int{id - 2, id - 1}) && (join.MultiJoin == nil || id == c.Last())
+		if !isJoin || i > 0 && !slices.Equal(left.Inputs, c.Joins[i-1:i]) {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(c.Exchanges, func(x int) bool {
+		in := g.Nodes[x].Inputs
+		return len(in) != 1 || in[0] >= c.Exchanges[0] || len(g.Nodes[x].Sides) > 0
+	})
+}
 
 // Reorder makes the inputs of a chain feed its exchanges in another order. The last join loses its MultiJoin, whose numbers no longer apply.
 func (c Chain) Reorder(nodes []Node, order []int) {
@@ -111,7 +128,7 @@ func (c Chain) Reorder(nodes []Node, order []int) {
 		from := &declared[order[i]]
 		nodes[x].Op, nodes[x].Type, nodes[x].Inputs = from.Op, from.Type, from.Inputs
 	}
-	nodes[c.Joins[len(c.Joins)-1]].MultiJoin = nil
+	nodes[c.Last()].MultiJoin = nil
 }
 
 // JoinOrder returns the order of the MultiJoin at a node, or nil if the stages have none that fits.
@@ -134,21 +151,13 @@ func Reordered(g *Graph, stages []Stage) *Graph {
 		if order == nil {
 			continue
 		}
-		if chain, ok := ChainAt(g, last); ok {
-			if out == g {
-				out = g.withOwnNodes()
-			}
-			chain.Reorder(out.Nodes, order)
+		if out == g {
+			out = new(*g)
+			out.Nodes = slices.Clone(g.Nodes)
 		}
+		NewChain(last, len(order)).Reorder(out.Nodes, order)
 	}
 	return out
-}
-
-// withOwnNodes returns a copy of a graph whose nodes may be assigned to.
-func (g *Graph) withOwnNodes() *Graph {
-	out := *g
-	out.Nodes = slices.Clone(g.Nodes)
-	return &out
 }
 
 // maxJoinKeys limits MultiJoin.Keys.
@@ -161,12 +170,11 @@ func (p *problems) multiJoins(g *Graph) {
 		if n.MultiJoin == nil {
 			continue
 		}
-		_, isChain := ChainAt(g, i)
 		p.check(len(n.MultiJoin.Keys) <= maxJoinKeys, "%s: it has %d keys, more than %d", n, len(n.MultiJoin.Keys), maxJoinKeys)
 		declared := make([]int, n.MultiJoin.Len())
 		for input := range declared {
 			declared[input] = input
 		}
-		p.check(isChain && n.MultiJoin.allows(declared), "%s: its joins are not a chain that its keys connect", n)
+		p.check(NewChain(i, len(declared)).fits(g) && n.MultiJoin.allows(declared), "%s: its joins are not a chain that its keys connect", n)
 	}
 }

@@ -22,6 +22,14 @@ type FileRange struct {
 	DamagedAt int64 `json:"-"`
 }
 
+// UnknownVersion ends a FileRange.Stamp that is only a hint, because the content may change while it stays the same.
+const UnknownVersion = " ?"
+
+// HasVersion reports whether the file's stamp identifies its content. A reader then refuses any other version.
+func (r FileRange) HasVersion() bool {
+	return r.Stamp != "" && !strings.HasSuffix(r.Stamp, " ") && !strings.HasSuffix(r.Stamp, UnknownVersion)
+}
+
 // Split is a part of a source, or a slice of such a part: ranges of files, a range of items, or splits of a connector.
 type Split struct {
 	Files []FileRange `json:"files,omitempty"`

@@ -143,6 +143,14 @@ type KeyFilter struct {
 	MaxBytes int64 `json:"max_bytes"` // the size of the small input up to which the tasks have Task.FiltersJoin set
 }
 
+// KeyFilters returns the stage's Transfers, and its Filter in the same form.
+func (s *Stage) KeyFilters() []Transfer {
+	if s.Filter == nil || len(s.Outputs) == 0 {
+		return s.Transfers
+	}
+	return append(slices.Clip(s.Transfers), Transfer{From: s.Filter.Exchange, To: s.Outputs[0]})
+}
+
 // Transfer lets a stage drop the records of one input of a MultiJoin whose keys are not in another input. Both are named by their exchanges.
 type Transfer struct {
 	From int // is among Stage.Sides

@@ -41,9 +41,7 @@ func describeJoins(declared *plan.Graph, stages []plan.Stage, counters map[strin
 // chainOf returns the chain that ends at a join. That of an ordinary join has only the join itself.
 func chainOf(g *plan.Graph, join *plan.Node) (chain plan.Chain, multiWay bool) {
 	if join.MultiJoin != nil {
-		if chain, ok := plan.ChainAt(g, join.ID); ok {
-			return chain, true
-		}
+		return plan.NewChain(join.ID, join.MultiJoin.Len()), true
 	}
 	return plan.Chain{Joins: []int{join.ID}, Exchanges: join.Inputs}, false
 }

@@ -3,8 +3,6 @@ package object
 import (
 	"slices"
 	"sync"
-
-	"fletch/internal/files/fileref"
 )
 
 const (
@@ -23,7 +21,7 @@ type ends struct {
 // share returns the block of a file that begins at an offset, or nil if there is no memory for it. The caller releases it. If it is new,
 // the caller also fetches it. A nil ends keeps nothing, and nothing is kept of an object without a version.
 func (e *ends) share(f *source, at int64, size int) (b *block, isNew bool) {
-	if e == nil || !fileref.HasVersion(f.in.Stamp) {
+	if e == nil || !f.in.HasVersion() {
 		return newBlock(at, size), true
 	}
 	e.mu.Lock()

@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"fletch/engine/plan"
-	"fletch/internal/files/fileref"
 )
 
 // maxShared is how many blocks a store shares, which bounds the search for one.
@@ -103,7 +102,7 @@ func (f *source) isCommon(at int64) bool {
 // isCommonLocked reports whether other tasks probably read some of the bytes. They do with text beyond a range, because the tasks of a
 // CSV file without quotes all look far ahead for one. They also look around their ranges, which matters if these are short.
 func (f *source) isCommonLocked(at, end int64) bool {
-	if f.shared == nil || !fileref.HasVersion(f.in.Stamp) {
+	if f.shared == nil || !f.in.HasVersion() {
 		return false
 	}
 	if !f.in.Blocks {

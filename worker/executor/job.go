@@ -13,6 +13,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/auth/trust"
+	"fletch/internal/plan"
 	"fletch/shuffle"
 	"fletch/shuffle/transfer"
 	"fletch/storage"
@@ -63,7 +64,8 @@ func (x *executor) open(d *description, c *code, l limits) (*job, error) {
 		producers: map[int]producers{}, running: map[string]*running{},
 		program: code.Program(),
 		attempts: &attempt.Job{
-			Program: code.Program(), Graph: d.graph, Stages: d.stages, Outputs: outputs, SinkID: c.steps.SinkID, Shuffle: store, Memory: memory.NewGoAllocator(),
+			Program: code.Program().Reordered(d.stages), Graph: plan.Reordered(d.graph, d.stages), Stages: d.stages,
+			Outputs: outputs, SinkID: c.steps.SinkID, Shuffle: store, Memory: memory.NewGoAllocator(),
 			Pool: pool, TempDir: d.dir, MaxLineBytes: d.maxLineBytes,
 			MaxFailed: d.maxFailed, FewParts: d.graph.OmitEmpty, Limits: x.rates,
 		},

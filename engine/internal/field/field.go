@@ -27,6 +27,7 @@ type Place struct {
 	batch.KeyField
 	// Valid has the offsets of the flags of the Optionals that contain the field.
 	Valid []uintptr
+	Name  string // as in Go, such as Order.Items[0]; empty for the whole record
 }
 
 // Signature identifies some fields among those of their record's type.
@@ -67,6 +68,11 @@ func (r Record) Find(p Pointer) (Place, error) {
 		}
 		if convert.IsOptional(t) && f.Name == "Value" {
 			place.Valid = append(place.Valid, at+t.Field(1).Offset)
+		}
+		if t.Kind() == reflect.Array {
+			place.Name += fmt.Sprintf("[%d]", f.Offset/f.Type.Size())
+		} else {
+			place.Name = strings.TrimPrefix(place.Name+"."+f.Name, ".")
 		}
 		t, at = f.Type, at+f.Offset
 	}

@@ -5,6 +5,7 @@
 //	quantile   exact quantiles
 //	group      a function of each key and its values
 //	join       joins, lookups and key filters
+//	multijoin  a join of several inputs, as a chain of those in any order
 //	sorting    sorts, shuffles, ranges, and the first n records
 //	sequence   positions of records: their numbers, and files of a size
 //	call       calls of a service, with retries, rate limits and saved results

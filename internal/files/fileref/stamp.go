@@ -2,10 +2,14 @@
 // the URLs by which other engines name tables and their files.
 package fileref
 
-import "strings"
+import (
+	"strings"
 
-// UnknownVersion ends a version that is only a hint, because the content may change while it stays the same.
-const UnknownVersion = " ?"
+	"fletch/internal/plan"
+)
+
+// UnknownVersion ends a version that is only a hint: see plan.FileRange.HasVersion.
+const UnknownVersion = plan.UnknownVersion
 
 // ImmutableVersion begins the version of a file that is never replaced, such as one of a table. A store is not asked to check it.
 const ImmutableVersion = "immutable-"
@@ -17,9 +21,4 @@ func Stamp(options, version string) string { return options + " " + version }
 func ParseStamp(stamp string) (options, version string) {
 	options, version, _ = strings.Cut(stamp, " ")
 	return options, version
-}
-
-// HasVersion reports whether the stamp of any file, also a local one, identifies its content. Then tasks may share what they know of the file.
-func HasVersion(stamp string) bool {
-	return stamp != "" && !strings.HasSuffix(stamp, " ") && !strings.HasSuffix(stamp, UnknownVersion)
 }

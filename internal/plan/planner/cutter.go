@@ -264,10 +264,10 @@ func (c *cutter) number() ([]plan.Stage, error) {
 }
 
 func byReading(a, b *draft) int {
-	return cmp.Or(cmp.Compare(a.root, b.root), cmp.Compare(a.pass, b.pass), sampledFirst(a.sampled, b.sampled))
+	return cmp.Or(cmp.Compare(a.root, b.root), cmp.Compare(a.pass, b.pass), trueFirst(a.sampled, b.sampled))
 }
 
-func sampledFirst(a, b bool) int {
+func trueFirst(a, b bool) int {
 	switch {
 	case a == b:
 		return 0

@@ -103,7 +103,9 @@ func (r *Rules) policy(g *plan.Graph, s *plan.Stage) plan.Policy {
 // WithReuse returns a copy of a plan that says what its stages take from earlier runs, except from the checkpoints that have proved damaged.
 // That decides which operators run, and so what the stages need of their workers.
 func WithReuse(g *plan.Graph, p *plan.Plan, damaged []int) *plan.Plan {
-	r := NewReuse(g, plan.Executed(p.Stages), p.RulesID, damaged)
+	stages := plan.Executed(p.Stages)
+	g = plan.Reordered(g, stages)
+	r := NewReuse(g, stages, p.RulesID, damaged)
 	out := &plan.Plan{Stages: slices.Clone(p.Stages), Loops: p.Loops, RulesID: p.RulesID, Notes: Notes(g, r)}
 	for i := range out.Stages {
 		s := &out.Stages[i]

@@ -17,8 +17,8 @@ const maxShownType = 40
 // Explain shows a plan to the author of its job. Each stage is a block with one line for each of its operators, in the order in which a
 // record passes them, annotated with the facts known so far. An exchange is in two stages: the last line of the stage that writes it, and
 // the first line of the one that reads it.
-func Explain(g *plan.Graph, p *plan.Plan, facts plan.Facts) string {
-	stages := p.Stages
+func Explain(declared *plan.Graph, p *plan.Plan, facts plan.Facts) string {
+	g, stages := plan.Reordered(declared, plan.Executed(p.Stages)), p.Stages
 	e := &explainer{graph: g, stages: stages, facts: &facts, readers: make(map[int][]int), wholes: make(map[int][]int), live: make([]bool, len(g.Nodes))}
 	for i := range stages {
 		for _, x := range stages[i].Inputs {
@@ -48,6 +48,7 @@ func Explain(g *plan.Graph, p *plan.Plan, facts plan.Facts) string {
 	for _, note := range append(plan.ListingNotes(g), p.Notes...) {
 		b.WriteString(note + "\n")
 	}
+	b.WriteString(e.explainChains(declared))
 	for i, block := range blocks {
 		fmt.Fprintf(&b, "\n┌ stage %d: %s\n", i, e.header(&stages[i]))
 		for k, l := range block {
@@ -120,7 +121,8 @@ func (e *explainer) header(s *plan.Spec) string {
 		words = append(words, fmt.Sprintf("only if %d has %s", c.Exchange, size))
 	}
 	if f := s.Filter; f != nil {
-		words = append(words, fmt.Sprintf("filtered by the keys of %d if that has at most %s", f.Exchange, units.Bytes(f.MaxBytes)))
+		dropped := e.dropped(plan.Transfer{From: f.Exchange, To: s.Outputs[0]})
+		words = append(words, fmt.Sprintf("filtered by the keys of %d if that has at most %s%s", f.Exchange, units.Bytes(f.MaxBytes), dropped))
 	}
 	if s.ID < len(e.facts.Tasks) && e.facts.Tasks[s.ID] > 0 {
 		words = append(words, units.Plural(e.facts.Tasks[s.ID], "task"))
@@ -208,7 +210,7 @@ func (e *explainer) lines(s *plan.Spec) []line {
 				notes = append(notes, "with all of "+join(sides))
 			}
 		}
-		notes = append(notes, e.describe(s, n)...)
+		notes = slices.Concat(notes, transfersTo(&s.Stage, id), e.describe(s, n))
 		within[id] = true
 		lines = append(lines, line{fmt.Sprint(id), n.Op, place(n), clip(n.Type), strings.Join(notes, ", ")})
 	}

@@ -14,10 +14,7 @@ func (vb *variantBuilder) filter(join *plan.Node, small int) (added bool) {
 	}
 	side, large := join.Inputs[small], join.Inputs[1-small]
 	before, smallWriters := vb.writers(large), vb.writers(side)
-	most := vb.rules.Filter.Blocks
-	if vb.scaler.refines(join.ID) {
-		most = vb.rules.Scale.MaxBlocks
-	}
+	most := vb.mostFilterBlocks(join.ID)
 	if vb.repeatsInvariant(join, before) || vb.mostBlocks(smallWriters, side) > most || vb.fused+len(before)*len(smallWriters) > vb.rules.MaxFused {
 		return false
 	}
@@ -30,6 +27,14 @@ func (vb *variantBuilder) filter(join *plan.Node, small int) (added bool) {
 		}
 	}
 	return added
+}
+
+// mostFilterBlocks limits the blocks whose keys filter the records of a node.
+func (vb *variantBuilder) mostFilterBlocks(node int) int {
+	if vb.scaler.refines(node) {
+		return vb.rules.Scale.MaxBlocks
+	}
+	return vb.rules.Filter.Blocks
 }
 
 // filterBytes returns KeyFilter.MaxBytes for a stage that writes the large input of a join. The filter pays only if

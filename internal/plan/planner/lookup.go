@@ -71,15 +71,15 @@ func (r *Rules) newVariantBuilder(g *plan.Graph, stages []plan.Stage, sc *scaler
 }
 
 func (vb *variantBuilder) addLookups() {
-	for i := range vb.graph.Nodes {
-		if vb.lookups == vb.rules.MaxLookups || vb.fused > vb.rules.MaxFused || vb.examined > vb.rules.MaxExamined {
-			return
-		}
-		n := &vb.graph.Nodes[i]
-		if n.Kind != plan.Join {
+	chains := vb.scaler.joinOrders // in the order of their nodes
+	for i := 0; i < len(vb.graph.Nodes) && !vb.exhausted(); i++ {
+		if len(chains) > 0 && i == chains[0].chain.Joins[0] {
+			vb.addChain(chains[0])
+			i, chains = chains[0].chain.Last(), chains[1:]
 			continue
 		}
-		if vb.addLoopLookup(n) {
+		n := &vb.graph.Nodes[i]
+		if n.Kind != plan.Join || vb.addLoopLookup(n) {
 			continue
 		}
 		small := 1
@@ -87,10 +87,16 @@ func (vb *variantBuilder) addLookups() {
 			small = 0
 		}
 		if !vb.reverse(n, small) {
+			vb.repeatForJoin(n, small)
 			vb.addLookup(n, small)
 			vb.filter(n, small)
 		}
 	}
+}
+
+// exhausted reports whether the plan is so large that it gets no more variants and filters.
+func (vb *variantBuilder) exhausted() bool {
+	return vb.lookups == vb.rules.MaxLookups || vb.fused > vb.rules.MaxFused || vb.examined > vb.rules.MaxExamined
 }
 
 // reverse plans a join so that the input with more source bytes is written first, and reports whether it did. That input must be estimated
@@ -102,7 +108,10 @@ func (vb *variantBuilder) reverse(join *plan.Node, usual int) bool {
 	}
 	small := 1 - usual
 	size, other := vb.sizes[join.Inputs[small]].kept, vb.sizes[join.Inputs[usual]].kept
-	if size < other && vb.addLookup(join, small) {
+	if size >= other {
+		return false
+	}
+	if vb.repeatForJoin(join, small); vb.addLookup(join, small) {
 		vb.filter(join, small)
 		return true
 	}
@@ -253,7 +262,7 @@ func (vb *variantBuilder) through(before, after *linkedStage, large, small int, 
 	s := plan.Stage{
 		Root: b.Root, Pass: b.Pass + a.Pass, Sampled: a.Sampled, Nodes: slices.Concat(b.Nodes, a.Nodes), Outputs: a.Outputs,
 		Sides: plan.SortedSet(b.Sides, a.Sides, []int{small}), Partitions: b.Partitions, OutputPartitions: a.OutputPartitions,
-		If: slices.Concat(b.If, a.If, []plan.Condition{{Exchange: small, Small: true}}),
+		If: slices.Concat(b.If, a.If, []plan.Condition{{Exchange: small, Small: true}}), Transfers: slices.Concat(b.Transfers, a.Transfers),
 	}
 	vb.fused += len(s.Nodes)
 	p := &linkedStage{stage: s, reads: s.Reads(vb.graph), parents: slices.Concat(before.parents, smallWriters)}
@@ -269,7 +278,7 @@ func (vb *variantBuilder) through(before, after *linkedStage, large, small int, 
 // them.
 func (vb *variantBuilder) order() []plan.Stage {
 	slices.SortStableFunc(vb.stages, func(a, b *linkedStage) int {
-		return cmp.Or(cmp.Compare(a.stage.Root, b.stage.Root), cmp.Compare(a.stage.Pass, b.stage.Pass), sampledFirst(a.stage.Sampled, b.stage.Sampled))
+		return cmp.Or(cmp.Compare(a.stage.Root, b.stage.Root), cmp.Compare(a.stage.Pass, b.stage.Pass), trueFirst(a.stage.Sampled, b.stage.Sampled))
 	})
 	stages := make([]plan.Stage, 0, len(vb.stages))
 	var add func(p *linkedStage)

@@ -49,7 +49,7 @@ func (vb *variantBuilder) addLoopLookup(join *plan.Node) bool {
 			continue
 		}
 		for _, p := range vb.writers(large) {
-			if readsState(p) {
+			if readsState(p) { // reading it again costs much less than shuffling it
 				vb.detach(p, large)
 			}
 		}
@@ -59,26 +59,6 @@ func (vb *variantBuilder) addLoopLookup(join *plan.Node) bool {
 		}
 	}
 	return false
-}
-
-// detach moves one output of a stage to a new stage that reads the same root, unless a function would then run twice.
-// A lookup needs such a stage, and reading a loop's state again costs much less than shuffling it.
-func (vb *variantBuilder) detach(p *linkedStage, output int) {
-	others := slices.DeleteFunc(slices.Clone(p.stage.Outputs), func(out int) bool { return out == output })
-	own, rest := p.stage.Without(vb.graph, others), p.stage.Without(vb.graph, []int{output})
-	sharesOnlyRoot := len(own.Nodes)+len(rest.Nodes) == len(p.stage.Nodes)+1
-	if len(others) == 0 || !sharesOnlyRoot || len(vb.stages) >= vb.rules.MaxStages {
-		return
-	}
-	detached := &linkedStage{stage: *own, reads: own.Reads(vb.graph), parents: slices.Clone(p.parents)}
-	p.stage, p.reads = *rest, rest.Reads(vb.graph)
-	vb.examined += len(vb.stages)
-	for _, reader := range vb.stages {
-		if slices.Contains(reader.reads, output) {
-			reader.parents = append(reader.parents, detached)
-		}
-	}
-	vb.stages = append(vb.stages, detached)
 }
 
 // loopTaskBytes limits the input of a task that lengthenLoopTasks plans, and so the work that a failure costs.

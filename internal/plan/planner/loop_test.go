@@ -80,6 +80,9 @@ last | write out`
 			if err != nil {
 				t.Fatal(err)
 			}
+			for i := range stages {
+				stages[i].PausesFilters = false // it is set only where no output can tell
+			}
 			return stages
 		}
 		if got, want := stagesOf(plan.Version), stagesOf(1); !reflect.DeepEqual(got, want) {

@@ -41,6 +41,7 @@ type needs struct {
 // NewReuse decides which checkpoints a job uses, except for those that have proved damaged. The stages are those that Settle returned,
 // for rules with this ID.
 func NewReuse(g *plan.Graph, stages []plan.Stage, rulesID string, damaged []int) *Reuse {
+	g = plan.Reordered(g, stages)
 	r := &Reuse{Used: map[int]*plan.Seal{}, Refused: map[int]string{}, graph: g, stages: stages, rulesID: rulesID, before: map[int]*needs{}}
 	r.Skipped, r.Omitted = make([]bool, len(stages)), make([][]int, len(stages))
 	nothingNew, published := g.NothingNew(), g.Published()
@@ -281,6 +282,14 @@ func (r *Reuse) Layout(checkpoint int) string {
 		}
 		for _, c := range s.If {
 			fmt.Fprintln(h, "if", rank[c.Exchange], c.Small)
+		}
+		if s.JoinOrder != nil {
+			fmt.Fprintln(h, "order", s.JoinOrder)
+		}
+		for _, t := range s.Transfers {
+			if rank[t.To] > 0 {
+				fmt.Fprintln(h, "transfer", rank[t.From], rank[t.To])
+			}
 		}
 	}
 	return hex.EncodeToString(h.Sum(nil)[:8])

@@ -52,7 +52,8 @@ type scaler struct {
 	// beforeCheckpoint says by node whether it leads to a checkpoint.
 	beforeCheckpoint []bool
 
-	taskRules map[int]plan.TaskRule // by stage, unless Rules.taskRule applies; divide sets it
+	joinOrders []*joinOrder          // which Graph has already
+	taskRules  map[int]plan.TaskRule // by stage, unless Rules.taskRule applies; divide sets it
 }
 
 // newScaler returns the scaler of a job. Stored are the checkpoints that must be divided as in version 1.8.

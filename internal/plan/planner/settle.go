@@ -7,7 +7,7 @@ import (
 	"fletch/internal/plan"
 )
 
-// Settle finalises the stages that Stages returned. It chooses how sorts get their samples (see Shuffle.Optional), sets the numbers of
+// Settle finalises the stages that Stages returned. It chooses the orders of multi-way joins (see Stage.JoinOrder) and how sorts get their samples (see Shuffle.Optional), sets the numbers of
 // partitions, adds the lookup variants and key filters of joins (see Stage.If and KeyFilter), and marks the stages whose output depends on
 // order. That renumbers the stages. It uses only the first four facts, which are fixed at submission.
 func (r *Rules) Settle(g *plan.Graph, stages []plan.Stage, facts plan.Facts) ([]plan.Stage, error) {
@@ -17,19 +17,29 @@ func (r *Rules) Settle(g *plan.Graph, stages []plan.Stage, facts plan.Facts) ([]
 
 // settle is Settle. It also returns what has decided how finely the stages are divided.
 func (r *Rules) settle(j Job, stages []plan.Stage) ([]plan.Stage, *scaler, error) {
-	g, facts := j.Graph, &j.Facts
+	facts := &j.Facts
 	if facts.Partitions < 0 || facts.Partitions > plan.MaxPartitions {
 		return nil, nil, fmt.Errorf("%d partitions: it takes 1 to %d, or 0 to follow the input's size", facts.Partitions, plan.MaxPartitions)
+	}
+	stored := r.storedUnscaled(j, stages)
+	g, joinOrders := r.orderJoins(j.Graph, facts)
+	var err error
+	if j.Graph = g; joinOrders != nil {
+		if stages, err = r.Stages(g); err != nil {
+			return nil, nil, err
+		}
 	}
 	upstream, err := upstreamBytes(g, stages, facts)
 	if err != nil {
 		return nil, nil, err
 	}
-	sc := r.newScaler(j, upstream, r.storedUnscaled(j, stages))
+	sc := r.newScaler(j, upstream, stored)
+	sc.joinOrders = joinOrders
 	if g, stages, err = r.settleSorts(g, stages, sc); err != nil {
 		return nil, nil, err
 	}
 	stages = r.addVariants(g, r.settlePartitions(g, stages, sc), sc)
+	sc.markJoins(stages)
 	sc.divide(stages)
 	sc.skipSmallSamples(stages)
 	if err := r.settleKept(g, stages, sc); err != nil {

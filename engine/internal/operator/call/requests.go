@@ -144,7 +144,7 @@ type numbering struct {
 }
 
 func (c *Operator) numbering(t *exec.Task) *numbering {
-	return exec.CachedSide(t, c.Node, func() *numbering { return newNumbering(exec.ReadSideInput(t, c.Count, c.Counts)) })
+	return exec.CachedSide(t, c.Node, c.Count, func() *numbering { return newNumbering(exec.ReadSideInput(t, c.Count, c.Counts)) })
 }
 
 func newNumbering(counts exec.Records) *numbering {

@@ -2,6 +2,7 @@ package join
 
 import (
 	"slices"
+	"sync"
 	"unsafe"
 
 	"fletch/engine/exec"
@@ -27,6 +28,10 @@ type Operator struct {
 	Residual func(left, right unsafe.Pointer) bool
 	// Inspect returns a function that a checked run calls with each pair before Residual. It may be nil.
 	Inspect func(t *exec.Task) func(left, right unsafe.Pointer)
+	// Inspecting is held while a checked run calls Residual, if Inspect changes what a wrong condition reads. It may be nil.
+	Inspecting *sync.Mutex
+	// SharedKeys returns the records of two exchanges of a multi-way join, each with the keys that both have. It is nil for other joins.
+	SharedKeys func(to, from int) (in, of *keyed.Side)
 	// Keyed is set if results begin with their key. Equal keys may differ, such as 0 and -0, so that of a pair is normalised.
 	Keyed bool
 	// RightFromSource is set if each task gets the same right records in every run, in the same order.
@@ -59,6 +64,17 @@ func (j *Operator) Filtered() (inputs []int) {
 	return inputs
 }
 
+// Attach makes the join the code of its node, and of the writing sides of its two exchanges.
+func (j *Operator) Attach(p exec.Program) {
+	op := p[j.Node]
+	op.Join, op.Probe, op.Lookup, op.Filtered, op.Repeats = j.Run, j.Probe, j.Lookups(), j.Filtered(), true
+	for side, exchange := range op.Inputs {
+		p[exchange].Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
+			return j.Scatter(t, side, port, partitions)
+		}
+	}
+}
+
 // marks reports whether records of an input make results of their own, depending on whether they have a match.
 func (j *Operator) marks(side int) bool { return j.Alone[side] || side == leftSide && j.Matched }
 
@@ -66,6 +82,7 @@ func (j *Operator) marks(side int) bool { return j.Alone[side] || side == leftSi
 // smaller one. It stays in memory, and the other one streams past a table of its keys. If the share has no room for that, both
 // are split into buckets that fit.
 func (j *Operator) Run(t *exec.Task, left, right exec.Source, to exec.Stream) error {
+	to = j.results(t, to)
 	if side := slices.Index(j.Constant[:], true); side >= 0 {
 		return j.runInLoop(t, side, [2]exec.Source{left, right}, to)
 	}

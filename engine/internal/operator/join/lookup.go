@@ -9,13 +9,15 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/spill"
+	"fletch/internal/diag/joinrows"
 )
 
 // Probe returns the stream that looks up the records of one input in the other input, which the stage reads as a side input. That must be
 // one of Lookups.
 func (j *Operator) Probe(t *exec.Task, input int, to exec.Stream) exec.Stream {
-	l := &lookupJoin{task: t, join: j, side: 1 - input, exchange: t.Program()[j.Node].Inputs[1-input], to: to, out: exec.NewOutput(t, j.Node, j.Out, to)}
-	return exec.Stream{Consume: l.consume, Finish: l.finish, Wants: l.wants}
+	l := &lookupJoin{task: t, join: j, side: 1 - input, exchange: t.Program()[j.Node].Inputs[1-input], to: to}
+	l.out = exec.NewOutput(t, j.Node, j.Out, j.results(t, to))
+	return j.receive(t, input, exec.Stream{Consume: l.consume, Finish: l.finish, Wants: l.wants})
 }
 
 // lookupJoin joins records that stream with a table of a whole side input, which all attempts at the stage share. If there is no
@@ -53,8 +55,11 @@ func (l *lookupJoin) wants() (all []exec.Wanted) {
 	}
 	if in := l.join.In[1-l.side]; len(in.Parts) > 0 && !l.join.Alone[1-l.side] {
 		l.begin()
+		streamed := l.task.Program()[l.join.Node].Inputs[1-l.side]
 		for i := 0; l.prober != nil && i < len(l.prober.sets); i++ {
-			all = append(all, in.Wanted(in.Parts[i], l.prober.sets[i]))
+			wanted := in.Wanted(in.Parts[i], l.prober.sets[i])
+			wanted.Dropped = l.task.CountOf(joinrows.ID{Kind: joinrows.Dropped, Node: streamed, By: l.exchange})
+			all = append(all, wanted)
 		}
 	}
 	return all
@@ -67,7 +72,7 @@ func (l *lookupJoin) begin() {
 	}
 	t, node := l.task, l.join.Node
 	defer t.Aside(node)()
-	table := exec.CachedSide(t, node, func() *joinTable {
+	table := exec.CachedSide(t, node, l.exchange, func() *joinTable {
 		made, err := l.getTable()
 		t.AbortOn(t.WithOperator(err))
 		table, _ := made.(*joinTable) // nil without memory

@@ -4,7 +4,39 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
+	"fletch/engine/internal/field"
+	"fletch/engine/internal/operator/keyed"
 )
+
+// Test is a function of the job that takes a field of each record.
+type Test struct {
+	Left, Right field.Place
+	Swapped     bool // it takes the right field first
+	Call        func(a, b unsafe.Pointer) bool
+}
+
+// ResidualOf returns the Operator.Residual that requires some tests, in their order. A test is false if one of its fields has no value.
+func ResidualOf(tests []Test) (residual func(left, right unsafe.Pointer) bool) {
+	for _, test := range tests {
+		residual = test.after(residual)
+	}
+	return residual
+}
+
+// after returns the condition that an earlier one, which may be nil, and the test both hold.
+func (t Test) after(earlier func(left, right unsafe.Pointer) bool) func(left, right unsafe.Pointer) bool {
+	left, right, swapped, test := t.Left, t.Right, t.Swapped, t.Call
+	if earlier == nil && !swapped && left.Offset+right.Offset == 0 && len(left.Valid)+len(right.Valid) == 0 {
+		return test
+	}
+	return func(l, r unsafe.Pointer) bool {
+		a, b := unsafe.Add(l, left.Offset), unsafe.Add(r, right.Offset)
+		if swapped {
+			a, b = b, a
+		}
+		return (earlier == nil || earlier(l, r)) && keyed.Present(l, left.Valid) && keyed.Present(r, right.Valid) && test(a, b)
+	}
+}
 
 // residualOf returns the residual condition as a task calls it.
 func (j *Operator) residualOf(t *exec.Task) func(left, right unsafe.Pointer) bool {
@@ -14,6 +46,10 @@ func (j *Operator) residualOf(t *exec.Task) func(left, right unsafe.Pointer) boo
 	inspect := j.Inspect(t)
 	return func(left, right unsafe.Pointer) bool {
 		inspect(left, right)
+		if j.Inspecting != nil {
+			j.Inspecting.Lock()
+			defer j.Inspecting.Unlock()
+		}
 		return j.Residual(left, right)
 	}
 }

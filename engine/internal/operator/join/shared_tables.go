@@ -21,11 +21,11 @@ type sharedTables struct {
 	}
 }
 
-// tableID identifies a table by the node that needs it and by the attempts that wrote the side input. After a loss, other attempts
+// tableID identifies a table by the node that needs it, its side input, and the attempts that wrote that. After a loss, other attempts
 // may have written other records.
 type tableID struct {
-	node    int
-	writers string
+	node, exchange int
+	writers        string
 }
 
 // sharedTable is a table that is being made or is complete. The garbage collector frees it after its last user has ended.
@@ -58,7 +58,7 @@ func (s *sharedTables) Close() {
 
 // get returns the table that a node makes of a side input, or nil if the memory does not suffice.
 func (s *sharedTables) get(t *exec.Task, node, exchange int, constant bool, build buildTable) (any, error) {
-	for id := (tableID{node, t.Writers(exchange)}); ; {
+	for id := (tableID{node, exchange, t.Writers(exchange)}); ; {
 		var err error
 		x, added := s.find(t, id, exchange, constant)
 		if added {

@@ -1,0 +1,127 @@
+package engine
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"fletch/engine/exec"
+	"fletch/engine/internal/callsite"
+	"fletch/engine/internal/field"
+	"fletch/engine/internal/operator/multijoin"
+	"fletch/internal/plan"
+)
+
+// JoinAll is the inner join of several datasets, in an order that Fletch chooses. A result has a field for each input, with one of its records:
+//
+//	type sale struct {
+//		Order    order
+//		Customer customer
+//		Nation   nation
+//	}
+//
+//	sales := engine.JoinAll(func(s *sale) []engine.Input {
+//		return []engine.Input{
+//			engine.In(&s.Order, orders),
+//			engine.In(&s.Customer, customers, engine.Equal(&s.Customer.ID, &s.Order.Customer)),
+//			engine.In(&s.Nation, nations, engine.Equal(&s.Nation.ID, &s.Customer.Nation)),
+//		}
+//	})
+//
+// The function only names fields. It is called once, with a placeholder. The conditions are those of [JoinOn]: each [Equal] and [If] takes
+// fields of two different inputs, and the Equals must connect all inputs. They may form cycles, and a dataset may be several of the inputs.
+// The order of the list has no effect, nor does it matter beside which input a condition stands.
+//
+// Smaller inputs are read first, and their keys filter the larger ones, if possible before those are decoded. So a Filter on an input may
+// not see the records that can't match. The tests of If are called in any order, also with pairs that other conditions rule out. What
+// remains is joined as by JoinOn. Whole records are joined, so give each input a type with only the fields that the job needs.
+func JoinAll[T any](inputs func(result *T) []Input) Dataset[T] {
+	placeholder := field.New(reflect.TypeFor[T]())
+	var list []Input
+	err := given(inputs != nil)
+	if err == nil {
+		err = field.Describe(func() { list = inputs((*T)(placeholder.Address)) }, placeholder)
+	}
+	return Dataset[T]{d: joinAll(placeholder, list, err)}
+}
+
+// Input is one input of a [JoinAll], with some of its conditions. [In] makes it.
+type Input struct {
+	field   field.Pointer
+	records dataset
+	on      []Match
+}
+
+// In says that a field of the result of a [JoinAll] has the records of a dataset, and adds conditions that all results meet.
+func In[T any](result *T, records Dataset[T], on ...Match) Input {
+	return Input{field.To(result), records.d, on}
+}
+
+// joinAll adds the chain of joins. wrong is the error of the function that has named the inputs.
+func joinAll(placeholder field.Record, list []Input, wrong error) dataset {
+	if len(list) == 0 { // so there is no job to report it
+		wrong = cmp.Or(wrong, errors.New("it has no inputs: return an engine.In for each field of the result"))
+		panic(fmt.Sprintf("engine: JoinAll (%s): %v", callsite.Caller(), wrong))
+	}
+	job := list[0].records.job
+	if slices.ContainsFunc(list, func(in Input) bool { return in.records.job == nil }) {
+		job = nil // add panics
+	}
+	var inputs []joinedInput
+	var query *multijoin.Query
+	if wrong == nil && job != nil {
+		inputs, query, wrong = parseJoinAll(placeholder, list)
+	}
+	if query == nil {
+		op := &exec.Operator{Node: plan.Node{Kind: plan.Narrow, Op: "JoinAll"}}
+		for _, in := range list {
+			if in.records.job == job {
+				op.Inputs = append(op.Inputs, in.records.node)
+			}
+		}
+		return job.add(op, placeholder.Type, wrong)
+	}
+	return addChain(inputs, query)
+}
+
+// addChain adds the nodes of plan.Chain, with the code for the order in which they are declared.
+func addChain(inputs []joinedInput, query *multijoin.Query) dataset {
+	job, typ := inputs[0].records.job, query.Out.Type
+	left, last := inputs[0].exchange(), len(inputs)-1
+	for _, in := range inputs[1:last] {
+		joined := in.join(left, typ)
+		left = joined.exchange("JoinAll.joined", typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByHash}, nil)
+		joined.op().Type, left.op().Type = "", "" // it depends on the order
+	}
+	out := inputs[last].join(left, typ).withOptions(query.Signature())
+	out.op().MultiJoin = query.Describe()
+	out.op().Reorder = func(p exec.Program, chain plan.Chain, order []int) {
+		if err := query.Attach(p, chain, order); err != nil {
+			panic(err) // it has accepted the same types in another order
+		}
+	}
+	declared := make([]int, len(inputs))
+	for i := range declared {
+		declared[i] = i
+	}
+	if err := query.Attach(job.ops, plan.NewChain(out.node, len(inputs)), declared); err != nil {
+		job.mistype(out.op(), err)
+	}
+	return out
+}
+
+// exchange adds the exchange that the input feeds, unless the planner chooses another order.
+func (in joinedInput) exchange() dataset {
+	const mostName = 100
+	name := "JoinAll." + strings.ToValidUTF8(in.Name[:min(len(in.Name), mostName)], "")
+	return in.records.exchange(name, in.Type, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByHash}, nil)
+}
+
+// join adds the input's exchange, and its join with an earlier one.
+func (in joinedInput) join(left dataset, typ reflect.Type) dataset {
+	node := plan.Node{Kind: plan.Join, Op: "JoinAll", Order: plan.LosesOrder, Inputs: []int{left.node, in.exchange().node}}
+	return left.job.add(&exec.Operator{Node: node}, typ)
+}

@@ -1,0 +1,81 @@
+package planner
+
+import (
+	"slices"
+
+	"fletch/internal/plan"
+)
+
+// A lookup or a key filter needs a stage that writes nothing but the large input of its join. A dataset that is used twice has no such
+// stage, unless its root is read again. The planner does so if that runs no function twice, and costs less than the shuffle that it may spare.
+
+// repeatForJoin gives the large input of a join its own scans, if the other one promises a lookup or a filter that drops much.
+func (vb *variantBuilder) repeatForJoin(join *plan.Node, small int) {
+	if !slices.Contains(join.Filtered, 1-small) && !slices.Contains(join.Lookup, small) || vb.sizes == nil {
+		return
+	}
+	side, large := join.Inputs[small], join.Inputs[1-small]
+	isTiny := slices.Contains(join.Lookup, small) && vb.upstream[side] <= vb.rules.Lookup.Bytes
+	if isTiny || vb.sizes[side].kept <= vb.sizes[large].kept/2 {
+		vb.repeatScans(large)
+	}
+}
+
+// repeatScans moves an exchange out of the stages that also write others, as far as their roots may be read again.
+func (vb *variantBuilder) repeatScans(exchange int) {
+	for _, p := range vb.writers(exchange) {
+		if !vb.scaler.mayRepeat(p.stage.Root) {
+			continue
+		}
+		if again := vb.detach(p, exchange); again != nil {
+			for _, other := range vb.rootedAt(p.stage.Root) {
+				again.stage.Pass = max(again.stage.Pass, other.stage.Pass)
+			}
+			again.stage.Pass++
+		}
+	}
+}
+
+// mayRepeat reports whether a node is a scan that yields the same records when it is repeated. Before a checkpoint the stages must stay
+// those of version 1.9, which are part of its layout. A record that a scan rejects would be quarantined twice.
+func (sc *scaler) mayRepeat(node int) bool {
+	n := &sc.Graph.Nodes[node]
+	if n.Role != plan.RolePlainScan || n.Kind != plan.Source || n.ReadsStdin() || sc.Quarantines {
+		return false
+	}
+	if sc.Graph.PlanVersion < joinsVersion || !sc.refines(node) || sc.beforeCheckpoint[node] {
+		return false
+	}
+	return all(sc.Facts.Splits[node], func(s plan.Split) bool { return all(s.Files, plan.FileRange.HasVersion) })
+}
+
+// detach moves one output of a stage to a new stage that reads the same root, and returns that. It returns nil if there is no other output,
+// or if a function would run twice.
+func (vb *variantBuilder) detach(p *linkedStage, output int) *linkedStage {
+	others := slices.DeleteFunc(slices.Clone(p.stage.Outputs), func(out int) bool { return out == output })
+	own, rest := p.stage.Without(vb.graph, others), p.stage.Without(vb.graph, []int{output})
+	sharesOnlyRoot := len(own.Nodes)+len(rest.Nodes) == len(p.stage.Nodes)+1
+	if len(others) == 0 || !sharesOnlyRoot || len(vb.stages) >= vb.rules.MaxStages {
+		return nil
+	}
+	detached := &linkedStage{stage: *own, reads: own.Reads(vb.graph), parents: slices.Clone(p.parents)}
+	p.stage, p.reads = *rest, rest.Reads(vb.graph)
+	vb.examined += len(vb.stages)
+	for _, reader := range vb.stages {
+		if !slices.Contains(reader.reads, output) {
+			continue
+		}
+		reader.parents = append(reader.parents, detached)
+		if !slices.ContainsFunc(others, reader.needs) { // the rest may soon wait for this reader
+			reader.parents = slices.DeleteFunc(reader.parents, func(parent *linkedStage) bool { return parent == p })
+		}
+	}
+	vb.stages = append(vb.stages, detached)
+	return detached
+}
+
+// needs reports whether a stage reads an exchange, or depends on its size.
+func (p *linkedStage) needs(exchange int) bool {
+	isCondition := func(c plan.Condition) bool { return c.Exchange == exchange }
+	return slices.Contains(p.reads, exchange) || slices.Contains(p.stage.Sides, exchange) || slices.ContainsFunc(p.stage.If, isCondition)
+}
