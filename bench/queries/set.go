@@ -19,6 +19,7 @@ import (
 type Set struct {
 	Name  string // of the directory; also the peers' flag --work
 	Files embed.FS
+	Only  []int // if not nil, the numbers of the queries that take part, in order
 }
 
 // Tables returns the names of the tables.
@@ -29,6 +30,9 @@ func (s Set) Tables() ([]string, error) {
 
 // Numbers returns the numbers of the queries in order. They may have gaps.
 func (s Set) Numbers() (numbers []int) {
+	if s.Only != nil {
+		return s.Only
+	}
 	for n := range 100 {
 		if _, err := fs.Stat(s.Files, fileOf(n)); err == nil {
 			numbers = append(numbers, n)

@@ -63,6 +63,7 @@ func TestSmallContests(t *testing.T) {
 	for _, job := range clickBenchWorkload.jobs {
 		clickBench = append(clickBench, job.name)
 	}
+	joinQueries := len(skewedJoins.queries.Numbers()) + len(tpchJoins.queries.Numbers())
 	c := newConfig(t)
 	for name, contestants := range map[string][]string{
 		"spill":           {duckdb, "fletch 4 GiB", "fletch 64 MiB"},
@@ -71,6 +72,7 @@ func TestSmallContests(t *testing.T) {
 		"parquet":         slices.Repeat([]string{duckdb, polars, datafusion, fletch}, len(groupBys)+1),
 		"join":            slices.Repeat([]string{duckdb, polars, datafusion, fletch}, len(joins)),
 		"join-parquet":    slices.Repeat([]string{duckdb, polars, datafusion, fletch}, len(joins)),
+		"joins":           slices.Repeat([]string{duckdb, polars, orderedByHand, fletch}, joinQueries+2),
 		"sort":            {gnuSort, duckdb, polars, datafusion, fletch},
 		"types":           {byHand, fletch},
 		"calls":           {byHand, fletch, byHand, fletch, byHand, fletch, "fletch, all reused", onCluster},

@@ -21,7 +21,7 @@ import (
 type database struct {
 	workload
 	name, dir string
-	large     bool // the queries take so long that warming up gains nothing
+	noWarmUp  bool // the queries take so long that warming up gains nothing, or other contests have just read the tables
 }
 
 // newDatabase makes the tables if they are missing. They have the given scale if the word count's text has 1 GB, and at least a hundredth of it.
@@ -31,7 +31,7 @@ func newDatabase(ctx context.Context, c Config, w workload, scale float64) (data
 		workload: w,
 		name:     w.title + " scale " + text,
 		dir:      filepath.Join(c.data(), w.queries.Name+"-"+text),
-		large:    scale >= 10,
+		noWarmUp: scale >= 10,
 	}
 	if _, err := os.Stat(db.dir); !errors.Is(err, fs.ErrNotExist) {
 		return db, err
@@ -66,7 +66,7 @@ func (db database) ask(ctx context.Context, c Config, contestants ...contest.Con
 		}
 		name := strings.TrimSpace(fmt.Sprintf("%s, Q%d %s", db.name, n, db.titles[n]))
 		more, err := runContest(ctx, c, 0, contest.Contest{
-			Name: name, Rounds: c.Rounds, NoWarmUp: db.large, Judge: judge, Contestants: asked,
+			Name: name, Rounds: c.Rounds, NoWarmUp: db.noWarmUp, Judge: judge, Contestants: asked,
 		})
 		if err != nil {
 			return rows, err

@@ -96,6 +96,7 @@ var benchmarks = map[string]benchmark{
 	"tpch":             {"the 22 queries of TPC-H at scale 1, from Parquet to CSV", tpchWorkload.againstPeers},
 	"tpcds":            {"22 queries of TPC-DS at scale 1, from Parquet to CSV", tpcdsWorkload.againstPeers},
 	"analyses":         {"ten untuned analyses of 4 million rows of CI logs, from Parquet to CSV", analysesWorkload.againstPeers},
+	"joins":            {"JoinAll in the order of the SQL, against DuckDB, Polars, joins ordered by hand, and random orders", naturalJoins},
 	"rivals":           {"word count, sort and TPC-H at scale 3 against Spark and Daft; needs Java; slow", rivals},
 	"dedup":            {"the example dedup on 1 GB against datatrove; in little memory on 2 and 16 slots and on a cluster; slow", dedup},
 	"tpch-large":       {"TPC-H at scale 10 in 512 MiB, against scale 1; slow", tpchWorkload.tenfold(10)},
