@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"fletch/fault"
+	"fletch/internal/diag/joinrows"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
 	"fletch/internal/plan/planner/current"
@@ -89,8 +90,18 @@ func (p *Planner) Replan(j *state.Job, c state.Fail, splits []plan.Split) state.
 	return c
 }
 
-// Explain shows the plan of a job to its author.
-func Explain(j *state.Job) string { return planner.Explain(j.Graph, j.Plan(), j.Facts()) }
+// Explain shows the plan of a job to its author, with the rows that its key filters have dropped so far.
+func Explain(j *state.Job) string {
+	facts := j.Facts()
+	facts.Dropped = map[plan.Transfer]int64{}
+	counts, _ := joinrows.Split(j.Counters())
+	for id, rows := range counts {
+		if id.Kind == joinrows.Dropped {
+			facts.Dropped[plan.Transfer{From: id.By, To: id.Node}] = rows
+		}
+	}
+	return planner.Explain(j.Graph, j.Plan(), facts)
+}
 
 func abort(job string, err error, at time.Time) state.Abort {
 	return state.Abort{Job: job, Class: fault.Permanent, Message: err.Error(), At: at}

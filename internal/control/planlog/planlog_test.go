@@ -1,12 +1,14 @@
 package planlog
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"fletch/internal/diag/joinrows"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
 	"fletch/internal/plan/plantest"
@@ -176,5 +178,36 @@ func TestQuarantineKeepsTheTasksOfOnePass(t *testing.T) {
 	c.Settings.MaxFailedRecords = 1
 	if have := New().Submit(c).(state.Submit).Plan; !reflect.DeepEqual(have, want) {
 		t.Errorf("the plan is\n%+v\nand without a quarantine\n%+v", have, want)
+	}
+}
+
+// TestExplainShowsDroppedRows has each task of a filtered stage drop seven rows.
+func TestExplainShowsDroppedRows(t *testing.T) {
+	const job = `a = read a | shuffle hash
+b = read b | Filter | shuffle hash
+inner a b | write out`
+	m, p := state.New(), New()
+	j := apply(t, m, p.Submit(submission(t, job, files(4, 40<<20))))
+	var want int64
+	for j.NextAction == state.ActionPlan {
+		j = apply(t, m, p.Next(j, time.Time{}))
+		for _, s := range j.Stages {
+			for task := s.NextPending(0); task != nil; task = s.NextPending(task.Index + 1) {
+				var rows joinrows.Set
+				for _, f := range s.KeyFilters() {
+					*rows.Of(joinrows.ID{Kind: joinrows.Dropped, Node: f.To, By: f.From}) = 7
+					want += 7
+				}
+				result := resultOf(s, &task.Task)
+				for _, out := range result.Shuffles {
+					out.Bytes[0] = 10 << 20 // too much to look up, but not to filter by
+				}
+				result.Counters = rows.Counters()
+				j = apply(t, m, state.Commit{Attempt: state.AttemptID{Job: j.ID, Stage: s.ID, Task: task.Index}, Result: result})
+			}
+		}
+	}
+	if text := Explain(j); want == 0 || !strings.Contains(text, fmt.Sprintf("(%d rows dropped)", want)) {
+		t.Errorf("the plan does not show %d dropped rows:\n%s", want, text)
 	}
 }
