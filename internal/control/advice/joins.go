@@ -93,7 +93,7 @@ func (a *analysis) pairedTooEarly(join *report.Join) *report.Advice {
 		if multiplies && discards(paired.JoinedRows, next.JoinedRows) {
 			if stage, ok := a.costlyStage(earlier.ID, later.ID); ok {
 				return say("join", stage, 0, "%s makes %s rows when it joins %s, but only %s when it then joins %s. "+
-					"Join %[5]s with the input that it refers to in a JoinOn first, and give the result to JoinAll as one input.",
+					"If %[5]s refers to single rows of another input, join these two in a JoinOn first, and give the result to JoinAll.",
 					named(&later), units.Count(paired.JoinedRows), paired.Name, units.Count(next.JoinedRows), next.Name)
 			}
 		}

@@ -66,7 +66,7 @@ func TestJoinAdvice(t *testing.T) {
 		"JoinOn (a.go:3) makes 5.0 M rows, but JoinOn (a.go:6) throws most of them away, and makes only 2.0 k. " +
 			"Join the selective input of the later join first, or join all these inputs in one JoinAll, which chooses the order.": twoJoinOns(),
 		"JoinAll (a.go:6) makes 5.0 M rows when it joins Supplier, but only 2.0 k when it then joins Sale. " +
-			"Join Sale with the input that it refers to in a JoinOn first, and give the result to JoinAll as one input.": cycleOfThree(),
+			"If Sale refers to single rows of another input, join these two in a JoinOn first, and give the result to JoinAll.": cycleOfThree(),
 	} {
 		if got := job.advice(t); len(got) != 1 || got[0].Text != want || got[0].Stage != 1 {
 			t.Errorf("the advice is %+v, want for stage 1: %s", got, want)
