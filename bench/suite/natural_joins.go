@@ -118,9 +118,9 @@ func (w joinWorkload) extremeOrders(ctx context.Context, c Config, query int) (b
 		seed := strconv.Itoa(i + 1)
 		contestants[i] = contest.Contestant{Name: "order " + seed, Program: job.Program, Args: inputOutput(db.dir, "--order", seed)}
 	}
-	once := c
-	once.Rounds = 1
-	rows, err := db.ask(ctx, once, contestants...)
+	first, others := c, c
+	first.Rounds, others.Rounds = 1, max(1, c.Rounds-1)
+	rows, err := db.ask(ctx, first, contestants...)
 	if err != nil {
 		return best, worst, err
 	}
@@ -128,7 +128,7 @@ func (w joinWorkload) extremeOrders(ctx context.Context, c Config, query int) (b
 	contestants = slices.DeleteFunc(contestants, func(order contest.Contestant) bool {
 		return order.Name != rows[0].Contestant && order.Name != rows[orders-1].Contestant
 	})
-	if rows, err = db.ask(ctx, c, contestants...); err != nil {
+	if rows, err = db.ask(ctx, others, contestants...); err != nil {
 		return best, worst, err
 	}
 	return slices.MinFunc(rows, bySeconds), slices.MaxFunc(rows, bySeconds), nil
