@@ -30,6 +30,57 @@ func drawAround(t *rapid.T, chains int) *plan.Graph {
 	return d.graph
 }
 
+// drawMultiJoins draws a graph with multi-way joins between the other nodes. Most of its sources may be read again.
+func drawMultiJoins(t *rapid.T) *plan.Graph {
+	d := &drawer{graph: &plan.Graph{Job: "random", PlanVersion: plan.Version}, sides: rapid.IntRange(0, 3).Draw(t, "sides") == 3}
+	d.usable = append(d.usable, d.source())
+	for range rapid.IntRange(1, 3).Draw(t, "joins") {
+		for range rapid.IntRange(0, 8).Draw(t, "nodes") {
+			d.node(t)
+		}
+		d.usable = append(d.usable, d.multiJoin(t))
+		d.add(t, plan.Node{Kind: plan.Sink, Sink: &plan.Location{Path: fmt.Sprint("joined", len(d.usable))}}, d.usable[len(d.usable)-1:])
+	}
+	for i := range d.graph.Nodes {
+		if n := &d.graph.Nodes[i]; n.Kind == plan.Source && rapid.IntRange(0, 3).Draw(t, "runs code") < 3 {
+			n.Role = plan.RolePlainScan
+		}
+	}
+	return d.graph
+}
+
+// multiJoin adds a chain, whose inputs may be used elsewhere, or twice.
+func (d *drawer) multiJoin(t *rapid.T) (last int) {
+	inputs, m := make([]int, rapid.IntRange(2, 6).Draw(t, "inputs")), &plan.MultiJoin{}
+	for i := range inputs {
+		if rapid.Bool().Draw(t, "new") {
+			d.usable = append(d.usable, d.source())
+			inputs[i] = d.usable[len(d.usable)-1]
+		} else {
+			inputs[i] = rapid.SampledFrom(d.usable).Draw(t, "input")
+		}
+		if rapid.Bool().Draw(t, "narrow") {
+			inputs[i] = d.add(t, plan.Node{Kind: plan.Narrow}, []int{inputs[i]})
+		}
+		for range min(i, rapid.IntRange(1, 2).Draw(t, "keys")) {
+			m.Keys = append(m.Keys, plan.InputSet(rapid.IntRange(1, 1<<i-1).Draw(t, "earlier")).With(i))
+		}
+	}
+	add := func(n plan.Node, inputs ...int) int {
+		n.ID, n.Op, n.Inputs = len(d.graph.Nodes), "Op", inputs
+		d.graph.Nodes = append(d.graph.Nodes, n)
+		return n.ID
+	}
+	last = inputs[0]
+	for _, in := range inputs[1:] {
+		left := add(plan.Node{Kind: plan.Exchange, Exchange: &plan.Shuffle{}}, last)
+		right := add(plan.Node{Kind: plan.Exchange, Exchange: &plan.Shuffle{}}, in)
+		last = add(plan.Node{Kind: plan.Join, Order: plan.LosesOrder, Lookup: []int{0, 1}, Filtered: []int{0, 1}}, left, right)
+	}
+	d.graph.Nodes[last].MultiJoin = m
+	return last
+}
+
 // node adds nodes of a kind.
 func (d *drawer) node(t *rapid.T) {
 	switch kind := plan.Kind(rapid.IntRange(int(plan.Source), int(plan.Join)).Draw(t, "kind")); kind {
@@ -131,7 +182,7 @@ func drawFacts(t *rapid.T, g *plan.Graph) plan.Facts {
 			sizes := rapid.SliceOfN(rapid.Int64Range(0, 100<<20), 0, 5).Draw(t, "splits")
 			f.Splits[i] = []plan.Split{}
 			for _, bytes := range sizes {
-				f.Splits[i] = append(f.Splits[i], plan.Split{Files: []plan.FileRange{{Path: "in", Length: bytes, Size: bytes}}, Bytes: bytes})
+				f.Splits[i] = append(f.Splits[i], plan.Split{Files: []plan.FileRange{{Path: "in", Length: bytes, Size: bytes, Stamp: "1"}}, Bytes: bytes})
 			}
 		}
 	}

@@ -13,56 +13,119 @@ import (
 // product, as each record of one input meets all of the other. Whichever joins are looked up, each output gets what the graph says. So each
 // record comes there once.
 func TestEveryWayMovesTheSame(t *testing.T) {
-	lookups, filtered := 0, 0
+	var seen features
 	rapid.Check(t, func(t *rapid.T) {
 		g := drawChains(t)
-		facts := drawFacts(t, g)
-		stages, err := rules.Stages(g)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if stages, err = rules.Settle(g, stages, facts); err != nil {
-			t.Fatal(err)
-		}
-		small := make(map[int]bool) // by exchange that decides
-		for _, s := range stages {
-			for _, c := range s.If {
-				if _, drawn := small[c.Exchange]; !drawn {
-					small[c.Exchange] = rapid.Bool().Draw(t, "small")
-				}
-			}
-		}
-		if len(small) > 0 {
-			lookups++
-		}
-		written := make(map[int]uint64)
-		for i := range stages {
-			s := &stages[i]
-			if s.ID != i || len(s.Parents) > 0 && slices.Max(s.Parents) >= i {
-				t.Fatalf("stage %d stands at %d, behind its parents %v", s.ID, i, s.Parents)
-			}
-			checkParents(t, g, stages, s)
-			if s.Filter != nil {
-				filtered++
-				checkFilter(t, g, s)
-			}
-			if !slices.ContainsFunc(s.If, func(c plan.Condition) bool { return small[c.Exchange] != c.Small }) {
-				move(g, s, written)
-			}
-		}
-		want := make([]uint64, len(g.Nodes))
-		for i := range g.Nodes {
-			n := &g.Nodes[i]
-			want[i] = number(n, func(in int) uint64 { return want[in] })
-			if have, live := written[i]; live && have != want[i] {
-				t.Fatalf("%d of %d come to node %d, where %v are small:\n%s", have, want[i], i, small, explain(g, stages, facts))
-			} else if !live && n.Kind == plan.Sink {
-				t.Fatalf("nothing comes to the sink %d", i)
-			}
-		}
+		seen.add(checkMoves(t, &rules, g, drawFacts(t, g)))
 	})
-	if lookups == 0 || filtered == 0 {
-		t.Errorf("%d plans had a join with two variants, and %d stages had a filter", lookups, filtered)
+	if seen.conditions == 0 || seen.filters == 0 {
+		t.Errorf("the plans had only %+v", seen)
+	}
+}
+
+// TestEveryOrderMovesTheSame is the same for multi-way joins, and for scans that may be repeated.
+func TestEveryOrderMovesTheSame(t *testing.T) {
+	var seen features
+	rapid.Check(t, func(t *rapid.T) {
+		g := drawMultiJoins(t)
+		if err := g.Validate(); err != nil {
+			t.Fatal(err)
+		}
+		seen.add(checkMoves(t, &scaled, g, drawFacts(t, g)))
+	})
+	if seen.conditions == 0 || seen.filters == 0 || seen.transfers == 0 || seen.orders == 0 || seen.passes == 0 {
+		t.Errorf("the plans had only %+v", seen)
+	}
+}
+
+// features counts what random plans have.
+type features struct{ conditions, filters, transfers, orders, passes int }
+
+func (f *features) add(stages []plan.Stage) {
+	for _, s := range stages {
+		f.conditions, f.transfers, f.passes = f.conditions+len(s.If), f.transfers+len(s.Transfers), f.passes+s.Pass
+		if s.Filter != nil {
+			f.filters++
+		}
+		if !slices.IsSorted(s.JoinOrder) {
+			f.orders++
+		}
+	}
+}
+
+// checkMoves plans a graph, runs one choice of variants, and returns the stages.
+func checkMoves(t *rapid.T, r *Rules, declared *plan.Graph, facts plan.Facts) []plan.Stage {
+	stages, err := r.Stages(declared)
+	if err == nil {
+		stages, err = r.Settle(declared, stages, facts)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	g, small := plan.Reordered(declared, stages), make(map[int]bool) // by exchange that decides
+	for _, s := range stages {
+		for _, c := range s.If {
+			if _, drawn := small[c.Exchange]; !drawn {
+				small[c.Exchange] = rapid.Bool().Draw(t, "small")
+			}
+		}
+	}
+	written, running := make(map[int]uint64), []plan.Stage(nil)
+	for i := range stages {
+		s := &stages[i]
+		if s.ID != i || len(s.Parents) > 0 && slices.Max(s.Parents) >= i {
+			t.Fatalf("stage %d stands at %d, behind its parents %v", s.ID, i, s.Parents)
+		}
+		checkParents(t, g, stages, s)
+		if s.Filter != nil {
+			checkFilter(t, g, s)
+		}
+		if !slices.ContainsFunc(s.If, func(c plan.Condition) bool { return small[c.Exchange] != c.Small }) {
+			move(g, s, written)
+			running = append(running, *s)
+		}
+	}
+	want, wantDeclared := numbers(g), numbers(declared)
+	for i := range g.Nodes {
+		if have, live := written[i]; live && have != want[i] {
+			t.Fatalf("%d of %d come to node %d, where %v are small:\n%s", have, want[i], i, small, explain(declared, stages, facts))
+		} else if g.Nodes[i].Kind == plan.Sink && (!live || have != wantDeclared[i]) {
+			t.Fatalf("%d of %d come to the sink %d", have, wantDeclared[i], i)
+		}
+	}
+	checkNothingRepeats(t, r, g, running)
+	return stages
+}
+
+// numbers returns the number of each node.
+func numbers(g *plan.Graph) []uint64 {
+	all := make([]uint64, len(g.Nodes))
+	for i := range g.Nodes {
+		all[i] = number(&g.Nodes[i], func(in int) uint64 { return all[in] })
+	}
+	return all
+}
+
+// checkNothingRepeats checks that a root is read again only if it is a plain scan, and that no function gets its records again.
+func checkNothingRepeats(t *rapid.T, r *Rules, g *plan.Graph, running []plan.Stage) {
+	plain, err := r.Stages(g)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if slices.ContainsFunc(plain, func(s plan.Stage) bool { return s.Pass > 0 || s.Sampled }) {
+		return // side inputs repeat some work in any plan
+	}
+	type reading struct{ root, node int }
+	seen := map[reading]bool{}
+	for _, s := range running {
+		for _, id := range s.Nodes {
+			n := &g.Nodes[id]
+			isJoined := slices.ContainsFunc(s.If, func(c plan.Condition) bool { return c.Small && c.Exchange < id })
+			if seen[reading{s.Root, id}] && !isJoined && n.Role != plan.RolePlainScan {
+				t.Fatalf("node %d gets the records of %d again in stage %d", id, s.Root, s.ID)
+			}
+			seen[reading{s.Root, id}] = seen[reading{s.Root, id}] || !isJoined
+		}
 	}
 }
 

@@ -59,19 +59,29 @@ func (vb *variantBuilder) detach(p *linkedStage, output int) *linkedStage {
 		return nil
 	}
 	detached := &linkedStage{stage: *own, reads: own.Reads(vb.graph), parents: slices.Clone(p.parents)}
+	sides := p.stage.Sides
+	writesSide := func(parent *linkedStage) bool {
+		return slices.ContainsFunc(parent.stage.Outputs, func(x int) bool { return slices.Contains(sides, x) })
+	}
 	p.stage, p.reads = *rest, rest.Reads(vb.graph)
+	p.dropParents(writesSide)
+	detached.dropParents(writesSide)
 	vb.examined += len(vb.stages)
 	for _, reader := range vb.stages {
-		if !slices.Contains(reader.reads, output) {
-			continue
-		}
-		reader.parents = append(reader.parents, detached)
-		if !slices.ContainsFunc(others, reader.needs) { // the rest may soon wait for this reader
-			reader.parents = slices.DeleteFunc(reader.parents, func(parent *linkedStage) bool { return parent == p })
+		if slices.Contains(reader.reads, output) {
+			reader.parents = append(reader.parents, detached)
+			reader.dropParents(func(parent *linkedStage) bool { return parent == p })
 		}
 	}
 	vb.stages = append(vb.stages, detached)
 	return detached
+}
+
+// dropParents removes those of some parents that write nothing that the stage needs. They may soon have to wait for it.
+func (p *linkedStage) dropParents(among func(*linkedStage) bool) {
+	p.parents = slices.DeleteFunc(p.parents, func(parent *linkedStage) bool {
+		return among(parent) && !slices.ContainsFunc(parent.stage.Outputs, p.needs)
+	})
 }
 
 // needs reports whether a stage reads an exchange, or depends on its size.
