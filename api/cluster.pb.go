@@ -2062,6 +2062,7 @@ type JobJoinInput struct {
 	Rows          int64                  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`
 	JoinedRows    int64                  `protobuf:"varint,3,opt,name=joined_rows,json=joinedRows,proto3" json:"joined_rows,omitempty"`
 	Filters       []*JobJoinFilter       `protobuf:"bytes,4,rep,name=filters,proto3" json:"filters,omitempty"`
+	Depth         int32                  `protobuf:"varint,5,opt,name=depth,proto3" json:"depth,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2122,6 +2123,13 @@ func (x *JobJoinInput) GetFilters() []*JobJoinFilter {
 		return x.Filters
 	}
 	return nil
+}
+
+func (x *JobJoinInput) GetDepth() int32 {
+	if x != nil {
+		return x.Depth
+	}
+	return 0
 }
 
 type JobJoinFilter struct {
@@ -4108,13 +4116,14 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\x04site\x18\x03 \x01(\tR\x04site\x12\x1b\n" +
 	"\tmulti_way\x18\x04 \x01(\bR\bmultiWay\x12/\n" +
 	"\x06inputs\x18\x05 \x03(\v2\x17.fletch.v1.JobJoinInputR\x06inputs\x12\x12\n" +
-	"\x04rows\x18\x06 \x01(\x03R\x04rows\"\x8b\x01\n" +
+	"\x04rows\x18\x06 \x01(\x03R\x04rows\"\xa1\x01\n" +
 	"\fJobJoinInput\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x1f\n" +
 	"\vjoined_rows\x18\x03 \x01(\x03R\n" +
 	"joinedRows\x122\n" +
-	"\afilters\x18\x04 \x03(\v2\x18.fletch.v1.JobJoinFilterR\afilters\"a\n" +
+	"\afilters\x18\x04 \x03(\v2\x18.fletch.v1.JobJoinFilterR\afilters\x12\x14\n" +
+	"\x05depth\x18\x05 \x01(\x05R\x05depth\"a\n" +
 	"\rJobJoinFilter\x12\x17\n" +
 	"\akeys_of\x18\x01 \x01(\tR\x06keysOf\x12\x18\n" +
 	"\adropped\x18\x02 \x01(\x03R\adropped\x12\x1d\n" +

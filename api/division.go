@@ -9,7 +9,7 @@ import (
 
 // DivisionOf returns the message for the tasks of a stage.
 func DivisionOf(d *plan.Division) *Division {
-	m := &Division{Stage: narrow(d.Stage), FiltersJoin: d.FiltersJoin, Skew: SkewOf(d.Skew)}
+	m := &Division{Stage: narrow(d.Stage), FiltersJoin: d.FiltersJoin, SkipsTransfers: d.SkipsTransfers, Skew: SkewOf(d.Skew)}
 	end := int64(0)
 	for task, s := range d.Shares {
 		m.Lengths, m.Gaps, m.Weights, end = append(m.Lengths, s.Hi-s.Lo), append(m.Gaps, s.Lo-end), append(m.Weights, s.Weight), s.Hi
@@ -49,7 +49,8 @@ func (m *Division) Plan() (plan.Division, error) {
 	if c.keep(err); !c.count("tasks", tasks, maxTasks) || c.err != nil {
 		return plan.Division{}, c.err
 	}
-	d := plan.Division{Stage: c.index("its stage", m.GetStage(), maxNodes), Shares: make([]plan.Share, tasks), FiltersJoin: m.GetFiltersJoin(), Skew: skew}
+	d := plan.Division{Stage: c.index("its stage", m.GetStage(), maxNodes), Shares: make([]plan.Share, tasks), Skew: skew}
+	d.FiltersJoin, d.SkipsTransfers = m.GetFiltersJoin(), m.GetSkipsTransfers()
 	end := int64(0)
 	for i, length := range m.GetLengths() {
 		s := &d.Shares[i]

@@ -14,7 +14,7 @@ func GraphOf(g *plan.Graph) *Graph {
 	m.Run = runOf(g.Run)
 	if g.PlanVersion < 2 { // keep the bytes that versions up to 1.9 store for such a graph
 		for _, n := range m.Nodes {
-			if n.Role, n.JoinKeys = 0, nil; n.Sink != nil {
+			if n.Role, n.JoinKeys, n.Lenient = 0, nil, 0; n.Sink != nil {
 				n.Sink.Table = false
 			}
 		}
@@ -39,6 +39,7 @@ func nodeOf(n *plan.Node) *Node {
 		Id: narrow(n.ID), Kind: uint32(n.Kind), Role: uint32(n.Role), Op: n.Op, Site: n.Site,
 		Inputs: narrowAll(n.Inputs), Sides: narrowAll(n.Sides), Lookup: narrowAll(n.Lookup), Order: uint32(n.Order),
 		Type: n.Type, Given: n.Given, Options: n.Options, Filtered: narrowAll(n.Filtered), Reduces: uint32(n.Reduces), Needs: needsOf(n.Needs),
+		Lenient: uint32(n.Lenient),
 	}
 	if s := n.Source; s != nil {
 		m.Source = &Input{Items: s.Items, ItemBytes: s.ItemBytes, Cut: uint32(s.Cut), Multiline: s.Multiline, TablesAsFiles: s.TablesAsFiles, OnlyNew: s.OnlyNew}
@@ -102,6 +103,7 @@ func (c *checker) node(m *Node) plan.Node {
 		Options:  m.GetOptions(),
 		Filtered: c.nodes("inputs to filter", m.GetFiltered()),
 		Reduces:  uint8(min(m.GetReduces(), math.MaxUint8)),
+		Lenient:  uint8(min(m.GetLenient(), math.MaxUint8)),
 		Needs:    c.needs(m.GetNeeds()),
 	}
 	if keys := m.GetJoinKeys(); len(keys) > 0 && c.count("keys of a join", len(keys), maxNodes) {

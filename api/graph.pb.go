@@ -1031,6 +1031,7 @@ type Node struct {
 	Needs         *Needs                 `protobuf:"bytes,22,opt,name=needs,proto3" json:"needs,omitempty"`                               // since protocol 3
 	Role          uint32                 `protobuf:"varint,23,opt,name=role,proto3" json:"role,omitempty"`                                // plan.Role; since plan_version 2
 	JoinKeys      []uint64               `protobuf:"varint,24,rep,packed,name=join_keys,json=joinKeys,proto3" json:"join_keys,omitempty"` // plan.MultiJoin.Keys; since plan_version 2
+	Lenient       uint32                 `protobuf:"varint,25,opt,name=lenient,proto3" json:"lenient,omitempty"`                          // since plan_version 2
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1231,6 +1232,13 @@ func (x *Node) GetJoinKeys() []uint64 {
 		return x.JoinKeys
 	}
 	return nil
+}
+
+func (x *Node) GetLenient() uint32 {
+	if x != nil {
+		return x.Lenient
+	}
+	return 0
 }
 
 type Needs struct {
@@ -2196,9 +2204,10 @@ type Stage struct {
 	Grain            string                 `protobuf:"bytes,16,opt,name=grain,proto3" json:"grain,omitempty"`
 	Ordinals         int32                  `protobuf:"varint,17,opt,name=ordinals,proto3" json:"ordinals,omitempty"`
 	// Since plan_version 2:
-	JoinOrder     []int32     `protobuf:"varint,18,rep,packed,name=join_order,json=joinOrder,proto3" json:"join_order,omitempty"`
+	JoinTree      []int32     `protobuf:"varint,18,rep,packed,name=join_tree,json=joinTree,proto3" json:"join_tree,omitempty"` // the two operands of one join after the other
 	Transfers     []*Transfer `protobuf:"bytes,19,rep,name=transfers,proto3" json:"transfers,omitempty"`
 	PausesFilters bool        `protobuf:"varint,20,opt,name=pauses_filters,json=pausesFilters,proto3" json:"pauses_filters,omitempty"`
+	TransferBytes int64       `protobuf:"varint,21,opt,name=transfer_bytes,json=transferBytes,proto3" json:"transfer_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2352,9 +2361,9 @@ func (x *Stage) GetOrdinals() int32 {
 	return 0
 }
 
-func (x *Stage) GetJoinOrder() []int32 {
+func (x *Stage) GetJoinTree() []int32 {
 	if x != nil {
-		return x.JoinOrder
+		return x.JoinTree
 	}
 	return nil
 }
@@ -2371,6 +2380,13 @@ func (x *Stage) GetPausesFilters() bool {
 		return x.PausesFilters
 	}
 	return false
+}
+
+func (x *Stage) GetTransferBytes() int64 {
+	if x != nil {
+		return x.TransferBytes
+	}
+	return 0
 }
 
 type Transfer struct {
@@ -2481,6 +2497,7 @@ type Condition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Exchange      int32                  `protobuf:"varint,1,opt,name=exchange,proto3" json:"exchange,omitempty"`
 	Small         bool                   `protobuf:"varint,2,opt,name=small,proto3" json:"small,omitempty"`
+	Bytes         int64                  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"` // since plan_version 2
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2527,6 +2544,13 @@ func (x *Condition) GetSmall() bool {
 		return x.Small
 	}
 	return false
+}
+
+func (x *Condition) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
 }
 
 type Skew struct {
@@ -2590,20 +2614,21 @@ func (x *Skew) GetMeanBytes() int64 {
 }
 
 type Task struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stage         int32                  `protobuf:"varint,1,opt,name=stage,proto3" json:"stage,omitempty"`
-	Index         int32                  `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
-	Split         *Split                 `protobuf:"bytes,3,opt,name=split,proto3" json:"split,omitempty"`
-	Lo            int32                  `protobuf:"varint,4,opt,name=lo,proto3" json:"lo,omitempty"`
-	Hi            int32                  `protobuf:"varint,5,opt,name=hi,proto3" json:"hi,omitempty"`
-	Weight        float64                `protobuf:"fixed64,6,opt,name=weight,proto3" json:"weight,omitempty"`
-	FiltersJoin   bool                   `protobuf:"varint,7,opt,name=filters_join,json=filtersJoin,proto3" json:"filters_join,omitempty"`
-	Step          *Step                  `protobuf:"bytes,8,opt,name=step,proto3" json:"step,omitempty"` // in place of the other fields; an agent of version 1.7 passes it on unread
-	Orders        *Orders                `protobuf:"bytes,9,opt,name=orders,proto3" json:"orders,omitempty"`
-	Coalesced     *Coalesced             `protobuf:"bytes,10,opt,name=coalesced,proto3" json:"coalesced,omitempty"`
-	SliceBytes    int64                  `protobuf:"varint,11,opt,name=slice_bytes,json=sliceBytes,proto3" json:"slice_bytes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Stage          int32                  `protobuf:"varint,1,opt,name=stage,proto3" json:"stage,omitempty"`
+	Index          int32                  `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	Split          *Split                 `protobuf:"bytes,3,opt,name=split,proto3" json:"split,omitempty"`
+	Lo             int32                  `protobuf:"varint,4,opt,name=lo,proto3" json:"lo,omitempty"`
+	Hi             int32                  `protobuf:"varint,5,opt,name=hi,proto3" json:"hi,omitempty"`
+	Weight         float64                `protobuf:"fixed64,6,opt,name=weight,proto3" json:"weight,omitempty"`
+	FiltersJoin    bool                   `protobuf:"varint,7,opt,name=filters_join,json=filtersJoin,proto3" json:"filters_join,omitempty"`
+	Step           *Step                  `protobuf:"bytes,8,opt,name=step,proto3" json:"step,omitempty"` // in place of the other fields; an agent of version 1.7 passes it on unread
+	Orders         *Orders                `protobuf:"bytes,9,opt,name=orders,proto3" json:"orders,omitempty"`
+	Coalesced      *Coalesced             `protobuf:"bytes,10,opt,name=coalesced,proto3" json:"coalesced,omitempty"`
+	SliceBytes     int64                  `protobuf:"varint,11,opt,name=slice_bytes,json=sliceBytes,proto3" json:"slice_bytes,omitempty"`
+	SkipsTransfers uint64                 `protobuf:"varint,12,opt,name=skips_transfers,json=skipsTransfers,proto3" json:"skips_transfers,omitempty"` // since plan_version 2
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Task) Reset() {
@@ -2709,6 +2734,13 @@ func (x *Task) GetCoalesced() *Coalesced {
 func (x *Task) GetSliceBytes() int64 {
 	if x != nil {
 		return x.SliceBytes
+	}
+	return 0
+}
+
+func (x *Task) GetSkipsTransfers() uint64 {
+	if x != nil {
+		return x.SkipsTransfers
 	}
 	return 0
 }
@@ -4184,7 +4216,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x04Loop\x12\x16\n" +
 	"\x06rounds\x18\x01 \x01(\x05R\x06rounds\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x05R\x04next\x12\x12\n" +
-	"\x04done\x18\x03 \x01(\x05R\x04done\"\xdd\x05\n" +
+	"\x04done\x18\x03 \x01(\x05R\x04done\"\xf7\x05\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x0e\n" +
@@ -4212,7 +4244,8 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x04sort\x18\x15 \x01(\v2\x0f.fletch.v1.SortR\x04sort\x12&\n" +
 	"\x05needs\x18\x16 \x01(\v2\x10.fletch.v1.NeedsR\x05needs\x12\x12\n" +
 	"\x04role\x18\x17 \x01(\rR\x04role\x12\x1b\n" +
-	"\tjoin_keys\x18\x18 \x03(\x04R\bjoinKeys\"B\n" +
+	"\tjoin_keys\x18\x18 \x03(\x04R\bjoinKeys\x12\x18\n" +
+	"\alenient\x18\x19 \x01(\rR\alenient\"B\n" +
 	"\x05Needs\x12\x16\n" +
 	"\x06labels\x18\x01 \x03(\tR\x06labels\x12!\n" +
 	"\fmemory_bytes\x18\x02 \x01(\x03R\vmemoryBytes\"N\n" +
@@ -4301,7 +4334,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\n" +
 	"NodeSplits\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12(\n" +
-	"\x06splits\x18\x02 \x03(\v2\x10.fletch.v1.SplitR\x06splits\"\xe2\x04\n" +
+	"\x06splits\x18\x02 \x03(\v2\x10.fletch.v1.SplitR\x06splits\"\x87\x05\n" +
 	"\x05Stage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04root\x18\x02 \x01(\x05R\x04root\x12\x14\n" +
@@ -4324,25 +4357,26 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x04loop\x18\x0e \x01(\x05R\x04loop\x12\x14\n" +
 	"\x05seals\x18\x0f \x01(\bR\x05seals\x12\x14\n" +
 	"\x05grain\x18\x10 \x01(\tR\x05grain\x12\x1a\n" +
-	"\bordinals\x18\x11 \x01(\x05R\bordinals\x12\x1d\n" +
-	"\n" +
-	"join_order\x18\x12 \x03(\x05R\tjoinOrder\x121\n" +
+	"\bordinals\x18\x11 \x01(\x05R\bordinals\x12\x1b\n" +
+	"\tjoin_tree\x18\x12 \x03(\x05R\bjoinTree\x121\n" +
 	"\ttransfers\x18\x13 \x03(\v2\x13.fletch.v1.TransferR\ttransfers\x12%\n" +
-	"\x0epauses_filters\x18\x14 \x01(\bR\rpausesFilters\".\n" +
+	"\x0epauses_filters\x18\x14 \x01(\bR\rpausesFilters\x12%\n" +
+	"\x0etransfer_bytes\x18\x15 \x01(\x03R\rtransferBytes\".\n" +
 	"\bTransfer\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x05R\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\x05R\x02to\"D\n" +
 	"\tKeyFilter\x12\x1a\n" +
 	"\bexchange\x18\x01 \x01(\x05R\bexchange\x12\x1b\n" +
-	"\tmax_bytes\x18\x02 \x01(\x03R\bmaxBytes\"=\n" +
+	"\tmax_bytes\x18\x02 \x01(\x03R\bmaxBytes\"S\n" +
 	"\tCondition\x12\x1a\n" +
 	"\bexchange\x18\x01 \x01(\x05R\bexchange\x12\x14\n" +
-	"\x05small\x18\x02 \x01(\bR\x05small\"Y\n" +
+	"\x05small\x18\x02 \x01(\bR\x05small\x12\x14\n" +
+	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\"Y\n" +
 	"\x04Skew\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"mean_bytes\x18\x03 \x01(\x03R\tmeanBytes\"\xda\x02\n" +
+	"mean_bytes\x18\x03 \x01(\x03R\tmeanBytes\"\x83\x03\n" +
 	"\x04Task\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x05R\x05stage\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x05R\x05index\x12&\n" +
@@ -4356,7 +4390,8 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\tcoalesced\x18\n" +
 	" \x01(\v2\x14.fletch.v1.CoalescedR\tcoalesced\x12\x1f\n" +
 	"\vslice_bytes\x18\v \x01(\x03R\n" +
-	"sliceBytes\"v\n" +
+	"sliceBytes\x12'\n" +
+	"\x0fskips_transfers\x18\f \x01(\x04R\x0eskipsTransfers\"v\n" +
 	"\tCoalesced\x12\x12\n" +
 	"\x04cuts\x18\x01 \x03(\x05R\x04cuts\x12#\n" +
 	"\rstriped_input\x18\x02 \x01(\x05R\fstripedInput\x12\x16\n" +

@@ -1,6 +1,9 @@
 package api
 
-import "fletch/report"
+import (
+	"fletch/internal/plan"
+	"fletch/report"
+)
 
 func jobJoinOf(j *report.Join) *JobJoin {
 	return &JobJoin{
@@ -14,7 +17,13 @@ func jobJoinOf(j *report.Join) *JobJoin {
 }
 
 func jobJoinInputOf(in *report.JoinInput) *JobJoinInput {
-	return &JobJoinInput{Name: Text(in.Name), Rows: in.Rows, JoinedRows: in.JoinedRows, Filters: EachAt(in.Filters, jobJoinFilterOf)}
+	return &JobJoinInput{
+		Name:       Text(in.Name),
+		Depth:      narrow(in.Depth),
+		Rows:       in.Rows,
+		JoinedRows: in.JoinedRows,
+		Filters:    EachAt(in.Filters, jobJoinFilterOf),
+	}
 }
 
 func jobJoinFilterOf(f *report.JoinFilter) *JobJoinFilter {
@@ -35,6 +44,7 @@ func (c *checker) jobJoin(m *JobJoin) report.Join {
 func (c *checker) jobJoinInput(m *JobJoinInput) report.JoinInput {
 	return report.JoinInput{
 		Name:       m.GetName(),
+		Depth:      c.index("the depth of a join's input", m.GetDepth(), plan.MaxJoinInputs),
 		Rows:       c.size("the rows of a join's input", m.GetRows()),
 		JoinedRows: c.size("its joined rows", m.GetJoinedRows()),
 		Filters:    Each(m.GetFilters(), c.jobJoinFilter),

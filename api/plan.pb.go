@@ -558,19 +558,20 @@ func (x *TaskRule) GetFewRuns() int32 {
 
 // Division has a column for each field of the shares, with an entry for each share.
 type Division struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stage         int32                  `protobuf:"varint,1,opt,name=stage,proto3" json:"stage,omitempty"`
-	Lengths       []int64                `protobuf:"varint,2,rep,packed,name=lengths,proto3" json:"lengths,omitempty"`
-	Gaps          []int64                `protobuf:"varint,3,rep,packed,name=gaps,proto3" json:"gaps,omitempty"`        // from the end of the previous range; empty if all are zero
-	Weights       []float64              `protobuf:"fixed64,4,rep,packed,name=weights,proto3" json:"weights,omitempty"` // likewise
-	Samples       []*Division_Sample     `protobuf:"bytes,5,rep,name=samples,proto3" json:"samples,omitempty"`          // in the order of their tasks
-	FiltersJoin   bool                   `protobuf:"varint,6,opt,name=filters_join,json=filtersJoin,proto3" json:"filters_join,omitempty"`
-	Skew          *Skew                  `protobuf:"bytes,7,opt,name=skew,proto3" json:"skew,omitempty"`
-	CutCounts     []int64                `protobuf:"varint,8,rep,packed,name=cut_counts,json=cutCounts,proto3" json:"cut_counts,omitempty"` // empty if all are zero
-	Cuts          []int64                `protobuf:"varint,9,rep,packed,name=cuts,proto3" json:"cuts,omitempty"`                            // of one share after the other
-	Stripes       []*Division_Stripes    `protobuf:"bytes,10,rep,name=stripes,proto3" json:"stripes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Stage          int32                  `protobuf:"varint,1,opt,name=stage,proto3" json:"stage,omitempty"`
+	Lengths        []int64                `protobuf:"varint,2,rep,packed,name=lengths,proto3" json:"lengths,omitempty"`
+	Gaps           []int64                `protobuf:"varint,3,rep,packed,name=gaps,proto3" json:"gaps,omitempty"`        // from the end of the previous range; empty if all are zero
+	Weights        []float64              `protobuf:"fixed64,4,rep,packed,name=weights,proto3" json:"weights,omitempty"` // likewise
+	Samples        []*Division_Sample     `protobuf:"bytes,5,rep,name=samples,proto3" json:"samples,omitempty"`          // in the order of their tasks
+	FiltersJoin    bool                   `protobuf:"varint,6,opt,name=filters_join,json=filtersJoin,proto3" json:"filters_join,omitempty"`
+	Skew           *Skew                  `protobuf:"bytes,7,opt,name=skew,proto3" json:"skew,omitempty"`
+	CutCounts      []int64                `protobuf:"varint,8,rep,packed,name=cut_counts,json=cutCounts,proto3" json:"cut_counts,omitempty"` // empty if all are zero
+	Cuts           []int64                `protobuf:"varint,9,rep,packed,name=cuts,proto3" json:"cuts,omitempty"`                            // of one share after the other
+	Stripes        []*Division_Stripes    `protobuf:"bytes,10,rep,name=stripes,proto3" json:"stripes,omitempty"`
+	SkipsTransfers uint64                 `protobuf:"varint,11,opt,name=skips_transfers,json=skipsTransfers,proto3" json:"skips_transfers,omitempty"` // since plan_version 2
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Division) Reset() {
@@ -671,6 +672,13 @@ func (x *Division) GetStripes() []*Division_Stripes {
 		return x.Stripes
 	}
 	return nil
+}
+
+func (x *Division) GetSkipsTransfers() uint64 {
+	if x != nil {
+		return x.SkipsTransfers
+	}
+	return 0
 }
 
 type Policy_Limit struct {
@@ -1080,7 +1088,7 @@ const file_fletch_v1_plan_proto_rawDesc = "" +
 	"\tkey_bytes\x18\x02 \x01(\x03R\bkeyBytes\x12#\n" +
 	"\rgrowing_bytes\x18\x03 \x01(\x03R\fgrowingBytes\x12\x1f\n" +
 	"\vinput_bytes\x18\x04 \x01(\x03R\n" +
-	"inputBytes\"\xb3\x04\n" +
+	"inputBytes\"\xdc\x04\n" +
 	"\bDivision\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x05R\x05stage\x12\x18\n" +
 	"\alengths\x18\x02 \x03(\x03R\alengths\x12\x12\n" +
@@ -1093,7 +1101,8 @@ const file_fletch_v1_plan_proto_rawDesc = "" +
 	"cut_counts\x18\b \x03(\x03R\tcutCounts\x12\x12\n" +
 	"\x04cuts\x18\t \x03(\x03R\x04cuts\x125\n" +
 	"\astripes\x18\n" +
-	" \x03(\v2\x1b.fletch.v1.Division.StripesR\astripes\x1aK\n" +
+	" \x03(\v2\x1b.fletch.v1.Division.StripesR\astripes\x12'\n" +
+	"\x0fskips_transfers\x18\v \x01(\x04R\x0eskipsTransfers\x1aK\n" +
 	"\aStripes\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\x05R\x05share\x12\x14\n" +
 	"\x05input\x18\x02 \x01(\x05R\x05input\x12\x14\n" +

@@ -32,7 +32,10 @@ func StageOf(s *plan.Stage) *Stage {
 		Id: narrow(s.ID), Root: narrow(s.Root), Nodes: narrowAll(s.Nodes), Outputs: narrowAll(s.Outputs),
 		Parents: narrowAll(s.Parents), Partitions: narrow(s.Partitions), Pass: narrow(s.Pass), Thin: s.Sampled, Sides: narrowAll(s.Sides),
 		OutputPartitions: narrowAll(s.OutputPartitions), OrderDependent: s.OrderDependent, Loop: narrow(s.Loop), Seals: s.Seals, Grain: s.Grain,
-		Ordinals: narrow(s.Ordinals), JoinOrder: narrowAll(s.JoinOrder), PausesFilters: s.PausesFilters,
+		Ordinals: narrow(s.Ordinals), TransferBytes: s.TransferBytes, PausesFilters: s.PausesFilters,
+	}
+	for _, operands := range s.JoinTree {
+		m.JoinTree = append(m.JoinTree, narrowAll(operands[:])...)
 	}
 	for _, t := range s.Transfers {
 		m.Transfers = append(m.Transfers, &Transfer{From: narrow(t.From), To: narrow(t.To)})
@@ -41,7 +44,7 @@ func StageOf(s *plan.Stage) *Stage {
 		m.Filter = &KeyFilter{Exchange: narrow(f.Exchange), MaxBytes: f.MaxBytes}
 	}
 	for _, c := range s.If {
-		m.Conditions = append(m.Conditions, &Condition{Exchange: narrow(c.Exchange), Small: c.Small})
+		m.Conditions = append(m.Conditions, &Condition{Exchange: narrow(c.Exchange), Small: c.Small, Bytes: c.Bytes})
 	}
 	return m
 }
@@ -68,8 +71,11 @@ func (m *Stage) Plan() (*plan.Stage, error) {
 		Seals:          m.GetSeals(),
 		Grain:          m.GetGrain(),
 		Ordinals:       c.index("its ordinals", m.GetOrdinals(), maxTasks+1),
-		JoinOrder:      c.nodes("inputs of a join", m.GetJoinOrder()),
+		TransferBytes:  c.size("the limit of its key filters", m.GetTransferBytes()),
 		PausesFilters:  m.GetPausesFilters(),
+	}
+	for operands := c.nodes("operands of joins", m.GetJoinTree()); len(operands) >= 2; operands = operands[2:] {
+		s.JoinTree = append(s.JoinTree, [2]int(operands))
 	}
 	c.count("key filters", len(m.GetTransfers()), maxNodes)
 	for _, t := range m.GetTransfers() {
@@ -81,7 +87,8 @@ func (m *Stage) Plan() (*plan.Stage, error) {
 	}
 	c.count("conditions", len(m.GetConditions()), maxNodes)
 	for _, x := range m.GetConditions() {
-		s.If = append(s.If, plan.Condition{Exchange: c.index("the exchange of a condition", x.GetExchange(), maxNodes), Small: x.GetSmall()})
+		exchange := c.index("the exchange of a condition", x.GetExchange(), maxNodes)
+		s.If = append(s.If, plan.Condition{Exchange: exchange, Small: x.GetSmall(), Bytes: c.size("the limit of a condition", x.GetBytes())})
 	}
 	if f := m.GetFilter(); f != nil {
 		s.Filter = &plan.KeyFilter{Exchange: c.index("the exchange of a filter", f.GetExchange(), maxNodes), MaxBytes: c.size("a filter's limit", f.GetMaxBytes())}
@@ -118,7 +125,7 @@ func (m *Skew) Plan() (*plan.Skew, error) {
 func TaskOf(t *plan.Task) *Task {
 	m := &Task{
 		Stage: narrow(t.Stage), Index: narrow(t.Index), Lo: narrow(t.Lo), Hi: narrow(t.Hi), Weight: t.Weight,
-		FiltersJoin: t.FiltersJoin, SliceBytes: t.SliceBytes, Orders: ordersOf(t.Orders),
+		FiltersJoin: t.FiltersJoin, SkipsTransfers: t.SkipsTransfers, SliceBytes: t.SliceBytes, Orders: ordersOf(t.Orders),
 	}
 	if t.Split != nil {
 		m.Split = SplitOf(t.Split)
@@ -146,9 +153,10 @@ func (m *Task) Plan() (*plan.Task, error) {
 		Hi:     c.index("its last partition", m.GetHi(), limit+1),
 		Weight: c.weight(m.GetWeight()),
 
-		FiltersJoin: m.GetFiltersJoin(),
-		SliceBytes:  c.size("the length of its stage's slices", m.GetSliceBytes()),
-		Orders:      c.orders(m.GetOrders()),
+		FiltersJoin:    m.GetFiltersJoin(),
+		SkipsTransfers: m.GetSkipsTransfers(),
+		SliceBytes:     c.size("the length of its stage's slices", m.GetSliceBytes()),
+		Orders:         c.orders(m.GetOrders()),
 	}
 	if t.Lo > t.Hi {
 		c.fail("its partitions [%d, %d) end before they start", t.Lo, t.Hi)

@@ -93,21 +93,17 @@ func addChain(inputs []joinedInput, query *multijoin.Query) dataset {
 	left, last := inputs[0].exchange(), len(inputs)-1
 	for _, in := range inputs[1:last] {
 		joined := in.join(left, typ)
-		left = joined.exchange("JoinAll.joined", typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByHash}, nil)
+		left = joined.exchange("JoinAll"+plan.JoinedSuffix, typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByHash}, nil)
 		joined.op().Type, left.op().Type = "", "" // it depends on the order
 	}
 	out := inputs[last].join(left, typ).withOptions(query.Signature())
 	out.op().MultiJoin = query.Describe()
-	out.op().Reorder = func(p exec.Program, chain plan.Chain, order []int) {
-		if err := query.Attach(p, chain, order); err != nil {
+	out.op().Reorder = func(p exec.Program, chain plan.Chain, tree plan.JoinTree) {
+		if err := query.Attach(p, chain, tree); err != nil {
 			panic(err) // it has accepted the same types in another order
 		}
 	}
-	declared := make([]int, len(inputs))
-	for i := range declared {
-		declared[i] = i
-	}
-	if err := query.Attach(job.ops, plan.NewChain(out.node, len(inputs)), declared); err != nil {
+	if err := query.Attach(job.ops, plan.NewChain(out.node, len(inputs)), plan.DeclaredTree(len(inputs))); err != nil {
 		job.mistype(out.op(), err)
 	}
 	return out

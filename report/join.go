@@ -24,9 +24,12 @@ type Join struct {
 type JoinInput struct {
 	// Name is its field in the result of a multi-way join. Otherwise it is its side and its origin, as in "left: orders/".
 	Name string `json:"name"`
+	// Depth is zero for the inputs that are added to the result one after the other. An input with a greater depth is first joined with the
+	// nearest input before it whose depth is less.
+	Depth int `json:"depth,omitempty"`
 	// Rows are those that have reached the join, before its key filters. A source may have skipped more, which count only as dropped.
 	Rows int64 `json:"rows"`
-	// JoinedRows are the result of joining it with the inputs before it. It is zero for the first input.
+	// JoinedRows are the result of joining it, and the deeper inputs that follow, with those before it. It is zero for the first input.
 	JoinedRows int64        `json:"joined_rows"`
 	Filters    []JoinFilter `json:"filters,omitempty"`
 }
@@ -59,7 +62,7 @@ func joinTable(inputs []JoinInput) []*column {
 		if i > 0 {
 			joined = units.Count(in.JoinedRows)
 		}
-		addRow(table, in.Name, units.Count(in.Rows), joined, droppedCell(in.Filters))
+		addRow(table, strings.Repeat("  ", in.Depth)+in.Name, units.Count(in.Rows), joined, droppedCell(in.Filters))
 	}
 	return table
 }

@@ -53,8 +53,8 @@ type Operator struct {
 	// Probe returns the consumer of one input of a join. It looks up each record in the other input, which is a side input of the
 	// stage, and feeds the results to out. Joins have it if one of their inputs can be looked up.
 	Probe func(t *Task, input int, out Stream) Stream
-	// Reorder gives the nodes of a plan.MultiJoin in a program their code for an order of its inputs. Its last join has it.
-	Reorder func(p Program, chain plan.Chain, order []int)
+	// Reorder gives the nodes of a plan.MultiJoin in a program their code for an order of its joins. Its last join has it.
+	Reorder func(p Program, chain plan.Chain, tree plan.JoinTree)
 	// Link returns the consumer of a narrow operator's input. It feeds out.
 	Link func(t *Task, out Stream) Stream
 	// Write returns the consumer of a sink's input, or of the writing side of an exchange with the given number of partitions.

@@ -14,16 +14,16 @@ func (p Program) Reordered(stages []plan.Stage) Program {
 	}
 	reordered, out := plan.Reordered(declared, stages), slices.Clone(p)
 	for last := range p {
-		order := plan.JoinOrder(declared, stages, last)
-		if order == nil {
+		tree := plan.JoinTreeOf(declared, stages, last)
+		if tree == nil {
 			continue
 		}
-		chain := plan.NewChain(last, len(order))
-		for id := chain.Exchanges[0]; id <= last; id++ {
+		chain := plan.NewChain(last, tree.Inputs())
+		for id := chain.First; id <= last; id++ {
 			op := *p[id]
 			op.Node, out[id] = reordered.Nodes[id], &op
 		}
-		p[last].Reorder(out, chain, order)
+		p[last].Reorder(out, chain, tree)
 	}
 	return out
 }

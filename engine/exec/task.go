@@ -65,6 +65,8 @@ type Task struct {
 	// FiltersJoin is set if the stage writes one input of a join, and drops the records whose keys are not in the other one. That is
 	// among its side inputs.
 	FiltersJoin bool
+	// Transfers are those of the stage that the task applies.
+	Transfers []internalplan.Transfer
 	// SideInput opens the partitions lo to hi-1 of a side input of the stage, one after another. The caller closes it.
 	SideInput func(exchange, lo, hi int) (Source, error)
 	// Writers identifies the attempts whose blocks of an exchange the task reads.

@@ -9,10 +9,11 @@ import (
 // Division says how the input of one stage is divided among its tasks. It is the compact form in which tasks are logged: it refers to the
 // job's splits, and does not repeat them.
 type Division struct {
-	Stage       int
-	Shares      []Share // in the order of the tasks
-	FiltersJoin bool    // see Task
-	Skew        *Skew   // nil if there is none
+	Stage          int
+	Shares         []Share // in the order of the tasks
+	FiltersJoin    bool    // see Task
+	SkipsTransfers uint64  // likewise
+	Skew           *Skew   // nil if there is none
 }
 
 // Share is what one task reads, or the tasks that read the slices of one split or the stripes of one partition.
@@ -80,7 +81,8 @@ func (d *Division) Tasks(s *Spec, splits []Split) ([]Task, error) {
 			return nil, fmt.Errorf("stage %d, task %d reads [%d, %d) of %d, after %d", s.ID, i, share.Lo, share.Hi, total, next)
 		}
 		var err error
-		like := Task{Stage: s.ID, Index: len(tasks), Weight: share.Weight, FiltersJoin: d.FiltersJoin, SliceBytes: sliceBytes}
+		like := Task{Stage: s.ID, Index: len(tasks), Weight: share.Weight, SliceBytes: sliceBytes}
+		like.FiltersJoin, like.SkipsTransfers = d.FiltersJoin, d.SkipsTransfers
 		if tasks, err = share.appendTasks(tasks, like, s, splits); err != nil {
 			return nil, fmt.Errorf("stage %d, task %d %w", s.ID, i, err)
 		}

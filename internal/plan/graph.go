@@ -99,7 +99,9 @@ type Node struct {
 	Filtered []int `json:"filtered,omitempty"`
 	// Reduces is the number of selective operators in the node, such as conditions or an aggregation. Estimates assume that each keeps a quarter
 	// of the records.
-	Reduces uint8  `json:"reduces,omitempty"`
+	Reduces uint8 `json:"reduces,omitempty"`
+	// Lenient is how many of these are conditions such as !=, which keep most records. Only a MultiJoin takes that into account.
+	Lenient uint8  `json:"-"`
 	Order   Order  `json:"order,omitempty"` // its effect on the order of records
 	Type    string `json:"type"`            // the schema of the records that come out
 	// Given holds the operator's arguments that no other field records. For a source that generates its records, these are two hashes of

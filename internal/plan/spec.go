@@ -1,6 +1,9 @@
 package plan
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // Version is the latest version of plans that a program of this build can run: see Graph.PlanVersion.
 const Version = 2
@@ -37,6 +40,9 @@ type Spec struct {
 
 // Reads returns all exchanges that the stage reads, in increasing order.
 func (s *Spec) Reads() []int { return SortedSet(s.Inputs, s.Sides) }
+
+// SmallBytes returns the size up to which the exchange of one of the stage's conditions counts as small.
+func (s *Spec) SmallBytes(c Condition) int64 { return cmp.Or(c.Bytes, s.Lookup.Bytes) }
 
 // KindOf returns the kind of one of the stage's outputs, and zero for any other node.
 func (s *Spec) KindOf(node int) OutputKind {

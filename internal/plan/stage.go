@@ -42,10 +42,12 @@ type Stage struct {
 	Grain string `json:"grain,omitempty"`
 	// Ordinals is the number of splits, slices or partitions that the stage reads, if it keeps their records in fewer partitions. Otherwise it is zero.
 	Ordinals int `json:"ordinals,omitempty"`
-	// JoinOrder is set if the root has a MultiJoin. It has the number of the input that feeds each of Chain.Exchanges: see Reordered.
-	JoinOrder []int `json:"-"`
+	// JoinTree is set if the root has a MultiJoin, whose order it is: see Reordered.
+	JoinTree JoinTree `json:"-"`
 	// Transfers are the key filters that the inputs of a MultiJoin pass to each other, in the order in which the stage applies them.
-	Transfers []Transfer `json:"-"`
+	// TransferBytes is the size of a source up to which the tasks do so: see Task.SkipsTransfers.
+	Transfers     []Transfer `json:"-"`
+	TransferBytes int64      `json:"-"`
 	// PausesFilters lets tasks skip Filter and Transfers while these drop little. What they write then depends on how the input is divided,
 	// so it is set only if no output can show the sizes of their exchanges.
 	PausesFilters bool `json:"-"`
@@ -87,6 +89,8 @@ func (s *Stage) Without(g *Graph, outputs []int) *Stage {
 type Condition struct {
 	Exchange int  `json:"exchange"`
 	Small    bool `json:"small"`
+	// Bytes, unless it is zero, replaces the stage's limit. It is the same in all conditions on an exchange.
+	Bytes int64 `json:"-"`
 }
 
 // Inputs returns the exchanges whose partitions are divided among the tasks of a stage: the root, or the two inputs of a join. A source has
@@ -155,4 +159,17 @@ func (s *Stage) KeyFilters() []Transfer {
 type Transfer struct {
 	From int // is among Stage.Sides
 	To   int // is among Stage.Nodes
+}
+
+// MaxTransfers is the number of a stage's Transfers that its tasks can apply.
+const MaxTransfers = 64
+
+// AppliedTransfers returns the Transfers that a task of the stage applies.
+func (s *Stage) AppliedTransfers(t *Task) (applied []Transfer) {
+	for i, transfer := range s.Transfers {
+		if i < MaxTransfers && t.SkipsTransfers>>i&1 == 0 {
+			applied = append(applied, transfer)
+		}
+	}
+	return applied
 }

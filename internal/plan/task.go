@@ -20,6 +20,8 @@ type Task struct {
 	// FiltersJoin is set if the stage writes one input of a join, and the task drops records whose keys are not in the other input. See
 	// Stage.Filter. All tasks of a stage have the same value.
 	FiltersJoin bool `json:"filters_join,omitempty"`
+	// SkipsTransfers has a bit for each of Stage.Transfers whose source has turned out too large.
+	SkipsTransfers uint64 `json:"-"`
 	// SliceBytes is the mean length of the stage's slices, or zero if its splits are not sliced. All tasks of a stage have the same value.
 	SliceBytes int64 `json:"slice_bytes,omitempty"`
 	// Coalesced is nil if the task reads each of its partitions by itself.

@@ -28,22 +28,19 @@ func describeJoins(declared *plan.Graph, stages []plan.Stage, counters map[strin
 		if n.Kind != plan.Join {
 			continue
 		}
-		chain, multiWay := chainOf(declared, n)
-		if rows.hasAny(chain) {
-			joins = append(joins, rows.describe(chain, multiWay))
+		chain := plan.Chain{First: id - 2, Last: id}
+		if n.MultiJoin != nil {
+			chain = plan.NewChain(id, n.MultiJoin.Len())
+			id = chain.First
+		} else if !slices.Equal(n.Inputs, []int{id - 2, id - 1}) { // no program declares such a join
+			continue
 		}
-		id = chain.Joins[0]
+		if rows.hasAny(chain) {
+			joins = append(joins, rows.describe(chain, n.MultiJoin != nil))
+		}
 	}
 	slices.Reverse(joins)
 	return joins
-}
-
-// chainOf returns the chain that ends at a join. That of an ordinary join has only the join itself.
-func chainOf(g *plan.Graph, join *plan.Node) (chain plan.Chain, multiWay bool) {
-	if join.MultiJoin != nil {
-		return plan.NewChain(join.ID, join.MultiJoin.Len()), true
-	}
-	return plan.Chain{Joins: []int{join.ID}, Exchanges: join.Inputs}, false
 }
 
 // joinCounts are the counts of a job's joins, with the graph as it runs.
@@ -62,30 +59,47 @@ func newJoinCounts(g *plan.Graph, counts map[joinrows.ID]int64) *joinCounts {
 }
 
 func (c *joinCounts) hasAny(chain plan.Chain) bool {
-	return slices.ContainsFunc(slices.Concat(chain.Joins, chain.Exchanges), func(node int) bool { return len(c.byNode[node]) > 0 })
+	for id := chain.First; id <= chain.Last; id++ {
+		if len(c.byNode[id]) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // of never returns a negative count, which a job could fake with a counter of its own, and for which clients would refuse the whole report.
 func (c *joinCounts) of(id joinrows.ID) int64 { return max(c.counts[id], 0) }
 
 func (c *joinCounts) describe(chain plan.Chain, multiWay bool) report.Join {
-	last := &c.graph.Nodes[chain.Joins[len(chain.Joins)-1]]
+	last, names := &c.graph.Nodes[chain.Last], c.exchangeNames(chain, multiWay)
 	out := report.Join{Node: last.ID, Operator: last.Op, Site: last.Site, MultiWay: multiWay}
-	names := c.exchangeNames(chain, multiWay)
-	for i, x := range chain.Exchanges {
-		in := report.JoinInput{Name: names[x], Rows: c.of(joinrows.ID{Kind: joinrows.Input, Node: x}), Filters: c.filters(x, names, false)}
-		if i > 0 {
-			in.JoinedRows = c.of(joinrows.ID{Kind: joinrows.Results, Node: chain.Joins[i-1]})
-		}
-		if i > 0 && i < len(chain.Joins) {
-			in.Filters = append(in.Filters, c.filters(c.leftOf(chain.Joins[i]), names, true)...)
-		}
-		out.Inputs, out.Rows = append(out.Inputs, in), in.JoinedRows
-	}
+	out.Inputs, _ = c.inputs(chain, last, names)
+	out.Rows = c.of(joinrows.ID{Kind: joinrows.Results, Node: last.ID})
 	return out
 }
 
-func (c *joinCounts) leftOf(join int) (exchange int) { return c.graph.Nodes[join].Inputs[0] }
+// inputs returns those of a join of a chain, and which of them has the join's results as its JoinedRows.
+func (c *joinCounts) inputs(chain plan.Chain, join *plan.Node, names map[int]string) (inputs []report.JoinInput, added int) {
+	inputs = c.operand(chain, join.Inputs[0], names)
+	right := c.operand(chain, join.Inputs[1], names)
+	right[0].JoinedRows = c.of(joinrows.ID{Kind: joinrows.Results, Node: join.ID})
+	for i := range right[1:] {
+		right[1+i].Depth++
+	}
+	return append(inputs, right...), len(inputs)
+}
+
+// operand returns the inputs whose records reach an exchange of a chain.
+func (c *joinCounts) operand(chain plan.Chain, exchange int, names map[int]string) []report.JoinInput {
+	from := c.graph.Nodes[exchange].Inputs[0]
+	if !chain.Has(from) {
+		rows := c.of(joinrows.ID{Kind: joinrows.Input, Node: exchange})
+		return []report.JoinInput{{Name: names[exchange], Rows: rows, Filters: c.filters(exchange, names, false)}}
+	}
+	inputs, added := c.inputs(chain, &c.graph.Nodes[from], names)
+	inputs[added].Filters = append(inputs[added].Filters, c.filters(exchange, names, true)...)
+	return inputs
+}
 
 // filters returns the key filters before an exchange.
 func (c *joinCounts) filters(exchange int, names map[int]string, afterJoin bool) (out []report.JoinFilter) {
@@ -100,16 +114,12 @@ func (c *joinCounts) filters(exchange int, names map[int]string, afterJoin bool)
 // exchangeNames names all exchanges of a chain, including those between its joins.
 func (c *joinCounts) exchangeNames(chain plan.Chain, multiWay bool) map[int]string {
 	if !multiWay {
-		left, right := chain.Exchanges[0], chain.Exchanges[1]
+		left, right := chain.First, chain.First+1
 		return map[int]string{left: "left: " + origin(c.graph, left), right: "right: " + origin(c.graph, right)}
 	}
-	names, prefix := map[int]string{}, c.graph.Nodes[chain.Joins[0]].Op+"."
-	var fields []string
-	for i, x := range chain.Exchanges {
-		names[x] = strings.TrimPrefix(c.graph.Nodes[x].Op, prefix)
-		if fields = append(fields, names[x]); i > 0 && i < len(chain.Joins) {
-			names[c.leftOf(chain.Joins[i])] = strings.Join(fields, " + ")
-		}
+	names := map[int]string{}
+	for id := chain.First; id < chain.Last; id++ {
+		names[id] = strings.Join(chain.Names(c.graph, id), " + ")
 	}
 	return names
 }

@@ -41,7 +41,7 @@ func TestJoins(t *testing.T) {
 	}
 	check := func(want ...report.Join) {
 		t.Helper()
-		got := describeJoins(joinsGraph(), []plan.Stage{{Root: 8, JoinOrder: []int{2, 1, 0}}}, rows.Counters())
+		got := describeJoins(joinsGraph(), []plan.Stage{{Root: 8, JoinTree: plan.JoinTree{{2, 1}, {3, 0}}}}, rows.Counters())
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("the joins are\n%+v, want\n%+v", got, want)
 		}

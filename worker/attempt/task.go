@@ -38,6 +38,7 @@ func (a *attempt) newTask(r *run, search *exec.Failures) *exec.Task {
 		Origin:           spec.Task.Index,
 		Weight:           cmp.Or(spec.Task.Weight, 1),
 		FiltersJoin:      spec.Task.FiltersJoin,
+		Transfers:        a.job.Stages[spec.Task.Stage].AppliedTransfers(&spec.Task),
 		RealignBytes:     j.realignBytes(stage.Root, spec.Task.SliceBytes),
 		Sampled:          stage.Sampled,
 		Rounds:           r.orders.Round,

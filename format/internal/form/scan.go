@@ -15,10 +15,13 @@ import (
 // planner that it may repeat the scan. conditions are those that the reader checks, and set has the source's options.
 func Scan[T any, O ~source.Option](job *engine.Job, in Source, conditions where.Tree, set []O) engine.Dataset[T] {
 	out := engine.From(job, engine.Source[T](in))
+	program := job.Program()
+	node := &program[len(program)-1].Node
 	if !hasFunction(conditions) && !decodesByJob(reflect.TypeFor[T](), source.IsNatural(set...)) {
-		program := job.Program()
-		program[len(program)-1].Role = plan.RolePlainScan
+		node.Role = plan.RolePlainScan
 	}
+	selective := slices.DeleteFunc(slices.Clone(conditions.Parts), func(c where.Tree) bool { return c.Is == where.NotEqual })
+	node.Lenient = node.Reduces - uint8(min(len(selective), int(node.Reduces)))
 	return out
 }
 

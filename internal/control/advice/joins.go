@@ -83,11 +83,12 @@ func (a *analysis) joinBefore(exchange int) *report.Join {
 // a cycle, where each row has a match in each neighbour, but few pairs of rows have one.
 func (a *analysis) pairedTooEarly(join *report.Join) *report.Advice {
 	later := a.operators[join.Node]
-	for i := len(join.Inputs) - 1; i >= 2; i-- {
-		earlier, paired, next := a.previousInChain(&later), &join.Inputs[i-1], &join.Inputs[i]
-		before := join.Inputs[i-2].JoinedRows
+	inputs := slices.DeleteFunc(slices.Clone(join.Inputs), func(in report.JoinInput) bool { return in.Depth > 0 })
+	for i := len(inputs) - 1; i >= 2; i-- {
+		earlier, paired, next := a.previousInChain(&later), &inputs[i-1], &inputs[i]
+		before := inputs[i-2].JoinedRows
 		if i == 2 {
-			before = join.Inputs[0].Rows
+			before = inputs[0].Rows
 		}
 		multiplies := paired.JoinedRows/2 > max(before, paired.Rows)
 		if multiplies && discards(paired.JoinedRows, next.JoinedRows) {

@@ -115,7 +115,7 @@ func (e *explainer) header(s *plan.Spec) string {
 		if c.Small {
 			size, blocks = "at most ", " and "
 		}
-		if size += units.Bytes(s.Lookup.Bytes); countsBlocks(e.stages, c.Exchange) {
+		if size += units.Bytes(s.SmallBytes(c)); countsBlocks(e.stages, c.Exchange) {
 			size += fmt.Sprint(blocks, s.Lookup.Blocks, " blocks")
 		}
 		words = append(words, fmt.Sprintf("only if %d has %s", c.Exchange, size))

@@ -18,32 +18,34 @@ func (e *explainer) explainChains(declared *plan.Graph) string {
 			continue
 		}
 		chain, join := plan.NewChain(last, m.Len()), &e.graph.Nodes[last]
-		var names []string
-		for _, x := range chain.Exchanges {
-			names = append(names, e.inputName(chain, x))
-		}
-		fmt.Fprintf(&b, "\n%s (%s) joins in this order: %s\n", join.Op, place(join), strings.Join(names, ", "))
+		fmt.Fprintf(&b, "\n%s (%s) joins %s\n", join.Op, place(join), e.order(chain, last))
+		name := func(exchange int) string { return strings.Join(chain.Names(e.graph, exchange), " + ") }
 		for _, f := range e.filtersWithin(chain) {
-			fmt.Fprintf(&b, "  the keys of %s filter %s%s\n", e.inputName(chain, f.From), e.inputName(chain, f.To), e.dropped(f))
+			fmt.Fprintf(&b, "  the keys of %s filter %s%s\n", name(f.From), name(f.To), e.dropped(f))
 		}
 	}
 	return b.String()
 }
 
-// inputName returns the name of the input that feeds an exchange of a chain.
-func (e *explainer) inputName(chain plan.Chain, exchange int) string {
-	if !slices.Contains(chain.Exchanges, exchange) {
-		return "the result so far"
+// order lists the inputs that have been joined at a node, from left to right. Those that are joined with each other first are in parentheses.
+func (e *explainer) order(chain plan.Chain, node int) string {
+	n := &e.graph.Nodes[node]
+	switch {
+	case !chain.Has(n.Inputs[0]):
+		return chain.Names(e.graph, node)[0]
+	case n.Kind != plan.Join:
+		return e.order(chain, n.Inputs[0])
+	case len(chain.Names(e.graph, n.Inputs[1])) > 1:
+		return fmt.Sprintf("%s, (%s)", e.order(chain, n.Inputs[0]), e.order(chain, n.Inputs[1]))
 	}
-	_, name, _ := strings.Cut(e.graph.Nodes[exchange].Op, ".")
-	return name
+	return e.order(chain, n.Inputs[0]) + ", " + e.order(chain, n.Inputs[1])
 }
 
 // filtersWithin returns the key filters between the exchanges of a chain, in the order of their stages.
 func (e *explainer) filtersWithin(chain plan.Chain) (filters []plan.Transfer) {
 	for i := range e.stages {
 		for _, f := range e.stages[i].KeyFilters() {
-			if chain.Exchanges[0] <= f.To && f.To < chain.Last() && !slices.Contains(filters, f) {
+			if chain.Has(f.To) && !slices.Contains(filters, f) {
 				filters = append(filters, f)
 			}
 		}

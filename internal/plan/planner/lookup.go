@@ -73,9 +73,9 @@ func (r *Rules) newVariantBuilder(g *plan.Graph, stages []plan.Stage, sc *scaler
 func (vb *variantBuilder) addLookups() {
 	chains := vb.scaler.joinOrders // in the order of their nodes
 	for i := 0; i < len(vb.graph.Nodes) && !vb.exhausted(); i++ {
-		if len(chains) > 0 && i == chains[0].chain.Joins[0] {
+		if len(chains) > 0 && i == chains[0].chain.First {
 			vb.addChain(chains[0])
-			i, chains = chains[0].chain.Last(), chains[1:]
+			i, chains = chains[0].chain.Last, chains[1:]
 			continue
 		}
 		n := &vb.graph.Nodes[i]
@@ -121,6 +121,11 @@ func (vb *variantBuilder) reverse(join *plan.Node, usual int) bool {
 
 // addLookup adds the variant of a join that looks up an input, 0 or 1. It returns false if the join or the stages around it rule that out.
 func (vb *variantBuilder) addLookup(join *plan.Node, input int) bool {
+	return vb.addLookupUpTo(join, input, 0)
+}
+
+// addLookupUpTo is addLookup with plan.Condition.Bytes.
+func (vb *variantBuilder) addLookupUpTo(join *plan.Node, input int, bytes int64) bool {
 	if !slices.Contains(join.Lookup, input) {
 		return false
 	}
@@ -134,18 +139,19 @@ func (vb *variantBuilder) addLookup(join *plan.Node, input int) bool {
 		return false
 	}
 	vb.lookups++
+	isLarge := plan.Condition{Exchange: small, Bytes: bytes}
 	lookup := make([][]*linkedStage, len(after)) // by stage of after: those with the same outputs
 	for i, a := range after {
 		for _, b := range before {
-			lookup[i] = append(lookup[i], vb.through(b, a, large, small, smallWriters))
+			lookup[i] = append(lookup[i], vb.through(b, a, large, isLarge, smallWriters))
 		}
 	}
 	for _, p := range before {
-		p.stage.If = append(slices.Clip(p.stage.If), plan.Condition{Exchange: small})
+		p.stage.If = append(slices.Clip(p.stage.If), isLarge)
 		p.parents = append(p.parents, smallWriters...)
 	}
 	for _, p := range after {
-		p.stage.If = append(slices.Clip(p.stage.If), plan.Condition{Exchange: small})
+		p.stage.If = append(slices.Clip(p.stage.If), isLarge)
 	}
 	vb.stages = append(vb.stages, slices.Concat(lookup...)...)
 	vb.await(after, lookup)
@@ -257,12 +263,13 @@ func all[T any](list []T, ok func(T) bool) bool {
 }
 
 // through returns the stage that reads what before reads, joins it with the small exchange, and writes what after writes.
-func (vb *variantBuilder) through(before, after *linkedStage, large, small int, smallWriters []*linkedStage) *linkedStage {
-	b, a := &before.stage, &after.stage
+func (vb *variantBuilder) through(before, after *linkedStage, large int, isLarge plan.Condition, smallWriters []*linkedStage) *linkedStage {
+	b, a, small := &before.stage, &after.stage, isLarge.Exchange
 	s := plan.Stage{
 		Root: b.Root, Pass: b.Pass + a.Pass, Sampled: a.Sampled, Nodes: slices.Concat(b.Nodes, a.Nodes), Outputs: a.Outputs,
 		Sides: plan.SortedSet(b.Sides, a.Sides, []int{small}), Partitions: b.Partitions, OutputPartitions: a.OutputPartitions,
-		If: slices.Concat(b.If, a.If, []plan.Condition{{Exchange: small, Small: true}}), Transfers: slices.Concat(b.Transfers, a.Transfers),
+		If:        slices.Concat(b.If, a.If, []plan.Condition{{Exchange: small, Small: true, Bytes: isLarge.Bytes}}),
+		Transfers: slices.Concat(b.Transfers, a.Transfers), TransferBytes: max(b.TransferBytes, a.TransferBytes),
 	}
 	vb.fused += len(s.Nodes)
 	p := &linkedStage{stage: s, reads: s.Reads(vb.graph), parents: slices.Concat(before.parents, smallWriters)}

@@ -47,7 +47,7 @@ func (f *features) add(stages []plan.Stage) {
 		if s.Filter != nil {
 			f.filters++
 		}
-		if !slices.IsSorted(s.JoinOrder) {
+		if s.JoinTree != nil && !slices.Equal(s.JoinTree, plan.DeclaredTree(s.JoinTree.Inputs())) {
 			f.orders++
 		}
 	}

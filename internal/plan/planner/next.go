@@ -38,12 +38,24 @@ func (r *Rules) Next(g *plan.Graph, stages []plan.Spec, facts plan.Facts) (divis
 			total -= len(d.Shares) // they are counted already
 		}
 		d.FiltersJoin = s.Filter != nil && plan.Sum(facts.Bytes[s.Filter.Exchange]) <= s.Filter.MaxBytes
+		d.SkipsTransfers = skippedTransfers(&s.Stage, d.FiltersJoin, &facts)
 		divisions = append(divisions, d)
 	}
 	if total > r.MaxTasks {
 		return nil, nil, fmt.Errorf("job %s needs more than %d tasks, the limit: read larger files or set fewer partitions", g.Job, r.MaxTasks)
 	}
 	return divisions, skip, nil
+}
+
+// skippedTransfers returns Task.SkipsTransfers. A task that does not apply the stage's Filter isn't told where the blocks of its exchange are.
+func skippedTransfers(s *plan.Stage, filtersJoin bool, f *plan.Facts) (skipped uint64) {
+	for i, t := range s.Transfers[:min(len(s.Transfers), plan.MaxTransfers)] {
+		isWithheld := s.Filter != nil && s.Filter.Exchange == t.From && !filtersJoin
+		if isWithheld || plan.Sum(f.Bytes[t.From]) > s.TransferBytes {
+			skipped |= 1 << i
+		}
+	}
+	return skipped
 }
 
 // Tasks returns the tasks of what Next has returned, each with its split.
@@ -85,7 +97,7 @@ func plannable(f *plan.Facts, s *plan.Stage) bool {
 // conditionsHold reports whether a stage has to run. The stages that decide it are complete.
 func conditionsHold(f *plan.Facts, stages []plan.Spec, s *plan.Spec) bool {
 	return all(s.If, func(c plan.Condition) bool {
-		return c.Small == (plan.Sum(f.Bytes[c.Exchange]) <= s.Lookup.Bytes && blocks(f, stages, s.Parents, c.Exchange) <= s.Lookup.Blocks)
+		return c.Small == (plan.Sum(f.Bytes[c.Exchange]) <= s.SmallBytes(c) && blocks(f, stages, s.Parents, c.Exchange) <= s.Lookup.Blocks)
 	})
 }
 

@@ -282,13 +282,16 @@ func (r *Reuse) Layout(checkpoint int) string {
 		}
 		for _, c := range s.If {
 			fmt.Fprintln(h, "if", rank[c.Exchange], c.Small)
+			if c.Bytes > 0 {
+				fmt.Fprintln(h, "up to", c.Bytes)
+			}
 		}
-		if s.JoinOrder != nil {
-			fmt.Fprintln(h, "order", s.JoinOrder)
+		if s.JoinTree != nil {
+			fmt.Fprintln(h, "tree", s.JoinTree)
 		}
 		for _, t := range s.Transfers {
 			if rank[t.To] > 0 {
-				fmt.Fprintln(h, "transfer", rank[t.From], rank[t.To])
+				fmt.Fprintln(h, "transfer", rank[t.From], rank[t.To], s.TransferBytes)
 			}
 		}
 	}

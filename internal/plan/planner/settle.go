@@ -7,7 +7,7 @@ import (
 	"fletch/internal/plan"
 )
 
-// Settle finalises the stages that Stages returned. It chooses the orders of multi-way joins (see Stage.JoinOrder) and how sorts get their samples (see Shuffle.Optional), sets the numbers of
+// Settle finalises the stages that Stages returned. It chooses the orders of multi-way joins (see Stage.JoinTree) and how sorts get their samples (see Shuffle.Optional), sets the numbers of
 // partitions, adds the lookup variants and key filters of joins (see Stage.If and KeyFilter), and marks the stages whose output depends on
 // order. That renumbers the stages. It uses only the first four facts, which are fixed at submission.
 func (r *Rules) Settle(g *plan.Graph, stages []plan.Stage, facts plan.Facts) ([]plan.Stage, error) {

@@ -76,7 +76,7 @@ func selecting(typ *exec.Type, choose func(exec.Vector) []int32, to func(exec.Ve
 // matching returns the numbers of the records that may have a match. A source may have dropped some of the others.
 func (f *keyFilter) matching(v exec.Vector) []int32 {
 	n := len(v.Rows)
-	if f.paused > 0 || f.load().whole == nil {
+	if f.paused > 0 {
 		f.paused -= n
 		return exec.Numbers(f.numbers[:n])
 	}
@@ -100,7 +100,7 @@ func (f *keyFilter) judge(rows, dropped int) {
 
 // inSets returns the numbers of those of some records whose keys are in the sets.
 func (f *keyFilter) inSets(first unsafe.Pointer, rows int) []int32 {
-	set, n := f.sets.whole, 0
+	set, n := f.load().whole, 0
 	if set.Min > set.Max {
 		return nil
 	}
@@ -127,10 +127,10 @@ func withKeys(in *keyed.Side, first unsafe.Pointer, numbers []int32) []int32 {
 }
 
 func (f *keyFilter) wants() []exec.Wanted {
-	if len(f.in.Parts) == 0 || f.load().whole == nil {
+	if len(f.in.Parts) == 0 {
 		return nil
 	}
-	wanted := f.in.Wanted(f.in.Parts[0], cmp.Or(f.sets.part, f.sets.whole))
+	wanted := f.in.Wanted(f.in.Parts[0], cmp.Or(f.load().part, f.load().whole))
 	wanted.Dropped = f.dropped
 	return []exec.Wanted{wanted}
 }

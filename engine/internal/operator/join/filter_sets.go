@@ -1,10 +1,8 @@
 package join
 
 import (
-	"math"
 	"math/bits"
 	"reflect"
-	"sync/atomic"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -19,19 +17,12 @@ const filterLog = 25
 // partLog is that of a set which is exact for keys that are up to 8 million apart.
 const partLog = 23
 
-// filterSize limits the sets of a key filter.
-type filterSize struct {
-	wholeLog, partLog uint
-	// recordBytes is the size of the other input's records from which there are no sets.
-	recordBytes int64
-}
-
-// plannedSize is for the filter that the plan switches on if the other input is small enough.
-var plannedSize = filterSize{filterLog, partLog, math.MaxInt64}
+// filterSize has the logarithms of the bits of a key filter's sets.
+type filterSize struct{ wholeLog, partLog uint }
 
 // filterSets are the keys of the other input of a join.
 type filterSets struct {
-	whole *keyset.Set // nil if that input is too large
+	whole *keyset.Set
 	// part has their first parts, unless those are the whole keys. A source can test these. It is nil if there are none.
 	part *keyset.Set
 }
@@ -107,14 +98,13 @@ func (f *keyFilter) build() *filterSets {
 	return made.(*filterSets)
 }
 
-// read adds all ranges of the other input to the same sets. It gives up if the input is too large, which depends only on its records.
+// read adds all ranges of the other input to the same sets.
 func (f *keyFilter) read(t *exec.Task, c *crew) (*filterSets, error) {
 	of, sets := f.of, &filterSets{whole: keyset.New(f.size.wholeLog)}
 	if filtersByPart(of) {
 		sets.part = keyset.New(f.size.partLog)
 	}
-	var bytes atomic.Int64
-	err := c.readRanges(t, f.other, func(t *exec.Task, _ int, src exec.Source) error {
+	return sets, c.readRanges(t, f.other, func(t *exec.Task, _ int, src exec.Source) error {
 		own, keyer := new(filterKeys), of.NewKeyer()
 		return exec.Vectors(t, src, of.Type, func(first unsafe.Pointer, _, n int) bool {
 			sets.whole.Add(own.keysOf(keyer, first, n)...)
@@ -122,20 +112,7 @@ func (f *keyFilter) read(t *exec.Task, c *crew) (*filterSets, error) {
 				of.IntegersOf(of.Parts[0], own.keys[:n], first)
 				sets.part.Add(own.keys[:n]...)
 			}
-			return bytes.Add(recordBytes(of.Type, first, n)) < f.size.recordBytes
+			return true
 		})
 	})
-	if bytes.Load() >= f.size.recordBytes {
-		return &filterSets{}, err
-	}
-	return sets, err
-}
-
-// recordBytes returns the size of n records, with what they point to.
-func recordBytes(typ *exec.Type, first unsafe.Pointer, n int) int64 {
-	bytes, recs := int64(typ.Size)*int64(n), typ.Values(first)
-	for i := range n {
-		bytes += typ.Sizer.Of(recs.At(i))
-	}
-	return bytes
 }

@@ -26,7 +26,7 @@ func (j *Operator) Scatter(t *exec.Task, side int, port exec.Port, partitions in
 		to = exec.Stream{Consume: selecting(in.Type, hasKey, to.Consume), Finish: to.Finish}
 	}
 	if t.FiltersJoin && slices.Contains(t.Stage().Sides, exchanges[1-side]) {
-		f := &keyFilter{task: t, node: exchanges[side], other: exchanges[1-side], in: in, of: j.In[1-side], size: plannedSize}
+		f := &keyFilter{task: t, node: exchanges[side], other: exchanges[1-side], in: in, of: j.In[1-side], size: filterSize{filterLog, partLog}}
 		f.constant = j.Constant[1-side]
 		to = f.feed(to)
 	}

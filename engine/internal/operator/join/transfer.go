@@ -8,16 +8,12 @@ import (
 	"fletch/internal/diag/joinrows"
 )
 
-// The plan does not measure the input of a transfer, so a task stops reading it at maxTransferBytes. That is the planner's limit for the
-// other key filters.
-const maxTransferBytes = 128 << 20
-
 // minTransferLog is the logarithm of the fewest bits of a transfer's set.
 const minTransferLog = 18
 
 // receive returns the stream that counts the records of an input, and passes them through the stage's transfers to their exchange.
 func (j *Operator) receive(t *exec.Task, side int, to exec.Stream) exec.Stream {
-	exchange, transfers := t.Program()[j.Node].Inputs[side], t.Stage().Transfers
+	exchange, transfers := t.Program()[j.Node].Inputs[side], t.Transfers
 	for _, transfer := range slices.Backward(transfers) {
 		if transfer.To != exchange {
 			continue
@@ -32,7 +28,7 @@ func (j *Operator) receive(t *exec.Task, side int, to exec.Stream) exec.Stream {
 // transferSize returns the size of each of a stage's transfers. Together they take the memory of one other filter.
 func transferSize(transfers int) filterSize {
 	halvings := min(uint(bits.Len(uint(transfers-1))), partLog-minTransferLog)
-	return filterSize{filterLog - halvings, partLog - halvings, maxTransferBytes}
+	return filterSize{filterLog - halvings, partLog - halvings}
 }
 
 // results returns the stream that counts the join's results, and passes them on.

@@ -2,59 +2,57 @@ package multijoin
 
 import (
 	"slices"
-	"unsafe"
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/field"
-	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/join"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/internal/plan"
 )
 
-// chain is a query with an order of its inputs.
+// chain is a query with an order of its joins.
 type chain struct {
 	*Query
-	nodes plan.Chain
-	order []int
+	rows map[int]row // by exchange
 }
 
-// Attach gives the nodes of a chain their code and types. Each input of the order must share a key with an earlier one. The error says
-// why a type is not supported, which does not depend on the order.
-func (q *Query) Attach(p exec.Program, nodes plan.Chain, order []int) error {
-	c := &chain{q, nodes, order}
-	for step, node := range nodes.Joins {
-		j, err := c.join(step)
+// Attach gives the nodes of a chain their code and types for a tree. The error says why a type is not supported, which does not depend
+// on the tree.
+func (q *Query) Attach(p exec.Program, nodes plan.Chain, tree plan.JoinTree) (err error) {
+	c, operands := &chain{q, map[int]row{}}, make([]row, len(q.Inputs))
+	for input := range operands {
+		operands[input] = q.input(input)
+	}
+	for k, pair := range tree {
+		node, left, right := nodes.Join(k), operands[pair[0]], operands[pair[1]]
+		out := q.result(slices.Concat(left.inputs, right.inputs))
+		if node != nodes.Last {
+			if out, err = concat(left, right); err != nil {
+				return err
+			}
+		}
+		j, err := c.join(node, left, right, out)
 		if err != nil {
 			return err
 		}
 		j.Attach(p)
-		p[node].Out = j.Out
-		for side, exchange := range p[node].Inputs {
-			p[exchange].Out, p[exchange].Moved = j.In[side].Type, j.In[side].Type.Schema()
+		p[node].Out, operands = out.Type, append(operands, out)
+		for side, r := range []row{left, right} {
+			exchange := p[p[node].Inputs[side]]
+			exchange.Out, exchange.Moved, c.rows[exchange.ID] = r.Type, r.Schema(), r
 		}
 	}
 	return nil
 }
 
-// join returns the join of a step, which adds the next input to those before it.
-func (c *chain) join(step int) (*join.Operator, error) {
-	var rows [3]row
-	for i, inputs := range [][]int{c.order[:step+1], c.order[step+1 : step+2], c.order[:step+2]} {
-		var err error
-		if rows[i], err = c.rowOf(inputs); err != nil {
-			return nil, err
-		}
-	}
-	left, right, out := rows[0], rows[1], rows[2]
-	j := &join.Operator{Node: c.nodes.Joins[step], Out: out.Type, Pairs: true, Result: c.pairing(left, right, out), SharedKeys: c.sharedKeys}
+func (c *chain) join(node int, left, right, out row) (j *join.Operator, err error) {
+	j = &join.Operator{Node: node, Out: out.Type, Pairs: true, Result: c.pairing(left, right, out), SharedKeys: c.sharedKeys}
 	j.Constant = [2]bool{!c.varies(left) && c.varies(right), c.varies(left) && !c.varies(right)}
 	if tests := c.testsOf(left, right); tests != nil {
-		j.Residual, j.Inspect, j.Inspecting = join.ResidualOf(tests), c.inspector(j.Node, left, right), c.Naming
+		j.Residual, j.Inspect, j.Inspecting = join.ResidualOf(tests), c.inspector(node, left, right), c.Naming
 	}
-	var err error
-	j.In, err = c.sides(left, right)
+	j.In, err = sides(c.Keys, left, right)
 	return j, err
 }
 
@@ -63,7 +61,7 @@ func (c *chain) varies(r row) bool {
 }
 
 // sides returns two rows, each with the keys that both have.
-func (c *chain) sides(left, right row) (sides [2]*keyed.Side, err error) {
+func sides(equal [][]Field, left, right row) (sides [2]*keyed.Side, err error) {
 	var keys [2][]batch.KeyField
 	var valid [2][]uintptr
 	compare := func(pair ...field.Place) {
@@ -71,17 +69,16 @@ func (c *chain) sides(left, right row) (sides [2]*keyed.Side, err error) {
 			keys[side], valid[side] = append(keys[side], place.KeyField), append(valid[side], place.Valid...)
 		}
 	}
-	for _, key := range c.Keys {
-		lefts, rights := left.fields(key), right.fields(key)
+	for _, key := range equal {
+		lefts, rights := left.uncompared(key), right.uncompared(key)
 		if lefts == nil || rights == nil {
 			continue
 		}
 		for _, place := range rights {
 			compare(lefts[0], place)
 		}
-		// If a key is in only one input so far, no join has compared its fields with each other.
-		for i := 1; i < len(lefts) && countInputs(left, key) == 1; i++ {
-			compare(lefts[i], rights[0])
+		for _, place := range lefts[1:] {
+			compare(place, rights[0])
 		}
 	}
 	for side, r := range []row{left, right} {
@@ -92,20 +89,9 @@ func (c *chain) sides(left, right row) (sides [2]*keyed.Side, err error) {
 	return sides, nil
 }
 
-// countInputs returns how many inputs of a row have a key.
-func countInputs(r row, key []Field) (n int) {
-	for _, input := range r.inputs {
-		if slices.ContainsFunc(key, func(f Field) bool { return f.Input == input }) {
-			n++
-		}
-	}
-	return n
-}
-
 // sharedKeys is join.Operator.SharedKeys.
 func (c *chain) sharedKeys(to, from int) (in, of *keyed.Side) {
-	rowAt := func(exchange int) row { return c.input(c.order[slices.Index(c.nodes.Exchanges, exchange)]) }
-	sides, err := c.sides(rowAt(to), rowAt(from))
+	sides, err := sides(c.Keys, c.rows[to], c.rows[from])
 	if err != nil {
 		panic(err) // the joins have the same keys
 	}
@@ -125,32 +111,4 @@ func (q *Query) testsOf(left, right row) (tests []join.Test) {
 		}
 	}
 	return tests
-}
-
-// move copies a part of one record to another.
-type move struct {
-	*layout.Layout
-	from, to uintptr
-}
-
-// pairing returns the function that makes a row out of two others.
-func (q *Query) pairing(left, right, out row) func(result, l, r unsafe.Pointer) {
-	last := move{Layout: right.Layout, to: out.offsets[right.inputs[0]]}
-	if out.Type != q.Out {
-		return func(result, l, r unsafe.Pointer) {
-			left.Copy(result, l)
-			last.Copy(unsafe.Add(result, last.to), r) // second, as it may begin in the padding of the left row
-		}
-	}
-	moves := make([]move, len(left.inputs))
-	for i, input := range left.inputs {
-		moves[i] = move{q.Inputs[input].Type.Layout, left.offsets[input], out.offsets[input]}
-	}
-	return func(result, l, r unsafe.Pointer) {
-		for i := range moves {
-			m := &moves[i]
-			m.Copy(unsafe.Add(result, m.to), unsafe.Add(l, m.from))
-		}
-		last.Copy(unsafe.Add(result, last.to), r)
-	}
 }

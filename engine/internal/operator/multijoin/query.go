@@ -5,7 +5,6 @@ package multijoin
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 	"sync"
 	"unsafe"
@@ -98,69 +97,4 @@ func (q *Query) Signature() string {
 		parts = append(parts, "if "+describe(test.Fields[:]...))
 	}
 	return fmt.Sprint(parts)
-}
-
-// row is the type of the records that some joined inputs make.
-type row struct {
-	*exec.Type
-	inputs  []int
-	offsets map[int]uintptr // by input
-}
-
-// rowOf returns the records of the first inputs of an order. A row of several inputs begins with the row of all but the last, so a join
-// makes it with two copies. Only the row of all inputs, which is the job's own type, may differ.
-func (q *Query) rowOf(inputs []int) (row, error) {
-	switch len(inputs) {
-	case 1:
-		return q.input(inputs[0]), nil
-	case len(q.Inputs):
-		return q.result(inputs), nil
-	}
-	fields := make([]reflect.StructField, len(inputs))
-	for i, input := range inputs {
-		fields[i] = reflect.StructField{Name: fmt.Sprint("Input", input), Type: q.Inputs[input].Type.Type}
-	}
-	r, typ := row{inputs: inputs, offsets: map[int]uintptr{}}, reflect.StructOf(fields)
-	for i, input := range inputs {
-		r.offsets[input] = typ.Field(i).Offset
-	}
-	var err error
-	r.Type, err = exec.TypeOf(typ)
-	return r, err
-}
-
-// input returns the records of one input as a row.
-func (q *Query) input(number int) row {
-	return row{Type: q.Inputs[number].Type, inputs: []int{number}, offsets: map[int]uintptr{number: 0}}
-}
-
-// result returns the job's own type as a row of some inputs.
-func (q *Query) result(inputs []int) row {
-	r := row{Type: q.Out, inputs: inputs, offsets: map[int]uintptr{}}
-	for _, input := range inputs {
-		r.offsets[input] = q.Inputs[input].Offset
-	}
-	return r
-}
-
-// fields returns those fields of a key that the row has.
-func (r row) fields(key []Field) (places []field.Place) {
-	for _, f := range key {
-		if r.has(f) {
-			places = append(places, r.place(f))
-		}
-	}
-	return places
-}
-
-func (r row) has(f Field) bool { return slices.Contains(r.inputs, f.Input) }
-
-// place returns where a field is in the row.
-func (r row) place(f Field) field.Place {
-	offset, moved := r.offsets[f.Input], field.Place{KeyField: f.KeyField}
-	moved.Offset += offset
-	for _, flag := range f.Valid {
-		moved.Valid = append(moved.Valid, flag+offset)
-	}
-	return moved
 }
