@@ -3,6 +3,8 @@ package exec
 import (
 	"slices"
 	"unsafe"
+
+	"fletch/engine/internal/layout"
 )
 
 // Output collects the records that an operator makes, and passes them on as vectors. Its owner calls Flush before it returns to the operator
@@ -55,6 +57,44 @@ func (o *Output) Added(row int32) bool {
 func (o *Output) Add(rec unsafe.Pointer, row int32) bool {
 	o.typ.Copy(o.Next(), rec)
 	return o.Added(row)
+}
+
+// Fill adds a record for each of some rows. It calls store, which must not run the job's code, to store those from one index up to another
+// at dst. It returns false if no more are wanted.
+func (o *Output) Fill(rows []int32, store func(dst layout.Values, from, to int)) bool {
+	for at := 0; at < len(rows); {
+		dst, n := o.typ.Values(o.Next()), min(o.Room(), len(rows)-at)
+		o.task.Advance()
+		store(dst, at, at+n)
+		kept := o.countTexts(dst, n)
+		if kept < n { // they are stored again, for the next vector
+			o.typ.Clear(dst.At(kept), n-kept)
+		}
+		copy(o.rows[o.n:], rows[at:at+kept])
+		o.n, at = o.n+kept, at+kept
+		if (o.n == o.most || o.bytes >= VectorBytes) && !o.Flush() {
+			return false
+		}
+	}
+	return true
+}
+
+// countTexts counts the strings of n records, or of as many as end the vector, and returns their number.
+func (o *Output) countTexts(recs layout.Values, n int) (counted int) {
+	bytes := o.bytes
+	for _, offset := range o.typ.texts {
+		for i, texts := 0, recs.Field(offset); i < n; i++ {
+			bytes += len(*(*string)(texts.At(i)))
+		}
+	}
+	if bytes < VectorBytes {
+		o.bytes = bytes
+		return n
+	}
+	for ; counted < n && o.bytes < VectorBytes; counted++ {
+		o.bytes += textBytes(recs.At(counted), o.typ.texts)
+	}
+	return counted
 }
 
 // Select passes on the records of a vector that have the given numbers, which increase. They were counted by the operator that made them.

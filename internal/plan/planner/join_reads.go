@@ -51,10 +51,20 @@ func (g *joinGraph) reads() (reads []*inputRead) {
 	return append(reads, g.read(root, root, reads))
 }
 
-// root returns the largest input. In a loop it is one that varies, so that the others can be looked up.
+// root returns the largest input. Of two that read the same table, it is the one that has fewer conditions on itself and its own
+// neighbours. In a loop it is one that varies, so that the others can be looked up.
 func (g *joinGraph) root() int {
+	kept := func(input int) int64 {
+		bytes := g.sizes[input].kept
+		for _, other := range g.Neighbours(only(input)).Members() {
+			if g.Neighbours(only(other)) == only(input) {
+				bytes = plan.Scaled(bytes, g.sizes[other].kept, g.sizes[other].whole)
+			}
+		}
+		return bytes
+	}
 	return slices.MaxFunc(cmp.Or(g.varying, g.All()).Members(), func(a, b int) int {
-		return cmp.Or(cmp.Compare(g.sizes[a].whole, g.sizes[b].whole), cmp.Compare(g.sizes[a].kept, g.sizes[b].kept))
+		return cmp.Or(cmp.Compare(g.sizes[a].whole, g.sizes[b].whole), cmp.Compare(kept(a), kept(b)))
 	})
 }
 

@@ -32,7 +32,7 @@ func (vb *variantBuilder) addChain(o *joinOrder) {
 				continue
 			}
 			small, usual := 1, vb.rules.Lookup.Bytes
-			limit := min(max(r.size.whole/2, usual), wideLookups*usual)
+			limit := min(max(r.size.kept/2, usual), wideLookups*usual)
 			if j.right.late {
 				small, limit = 0, usual
 			}

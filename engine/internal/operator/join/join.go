@@ -6,6 +6,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
+	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/keyed"
 )
 
@@ -24,6 +25,8 @@ type Operator struct {
 	// Result stores the result of two records at out, which may hold an earlier one. A record without a match is paired with nil. If Result
 	// is nil, the results are the left records.
 	Result func(out, left, right unsafe.Pointer)
+	// Moves is set if Result only copies the two records. It does the same for many pairs, the left records first.
+	Moves *[2]layout.Moves
 	// Residual is a further condition without which two records with equal keys don't match. It may be nil.
 	Residual func(left, right unsafe.Pointer) bool
 	// Inspect returns a function that a checked run calls with each pair before Residual. It may be nil.

@@ -143,6 +143,9 @@ func (p *prober) emitPairs(v exec.Vector, n int) bool {
 func (p *prober) emitEach(v exec.Vector, numbers []int32, places []uint32) bool {
 	recs := p.in.Type.Values(v.First)
 	p.load(places)
+	if p.places == nil && p.join.Moves != nil {
+		return p.emitCopies(v, numbers, places)
+	}
 	if p.places == nil && p.outKey == nil {
 		return p.emitDecoded(v, numbers, places)
 	}
@@ -170,6 +173,24 @@ func (p *prober) emitDecoded(v exec.Vector, numbers []int32, rows []uint32) bool
 		}
 	}
 	return true
+}
+
+// emitCopies is emitDecoded for results that only consist of the two records.
+func (p *prober) emitCopies(v exec.Vector, numbers []int32, rows []uint32) bool {
+	var origins [exec.VectorRows]int32
+	for i, number := range numbers {
+		origins[i] = v.Rows[number]
+	}
+	streamed, moves := p.in.Type.Values(v.First), p.join.Moves
+	return p.out.Fill(origins[:len(numbers)], func(dst layout.Values, from, to int) {
+		for side := range moves {
+			if side == p.side {
+				layout.Gather(&moves[side], dst, p.recs, rows[from:to])
+			} else {
+				layout.Gather(&moves[side], dst, streamed, numbers[from:to])
+			}
+		}
+	})
 }
 
 // load replaces places in members by their rows, and brings their records into the processor's cache. Both are

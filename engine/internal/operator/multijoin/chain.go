@@ -47,7 +47,8 @@ func (q *Query) Attach(p exec.Program, nodes plan.Chain, tree plan.JoinTree) (er
 }
 
 func (c *chain) join(node int, left, right, out row) (j *join.Operator, err error) {
-	j = &join.Operator{Node: node, Out: out.Type, Pairs: true, Result: c.pairing(left, right, out), SharedKeys: c.sharedKeys}
+	parts := c.parts(left, right, out)
+	j = &join.Operator{Node: node, Out: out.Type, Pairs: true, Result: pairing(parts), Moves: moves(parts), SharedKeys: c.sharedKeys}
 	j.Constant = [2]bool{!c.varies(left) && c.varies(right), c.varies(left) && !c.varies(right)}
 	if tests := c.testsOf(left, right); tests != nil {
 		j.Residual, j.Inspect, j.Inspecting = join.ResidualOf(tests), c.inspector(node, left, right), c.Naming

@@ -30,7 +30,7 @@ func (q *Query) inspector(node int, left, right row) func(*exec.Task) func(l, r 
 		Lock:   q.Naming,
 		Advice: advice,
 	}
-	pair := q.pairing(left, right, q.result(slices.Concat(left.inputs, right.inputs)))
+	pair := pairing(q.parts(left, right, q.result(slices.Concat(left.inputs, right.inputs))))
 	return func(t *exec.Task) func(l, r unsafe.Pointer) {
 		inspect, result := naming.Input(0)(t), q.Out.Make(1).First
 		return func(l, r unsafe.Pointer) {

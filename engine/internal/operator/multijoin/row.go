@@ -76,36 +76,45 @@ func (r row) uncompared(key []Field) (places []field.Place) {
 	return places
 }
 
-// move copies a part of one record to another.
-type move struct {
+// part is a value that is copied from one row to another.
+type part struct {
 	*layout.Layout
 	from, to uintptr
 }
 
-// pairing returns the function that makes a row out of two others.
-func (q *Query) pairing(left, right, out row) func(result, l, r unsafe.Pointer) {
-	if out.Type != q.Out {
-		offset := out.offsets[right.inputs[0]]
-		return func(result, l, r unsafe.Pointer) {
-			left.Copy(result, l)
-			right.Copy(unsafe.Add(result, offset), r) // second, as it may begin in the padding of the left row
+// parts returns what each of two rows contributes to a third. The right row is copied second, as it may begin in the padding of the left.
+func (q *Query) parts(left, right, out row) (parts [2][]part) {
+	for side, r := range []row{left, right} {
+		if out.Type != q.Out { // see concat
+			parts[side] = []part{{Layout: r.Layout, to: out.offsets[r.inputs[0]]}}
+			continue
+		}
+		for _, input := range r.inputs {
+			parts[side] = append(parts[side], part{q.Inputs[input].Type.Layout, r.offsets[input], out.offsets[input]})
 		}
 	}
-	lefts, rights := q.moves(left, out), q.moves(right, out)
+	return parts
+}
+
+// pairing returns the function that makes a row out of the parts of two others.
+func pairing(parts [2][]part) func(result, l, r unsafe.Pointer) {
 	return func(result, l, r unsafe.Pointer) {
-		for _, m := range lefts {
-			m.Copy(unsafe.Add(result, m.to), unsafe.Add(l, m.from))
+		for _, p := range parts[0] {
+			p.Copy(unsafe.Add(result, p.to), unsafe.Add(l, p.from))
 		}
-		for _, m := range rights {
-			m.Copy(unsafe.Add(result, m.to), unsafe.Add(r, m.from))
+		for _, p := range parts[1] {
+			p.Copy(unsafe.Add(result, p.to), unsafe.Add(r, p.from))
 		}
 	}
 }
 
-// moves returns those that copy each input of one row to another.
-func (q *Query) moves(from, to row) (moves []move) {
-	for _, input := range from.inputs {
-		moves = append(moves, move{q.Inputs[input].Type.Layout, from.offsets[input], to.offsets[input]})
+// moves returns what does the same for many rows.
+func moves(parts [2][]part) *[2]layout.Moves {
+	var both [2]layout.Moves
+	for side := range parts {
+		for _, p := range parts[side] {
+			both[side].Add(p.Layout, p.from, p.to)
+		}
 	}
-	return moves
+	return &both
 }
