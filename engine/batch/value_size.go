@@ -247,24 +247,33 @@ func pointedElements(first unsafe.Pointer, n int, size uintptr, element pointed)
 	return bytes
 }
 
+// pointedStruct calls no function for a nested struct or a string, of which the result of a join has many.
 func pointedStruct(t reflect.Type, decoded bool) pointed {
 	type field struct {
 		offset uintptr
 		value  pointed
 	}
 	var fields []field
-	for f := range t.Fields() {
+	var texts []uintptr
+	for _, f := range layout.Leaves(t, isStoredByFields) {
 		if skipped(f) {
 			continue // the field is not moved, and its type may contain itself
 		}
-		if value := compilePointed(f.Type, decoded); value != nil {
+		switch value := compilePointed(f.Type, decoded); {
+		case value == nil:
+		case f.Type.Kind() == reflect.String && !isConverted(f.Type):
+			texts = append(texts, f.Offset)
+		default:
 			fields = append(fields, field{f.Offset, value})
 		}
 	}
-	if fields == nil {
+	if fields == nil && texts == nil {
 		return nil
 	}
 	return func(p unsafe.Pointer) (bytes int64) {
+		for _, offset := range texts {
+			bytes += int64(len(*(*string)(unsafe.Add(p, offset))))
+		}
 		for _, f := range fields {
 			bytes += f.value(unsafe.Add(p, f.offset))
 		}
