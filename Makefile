@@ -266,6 +266,7 @@ soak: ## Run the randomized tests for several hours, with a new seed: RUN=kills,
 	$(if $(filter planted,$(RUNS)),FLETCH_TEST_SEED=1 go test -tags=integration ./test/safeguards -count=1 -timeout=0 -v -run=Planted -plant)
 	$(if $(filter history,$(RUNS)),go test ./test/history -count=1 -timeout=0 -v -duration=10m)
 	$(if $(filter jobs,$(RUNS)),go test ./local -count=1 -timeout=0 -v -run='^TestRandom(Groups|Jobs|JobsWithAnySlots|JobsQuarantine|Resume)$$' -jobs=200)
+	$(if $(filter jobs,$(RUNS)),go test ./test/joins -count=1 -timeout=0 -v -run='^TestRandom' -graphs=1000)
 	$(if $(filter upgrade,$(RUNS)),for release in 39442aeb e85ef1ec; do \
 		go test -tags=integration ./test/cluster -count=1 -timeout=0 -v -run='^Test(Upgrade|Rollback|EnvironmentAndLastRelease)$$' -release=$$release; done)
 	$(if $(filter upgrade,$(RUNS)),go test -tags=integration$(COMMA)soak ./test/cluster -count=1 -timeout=0 -v -run='^TestPluginsTakeTurns$$')

@@ -74,6 +74,28 @@ func ExampleJoinOn() {
 	// Ada saw shop
 }
 
+func ExampleJoinAll() {
+	type page struct{ Name, Team string }
+	type view struct {
+		Visit visit
+		User  user
+		Page  page
+	}
+	visits, users := visitsAndUsers()
+	pages := engine.FromSlice(visits.Job(), []page{{"home", "Design"}, {"shop", "Sales"}})
+	views := engine.JoinAll(func(v *view) []engine.Input {
+		return []engine.Input{
+			engine.In(&v.Visit, visits),
+			engine.In(&v.User, users, engine.Equal(&v.User.ID, &v.Visit.User)),
+			engine.In(&v.Page, pages, engine.Equal(&v.Page.Name, &v.Visit.Page)),
+		}
+	})
+	showSorted(engine.Map(views, func(v view) string { return v.User.Name + " saw a page by " + v.Page.Team }))
+	// Output:
+	// Ada saw a page by Design
+	// Ada saw a page by Sales
+}
+
 func ExampleLeftJoinOn() {
 	visits, users := visitsAndUsers()
 	showSorted(engine.LeftJoinOn(visits, users, ofUser, func(v visit, u engine.Optional[user]) string {

@@ -28,6 +28,7 @@ var packages = map[string]string{
 	"catalog":       "testdata/jobs/catalog",
 	"connected":     "testdata/jobs/connected",
 	"formats":       "testdata/jobs/formats",
+	"joins":         "testdata/jobs/joins",
 	"pipeline":      "testdata/jobs/pipeline",
 	"planned":       "testdata/jobs/planned",
 	"relay":         "testdata/jobs/relay",
