@@ -1,6 +1,6 @@
 // Package engine provides the typed datasets and operators from which a job is built.
 //
-// Most jobs need only these 15 operators:
+// Most jobs need only these 16 operators:
 //
 //   - [Map] turns each record into another.
 //   - [Filter] keeps the records that pass a test.
@@ -8,6 +8,7 @@
 //   - [Process] does the same with a function that can fail, count or log.
 //   - [JoinOn] combines the matching records of two datasets.
 //   - [LeftJoinOn] also keeps the left records that have no match.
+//   - [JoinAll] joins three or more datasets, in an order that Fletch chooses.
 //   - [Summarize] groups and aggregates, like SQL's GROUP BY, with the columns of package [agg].
 //   - [Count] counts how often each record occurs.
 //   - [Distinct] removes duplicates.

@@ -150,7 +150,7 @@ func (j *Job) graph() *plan.Graph {
 func (j *Job) Program() exec.Program { return j.ops }
 
 // Dataset is a collection of records of type T. It is computed once when the job runs, however many operators read it. Exceptions are the
-// sample of a SortBy over a large input, a Broadcast to itself, and tasks that run again.
+// sample of a SortBy over a large input, a Broadcast to itself, a scan that is repeated for a join, and tasks that run again.
 type Dataset[T any] struct {
 	_ [0]*T // datasets of different types must not be convertible
 	d dataset

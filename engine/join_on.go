@@ -17,7 +17,7 @@ import (
 // In each partition, the smaller input is held in memory while the other one streams past it. If neither fits, both are spilled in buckets
 // that do. If one input is small as a whole, each process builds one table from it, and the other input is not shuffled. Records that can't
 // match are dropped early, if possible before they are read, so a Filter before the join may not see them. A key may have any number of
-// records in both inputs. The result of any join has no defined order.
+// records in both inputs. The result of any join has no defined order. For three or more inputs, see [JoinAll].
 func JoinOn[L, R, U any](left Dataset[L], right Dataset[R], on func(*L, *R) Match, result func(L, R) U) Dataset[U] {
 	return Dataset[U]{d: matching(left, right, on, result != nil).join("JoinOn", innerJoin, reflect.TypeFor[U](), func(out, l, r unsafe.Pointer) {
 		*(*U)(out) = result(*(*L)(l), *(*R)(r))

@@ -20,6 +20,32 @@ func Example_innerJoin() {
 	// 4  DE
 }
 
+func Example_joinAll() {
+	orders, customers := tables()
+
+	type row struct {
+		Small, Large order
+		Customer     customer
+	}
+	rows := engine.JoinAll(func(r *row) []engine.Input {
+		return []engine.Input{
+			engine.In(&r.Small, orders),
+			engine.In(&r.Customer, customers, engine.Equal(&r.Customer.Name, &r.Small.Customer)),
+			engine.In(&r.Large, orders, engine.Equal(&r.Large.Customer, &r.Customer.Name),
+				engine.If(&r.Large.Total, &r.Small.Total, func(large, small int64) bool { return large > small })),
+		}
+	})
+	type pair struct {
+		Small, Large int64
+		Country      string
+	}
+	show(engine.Map(rows, func(r row) pair { return pair{r.Small.ID, r.Large.ID, r.Customer.Country} }))
+	// Unordered output:
+	// 2  1  DE
+	// 2  4  DE
+	// 4  1  DE
+}
+
 func Example_leftJoin() {
 	orders, customers := tables()
 
