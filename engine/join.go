@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
+	"strings"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -173,11 +174,12 @@ func (in inputs) join(name string, kind joinKind, typ reflect.Type, result func(
 
 // fields identifies the fields that a join compares.
 func (in inputs) fields() string {
-	signature := field.Signature(in.sides[0].key...) + field.Signature(in.sides[1].key...)
+	var b strings.Builder
+	b.WriteString(field.Signature(in.sides[0].key...) + field.Signature(in.sides[1].key...))
 	for _, t := range in.tests {
-		signature += fmt.Sprint(" if", field.Signature(t.Left.KeyField, t.Right.KeyField), t.Swapped)
+		fmt.Fprint(&b, " if", field.Signature(t.Left.KeyField, t.Right.KeyField), t.Swapped)
 	}
-	return signature
+	return b.String()
 }
 
 // fromSource reports whether the records come from a source, without a shuffle or a side input in between.

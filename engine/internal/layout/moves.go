@@ -82,8 +82,8 @@ func Gather[N int32 | uint32](m *Moves, dst, src Values, numbers []N) {
 
 // pointerAndWord is, for example, a string.
 type pointerAndWord struct {
-	pointer unsafe.Pointer
-	word    uintptr
+	Pointer unsafe.Pointer
+	Word    uintptr
 }
 
 func gather[T any, N int32 | uint32](dst, src Values, numbers []N) {

@@ -91,14 +91,14 @@ func (g *joinGraph) read(input, root int, earlier []*inputRead) *inputRead {
 }
 
 // isLate reports whether a large input without a condition should wait for the result so far, which is then stored in its place. That pays
-// if other inputs have conditions. If a small input filters it, and so perhaps the root, it must also be larger than that result.
+// if other inputs have conditions. An input that may select rows all the same must also be larger than that result.
 func (g *joinGraph) isLate(r *inputRead, root int) bool {
-	if g.varying != 0 || r.hasCondition() || r.small || r.size.whole <= g.lateBytes {
+	if g.varying != 0 || r.hasCondition() || r.size.whole <= g.lateBytes {
 		return false
 	}
 	result := g.sizes[root].whole
 	for _, size := range g.sizes {
 		result = plan.Scaled(result, size.kept, size.whole)
 	}
-	return result < g.sizes[root].whole && (r.sources == nil || result < r.size.whole)
+	return result < g.sizes[root].whole && (!r.filters() || result < r.size.whole)
 }
