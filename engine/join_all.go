@@ -64,6 +64,9 @@ func In[T any](result *T, records Dataset[T], on ...Match) Input {
 func joinAll(placeholder field.Record, list []Input, wrong error) dataset {
 	if len(list) == 0 { // so there is no job to report it
 		wrong = cmp.Or(wrong, errors.New("it has no inputs: return an engine.In for each field of the result"))
+		if hasPointerField(placeholder.Type) {
+			wrong = fmt.Errorf("%w; the fields of %v should be records, not pointers", wrong, placeholder.Type)
+		}
 		panic(fmt.Sprintf("engine: JoinAll (%s): %v", callsite.Caller(), wrong))
 	}
 	job := list[0].records.job
@@ -85,6 +88,11 @@ func joinAll(placeholder field.Record, list []Input, wrong error) dataset {
 		return job.add(op, placeholder.Type, wrong)
 	}
 	return addChain(inputs, query)
+}
+
+func hasPointerField(t reflect.Type) bool {
+	isPointer := func(f reflect.StructField) bool { return f.Type.Kind() == reflect.Pointer }
+	return t.Kind() == reflect.Struct && slices.ContainsFunc(slices.Collect(t.Fields()), isPointer)
 }
 
 // addChain adds the nodes of plan.Chain, with the code for the order in which they are declared.

@@ -260,3 +260,15 @@ func TestJoinAllWithoutJobPanics(t *testing.T) {
 		}()
 	}
 }
+
+func TestJoinAllOfPointers(t *testing.T) {
+	defer func() {
+		if v := fmt.Sprint(recover()); !strings.Contains(v, "should be records, not pointers") {
+			t.Errorf("panic %q", v)
+		}
+	}()
+	ring := links(engine.NewJob("test"), 1)
+	engine.JoinAll(func(r *struct{ A, B *link }) inputs {
+		return inputs{engine.In(r.A, ring), engine.In(r.B, ring, engine.Equal(&r.A.To, &r.B.From))}
+	})
+}

@@ -20,7 +20,14 @@ const maxShownType = 40
 func Explain(declared *plan.Graph, p *plan.Plan, facts plan.Facts) string {
 	g, stages := plan.Reordered(declared, plan.Executed(p.Stages)), p.Stages
 	e := &explainer{graph: g, stages: stages, facts: &facts, readers: make(map[int][]int), wholes: make(map[int][]int), live: make([]bool, len(g.Nodes))}
+	e.findChains(declared)
 	for i := range stages {
+		for _, n := range stages[i].Nodes {
+			e.live[n] = true
+		}
+		if e.hides(&stages[i]) {
+			continue
+		}
 		for _, x := range stages[i].Inputs {
 			if !stages[i].Seals {
 				e.readers[x] = append(e.readers[x], i)
@@ -29,13 +36,15 @@ func Explain(declared *plan.Graph, p *plan.Plan, facts plan.Facts) string {
 		for _, x := range stages[i].Sides {
 			e.wholes[x] = append(e.wholes[x], i)
 		}
-		for _, n := range stages[i].Nodes {
-			e.live[n] = true
-		}
 	}
 	blocks := make([][]line, len(stages))
 	var wide line // the widest cells
+	hidden := 0
 	for i := range stages {
+		if e.hides(&stages[i]) {
+			hidden++
+			continue
+		}
 		blocks[i] = e.lines(&stages[i])
 		for _, l := range blocks[i] {
 			for c := range l {
@@ -48,8 +57,11 @@ func Explain(declared *plan.Graph, p *plan.Plan, facts plan.Facts) string {
 	for _, note := range append(plan.ListingNotes(g), p.Notes...) {
 		b.WriteString(note + "\n")
 	}
-	b.WriteString(e.explainChains(declared))
+	b.WriteString(e.explainChains())
 	for i, block := range blocks {
+		if block == nil {
+			continue
+		}
 		fmt.Fprintf(&b, "\n┌ stage %d: %s\n", i, e.header(&stages[i]))
 		for k, l := range block {
 			bar := "│ "
@@ -58,6 +70,9 @@ func Explain(declared *plan.Graph, p *plan.Plan, facts plan.Facts) string {
 			}
 			b.WriteString(bar + l.pad(wide) + "\n")
 		}
+	}
+	if hidden > 0 {
+		fmt.Fprintf(&b, "\nnot shown: %s for other sizes of the inputs of JoinAll\n", units.Plural(hidden, "stage"))
 	}
 	if dead := e.dead(); dead != "" {
 		fmt.Fprintf(&b, "\nleft out, as no sink needs it: %s\n", dead)
@@ -72,6 +87,7 @@ type explainer struct {
 	readers map[int][]int // by exchange: the stages whose tasks divide its partitions among them
 	wholes  map[int][]int // by exchange: the stages that have it as a side input
 	live    []bool        // by node
+	chains  []plan.Chain  // of the multi-way joins
 }
 
 // line describes one operator: node, operator, call site, type, notes.
@@ -110,7 +126,11 @@ func (e *explainer) header(s *plan.Spec) string {
 	if s.OrderDependent {
 		words = append(words, "order-dependent")
 	}
+	words = append(words, e.chainConditions(s)...)
 	for _, c := range s.If {
+		if _, inChain := e.chainOf(c.Exchange); inChain {
+			continue
+		}
 		size, blocks := "more than ", " or "
 		if c.Small {
 			size, blocks = "at most ", " and "
@@ -152,7 +172,8 @@ func (e *explainer) partitions(s *plan.Spec) string {
 	}
 	var writers []int
 	for _, parent := range s.Parents {
-		if slices.ContainsFunc(s.Inputs, func(x int) bool { return slices.Contains(e.stages[parent].Outputs, x) }) {
+		writes := slices.ContainsFunc(s.Inputs, func(x int) bool { return slices.Contains(e.stages[parent].Outputs, x) })
+		if writes && !e.hides(&e.stages[parent]) {
 			writers = append(writers, parent)
 		}
 	}

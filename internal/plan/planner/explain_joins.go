@@ -9,19 +9,69 @@ import (
 	"fletch/internal/text/units"
 )
 
-// explainChains returns a paragraph for each MultiJoin of the declared graph, with the order of its inputs and their key filters.
-func (e *explainer) explainChains(declared *plan.Graph) string {
-	var b strings.Builder
+// findChains notes the multi-way joins of the declared graph.
+func (e *explainer) findChains(declared *plan.Graph) {
 	for last := range declared.Nodes {
-		m := declared.Nodes[last].MultiJoin
-		if m == nil || !e.live[last] {
+		if m := declared.Nodes[last].MultiJoin; m != nil {
+			e.chains = append(e.chains, plan.NewChain(last, m.Len()))
+		}
+	}
+}
+
+func (e *explainer) chainOf(node int) (plan.Chain, bool) {
+	i := slices.IndexFunc(e.chains, func(c plan.Chain) bool { return c.Has(node) })
+	if i < 0 {
+		return plan.Chain{}, false
+	}
+	return e.chains[i], true
+}
+
+// name returns the inputs whose records are in an exchange of a chain.
+func (e *explainer) name(exchange int) string {
+	chain, _ := e.chainOf(exchange)
+	return strings.Join(chain.Names(e.graph, exchange), " + ")
+}
+
+// hides reports whether a stage is a variant of a multi-way join that is not shown. Their number grows with the square of the inputs. Those
+// that are shown have run, or will if each input whose size is not known yet can be looked up.
+func (e *explainer) hides(s *plan.Spec) bool {
+	if s.ID < len(e.facts.Tasks) && e.facts.Tasks[s.ID] > 0 {
+		return false
+	}
+	return slices.ContainsFunc(s.If, func(c plan.Condition) bool {
+		_, inChain := e.chainOf(c.Exchange)
+		return inChain && (isComplete(e.facts, s.ID) || c.Small != (plan.Sum(e.facts.Bytes[c.Exchange]) <= s.SmallBytes(c)))
+	})
+}
+
+// chainConditions says which inputs of multi-way joins have to be small or large for a stage to run.
+func (e *explainer) chainConditions(s *plan.Spec) (words []string) {
+	names := map[bool][]string{}
+	for _, c := range s.If {
+		if _, inChain := e.chainOf(c.Exchange); inChain {
+			names[c.Small] = append(names[c.Small], e.name(c.Exchange))
+		}
+	}
+	if small := names[true]; small != nil {
+		words = append(words, "only if it can look up "+strings.Join(small, " and "))
+	}
+	if large := names[false]; large != nil {
+		words = append(words, "only if it can't look up "+strings.Join(large, " or "))
+	}
+	return words
+}
+
+// explainChains returns a paragraph for each multi-way join, with the order of its inputs and their key filters.
+func (e *explainer) explainChains() string {
+	var b strings.Builder
+	for _, chain := range e.chains {
+		if !e.live[chain.Last] {
 			continue
 		}
-		chain, join := plan.NewChain(last, m.Len()), &e.graph.Nodes[last]
-		fmt.Fprintf(&b, "\n%s (%s) joins %s\n", join.Op, place(join), e.order(chain, last))
-		name := func(exchange int) string { return strings.Join(chain.Names(e.graph, exchange), " + ") }
+		join := &e.graph.Nodes[chain.Last]
+		fmt.Fprintf(&b, "\n%s (%s) joins %s\n", join.Op, place(join), e.order(chain, chain.Last))
 		for _, f := range e.filtersWithin(chain) {
-			fmt.Fprintf(&b, "  the keys of %s filter %s%s\n", name(f.From), name(f.To), e.dropped(f))
+			fmt.Fprintf(&b, "  the keys of %s filter %s%s\n", e.name(f.From), e.name(f.To), e.dropped(f))
 		}
 	}
 	return b.String()
@@ -53,13 +103,19 @@ func (e *explainer) filtersWithin(chain plan.Chain) (filters []plan.Transfer) {
 	return filters
 }
 
-// dropped says how many rows a key filter has dropped so far, if that is known.
+// dropped says how many rows a key filter has dropped so far, or why it has no count although its stage is complete.
 func (e *explainer) dropped(f plan.Transfer) string {
-	rows, known := e.facts.Dropped[f]
-	if !known {
-		return ""
+	if rows, known := e.facts.Dropped[f]; known {
+		return " (" + units.Plural(rows, "row") + " dropped)"
 	}
-	return " (" + units.Plural(rows, "row") + " dropped)"
+	hasSkipped := func(s plan.Spec) bool {
+		hasRun := s.ID < len(e.facts.Tasks) && e.facts.Tasks[s.ID] > 0 && isComplete(e.facts, s.ID)
+		return hasRun && slices.Contains(s.Transfers, f) && plan.Sum(e.facts.Bytes[f.From]) > s.TransferBytes
+	}
+	if slices.ContainsFunc(e.stages, hasSkipped) {
+		return " (not applied: too many keys)"
+	}
+	return ""
 }
 
 // transfersTo says which keys filter the records of an exchange in a stage.

@@ -78,6 +78,44 @@ func TestJoinOrders(t *testing.T) {
 	})
 }
 
+// Two inputs that come from one stage can't filter each other, so each gets the keys of the third.
+func TestInputsOfOneStage(t *testing.T) {
+	j := multiJoinJob(t, "First 100M key\nSecond 100M key\nFew 1M key WHERE")
+	j.Graph.Nodes[4].Inputs = []int{0}
+	p, err := scaled.Plan(j)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := Explain(j.Graph, p, j.Facts)
+	if !strings.Contains(text, "the keys of Few filter First\n") || !strings.Contains(text, "the keys of Few filter Second\n") {
+		t.Error(text)
+	}
+}
+
+// TestExplainShowsOneVariant explains a join before it runs, and after one of its inputs has turned out large.
+func TestExplainShowsOneVariant(t *testing.T) {
+	j := multiJoinJob(t, "Root 90M a b c\nA 3M a\nB 2M b\nC 1M c")
+	p, err := scaled.Plan(j)
+	if err != nil {
+		t.Fatal(err)
+	}
+	check := func(stages int, texts ...string) {
+		t.Helper()
+		text := Explain(j.Graph, p, j.Facts)
+		if strings.Count(text, "┌ stage") != stages || slices.ContainsFunc(texts, func(want string) bool { return !strings.Contains(text, want) }) {
+			t.Errorf("want %d stages and %q:\n%s", stages, texts, text)
+		}
+	}
+	check(5, "only if it can look up A and B and C\n", fmt.Sprintf("not shown: %d stages", len(p.Stages)-5))
+
+	root := slices.IndexFunc(p.Stages, func(s plan.Spec) bool { return s.Root == 0 && len(s.If) == 2 })
+	large := p.Stages[root].If[1].Exchange
+	j.Facts.Bytes, j.Facts.Tasks, j.Facts.Complete = map[int][]int64{large: {1 << 30}}, make([]int, len(p.Stages)), make([]bool, len(p.Stages))
+	j.Facts.Tasks[root], j.Facts.Complete[root] = 1, true
+	j.Facts.Dropped = map[plan.Transfer]int64{p.Stages[root].Transfers[0]: 7}
+	check(6, "only if it can look up A, only if it can't look up B", "filter Root (7 rows dropped)", "B filter Root (not applied: too many keys)")
+}
+
 const triangle = `A 400M a b
 B 300M b c WHERE
 C 200M c a WHERE`

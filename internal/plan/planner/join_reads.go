@@ -15,6 +15,7 @@ const smallShare = 16
 type inputRead struct {
 	input   int
 	sources []*inputRead // whose keys filter it, the most promising first
+	covered []*inputRead // whose keys have filtered one of the sources, and so reach it through that
 	size    estimate     // after these filters
 	small   bool         // see smallShare
 	// late is set if it is read after the root, so that the result so far filters it. It is large, and unlikely to filter that result.
@@ -79,11 +80,13 @@ func (g *joinGraph) read(input, root int, earlier []*inputRead) *inputRead {
 	r := &inputRead{input: input, size: g.sizes[input], small: g.sizes[input].whole <= g.sizes[root].whole/smallShare}
 	neighbours := g.Neighbours(only(input))
 	for _, source := range slices.Backward(earlier) {
-		// A later source that has all the keys was filtered by this one.
-		covers := func(later *inputRead) bool { return g.hasSharedKeys(later.input, source.input, input) }
-		if g.varying == 0 && source.filters() && neighbours.Has(source.input) && !slices.ContainsFunc(r.sources, covers) {
-			r.sources = append(r.sources, source)
-			r.size.kept = plan.Scaled(r.size.kept, source.size.kept, source.size.whole)
+		if g.varying != 0 || !source.filters() || !neighbours.Has(source.input) {
+			continue
+		}
+		if slices.ContainsFunc(r.sources, func(later *inputRead) bool { return g.hasSharedKeys(later.input, source.input, input) }) {
+			r.covered = append(r.covered, source)
+		} else {
+			r.sources, r.size.kept = append(r.sources, source), plan.Scaled(r.size.kept, source.size.kept, source.size.whole)
 		}
 	}
 	slices.SortStableFunc(r.sources, func(a, b *inputRead) int { return cmp.Compare(a.size.fraction(), b.size.fraction()) })

@@ -20,12 +20,7 @@ func (vb *variantBuilder) addChain(o *joinOrder) {
 	}
 	var transferred plan.InputSet // the inputs whose keys have reached another one
 	for _, r := range o.reads {
-		for _, source := range r.sources {
-			isFirstJoin := r.joins != nil && r.joins[0].right == source // its lookup or its own filter does the same
-			if !isFirstJoin && vb.transfer(o.chain.Exchange(o.tree, source.result), o.chain.Exchange(o.tree, r.input)) {
-				transferred = transferred.With(source.input)
-			}
-		}
+		transferred |= vb.addTransfers(o, r)
 		for i, j := range r.joins {
 			join := &vb.graph.Nodes[o.chain.Join(j.number)]
 			if vb.exhausted() || vb.addLoopLookup(join) {
@@ -44,6 +39,30 @@ func (vb *variantBuilder) addChain(o *joinOrder) {
 	}
 }
 
+// addTransfers filters an input by its sources, and returns those that it could use.
+func (vb *variantBuilder) addTransfers(o *joinOrder, r *inputRead) (added plan.InputSet) {
+	to, complete := o.chain.Exchange(o.tree, r.input), true
+	add := func(source *inputRead) {
+		from := o.chain.Exchange(o.tree, source.result)
+		switch isFirstJoin := r.joins != nil && r.joins[0].right == source; {
+		case isFirstJoin && all(vb.writers(to), (*linkedStage).alone): // its lookup or its own filter does the same
+		case vb.transfer(from, to):
+			added = added.With(source.input)
+		default:
+			complete = false
+		}
+	}
+	for _, source := range r.sources {
+		add(source)
+	}
+	if !complete {
+		for _, source := range r.covered {
+			add(source)
+		}
+	}
+	return added
+}
+
 // transfer makes the stages that write one exchange wait for another, and filter by its keys. It reports whether all of them do. A stage
 // can't if the other exchange is computed from what it writes, as when both have the results of one function.
 func (vb *variantBuilder) transfer(from, to int) (complete bool) {
@@ -52,6 +71,8 @@ func (vb *variantBuilder) transfer(from, to int) (complete bool) {
 		return false
 	}
 	upstream := vb.ancestors(sources)
+	// The source should be clearly smaller than the target. Rows take about four times the bytes of their compressed files.
+	limit := min(max(plan.MulCapped(vb.upstream[to], 2), vb.rules.Lookup.Bytes), vb.rules.Filter.Bytes)
 	complete = true
 	for _, p := range vb.writers(to) {
 		if upstream[p] || len(p.stage.Transfers) == plan.MaxTransfers {
@@ -59,7 +80,7 @@ func (vb *variantBuilder) transfer(from, to int) (complete bool) {
 			continue
 		}
 		p.stage.Transfers = append(slices.Clip(p.stage.Transfers), plan.Transfer{From: from, To: to})
-		p.stage.TransferBytes = max(p.stage.TransferBytes, min(max(vb.upstream[to]/2, vb.rules.Lookup.Bytes), vb.rules.Filter.Bytes))
+		p.stage.TransferBytes = max(p.stage.TransferBytes, limit)
 		p.stage.Sides, p.reads = union(p.stage.Sides, []int{from}), union(p.reads, []int{from})
 		p.parents = append(p.parents, sources...)
 		vb.fused += len(sources)
