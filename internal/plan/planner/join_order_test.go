@@ -112,8 +112,8 @@ func TestExplainShowsOneVariant(t *testing.T) {
 	large := p.Stages[root].If[1].Exchange
 	j.Facts.Bytes, j.Facts.Tasks, j.Facts.Complete = map[int][]int64{large: {1 << 30}}, make([]int, len(p.Stages)), make([]bool, len(p.Stages))
 	j.Facts.Tasks[root], j.Facts.Complete[root] = 1, true
-	j.Facts.Dropped = map[plan.Transfer]int64{p.Stages[root].Transfers[0]: 7}
-	check(6, "only if it can look up A, only if it can't look up B", "filter Root (7 rows dropped)", "B filter Root (not applied: too many keys)")
+	j.Facts.Dropped = map[plan.Transfer]int64{p.Stages[root].Transfers[1]: 7}
+	check(6, "only if it can look up A, only if it can't look up B", "C filter Root (7 rows dropped)", "B filter Root (not applied: too many keys)")
 }
 
 const triangle = `A 400M a b
@@ -241,7 +241,7 @@ inner first c | shuffle combine | %s`
 				lookups++
 			}
 		}
-		repeats := slices.ContainsFunc(p.Stages, func(s plan.Spec) bool { return s.Root == 0 && s.Pass > 0 })
+		repeats := !slices.ContainsFunc(p.Stages, func(s plan.Spec) bool { return s.Root == 0 && len(s.Outputs) > 1 })
 		if repeats != c.repeats || (lookups >= 2) != c.repeats {
 			t.Errorf("%s: the scan is repeated: %t, and has %d lookups:\n%s", name, repeats, lookups, Explain(j.Graph, p, j.Facts))
 		}

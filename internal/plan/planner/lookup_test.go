@@ -33,17 +33,23 @@ func TestEveryOrderMovesTheSame(t *testing.T) {
 		}
 		seen.add(checkMoves(t, &scaled, g, drawFacts(t, g)))
 	})
-	if seen.conditions == 0 || seen.filters == 0 || seen.transfers == 0 || seen.orders == 0 || seen.passes == 0 {
+	if seen.conditions == 0 || seen.filters == 0 || seen.transfers == 0 || seen.orders == 0 || seen.repeats == 0 {
 		t.Errorf("the plans had only %+v", seen)
 	}
 }
 
 // features counts what random plans have.
-type features struct{ conditions, filters, transfers, orders, passes int }
+type features struct{ conditions, filters, transfers, orders, repeats int }
 
 func (f *features) add(stages []plan.Stage) {
 	for _, s := range stages {
-		f.conditions, f.transfers, f.passes = f.conditions+len(s.If), f.transfers+len(s.Transfers), f.passes+s.Pass
+		f.conditions, f.transfers = f.conditions+len(s.If), f.transfers+len(s.Transfers)
+		isRepeated := func(o plan.Stage) bool {
+			return o.ID < s.ID && o.Root == s.Root && o.Pass == s.Pass && o.Sampled == s.Sampled && len(o.If) == 0
+		}
+		if slices.ContainsFunc(stages, isRepeated) {
+			f.repeats++
+		}
 		if s.Filter != nil {
 			f.filters++
 		}

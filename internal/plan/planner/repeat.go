@@ -21,17 +21,12 @@ func (vb *variantBuilder) repeatForJoin(join *plan.Node, small int) {
 	}
 }
 
-// repeatScans moves an exchange out of the stages that also write others, as far as their roots may be read again.
+// repeatScans moves an exchange out of the stages that also write others, as far as their roots may be read again. The new stage is no
+// later pass: that would not count the records of nodes that both stages reach, although these are different ones.
 func (vb *variantBuilder) repeatScans(exchange int) {
 	for _, p := range vb.writers(exchange) {
-		if !vb.scaler.mayRepeat(p.stage.Root) {
-			continue
-		}
-		if again := vb.detach(p, exchange); again != nil {
-			for _, other := range vb.rootedAt(p.stage.Root) {
-				again.stage.Pass = max(again.stage.Pass, other.stage.Pass)
-			}
-			again.stage.Pass++
+		if vb.scaler.mayRepeat(p.stage.Root) {
+			vb.detach(p, exchange)
 		}
 	}
 }
@@ -49,14 +44,13 @@ func (sc *scaler) mayRepeat(node int) bool {
 	return all(sc.Facts.Splits[node], func(s plan.Split) bool { return all(s.Files, plan.FileRange.HasVersion) })
 }
 
-// detach moves one output of a stage to a new stage that reads the same root, and returns that. It returns nil if there is no other output,
-// or if a function would run twice.
-func (vb *variantBuilder) detach(p *linkedStage, output int) *linkedStage {
+// detach moves one output of a stage to a new stage that reads the same root, unless it is the only one or a function would run twice.
+func (vb *variantBuilder) detach(p *linkedStage, output int) {
 	others := slices.DeleteFunc(slices.Clone(p.stage.Outputs), func(out int) bool { return out == output })
 	own, rest := p.stage.Without(vb.graph, others), p.stage.Without(vb.graph, []int{output})
 	sharesOnlyRoot := len(own.Nodes)+len(rest.Nodes) == len(p.stage.Nodes)+1
 	if len(others) == 0 || !sharesOnlyRoot || len(vb.stages) >= vb.rules.MaxStages {
-		return nil
+		return
 	}
 	detached := &linkedStage{stage: *own, reads: own.Reads(vb.graph), parents: slices.Clone(p.parents)}
 	sides := p.stage.Sides
@@ -64,21 +58,21 @@ func (vb *variantBuilder) detach(p *linkedStage, output int) *linkedStage {
 		return slices.ContainsFunc(parent.stage.Outputs, func(x int) bool { return slices.Contains(sides, x) })
 	}
 	p.stage, p.reads = *rest, rest.Reads(vb.graph)
-	p.dropParents(writesSide)
-	detached.dropParents(writesSide)
+	p.dropUnneededParents(writesSide)
+	detached.dropUnneededParents(writesSide)
 	vb.examined += len(vb.stages)
 	for _, reader := range vb.stages {
 		if slices.Contains(reader.reads, output) {
 			reader.parents = append(reader.parents, detached)
-			reader.dropParents(func(parent *linkedStage) bool { return parent == p })
+			reader.dropUnneededParents(func(parent *linkedStage) bool { return parent == p })
 		}
 	}
 	vb.stages = append(vb.stages, detached)
-	return detached
 }
 
-// dropParents removes those of some parents that write nothing that the stage needs. They may soon have to wait for it.
-func (p *linkedStage) dropParents(among func(*linkedStage) bool) {
+// dropUnneededParents removes those among some parents that write nothing that the stage needs. Otherwise a lookup that makes such a
+// parent wait for this stage would close a cycle.
+func (p *linkedStage) dropUnneededParents(among func(*linkedStage) bool) {
 	p.parents = slices.DeleteFunc(p.parents, func(parent *linkedStage) bool {
 		return among(parent) && !slices.ContainsFunc(parent.stage.Outputs, p.needs)
 	})
