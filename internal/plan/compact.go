@@ -54,6 +54,10 @@ func Unlisted(g *Graph) *Graph {
 		n := &out.Nodes[i]
 		*n = n.WithoutOptional()
 		n.Filtered, n.Reduces, n.Options, n.Connector = nil, 0, "", n.Connector.Bare()
+		n.MultiJoin, n.Lenient = nil, 0
+		if n.Role == RolePlainScan { // the other roles are derived again
+			n.Role = 0
+		}
 		if n.Source != nil {
 			source := *n.Source
 			source.Found, n.Source = nil, &source
@@ -72,6 +76,9 @@ func Outline(g *Graph) *Graph {
 	for i := range out.Nodes {
 		n := &out.Nodes[i]
 		n.Type, n.Site = "", ""
+		if n.MultiJoin != nil { // it is stored only with the version, and the job's stages and counts refer to its order
+			out.PlanVersion = g.PlanVersion
+		}
 		if n.Source != nil && !n.ReadsTable() { // a table decides whether the job has a record
 			n.Source = &Input{Items: n.Source.Items, ItemBytes: n.Source.ItemBytes, OnlyNew: n.Source.OnlyNew, Found: n.Source.Found}
 		}
