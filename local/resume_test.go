@@ -384,3 +384,25 @@ func TestRandomResume(t *testing.T) {
 		})
 	}
 }
+
+// The stage that computes the numbers has the checkpoint as an output, and also as an input of its union.
+func TestResumeUnionWithItsCheckpoint(t *testing.T) {
+	out := filepath.Join(t.TempDir(), "out")
+	for _, resume := range []bool{false, true} {
+		job, err := engine.Declare(func([]string) (*engine.Job, error) {
+			job := engine.NewJob("union")
+			numbers := engine.Range(job, 0, 100)
+			counts := engine.Count(engine.Union(numbers, engine.Checkpoint(numbers, "numbers", "1")))
+			twice := engine.Filter(counts, func(c engine.KV[int64, int64]) bool { return c.Value == 2 })
+			csvio.Write(failUnless(twice, resume), out)
+			return job, nil
+		}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		done, err := local.Run(t.Context(), job, local.Config{Resume: resume})
+		if resume != (err == nil) || resume && done.Outputs[0].Rows != 100 {
+			t.Fatalf("resumed: %t: the outputs %+v, error %v", resume, done.Outputs, err)
+		}
+	}
+}

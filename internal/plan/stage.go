@@ -71,12 +71,15 @@ func (s *Stage) Without(g *Graph, outputs []int) *Stage {
 			spare[side] = true
 		}
 		for _, in := range slices.Concat(g.Nodes[id].Inputs, g.Nodes[id].Sides) {
-			needed[in] = needed[in] || needed[id]
+			if needed[id] && !slices.Contains(s.Outputs, in) { // a union may get the records of an output from another stage
+				needed[in] = true
+			}
 		}
 	}
 	out.Transfers = nil
 	for _, t := range s.Transfers {
-		if spare[t.From] = true; needed[t.To] {
+		spare[t.From] = true
+		if needed[t.To] {
 			out.Transfers, needed[t.From] = append(out.Transfers, t), true
 		}
 	}
