@@ -48,28 +48,44 @@ func (r *Rules) orderJoins(declared *plan.Graph, facts *plan.Facts) (*plan.Graph
 		sizes[id] = r.estimate(&n, sizes, facts)
 	}
 	var orders []*joinOrder
+	budget := maxOrderingWork
 	for id := range g.Nodes {
 		estimate(id)
 		m := g.Nodes[id].MultiJoin
 		if m == nil {
 			continue
 		}
-		o, jg := &joinOrder{chain: plan.NewChain(id, m.Len())}, &joinGraph{MultiJoin: m, lateBytes: r.Lookup.Bytes / 2}
-		for input := range m.Len() {
-			x := o.chain.Exchange(plan.DeclaredTree(m.Len()), input)
-			if jg.sizes = append(jg.sizes, sizes[x]); heads[x] != 0 {
-				jg.varying = jg.varying.With(input)
-			}
+		if budget -= m.Len() * m.Len() * m.Len() * len(m.Keys); budget < 0 {
+			break
 		}
-		o.reads = jg.reads()
-		o.tree = jg.tree(o.reads)
-		o.chain.Reorder(g.Nodes, o.tree)
-		for id := o.chain.First; id <= o.chain.Last; id++ {
+		chain := plan.NewChain(id, m.Len())
+		jg := r.newJoinGraph(m, chain, sizes, heads)
+		reads := jg.reads()
+		tree := jg.tree(reads)
+		chain.Reorder(g.Nodes, tree)
+		for id := chain.First; id <= chain.Last; id++ {
 			estimate(id)
 		}
-		orders = append(orders, o)
+		orders = append(orders, &joinOrder{chain, tree, reads})
 	}
 	return g, orders
+}
+
+// maxOrderingWork limits the steps of ordering all joins of a job to about half a second, which is enough for three joins of 64 inputs.
+// Further joins keep their declared order.
+const maxOrderingWork = 50_000_000
+
+// newJoinGraph returns the graph of a declared chain. sizes and heads are by node.
+func (r *Rules) newJoinGraph(m *plan.MultiJoin, chain plan.Chain, sizes []estimate, heads []int) *joinGraph {
+	g, declared := &joinGraph{MultiJoin: m, lateBytes: r.Lookup.Bytes / 2}, plan.DeclaredTree(m.Len())
+	for input := range m.Len() {
+		x := chain.Exchange(declared, input)
+		g.sizes = append(g.sizes, sizes[x])
+		if heads[x] != 0 {
+			g.varying = g.varying.With(input)
+		}
+	}
+	return g
 }
 
 // hasSharedKeys reports whether an input has all the keys that two others share.

@@ -116,6 +116,22 @@ func TestExplainShowsOneVariant(t *testing.T) {
 	check(6, "only if it can look up A, only if it can't look up B", "C filter Root (7 rows dropped)", "B filter Root (not applied: too many keys)")
 }
 
+// A submitted graph must not keep the leader busy.
+func TestOrderingIsLimited(t *testing.T) {
+	lines := make([]string, plan.MaxJoinInputs)
+	for i := range lines {
+		lines[i] = fmt.Sprintf("Input%d %dM k%[1]d k%d", i, i+1, i+1)
+	}
+	for extraKeys, want := range map[int]int{0: 1, 900: 0} {
+		j := multiJoinJob(t, strings.Join(lines, "\n"))
+		m := j.Graph.Nodes[len(j.Graph.Nodes)-3].MultiJoin
+		m.Keys = append(m.Keys, slices.Repeat([]plan.InputSet{0b11}, extraKeys)...)
+		if _, orders := scaled.orderJoins(j.Graph, &j.Facts); len(orders) != want {
+			t.Errorf("with %d keys, %d joins are ordered", len(m.Keys), len(orders))
+		}
+	}
+}
+
 const triangle = `A 400M a b
 B 300M b c WHERE
 C 200M c a WHERE`

@@ -24,35 +24,43 @@ type treeBuilder struct {
 	joins      plan.JoinTree
 	branches   []plan.InputSet // by input: itself, and those that it has been joined with
 	dimensions plan.InputSet
+	waiting    []*inputRead // that have been read, and are not yet the right operand of a join
 }
 
 // tree returns the order of the joins. Each input is joined with its dimensions, and the root then with all that is left.
 func (g *joinGraph) tree(reads []*inputRead) plan.JoinTree {
 	b := &treeBuilder{joinGraph: g, branches: make([]plan.InputSet, g.Len())}
-	var waiting []*inputRead
 	for _, r := range reads {
 		r.result, b.branches[r.input] = r.input, only(r.input)
-		for _, other := range waiting {
+		for _, other := range b.waiting {
 			// A late input waits for the root's keys, which must reach its source with no join between.
 			if !r.late && !other.late && b.isDimension(other.input, r.input) {
 				b.dimensions = b.dimensions.With(other.input)
 			}
 		}
-		for isRoot := r == reads[len(reads)-1]; ; {
-			neighbours := g.Neighbours(b.branches[r.input])
-			candidates := slices.DeleteFunc(slices.Clone(waiting), func(other *inputRead) bool {
-				return !neighbours.Has(other.input) || !isRoot && !b.dimensions.Has(other.input)
-			})
-			if len(candidates) == 0 {
-				break
-			}
-			next := slices.MinFunc(candidates, func(x, y *inputRead) int { return b.compare(x, y, b.branches[r.input]) })
-			waiting = slices.DeleteFunc(waiting, func(other *inputRead) bool { return other == next })
-			b.join(r, next)
+		if isRoot := r == reads[len(reads)-1]; isRoot {
+			b.joinWaiting(r, g.All())
+		} else {
+			b.joinWaiting(r, b.dimensions)
+			b.waiting = append(b.waiting, r)
 		}
-		waiting = append(waiting, r)
 	}
 	return b.joins
+}
+
+// joinWaiting joins an input with those waiting ones that are in a set, one after the other.
+func (b *treeBuilder) joinWaiting(r *inputRead, among plan.InputSet) {
+	for {
+		joined := b.branches[r.input]
+		connected := b.Neighbours(joined) & among
+		candidates := slices.DeleteFunc(slices.Clone(b.waiting), func(other *inputRead) bool { return !connected.Has(other.input) })
+		if len(candidates) == 0 {
+			return
+		}
+		next := slices.MinFunc(candidates, func(x, y *inputRead) int { return b.compare(x, y, joined) })
+		b.waiting = slices.DeleteFunc(b.waiting, func(other *inputRead) bool { return other == next })
+		b.join(r, next)
+	}
 }
 
 func (b *treeBuilder) isDimension(input, of int) bool {
@@ -62,13 +70,16 @@ func (b *treeBuilder) isDimension(input, of int) bool {
 
 // compare orders two inputs that could be joined next with some others.
 //
-// Dimensions come first, while the records are few and narrow, and of these the one that is most likely to need a shuffle. For the rest,
+// Late inputs come last. Dimensions come first, while the records are few and narrow, and of these the one that is most likely to need a shuffle. For the rest,
 // any order would do without a cycle. Within one, the next input is that with the most keys to compare, which closes the cycle early, and
 // then that with the largest partner and size. Two small inputs that share a key, such as a country, have many records for each value.
 func (b *treeBuilder) compare(x, y *inputRead, joined plan.InputSet) int {
 	xIsDimension, yIsDimension := b.dimensions.Has(x.input), b.dimensions.Has(y.input)
-	if order := cmp.Or(trueFirst(!x.late, !y.late), trueFirst(xIsDimension, yIsDimension)); order != 0 || xIsDimension {
-		return cmp.Or(order, cmp.Compare(y.size.kept, x.size.kept))
+	switch {
+	case x.late != y.late:
+		return trueFirst(!x.late, !y.late)
+	case xIsDimension || yIsDimension:
+		return cmp.Or(trueFirst(xIsDimension, yIsDimension), cmp.Compare(y.size.kept, x.size.kept))
 	}
 	xKeys, xPartner := b.links(x.input, joined)
 	yKeys, yPartner := b.links(y.input, joined)

@@ -22,20 +22,28 @@ func (vb *variantBuilder) addChain(o *joinOrder) {
 	for _, r := range o.reads {
 		transferred |= vb.addTransfers(o, r)
 		for i, j := range r.joins {
-			join := &vb.graph.Nodes[o.chain.Join(j.number)]
-			if vb.exhausted() || vb.addLoopLookup(join) {
-				continue
-			}
-			small, usual := 1, vb.rules.Lookup.Bytes
-			limit := min(max(r.size.kept/2, usual), wideLookups*usual)
-			if j.right.late {
-				small, limit = 0, usual
-			}
-			vb.addLookupUpTo(join, small, limit)
-			if i == 0 || j.closes || !transferred.Has(j.right.input) {
-				vb.filter(join, small)
-			}
+			// A transfer has done what the join's own filter would, unless the join compares more keys.
+			needsFilter := i == 0 || j.closes || !transferred.Has(j.right.input)
+			vb.addChainLookup(&vb.graph.Nodes[o.chain.Join(j.number)], r, j.right, needsFilter)
 		}
+	}
+}
+
+// addChainLookup adds the lookup variant of a join through which one input streams, and perhaps a key filter.
+func (vb *variantBuilder) addChainLookup(join *plan.Node, left, right *inputRead, needsFilter bool) {
+	if vb.exhausted() || vb.addLoopLookup(join) {
+		return
+	}
+	small := 1
+	if right.late {
+		small = 0
+		vb.addLookup(join, small)
+	} else {
+		usual := vb.rules.Lookup.Bytes
+		vb.addLookupUpTo(join, small, min(max(left.size.kept/2, usual), wideLookups*usual))
+	}
+	if needsFilter {
+		vb.filter(join, small)
 	}
 }
 
