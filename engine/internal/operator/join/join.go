@@ -8,6 +8,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/plan"
 )
 
 // The inputs of a join.
@@ -33,7 +34,9 @@ type Operator struct {
 	Inspect func(t *exec.Task) func(left, right unsafe.Pointer)
 	// Inspecting is held while a checked run calls Residual, if Inspect changes what a wrong condition reads. It may be nil.
 	Inspecting *sync.Mutex
-	// SharedKeys returns the records of two exchanges of a multi-way join, each with the keys that both have. It is nil for other joins.
+	// Chain is the multi-way join to which this one belongs. SharedKeys returns the records of two of its exchanges, each with the keys
+	// that both have. They are not set for other joins.
+	Chain      plan.Chain
 	SharedKeys func(to, from int) (in, of *keyed.Side)
 	// Keyed is set if results begin with their key. Equal keys may differ, such as 0 and -0, so that of a pair is normalised.
 	Keyed bool

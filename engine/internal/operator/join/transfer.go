@@ -6,6 +6,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/internal/diag/joinrows"
+	"fletch/internal/plan"
 )
 
 // minTransferLog is the logarithm of the fewest bits of a transfer's set.
@@ -13,20 +14,27 @@ const minTransferLog = 18
 
 // receive returns the stream that counts the records of an input, and passes them through the stage's transfers to their exchange.
 func (j *Operator) receive(t *exec.Task, side int, to exec.Stream) exec.Stream {
-	exchange, transfers := t.Program()[j.Node].Inputs[side], t.Transfers
-	for _, transfer := range slices.Backward(transfers) {
+	exchange := t.Program()[j.Node].Inputs[side]
+	for _, transfer := range slices.Backward(t.Transfers) {
 		if transfer.To != exchange {
 			continue
 		}
-		f := &keyFilter{task: t, node: exchange, other: transfer.From, size: transferSize(len(transfers))}
+		f := &keyFilter{task: t, node: exchange, other: transfer.From, size: j.transferSize(t.Stage())}
 		f.in, f.of = j.SharedKeys(exchange, transfer.From)
 		to = f.feed(to)
 	}
 	return counted(to, t.CountOf(joinrows.ID{Kind: joinrows.Input, Node: exchange}))
 }
 
-// transferSize returns the size of each of a stage's transfers. Together they take the memory of one other filter.
-func transferSize(transfers int) filterSize {
+// transferSize returns the size of each transfer that a stage has within the join's chain. Together they take the memory of one other
+// filter. The size decides which records pass, so it must not depend on other parts of the job, which a checkpoint does not cover.
+func (j *Operator) transferSize(s *plan.Stage) filterSize {
+	transfers := 0
+	for _, transfer := range s.Transfers {
+		if j.Chain.Has(transfer.To) {
+			transfers++
+		}
+	}
 	halvings := min(uint(bits.Len(uint(transfers-1))), partLog-minTransferLog)
 	return filterSize{filterLog - halvings, partLog - halvings}
 }

@@ -36,6 +36,7 @@ func (q *Query) Attach(p exec.Program, nodes plan.Chain, tree plan.JoinTree) (er
 		if err != nil {
 			return err
 		}
+		j.Chain, j.SharedKeys = nodes, c.sharedKeys
 		j.Attach(p)
 		p[node].Out, operands = out.Type, append(operands, out)
 		for side, r := range []row{left, right} {
@@ -48,7 +49,7 @@ func (q *Query) Attach(p exec.Program, nodes plan.Chain, tree plan.JoinTree) (er
 
 func (c *chain) join(node int, left, right, out row) (j *join.Operator, err error) {
 	parts := c.parts(left, right, out)
-	j = &join.Operator{Node: node, Out: out.Type, Pairs: true, Result: pairing(parts), Moves: moves(parts), SharedKeys: c.sharedKeys}
+	j = &join.Operator{Node: node, Out: out.Type, Pairs: true, Result: pairing(parts), Moves: moves(parts)}
 	j.Constant = [2]bool{!c.varies(left) && c.varies(right), c.varies(left) && !c.varies(right)}
 	if tests := c.testsOf(left, right); tests != nil {
 		j.Residual, j.Inspect, j.Inspecting = join.ResidualOf(tests), c.inspector(node, left, right), c.Naming
