@@ -1,9 +1,6 @@
 package api
 
-import (
-	"fletch/internal/plan"
-	"fletch/report"
-)
+import "fletch/report"
 
 func jobJoinOf(j *report.Join) *JobJoin {
 	return &JobJoin{
@@ -44,7 +41,7 @@ func (c *checker) jobJoin(m *JobJoin) report.Join {
 func (c *checker) jobJoinInput(m *JobJoinInput) report.JoinInput {
 	return report.JoinInput{
 		Name:       m.GetName(),
-		Depth:      c.index("the depth of a join's input", m.GetDepth(), plan.MaxJoinInputs),
+		Depth:      c.index("the depth of a join's input", m.GetDepth(), maxNodes),
 		Rows:       c.size("the rows of a join's input", m.GetRows()),
 		JoinedRows: c.size("its joined rows", m.GetJoinedRows()),
 		Filters:    Each(m.GetFilters(), c.jobJoinFilter),

@@ -42,8 +42,11 @@ type JoinFilter struct {
 	AfterJoin bool `json:"after_join,omitempty"`
 }
 
-// maxKeysColumns limits JoinFilter.KeysOf in the summary.
-const maxKeysColumns = 40
+// The limits of JoinFilter.KeysOf and JoinInput.Depth in the summary.
+const (
+	maxKeysColumns = 40
+	maxShownDepth  = 8
+)
 
 // writeJoins shows the joins whose order the job's code does not show.
 func writeJoins(w io.Writer, joins []Join) {
@@ -62,7 +65,7 @@ func joinTable(inputs []JoinInput) []*column {
 		if i > 0 {
 			joined = units.Count(in.JoinedRows)
 		}
-		addRow(table, strings.Repeat("  ", in.Depth)+in.Name, units.Count(in.Rows), joined, droppedCell(in.Filters))
+		addRow(table, strings.Repeat("  ", min(max(in.Depth, 0), maxShownDepth))+in.Name, units.Count(in.Rows), joined, droppedCell(in.Filters))
 	}
 	return table
 }

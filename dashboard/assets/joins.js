@@ -8,7 +8,7 @@ const droppedBy = (filter) => h('div', null, digits(filter.dropped), filter.afte
 function joinTable(join) {
   const row = (input, i) => h('tr', null,
     h('td', null, i + 1),
-    h('th', { scope: 'row' }, '↳ '.repeat(Math.min(input.depth ?? 0, 64)), h('bdi', null, input.name)),
+    h('th', { scope: 'row' }, '↳ '.repeat(Math.min(Math.max(input.depth ?? 0, 0), 8)), h('bdi', null, input.name)),
     h('td', null, digits(input.rows)),
     h('td', null, i > 0 && digits(input.joined_rows)),
     h('td', null, (input.filters ?? []).map(droppedBy)));

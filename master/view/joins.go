@@ -23,16 +23,14 @@ func describeJoins(declared *plan.Graph, stages []plan.Stage, counters map[strin
 		return nil
 	}
 	rows := newJoinCounts(plan.Reordered(declared, stages), counts)
-	for id := len(declared.Nodes) - 1; id >= 0; id-- { // backwards, because only the last join of a chain knows the others
-		n := &declared.Nodes[id]
-		if n.Kind != plan.Join {
-			continue
-		}
-		chain := plan.Chain{First: id - 2, Last: id}
-		if n.MultiJoin != nil {
-			chain = plan.NewChain(id, n.MultiJoin.Len())
-			id = chain.First
-		} else if !slices.Equal(n.Inputs, []int{id - 2, id - 1}) { // no program declares such a join
+	var chain plan.Chain
+	for _, n := range slices.Backward(declared.Nodes) { // only the last join of a chain knows the others
+		switch {
+		case n.MultiJoin != nil:
+			chain = plan.NewChain(n.ID, n.MultiJoin.Len())
+		case n.Kind == plan.Join && !chain.Has(n.ID) && slices.Equal(n.Inputs, []int{n.ID - 2, n.ID - 1}): // as programs declare it
+			chain = plan.NewChain(n.ID, 2)
+		default:
 			continue
 		}
 		if rows.hasAny(chain) {

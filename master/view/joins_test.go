@@ -34,6 +34,23 @@ func joinsGraph() *plan.Graph {
 	return &plan.Graph{Nodes: nodes}
 }
 
+// The customers are first joined with their nations.
+func TestJoinsOfTree(t *testing.T) {
+	var rows joinrows.Set
+	*rows.Of(joinrows.ID{Kind: joinrows.Results, Node: 5}) = 10
+	*rows.Of(joinrows.ID{Kind: joinrows.Dropped, Node: 6, By: 7}) = 900
+	*rows.Of(joinrows.ID{Kind: joinrows.Results, Node: 8}) = 80
+	got := describeJoins(joinsGraph(), []plan.Stage{{Root: 8, JoinTree: plan.JoinTree{{1, 2}, {0, 3}}}}, rows.Counters())
+	want := []report.JoinInput{
+		{Name: "Order", Filters: []report.JoinFilter{{KeysOf: "Customer + Nation", Dropped: 900}}},
+		{Name: "Customer", JoinedRows: 80},
+		{Name: "Nation", Depth: 1, JoinedRows: 10},
+	}
+	if len(got) != 1 || !reflect.DeepEqual(got[0].Inputs, want) {
+		t.Errorf("the joins are\n%+v, want the inputs\n%+v", got, want)
+	}
+}
+
 func TestJoins(t *testing.T) {
 	var rows joinrows.Set
 	count := func(kind joinrows.Kind, node, by int, n int64) {

@@ -21,7 +21,7 @@ func Scan[T any, O ~source.Option](job *engine.Job, in Source, conditions where.
 		node.Role = plan.RolePlainScan
 	}
 	selective := slices.DeleteFunc(slices.Clone(conditions.Parts), func(c where.Tree) bool { return c.Is == where.NotEqual })
-	node.Lenient = node.Reduces - uint8(min(len(selective), int(node.Reduces)))
+	node.Lenient = node.Reduces - uint8(min(len(selective), int(node.Reduces))) // Reduces counts only the first few conditions
 	return out
 }
 

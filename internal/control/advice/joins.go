@@ -2,6 +2,7 @@ package advice
 
 import (
 	"slices"
+	"strings"
 
 	"fletch/internal/text/units"
 	"fletch/master/journal"
@@ -15,7 +16,7 @@ const (
 	discardFactor = 10
 )
 
-// discards reports whether a join has thrown away most of many rows. An inner join makes a result for each row that it keeps.
+// discards reports whether joins have thrown away most of many rows. An inner join makes a result for each row that it keeps.
 func discards(taken, made int64) bool { return taken >= manyJoinedRows && made <= taken/discardFactor }
 
 // joinOrder finds the joins whose rows a later join throws away. The counts of a job that has not succeeded prove nothing.
@@ -23,15 +24,13 @@ func (a *analysis) joinOrder() (list []*report.Advice) {
 	if a.job == nil || a.job.State != report.Succeeded {
 		return nil
 	}
+	steps := a.joinSteps()
 	for i := range a.job.Joins {
-		switch join := &a.job.Joins[i]; {
-		case join.MultiWay:
+		join := &a.job.Joins[i]
+		if join.MultiWay {
 			list = append(list, a.pairedTooEarly(join))
-		case isInner(join):
-			for side := range join.Inputs {
-				list = append(list, a.joinedInVain(join, side))
-			}
 		}
+		list = append(list, a.joinedInVain(join, steps))
 	}
 	return list
 }
@@ -41,28 +40,60 @@ func isInner(j *report.Join) bool {
 	return j.MultiWay || j.Operator == "JoinOn" || j.Operator == "Join"
 }
 
-// joinedInVain advises on one input of an ordinary join, if an earlier join has made it.
-func (a *analysis) joinedInVain(later *report.Join, side int) *report.Advice {
-	operator := a.operators[later.Node]
-	if side >= len(operator.Inputs) {
+// joinStep is an inner join of two inputs, of which one has the rows of an earlier inner join.
+type joinStep struct {
+	*report.Join
+	taken int64  // from the earlier join
+	other string // the name of its other input
+}
+
+// joinSteps returns the next step after each join that has one. There is none if a function between them drops most rows.
+func (a *analysis) joinSteps() map[*report.Join]joinStep {
+	steps := map[*report.Join]joinStep{}
+	for i := range a.job.Joins {
+		later := &a.job.Joins[i]
+		exchanges := a.operators[later.Node].Inputs
+		if later.MultiWay || !isInner(later) || len(exchanges) != 2 || len(later.Inputs) != 2 {
+			continue
+		}
+		for side, in := range later.Inputs {
+			earlier := a.joinBefore(exchanges[side])
+			if earlier != nil && earlier.Node < later.Node && isInner(earlier) && in.Rows >= earlier.Rows/2 {
+				_, other, _ := strings.Cut(later.Inputs[1-side].Name, ": ")
+				steps[earlier] = joinStep{later, in.Rows, other}
+			}
+		}
+	}
+	return steps
+}
+
+// joinedInVain advises on a join whose rows the steps after it throw away, at once or bit by bit. It names the step that keeps the smallest
+// share. Of the joins of one chain, it judges only that with the most rows.
+func (a *analysis) joinedInVain(join *report.Join, steps map[*report.Join]joinStep) *report.Advice {
+	for earlier, step := range steps {
+		if step.Join == join && earlier.Rows >= join.Rows {
+			return nil
+		}
+	}
+	kept := func(s joinStep) float64 { return float64(s.Rows) / float64(max(s.taken, 1)) }
+	var strictest joinStep
+	fewest := join.Rows
+	for step, ok := steps[join]; ok && step.Rows <= join.Rows; step, ok = steps[step.Join] {
+		if fewest = min(fewest, step.Rows); strictest.Join == nil || kept(step) < kept(strictest) {
+			strictest = step
+		}
+	}
+	if !discards(join.Rows, fewest) {
 		return nil
 	}
-	earlier := a.joinBefore(operator.Inputs[side])
-	if earlier == nil || !isInner(earlier) {
-		return nil
-	}
-	taken := later.Inputs[side].Rows
-	if !discards(min(taken, earlier.Rows), later.Rows) { // a function between them may drop or add rows
-		return nil
-	}
-	stage, ok := a.costlyStage(earlier.Node, later.Node)
+	stage, ok := a.costlyStage(join.Node, steps[join].Node)
 	if !ok {
 		return nil
 	}
-	first := a.operators[earlier.Node]
-	return say("join", stage, 0, "%s makes %s rows, but %s throws most of them away, and makes only %s. "+
-		"Join the selective input of the later join first, or join all these inputs in one JoinAll, which chooses the order.",
-		named(&first), units.Count(earlier.Rows), named(&operator), units.Count(later.Rows))
+	first, later := a.operators[join.Node], a.operators[strictest.Node]
+	return say("join", stage, 0, "%s makes %s rows, but later joins throw most of them away: %s takes %s, and makes only %s. "+
+		"Join its input %s earlier, or join all these inputs in one JoinAll, which chooses the order.",
+		named(&first), units.Count(join.Rows), named(&later), units.Count(strictest.taken), units.Count(strictest.Rows), strictest.other)
 }
 
 // joinBefore returns the join whose rows go to an exchange and nowhere else, or nil.

@@ -35,7 +35,20 @@ func newJoinsJob(op string, joins ...report.Join) *joinsJob {
 func twoJoinOns() *joinsJob {
 	return newJoinsJob("JoinOn",
 		report.Join{Node: 3, Operator: "JoinOn", Rows: 5e6, Inputs: []report.JoinInput{{Rows: 5e6}, {Rows: 100}}},
-		report.Join{Node: 6, Operator: "JoinOn", Rows: 2000, Inputs: []report.JoinInput{{Rows: 5e6}, {Rows: 3}}})
+		report.Join{Node: 6, Operator: "JoinOn", Rows: 2000, Inputs: []report.JoinInput{{Rows: 5e6}, {Name: "right: tags", Rows: 3}}})
+}
+
+// threeJoinOns throws the rows away in two steps, neither of which would be worth a word.
+func threeJoinOns() *joinsJob {
+	j := twoJoinOns()
+	j.operators = append(j.operators,
+		journal.Operator{ID: 7, Kind: "exchange", Inputs: []int{0}},
+		journal.Operator{ID: 8, Kind: "exchange", Inputs: []int{6}},
+		journal.Operator{ID: 9, Kind: "join", Op: "JoinOn", Site: "a.go:9", Inputs: []int{7, 8}})
+	j.job.Joins[1].Rows = 2e6
+	last := report.Join{Node: 9, Operator: "JoinOn", Rows: 3e5, Inputs: []report.JoinInput{{Name: "left: codes", Rows: 7}, {Rows: 2e6}}}
+	j.job.Joins = append(j.job.Joins, last)
+	return j
 }
 
 func cycleOfThree() *joinsJob {
@@ -63,8 +76,10 @@ func (j *joinsJob) advice(t *testing.T) []report.Advice {
 
 func TestJoinAdvice(t *testing.T) {
 	for want, job := range map[string]*joinsJob{
-		"JoinOn (a.go:3) makes 5.0 M rows, but JoinOn (a.go:6) throws most of them away, and makes only 2.0 k. " +
-			"Join the selective input of the later join first, or join all these inputs in one JoinAll, which chooses the order.": twoJoinOns(),
+		"JoinOn (a.go:3) makes 5.0 M rows, but later joins throw most of them away: JoinOn (a.go:6) takes 5.0 M, and makes only 2.0 k. " +
+			"Join its input tags earlier, or join all these inputs in one JoinAll, which chooses the order.": twoJoinOns(),
+		"JoinOn (a.go:3) makes 5.0 M rows, but later joins throw most of them away: JoinOn (a.go:9) takes 2.0 M, and makes only 300 k. " +
+			"Join its input codes earlier, or join all these inputs in one JoinAll, which chooses the order.": threeJoinOns(),
 		"JoinAll (a.go:6) makes 5.0 M rows when it joins Supplier, but only 2.0 k when it then joins Sale. " +
 			"If Sale refers to single rows of another input, join these two in a JoinOn first, and give the result to JoinAll.": cycleOfThree(),
 	} {
