@@ -80,11 +80,11 @@ func headline(ctx context.Context, c Config) ([]report.Row, error) {
 func headlineSuites(ctx context.Context, c Config) ([]report.Row, error) {
 	c.Rounds = min(c.Rounds, 3)
 	return inTurn(ctx, c, etlAgainstPeers, tpchWorkload.againstPeers, clickBenchWorkload.againstPeers,
-		tpcdsWorkload.againstPeers, analysesWorkload.againstPeers, storeTPCH)
+		tpcdsWorkload.againstPeers, analysesWorkload.againstPeers, skewedJoins.againstPeers, storeTPCH)
 }
 
 var benchmarks = map[string]benchmark{
-	"headline":         {"the rows of the README: ETL jobs, four suites of queries, TPC-H from a store, a word count, a sort and a join; slow", headline},
+	"headline":         {"the rows of the README: ETL jobs, five suites of queries, TPC-H from a store, a word count, a sort and a join; slow", headline},
 	"wordcount":        {"word count of Zipf text", wordCount},
 	"terasort":         {"2 GB of lines sorted by 10-byte keys in little memory, against GNU sort, which compares whole lines", teraSort},
 	"sort":             {"1 GB sorted by whole lines in plenty of memory, against GNU sort, DuckDB, Polars and DataFusion", sortInMemory},

@@ -43,8 +43,14 @@ func (vb *variantBuilder) addChainLookup(join *plan.Node, left, right *inputRead
 		vb.addLookupUpTo(join, small, min(max(left.size.kept/2, usual), wideLookups*usual))
 	}
 	if needsFilter {
-		vb.filter(join, small)
+		vb.filterUpTo(join, small, vb.sourceBytes(join.Inputs[1-small]))
 	}
+}
+
+// sourceBytes returns the size up to which the keys of an exchange filter one of a MultiJoin. It should have clearly fewer rows than that
+// one, whose rows take about four times the bytes of their compressed files.
+func (vb *variantBuilder) sourceBytes(filtered int) int64 {
+	return min(max(plan.MulCapped(vb.upstream[filtered], 2), vb.rules.Lookup.Bytes), vb.rules.Filter.Bytes)
 }
 
 // addTransfers filters an input by its sources, and returns those that it could use.
@@ -79,8 +85,6 @@ func (vb *variantBuilder) transfer(from, to int) (complete bool) {
 		return false
 	}
 	upstream := vb.ancestors(sources)
-	// The source should be clearly smaller than the target. Rows take about four times the bytes of their compressed files.
-	limit := min(max(plan.MulCapped(vb.upstream[to], 2), vb.rules.Lookup.Bytes), vb.rules.Filter.Bytes)
 	complete = true
 	for _, p := range vb.writers(to) {
 		if upstream[p] || len(p.stage.Transfers) == plan.MaxTransfers {
@@ -88,7 +92,7 @@ func (vb *variantBuilder) transfer(from, to int) (complete bool) {
 			continue
 		}
 		p.stage.Transfers = append(slices.Clip(p.stage.Transfers), plan.Transfer{From: from, To: to})
-		p.stage.TransferBytes = max(p.stage.TransferBytes, limit)
+		p.stage.TransferBytes = max(p.stage.TransferBytes, vb.sourceBytes(to))
 		p.stage.Sides, p.reads = union(p.stage.Sides, []int{from}), union(p.reads, []int{from})
 		p.parents = append(p.parents, sources...)
 		vb.fused += len(sources)

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"slices"
 
 	"fletch/internal/plan"
@@ -8,7 +9,10 @@ import (
 
 // filter gives a KeyFilter to the stages that write only the large input of a join, and reports whether there are any. Small is the other
 // input, 0 or 1. Waiting for it creates no cycle: only the join reads the large input, and the join waits for the small one anyway.
-func (vb *variantBuilder) filter(join *plan.Node, small int) (added bool) {
+func (vb *variantBuilder) filter(join *plan.Node, small int) (added bool) { return vb.filterUpTo(join, small, 0) }
+
+// filterUpTo is filter with a KeyFilter.MaxBytes, unless that is zero.
+func (vb *variantBuilder) filterUpTo(join *plan.Node, small int, bytes int64) (added bool) {
 	if !slices.Contains(join.Filtered, 1-small) {
 		return false
 	}
@@ -20,7 +24,7 @@ func (vb *variantBuilder) filter(join *plan.Node, small int) (added bool) {
 	}
 	for _, p := range before {
 		if p.alone() {
-			p.stage.Filter = &plan.KeyFilter{Exchange: side, MaxBytes: vb.filterBytes(join, large, p)}
+			p.stage.Filter = &plan.KeyFilter{Exchange: side, MaxBytes: cmp.Or(bytes, vb.filterBytes(join, large, p))}
 			p.stage.Sides, p.parents = union(p.stage.Sides, []int{side}), append(p.parents, smallWriters...)
 			vb.fused += len(smallWriters)
 			added = true
