@@ -41,7 +41,8 @@ func newFrameWriter(to io.Writer) (*frameWriter, error) {
 }
 
 func (w *frameWriter) write(r *api.SnapshotRecord) error {
-	frame, err := proto.MarshalOptions{}.MarshalAppend(append(w.buf[:0], make([]byte, frameHeader)...), r)
+	// Masters with the same state write the same bytes, which takes an order for the counters in maps.
+	frame, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend(append(w.buf[:0], make([]byte, frameHeader)...), r)
 	if err != nil {
 		return fmt.Errorf("encode a record: %w", err)
 	}
