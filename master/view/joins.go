@@ -28,8 +28,8 @@ func describeJoins(declared *plan.Graph, stages []plan.Stage, counters map[strin
 		switch {
 		case n.MultiJoin != nil:
 			chain = plan.NewChain(n.ID, n.MultiJoin.Len())
-		case n.Kind == plan.Join && !chain.Has(n.ID) && slices.Equal(n.Inputs, []int{n.ID - 2, n.ID - 1}): // as programs declare it
-			chain = plan.NewChain(n.ID, 2)
+		case n.Kind == plan.Join && !chain.Has(n.ID):
+			chain = plan.Chain{First: n.ID, Last: n.ID}
 		default:
 			continue
 		}
@@ -57,8 +57,9 @@ func newJoinCounts(g *plan.Graph, counts map[joinrows.ID]int64) *joinCounts {
 }
 
 func (c *joinCounts) hasAny(chain plan.Chain) bool {
+	isCounted := func(node int) bool { return len(c.byNode[node]) > 0 }
 	for id := chain.First; id <= chain.Last; id++ {
-		if len(c.byNode[id]) > 0 {
+		if n := &c.graph.Nodes[id]; n.Kind == plan.Join && (isCounted(id) || slices.ContainsFunc(n.Inputs, isCounted)) {
 			return true
 		}
 	}
@@ -112,7 +113,7 @@ func (c *joinCounts) filters(exchange int, names map[int]string, afterJoin bool)
 // exchangeNames names all exchanges of a chain, including those between its joins.
 func (c *joinCounts) exchangeNames(chain plan.Chain, multiWay bool) map[int]string {
 	if !multiWay {
-		left, right := chain.First, chain.First+1
+		left, right := c.graph.Nodes[chain.Last].Inputs[0], c.graph.Nodes[chain.Last].Inputs[1]
 		return map[int]string{left: "left: " + origin(c.graph, left), right: "right: " + origin(c.graph, right)}
 	}
 	names := map[int]string{}

@@ -81,7 +81,7 @@ func TestFollowingAdviceOnJoinOns(t *testing.T) {
 		return engine.Equal(&p.Customer.ID, &s.Customer).And(engine.Equal(&p.Supplier.ID, &s.Supplier))
 	}
 	wantAdvice(t, engine.JoinOn(pairs, in.sales, sold, func(_ pair, s sale) sale { return s }),
-		`^JoinOn \(.*_test.go:\d+\) makes 2.0 M rows, but JoinOn \(.*_test.go:\d+\) .* only 1.0 k\.`)
+		`^JoinOn \(.*_test.go:\d+\) makes 2.0 M rows, but .*: JoinOn \(.*_test.go:\d+\) .* only 1.0 k\. Join its input FromSlice `)
 
 	in = newTables()
 	wantAdvice(t, engine.JoinOn(in.withCustomers(), in.suppliers, suppliedAtHome, func(s boughtBy, _ party) boughtBy { return s }), "")
