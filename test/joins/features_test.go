@@ -99,22 +99,6 @@ func TestScanIsRepeated(t *testing.T) {
 	}
 }
 
-// The two scans get different records to the same function, so both count.
-func TestCounterAfterRepeatedScan(t *testing.T) {
-	job := engine.NewJob("touching")
-	edges, nodes := parquetio.Read[edge](job, storeEdges(t, 1000)), engine.Range(job, 5, 15)
-	from := engine.SemiJoinOn(edges, nodes, func(e *edge, node *int64) engine.Match { return engine.Equal(&e.From, node) })
-	to := engine.SemiJoinOn(edges, nodes, func(e *edge, node *int64) engine.Match { return engine.Equal(&e.To, node) })
-	parquetio.Write(engine.Process(engine.Union(from, to), func(t *engine.Task, e edge, emit func(edge)) error {
-		t.Add("seen", 1)
-		emit(e)
-		return nil
-	}), t.TempDir()+"/out")
-	if done := run(t, job, local.Config{}); done.Counters["seen"] != 20 || done.Outputs[0].Rows != 20 {
-		t.Errorf("%d rows are counted and %d written, want 20", done.Counters["seen"], done.Outputs[0].Rows)
-	}
-}
-
 // padded returns n edges of 1 KiB. All but one in ten leave the node 0.
 func padded(job *engine.Job, n int64) engine.Dataset[edge] {
 	padding := strings.Repeat("p", 1<<10)

@@ -54,10 +54,12 @@ type variantBuilder struct {
 	sizes           []estimate // by node; nil if no join has Node.Filtered
 	heads           []int      // by node: see plan.LoopHeads
 	noLookupToSinks bool       // a join whose result a sink takes gets no lookup variant
+	noDetaching     bool       // see passesMayMeet
 }
 
 func (r *Rules) newVariantBuilder(g *plan.Graph, stages []plan.Stage, sc *scaler) *variantBuilder {
 	vb := &variantBuilder{rules: r, graph: g, scaler: sc, upstream: sc.upstream, heads: plan.LoopHeads(g)}
+	vb.noDetaching = passesMayMeet(g, stages)
 	for i := range stages {
 		vb.stages = append(vb.stages, &linkedStage{stage: stages[i], reads: stages[i].Reads(g)})
 		vb.fused += len(stages[i].Nodes)
