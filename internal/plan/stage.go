@@ -122,25 +122,6 @@ func SortedSet[T cmp.Ordered](lists ...[]T) []T {
 	return slices.Compact(all)
 }
 
-// CountedElsewhere returns the nodes of a stage whose records another stage of the same root counts: an earlier pass or, for a sampling
-// stage, the one that reads everything.
-func CountedElsewhere(stages []Stage, s *Stage) []int {
-	if s.Sampled {
-		return s.Nodes
-	}
-	var again []int
-	for i := range stages {
-		if o := &stages[i]; o.Root == s.Root && o.Pass < s.Pass && !o.Sampled {
-			for _, n := range s.Nodes {
-				if slices.Contains(o.Nodes, n) {
-					again = append(again, n)
-				}
-			}
-		}
-	}
-	return again
-}
-
 // KeyFilter lets a stage that writes the large input of a join drop the records that can't have a match, so that these are not shuffled.
 //
 // Filtering changes the measured size of the large input, and so the tasks of the join. The decision must therefore be the same in every

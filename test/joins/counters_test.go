@@ -20,13 +20,20 @@ func after(in, side edges) edges {
 	})
 }
 
-// touching unites the edges that leave some nodes with those that enter them, and counts them. Each bit of waits makes one of three
-// datasets wait for one of the two halves.
+// counted adds the records to a counter.
+func counted(in edges, counter string) edges {
+	return engine.Process(in, func(t *engine.Task, e edge, emit func(edge)) error {
+		t.Add(counter, 1)
+		emit(e)
+		return nil
+	})
+}
+
+// touching unites the edges that leave some nodes with those that enter them, and counts them. Each bit of waits makes a dataset wait for
+// one of the two halves.
 func touching(all edges, nodes engine.Dataset[int64], waits int) edges {
-	from := engine.SemiJoinOn(all, nodes, func(e *edge, node *int64) engine.Match { return engine.Equal(&e.From, node) })
-	to := engine.SemiJoinOn(all, nodes, func(e *edge, node *int64) engine.Match { return engine.Equal(&e.To, node) })
-	delay := func(in edges) edges {
-		for _, side := range []edges{from, to} {
+	delay := func(in edges, sides ...edges) edges {
+		for _, side := range sides {
 			if waits&1 != 0 {
 				in = after(in, side)
 			}
@@ -34,33 +41,43 @@ func touching(all edges, nodes engine.Dataset[int64], waits int) edges {
 		}
 		return in
 	}
-	return engine.Process(delay(engine.Union(delay(from), delay(to))), func(t *engine.Task, e edge, emit func(edge)) error {
-		t.Add("seen", 1)
-		emit(e)
-		return nil
-	})
+	from := engine.SemiJoinOn(all, nodes, func(e *edge, node *int64) engine.Match { return engine.Equal(&e.From, node) })
+	to := engine.SemiJoinOn(delay(all, from), nodes, func(e *edge, node *int64) engine.Match { return engine.Equal(&e.To, node) })
+	both := engine.Union(delay(counted(from, "from"), from, to), delay(to, from, to))
+	return counted(delay(both, from, to), "both")
 }
 
-// If the planner reads a scan or a loop's state once for each join, two stages of one root bring different records to one function.
-// Both must count, whichever passes they belong to.
+// Through lookup joins, two stages of one root can bring different records to one function. Both must count, whichever passes they belong
+// to. The records that both have must count once.
 func TestCountersOfRepeatedReads(t *testing.T) {
 	dir := storeEdges(t, 1000)
-	for _, inLoop := range []bool{false, true} {
-		for waits := range 1 << 6 {
-			t.Run(fmt.Sprintf("loop=%t,waits=%06b", inLoop, waits), func(t *testing.T) {
+	cases := []struct {
+		name  string
+		build func(all edges, nodes engine.Dataset[int64], waits int) edges
+		read  int64
+	}{
+		{"scan", touching, 0},
+		{"function", func(all edges, nodes engine.Dataset[int64], waits int) edges {
+			return touching(counted(all, "read"), nodes, waits)
+		}, 1000},
+		{"loop", func(all edges, nodes engine.Dataset[int64], waits int) edges {
+			result, _ := engine.Iterate(all, 1, func(state edges) (edges, engine.Dataset[bool]) {
+				next := touching(state, nodes, waits)
+				return next, engine.Map(next, func(edge) bool { return true })
+			})
+			return result
+		}, 0},
+	}
+	for _, c := range cases {
+		for waits := range 1 << 7 {
+			t.Run(fmt.Sprintf("%s,waits=%07b", c.name, waits), func(t *testing.T) {
+				t.Parallel()
 				job := engine.NewJob("touching")
-				result, nodes := parquetio.Read[edge](job, dir), engine.Range(job, 5, 15)
-				if inLoop {
-					result, _ = engine.Iterate(result, 1, func(state edges) (edges, engine.Dataset[bool]) {
-						next := touching(state, nodes, waits)
-						return next, engine.Map(next, func(edge) bool { return true })
-					})
-				} else {
-					result = touching(result, nodes, waits)
-				}
-				parquetio.Write(result, t.TempDir()+"/out")
-				if done := run(t, job, local.Config{}); done.Counters["seen"] != 20 || done.Outputs[0].Rows != 20 {
-					t.Errorf("%d rows are counted and %d written, want 20", done.Counters["seen"], done.Outputs[0].Rows)
+				parquetio.Write(c.build(parquetio.Read[edge](job, dir), engine.Range(job, 5, 15), waits), t.TempDir()+"/out")
+				done := run(t, job, local.Config{})
+				got := [...]int64{done.Counters["read"], done.Counters["from"], done.Counters["both"], done.Outputs[0].Rows}
+				if want := [...]int64{c.read, 10, 20, 20}; got != want {
+					t.Errorf("the counters read, from and both, and the rows written, are %v, want %v", got, want)
 				}
 			})
 		}

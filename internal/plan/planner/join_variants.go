@@ -37,13 +37,13 @@ func (vb *variantBuilder) addChainLookup(join *plan.Node, left, right *inputRead
 	small := 1
 	if right.late {
 		small = 0
-		vb.addLookup(join, small)
+		vb.addLookup(join, small, usualLimit)
 	} else {
 		usual := vb.rules.Lookup.Bytes
-		vb.addLookupUpTo(join, small, min(max(left.size.kept/2, usual), wideLookups*usual))
+		vb.addLookup(join, small, min(max(left.size.kept/2, usual), wideLookups*usual))
 	}
 	if needsFilter {
-		vb.filterUpTo(join, small, vb.sourceBytes(join.Inputs[1-small]))
+		vb.filter(join, small, vb.sourceBytes(join.Inputs[1-small]))
 	}
 }
 

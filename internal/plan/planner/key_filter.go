@@ -8,13 +8,9 @@ import (
 )
 
 // filter gives a KeyFilter to the stages that write only the large input of a join, and reports whether there are any. Small is the other
-// input, 0 or 1. Waiting for it creates no cycle: only the join reads the large input, and the join waits for the small one anyway.
-func (vb *variantBuilder) filter(join *plan.Node, small int) (added bool) {
-	return vb.filterUpTo(join, small, 0)
-}
-
-// filterUpTo is filter with a KeyFilter.MaxBytes, unless that is zero.
-func (vb *variantBuilder) filterUpTo(join *plan.Node, small int, bytes int64) (added bool) {
+// input, 0 or 1, and bytes is KeyFilter.MaxBytes. Waiting for the small input creates no cycle: only the join reads the large one, and the
+// join waits for both anyway.
+func (vb *variantBuilder) filter(join *plan.Node, small int, bytes int64) (added bool) {
 	if !slices.Contains(join.Filtered, 1-small) {
 		return false
 	}

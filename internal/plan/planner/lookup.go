@@ -17,6 +17,9 @@ import (
 // one for each task that reads the large input. So the choice must be the same in every run. It depends on the rows of the small input, and
 // in a join that is divided as in version 1.8 also on the number of blocks that it consists of: see sameBlocks.
 
+// usualLimit stands for the size up to which the rules let an input be looked up, or filter another one.
+const usualLimit = 0
+
 // addVariants adds the lookup variant and key filters to the joins that can have them. It goes in the order of the nodes, so the result of one join
 // can be looked up by the next.
 func (r *Rules) addVariants(g *plan.Graph, stages []plan.Stage, sc *scaler) []plan.Stage {
@@ -54,12 +57,10 @@ type variantBuilder struct {
 	sizes           []estimate // by node; nil if no join has Node.Filtered
 	heads           []int      // by node: see plan.LoopHeads
 	noLookupToSinks bool       // a join whose result a sink takes gets no lookup variant
-	noDetaching     bool       // see passesMayMeet
 }
 
 func (r *Rules) newVariantBuilder(g *plan.Graph, stages []plan.Stage, sc *scaler) *variantBuilder {
 	vb := &variantBuilder{rules: r, graph: g, scaler: sc, upstream: sc.upstream, heads: plan.LoopHeads(g)}
-	vb.noDetaching = passesMayMeet(g, stages)
 	for i := range stages {
 		vb.stages = append(vb.stages, &linkedStage{stage: stages[i], reads: stages[i].Reads(g)})
 		vb.fused += len(stages[i].Nodes)
@@ -90,8 +91,8 @@ func (vb *variantBuilder) addLookups() {
 		}
 		if !vb.reverse(n, small) {
 			vb.repeatForJoin(n, small)
-			vb.addLookup(n, small)
-			vb.filter(n, small)
+			vb.addLookup(n, small, usualLimit)
+			vb.filter(n, small, usualLimit)
 		}
 	}
 }
@@ -113,21 +114,17 @@ func (vb *variantBuilder) reverse(join *plan.Node, usual int) bool {
 	if size >= other {
 		return false
 	}
-	if vb.repeatForJoin(join, small); vb.addLookup(join, small) {
-		vb.filter(join, small)
+	if vb.repeatForJoin(join, small); vb.addLookup(join, small, usualLimit) {
+		vb.filter(join, small, usualLimit)
 		return true
 	}
 	// A filter alone saves less than the lookup that it may displace, so it needs a clear difference.
-	return size < other/2 && vb.filter(join, small)
+	return size < other/2 && vb.filter(join, small, usualLimit)
 }
 
-// addLookup adds the variant of a join that looks up an input, 0 or 1. It returns false if the join or the stages around it rule that out.
-func (vb *variantBuilder) addLookup(join *plan.Node, input int) bool {
-	return vb.addLookupUpTo(join, input, 0)
-}
-
-// addLookupUpTo is addLookup with plan.Condition.Bytes.
-func (vb *variantBuilder) addLookupUpTo(join *plan.Node, input int, bytes int64) bool {
+// addLookup adds the variant of a join that looks up an input, 0 or 1, if that has at most so many bytes. It returns false if the join or
+// the stages around it rule that out.
+func (vb *variantBuilder) addLookup(join *plan.Node, input int, bytes int64) bool {
 	if !slices.Contains(join.Lookup, input) {
 		return false
 	}

@@ -53,8 +53,8 @@ func (vb *variantBuilder) addLoopLookup(join *plan.Node) bool {
 				vb.detach(p, large)
 			}
 		}
-		if vb.addLookup(join, small) {
-			vb.filter(join, small)
+		if vb.addLookup(join, small, usualLimit) {
+			vb.filter(join, small, usualLimit)
 			return true
 		}
 	}

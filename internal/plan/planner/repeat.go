@@ -49,7 +49,7 @@ func (vb *variantBuilder) detach(p *linkedStage, output int) {
 	others := slices.DeleteFunc(slices.Clone(p.stage.Outputs), func(out int) bool { return out == output })
 	own, rest := p.stage.Without(vb.graph, others), p.stage.Without(vb.graph, []int{output})
 	sharesOnlyRoot := len(own.Nodes)+len(rest.Nodes) == len(p.stage.Nodes)+1
-	if len(others) == 0 || !sharesOnlyRoot || vb.noDetaching || len(vb.stages) >= vb.rules.MaxStages {
+	if len(others) == 0 || !sharesOnlyRoot || len(vb.stages) >= vb.rules.MaxStages {
 		return
 	}
 	detached := &linkedStage{stage: *own, reads: own.Reads(vb.graph), parents: slices.Clone(p.parents)}
@@ -68,14 +68,6 @@ func (vb *variantBuilder) detach(p *linkedStage, output int) {
 		}
 	}
 	vb.stages = append(vb.stages, detached)
-}
-
-// passesMayMeet reports whether a job has a union and a later pass. Then no stage may be detached: lookups could take both halves to the
-// union in different passes, and plan.CountedElsewhere would take the records of the later one for those of the earlier one.
-func passesMayMeet(g *plan.Graph, stages []plan.Stage) bool {
-	isUnion := func(n plan.Node) bool { return n.Kind == plan.Narrow && len(n.Inputs) > 1 }
-	isLaterPass := func(s plan.Stage) bool { return s.Pass > 0 }
-	return slices.ContainsFunc(g.Nodes, isUnion) && slices.ContainsFunc(stages, isLaterPass)
 }
 
 // dropUnneededParents removes those among some parents that write nothing that the stage needs. Otherwise a lookup that makes such a
