@@ -21,29 +21,54 @@ func TestRandomJoins(t *testing.T) {
 	t.Parallel()
 	armed := size
 	armed.Masters, armed.Failpoints = 1, true
-	c, first := fletch.Cluster(t, armed), seed.Get(t)
-	for padded, graphs := range map[bool]uint64{false: 12, true: 2} {
-		dir, want := t.TempDir(), map[uint64][]string{}
-		for s := first; s < first+graphs; s++ {
-			want[s] = storeGraph(t, s, padded, fmt.Sprint(dir, "/in/", s))
-		}
-		killed := c.Arm(t, failpoint.WorkerCommitted, failpoint.Order{Action: failpoint.Kill, Passage: int(2 * graphs)})
-		id := c.Detach(t, plugin(t, "joins"), fmt.Sprint("--seed=", first), fmt.Sprint("--graphs=", graphs), fmt.Sprint("--padded=", padded),
-			"--input", dir+"/in", "--output", dir+"/out")
+	c := fletch.Cluster(t, armed)
+	for padded, count := range map[bool]uint64{false: 12, true: 2} {
+		graphs := storeGraphs(t, count, padded)
+		killed := c.Arm(t, failpoint.WorkerCommitted, failpoint.Order{Action: failpoint.Kill, Passage: int(2 * count)})
+		id := graphs.submit(t, c)
 		killed()
 		harness.Must(t, c.Up())
-		c.Run(t, 0, "job", "wait", "--quiet", id)
-		for s, lines := range want {
-			var got []string
-			for _, part := range harness.Parts(t, fmt.Sprint(dir, "/out/", s)) {
-				got = slices.AppendSeq(got, strings.Lines(string(part)))
-			}
-			if slices.Sort(got); !slices.Equal(got, lines) {
-				t.Errorf("seed %d, padded: %t: %d results, want %d", s, padded, len(got), len(lines))
-			}
-		}
+		graphs.check(t, c, id)
 		if plan := c.Run(t, 0, "job", "explain", id).Stdout; !padded && !strings.Contains(plan, " rows dropped)") {
 			t.Errorf("the plan does not say what its filters have dropped:\n%.2000s", plan)
+		}
+	}
+}
+
+// joinGraphs are the inputs of a job that joins random graphs with consecutive seeds.
+type joinGraphs struct {
+	dir    string
+	first  uint64
+	padded bool
+	want   map[uint64][]string // by seed
+}
+
+func storeGraphs(t *testing.T, count uint64, padded bool) joinGraphs {
+	t.Helper()
+	g := joinGraphs{dir: t.TempDir(), first: seed.Get(t), padded: padded, want: map[uint64][]string{}}
+	for s := g.first; s < g.first+count; s++ {
+		g.want[s] = storeGraph(t, s, padded, fmt.Sprint(g.dir, "/in/", s))
+	}
+	return g
+}
+
+func (g joinGraphs) submit(t *testing.T, c *harness.Cluster) (id string) {
+	t.Helper()
+	return c.Detach(t, plugin(t, "joins"), fmt.Sprint("--seed=", g.first), fmt.Sprint("--graphs=", len(g.want)),
+		fmt.Sprint("--padded=", g.padded), "--input", g.dir+"/in", "--output", g.dir+"/out")
+}
+
+// check waits for the job, and compares its outputs with the nested loops.
+func (g joinGraphs) check(t *testing.T, c *harness.Cluster, id string) {
+	t.Helper()
+	c.Run(t, 0, "job", "wait", "--quiet", id)
+	for s, lines := range g.want {
+		var got []string
+		for _, part := range harness.Parts(t, fmt.Sprint(g.dir, "/out/", s)) {
+			got = slices.AppendSeq(got, strings.Lines(string(part)))
+		}
+		if slices.Sort(got); !slices.Equal(got, lines) {
+			t.Errorf("seed %d, padded: %t: %d results, want %d", s, g.padded, len(got), len(lines))
 		}
 	}
 }

@@ -48,3 +48,17 @@ func takeTurns(t *testing.T, c *harness.Cluster, one, other string) {
 	submit(other, "thursday", "a b c d")
 	submit(other, "friday", "a b c d e")
 }
+
+// TestJoinsWithLastRelease runs joins of several inputs while the cluster, the client or both are those of the last release. That knows
+// nothing of the joins' order or their transfers, so they must be right as declared.
+func TestJoinsWithLastRelease(t *testing.T) {
+	t.Parallel()
+	released, _ := fletch.Released(t, lastRelease)
+	old := released.Cluster(t, harness.Size{Masters: 1, Workers: 2, Memory: "512MiB"})
+	for name, c := range map[string]*harness.Cluster{"cluster": old.By(fletch), "client": sharedCluster(t).By(released), "both": old} {
+		t.Run(name, func(t *testing.T) {
+			graphs := storeGraphs(t, 12, false)
+			graphs.check(t, c, graphs.submit(t, c))
+		})
+	}
+}
