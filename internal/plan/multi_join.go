@@ -1,9 +1,20 @@
 package plan
 
-import "math/bits"
+import (
+	"math/bits"
+	"slices"
+)
 
 // MaxJoinInputs is the most inputs of a MultiJoin.
 const MaxJoinInputs = 64
+
+// JoinsVersion is the version of plans from which programs run Stage.JoinTree, Transfers and PausesFilters.
+const JoinsVersion = 2
+
+// OrdersJoins reports whether a graph has a MultiJoin whose order the planner may choose.
+func OrdersJoins(g *Graph) bool {
+	return g.PlanVersion >= JoinsVersion && slices.ContainsFunc(g.Nodes, func(n Node) bool { return n.MultiJoin != nil })
+}
 
 // InputSet is a set of the inputs of a MultiJoin, with one bit for each.
 type InputSet uint64

@@ -107,6 +107,8 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 	switch c := m.GetCommand().(type) {
 	case *api.LogCommand_SubmitWithPlan:
 		return submit(c.SubmitWithPlan, at)
+	case *api.LogCommand_SubmitWithVersion4:
+		return submit(c.SubmitWithVersion4, at)
 	case *api.LogCommand_Submit_:
 		return legacySubmit(c.Submit, at, false)
 	case *api.LogCommand_SubmitWithProgram:

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/internal/plan"
 	"fletch/master/state"
 )
 
@@ -18,7 +19,16 @@ func submitMessage(c *state.Submit) *api.LogCommand {
 		return legacySubmitMessage(c, submit)
 	}
 	submit.Plan, submit.Environment, submit.Unlisted = api.JobPlanOf(c.Plan), environmentOf(&c.Environment), c.Unlisted
+	if needsVersion4(c.Code, c.Graph) {
+		return &api.LogCommand{Command: &api.LogCommand_SubmitWithVersion4{SubmitWithVersion4: submit}, AtUnixNanos: nanos(c.At)}
+	}
 	return &api.LogCommand{Command: &api.LogCommand_SubmitWithPlan{SubmitWithPlan: submit}, AtUnixNanos: nanos(c.At)}
+}
+
+// needsVersion4 reports whether a job's result depends on fields that a master of 1.9 would drop after a rollback. It would
+// run a repair as an ordinary run, and the stages of a join's order with the inputs of the declared one.
+func needsVersion4(code state.Code, g *plan.Graph) bool {
+	return code.Protocol >= api.RepairProtocol || plan.OrdersJoins(g)
 }
 
 func submit(m *api.LogCommand_Submit, at time.Time) (c state.Submit, err error) {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"fletch/api"
 	"fletch/fault"
 	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
@@ -50,11 +51,14 @@ func commands() []state.Command {
 		Reuse: plan.StageReuse{Unneeded: true, Omit: []int{12}, Stored: true, Upstream: []int{13}, Volatile: true},
 	}}}
 	logged.Plan.Loops = []plan.LoopSpec{{Loop: plan.Loop{Rounds: 1, Next: 3, Done: 4}, Head: 2, Name: "Iterate"}}
+	repair := logged
+	repair.Code.Protocol = api.RepairProtocol
 	sample := &plan.Sample{OneIn: 2, Bytes: 3, Ranges: []plan.SampleRange{{File: 1, Offset: 4, Length: 5}}}
 	division := plan.Division{Stage: 1, FiltersJoin: true, Skew: &plan.Skew{Partition: 1, Bytes: 2, MeanBytes: 3}, Shares: []plan.Share{{Hi: 2, Cuts: []int64{1}}, {Lo: 2, Hi: 3, Stripes: 4, Input: 1}, {Lo: 5, Hi: 1 << 40, Weight: 1.5, Sample: sample}}}
 	return []state.Command{
 		submit,
 		logged,
+		repair,
 		state.Plan{Job: "b", Divisions: []plan.Division{division}},
 		looking,
 		calling,
@@ -289,7 +293,7 @@ func TestFiltersHaveTheirOwnKinds(t *testing.T) {
 func TestLoggedPlansHaveOneKind(t *testing.T) {
 	for _, c := range commands() {
 		submit, ok := c.(state.Submit)
-		if !ok {
+		if !ok || needsVersion4(submit.Code, submit.Graph) {
 			continue
 		}
 		submit.Legacy = false
@@ -306,6 +310,42 @@ func TestLoggedPlansHaveOneKind(t *testing.T) {
 			if saved := o.Job.Save(); (jobRecord(&saved).GetJobWithPlan() == nil) != o.Job.Status.Ended() {
 				t.Errorf("the record of a job that is %s is %v", o.Job.Status, jobRecord(&saved))
 			}
+		}
+	}
+}
+
+// TestVersion4HasItsOwnKinds writes the jobs that a master of 1.9 would run with a wrong result. It must refuse them until they have ended.
+func TestVersion4HasItsOwnKinds(t *testing.T) {
+	withJoin := func(version uint32) func(*state.Submit) {
+		return func(c *state.Submit) {
+			c.Graph.PlanVersion, c.Graph.Nodes[1].MultiJoin = version, &plan.MultiJoin{Keys: []plan.InputSet{3}}
+		}
+	}
+	for name, c := range map[string]struct {
+		change  func(*state.Submit)
+		refused bool
+	}{
+		"an ordinary job":      {func(c *state.Submit) { c.Graph.PlanVersion = plan.Version }, false},
+		"a repair":             {func(c *state.Submit) { c.Code.Protocol = api.RepairProtocol }, true},
+		"an ordered join":      {withJoin(plan.JoinsVersion), true},
+		"a join left as it is": {withJoin(plan.JoinsVersion - 1), false},
+	} {
+		submit := submitOf("a", 1)
+		o, err := state.New().Apply(submit)
+		if err != nil {
+			t.Fatal(err)
+		}
+		saved := o.Job.Save()
+		c.change(&submit)
+		saved.Job.Graph, saved.Job.Code = submit.Graph, submit.Code
+		if m, err := commandOf(submit); err != nil || (m.GetSubmitWithVersion4() != nil) != c.refused {
+			t.Errorf("%s: the command is %v: %v", name, m, err)
+		}
+		if record := jobRecord(&saved); (record.GetJobWithVersion4() != nil) != c.refused {
+			t.Errorf("%s: the record is %v", name, record)
+		}
+		if saved.Job.Status = state.Cancelled; jobRecord(&saved).GetJobWithVersion4() != nil {
+			t.Errorf("%s: version 1.9 would refuse the ended job", name)
 		}
 	}
 }

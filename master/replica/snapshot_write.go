@@ -92,11 +92,14 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 	}
 	if !j.Legacy {
 		m.Plan = api.JobPlanOf(&plan.Plan{Loops: j.LoopSpecs(), Notes: j.Notes, RulesID: j.RulesID})
-		if !j.Status.Ended() {
-			return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithPlan{JobWithPlan: m}}
-		}
 	}
-	return legacyJobRecord(j, m)
+	switch {
+	case j.Legacy || j.Status.Ended():
+		return legacyJobRecord(j, m)
+	case needsVersion4(j.Code, j.Graph):
+		return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithVersion4{JobWithVersion4: m}}
+	}
+	return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithPlan{JobWithPlan: m}}
 }
 
 // splits writes the splits of a node. It writes at least one record, because a node without splits is not the same as

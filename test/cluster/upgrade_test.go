@@ -18,7 +18,8 @@ import (
 const (
 	release17   = "e85ef1ec"
 	release18   = "39442aeb"
-	lastRelease = "d64a6445" // 1.9
+	release19   = "d64a6445"
+	lastRelease = release19
 )
 
 var release = flag.String("release", lastRelease, "the commit of the release that tests mix with this tree")

@@ -49,13 +49,17 @@ func takeTurns(t *testing.T, c *harness.Cluster, one, other string) {
 	submit(other, "friday", "a b c d e")
 }
 
-// TestJoinsWithLastRelease runs joins of several inputs while the cluster, the client or both are those of the last release. That knows
-// nothing of the joins' order or their transfers, so they must be right as declared.
+// TestJoinsWithLastRelease runs joins of several inputs while parts of the cluster, or the client, are those of the last release. That knows
+// nothing of the joins' order or their transfers, so they must be right as declared, and its workers must pass them on.
 func TestJoinsWithLastRelease(t *testing.T) {
 	t.Parallel()
 	released, _ := fletch.Released(t, lastRelease)
-	old := released.Cluster(t, harness.Size{Masters: 1, Workers: 2, Memory: "512MiB"})
-	for name, c := range map[string]*harness.Cluster{"cluster": old.By(fletch), "client": sharedCluster(t).By(released), "both": old} {
+	small := harness.Size{Masters: 1, Workers: 2, Memory: "512MiB"}
+	old, mixed := released.Cluster(t, small), released.Cluster(t, small).By(fletch)
+	fletch.Kill(t, mixed.Masters[0].PID)
+	harness.Must(t, mixed.Up())
+	cases := map[string]*harness.Cluster{"cluster": old.By(fletch), "workers": mixed, "client": sharedCluster(t).By(released), "all": old}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			graphs := storeGraphs(t, 12, false)
 			graphs.check(t, c, graphs.submit(t, c))

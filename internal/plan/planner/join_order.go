@@ -16,9 +16,6 @@ import (
 //
 // The root streams through the joins as far as the other inputs turn out to be small (join_variants.go).
 
-// joinsVersion is the version of plans from which programs run Stage.JoinTree, Transfers and PausesFilters.
-const joinsVersion = 2
-
 // joinOrder is the plan of a MultiJoin.
 type joinOrder struct {
 	chain plan.Chain
@@ -36,8 +33,7 @@ type joinGraph struct {
 
 // orderJoins returns the graph with each MultiJoin in the order of its plan, and these plans.
 func (r *Rules) orderJoins(declared *plan.Graph, facts *plan.Facts) (*plan.Graph, []*joinOrder) {
-	hasMultiJoin := func(n plan.Node) bool { return n.MultiJoin != nil }
-	if r.Scale == (Scale{}) || declared.PlanVersion < joinsVersion || !slices.ContainsFunc(declared.Nodes, hasMultiJoin) {
+	if r.Scale == (Scale{}) || !plan.OrdersJoins(declared) {
 		return declared, nil
 	}
 	g, heads, sizes := new(*declared), plan.LoopHeads(declared), make([]estimate, len(declared.Nodes))

@@ -38,7 +38,7 @@ func (sc *scaler) mayRepeat(node int) bool {
 	if n.Role != plan.RolePlainScan || n.Kind != plan.Source || n.ReadsStdin() || sc.Quarantines {
 		return false
 	}
-	if sc.Graph.PlanVersion < joinsVersion || !sc.refines(node) || sc.beforeCheckpoint[node] {
+	if sc.Graph.PlanVersion < plan.JoinsVersion || !sc.refines(node) || sc.beforeCheckpoint[node] {
 		return false
 	}
 	return all(sc.Facts.Splits[node], func(s plan.Split) bool { return all(s.Files, plan.FileRange.HasVersion) })
