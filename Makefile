@@ -269,7 +269,7 @@ soak: ## Run the randomized tests for several hours, with a new seed: RUN=kills,
 	$(if $(filter jobs,$(RUNS)),go test ./test/joins -count=1 -timeout=0 -v -run='^TestRandom' -graphs=1000)
 	$(if $(filter upgrade,$(RUNS)),for release in 39442aeb e85ef1ec; do \
 		go test -tags=integration ./test/cluster -count=1 -timeout=0 -v -run='^Test(Upgrade|Rollback|EnvironmentAndLastRelease)$$' -release=$$release; done)
-	$(if $(filter upgrade,$(RUNS)),go test -tags=integration$(COMMA)soak ./test/cluster -count=1 -timeout=0 -v -run='^Test(PluginsTakeTurns|JoinsWithLastRelease)$$')
+	$(if $(filter upgrade,$(RUNS)),go test -tags=integration$(COMMA)soak ./test/cluster -count=1 -timeout=0 -v -run='^Test(PluginsTakeTurns|JoinsWithLastRelease|RollbackOfPlans)$$')
 	$(if $(filter tables,$(RUNS)),test/install-tools.sh spark && go test -tags=spark ./test/tables -count=1 -vet=off -timeout=0 -v -run='^TestHistories$$' -scale=$(SCALE))
 	$(if $(filter table-writes,$(RUNS)),test/install-tools.sh spark && go test -tags=spark ./test/tables -count=1 -vet=off -timeout=0 -v -run='^TestWrites' -scale=$(SCALE))
 	$(if $(filter real-stores,$(RUNS)),test/install-tools.sh stores && go test -tags=stores ./test/stores -count=1 -vet=off -timeout=0 -v)

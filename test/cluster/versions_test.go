@@ -5,6 +5,8 @@ package cluster
 import (
 	"os"
 	"path/filepath"
+	"slices"
+	"syscall"
 	"testing"
 
 	"fletch/test/harness"
@@ -64,5 +66,30 @@ func TestJoinsWithLastRelease(t *testing.T) {
 			graphs := storeGraphs(t, 12, false)
 			graphs.check(t, c, graphs.submit(t, c))
 		})
+	}
+}
+
+// TestRollbackOfPlans follows the steps of the upgrade notes. Jobs of this version wait in a join, a loop and a sort, while one process
+// after the other returns to the last release, which drops what it does not know of their plans.
+func TestRollbackOfPlans(t *testing.T) {
+	t.Parallel()
+	released, _ := fletch.Released(t, lastRelease)
+	c := fletch.Cluster(t, harness.Size{Masters: 3, Workers: 1, Memory: "2GiB", Slots: 32})
+	var jobs []*plannedJob
+	for _, gate := range slices.Backward(gates) {
+		j := startPlanned(t, c, plugin(t, "planned"))
+		j.reach(t, gate)
+		jobs = append(jobs, j)
+	}
+	c = c.By(released)
+	for _, m := range slices.Clone(c.Masters) {
+		harness.Must(t, syscall.Kill(m.PID, syscall.SIGTERM))
+		fletch.Gone(t, m.PID)
+		harness.Must(t, c.Up())
+	}
+	fletch.Kill(t, c.Workers[0].PID)
+	harness.Must(t, c.Up())
+	for _, j := range jobs {
+		j.finish(t, c)
 	}
 }
