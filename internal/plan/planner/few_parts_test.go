@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"slices"
 	"testing"
 
 	"fletch/internal/plan"
@@ -27,6 +28,29 @@ func TestFewPartsWithEmptyPartitions(t *testing.T) {
 		}
 		if tasks := coalescedShares(last, p.Stages, bytes, &facts); len(tasks) != min(filled, 16) {
 			t.Errorf("%d partitions with records make %d parts", filled, len(tasks))
+		}
+	}
+}
+
+// A leader of 1.9 may divide a later pass, and drops what it does not know of the rule. Quarantined records are found by their task, so
+// that must not change the tasks.
+func TestPassesNeedNoNewRule(t *testing.T) {
+	const twoPasses = "a = read in | shuffle hash\nb = a | shuffle combine\na | Map with b | write out"
+	for _, quarantines := range []bool{false, true} {
+		j := jobOf(t, twoPasses, plan.Version)
+		j.Quarantines = quarantines
+		p, err := scaled.Plan(j)
+		if err != nil {
+			t.Fatal(err)
+		}
+		passes := slices.DeleteFunc(p.Stages, func(s plan.Spec) bool { return s.Root != 1 })
+		if len(passes) != 2 {
+			t.Fatalf("the shuffle is read in %d passes", len(passes))
+		}
+		for _, s := range passes {
+			if s.Rule.Exact == quarantines || (s.Rule.FewRuns == 0) != quarantines {
+				t.Errorf("quarantine: %t: pass %d has the rule %+v", quarantines, s.Pass, s.Rule)
+			}
 		}
 	}
 }

@@ -135,6 +135,9 @@ func (sc *scaler) divide(stages []plan.Stage) {
 		case plan.GroupedPartitions:
 			rule, s.Grain = sc.coalesce(base, stages, s, w, sc.partGrain(sharing, w))
 		}
+		if again[s.Root] && (sc.Quarantines || sc.Graph.HasCalls()) { // a leader of 1.9, which drops these, may divide the later pass
+			rule.Exact, rule.FewRuns = false, 0
+		}
 		if s.Grain = cmp.Or(s.Grain, "whole"); rule.Kind != 0 {
 			sc.taskRules[i] = rule
 		}
