@@ -85,6 +85,35 @@ func TestAsideHoldsOneShare(t *testing.T) {
 	})
 }
 
+// A seated share that is alone may hold the whole pool, including the part for those that step aside.
+func TestAsideTakesOnlyFreeMemory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := NewPool(64*mebi, 2, 2)
+		co := startScheduler(t, coro.Config{Runners: 1}).Spawn(coro.Spec{}, func(co *coro.Coroutine) error {
+			aside, err := p.Join(co)
+			if err != nil {
+				return err
+			}
+			defer aside.Close()
+			seated, err := p.Join(co)
+			if err != nil {
+				return err
+			}
+			defer seated.Close()
+			if !aside.StepAside() || !seated.Take(62*mebi) {
+				return errors.New("the seated share does not have the pool to itself")
+			}
+			if aside.Take(3*mebi) || !aside.Take(2*mebi) {
+				t.Errorf("with 2 MiB free, the other share has taken %d bytes", aside.Used())
+			}
+			return nil
+		})
+		if <-co.Done(); co.Err() != nil {
+			t.Error(co.Err())
+		}
+	})
+}
+
 // TestReturningShareIsSeated queues many attempts that never step aside. Only some of them may overtake a share that returns.
 func TestReturningShareIsSeated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -47,7 +47,7 @@ func (s *Share) takeLocked(n int64) bool {
 	p := s.pool
 	// Compare differences: a sum could wrap around if a damaged length asks for the bytes.
 	lent := s.loan > 0 && n <= s.loan-s.used
-	if s.closed || !lent && (n > s.mostNowLocked()-s.used || s.among == 0 && !s.aside && n > p.freeLocked()+max(s.loan-s.used, 0)) {
+	if s.closed || !lent && (n > s.mostNowLocked()-s.used || s.among == 0 && n > p.freeLocked()+max(s.loan-s.used, 0)) {
 		return false
 	}
 	s.addLocked(n)
