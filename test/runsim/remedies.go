@@ -47,6 +47,7 @@ var fixes = []remedy{
 	{"skip-load", phrase(`let those read the rest`), []string{"full-load"}, (*stop).giveUp},
 	{"move-away", phrase(`(\S+) is not part of an output: move it away`), []string{"meddle"}, (*stop).removeNote},
 	{"add-option", phrase(`output (\S+) exists.* give this one the option too`), []string{"switch"}, (*stop).addOption},
+	{"remove-output", phrase(`(\S+) exists, and was no output of run .* or remove it`), changedOutputs, (*stop).removeOutput},
 	{"unreserve", phrase(`give it up with fletch runs abandon`), nil, (*stop).clearLeftovers},
 }
 
@@ -230,6 +231,15 @@ func (s *stop) addOption() func() {
 	for _, o := range s.outputs {
 		if o.contains(s.match[1]) {
 			return func() { o.keepsOption = true }
+		}
+	}
+	return nil
+}
+
+func (s *stop) removeOutput() func() {
+	for _, o := range s.outputs {
+		if o.URL() == s.match[1] {
+			return func() { s.remove(o) }
 		}
 	}
 	return nil

@@ -16,7 +16,8 @@
 //  6. A replaced output or partition has no row that had left the source before the run.
 //  7. It has warned about a surprise in an output that it has added to, and about nothing but the permitted things.
 //
-// The user can give up rows with --adopt or --recompute, but only those whose files Fletch has named.
+// The user can give up rows with --adopt or --recompute, but only those whose files Fletch has named. A limit
+// of new files applies to the command's run, and to one that it resumes with a new listing.
 //
 // In a history with repairs, each row bears the Stamp of a Batch, and the model sees the outputs after each commit:
 //

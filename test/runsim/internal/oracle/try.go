@@ -134,6 +134,15 @@ func (t *Try) Wrote() bool {
 // Print records an error or a note of the command.
 func (t *Try) Print(text string) { t.run.printed += text + "\n" }
 
+// limitResumed applies the command's limit to the runs that it has said that it resumes.
+func (t *Try) limitResumed() {
+	for _, other := range t.model.tries {
+		if other.Job == t.Job && other.Name != "" && strings.Contains(t.run.printed, "resumes run "+other.Name+",") {
+			other.run.limited = true
+		}
+	}
+}
+
 // Succeed checks rules 4 to 7, 11, 12 and 14. The outputs must have been observed since the command has ended.
 func (t *Try) Succeed() *Violation {
 	var rows, messages *Violation

@@ -52,6 +52,9 @@ func (t *Try) Warn(text string) *Violation {
 	if t.GivesUp && namesLoss && strings.Contains(t.run.printed, "whose data is from") {
 		t.giveUp(mentions) // the command may complete an earlier run with that flag, and then fail
 	}
+	if t.Limited && mentions("reads all that is there now") {
+		t.limitResumed()
+	}
 	if t.warnOfRepair(text) || slices.ContainsFunc(permitted, mentions) {
 		return nil
 	}
