@@ -42,6 +42,8 @@ def start(jars, directory, settings):
         "spark.sql.catalog.iceberg.type": "hadoop",
         "spark.sql.catalog.iceberg.warehouse": str(directory),
         "spark.sql.catalog.iceberg.cache-enabled": "false",
+        # Cached equality deletes keep the type of a column that has since been widened, so Spark would return deleted rows.
+        "spark.sql.iceberg.executor-cache.enabled": "false",
         # The tables are tiny, so compilers and tasks cost more than they save.
         "spark.driver.extraJavaOptions": "-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseSerialGC",
         "spark.sql.codegen.wholeStage": "false",
