@@ -46,8 +46,7 @@ func (c *cluster) growLog(entries int) {
 // TestUploadsLeaveRoomForTheLog ships files until they are refused. The log goes on through several files and a snapshot, no running job loses its
 // files, and the room comes back when the jobs end.
 func TestUploadsLeaveRoomForTheLog(t *testing.T) {
-	t.Parallel()
-	if !disktest.OwnMounts(t) {
+	if !disktest.OwnMountsInParallel(t) {
 		return
 	}
 	for name, disks := range map[string]func(*testing.T) func(*Config){
@@ -102,8 +101,7 @@ func TestUploadsLeaveRoomForTheLog(t *testing.T) {
 
 // TestConcurrentUploads begins more uploads than fit. Those that are admitted complete.
 func TestConcurrentUploads(t *testing.T) {
-	t.Parallel()
-	if !disktest.OwnMounts(t) {
+	if !disktest.OwnMountsInParallel(t) {
 		return
 	}
 	c := newCluster(t, 1, onDisks(t, 100)) // 32 MiB are for uploads
@@ -142,8 +140,7 @@ func TestConcurrentUploads(t *testing.T) {
 
 // TestDiskFilledByOthers keeps taking all free space. The master goes on, also after a restart.
 func TestDiskFilledByOthers(t *testing.T) {
-	t.Parallel()
-	if !disktest.OwnMounts(t) {
+	if !disktest.OwnMountsInParallel(t) {
 		return
 	}
 	c := newCluster(t, 1, onDisks(t, 100))
@@ -174,8 +171,7 @@ func TestDiskFilledByOthers(t *testing.T) {
 // TestStartWithoutReserve starts on a full disk as earlier versions have left it: the log lacks the space for its next file. Only the log knows
 // which uploads may go.
 func TestStartWithoutReserve(t *testing.T) {
-	t.Parallel()
-	if !disktest.OwnMounts(t) {
+	if !disktest.OwnMountsInParallel(t) {
 		return
 	}
 	c := newCluster(t, 1, onDisks(t, 130))
@@ -210,8 +206,7 @@ func TestStartWithoutReserve(t *testing.T) {
 
 // TestUploadsLeaveRoomForOthers has no quotas.
 func TestUploadsLeaveRoomForOthers(t *testing.T) {
-	t.Parallel()
-	if !disktest.OwnMounts(t) {
+	if !disktest.OwnMountsInParallel(t) {
 		return
 	}
 	c := newTeam(t, 1, onDisks(t, 100)) // 32 MiB are for uploads
@@ -233,8 +228,7 @@ func TestUploadsLeaveRoomForOthers(t *testing.T) {
 
 // TestLargestUserMakesRoom has several users who are about to submit a job, and one who has filled the disk.
 func TestLargestUserMakesRoom(t *testing.T) {
-	t.Parallel()
-	if !disktest.OwnMounts(t) {
+	if !disktest.OwnMountsInParallel(t) {
 		return
 	}
 	c := newTeam(t, 1, onDisks(t, 100))

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -24,6 +25,18 @@ const mountsVariable = "FLETCH_TEST_MOUNTS"
 // to return.
 func OwnMounts(t *testing.T) bool {
 	t.Helper()
+	return ownMounts(t, func() {})
+}
+
+// OwnMountsInParallel is t.Parallel and OwnMounts, but starts the child while no other test runs. Until it calls exec, a child has copies
+// of all open sockets, so a test that restarts a server would find its port in use.
+func OwnMountsInParallel(t *testing.T) bool {
+	t.Helper()
+	return ownMounts(t, t.Parallel)
+}
+
+func ownMounts(t *testing.T, afterStart func()) bool {
+	t.Helper()
 	if os.Getenv(mountsVariable) == t.Name() {
 		return true
 	}
@@ -35,8 +48,14 @@ func OwnMounts(t *testing.T) bool {
 		UidMappings: []syscall.SysProcIDMap{{HostID: os.Geteuid(), Size: 1}},
 		GidMappings: []syscall.SysProcIDMap{{HostID: os.Getegid(), Size: 1}},
 	}
-	if out, err := child.CombinedOutput(); err != nil {
-		t.Errorf("in a user namespace: %v\n%s", err, out)
+	var out strings.Builder
+	child.Stdout, child.Stderr = &out, &out
+	if err := child.Start(); err != nil {
+		t.Fatalf("start a process in a user namespace: %v", err)
+	}
+	afterStart()
+	if err := child.Wait(); err != nil {
+		t.Errorf("in a user namespace: %v\n%s", err, &out)
 	}
 	return false
 }
