@@ -32,24 +32,29 @@ func TestFewPartsWithEmptyPartitions(t *testing.T) {
 	}
 }
 
-// A leader of 1.9 may divide a later pass, and drops what it does not know of the rule. Quarantined records are found by their task, so
-// that must not change the tasks.
+// A leader of 1.9 may divide a later pass, and drops what it does not know of the rule. Quarantined records are found by their task, and
+// requests are numbered by it, so that must not change the tasks.
 func TestPassesNeedNoNewRule(t *testing.T) {
-	const twoPasses = "a = read in | shuffle hash\nb = a | shuffle combine\na | Map with b | write out"
-	for _, quarantines := range []bool{false, true} {
+	const twoPasses = "a = read in | shuffle hash\nb = a | shuffle combine\na | Map with b | write out\na | shuffle hash 4 | write answers"
+	const shuffle, requests = 1, 5 // nodes
+	for _, c := range []struct{ quarantines, calls bool }{{}, {quarantines: true}, {calls: true}} {
 		j := jobOf(t, twoPasses, plan.Version)
-		j.Quarantines = quarantines
+		j.Quarantines = c.quarantines
+		if c.calls {
+			j.Graph.Nodes[requests].Calls = &plan.Calls{Concurrency: 16}
+		}
 		p, err := scaled.Plan(j)
 		if err != nil {
 			t.Fatal(err)
 		}
-		passes := slices.DeleteFunc(p.Stages, func(s plan.Spec) bool { return s.Root != 1 })
+		passes := slices.DeleteFunc(p.Stages, func(s plan.Spec) bool { return s.Root != shuffle })
 		if len(passes) != 2 {
-			t.Fatalf("the shuffle is read in %d passes", len(passes))
+			t.Fatalf("%+v: the shuffle is read in %d passes", c, len(passes))
 		}
+		mustAgree := c.quarantines || c.calls
 		for _, s := range passes {
-			if s.Rule.Exact == quarantines || (s.Rule.FewRuns == 0) != quarantines {
-				t.Errorf("quarantine: %t: pass %d has the rule %+v", quarantines, s.Pass, s.Rule)
+			if s.Rule.Exact == mustAgree || (s.Rule.FewRuns == 0) != mustAgree {
+				t.Errorf("%+v: pass %d has the rule %+v", c, s.Pass, s.Rule)
 			}
 		}
 	}
