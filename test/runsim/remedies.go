@@ -236,9 +236,12 @@ func (s *stop) addOption() func() {
 	return nil
 }
 
+// removeOutput removes an output only if some try of the run lacked it. Otherwise the message is wrong.
 func (s *stop) removeOutput() func() {
 	for _, o := range s.outputs {
-		if o.URL() == s.match[1] {
+		lacksIt := func(p pipeline) bool { return !slices.Contains(p.outputs, o) }
+		lackedIt := func(c *command) bool { return c.name == s.next.name && slices.ContainsFunc(c.versions, lacksIt) }
+		if o.URL() == s.match[1] && slices.ContainsFunc(s.commands, lackedIt) {
 			return func() { s.remove(o) }
 		}
 	}
