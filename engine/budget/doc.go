@@ -52,7 +52,7 @@
 //
 // An attempt that waits for its first bytes from a store may give up its seat (Share.StepAside). What such shares hold, an eighth of the
 // limit at most, lowers the limit that the seated ones divide. So no seated share waits for memory of one that waits for a seat. They
-// take only what is free, because a seated share may hold the whole pool.
+// take only what the seated ones have left, which may be nothing. Common memory can still overdraw the pool: see Common.
 //
 // # Common memory
 //

@@ -26,7 +26,7 @@ func submitMessage(c *state.Submit) *api.LogCommand {
 }
 
 // needsVersion4 reports whether a job's result depends on fields that a master of 1.9 would drop after a rollback. It would
-// run a repair as an ordinary run, and the stages of a join's order with the inputs of the declared one.
+// run a repair as an ordinary run, commit without a manifest, and run the stages of a join's order with the inputs of the declared one.
 func needsVersion4(code state.Code, g *plan.Graph) bool {
 	return code.Protocol >= api.RepairProtocol || plan.OrdersJoins(g)
 }
