@@ -49,7 +49,11 @@ func newBench(t testing.TB, rows, bytes int, config shuffle.Config) *bench {
 	t.Helper()
 	b := &bench{t: t, dir: t.TempDir(), registry: NewRegistry(), client: NewClient("job", Access{})}
 	b.start()
-	writer := b.store(shuffle.Config{Durable: true, Dir: b.dir, FrameBytes: config.FrameBytes})
+	// A store compresses once it has found the disk slow, and the tests rely on sizes. So each output is the first of its store.
+	var writers [benchAttempts]*shuffle.Store
+	for i := range writers {
+		writers[i] = b.store(shuffle.Config{Durable: true, Dir: b.dir, FrameBytes: config.FrameBytes})
+	}
 	config.Dir, config.Fetch = t.TempDir(), b.client
 	b.reader = b.store(config)
 	b.server = httptest.NewServer(NewHandler(b.registry))
@@ -70,7 +74,7 @@ func newBench(t testing.TB, rows, bytes int, config shuffle.Config) *bench {
 		}
 	}
 	b.run(func(c *coro.Coroutine) error {
-		for i := range benchAttempts {
+		for i, writer := range writers {
 			if err := b.write(c, writer, attempt(i), all, parts); err != nil {
 				return err
 			}
