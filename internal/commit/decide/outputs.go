@@ -70,10 +70,10 @@ func (d *decider) isOvertaken(n *plan.Node) bool {
 	switch {
 	case slices.Contains(follows, v.Replacer):
 		return false
-	case v.Latest == v.Replacer:
+	case v.Latest == v.Replacer, follows == nil: // the record has no order for an output that was added since
 		return v.Submitted > d.own.Submitted
 	}
-	return follows != nil
+	return true
 }
 
 func (d *decider) skip(n *plan.Node, o runs.Output, hasRun bool) {
