@@ -239,9 +239,9 @@ func (s *stop) addOption() func() {
 // removeOutput removes an output only if some try of the run lacked it. Otherwise the message is wrong.
 func (s *stop) removeOutput() func() {
 	for _, o := range s.outputs {
-		lacksIt := func(p pipeline) bool { return !slices.Contains(p.outputs, o) }
-		lackedIt := func(c *command) bool { return c.name == s.next.name && slices.ContainsFunc(c.versions, lacksIt) }
-		if o.URL() == s.match[1] && slices.ContainsFunc(s.commands, lackedIt) {
+		omits := func(p pipeline) bool { return !slices.Contains(p.outputs, o) }
+		ranWithout := func(c *command) bool { return c.name == s.next.name && slices.ContainsFunc(c.versions, omits) }
+		if o.URL() == s.match[1] && slices.ContainsFunc(s.commands, ranWithout) {
 			return func() { s.remove(o) }
 		}
 	}

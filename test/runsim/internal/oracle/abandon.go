@@ -64,7 +64,9 @@ func (a *Abandonment) isTrue(f Finding) bool {
 	present := filter(m.batchesIn(f.Output), func(b *Batch) bool { return b.Run == a.run })
 	if f.Published && f.Reached {
 		return len(present) > 0 || slices.ContainsFunc(a.batches, func(b *Batch) bool {
-			return b.landed[f.Output] && (b.try.Replaces || m.place(f.Output).deleted[b.rows()[0]])
+			covers := func(other *Batch) bool { return other.landed[f.Output] && other.covers(b) && other != b }
+			isGone := b.try.Replaces || m.place(f.Output).deleted[b.rows()[0]] || slices.ContainsFunc(m.batches, covers)
+			return b.landed[f.Output] && isGone
 		})
 	}
 	// An output that misses a repair has the rows from before it.

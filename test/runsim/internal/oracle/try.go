@@ -173,10 +173,13 @@ func (t *Try) checkRows(name string) *Violation {
 			output.reported[r] = true
 		}
 	}
-	for _, r := range t.leftOut(output) {
+	for _, r := range t.lacking(output) {
 		if t.run.givesUp && t.named(r) {
 			output.givenUp[r] = true
-		} else if t.source.appeared[r] < t.run.listed && (!t.run.limited || !t.gained(output, t.run.began)) {
+		}
+	}
+	for _, r := range t.leftOut(output) {
+		if t.source.appeared[r] < t.run.listed && (!t.run.limited || !t.gained(output, t.run.began)) {
 			return violation(Missing, name, r)
 		}
 	}
