@@ -47,7 +47,11 @@ func (w *world) pursue(in invocation, known []remedy) (err error) {
 	defer func() { w.putBack(away) }()
 	untried := map[string][]remedy{}
 	for tries, idle := 0, 0; tries < maxTries && idle < maxIdleTries && w.violation == nil; tries++ {
-		if err = w.try(in); err == nil || in.refused {
+		if err = w.try(in); err == nil {
+			return nil
+		}
+		if in.refused {
+			(&stop{world: w, message: err.Error(), next: &in}).follow(abandoning)
 			return nil
 		}
 		if !w.scheduler.Idle() {

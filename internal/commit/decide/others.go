@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"fletch/internal/commit/repair"
 	"fletch/internal/commit/runs"
 	"fletch/internal/plan"
 )
@@ -135,6 +136,20 @@ func (d *decider) withWayOut(err error) error {
 		return fmt.Errorf("%w. If %v can't be finished, %s", err, d.own, abandonAdvice(d.own))
 	}
 	return err
+}
+
+// CompleteRefusal adds to the refusal of a repair that an earlier try has left its commit unfinished. Its staged rows
+// would stay, and may hold up other jobs. It returns other errors as they are.
+func (f *Facts) CompleteRefusal(err error) error {
+	if !repair.IsRefusal(err) {
+		return err
+	}
+	own := runs.Named(f.Graph, f.Runs)
+	if own == nil || !own.IsRepairing() {
+		return err
+	}
+	return fmt.Errorf("%w. An earlier try of the %s has not finished its commit, so some outputs may have it: %s",
+		err, own.Repair, abandonAdvice(own))
 }
 
 func abandonAdvice(r *runs.Run) string { return "give it up (fletch runs abandon --id " + r.ID() + ")" }

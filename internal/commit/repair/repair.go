@@ -4,6 +4,7 @@
 package repair
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -126,15 +127,22 @@ func Refusal(g *plan.Graph, why error) error {
 	advice := "repeat all runs with new outputs"
 	switch {
 	case g.Repair() == plan.Rebuild:
-		return stop("the outputs can't be rebuilt, so nothing has changed: %w. Otherwise, %s", why, NewOutputs)
+		return refusal{stop("the outputs can't be rebuilt, so nothing has changed: %w. Otherwise, %s", why, NewOutputs)}
 	case g.OnlyNew():
 		advice = newfiles.RebuildAdvice
 	case !slices.ContainsFunc(g.Sinks(), (*plan.Node).Appends):
 		advice = "run the job under a new name"
 	}
-	return stop("run %s can't be redone exactly, so nothing has changed: %w. To compute all rows again, %s",
-		g.Run.ID, why, advice)
+	return refusal{stop("run %s can't be redone exactly, so nothing has changed: %w. To compute all rows again, %s",
+		g.Run.ID, why, advice)}
 }
+
+type refusal struct{ error }
+
+func (e refusal) Unwrap() error { return e.error }
+
+// IsRefusal reports whether an error is one of Refusal.
+func IsRefusal(err error) bool { return errors.As(err, new(refusal)) }
 
 func (t *Target) note(format string, args ...any) {
 	t.Notes = append(t.Notes, fmt.Sprintf(format, args...))

@@ -44,7 +44,7 @@ func (j *Job) list(ctx context.Context, partitions int) (l plan.Listing, warning
 		if err != nil {
 			ls.noteFailure(ctx)
 		}
-		err = errors.Join(err, ls.ledgers.close())
+		err = errors.Join(ls.facts.CompleteRefusal(err), ls.ledgers.close())
 	}()
 	if err != nil {
 		return l, nil, err
