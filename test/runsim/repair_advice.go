@@ -11,6 +11,7 @@ import (
 var repairing = []remedy{
 	{"repeat-repair", phrase(`\(--id (\S+) --(redo|rebuild)\), or`), repairVerbs, (*stop).repeatRepair},
 	{"close-gap", phrase(`run (\S+) was abandoned, .* add --(redo|rebuild)`), abandonments, (*stop).repeatRepair},
+	{"rename-rebuild", phrase(`give the rebuild a new name`), []string{"redo", "use-redo"}, (*stop).renameRebuild},
 	{"use-redo", phrase(`redo the runs? ([^(]+) \(--id `), slices.Concat(anyChange, repairVerbs), (*stop).redoRuns},
 	{"use-rebuild", phrase(`rebuild the outputs`), inexactRows, (*stop).rebuildOutputs},
 }
@@ -70,6 +71,13 @@ func (s *stop) rebuildOutputs() func() {
 	}
 }
 
+func (s *stop) renameRebuild() func() {
+	return func() {
+		s.next.done = true
+		s.rebuildOutputs()()
+	}
+}
+
 func (s *stop) abandonRun() func() {
 	if !isRepaired(s.setup) {
 		return nil
@@ -77,7 +85,7 @@ func (s *stop) abandonRun() func() {
 	return func() { s.settled = s.giveUpRun(s.match[1], nil) == nil }
 }
 
-var gapWarning = phrase(`lacks the rows of (?:the (\w+) of )?run (\S+), which was abandoned: (redo it|repeat)`)
+var gapWarning = phrase(`lacks the rows of (?:the (\w+) of )?run (\S+), which was abandoned: (redo it|repeat|rebuild)`)
 
 // closeGaps follows the warnings about abandoned runs that a command has printed. The next night must not repeat those
 // whose advice has succeeded.
@@ -90,7 +98,11 @@ func (w *world) closeGaps(c *command) {
 		if match[3] == "redo it" {
 			repair = oracle.Redo
 		}
-		if repair == "" {
+		if match[3] == "rebuild" {
+			if w.repairBy(w.rebuildOf(c.job)) {
+				closed = append(closed, match[0])
+			}
+		} else if repair == "" {
 			w.insist(w.invoke(w.ownerOf(run), nil), "")
 		} else if w.repairBy(w.repairOf(run, repair)) {
 			closed = append(closed, match[0])

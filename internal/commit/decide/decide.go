@@ -97,6 +97,8 @@ type Decision struct {
 	Files     newfiles.Result
 	// Gaps has the gaps of the outputs that the job computes, by sink.
 	Gaps map[int][]*runs.Gap
+	// Skips has those whose input the outputs' positions have passed after the commit, by sink.
+	Skips map[int]ledger.Skips
 
 	// Of a repair:
 	Target *repair.Target
@@ -115,6 +117,7 @@ func (d *Decision) Sinks(g *plan.Graph, a Action) []*plan.Node {
 func Decide(facts Facts) (Decision, error) {
 	d := &decider{facts: facts, graph: facts.Graph, spec: facts.Graph.Run, sinks: runs.Sinks(facts.Graph)}
 	d.Actions, d.Updates, d.Ranges = map[int]Action{}, map[int]*plan.Update{}, map[int]Range{}
+	d.Gaps, d.Skips = map[int][]*runs.Gap{}, map[int]ledger.Skips{}
 	if d.spec == nil { // the submitter is older than version 1.9
 		d.spec = &plan.RunSpec{}
 	}

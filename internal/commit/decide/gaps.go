@@ -3,11 +3,13 @@ package decide
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"fletch/internal/commit/runs"
 	"fletch/internal/files/ledger"
+	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
 )
 
@@ -17,9 +19,9 @@ const gapWarningTime = 30 * 24 * time.Hour
 // findGaps finds the abandoned runs whose rows the computed outputs lack. It returns an error if the job is a retry of
 // one, and later runs may have moved the positions past it, or upserted its keys.
 func (d *decider) findGaps() error {
-	d.Gaps = map[int][]*runs.Gap{}
-	for i := range d.facts.Gaps {
-		gap := &d.facts.Gaps[i]
+	gaps := slices.Concat(d.facts.Gaps, d.unrecordedGaps())
+	for i := range gaps {
+		gap := &gaps[i]
 		n := gap.Output.SinkIn(d.graph)
 		isRetry := gap.ID() == d.spec.ID && d.graph.Repair() == "" && !d.Partial && !d.spec.Finishes
 		hasName := func(o *plan.Node) bool { return d.Actions[o.ID] == Skip || len(d.ledgerOf(o).Namesakes) > 0 }
@@ -28,7 +30,10 @@ func (d *decider) findGaps() error {
 		case n == nil || d.Actions[n.ID] != Compute:
 		case d.isFilled(n, gap):
 			d.Fills = append(d.Fills, gap.Key())
-		case isRetry && isPartial && (d.graph.OnlyNew() || !n.Appends() && !n.WritesFiles()):
+		case isRetry && d.needsRebuild(n, gap):
+			return stop("run %s was abandoned, and later runs have skipped its input, so %s lacks its rows: %s",
+				gap.ID(), n.Sink.Path, newfiles.RebuildAdvice)
+		case isRetry && (isPartial || d.hasSkipped(n, gap)) && (d.graph.OnlyNew() || !n.Appends() && !n.WritesFiles()):
 			return stop("run %s was abandoned, and %s lacks its rows: add --%s to write them",
 				gap.ID(), n.Sink.Path, cmp.Or(gap.Repair, plan.Redo))
 		default:
@@ -42,6 +47,50 @@ func (d *decider) findGaps() error {
 	return nil
 }
 
+// unrecordedGaps returns the gaps that only the outputs know: the record may have gone with another output, and a
+// restore may have undone a redo.
+func (d *decider) unrecordedGaps() (gaps []runs.Gap) {
+	for _, n := range d.having(Compute) {
+		skips := d.ledgerOf(n).Skips
+		for _, id := range slices.Sorted(maps.Keys(skips)) {
+			isRecorded := func(g runs.Gap) bool { return g.ID() == id && g.Output.SinkIn(d.graph) == n }
+			if slices.ContainsFunc(d.facts.Gaps, isRecorded) {
+				continue
+			}
+			gaps = append(gaps, runs.Gap{
+				Identity:  runs.Identity{Name: id},
+				Abandoned: skips[id],
+				Output:    runs.Output{Key: runs.Key(d.graph, n), State: runs.Lost},
+			})
+		}
+	}
+	return gaps
+}
+
+// hasSkipped reports whether an output's position has passed the input of a gap, so that only a repair can fill it.
+func (d *decider) hasSkipped(n *plan.Node, gap *runs.Gap) bool {
+	return d.ledgerOf(n).Skips.Has(gap.ID())
+}
+
+// needsRebuild reports whether an output has skipped a gap that no redo can fill, because no output says what its run
+// has read.
+func (d *decider) needsRebuild(n *plan.Node, gap *runs.Gap) bool {
+	isOrigin := func(e *ledger.Entry) bool { return e.Job == d.graph.Job && e.ID() == gap.ID() }
+	isRebuild := func(e *ledger.Entry) bool { return isOrigin(e) && e.Repair == plan.Rebuild }
+	canBeRedone := false
+	for _, h := range d.facts.Histories {
+		canBeRedone = canBeRedone || slices.ContainsFunc(h.Entries, isOrigin) && !slices.ContainsFunc(h.Entries, isRebuild)
+	}
+	return d.hasSkipped(n, gap) && gap.Repair != plan.Rebuild && !canBeRedone
+}
+
+func (d *decider) skipGap(n *plan.Node, gap *runs.Gap) {
+	if d.Skips[n.ID] == nil {
+		d.Skips[n.ID] = ledger.Skips{}
+	}
+	d.Skips[n.ID][gap.ID()] = gap.Abandoned
+}
+
 // afterGaps returns the position at which an output continues. It skips what abandoned runs have written only to others.
 func (d *decider) afterGaps(n *plan.Node, s Source, at string) string {
 	for _, gap := range d.Gaps[n.ID] {
@@ -52,6 +101,9 @@ func (d *decider) afterGaps(n *plan.Node, s Source, at string) string {
 		isAtEnd := func(other *plan.Node) bool { return d.ledgerOf(other).Positions[s.Name] == to }
 		isBefore := from == at || gap.Repair == plan.Rebuild && slices.ContainsFunc(d.having(Compute), isAtEnd)
 		if known && isBefore && slices.ContainsFunc(d.having(Compute), hasRun) {
+			if at != to {
+				d.skipGap(n, gap)
+			}
 			at = to
 		}
 	}
@@ -62,15 +114,21 @@ func (d *decider) afterGaps(n *plan.Node, s Source, at string) string {
 func (d *decider) nameGaps() error {
 	for _, n := range d.having(Compute) {
 		for _, gap := range d.Gaps[n.ID] {
-			if d.fills(gap) {
+			if d.fills(n, gap) {
 				d.Fills = append(d.Fills, gap.Key())
 				continue
+			}
+			if d.hasSkipped(n, gap) || slices.Contains(d.Files.Abandoned, gap.ID()) {
+				d.skipGap(n, gap)
 			}
 			what, advice := "run", "redo it (--id "+gap.ID()+" --redo)"
 			if gap.Repair != "" {
 				what, advice = fmt.Sprintf("the %s of run", gap.Repair), "repeat that, with --"+string(gap.Repair)
-			} else if !gap.Partial {
+			} else if !gap.Partial && !d.hasSkipped(n, gap) {
 				advice = "repeat its command, with its input"
+			}
+			if d.needsRebuild(n, gap) {
+				advice = newfiles.RebuildAdvice
 			}
 			text := fmt.Sprintf("%s lacks the rows of %s %s, which was abandoned: %s",
 				n.Sink.Path, what, gap.ID(), advice)
@@ -84,13 +142,13 @@ func (d *decider) nameGaps() error {
 	return nil
 }
 
-func (d *decider) fills(gap *runs.Gap) bool {
+func (d *decider) fills(n *plan.Node, gap *runs.Gap) bool {
 	switch repair := d.graph.Repair(); {
 	case repair == plan.Rebuild:
 		return true
 	case repair == plan.Redo, !d.graph.OnlyNew():
 		return gap.ID() == d.Run.Name && (gap.Repair == "" || repair != "")
-	case gap.Repair != "":
+	case gap.Repair != "", d.hasSkipped(n, gap):
 		return false
 	case gap.ID() == d.Run.Name && !gap.Partial && len(d.Files.Recorded) > 0: // its input may have another name now
 		return true

@@ -14,13 +14,14 @@ import (
 // NeedsHistories reports whether a decision depends on Facts.Histories: in a repair, and if the outputs may have
 // gaps or different repairs.
 func (f *Facts) NeedsHistories() bool {
-	digests := map[int64]bool{}
+	digests, hasGaps := map[int64]bool{}, len(f.Gaps) > 0
 	for sink, v := range f.Ledgers {
+		hasGaps = hasGaps || len(v.Skips) > 0
 		if n := &f.Graph.Nodes[sink]; !n.Replaces() && v.Number > 0 {
 			digests[v.Repairs] = true
 		}
 	}
-	return f.Graph.Repair() != "" || len(digests) > 1 || len(f.Gaps) > 0
+	return f.Graph.Repair() != "" || len(digests) > 1 || hasGaps
 }
 
 // warnOfLostRepairs warns of an output that has older rows of a run than another one, as after a restore from a backup.

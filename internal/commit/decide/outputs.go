@@ -190,7 +190,8 @@ func (d *decider) checkLedgers() error {
 func (d *decider) warnOfRestore(n *plan.Node) {
 	var names []string
 	for _, e := range slices.Backward(d.ledgerOf(n).Restored) {
-		if len(e.Redoes) > 0 || e.Repair == plan.Rebuild {
+		reopensGap := e.Repair == plan.Redo && d.ledgerOf(n).Skips.Has(e.ID())
+		if len(e.Redoes) > 0 || e.Repair == plan.Rebuild || reopensGap {
 			d.warn("a restore of %s has undone the %s of %v: repeat that, unless the earlier rows are wanted",
 				n.Sink.Path, e.Repair, e.Run)
 		} else {

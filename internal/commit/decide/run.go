@@ -18,7 +18,7 @@ var errUnfinished = fault.WithClass(fault.Permanent, &plan.UnfinishedError{})
 func (d *decider) chooseRun() error {
 	defer d.prepareUpdates()
 	if d.facts.Record == "" {
-		return nil
+		return d.findGaps()
 	}
 	if err := d.identify(); err != nil {
 		return err

@@ -135,6 +135,7 @@ func (l *lister) fillUpdate(u *plan.Update, n *plan.Node, position string) {
 	}
 	e := ledger.Entry{Commit: l.outputID(n), Run: l.facts.Command, Kind: l.kind(), Position: position}
 	e.Origins, e.Ranges, e.Revisions = d.Files.Origins(l.facts.Listing.New), ranges, l.applied
+	e.Skips = d.Skips[n.ID]
 	if e.Repair = g.Repair(); e.Repair != "" {
 		e.Repaired, e.Redoes = l.facts.Now.UnixNano(), d.Target.Commits(n.ID)
 	}

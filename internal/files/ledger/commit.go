@@ -260,6 +260,7 @@ func (l *Ledger) add(e Entry) {
 	}
 	h.Jobs[e.Job], h.Entries = j, append(h.Entries, e)
 	h.summarize(&e)
+	h.noteSkips(&e)
 }
 
 // HeadItems is how many entries, inputs and files the head holds. Only tests change it.

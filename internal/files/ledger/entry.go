@@ -40,12 +40,23 @@ type Entry struct {
 	Revisions []string `json:"revisions,omitempty"`
 	// Origins is a sample of what its inputs were computed from, if they are parts of other outputs.
 	Origins []string `json:"origins,omitempty"`
+	// Skips is what the output lacks after an incremental commit, although the job's position has passed it.
+	Skips Skips `json:"skips,omitempty"`
 	// Unlisted says that the inputs are missing, because a cluster had no room for them.
 	Unlisted bool `json:"unlisted,omitempty"`
 
 	Files      []plan.Written   `json:"files,omitempty"`
 	Rows       int64            `json:"rows"`
 	Quarantine plan.Quarantined `json:"quarantine,omitzero"`
+}
+
+// Skips has the abandoned runs whose input a position has passed: by ID, when each was abandoned.
+type Skips map[string]int64
+
+// Has reports whether the run with an ID is among them.
+func (s Skips) Has(id string) bool {
+	_, has := s[id]
+	return has
 }
 
 func (e *Entry) overwrites() bool { return e.Replaces || e.ReplacesPartitions() }

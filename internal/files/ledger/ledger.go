@@ -76,6 +76,8 @@ type job struct {
 	Restored int64 `json:"restored,omitempty"`
 	// Repairs is the XOR of the times of its repairs whose rows are present. Outputs that agree in it have the same ones.
 	Repairs int64 `json:"repairs,omitempty"`
+	// Skips is that of its latest entry: see noteSkips.
+	Skips Skips `json:"skips,omitempty"`
 }
 
 // Open returns the ledger of an output, and takes over its open index.
@@ -124,6 +126,15 @@ func (h *head) summarize(e *Entry) {
 	}
 	if e.Kind != Copy {
 		h.Rows += e.Rows - e.RemovedRows
+	}
+}
+
+// noteSkips takes over the skips of an entry. A full load that appends knows nothing of them, and one that replaces all
+// rows ends them.
+func (h *head) noteSkips(e *Entry) {
+	if j := h.Jobs[e.Job]; e.Kind == Incremental || e.Replaces && !e.compacts() {
+		j.Skips = e.Skips
+		h.Jobs[e.Job] = j
 	}
 }
 

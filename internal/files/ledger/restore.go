@@ -116,8 +116,11 @@ func (l *Ledger) replay(entries []*Entry, change *consumed.Change) {
 	h, s := &l.head, &l.Manifest.State
 	h.Rows, s.Replacer = 0, ""
 	for name, j := range h.Jobs {
-		j.Latest, j.Submitted, j.Advanced = "", 0, 0
+		j.Latest, j.Submitted, j.Advanced, j.Skips = "", 0, 0, nil
 		h.Jobs[name] = j
+	}
+	for _, e := range slices.Backward(entries) {
+		h.noteSkips(e)
 	}
 	for _, e := range entries {
 		if j := h.Jobs[e.Job]; e.Kind == Incremental && e.Repair != plan.Redo {

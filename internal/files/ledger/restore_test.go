@@ -86,3 +86,26 @@ func TestRestoreOfAnUnknownCommit(t *testing.T) {
 		t.Error("the position does not count as ahead of the rows")
 	}
 }
+
+func TestSkipsFollowEntriesAndRestores(t *testing.T) {
+	pageEachEntry(t)
+	o := newOutput(t)
+	expect := func(want bool) {
+		t.Helper()
+		if skips := o.view().Skips; skips.Has("sunday") != want {
+			t.Fatalf("after %d commits, the output skips %v", o.commits, skips)
+		}
+	}
+	o.add(ledger.Entry{Kind: ledger.Incremental, Skips: ledger.Skips{"sunday": 1}})
+	expect(true)
+	o.load(a)
+	expect(true)
+	o.add(ledger.Entry{Kind: ledger.Incremental, Run: ledger.Run{Name: "sunday"}, Repair: plan.Redo})
+	expect(false)
+	o.audit.Undone = []string{"c3"}
+	expect(true)
+	o.add(ledger.Entry{Kind: ledger.Full, Replaces: true, Rewrites: true})
+	expect(true)
+	o.add(ledger.Entry{Kind: ledger.Full, Replaces: true})
+	expect(false)
+}

@@ -20,6 +20,7 @@ type View struct {
 	Advanced int64  // of the job's latest incremental one
 	Args     string // likewise
 	Repairs  int64  // equal in outputs that have the same repairs of the job
+	Skips    Skips  // of the job
 
 	// Latest is the label of the job's named run that began last, at the time Submitted.
 	Latest    string
@@ -52,6 +53,7 @@ func (l *Ledger) View(ctx context.Context, r Run, roots []plan.Root) (*View, err
 		Advanced:  j.Advanced,
 		Args:      j.Args,
 		Repairs:   j.Repairs,
+		Skips:     j.Skips,
 		Latest:    j.Latest,
 		Submitted: j.Submitted,
 		Undone:    h.Undone,

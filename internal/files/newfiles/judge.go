@@ -81,7 +81,7 @@ func (c *chooser) judge(f *File) finding {
 	lacking := cmp.Or(found[absent], rival)
 	switch all.file = f.Name; {
 	case found[present] != nil && isAbandoned(found[present].redo, others):
-		all.standing, all.was = abandoned, found[present].was
+		all.standing, all.was, all.redo = abandoned, found[present].was, found[present].redo
 	case all.ofRival: // the other job need not have all outputs
 	case all.standing != absent && lacking != nil:
 		all.why = fmt.Sprintf("has been consumed by %s, but not by %s", all.output, lacking.output)

@@ -100,7 +100,9 @@ type Result struct {
 	// leaves the others for later runs.
 	Recorded map[int]ledger.Input
 	// Apart is that of ledger.Proposal.
-	Apart           []string
+	Apart []string
+	// Abandoned has the IDs of the abandoned runs whose files the job skips.
+	Abandoned       []string
 	Warnings, Notes []string
 }
 
@@ -228,7 +230,12 @@ func (c *chooser) act(i int, f finding) bool {
 	switch {
 	case f.standing == present:
 		c.record(i, ledger.Moved, f.was)
-	case f.standing == abandoned, c.Adopt && c.replacements[file.Name]:
+	case f.standing == abandoned:
+		c.record(i, ledger.Skipped, f.was)
+		if id := f.redo.ID(); !slices.Contains(c.Abandoned, id) {
+			c.Abandoned = append(c.Abandoned, id)
+		}
+	case c.Adopt && c.replacements[file.Name]:
 		c.record(i, ledger.Skipped, f.was)
 	case f.standing == absent, f.standing == doubtful && c.partial && file.Original:
 		c.read(i, f)

@@ -23,10 +23,19 @@ func (r *run) gapNote(f *Facts, state report.RunState) string {
 		return "its redo was abandoned, so some outputs keep older rows: " + r.redoAdvice(f, "repeat it with --redo")
 	case r.gaps[i].Name == "" && !g.OnlyNew():
 		return "some outputs lack its rows"
+	case state == report.RunFailed && isSkipped(f, r.gaps[i]):
+		return "no output has its rows, and later runs have skipped its input: " + newfiles.RebuildAdvice
 	case state == report.RunFailed && g.OnlyNew():
 		return "no output is known to have its rows, so its input counts as new"
 	}
 	return r.redoAdvice(f, "--redo adds its rows to the outputs that lack them")
+}
+
+func isSkipped(f *Facts, gap *runs.Gap) bool {
+	skips := func(e *ledger.Entry) bool { return e.Job == f.Graph.Job && e.Skips.Has(gap.ID()) }
+	return slices.ContainsFunc(f.Outputs, func(o Output) bool {
+		return o.History != nil && slices.ContainsFunc(o.History.Present(), skips)
+	})
 }
 
 // redoAdvice returns the usual advice, unless a compaction would stop a redo.

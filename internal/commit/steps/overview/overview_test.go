@@ -100,6 +100,16 @@ func TestGapWhoseCommitHasHappened(t *testing.T) {
 	}
 }
 
+func TestAdviceForSkippedRunThatNoOutputHas(t *testing.T) {
+	f := factsOf(t, nil, ledger.Entry{Commit: "tue", Skips: ledger.Skips{"mon": 1}})
+	f.Graph.Nodes = append(f.Graph.Nodes, plan.Node{Source: &plan.Input{OnlyNew: true}})
+	lost := runs.Output{Key: runs.SinkKeys(f.Graph)[0], ID: "other", State: runs.Lost}
+	f.Gaps = []runs.Gap{{Identity: runs.Identity{Name: "mon"}, Output: lost}}
+	if first := Runs(f, false)[0]; first.RunID != "mon" || !strings.Contains(strings.Join(first.Notes, " "), "--rebuild") {
+		t.Errorf("the first run is %+v", first)
+	}
+}
+
 func TestAdviceForGaps(t *testing.T) {
 	for _, c := range []struct {
 		abandoned plan.Repair
