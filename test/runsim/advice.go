@@ -51,7 +51,7 @@ func (w *world) pursue(in invocation, known []remedy) (err error) {
 			return nil
 		}
 		if in.refused {
-			(&stop{world: w, message: err.Error(), next: &in}).follow(abandoning)
+			w.completeRepair(in, err)
 			return nil
 		}
 		if !w.scheduler.Idle() {

@@ -31,6 +31,19 @@ type command struct {
 
 	repair  oracle.Repair
 	refused bool // the repair can't be exact
+	// retries is the first command of the run, if this one is a repair without its flag.
+	retries *command
+}
+
+// run returns what the oracle calls the command's run.
+func (c *command) run() string {
+	switch {
+	case c.retries != nil:
+		return c.retries.run()
+	case c.repair != "":
+		return fmt.Sprint(c.repair, " ", c.name)
+	}
+	return c.name
 }
 
 func (c *command) begin(p pipeline) {

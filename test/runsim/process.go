@@ -77,10 +77,7 @@ func (w *world) try(in invocation) error {
 
 func (w *world) newProcess(in invocation, j *job) *process {
 	w.processes++
-	p := &process{world: w, number: w.processes, name: in.name, command: in.command, job: j}
-	if in.repair != "" {
-		p.name = fmt.Sprint(in.repair, " ", in.name)
-	}
+	p := &process{world: w, number: w.processes, name: in.run(), command: in.command, job: j}
 	p.configure(in)
 	return p
 }
@@ -131,7 +128,7 @@ func (p *process) configure(in invocation) {
 		Checkpoints: in.checkpoints,
 		Log:         slog.New(warnings{slog.DiscardHandler, p}),
 	}
-	if w.isNamed(in.job) || in.repair != "" {
+	if w.isNamed(in.job) || in.repair != "" || in.retries != nil {
 		p.config.RunID = in.name
 	}
 	if in.job == mainJob && has("state-dir", "resume")(w.setup) {

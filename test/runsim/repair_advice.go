@@ -78,6 +78,19 @@ func (s *stop) renameRebuild() func() {
 	}
 }
 
+// completeRepair follows the advice of a refusal: it repeats the command without its flag, or else abandons the repair.
+func (w *world) completeRepair(in invocation, refusal error) {
+	if !strings.Contains(refusal.Error(), "repeating the command without --") {
+		return
+	}
+	w.logf("  the user leaves out --%s", in.repair)
+	in.command = &command{job: in.job, night: in.night, name: in.name, retries: w.ownerOf(in.name)}
+	if w.try(in) != nil {
+		w.facts = append(w.facts, "use-abandon")
+		w.giveUpRun(in.name, nil) //nolint:errcheck // the try may have failed after it had completed the commit
+	}
+}
+
 func (s *stop) abandonRun() func() {
 	if !isRepaired(s.setup) {
 		return nil
@@ -99,6 +112,9 @@ func (w *world) closeGaps(c *command) {
 			repair = oracle.Redo
 		}
 		if match[3] == "rebuild" {
+			if !w.happened(slices.Concat(changedOutputs, rebuilds)...) {
+				w.report(&oracle.Violation{Kind: oracle.Noisy, Detail: match[0]})
+			}
 			if w.repairBy(w.rebuildOf(c.job)) {
 				closed = append(closed, match[0])
 			}

@@ -148,8 +148,8 @@ func (f *Facts) CompleteRefusal(err error) error {
 	if own == nil || !own.IsRepairing() {
 		return err
 	}
-	return fmt.Errorf("%w. An earlier try of the %s has not finished its commit, so some outputs may have it: %s",
-		err, own.Repair, abandonAdvice(own))
+	return fmt.Errorf("%w. An earlier try of the %s has not finished its commit: complete that by repeating the "+
+		"command without --%[2]s, or else %s", err, own.Repair, abandonAdvice(own))
 }
 
 func abandonAdvice(r *runs.Run) string { return "give it up (fletch runs abandon --id " + r.ID() + ")" }
