@@ -59,7 +59,7 @@ var planted = []file{
 		{"an abandoned run stays staged", `«a.discard(ctx, n, o.ID)»`, "nil", repairs},
 	}},
 	{"internal/commit/decide/gaps.go", []safeguard{
-		{"a gap is not named", `if «d.fills(gap)»`, "true", repairs},
+		{"a gap is not named", `if «d.fills(n, gap)»`, "true", repairs},
 	}},
 	{"format/internal/tablesink/removal.go", []safeguard{
 		{"a redo leaves the old rows in a table", `if !r.All && «len(r.Files) == 0» {`, "true", repairs},

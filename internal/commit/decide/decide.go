@@ -92,9 +92,9 @@ type Decision struct {
 	// Pinned is what the first try has listed, unless the job reads all that is there now.
 	Pinned runs.Files
 	Ranges map[int]Range // by source, of Facts.Sources
-	// SkipsGaps says that --adopt applies to rows that a table no longer has, because it has not settled a position.
-	SkipsGaps bool
-	Files     newfiles.Result
+	// AdoptsLostRows says that --adopt applies to rows that a table no longer has, because it has not settled a position.
+	AdoptsLostRows bool
+	Files          newfiles.Result
 	// Gaps has the gaps of the outputs that the job computes, by sink.
 	Gaps map[int][]*runs.Gap
 	// Skips has those whose input the outputs' positions have passed after the commit, by sink.

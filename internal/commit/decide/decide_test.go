@@ -113,7 +113,7 @@ func (w *world) summary(d decide.Decision) string {
 		add(r.Mark != "", "mark %s", r.Mark)
 		add(r.Keys[0] != "" && r.Keys[0] != s.Name, "as %s", r.Keys[0])
 	}
-	add(d.SkipsGaps, "skips gaps")
+	add(d.AdoptsLostRows, "adopts lost rows")
 	add(len(d.GivesUp) > 0, "gives up %v", d.GivesUp)
 	add(len(d.Fences) > 0, "fences")
 	add(len(d.InDoubt) > 0, "doubts %v", d.InDoubt)

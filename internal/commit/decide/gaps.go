@@ -144,7 +144,7 @@ func (d *decider) nameGaps() error {
 
 func (d *decider) fills(n *plan.Node, gap *runs.Gap) bool {
 	switch repair := d.graph.Repair(); {
-	case repair == plan.Rebuild:
+	case repair == plan.Rebuild, !d.graph.OnlyNew() && n.Replaces() && n.Sink.CopyOf == "" && d.hasSkipped(n, gap):
 		return true
 	case repair == plan.Redo, !d.graph.OnlyNew():
 		return gap.ID() == d.Run.Name && (gap.Repair == "" || repair != "")

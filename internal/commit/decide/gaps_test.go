@@ -9,6 +9,7 @@ import (
 	"fletch/internal/commit/decide"
 	"fletch/internal/commit/runs"
 	"fletch/internal/files/ledger"
+	"fletch/internal/plan"
 )
 
 // abandoned is when the run sunday was given up.
@@ -57,6 +58,16 @@ func TestOutputRemembersWhatItSkips(t *testing.T) {
 				t.Errorf("the warnings are %q", d.Warnings)
 			}
 		})
+	}
+}
+
+func TestRefreshEndsSkips(t *testing.T) {
+	w := newWorld("/a")
+	named(w)
+	writes(plan.Replaces)(w)
+	w.Now, w.Ledgers[0].Skips = time.Unix(0, submitted), ledger.Skips{"sunday": abandoned}
+	if d, err := decide.Decide(w.Facts); err != nil || len(d.Skips[0])+len(d.Warnings) > 0 {
+		t.Errorf("the output skips %v, with the warnings %q and the error %v", d.Skips, d.Warnings, err)
 	}
 }
 

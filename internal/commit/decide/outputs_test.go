@@ -42,7 +42,7 @@ func TestChangesByOtherPrograms(t *testing.T) {
 	}, {
 		name:  "restore of unknown commits, adopt",
 		given: given(queue, ahead, adopt),
-		want:  "compute, from the start, skips gaps",
+		want:  "compute, from the start, adopts lost rows",
 		warns: phrases("--adopt skips the rows that a restore of /a"),
 	}, {
 		name:  "restore of a full load",

@@ -27,7 +27,7 @@ type Range struct {
 
 // chooseRanges finds the position of each source that the outputs agree on.
 func (d *decider) chooseRanges() error {
-	d.SkipsGaps = d.graph.Adopt
+	d.AdoptsLostRows = d.graph.Adopt
 	for i, s := range d.facts.Sources {
 		if k := slices.IndexFunc(d.facts.Sources, func(o Source) bool { return o.Name == s.Name }); k < i {
 			return stop("%v and %v both read what is new in %s, and would share a position: read it once, and use the "+
@@ -86,7 +86,7 @@ func (d *decider) agree(s Source) (Range, error) {
 	for _, n := range d.having(Compute) {
 		v, key := d.ledgerOf(n), r.Keys[n.ID]
 		if adopt && r.From != "" && (v.Positions[key] != r.From || ownerOf(v, key) != d.graph.Job) {
-			d.SkipsGaps = false
+			d.AdoptsLostRows = false
 			d.warn("--adopt skips the rows of %s up to %.100q for %s, and repeats any later ones that it has",
 				s.Name, r.From, n.Sink.Path)
 		}

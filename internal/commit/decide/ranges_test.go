@@ -62,7 +62,7 @@ func TestPosition(t *testing.T) {
 	}, {
 		name:  "adopt with nothing to settle",
 		given: given(table, at(0, "job", "/t", "5 id"), adopt),
-		want:  "compute, from 5 id, skips gaps",
+		want:  "compute, from 5 id, adopts lost rows",
 	}, {
 		name:  "reread does not rewind",
 		given: given(queue, at(0, "job", "queue", "5"), reread),
@@ -70,7 +70,7 @@ func TestPosition(t *testing.T) {
 	}, {
 		name:  "an earlier load does not rewind",
 		given: given(table, loaded, at(0, "job", "/t", "5 id"), adopt, func(w *world) { w.Ledgers[0].Advanced = 2 }),
-		want:  "compute, from 5 id, skips gaps",
+		want:  "compute, from 5 id, adopts lost rows",
 	}, {
 		name: "a full load after incremental runs",
 		given: given(named, at(0, "job", "/t", "5 id"), func(w *world) {

@@ -97,7 +97,7 @@ func (l *lister) listTable(ctx context.Context, t *tableSource, at string) error
 		At:       at,
 		From:     t.from,
 		FromMark: l.decision.Ranges[t.ID].Mark,
-		Adopt:    l.decision.SkipsGaps,
+		Adopt:    l.decision.AdoptsLostRows,
 		Revised:  t.revised,
 	}
 	t.TableListing, t.err = result(ctx, op, func() (exec.TableListing, error) { return op.ListTable(ctx, request) })

@@ -174,7 +174,8 @@ func (t *Try) checkRows(name string) *Violation {
 		}
 	}
 	for _, r := range t.lacking(output) {
-		if t.run.givesUp && t.named(r) {
+		// The rows of tables have no names, so a flag can't be meant for those of a gap.
+		if t.run.givesUp && t.named(r) && (t.source.stored[r].File != "" || t.gapOf(name, r) == nil) {
 			output.givenUp[r] = true
 		}
 	}
