@@ -92,7 +92,9 @@ func (w *world) tryOnce(c *command, e script.Event) {
 	if w.jobFor(in) == nil {
 		w.skip()
 	}
-	w.try(in) //nolint:errcheck // the command stays unfinished
+	if err := w.try(in); err != nil && c.refused { // after other errors, the command stays unfinished
+		w.completeRepair(w.invoke(c, nil), err)
+	}
 }
 
 // compactAll insists on a compaction of each kind of directory.

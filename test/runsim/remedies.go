@@ -162,13 +162,18 @@ func (s *stop) adopt() func() {
 	switch says := func(text string) bool { return strings.Contains(s.message, text) }; {
 	case says("has the rows of all present input files") && !s.upToDate(*s.next),
 		says("if the outputs have these rows") && !s.hasNamedRows(),
-		says("appended again, as after a restore") && s.happened("rollback"),
+		says("appended again, as after a restore") && s.hasAppendedAgain(),
 		says("a rebuild has yet to add") && s.isAheadOfSource(),
 		says("keeps the outdated rows"),
 		says("under another name"):
 		return nil
 	}
 	return withFlag("adopt")(s)
+}
+
+// hasAppendedAgain reports whether a table may have got its rows a second time. In an empty one, a rebuild only appends.
+func (s *stop) hasAppendedAgain() bool {
+	return s.happened("rollback") || s.happened("truncate") && s.happened(rebuilds...)
 }
 
 // isAheadOfSource reports whether the downstream job has copied rows that its source no longer has.

@@ -81,8 +81,9 @@ func (t *Try) hasNamed(a *Abandonment) bool {
 	return strings.Contains(t.run.printed, gapWarning(a.run))
 }
 
-// gapOf returns an abandoned run that has committed a record only to other outputs than one, or nil.
-func (t *Try) gapOf(output string, r Row) *Abandonment {
+// gapOf returns an abandoned run that has committed a record only to other outputs than one, or nil. Of several, it
+// prefers one that the try has named.
+func (t *Try) gapOf(output string, r Row) (found *Abandonment) {
 	m := t.model
 	for _, a := range slices.Backward(m.abandonments) {
 		if a.run == t.Name || t.Replaces { // these have to write the rows, or stop
@@ -91,12 +92,21 @@ func (t *Try) gapOf(output string, r Row) *Abandonment {
 		for _, b := range m.batches {
 			lacks := slices.Contains(b.try.Outputs, output) && !b.landed[output]
 			named := t.hasNamed(a) // also if the output was added or restored
-			if b.Run == a.run && len(b.landed) > 0 && (lacks || named) && b.hasRead(r) {
-				return a
+			if b.Run == a.run && len(b.landed) > 0 && (lacks || named) && b.hasRead(r) && (found == nil || named) {
+				found = a
 			}
 		}
 	}
-	return nil
+	return found
+}
+
+// namesSuperseded reports whether the try has named the gap of a repair that has read a record, and that a rebuild has
+// given up.
+func (t *Try) namesSuperseded(output string, r Row) bool {
+	printed := func(phrase string) bool { return strings.Contains(t.run.printed, phrase) }
+	return slices.ContainsFunc(t.model.batches, func(b *Batch) bool {
+		return b.hasRead(r) && !b.landed[output] && t.isSuperseded(b, printed)
+	})
 }
 
 // checkGaps checks rule 14.

@@ -87,10 +87,11 @@ type place struct {
 
 	warnedOfColumns bool
 
-	dropped       map[Row]bool   // by the code of the present batches
-	withdrawn     map[int64]bool // the records that an output has lost at some time
-	repaired      map[int]tick   // when repairs have removed batches, by number
-	keepsOutdated tick           // when the user last chose to keep rows that were repaired upstream
+	dropped       map[Row]bool    // by the code of the present batches
+	withdrawn     map[int64]bool  // the records that an output has lost at some time
+	repaired      map[int]tick    // when repairs have removed batches, by number
+	redone        map[string]bool // the runs whose redos have succeeded, since it was last removed or restored
+	keepsOutdated tick            // when the user last chose to keep rows that were repaired upstream
 }
 
 // New returns a model in which all places are empty.
@@ -115,6 +116,7 @@ func (m *Model) place(name string) *place {
 			givenUp:   map[Row]bool{},
 			withdrawn: map[int64]bool{},
 			repaired:  map[int]tick{},
+			redone:    map[string]bool{},
 		}
 	}
 	return m.places[name]
@@ -165,6 +167,7 @@ func (m *Model) Reset(name string, rows []Stored) {
 	p := m.place(name)
 	maps.Copy(p.givenUp, p.deleted) // the backup may be from before or after their deletion
 	clear(p.deleted)
+	clear(p.redone)
 	clear(p.repaired)                     // its readers can no longer learn of these
 	p.surprise, p.warned = m.tick(), true // a warning is permitted, but is no substitute for rows
 	m.Set(name, rows)
@@ -185,7 +188,7 @@ func (m *Model) Truncate(name string) {
 // PowerCut records the rows that an output has after one. It may undo a commit until a command has reported it.
 func (m *Model) PowerCut(name string, rows []Stored) {
 	p := m.place(name)
-	if m.undoesRepair(name, rows) {
+	if m.undoesReplacement(name, rows) {
 		m.Set(name, rows)
 	}
 	maps.DeleteFunc(p.stored, func(r Row, _ Stored) bool {

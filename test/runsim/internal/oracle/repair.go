@@ -113,9 +113,12 @@ const deferral = "the new rows are missing until it is redone too"
 
 func (t *Try) defers() bool { return strings.Contains(t.run.printed, deferral) }
 
-// undoesRepair reports whether an output has lost only batches that no command has reported, among them a repair.
-func (m *Model) undoesRepair(name string, rows []Stored) bool {
+// undoesReplacement reports whether an output has lost only batches that no command has reported, among them one that
+// had taken the place of others.
+func (m *Model) undoesReplacement(name string, rows []Stored) bool {
 	lost := without(m.batchesIn(name), m.batchesOf(rows))
-	return slices.ContainsFunc(lost, func(b *Batch) bool { return b.repair != "" }) &&
+	return slices.ContainsFunc(lost, func(b *Batch) bool { return b.repair != "" || b.isUnfinishedReplacer() }) &&
 		!slices.ContainsFunc(lost, func(b *Batch) bool { return b.reported[name] })
 }
+
+func (b *Batch) isUnfinishedReplacer() bool { return b.try.Replaces && !b.try.run.succeeded }

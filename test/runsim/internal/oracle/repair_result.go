@@ -26,6 +26,7 @@ func (t *Try) checkRepaired(name string) *Violation {
 	if t.isOvertaken(name) {
 		return nil
 	}
+	output.redone[t.Name] = output.redone[t.Name] || t.Repair == Redo
 	for _, b := range present {
 		switch {
 		case b.Run == t.Name && b.repair != "" && b.try.Code == t.Code:
@@ -48,7 +49,8 @@ func (t *Try) checkRepaired(name string) *Violation {
 
 // isRedoneIn reports whether a redo has done the run's work for an output. Earlier runs have to catch up by themselves.
 func (t *Try) isRedoneIn(name string) bool {
-	return slices.ContainsFunc(t.model.batchesIn(name), t.isRedoneBy)
+	isDone := t.Incremental && t.model.place(name).redone[t.Name] // also if it had no rows, or they were deleted
+	return isDone || slices.ContainsFunc(t.model.batchesIn(name), t.isRedoneBy)
 }
 
 func (t *Try) isRedoneBy(b *Batch) bool { return b.Run == t.Name && b.repair == Redo }

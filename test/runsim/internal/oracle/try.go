@@ -223,7 +223,9 @@ func (t *Try) gained(output *place, since tick) bool {
 
 // leftOut returns the rows that an output lacks, except those of abandoned runs.
 func (t *Try) leftOut(output *place) []Row {
-	return filter(t.lacking(output), func(r Row) bool { return t.gapOf(output.name, r) == nil })
+	return filter(t.lacking(output), func(r Row) bool {
+		return t.gapOf(output.name, r) == nil && !t.namesSuperseded(output.name, r)
+	})
 }
 
 // lacking returns the rows of the source that belong in an output, but are not there.
