@@ -13,6 +13,9 @@ type Abandonment struct {
 	batches []*Batch // that the run had computed by then
 }
 
+// abandoned is the reason for which an abandonment bars a batch.
+const abandoned = "its run was abandoned"
+
 // Finding is what an abandonment reports about an output.
 type Finding struct {
 	Output             string
@@ -35,7 +38,7 @@ func (a *Abandonment) Succeed(findings []Finding) *Violation {
 	for _, f := range findings {
 		for _, b := range a.batches {
 			if f.Missing || f.Reached && f.Published {
-				b.barred[f.Output] = "its run was abandoned"
+				b.barred[f.Output] = abandoned
 			}
 			isStaged := !b.landed[f.Output] && slices.Contains(a.model.batchesOf(f.Staged), b)
 			if f.Reached && isStaged && a.hasOneRecord() {

@@ -170,6 +170,11 @@ func (m *Model) Reset(name string, rows []Stored) {
 	clear(p.redone)
 	clear(p.repaired)                     // its readers can no longer learn of these
 	p.surprise, p.warned = m.tick(), true // a warning is permitted, but is no substitute for rows
+	for _, b := range m.batches {         // a backup may have the staged rows, and the record from before an abandonment
+		if b.barred[name] == abandoned {
+			delete(b.barred, name)
+		}
+	}
 	m.Set(name, rows)
 }
 
