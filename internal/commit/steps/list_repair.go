@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"fmt"
 	"slices"
 
 	"fletch/fault"
@@ -48,7 +49,7 @@ func (l *lister) repairInputs(ctx context.Context) (map[int][]plan.Split, *plan.
 		return nil, nil, err
 	}
 	if l.decision, err = decide.Decide(l.facts); err != nil {
-		return nil, nil, err
+		return nil, nil, cmp.Or(l.checkUpstreamsUnchanged(ctx), err)
 	}
 	if err := l.narrow(ctx, files); err != nil {
 		return nil, nil, err
@@ -59,6 +60,23 @@ func (l *lister) repairInputs(ctx context.Context) (map[int][]plan.Split, *plan.
 	}
 	progress, err := l.progress(ctx, files.Positions(), splits)
 	return splits, progress, err
+}
+
+// checkUpstreamsUnchanged returns ledger.ErrOutdated if a job upstream has committed since the listing. Its ledger, which
+// is read afterwards, then has parts that seem to be gone.
+func (l *lister) checkUpstreamsUnchanged(ctx context.Context) error {
+	before := l.facts.Listing.Present
+	if len(before.Upstreams) == 0 {
+		return nil
+	}
+	if _, err := l.listPresent(ctx); err != nil {
+		return err
+	}
+	hasSameName := func(a, b ledger.Input) bool { return a.Name == b.Name }
+	if slices.EqualFunc(before.Followed, l.facts.Listing.Present.Followed, hasSameName) {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", before.Upstreams[0].Name, ledger.ErrOutdated)
 }
 
 // listPresent lists all files, including the consumed ones.
