@@ -3,8 +3,8 @@ package steps
 import (
 	"cmp"
 	"context"
-	"maps"
 	"fmt"
+	"maps"
 	"slices"
 
 	"fletch/fault"
