@@ -12,7 +12,7 @@ var repairing = []remedy{
 	{"repeat-repair", phrase(`\(--id (\S+) --(redo|rebuild)\), or`), repairVerbs, (*stop).repeatRepair},
 	{"close-gap", phrase(`run (\S+) was abandoned, .* add --(redo|rebuild)`), abandonments, (*stop).repeatRepair},
 	{"rename-rebuild", phrase(`give the rebuild a new name`), []string{"redo", "use-redo"}, (*stop).renameRebuild},
-	{"use-redo", phrase(`redo the runs? ([^(]+) \(--id `), slices.Concat(anyChange, repairVerbs), (*stop).redoRuns},
+	{"use-redo", phrase(`redo the runs? ([^(]+) \(--id `), slices.Concat(lostState, repairVerbs), (*stop).redoRuns},
 	{"use-rebuild", phrase(`rebuild the outputs`), inexactRows, (*stop).rebuildOutputs},
 }
 
