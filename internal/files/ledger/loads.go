@@ -11,7 +11,7 @@ import (
 )
 
 // A full load adds nothing to the index. The job's next incremental run compares its files with the load's entry, and
-// leaves a mark for each loaded file that it has not listed. Later runs read that entry only if they meet a mark.
+// leaves a mark for each loaded file that it does not record. Later runs read that entry only if they meet a mark.
 
 func loadMark(in Input) consumed.Entry { return mark("", "loaded", uncompressed(in.Name)) }
 
@@ -21,11 +21,11 @@ func movedLoadMark(in Input) consumed.Entry { return mark("", "loaded time", in.
 // maxLoadMarks bounds what one commit adds for the latest loads.
 const maxLoadMarks = 1 << 20
 
-// LoadMarks returns the marks for the files of the view's loads, except the listed ones.
-func (v *View) LoadMarks(isListed func(name string) bool) (marks []consumed.Entry) {
+// LoadMarks returns the marks for the files of the view's loads, except those that the commit records.
+func (v *View) LoadMarks(isRecorded func(name string) bool) (marks []consumed.Entry) {
 	for _, e := range v.Loads {
 		for _, in := range e.Inputs {
-			if isListed(in.Name) || len(marks) >= maxLoadMarks {
+			if isRecorded(in.Name) || len(marks) >= maxLoadMarks {
 				continue
 			}
 			if marks = append(marks, loadMark(in)); in.OnDisk() {

@@ -116,9 +116,12 @@ func (r Result) Inputs() (inputs []ledger.Input) {
 
 // Entries returns what the job adds to the index of each output.
 func (r Result) Entries(facts Facts) (entries []consumed.Entry) {
-	listed := facts.byName()
+	recorded := map[string]bool{}
+	for i := range r.Recorded {
+		recorded[facts.Files[i].Name] = true
+	}
 	for _, o := range facts.Outputs {
-		entries = append(entries, o.LoadMarks(func(name string) bool { return listed[name] != nil })...)
+		entries = append(entries, o.LoadMarks(func(name string) bool { return recorded[name] })...)
 	}
 	for _, s := range facts.Stale { // a flag has answered the stop
 		entries = append(entries, s.Accepted())
