@@ -135,7 +135,7 @@ func (d *decider) prepareUpdates() {
 		}
 		if n.Replaces() && d.label != "" {
 			u.Replaces, u.Supersedes = n.Sink.CopyOf == "", d.failedBefore(key)
-			d.Follows[key] = append([]string{d.ledgerOf(n).Replacer}, u.Supersedes...)
+			d.Follows[key] = slices.Concat([]string{d.ledgerOf(n).Replacer}, u.Supersedes, d.pendingBefore(key))
 		}
 		if u.Repeats { // the record does not show the place of an old run, and its first command must stay done
 			u.Supersedes = d.Target.FormerLabels(d.label)
