@@ -14,9 +14,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"fletch/internal/diag/failpoint"
 	"fletch/report"
 	"fletch/test/gobuild"
 	"fletch/test/harness"
@@ -86,8 +88,10 @@ func (r *resumption) storm() {
 		r.damage()
 	}
 	if !r.published() {
-		point := lastPoints[r.random.IntN(len(lastPoints))]
-		fired := r.Arm(r.t, point, killNow)
+		points := append(slices.Clone(lastPoints), failpoint.RunCleaned)
+		point := points[r.random.IntN(len(points))]
+		// If only one process were killed there, the others would continue the job until their turn.
+		fired := r.Arm(r.t, point, failpoint.Order{Action: failpoint.Wait, Passage: 1, For: harness.Timeout})
 		r.Detach(r.t, r.submission()...)
 		fired()
 		r.t.Logf("a new cluster at %s", point)
@@ -108,10 +112,15 @@ func (r *resumption) published() bool {
 	return err == nil
 }
 
-// finished reports whether a run has also removed its record, so that there is nothing to resume.
+// finished reports whether a run has also removed its checkpoints, and then the record of runs, so that there is nothing to resume.
 func (r *resumption) finished() bool {
-	_, unrecorded := os.Stat(r.path(".log.checkpoints", "fletch-run"))
-	return r.published() && unrecorded != nil
+	files, err := filepath.Glob(r.path(".log.checkpoints", "*"))
+	harness.Must(r.t, err)
+	return r.published() && !slices.ContainsFunc(files, func(file string) bool {
+		name := filepath.Base(file)
+		isRecord := strings.HasPrefix(name, "runs.") && strings.Count(name, ".") == 1 // a lease has a second dot
+		return isRecord || strings.HasPrefix(name, "fletch-")
+	})
 }
 
 // local runs a process that is killed at the end of its life.
@@ -125,7 +134,7 @@ func (r *resumption) local(life time.Duration) {
 		r.t.Fatalf("%s", out)
 	}
 	// A process that is killed just after it has removed its record can't remove the directory.
-	if left, _ := filepath.Glob(r.path(".log.checkpoints", "fletch-*")); cmd.ProcessState.ExitCode() < 0 && r.published() && len(left) == 0 {
+	if cmd.ProcessState.ExitCode() < 0 && r.finished() {
 		harness.Must(r.t, os.RemoveAll(r.path(".log.checkpoints")))
 	}
 }
