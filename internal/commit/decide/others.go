@@ -95,20 +95,6 @@ func (d *decider) failedBefore(key string) (labels []string) {
 	return labels
 }
 
-// pendingBefore returns the labels of the runs that began before the job's own, and have yet to commit an output. They may
-// replace it in the meantime, without overtaking this one.
-func (d *decider) pendingBefore(key string) (labels []string) {
-	for _, other := range d.facts.Runs {
-		if other == d.own {
-			break
-		}
-		if other.Name != "" && other.Output(key).Pending() {
-			labels = append(labels, other.Label(d.graph.Job))
-		}
-	}
-	return labels
-}
-
 // checkDestinations returns an error if the job can't tell which of its sinks an unfinished commit is for.
 func (d *decider) checkDestinations() error {
 	const changed = "%v has not finished its commit, and %s %s has changed since: undo that change until it has; or %s"

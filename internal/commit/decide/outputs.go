@@ -70,10 +70,10 @@ func (d *decider) isOvertaken(n *plan.Node) bool {
 	switch {
 	case slices.Contains(follows, v.Replacer):
 		return false
-	case v.Latest == v.Replacer, follows == nil: // the record has no order for an output that was added since
-		return v.Submitted > d.own.Submitted
+	case v.ReplacerSubmitted == 0: // version 1.9 stores no time
+		return follows != nil
 	}
-	return true
+	return v.ReplacerSubmitted > d.own.Submitted
 }
 
 func (d *decider) skip(n *plan.Node, o runs.Output, hasRun bool) {
@@ -135,7 +135,7 @@ func (d *decider) prepareUpdates() {
 		}
 		if n.Replaces() && d.label != "" {
 			u.Replaces, u.Supersedes = n.Sink.CopyOf == "", d.failedBefore(key)
-			d.Follows[key] = slices.Concat([]string{d.ledgerOf(n).Replacer}, u.Supersedes, d.pendingBefore(key))
+			d.Follows[key] = append([]string{d.ledgerOf(n).Replacer}, u.Supersedes...)
 		}
 		if u.Repeats { // the record does not show the place of an old run, and its first command must stay done
 			u.Supersedes = d.Target.FormerLabels(d.label)

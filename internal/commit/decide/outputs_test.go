@@ -1,8 +1,12 @@
 package decide_test
 
 import (
+	"errors"
+	"slices"
 	"testing"
 
+	"fletch/internal/commit/decide"
+	"fletch/internal/commit/runs"
 	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
@@ -22,7 +26,7 @@ func restored(w *world) {
 func writtenAt(began int64) change {
 	return func(w *world) {
 		v, label := w.Ledgers[0], ledger.Run{Job: "job", Name: "another"}.Label()
-		v.Latest, v.Replacer, v.Submitted = label, label, began
+		v.Replacer, v.ReplacerSubmitted, v.Submitted = label, began, began
 	}
 }
 
@@ -110,4 +114,49 @@ func TestLateRetry(t *testing.T) {
 		want:  "compute",
 		warns: phrases("resumes", "the partitions that it has replaced stay"),
 	}}, "/a")
+}
+
+// TestOrderOfReplacers tries all that the record and the output can say of the run that has last replaced it.
+func TestOrderOfReplacers(t *testing.T) {
+	const earlier, later, unknown = submitted - 1, submitted + 1, 0
+	replacer := ledger.Run{Job: "job", Name: "another"}.Label()
+	for _, c := range []struct {
+		name       string
+		follows    []string
+		overtaking []int64 // the times of the replacer for which the retry leaves the output alone
+	}{
+		{"the first try has found it", []string{replacer}, nil},
+		{"the first try has found another", []string{""}, []int64{later, unknown}},
+		{"the first try has not seen the output", nil, []int64{later}},
+	} {
+		for _, began := range []int64{earlier, later, unknown} {
+			for _, latest := range []int64{began, later + 1} { // a run that appends, or that the replacer has overwritten
+				w := newWorld("/a")
+				for _, apply := range given(named, writes(plan.Replaces), tried()) {
+					apply(w)
+				}
+				w.Runs[0].Follows = map[string][]string{w.Runs[0].Sinks[0]: c.follows}
+				v := w.Ledgers[0]
+				v.Replacer, v.ReplacerSubmitted, v.Submitted = replacer, began, latest
+				d, err := decide.Decide(w.Facts)
+				if err != nil || (d.Actions[0] == decide.Skip) != slices.Contains(c.overtaking, began) {
+					t.Errorf("%s, began at %d, latest at %d: got %q and %v", c.name, began, latest, w.summary(d), err)
+				}
+			}
+		}
+	}
+}
+
+// A run that is slow to list can find the unfinished commit of a later one, which must then overtake it.
+func TestFirstTryDoesNotFollowAPendingRun(t *testing.T) {
+	w := newWorld("/a")
+	for _, apply := range given(named, writes(plan.Replaces), tried(runs.Decided)) {
+		apply(w)
+	}
+	later := w.Runs[0]
+	later.Name, later.Submitted = "tuesday", submitted+1
+	d, err := decide.Decide(w.Facts)
+	if !errors.As(err, new(*plan.UnfinishedError)) || slices.Contains(d.Follows[later.Sinks[0]], later.Label("job")) {
+		t.Errorf("the run follows %q, with the error %v", d.Follows, err)
+	}
 }

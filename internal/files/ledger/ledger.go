@@ -49,6 +49,9 @@ type head struct {
 	Unnamed   int64 `json:"unnamed,omitempty"`
 	// Repaired is the commit of the latest repair.
 	Repaired string `json:"repaired,omitempty"`
+	// Replacer is the label of the named run that has last replaced the output, and ReplacerSubmitted is its time.
+	Replacer          string `json:"replacer,omitempty"`
+	ReplacerSubmitted int64  `json:"replacer_submitted,omitempty"`
 
 	Jobs   map[string]job  `json:"jobs,omitempty"`
 	Undone map[string]bool `json:"undone,omitempty"` // by commit
@@ -123,6 +126,9 @@ func (h *head) summarize(e *Entry) {
 	if j := h.Jobs[e.Job]; e.Name != "" && e.Submitted >= j.Submitted {
 		j.Latest, j.Submitted = e.Label(), e.Submitted
 		h.Jobs[e.Job] = j
+	}
+	if e.Name != "" && e.Replaces {
+		h.Replacer, h.ReplacerSubmitted = e.Label(), e.Submitted
 	}
 	if e.Kind != Copy {
 		h.Rows += e.Rows - e.RemovedRows

@@ -114,7 +114,7 @@ func (l *Ledger) move(job, source, to string) {
 // replay computes the summary from the entries that count, the latest first, and puts back the keys that these have.
 func (l *Ledger) replay(entries []*Entry, change *consumed.Change) {
 	h, s := &l.head, &l.Manifest.State
-	h.Rows, s.Replacer = 0, ""
+	h.Rows, h.Replacer, h.ReplacerSubmitted, s.Replacer = 0, "", 0, ""
 	for name, j := range h.Jobs {
 		j.Latest, j.Submitted, j.Advanced, j.Skips = "", 0, 0, nil
 		h.Jobs[name] = j

@@ -109,3 +109,25 @@ func TestSkipsFollowEntriesAndRestores(t *testing.T) {
 	o.add(ledger.Entry{Kind: ledger.Full, Replaces: true})
 	expect(false)
 }
+
+func TestTimeOfTheReplacer(t *testing.T) {
+	pageEachEntry(t)
+	o := newOutput(t)
+	expect := func(want int64) {
+		t.Helper()
+		if v := o.view(); v.ReplacerSubmitted != want {
+			t.Fatalf("after %d commits, the replacer %q has the time %d, want %d",
+				o.commits, v.Replacer, v.ReplacerSubmitted, want)
+		}
+	}
+	o.add(ledger.Entry{Kind: ledger.Full, Run: ledger.Run{Name: "tuesday", Submitted: 2}, Replaces: true})
+	o.add(ledger.Entry{Kind: ledger.Full, Run: ledger.Run{Name: "wednesday", Submitted: 3}})
+	expect(2)
+	o.add(ledger.Entry{Kind: ledger.Full, Run: ledger.Run{Name: "monday", Submitted: 1}, Replaces: true})
+	expect(1)
+	o.audit.Undone = []string{"c3"}
+	expect(2)
+	withoutEntry := &plan.Update{Commit: "old", Run: "job/thursday/0", Replaces: true}
+	o.check(o.commit(plan.Location{Mode: plan.Append, Update: withoutEntry}))
+	expect(0)
+}

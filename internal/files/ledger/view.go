@@ -22,9 +22,10 @@ type View struct {
 	Repairs  int64  // equal in outputs that have the same repairs of the job
 	Skips    Skips  // of the job
 
-	// Latest is the label of the job's named run that began last, at the time Submitted.
-	Latest    string
+	// Submitted is the time of the job's named run that began last.
 	Submitted int64
+	// ReplacerSubmitted is the time of the manifest's Replacer, or 0 if that has no entry.
+	ReplacerSubmitted int64
 	// Namesakes are the runs with the same name and other arguments. One that version 1.9 has committed is zero.
 	Namesakes []Entry
 	// Loads are the full loads that an incremental run may repeat, the latest first.
@@ -54,7 +55,6 @@ func (l *Ledger) View(ctx context.Context, r Run, roots []plan.Root) (*View, err
 		Args:      j.Args,
 		Repairs:   j.Repairs,
 		Skips:     j.Skips,
-		Latest:    j.Latest,
 		Submitted: j.Submitted,
 		Undone:    h.Undone,
 		Lost:      h.Lost > j.Advanced,
@@ -63,6 +63,9 @@ func (l *Ledger) View(ctx context.Context, r Run, roots []plan.Root) (*View, err
 		Truncated: l.contents == plan.NoRecords && (h.Rows > 0 || h.Number == 0 && len(m.Commits) > 0),
 		Replaced:  l.contents == plan.ReplacedRecords && len(m.Roots) > 0,
 		Foreign:   l.contents == plan.SomeRecords && h.Rows == 0 && len(m.Roots) == 0,
+	}
+	if h.Replacer == m.Replacer {
+		v.ReplacerSubmitted = h.ReplacerSubmitted
 	}
 	return v, cmp.Or(l.findNamesakes(ctx, v, r), l.findRestored(ctx, v, r.Job), l.findLoads(ctx, v, r.Job, roots))
 }
