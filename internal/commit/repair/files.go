@@ -24,6 +24,16 @@ type Listing struct {
 	Upstreams []*ledger.Upstream
 }
 
+// PartsOf returns the names of the listed files that are in another job's output.
+func (l *Listing) PartsOf(u *ledger.Upstream) (names []string) {
+	for _, in := range slices.Concat(l.Followed, slices.Concat(l.Loaded...)) {
+		if u.Contains(in.Name) {
+			names = append(names, in.Name)
+		}
+	}
+	return names
+}
+
 // Choice is what a repair reads of its listing.
 type Choice struct {
 	// Recorded has the Use and the Was of the files that its entries record, by name.

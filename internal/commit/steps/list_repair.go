@@ -48,8 +48,11 @@ func (l *lister) repairInputs(ctx context.Context) (map[int][]plan.Split, *plan.
 	if err != nil {
 		return nil, nil, err
 	}
-	if l.decision, err = decide.Decide(l.facts); err != nil {
-		return nil, nil, cmp.Or(l.checkUpstreamsUnchanged(ctx), err)
+	if l.decision, err = decide.Decide(l.facts); err != nil || l.graph.Adopt { // which gives up what seems to be gone
+		err = cmp.Or(l.checkUpstreamsUnchanged(ctx), err)
+	}
+	if err != nil {
+		return nil, nil, err
 	}
 	if err := l.narrow(ctx, files); err != nil {
 		return nil, nil, err
@@ -65,18 +68,20 @@ func (l *lister) repairInputs(ctx context.Context) (map[int][]plan.Split, *plan.
 // checkUpstreamsUnchanged returns ledger.ErrOutdated if a job upstream has committed since the listing. Its ledger, which
 // is read afterwards, then has parts that seem to be gone.
 func (l *lister) checkUpstreamsUnchanged(ctx context.Context) error {
-	before := l.facts.Listing.Present
-	if len(before.Upstreams) == 0 {
+	before := l.facts.Listing
+	if len(before.Present.Upstreams) == 0 {
 		return nil
 	}
+	defer func() { l.facts.Listing = before }()
 	if _, err := l.listPresent(ctx); err != nil {
 		return err
 	}
-	hasSameName := func(a, b ledger.Input) bool { return a.Name == b.Name }
-	if slices.EqualFunc(before.Followed, l.facts.Listing.Present.Followed, hasSameName) {
-		return nil
+	for _, u := range before.Present.Upstreams {
+		if !slices.Equal(before.Present.PartsOf(u), l.facts.Listing.Present.PartsOf(u)) {
+			return fmt.Errorf("%s: %w", u.Name, ledger.ErrOutdated)
+		}
 	}
-	return fmt.Errorf("%s: %w", before.Upstreams[0].Name, ledger.ErrOutdated)
+	return nil
 }
 
 // listPresent lists all files, including the consumed ones.
