@@ -101,7 +101,13 @@ func (w *world) remove(o *output) {
 	w.reset(o)
 }
 
-func (*world) backUp(o *output) { o.restore = o.Backup() }
+func (w *world) backUp(o *output) {
+	restore, restored := o.Backup(), w.model.Backup(o.URL())
+	o.restore = func() {
+		restore()
+		restored()
+	}
+}
 
 func (w *world) restore(o *output) {
 	if o.restore == nil {

@@ -30,6 +30,7 @@ type Batch struct {
 	// By output:
 	landed, reported map[string]bool
 	barred           map[string]string // why it must not land any more
+	found            map[string][]Row  // the reported rows that were there when it landed
 }
 
 // Declare records that the command declares its job with some time. The first run that has a time keeps it.
@@ -47,6 +48,7 @@ func (t *Try) Declare(submitted time.Time) *Batch {
 		landed:   map[string]bool{},
 		reported: map[string]bool{},
 		barred:   map[string]string{},
+		found:    map[string][]Row{},
 	}
 	if b.Run == t.Name {
 		b.repair = t.Repair

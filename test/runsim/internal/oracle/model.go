@@ -170,12 +170,20 @@ func (m *Model) Reset(name string, rows []Stored) {
 	clear(p.redone)
 	clear(p.repaired)                     // its readers can no longer learn of these
 	p.surprise, p.warned = m.tick(), true // a warning is permitted, but is no substitute for rows
-	for _, b := range m.batches {         // a backup may have the staged rows, and the record from before an abandonment
-		if b.barred[name] == abandoned {
-			delete(b.barred, name)
+	m.Set(name, rows)
+}
+
+// Backup records that an output is copied with all its state. Call the result when that copy is restored: it may have
+// the staged rows of runs that were abandoned since.
+func (m *Model) Backup(name string) (restored func()) {
+	unbarred := filter(m.batches, func(b *Batch) bool { return b.barred[name] == "" })
+	return func() {
+		for _, b := range unbarred {
+			if b.barred[name] == abandoned {
+				delete(b.barred, name)
+			}
 		}
 	}
-	m.Set(name, rows)
 }
 
 // Truncate records that another program has deleted all rows of an output on purpose.
@@ -240,6 +248,9 @@ func (m *Model) Observe(name string, rows []Stored) *Violation {
 		if byID[r.ID] != r && !isRepaired(r) && !slices.ContainsFunc(m.tries, mayRemove) {
 			return violation(Erased, name, r)
 		}
+	}
+	if arrived != nil {
+		arrived.found[name] = filter(p.rows(), func(r Row) bool { return p.reported[r] })
 	}
 	m.Set(name, rows)
 	return nil

@@ -114,11 +114,13 @@ const deferral = "the new rows are missing until it is redone too"
 func (t *Try) defers() bool { return strings.Contains(t.run.printed, deferral) }
 
 // undoesReplacement reports whether an output has lost only batches that no command has reported, among them one that
-// had taken the place of others.
+// had taken the place of others, and has got back the rows from before them.
 func (m *Model) undoesReplacement(name string, rows []Stored) bool {
 	lost := without(m.batchesIn(name), m.batchesOf(rows))
+	isGone := func(r Row) bool { return !slices.ContainsFunc(rows, func(s Stored) bool { return s.Row == r }) }
+	isLoss := func(b *Batch) bool { return b.reported[name] || slices.ContainsFunc(b.found[name], isGone) }
 	return slices.ContainsFunc(lost, func(b *Batch) bool { return b.repair != "" || b.isUnfinishedReplacer() }) &&
-		!slices.ContainsFunc(lost, func(b *Batch) bool { return b.reported[name] })
+		!slices.ContainsFunc(lost, isLoss)
 }
 
 func (b *Batch) isUnfinishedReplacer() bool { return b.try.Replaces && !b.try.run.succeeded }

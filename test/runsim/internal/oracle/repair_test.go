@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 	"time"
@@ -30,6 +31,15 @@ func (n *nights) start(name string, repair Repair) *Try {
 func (n *nights) redo(ids ...int64) []Stored { return compute(n.start("first", Redo), 1, ids...) }
 
 func (n *nights) commit(rows ...[]Stored) *Violation { return n.Observe("out", slices.Concat(rows...)) }
+
+// cutRedo cuts the power after the commit of a redo, which leaves some rows.
+func (n *nights) cutRedo(left ...[]Stored) *Violation {
+	if v := cmp.Or(n.start("first", "").Succeed(), n.commit(n.redo(1, 2), n.second)); v != nil {
+		return &Violation{Kind: "before the power cut"}
+	}
+	n.PowerCut("out", slices.Concat(left...))
+	return n.commit(left...)
+}
 
 func compute(t *Try, submitted int64, ids ...int64) (rows []Stored) {
 	b := t.Declare(time.Unix(submitted, 0))
@@ -62,6 +72,22 @@ func TestRulesOfRepairs(t *testing.T) {
 			n.Abandon("first").Succeed(missing)
 			return n.commit(rows, n.second)
 		}},
+		"a late commit after a backup from before": {"", func(n *nights) *Violation {
+			rows := n.redo(1, 2)
+			restored := n.Backup("out")
+			n.Abandon("first").Succeed(missing)
+			restored()
+			return n.commit(rows, n.second)
+		}},
+		"a late commit after a backup from afterwards": {Revived, func(n *nights) *Violation {
+			rows := n.redo(1, 2)
+			n.Abandon("first").Succeed(missing)
+			n.Backup("out")()
+			n.Reset("out", slices.Concat(n.first, n.second))
+			return n.commit(rows, n.second)
+		}},
+		"a power cut undoes a redo": {"", func(n *nights) *Violation { return n.cutRedo(n.first, n.second) }},
+		"a power cut loses more":    {Erased, func(n *nights) *Violation { return n.cutRedo(n.second) }},
 	} {
 		if v := c.play(newNights(t)); v == nil && c.want != "" || v != nil && v.Kind != c.want {
 			t.Errorf("%s: got %v, want %q", name, v, c.want)
