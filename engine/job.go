@@ -8,7 +8,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -32,7 +31,6 @@ type Job struct {
 	errs      []error
 	running   atomic.Int64 // see exec.Operator
 	resources exec.Resources
-	naming    sync.Mutex // see check.Naming
 
 	declare  func(args []string) (*Job, error) // has made the job; nil unless Declare has called it
 	args     []string

@@ -137,7 +137,6 @@ type inputs struct {
 	keyed bool  // the records are KVs, and so are the results
 	wrong error // why there are no keys
 
-	on    func(left, right unsafe.Pointer) Match // nil for KVs
 	tests []join.Test
 }
 
@@ -162,13 +161,6 @@ func (in inputs) join(name string, kind joinKind, typ reflect.Type, result func(
 		j.Constant[side] = out.job.varies(out.node) && !out.job.varies(exchange)
 	}
 	j.Attach(out.job.ops)
-	if in.on != nil {
-		naming := in.naming(out)
-		j.Inspect = naming.Pairs
-		for side, exchange := range op.Inputs {
-			out.job.ops[exchange].Inspect = naming.Input(side)
-		}
-	}
 	return out
 }
 

@@ -39,14 +39,17 @@ import (
 // not see the records that can't match. The tests of If are called in any order, also with pairs that other conditions rule out. What
 // remains is joined as by JoinOn. Whole records are joined, so give each input a type with only the fields that the job needs.
 func JoinAll[T any](inputs func(result *T) []Input) Dataset[T] {
-	placeholder := field.New(reflect.TypeFor[T]())
+	placeholder := field.Placeholders(reflect.TypeFor[T]())[0]
 	var list []Input
 	err := given(inputs != nil)
 	if err == nil {
-		err = field.Describe(func() { list = inputs((*T)(placeholder.Address)) }, placeholder)
+		err = field.Describe(func() { list = inputs((*T)(placeholder.Address)) }, joinAllAdvice)
 	}
 	return Dataset[T]{d: joinAll(placeholder, list, err)}
 }
+
+const joinAllAdvice = "to test values, use engine.If(&r.A, &r.B, func(a A, b B) bool { ... }); " +
+	"for a condition on one input or on more than two, use a Filter"
 
 // Input is one input of a [JoinAll], with some of its conditions. [In] makes it.
 type Input struct {

@@ -72,7 +72,7 @@ func findInputs(result field.Record, list []Input) ([]joinedInput, error) {
 // newQuery returns the query of some inputs, with their numbers in this order.
 func newQuery(placeholder field.Record, inputs []joinedInput) (q *multijoin.Query, err error) {
 	job := inputs[0].records.job
-	q = &multijoin.Query{Placeholder: placeholder, Naming: &job.naming}
+	q = new(multijoin.Query)
 	for _, in := range inputs {
 		typ, err := exec.TypeOf(in.Type)
 		if err != nil {

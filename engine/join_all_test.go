@@ -162,28 +162,6 @@ func TestJoinAllIgnoresTheOrderOfItsList(t *testing.T) {
 	}
 }
 
-// The third input is not even joined when the test runs, and the function declares a dataset, so it can't be called again.
-func TestCheckFindsPlaceholdersOfJoinAll(t *testing.T) {
-	for name, readsPlaceholder := range map[string]bool{"wrong": true, "right": false} {
-		job := engine.NewJob(name)
-		routes := engine.JoinAll(func(r *route) inputs {
-			isShort := func(first, second link) bool { return second.To > first.From && (!readsPlaceholder || r.Stop > 0) }
-			return inputs{
-				engine.In(&r.First, links(job, 10)),
-				engine.In(&r.Second, links(job, 10), engine.Equal(&r.Second.From, &r.First.To), engine.If(&r.First, &r.Second, isShort)),
-				engine.In(&r.Stop, engine.Range(job, 0, 5), engine.Equal(&r.Stop, &r.First.From)),
-			}
-		})
-		got, err := local.CollectWith(t.Context(), routes, local.Config{Check: true})
-		if found := err != nil && strings.Contains(err.Error(), "depends on the value of engine_test.route.Stop"); found != readsPlaceholder {
-			t.Errorf("%s: error %v", name, err)
-		}
-		if !readsPlaceholder && (err != nil || len(got) != 5) {
-			t.Errorf("%s: %d routes, error %v", name, len(got), err)
-		}
-	}
-}
-
 // joinAllMistake checks that the only error of a join has a text, and the line that calls joinAllMistake.
 func joinAllMistake[T any](t *testing.T, want string, list func(result *T, ring engine.Dataset[link]) inputs) {
 	t.Helper()
@@ -211,10 +189,6 @@ func TestMistakesOfJoinAll(t *testing.T) {
 	joinAllMistake(t, "to compare with a constant", with(func(r *two) engine.Match { return engine.Equal(&r.B.From, &constant) }))
 	joinAllMistake(t, "to test more than two inputs", with(func(r *two) engine.Match { return engine.If(r, &r.B, func(two, link) bool { return true }) }))
 	joinAllMistake(t, "engine.If, condition 1 of the input B: the function is nil", with(func(r *two) engine.Match { return engine.If(&r.A, &r.B, nil) }))
-	joinAllMistake(t, "has assigned to its", with(func(r *two) engine.Match {
-		r.A.To++
-		return engine.Equal(&r.A.To, &r.B.From)
-	}))
 	joinAllMistake(t, "it takes 2 to 64 inputs, and has 1", func(r *link, in ring) inputs { return inputs{engine.In(r, in)} })
 	joinAllMistake(t, "two inputs have the field A", func(r *two, in ring) inputs { return inputs{engine.In(&r.A, in), engine.In(&r.A, in)} })
 	joinAllMistake(t, "engine.In 2: its *engine_test.link is not a field", func(r *two, in ring) inputs {
@@ -243,9 +217,10 @@ func TestMistakesOfJoinAll(t *testing.T) {
 // Without an input there is no job that could report the mistake.
 func TestJoinAllWithoutJobPanics(t *testing.T) {
 	for want, list := range map[string]func(*[2]link) inputs{
-		"the function is nil": nil,
-		"it has no inputs":    func(*[2]link) inputs { return nil },
-		"has panicked: boom":  func(*[2]link) inputs { panic("boom") },
+		"the function is nil":  nil,
+		"it has no inputs":     func(*[2]link) inputs { return nil },
+		"writes a placeholder": func(r *[2]link) inputs { r[0].To++; return nil },
+		"has panicked: boom":   func(*[2]link) inputs { panic("boom") },
 		"zero value": func(r *[2]link) inputs {
 			return inputs{engine.In(&r[0], links(engine.NewJob("test"), 1)), engine.In(&r[1], engine.Dataset[link]{})}
 		},

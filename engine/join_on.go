@@ -12,7 +12,7 @@ import (
 //		func(o order, c customer) sale { return sale{c.Country, o.Total} })
 //
 // The function on only names fields. It is called once, with placeholders. To join by a computed key, Map the records first.
-// local.Config.Check calls it again, to test that it reads no placeholder.
+// Reading or writing a placeholder fails the job.
 //
 // In each partition, the smaller input is held in memory while the other one streams past it. If neither fits, both are spilled in buckets
 // that do. If one input is small as a whole, each process builds one table from it, and the other input is not shuffled. Records that can't

@@ -201,12 +201,12 @@ func TestMistakesOfJoinOn(t *testing.T) {
 	joinMistake(t, "has none of the right one", func(l *cached, _ *person) match { return engine.Equal(&id, &l.ID) }, ok)
 	joinMistake(t, "needs a field of each record", func(_ *cached, r *person) match { return engine.Equal(&r.ID, &r.ID) }, ok)
 	joinMistake(t, "compute other values with a Map first", func(l *cached, _ *person) match { return engine.Equal(&l.ID, &id) }, ok)
-	joinMistake(t, "has assigned to its engine_test.person", func(l *cached, r *person) match {
+	joinMistake(t, "writes a placeholder", func(l *cached, r *person) match {
 		r.Name = strings.ToLower(r.Name)
 		return engine.Equal(&l.ID, &r.ID)
 	}, ok)
 	type prices = [2]engine.Decimal[engine.Places2]
-	joinMistake(t, "has assigned to its [2]", func(l *prices, r *person) match {
+	joinMistake(t, "writes a placeholder", func(l *prices, r *person) match {
 		l[1] = l[1].Add(l[1])
 		return engine.Equal(&id, &r.ID)
 	}, func(prices, person) int { return 0 })

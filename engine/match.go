@@ -41,7 +41,7 @@ func Equal[K any](left, right *K) Match {
 //
 // As in SQL's ON, it decides what counts as a match, so an outer join keeps a record for which it is never true. It is false if a field is the
 // value inside an empty Optional. The function may be called for each pair of records with equal keys.
-// The function must use only its parameters: the pointers around it are placeholders. local.Config.Check tests that.
+// The function must use only its parameters: the pointers around it are placeholders, and reading one fails the job.
 func If[L, R any](left *L, right *R, test func(L, R) bool) Match {
 	untyped := func(l, r unsafe.Pointer) bool { return test(*(*L)(l), *(*R)(r)) }
 	return Match{[]term{{[2]field.Pointer{field.To(left), field.To(right)}, untyped, given(test != nil)}}}
@@ -53,17 +53,22 @@ func (m Match) And(other Match) Match { return Match{slices.Concat(m.terms, othe
 //go:noinline
 func matching[L, R any](left Dataset[L], right Dataset[R], on func(*L, *R) Match, hasResult bool) inputs {
 	in := inputs{sides: [2]input{{dataset: left.d, records: reflect.TypeFor[L]()}, {dataset: right.d, records: reflect.TypeFor[R]()}}}
-	in.on = func(l, r unsafe.Pointer) Match { return on((*L)(l), (*R)(r)) }
 	if in.wrong = given(on != nil && hasResult); in.wrong == nil {
-		in.findKeys([2]field.Record{field.New(in.sides[0].records), field.New(in.sides[1].records)})
+		in.findKeys(func(l, r unsafe.Pointer) Match { return on((*L)(l), (*R)(r)) })
 	}
 	return in
 }
 
-// findKeys sets the keys of both inputs to the fields that in.on names in two placeholders, or sets in.wrong.
-func (in *inputs) findKeys(recs [2]field.Record) {
+const joinAdvice = "to test values, use engine.If(l, r, func(l %v, r %v) bool { ... }); " +
+	"to choose or compute a key, use a Map before the join"
+
+// findKeys sets the keys of both inputs to the fields that on names in two placeholders, or sets in.wrong.
+func (in *inputs) findKeys(on func(left, right unsafe.Pointer) Match) {
+	left, right := in.sides[0].records, in.sides[1].records
+	recs := [2]field.Record(field.Placeholders(left, right))
 	var m Match
-	in.wrong = field.Describe(func() { m = in.on(recs[0].Address, recs[1].Address) }, recs[:]...)
+	advice := fmt.Sprintf(joinAdvice, inJob(left), inJob(right))
+	in.wrong = field.Describe(func() { m = on(recs[0].Address, recs[1].Address) }, advice)
 	if len(m.terms) == 0 {
 		in.wrong = cmp.Or(in.wrong, errors.New("the condition is empty: return engine.Equal of two fields"))
 	}

@@ -1,8 +1,10 @@
 package engine
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"unsafe"
 
 	"fletch/engine/agg"
@@ -22,8 +24,7 @@ import (
 //	})
 //
 // The function only names fields. It is called once, with placeholders, and must name each field of the result. To aggregate a computed
-// value, Map the records first. Package agg has the aggregates. local.Config.Check calls the function again, to test
-// that it reads no placeholder.
+// value, Map the records first. Package agg has the aggregates. Reading or writing a placeholder fails the job.
 func Summarize[T, R any](in Dataset[T], columns func(in *T, result *R) agg.Columns, opts ...Option) Dataset[R] {
 	describe := func(in, result unsafe.Pointer) agg.Columns { return columns((*T)(in), (*R)(result)) }
 	return Dataset[R]{d: in.d.summarize(reflect.TypeFor[T](), reflect.TypeFor[R](), columns != nil, describe, opts)}
@@ -32,10 +33,20 @@ func Summarize[T, R any](in Dataset[T], columns func(in *T, result *R) agg.Colum
 // columnsFunc is the function of a Summarize of any types.
 type columnsFunc func(in, result unsafe.Pointer) agg.Columns
 
+const summarizeAdvice = "to test values, use agg.If(in, func(in %v) bool { ... }, columns...); " +
+	"to aggregate several fields, use agg.Fold(&result.Field, in, aggregator); " +
+	"to compute a value or set a field, use a Map before or after Summarize"
+
+// inJob spells a type as a job's main package does.
+func inJob(t reflect.Type) string { return strings.TrimPrefix(t.String(), "main.") }
+
 // summary calls the function with placeholders.
-func (f columnsFunc) summary(from, to field.Record) (*fold.Summary, error) {
+func (f columnsFunc) summary(records, result reflect.Type) (*fold.Summary, error) {
+	placeholders := field.Placeholders(records, result)
+	from, to := placeholders[0], placeholders[1]
 	var columns agg.Columns
-	if err := field.Describe(func() { columns = f(from.Address, to.Address) }, from, to); err != nil {
+	advice := fmt.Sprintf(summarizeAdvice, inJob(records))
+	if err := field.Describe(func() { columns = f(from.Address, to.Address) }, advice); err != nil {
 		return nil, err
 	}
 	return fold.NewSummary(from, to, columns)
@@ -45,17 +56,12 @@ func (in dataset) summarize(records, result reflect.Type, isGiven bool, describe
 	var s *fold.Summary
 	err := given(isGiven)
 	if err == nil {
-		s, err = describe.summary(field.New(records), field.New(result))
+		s, err = describe.summary(records, result)
 	}
 	if err != nil || in.typ == nil {
 		return in.aggregate(aggregation{op: "Summarize", wrong: err, acc: noValue.Type, out: result}, new(aggregate.Keyed), nil)
 	}
-	first := len(in.job.ops) // of the new operators, so it reads the input
-	out := in.addSummary(s, result, opts)
-	if out.typ != nil {
-		in.job.ops[first].Inspect = describe.naming(in, out).Input(0)
-	}
-	return out
+	return in.addSummary(s, result, opts)
 }
 
 // addSummary adds all operators of a summary.
@@ -73,21 +79,17 @@ func (in dataset) addSummary(s *fold.Summary, result reflect.Type, opts []Option
 
 // flagged returns the records, each followed by the results of the conditions.
 func (in dataset) flagged(conditions []fold.Condition) dataset {
-	typ, flag := flagging(in.typ, conditions)
-	return in.mapTo("Summarize.if", typ, exec.MappingRows(in.typ, typ.Size(), flag), true)
-}
-
-// flagging returns the type of flagged records, and the function that makes one.
-func flagging(in *exec.Type, conditions []fold.Condition) (reflect.Type, func(out, rec unsafe.Pointer)) {
-	types := append([]reflect.Type{in.Type}, slices.Repeat([]reflect.Type{reflect.TypeFor[bool]()}, len(conditions))...)
-	return fold.StructOf(types...), func(out, rec unsafe.Pointer) {
-		in.Copy(out, rec)
-		flags := unsafe.Slice((*bool)(unsafe.Add(out, in.Size)), len(conditions))
+	types := append([]reflect.Type{in.typ.Type}, slices.Repeat([]reflect.Type{reflect.TypeFor[bool]()}, len(conditions))...)
+	typ, records := fold.StructOf(types...), in.typ
+	flag := func(out, rec unsafe.Pointer) {
+		records.Copy(out, rec)
+		flags := unsafe.Slice((*bool)(unsafe.Add(out, records.Size)), len(conditions))
 		for i := range conditions {
 			c := &conditions[i]
 			flags[i] = keyed.Present(out, c.Valid) && c.Test(unsafe.Add(rec, c.Offset))
 		}
 	}
+	return in.mapTo("Summarize.if", typ, exec.MappingRows(records, typ.Size(), flag), true)
 }
 
 // summary adds the operators of a summary without grouping sets.

@@ -82,8 +82,7 @@ type Config struct {
 	Rebuild bool
 	// Check finds bugs that may stay hidden on small inputs: functions that modify shared slices, such as those of a record that two
 	// operators read; functions of Map, KeyBy, Filter and FlatMap that return a different result when they are called again for the same
-	// record; folds, such as agg.Fold, whose results depend on which task folds which values; and functions of joins
-	// and Summarize that read their placeholders instead of only naming fields. The job then fails, and the error
+	// record; and folds, such as agg.Fold, whose results depend on which task folds which values. The job then fails, and the error
 	// names the operator. Check makes a job many times slower, so it is meant for tests.
 	Check bool
 	// Journal is the path of a file that gets one line for each event of the job and each log message. It is replaced if it exists. fletch
@@ -187,7 +186,7 @@ var Settings = []Setting{
 	{"FLETCH_REBUILD", "rebuild", true, "replace all rows of an incremental job's outputs, from all its input",
 		on(func(c *Config) *bool { return &c.Rebuild })},
 	{"FLETCH_CHECK", "check", true,
-		"fail if a function changes what others read, reads a placeholder, or is nondeterministic; slow",
+		"fail if a function changes what others read, or is nondeterministic; slow",
 		on(func(c *Config) *bool { return &c.Check })},
 	{"FLETCH_JOURNAL", "journal", false, "write what happens to the job to `FILE`, which fletch job report reads",
 		func(c *Config, value string) error { c.Journal = value; return nil }},

@@ -66,7 +66,7 @@ func Key[K any](into, of *K) Column {
 //	agg.If(&s.Status, func(status int) bool { return status >= 500 }, agg.Count(&r.Errors), agg.Mean(&r.ErrorMillis, &s.Millis))
 //
 // To test whole records, pass the input itself instead of a field. The condition is false for the value inside an empty Optional.
-// The function must use only its parameters: the pointers around it are placeholders. local.Config.Check tests that.
+// The function must use only its parameters: the pointers around it are placeholders, and reading one fails the job.
 func If[V any](of *V, test func(V) bool, aggregates ...Column) Column {
 	c := Column{Name: "If", Of: []field.Pointer{field.To(of)}, Then: aggregates, If: func(v unsafe.Pointer) bool { return test(*(*V)(v)) }}
 	if test == nil || len(aggregates) == 0 {

@@ -61,7 +61,7 @@ func TestMistakes(t *testing.T) {
 	mistake(t, "*int64 is not a field of the agg_test.in", func(_ *in, r *int64) all { return all{agg.Sum(r, &elsewhere)} })
 	mistake(t, "*int64 is not a field of the agg_test.in", func(_ *in, r *int64) all { return all{agg.Sum(r, nil)} })
 	mistake(t, "it would count every record", func(i *in, r *int64) all { return all{agg.CountPresent(r, i)} })
-	mistake(t, "has assigned to its int64", func(_ *in, r *int64) all { *r /= 2; return all{agg.Count(r)} })
+	mistake(t, "writes a placeholder", func(_ *in, r *int64) all { *r /= 2; return all{agg.Count(r)} })
 	mistake(t, "*int64 is not a field of the agg_test.out", func(*in, *out) all { return all{agg.Count(&elsewhere)} })
 	mistake(t, "field Skipped of agg_test.in does not cross", func(s *in, r *int64) all { return all{agg.Sum(r, &s.Skipped)} })
 	mistake(t, "behind a pointer, in a slice or in a map", func(s *in, r *int8) all { return all{agg.Sum(r, &s.Pointer.Till)} })

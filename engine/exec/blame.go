@@ -125,6 +125,8 @@ func (t *Task) recovered(value any, ended bool) error {
 			return nil
 		}
 		return t.Blame(ErrGoexit, nil)
+	case memoryFault:
+		return t.Blame(ErrorOfPanic(v), debug.Stack())
 	case *batch.ValueError:
 		return t.verified(t.BlameFunction(v, nil))
 	default:

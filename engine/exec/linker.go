@@ -40,7 +40,7 @@ func (l *linker) consumersOf(node int) Stream {
 	for _, id := range l.users[node] {
 		out := l.consumer(id)
 		if l.task.Check && out.Consume != nil {
-			out = l.program[node].Check(l.task, node, id, l.inspected(node, id, out))
+			out = l.program[node].Check(l.task, node, id, out)
 		}
 		if l.task.Profile && out.Consume != nil {
 			out.Consume = l.task.labelled(node, id, out.Consume)
@@ -61,18 +61,6 @@ func (l *linker) consumersOf(node int) Stream {
 		}
 	}
 	return out
-}
-
-// inspected returns the stream that shows each record of a node to the Inspect of its reader, and then feeds out.
-func (l *linker) inspected(node, reader int, out Stream) Stream {
-	if l.program[reader].Inspect == nil {
-		return out
-	}
-	inspect := l.program[reader].Inspect(l.task)
-	return Stream{Consume: l.task.Each(l.program[node].Out, func(one Vector) bool {
-		inspect(one.First)
-		return out.Consume(one)
-	})}
 }
 
 // rejoin reports whether two of some nodes are the same, or lead to the same node: a union.

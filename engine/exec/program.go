@@ -2,9 +2,9 @@ package exec
 
 import (
 	"io"
+	"runtime/debug"
 	"slices"
 	"sync/atomic"
-	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -61,8 +61,6 @@ type Operator struct {
 	Write func(t *Task, port Port, partitions int) Stream
 	// Check returns the stream that passes the records of a node to out, the stream of the node reader, in a checked run.
 	Check func(t *Task, node, reader int, out Stream) Stream
-	// Inspect returns a function that a checked run calls with each record before the operator gets it. It may be nil.
-	Inspect func(t *Task) func(rec unsafe.Pointer)
 }
 
 // Program is a job's graph in executable form: Program[i] is node i.
@@ -73,6 +71,7 @@ type Program []*Operator
 func (p Program) Run(t *Task, stage *plan.Stage, ports map[int]Port, srcs ...Source) (err error) {
 	p[stage.Root].Running.Add(1)
 	defer p[stage.Root].Running.Add(-1)
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // see memoryFault
 	ended := false
 	t.program = p
 	t.run = run{stage: stage, root: stage.Root, op: stage.Root, source: srcs[0], row: -1, anyOrder: !p.showsOrder(stage)}
@@ -136,6 +135,7 @@ func (p Program) PinsPlacement() bool {
 func (p Program) Guard(t *Task, node int, f func() error) (err error) {
 	p[node].Running.Add(1)
 	defer p[node].Running.Add(-1)
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	t.program = p
 	t.run = run{root: node, op: node, row: -1}
 	ended := false

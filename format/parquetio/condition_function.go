@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"fletch/engine/batch"
+	"fletch/engine/exec"
 	"fletch/engine/plan/where"
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
@@ -137,7 +138,11 @@ type calls struct {
 // run tests rows up to one that fails, and returns the reason. That is empty at the end.
 func (c *calls) run() (why string) {
 	defer func() {
-		if v := recover(); v != nil {
+		v := recover()
+		if exec.IsMemoryFault(v) {
+			panic(v)
+		}
+		if v != nil {
 			why = fmt.Sprintf("has a value on which the function of Where has panicked: %v", v)
 		}
 	}()

@@ -39,13 +39,8 @@ func Signature(fields ...batch.KeyField) string {
 	return fmt.Sprint(spans)
 }
 
-// Record is a placeholder: a record whose fields can be pointed to.
+// Record is a placeholder: a record whose fields can be pointed to, but not read or written.
 type Record Pointer
-
-// New returns a record of a type.
-func New(t reflect.Type) Record { return filled(t, func() *values { return &usual }) }
-
-func (r Record) bytes() []byte { return unsafe.Slice((*byte)(r.Address), r.Type.Size()) }
 
 // Has reports whether a pointer points into the record.
 func (r Record) Has(p Pointer) bool { return uintptr(p.Address)-uintptr(r.Address) < r.Type.Size() }
@@ -130,26 +125,4 @@ func unset(t reflect.Type, at uintptr, name string, places []Place) string {
 		}
 	}
 	return ""
-}
-
-// Describe calls a function of the job that names fields. It returns an error if that panics or changes one of the records.
-func Describe(f func(), records ...Record) (err error) {
-	defer func() {
-		if v := recover(); v != nil {
-			err = fmt.Errorf("the function that names fields is called once, with placeholders, and has panicked: %v; "+
-				"for a field behind a pointer, in a slice or in a map, use a Map first", v)
-		}
-	}()
-	before := make([]string, len(records))
-	for i, r := range records {
-		before[i] = string(r.bytes())
-	}
-	f()
-	for i, r := range records {
-		if before[i] != string(r.bytes()) {
-			return fmt.Errorf("the function that names fields has assigned to its %v; it is called once, with placeholders, so that has no effect: "+
-				"compute values with a Map", r.Type)
-		}
-	}
-	return nil
 }

@@ -12,7 +12,9 @@ import (
 // tolerate returns an error if the job fails because a call has failed.
 func (d *dispatcher) tolerate(c *call) error {
 	t := d.task
-	if errors.Is(c.err, errRefused) || exec.IsOfResource(c.err) { // no request is to blame
+	p, panicked := errors.AsType[*callPanic](c.err)
+	faulted := panicked && p.faulted
+	if errors.Is(c.err, errRefused) || exec.IsOfResource(c.err) || faulted { // no request is to blame
 		return d.fatal(t, &exec.OperatorError{Err: c.err})
 	}
 	if d.tolerance == 0 && t.MaxFailed == 0 {

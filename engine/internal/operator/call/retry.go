@@ -34,9 +34,12 @@ func (e *InProgressError) Unwrap() error { return e.Err }
 
 // callPanic is a panic on the goroutine of a call.
 type callPanic struct {
-	*exec.PanicError
-	stack []byte
+	error
+	stack   []byte
+	faulted bool // see exec.IsMemoryFault
 }
+
+func (p *callPanic) Unwrap() error { return p.error }
 
 const (
 	firstRetryPause   = 250 * time.Millisecond
@@ -45,6 +48,7 @@ const (
 
 // serveAll is the goroutine of a call, and then of others. Growing a new stack for each would cost as much as the rest of the engine's work.
 func (d *dispatcher) serveAll(first *call) {
+	debug.SetPanicOnFault(true)
 	d.serve(first)
 	for c := range d.idle {
 		d.serve(c)
@@ -56,7 +60,7 @@ func (d *dispatcher) serve(c *call) {
 	c.err = exec.ErrGoexit
 	defer func() {
 		if v := recover(); v != nil {
-			c.err = &callPanic{&exec.PanicError{Value: v}, debug.Stack()}
+			c.err = &callPanic{exec.ErrorOfPanic(v), debug.Stack(), exec.IsMemoryFault(v)}
 		}
 		d.setQueued(c, false)
 		d.inbox.put(c)

@@ -2,7 +2,6 @@ package join
 
 import (
 	"slices"
-	"sync"
 	"unsafe"
 
 	"fletch/engine/exec"
@@ -30,10 +29,6 @@ type Operator struct {
 	Moves *[2]layout.Moves
 	// Residual is a further condition without which two records with equal keys don't match. It may be nil.
 	Residual func(left, right unsafe.Pointer) bool
-	// Inspect returns a function that a checked run calls with each pair before Residual. It may be nil.
-	Inspect func(t *exec.Task) func(left, right unsafe.Pointer)
-	// Inspecting is held while a checked run calls Residual, if Inspect changes what a wrong condition reads. It may be nil.
-	Inspecting *sync.Mutex
 	// Chain is the multi-way join to which this one belongs. SharedKeys returns the records of two of its exchanges, each with the keys
 	// that both have. They are not set for other joins.
 	Chain      plan.Chain

@@ -25,7 +25,7 @@ type prober struct {
 	matched []bool          // by group, or with a residual condition by row; nil if no result depends on it
 	pending int             // how many of these have no match so far
 
-	residual func(left, right unsafe.Pointer) bool // see Operator.residualOf
+	residual func(left, right unsafe.Pointer) bool // Operator.Residual
 
 	unfiltered int // how many more vectors skip the sets, because these have dropped few records
 	unsifted   int // likewise for the filter
@@ -54,7 +54,7 @@ func (j *Operator) newProber(t *exec.Task, table *joinTable, out *exec.Output) (
 		p.hashed = *table.table
 	}
 	if j.Residual != nil {
-		p.residual, p.pending = j.residualOf(t), len(table.group)
+		p.residual, p.pending = j.Residual, len(table.group)
 	}
 	if j.marks(table.side) {
 		p.matched = make([]bool, p.pending)

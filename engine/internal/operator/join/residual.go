@@ -38,22 +38,6 @@ func (t Test) after(earlier func(left, right unsafe.Pointer) bool) func(left, ri
 	}
 }
 
-// residualOf returns the residual condition as a task calls it.
-func (j *Operator) residualOf(t *exec.Task) func(left, right unsafe.Pointer) bool {
-	if !t.Check || j.Inspect == nil {
-		return j.Residual
-	}
-	inspect := j.Inspect(t)
-	return func(left, right unsafe.Pointer) bool {
-		inspect(left, right)
-		if j.Inspecting != nil {
-			j.Inspecting.Lock()
-			defer j.Inspecting.Unlock()
-		}
-		return j.Residual(left, right)
-	}
-}
-
 // probeResidual is the rest of probe for a join with a residual condition. The keys of n records are in the table.
 func (p *prober) probeResidual(v exec.Vector, n int) bool {
 	if p.starts == nil {

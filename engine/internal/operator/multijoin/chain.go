@@ -52,7 +52,7 @@ func (c *chain) join(node int, left, right, out row) (j *join.Operator, err erro
 	j = &join.Operator{Node: node, Out: out.Type, Pairs: true, Result: pairing(parts), Moves: moves(parts)}
 	j.Constant = [2]bool{!c.varies(left) && c.varies(right), c.varies(left) && !c.varies(right)}
 	if tests := c.testsOf(left, right); tests != nil {
-		j.Residual, j.Inspect, j.Inspecting = join.ResidualOf(tests), c.inspector(node, left, right), c.Naming
+		j.Residual = join.ResidualOf(tests)
 	}
 	j.In, err = sides(c.Keys, left, right)
 	return j, err

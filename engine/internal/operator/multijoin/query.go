@@ -6,7 +6,6 @@ package multijoin
 import (
 	"fmt"
 	"slices"
-	"sync"
 	"unsafe"
 
 	"fletch/engine/exec"
@@ -21,10 +20,6 @@ type Query struct {
 	// Keys are the sets of fields that must be equal: what the conditions say, and what follows from them.
 	Keys  [][]Field
 	Tests []Test
-
-	// Placeholder is the result in which the job's function has named the fields. Naming is held while a checked run changes it.
-	Placeholder field.Record
-	Naming      *sync.Mutex
 }
 
 // Input is one of the joined datasets.
