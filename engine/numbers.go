@@ -27,7 +27,7 @@ type Orderable interface {
 }
 
 // Sum returns the sum of each key's values. It fails the job if V overflows, even in a partial sum. Map small integers to int64 first, and
-// large ones to Decimal[Places0].
+// large ones to Decimal[Places0]. Values of float32 are added as float64, and only the result is rounded.
 //
 // Sum is the older form, and keeps working. In new code, use [Summarize] with [agg.Sum]:
 //
@@ -35,7 +35,14 @@ type Orderable interface {
 //		return agg.Columns{agg.Key(&r.Country, &s.Country), agg.Sum(&r.Revenue, &s.Total)}
 //	})
 func Sum[K any, V Summable](in Dataset[KV[K, V]], opts ...Option) Dataset[KV[K, V]] {
-	return Dataset[KV[K, V]]{d: in.d.foldValues("Sum", reflect.TypeFor[KV[K, V]](), opts)}
+	return Dataset[KV[K, V]]{d: in.d.sum(reflect.TypeFor[KV[K, V]](), opts)}
+}
+
+func (in dataset) sum(kv reflect.Type, opts []Option) dataset {
+	f := fold.SumOf(kv.Field(1).Type)
+	return in.aggregatePairs(kv, aggregation{
+		op: "Sum", exact: f.Exact, fold: aggregate.Fold{Add: f.Add, Merge: f.Merge}, acc: f.Acc, out: kv, value: f.Finish,
+	}, opts)
 }
 
 // Min returns the smallest of each key's values.
@@ -60,12 +67,12 @@ func Max[K any, V Orderable](in Dataset[KV[K, V]], opts ...Option) Dataset[KV[K,
 	return Dataset[KV[K, V]]{d: in.d.foldValues("Max", reflect.TypeFor[KV[K, V]](), opts)}
 }
 
-// foldValues folds the values of each key to one of them, or to one like them.
+// foldValues folds the values of each key to one of them.
 func (in dataset) foldValues(op string, kv reflect.Type, opts []Option) dataset {
 	value := kv.Field(1).Type
 	all := fold.Of(value)
-	f := map[string]aggregate.Folder{"Sum": all.Sum, "Min": all.Min, "Max": all.Max}[op]
-	return in.aggregatePairs(kv, aggregation{op: op, exact: op != "Sum" || !all.Inexact, fold: aggregate.Fold{Add: f, Merge: f}, acc: value, out: kv}, opts)
+	f := map[string]aggregate.Folder{"Min": all.Min, "Max": all.Max}[op]
+	return in.aggregatePairs(kv, aggregation{op: op, exact: true, fold: aggregate.Fold{Add: f, Merge: f}, acc: value, out: kv}, opts)
 }
 
 // Mean returns the arithmetic mean of each key's values. The mean is a float64, even for Decimals.

@@ -61,7 +61,10 @@ func (in dataset) summarize(records, result reflect.Type, isGiven bool, describe
 	if err != nil || in.typ == nil {
 		return in.aggregate(aggregation{op: "Summarize", wrong: err, acc: noValue.Type, out: result}, new(aggregate.Keyed), nil)
 	}
-	return in.addSummary(s, result, opts)
+	first := len(in.job.ops)
+	out := in.addSummary(s, result, opts)
+	keepTypesOfPartials(in.job.ops[first:], s)
+	return out
 }
 
 // addSummary adds all operators of a summary.

@@ -97,14 +97,18 @@ func CountDistinct[V any](into *int64, of *V) Column {
 	return simple("CountDistinct", field.To(into), state, field.To(of))
 }
 
-// Sum is the sum of the values. It fails the job if V overflows, even in a partial sum.
-func Sum[V Number](into, of *V) Column {
-	return simple("Sum", field.To(into), sum(reflect.TypeFor[V]()), field.To(of))
-}
+// Sum is the sum of the values. It fails the job if V overflows, even in a partial sum. Values of float32 are added as
+// float64, and only the result is rounded.
+func Sum[V Number](into, of *V) Column { return sum(field.To(into), field.To(of)) }
 
-func sum(t reflect.Type) fold.State {
-	f := fold.Of(t)
-	return fold.State{Name: "sum", Type: t, Add: ofField(f.Sum), Merge: f.Sum, Exact: !f.Inexact}
+func sum(into, of field.Pointer) Column {
+	f := fold.SumOf(of.Type)
+	state := fold.State{Name: fold.SumName, Type: f.Acc, Add: ofField(f.Add), Merge: f.Merge, Exact: f.Exact}
+	finish := func(into, acc unsafe.Pointer, states []uintptr) bool {
+		f.Finish(into, unsafe.Add(acc, states[0]))
+		return true
+	}
+	return Column{Name: "Sum", Into: into, Of: []field.Pointer{of}, States: []fold.State{state}, Finish: finish}
 }
 
 // Min is the smallest value.

@@ -19,7 +19,7 @@ func Mean[V Number](into *float64, of *V) Column { return mean(field.To(into), f
 
 func mean(into, of field.Pointer) Column {
 	f := fold.Of(of.Type)
-	if !decimal.Is(of.Type) && of.Type.Kind() != reflect.Float64 { // the sum of integers may overflow, and that of float32s is too rough
+	if !decimal.Is(of.Type) && of.Type.Kind() != reflect.Float64 { // the sum of integers may overflow
 		state := fold.State{Name: "mean", Type: reflect.TypeFor[fold.MeanSum](), Add: ofField(f.Mean), Merge: fold.MergeMeans}
 		return statistic("Mean", into, state, func(m *fold.MeanSum) (float64, bool) { return m.Sum / float64(m.Count), true }, of)
 	}
@@ -29,7 +29,8 @@ func mean(into, of field.Pointer) Column {
 		mean[0] /= float64(*(*int64)(unsafe.Add(acc, states[1])))
 		return true
 	}
-	return Column{Name: "Mean", Into: into, Of: []field.Pointer{of}, States: []fold.State{sum(of.Type), fold.Count}, Finish: finish}
+	states := append(sum(into, of).States, fold.Count)
+	return Column{Name: "Mean", Into: into, Of: []field.Pointer{of}, States: states, Finish: finish}
 }
 
 // statistic returns a column whose result is a float. It is NaN if result returns false.

@@ -17,10 +17,11 @@ import (
 
 // Basic are the functions that fold values of one type. They are nil where the type has no such fold.
 type Basic struct {
-	Sum, Min, Max aggregate.Folder
-	Mean          aggregate.Folder // into a MeanSum
-	Units         float64          // how many of what Mean adds make 1
-	Inexact       bool             // a sum depends on the order of the values
+	add      aggregate.Folder // see SumOf
+	Min, Max aggregate.Folder
+	Mean     aggregate.Folder // into a MeanSum
+	Units    float64          // how many of what Mean adds make 1
+	Inexact  bool             // a sum depends on the order of the values
 	// Floats converts as many values as dst has room for.
 	Floats func(dst []float64, values layout.Values)
 	// Before orders two values, with NaN last.
@@ -86,7 +87,7 @@ func MergeMeans(f aggregate.Folding) {
 
 func numbers[E number](sum aggregate.Folder, inexact bool) Basic {
 	all := ordered(before[E])
-	all.Sum, all.Inexact, all.Units = sum, inexact, 1
+	all.add, all.Inexact, all.Units = sum, inexact, 1
 	all.Min = func(f aggregate.Folding) {
 		for i, fresh := range f.Fresh {
 			if least, v := (*E)(f.Acc(i)), *(*E)(f.Value(i)); fresh || v < *least || tied(v, *least) && lowerBits(v, *least) {
@@ -128,7 +129,7 @@ func numbers[E number](sum aggregate.Folder, inexact bool) Basic {
 
 func decimals(places int) Basic {
 	f := ordered(func(a, b decimal128.Num) bool { return decimal.Compare(a, b) < 0 })
-	f.Sum = func(f aggregate.Folding) {
+	f.add = func(f aggregate.Folding) {
 		for i := addSmallDecimals(f, 0); i < len(f.Fresh); i = addSmallDecimals(f, i+1) {
 			sum, v := (*decimal128.Num)(f.Acc(i)), (*decimal128.Num)(f.Value(i))
 			s, ok := decimal.Add(*sum, *v)
@@ -233,10 +234,11 @@ func addUnsigned[E uint8 | uint16 | uint32 | uint64](f aggregate.Folding) {
 	}
 }
 
+// addFloat adds to a float64.
 func addFloat[E float32 | float64](f aggregate.Folding) {
 	at, accs, values := f.Parts()
 	for i, fresh := range f.Fresh {
-		if sum, v := (*E)(accs.At(int(at[i]))), *(*E)(values.At(i)); fresh {
+		if sum, v := (*float64)(accs.At(int(at[i]))), float64(*(*E)(values.At(i))); fresh {
 			*sum = v
 		} else {
 			*sum += v
