@@ -1,6 +1,10 @@
 package noaccess
 
-import "sync"
+import (
+	"sync"
+
+	"fletch/internal/sys/platform"
+)
 
 // handlerData is what the signal handler reads. The handler is in assembly, because it runs outside of any goroutine.
 type handlerData struct {
@@ -10,38 +14,33 @@ type handlerData struct {
 
 var handler handlerData
 
-// action is the system's struct sigaction. Linux and macOS both begin it with the handler.
-type action struct {
-	handler uintptr
-	_       [3]uint64 // flags and mask, which stay as Go has set them
-}
-
 // installed says how many calls of Run need the handler. At other times the process has only its own handler, so
 // a C library that replaces or inspects that is not affected.
 var installed struct {
 	sync.Mutex
 	users    int
-	replaced action
+	replaced platform.SignalAction
 }
 
+// installHandler keeps the flags and the mask that Go has set. If the system refuses, survivesNilCheck notices.
 func installHandler() {
 	installed.Lock()
 	defer installed.Unlock()
-	if installed.users == 0 {
-		sigaction(nil, &installed.replaced)
-		handler.previous = installed.replaced.handler
-		own := installed.replaced
-		own.handler = handlerAddress()
-		sigaction(&own, nil)
-	}
 	installed.users++
+	if installed.users > 1 || platform.SwapFaultAction(nil, &installed.replaced) != nil {
+		return
+	}
+	handler.previous = installed.replaced.Handler
+	own := installed.replaced
+	own.Handler = handlerAddress()
+	platform.SwapFaultAction(&own, nil) //nolint:errcheck // see above
 }
 
 func removeHandler() {
 	installed.Lock()
 	defer installed.Unlock()
 	installed.users--
-	if installed.users == 0 {
-		sigaction(&installed.replaced, nil)
+	if installed.users == 0 && installed.replaced.Handler != 0 {
+		platform.SwapFaultAction(&installed.replaced, nil) //nolint:errcheck // the handler would do no harm
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"testing"
 	"unsafe"
+
+	"fletch/internal/sys/platform"
 )
 
 type inner struct {
@@ -106,8 +108,8 @@ func TestNilStillPanics(t *testing.T) {
 
 func TestHandlerIsThereWhileAnyCallRuns(t *testing.T) {
 	r := newRecord(t)
-	var before, after action
-	sigaction(nil, &before)
+	var before, after platform.SignalAction
+	platform.SwapFaultAction(nil, &before)
 	var calls sync.WaitGroup
 	for range 8 {
 		calls.Go(func() {
@@ -123,7 +125,7 @@ func TestHandlerIsThereWhileAnyCallRuns(t *testing.T) {
 		})
 	}
 	calls.Wait()
-	if sigaction(nil, &after); after.handler != before.handler {
+	if platform.SwapFaultAction(nil, &after); after.Handler != before.Handler || after.Handler == handlerAddress() {
 		t.Error("the handler was not removed")
 	}
 

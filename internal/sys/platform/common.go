@@ -83,3 +83,9 @@ func KillGroup(pid int) error {
 	}
 	return err
 }
+
+// SignalAction is the system's struct sigaction. Linux and macOS both begin it with the handler.
+type SignalAction struct {
+	Handler uintptr   // the address of a C function
+	_       [3]uint64 // the flags and the mask
+}
