@@ -28,9 +28,6 @@ import (
 // An abstaining master still stores entries and acknowledges them, which is how it catches up.
 var abstainsKey = []byte("fletch-abstains")
 
-// voteKey is where raft records the term in which it votes, before it votes.
-const voteKey = "LastVoteTerm"
-
 var errAbstains = errors.New("this master started with an empty directory: it votes once all others have answered and it has their entries")
 
 const (

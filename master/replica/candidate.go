@@ -6,11 +6,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// watchCandidate makes this master forget the old leader while it stands for election, until the stream is shut down.
+// watchCandidate makes this master forget a leader while it stands for election, until the stream is shut down.
 //
-// A master that was told to take over correctly ignores the old leader's heartbeats, but raft still records the leader
-// that sent them. If the master is not elected, it keeps naming that leader and refuses its vote to all others. If its
-// own log is too old to be elected, no master is ever elected.
+// A master that was told to take over stays a candidate if another one wins its term, but raft still records that
+// leader. If the leader then dies, the candidate keeps naming it and refuses its vote to all others. If its own log is
+// too old to be elected, no master is ever elected.
 func (n *node) watchCandidate() {
 	ticks := time.NewTicker(n.config.ElectionTimeout)
 	defer ticks.Stop()

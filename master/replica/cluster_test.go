@@ -57,6 +57,15 @@ func newClusterWith(t testing.TB, n int, l limits) *cluster {
 func newTCPCluster(t testing.TB, n int) *cluster { return (&cluster{t: t, tcp: true}).bootstrap(n) }
 
 func (c *cluster) bootstrap(n int) *cluster {
+	c.declare(n)
+	for _, s := range c.servers {
+		c.run(s.ID, Config{Bootstrap: c.servers})
+	}
+	return c
+}
+
+// declare gives the cluster masters that don't run yet.
+func (c *cluster) declare(n int) {
 	c.masters = make(map[string]*master)
 	dir := c.t.TempDir()
 	for i := range n {
@@ -64,11 +73,7 @@ func (c *cluster) bootstrap(n int) *cluster {
 		c.servers = append(c.servers, s)
 		c.masters[s.ID] = &master{Server: s, dir: filepath.Join(dir, s.ID)}
 	}
-	for _, s := range c.servers {
-		c.run(s.ID, Config{Bootstrap: c.servers})
-	}
 	c.t.Cleanup(c.close)
-	return c
 }
 
 var discard = slog.New(slog.DiscardHandler)
@@ -106,7 +111,7 @@ func (c *cluster) open(id string, config Config) *Replica {
 		config.Listener = listenInMemory(m.Address)
 	}
 	config.ID, config.Address, config.Dir, config.Cluster = m.ID, m.Address, m.dir, "test"
-	config.ElectionTimeout = 300 * time.Millisecond
+	config.ElectionTimeout = cmp.Or(config.ElectionTimeout, 300*time.Millisecond)
 	if c.tcp && len(c.masters) == 1 {
 		config.ElectionTimeout = minElectionTimeout // a single master is its own quorum, so it can't time out as leader
 	}

@@ -48,7 +48,7 @@ func (c *cluster) kill(id string) {
 }
 
 // A master that was to take over, but could not because its disk was slow, must not keep the others from being elected.
-// It has heard the old leader's heartbeats while it stood for election, and must forget that leader once it is gone.
+// The old leader's heartbeats arrive while it stands for election, and it must not name that leader once it is gone.
 func TestElectionAfterFailedTransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
@@ -137,5 +137,70 @@ func TestTransferThatNeverEnds(t *testing.T) {
 			t.Error(err)
 		}
 		c.must(submitOf("after", 1))
+	})
+}
+
+// tornVote is a store that fails between raft's two writes of a vote.
+type tornVote struct{ store }
+
+func (tornVote) Set([]byte, []byte) error { return errors.New("the master dies") }
+
+// A crash during a vote must not give that vote to the candidate of an earlier term, whose log may be too old.
+func TestCrashDuringAVote(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, m := newFollower(t)
+		stale := newPeer(t, "stale", m, 2)
+		if !stale.askForVote() {
+			t.Fatal("the first vote is refused")
+		}
+		leader := stale.successor("leader", 0).grow(3)
+		leader.send(0, 3, 3)
+		c.stop(m.ID)
+
+		ended := c.runWith(m.ID, Config{}, func(s store) store { return tornVote{s} })
+		next := leader.successor("next", 3)
+		if next.askForVote() || receive(t, ended) == nil {
+			t.Fatal("the master has survived the vote")
+		}
+		_ = m.stop()
+		m.fails = false
+		c.run(m.ID, Config{})
+
+		again := newPeer(t, "again", m, next.term)
+		again.header = stale.header // with new connections
+		if again.askForVote() {
+			t.Error("a candidate that lacks committed entries gets the vote")
+		}
+		if !leader.successor("other", 3).askForVote() {
+			t.Error("a candidate that has all entries gets no vote")
+		}
+	})
+}
+
+// A master that was to take over, but has lost its term to another, must forget that leader once it is silent.
+func TestCandidateForgetsASilentLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		c.must(submitOf("before", 1))
+		leader, followers := c.leader(), c.followers()
+		c.stop(followers[1].ID)
+		c.kill(leader.ID)
+		candidate := followers[0]
+		winner := newPeer(t, "winner", candidate, candidate.replica.Term()+1)
+		order := &raft.TimeoutNowRequest{RPCHeader: winner.header}
+		err := winner.network.TimeoutNow("", raft.ServerAddress(candidate.Address), order, new(raft.TimeoutNowResponse))
+		if err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		winner.heartbeat()
+		synctest.Wait()
+		if named, _ := candidate.replica.Leader(); named.ID != "winner" {
+			t.Fatalf("the candidate names %q", named.ID)
+		}
+		<-time.After(4 * candidate.replica.config.ElectionTimeout)
+		if named, ok := candidate.replica.Leader(); ok {
+			t.Errorf("the candidate still names %s", named.ID)
+		}
 	})
 }

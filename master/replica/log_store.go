@@ -101,6 +101,9 @@ func (d *disk) StoreLogs(logs []*raft.Log) error {
 
 // DeleteRange implements raft.LogStore.
 func (d *disk) DeleteRange(first, last uint64) error {
+	if first == 0 {
+		return nil // the first index of an empty log; raft-wal would replace its file
+	}
 	return d.try("cut the log", func() error { return d.store.DeleteRange(first, last) })
 }
 
@@ -116,10 +119,6 @@ func (d *disk) SetUint64(key []byte, value uint64) error {
 	}
 	return d.try("write the term", func() error { return d.store.SetUint64(key, value) })
 }
-
-// IsMonotonic implements raft.MonotonicLogStore. The log can't have gaps, so raft empties it when it installs a
-// snapshot.
-func (d *disk) IsMonotonic() bool { return true }
 
 // endKey stores the last index of the log after a clean shutdown. raft-wal takes damage at the very end of the log for a
 // write that a crash interrupted, and drops it. After a clean shutdown there is no such write.

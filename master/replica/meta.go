@@ -17,6 +17,12 @@ import (
 // metaName is the file beside the log's own files.
 const metaName = "meta.json"
 
+// Raft records a vote with two writes, in this order, before it gives the vote.
+const (
+	voteKey      = "LastVoteTerm"
+	candidateKey = "LastVoteCand"
+)
+
 // meta stores the list of the log's files, the term and the vote. It implements types.MetaStore with one small file,
 // which is replaced at each change. Changes are rare. raft-wal's own store (bbolt) does not check what it reads: a byte
 // that the disk has changed could take back a vote, or crash the process.
@@ -88,6 +94,11 @@ func (m *meta) SetStable(key, value []byte) error {
 			stable = map[string][]byte{}
 		}
 		stable[string(key)] = value
+		if string(key) == voteKey {
+			// After a crash before the second write, an earlier term's candidate would seem to have this term's vote.
+			// Raft would confirm that vote without comparing the logs.
+			delete(stable, candidateKey)
+		}
 		v.Stable = stable
 	})
 }

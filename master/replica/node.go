@@ -36,7 +36,7 @@ type node struct {
 	raft      *raft.Raft     // nil until boot has succeeded
 	undamaged bool           // the log was found undamaged
 	replays   uint64         // the last index that the log had at the start
-	watch     sync.WaitGroup // of watchCandidate and watchAbstention, which end with the stream
+	watch     sync.WaitGroup // of the inbox, watchCandidate and watchAbstention, which end with the stream
 
 	halting sync.Once
 	halted  raft.Future // set by halt: raft's goroutines have ended
@@ -48,10 +48,11 @@ func newNode(r *Replica, log store) *node {
 		disk:   &disk{store: log, deadline: r.config.WriteDeadline, failure: r.failure},
 		stream: r.stream,
 	}
-	n.transport = &transport{stream: n.stream, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+	network := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: n.stream, MaxPool: maxPooledConns, MaxRPCsInFlight: rpcsInFlight, Timeout: transportTimeout, Logger: n.log,
 		MsgpackUseNewTimeFormat: true,
-	})}
+	})
+	n.transport = &transport{NetworkTransport: network, stream: n.stream, messages: make(chan raft.RPC, 1)}
 	return n
 }
 
@@ -66,6 +67,7 @@ func (n *node) boot(files *snapshots) error {
 	}
 	if n.raft != nil {
 		n.stream.raft.Store(n.raft)
+		n.openInbox()
 		n.watch.Go(n.watchCandidate)
 		if n.disk.abstains.Load() {
 			n.watch.Go(n.watchAbstention)
@@ -108,7 +110,15 @@ func (n *node) start(files *snapshots) (*raft.Raft, error) {
 	if n.replays, err = n.disk.LastIndex(); err != nil {
 		return nil, err
 	}
-	return raft.NewRaft(config, n.machine, raftDisk{n.disk}, raftDisk{n.disk}, files, n.transport)
+	return raft.NewRaft(config, n.machine, raftDisk{n.disk}, raftDisk{n.disk}, raftSnapshots{files, n.disk}, n.transport)
+}
+
+// openInbox lets raft receive messages, until the stream is shut down.
+func (n *node) openInbox() {
+	in := &inbox{raft: n.raft, log: n.disk, to: n.transport.messages}
+	network := n.transport.NetworkTransport
+	network.SetHeartbeatHandler(in.heartbeat)
+	n.watch.Go(func() { in.run(n.stream.ctx, network.Consumer()) })
 }
 
 // bootstrap writes the first masters into an empty log.
@@ -156,8 +166,7 @@ func (n *node) undoBootstrap(snapshots raft.SnapshotStore) error {
 }
 
 // checkGap returns an error if entries are missing between the newest snapshot and the log, because raft would notice
-// that too late. If the log ends before the snapshot, the master crashed while it installed the snapshot. Raft would
-// never append to such a log again. The snapshot covers all its entries, so they are deleted.
+// that too late. If the master crashed while it installed that snapshot, checkGap finishes the installation.
 func (n *node) checkGap(files *snapshots) error {
 	list, err := files.List()
 	if err != nil {
@@ -174,11 +183,10 @@ func (n *node) checkGap(files *snapshots) error {
 	if first > covered+1 {
 		return fmt.Errorf("the log starts at entry %d, but the newest snapshot ends at %d: a snapshot is missing (%w)", first, covered, errDamaged)
 	}
-	last, err := n.disk.LastIndex()
-	if err != nil || last == 0 || last >= covered {
-		return err
+	if len(list) == 0 {
+		return nil
 	}
-	return n.disk.DeleteRange(first, last)
+	return n.disk.dropSuperseded(covered, list[0].Term)
 }
 
 // halt tells raft to stop. Callers that wait for raft to take a command get an error.

@@ -4,7 +4,8 @@
 //
 // The committer packs commands into entries. Raft writes the entries to the disk and, through the stream, to the other
 // masters. The disk layer below raft-wal adds deadlines, and a codec adds checksums. The machine applies what is
-// committed. The reserve holds the disk space that the log and the snapshots will need.
+// committed. Messages of other masters reach raft through the inbox. The reserve holds the disk space that the log and
+// the snapshots will need.
 //
 // The replica stops when it cannot trust something: a write that fails or hangs, a damaged entry, or one of a newer
 // version. Run returns, the process must exit, and the other masters continue without it. This package is not an API.

@@ -13,6 +13,9 @@ import (
 type transport struct {
 	*raft.NetworkTransport
 	stream *stream
+	// messages is what raft receives from the inbox. Its capacity is 1, so that a heartbeat can be left for a raft that
+	// is not waiting for one just then. It is never closed.
+	messages chan raft.RPC
 }
 
 const (
@@ -20,6 +23,14 @@ const (
 	appendRetryTimeout = 30 * time.Second
 	appendRetryPause   = 50 * time.Millisecond
 )
+
+// Consumer implements raft.Transport.
+func (t *transport) Consumer() <-chan raft.RPC { return t.messages }
+
+// SetHeartbeatHandler implements raft.Transport. It ignores raft's handler, which changes the term and the role beside
+// raft's main goroutine. A former leader could then write a command under its successor's term, and keep it in place of
+// the successor's entry. inbox.heartbeat answers instead.
+func (t *transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // AppendEntries implements raft.Transport. It tries again if a master is gone that may come back. With each failure
 // that raft sees, raft waits longer, up to 10 s, and a master that has come back takes part in no quorum until then.

@@ -53,7 +53,7 @@ func TestEntriesForAMasterThatReturns(t *testing.T) {
 		case <-time.After(3 * appendRetryPause):
 		}
 		back := idleNode(t, "m2", address)
-		rpc := receive(t, back.transport.Consumer())
+		rpc := receive(t, back.transport.NetworkTransport.Consumer())
 		rpc.Respond(&raft.AppendEntriesResponse{Term: 7, Success: true}, nil)
 		if err := receive(t, sent); err != nil {
 			t.Errorf("the master is back, and the leader's message has failed: %v", err)

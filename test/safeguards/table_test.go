@@ -277,6 +277,19 @@ var table = []file{
 	}},
 	{"master/replica/meta.go", []safeguard{
 		{"a log whose list of files is gone", `return m.Log, «mustBeNew(dir)»`, "nil", "TestMissingMeta"},
+		{"half of a vote", `«delete(stable, candidateKey)»`, skipped, "TestCrashDuringAVote"},
+	}},
+	{"master/replica/inbox.go", []safeguard{
+		{"the heartbeat of a former leader", `ok && «request.Term >= term»}`, "true", "TestHeartbeatOfAFormerLeader"},
+		{"a commit of entries that were not compared", `«limitCommit(request)»`, skipped,
+			"TestCommitBeyondTheMessage"},
+		{"a snapshot of acknowledged entries", `return «response.Success» ||`, "false", "TestSnapshotOfKnownEntries"},
+		{"an older snapshot", `«snapshot.LastLogIndex <= in.raft.AppliedIndex()»`, "false",
+			"TestMessagesBeforeTheSnapshot"},
+	}},
+	{"master/replica/snapshot_install.go", []safeguard{
+		{"a former leader's entries below a snapshot", `«entry.Term == term»`, "true",
+			"TestSnapshotOverConflictingEntries"},
 	}},
 	{"master/replica/log_tail.go", []safeguard{
 		{"a damaged write with others after it", `if «isFollowed(content[t.end:])» {`, "false", "TestDamageBeforeTheEnd"},
