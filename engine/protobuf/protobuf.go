@@ -68,6 +68,10 @@ func newConversion(t reflect.Type, use convert.Use) *convert.Conversion {
 			return err
 		},
 		Size: func(p unsafe.Pointer) int64 { return pointed(reflect.NewAt(t, p).Elem()) },
+		Clone: func(p unsafe.Pointer) {
+			copied := proto.Clone(messageAt(t, p))
+			reflect.NewAt(t, p).Elem().Set(reflect.ValueOf(copied).Elem())
+		},
 	}
 }
 

@@ -7,7 +7,7 @@ package layers
 var layers = []layer{
 	{"base", "fault internal/text", ""},
 	{"system", "internal/sys internal/auth internal/coord internal/diag", ""},
-	{"data", "internal/data engine/batch engine/internal/layout", ""},
+	{"data", "internal/data engine/batch engine/internal/layout engine/internal/clone", ""},
 	{"runtime", "engine/coro engine/budget", ""},
 	{"plan", "internal/plan engine/plan", ""},
 	{"files", "internal/files", "plan"},

@@ -25,6 +25,9 @@ func Of(t reflect.Type) *Layout {
 	return &Layout{Type: t, Size: t.Size(), pointers: pointers}
 }
 
+// HasPointers reports whether the garbage collector has to scan values of the type.
+func (l *Layout) HasPointers() bool { return len(l.pointers) > 0 }
+
 const word = unsafe.Sizeof(uintptr(0))
 
 // Values are values that lie at equal distances: the elements of a slice, or one field of each.

@@ -22,6 +22,8 @@ type Conversion struct {
 	Decode func(stored, value unsafe.Pointer) error
 	// Size estimates the bytes that a value points to. If it is nil, the value is encoded to find out.
 	Size func(value unsafe.Pointer) int64
+	// Clone replaces what a value points to by copies. It may be nil.
+	Clone func(value unsafe.Pointer)
 }
 
 // To returns the conversion to S.
