@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"math"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 	"unsafe"
@@ -283,7 +284,7 @@ func (c sliceCode) decode(src []byte, p unsafe.Pointer) []byte {
 		src = c.element.decode(src[1:], v.UnsafePointer())
 		out = reflect.Append(out, v.Elem())
 	}
-	reflect.NewAt(c.slice, p).Elem().Set(out)
+	reflect.NewAt(c.slice, p).Elem().Set(out.Slice3(0, out.Len(), out.Len())) // two appends must not share an array
 	return src[1:]
 }
 
@@ -318,7 +319,7 @@ func (c textCode) decode(src []byte, p unsafe.Pointer) []byte {
 	}
 	switch {
 	case c.slice:
-		*(*[]byte)(p) = append([]byte{}, text...)
+		*(*[]byte)(p) = slices.Clip(append([]byte{}, text...))
 	case len(text) == 0:
 		*(*string)(p) = "" // a view could point beyond src
 	default:

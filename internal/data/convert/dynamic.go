@@ -182,7 +182,7 @@ func (d *dynamicDecoder) value(depth int) any {
 		for d.more() {
 			array = append(array, d.value(depth+1))
 		}
-		return array
+		return slices.Clip(array)
 	case tagObject:
 		object := map[string]any{}
 		for d.more() {
@@ -196,7 +196,7 @@ func (d *dynamicDecoder) value(depth int) any {
 	case tagNilObject:
 		return map[string]any(nil)
 	case tagOther:
-		return json.RawMessage(d.text())
+		return slices.Clip(json.RawMessage(d.text()))
 	}
 	d.failed = true
 	return nil
