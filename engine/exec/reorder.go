@@ -14,6 +14,10 @@ func (p Program) Reordered(stages []plan.Stage) Program {
 	}
 	reordered, out := plan.Reordered(declared, stages), slices.Clone(p)
 	for last := range p {
+		if declared.HasSpare(last) {
+			op := *p[last]
+			op.Node, out[last] = reordered.Nodes[last], &op
+		}
 		tree := plan.JoinTreeOf(declared, stages, last)
 		if tree == nil {
 			continue

@@ -51,10 +51,13 @@ func JoinTreeOf(g *Graph, stages []Stage, last int) JoinTree {
 	return nil
 }
 
-// Reordered returns a graph as some stages run it: with the joins of each MultiJoin in their order. It returns g itself if that changes
-// nothing, as for its own result.
+// Reordered returns a graph as some stages run it: with the spare exchanges that they use, and with the joins of each
+// MultiJoin in their order. It returns g itself if that changes nothing, as for its own result.
 func Reordered(g *Graph, stages []Stage) *Graph {
 	out := g
+	if spares := sparesOf(g, stages); spares != nil {
+		out = g.WithSpares(spares)
+	}
 	for last := range g.Nodes {
 		tree := JoinTreeOf(g, stages, last)
 		if tree == nil {

@@ -34,14 +34,18 @@ func (vb *variantBuilder) repeatScans(exchange int) {
 // mayRepeat reports whether a node is a scan that yields the same records when it is repeated. Before a checkpoint the stages must stay
 // those of version 1.9, which are part of its layout. A record that a scan rejects would be quarantined twice.
 func (sc *scaler) mayRepeat(node int) bool {
-	n := &sc.Graph.Nodes[node]
-	if n.Role != plan.RolePlainScan || n.Kind != plan.Source || n.ReadsStdin() || sc.Quarantines {
+	if sc.Quarantines || sc.Graph.PlanVersion < plan.JoinsVersion || !sc.refines(node) || sc.beforeCheckpoint[node] {
 		return false
 	}
-	if sc.Graph.PlanVersion < plan.JoinsVersion || !sc.refines(node) || sc.beforeCheckpoint[node] {
+	return isVersionedScan(&sc.Graph.Nodes[node], &sc.Facts)
+}
+
+// isVersionedScan reports whether a node reads files that can't change unnoticed, and runs none of the job's code.
+func isVersionedScan(n *plan.Node, facts *plan.Facts) bool {
+	if n.Role != plan.RolePlainScan || n.Kind != plan.Source || n.ReadsStdin() {
 		return false
 	}
-	return all(sc.Facts.Splits[node], func(s plan.Split) bool { return all(s.Files, plan.FileRange.HasVersion) })
+	return all(facts.Splits[n.ID], func(s plan.Split) bool { return all(s.Files, plan.FileRange.HasVersion) })
 }
 
 // detach moves one output of a stage to a new stage that reads the same root, unless it is the only one or a function would run twice.

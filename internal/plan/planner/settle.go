@@ -22,8 +22,11 @@ func (r *Rules) settle(j Job, stages []plan.Stage) ([]plan.Stage, *scaler, error
 		return nil, nil, fmt.Errorf("%d partitions: it takes 1 to %d, or 0 to follow the input's size", facts.Partitions, plan.MaxPartitions)
 	}
 	stored := r.storedUnscaled(j, stages)
-	g, joinOrders := r.orderJoins(j.Graph, facts)
-	var err error
+	g, stages, err := r.computeOnce(j, stages)
+	if err != nil {
+		return nil, nil, err
+	}
+	g, joinOrders := r.orderJoins(g, facts)
 	if j.Graph = g; joinOrders != nil {
 		if stages, err = r.Stages(g); err != nil {
 			return nil, nil, err
@@ -52,14 +55,22 @@ func (r *Rules) settle(j Job, stages []plan.Stage) ([]plan.Stage, *scaler, error
 }
 
 // storedUnscaled returns the complete checkpoints that were computed without Rules.Scale, as by version 1.8.
-func (r *Rules) storedUnscaled(j Job, stages []plan.Stage) (checkpoints []int) {
-	g := j.Graph
-	if r.Scale == (Scale{}) || g.Earlier == nil || !slices.ContainsFunc(g.Earlier.Stored, func(s plan.Stored) bool { return s.Seal != nil }) {
+func (r *Rules) storedUnscaled(j Job, stages []plan.Stage) []int {
+	if r.Scale == (Scale{}) {
 		return nil
 	}
 	unscaled := *r
 	unscaled.Scale = Scale{}
-	stages, _, err := unscaled.settle(j, stages)
+	return unscaled.storedAsPlanned(j, stages)
+}
+
+// storedAsPlanned returns the complete checkpoints that have the layout that the rules give them.
+func (r *Rules) storedAsPlanned(j Job, stages []plan.Stage) (checkpoints []int) {
+	g := j.Graph
+	if g.Earlier == nil || !slices.ContainsFunc(g.Earlier.Stored, func(s plan.Stored) bool { return s.Seal != nil }) {
+		return nil
+	}
+	stages, _, err := r.settle(j, stages)
 	if err != nil { // so no run has had that plan
 		return nil
 	}

@@ -1,0 +1,92 @@
+package planner
+
+import (
+	"slices"
+
+	"fletch/internal/plan"
+)
+
+// An operator whose side input is computed from its own input needs a second pass over its root. A function that ran in
+// both passes might give other records the second time, as when it ranges over a map or draws random numbers. So each
+// such operator is declared with a spare exchange (see plan.Graph.HasSpare), which the planner connects unless the passes
+// share nothing but stored records. The first pass then writes the operator's input there, and no second pass is needed.
+
+// computeOnce connects the spare exchanges that are needed, and returns the resulting graph and its stages.
+func (r *Rules) computeOnce(j Job, stages []plan.Stage) (*plan.Graph, []plan.Stage, error) {
+	g := j.Graph
+	if r.Scale == (Scale{}) || len(neededSpares(g, stages, &j.Facts)) == 0 {
+		return g, stages, nil
+	}
+	beforeStored := r.beforeStoredPasses(j, stages)
+	for {
+		needed := neededSpares(g, stages, &j.Facts)
+		needed = slices.DeleteFunc(needed, func(spare int) bool { return beforeStored[spare+1] })
+		if len(needed) == 0 {
+			return g, stages, nil
+		}
+		g = g.WithSpares(needed)
+		var err error
+		if stages, err = r.Stages(g); err != nil {
+			return nil, nil, err
+		}
+	}
+}
+
+// neededSpares returns the spare exchanges of the operators that make a stage repeat the work of an earlier pass.
+func neededSpares(g *plan.Graph, stages []plan.Stage, facts *plan.Facts) (spares []int) {
+	for i := range stages {
+		s := &stages[i]
+		if s.Pass == 0 || s.Sampled || sharesOnlyStored(g, stages, s, facts) {
+			continue
+		}
+		waiting := afterPreviousPass(g, stages, s)
+		for _, id := range s.Nodes {
+			if g.HasSpare(id) && waiting[g.Nodes[id].Sides[0]] {
+				spares = append(spares, id-1)
+			}
+		}
+	}
+	return plan.SortedSet(spares)
+}
+
+// sharesOnlyStored reports whether a stage has only its root in common with the earlier passes, and that root yields the
+// same records whenever it is read.
+func sharesOnlyStored(g *plan.Graph, stages []plan.Stage, s *plan.Stage, facts *plan.Facts) bool {
+	isShared := func(node int) bool { return node != s.Root }
+	if slices.ContainsFunc(plan.CountedElsewhere(stages, s), isShared) {
+		return false
+	}
+	switch root := &g.Nodes[s.Root]; root.Kind {
+	case plan.Source:
+		return isVersionedScan(root, facts)
+	case plan.Exchange: // the others call functions of the job, or round floats
+		passesOn := root.Forwards() || root.Keeps() || root.Exchange.Partitioning == plan.ByRow
+		return passesOn || root.Order == plan.MakesOrder
+	default:
+		return false
+	}
+}
+
+// afterPreviousPass reports for each exchange whether it is written by the pass before a stage, or by a stage that waits
+// for that pass.
+func afterPreviousPass(g *plan.Graph, stages []plan.Stage, s *plan.Stage) []bool {
+	waits, written := make([]bool, len(stages)), make([]bool, len(g.Nodes))
+	for i := range stages[:s.ID] {
+		other := &stages[i]
+		isPrevious := other.Root == s.Root && other.Pass == s.Pass-1 && !other.Sampled
+		waits[i] = isPrevious || slices.ContainsFunc(other.Parents, func(parent int) bool { return waits[parent] })
+		for _, out := range other.Outputs {
+			written[out] = written[out] || waits[i]
+		}
+	}
+	return written
+}
+
+// beforeStoredPasses reports for each node whether it leads to a complete checkpoint that was computed without spare
+// exchanges, as by version 1.10. Other stages before it would outdate it.
+func (r *Rules) beforeStoredPasses(j Job, stages []plan.Stage) []bool {
+	g := j.Graph
+	j.Graph = g.WithoutSpares()
+	stored := r.storedAsPlanned(j, stages)
+	return leadsTo(g, func(n *plan.Node) bool { return slices.Contains(stored, n.ID) })
+}

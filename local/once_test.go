@@ -1,0 +1,111 @@
+package local_test
+
+import (
+	"iter"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"sync/atomic"
+	"testing"
+
+	"fletch/engine"
+	"fletch/engine/agg"
+	"fletch/format/parquetio"
+	"fletch/local"
+)
+
+func totalOf(in numbers) numbers {
+	return engine.Summarize(in, func(n, sum *int64) agg.Columns { return agg.Columns{agg.Sum(sum, n)} })
+}
+
+// balance returns the sum of the records, less a total that each has been given. It is zero if that is their total.
+func balance(in, total numbers) numbers {
+	type sums struct{ Records, Total int64 }
+	pairs := engine.MapWith(in, total, func(n, total int64) sums { return sums{n, total} })
+	both := engine.Summarize(pairs, func(p, s *sums) agg.Columns {
+		return agg.Columns{agg.Sum(&s.Records, &p.Records), agg.Max(&s.Total, &p.Total)}
+	})
+	return engine.Map(both, func(s sums) int64 { return s.Records - s.Total })
+}
+
+func drawn(int64) int64 { return rand.Int64N(1 << 30) }
+
+// TestDatasetIsComputedOnce compares datasets of random numbers with their own totals.
+func TestDatasetIsComputedOnce(t *testing.T) {
+	withOwnTotal := func(in numbers) numbers { return balance(in, totalOf(in)) }
+	for name, balances := range map[string]func(in numbers) numbers{
+		"Map": func(in numbers) numbers { return withOwnTotal(engine.Map(in, drawn)) },
+		"Sample in the order of a map": func(in numbers) numbers {
+			keys := engine.FlatMap(in, func(n int64) iter.Seq[int64] { return maps.Keys(map[int64]bool{n: true, n * n: true, -7: true}) })
+			return withOwnTotal(engine.Sample(keys, 0.5, 1))
+		},
+		"reducer": func(in numbers) numbers {
+			return withOwnTotal(engine.GroupByKey(engine.Count(in), func(n int64, _ iter.Seq[int64]) iter.Seq[int64] {
+				return slices.Values([]int64{drawn(n)})
+			}))
+		},
+		"join": func(in numbers) numbers {
+			return withOwnTotal(engine.JoinOn(in, engine.Range(in.Job(), 0, 100), engine.Equal[int64], func(n, _ int64) int64 { return drawn(n) }))
+		},
+		"after a union": func(in numbers) numbers {
+			return withOwnTotal(engine.Union(engine.Map(in, drawn), engine.Map(engine.Repartition(in, 3), drawn)))
+		},
+		"one total after another": func(in numbers) numbers {
+			return withOwnTotal(engine.MapWith(in, totalOf(in), func(n, _ int64) int64 { return drawn(n) }))
+		},
+		"each other's totals": func(in numbers) numbers {
+			a, b := engine.Map(in, drawn), engine.Map(engine.Range(in.Job(), 0, 100), drawn)
+			totalA, totalB := totalOf(a), totalOf(b)
+			first := func(n, _ int64) int64 { return n }
+			return engine.Union(balance(engine.MapWith(a, totalB, first), totalA), balance(engine.MapWith(b, totalA, first), totalB))
+		},
+		"in a loop": func(in numbers) numbers {
+			last, _ := engine.Iterate(in, 3, func(state numbers) (numbers, engine.Dataset[bool]) {
+				next := engine.Union(engine.Map(engine.Filter(state, func(n int64) bool { return n < 0 }), drawn), withOwnTotal(engine.Map(state, drawn)))
+				return next, engine.Map(next, func(int64) bool { return false })
+			})
+			return last
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got, err := local.Collect(t.Context(), balances(engine.Range(engine.NewJob("once"), 0, 20_000)))
+			if err != nil || len(got) == 0 || slices.ContainsFunc(got, func(n int64) bool { return n != 0 }) {
+				t.Errorf("the records and their totals differ by %v: %v", got, err)
+			}
+		})
+	}
+}
+
+// TestScanIsNotStored checks that a second pass is still used where it repeats no function.
+func TestScanIsNotStored(t *testing.T) {
+	const records = 100_000
+	dir := t.TempDir()
+	job := engine.NewJob("write")
+	parquetio.Write(engine.Map(engine.Range(job, 0, records), drawn), dir+"/in")
+	if _, err := local.Run(t.Context(), job, local.Config{}); err != nil {
+		t.Fatal(err)
+	}
+	var calls atomic.Int64
+	counted := func(n int64) int64 {
+		calls.Add(1)
+		return n
+	}
+	for output, mapsFirst := range map[string]bool{"/scanned": false, "/stored": true} {
+		job := engine.NewJob("read")
+		in := parquetio.Read[int64](job, dir+"/in")
+		if mapsFirst {
+			in = engine.Map(in, counted)
+		}
+		parquetio.Write(balance(in, totalOf(in)), dir+output)
+		report, err := local.Run(t.Context(), job, local.Config{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if stored := report.Stages[0].Metrics.ShuffleBytes > records; stored != mapsFirst {
+			t.Errorf("%s: the first stage has shuffled %d bytes", output, report.Stages[0].Metrics.ShuffleBytes)
+		}
+	}
+	if calls.Load() != records {
+		t.Errorf("%d calls for %d records", calls.Load(), records)
+	}
+}
