@@ -56,6 +56,7 @@ func (in dataset) aggregate(a aggregation, x *aggregate.Keyed, opts []Option) da
 	op := out.op()
 	x.Node, x.Out = out.node, out.typ
 	op.Moved, op.Reduces, op.Repeats = moved.Schema(), 1, true
+	op.Results = exec.Returned // by Finish
 	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
 		s := aggregate.Combine(t, port, partitions, x)
 		if t.Check && a.must != "" {
@@ -113,8 +114,7 @@ func (in dataset) aggregateTo(keyType reflect.Type, value batch.KeyField, a aggr
 var noValue = batch.KeyField{Type: reflect.TypeFor[aggregate.None]()}
 
 // Reduce folds the values of each key to one value of the same type. The fold must be associative, which local.Config.Check tests. It gets
-// the values in their order. It may change the slices, maps and pointers' targets of its first argument and return them. But an
-// element that it moves there from the second argument still points to what other records have: clone it, if the fold may change it later.
+// the values in their order. It may change and return either argument.
 //
 // Reduce is the older form, and keeps working. In new code, use [Summarize] with [agg.Key] and a column for each field, such as [agg.Sum].
 // To pick one record for each key, use [agg.MinBy] or [agg.MaxBy]. For any other fold, use [agg.Fold].
@@ -122,20 +122,15 @@ func Reduce[K, V any](in Dataset[KV[K, V]], fold func(V, V) V, opts ...Option) D
 	return Dataset[KV[K, V]]{d: in.d.reduce(reflect.TypeFor[KV[K, V]](), aggregate.Reducing(fold), fold != nil, opts)}
 }
 
-func (in dataset) reduce(kv reflect.Type, reducing func(own func(acc, v unsafe.Pointer)) aggregate.Folder, isGiven bool, opts []Option) dataset {
+func (in dataset) reduce(kv reflect.Type, reducing aggregate.Fold, isGiven bool, opts []Option) dataset {
 	a := reduction("Reduce", kv, reducing)
 	a.wrong, a.must = given(isGiven), "the function must be associative, so that f(f(a, b), c) is f(a, f(b, c))"
 	return in.aggregatePairs(kv, a, opts)
 }
 
 // reduction returns the aggregation of KVs whose accumulator is a value.
-func reduction(op string, kv reflect.Type, reducing func(own func(acc, v unsafe.Pointer)) aggregate.Folder) aggregation {
-	value := kv.Field(1).Type
-	var own func(acc, v unsafe.Pointer) // others may hold the slices of v, too
-	if _, err := batch.RowCodecOf(value); err == nil {
-		own = batch.RowOwner(value)
-	}
-	return aggregation{op: op, fold: aggregate.Fold{Add: reducing(own), Merge: reducing(nil)}, acc: value, out: kv}
+func reduction(op string, kv reflect.Type, reducing aggregate.Fold) aggregation {
+	return aggregation{op: op, fold: reducing, acc: kv.Field(1).Type, out: kv}
 }
 
 // Aggregate folds the values of each key with an aggregator.
@@ -184,9 +179,9 @@ func (in dataset) distinct(typ reflect.Type, opts []Option) dataset {
 // input of a Union, give them a rank and use [Summarize] with [agg.MaxBy].
 func DistinctBy[K, T any](in Dataset[T], key func(T) K, opts ...Option) Dataset[T] {
 	kv := reflect.TypeFor[KV[K, T]]()
-	pairs := in.d.mapTo("DistinctBy.key", kv, exec.Keying(key), key != nil)
+	pairs := in.d.keyBy("DistinctBy.key", kv, exec.Keying(key), reflect.ValueOf(key))
 	a := reduction("DistinctBy", kv, aggregate.Reducing(func(first, _ T) T { return first }))
 	a.selects, a.fold.Borrows = true, true
 	firsts := pairs.aggregatePairs(kv, a, opts)
-	return Dataset[T]{d: firsts.mapTo("DistinctBy.record", a.acc, exec.Mapping(func(kv KV[K, T]) T { return kv.Value }), true)}
+	return Dataset[T]{d: firsts.project("DistinctBy.record", a.acc, exec.Mapping(func(kv KV[K, T]) T { return kv.Value }), true)}
 }

@@ -6,13 +6,13 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/engine/internal/operator/check"
+	"fletch/engine/internal/clone"
 	"fletch/engine/plan"
 )
 
 // Broadcast calls f with each record of in and with all records of small, in the order of small's parts. It returns everything that f
 // yields. It is for lookup tables: every task keeps all of small in memory, so in is not shuffled. All calls in a task get the same slice.
-// f must not change it, and may keep its records. Small may be computed from in, which is then read twice.
+// The job fails if f changes it. f may keep and yield its records. Small may be computed from in.
 func Broadcast[T, B, U any](in Dataset[T], small Dataset[B], f func(rec T, small []B) iter.Seq[U]) Dataset[U] {
 	expander := func(all func() exec.Records) exec.Expander {
 		return exec.Sequences(func(rec T) iter.Seq[U] {
@@ -26,12 +26,12 @@ func Broadcast[T, B, U any](in Dataset[T], small Dataset[B], f func(rec T, small
 func (in dataset) broadcast(typ reflect.Type, small dataset, smallType reflect.Type, isGiven bool, f func(all func() exec.Records) exec.Expander) dataset {
 	return in.with("Broadcast", typ, small, smallType, isGiven, exec.ReadSideInput,
 		func(t *exec.Task, out dataset, all func() exec.Records, to exec.Stream) exec.Stream {
-			return exec.FlatMap(t, out.node, "yield", in.typ, out.typ, check.Expander(t, out.node, out.typ, f(all)), to)
-		})
+			return exec.FlatMap(t, out.node, "yield", in.typ, out.typ, f(all), to)
+		}).calling(exec.Lent)
 }
 
 // MapWith is Map for a function that also needs a single value, such as a total. That is the only record of value, which is usually the
-// result of a Summarize without keys. The job fails if it has more records or none. If value is computed from in, in is read twice.
+// result of a Summarize without keys. The job fails if it has more records or none. Value may be computed from in.
 func MapWith[T, S, U any](in Dataset[T], value Dataset[S], f func(rec T, value S) U) Dataset[U] {
 	mapper := func(all func() exec.Records) exec.Mapper {
 		return exec.Mapping(func(rec T) U { return f(rec, *(*S)(all().First)) })
@@ -42,8 +42,8 @@ func MapWith[T, S, U any](in Dataset[T], value Dataset[S], f func(rec T, value S
 func (in dataset) mapWith(typ reflect.Type, value dataset, valueType reflect.Type, isGiven bool, f func(all func() exec.Records) exec.Mapper) dataset {
 	return in.with("MapWith", typ, value, valueType, isGiven, exec.ReadSingle,
 		func(t *exec.Task, out dataset, all func() exec.Records, to exec.Stream) exec.Stream {
-			return exec.Map(t, out.node, in.typ, out.typ, check.Mapper(t, out.node, out.typ, f(all)), to)
-		})
+			return exec.Map(t, out.node, in.typ, out.typ, f(all), to)
+		}).calling(resultsWith(valueType))
 }
 
 // FilterWith is Filter for a function that also needs a single value: see MapWith.
@@ -57,10 +57,18 @@ func FilterWith[T, S any](in Dataset[T], value Dataset[S], keep func(rec T, valu
 func (in dataset) filterWith(typ reflect.Type, value dataset, valueType reflect.Type, isGiven bool, f func(all func() exec.Records) exec.Selector) dataset {
 	out := in.with("FilterWith", typ, value, valueType, isGiven, exec.ReadSingle,
 		func(t *exec.Task, out dataset, all func() exec.Records, to exec.Stream) exec.Stream {
-			return exec.Filter(t, out.node, out.typ, check.Selector(t, out.node, f(all)), to)
+			return exec.Filter(t, out.node, out.typ, f(all), to)
 		})
 	out.op().Reduces = 1
-	return out
+	return out.calling(resultsWith(valueType))
+}
+
+// resultsWith returns the ownership of the results of a function that also gets a value, into which they may point.
+func resultsWith(value reflect.Type) exec.Ownership {
+	if clone.Of(value) != nil {
+		return exec.Lent
+	}
+	return exec.Returned
 }
 
 // with adds a narrow operator that reads all of a small dataset when it first needs it.
@@ -69,7 +77,9 @@ func (in dataset) with(
 	link func(t *exec.Task, out dataset, all func() exec.Records, to exec.Stream) exec.Stream,
 ) dataset {
 	side := dataset{job: in.job, node: small.node}.gather(name+".small", smallType, plan.KeepsOrder)
-	out := in.beside(small).narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
+	in = in.beside(small)
+	in.spare(name)
+	out := in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
 		var records exec.Records
 		all := func() exec.Records {
 			if records.First == nil {
@@ -77,15 +87,20 @@ func (in dataset) with(
 			}
 			return records
 		}
-		stream := link(t, out, all, to)
-		if t.Check {
-			return check.SideInput(t, out.node, stream, side.typ, all)
-		}
-		return stream
+		return exec.GuardSideInput(t, out.node, in.typ, side.typ, all, link(t, out, all, to))
 	})
 	out.op().Sides = []int{side.node}
 	out.require(small.job == in.job, "the small dataset belongs to another job")
 	return out
+}
+
+// spare adds an exchange that stores the records for the next operator, if that would otherwise compute them again. See
+// plan.Graph.HasSpare.
+func (in dataset) spare(name string) {
+	if in.typ != nil {
+		in.keep(name, in.typ.Type, nil).op().Order = plan.KeepsOrder
+		in.job.spares++
+	}
 }
 
 // gather adds an exchange that moves all records into one partition, in their order.

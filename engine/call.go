@@ -5,11 +5,11 @@ import (
 	"context"
 	"fmt"
 	"reflect"
-	"slices"
 	"time"
 	"unsafe"
 
 	"fletch/engine/exec"
+	"fletch/engine/internal/clone"
 	"fletch/engine/internal/operator/call"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/sorting"
@@ -20,14 +20,18 @@ import (
 // and the records whose calls have failed for good. See docs/guide/calls.md.
 //
 // The record is the request. It must hold everything that determines the answer, because equal records share one call, one saved result and
-// one IdempotencyKey. f runs on many goroutines at once, must not change the request, and must return when its context ends.
+// one IdempotencyKey. f runs on many goroutines at once, and must return when its context ends.
 // If it returns an error, it is called again after a pause: see Final and RetryAfter.
 //
 // If the failures reach no output, the first one fails the job, unless it can be quarantined or CallOptions.MaxFailed allows it. In a job that
 // reads only what is new, MaxFailed does not, because no later run would read the record again.
 func Call[T, U any](in Dataset[T], f func(ctx context.Context, request T) (U, error), opts CallOptions[T]) (Dataset[U], Dataset[Failure[T]]) {
+	copyRequest, copyResult := clone.Of(reflect.TypeFor[T]()), clone.Of(reflect.TypeFor[U]())
 	each := func(ctx context.Context, request unsafe.Pointer, _ int) (unsafe.Pointer, error) {
-		result, err := f(ctx, *(*T)(request))
+		result, err := f(ctx, clone.With(copyRequest, *(*T)(request)))
+		if err == nil {
+			result = clone.With(copyResult, result)
+		}
 		return unsafe.Pointer(&result), err
 	}
 	results, failures := in.d.call("Call", callOf[T, U](each, 1, &opts), opts.untyped(), f != nil)
@@ -40,8 +44,12 @@ func Call[T, U any](in Dataset[T], f func(ctx context.Context, request T) (U, er
 func CallBatch[T, U any](
 	in Dataset[T], n int, f func(ctx context.Context, requests []T) ([]U, error), opts CallOptions[T],
 ) (Dataset[U], Dataset[Failure[T]]) {
+	copyRequests, copyResults := clone.Of(reflect.TypeFor[[]T]()), clone.Of(reflect.TypeFor[[]U]())
 	some := func(ctx context.Context, first unsafe.Pointer, n int) (unsafe.Pointer, error) {
-		results, err := f(ctx, slices.Clone(unsafe.Slice((*T)(first), n))) // f may reorder it
+		results, err := f(ctx, clone.With(copyRequests, unsafe.Slice((*T)(first), n)))
+		if err == nil {
+			results = clone.With(copyResults, results)
+		}
 		if err == nil && len(results) != n {
 			err = Final(fmt.Errorf("the function returned %d results for %d requests: it must return one for each", len(results), n))
 		}
@@ -94,10 +102,12 @@ func callOf[T, U any](f call.Func, batch int, opts *CallOptions[T]) *call.Operat
 	for _, l := range opts.Limits {
 		limit := call.Limit{Name: l.Name, Rate: l.Rate, Per: cmp.Or(l.Per, time.Second)}
 		if l.Key != nil {
-			limit.Key = func(request unsafe.Pointer) string { return l.Key(*(*T)(request)) }
+			key := isolated(l.Key)
+			limit.Key = func(request unsafe.Pointer) string { return key(*(*T)(request)) }
 		}
 		if l.Weight != nil {
-			limit.Weight = func(request unsafe.Pointer) int { return l.Weight(*(*T)(request)) }
+			weight := isolated(l.Weight)
+			limit.Weight = func(request unsafe.Pointer) int { return weight(*(*T)(request)) }
 		}
 		c.Limits = append(c.Limits, limit)
 	}
@@ -122,7 +132,8 @@ func (in dataset) call(name string, c *call.Operator, opts CallOptions[struct{}]
 	opts.check(requests, c)
 
 	c.Node, c.Count, c.Requests, c.Counts = requests.node, count.node, requests.typ, count.typ
-	c.Name, c.Version = cmp.Or(opts.Name, fmt.Sprintf("%s/%d", in.job.name, requests.node)), opts.Version
+	operators := requests.node - in.job.spares // services have stored idempotency keys with this number
+	c.Name, c.Version = cmp.Or(opts.Name, fmt.Sprintf("%s/%d", in.job.name, operators)), opts.Version
 	c.Unnamed, c.Timeout, c.Attempts, c.MaxFailed = opts.Name == "", opts.Timeout, opts.Attempts, opts.MaxFailed
 	c.MaxAge, c.Submitted = opts.MaxAge, in.job.submittedAt
 	op := requests.withOptions(fmt.Sprintf("%q %q", opts.Name, opts.Version)).op()

@@ -16,7 +16,6 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/callsite"
 	"fletch/engine/internal/operator/call"
-	"fletch/engine/internal/operator/check"
 	"fletch/engine/plan"
 	"fletch/fault"
 	internalplan "fletch/internal/plan"
@@ -39,6 +38,7 @@ type Job struct {
 
 	calls     []*call.Operator
 	callSites map[[2]string]string // of the operators that make calls, by name and version
+	spares    int                  // of its nodes: see dataset.spare
 	untyped   map[int]bool         // the nodes whose type is wrong
 	sums      []func()             // each stores the hashes of the records that a source generates
 }
@@ -147,8 +147,8 @@ func (j *Job) graph() *plan.Graph {
 // Program returns the job's executable operators, indexed by node. Many tasks can run it at once.
 func (j *Job) Program() exec.Program { return j.ops }
 
-// Dataset is a collection of records of type T. It is computed once when the job runs, however many operators read it. Exceptions are the
-// sample of a SortBy over a large input, a Broadcast to itself, a scan that is repeated for a join, and tasks that run again.
+// Dataset is a collection of records of type T. All operators that read it get the same records, even if its functions
+// draw random numbers. These may run again, as after a failure, but only the results of one execution count.
 type Dataset[T any] struct {
 	_ [0]*T // datasets of different types must not be convertible
 	d dataset
@@ -182,7 +182,7 @@ func (j *Job) add(op *exec.Operator, out reflect.Type, wrong ...error) dataset {
 		panic(fmt.Sprintf("%s (%s) is called while the job runs, where it has no effect: call operators in the function that makes the job, "+
 			"not in those that the job runs", op.Op, callsite.Caller()))
 	}
-	op.ID, op.Site, op.Running, op.Resources, op.Check = len(j.ops), callsite.Caller(), &j.running, &j.resources, check.Slices
+	op.ID, op.Site, op.Running, op.Resources = len(j.ops), callsite.Caller(), &j.running, &j.resources
 	var err error
 	var nulls string
 	if op.Out, err = exec.TypeOf(out); err == nil {

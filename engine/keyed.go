@@ -114,7 +114,7 @@ func (in dataset) groupSorted(kv, typ reflect.Type, f group.Grouper, isGiven boo
 func (in dataset) grouping(name string, kv, typ reflect.Type, f group.Grouper, wrong error, opts []Option) (dataset, *group.Operator) {
 	side, err := byKey(kv, keyOf(kv), nil)
 	out := in.scatter(name, typ, plan.UsesOrder, side, opts, err, wrong)
-	out.op().Repeats = true
+	out.op().Repeats, out.op().Results = true, exec.Lent
 	return out, &group.Operator{Node: out.node, In: []*keyed.Side{side}, Out: out.typ, Call: f, Ordered: out.op().Exchange.Ordered}
 }
 
@@ -137,6 +137,7 @@ func CoGroup[K, V, W, U any](
 func (in inputs) coGroup(typ reflect.Type, f group.Grouper, isGiven bool, opts []Option) dataset {
 	out, sides := in.addJoin("CoGroup", typ, plan.UsesOrder, opts)
 	out.require(isGiven, "the function is nil")
+	out.op().Results = exec.Lent
 	g := &group.Operator{Node: out.node, In: sides[:], Out: out.typ, Call: f, Ordered: out.job.ops[out.op().Inputs[0]].Exchange.Ordered}
 	out.op().Join = func(t *exec.Task, left, right exec.Source, to exec.Stream) error { return g.Run(t, to, left, right) }
 	return out

@@ -8,7 +8,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/engine/internal/operator/check"
+	"fletch/engine/internal/clone"
+	"fletch/engine/internal/getter"
 	"fletch/internal/plan"
 )
 
@@ -24,14 +25,33 @@ func (in dataset) narrow(name string, out reflect.Type, order plan.Order, wrong 
 	return d
 }
 
+// calling marks the dataset's operator as one that passes its records to a function of the job, and returns the dataset.
+func (in dataset) calling(results exec.Ownership) dataset {
+	in.op().Changes, in.op().Results = true, results
+	return in
+}
+
+// isolated returns f for an operator that may call it any number of times for one record, so it has to get copies.
+func isolated[T, R any](f func(T) R) func(T) R {
+	if getter.OnlyMoves(reflect.ValueOf(f)) { // like most keys, it only returns a field
+		return f
+	}
+	return clone.Argument(f)
+}
+
 // Map applies f to each record and returns the results.
 func Map[T, U any](in Dataset[T], f func(T) U) Dataset[U] {
 	return Dataset[U]{d: in.d.mapTo("Map", reflect.TypeFor[U](), exec.Mapping(f), f != nil)}
 }
 
 func (in dataset) mapTo(name string, typ reflect.Type, f exec.Mapper, isGiven bool) dataset {
+	return in.project(name, typ, f, isGiven).calling(exec.Returned)
+}
+
+// project is mapTo for a mapper that does not change its records, and whose results point only to what these point to.
+func (in dataset) project(name string, typ reflect.Type, f exec.Mapper, isGiven bool) dataset {
 	return in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
-		return exec.Map(t, out.node, in.typ, out.typ, check.Mapper(t, out.node, out.typ, f), to)
+		return exec.Map(t, out.node, in.typ, out.typ, f, to)
 	})
 }
 
@@ -42,10 +62,10 @@ func Filter[T any](in Dataset[T], keep func(T) bool) Dataset[T] {
 
 func (in dataset) filter(typ reflect.Type, keep exec.Selector, isGiven bool) dataset {
 	out := in.narrow("Filter", typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
-		return exec.Filter(t, out.node, out.typ, check.Selector(t, out.node, keep), to)
+		return exec.Filter(t, out.node, out.typ, keep, to)
 	})
 	out.op().Reduces = 1
-	return out
+	return out.calling(exec.Returned)
 }
 
 // FlatMap calls f with each record and returns everything that f yields. Functions of the standard library such as strings.FieldsSeq and
@@ -56,8 +76,8 @@ func FlatMap[T, U any](in Dataset[T], f func(T) iter.Seq[U]) Dataset[U] {
 
 func (in dataset) flatMap(name string, typ reflect.Type, f exec.Expander, isGiven bool) dataset {
 	return in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
-		return exec.FlatMap(t, out.node, "yield", in.typ, out.typ, check.Expander(t, out.node, out.typ, f), to)
-	})
+		return exec.FlatMap(t, out.node, "yield", in.typ, out.typ, f, to)
+	}).calling(exec.Lent)
 }
 
 // Words returns the words of each string, which white space separates. It is FlatMap with strings.FieldsSeq, but faster.
@@ -69,17 +89,25 @@ func Words(in Dataset[string]) Dataset[string] {
 
 // KeyBy pairs each record with its key.
 func KeyBy[K, T any](in Dataset[T], key func(T) K) Dataset[KV[K, T]] {
-	return Dataset[KV[K, T]]{d: in.d.mapTo("KeyBy", reflect.TypeFor[KV[K, T]](), exec.Keying(key), key != nil)}
+	return Dataset[KV[K, T]]{d: in.d.keyBy("KeyBy", reflect.TypeFor[KV[K, T]](), exec.Keying(key), reflect.ValueOf(key))}
+}
+
+// keyBy adds the operator of a mapper that calls the function key.
+func (in dataset) keyBy(name string, kv reflect.Type, f exec.Mapper, key reflect.Value) dataset {
+	if getter.OnlyMoves(key) && clone.Of(kv.Field(0).Type) == nil { // the key shares no memory with the value
+		return in.project(name, kv, f, true)
+	}
+	return in.mapTo(name, kv, f, !key.IsNil())
 }
 
 // Keys returns the key of each record.
 func Keys[K, V any](in Dataset[KV[K, V]]) Dataset[K] {
-	return Dataset[K]{d: in.d.mapTo("Keys", reflect.TypeFor[K](), exec.Mapping(func(kv KV[K, V]) K { return kv.Key }), true)}
+	return Dataset[K]{d: in.d.project("Keys", reflect.TypeFor[K](), exec.Mapping(func(kv KV[K, V]) K { return kv.Key }), true)}
 }
 
 // Values returns the value of each record.
 func Values[K, V any](in Dataset[KV[K, V]]) Dataset[V] {
-	return Dataset[V]{d: in.d.mapTo("Values", reflect.TypeFor[V](), exec.Mapping(func(kv KV[K, V]) V { return kv.Value }), true)}
+	return Dataset[V]{d: in.d.project("Values", reflect.TypeFor[V](), exec.Mapping(func(kv KV[K, V]) V { return kv.Value }), true)}
 }
 
 // MapValues applies f to the value of each record, and keeps its key.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"fletch/engine/internal/clone"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/operator/join"
 )
@@ -43,6 +44,7 @@ func Equal[K any](left, right *K) Match {
 // value inside an empty Optional. The function may be called for each pair of records with equal keys.
 // The function must use only its parameters: the pointers around it are placeholders, and reading one fails the job.
 func If[L, R any](left *L, right *R, test func(L, R) bool) Match {
+	test = clone.Arguments(test)
 	untyped := func(l, r unsafe.Pointer) bool { return test(*(*L)(l), *(*R)(r)) }
 	return Match{[]term{{[2]field.Pointer{field.To(left), field.To(right)}, untyped, given(test != nil)}}}
 }

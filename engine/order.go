@@ -39,7 +39,8 @@ type criterion struct {
 
 //go:noinline
 func criterionOf[T, K any](key func(T) K, flip byte) criterion {
-	return criterion{reflect.TypeFor[K](), func(k, rec unsafe.Pointer) { *(*K)(k) = key(*(*T)(rec)) }, reflect.ValueOf(key), flip}
+	get := isolated(key)
+	return criterion{reflect.TypeFor[K](), func(k, rec unsafe.Pointer) { *(*K)(k) = get(*(*T)(rec)) }, reflect.ValueOf(key), flip}
 }
 
 type criteria []criterion

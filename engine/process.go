@@ -27,7 +27,7 @@ func (in dataset) process(name string, typ reflect.Type, isGiven bool, f func(t 
 	return in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
 		expand := func(feed *exec.Feed) func(unsafe.Pointer) { return f(taskOf(t, out.op()), feed) }
 		return exec.FlatMap(t, out.node, "emit", in.typ, out.typ, expand, to)
-	})
+	}).calling(exec.Lent)
 }
 
 // Process2 is Process with two outputs, such as the records that pass a test and the reasons why others don't. It returns what f passes to
@@ -90,6 +90,7 @@ func (in dataset) processBatch(typ reflect.Type, n int, isGiven bool, f func(*Ta
 		return exec.ProcessBatch(t, out.node, int(out.op().Given[0]), in.typ, out.typ, expand, to)
 	})
 	out.op().Role, out.op().Given = plan.RoleBatches, []uint64{uint64(n)}
+	out.op().Results = exec.Lent
 	out.require(n >= 1, "the size of a batch, %d, is below 1", n)
 	return out
 }

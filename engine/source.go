@@ -109,16 +109,24 @@ func (r advised) Next() (arrow.Record, error) {
 	return rec, err
 }
 
-// FromSlice returns the dataset of the given records, in their order. On a cluster, every executor calls the job's function and so makes
-// the slice again. It must be the same each time, so sort what comes from a Go map. The job fails if the slice has other records than the
+// FromSlice returns the dataset of the given records, in their order. It copies them, so the caller may change them afterwards.
+//
+// On a cluster, every executor calls the job's function and so makes the slice again. It must be the same each time, so sort
+// what comes from a Go map. The job fails if the slice has other records than the
 // submitted one. Another order is accepted only if the slice is so small that one task reads it.
 func FromSlice[T any](job *Job, records []T) Dataset[T] {
 	return Dataset[T]{d: job.fromSlice(reflect.TypeFor[T](), unsafe.Pointer(unsafe.SliceData(records)), len(records))}
 }
 
 func (j *Job) fromSlice(typ reflect.Type, first unsafe.Pointer, n int) dataset {
-	all := layout.Values{First: first, Stride: typ.Size()}
+	records := layout.Of(typ)
+	all := records.Make(n)
+	records.CopyAll(all.First, first, n)
 	out := j.generated("FromSlice", typ, int64(n), func() itemsAt { return func(from int64, _ int) unsafe.Pointer { return all.At(int(from)) } })
+	if out.typ != nil && out.typ.Clone != nil {
+		err := batch.Catch(func() { out.typ.Clone.Each(all, n) })
+		out.require(err == nil, "%w", err)
+	}
 	j.sums = append(j.sums, func() { out.op().Given = hashRecords(typ, all, n) })
 	return out
 }

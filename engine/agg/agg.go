@@ -29,6 +29,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/batch/decimal"
+	"fletch/engine/internal/clone"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/fold"
 	"fletch/engine/internal/layout"
@@ -68,6 +69,7 @@ func Key[K any](into, of *K) Column {
 // To test whole records, pass the input itself instead of a field. The condition is false for the value inside an empty Optional.
 // The function must use only its parameters: the pointers around it are placeholders, and reading one fails the job.
 func If[V any](of *V, test func(V) bool, aggregates ...Column) Column {
+	test = clone.Argument(test)
 	c := Column{Name: "If", Of: []field.Pointer{field.To(of)}, Then: aggregates, If: func(v unsafe.Pointer) bool { return test(*(*V)(v)) }}
 	if test == nil || len(aggregates) == 0 {
 		c.Err = errIncompleteIf

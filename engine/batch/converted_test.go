@@ -21,6 +21,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/batch"
+	"fletch/engine/internal/clone"
 )
 
 // positive has no structure, and refuses to encode its zero value.
@@ -141,7 +142,7 @@ func through[T any](rows []T) ([]T, error) {
 }
 
 func TestIndirectRoundTrip(t *testing.T) {
-	own, k := batch.Owner[indirect](), keyer[indirect](t)
+	deep, k := clone.Of(reflect.TypeFor[indirect]()), keyer[indirect](t)
 	rapid.Check(t, func(t *rapid.T) {
 		some := rapid.SliceOfN(rapid.Custom(drawIndirect), 1, 5).Draw(t, "rows")
 		rows := slices.Repeat(some, rapid.SampledFrom([]int{1, 30}).Draw(t, "times"))
@@ -153,11 +154,11 @@ func TestIndirectRoundTrip(t *testing.T) {
 		if back := k.Decode(string(key)); string(k.Append(nil, &back)) != string(key) || string(k.Append(nil, &got[0])) != string(key) {
 			t.Fatalf("%+v has another key after decoding", rows[0])
 		}
-		clone := rows[0]
-		if own(&clone, &rows[0]); !reflect.DeepEqual(clone, rows[0]) || batch.Apart(&clone, &rows[0], 0) {
-			t.Fatalf("the copy %+v differs from %+v", clone, rows[0])
+		copied := clone.With(deep, rows[0])
+		if !reflect.DeepEqual(copied, rows[0]) || batch.Apart(&copied, &rows[0], 0) {
+			t.Fatalf("the copy %+v differs from %+v", copied, rows[0])
 		}
-		scribble(reflect.ValueOf(&clone).Elem())
+		scribble(reflect.ValueOf(&copied).Elem())
 		if !reflect.DeepEqual(got[0], rows[0]) {
 			t.Fatalf("changing the copy made the original %+v", rows[0])
 		}

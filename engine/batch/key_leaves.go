@@ -32,3 +32,10 @@ func (f KeyField) leaves(valid []uintptr, visit func(KeyField, []uintptr)) {
 		visit(f, valid)
 	}
 }
+
+// Overlaps reports whether two fields of a record have bytes in common.
+//
+// Overlaps is not an API: it is exported for Fletch's own packages.
+func (f KeyField) Overlaps(other KeyField) bool {
+	return f.Offset-other.Offset < other.Type.Size() || other.Offset-f.Offset < f.Type.Size()
+}

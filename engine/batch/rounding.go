@@ -253,3 +253,6 @@ func RowLeaver(t reflect.Type) func(rec unsafe.Pointer) {
 		}
 	}
 }
+
+// isScalar reports whether values of a kind can't be changed.
+func isScalar(k reflect.Kind) bool { return k <= reflect.Float64 || k == reflect.String }

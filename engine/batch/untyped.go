@@ -16,9 +16,6 @@ func RowPointed(t reflect.Type) func(rec unsafe.Pointer) int64 { return compileP
 // RowListed is like Listed.
 func RowListed(t reflect.Type) func(rec unsafe.Pointer) int64 { return compilePointed(t, true) }
 
-// RowOwner is like Owner.
-func RowOwner(t reflect.Type) func(rec, other unsafe.Pointer) { return compileOwner(t) }
-
 // RowMagnitude is like Magnitude.
 func RowMagnitude(t reflect.Type, rec unsafe.Pointer) float64 {
 	return magnitude(reflect.NewAt(t, rec).Elem())

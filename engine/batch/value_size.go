@@ -173,7 +173,7 @@ func pointedConverted(c conversion) pointed {
 	if c.Size != nil {
 		return c.Size
 	}
-	if len(pointerOffsets(c.typ, true)) == 0 {
+	if len(pointerOffsets(c.typ)) == 0 {
 		return nil
 	}
 	stored := compilePointed(c.As, false)
@@ -279,4 +279,12 @@ func pointedStruct(t reflect.Type, decoded bool) pointed {
 		}
 		return bytes
 	}
+}
+
+// pointerOffsets returns where a value points to its data, in all of its fields.
+func pointerOffsets(t reflect.Type) []uintptr {
+	return layout.Pointers(t, func(part reflect.Type) bool {
+		isData := part.Kind() != reflect.Chan && part.Kind() != reflect.Func
+		return isData && !convert.IsTime(part) && !convert.IsMessageState(part)
+	})
 }

@@ -3,16 +3,32 @@ package exec
 import (
 	"unsafe"
 
+	"fletch/engine/batch"
+	"fletch/engine/internal/clone"
 	"fletch/engine/internal/layout"
 )
 
 // longVector is the length from which the fixed costs of a vector are less than those of copying it.
 const longVector = 32
 
-// Collect returns the stream of an operator that ends a stage. It calls take with vectors that are rarely short, and not too large. Each is
-// valid during the call. Long vectors are passed on as they come, which saves copying them. Finish is called after the last one.
+// Collect returns the stream of an operator that ends a stage, and encodes its records. It calls take with vectors that
+// are not too large, and are valid during the call. Short vectors are collected first, unless the records are borrowed.
+// Finish is called after the last one.
 func Collect(t *Task, node int, typ *Type, take func(first unsafe.Pointer, n int), finish func() error) Stream {
+	c := &collector{task: t, typ: typ, take: take, most: t.blamedRows()}
+	c.encodeBorrowed(node)
+	return c.stream(node, finish)
+}
+
+// CollectOwned is Collect for an operator that may keep and change some fields of its records, and reads no others.
+// These fields are copied if the records are borrowed.
+func CollectOwned(
+	t *Task, node int, typ *Type, fields []batch.KeyField, take func(first unsafe.Pointer, n int), finish func() error,
+) Stream {
 	c := &collector{task: t, typ: typ, take: take, most: t.blamedRows()} // a fold is a function of the job
+	if t.Borrows(node, typ) {
+		c.clone = clone.OfFields(fields)
+	}
 	return c.stream(node, finish)
 }
 
@@ -23,16 +39,22 @@ func collectExactly(t *Task, typ *Type, out *Batcher, adding func(n int)) Stream
 		adding(n)
 		t.AbortOn(out.appendRows(first, n))
 	}}
+	c.encodeBorrowed(out.node)
 	return c.stream(out.node, out.Write)
 }
 
 // collector has the records of the next vector.
 type collector struct {
 	task  *Task
+	node  int
 	typ   *Type
 	take  func(first unsafe.Pointer, n int)
 	exact *Batcher // whose batches may end after a vector; nil if it does not matter where vectors end
 	most  int
+
+	// Borrowed records are either taken before Consume returns, or copied. If both fields are set, only small ones are copied.
+	atOnce bool
+	clone  clone.Func
 
 	recs  vectorBuffer
 	n     int   // records in recs
@@ -40,7 +62,17 @@ type collector struct {
 	bytes int64 // of the large records of the vector
 }
 
+// encodeBorrowed prepares for a take that encodes the records. Encoding a single record takes a call for each column. That
+// is faster than copying its maps or messages, but slower than copying short lists.
+func (c *collector) encodeBorrowed(node int) {
+	c.atOnce = c.task.Borrows(node, c.typ)
+	if c.atOnce && c.typ.flatLists {
+		c.clone = c.typ.Clone
+	}
+}
+
 func (c *collector) stream(node int, finish func() error) Stream {
+	c.node = node
 	c.recs = c.typ.newBuffer(c.most)
 	if c.exact != nil {
 		c.task.onDropViews(node, c.handOver)
@@ -55,16 +87,22 @@ func (c *collector) stream(node int, finish func() error) Stream {
 
 func (c *collector) consume(v Vector) bool {
 	recs, n := c.typ.Values(v.First), len(v.Rows)
+	if c.atOnce && c.clone == nil && c.exact == nil && n == 1 { // there is nothing to cut, so its size does not matter
+		c.task.MaybeYield()
+		c.take(v.First, 1)
+		return true
+	}
 	small := n > 1 && c.typ.Sizer.Bound(recs.First, recs.Stride, uintptr(n)) <= LargeBytes
 	if c.exact == nil && n >= longVector && c.taken+c.n > 0 {
 		c.flush() // so that it is not cut in two
 	}
 	for done := 0; done < n; {
 		first, some := recs.At(done), min(n-done, c.most-c.taken-c.n)
+		before := c.bytes
 		if !small {
 			some = c.countLarge(c.typ.Values(first), some)
 		}
-		c.add(first, some)
+		c.add(first, some, c.bytes > before)
 		if done += some; c.taken+c.n == c.most || c.bytes >= VectorBytes {
 			c.flush()
 		}
@@ -82,19 +120,25 @@ func (c *collector) countLarge(recs layout.Values, n int) (seen int) {
 	return seen
 }
 
-// add adds records that belong to the vector.
-func (c *collector) add(first unsafe.Pointer, n int) {
+// add adds records that belong to the vector. Large says that some of them are.
+func (c *collector) add(first unsafe.Pointer, n int, large bool) {
+	isCheap := !large && n < longVector
 	switch {
-	case n == 1:
-		c.typ.Copy(c.recs.At(c.n), first)
-		c.n++
-	case n < longVector:
+	case c.clone != nil && (isCheap || !c.atOnce):
+		c.task.Enter(c.node)
 		c.typ.CopyAll(c.recs.At(c.n), first, n)
+		c.clone.Each(c.typ.Values(c.recs.At(c.n)), n)
 		c.n += n
-	default:
+	case c.atOnce || n >= longVector:
 		c.handOver()
 		c.taken += n
 		c.take(first, n)
+	case n == 1:
+		c.typ.Copy(c.recs.At(c.n), first)
+		c.n++
+	default:
+		c.typ.CopyAll(c.recs.At(c.n), first, n)
+		c.n += n
 	}
 }
 

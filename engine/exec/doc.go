@@ -15,6 +15,18 @@
 //
 // # Ownership
 //
+// A function of the job may change the record that it gets, and may use the memory of its results again. So the linker
+// traces who else uses the slices, maps and pointers' targets of each node's records (ownership.go):
+//
+//   - An operator that passes them to a function (Operator.Changes) gets copies if they are Lent.
+//   - An operator that holds records after Consume encodes them at once, or copies them, unless they are Owned: see
+//     Task.Borrows, Collect and Encoder.AddInput.
+//   - A function that may be called several times for one record, such as the key of a sort, always gets a copy.
+//
+// Flat records need none of this, and a chain of functions with one reader each copies nothing.
+//
+// # Views
+//
 // A string in a record is a view of a batch, of a dictionary, or of a larger string that a function has made. A slice shares its array with
 // the other records of its vector. So a Go value may keep far more in memory than its own size, and after a selective filter each value keeps
 // another batch. An operator that keeps Go values after the call of Consume follows one of these rules:

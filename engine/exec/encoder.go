@@ -38,6 +38,13 @@ func (e *Encoder) Add(rec unsafe.Pointer) {
 	e.Added()
 }
 
+// AddInput is Add for a record that the encoder's node has got. It encodes the record at once if that is borrowed.
+func (e *Encoder) AddInput(rec unsafe.Pointer) {
+	if e.Add(rec); e.task.Borrows(e.node, e.typ) {
+		e.DropViews()
+	}
+}
+
 // Next returns the place of the next record, which has an earlier record or is zero.
 func (e *Encoder) Next() unsafe.Pointer { return e.recs.At(e.n) }
 

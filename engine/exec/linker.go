@@ -31,6 +31,7 @@ func newLinker(p Program, t *Task, stage *plan.Stage, ports map[int]Port) *linke
 			l.users[in] = append(l.users[in], id)
 		}
 	}
+	t.inputs = l.traceOwnership()
 	return l
 }
 
@@ -39,9 +40,6 @@ func (l *linker) consumersOf(node int) Stream {
 	var all []Stream
 	for _, id := range l.users[node] {
 		out := l.consumer(id)
-		if l.task.Check && out.Consume != nil {
-			out = l.program[node].Check(l.task, node, id, out)
-		}
 		if l.task.Profile && out.Consume != nil {
 			out.Consume = l.task.labelled(node, id, out.Consume)
 		}
@@ -91,7 +89,7 @@ func (l *linker) consumer(id int) Stream {
 	var s Stream
 	switch op.Kind {
 	case plan.Narrow:
-		s = op.Link(l.task, l.consumersOf(id))
+		s = l.owning(id, l.program[op.Inputs[0]].Out, op.Link(l.task, l.consumersOf(id)))
 	case plan.Exchange:
 		if slices.Contains(l.stage.Outputs, id) {
 			s = op.Write(l.task, l.ports[id], l.task.Partitions(id))
@@ -116,7 +114,7 @@ func (l *linker) probe(exchange int) Stream {
 	for _, id := range l.stage.Nodes {
 		op := l.program[id]
 		if input := slices.Index(op.Inputs, exchange); input >= 0 && op.Kind == plan.Join {
-			return op.Probe(l.task, input, l.consumersOf(id))
+			return l.owning(id, l.program[exchange].Out, op.Probe(l.task, input, l.consumersOf(id)))
 		}
 	}
 	panic(fmt.Sprintf("exec: %v is neither written nor joined", l.program[exchange]))

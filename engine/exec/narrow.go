@@ -178,7 +178,7 @@ func MapBatches(t *Task, node int, from, typ *Type, f func(arrow.Record) (arrow.
 		return nil
 	})
 	return Stream{Consume: t.Each(from, func(one Vector) bool {
-		e.Add(one.First)
+		e.AddInput(one.First)
 		if t.Search != nil { // a failure has to belong to the current record
 			t.AbortOn(e.Finish())
 		}

@@ -16,6 +16,10 @@ type Operator struct {
 	plan.Node
 	// Out is the type of the records that come out.
 	Out *Type
+	// Changes is set if Link or Probe passes the records themselves to a function of the job, which may change them.
+	Changes bool
+	// Results says who else uses the records that come out, besides those who use the operator's input.
+	Results Ownership
 	// Permutes marks an exchange that emits exactly the records that it has moved.
 	Permutes bool
 	// Running is how many calls of the job's code run in this process. All operators of a job share it. None is added at run
@@ -59,8 +63,6 @@ type Operator struct {
 	Link func(t *Task, out Stream) Stream
 	// Write returns the consumer of a sink's input, or of the writing side of an exchange with the given number of partitions.
 	Write func(t *Task, port Port, partitions int) Stream
-	// Check returns the stream that passes the records of a node to out, the stream of the node reader, in a checked run.
-	Check func(t *Task, node, reader int, out Stream) Stream
 }
 
 // Program is a job's graph in executable form: Program[i] is node i.

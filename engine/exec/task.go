@@ -114,8 +114,7 @@ type Task struct {
 	CountsRecords bool
 	// MaxFailed is how many records may be quarantined.
 	MaxFailed int
-	// Check makes the run look for functions that change what others read, or return something else when they are called again.
-	// Such a run takes many times as long.
+	// Check makes the run test folds: see package check. Such a run takes many times as long.
 	Check bool
 	// Profile is set while the process records a CPU profile. The run then adds the label "operator" to the profiler's labels in Context
 	// whenever records enter another operator, and restores those of Context when it ends.
@@ -133,15 +132,16 @@ type Task struct {
 	metrics                plan.Metrics
 	frequent               []plan.Frequent
 	folded                 []*internalplan.Folded
-	ticks                  int64           // finished so far
-	published              int64           // those of them that Progress.Ticks has
-	views                  Views           // bytes of which records may be views
-	dropped                int64           // views.made at the last dropViews
-	dictionaries           []dictionary    // by column; views has counted them
-	sideCache              map[sideUse]any // what operators have built from side inputs, cached until the attempt ends
-	sideBytes              int64           // taken from the share for sideCache
-	sourceBytes, sinkBytes atomic.Int64    // see Buffers
-	sourceRecord           int64           // largeRecord of the source's current batch
+	ticks                  int64              // finished so far
+	published              int64              // those of them that Progress.Ticks has
+	views                  Views              // bytes of which records may be views
+	dropped                int64              // views.made at the last dropViews
+	dictionaries           []dictionary       // by column; views has counted them
+	sideCache              map[sideUse]any    // what operators have built from side inputs, cached until the attempt ends
+	guards                 map[int]*sideGuard // of these side inputs, by node
+	sideBytes              int64              // taken from the share for sideCache
+	sourceBytes, sinkBytes atomic.Int64       // see Buffers
+	sourceRecord           int64              // largeRecord of the source's current batch
 }
 
 // run is the state of one run of a stage. Program.Run begins and ends it.
@@ -151,6 +151,7 @@ type run struct {
 	profiled   int                     // the node whose label is set
 	root       int                     // the node that records come from
 	op         int                     // the node whose code is running
+	inputs     map[int]Ownership       // how each node gets its records
 	singly     bool                    // functions get no record before the results of the last one were taken
 	anyOrder   bool                    // no result depends on the order in which records leave the root
 	source     Source                  // that the current record came from

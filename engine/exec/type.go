@@ -2,11 +2,13 @@ package exec
 
 import (
 	"reflect"
+	"slices"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch"
+	"fletch/engine/internal/clone"
 	"fletch/engine/internal/layout"
 )
 
@@ -16,6 +18,8 @@ type Type struct {
 	*layout.Layout
 	codec *batch.RowCodec
 	Sizer batch.Sizer
+	// Clone makes an assigned record independent of the original. It is nil if it is already.
+	Clone clone.Func
 	texts []uintptr // the offsets of the strings, if the type is plain
 	// plain is set if records point to nothing but strings. Others may point to memory that the job's function uses again for
 	// its next result, so they are passed on one at a time.
@@ -23,6 +27,8 @@ type Type struct {
 	// extents are the strings and slices of a type that has other pointers than strings.
 	extents []extent
 	copies  bool // decoding allocates
+	// flatLists is set if all that can change in a record are slices, whose elements can't.
+	flatLists bool
 }
 
 // TypeOf returns the type of records. The error says why there can't be such records.
@@ -40,11 +46,21 @@ func TypeWith(codec *batch.RowCodec) *Type {
 	texts, only := batch.Texts(t)
 	typ := &Type{
 		Layout: layout.Of(t), codec: codec, Sizer: batch.NewSizer(t), texts: texts, plain: only, copies: batch.RowListed(t) != nil,
+		Clone: clone.Of(t),
 	}
 	if !only {
-		typ.extents = extentsOf(t)
+		typ.extents, typ.flatLists = extentsOf(t), hasFlatLists(t)
 	}
 	return typ
+}
+
+func hasFlatLists(t reflect.Type) bool {
+	return !slices.ContainsFunc(layout.Leaves(t, nil), func(f reflect.StructField) bool {
+		if f.Type.Kind() == reflect.Slice {
+			return clone.Of(f.Type.Elem()) != nil
+		}
+		return clone.Of(f.Type) != nil
+	})
 }
 
 // Codec returns the codec of the records.

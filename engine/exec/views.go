@@ -13,7 +13,7 @@ import (
 	"fletch/engine/internal/layout"
 )
 
-// Views counts the bytes of which a task's records may be views: see "Ownership" in the package's comment. Both counts only grow.
+// Views counts the bytes of which a task's records may be views: see "Views" in the package's comment. Both counts only grow.
 type Views struct {
 	Read int64 // of decoded batches
 	// made is that of the results of operators, and of spilled runs. Most results are views of what the operator before has passed on, so

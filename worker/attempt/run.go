@@ -305,6 +305,11 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 	if err := cmp.Or(r.task.Share.Err(), failpoint.Check(failpoint.ExecutorWorking)); err != nil {
 		return err
 	}
+	if r.last || len(r.stage.Outputs) > 0 && r.job.Graph != nil && r.job.Graph.Checkpoints != nil { // a piece outlives a failed task
+		if err := r.job.Program.VerifySideInputs(r.task); err != nil {
+			return err
+		}
+	}
 	if err := r.judgeNotes(); err != nil {
 		return err
 	}

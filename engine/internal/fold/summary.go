@@ -9,7 +9,9 @@ import (
 	"unsafe"
 
 	"fletch/engine/batch"
+	"fletch/engine/internal/clone"
 	"fletch/engine/internal/field"
+	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/aggregate"
 )
 
@@ -145,9 +147,7 @@ func (s *Summary) place(in, out field.Record, c Column) (into field.Place, of []
 		}
 		of, valid = append(of, place.KeyField), append(valid, place.Valid...)
 	}
-	if slices.ContainsFunc(s.set, func(p field.Place) bool {
-		return p.Offset-into.Offset < into.Type.Size() || into.Offset-p.Offset < p.Type.Size()
-	}) {
+	if slices.ContainsFunc(s.set, func(p field.Place) bool { return p.Overlaps(into.KeyField) }) {
 		return into, nil, nil, errors.New("an earlier column sets the same field of the result")
 	}
 	s.set = append(s.set, into)
@@ -210,16 +210,21 @@ func (s *Summary) Exact() bool {
 func (s *Summary) Fold() aggregate.Fold {
 	var all []aggregate.Folder
 	var grows int64
-	for _, p := range s.States {
+	reads := []batch.KeyField{}
+	for i, p := range s.States {
 		if p.Add == nil {
 			continue
 		}
 		grows += p.Grows
+		reads = append(reads, p.Of...)
 		var of []uintptr
 		for _, f := range p.Of {
 			of = append(of, f.Offset)
 		}
 		add := func(f aggregate.Folding) { p.Add(f.Fields(p.At, 0), of) }
+		if p.Custom && s.sharesInput(i) {
+			add = p.addCopies()
+		}
 		if p.Valid == nil {
 			all = append(all, add)
 		} else {
@@ -234,6 +239,31 @@ func (s *Summary) Fold() aggregate.Fold {
 	}
 	return aggregate.Fold{
 		Add: addAll, Merge: s.Merge, Counts: counts, Grows: grows, Borrows: s.borrows(), AddCount: s.addCount(),
+		Reads: reads,
+	}
+}
+
+// sharesInput reports whether the key or another state uses slices, maps or pointers of a state's field.
+func (s *Summary) sharesInput(state int) bool {
+	of := s.States[state].Of[0]
+	others := slices.Clone(s.Key)
+	for i, p := range s.States {
+		if i != state {
+			others = append(others, p.Of...)
+		}
+	}
+	return slices.ContainsFunc(others, func(f batch.KeyField) bool {
+		return f.Overlaps(of) && clone.Of(f.Type) != nil && clone.Of(of.Type) != nil
+	})
+}
+
+// addCopies returns the fold of records that gives the state copies of its field.
+func (p Placed) addCopies() aggregate.Folder {
+	of := p.Of[0]
+	typ, deep := layout.Of(of.Type), clone.Of(of.Type)
+	return func(f aggregate.Folding) {
+		values := f.Fields(p.At, of.Offset)
+		p.Add(values.Copies(typ, deep), []uintptr{0})
 	}
 }
 

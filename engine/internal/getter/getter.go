@@ -19,9 +19,14 @@ import (
 	"fletch/internal/data/purego"
 )
 
+// OnlyMoves reports whether a function is known to do nothing but move its arguments to its results.
+func OnlyMoves(function reflect.Value) bool {
+	return !purego.Enabled && !function.IsNil() && onlyMoves(function.UnsafePointer())
+}
+
 // Field returns the field that a function returns. The function takes a record and returns a key. Call calls it with their addresses.
 func Field(function reflect.Value, call func(key, rec unsafe.Pointer)) (_ batch.KeyField, ok bool) {
-	if purego.Enabled || function.IsNil() || !onlyMoves(function.UnsafePointer()) {
+	if !OnlyMoves(function) {
 		return batch.KeyField{}, false
 	}
 	record, key := function.Type().In(0), function.Type().Out(0)

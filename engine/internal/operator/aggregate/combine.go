@@ -67,7 +67,7 @@ func (c *combiner) form(k *batch.RowKeyer) *batch.RowKeyer { return Form(c.task,
 
 func (c *combiner) stream() exec.Stream {
 	x := c.keyed
-	s := exec.Collect(c.task, x.Node, x.In, c.consume, func() error {
+	s := exec.CollectOwned(c.task, x.Node, x.In, x.fields(), c.consume, func() error {
 		keyed.ReportFrequent(c.task, x.Node, &c.frequent, x.Key, c.form)
 		return c.finish()
 	})

@@ -2,11 +2,13 @@ package aggregate
 
 import (
 	"reflect"
+	"slices"
 	"unsafe"
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/exec/hashtable"
+	"fletch/engine/internal/clone"
 	"fletch/engine/internal/layout"
 )
 
@@ -20,6 +22,8 @@ type Fold struct {
 	Grows int64
 	// Borrows is set if Add and Merge allocate nothing: accumulators point only to what their values point to.
 	Borrows bool
+	// Reads are the fields of a value that Add uses. If it is nil, that is the whole value.
+	Reads []batch.KeyField
 	// Custom is the part of the fold that the job supplies, if there is another part. check.Fold tests only that.
 	Custom *Fold
 
@@ -61,7 +65,18 @@ func (f *Folding) Cut(from, to int) Folding {
 	return Folding{Fresh: f.Fresh[from:to], at: f.at[from:to], accs: f.accs, values: layout.Values{First: f.values.At(from), Stride: f.values.Stride}}
 }
 
-// Value returns the address of a value, which must not be changed.
+// Copies returns the folding of copies of the values, which have the given type.
+func (f *Folding) Copies(typ *layout.Layout, deep clone.Func) Folding {
+	copies := *f
+	copies.values = typ.Make(len(f.Fresh))
+	for i := range f.Fresh {
+		typ.Copy(copies.values.At(i), f.Value(i))
+	}
+	deep.Each(copies.values, len(f.Fresh))
+	return copies
+}
+
+// Value returns the address of a value. The fold owns what it points to.
 func (f *Folding) Value(i int) unsafe.Pointer { return f.values.At(i) }
 
 // Send writes the accumulator of a value to the shuffle and clears it. Only the Add of a Fold that sends may call it, and not after only one
@@ -98,26 +113,21 @@ func Each[V, A any](add func(acc *A, v V, fresh bool)) Folder {
 	}
 }
 
-// Reducing returns what makes the Folder whose accumulator is the first value, and then reduce of the accumulator and the next value. If
-// own is not nil, it is called with both afterwards.
+// Reducing returns the fold whose accumulator is the first value, and then reduce of the accumulator and the next value.
 //
 //go:noinline
-func Reducing[V any](reduce func(V, V) V) func(own func(acc, v unsafe.Pointer)) Folder {
-	return func(own func(acc, v unsafe.Pointer)) Folder {
-		return func(f Folding) {
-			for i, fresh := range f.Fresh {
-				acc, v := (*V)(f.Acc(i)), (*V)(f.Value(i))
-				if fresh {
-					*acc = *v
-				} else {
-					*acc = reduce(*acc, *v)
-				}
-				if own != nil {
-					own(unsafe.Pointer(acc), unsafe.Pointer(v))
-				}
+func Reducing[V any](reduce func(V, V) V) Fold {
+	add := func(f Folding) {
+		for i, fresh := range f.Fresh {
+			acc, v := (*V)(f.Acc(i)), (*V)(f.Value(i))
+			if fresh {
+				*acc = *v
+			} else {
+				*acc = reduce(*acc, *v)
 			}
 		}
 	}
+	return Fold{Add: add, Merge: add}
 }
 
 // Aggregating returns the fold of an aggregator.
@@ -192,6 +202,18 @@ type Keyed struct {
 	Moved           *exec.Type
 	// These let the exchange's tasks in this process reuse the memory of earlier tables, before and after the shuffle.
 	combining, aggregating hashtable.Spare
+}
+
+// fields returns the fields of a record that the exchange uses.
+func (x *Keyed) fields() []batch.KeyField {
+	if x.Fold.Reads == nil {
+		return append(slices.Clip(x.Key), x.Value)
+	}
+	fields := slices.Clone(x.Key)
+	for _, f := range x.Fold.Reads {
+		fields = append(fields, batch.KeyField{Offset: x.Value.Offset + f.Offset, Type: f.Type})
+	}
+	return fields
 }
 
 // Form returns a copy of a keyer that normalises keys as the aggregations of a task's job do. Compact keys go to other partitions, so they

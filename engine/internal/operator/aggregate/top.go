@@ -65,7 +65,7 @@ func (g *aggregator) feedTop(top *exec.Top, out *results) bool {
 	entries := g.table.Compact()
 	s := &selection{Top: top, cutoff: top.Cutoff, recs: g.keyed.Out.Make(exec.VectorRows)}
 	defer func() { g.task.Share.Give(s.taken) }()
-	for s.aggregates < len(top.Fields) && !overlaps(g.keyed.OutKey, top.Fields[s.aggregates].KeyField) {
+	for s.aggregates < len(top.Fields) && !slices.ContainsFunc(g.keyed.OutKey, top.Fields[s.aggregates].Overlaps) {
 		s.aggregates++
 	}
 	for from := 0; from < entries.Len(); from += exec.VectorRows {
@@ -83,12 +83,6 @@ func (g *aggregator) feedTop(top *exec.Top, out *results) bool {
 		}
 	}
 	return true
-}
-
-func overlaps(fields []batch.KeyField, f batch.KeyField) bool {
-	return slices.ContainsFunc(fields, func(o batch.KeyField) bool {
-		return f.Offset-o.Offset < o.Type.Size() || o.Offset-f.Offset < f.Type.Size()
-	})
 }
 
 // considerVector considers the entries from one on. It decodes only the keys of those that their aggregates don't rule out.

@@ -60,7 +60,9 @@ func (c *Operator) WriteRequests(t *exec.Task, port exec.Port, partitions int) e
 		*(*requestHead)(rec) = head
 		request.Copy(requestOf(rec), one.First)
 		e.Assign(callPartition(binary.BigEndian.Uint64(sum[:]), partitions, concurrency))
-		e.Added()
+		if e.Added(); t.Borrows(c.Node, request) {
+			e.DropViews()
+		}
 		head.Row++
 		return true
 	})}

@@ -8,6 +8,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/engine/internal/clone"
 	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/aggregate"
 )
@@ -37,7 +38,7 @@ const (
 func Fold(t *exec.Task, x *aggregate.Keyed, stream exec.Stream, must string) exec.Stream {
 	c := &foldChecker{
 		task: t, keyed: x, must: must, keyer: x.Keyer.Clone(), numbers: map[string]int{}, value: layout.Of(x.Value.Type),
-		own: batch.RowOwner(x.Value.Type), leave: batch.RowLeaver(x.Acc), size: batch.NewSizer(x.Value.Type),
+		deep: clone.Of(x.Value.Type), leave: batch.RowLeaver(x.Acc), size: batch.NewSizer(x.Value.Type),
 	}
 	return exec.Stream{Consume: t.Each(x.In, func(one exec.Vector) bool {
 		more := stream.Consume(one)
@@ -57,8 +58,8 @@ type foldChecker struct {
 	must  string
 	keyer *batch.RowKeyer
 	value *layout.Layout
-	own   func(rec, other unsafe.Pointer) // nil for values without slices
-	leave func(acc unsafe.Pointer)        // clears the fields that do not cross a shuffle; nil if there are none
+	deep  clone.Func               // nil for values without slices
+	leave func(acc unsafe.Pointer) // clears the fields that do not cross a shuffle; nil if there are none
 	size  batch.Sizer
 
 	keys    []valuesOf
@@ -95,11 +96,11 @@ func (c *foldChecker) take(rec unsafe.Pointer) {
 
 // clone returns a value that a fold may change.
 func (c *foldChecker) clone(v unsafe.Pointer) unsafe.Pointer {
-	clone := c.value.Make(1).First
-	if c.value.Copy(clone, v); c.own != nil {
-		c.own(clone, v)
+	copied := c.value.Make(1).First
+	if c.value.Copy(copied, v); c.deep != nil {
+		c.deep(copied)
 	}
-	return clone
+	return copied
 }
 
 // check unwinds the run if another grouping of a key's values has another result.

@@ -7,7 +7,6 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/engine/internal/operator/check"
 )
 
 // groupStream is the current group of one input. The zero value has no groups.
@@ -56,10 +55,6 @@ func Seq[V any](v Values) iter.Seq[V] {
 	}
 	return func(yield func(V) bool) {
 		s := v.stream
-		if !s.ended() && s.task.Check {
-			v.Each(func(value unsafe.Pointer) bool { return yield(*(*V)(value)) })
-			return
-		}
 		for recs := v.begin(); len(recs) > 0; recs = s.cursor.more() {
 			for _, rec := range recs {
 				if s.task.Advance(); !yield(*(*V)(unsafe.Add(rec, s.value.Offset))) {
@@ -93,9 +88,6 @@ func (v Values) begin() []unsafe.Pointer {
 // Each calls f with the values in their order.
 func (v Values) Each(f func(value unsafe.Pointer) bool) {
 	s, recs := v.stream, v.begin()
-	if !s.ended() && s.task.Check {
-		f = check.Values(s.task, s.value.Type, f)
-	}
 	for ; len(recs) > 0; recs = s.cursor.more() {
 		for _, rec := range recs {
 			s.task.Advance()

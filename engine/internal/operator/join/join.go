@@ -69,6 +69,9 @@ func (j *Operator) Filtered() (inputs []int) {
 func (j *Operator) Attach(p exec.Program) {
 	op := p[j.Node]
 	op.Join, op.Probe, op.Lookup, op.Filtered, op.Repeats = j.Run, j.Probe, j.Lookups(), j.Filtered(), true
+	if j.Result != nil {
+		op.Changes, op.Results = true, exec.Returned
+	}
 	for side, exchange := range op.Inputs {
 		p[exchange].Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
 			return j.Scatter(t, side, port, partitions)

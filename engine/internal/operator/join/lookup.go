@@ -43,7 +43,7 @@ func (l *lookupJoin) consume(v exec.Vector) bool {
 		return l.prober.probe(v)
 	}
 	for i := range v.Rows {
-		l.spiller.Add(l.join.In[1-l.side].Type.Values(v.First).At(i))
+		l.spiller.AddInput(l.join.In[1-l.side].Type.Values(v.First).At(i))
 	}
 	return true
 }

@@ -32,6 +32,7 @@ type prober struct {
 
 	decoders []*batch.RowDecoder // of batches
 	decoded  unsafe.Pointer      // one of their records
+	copied   unsafe.Pointer      // see copyOf; nil if no record that streams needs a copy
 	outKey   *layout.Layout      // nil unless the keys of results are normalised
 	keyBytes []byte              // that these keys may point to
 
@@ -58,6 +59,9 @@ func (j *Operator) newProber(t *exec.Task, table *joinTable, out *exec.Output) (
 	}
 	if j.marks(table.side) {
 		p.matched = make([]bool, p.pending)
+	}
+	if table.starts != nil && in.Type.Clone != nil {
+		p.copied = in.Type.Make(1).First
 	}
 	if j.Keyed && !in.RowKeyer.Exact() {
 		p.outKey = layout.Of(in.Fields[0].Type)
@@ -143,6 +147,9 @@ func (p *prober) emitPairs(v exec.Vector, n int) bool {
 func (p *prober) emitEach(v exec.Vector, numbers []int32, places []uint32) bool {
 	recs := p.in.Type.Values(v.First)
 	p.load(places)
+	if p.copied != nil {
+		return p.emitShared(v, numbers, places)
+	}
 	if p.places == nil && p.join.Moves != nil {
 		return p.emitCopies(v, numbers, places)
 	}
@@ -155,6 +162,30 @@ func (p *prober) emitEach(v exec.Vector, numbers []int32, places []uint32) bool 
 		}
 	}
 	return true
+}
+
+// emitShared is the loop of emitEach if a record that streams may be in several pairs, each of which may change it.
+func (p *prober) emitShared(v exec.Vector, numbers []int32, rows []uint32) bool {
+	for i, number := range numbers {
+		streamed := p.in.Type.Values(v.First).At(int(number))
+		if isLast := i+1 < len(numbers) && numbers[i+1] != number; !isLast {
+			streamed = p.copyOf(streamed)
+		}
+		if !p.emit(streamed, p.record(rows[i]), v.Rows[number]) {
+			return false
+		}
+	}
+	return true
+}
+
+// copyOf returns a record that streams for one of its pairs. The result is valid until the next call.
+func (p *prober) copyOf(streamed unsafe.Pointer) unsafe.Pointer {
+	if p.copied == nil {
+		return streamed
+	}
+	p.in.Type.Copy(p.copied, streamed)
+	p.in.Type.Clone(p.copied)
+	return p.copied
 }
 
 // emitDecoded is the loop of emitEach if no record has to be decoded and no key normalised, as is usual.

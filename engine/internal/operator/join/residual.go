@@ -80,7 +80,7 @@ func (p *prober) matchRows(streamed unsafe.Pointer, origin int32, rows []uint32)
 			p.matched[row] = true
 			p.pending--
 		}
-		if p.join.Pairs && !p.emit(streamed, held, origin) || !p.join.Pairs && p.matched == nil {
+		if p.join.Pairs && !p.emit(p.copyOf(streamed), held, origin) || !p.join.Pairs && p.matched == nil {
 			break
 		}
 	}

@@ -111,7 +111,7 @@ func (p *top) add(rec unsafe.Pointer) {
 		p.offers--
 		p.pushed.offer(p.order, rec)
 	}
-	p.out.Add(rec)
+	p.out.AddInput(rec)
 	if p.count++; p.count/2 >= p.n && (p.count >= trimRows || p.candidates.bytes >= trimBytes) {
 		row := p.task.EnterMany(p.node)
 		p.task.AbortOn(p.task.WithOperator(p.trim()))

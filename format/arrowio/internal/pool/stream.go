@@ -121,9 +121,9 @@ func (s *stream) add(one exec.Vector) bool {
 		s.resetBuilders() // the last record may have failed halfway
 	}
 	if s.f != nil {
+		s.check(s.records.Append(one.First, 1)) // first, because the function may change the record
 		request = s.question
 		s.f.Request(request, one.First)
-		s.check(s.records.Append(one.First, 1))
 	}
 	s.check(s.requests.Append(request, 1))
 	bytes := int64(s.requests.Bytes() + s.records.Bytes())
