@@ -242,8 +242,8 @@ fuzz: ## Fuzz each decoder for FUZZTIME=10s
 
 COMMA := ,
 SPACE := $(subst ,, )
-RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing slow restarts divided flips store calls postgres resume ingest retries schedules runs each-call planted history jobs properties upgrade real-stores tables table-writes arm64)
-STORMS = $(filter-out schedules runs each-call planted history jobs properties upgrade real-stores tables table-writes arm64,$(RUNS))
+RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing slow restarts divided flips store calls postgres resume ingest retries schedules runs each-call planted history jobs properties real-stores tables table-writes arm64)
+STORMS = $(filter-out schedules runs each-call planted history jobs properties real-stores tables table-writes arm64,$(RUNS))
 
 # The run simulator uses one core, so this starts a shard of it on each.
 SIMULATE = seq $$(nproc) | xargs -P0 -I{} go test ./test/runsim -count=1 -vet=off -timeout=0 -v -shard={} -shards=$$(nproc)
@@ -267,9 +267,6 @@ soak: ## Run the randomized tests for several hours, with a new seed: RUN=kills,
 	$(if $(filter history,$(RUNS)),go test ./test/history -count=1 -timeout=0 -v -duration=10m)
 	$(if $(filter jobs,$(RUNS)),go test ./local -count=1 -timeout=0 -v -run='^TestRandom(Groups|Jobs|JobsWithAnySlots|JobsQuarantine|Resume)$$' -jobs=200)
 	$(if $(filter jobs,$(RUNS)),go test ./test/joins -count=1 -timeout=0 -v -run='^TestRandom' -graphs=1000)
-	$(if $(filter upgrade,$(RUNS)),for release in 39442aeb e85ef1ec; do \
-		go test -tags=integration ./test/cluster -count=1 -timeout=0 -v -run='^Test(Upgrade|Rollback|EnvironmentAndLastRelease)$$' -release=$$release; done)
-	$(if $(filter upgrade,$(RUNS)),go test -tags=integration$(COMMA)soak ./test/cluster -count=1 -timeout=0 -v -run='^Test(PluginsTakeTurns|JoinsWithLastRelease|RollbackOfPlans)$$')
 	$(if $(filter tables,$(RUNS)),test/install-tools.sh spark && go test -tags=spark ./test/tables -count=1 -vet=off -timeout=0 -v -run='^TestHistories$$' -scale=$(SCALE))
 	$(if $(filter table-writes,$(RUNS)),test/install-tools.sh spark && go test -tags=spark ./test/tables -count=1 -vet=off -timeout=0 -v -run='^TestWrites' -scale=$(SCALE))
 	$(if $(filter real-stores,$(RUNS)),test/install-tools.sh stores && go test -tags=stores ./test/stores -count=1 -vet=off -timeout=0 -v)

@@ -1234,7 +1234,7 @@ type SubmitRequest struct {
 	Settings      *Settings              `protobuf:"bytes,5,opt,name=settings,proto3" json:"settings,omitempty"`
 	User          string                 `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"`               // as the client says
 	Program       string                 `protobuf:"bytes,7,opt,name=program,proto3" json:"program,omitempty"`         // SHA-256 of the program that opens the plugin; empty if the client names none: then it is the workers' own
-	Protocol      uint32                 `protobuf:"varint,8,opt,name=protocol,proto3" json:"protocol,omitempty"`      // the version that masters and workers must know: see api.ProtocolFor
+	Protocol      uint32                 `protobuf:"varint,8,opt,name=protocol,proto3" json:"protocol,omitempty"`      // api.Protocol of the program
 	Environment   *Environment           `protobuf:"bytes,9,opt,name=environment,proto3" json:"environment,omitempty"` // unset if the job has none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -262,8 +262,8 @@ func (x *ExecutorHello) GetStacks() bool {
 // Opened is what a program says when it has opened a plugin to describe its job.
 type Opened struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Protocol      uint32                 `protobuf:"varint,1,opt,name=protocol,proto3" json:"protocol,omitempty"`                                // the version that the job needs; said again before the graph, if that needs a later one
-	KnownProtocol uint32                 `protobuf:"varint,2,opt,name=known_protocol,json=knownProtocol,proto3" json:"known_protocol,omitempty"` // the latest version that the program knows; since 1.10
+	Protocol      uint32                 `protobuf:"varint,1,opt,name=protocol,proto3" json:"protocol,omitempty"`                                // api.Protocol
+	KnownProtocol uint32                 `protobuf:"varint,2,opt,name=known_protocol,json=knownProtocol,proto3" json:"known_protocol,omitempty"` // unused
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -100,6 +100,7 @@ type LogCommand struct {
 	//	*LogCommand_SubmitWithPlan
 	//	*LogCommand_SetQuota_
 	//	*LogCommand_SubmitWithVersion4
+	//	*LogCommand_SubmitWithVersion5
 	Command       isLogCommand_Command `protobuf_oneof:"command"`
 	AtUnixNanos   int64                `protobuf:"varint,15,opt,name=at_unix_nanos,json=atUnixNanos,proto3" json:"at_unix_nanos,omitempty"` // zero: no time
 	unknownFields protoimpl.UnknownFields
@@ -386,6 +387,15 @@ func (x *LogCommand) GetSubmitWithVersion4() *LogCommand_Submit {
 	return nil
 }
 
+func (x *LogCommand) GetSubmitWithVersion5() *LogCommand_Submit {
+	if x != nil {
+		if x, ok := x.Command.(*LogCommand_SubmitWithVersion5); ok {
+			return x.SubmitWithVersion5
+		}
+	}
+	return nil
+}
+
 func (x *LogCommand) GetAtUnixNanos() int64 {
 	if x != nil {
 		return x.AtUnixNanos
@@ -511,6 +521,11 @@ type LogCommand_SubmitWithVersion4 struct {
 	SubmitWithVersion4 *LogCommand_Submit `protobuf:"bytes,28,opt,name=submit_with_version4,json=submitWithVersion4,proto3,oneof"`
 }
 
+type LogCommand_SubmitWithVersion5 struct {
+	// Like submit_with_plan, for a job of protocol 5. Earlier masters would drop the checksums of its tasks.
+	SubmitWithVersion5 *LogCommand_Submit `protobuf:"bytes,29,opt,name=submit_with_version5,json=submitWithVersion5,proto3,oneof"`
+}
+
 func (*LogCommand_Submit_) isLogCommand_Command() {}
 
 func (*LogCommand_Plan_) isLogCommand_Command() {}
@@ -564,6 +579,8 @@ func (*LogCommand_SubmitWithPlan) isLogCommand_Command() {}
 func (*LogCommand_SetQuota_) isLogCommand_Command() {}
 
 func (*LogCommand_SubmitWithVersion4) isLogCommand_Command() {}
+
+func (*LogCommand_SubmitWithVersion5) isLogCommand_Command() {}
 
 // Token is state.Token.
 type Token struct {
@@ -1020,6 +1037,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Quota
 	//	*SnapshotRecord_End_
 	//	*SnapshotRecord_JobWithVersion4
+	//	*SnapshotRecord_JobWithVersion5
 	Record        isSnapshotRecord_Record `protobuf_oneof:"record"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1206,6 +1224,15 @@ func (x *SnapshotRecord) GetJobWithVersion4() *SnapshotRecord_Job {
 	return nil
 }
 
+func (x *SnapshotRecord) GetJobWithVersion5() *SnapshotRecord_Job {
+	if x != nil {
+		if x, ok := x.Record.(*SnapshotRecord_JobWithVersion5); ok {
+			return x.JobWithVersion5
+		}
+	}
+	return nil
+}
+
 type isSnapshotRecord_Record interface {
 	isSnapshotRecord_Record()
 }
@@ -1274,6 +1301,10 @@ type SnapshotRecord_JobWithVersion4 struct {
 	JobWithVersion4 *SnapshotRecord_Job `protobuf:"bytes,16,opt,name=job_with_version4,json=jobWithVersion4,proto3,oneof"` // a job of submit_with_version4 that has not ended
 }
 
+type SnapshotRecord_JobWithVersion5 struct {
+	JobWithVersion5 *SnapshotRecord_Job `protobuf:"bytes,17,opt,name=job_with_version5,json=jobWithVersion5,proto3,oneof"` // a job of submit_with_version5, also if it has ended
+}
+
 func (*SnapshotRecord_Head_) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_Worker_) isSnapshotRecord_Record() {}
@@ -1305,6 +1336,8 @@ func (*SnapshotRecord_Quota) isSnapshotRecord_Record() {}
 func (*SnapshotRecord_End_) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_JobWithVersion4) isSnapshotRecord_Record() {}
+
+func (*SnapshotRecord_JobWithVersion5) isSnapshotRecord_Record() {}
 
 // Quota is what a user may have: see state.Quota. An unset field has the value of the user "*".
 type Quota struct {
@@ -4470,7 +4503,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\n" +
 	"\x17fletch/v1/replica.proto\x12\tfletch.v1\x1a\x15fletch/v1/graph.proto\x1a\x14fletch/v1/plan.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\x87(\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xd9(\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -4500,7 +4533,8 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\arecover\x18\x19 \x01(\v2\x1d.fletch.v1.LogCommand.RecoverH\x00R\arecover\x12H\n" +
 	"\x10submit_with_plan\x18\x1a \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x0esubmitWithPlan\x12=\n" +
 	"\tset_quota\x18\x1b \x01(\v2\x1e.fletch.v1.LogCommand.SetQuotaH\x00R\bsetQuota\x12P\n" +
-	"\x14submit_with_version4\x18\x1c \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x12submitWithVersion4\x12\"\n" +
+	"\x14submit_with_version4\x18\x1c \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x12submitWithVersion4\x12P\n" +
+	"\x14submit_with_version5\x18\x1d \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x12submitWithVersion5\x12\"\n" +
 	"\rat_unix_nanos\x18\x0f \x01(\x03R\vatUnixNanos\x1a\xc2\x03\n" +
 	"\x06Submit\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
@@ -4669,7 +4703,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\fR\amembers\x12#\n" +
-	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xb2(\n" +
+	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xff(\n" +
 	"\x0eSnapshotRecord\x124\n" +
 	"\x04head\x18\x01 \x01(\v2\x1e.fletch.v1.SnapshotRecord.HeadH\x00R\x04head\x12:\n" +
 	"\x06worker\x18\x02 \x01(\v2 .fletch.v1.SnapshotRecord.WorkerH\x00R\x06worker\x127\n" +
@@ -4687,7 +4721,8 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\rjob_with_plan\x18\r \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\vjobWithPlan\x12(\n" +
 	"\x05quota\x18\x0e \x01(\v2\x10.fletch.v1.QuotaH\x00R\x05quota\x121\n" +
 	"\x03end\x18\x0f \x01(\v2\x1d.fletch.v1.SnapshotRecord.EndH\x00R\x03end\x12K\n" +
-	"\x11job_with_version4\x18\x10 \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0fjobWithVersion4\x1a\x82\x01\n" +
+	"\x11job_with_version4\x18\x10 \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0fjobWithVersion4\x12K\n" +
+	"\x11job_with_version5\x18\x11 \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0fjobWithVersion5\x1a\x82\x01\n" +
 	"\x04Head\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\rR\aversion\x12#\n" +
@@ -4953,85 +4988,87 @@ var file_fletch_v1_replica_proto_depIdxs = []int32{
 	9,   // 25: fletch.v1.LogCommand.submit_with_plan:type_name -> fletch.v1.LogCommand.Submit
 	29,  // 26: fletch.v1.LogCommand.set_quota:type_name -> fletch.v1.LogCommand.SetQuota
 	9,   // 27: fletch.v1.LogCommand.submit_with_version4:type_name -> fletch.v1.LogCommand.Submit
-	31,  // 28: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
-	32,  // 29: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
-	33,  // 30: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
-	34,  // 31: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
-	49,  // 32: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
-	41,  // 33: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
-	43,  // 34: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
-	42,  // 35: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
-	34,  // 36: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
-	2,   // 37: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
-	34,  // 38: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
-	34,  // 39: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
-	34,  // 40: fletch.v1.SnapshotRecord.job_with_plan:type_name -> fletch.v1.SnapshotRecord.Job
-	8,   // 41: fletch.v1.SnapshotRecord.quota:type_name -> fletch.v1.Quota
-	46,  // 42: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
-	34,  // 43: fletch.v1.SnapshotRecord.job_with_version4:type_name -> fletch.v1.SnapshotRecord.Job
-	50,  // 44: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
-	49,  // 45: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
-	4,   // 46: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
-	5,   // 47: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	51,  // 48: fletch.v1.LogCommand.Submit.plan:type_name -> fletch.v1.JobPlan
-	52,  // 49: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
-	51,  // 50: fletch.v1.LogCommand.Listed.plan:type_name -> fletch.v1.JobPlan
-	49,  // 51: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
-	3,   // 52: fletch.v1.LogCommand.Move.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	45,  // 53: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
-	45,  // 54: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
-	53,  // 55: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
-	54,  // 56: fletch.v1.LogCommand.Plan.divisions:type_name -> fletch.v1.Division
-	3,   // 57: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	55,  // 58: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
-	3,   // 59: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	3,   // 60: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
-	24,  // 61: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
-	51,  // 62: fletch.v1.LogCommand.Fail.plan:type_name -> fletch.v1.JobPlan
-	56,  // 63: fletch.v1.LogCommand.Fail.splits:type_name -> fletch.v1.Split
-	24,  // 64: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
-	24,  // 65: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
-	3,   // 66: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	57,  // 67: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
-	19,  // 68: fletch.v1.LogCommand.Note.used:type_name -> fletch.v1.LogCommand.Published
-	26,  // 69: fletch.v1.LogCommand.Note.incident:type_name -> fletch.v1.LogCommand.Incident
-	24,  // 70: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
-	8,   // 71: fletch.v1.LogCommand.SetQuota.quota:type_name -> fletch.v1.Quota
-	50,  // 72: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
-	4,   // 73: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
-	40,  // 74: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
-	47,  // 75: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	39,  // 76: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	38,  // 77: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	37,  // 78: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
-	5,   // 79: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	35,  // 80: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
-	51,  // 81: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
-	36,  // 82: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
-	36,  // 83: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
-	42,  // 84: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
-	3,   // 85: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	45,  // 86: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
-	58,  // 87: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
-	48,  // 88: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	59,  // 89: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
-	3,   // 90: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	60,  // 91: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	61,  // 92: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	62,  // 93: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	63,  // 94: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
-	44,  // 95: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	53,  // 96: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	45,  // 97: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
-	3,   // 98: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	45,  // 99: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	55,  // 100: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	40,  // 101: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	102, // [102:102] is the sub-list for method output_type
-	102, // [102:102] is the sub-list for method input_type
-	102, // [102:102] is the sub-list for extension type_name
-	102, // [102:102] is the sub-list for extension extendee
-	0,   // [0:102] is the sub-list for field type_name
+	9,   // 28: fletch.v1.LogCommand.submit_with_version5:type_name -> fletch.v1.LogCommand.Submit
+	31,  // 29: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
+	32,  // 30: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
+	33,  // 31: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
+	34,  // 32: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
+	49,  // 33: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
+	41,  // 34: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
+	43,  // 35: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
+	42,  // 36: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
+	34,  // 37: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
+	2,   // 38: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
+	34,  // 39: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
+	34,  // 40: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
+	34,  // 41: fletch.v1.SnapshotRecord.job_with_plan:type_name -> fletch.v1.SnapshotRecord.Job
+	8,   // 42: fletch.v1.SnapshotRecord.quota:type_name -> fletch.v1.Quota
+	46,  // 43: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
+	34,  // 44: fletch.v1.SnapshotRecord.job_with_version4:type_name -> fletch.v1.SnapshotRecord.Job
+	34,  // 45: fletch.v1.SnapshotRecord.job_with_version5:type_name -> fletch.v1.SnapshotRecord.Job
+	50,  // 46: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
+	49,  // 47: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
+	4,   // 48: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
+	5,   // 49: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	51,  // 50: fletch.v1.LogCommand.Submit.plan:type_name -> fletch.v1.JobPlan
+	52,  // 51: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
+	51,  // 52: fletch.v1.LogCommand.Listed.plan:type_name -> fletch.v1.JobPlan
+	49,  // 53: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
+	3,   // 54: fletch.v1.LogCommand.Move.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	45,  // 55: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
+	45,  // 56: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
+	53,  // 57: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
+	54,  // 58: fletch.v1.LogCommand.Plan.divisions:type_name -> fletch.v1.Division
+	3,   // 59: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	55,  // 60: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
+	3,   // 61: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	3,   // 62: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
+	24,  // 63: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
+	51,  // 64: fletch.v1.LogCommand.Fail.plan:type_name -> fletch.v1.JobPlan
+	56,  // 65: fletch.v1.LogCommand.Fail.splits:type_name -> fletch.v1.Split
+	24,  // 66: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
+	24,  // 67: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
+	3,   // 68: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	57,  // 69: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
+	19,  // 70: fletch.v1.LogCommand.Note.used:type_name -> fletch.v1.LogCommand.Published
+	26,  // 71: fletch.v1.LogCommand.Note.incident:type_name -> fletch.v1.LogCommand.Incident
+	24,  // 72: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
+	8,   // 73: fletch.v1.LogCommand.SetQuota.quota:type_name -> fletch.v1.Quota
+	50,  // 74: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
+	4,   // 75: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
+	40,  // 76: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
+	47,  // 77: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
+	39,  // 78: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	38,  // 79: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	37,  // 80: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	5,   // 81: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	35,  // 82: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
+	51,  // 83: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
+	36,  // 84: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
+	36,  // 85: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
+	42,  // 86: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
+	3,   // 87: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	45,  // 88: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
+	58,  // 89: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
+	48,  // 90: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	59,  // 91: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	3,   // 92: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	60,  // 93: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	61,  // 94: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	62,  // 95: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	63,  // 96: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
+	44,  // 97: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	53,  // 98: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	45,  // 99: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	3,   // 100: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
+	45,  // 101: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	55,  // 102: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	40,  // 103: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	104, // [104:104] is the sub-list for method output_type
+	104, // [104:104] is the sub-list for method input_type
+	104, // [104:104] is the sub-list for extension type_name
+	104, // [104:104] is the sub-list for extension extendee
+	0,   // [0:104] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_replica_proto_init() }
@@ -5069,6 +5106,7 @@ func file_fletch_v1_replica_proto_init() {
 		(*LogCommand_SubmitWithPlan)(nil),
 		(*LogCommand_SetQuota_)(nil),
 		(*LogCommand_SubmitWithVersion4)(nil),
+		(*LogCommand_SubmitWithVersion5)(nil),
 	}
 	file_fletch_v1_replica_proto_msgTypes[7].OneofWrappers = []any{
 		(*SnapshotRecord_Head_)(nil),
@@ -5087,6 +5125,7 @@ func file_fletch_v1_replica_proto_init() {
 		(*SnapshotRecord_Quota)(nil),
 		(*SnapshotRecord_End_)(nil),
 		(*SnapshotRecord_JobWithVersion4)(nil),
+		(*SnapshotRecord_JobWithVersion5)(nil),
 	}
 	file_fletch_v1_replica_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"fletch/api"
 	"fletch/internal/plan"
-	"fletch/internal/submit/upload"
 	"fletch/storage"
 )
 
@@ -18,9 +18,6 @@ const saveEvery = 10
 func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 	g := *s.Graph
 	g.Nodes, g.Adopt, g.SplitBytes = slices.Clone(g.Nodes), s.Adopt, s.SplitBytes
-	if s.SplitBytes != 0 && g.PlanVersion == 0 {
-		return nil, nil, errors.New("--split-size needs a job that is built with version 1.9 or later: build it again, or leave out the flag")
-	}
 	for i := range g.Nodes {
 		if n := &g.Nodes[i]; n.ReadsStdin() || n.WritesStdout() {
 			return nil, nil, fmt.Errorf("%v: - is standard input or output, which a job on a cluster does not have: "+
@@ -58,16 +55,12 @@ func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 // run returns the settings of the job's run, or nil if its program is too old for them.
 func (s *Submission) run(g *plan.Graph) (r *plan.RunSpec, err error) {
 	if g.PlanVersion == 0 {
-		if s.Redo || s.Rebuild {
-			return nil, upload.ErrNoRepairs
+		repairs := s.Redo || s.Rebuild || s.Reread || s.Recompute
+		limited := s.MaxNewFiles != 0 || s.MaxNewBytes != 0
+		if repairs || limited || s.RunID != "" || s.Lease != 0 {
+			return nil, api.ErrOldProgram
 		}
-		if s.Reread {
-			return nil, errors.New("--reread needs a job that is built with version 1.10 or later: build it again")
-		}
-		if s.RunID != "" || s.Lease != 0 || s.Recompute || s.MaxNewFiles != 0 || s.MaxNewBytes != 0 {
-			err = errors.New("--id, --lease, --recompute, --max-new-files and --max-new-bytes need a job that is built with version 1.9 or later: build it again, or leave them out")
-		}
-		return nil, err
+		return nil, nil
 	}
 	if err := plan.CheckRunID(s.RunID); err != nil { // a message would replace what is not UTF-8
 		return nil, fmt.Errorf("--id: %w", err)

@@ -18,7 +18,7 @@ func TestRunOfSubmission(t *testing.T) {
 	}
 
 	g.PlanVersion, s.Reread = 0, false
-	if _, _, err := s.graph(); err == nil || !strings.Contains(err.Error(), "built with version 1.9") {
+	if _, _, err := s.graph(); err == nil || !strings.Contains(err.Error(), "rebuild the job") {
 		t.Errorf("an old program with a name: %v", err)
 	}
 	if have, _, err := (&Submission{Graph: g}).graph(); err != nil || have.Run != nil {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,7 +24,7 @@ type Submission struct {
 	Graph        *plan.Graph
 	Plugin       string // SHA-256 of a plugin that the cluster has
 	Program      string // SHA-256 of the program that opens the plugin, which the cluster has too; empty: the workers' own
-	Protocol     uint32 // the version that the program asks for; it counts only if this package does not know it
+	Protocol     uint32 // of the program; zero: that of this package
 	Args         []string
 	User         string
 	Partitions   int   // zero: depends on the input's size
@@ -56,7 +57,7 @@ type Submission struct {
 	MaxNewBytes int64
 	Recompute   bool
 	Reread      bool
-	// Redo and Rebuild need version 1.10 of the masters, the workers and the job's program. Only Run checks the last.
+	// Redo and Rebuild are as in local.Config.
 	Redo, Rebuild bool
 	// CancelWithContext makes Run cancel the job if its context ends, and wait up to 10 seconds for the job's end.
 	CancelWithContext bool
@@ -94,9 +95,6 @@ func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, e
 	if len(s.Secrets) > 0 {
 		options = append(options, api.Confidential())
 	}
-	if request.Protocol = api.ProtocolFor(s.Graph, request.GetEnvironment()); s.Protocol > api.Protocol {
-		request.Protocol = s.Protocol
-	}
 	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
 		defer s.reportWaiting(ctx, master)()
 		reply, err := master.Submit(ctx, request, options...)
@@ -106,19 +104,20 @@ func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, e
 	return warnings, err
 }
 
-// request checks the settings and the environment, and returns a request that lacks only files and the protocol.
+// request checks the settings and the environment, and returns a request that lacks only files.
 func (s *Submission) request() (*api.SubmitRequest, error) {
 	maxFailed, err := plan.MaxFailed(s.MaxFailedRecords, s.MaxFailedShare)
 	if err != nil {
 		return nil, err
 	}
 	r := &api.SubmitRequest{
-		Id:      s.ID,
-		Plugin:  s.Plugin,
-		Program: s.Program,
-		Args:    s.Args,
-		Graph:   graphOf(s.Graph),
-		User:    api.Text(s.User),
+		Id:       s.ID,
+		Plugin:   s.Plugin,
+		Program:  s.Program,
+		Protocol: cmp.Or(s.Protocol, api.Protocol),
+		Args:     s.Args,
+		Graph:    graphOf(s.Graph),
+		User:     api.Text(s.User),
 		Settings: &api.Settings{
 			Partitions:       int32(s.Partitions),
 			MaxLineBytes:     s.MaxLineBytes,

@@ -61,10 +61,7 @@ func (l *leader) restore(ctx context.Context, c state.Recover) (err error) {
 		return nil
 	}
 	if err == nil {
-		err = l.version(ctx).require(2, "restores")
-	}
-	if err == nil && len(c.Backup.Quotas) > 0 {
-		err = l.version(ctx).require(3, "backups with quotas")
+		err = l.version(ctx).require(latestVersion, "restores")
 	}
 	if err == nil {
 		err = l.replica.Renew(ctx, c.At)

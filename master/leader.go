@@ -56,7 +56,7 @@ func (m *Master) run(ctx context.Context, term uint64) error {
 		Ended:           func(outcome string) { m.metrics.ended.WithLabelValues(outcome).Inc() },
 		JobEnded:        func(s state.Status) { m.metrics.jobsEnded.WithLabelValues(s.String()).Inc() },
 		KeepLogs:        l.keepLogs,
-		Incompatibility: l.incompatibility, Machine: machineOf(), Secrets: l.secretsOf, Program: ownProgram, Hidden: m.config.hidden(),
+		Incompatibility: l.incompatibility, Machine: machineOf(), Secrets: l.secretsOf, Hidden: m.config.hidden(),
 	}, l, time.Now())
 	l.openLedger()
 	m.leading.Store(l)

@@ -45,7 +45,7 @@ func (c *cluster) ship(job string, size int) (string, error) {
 	sum, err := c.upload(job, size)
 	if err == nil {
 		c.submit(&api.SubmitRequest{
-			Id: job, Graph: twoStages(filepath.Join(c.t.TempDir(), "out"), 1), Environment: &api.Environment{Files: sum}, Protocol: 2,
+			Id: job, Graph: twoStages(filepath.Join(c.t.TempDir(), "out"), 1), Environment: &api.Environment{Files: sum},
 		})
 	}
 	return sum, err

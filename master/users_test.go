@@ -15,10 +15,8 @@ import (
 
 	"fletch/api"
 	"fletch/internal/auth/trust"
-	"fletch/master/replica"
 	"fletch/test/fakeworker"
 	"fletch/test/harness"
-	"fletch/test/loopback"
 )
 
 // team is a cluster whose users have certificates. The user root is its administrator.
@@ -77,7 +75,7 @@ func (c *team) mustPut(user, name string, size int) string {
 // add submits a job that claims to be root's. It waits for ever, as there are no workers.
 func (c *team) add(user, id, plugin, program string) error {
 	graph := twoStages(filepath.Join("/nowhere", id), 1)
-	_, err := c.as(user).Submit(c.t.Context(), &api.SubmitRequest{Id: id, Graph: graph, Plugin: plugin, Program: program, User: "root"})
+	_, err := c.as(user).Submit(c.t.Context(), &api.SubmitRequest{Protocol: api.Protocol, Id: id, Graph: graph, Plugin: plugin, Program: program, User: "root"})
 	return err
 }
 
@@ -228,24 +226,15 @@ func TestUsersInJSON(t *testing.T) {
 	}
 }
 
-// TestQuotasNeedAllMasters has a third master that never answers, so it may be of version 1.8.
-func TestQuotasNeedAllMasters(t *testing.T) {
-	t.Parallel()
-	absent := replica.Server{ID: "m3", Address: loopback.Address(), Voter: true}
-	c := newCluster(t, 2, func(config *Config) { config.Peers = append(slices.Clone(config.Peers), absent) })
-	_, err := c.client().SetQuota(t.Context(), &api.SetQuotaRequest{Quota: &api.Quota{User: "ann", Weight: new(int32(2))}})
-	refused(t, err, "quotas need version 3 of the cluster")
-}
-
 // TestStatusHidesJobs has a worker that is too old for ann's job.
 func TestStatusHidesJobs(t *testing.T) {
 	t.Parallel()
 	c := newTeam(t, 1)
 	_, err := c.as("ann").Submit(t.Context(), &api.SubmitRequest{
-		Id: "takeover", Graph: twoStages("/nowhere", 1), Plugin: c.mustPut("ann", "plugin", 10), Environment: &api.Environment{},
+		Id: "takeover", Graph: twoStages("/nowhere", 1), Plugin: c.mustPut("ann", "plugin", 10), Protocol: api.Protocol,
 	})
 	harness.Must(t, err)
-	c.worker(&fakeworker.Worker{ID: "w1", Slots: 1, Protocol: api.BaseProtocol, Credentials: c.credentials(trust.Worker, "w1")})
+	c.worker(&fakeworker.Worker{ID: "w1", Slots: 1, Protocol: api.Protocol - 1, Credentials: c.credentials(trust.Worker, "w1")})
 	sees := func(user string) bool {
 		status, err := c.as(user).Status(t.Context(), &api.StatusRequest{})
 		harness.Must(t, err)

@@ -17,7 +17,7 @@ import (
 // docs/format/raft.md.
 const (
 	minVersion    = 1 // releases 1.4 to 1.7
-	latestVersion = 4 // 1.10
+	latestVersion = 5
 )
 
 // versionOf returns the version that a master supports.
@@ -42,11 +42,12 @@ func (v clusterVersion) require(number uint32, what string) error {
 	return fault.WithClass(fault.Permanent, fmt.Errorf("%s need version %d of the cluster, but %s: upgrade and start all masters first", what, number, v.oldest))
 }
 
-// lowestVersion returns the version that this master and the others support. One without a reply counts with the stored version.
-func lowestVersion(stored uint32, others map[string]*api.PingReply) clusterVersion {
+// lowestVersion returns the version that this master and the others support.
+// One without a reply counts with the assumed version.
+func lowestVersion(assumed uint32, others map[string]*api.PingReply) clusterVersion {
 	v := clusterVersion{number: latestVersion}
 	for _, address := range slices.Sorted(maps.Keys(others)) {
-		number, why := max(stored, minVersion), "has not answered yet"
+		number, why := max(assumed, minVersion), "has not answered yet"
 		if reply := others[address]; reply != nil {
 			number, why = versionOf(reply), "runs an earlier fletch"
 		}
@@ -62,15 +63,21 @@ func (l *leader) version(ctx context.Context) clusterVersion {
 	if l.upToDate.Load() {
 		return clusterVersion{number: latestVersion}
 	}
-	var stored uint32
-	l.Read(func(s *state.Machine) { stored = s.Version() })
+	var stored, assumed uint32
+	l.Read(func(s *state.Machine) {
+		stored = s.Version()
+		assumed = stored
+		if stored == 0 && !s.HasJobs() { // a new cluster must accept jobs even if one of its masters has never started
+			assumed = latestVersion
+		}
+	})
 	others := map[string]*api.PingReply{}
 	for _, address := range l.others() {
 		asking, cancel := context.WithTimeout(ctx, l.pingTimeout)
 		others[address] = l.ping(asking, address)
 		cancel()
 	}
-	v := lowestVersion(stored, others)
+	v := lowestVersion(assumed, others)
 	if v.number <= max(stored, minVersion) || l.apply(ctx, state.Raise{Version: v.number}) == nil {
 		l.upToDate.Store(v.number == latestVersion)
 	}

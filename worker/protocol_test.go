@@ -2,6 +2,7 @@ package worker
 
 import (
 	"encoding/base64"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,41 +13,36 @@ import (
 	"fletch/api"
 )
 
-// TestEarlierExecutors has executors of all versions of the protocol end attempts. The agent must pass on what they say. The transcripts
-// are those of package executor.
-func TestEarlierExecutors(t *testing.T) {
-	files, err := filepath.Glob("executor/testdata/protocol*.txt")
-	if err != nil || len(files) != api.Protocol {
-		t.Fatalf("there are %d transcripts for %d versions of the protocol (%v)", len(files), api.Protocol, err)
-	}
+// TestRecordedExecutor has an earlier build's executor of this protocol end attempts. The agent must pass on what it
+// says. The transcript is that of package executor.
+func TestRecordedExecutor(t *testing.T) {
+	file := fmt.Sprintf("executor/testdata/protocol%d.txt", api.Protocol)
 	b := newBench(t, nil)
 	s := b.master.session()
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	scripts := []string{"ok"}
+	var said []*api.AttemptEnded
+	for line := range strings.Lines(string(text)) {
+		message, from := strings.CutPrefix(strings.TrimSpace(line), "< ")
+		wire, err := base64.StdEncoding.DecodeString(message)
+		m := &api.ExecutorMessage{}
+		if !from || err != nil || proto.Unmarshal(wire, m) != nil || len(m.GetEnded().GetResult().GetParts()) == 0 {
+			continue // the fake executor writes no blocks, which the agent would look for
 		}
-		scripts := []string{"ok"}
-		var said []*api.AttemptEnded
-		for line := range strings.Lines(string(text)) {
-			message, from := strings.CutPrefix(strings.TrimSpace(line), "< ")
-			wire, err := base64.StdEncoding.DecodeString(message)
-			m := &api.ExecutorMessage{}
-			if !from || err != nil || proto.Unmarshal(wire, m) != nil || len(m.GetEnded().GetResult().GetParts()) == 0 {
-				continue // the fake executor writes no blocks, which the agent would look for
-			}
-			scripts, said = append(scripts, "recorded "+message), append(said, m.GetEnded())
-		}
-		if len(said) == 0 {
-			t.Fatalf("no attempt ends in %s", file)
-		}
-		job := filepath.Base(file)
-		s.job(job, b.plugin, scripts...)
-		for i, e := range said {
-			s.start(job, e.GetAttempt(), int32(i))
-			if have := s.end(e.GetAttempt()); !proto.Equal(have.GetResult(), e.GetResult()) {
-				t.Errorf("%s: the master hears\n%v\nwhile the executor said\n%v", file, have, e)
-			}
+		scripts, said = append(scripts, "recorded "+message), append(said, m.GetEnded())
+	}
+	if len(said) == 0 {
+		t.Fatalf("no attempt ends in %s", file)
+	}
+	job := filepath.Base(file)
+	s.job(job, b.plugin, scripts...)
+	for i, e := range said {
+		s.start(job, e.GetAttempt(), int32(i))
+		if have := s.end(e.GetAttempt()); !proto.Equal(have.GetResult(), e.GetResult()) {
+			t.Errorf("%s: the master hears\n%v\nwhile the executor said\n%v", file, have, e)
 		}
 	}
 }

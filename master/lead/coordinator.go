@@ -58,8 +58,6 @@ type Config struct {
 	Incompatibility func(plugin, build string, ownProgram bool) string
 	// Machine reports whether an address is a loopback address, or belongs to another machine (remote). Default: neither.
 	Machine func(address string) (loopback, remote bool)
-	// Program returns the SHA-256 of this master's program, in which workers of version 1.7 perform steps. It must not block for long.
-	Program func() string
 	// KeepLogs saves the logs of a worker that is about to leave for good. It calls then as a Host would, within seconds. It may be nil.
 	KeepLogs func(worker string, then func())
 	// Kinds are the kinds of workers that an autoscaler can add.
@@ -166,7 +164,12 @@ func (l *Coordinator) Advance(now time.Time) time.Time {
 	for _, s := range active {
 		j := l.jobs[s.ID]
 		l.sendStaging(j)
-		if !j.actionRunning && !j.heldBack && s.NextAction != state.NoAction {
+		switch {
+		case j.actionRunning:
+		case isOutdated(s):
+			propose := l.beginAction(j)
+			propose(now, abort(now, s, api.ErrOldProgram))
+		case !j.heldBack && s.NextAction != state.NoAction:
 			l.runAction(now, j)
 		}
 		if j.heldBack && j.home != nil { // its executors would take memory while it waits

@@ -68,7 +68,7 @@ func (l *Coordinator) watchLeaving(now time.Time) {
 		}
 		switch {
 		case l.handOver(now, w, outputs):
-		case !w.ending && (!idle || l.isRead(w)):
+		case !w.ending && !idle:
 		case l.keepsLogs(w):
 		case idle:
 			l.lose(now, w, hasLeft)

@@ -94,20 +94,15 @@ func takesSecrets(hello *api.Hello) bool { return hello.GetConfined() || hello.G
 
 // incompatibilityOf returns why a worker can't run a job's code, or "".
 func (l *Coordinator) incompatibilityOf(code state.Code, hello *api.Hello) string {
-	switch {
-	case code.Protocol == api.RepairProtocol && hello.GetProtocol() < api.RepairProtocol:
-		return "--redo, --rebuild and sink.CommitByManifest need version 1.10: upgrade the worker"
-	case code.Protocol == api.RunProtocol && hello.GetProtocol() < api.RunProtocol:
-		return "the job has a name, a position or limits of new files, which need version 1.9: upgrade the worker"
-	case code.Protocol > api.BaseProtocol && hello.GetProtocol() <= api.BaseProtocol:
-		return "the job has connectors, calls, variables, secrets or files, which need version 1.8: upgrade the worker"
-	case code.Program == "" || hello.GetProtocol() == 0 && len(hello.GetBuild()) > 0: // the worker's own program opens the plugin
-		return l.config.Incompatibility(code.Plugin, string(hello.GetBuild()), true)
-	case code.Protocol > hello.GetProtocol():
-		return "the job was submitted with a newer fletch, which this worker does not understand: upgrade the worker"
+	if isOld(hello) {
+		return "it runs an earlier fletch than the masters: upgrade the worker"
 	}
-	return l.config.Incompatibility(code.Plugin, string(hello.GetBuild()), false)
+	ownProgram := code.Program == ""
+	return l.config.Incompatibility(code.Plugin, string(hello.GetBuild()), ownProgram)
 }
+
+// isOld reports whether a worker has a lower protocol. It gets no tasks, steps or blocks.
+func isOld(hello *api.Hello) bool { return hello.GetProtocol() < api.Protocol }
 
 // whyExcluded returns why a worker doesn't get a job's tasks, or "" if it may have them.
 func (l *Coordinator) whyExcluded(now time.Time, j *job, w *worker) string {

@@ -234,21 +234,17 @@ func TestProgram(t *testing.T) {
 		}
 		return ""
 	}
+	brought := state.Code{Plugin: "x", Program: "y", Protocol: api.Protocol}
 	tests := []struct {
 		code  state.Code
 		hello *api.Hello
 		why   string
 	}{
-		{state.Code{Plugin: "x", Program: "y", Protocol: 2}, &api.Hello{Protocol: 2}, ""},
-		{state.Code{Plugin: "x", Program: "y", Protocol: 1}, &api.Hello{Protocol: 2}, ""},
-		{state.Code{Plugin: "x", Program: "y", Protocol: 2}, &api.Hello{Protocol: 2, Build: []byte("arm64")}, incompatible},
-		{state.Code{Plugin: "x", Program: "y", Protocol: 3}, &api.Hello{Protocol: 2}, "upgrade the worker"},
-		{state.Code{Plugin: "x", Program: "y", Protocol: 1}, &api.Hello{Build: []byte("old")}, incompatible},
-		{state.Code{Plugin: "x", Program: "y", Protocol: 1}, &api.Hello{}, "upgrade the worker"}, // commit 70b1589, which tells no build
-		{state.Code{Plugin: "x"}, &api.Hello{Protocol: 2}, incompatible},
-		{state.Code{Plugin: "x", Program: "y", Protocol: 2}, &api.Hello{Protocol: 1}, "need version 1.8"},
-		{state.Code{Plugin: "x", Protocol: 2}, &api.Hello{Protocol: 1}, "need version 1.8"},
-		{state.Code{Plugin: "x", Program: "y", Protocol: 2}, &api.Hello{Build: []byte("old")}, "need version 1.8"},
+		{brought, &api.Hello{Protocol: api.Protocol}, ""},
+		{brought, &api.Hello{Protocol: api.Protocol, Build: []byte("arm64")}, incompatible},
+		{brought, &api.Hello{Protocol: api.Protocol - 1}, "upgrade the worker"},
+		{brought, &api.Hello{}, "upgrade the worker"},
+		{state.Code{Plugin: "x", Protocol: api.Protocol}, &api.Hello{Protocol: api.Protocol}, incompatible},
 	}
 	for _, test := range tests {
 		if why := w.leader.incompatibilityOf(test.code, test.hello); (why == "") != (test.why == "") || !strings.Contains(why, test.why) {

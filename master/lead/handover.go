@@ -33,7 +33,7 @@ type handover struct {
 	copies  map[state.AttemptID]*copying
 	gone    map[state.AttemptID]int // how often a receiver has found an output missing or damaged
 	refused map[string]refusal      // by receiver
-	moved   map[string]moved        // by job
+	moved   map[string]int          // outputs, by job
 
 	logsAsked, logsKept bool
 }
@@ -52,12 +52,6 @@ type copying struct {
 type refusal struct {
 	until time.Time
 	times int
-}
-
-// moved is what a worker has handed over for one job.
-type moved struct {
-	outputs int
-	moves   int // state.Job.Moves after the last of them
 }
 
 const (
@@ -79,7 +73,7 @@ func (w *worker) holder() state.Holder { return state.Holder{Worker: w.id, Epoch
 // receives reports whether the worker of a connection can become the holder of more outputs.
 func (c *Connection) receives() bool {
 	w := c.worker
-	return w != nil && w.connection == c && w.slots() > 0 && !w.losing && c.hello.GetProtocol() > api.BaseProtocol
+	return w != nil && w.connection == c && w.slots() > 0 && !w.losing && !isOld(c.hello)
 }
 
 // hearHandover handles what a heartbeat says about handovers from and to its worker.
@@ -90,7 +84,7 @@ func (l *Coordinator) hearHandover(now time.Time, c *Connection, s *api.Heartbea
 	} else if w.handover == nil {
 		l.host.Read(func(m *state.Machine) {
 			if m.Version() >= handoverVersion {
-				w.handover = &handover{copies: map[state.AttemptID]*copying{}, gone: map[state.AttemptID]int{}, refused: map[string]refusal{}, moved: map[string]moved{}}
+				w.handover = &handover{copies: map[state.AttemptID]*copying{}, gone: map[state.AttemptID]int{}, refused: map[string]refusal{}, moved: map[string]int{}}
 			}
 		})
 	}
@@ -257,7 +251,7 @@ func (l *Coordinator) move(w *worker, copies []*copying) {
 			j.moved[id] = moves
 		}
 		if err == nil {
-			h.moved[c.Job] = moved{outputs: h.moved[c.Job].outputs + len(c.Attempts), moves: moves}
+			h.moved[c.Job] += len(c.Attempts)
 		}
 	})
 }
@@ -281,6 +275,6 @@ func (l *Coordinator) noteHandover(now time.Time, w *worker) {
 		return
 	}
 	for _, id := range sorted(w.handover.moved) {
-		l.note(id, now, fmt.Sprintf("worker %s has left, and has handed over the output of %s", w.id, units.Plural(w.handover.moved[id].outputs, "task")))
+		l.note(id, now, fmt.Sprintf("worker %s has left, and has handed over the output of %s", w.id, units.Plural(w.handover.moved[id], "task")))
 	}
 }

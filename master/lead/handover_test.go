@@ -47,14 +47,9 @@ func (w *world) wantHolders(want ...string) {
 
 func TestHandover(t *testing.T) {
 	w, leaver, stayer := leavingWorld(t, handoverVersion)
-	w.job("a").Graph.Steps = false // an old program
 	outputs := stayer.copied("")
 	w.pass(4 * TickInterval)
-	if w.wantHolders("w2"); leaver.released {
-		t.Fatal("it may end while it has time, and attempts read from it")
-	}
-	leaver.say(&api.Heartbeat{Ending: true})
-	if w.pass(TickInterval); !leaver.released || !slices.Equal(stayer.readsFrom, []string{"w2:1"}) {
+	if w.wantHolders("w2"); !leaver.released || !slices.Equal(stayer.readsFrom, []string{"w2:1"}) {
 		t.Fatalf("it may end: %v; the readers know of %v", leaver.released, stayer.readsFrom)
 	}
 
@@ -82,7 +77,7 @@ func TestHandoverFindsAnotherReceiver(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, _, stayer := leavingWorld(t, handoverVersion)
-			w.connect(&api.Hello{Id: "old", Slots: 2, Protocol: api.BaseProtocol})
+			w.connect(&api.Hello{Id: "old", Slots: 2, Protocol: api.Protocol - 1})
 			third := w.connect(&api.Hello{Id: "w3", Slots: 2})
 			happens(stayer)
 			w.pass(TickInterval)

@@ -157,6 +157,12 @@ func (l *Coordinator) beginAction(j *job) (propose func(time.Time, state.Command
 	}
 }
 
+// isOutdated reports whether a job that earlier masters have accepted must end, because its program has a lower
+// protocol. A commit that is decided goes on: it runs no more tasks, and some outputs may be published already.
+func isOutdated(j *state.Job) bool {
+	return j.Code.Plugin != "" && j.Code.Protocol < api.Protocol && !j.Decided
+}
+
 // runAction starts the next action of a job. Its result is a command.
 func (l *Coordinator) runAction(now time.Time, j *job) {
 	snapshot, propose := j.state, l.beginAction(j)

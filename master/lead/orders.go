@@ -96,9 +96,6 @@ func (l *Coordinator) describe(c *Connection, j *job, why purpose) (*sentJob, er
 	}
 	if filesOnly {
 		order.Plugin, order.Program, order.Args = "", "", nil
-		if c.hello.GetProtocol() <= api.BaseProtocol { // its own program knows no steps, and it insists on a plugin, which is never opened
-			order.Plugin, order.Program = l.config.Program(), l.config.Program()
-		}
 	}
 	if filesOnly || before != nil && before.filesOnly {
 		c.worker.endJob(id)

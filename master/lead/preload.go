@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
 	"fletch/internal/plan"
 	"fletch/master/state"
 )
@@ -20,7 +19,7 @@ func (l *Coordinator) preload(now time.Time, j *job) {
 	free := func(w *worker) int { return w.slots() - len(w.running) }
 	var workers []*worker
 	for _, w := range l.workers {
-		if free(w) > 0 && !w.kind.Dedicated && w.connection.hello.GetProtocol() > api.BaseProtocol && l.whyExcluded(now, j, w) == "" {
+		if free(w) > 0 && !w.kind.Dedicated && l.whyExcluded(now, j, w) == "" {
 			workers = append(workers, w)
 		}
 	}

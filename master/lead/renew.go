@@ -95,9 +95,9 @@ func (l *Coordinator) canRenew(j *job, w *worker) bool {
 		return false
 	case sent == nil: // a commit of an earlier connection may run in the worker's own program
 		commits := func(name string) bool { return strings.HasPrefix(name, id+"_commit_") }
-		return c.hello.GetProtocol() > api.BaseProtocol && l.incompatibility(j, w) == "" && !slices.ContainsFunc(c.hello.GetRunning(), commits)
+		return l.incompatibility(j, w) == "" && !slices.ContainsFunc(c.hello.GetRunning(), commits)
 	case sent.filesOnly:
-		return c.hello.GetProtocol() >= api.RunProtocol && sent.listed && !j.state.Graph.HasConnector(plan.Sink)
+		return sent.listed && !j.state.Graph.HasConnector(plan.Sink)
 	}
 	return true
 }

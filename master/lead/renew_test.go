@@ -63,24 +63,11 @@ func TestRenewInNewTerm(t *testing.T) {
 	w.offer(leased(), true)
 	w.lead()
 	w.steps = nil
-	w.connect(&api.Hello{Id: "w2", Protocol: api.BaseProtocol})
+	w.connect(&api.Hello{Id: "w2", Protocol: api.Protocol - 1})
 	w.connect(&api.Hello{Id: "w3", Running: []string{"a_commit_1.7"}})
 	again := w.connect(&api.Hello{Id: "w1", Epoch: one.epoch, Jobs: []string{"a"}, Running: []string{"a_renew_1.9"}})
 	if w.wantSteps("RENEW w1"); len(again.stopped) > 0 {
 		t.Errorf("the worker has stopped %v", again.stopped)
-	}
-}
-
-// TestStepsOnOldWorker checks that a worker of version 1.8 performs even a clean-up in the job's program, because its own knows no leases.
-func TestStepsOnOldWorker(t *testing.T) {
-	for protocol, want := range map[uint32]bool{2: false, api.RunProtocol: true} {
-		w := newWorld(t)
-		one := w.connect(&api.Hello{Id: "w1", Slots: 2, Protocol: protocol})
-		w.offer(leased(), true)
-		one.answer = hangs
-		if w.cancel("a"); one.connection.jobs["a"].filesOnly != want {
-			t.Errorf("protocol %d: the worker's own program cleans up: %t", protocol, !want)
-		}
 	}
 }
 

@@ -327,7 +327,7 @@ func count(b bool) int {
 // canPerform reports whether a worker may get a step.
 func (l *Coordinator) canPerform(s *step, hello *api.Hello) bool {
 	j := s.job.state
-	if whyNoSecrets(&j.Environment, hello) != "" || hello.GetProtocol() < max(j.Code.Protocol, api.BaseProtocol) {
+	if whyNoSecrets(&j.Environment, hello) != "" || isOld(hello) {
 		return false
 	}
 	return !s.needsCode() && !s.needsProgram() || l.incompatibilityOf(j.Code, hello) == ""
@@ -338,10 +338,9 @@ func (l *Coordinator) order(now time.Time, s *step, w *worker) {
 	j, c := s.job, w.connection
 	// The job's executor is there anyway, or will be needed. But its code may be why a try has failed, or the job itself. And not each
 	// worker that is asked should fetch a job whose input is wrong.
-	why, usable := forFiles, j.state.Graph.Steps && c.hello.GetProtocol() > api.BaseProtocol && !j.filesOnly && l.incompatibility(j, w) == ""
+	why, usable := forFiles, j.state.Graph.Steps && !j.filesOnly && l.incompatibility(j, w) == ""
 	first := !j.state.Status.Ended() && s.crashes+s.cycles == 0 && s.cycle.best.worker == nil
-	ownIsOld := j.state.Graph.Run != nil && c.hello.GetProtocol() < api.RunProtocol && s.crashes == 0 // it knows neither leases nor records
-	if s.needsCode() || s.needsProgram() || usable && (first || ownIsOld) {
+	if s.needsCode() || s.needsProgram() || usable && first {
 		why = forCode
 	}
 	if _, err := l.describe(c, j, why); err != nil {
@@ -393,7 +392,6 @@ func (l *Coordinator) watchTry(now time.Time, t *try) {
 
 // stepEnded handles the report about something that is not an attempt. It may be a try that this connection knows nothing of.
 func (l *Coordinator) stepEnded(now time.Time, c *Connection, e *api.AttemptEnded) {
-	l.endOldExecutor(c, e.GetAttempt())
 	l.renewalEnded(c, e)
 	c.done(e.GetAttempt(), true)
 	i := slices.IndexFunc(c.worker.tries, func(t *try) bool { return t.name == e.GetAttempt() })
@@ -422,7 +420,6 @@ func (l *Coordinator) stopOrphans(c *Connection) {
 	for _, name := range c.hello.GetRunning() {
 		if _, err := state.ParseAttemptID(name); err != nil && !strings.Contains(name, "_commit_") && !strings.Contains(name, "_renew_") {
 			c.send(&api.MasterMessage{Message: &api.MasterMessage_Stop{Stop: &api.StopOrder{Attempt: name, Reason: "it was ordered on another connection"}}})
-			l.endOldExecutor(c, name)
 		}
 	}
 }

@@ -354,18 +354,16 @@ func TestNewLeaderWaitsForWorkers(t *testing.T) {
 func TestProgramsOfSteps(t *testing.T) {
 	plugin, program := strings.Repeat("a", 64), strings.Repeat("b", 64)
 	for _, test := range []struct {
-		steps    bool
-		protocol uint32
-		want     []string
+		steps bool
+		want  []string
 	}{
-		{true, 2, []string{program}},
-		{false, 2, []string{"", program, ""}},
-		{true, 1, []string{"the master's", program, "the master's"}},
+		{true, []string{program}},
+		{false, []string{"", program, ""}},
 	} {
 		w, graph := newWorld(t), graphOf("a")
 		graph.Steps = test.steps
-		one := w.connect(&api.Hello{Id: "w1", Slots: 1, Protocol: test.protocol})
-		w.leader.Submit(w.now, state.Submit{ID: "a", Graph: graph, Code: state.Code{Plugin: plugin, Program: program, Protocol: 1}}, func([]string, error) {})
+		one := w.connect(&api.Hello{Id: "w1", Slots: 1})
+		w.leader.Submit(w.now, state.Submit{ID: "a", Graph: graph, Code: state.Code{Plugin: plugin, Program: program, Protocol: api.Protocol}}, func([]string, error) {})
 		w.settle()
 		w.finishAll(one)
 		if w.wantSucceeded("a"); !slices.Equal(slices.Compact(one.programs), test.want) {
@@ -377,7 +375,7 @@ func TestProgramsOfSteps(t *testing.T) {
 func TestOneWorkerFetchesAJobWithAWrongInput(t *testing.T) {
 	w, missing, program := newWorld(t), fails("in does not exist", &api.StepResult{Missing: true}), strings.Repeat("b", 64)
 	peers := w.workers(missing, missing, missing)
-	w.leader.Submit(w.now, state.Submit{ID: "a", Graph: graphOf("a"), Code: state.Code{Program: program, Protocol: 1}}, func([]string, error) {})
+	w.leader.Submit(w.now, state.Submit{ID: "a", Graph: graphOf("a"), Code: state.Code{Program: program, Protocol: api.Protocol}}, func([]string, error) {})
 	w.settle()
 	if got := slices.Concat(peers[0].programs, peers[1].programs, peers[2].programs); !slices.Equal(got, []string{program, "", ""}) {
 		t.Errorf("the programs are %q", got)
@@ -386,7 +384,7 @@ func TestOneWorkerFetchesAJobWithAWrongInput(t *testing.T) {
 
 // TestLedgerNeedsTheJobsProgram fails a step on one worker. The next one's own program may be of another version.
 func TestLedgerNeedsTheJobsProgram(t *testing.T) {
-	code := state.Code{Program: strings.Repeat("b", 64), Protocol: api.RunProtocol}
+	code := state.Code{Program: strings.Repeat("b", 64), Protocol: api.Protocol}
 	for _, kind := range []api.Step_Kind{api.Step_LIST, api.Step_BEGIN, api.Step_COMMIT} {
 		w := newWorld(t)
 		failsOnce := at(kind, fails("refused", &api.StepResult{}), hangs)

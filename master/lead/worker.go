@@ -70,7 +70,7 @@ func (w *worker) slots() int {
 // started elsewhere.
 func (w *worker) view() schedule.Worker {
 	v := schedule.Worker{ID: w.id, Running: slices.Collect(maps.Keys(w.running)), Slots: w.slots(), Kind: w.kind}
-	v.NoExtra = w.connection == nil || w.connection.hello.GetProtocol() <= api.BaseProtocol
+	v.NoExtra = w.connection == nil
 	return v
 }
 

@@ -72,7 +72,7 @@ func (w *world) lead() {
 	w.work, w.peers = nil, nil
 	w.leader = New(Config{
 		Master: "m1", Cluster: "c", Term: w.term, LostAfter: lostAfter, Log: slog.New(slog.DiscardHandler),
-		Ended: func(outcome string) { w.ended[outcome]++ }, JobEnded: func(state.Status) {}, Program: func() string { return "the master's" },
+		Ended: func(outcome string) { w.ended[outcome]++ }, JobEnded: func(state.Status) {},
 	}, w, w.now)
 	w.settle()
 }

@@ -109,6 +109,8 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		return submit(c.SubmitWithPlan, at)
 	case *api.LogCommand_SubmitWithVersion4:
 		return submit(c.SubmitWithVersion4, at)
+	case *api.LogCommand_SubmitWithVersion5:
+		return submit(c.SubmitWithVersion5, at)
 	case *api.LogCommand_Submit_:
 		return legacySubmit(c.Submit, at, false)
 	case *api.LogCommand_SubmitWithProgram:

@@ -8,6 +8,13 @@ import (
 	"fletch/master/state"
 )
 
+// Jobs of these protocols have their own kinds of commands and records, at which earlier masters stop.
+const (
+	protocol2 = 2
+	protocol4 = 4
+	protocol5 = 5
+)
+
 // submitMessage returns the message for a submission.
 func submitMessage(c *state.Submit) *api.LogCommand {
 	submit := &api.LogCommand_Submit{
@@ -19,6 +26,10 @@ func submitMessage(c *state.Submit) *api.LogCommand {
 		return legacySubmitMessage(c, submit)
 	}
 	submit.Plan, submit.Environment, submit.Unlisted = api.JobPlanOf(c.Plan), environmentOf(&c.Environment), c.Unlisted
+	if c.Code.Protocol >= protocol5 {
+		command := &api.LogCommand_SubmitWithVersion5{SubmitWithVersion5: submit}
+		return &api.LogCommand{Command: command, AtUnixNanos: nanos(c.At)}
+	}
 	if needsVersion4(c.Code, c.Graph) {
 		return &api.LogCommand{Command: &api.LogCommand_SubmitWithVersion4{SubmitWithVersion4: submit}, AtUnixNanos: nanos(c.At)}
 	}
@@ -28,7 +39,7 @@ func submitMessage(c *state.Submit) *api.LogCommand {
 // needsVersion4 reports whether a job's result depends on fields that a master of 1.9 would drop after a rollback. It would
 // run a repair as an ordinary run, commit without a manifest, and run the stages of a join's order with the inputs of the declared one.
 func needsVersion4(code state.Code, g *plan.Graph) bool {
-	return code.Protocol >= api.RepairProtocol || plan.OrdersJoins(g)
+	return code.Protocol >= protocol4 || plan.OrdersJoins(g)
 }
 
 func submit(m *api.LogCommand_Submit, at time.Time) (c state.Submit, err error) {

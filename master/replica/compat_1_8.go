@@ -13,7 +13,7 @@ import (
 func legacySubmitMessage(c *state.Submit, submit *api.LogCommand_Submit) *api.LogCommand {
 	m := &api.LogCommand{Command: &api.LogCommand_Submit_{Submit: submit}, AtUnixNanos: nanos(c.At)}
 	switch {
-	case c.Code.Protocol > api.BaseProtocol || c.Unlisted:
+	case c.Code.Protocol >= protocol2 || c.Unlisted:
 		submit.Lookups, submit.Environment, submit.Unlisted = c.Lookups, environmentOf(&c.Environment), c.Unlisted
 		m.Command = &api.LogCommand_SubmitWithProtocol{SubmitWithProtocol: submit}
 	case c.Lookups && (c.Graph.Filters() || c.Graph.HasOptional()):
@@ -28,7 +28,7 @@ func legacySubmitMessage(c *state.Submit, submit *api.LogCommand_Submit) *api.Lo
 
 // legacyJobRecord returns the record of a job that is legacy or has ended.
 func legacyJobRecord(j *state.Job, m *api.SnapshotRecord_Job) *api.SnapshotRecord {
-	if j.Code.Protocol > api.BaseProtocol && (!j.Status.Ended() || j.Leftovers) || j.Unlisted && !j.Status.Ended() {
+	if j.Code.Protocol >= protocol2 && (!j.Status.Ended() || j.Leftovers) || j.Unlisted && !j.Status.Ended() {
 		return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithProtocol{JobWithProtocol: m}}
 	}
 	if (j.Graph.Filters() || j.Graph.HasOptional()) && !j.Status.Ended() {

@@ -52,13 +52,16 @@ func commands() []state.Command {
 	}}}
 	logged.Plan.Loops = []plan.LoopSpec{{Loop: plan.Loop{Rounds: 1, Next: 3, Done: 4}, Head: 2, Name: "Iterate"}}
 	repair := logged
-	repair.Code.Protocol = api.RepairProtocol
+	repair.Code.Protocol = protocol4
+	checksummed := logged
+	checksummed.Code.Protocol = protocol5
 	sample := &plan.Sample{OneIn: 2, Bytes: 3, Ranges: []plan.SampleRange{{File: 1, Offset: 4, Length: 5}}}
 	division := plan.Division{Stage: 1, FiltersJoin: true, Skew: &plan.Skew{Partition: 1, Bytes: 2, MeanBytes: 3}, Shares: []plan.Share{{Hi: 2, Cuts: []int64{1}}, {Lo: 2, Hi: 3, Stripes: 4, Input: 1}, {Lo: 5, Hi: 1 << 40, Weight: 1.5, Sample: sample}}}
 	return []state.Command{
 		submit,
 		logged,
 		repair,
+		checksummed,
 		state.Plan{Job: "b", Divisions: []plan.Division{division}},
 		looking,
 		calling,
@@ -326,7 +329,7 @@ func TestVersion4HasItsOwnKinds(t *testing.T) {
 		refused bool
 	}{
 		"an ordinary job":      {func(c *state.Submit) { c.Graph.PlanVersion = plan.Version }, false},
-		"a repair":             {func(c *state.Submit) { c.Code.Protocol = api.RepairProtocol }, true},
+		"a repair":             {func(c *state.Submit) { c.Code.Protocol = protocol4 }, true},
 		"an ordered join":      {withJoin(plan.JoinsVersion), true},
 		"a join left as it is": {withJoin(plan.JoinsVersion - 1), false},
 	} {
@@ -346,6 +349,27 @@ func TestVersion4HasItsOwnKinds(t *testing.T) {
 		}
 		if saved.Job.Status = state.Cancelled; jobRecord(&saved).GetJobWithVersion4() != nil {
 			t.Errorf("%s: version 1.9 would refuse the ended job", name)
+		}
+	}
+}
+
+// TestVersion5HasItsOwnKinds writes a job of this version, at which earlier masters must stop.
+func TestVersion5HasItsOwnKinds(t *testing.T) {
+	submit := submitOf("a", 1)
+	submit.Code.Protocol = api.Protocol
+	if m, err := commandOf(submit); err != nil || m.GetSubmitWithVersion5() == nil {
+		t.Errorf("the command is %v: %v", m, err)
+	}
+	m := state.New()
+	for _, c := range []state.Command{submit, state.Cancel{Job: "a", At: epoch}} {
+		o, err := m.Apply(c)
+		if err != nil {
+			t.Fatal(err)
+		}
+		saved := o.Job.Save()
+		record := jobRecord(&saved)
+		if err := new(loader).add(record); err != nil || record.GetJobWithVersion5() == nil {
+			t.Errorf("the job is %s, and its record is %v: %v", o.Job.Status, record, err)
 		}
 	}
 }

@@ -85,6 +85,8 @@ func (l *loader) add(record *api.SnapshotRecord) error {
 		return l.job(m.JobWithPlan)
 	case *api.SnapshotRecord_JobWithVersion4:
 		return l.job(m.JobWithVersion4)
+	case *api.SnapshotRecord_JobWithVersion5:
+		return l.job(m.JobWithVersion5)
 	case *api.SnapshotRecord_Splits:
 		return l.splits(m.Splits)
 	case *api.SnapshotRecord_Stage_:

@@ -94,6 +94,8 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 		m.Plan = api.JobPlanOf(&plan.Plan{Loops: j.LoopSpecs(), Notes: j.Notes, RulesID: j.RulesID})
 	}
 	switch {
+	case j.Code.Protocol >= protocol5: // even if it has ended, because earlier masters don't know all of its nodes
+		return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithVersion5{JobWithVersion5: m}}
 	case j.Legacy || j.Status.Ended():
 		return legacyJobRecord(j, m)
 	case needsVersion4(j.Code, j.Graph):

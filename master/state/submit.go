@@ -14,7 +14,7 @@ import (
 type Code struct {
 	Plugin  string // SHA-256 of the job's plugin, in hexadecimal digits
 	Program string // SHA-256 of the program that opens the plugin; empty if that is the worker's own
-	// Protocol is the version of the protocol that masters and workers must know: see api.ProtocolFor.
+	// Protocol is the api.Protocol of the job's program. Before version 1.11, it was the lowest that the job needed.
 	Protocol uint32
 }
 

@@ -274,28 +274,3 @@ func TestSecretsNeedProtection(t *testing.T) {
 		}
 	}
 }
-
-// TestEnvironmentAndLastRelease gives an environment to a plugin of the last release, and to a cluster of that release. One of 1.7 must refuse it.
-func TestEnvironmentAndLastRelease(t *testing.T) {
-	kerneltest.NeedNamespaces(t)
-	t.Parallel()
-	released, sources := fletch.Released(t, *release)
-	module := t.TempDir()
-	pkg := module + "/careless"
-	harness.Must(t, os.CopyFS(module, os.DirFS(sources)))
-	harness.Must(t, os.CopyFS(pkg, os.DirFS("testdata/jobs/careless")))
-	harness.Must(t, os.Remove(pkg+"/services.go"))
-	u := newCarelessUser(t, released.Cluster(t, harness.Size{Masters: 1, Workers: 1, Memory: "256MiB"}).By(fletch))
-	if *release != release17 {
-		u.start(t, 0, "submit", "out")
-		u.wantResult(t, "out")
-	} else if out := u.start(t, 1, "submit", "out"); !strings.Contains(out, "upgrade them first") {
-		t.Errorf("on version 1.7: %s", out)
-	}
-	u = newCarelessUser(t, ownCluster(t))
-	u.job = t.TempDir() + "/released.so"
-	harness.Must(t, released.Build(pkg, u.job))
-	u.start(t, 0, "submit", "out")
-	u.wantResult(t, "out")
-	wantNoKeyBelow(t, u.Dir)
-}

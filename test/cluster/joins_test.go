@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
 	"fletch/engine"
@@ -87,34 +86,4 @@ func storeGraph(t *testing.T, s uint64, padded bool, dir string) (lines []string
 	}
 	slices.Sort(lines)
 	return lines
-}
-
-// TestRollbackDuringJoin checks that a master of 1.9 refuses a directory with an unfinished join of several inputs. It would drop the
-// join's order, and run the stages with the wrong inputs. Once the job has ended, a rollback works.
-func TestRollbackDuringJoin(t *testing.T) {
-	t.Parallel()
-	released, _ := fletch.Released(t, release19)
-	c := fletch.Cluster(t, harness.Size{Masters: 1, Workers: 1, Memory: "512MiB", Failpoints: true})
-	rolledBack, graphs := c.By(released), storeGraphs(t, 4, false)
-	killed := c.Arm(t, failpoint.WorkerCommitted, failpoint.Order{Action: failpoint.Kill, Passage: 2})
-	id := graphs.submit(t, c)
-	killed()
-
-	shutDownMaster := func() { // which makes it write a snapshot
-		harness.Must(t, syscall.Kill(c.Masters[0].PID, syscall.SIGTERM))
-		fletch.Gone(t, c.Masters[0].PID)
-	}
-	shutDownMaster()
-	if err := rolledBack.Up(); err == nil || !strings.Contains(err.Error()+c.Logs(), "run the newer version") {
-		t.Fatalf("the release has started with an unfinished join: %v", err)
-	}
-	harness.Must(t, c.Up())
-	graphs.check(t, c, id)
-
-	shutDownMaster()
-	harness.Must(t, rolledBack.Up())
-	rolledBack.Run(t, 0, "job", "explain", id)
-	if state := rolledBack.Job(t, id).State; state != "succeeded" {
-		t.Errorf("after the rollback, the job is %s", state)
-	}
 }

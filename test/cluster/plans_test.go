@@ -119,42 +119,6 @@ func wantEqualSnapshots(t *testing.T, c *harness.Cluster) {
 	})
 }
 
-// TestUpgradeOfPlans replaces the masters of version 1.8, one at each gate of two jobs whose plugins are of both versions. Each master
-// first replays what the release has logged. The last leader finishes the legacy jobs, and logs the plan of the released plugin's next one.
-func TestUpgradeOfPlans(t *testing.T) {
-	t.Parallel()
-	released, sources := fletch.Released(t, release18)
-	source, err := os.ReadFile(packages["planned"] + "/main.go")
-	harness.Must(t, err)
-	pkg, old := filepath.Join(sources, "test/cluster", packages["planned"]), t.TempDir()+"/released.so"
-	harness.Must(t, os.MkdirAll(pkg, 0o755))
-	harness.Must(t, os.WriteFile(pkg+"/main.go", source, 0o644))
-	harness.Must(t, released.Build(pkg, old))
-
-	c := released.Cluster(t, harness.Size{Masters: 3, Workers: 1, Memory: "1GiB", Slots: 8}).By(fletch)
-	jobs := []*plannedJob{startPlanned(t, c, old), startPlanned(t, c, plugin(t, "planned"))}
-	leader := c.Leader(t)
-	followers := slices.DeleteFunc(slices.Clone(c.Masters), func(m harness.Process) bool { return m.ID == leader.ID })
-	for i, m := range []harness.Process{followers[0], *leader, followers[1]} {
-		for _, j := range jobs {
-			j.reach(t, gates[i])
-		}
-		harness.Must(t, syscall.Kill(m.PID, syscall.SIGTERM))
-		fletch.Gone(t, m.PID)
-		harness.Must(t, c.Up())
-		if i == 1 { // one master would stop at a logged plan, whichever leads
-			startPlanned(t, c, plugin(t, "planned")).finish(t, c)
-			if alive := released.Alive(followers[1:]); len(alive) == 0 {
-				t.Fatal("the last master of the release has stopped")
-			}
-		}
-	}
-	for _, j := range append(jobs, startPlanned(t, c, old)) {
-		j.finish(t, c)
-	}
-	wantEqualSnapshots(t, c)
-}
-
 // gates are those of the job planned, in their order.
 var gates = []string{"join", "loop", "sort"}
 

@@ -101,12 +101,6 @@ func TestStatic(t *testing.T) {
 		harness.Same(t, dir+"/submitted", want)
 		c.Complains(t, 2, "is already built", "submit", "--static", file)
 	})
-	t.Run("the last release runs the file", func(t *testing.T) {
-		released, _ := fletch.Released(t, lastRelease)
-		old := released.Cluster(t, harness.Size{Masters: 1, Workers: 1, Memory: "256MiB"}).By(fletch)
-		old.Run(t, 0, "submit", "--partitions", "3", file, "--output", dir+"/released")
-		harness.Same(t, dir+"/released", want)
-	})
 	t.Run("a client submits the file", func(t *testing.T) {
 		cluster, err := client.Dial(t.Context(), strings.Split(c.Addresses(), ","))
 		harness.Must(t, err)

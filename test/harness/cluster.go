@@ -165,7 +165,7 @@ func (c *Cluster) Up() error {
 	defer cancel()
 	configured := *c
 	ownSecret := slices.ContainsFunc(c.size.Environment, func(v string) bool { return strings.HasPrefix(v, "HOME=") })
-	if !c.program.released && !ownSecret {
+	if !ownSecret {
 		configured.environment = append([]string{"FLETCH_CONFIG=" + c.program.secretPath() + ".toml"}, c.environment...)
 	}
 	r, err := c.program.execute(ctx, &configured, append([]string{"cluster", "up", "--json", "--dir", c.Dir}, c.size.flags()...)...)

@@ -40,7 +40,6 @@ type Program struct {
 	path        string   // of the executable, which only these tests run
 	dir         string   // for what the tests share
 	environment []string // of the commands, and so of the clusters
-	released    bool     // whether it is an earlier version, whose workers need the cluster's secret
 
 	plugins struct {
 		sync.Mutex // only one plugin is built at a time, as concurrent builds would slow each other down
@@ -50,10 +49,6 @@ type Program struct {
 		sync.Mutex
 		cluster *Cluster // nil until a test needs it
 		err     error
-	}
-	releases struct {
-		sync.Mutex
-		built []string // commits
 	}
 	another struct {
 		sync.Once

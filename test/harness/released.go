@@ -6,26 +6,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"fletch/test/gobuild"
 )
-
-// Released builds fletch from a commit of this repository. It returns the program and the directory with that commit's sources. It is
-// built once, because another test may be running it.
-func (p *Program) Released(t *testing.T, commit string) (released *Program, sources string) {
-	t.Helper()
-	p.releases.Lock()
-	defer p.releases.Unlock()
-	sources = ReleasedSources(t, commit)
-	released = &Program{path: filepath.Join(p.dir, "bin", commit), dir: p.dir, environment: slices.Clone(p.environment), released: true}
-	if !slices.Contains(p.releases.built, commit) {
-		Must(t, gobuild.Program(sources, "fletch/cmd/fletch", released.path))
-		p.releases.built = append(p.releases.built, commit)
-	}
-	return released, sources
-}
 
 // ReleasedSources returns the directory with the sources of a commit of this repository.
 func ReleasedSources(t *testing.T, commit string) (sources string) {

@@ -153,32 +153,24 @@ func heard(a *agent, n int) (list []*api.ExecutorMessage) {
 	return list
 }
 
-// TestEarlierAgents has agents of all versions of the protocol run a job in this executor. They must hear the same as ever.
-func TestEarlierAgents(t *testing.T) {
-	files, err := filepath.Glob("testdata/protocol*.txt")
-	if err != nil || len(files) != api.Protocol {
-		t.Fatalf("there are %d transcripts for %d versions of the protocol (%v)", len(files), api.Protocol, err)
+// TestRecordedAgent has an earlier build's agent of this protocol run a job in this executor. It must hear the same.
+func TestRecordedAgent(t *testing.T) {
+	text, err := os.ReadFile(fmt.Sprintf("testdata/protocol%d.txt", api.Protocol))
+	if err != nil {
+		t.Fatal(err)
 	}
-	for _, file := range files {
-		t.Run(filepath.Base(file), func(t *testing.T) {
-			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			dir := t.TempDir()
-			writeTranscriptInput(t, dir)
-			if err := os.Mkdir(filepath.Join(dir, "blocks"), 0o700); err != nil { // the agent makes it
-				t.Fatal(err)
-			}
-			plans(t, counts, filepath.Join(dir, "*.txt"), filepath.Join(dir, "out")).stage(t)
-			a := newAgent(t, opens(counts))
-			for line := range strings.Lines(string(text)) {
-				replay(t, a, strings.TrimSpace(line), dir)
-			}
-			if err := a.leave(); err != nil {
-				t.Error(err)
-			}
-		})
+	dir := t.TempDir()
+	writeTranscriptInput(t, dir)
+	if err := os.Mkdir(filepath.Join(dir, "blocks"), 0o700); err != nil { // the agent makes it
+		t.Fatal(err)
+	}
+	plans(t, counts, filepath.Join(dir, "*.txt"), filepath.Join(dir, "out")).stage(t)
+	a := newAgent(t, opens(counts))
+	for line := range strings.Lines(string(text)) {
+		replay(t, a, strings.TrimSpace(line), dir)
+	}
+	if err := a.leave(); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -42,7 +42,6 @@ const (
 type answer struct {
 	opened   bool
 	protocol uint32
-	known    uint32 // the latest protocol of the program
 	usesTime bool
 	graph    *plan.Graph
 	err      error
@@ -79,7 +78,7 @@ func (a *answer) part(kind byte, message []byte, secrets *mask.Mask) (err error)
 	case partOpened:
 		var m api.Opened
 		err = proto.Unmarshal(message, &m)
-		a.opened, a.protocol, a.known = true, m.GetProtocol(), m.GetKnownProtocol()
+		a.opened, a.protocol = true, m.GetProtocol()
 	case partUsesTime:
 		a.usesTime = true
 	case partGraph:
@@ -120,18 +119,20 @@ type Loader func(path, sha256 string, args []string) (func(args []string) (*engi
 // Verified returns the parent's Config.Verified to the child.
 func Verified() string { return os.Getenv(verifiedEnv) }
 
+// errOldSubmitter means that the parent has a lower protocol. It would pass on only what it knows of the graph.
+var errOldSubmitter = fault.WithClass(fault.Permanent, errors.New(
+	"the job is built with a later version of Fletch than the program that submits it: upgrade that program"))
+
 // Answer is the child's side of Job. It calls the plugin's function Job and writes the result to w.
 func Answer(w io.Writer, load Loader, path, sha256 string, args []string) error {
 	if err := limitData(); err != nil {
 		return err
 	}
+	if parent, err := strconv.Atoi(os.Getenv(protocolEnv)); err != nil || parent < api.Protocol {
+		return writePart(w, partFailed, api.ErrorOf(errOldSubmitter))
+	}
 	graph, err := describe(w, load, path, sha256, args)
 	if err == nil {
-		if protocol := api.ProtocolFor(graph, nil); protocol > api.BaseProtocol { // an older fletch passes it on, so the job is refused
-			if err := writePart(w, partOpened, &api.Opened{Protocol: protocol, KnownProtocol: api.Protocol}); err != nil {
-				return err
-			}
-		}
 		return writePart(w, partGraph, api.GraphOf(graph))
 	}
 	kind := byte(partFailed)
@@ -150,7 +151,7 @@ func describe(w io.Writer, load Loader, path, sha256 string, args []string) (*pl
 	if err != nil {
 		return nil, err
 	}
-	if err := writePart(w, partOpened, &api.Opened{Protocol: api.BaseProtocol, KnownProtocol: api.Protocol}); err != nil {
+	if err := writePart(w, partOpened, &api.Opened{Protocol: api.Protocol}); err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
 	submitted := time.Now()

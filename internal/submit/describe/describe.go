@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"fletch/api"
 	"fletch/fault"
 	"fletch/internal/auth/mask"
 	"fletch/internal/auth/storecreds"
@@ -70,10 +71,8 @@ func (e *UsageError) Unwrap() error { return e.Err }
 // Description is what a program says about a job.
 type Description struct {
 	Graph    *plan.Graph
-	Protocol uint32 // the version that the job needs
-	// KnownProtocol is the latest version that the program knows. It is zero before version 1.10.
-	KnownProtocol uint32
-	// UsesTime says that the function Job has called Submitted. Programs before version 1.10 never say so.
+	Protocol uint32 // of the program
+	// UsesTime says that the function Job has called Submitted.
 	UsesTime bool
 }
 
@@ -116,6 +115,9 @@ const submittedEnv = "_FLETCH_SUBMITTED"
 // verifiedEnv likewise passes Config.Verified.
 const verifiedEnv = "_FLETCH_VERIFIED"
 
+// protocolEnv passes the parent's api.Protocol.
+const protocolEnv = "_FLETCH_PROTOCOL"
+
 func startDescriber(config Config) (*describer, error) {
 	r, w, err := os.Pipe()
 	if err != nil {
@@ -128,6 +130,7 @@ func startDescriber(config Config) (*describer, error) {
 	}
 	d.cmd.Args[0], d.cmd.Env = "fletch", append(storecreds.Inherited(os.Environ(), config.Env), config.Env...)
 	d.cmd.Env = append(d.cmd.Env, submittedEnv+"="+strconv.FormatInt(config.Submitted, 10), verifiedEnv+"="+config.Verified)
+	d.cmd.Env = append(d.cmd.Env, protocolEnv+"="+strconv.Itoa(api.Protocol))
 	printed := &truncatingWriter{w: config.Mask.Writer(config.Stderr), left: printedBytes}
 	d.cmd.Stdout, d.cmd.Stderr = printed, printed
 	d.cmd.ExtraFiles = []*os.File{w}
@@ -168,8 +171,10 @@ func (d *describer) wait(ctx context.Context, timeout time.Duration) (*Descripti
 	switch {
 	case a.err != nil:
 		return nil, a.err
+	case a.complete() && a.protocol < api.Protocol:
+		return nil, api.ErrOldProgram
 	case a.complete():
-		return &Description{Graph: a.graph, Protocol: a.protocol, KnownProtocol: a.known, UsesTime: a.usesTime}, nil
+		return &Description{Graph: a.graph, Protocol: a.protocol, UsesTime: a.usesTime}, nil
 	case errors.Is(why, errTimeout):
 		return nil, userf("%s did not return within %v", a.where(), timeout)
 	case why != nil:

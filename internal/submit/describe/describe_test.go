@@ -71,10 +71,26 @@ func child(args []string) int {
 		return jobs[path], nil
 	}
 	unix.CloseOnExec(answerFD)
+	switch flags.Arg(0) {
+	case "old program":
+		return answerAsOldProgram()
+	case "old submitter":
+		os.Unsetenv(protocolEnv)
+	}
 	if err := Answer(os.NewFile(answerFD, "answer"), p, flags.Arg(0), *sha, flags.Args()[2:]); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 102
 	}
+	return 0
+}
+
+// answerAsOldProgram describes a job as a program of the previous protocol does.
+func answerAsOldProgram() int {
+	job, _ := counts([]string{"/in", "/out"})
+	graph, _ := job.Submission()
+	w := os.NewFile(answerFD, "answer")
+	writePart(w, partOpened, &api.Opened{Protocol: api.Protocol - 1})
+	writePart(w, partGraph, api.GraphOf(graph))
 	return 0
 }
 
@@ -168,7 +184,7 @@ func describes(t *testing.T, plugin string, args ...string) (graph *plan.Graph, 
 	if err != nil {
 		return nil, out.String(), err
 	}
-	if described.Protocol != api.BaseProtocol {
+	if described.Protocol != api.Protocol {
 		t.Errorf("the program says that its protocol is %d", described.Protocol)
 	}
 	return described.Graph, out.String(), nil
@@ -399,6 +415,18 @@ func FuzzAnswer(f *testing.F) {
 			t.Errorf("the graph is not valid, the error is %v", err)
 		}
 	})
+}
+
+func TestOtherProtocolsAreRefused(t *testing.T) {
+	for plugin, advice := range map[string]string{
+		"old program":   "(fletch vendor), rebuild the job",
+		"old submitter": "upgrade that program",
+	} {
+		_, _, err := describes(t, plugin)
+		if fault.ClassOf(err) != fault.Permanent || !strings.Contains(fmt.Sprint(err), advice) {
+			t.Errorf("%s: %v", plugin, err)
+		}
+	}
 }
 
 func TestUsesTime(t *testing.T) {

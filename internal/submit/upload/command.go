@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/internal/submit/describe"
 	"fletch/internal/submit/rerun"
@@ -17,10 +16,6 @@ import (
 
 // CancelWait is how long a submitter that is interrupted waits for the end of the job that it has cancelled.
 const CancelWait = 10 * time.Second
-
-// ErrNoRepairs means that the job's program would ignore --redo and --rebuild.
-var ErrNoRepairs = errors.New("--redo and --rebuild need a job that is built with version 1.10 or later: " +
-	"update its copy of Fletch (fletch vendor), and build it again")
 
 // Command submits the jobs that one command needs: see package rerun.
 type Command struct {
@@ -58,9 +53,6 @@ func (c *Command) Submit(ctx context.Context) (id string, err error) {
 	sent, err := c.send(ctx)
 	if err != nil {
 		return "", err
-	}
-	if c.Repairs && sent.KnownProtocol < api.RepairProtocol {
-		return "", fault.WithClass(fault.Permanent, ErrNoRepairs)
 	}
 	timesDir := c.timesDir(ctx, sent.Description)
 	err = rerun.Command(ctx, func(t rerun.Try) error {
