@@ -72,7 +72,8 @@ func (in dataset) foldValues(op string, kv reflect.Type, opts []Option) dataset 
 	value := kv.Field(1).Type
 	all := fold.Of(value)
 	f := map[string]aggregate.Folder{"Min": all.Min, "Max": all.Max}[op]
-	return in.aggregatePairs(kv, aggregation{op: op, exact: true, fold: aggregate.Fold{Add: f, Merge: f}, acc: value, out: kv}, opts)
+	a := aggregation{op: op, exact: true, fold: aggregate.Fold{Add: f, Merge: f}, acc: value, out: kv}
+	return in.aggregatePairs(kv, a, opts)
 }
 
 // Mean returns the arithmetic mean of each key's values. The mean is a float64, even for Decimals.

@@ -82,8 +82,9 @@ func (in dataset) addSummary(s *fold.Summary, result reflect.Type, opts []Option
 
 // flagged returns the records, each followed by the results of the conditions.
 func (in dataset) flagged(conditions []fold.Condition) dataset {
-	types := append([]reflect.Type{in.typ.Type}, slices.Repeat([]reflect.Type{reflect.TypeFor[bool]()}, len(conditions))...)
-	typ, records := fold.StructOf(types...), in.typ
+	records := in.typ
+	bools := slices.Repeat([]reflect.Type{reflect.TypeFor[bool]()}, len(conditions))
+	typ := fold.StructOf(append([]reflect.Type{records.Type}, bools...)...)
 	flag := func(out, rec unsafe.Pointer) {
 		records.Copy(out, rec)
 		flags := unsafe.Slice((*bool)(unsafe.Add(out, records.Size)), len(conditions))

@@ -82,8 +82,8 @@ type Config struct {
 	Rebuild bool
 	// Check finds bugs that may stay hidden on small inputs: functions that modify shared slices, such as those of a record that two
 	// operators read; functions of Map, KeyBy, Filter and FlatMap that return a different result when they are called again for the same
-	// record; and folds, such as agg.Fold, whose results depend on which task folds which values. The job then fails, and the error
-	// names the operator. Check makes a job many times slower, so it is meant for tests.
+	// record; and folds, such as agg.Fold, whose results depend on which task folds which values. The job then fails,
+	// and the error names the operator. Check makes a job many times slower, so it is meant for tests.
 	Check bool
 	// Journal is the path of a file that gets one line for each event of the job and each log message. It is replaced if it exists. fletch
 	// job report turns it into an HTML page. Default: none.

@@ -52,7 +52,8 @@ func usageColumns(r *reading, u *usage, more ...agg.Column) agg.Columns {
 func usageOf(meters, each int64) usage {
 	sum := float64(meters) * (largeReading + float64(each-1)*smallReading)
 	rounded := float32(sum)
-	return usage{rounded, rounded, kWh(rounded), engine.Optional[float32]{Value: rounded, Valid: true}, sum / float64(meters*each)}
+	present := engine.Optional[float32]{Value: rounded, Valid: true}
+	return usage{rounded, rounded, kWh(rounded), present, sum / float64(meters*each)}
 }
 
 type keyedUsage[K any] struct {
@@ -102,13 +103,17 @@ func TestSumsOfFloat32(t *testing.T) {
 			}
 		}
 
-		byName := engine.Map(readings(meters, each), func(r reading) engine.KV[string, kWh] { return engine.Pair(r.Name, r.Own) })
+		byName := engine.Map(readings(meters, each), func(r reading) engine.KV[string, kWh] {
+			return engine.Pair(r.Name, r.Own)
+		})
 		for _, kv := range collect(t, engine.Sum(byName), config) {
 			if kv.Value != one.Own {
 				t.Fatalf("engine.Sum, %d meters: %v, want %v", meters, kv, one.Own)
 			}
 		}
-		total := engine.Summarize(readings(meters, each), func(r *reading, u *usage) agg.Columns { return usageColumns(r, u) })
+		total := engine.Summarize(readings(meters, each), func(r *reading, u *usage) agg.Columns {
+			return usageColumns(r, u)
+		})
 		if got := collect(t, total, config); got[0] != all {
 			t.Errorf("no key, %d meters: %v, want %v", meters, got, all)
 		}

@@ -226,7 +226,9 @@ func TestPlaceholdersOfJoins(t *testing.T) {
 	}), at(-1)+whenDeclared, "engine.If(l, r, func(l field_test.parcel, r field_test.parcel) bool")
 
 	fits := func(l, r parcel) bool { return l.A <= r.B+r.Slack }
-	ids := collect(t, joinOn(func(l, r *parcel) engine.Match { return engine.Equal(&l.ID, &r.ID).And(engine.If(l, r, fits)) }))
+	ids := collect(t, joinOn(func(l, r *parcel) engine.Match {
+		return engine.Equal(&l.ID, &r.ID).And(engine.If(l, r, fits))
+	}))
 	if len(ids) != 50 || slices.ContainsFunc(ids, func(id int64) bool { return id%4 < 2 }) {
 		t.Errorf("the advised form gives %v", ids)
 	}

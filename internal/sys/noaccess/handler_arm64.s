@@ -3,7 +3,7 @@
 
 // skipNilCheck is a C function of a signal (R0), its siginfo_t (R1) and its ucontext_t (R2). It changes none of
 // them before it jumps to the previous handler. Constants go through R6, because the assembler would otherwise use
-// R27, which a C function must preserve.
+// R27, which the C library of macOS expects to be preserved.
 //
 // A nil check is MOVB (register), R27. The compiler loads no value into that register.
 TEXT skipNilCheck<>(SB), NOSPLIT|NOFRAME, $0-0
