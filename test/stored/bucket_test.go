@@ -39,10 +39,13 @@ type upload struct {
 func (*bucket) load() (bucketState, error) {
 	s := bucketState{Objects: map[string][]byte{}, Uploads: map[string]upload{}}
 	text, err := os.ReadFile(bucketFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return s, nil
+	}
 	if err == nil {
 		err = json.Unmarshal(text, &s)
 	}
-	return s, object.Ignore(err, fs.ErrNotExist)
+	return s, err
 }
 
 func (b *bucket) update(change func(bucketState) error) error {

@@ -11,17 +11,28 @@ import (
 
 	"go.uber.org/goleak"
 
+	"fletch/engine"
 	"fletch/local"
 	"fletch/storage/object"
 )
 
-// jobVariable makes the test binary the program of the job, so that a failpoint can kill it.
+// jobVariable makes the test binary the program of one of the jobs.
 const jobVariable = "STORED_JOB"
+
+var jobs = map[string]func(args []string) (*engine.Job, error){
+	"daily":        declareCopy("daily"),
+	"second":       declareCopy("second"),
+	"dying":        declareDying,
+	"replace":      declareReplace,
+	"checkpointed": declareCheckpointed,
+	"times":        declareTimes,
+	"calls":        declareCalls,
+}
 
 func TestMain(m *testing.M) {
 	object.Register("store", func(context.Context, string, url.Values) (object.Client, error) { return &bucket{}, nil })
-	if os.Getenv(jobVariable) != "" {
-		local.Main(declare)
+	if name := os.Getenv(jobVariable); name != "" {
+		local.Main(jobs[name])
 	}
 
 	// As a proxy, the server answers for catalogURL whatever its own port is.

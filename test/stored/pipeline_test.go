@@ -1,6 +1,7 @@
 package stored
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -9,20 +10,17 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/format/delta"
-	"fletch/format/iceberg"
 	"fletch/format/jsonio"
 	"fletch/format/sink"
 	"fletch/local"
 	"fletch/storage/object"
+	"fletch/test/stored/internal/fixture"
 )
 
 // The fixtures have hashes of these names, of the job's name and of its arguments.
 const (
-	workDir      = "/proc/self/cwd/" // absolute, and yet each test has its own
-	bucketURL    = "store://bucket/"
-	catalogURL   = "http://catalog.invalid"
-	icebergTable = "shop.orders"
+	workDir   = "/proc/self/cwd/" // absolute, and yet each test has its own
+	bucketURL = "store://bucket/"
 )
 
 type row struct {
@@ -32,21 +30,25 @@ type row struct {
 // idsOf returns the IDs of the rows that arrive on a day.
 func idsOf(day int64) []int64 { return []int64{10*day + 1, 10*day + 2} }
 
+// idsUntil returns the IDs of the days from 1 to last.
+func idsUntil(last int64) (ids []int64) {
+	for day := range last {
+		ids = append(ids, idsOf(day+1)...)
+	}
+	return ids
+}
+
 // source is an input that grows each day.
 type source struct {
 	deliver func(t *testing.T, day int64)
-	readNew func(*engine.Job) engine.Dataset[row]
+	read    func(*engine.Job) engine.Dataset[row]
 }
 
+// sources are read only for their new rows, unless their name begins with "all".
 var sources = map[string]source{
-	"files":   {deliverFile, newFiles("in")},
-	"objects": {deliverObject, newFiles(bucketURL + "in")},
-	"delta": {deliverTo(deltaOutput(bucketURL + "in")), func(job *engine.Job) engine.Dataset[row] {
-		return delta.Read[row](job, bucketURL+"in", delta.OnlyNewRows())
-	}},
-	"iceberg": {deliverTo(outputs["iceberg"]), func(job *engine.Job) engine.Dataset[row] {
-		return iceberg.Read[row](job, icebergTable, iceberg.Catalog(catalogURL), iceberg.OnlyNewRows())
-	}},
+	"files":       {deliverFile, newFiles("in")},
+	"objects":     {deliverObject, newFiles(bucketURL + "in")},
+	"all-objects": {deliverObject, fileOutput(bucketURL+"in", nil).read},
 }
 
 func newFiles(dir string) func(*engine.Job) engine.Dataset[row] {
@@ -76,8 +78,18 @@ func deliverFile(t *testing.T, day int64) {
 
 func deliverObject(t *testing.T, day int64) {
 	name, content := inputFile(day)
-	_, err := new(bucket).Put(t.Context(), name, content, object.Condition{})
+	putObject(t, name, content)
+}
+
+func putObject(t *testing.T, key string, content []byte) {
+	_, err := new(bucket).Put(t.Context(), key, content, object.Condition{})
 	must(t, err)
+}
+
+func objects(t *testing.T) map[string][]byte {
+	state, err := new(bucket).load()
+	must(t, err)
+	return state.Objects
 }
 
 func deliverTo(table output) func(*testing.T, int64) {
@@ -93,52 +105,59 @@ func deliverTo(table output) func(*testing.T, int64) {
 type output struct {
 	write func(engine.Dataset[row])
 	read  func(*engine.Job) engine.Dataset[row]
+	// version returns a text that changes with each commit.
+	version func(*testing.T) string
 }
 
 var outputs = map[string]output{
-	"directory": fileOutput(workDir + "out"),
-	"store":     fileOutput(bucketURL + "out"),
-	"delta":     deltaOutput(workDir + "delta"),
-	"iceberg": {
-		write: func(rows engine.Dataset[row]) { iceberg.Write(rows, catalogURL, icebergTable, iceberg.Create()) },
-		read: func(job *engine.Job) engine.Dataset[row] {
-			return iceberg.Read[row](job, icebergTable, iceberg.Catalog(catalogURL))
-		},
-	},
+	"directory": fileOutput(workDir+"out", fileContent("out/_SUCCESS")),
+	"store":     fileOutput(bucketURL+"out", func(t *testing.T) string { return string(objects(t)["out/_SUCCESS"]) }),
 }
 
-func fileOutput(dir string) output {
+func fileOutput(dir string, version func(*testing.T) string, options ...sink.Option) output {
 	return output{
-		write: func(rows engine.Dataset[row]) { jsonio.WriteWith(rows, dir, sink.Append()) },
-		read:  func(job *engine.Job) engine.Dataset[row] { return jsonio.Read[row](job, dir) },
+		write:   func(rows engine.Dataset[row]) { jsonio.WriteWith(rows, dir, append(options, sink.Append())...) },
+		read:    func(job *engine.Job) engine.Dataset[row] { return jsonio.Read[row](job, dir) },
+		version: version,
 	}
 }
 
-func deltaOutput(dir string) output {
-	return output{
-		write: func(rows engine.Dataset[row]) { delta.Write(rows, dir, delta.Create()) },
-		read:  func(job *engine.Job) engine.Dataset[row] { return delta.Read[row](job, dir) },
+func fileContent(name string) func(*testing.T) string {
+	return func(t *testing.T) string {
+		content, err := os.ReadFile(name)
+		must(t, err)
+		return string(content)
 	}
 }
 
-// declare makes a job that copies the new rows of a source to outputs. The arguments are their names.
-func declare(args []string) (*engine.Job, error) {
-	job := engine.NewJob("daily")
-	rows := sources[args[0]].readNew(job)
-	for _, name := range args[1:] {
-		outputs[name].write(rows)
+// inputVariable names a directory whose new files a job reads in place of its source.
+const inputVariable = "STORED_INPUT"
+
+// declareCopy makes a job that copies the rows of a source to outputs. The arguments are their names.
+func declareCopy(name string) func(args []string) (*engine.Job, error) {
+	return func(args []string) (*engine.Job, error) {
+		job := engine.NewJob(name)
+		read := sources[args[0]].read
+		if dir := os.Getenv(inputVariable); dir != "" {
+			read = newFiles(dir)
+		}
+		rows := read(job)
+		for _, name := range args[1:] {
+			outputs[name].write(rows)
+		}
+		return job, nil
 	}
-	return job, nil
 }
 
-// pipeline is that job with its arguments. Its fixture has the runs day-1 and day-2.
+// pipeline is such a job with its arguments. Its plain fixture has the runs day-1 and day-2.
 type pipeline struct {
+	job     string // default: daily
 	source  string
 	outputs []string // in the order of their commits
 	killed  bool     // day-2 was killed after its first commit
+	since   string   // the first release with its plain fixture; default: 1.9
 }
 
-// name is that of the fixture.
 func (p pipeline) name() string {
 	name := p.source + "-to-" + strings.Join(p.outputs, "-and-")
 	if p.killed {
@@ -147,25 +166,61 @@ func (p pipeline) name() string {
 	return name
 }
 
-func (p pipeline) args() []string { return append([]string{p.source}, p.outputs...) }
+func (p pipeline) fixture() fixture.Fixture {
+	return fixture.Fixture{Name: p.name(), Since: cmp.Or(p.since, "1.9"), Write: p.runTwoDays}
+}
+
+func (p pipeline) runTwoDays(t *testing.T) {
+	p.deliver(t, 1)
+	p.run(t, "day-1")
+	p.deliver(t, 2)
+	if p.killed {
+		p.command("day-2").killAfterFirstCommit(t)
+	} else {
+		p.run(t, "day-2")
+	}
+}
 
 func (p pipeline) deliver(t *testing.T, day int64) { sources[p.source].deliver(t, day) }
 
-func (p pipeline) run(t *testing.T, runID string) {
+func (p pipeline) command(runID string) command {
+	c := command{job: cmp.Or(p.job, "daily"), args: append([]string{p.source}, p.outputs...)}
+	if runID == "" {
+		return c
+	}
+	return c.with("FLETCH_RUN_ID=" + runID)
+}
+
+func (p pipeline) run(t *testing.T, runID string) (printed string) {
 	t.Helper()
-	job, err := engine.Declare(declare, p.args())
-	must(t, err)
-	_, err = local.Run(t.Context(), job, local.Config{RunID: runID})
-	must(t, err)
+	return p.command(runID).succeed(t)
+}
+
+// wantNoCommit checks that an action commits nothing to the outputs, not even the same rows.
+func (p pipeline) wantNoCommit(t *testing.T, action func()) {
+	t.Helper()
+	versions := func() (all []string) {
+		for _, name := range p.outputs {
+			all = append(all, outputs[name].version(t))
+		}
+		return all
+	}
+	before := versions()
+	action()
+	if after := versions(); !slices.Equal(before, after) {
+		t.Fatalf("the outputs have changed from\n%s\nto\n%s", before, after)
+	}
 }
 
 // wantDays checks that outputs have the rows of the days from 1 to last, each exactly once.
 func wantDays(t *testing.T, last int64, names ...string) {
 	t.Helper()
-	var want []int64
-	for day := range last {
-		want = append(want, idsOf(day+1)...)
-	}
+	wantIDs(t, idsUntil(last), names...)
+}
+
+func wantIDs(t *testing.T, want []int64, names ...string) {
+	t.Helper()
+	want = slices.Sorted(slices.Values(want))
 	for _, name := range names {
 		rows, err := local.Collect(t.Context(), outputs[name].read(engine.NewJob("check")))
 		must(t, err)

@@ -1,9 +1,9 @@
 #!/bin/bash
-# Writes testdata/VERSION: copies these tests into the sources of a release, and runs them there with -record. So the
-# release also has to continue its own fixtures. It needs PostgreSQL, and a clone with its history.
+# Writes the fixtures that testdata/VERSION lacks: copies these tests into the sources of a release, and runs them there
+# with -record. So the release also has to continue its own fixtures. It needs PostgreSQL, and a clone with its history.
 #
-#   test/stored/record.sh 1.9 d64a6445
-#   test/stored/record.sh 1.9 d64a6445 -run TestFinishedRuns/objects-to-store   # only this fixture
+#   test/stored/record.sh 1.10 436aba26
+#   test/stored/record.sh 1.10 436aba26 -run TestFinishedRuns/objects-to-store   # only this fixture
 set -euo pipefail
 
 if (($# < 2)); then
@@ -14,14 +14,31 @@ version=$1 commit=$2
 shift 2
 cd "$(dirname "$0")"
 
+# predates succeeds if the release is older than the given one.
+predates() { ! printf '%s\n' "$1" "$version" | sort --check=quiet --version-sort; }
+
 sources=$(mktemp -d)
 trap 'rm -rf "$sources"' EXIT
 git -C ../.. archive "$commit" | tar -x -C "$sources" --exclude=test/stored
-mkdir -p "$sources/test/stored/testdata/$version"
-cp ./*.go "$sources/test/stored"
-if [[ ! -d $sources/internal/sys ]]; then # up to 1.9, internal/ is flat
-	sed -i -E 's#"fletch/internal/(sys|diag)/#"fletch/internal/#' "$sources"/test/stored/*.go
+tests=$sources/test/stored
+cp -r . "$tests"
+
+for file in since_*_test.go; do
+	since=${file#since_}
+	since=${since%_test.go}
+	if predates "${since/_/.}"; then
+		rm "$tests/$file"
+	fi
+done
+packages=(. masters)
+if predates 1.10; then
+	packages=(.)
+	# internal/ is flat there.
+	find "$tests" -name '*.go' -exec sed -i -E 's#"fletch/internal/(sys|diag)/#"fletch/internal/#' {} +
 fi
 
-go test -C "$sources/test/stored" -tags=integration -count=1 . "$@" -record
-cp -r "$sources/test/stored/testdata" .
+for package in "${packages[@]}"; do
+	mkdir -p "$tests/$package/testdata/$version"
+	go test -C "$tests/$package" -tags=integration -count=1 -vet=off . "$@" -record="$version"
+	cp -r "$tests/$package/testdata" "$package"
+done

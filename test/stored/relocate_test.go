@@ -4,67 +4,22 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"hash/crc32"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"testing"
 	"time"
-
-	"fletch/internal/diag/failpoint"
-	"fletch/internal/sys/disktest"
 )
 
-var record = flag.Bool("record", false, "write the fixtures first: only for record.sh")
+// rootFile has the inputRoot in fixtures of 1.8, whose manifests lack it.
+const rootFile = "root.txt"
 
-// withFixtures runs a test for each release, with its fixture unpacked in the working directory. With -record, write
-// first makes the fixture, in an empty working directory.
-func withFixtures(t *testing.T, name string, write, test func(*testing.T)) {
-	t.Helper()
-	releases, err := os.ReadDir("testdata")
+func inputRoot(t *testing.T) string {
+	here, err := filepath.EvalSymlinks(workDir)
 	must(t, err)
-	for _, release := range releases {
-		archive, err := filepath.Abs(filepath.Join("testdata", release.Name(), name+".tar.gz"))
-		must(t, err)
-		t.Run(name+"/"+release.Name(), func(t *testing.T) {
-			if _, err := os.Stat(archive); err != nil && *record {
-				t.Chdir(t.TempDir())
-				write(t)
-				must(t, exec.Command("tar", "--hard-dereference", "--owner=0", "--group=0", "-czf", archive, ".").Run())
-			}
-			t.Chdir(t.TempDir())
-			disktest.Unpack(t, archive, ".")
-			test(t)
-		})
-	}
-}
-
-// writeFixture runs the pipeline's first two days.
-func (p pipeline) writeFixture(t *testing.T) {
-	p.deliver(t, 1)
-	p.run(t, "day-1")
-	p.deliver(t, 2)
-	if p.killed {
-		p.killAfterFirstCommit(t, "day-2")
-	} else {
-		p.run(t, "day-2")
-	}
-}
-
-func (p pipeline) killAfterFirstCommit(t *testing.T, runID string) {
-	points := t.TempDir()
-	must(t, os.Chmod(points, 0o700))
-	must(t, failpoint.Arm(points, failpoint.SinkCommitted, failpoint.Order{Action: failpoint.Kill, Passage: 1}))
-	job := exec.Command("/proc/self/exe", p.args()...)
-	// On other machines, the tests can't see that the process has ended, and wait for its lease to expire.
-	job.Env = append(os.Environ(), "FLETCH_LEASE=100ms")
-	job.Env = append(job.Env, jobVariable+"=1", "FLETCH_RUN_ID="+runID, failpoint.Variable+"="+points)
-	if out, err := job.CombinedOutput(); job.ProcessState == nil || job.ProcessState.Exited() {
-		t.Fatalf("the job was not killed: %v\n%s", err, out)
-	}
+	return here + "/in/"
 }
 
 // relocate makes the output "directory" of the source "files" look as if the release had written it in the working
@@ -78,9 +33,14 @@ func relocate(t *testing.T) {
 	must(t, err)
 	var parsed struct{ Roots []struct{ Path string } }
 	must(t, json.Unmarshal(manifest, &parsed))
-	here, err := filepath.EvalSymlinks(workDir)
-	must(t, err)
-	from, to := parsed.Roots[0].Path, here+"/in/"
+	var from string
+	to := inputRoot(t)
+	if len(parsed.Roots) == 0 {
+		from = fileContent(rootFile)(t)
+	} else {
+		from = parsed.Roots[0].Path
+		manifest = replace(t, manifest, fmt.Appendf(nil, "%q", from), fmt.Appendf(nil, "%q", to))
+	}
 
 	list := recorded
 	for _, day := range []int64{1, 2} {
@@ -93,7 +53,6 @@ func relocate(t *testing.T) {
 	entries := slices.SortedFunc(slices.Chunk(list[headerBytes:], entryBytes), bytes.Compare)
 	list = slices.Concat(list[:headerBytes], bytes.Join(entries, nil))
 
-	manifest = replace(t, manifest, fmt.Appendf(nil, "%q", from), fmt.Appendf(nil, "%q", to))
 	manifest = replace(t, manifest, checksum(recorded), checksum(list))
 	must(t, os.WriteFile(listFile, list, 0o600))
 	must(t, os.WriteFile(manifestFile, manifest, 0o600))

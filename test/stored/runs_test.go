@@ -1,6 +1,7 @@
 package stored
 
 import (
+	"fmt"
 	"io/fs"
 	"maps"
 	"path/filepath"
@@ -16,75 +17,93 @@ var finished = []pipeline{
 	{source: "objects", outputs: []string{"iceberg"}},
 	{source: "delta", outputs: []string{"iceberg", "directory"}},
 	{source: "iceberg", outputs: []string{"delta", "store"}},
+	{source: "objects", outputs: []string{"manifest"}, since: "1.10"},
 }
 
-// In killed, each kind of output is committed once, and only staged once.
+var filesToDirectory = pipeline{source: "files", outputs: []string{"directory"}}
+
+// In killed, each kind of output is committed at least once, and only staged at least once.
 var killed = []pipeline{
 	{source: "objects", outputs: []string{"directory", "store"}, killed: true},
 	{source: "objects", outputs: []string{"store", "directory"}, killed: true},
 	{source: "objects", outputs: []string{"delta", "iceberg"}, killed: true},
 	{source: "delta", outputs: []string{"iceberg", "delta"}, killed: true},
+	{source: "objects", outputs: []string{"store", "delta"}, killed: true},
+	{source: "objects", outputs: []string{"manifest", "directory"}, killed: true, since: "1.10"},
+	{source: "objects", outputs: []string{"directory", "manifest"}, killed: true, since: "1.10"},
 }
 
 func TestFinishedRuns(t *testing.T) {
 	for _, p := range finished {
-		withFixtures(t, p.name(), p.writeFixture, func(t *testing.T) {
-			wantDays(t, 2, p.outputs...)
-			p.repeatAndContinue(t)
-		})
+		p.fixture().Test(t, p.continueFinished)
 	}
 }
 
 func TestInputOnDisk(t *testing.T) {
-	p := pipeline{source: "files", outputs: []string{"directory"}}
-	withFixtures(t, p.name(), p.writeFixture, func(t *testing.T) {
+	filesToDirectory.fixture().Test(t, func(t *testing.T) {
 		relocate(t)
-		wantDays(t, 2, p.outputs...)
-		p.repeatAndContinue(t)
+		filesToDirectory.continueFinished(t)
 	})
 }
 
 func TestRetryFinishesKilledRun(t *testing.T) {
 	for _, p := range killed {
-		withFixtures(t, p.name(), p.writeFixture, func(t *testing.T) {
-			p.wantHalfCommitted(t)
-			p.repeatAndContinue(t)
-		})
+		p.fixture().Test(t, p.retryKilled)
 	}
 }
 
 func TestNextRunFinishesKilledRun(t *testing.T) {
 	for _, p := range killed {
-		withFixtures(t, p.name(), p.writeFixture, func(t *testing.T) {
-			p.wantHalfCommitted(t)
-			p.deliver(t, 3)
-			p.run(t, "day-3")
-			wantDays(t, 3, p.outputs...)
-
-			p.deliver(t, 4)
-			p.run(t, "day-2")
-			wantDays(t, 3, p.outputs...)
-			wantNothingStaged(t)
-		})
+		p.fixture().Test(t, p.passKilled)
 	}
 }
 
-// repeatAndContinue repeats the release's runs, and adds new ones. New input arrives before each repetition, because
-// the position alone would otherwise hide that a run's name was forgotten.
-func (p pipeline) repeatAndContinue(t *testing.T) {
+func (p pipeline) continueFinished(t *testing.T) {
+	wantDays(t, 2, p.outputs...)
+	p.repeatAndContinue(t, 2)
+}
+
+func (p pipeline) retryKilled(t *testing.T) {
+	p.wantHalfCommitted(t)
 	p.deliver(t, 3)
 	p.run(t, "day-2")
 	wantDays(t, 2, p.outputs...)
+	p.continueAfter(t, 2)
+}
 
+// passKilled starts the next day's run without a retry.
+func (p pipeline) passKilled(t *testing.T) {
+	p.wantHalfCommitted(t)
+	p.deliver(t, 3)
 	p.run(t, "day-3")
 	wantDays(t, 3, p.outputs...)
 
 	p.deliver(t, 4)
-	p.run(t, "day-1") // the commit of day-3 has kept the release's names
+	p.run(t, "day-2")
 	wantDays(t, 3, p.outputs...)
+	wantNothingStaged(t)
+}
+
+func runOf(day int64) string { return fmt.Sprint("day-", day) }
+
+// repeatAndContinue repeats the release's runs up to a day, and adds new ones. New input arrives before each
+// repetition, because the position alone would otherwise hide that a run's name was forgotten.
+func (p pipeline) repeatAndContinue(t *testing.T, last int64) {
+	p.deliver(t, last+1)
+	p.wantNoCommit(t, func() { p.run(t, runOf(last)) })
+	p.continueAfter(t, last)
+}
+
+// continueAfter adds two runs. The input of the first has arrived.
+func (p pipeline) continueAfter(t *testing.T, last int64) {
+	p.run(t, runOf(last+1))
+	wantDays(t, last+1, p.outputs...)
+
+	p.deliver(t, last+2)
+	p.wantNoCommit(t, func() { p.run(t, "day-1") }) // the new commit has kept the release's names
 
 	p.run(t, "")
-	wantDays(t, 4, p.outputs...)
+	wantDays(t, last+2, p.outputs...)
 	wantNothingStaged(t)
 }
 
