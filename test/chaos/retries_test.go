@@ -31,7 +31,7 @@ type retry struct {
 // pipeline is a command of the job in testdata/jobs/retried.
 type pipeline struct {
 	source, middle string
-	outputs        []string // directory, store or table; in TestVersionsTakeTurns also delta
+	outputs        []string // directory, store or table
 	named          bool
 }
 
@@ -127,7 +127,7 @@ func retryStorms(t *testing.T) {
 	all := retries(rand.New(rand.NewPCG(*seed, 0)))
 	s := storm{name: "retries", short: 40, long: len(all)}
 	cases := all[:min(s.jobs(), len(all))]
-	program, plugin, db := buildJob(t, retriedJob, "."), fletch.Plugin(t, retriedJob), servers.Postgres(t)
+	program, plugin, db := buildJob(t, retriedJob), fletch.Plugin(t, retriedJob), servers.Postgres(t)
 	var (
 		running sync.WaitGroup
 		next    atomic.Int64

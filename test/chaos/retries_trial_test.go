@@ -21,10 +21,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"fletch/engine"
-	"fletch/format/delta"
 	"fletch/internal/diag/failpoint"
-	"fletch/local"
 	"fletch/test/gobuild"
 	"fletch/test/harness"
 	"fletch/test/loopback"
@@ -34,12 +31,12 @@ import (
 
 const retriedJob = "testdata/jobs/retried"
 
-// buildJob builds a job's program with the version of Fletch in a directory.
-func buildJob(t *testing.T, job, sources string) (program string) {
+// buildJob builds a job's program.
+func buildJob(t *testing.T, job string) (program string) {
 	main, err := filepath.Abs(filepath.Join(job, "main.go"))
 	harness.Must(t, err)
 	program = filepath.Join(t.TempDir(), filepath.Base(job))
-	harness.Must(t, gobuild.Program(sources, main, program))
+	harness.Must(t, gobuild.Program(".", main, program))
 	return program
 }
 
@@ -135,8 +132,6 @@ func (r *trial) output(i int) (argument, dir string) {
 	switch r.outputs[i] {
 	case "table":
 		return "table:" + name, ""
-	case "delta":
-		return "delta:" + filepath.Join(r.dir, "delta"), filepath.Join(r.dir, "delta")
 	case "store":
 		return "s3://bucket/" + name, filepath.Join(r.store.Dir, name)
 	}
@@ -246,9 +241,6 @@ func (r *trial) read(i int) []string {
 	if dir == "" {
 		return r.query(fmt.Sprintf("SELECT row_to_json(o)::text FROM out%d o", i))
 	}
-	if r.outputs[i] == "delta" {
-		return r.readDelta(dir)
-	}
 	parts, err := filepath.Glob(filepath.Join(dir, "part-*"))
 	harness.Must(r.t, err)
 	var lines []string
@@ -261,20 +253,6 @@ func (r *trial) read(i int) []string {
 	text, err := os.ReadFile(filepath.Join(dir, "_SUCCESS"))
 	if err := errors.Join(err, json.Unmarshal(text, &manifest)); err != nil || manifest.Rows != len(lines) {
 		r.t.Errorf("%s has %d records in %q, and its manifest %d: %v", dir, len(lines), parts, manifest.Rows, err)
-	}
-	return lines
-}
-
-func (r *trial) readDelta(dir string) (lines []string) {
-	r.t.Helper()
-	type record struct {
-		ID   int64  `fletch:"id"`
-		Note string `fletch:"note"`
-	}
-	records, err := local.Collect(r.t.Context(), delta.Read[record](engine.NewJob("check"), dir))
-	harness.Must(r.t, err)
-	for _, one := range records {
-		lines = append(lines, fmt.Sprintf(`{"id":%d,"note":%q}`, one.ID, one.Note))
 	}
 	return lines
 }
@@ -302,10 +280,6 @@ func (r *trial) unchanged(what string, action func()) {
 			switch _, dir := r.output(i); r.outputs[i] {
 			case "table":
 				all = append(all, r.query(fmt.Sprintf("SELECT concat(xmin, o) FROM out%d o ORDER BY id", i))...)
-			case "delta":
-				commits, err := filepath.Glob(filepath.Join(dir, "_delta_log", "*.json"))
-				harness.Must(r.t, err)
-				all = append(all, commits...)
 			default:
 				text, err := os.ReadFile(filepath.Join(dir, "_SUCCESS"))
 				harness.Must(r.t, err)
@@ -339,7 +313,7 @@ func (r *trial) nothingLeft() {
 	})
 }
 
-var belongs = regexp.MustCompile(`^(\.|(input|delta)(/.*)?|checkpoints|out\d|` +
+var belongs = regexp.MustCompile(`^(\.|input(/.*)?|checkpoints|out\d|` +
 	`out\d/(part-[^/]*|_SUCCESS|\.consumed[^/]*|\.part-ledger-[^/]*))$`)
 
 // strays returns what is neither input nor output below a directory. The directories of a store's server are no objects.

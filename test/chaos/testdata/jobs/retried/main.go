@@ -1,5 +1,4 @@
 // Package main is a job whose flags choose its source, its middle and its outputs. All outputs append, so a record that is written twice shows.
-// It uses only what version 1.8 has, because a test also builds it with that.
 package main
 
 import (
