@@ -33,7 +33,7 @@ func TestHosted(t *testing.T) {
 		t.Fatal(err)
 	}
 	proxies := "file://" + moduleCache + "/cache/download," + usual // a fresh machine has not fetched everything yet
-	const version = "v1.10.0"
+	const version = "v1.11.0"
 	tests := map[string]struct {
 		path string
 		host func(t *testing.T, dir string) (environment []string) // hosts the module below dir
