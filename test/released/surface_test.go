@@ -176,13 +176,16 @@ var unstable = map[string]bool{
 	"engine.Job.Program": true, "engine/internal/fold.Column": true,
 	"engine/batch.KeyField.Leaves": true, "engine/batch.RowKeyer.Compact": true,
 	"engine/batch.RowCodec.ColumnAt": true, "engine/batch.RowCodec.Renamed": true, "engine/batch.RowCodec.ZeroesNulls": true,
+	"engine.Job.UsesTime": true, "engine/batch.RowKeyer.PartBytes": true, "engine/batch.RowKeyer.PutParts": true,
 }
 
 // notAPI lists, by package, the functions and types whose doc comments say that they are not an API. A release does not record them.
 var notAPI = map[string][]string{
 	"fletch/storage": {
-		"Browse", "History", "InputsIn", "Leased", "OpenHistory", "ParseHistory", "ReadQuarantine", "ReadsRoot", "Rebase", "Resolve", "Revoke",
-		"Scope", "TableFormat", "TakeOver",
+		"BeginCommit", "Browse", "CheckLastLine", "CheckNothingLost", "CheckRemoval", "CopiedPart", "CopiesInPlace",
+		"IgnoresConditions", "InputListing", "Leased", "ListInputs", "ManifestOutput", "OpenLatestPart", "OpenLedger",
+		"ReadQuarantine", "RegisterManifestOutputs", "Reservations", "Resolve", "ResolveTable", "Revoke", "Roots",
+		"Scope", "SeesStaged", "TableFormat", "TakeOver",
 	},
 }
 
