@@ -3,6 +3,7 @@ package stored
 import (
 	"bytes"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -72,7 +73,25 @@ func TestGap(t *testing.T) {
 		}
 		p.withLedger("abandoned", abandon).Test(t, func(t *testing.T) { p.closeGap(t, 2) })
 		p.withLedger("skipped", skip).Test(t, func(t *testing.T) { p.closeGap(t, 3) })
+		t.Run("without the record", func(t *testing.T) {
+			p.withLedger("skipped", skip).Test(t, func(t *testing.T) {
+				removeRecordOfRuns(t)
+				p.closeGap(t, 3)
+			})
+		})
 	}
+}
+
+// removeRecordOfRuns removes the files or objects of the record, which are all that a finished run leaves staged.
+func removeRecordOfRuns(t *testing.T) {
+	names := staged(t)
+	if len(names) == 0 {
+		t.Fatal("the fixture has no record of runs")
+	}
+	for _, name := range names {
+		must(t, os.RemoveAll(name))
+	}
+	must(t, new(bucket).Delete(t.Context(), names...))
 }
 
 // closeGap adds a run after the last day, which must name the gap and leave it open. Then it redoes day-2.
