@@ -1,6 +1,6 @@
 // Package stored checks that jobs continue what released versions have stored: outputs with their ledgers, runs that
-// were killed, checkpoints, and the saved results of calls. Package masters does the same for a cluster's state. This
-// package is not an API.
+// were killed, checkpoints, and the saved results of calls. Package masters does the same for a cluster's state.
+// This package is not an API.
 //
 // A fixture is an archive in testdata/VERSION. It is the working directory in which that release has run a job, with
 // the files of a bucket and of an Iceberg catalog, or with the dump of a database. The script record.sh writes the
