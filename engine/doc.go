@@ -46,14 +46,14 @@
 // # Functions
 //
 // Functions given to operators run concurrently in different tasks, and one call at a time within a task. What they share must be safe for
-// that. A function may be called for several records before the next function gets the first result. It may keep its arguments, but it must
-// not change the slices, maps and pointers' targets in them, nor those in records that it has emitted, because other functions may get the
-// same ones. Clone them first; local.Config.Check finds functions that do not. The accumulator of a fold may be changed. A panic fails the
-// job, and the error names the operator and the record. Use Process for work that can fail.
+// that. A function may be called for several records before the next function gets the first result, and again for the same record.
+// It need not return the same each time: the output is that of one execution. It may change its arguments, and use the memory of a
+// record again once it has emitted or returned it. See docs/reference/execution.md#your-functions. A panic fails the job, and the
+// error names the operator and the record. Use Process for work that can fail.
 //
 // # Order
 //
-// The same job on the same input gives the same bytes, whatever the number of cores and the memory. There are four exceptions: the last
+// With deterministic functions, the same input gives the same bytes, whatever the number of cores and the memory. There are four exceptions: the last
 // digits of sums and statistics of floats, the order of a join's records, the order of a Union of a Pipe's output with its input, and
 // whether a bad row fails the job if a join or a TopN drops it. See docs/reference/execution.md#determinism.
 //

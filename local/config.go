@@ -80,10 +80,8 @@ type Config struct {
 	// Rebuild replaces all rows of the outputs with what the job makes of all its input, as a new run with the name
 	// RunID. It is for jobs that read only new files or rows.
 	Rebuild bool
-	// Check finds bugs that may stay hidden on small inputs: functions that modify shared slices, such as those of a record that two
-	// operators read; functions of Map, KeyBy, Filter and FlatMap that return a different result when they are called again for the same
-	// record; and folds, such as agg.Fold, whose results depend on which task folds which values. The job then fails,
-	// and the error names the operator. Check makes a job many times slower, so it is meant for tests.
+	// Check finds a bug that small inputs hide: a fold, such as agg.Fold, whose result depends on which task folds which
+	// values. The job then fails, and the error names the operator. Check makes a job slower, so it is meant for tests.
 	Check bool
 	// Journal is the path of a file that gets one line for each event of the job and each log message. It is replaced if it exists. fletch
 	// job report turns it into an HTML page. Default: none.
@@ -186,7 +184,7 @@ var Settings = []Setting{
 	{"FLETCH_REBUILD", "rebuild", true, "replace all rows of an incremental job's outputs, from all its input",
 		on(func(c *Config) *bool { return &c.Rebuild })},
 	{"FLETCH_CHECK", "check", true,
-		"fail if a function changes what others read, or is nondeterministic; slow",
+		"fail if a fold's result depends on how tasks divide its values; slow",
 		on(func(c *Config) *bool { return &c.Check })},
 	{"FLETCH_JOURNAL", "journal", false, "write what happens to the job to `FILE`, which fletch job report reads",
 		func(c *Config, value string) error { c.Journal = value; return nil }},
