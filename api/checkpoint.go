@@ -29,6 +29,7 @@ func earlierOf(e *plan.Earlier) *Earlier {
 		stored := &Stored{Node: narrow(s.Node), Id: Text(s.ID), Note: Text(s.Note)}
 		if seal := s.Seal; seal != nil {
 			stored.Seal = &Seal{Layout: Text(seal.Layout), Origin: Text(seal.Origin), Pieces: partsOf(seal.Pieces), Quarantine: partsOf(seal.Quarantine)}
+			stored.Seal.Checksums = ChecksumsOf(seal.Checksums)
 		}
 		m.Stored = append(m.Stored, stored)
 	}
@@ -44,6 +45,7 @@ func (c *checker) earlier(m *Earlier) *plan.Earlier {
 		stored := plan.Stored{Node: c.index("a checkpoint", s.GetNode(), maxNodes), ID: s.GetId(), Note: s.GetNote()}
 		if seal := s.GetSeal(); seal != nil {
 			stored.Seal = &plan.Seal{Layout: seal.GetLayout(), Origin: seal.GetOrigin(), Pieces: c.parts(seal.GetPieces()), Quarantine: c.parts(seal.GetQuarantine())}
+			stored.Seal.Checksums = c.checksums(seal.GetChecksums())
 		}
 		e.Stored = append(e.Stored, stored)
 	}
@@ -58,6 +60,7 @@ func ordersOf(o *plan.Orders) *Orders {
 		Omit: narrowAll(o.Omit), Stored: o.Stored, Pieces: partsOf(o.Pieces), Reusable: o.Reusable, RulesId: o.RulesID, Origin: o.Origin, Quarantine: partsOf(o.Quarantine),
 		Restores: o.Restores, Resets: narrow(o.Resets), Round: narrow(o.Round), Done: o.Done, Turn: narrow(o.Turn), Saves: o.Saves,
 		Stages: narrowAll(o.Stages), BlocksFrom: narrow(o.BlocksFrom), PiecesFrom: narrow(o.PiecesFrom), Skip: partsOf(o.Skip),
+		Checksums: ChecksumsOf(o.Checksums),
 	}
 }
 
@@ -69,7 +72,7 @@ func (c *checker) orders(m *Orders) *plan.Orders {
 		Omit: c.nodes("outputs to omit", m.GetOmit()), Stored: m.GetStored(), Pieces: c.parts(m.GetPieces()), Reusable: m.GetReusable(), RulesID: m.GetRulesId(), Origin: m.GetOrigin(),
 		Quarantine: c.parts(m.GetQuarantine()), Restores: m.GetRestores(), Resets: c.number(m.GetResets()), Round: c.number(m.GetRound()), Done: m.GetDone(),
 		Turn: c.number(m.GetTurn()), Saves: m.GetSaves(), Stages: c.nodes("stages", m.GetStages()), BlocksFrom: c.number(m.GetBlocksFrom()), PiecesFrom: c.number(m.GetPiecesFrom()),
-		Skip: c.parts(m.GetSkip()),
+		Skip: c.parts(m.GetSkip()), Checksums: c.checksums(m.GetChecksums()),
 	}
 }
 

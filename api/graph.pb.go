@@ -831,6 +831,7 @@ type Seal struct {
 	Origin        string                 `protobuf:"bytes,2,opt,name=origin,proto3" json:"origin,omitempty"`
 	Pieces        []*Part                `protobuf:"bytes,3,rep,name=pieces,proto3" json:"pieces,omitempty"`
 	Quarantine    []*Part                `protobuf:"bytes,4,rep,name=quarantine,proto3" json:"quarantine,omitempty"`
+	Checksums     []*Checksum            `protobuf:"bytes,5,rep,name=checksums,proto3" json:"checksums,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -889,6 +890,13 @@ func (x *Seal) GetPieces() []*Part {
 func (x *Seal) GetQuarantine() []*Part {
 	if x != nil {
 		return x.Quarantine
+	}
+	return nil
+}
+
+func (x *Seal) GetChecksums() []*Checksum {
+	if x != nil {
+		return x.Checksums
 	}
 	return nil
 }
@@ -2831,6 +2839,7 @@ type Orders struct {
 	BlocksFrom    int32                  `protobuf:"varint,14,opt,name=blocks_from,json=blocksFrom,proto3" json:"blocks_from,omitempty"`
 	PiecesFrom    int32                  `protobuf:"varint,15,opt,name=pieces_from,json=piecesFrom,proto3" json:"pieces_from,omitempty"`
 	RulesId       string                 `protobuf:"bytes,16,opt,name=rules_id,json=rulesId,proto3" json:"rules_id,omitempty"`
+	Checksums     []*Checksum            `protobuf:"bytes,17,rep,name=checksums,proto3" json:"checksums,omitempty"`
 	Skip          []*Part                `protobuf:"bytes,30,rep,name=skip,proto3" json:"skip,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2976,6 +2985,13 @@ func (x *Orders) GetRulesId() string {
 		return x.RulesId
 	}
 	return ""
+}
+
+func (x *Orders) GetChecksums() []*Checksum {
+	if x != nil {
+		return x.Checksums
+	}
+	return nil
 }
 
 func (x *Orders) GetSkip() []*Part {
@@ -3758,6 +3774,7 @@ type Result struct {
 	Frequent      []*Frequent            `protobuf:"bytes,6,rep,name=frequent,proto3" json:"frequent,omitempty"`
 	Step          *StepResult            `protobuf:"bytes,7,opt,name=step,proto3" json:"step,omitempty"` // only of a step
 	Folded        []*Folded              `protobuf:"bytes,8,rep,name=folded,proto3" json:"folded,omitempty"`
+	Checksums     []*Checksum            `protobuf:"bytes,9,rep,name=checksums,proto3" json:"checksums,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3848,6 +3865,82 @@ func (x *Result) GetFolded() []*Folded {
 	return nil
 }
 
+func (x *Result) GetChecksums() []*Checksum {
+	if x != nil {
+		return x.Checksums
+	}
+	return nil
+}
+
+// Checksum is a plan.Summed.
+type Checksum struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          int32                  `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
+	Fork          bool                   `protobuf:"varint,2,opt,name=fork,proto3" json:"fork,omitempty"`
+	Sum           uint64                 `protobuf:"fixed64,3,opt,name=sum,proto3" json:"sum,omitempty"`
+	Scale         uint64                 `protobuf:"fixed64,4,opt,name=scale,proto3" json:"scale,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Checksum) Reset() {
+	*x = Checksum{}
+	mi := &file_fletch_v1_graph_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Checksum) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Checksum) ProtoMessage() {}
+
+func (x *Checksum) ProtoReflect() protoreflect.Message {
+	mi := &file_fletch_v1_graph_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Checksum.ProtoReflect.Descriptor instead.
+func (*Checksum) Descriptor() ([]byte, []int) {
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *Checksum) GetNode() int32 {
+	if x != nil {
+		return x.Node
+	}
+	return 0
+}
+
+func (x *Checksum) GetFork() bool {
+	if x != nil {
+		return x.Fork
+	}
+	return false
+}
+
+func (x *Checksum) GetSum() uint64 {
+	if x != nil {
+		return x.Sum
+	}
+	return 0
+}
+
+func (x *Checksum) GetScale() uint64 {
+	if x != nil {
+		return x.Scale
+	}
+	return 0
+}
+
 type Folded struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Exchange      int32                  `protobuf:"varint,1,opt,name=exchange,proto3" json:"exchange,omitempty"`
@@ -3860,7 +3953,7 @@ type Folded struct {
 
 func (x *Folded) Reset() {
 	*x = Folded{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[39]
+	mi := &file_fletch_v1_graph_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3872,7 +3965,7 @@ func (x *Folded) String() string {
 func (*Folded) ProtoMessage() {}
 
 func (x *Folded) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[39]
+	mi := &file_fletch_v1_graph_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3885,7 +3978,7 @@ func (x *Folded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Folded.ProtoReflect.Descriptor instead.
 func (*Folded) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{39}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Folded) GetExchange() int32 {
@@ -3927,7 +4020,7 @@ type Frequent struct {
 
 func (x *Frequent) Reset() {
 	*x = Frequent{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[40]
+	mi := &file_fletch_v1_graph_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3939,7 +4032,7 @@ func (x *Frequent) String() string {
 func (*Frequent) ProtoMessage() {}
 
 func (x *Frequent) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[40]
+	mi := &file_fletch_v1_graph_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3952,7 +4045,7 @@ func (x *Frequent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frequent.ProtoReflect.Descriptor instead.
 func (*Frequent) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{40}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Frequent) GetExchange() int32 {
@@ -3990,7 +4083,7 @@ type Quarantine struct {
 
 func (x *Quarantine) Reset() {
 	*x = Quarantine{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[41]
+	mi := &file_fletch_v1_graph_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4002,7 +4095,7 @@ func (x *Quarantine) String() string {
 func (*Quarantine) ProtoMessage() {}
 
 func (x *Quarantine) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[41]
+	mi := &file_fletch_v1_graph_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4015,7 +4108,7 @@ func (x *Quarantine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quarantine.ProtoReflect.Descriptor instead.
 func (*Quarantine) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{41}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Quarantine) GetRecords() []byte {
@@ -4067,7 +4160,7 @@ type LostInput struct {
 
 func (x *LostInput) Reset() {
 	*x = LostInput{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[42]
+	mi := &file_fletch_v1_graph_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4079,7 +4172,7 @@ func (x *LostInput) String() string {
 func (*LostInput) ProtoMessage() {}
 
 func (x *LostInput) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[42]
+	mi := &file_fletch_v1_graph_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4092,7 +4185,7 @@ func (x *LostInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostInput.ProtoReflect.Descriptor instead.
 func (*LostInput) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{42}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *LostInput) GetFiles() int64 {
@@ -4201,14 +4294,15 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12#\n" +
-	"\x04seal\x18\x04 \x01(\v2\x0f.fletch.v1.SealR\x04seal\"\x90\x01\n" +
+	"\x04seal\x18\x04 \x01(\v2\x0f.fletch.v1.SealR\x04seal\"\xc3\x01\n" +
 	"\x04Seal\x12\x16\n" +
 	"\x06layout\x18\x01 \x01(\tR\x06layout\x12\x16\n" +
 	"\x06origin\x18\x02 \x01(\tR\x06origin\x12'\n" +
 	"\x06pieces\x18\x03 \x03(\v2\x0f.fletch.v1.PartR\x06pieces\x12/\n" +
 	"\n" +
 	"quarantine\x18\x04 \x03(\v2\x0f.fletch.v1.PartR\n" +
-	"quarantine\":\n" +
+	"quarantine\x121\n" +
+	"\tchecksums\x18\x05 \x03(\v2\x13.fletch.v1.ChecksumR\tchecksums\":\n" +
 	"\n" +
 	"Checkpoint\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\fR\x04name\x12\x18\n" +
@@ -4396,7 +4490,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x04cuts\x18\x01 \x03(\x05R\x04cuts\x12#\n" +
 	"\rstriped_input\x18\x02 \x01(\x05R\fstripedInput\x12\x16\n" +
 	"\x06stripe\x18\x03 \x01(\x05R\x06stripe\x12\x18\n" +
-	"\astripes\x18\x04 \x01(\x05R\astripes\"\xe4\x03\n" +
+	"\astripes\x18\x04 \x01(\x05R\astripes\"\x97\x04\n" +
 	"\x06Orders\x12\x12\n" +
 	"\x04omit\x18\x01 \x03(\x05R\x04omit\x12\x16\n" +
 	"\x06stored\x18\x02 \x01(\bR\x06stored\x12'\n" +
@@ -4418,7 +4512,8 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"blocksFrom\x12\x1f\n" +
 	"\vpieces_from\x18\x0f \x01(\x05R\n" +
 	"piecesFrom\x12\x19\n" +
-	"\brules_id\x18\x10 \x01(\tR\arulesId\x12#\n" +
+	"\brules_id\x18\x10 \x01(\tR\arulesId\x121\n" +
+	"\tchecksums\x18\x11 \x03(\v2\x13.fletch.v1.ChecksumR\tchecksums\x12#\n" +
 	"\x04skip\x18\x1e \x03(\v2\x0f.fletch.v1.PartR\x04skip\"\x99\x03\n" +
 	"\x04Step\x12(\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x14.fletch.v1.Step.KindR\x04kind\x12\x16\n" +
@@ -4518,7 +4613,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12\x16\n" +
 	"\x06crc32c\x18\x06 \x01(\aR\x06crc32c\x12\x14\n" +
 	"\x05files\x18\a \x01(\x05R\x05files\x12\x18\n" +
-	"\areceipt\x18\b \x01(\fR\areceipt\"\xcb\x03\n" +
+	"\areceipt\x18\b \x01(\fR\areceipt\"\xfe\x03\n" +
 	"\x06Result\x124\n" +
 	"\bshuffles\x18\x01 \x03(\v2\x18.fletch.v1.ShuffleOutputR\bshuffles\x12%\n" +
 	"\x05parts\x18\x02 \x03(\v2\x0f.fletch.v1.PartR\x05parts\x12;\n" +
@@ -4529,10 +4624,16 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"quarantine\x12/\n" +
 	"\bfrequent\x18\x06 \x03(\v2\x13.fletch.v1.FrequentR\bfrequent\x12)\n" +
 	"\x04step\x18\a \x01(\v2\x15.fletch.v1.StepResultR\x04step\x12)\n" +
-	"\x06folded\x18\b \x03(\v2\x11.fletch.v1.FoldedR\x06folded\x1a;\n" +
+	"\x06folded\x18\b \x03(\v2\x11.fletch.v1.FoldedR\x06folded\x121\n" +
+	"\tchecksums\x18\t \x03(\v2\x13.fletch.v1.ChecksumR\tchecksums\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"h\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"Z\n" +
+	"\bChecksum\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x12\n" +
+	"\x04fork\x18\x02 \x01(\bR\x04fork\x12\x10\n" +
+	"\x03sum\x18\x03 \x01(\x06R\x03sum\x12\x14\n" +
+	"\x05scale\x18\x04 \x01(\x06R\x05scale\"h\n" +
 	"\x06Folded\x12\x1a\n" +
 	"\bexchange\x18\x01 \x01(\x05R\bexchange\x12\x18\n" +
 	"\arecords\x18\x02 \x01(\x03R\arecords\x12\x14\n" +
@@ -4573,7 +4674,7 @@ func file_fletch_v1_graph_proto_rawDescGZIP() []byte {
 }
 
 var file_fletch_v1_graph_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_fletch_v1_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
+var file_fletch_v1_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_fletch_v1_graph_proto_goTypes = []any{
 	(Step_Kind)(0),            // 0: fletch.v1.Step.Kind
 	(StepResult_Published)(0), // 1: fletch.v1.StepResult.Published
@@ -4616,11 +4717,12 @@ var file_fletch_v1_graph_proto_goTypes = []any{
 	(*ShuffleOutput)(nil),     // 38: fletch.v1.ShuffleOutput
 	(*Part)(nil),              // 39: fletch.v1.Part
 	(*Result)(nil),            // 40: fletch.v1.Result
-	(*Folded)(nil),            // 41: fletch.v1.Folded
-	(*Frequent)(nil),          // 42: fletch.v1.Frequent
-	(*Quarantine)(nil),        // 43: fletch.v1.Quarantine
-	(*LostInput)(nil),         // 44: fletch.v1.LostInput
-	nil,                       // 45: fletch.v1.Result.CountersEntry
+	(*Checksum)(nil),          // 41: fletch.v1.Checksum
+	(*Folded)(nil),            // 42: fletch.v1.Folded
+	(*Frequent)(nil),          // 43: fletch.v1.Frequent
+	(*Quarantine)(nil),        // 44: fletch.v1.Quarantine
+	(*LostInput)(nil),         // 45: fletch.v1.LostInput
+	nil,                       // 46: fletch.v1.Result.CountersEntry
 }
 var file_fletch_v1_graph_proto_depIdxs = []int32{
 	12, // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
@@ -4634,55 +4736,58 @@ var file_fletch_v1_graph_proto_depIdxs = []int32{
 	9,  // 8: fletch.v1.Stored.seal:type_name -> fletch.v1.Seal
 	39, // 9: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
 	39, // 10: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
-	17, // 11: fletch.v1.Node.source:type_name -> fletch.v1.Input
-	19, // 12: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
-	20, // 13: fletch.v1.Node.sink:type_name -> fletch.v1.Location
-	16, // 14: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
-	15, // 15: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
-	10, // 16: fletch.v1.Node.checkpoint:type_name -> fletch.v1.Checkpoint
-	11, // 17: fletch.v1.Node.loop:type_name -> fletch.v1.Loop
-	14, // 18: fletch.v1.Node.sort:type_name -> fletch.v1.Sort
-	13, // 19: fletch.v1.Node.needs:type_name -> fletch.v1.Needs
-	18, // 20: fletch.v1.Input.found:type_name -> fletch.v1.Found
-	21, // 21: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
-	22, // 22: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
-	27, // 23: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
-	26, // 24: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
-	25, // 25: fletch.v1.Stage.transfers:type_name -> fletch.v1.Transfer
-	22, // 26: fletch.v1.Task.split:type_name -> fletch.v1.Split
-	32, // 27: fletch.v1.Task.step:type_name -> fletch.v1.Step
-	31, // 28: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
-	30, // 29: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
-	39, // 30: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
-	39, // 31: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
-	39, // 32: fletch.v1.Orders.skip:type_name -> fletch.v1.Part
-	0,  // 33: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
-	39, // 34: fletch.v1.Step.parts:type_name -> fletch.v1.Part
-	39, // 35: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
-	34, // 36: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
-	1,  // 37: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
-	23, // 38: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
-	35, // 39: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
-	7,  // 40: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
-	4,  // 41: fletch.v1.Listing.progress:type_name -> fletch.v1.RunProgress
-	18, // 42: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
-	37, // 43: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
-	38, // 44: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
-	39, // 45: fletch.v1.Result.parts:type_name -> fletch.v1.Part
-	45, // 46: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
-	36, // 47: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
-	43, // 48: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
-	42, // 49: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
-	33, // 50: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
-	41, // 51: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
-	39, // 52: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
-	39, // 53: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
-	44, // 54: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
-	55, // [55:55] is the sub-list for method output_type
-	55, // [55:55] is the sub-list for method input_type
-	55, // [55:55] is the sub-list for extension type_name
-	55, // [55:55] is the sub-list for extension extendee
-	0,  // [0:55] is the sub-list for field type_name
+	41, // 11: fletch.v1.Seal.checksums:type_name -> fletch.v1.Checksum
+	17, // 12: fletch.v1.Node.source:type_name -> fletch.v1.Input
+	19, // 13: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
+	20, // 14: fletch.v1.Node.sink:type_name -> fletch.v1.Location
+	16, // 15: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
+	15, // 16: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
+	10, // 17: fletch.v1.Node.checkpoint:type_name -> fletch.v1.Checkpoint
+	11, // 18: fletch.v1.Node.loop:type_name -> fletch.v1.Loop
+	14, // 19: fletch.v1.Node.sort:type_name -> fletch.v1.Sort
+	13, // 20: fletch.v1.Node.needs:type_name -> fletch.v1.Needs
+	18, // 21: fletch.v1.Input.found:type_name -> fletch.v1.Found
+	21, // 22: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
+	22, // 23: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
+	27, // 24: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
+	26, // 25: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
+	25, // 26: fletch.v1.Stage.transfers:type_name -> fletch.v1.Transfer
+	22, // 27: fletch.v1.Task.split:type_name -> fletch.v1.Split
+	32, // 28: fletch.v1.Task.step:type_name -> fletch.v1.Step
+	31, // 29: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
+	30, // 30: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
+	39, // 31: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
+	39, // 32: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
+	41, // 33: fletch.v1.Orders.checksums:type_name -> fletch.v1.Checksum
+	39, // 34: fletch.v1.Orders.skip:type_name -> fletch.v1.Part
+	0,  // 35: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
+	39, // 36: fletch.v1.Step.parts:type_name -> fletch.v1.Part
+	39, // 37: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
+	34, // 38: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
+	1,  // 39: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
+	23, // 40: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
+	35, // 41: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
+	7,  // 42: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
+	4,  // 43: fletch.v1.Listing.progress:type_name -> fletch.v1.RunProgress
+	18, // 44: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
+	37, // 45: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
+	38, // 46: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
+	39, // 47: fletch.v1.Result.parts:type_name -> fletch.v1.Part
+	46, // 48: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
+	36, // 49: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
+	44, // 50: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
+	43, // 51: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
+	33, // 52: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
+	42, // 53: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
+	41, // 54: fletch.v1.Result.checksums:type_name -> fletch.v1.Checksum
+	39, // 55: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
+	39, // 56: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
+	45, // 57: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
+	58, // [58:58] is the sub-list for method output_type
+	58, // [58:58] is the sub-list for method input_type
+	58, // [58:58] is the sub-list for extension type_name
+	58, // [58:58] is the sub-list for extension extendee
+	0,  // [0:58] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_graph_proto_init() }
@@ -4696,7 +4801,7 @@ func file_fletch_v1_graph_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_graph_proto_rawDesc), len(file_fletch_v1_graph_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   44,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

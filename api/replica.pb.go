@@ -4275,6 +4275,7 @@ type SnapshotRecord_Task struct {
 	Measured         bool                      `protobuf:"varint,11,opt,name=measured,proto3" json:"measured,omitempty"`
 	CutOff           []string                  `protobuf:"bytes,12,rep,name=cut_off,json=cutOff,proto3" json:"cut_off,omitempty"` // workers
 	Continues        bool                      `protobuf:"varint,13,opt,name=continues,proto3" json:"continues,omitempty"`
+	Checksums        []*Checksum               `protobuf:"bytes,14,rep,name=checksums,proto3" json:"checksums,omitempty"` // of the last winner, even if it is lost
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -4398,6 +4399,13 @@ func (x *SnapshotRecord_Task) GetContinues() bool {
 		return x.Continues
 	}
 	return false
+}
+
+func (x *SnapshotRecord_Task) GetChecksums() []*Checksum {
+	if x != nil {
+		return x.Checksums
+	}
+	return nil
 }
 
 type SnapshotRecord_Holder struct {
@@ -4703,7 +4711,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\fR\amembers\x12#\n" +
-	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xff(\n" +
+	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xb2)\n" +
 	"\x0eSnapshotRecord\x124\n" +
 	"\x04head\x18\x01 \x01(\v2\x1e.fletch.v1.SnapshotRecord.HeadH\x00R\x04head\x12:\n" +
 	"\x06worker\x18\x02 \x01(\v2 .fletch.v1.SnapshotRecord.WorkerH\x00R\x06worker\x127\n" +
@@ -4841,7 +4849,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x14\n" +
 	"\x05bytes\x18\x02 \x03(\x03R\x05bytes\x1a=\n" +
 	"\x05Tasks\x124\n" +
-	"\x05tasks\x18\x01 \x03(\v2\x1e.fletch.v1.SnapshotRecord.TaskR\x05tasks\x1a\xa9\x04\n" +
+	"\x05tasks\x18\x01 \x03(\v2\x1e.fletch.v1.SnapshotRecord.TaskR\x05tasks\x1a\xdc\x04\n" +
 	"\x04Task\x12#\n" +
 	"\x04task\x18\x01 \x01(\v2\x0f.fletch.v1.TaskR\x04task\x12'\n" +
 	"\x0fsubmitted_split\x18\x02 \x01(\bR\x0esubmittedSplit\x12#\n" +
@@ -4856,7 +4864,8 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	" \x01(\x03R\x10retryAtUnixNanos\x12\x1a\n" +
 	"\bmeasured\x18\v \x01(\bR\bmeasured\x12\x17\n" +
 	"\acut_off\x18\f \x03(\tR\x06cutOff\x12\x1c\n" +
-	"\tcontinues\x18\r \x01(\bR\tcontinues\x1a6\n" +
+	"\tcontinues\x18\r \x01(\bR\tcontinues\x121\n" +
+	"\tchecksums\x18\x0e \x03(\v2\x13.fletch.v1.ChecksumR\tchecksums\x1a6\n" +
 	"\x06Holder\x12\x16\n" +
 	"\x06worker\x18\x01 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x1a\x1f\n" +
@@ -4958,6 +4967,7 @@ var file_fletch_v1_replica_proto_goTypes = []any{
 	(*Metrics)(nil),                    // 61: fletch.v1.Metrics
 	(*Skew)(nil),                       // 62: fletch.v1.Skew
 	(*StageSpec)(nil),                  // 63: fletch.v1.StageSpec
+	(*Checksum)(nil),                   // 64: fletch.v1.Checksum
 }
 var file_fletch_v1_replica_proto_depIdxs = []int32{
 	1,   // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
@@ -5064,11 +5074,12 @@ var file_fletch_v1_replica_proto_depIdxs = []int32{
 	45,  // 101: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
 	55,  // 102: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
 	40,  // 103: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	104, // [104:104] is the sub-list for method output_type
-	104, // [104:104] is the sub-list for method input_type
-	104, // [104:104] is the sub-list for extension type_name
-	104, // [104:104] is the sub-list for extension extendee
-	0,   // [0:104] is the sub-list for field type_name
+	64,  // 104: fletch.v1.SnapshotRecord.Task.checksums:type_name -> fletch.v1.Checksum
+	105, // [105:105] is the sub-list for method output_type
+	105, // [105:105] is the sub-list for method input_type
+	105, // [105:105] is the sub-list for extension type_name
+	105, // [105:105] is the sub-list for extension extendee
+	0,   // [0:105] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_replica_proto_init() }

@@ -5,6 +5,7 @@ import "fletch/internal/plan"
 // ResultOf returns the message for a result.
 func ResultOf(r *plan.Result) *Result {
 	m := &Result{Parts: partsOf(r.Parts), Counters: countersOf(r.Counters), Metrics: MetricsOf(r.Metrics), Quarantine: QuarantineOf(r.Quarantine)}
+	m.Checksums = ChecksumsOf(r.Checksums)
 	for _, s := range r.Shuffles {
 		m.Shuffles = append(m.Shuffles, &ShuffleOutput{Exchange: narrow(s.Exchange), Bytes: s.Bytes})
 	}
@@ -38,6 +39,7 @@ func (m *Result) Plan() (*plan.Result, error) {
 	if c.count("sketches", len(m.GetFolded()), maxNodes) {
 		r.Folded = Each(m.GetFolded(), c.folded)
 	}
+	r.Checksums = c.checksums(m.GetChecksums())
 	quarantine, err := m.GetQuarantine().Plan()
 	c.keep(err)
 	r.Quarantine = quarantine

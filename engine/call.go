@@ -139,6 +139,7 @@ func (in dataset) call(name string, c *call.Operator, opts CallOptions[struct{}]
 	op := requests.withOptions(fmt.Sprintf("%q %q", opts.Name, opts.Version)).op()
 	op.Moved, op.Out, op.Calls = requests.typ.Schema(), call.OutcomeType(), &plan.Calls{Concurrency: opts.Concurrency, Saved: opts.Saved}
 	op.Write, op.Pull, count.op().Write = c.WriteRequests, c.Run, c.WriteCount
+	op.Covers = exec.WholeInput(c.Request) // the rows have numbers, which depend on the order of a join
 
 	tally := requests.gather(name+".tally", reflect.TypeFor[call.Tally](), plan.KeepsOrder)
 	tally.op().Write, tally.op().Sides = c.WriteTally, []int{count.node}

@@ -53,8 +53,10 @@ func (in dataset) counted(name string) sequence.Sequence {
 	counter.Watch(exchange)
 	op := counts.op()
 	op.Write, op.Pull, op.Sides = counter.Open, counter.Sum, exchange.Sides // the same inputs put both into the same stages
-	if !exchange.Keeps() {                                                  // each writer has a count for each partition
+	op.Covers.Nothing = true
+	if !exchange.Keeps() { // each writer has a count for each partition
 		counts = counts.gather(name+".sum", typ, plan.KeepsOrder)
+		counts.op().Covers.Nothing = true
 	}
 	return sequence.Sequence{Exchange: in.node, Counts: counts.node, CountType: counts.typ}
 }

@@ -129,6 +129,7 @@ func (p *partials) quantiles(states []fold.Placed) dataset {
 	}
 	a := aggregation{op: "Summarize.quantiles", exact: true, acc: reflect.TypeFor[quantile.Bundle](), out: p.typ}
 	a.fold = quantile.Bundling(fold.Of(of.Type).Floats, of.Offset, states[0].Valid)
+	a.fold.Reads = states[0].Reads()
 	x := &aggregate.Keyed{Key: p.Key, Value: batch.KeyField{Type: p.in.typ.Type}, OutKey: p.key}
 	out := p.in.aggregate(a, x, []Option{Unordered()})
 	out.op().Repeats = false

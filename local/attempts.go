@@ -49,6 +49,7 @@ func (p *prepared) newAttempts(tempDir string, blocks *shuffle.Store, outputs ma
 		Check:        p.config.Check,
 		FewParts:     p.config.Partitions == 0,
 		Limits:       ratelimit.Local(),
+		OneProcess:   true,
 	}
 }
 
@@ -118,26 +119,13 @@ func (l *loop) fail(ctx context.Context, e ended, ordered time.Time) error {
 		l.config.Log.Warn("an attempt failed", "attempt", e.id, "class", class, "error", e.err)
 	}
 	f := l.failure(e, ordered)
+	if counts && len(f.Lost) > 0 {
+		l.freed.addTo(&f, job)
+	}
 	if counts && f.Damaged {
 		return l.apply(l.replan(ctx, f))
 	}
 	return ignoreStale(l.apply(f))
-}
-
-// free frees the space of what a committed attempt has read, if nothing needs it any more.
-func (l *loop) free(spec *attempt.Spec) {
-	task := &spec.Task
-	if plan.StripeOf(task).Of > 0 {
-		return // other tasks read the same partition
-	}
-	for _, other := range l.reads {
-		if other.Task.Stage == task.Stage && other.Task.Index == task.Index {
-			return // it still reads
-		}
-	}
-	for _, x := range plan.LastRead(l.graph, l.stages, &l.stages[task.Stage]) {
-		l.freeing.Go(func() { l.attempts.Shuffle.Free(spec.Producers[x], x, task.Lo, task.Hi) })
-	}
 }
 
 // ofTempDir makes errors of the directory for intermediate data permanent, because every attempt needs that directory.

@@ -37,8 +37,9 @@ type loop struct {
 	running     map[state.AttemptID]*attempt.Running
 	reads       map[state.AttemptID]attempt.Spec // of the running attempts
 	freeing     sync.WaitGroup                   // frees the space of what has been read for the last time
-	ended       chan ended                       // capacity for every running attempt; never closed
-	causes      map[state.AttemptID]error        // of the failed attempts
+	freed       freed
+	ended       chan ended                // capacity for every running attempt; never closed
+	causes      map[state.AttemptID]error // of the failed attempts
 	history     advice.History
 	logged      map[string]bool // the texts of events that are in the log, and that the progress need not repeat
 
@@ -84,6 +85,7 @@ func newLoop(p *prepared, w *workspace, attempts *attempt.Job) (*loop, error) {
 		running:       map[state.AttemptID]*attempt.Running{},
 		reads:         map[state.AttemptID]attempt.Spec{},
 		ended:         make(chan ended, capacity.slots+maxStoring+capacity.aside+p.callTasks()),
+		freed:         freed{stages: map[int]bool{}},
 		causes:        map[state.AttemptID]error{},
 		history:       advice.History{MemoryBytes: p.config.MemoryBytes / 50}, // the number of attempts has no limit
 		logged:        map[string]bool{},

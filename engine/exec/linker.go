@@ -58,7 +58,7 @@ func (l *linker) consumersOf(node int) Stream {
 			return true
 		}
 	}
-	return out
+	return l.task.sumFork(node, out)
 }
 
 // rejoin reports whether two of some nodes are the same, or lead to the same node: a union.
@@ -92,7 +92,7 @@ func (l *linker) consumer(id int) Stream {
 		s = l.owning(id, l.program[op.Inputs[0]].Out, op.Link(l.task, l.consumersOf(id)))
 	case plan.Exchange:
 		if slices.Contains(l.stage.Outputs, id) {
-			s = op.Write(l.task, l.ports[id], l.task.Partitions(id))
+			s = l.task.writeSummed(op, l.ports[id])
 		} else {
 			s = l.probe(id)
 		}

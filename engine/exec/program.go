@@ -45,6 +45,8 @@ type Operator struct {
 
 	// Moved is the schema of the records that an exchange moves.
 	Moved *arrow.Schema
+	// Covers says what the checksum of an exchange covers.
+	Covers Coverage
 	// Pull drives the records of src into the consumer out. Sources have it, and exchanges for their reading side.
 	Pull func(t *Task, src Source, out Stream) error
 	// Repeats is set if Pull or Join holds no memory once it has returned, so that one run of a stage may call it
@@ -77,6 +79,7 @@ func (p Program) Run(t *Task, stage *plan.Stage, ports map[int]Port, srcs ...Sou
 	ended := false
 	t.program = p
 	t.run = run{stage: stage, root: stage.Root, op: stage.Root, source: srcs[0], row: -1, anyOrder: !p.showsOrder(stage)}
+	t.anyOrder = t.anyOrder && !t.sumsForks()
 	defer func() {
 		if e := t.recovered(recover(), ended); e != nil {
 			err, t.failure = e, e

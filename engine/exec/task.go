@@ -119,6 +119,8 @@ type Task struct {
 	// Profile is set while the process records a CPU profile. The run then adds the label "operator" to the profiler's labels in Context
 	// whenever records enter another operator, and restores those of Context when it ends.
 	Profile bool
+	// Summers compute the checksums of the next run.
+	Summers []*Summer
 	// Warnings collects what operators want the job's summary to say.
 	Warnings warning.Set
 	// JoinRows counts the rows of joins and their key filters: see CountOf.

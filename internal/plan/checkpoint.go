@@ -53,6 +53,9 @@ type Seal struct {
 	Pieces []Part `json:"pieces"` // in the order of their partitions
 	// Quarantine are the files with the records that the stages before the checkpoint have quarantined.
 	Quarantine []Part `json:"quarantine,omitempty"`
+	// Checksums are those of the checkpoint and of its forks, ranked: see Checksums.Ranked. Seals of version 1.10 and
+	// earlier have none.
+	Checksums Checksums `json:"checksums,omitempty"`
 }
 
 // ErrDamaged is wrapped by the error of an attempt that finds a piece missing or damaged.

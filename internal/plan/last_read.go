@@ -5,6 +5,7 @@ import "slices"
 // LastRead returns the exchanges, among those that a stage reads, whose partitions can be freed once the task that reads them is committed.
 // That is the case if no other stage reads them, and if the stage never runs a committed task again: it writes only sinks, whose parts are
 // never lost, and no stage before it makes its readers start over. The stages are those of a plan.
+// If a damaged file makes such a stage start over nevertheless, the freed partitions have to be computed again.
 func LastRead(g *Graph, stages []Stage, s *Stage) (exchanges []int) {
 	if s.Sampled || slices.ContainsFunc(s.Outputs, func(out int) bool { return g.Nodes[out].Kind != Sink }) || restarts(stages, s) {
 		return nil

@@ -31,7 +31,7 @@ type Stage struct {
 	Filter *KeyFilter `json:"filter,omitempty"`
 	// OrderDependent is set if a task of the stage that runs again may write other records to a partition, because the order of its input,
 	// or of what it joins, has changed. All readers of its earlier output then have to run again, too. A task of any other stage writes the
-	// same records to the same partitions, in any order.
+	// same records to the same partitions, in any order, unless its checksums differ.
 	OrderDependent bool `json:"order_dependent,omitempty"`
 	// Loop is the head of the loop in each of whose rounds the stage runs. It is zero if the stage runs once.
 	Loop int `json:"loop,omitempty"`

@@ -97,6 +97,9 @@ type Orders struct {
 	Pieces []Part
 	// Reusable says that pieces of a checkpoint have the same records in every run, so the attempt may take those that exist.
 	Reusable bool
+	// Checksums are those of what the stage reads, if it writes a checkpoint. If it seals one, they are those of the
+	// stages that compute the checkpoint.
+	Checksums Checksums
 	// RulesID is Plan.RulesID.
 	RulesID string
 	// Origin and Quarantine are those of the Seal that the task writes. If Restores is set, it reads Quarantine and writes no seal.
@@ -142,6 +145,8 @@ type Result struct {
 	Frequent []Frequent `json:"frequent,omitempty"`
 	// Folded has an entry for each exchange with a combiner whose partitions are coalesced.
 	Folded []Folded `json:"-"`
+	// Checksums show whether two attempts of the task have written the same records: see planner.Checks.
+	Checksums Checksums `json:"-"`
 }
 
 // Frequent is a hot key: one that is common among the records that an attempt sent to an exchange. All its records go to one partition.

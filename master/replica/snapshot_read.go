@@ -275,6 +275,9 @@ func taskFrom(m *api.SnapshotRecord_Task, splits []plan.Split) (*state.Task, err
 	}
 	t := &state.Task{Task: *planned, StageAttempt: int(m.GetStageAttempt()), Committed: m.GetCommitted(), Measured: m.GetMeasured(),
 		RetryAt: timeOf(m.GetRetryAtUnixNanos()), CutOff: m.GetCutOff(), Continues: m.GetContinues(), Lost: api.Each(m.GetLost(), holder)}
+	if t.Checksums, err = api.PlanChecksums(m.GetChecksums()); err != nil {
+		return nil, err
+	}
 	if t.Committed {
 		result, err := m.GetResult().Plan()
 		if err != nil {

@@ -160,6 +160,7 @@ func taskOf(t *state.Task, splits []plan.Split) *api.SnapshotRecord_Task {
 		Task: api.TaskOf(&planned), SubmittedSplit: submitted, StageAttempt: narrow(t.StageAttempt),
 		Committed: t.Committed, Measured: t.Measured, RetryAtUnixNanos: nanos(t.RetryAt), CutOff: t.CutOff, Continues: t.Continues,
 		Lost: api.Each(t.Lost, holderOf), Failures: api.EachAt(t.Failures, failureOf),
+		Checksums: api.ChecksumsOf(t.Checksums),
 	}
 	if t.Committed {
 		m.Winner, m.Holder = attemptOf(t.Winner), holderOf(t.Holder)

@@ -49,7 +49,7 @@ func (c Commit) change(j *Job, ws workers) (*Job, error) {
 	}
 	// Use the state's own copies of names. Those of a decoded command would take memory for each task.
 	c.Attempt.Job, c.Worker = j.ID, ws[c.Worker].ID
-	after := j.win(t, &c).quarantine(&c).checkShare(&c).rerunEarlierPasses(&c, ws)
+	after := j.win(t, &c).quarantine(&c).checkShare(&c).restartIfChanged(t, &c, ws).rerunEarlierPasses(&c, ws)
 	err := after.Fence(c.Attempt)
 	if s.Loop != 0 && after.Stages[s.ID].Complete() {
 		after = after.nextRounds(ws, c.At)
@@ -116,6 +116,7 @@ func (j *Job) win(t *Task, c *Commit) *Job {
 	won.Committed, won.Measured, won.Winner, won.Holder = true, true, c.Attempt, Holder{c.Worker, c.Epoch}
 	won.Parts = slices.SortedFunc(slices.Values(c.Result.Parts), bySink)
 	won.Counters, won.Metrics = c.Result.Counters, c.Result.Metrics
+	won.Checksums = c.Result.Checksums
 	stage := *j.Stages[t.Stage]
 	if !j.Legacy && len(c.Result.Folded) <= len(stage.Outputs) { // the job's own process has sent them
 		won.Folded = c.Result.Folded

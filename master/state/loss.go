@@ -39,7 +39,8 @@ import (
 // So no record is lost or doubled, and no two sorted ranges overlap. Consider a task of any other stage that runs
 // again. From order-dependent stages it reads the very same blocks, because of the second invariant. From the others it
 // reads the same records in each block, in any order, by induction. As the task does not depend on that order, it
-// writes the same records to each block again. Its readers can't tell which of its attempts they have read.
+// writes the same records to each block again. Its readers can't tell which of its attempts they have read. That
+// assumes deterministic functions. For all others, see restartIfChanged.
 
 // maxStageAttempts is how often a task may restart, for whatever reason, before the job fails. A task is not to blame
 // for lost workers, but a cluster that keeps losing them must not run a job forever.
@@ -217,7 +218,8 @@ func (j *Job) readers(stage int) (readers []int) {
 	return readers
 }
 
-// restart restarts the tasks of a stage, except those that this loss has already made pending again.
+// restart restarts the tasks of a stage, except those that this loss has already made pending again. The caller
+// restarts its readers too.
 func (l *loss) restart(id int) {
 	was, before := l.job.Stages[id], l.before.Stages[id]
 	if was.Len() == 0 {
@@ -237,6 +239,7 @@ func (l *loss) restart(id int) {
 		return t
 	})
 	l.job = l.job.with(&stage).forgetQuarantine(id)
+	l.forgetChecksums(id)
 	if most >= maxStageAttempts {
 		l.fail(fmt.Sprintf("what stage %d reads was lost %d times, the last time", id, most))
 	}
@@ -252,6 +255,7 @@ func (l *loss) fail(what string) {
 // next returns the task under the next stage attempt. Failures keep counting unless an attempt had won.
 func (t *Task) next() *Task {
 	next := &Task{Task: t.Task, StageAttempt: t.StageAttempt + 1, Lost: t.Lost, Measured: t.Measured, CutOff: t.CutOff}
+	next.Checksums = t.Checksums
 	if !t.Committed {
 		next.Failures, next.RetryAt = t.Failures, t.RetryAt
 	}

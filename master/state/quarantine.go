@@ -197,6 +197,7 @@ func (j *Job) rerunEarlierPasses(c *Commit, ws workers) *Job {
 			}
 		}
 		l.restartReaders(e)
+		l.forgetChecksums(e)
 	}
 	l.restoreInvariants(len(j.Stages) - 1)
 	return l.withEvent()

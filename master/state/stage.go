@@ -111,6 +111,8 @@ type Task struct {
 	Counters map[string]int64 // the winner's
 	Metrics  plan.Metrics     // the winner's
 	Folded   []plan.Folded    // the winner's
+	// Checksums are those of the last winner. They outlast its loss, until the task's readers restart.
+	Checksums plan.Checksums
 	// Continues says that the winner asks for another round of its loop.
 	Continues bool
 	// Failures are those of attempts since the task was planned or last lost a winner, the oldest first. They leave out

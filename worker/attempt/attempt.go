@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/coord/ratelimit"
 	"fletch/internal/plan"
+	"fletch/internal/plan/planner"
 	"fletch/shuffle"
 	"fletch/storage"
 )
@@ -45,7 +47,12 @@ type Job struct {
 	FewParts bool
 	// Limits makes calls wait for their rate limits.
 	Limits *ratelimit.Client
+	// OneProcess is set if no worker can be lost. Attempts then hash only what checkpoints need. If a damaged file makes
+	// a committed task run again, its readers start over.
+	OneProcess bool
 
+	checksOnce     sync.Once
+	checksOfJob    *planner.Checks
 	shared         sharedStates
 	checkpoints    checkpoints
 	columnWarnings columnWarnings

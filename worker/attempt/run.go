@@ -43,6 +43,7 @@ type run struct {
 	since     time.Time         // when the run began to wait
 	waited    time.Duration     // for memory and a core
 	wrote     time.Duration     // how long the ports have taken
+	checksums plan.Checksums    // of the splits or partitions that it has finished
 
 	storing     context.Context //nolint:containedctx // ends the uploads of its parts when the run is cancelled or discarded
 	stopStoring context.CancelFunc
@@ -269,10 +270,15 @@ func (r *run) side(exchange, lo, hi int) (exec.Source, error) {
 // runStage runs the stage over the sources of one split or partition. The output parts get the number of that partition.
 func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err error) {
 	reused, err := r.reusePieces()
-	if err != nil || len(reused) == len(r.stage.Outputs) {
+	if err != nil {
 		return err
 	}
+	if len(reused) == len(r.stage.Outputs) {
+		r.addChecksums(nil)
+		return nil
+	}
 	stage := r.stage.Without(r.job.Graph, reused)
+	r.beginChecksums(stage)
 	srcs, err := open()
 	if err != nil {
 		return err
@@ -313,6 +319,7 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 	if err := r.judgeNotes(); err != nil {
 		return err
 	}
+	r.addChecksums(r.computedChecksums())
 	began := time.Now()
 	for _, p := range parts {
 		if err := p.close(); err != nil {
@@ -335,6 +342,7 @@ func (r *run) commit() (plan.Result, error) {
 		return plan.Result{}, err
 	}
 	result := plan.Result{Counters: r.task.Counters(), Metrics: r.task.Metrics(), Frequent: r.task.Frequent()}
+	result.Checksums = r.checksums
 	for _, f := range r.task.AllFolded() {
 		// Masters before version 1.9 plan no such stage, and their logs must not get what they don't know.
 		if slices.ContainsFunc(r.job.Stages, func(s plan.Stage) bool { return s.Root == f.Exchange && s.Partitions > 1 && s.Grain != "" }) {

@@ -13,6 +13,7 @@ import (
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/aggregate"
+	"fletch/internal/data/rowhash"
 )
 
 // Summary is all columns of a result, with one accumulator for all their states.
@@ -210,13 +211,13 @@ func (s *Summary) Exact() bool {
 func (s *Summary) Fold() aggregate.Fold {
 	var all []aggregate.Folder
 	var grows int64
-	reads := []batch.KeyField{}
+	reads := []rowhash.Field{}
 	for i, p := range s.States {
 		if p.Add == nil {
 			continue
 		}
 		grows += p.Grows
-		reads = append(reads, p.Of...)
+		reads = append(reads, p.Reads()...)
 		var of []uintptr
 		for _, f := range p.Of {
 			of = append(of, f.Offset)

@@ -14,11 +14,19 @@ import (
 //
 // The head of a loop is unstable if the state that a round makes is, so the walk is repeated until it has found all such heads.
 func markOrder(g *plan.Graph, stages []plan.Stage) {
+	isExchange := func(out int) bool { return g.Nodes[out].Kind == plan.Exchange }
+	walkOrder(g, stages, func(w *orderWalk) {
+		w.stage.OrderDependent = w.uses && slices.ContainsFunc(w.stage.Outputs, isExchange)
+	})
+}
+
+// walkOrder calls visit at the end of each stage. If it does so several times, the last one counts.
+func walkOrder(g *plan.Graph, stages []plan.Stage, visit func(*orderWalk)) {
 	heads := make([]bool, len(g.Nodes))
 	for again := true; again; {
 		w := &orderWalk{graph: g, unstable: slices.Clone(heads), at: make([]bool, len(g.Nodes))}
 		for i := range stages {
-			w.through(&stages[i])
+			w.through(&stages[i], visit)
 		}
 		again = false
 		for i := range g.Nodes {
@@ -38,13 +46,12 @@ type orderWalk struct {
 	uses     bool        // a node of the stage has used an unstable order, or has rounded
 }
 
-func (w *orderWalk) through(s *plan.Stage) {
+func (w *orderWalk) through(s *plan.Stage, visit func(*orderWalk)) {
 	w.stage, w.uses = s, false
 	for _, id := range s.Nodes {
 		w.pass(&w.graph.Nodes[id])
 	}
-	isExchange := func(out int) bool { return w.graph.Nodes[out].Kind == plan.Exchange }
-	s.OrderDependent = w.uses && slices.ContainsFunc(s.Outputs, isExchange)
+	visit(w)
 	for _, out := range s.Outputs {
 		w.unstable[out] = w.unstable[out] || w.at[out] && !s.OrderDependent
 	}
@@ -86,5 +93,9 @@ func (w *orderWalk) unstableInput(n *plan.Node, root bool) bool {
 	if root {
 		return slices.ContainsFunc(plan.InputsOf(n), func(x int) bool { return w.unstable[x] })
 	}
-	return slices.ContainsFunc(n.Inputs, func(in int) bool { return w.at[in] })
+	// Only in the planner's own copy of the graph is an optional exchange the input of its readers.
+	kept := &w.graph.Nodes[w.stage.Root]
+	return slices.ContainsFunc(n.Inputs, func(in int) bool {
+		return w.at[in] || kept.Optional() && in == kept.Inputs[0] && w.at[kept.ID]
+	})
 }

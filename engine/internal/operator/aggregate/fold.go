@@ -2,7 +2,6 @@ package aggregate
 
 import (
 	"reflect"
-	"slices"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -10,6 +9,7 @@ import (
 	"fletch/engine/exec/hashtable"
 	"fletch/engine/internal/clone"
 	"fletch/engine/internal/layout"
+	"fletch/internal/data/rowhash"
 )
 
 // Fold says how values become an accumulator, and how accumulators are merged.
@@ -22,11 +22,10 @@ type Fold struct {
 	Grows int64
 	// Borrows is set if Add and Merge allocate nothing: accumulators point only to what their values point to.
 	Borrows bool
-	// Reads are the fields of a value that Add uses. If it is nil, that is the whole value.
-	Reads []batch.KeyField
+	// Reads, unless it is nil, are the only fields that Add reads. Its values are whole records then.
+	Reads []rowhash.Field
 	// Custom is the part of the fold that the job supplies, if there is another part. check.Fold tests only that.
 	Custom *Fold
-
 	// Sends is set if Add calls Folding.Send.
 	Sends bool
 	// AddCount is set if the fold needs only what exec.Pushdown.Summarized leaves. It counts the other records.
@@ -202,18 +201,6 @@ type Keyed struct {
 	Moved           *exec.Type
 	// These let the exchange's tasks in this process reuse the memory of earlier tables, before and after the shuffle.
 	combining, aggregating hashtable.Spare
-}
-
-// fields returns the fields of a record that the exchange uses.
-func (x *Keyed) fields() []batch.KeyField {
-	if x.Fold.Reads == nil {
-		return append(slices.Clip(x.Key), x.Value)
-	}
-	fields := slices.Clone(x.Key)
-	for _, f := range x.Fold.Reads {
-		fields = append(fields, batch.KeyField{Offset: x.Value.Offset + f.Offset, Type: f.Type})
-	}
-	return fields
 }
 
 // Form returns a copy of a keyer that normalises keys as the aggregations of a task's job do. Compact keys go to other partitions, so they

@@ -92,7 +92,7 @@ func (f *keyFilter) judge(rows, dropped int) {
 	if trial.rows, trial.dropped = trial.rows+rows, trial.dropped+dropped; trial.rows < trialRows {
 		return
 	}
-	if trial.dropped < trial.rows/4 && f.task.Stage().PausesFilters {
+	if trial.dropped < trial.rows/4 && f.task.Stage().PausesFilters && !f.task.Repeatable() {
 		f.paused = pausedRows
 	}
 	trial.rows, trial.dropped = 0, 0

@@ -46,7 +46,8 @@ func (p *top) wants() []exec.Wanted {
 		return nil
 	}
 	t, field := p.task, p.order.Fields[0]
-	if p.pushed = new(cutoff); t.Shared != nil && len(t.Stage().Sides) == 0 { // side inputs may differ between attempts
+	shares := t.Shared != nil && !t.Repeatable() && len(t.Stage().Sides) == 0 // side inputs may differ between attempts
+	if p.pushed = new(cutoff); shares {
 		p.pushed = exec.StateOf[cutoff](t.Shared)
 	}
 	if p.n <= maxOffers && p.pushed.claim(t.Ordinal) {

@@ -1,0 +1,163 @@
+package planner
+
+import (
+	"slices"
+
+	"fletch/internal/plan"
+)
+
+// A job's functions may give other records each time that they run. Attempts therefore report checksums, which show
+// whether the results of two executions fit together: see docs/format/plan.md#checksums. Executors derive from the
+// stages which ones they report, so these are no part of the logged plan.
+
+// Check is a checksum that the tasks of a stage report.
+type Check struct {
+	plan.Dataset
+	// Ordered is set if the checksum covers the order of the rows.
+	Ordered bool
+	// Stored is set if a checkpoint needs the checksum. The others are needed only if a committed task runs again.
+	Stored bool
+}
+
+// Checks has the checksums of a job.
+type Checks struct {
+	// Stages has those that each stage reports.
+	Stages [][]Check
+	// Forks has, by checkpoint, the datasets upstream that something else is computed from as well.
+	Forks map[int][]plan.Dataset
+}
+
+// NewChecks returns the checksums of a job with the stages that Settle returned. The graph is reordered for these.
+func NewChecks(g *plan.Graph, stages []plan.Stage) *Checks {
+	c := &checker{graph: g, stages: stages, readers: map[int][]*plan.Stage{}, stored: map[int][]plan.Dataset{}}
+	for i := range stages {
+		for _, x := range stages[i].Reads(g) {
+			c.readers[x] = append(c.readers[x], &stages[i])
+		}
+	}
+	checks := &Checks{Stages: make([][]Check, len(stages)), Forks: map[int][]plan.Dataset{}}
+	for i := range stages {
+		if checkpoint := stages[i].Root; stages[i].Seals {
+			checks.Forks[checkpoint] = c.addCheckpoint(checkpoint)
+		}
+	}
+	walkOrder(g, stages, func(w *orderWalk) { checks.Stages[w.stage.ID] = c.checksOf(w.stage, w.at) })
+	return checks
+}
+
+type checker struct {
+	graph   *plan.Graph
+	stages  []plan.Stage
+	readers map[int][]*plan.Stage  // by exchange
+	stored  map[int][]plan.Dataset // by stage: what checkpoints need
+}
+
+// addCheckpoint notes the checksums that a checkpoint needs, and returns its forks.
+func (c *checker) addCheckpoint(checkpoint int) (forks []plan.Dataset) {
+	g := c.graph
+	before := (&Reuse{graph: g, stages: c.stages}).needsOf([]int{checkpoint})
+	forked := c.forksOf(g.Ancestors(checkpoint), c.stages)
+	var inputs []int // of the stages that write the pieces
+	for i := range c.stages {
+		if s := &c.stages[i]; slices.Contains(s.Outputs, checkpoint) {
+			others := slices.DeleteFunc(slices.Clone(s.Outputs), func(out int) bool { return out == checkpoint })
+			own := s.Without(g, others)
+			inputs = append(inputs, own.Reads(g)...)
+			forked = append(forked, c.forksOf(own.Nodes, c.stages[i:i+1])...)
+		}
+	}
+	// A later pass that leads elsewhere does not run before the seal, so what it reads stands in for its forks.
+	leadsElsewhere := func(s *plan.Stage) bool { return !before.stages[s.ID] && !s.Sampled }
+	for i := range c.stages {
+		s := &c.stages[i]
+		if !before.stages[i] || s.Seals || s.Sampled {
+			continue
+		}
+		for _, id := range s.Nodes {
+			d := plan.Dataset{Node: id, Fork: !slices.Contains(s.Outputs, id)}
+			isFork := d.Fork && s.Loop == 0 && slices.Contains(forked, id)
+			isShared := !d.Fork && before.outputs[id] && slices.ContainsFunc(c.readers[id], leadsElsewhere)
+			if isFork || isShared {
+				forks = append(forks, d)
+			}
+			if isFork || isShared || !d.Fork && slices.Contains(inputs, id) {
+				c.stored[i] = append(c.stored[i], d)
+			}
+		}
+	}
+	return forks
+}
+
+// forksOf returns those of some nodes whose records also go to another node in one of some stages. It leaves out the
+// sources of files and connectors, whose versions show whether they change.
+func (c *checker) forksOf(nodes []int, stages []plan.Stage) (forks []int) {
+	for i := range stages {
+		for _, id := range stages[i].Nodes[1:] {
+			user := &c.graph.Nodes[id]
+			if slices.Contains(nodes, id) || user.Optional() {
+				continue
+			}
+			for _, in := range user.Inputs {
+				n := &c.graph.Nodes[in]
+				versioned := n.Kind == plan.Source && (n.Connector != nil || len(n.Source.Patterns) > 0)
+				if !versioned && slices.Contains(nodes, in) {
+					forks = append(forks, in)
+				}
+			}
+		}
+	}
+	return forks
+}
+
+// checksOf returns the checks of a stage. Unstable says by node whether the engine itself may change the order.
+func (c *checker) checksOf(s *plan.Stage, unstable []bool) (checks []Check) {
+	if s.OrderDependent { // its readers always start over with it, and its results are never mixed with another run's
+		return nil
+	}
+	for _, id := range s.Nodes {
+		d := plan.Dataset{Node: id, Fork: !slices.Contains(s.Outputs, id)}
+		n := &c.graph.Nodes[id]
+		stored := n.Checkpoint != nil && !d.Fork || slices.Contains(c.stored[s.ID], d)
+		switch {
+		case d.Fork && stored:
+			checks = append(checks, Check{Dataset: d, Ordered: !unstable[id], Stored: true})
+		case d.Fork || n.Kind != plan.Exchange:
+		case stored || !c.hasOneReader(s):
+			ordered := c.showsOrder(n) && (!unstable[id] || c.isShared(id))
+			checks = append(checks, Check{Dataset: d, Ordered: ordered, Stored: stored})
+		}
+	}
+	return checks
+}
+
+// hasOneReader reports whether a single task reads all that a stage writes. It can't mix two attempts of a task.
+func (c *checker) hasOneReader(s *plan.Stage) bool {
+	if len(s.Outputs) != 1 || s.OutputPartitions[0] != 1 || c.isShared(s.Outputs[0]) {
+		return false
+	}
+	x := s.Outputs[0]
+	isOnlyReader := func(r *plan.Stage) bool { return r.Root == x && r.Loop == s.Loop }
+	return len(c.readers[x]) > 0 && all(c.readers[x], isOnlyReader)
+}
+
+// isShared reports whether several tasks read the same blocks of an exchange: as a side input, or in several passes.
+func (c *checker) isShared(exchange int) bool {
+	passes := map[int]bool{}
+	for _, r := range c.readers[exchange] {
+		if slices.Contains(r.Sides, exchange) {
+			return true
+		}
+		if !r.Sampled && !r.Seals {
+			passes[r.Pass] = true
+		}
+	}
+	return len(passes) > 1
+}
+
+// showsOrder reports whether the readers of an exchange can see the order of its rows. A join promises no order.
+func (c *checker) showsOrder(x *plan.Node) bool {
+	joinsIt := func(n plan.Node) bool {
+		return n.Kind == plan.Join && n.Order == plan.LosesOrder && slices.Contains(n.Inputs, x.ID)
+	}
+	return x.Order != plan.MakesOrder && !slices.ContainsFunc(c.graph.Nodes[x.ID:], joinsIt)
+}

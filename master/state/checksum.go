@@ -1,0 +1,58 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+
+	"fletch/internal/plan"
+)
+
+// A job's functions may range over maps, draw random numbers or read the clock, so a task of any stage may write other
+// records when it runs again. Its checksums show that. The readers then restart as those of an order-dependent stage
+// do, but only when the task has committed again. Until then their stages are not runnable, and the attempts that still
+// run can only have read the earlier winner.
+
+// restartIfChanged follows the commit of a task, which was t before. If readers have read other records of it, they
+// restart.
+func (j *Job) restartIfChanged(t *Task, c *Commit, ws workers) *Job {
+	if j.Status.Ended() {
+		return j
+	}
+	var text string
+	switch _, differs := t.Checksums.Conflict(c.Result.Checksums); {
+	case differs:
+		text = "stage %d, task %d gave other records, or another order, when it ran again"
+	case len(t.Checksums) > 0 && slices.ContainsFunc(slices.Concat(t.Checksums, c.Result.Checksums), isUnhashed):
+		text = "stage %d, task %d ran again, and may have given other records"
+	default:
+		return j
+	}
+	why := Failure{Attempt: c.Attempt, Worker: c.Worker, At: c.At, Message: fmt.Sprintf(text, t.Stage, t.Index)}
+	l := newLoss(j, ws, why)
+	l.restartReaders(t.Stage)
+	l.restoreInvariants(len(j.Stages) - 1)
+	l.forgetChecksums(t.Stage)
+	if l.reopened == 0 {
+		return l.job.note(c.At, "the stages downstream start over: "+why.Message)
+	}
+	return l.withEvent()
+}
+
+// isUnhashed reports whether an attempt has written to an exchange without hashing the rows, as in one process.
+func isUnhashed(s plan.Summed) bool { return !s.Fork && !s.Known() }
+
+// forgetChecksums follows the restart of a stage's readers. They can't start before its pending tasks have committed,
+// so what these have written earlier does not matter any more.
+func (l *loss) forgetChecksums(stage int) {
+	if l.job.Status.Ended() {
+		return
+	}
+	s := l.job.Stages[stage]
+	for t := s.NextPending(0); t != nil; t = s.NextPending(t.Index + 1) {
+		if t.Checksums != nil {
+			unread := *t
+			unread.Checksums = nil
+			l.replace(t, &unread)
+		}
+	}
+}
