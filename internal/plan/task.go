@@ -102,7 +102,8 @@ type Orders struct {
 	Checksums Checksums
 	// RulesID is Plan.RulesID.
 	RulesID string
-	// Origin and Quarantine are those of the Seal that the task writes. If Restores is set, it reads Quarantine and writes no seal.
+	// Origin and Quarantine are those of the Seal that the task writes. If Restores is set, it writes no seal.
+	// It reads Quarantine instead, and compares Checksums with those of the earlier seal.
 	Origin     string
 	Quarantine []Part
 	Restores   bool
@@ -145,7 +146,7 @@ type Result struct {
 	Frequent []Frequent `json:"frequent,omitempty"`
 	// Folded has an entry for each exchange with a combiner whose partitions are coalesced.
 	Folded []Folded `json:"-"`
-	// Checksums show whether two attempts of the task have written the same records: see planner.Checks.
+	// Checksums show whether two attempts of the task have written the same records: see package checks.
 	Checksums Checksums `json:"-"`
 }
 

@@ -56,3 +56,42 @@ func (l *loss) forgetChecksums(stage int) {
 		}
 	}
 }
+
+// sumChecksums returns the checksums of all that a complete stage has computed. Only checkpoints need them.
+func (j *Job) sumChecksums(s *Stage) (all plan.Checksums) {
+	if j.Graph.Earlier == nil || !s.Complete() {
+		return nil
+	}
+	for t := range s.Tasks() {
+		all = all.Then(t.Checksums)
+	}
+	return all
+}
+
+// checksumsOf returns the checksums of what some complete stages have computed, or taken from a sealed checkpoint.
+func (j *Job) checksumsOf(stages []int) plan.Checksums {
+	type rooted struct{ root, fork int }
+	var computed, sealed plan.Checksums
+	seen := map[rooted]bool{} // each pass over a root has the same records
+	for _, id := range stages {
+		s := j.Stages[id]
+		if s.Seals && s.Reuse.Stored {
+			sealed = sealed.Or(plan.SealedChecksums(j.Graph, s.Root))
+		}
+		computed = computed.Then(s.checksums.Only(func(d plan.Dataset) bool {
+			if !d.Fork {
+				return true
+			}
+			first := !seen[rooted{s.Root, d.Node}]
+			seen[rooted{s.Root, d.Node}] = true
+			return first
+		}))
+	}
+	return computed.Or(sealed)
+}
+
+// inputChecksums returns the checksums of the exchanges that a runnable stage reads.
+func (j *Job) inputChecksums(s *Stage) plan.Checksums {
+	reads := s.Reads()
+	return j.checksumsOf(s.Parents).Only(func(d plan.Dataset) bool { return !d.Fork && slices.Contains(reads, d.Node) })
+}

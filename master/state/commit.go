@@ -129,6 +129,7 @@ func (j *Job) win(t *Task, c *Commit) *Job {
 	stage.Metrics.Add(won.Metrics)
 	if stage.Complete() {
 		stage.Finished = c.At
+		stage.checksums = j.sumChecksums(&stage)
 	}
 	return j.with(&stage)
 }

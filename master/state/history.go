@@ -77,6 +77,7 @@ func (j *Job) compact() *Job {
 	for i, s := range j.Stages {
 		stage := *s
 		stage.tasks = tree{len: s.tasks.len}
+		stage.checksums = nil
 		after.Stages[i] = &stage
 	}
 	after.exchanges = slices.Clone(j.exchanges)

@@ -268,6 +268,7 @@ func (s *Stage) lose(t *Task) {
 	s.Failed++
 	s.Metrics.Sub(t.Metrics)
 	s.Finished = time.Time{}
+	s.checksums = nil
 }
 
 // stillHolding removes the holders that have been lost since: MaxLost counts only losses that no lost worker explains.

@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"slices"
 
 	"fletch/internal/plan"
 )
@@ -20,6 +21,11 @@ func (j *Job) Order(t plan.Task) plan.Task {
 		if sealer := j.sealer(out); sealer != nil && (sealer.Reuse.Volatile || len(j.quarantinedBefore(sealer, s.ID)) > 0) {
 			o.Reusable = false
 		}
+	}
+	if s.Seals {
+		o.Checksums = j.checksumsOf(s.Reuse.Upstream)
+	} else if slices.Contains(s.Writes, plan.Pieces) {
+		o.Checksums = j.inputChecksums(s)
 	}
 	switch seal := j.storedSeal(s); {
 	case s.Seals && seal != nil:

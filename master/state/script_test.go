@@ -26,6 +26,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 //	plan ID                                                what the planner decides next
 //	commit ATTEMPT [bytes=(N, ...)] [on=WORKER] [epoch=N]  a fitting result, with these bytes in each exchange
 //	       [quarantine=(RECORD, ...)]                      and with records quarantined
+//	       [sum=N]                                         and this checksum of each exchange; 0 is unknown
 //	fail ATTEMPT CLASS [lost=(ATTEMPT, ...)] [on=WORKER]   the message is the input
 //	cancel ID [by=USER], publish|published|abort ID        the reason is the input
 //	register WORKER [as=INCARNATION], lose WORKER [epoch=N]
@@ -124,6 +125,9 @@ func (s *script) command(t *testing.T, d *datadriven.TestData) Command {
 		if arg, ok := d.Arg("quarantine"); ok {
 			c.Result.Quarantine = quarantineOf(s.m.Job(id.Job).Graph, id, arg.Vals)
 		}
+		if d.HasArg("sum") {
+			c.Result.Checksums = checksumsOf(t, d, c.Result.Shuffles)
+		}
 		d.MaybeScanArgs(t, "on", &c.Worker)
 		c.Epoch = s.epoch(t, d, c.Worker)
 		return c
@@ -161,6 +165,16 @@ func (s *script) command(t *testing.T, d *datadriven.TestData) Command {
 		return Abort{Job: first, Class: fault.Permanent, Message: d.Input, At: s.now}
 	}
 	return nil
+}
+
+func checksumsOf(t *testing.T, d *datadriven.TestData, outputs []plan.ShuffleOutput) (all plan.Checksums) {
+	var sum uint64
+	d.ScanArgs(t, "sum", &sum)
+	for _, out := range outputs {
+		checksum := plan.Checksum{Sum: sum, Scale: min(sum, 1)}
+		all = append(all, plan.Summed{Dataset: plan.Dataset{Node: out.Exchange}, Checksum: checksum})
+	}
+	return all
 }
 
 func (s *script) epoch(t *testing.T, d *datadriven.TestData, worker string) uint64 {

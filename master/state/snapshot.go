@@ -55,6 +55,7 @@ func (j *Job) Save() Saved {
 	for _, stage := range j.Stages {
 		bare := *stage
 		bare.tasks = tree{}
+		bare.checksums = nil
 		s.Stages = append(s.Stages, SavedStage{Stage: bare, Len: stage.Len(), Tasks: stage.Tasks()})
 	}
 	if j.summary != nil {
@@ -124,6 +125,7 @@ func (j *Job) load(s SavedStage) (*Stage, error) {
 			return tasks[i]
 		})
 	}
+	stage.checksums = j.sumChecksums(&stage)
 	return &stage, nil
 }
 

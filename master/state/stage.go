@@ -34,6 +34,8 @@ type Stage struct {
 	EarlierTime  time.Duration
 
 	tasks tree // without its nodes once the job has ended
+	// checksums caches Job.sumChecksums, which the orders of every task downstream need.
+	checksums plan.Checksums
 }
 
 // Len returns the number of tasks. It is zero if the stage is skipped or not planned yet.

@@ -48,7 +48,9 @@ type written struct {
 	pieces      []plan.Part
 	failed      []record // on which functions fail, and that were not quarantined before
 	reads       *reads
-	flaw        string // why it must not count
+	inputs      map[int][]*written // by exchange: the producers that it has read
+	stored      map[int][][]record // by node: the records of its pieces
+	flaw        string             // why it must not count
 }
 
 // part is a part of a sink.
@@ -166,6 +168,7 @@ func (t *attempt) work() {
 	}
 	w := &written{
 		name: t.name, id: t.id, worker: a.id, incarnation: a.incarnation, epoch: t.epoch, blocks: map[int]*blocks{}, reads: a.world.readsOf(t),
+		inputs: t.reads, stored: map[int][][]record{},
 	}
 	(&run{rand: a.world.rand, job: t.job.job, stage: &t.job.stages[t.id.Stage], task: task, orders: t.orders, reads: t.reads, omit: omit, out: w}).do()
 	result, err := t.store(w)
@@ -182,7 +185,7 @@ func (t *attempt) work() {
 
 // store puts parts into storage and returns what the attempt reports about its output.
 func (t *attempt) store(w *written) (*plan.Result, error) {
-	r := &plan.Result{Parts: w.pieces}
+	r := &plan.Result{Parts: w.pieces, Checksums: t.job.checksums(w)}
 	parts := w.parts
 	if len(w.failed) > 0 {
 		// What is quarantined is published with the job's first output.

@@ -41,6 +41,8 @@ const (
 type checks struct {
 	world   *world
 	winners map[stageAttempt]state.AttemptID
+	// lastWinners has the output of each task's latest winner, by taskOf.
+	lastWinners map[stageAttempt]*written
 }
 
 // stageAttempt is a task within one of its stage's attempts.
@@ -70,6 +72,7 @@ func (c *checks) applied(command state.Command, before []*state.Job) {
 	for _, was := range before {
 		if j := c.world.raft.truth.Job(was.ID); j != was {
 			c.changed(command, was, j)
+			c.noteWinner(command, j)
 		}
 	}
 }
@@ -110,6 +113,9 @@ func (c *checks) changed(command state.Command, was, j *state.Job) {
 	if j.Status.Ended() {
 		c.ended(j)
 		return
+	}
+	if j.Decided && !was.Decided {
+		c.oneExecution(j)
 	}
 	c.world.stats.Moves += j.Moves - was.Moves
 	lost := c.loops(command, was, j)
@@ -213,6 +219,10 @@ func (c *checks) lost(command state.Command, j *state.Job, t *state.Task) {
 	if _, isCommit := command.(state.Commit); isCommit && j.Settings.MaxFailedRecords > 0 && !j.Stages[t.Stage].MakesCalls(j.Graph) {
 		return // it has read a record that a later stage has quarantined
 	}
+	if stage, changes := c.changesRecords(command, j); changes && follows(j, t.Stage, stage) {
+		w.stats.Changes++
+		return
+	}
 	of, _ := w.raft.truth.Worker(t.Holder.Worker)
 	if of.Epoch != t.Holder.Epoch && c.needed(j, t.Stage) {
 		return
@@ -231,6 +241,11 @@ func (c *checks) lost(command state.Command, j *state.Job, t *state.Task) {
 		return
 	}
 	w.violated(neededAgain, "%T has %s run again, whose output is there, or not needed", command, t.Winner)
+}
+
+// follows reports whether a stage waits for another one, directly or not.
+func follows(j *state.Job, stage, other int) bool {
+	return slices.ContainsFunc(j.Stages[stage].Parents, func(p int) bool { return p == other || follows(j, p, other) })
 }
 
 // dependsOn reports whether a stage reads a source, directly or not.

@@ -16,6 +16,7 @@
 //	job        a random graph; its answer     records, operators, connector: what attempts do with data
 //	loop       rounds and their invariant      pieces: checkpoints and saved states
 //	calls      an attempt's calls and saved results      executor  their waits for limits      service: their invariants
+//	checksums  functions whose attempts differ, and their invariant
 //	checks     the invariants, with attempt_checker and journals; planned_failures: the failures that are no bugs
 //
 // Most worlds are small, because a small one shows the same bugs as a large one, but sooner. Every thousandth seed has thousands of
@@ -36,7 +37,7 @@
 //     made again in the same way. A new leader waits until the workers have said what they run.
 //  5. An attempt neither wins nor counts as failed if its worker was declared lost or restarted after the attempt was ordered.
 //  6. What a winner has read from an order-dependent stage is still valid output, and the same holds for everything that its
-//     producers have read.
+//     producers have read. In the end all readers of a task have the records of its last winner, even if functions differ in each attempt.
 //  7. No worker runs more attempts than it has slots, besides those that make calls, and twice as many extra ones.
 //  8. After the last job nothing is left: no attempts, no blocks, no parts that will never be published. Only a worker that begins
 //     an output after its job has ended may leave it staged.

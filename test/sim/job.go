@@ -6,6 +6,7 @@ import (
 
 	"fletch/api"
 	"fletch/internal/plan"
+	plannedchecks "fletch/internal/plan/checks"
 	"fletch/master/state"
 )
 
@@ -34,6 +35,7 @@ type job struct {
 	legacy    bool         // it is submitted as to a cluster that has a master of version 1.8
 	planned   int          // how often its sources were
 	stages    []plan.Stage // as masters describe them to workers
+	checks    *plannedchecks.Job
 }
 
 // mostLost is how often workers that are running may lose a task's output. It is more than the simulated disks and networks ever do.

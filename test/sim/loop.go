@@ -115,8 +115,9 @@ func (c *checks) whyNotBack(command state.Command, j *state.Job, before, l *stat
 	changeable := slices.ContainsFunc(j.Stages, func(s *state.Stage) bool { // and before the loop's end
 		return s.Loop != l.Head && (s.OrderDependent || s.Loop != 0) && s.Root < j.Graph.Nodes[l.Head].Loop.Done
 	})
+	_, changed := c.changesRecords(command, j)
 	switch {
-	case l.Current.Round == 0 && (replanned || changeable):
+	case l.Current.Round == 0 && (replanned || changeable || changed):
 		return ""
 	case !lost && before.Current.Round > l.Current.Round:
 		return "though its state is there"

@@ -150,6 +150,9 @@ func (r *run) compareBounds(exchange int) {
 
 // reorder does what a node does to the order of records.
 func (r *run) reorder(n *plan.Node, in []record) []record {
+	if n.Kind == plan.Narrow {
+		r.call(in)
+	}
 	switch n.Order {
 	case plan.LosesOrder:
 		r.rand.Shuffle(len(in), func(i, k int) { in[i], in[k] = in[k], in[i] })

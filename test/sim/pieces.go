@@ -43,6 +43,7 @@ func (j *job) earlier() *plan.Earlier {
 func (r *run) store(node, ordinal int, records []record) {
 	name := fmt.Sprint(r.out.name, "-", node, "-", ordinal)
 	r.job.pieces[name] = &piece{by: r.out, loop: r.stage.Loop, firstAttempt: r.orders.Turn, records: records}
+	r.out.stored[node] = append(r.out.stored[node], records)
 	r.out.pieces = append(r.out.pieces, plan.Part{Sink: node, Partition: ordinal, Name: name, Rows: int64(len(records)), Bytes: int64(len(records)) * r.job.bytes})
 	for name, p := range r.job.pieces {
 		if p.loop != 0 && p.loop == r.stage.Loop && p.firstAttempt < r.orders.PiecesFrom {

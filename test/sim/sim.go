@@ -30,7 +30,7 @@ type Result struct {
 // Stats counts events, so that a test can tell whether its faults had an effect.
 type Stats struct {
 	Workers, Attempts, Reruns, Seconds, Terms    int
-	Rounds, Rollbacks, Resets                    int
+	Rounds, Rollbacks, Resets, Changes           int
 	Moves, Refusals, Redirects, Extra, Needs     int
 	Steps, Replans, Releases, Withdrawn, Stripes int
 	Calls, Repeats, Pauses                       int
@@ -42,6 +42,7 @@ func (s *Stats) Add(o Stats) {
 	s.Workers += o.Workers
 	s.Attempts += o.Attempts
 	s.Reruns += o.Reruns
+	s.Changes += o.Changes
 	s.Seconds += o.Seconds
 	s.Terms += o.Terms
 	s.Steps += o.Steps
@@ -137,7 +138,7 @@ func emptyWorld(config Config) *world {
 	if config.Seed%largeEvery == 0 {
 		w.scale = large
 	}
-	w.network, w.checks = newNetwork(w), &checks{world: w, winners: map[stageAttempt]state.AttemptID{}}
+	w.network, w.checks = newNetwork(w), &checks{world: w, winners: map[stageAttempt]state.AttemptID{}, lastWinners: map[stageAttempt]*written{}}
 	w.attemptChecker = &attemptChecker{world: w, known: map[stageAttempt][]*attempt{}}
 	w.plannedFailures = &plannedFailures{world: w, meant: map[string]bool{}, failures: map[stageAttempt]int{}}
 	w.service = newService(w)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,7 +16,6 @@ import (
 	"fletch/fault"
 	"fletch/internal/coord/ratelimit"
 	"fletch/internal/plan"
-	"fletch/internal/plan/planner"
 	"fletch/shuffle"
 	"fletch/storage"
 )
@@ -51,8 +49,7 @@ type Job struct {
 	// a committed task run again, its readers start over.
 	OneProcess bool
 
-	checksOnce     sync.Once
-	checksOfJob    *planner.Checks
+	sharedChecks   jobChecks
 	shared         sharedStates
 	checkpoints    checkpoints
 	columnWarnings columnWarnings
@@ -117,6 +114,8 @@ type attempt struct {
 	found  findings
 	result plan.Result
 	err    error // of the last run
+	// recomputes is set once the pieces of earlier runs have turned out not to fit what the task computes.
+	recomputes bool
 }
 
 // run runs until a run has succeeded, or has failed for another reason than records that can be quarantined.
@@ -132,6 +131,9 @@ func (a *attempt) run() {
 			continue
 		case a.err == nil:
 			return
+		case errors.Is(a.err, errOtherRecords):
+			a.spec.Log.Info("the task computes its pieces again", "reason", errOtherRecords)
+			a.recomputes = true
 		case a.job.makesCalls(&a.job.Stages[a.spec.Task.Stage]) && fault.ClassOf(a.err) == fault.User:
 			a.err = fault.WithClass(fault.Permanent, a.err) // a search or another attempt would repeat the calls
 			return

@@ -1,28 +1,45 @@
 package attempt
 
 import (
+	"errors"
+	"fmt"
 	"slices"
+	"sync"
 
 	"fletch/engine/exec"
+	"fletch/fault"
 	"fletch/internal/plan"
-	"fletch/internal/plan/planner"
+	"fletch/internal/plan/checks"
 )
 
+// jobChecks is what the attempts of a job share about their checksums.
+type jobChecks struct {
+	once sync.Once
+	*checks.Job
+	sealed plan.Checksums // in the seals of earlier runs
+}
+
 // checks returns which checksums the job's attempts report.
-func (j *Job) checks() *planner.Checks {
-	j.checksOnce.Do(func() {
+func (j *Job) checks() *jobChecks {
+	c := &j.sharedChecks
+	c.once.Do(func() {
 		g := &plan.Graph{Nodes: make([]plan.Node, len(j.Program))}
 		for i, op := range j.Program {
 			g.Nodes[i] = op.Node
 		}
-		j.checksOfJob = planner.NewChecks(g, j.Stages)
+		c.Job = checks.New(g, j.Stages)
+		for _, s := range j.Stages {
+			if s.Seals && j.Graph != nil {
+				c.sealed = c.sealed.Or(plan.SealedChecksums(j.Graph, s.Root))
+			}
+		}
 	})
-	return j.checksOfJob
+	return c
 }
 
 // checksOf returns the checks of a stage that has perhaps lost some of its outputs.
-func (j *Job) checksOf(stage *plan.Stage) []planner.Check {
-	return slices.DeleteFunc(slices.Clone(j.checks().Stages[stage.ID]), func(c planner.Check) bool {
+func (j *Job) checksOf(stage *plan.Stage) []checks.Check {
+	return slices.DeleteFunc(slices.Clone(j.checks().Stages[stage.ID]), func(c checks.Check) bool {
 		if c.Fork {
 			return !slices.Contains(stage.Nodes, c.Node)
 		}
@@ -34,27 +51,75 @@ func (j *Job) checksOf(stage *plan.Stage) []planner.Check {
 func (r *run) beginChecksums(stage *plan.Stage) {
 	r.task.Summers = nil
 	for _, c := range r.job.checksOf(stage) {
-		if r.task.Search == nil && (c.Stored || !r.job.OneProcess) {
-			s := &exec.Summer{Summed: plan.Summed{Dataset: c.Dataset, Checksum: plan.NoRows()}, Ordered: c.Ordered}
-			r.task.Summers = append(r.task.Summers, s)
+		if r.task.Search != nil || r.job.OneProcess && !c.Stored {
+			continue
 		}
+		r.task.Summers = append(r.task.Summers, &exec.Summer{
+			Summed:  plan.Summed{Dataset: c.Dataset, Checksum: plan.NoRows()},
+			Ordered: c.Ordered,
+			Drains:  r.latest.Has(c.Dataset) || r.job.checks().sealed.Has(c.Dataset),
+		})
 	}
 }
 
-// computedChecksums returns what the task has hashed since beginChecksums.
-func (r *run) computedChecksums() (computed plan.Checksums) {
+// errOtherRecords ends a run that has taken a piece, and then computed other records than the piece was made of.
+var errOtherRecords = errors.New("a function gave other records than in the run that wrote a piece")
+
+// endChecksums adds the checksums of the current split or partition to those of the run. Any that were neither computed
+// nor in a reused piece are unknown.
+func (r *run) endChecksums() error {
+	var computed, all plan.Checksums
 	for _, s := range r.task.Summers {
 		computed = append(computed, s.Summed)
 	}
-	return computed
-}
-
-// addChecksums adds the checksums of the current split or partition to those of the run. Any that are missing are
-// unknown.
-func (r *run) addChecksums(found plan.Checksums) {
-	var all plan.Checksums
+	r.task.Summers = nil
+	if _, differs := computed.Conflict(r.latest); differs {
+		return errOtherRecords
+	}
+	r.latest = r.latest.Or(computed)
 	for _, c := range r.job.checksOf(r.stage) {
-		all = append(all, plan.Summed{Dataset: c.Dataset, Checksum: found.Of(c.Dataset)})
+		all = append(all, plan.Summed{Dataset: c.Dataset, Checksum: r.latest.Of(c.Dataset)})
 	}
 	r.checksums = r.checksums.Then(all)
+	return nil
 }
+
+// ofPiece returns those checksums of a split or partition that describe a piece, and not the whole input of its stage.
+func ofPiece(all plan.Checksums, checkpoint int) plan.Checksums {
+	return all.Only(func(d plan.Dataset) bool { return d.Fork || d.Node == checkpoint })
+}
+
+// pieceChecksums returns what the piece of the current split or partition stores.
+func (r *run) pieceChecksums(node int) plan.Checksums {
+	if r.job.Program[node].Checkpoint == nil { // no later run reads the state of a loop
+		return nil
+	}
+	return r.orders.Checksums.Or(ofPiece(r.latest, node)).Ranked(r.job.Graph.Ancestors(node))
+}
+
+// sealChecksums returns what the seal of the stage's checkpoint stores. The checksums of other datasets may depend on
+// the slots.
+func (r *run) sealChecksums() plan.Checksums {
+	root := r.stage.Root
+	isFork := func(d plan.Dataset) bool { return slices.Contains(r.job.checks().Forks[root], d) }
+	return r.orders.Checksums.Only(isFork).Ranked(r.job.Graph.Ancestors(root))
+}
+
+// compareSeal checks that what this run has computed for other parts of the job fits the seal of an earlier one.
+func (r *run) compareSeal() error {
+	d, differs := r.orders.Checksums.Conflict(plan.SealedChecksums(r.job.Graph, r.stage.Root))
+	if !differs {
+		return nil
+	}
+	name := r.job.Program[r.stage.Root].Checkpoint.Name
+	return fault.WithClass(fault.FetchFailed, &outdatedError{checkpoint: name, fork: r.job.Program[d.Node].String()})
+}
+
+// outdatedError says that a sealed checkpoint does not fit the rest of the job. Masters handle that like damage.
+type outdatedError struct{ checkpoint, fork string }
+
+func (e *outdatedError) Error() string {
+	return fmt.Sprintf("%s gave other records than in the run that wrote checkpoint %s", e.fork, e.checkpoint)
+}
+
+func (*outdatedError) Is(target error) bool { return target == plan.ErrDamaged }

@@ -86,8 +86,13 @@ func (r *run) reusable() bool {
 }
 
 // reusePieces takes the intact pieces that earlier runs have written for the current split or partition, and returns their checkpoints.
+// A piece must be made of the same input, and agree with the other pieces about the forks.
 func (r *run) reusePieces() (reused []int, _ error) {
-	if !r.reusable() || r.job.Graph.Checkpoints == nil || !r.job.Graph.Checkpoints.Resume && r.orders.Resets == 0 {
+	r.latest = nil
+	if r.recomputes || !r.reusable() {
+		return nil, nil
+	}
+	if r.job.Graph.Checkpoints == nil || !r.job.Graph.Checkpoints.Resume && r.orders.Resets == 0 {
 		return nil, nil
 	}
 	for _, node := range r.stage.Outputs {
@@ -100,10 +105,12 @@ func (r *run) reusePieces() (reused []int, _ error) {
 			return nil, err
 		}
 		ctx, prefix := r.task.Context, r.pieceName(node)
+		ancestors := r.job.Graph.Ancestors(node)
+		want := r.orders.Checksums.Or(r.latest.Only(func(d plan.Dataset) bool { return d.Fork })).Ranked(ancestors)
 		found, err := coro.Await(r.coroutine, coro.Go(r.coroutine, func() (*checkpoint.Reused, error) {
 			names, err := r.job.earlierPieces(ctx, dir, r.orders.Resets, prefix)
 			for _, name := range names {
-				if part, ok, err := dir.Reusable(ctx, name, op.Moved, r.task.Alive); ok || err != nil {
+				if part, ok, err := dir.Reusable(ctx, name, op.Moved, want, r.task.Alive); ok || err != nil {
 					return &part, err
 				}
 			}
@@ -113,6 +120,7 @@ func (r *run) reusePieces() (reused []int, _ error) {
 			return nil, err
 		}
 		if found != nil {
+			r.latest = r.latest.Or(ofPiece(found.Checksums.Unranked(ancestors), node))
 			found.Sink, found.Partition = node, r.task.Ordinal
 			r.parts, reused = append(r.parts, &piece{done: completed(found.Part, nil)}), append(reused, node)
 			if len(reused) == len(r.stage.Outputs) { // the input is not read, but a share of failed records refers to all of it
@@ -167,7 +175,7 @@ func (p *piece) Write(rec arrow.Record, _ []uint32) error {
 func (p *piece) close() error {
 	r := p.run
 	r.task.Share.Give(pieceBuffer)
-	written, err := p.writer.Finish(r.reusable(), r.task.Records-p.before)
+	written, err := p.writer.Finish(r.reusable(), r.task.Records-p.before, r.pieceChecksums(p.part.Sink))
 	if err != nil {
 		return err
 	}
@@ -219,9 +227,13 @@ func (r *run) seal() error {
 	}
 	o, ctx := r.orders, r.task.Context
 	if o.Restores {
+		if err := r.compareSeal(); err != nil {
+			return err
+		}
 		return r.restoreQuarantine(dir)
 	}
 	id, seal := r.job.Graph.StoredOf(r.stage.Root).ID, plan.Seal{Layout: r.job.layout(r.stage.Root, o.RulesID), Origin: o.Origin, Pieces: o.Pieces, Quarantine: o.Quarantine}
+	seal.Checksums = r.sealChecksums()
 	return r.task.Do(func() error { return dir.Seal(ctx, id, seal) })
 }
 

@@ -43,7 +43,10 @@ type run struct {
 	since     time.Time         // when the run began to wait
 	waited    time.Duration     // for memory and a core
 	wrote     time.Duration     // how long the ports have taken
-	checksums plan.Checksums    // of the splits or partitions that it has finished
+
+	checksums  plan.Checksums // of the splits or partitions that it has finished
+	latest     plan.Checksums // of the current one: first those in the pieces that it reuses, and at its end all
+	recomputes bool           // it reuses no pieces
 
 	storing     context.Context //nolint:containedctx // ends the uploads of its parts when the run is cancelled or discarded
 	stopStoring context.CancelFunc
@@ -73,6 +76,7 @@ func (a *attempt) newRun(search *exec.Failures) *run {
 		since:     a.since,
 		found:     &a.found,
 	}
+	r.recomputes = a.recomputes
 	r.storing, r.stopStoring = context.WithCancel(a.ctx)
 	r.notes.WantsUnread = j.Graph != nil && j.Graph.Copy() != nil
 	r.task = a.newTask(r, search)
@@ -274,8 +278,7 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 		return err
 	}
 	if len(reused) == len(r.stage.Outputs) {
-		r.addChecksums(nil)
-		return nil
+		return r.endChecksums()
 	}
 	stage := r.stage.Without(r.job.Graph, reused)
 	r.beginChecksums(stage)
@@ -319,7 +322,9 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 	if err := r.judgeNotes(); err != nil {
 		return err
 	}
-	r.addChecksums(r.computedChecksums())
+	if err := r.endChecksums(); err != nil {
+		return err
+	}
 	began := time.Now()
 	for _, p := range parts {
 		if err := p.close(); err != nil {

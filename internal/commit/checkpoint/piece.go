@@ -26,6 +26,9 @@ type index struct {
 	Ends [][2]int64 `json:"ends"`
 	// Columns are missing in the pieces of version 1.8. Jobs don't read them.
 	Columns []Column `json:"columns,omitempty"`
+	// Checksums are those of the piece, of its forks, and of its stage's input, ranked: see plan.Checksums.Ranked. They
+	// are missing in the pieces of version 1.10 and earlier.
+	Checksums plan.Checksums `json:"checksums,omitempty"`
 }
 
 // at returns the offset and the row at which a frame begins. It accepts the number after the last frame.
@@ -98,7 +101,8 @@ func (w *Writer) Add(rec arrow.Record, rowBytes int64) (err error) {
 }
 
 // Finish ends the piece. reusable says that another run may take it in place of computing it from so many records.
-func (w *Writer) Finish(reusable bool, records int64) (plan.Part, error) {
+func (w *Writer) Finish(reusable bool, records int64, checksums plan.Checksums) (plan.Part, error) {
+	w.index.Checksums = checksums
 	w.index.Reusable, w.index.Records, w.buf = reusable, records, nil
 	_, err := w.Write(appendValue(nil, &w.index))
 	return w.index.part(), err
@@ -206,15 +210,20 @@ func (f *Frames) Next(schema *arrow.Schema) (arrow.Record, error) {
 // Reused is a piece of an earlier run, and the number of records that it was computed from.
 type Reused struct {
 	plan.Part
-	Records int64
+	Records   int64
+	Checksums plan.Checksums
 }
 
-// Reusable reads all of a piece, and reports whether it can be taken in place of computing it. alive is called after each read.
-func (d Dir) Reusable(ctx context.Context, name string, schema *arrow.Schema, alive func()) (part Reused, ok bool, err error) {
+// Reusable reads all of a piece, and reports whether it can be taken in place of computing it. It can't if one of its
+// checksums differs from that in want. alive is called after each read.
+func (d Dir) Reusable(
+	ctx context.Context, name string, schema *arrow.Schema, want plan.Checksums, alive func(),
+) (part Reused, ok bool, err error) {
 	p, err := d.openPiece(ctx, name)
 	if err == nil {
 		defer p.Close()
-		if part.Part, part.Records = p.index.part(), p.index.Records; !p.index.Reusable {
+		part = Reused{Part: p.index.part(), Records: p.index.Records, Checksums: p.index.Checksums}
+		if _, differs := want.Conflict(part.Checksums); differs || !p.index.Reusable {
 			return part, false, nil
 		}
 	}

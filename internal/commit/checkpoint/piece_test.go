@@ -38,7 +38,7 @@ func newPiece(t testing.TB) (Dir, string, plan.Part) {
 		b.Field(0).(*array.Int64Builder).AppendValues([]int64{i, i + 1, i + 2}, nil)
 		must(t, w.Add(b.NewRecord(), 24))
 	}
-	part, err := w.Finish(true, 0)
+	part, err := w.Finish(true, 0, nil)
 	must(t, errors.Join(err, w.Commit()))
 	return d, filepath.Join(dir, testPiece), part
 }
@@ -74,7 +74,7 @@ func TestEveryDamageIsFound(t *testing.T) {
 	must(t, err)
 	reusable := func(content []byte) bool {
 		must(t, os.WriteFile(path, content, 0o600))
-		_, ok, err := d.Reusable(t.Context(), testPiece, numbers, func() {})
+		_, ok, err := d.Reusable(t.Context(), testPiece, numbers, nil, func() {})
 		must(t, err)
 		return ok
 	}
@@ -88,7 +88,7 @@ func TestEveryDamageIsFound(t *testing.T) {
 		t.Error("the intact piece is refused")
 	}
 	must(t, os.Rename(path, path+"2"))
-	if _, ok, err := d.Reusable(t.Context(), testPiece+"2", numbers, func() {}); ok || err != nil {
+	if _, ok, err := d.Reusable(t.Context(), testPiece+"2", numbers, nil, func() {}); ok || err != nil {
 		t.Errorf("a piece under another name: %v", err)
 	}
 }
@@ -97,9 +97,9 @@ func TestPieceThatIsNotReusable(t *testing.T) {
 	d := emptyDir(t)
 	w, err := d.Create(testPiece, numbers)
 	must(t, err)
-	_, err = w.Finish(false, 0)
+	_, err = w.Finish(false, 0, nil)
 	must(t, errors.Join(err, w.Commit()))
-	if _, ok, err := d.Reusable(t.Context(), testPiece, numbers, func() {}); ok || err != nil {
+	if _, ok, err := d.Reusable(t.Context(), testPiece, numbers, nil, func() {}); ok || err != nil {
 		t.Errorf("another run may take it: %t, %v", ok, err)
 	}
 }
@@ -129,7 +129,7 @@ func FuzzPiece(f *testing.F) {
 			content = appendFooter(append(slices.Clone(content), value...), value)
 		}
 		must(t, os.WriteFile(path, content, 0o600))
-		_, _, err := d.Reusable(t.Context(), testPiece, numbers, func() {})
+		_, _, err := d.Reusable(t.Context(), testPiece, numbers, nil, func() {})
 		must(t, err)
 	})
 }

@@ -38,7 +38,8 @@ func mixBytes(hash uint64, b []byte) uint64 {
 	case n > 0:
 		first = uint64(b[0]) | uint64(b[n/2])<<8 | uint64(b[n-1])<<16
 	}
-	return Mix(Mix(hash, first)+uint64(len(b)), last)
+	hash += uint64(len(b)) * multiplier // a small difference could cancel one between the bytes
+	return Mix(Mix(hash, first), last)
 }
 
 // mixFixed mixes a value of a fixed width into each hash. The values are stride bytes apart.

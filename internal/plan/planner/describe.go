@@ -114,6 +114,10 @@ func WithReuse(g *plan.Graph, p *plan.Plan, damaged []int) *plan.Plan {
 		if s.Seals {
 			s.Reuse.Upstream, s.Reuse.Volatile = r.Before(s.Root), r.Volatile(s.Root) != ""
 		}
+		if s.Seals && len(r.sealedForks(s.Root)) > 0 { // it compares them, even if the checkpoint's writers are skipped
+			others := slices.DeleteFunc(r.Before(s.Root), func(id int) bool { return id == i })
+			s.Parents = plan.SortedSet(s.Parents, others)
+		}
 	}
 	return out
 }

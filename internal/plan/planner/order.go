@@ -20,6 +20,16 @@ func markOrder(g *plan.Graph, stages []plan.Stage) {
 	})
 }
 
+// UnstableOrders returns, for each stage of a plan, the nodes whose records may come in another order in each attempt,
+// even if the job's functions are deterministic.
+func UnstableOrders(g *plan.Graph, stages []plan.Stage) [][]int {
+	unstable := make([][]int, len(stages))
+	walkOrder(g, stages, func(w *orderWalk) {
+		unstable[w.stage.ID] = slices.DeleteFunc(slices.Clone(w.stage.Nodes), func(id int) bool { return !w.at[id] })
+	})
+	return unstable
+}
+
 // walkOrder calls visit at the end of each stage. If it does so several times, the last one counts.
 func walkOrder(g *plan.Graph, stages []plan.Stage, visit func(*orderWalk)) {
 	heads := make([]bool, len(g.Nodes))

@@ -15,7 +15,8 @@ import (
 // A stage is volatile if it may write other records in another run: it reads a source without versions, or is order-dependent. Pieces after
 // such a stage can't be combined with those of another run, except as storesAnswers says.
 // Nor can a checkpoint after it be used if the stage runs again for another reader,
-// because the two would disagree about its records.
+// because the two would disagree about its records. Any other stage may call functions that give other records each
+// time. That shows only in the checksums of a checkpoint's forks, which its stage compares once they are computed.
 type Reuse struct {
 	// Used has the seals of the checkpoints that are read in place of being computed, by node.
 	Used map[int]*plan.Seal
@@ -69,6 +70,8 @@ func NewReuse(g *plan.Graph, stages []plan.Stage, rulesID string, damaged []int)
 	for _, i := range sealed {
 		c := stages[i].Root
 		switch seal := g.StoredOf(c).Seal; {
+		case slices.Contains(damaged, c) && len(r.sealedForks(c)) > 0:
+			r.Refused[c] = "a piece is damaged, or a function before it gave other records this time"
 		case slices.Contains(damaged, c):
 			r.Refused[c] = "a piece is damaged"
 		case seal.Layout != r.Layout(c) || slices.ContainsFunc(seal.Pieces, func(p plan.Part) bool { return p.Partition >= stages[i].Partitions }):
@@ -93,14 +96,38 @@ func NewReuse(g *plan.Graph, stages []plan.Stage, rulesID string, damaged []int)
 			// The stage restores the quarantine, unless another one does.
 			r.Skipped[i] = slices.ContainsFunc(slices.Collect(maps.Keys(r.Used)), func(other int) bool { return r.covers(other, s.Root, n) })
 		}
+		if s.Seals && r.Used[s.Root] != nil && r.computesFork(s.Root, n) {
+			r.Skipped[i] = false
+		}
 		r.Omitted[i] = n.omitted(s)
 	}
 	return r
 }
 
+// sealedForks returns the checksums that the seal of a checkpoint has of other datasets.
+func (r *Reuse) sealedForks(checkpoint int) plan.Checksums {
+	return plan.SealedChecksums(r.graph, checkpoint).Only(func(d plan.Dataset) bool { return d.Node != checkpoint })
+}
+
+// computesFork reports whether a stage runs that computes a fork of a sealed checkpoint again.
+func (r *Reuse) computesFork(checkpoint int, n *needs) bool {
+	forks := r.sealedForks(checkpoint)
+	return slices.ContainsFunc(r.Before(checkpoint), func(i int) bool {
+		isInStage := func(fork plan.Summed) bool { return slices.Contains(r.stages[i].Nodes, fork.Node) }
+		return n.stages[i] && slices.ContainsFunc(forks, isInStage)
+	})
+}
+
 // quarantineIsPublished reports whether an earlier run has published the output that lists the quarantined records.
 func quarantineIsPublished(g *plan.Graph) bool {
 	return slices.Contains(g.Published(), slices.IndexFunc(g.Nodes, func(n plan.Node) bool { return n.WritesFiles() }))
+}
+
+// Upstream reports for each stage whether it computes an output, directly or not, and for each node whether it is
+// written for that.
+func Upstream(g *plan.Graph, stages []plan.Stage, output int) (runs, written []bool) {
+	n := (&Reuse{graph: g, stages: stages}).needsOf([]int{output})
+	return n.stages, n.outputs
 }
 
 // needsOf follows outputs back to the sources, and to the checkpoints that are used.
@@ -187,6 +214,13 @@ func (r *Reuse) conflict(c int, read []int, n *needs) string {
 			if r.Used[other].Origin != seal.Origin || len(seal.Quarantine) > 0 && len(r.Used[other].Quarantine) > 0 && !r.covers(c, other, n) && !r.covers(other, c, n) {
 				return why + ", and checkpoint " + r.graph.Nodes[other].Checkpoint.Name + " has its own result of that"
 			}
+		}
+	}
+	own := plan.SealedChecksums(r.graph, c)
+	for _, other := range read {
+		if d, differs := own.Conflict(plan.SealedChecksums(r.graph, other)); differs {
+			name := r.graph.Nodes[other].Checkpoint.Name
+			return fmt.Sprintf("%v gave other records for checkpoint %s", &r.graph.Nodes[d.Node], name)
 		}
 	}
 	return ""

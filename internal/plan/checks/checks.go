@@ -1,14 +1,14 @@
-package planner
+// Package checks decides which checksums the attempts of a job report. A job's functions may give other records each
+// time that they run, and the checksums show whether the results of two executions fit together. Executors derive the
+// checks from the stages, so these are no part of the logged plan. See docs/format/plan.md#checksums.
+package checks
 
 import (
 	"slices"
 
 	"fletch/internal/plan"
+	"fletch/internal/plan/planner"
 )
-
-// A job's functions may give other records each time that they run. Attempts therefore report checksums, which show
-// whether the results of two executions fit together: see docs/format/plan.md#checksums. Executors derive from the
-// stages which ones they report, so these are no part of the logged plan.
 
 // Check is a checksum that the tasks of a stage report.
 type Check struct {
@@ -19,29 +19,31 @@ type Check struct {
 	Stored bool
 }
 
-// Checks has the checksums of a job.
-type Checks struct {
+// Job has the checks of a job.
+type Job struct {
 	// Stages has those that each stage reports.
 	Stages [][]Check
 	// Forks has, by checkpoint, the datasets upstream that something else is computed from as well.
 	Forks map[int][]plan.Dataset
 }
 
-// NewChecks returns the checksums of a job with the stages that Settle returned. The graph is reordered for these.
-func NewChecks(g *plan.Graph, stages []plan.Stage) *Checks {
+// New returns the checks of a job with the stages of a plan. The graph is reordered for these.
+func New(g *plan.Graph, stages []plan.Stage) *Job {
 	c := &checker{graph: g, stages: stages, readers: map[int][]*plan.Stage{}, stored: map[int][]plan.Dataset{}}
 	for i := range stages {
 		for _, x := range stages[i].Reads(g) {
 			c.readers[x] = append(c.readers[x], &stages[i])
 		}
 	}
-	checks := &Checks{Stages: make([][]Check, len(stages)), Forks: map[int][]plan.Dataset{}}
+	checks := &Job{Stages: make([][]Check, len(stages)), Forks: map[int][]plan.Dataset{}}
 	for i := range stages {
 		if checkpoint := stages[i].Root; stages[i].Seals {
 			checks.Forks[checkpoint] = c.addCheckpoint(checkpoint)
 		}
 	}
-	walkOrder(g, stages, func(w *orderWalk) { checks.Stages[w.stage.ID] = c.checksOf(w.stage, w.at) })
+	for i, unstable := range planner.UnstableOrders(g, stages) {
+		checks.Stages[i] = c.checksOf(&stages[i], unstable)
+	}
 	return checks
 }
 
@@ -55,7 +57,7 @@ type checker struct {
 // addCheckpoint notes the checksums that a checkpoint needs, and returns its forks.
 func (c *checker) addCheckpoint(checkpoint int) (forks []plan.Dataset) {
 	g := c.graph
-	before := (&Reuse{graph: g, stages: c.stages}).needsOf([]int{checkpoint})
+	runsBefore, writtenBefore := planner.Upstream(g, c.stages, checkpoint)
 	forked := c.forksOf(g.Ancestors(checkpoint), c.stages)
 	var inputs []int // of the stages that write the pieces
 	for i := range c.stages {
@@ -67,16 +69,16 @@ func (c *checker) addCheckpoint(checkpoint int) (forks []plan.Dataset) {
 		}
 	}
 	// A later pass that leads elsewhere does not run before the seal, so what it reads stands in for its forks.
-	leadsElsewhere := func(s *plan.Stage) bool { return !before.stages[s.ID] && !s.Sampled }
+	leadsElsewhere := func(s *plan.Stage) bool { return !runsBefore[s.ID] && !s.Sampled }
 	for i := range c.stages {
 		s := &c.stages[i]
-		if !before.stages[i] || s.Seals || s.Sampled {
+		if !runsBefore[i] || s.Seals || s.Sampled {
 			continue
 		}
 		for _, id := range s.Nodes {
 			d := plan.Dataset{Node: id, Fork: !slices.Contains(s.Outputs, id)}
 			isFork := d.Fork && s.Loop == 0 && slices.Contains(forked, id)
-			isShared := !d.Fork && before.outputs[id] && slices.ContainsFunc(c.readers[id], leadsElsewhere)
+			isShared := !d.Fork && writtenBefore[id] && slices.ContainsFunc(c.readers[id], leadsElsewhere)
 			if isFork || isShared {
 				forks = append(forks, d)
 			}
@@ -109,8 +111,8 @@ func (c *checker) forksOf(nodes []int, stages []plan.Stage) (forks []int) {
 	return forks
 }
 
-// checksOf returns the checks of a stage. Unstable says by node whether the engine itself may change the order.
-func (c *checker) checksOf(s *plan.Stage, unstable []bool) (checks []Check) {
+// checksOf returns the checks of a stage. Unstable are the nodes whose order the engine itself may change.
+func (c *checker) checksOf(s *plan.Stage, unstable []int) (checks []Check) {
 	if s.OrderDependent { // its readers always start over with it, and its results are never mixed with another run's
 		return nil
 	}
@@ -120,10 +122,10 @@ func (c *checker) checksOf(s *plan.Stage, unstable []bool) (checks []Check) {
 		stored := n.Checkpoint != nil && !d.Fork || slices.Contains(c.stored[s.ID], d)
 		switch {
 		case d.Fork && stored:
-			checks = append(checks, Check{Dataset: d, Ordered: !unstable[id], Stored: true})
+			checks = append(checks, Check{Dataset: d, Ordered: !slices.Contains(unstable, id), Stored: true})
 		case d.Fork || n.Kind != plan.Exchange:
 		case stored || !c.hasOneReader(s):
-			ordered := c.showsOrder(n) && (!unstable[id] || c.isShared(id))
+			ordered := c.showsOrder(n) && (!slices.Contains(unstable, id) || c.isShared(id))
 			checks = append(checks, Check{Dataset: d, Ordered: ordered, Stored: stored})
 		}
 	}
@@ -136,8 +138,8 @@ func (c *checker) hasOneReader(s *plan.Stage) bool {
 		return false
 	}
 	x := s.Outputs[0]
-	isOnlyReader := func(r *plan.Stage) bool { return r.Root == x && r.Loop == s.Loop }
-	return len(c.readers[x]) > 0 && all(c.readers[x], isOnlyReader)
+	readsOtherwise := func(r *plan.Stage) bool { return r.Root != x || r.Loop != s.Loop } // in a join, or in each round
+	return len(c.readers[x]) > 0 && !slices.ContainsFunc(c.readers[x], readsOtherwise)
 }
 
 // isShared reports whether several tasks read the same blocks of an exchange: as a side input, or in several passes.
