@@ -1,21 +1,27 @@
 package local_test
 
 import (
+	"cmp"
 	"fmt"
+	"io/fs"
 	"iter"
 	"maps"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"fletch/engine"
 	"fletch/engine/agg"
 	"fletch/format/textio"
+	"fletch/local"
 	"fletch/master/state"
+	"fletch/report"
 )
 
 // inMapOrder yields the numbers from 0 to 12n-1, in another order each time.
@@ -174,4 +180,43 @@ func TestLossOfTheSameRecords(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestDamagedShuffleFile damages a file in one process, where no rows are hashed, when half of its readers have finished
+// and their blocks are freed.
+func TestDamagedShuffleFile(t *testing.T) {
+	const n, writers = 72_000, 5
+	temp, out, job := t.TempDir(), filepath.Join(t.TempDir(), "out"), engine.NewJob("damaged")
+	var parts []engine.Dataset[int64]
+	for w := range int64(writers) {
+		parts = append(parts, engine.Map(inMapOrder(job, n/12), func(i int64) int64 { return w*n + i }))
+	}
+	var seen atomic.Int64
+	textio.Write(pass(engine.Repartition(widened(engine.Union(parts[0], parts[1:]...)), 8), func(string) error {
+		if seen.Add(1) != n*writers/2 {
+			return nil
+		}
+		return zeroLargeFile(temp)
+	}), out)
+	done, err := local.Run(t.Context(), job, local.Config{TempDir: temp, MemoryBytes: 64 << 20, Parallelism: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if lines := readSorted(t, out); len(lines) != n*writers || len(slices.Compact(lines)) != n*writers {
+		t.Errorf("%d lines, or some of them twice, want %d", len(lines), n*writers)
+	}
+	restarts := slices.DeleteFunc(done.Events, func(e report.Event) bool { return !strings.Contains(e.Text, "other records") })
+	if len(restarts) == 0 || len(restarts) > writers {
+		t.Errorf("the readers have started over %d times", len(restarts))
+	}
+}
+
+// zeroLargeFile overwrites one file in a directory.
+func zeroLargeFile(dir string) error {
+	return filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
+		if err != nil || info.IsDir() || info.Size() < 1<<20 {
+			return err
+		}
+		return cmp.Or(os.WriteFile(path, make([]byte, info.Size()), 0o600), filepath.SkipAll)
+	})
 }

@@ -3,6 +3,7 @@ package local_test
 import (
 	"errors"
 	"iter"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -53,10 +54,16 @@ func (f *forked) fail(in engine.Dataset[int64]) engine.Dataset[int64] {
 func (f *forked) run(config local.Config) (report.Job, error) {
 	f.calls.Store(0)
 	job := engine.NewJob("forked")
-	ids := engine.Map(engine.Range(job, 0, forkedIDs), func(i int64) int64 { return i * i })
-	if f.random {
-		ids = randomIDs(job, forkedIDs)
+	var pieces []engine.Dataset[int64]
+	for lo := int64(0); lo < forkedIDs; lo += forkedIDs / 8 {
+		pieces = append(pieces, engine.Range(job, lo, lo+forkedIDs/8))
 	}
+	ids := engine.Map(engine.Union(pieces[0], pieces[1:]...), func(i int64) int64 {
+		if f.random {
+			return rand.Int64()
+		}
+		return i * i
+	})
 	a, b := f.declare(f, ids)
 	textio.Write(asLines(a), filepath.Join(f.dir, "a"))
 	textio.Write(asLines(b), filepath.Join(f.dir, "b"))

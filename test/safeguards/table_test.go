@@ -24,6 +24,16 @@ var table = []file{
 		{"readers keep what was made of other records", `if «l.job.Stages[i].OrderDependent» && `, "false", "TestScripts/order"},
 		{"one origin for two results of a stage", `«counted.Restarts++»`, skipped, "TestOriginChanges"},
 	}},
+	{"master/state/checksum.go", []safeguard{
+		{"readers keep what a function gave the first time", `«l.restartReaders(t.Stage)»`, skipped, "TestScripts/checksums"},
+		{"a second winner whose rows were not hashed", `case «len(t.Checksums) > 0» &&`, "false", "TestScripts/checksums"},
+		{"lost blocks that restarted readers need", `«l.restoreInvariants(len(j.Stages) - 1)»`, skipped, "TestScripts/checksums"},
+		{"one restart for each lost task", `«l.forgetChecksums(t.Stage)»`, skipped, "TestScripts/checksums"},
+	}},
+	{"worker/attempt/checksums.go", []safeguard{
+		{"a piece that disagrees with its fork", `computed.Conflict(r.latest); «differs» {`, "differs && false", "local.TestResumeAgreesWithForks"},
+		{"a seal that disagrees with its fork", `if «!differs» {`, "!differs || true", "local.TestResumeAgreesWithForks"},
+	}},
 	{"master/state/plan.go", []safeguard{
 		{"tasks of a lost plan", `if «s.Connector != ""» && !slices.EqualFunc(`, "false", "TestReplanFences"},
 	}},
@@ -42,6 +52,7 @@ var table = []file{
 		{"the quarantine of a job that starts over", `«after.Quarantined = nil»`, skipped, "TestStartOverForgetsQuarantine"},
 	}},
 	{"master/state/orders.go", []safeguard{
+		{"pieces that were made of other input", `«o.Checksums = j.inputChecksums(s)»`, skipped, "local.TestResumeAfterMapOrder"},
 		{"single pieces after a volatile stage", `«sealer.Reuse.Volatile»`, "false", "TestWhatPiecesDependOn"},
 		{"single pieces that lack quarantined records", `«len(j.quarantinedBefore(sealer, s.ID)) > 0»`, "false", "TestWhatPiecesDependOn"},
 	}},
@@ -366,6 +377,7 @@ var table = []file{
 		{"a quarantine that another pass misses", `«alignPasses(p.Stages)»`, skipped, "master/state.TestPassesHaveTheSameTasks"},
 	}},
 	{"internal/plan/planner/reuse.go", []safeguard{
+		{"seals of two executions", `plan.SealedChecksums(r.graph, other)); «differs» {`, "differs && false", "local.TestResumeWithSealsOfTwoRuns"},
 		{"a checkpoint of other rules", `if «r.rulesID != ""» {`, "false", "internal/control/planlog.TestCheckpointNamesItsRules"},
 		{"pieces of other slices or runs", `if «s.Grain != ""» {`, "false", "TestPiecesOfRuns"},
 		{"a checkpoint of other stages", `«seal.Layout != r.Layout(c)»`, "false", "TestCheckpointMustFit"},

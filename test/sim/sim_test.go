@@ -32,6 +32,9 @@ func TestSchedules(t *testing.T) {
 	if count >= 100 && min(stats.Moves, stats.Refusals, stats.Redirects, stats.Extra, stats.Needs, stats.Releases, stats.Withdrawn, stats.Stripes) == 0 {
 		t.Error("no schedule has had a handover, a receiver that leaves, a redirected reader, an extra attempt, one with needs, a released plan, or a withdrawn commit")
 	}
+	if count >= 100 && stats.Changes == 0 {
+		t.Error("in no schedule has a task given other records when it ran again")
+	}
 }
 
 // TestSameSeed runs schedules twice. The events must be the same, or failures could not be repeated.
