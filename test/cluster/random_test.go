@@ -25,23 +25,13 @@ func TestRandomJobs(t *testing.T) {
 	t.Parallel()
 	habits, err := randomjob.ParseHabits(*habitList)
 	harness.Must(t, err)
-	// With one slot each, both workers get tasks of each stage, and finish one before they begin the next.
-	c := fletch.Cluster(t, harness.Size{
-		Masters: 1, Workers: 2, Slots: 1, Memory: "1GiB", Environment: []string{"FLETCH_UNCONFINED=true"},
-	})
 	steps := randomjob.GatedSteps()
 	first := seed.Get(t)
-	each := func(name string, n int, disturb func(*testing.T, *harness.Cluster, randomjob.Job, string)) {
+	each := func(name string, n int, run disturbedRun) {
 		for s := first; s < first+uint64(n); s++ {
 			t.Run(fmt.Sprintf("%s/%s=%d", name, seed.Variable, s), func(t *testing.T) {
-				harness.Must(t, c.Up())
-				job := randomjob.New(s, steps[s%uint64(len(steps))], habits)
-				job.Rows = 4000
-				job.Gate.Dir = t.TempDir()
-				t.Log(job)
-				dir := t.TempDir()
-				disturb(t, c, job, dir)
-				harness.Must(t, job.Check(dir))
+				t.Parallel()
+				checkRandomJob(t, randomjob.New(s, steps[s%uint64(len(steps))], habits), run)
 			})
 		}
 	}
@@ -49,19 +39,39 @@ func TestRandomJobs(t *testing.T) {
 	each("slow", *randomJobs/6, holdTaskAtGate)
 }
 
+// disturbedRun runs a job to its end under a fault. The outputs go to dir.
+type disturbedRun func(t *testing.T, c *harness.Cluster, job randomjob.Job, dir string)
+
+// checkRandomJob gives the job a new cluster, because a worker that is lost repeatedly gets no more tasks.
+func checkRandomJob(t *testing.T, job randomjob.Job, run disturbedRun) {
+	job.Rows = 4000
+	job.TextBytes = 6000  // smaller partitions would share a task
+	job.FromSlice = false // one task would read it, and its worker might survive
+	job.Gate.Dir = t.TempDir()
+	t.Log(job)
+	dir := t.TempDir()
+	// With one slot each, both workers get tasks of each stage, and finish one before they begin the next.
+	c := fletch.Cluster(t, harness.Size{
+		Masters: 1, Workers: 2, Slots: 1, Memory: "1GiB", Environment: []string{"FLETCH_UNCONFINED=true"},
+	})
+	run(t, c, job, dir)
+	harness.Must(t, job.Check(dir))
+}
+
 // killWorkerAtGate runs a job, and kills a worker while the stage that reads the random results is half done. The other
 // worker keeps what it has made of the lost results.
 func killWorkerAtGate(t *testing.T, c *harness.Cluster, job randomjob.Job, dir string) {
 	job.Gate.Places = len(c.Workers)
 	id := submitRandom(t, c, job, dir, "--single-attempts")
-	harness.Eventually(t, "each worker has a task at the gate", func() bool {
+	harness.Await(t, func() error {
 		if job.Gate.Full() {
-			return true
+			return nil
 		}
-		if j := c.Job(t, id); j.Error != "" {
+		j := c.Job(t, id)
+		if j.Error != "" {
 			t.Fatal(j.Error)
 		}
-		return false
+		return fmt.Errorf("a worker has no task at the gate: %+v", j.Stages)
 	})
 	before := c.Job(t, id)
 	fletch.Kill(t, c.Workers[0].PID)
@@ -100,11 +110,5 @@ func submitRandom(t *testing.T, c *harness.Cluster, job randomjob.Job, dir strin
 	description, err := json.Marshal(job)
 	harness.Must(t, err)
 	plugin := fletch.Plugin(t, "testdata/jobs/random")
-	id = c.Detach(t, append(flags, "--partitions", "8", plugin, "--job", string(description), "--output", dir)...)
-	t.Cleanup(func() {
-		if t.Failed() {
-			c.Execute("job", "cancel", id) // it may still hold the slots
-		}
-	})
-	return id
+	return c.Detach(t, append(flags, "--partitions", "8", plugin, "--job", string(description), "--output", dir)...)
 }

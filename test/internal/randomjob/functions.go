@@ -57,11 +57,12 @@ func (f functions) records() []record {
 
 func (f functions) record(id int64) record {
 	r := record{
-		ID:   id,
-		Text: bytes.Repeat(binary.AppendVarint(nil, mix(id))[:4], f.textBytes/4),
-		List: []int64{id % 7, id % 5, id % 3},
-		Tags: map[string]int64{},
-		At:   time.Date(2026, time.January, 1, int(id%9000), 30, 0, 0, f.zone(id)),
+		ID:    id,
+		Group: mix(id) % f.groups(),
+		Text:  bytes.Repeat(binary.AppendVarint(nil, mix(id))[:4], f.textBytes/4),
+		List:  []int64{id % 7, id % 5, id % 3},
+		Tags:  map[string]int64{},
+		At:    time.Date(2026, time.January, 1, int(id%9000), 30, 0, 0, f.zone(id)),
 	}
 	for i, name := range tagNames {
 		r.Tags[name] = id + int64(i)

@@ -72,10 +72,12 @@ func (j Job) Declare(dir string) *engine.Job {
 				records[i] = record{}
 			}
 		}
-		source.records = engine.Map(source.records, f.change)
 	} else {
 		ids := engine.Repartition(engine.Range(job, 0, int64(j.Rows)), partitions)
-		source.records = engine.Map(ids, func(id int64) record { return f.change(f.record(id)) })
+		source.records = engine.Process(ids, func(_ *engine.Task, id int64, emit func(record)) error {
+			f.emitter(emit)(f.record(id))
+			return nil
+		})
 	}
 	j.apply(source)
 	return job
@@ -85,7 +87,7 @@ func (j Job) Declare(dir string) *engine.Job {
 func (j Job) Check(dir string) error {
 	f := j.functions()
 	written := &outputs{dir: dir}
-	j.apply(sequential{f.records(), written}.Map(f.change))
+	j.apply(sequential{f.records(), written})
 	return errors.Join(written.errs...)
 }
 

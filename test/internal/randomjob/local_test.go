@@ -33,11 +33,14 @@ func alone(step string, h randomjob.Habits) randomjob.Job {
 	return randomjob.Job{Habits: h, Rows: 600, TextBytes: 16, Steps: []string{step}}
 }
 
-// TestEachStep runs each step alone, so that a failure names the operator.
+// TestEachStep runs each step alone, so that a failure names the operator, and before a shuffle that holds its results.
 func TestEachStep(t *testing.T) {
 	for _, step := range randomjob.Steps() {
 		t.Run(step, func(t *testing.T) {
-			run(t, alone(step, habits(t)), local.Config{Parallelism: 1}, local.Config{Partitions: 3})
+			job := alone(step, habits(t))
+			run(t, job, local.Config{Parallelism: 1})
+			job.Steps = append(job.Steps, "Repartition")
+			run(t, job, local.Config{Partitions: 3})
 		})
 	}
 }

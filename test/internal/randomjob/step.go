@@ -20,6 +20,7 @@ var steps = map[string]step{
 	"Process2":         {apply: twoOutputs},
 	"ProcessBatch":     {apply: batches},
 	"Branches":         {apply: branches},
+	"Repartition":      {apply: func(_ functions, in dataset) dataset { return in.Repartition(partitions) }},
 	"Checkpoint":       {apply: checkpoint},
 	"Iterate":          {apply: loop},
 	"SortBy":           {apply: sortAndNumber},
