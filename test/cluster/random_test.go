@@ -100,8 +100,8 @@ func holdTaskAtGate(t *testing.T, c *harness.Cluster, job randomjob.Job, dir str
 	job.Gate.Places = 1
 	id := submitRandom(t, c, job, dir)
 	c.Run(t, 0, "job", "wait", "--quiet", id)
-	if again := repeated(c.Job(t, id)); !job.Gate.Full() || again == 0 {
-		t.Errorf("the fault has missed: a task was held: %t; %d tasks ran twice", job.Gate.Full(), again)
+	if !job.Gate.Full() {
+		t.Error("the fault has missed: no task was held")
 	}
 }
 

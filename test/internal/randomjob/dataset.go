@@ -34,7 +34,7 @@ type dataset interface {
 	Summarize(merge pairFunc, result func(summary) record) dataset
 
 	// Join returns the result of each pair that has equal fields and passes the test.
-	Join(form joinForm, other dataset, on fieldFunc, test func(left, right record) bool, result pairFunc) dataset
+	Join(form joinForm, other dataset, on fieldFunc, test testFunc, result pairFunc) dataset
 	// AntiJoin matches records by ID.
 	AntiJoin(other dataset) dataset
 	Broadcast(small dataset, f func(r record, small []record) record) dataset
@@ -56,6 +56,7 @@ type (
 	keyFunc   = func(record) key
 	rankFunc  = func(record) int64
 	pairFunc  = func(a, b record) record
+	testFunc  = func(left, right record) bool
 	fieldFunc = func(*record) *int64
 )
 

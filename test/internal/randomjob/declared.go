@@ -168,7 +168,7 @@ func (m merger) Merge(acc *engine.Optional[record], other engine.Optional[record
 
 func (merger) Finish(acc engine.Optional[record]) record { return acc.Value }
 
-func (d declared) Join(form joinForm, other dataset, on fieldFunc, test func(l, r record) bool, result pairFunc) dataset {
+func (d declared) Join(form joinForm, other dataset, on fieldFunc, test testFunc, result pairFunc) dataset {
 	type pair = engine.Joined[record, record]
 	match := func(l, r *record) engine.Match { return engine.Equal(on(l), on(r)).And(engine.If(l, r, test)) }
 	var pairs engine.Dataset[pair]

@@ -70,7 +70,9 @@ func TestRandomJobs(t *testing.T) {
 
 // TestRandomJobsInLittleMemory has 40 MB of records, which is more than the tasks and the blocks get of 64 MiB.
 func TestRandomJobsInLittleMemory(t *testing.T) {
-	holding := []string{"SortBy", "JoinOn", "GroupSorted", "SaltedReduce", "CoGroup", "Summarize", "JoinAll", "RandomIDs"}
+	holding := []string{ // the steps whose operators hold the most
+		"SortBy", "JoinOn", "GroupSorted", "SaltedReduce", "CoGroup", "Summarize", "JoinAll", "RandomIDs",
+	}
 	eachJob(t, *jobs/5, holding, func(t *testing.T, job randomjob.Job) {
 		job.Rows = 10_000
 		job.TextBytes = 4000

@@ -165,7 +165,7 @@ func (s sequential) Summarize(merge pairFunc, result func(summary) record) datas
 	})
 }
 
-func (s sequential) Join(_ joinForm, other dataset, on fieldFunc, test func(l, r record) bool, result pairFunc) dataset {
+func (s sequential) Join(_ joinForm, other dataset, on fieldFunc, test testFunc, result pairFunc) dataset {
 	table := map[int64][]record{}
 	for _, r := range other.(sequential).records {
 		table[*on(&r)] = append(table[*on(&r)], r)
