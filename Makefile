@@ -267,6 +267,8 @@ soak: ## Run the randomized tests for several hours, with a new seed: RUN=kills,
 	$(if $(filter history,$(RUNS)),go test ./test/history -count=1 -timeout=0 -v -duration=10m)
 	$(if $(filter jobs,$(RUNS)),go test ./local -count=1 -timeout=0 -v -run='^TestRandom(Groups|Jobs|JobsWithAnySlots|JobsQuarantine|Resume)$$' -jobs=200)
 	$(if $(filter jobs,$(RUNS)),go test ./test/joins -count=1 -timeout=0 -v -run='^TestRandom' -graphs=1000)
+	$(if $(filter jobs,$(RUNS)),go test ./test/internal/randomjob -count=1 -timeout=0 -v -run='^TestRandom' -jobs=1000)
+	$(if $(filter jobs,$(RUNS)),go test -tags=integration ./test/cluster -count=1 -timeout=0 -v -run='^TestRandomJobs$$' -jobs=120)
 	$(if $(filter tables,$(RUNS)),test/install-tools.sh spark && go test -tags=spark ./test/tables -count=1 -vet=off -timeout=0 -v -run='^TestHistories$$' -scale=$(SCALE))
 	$(if $(filter table-writes,$(RUNS)),test/install-tools.sh spark && go test -tags=spark ./test/tables -count=1 -vet=off -timeout=0 -v -run='^TestWrites' -scale=$(SCALE))
 	$(if $(filter real-stores,$(RUNS)),test/install-tools.sh stores && go test -tags=stores ./test/stores -count=1 -vet=off -timeout=0 -v)

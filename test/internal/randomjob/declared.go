@@ -185,7 +185,7 @@ func (d declared) Join(form joinForm, other dataset, on fieldFunc, test testFunc
 	case joinKeyed:
 		field := func(r record) int64 { return *on(&r) }
 		pairs = engine.Values(engine.Join(engine.KeyBy(d.records, field), engine.KeyBy(recordsOf(other), field)))
-		pairs = engine.Filter(pairs, func(p pair) bool { return test(p.Left, p.Right) })
+		pairs = engine.Filter(pairs, func(p pair) bool { return test(p.Left.clone(), p.Right.clone()) })
 	}
 	return d.with(engine.Map(pairs, func(p pair) record { return result(p.Left, p.Right) }))
 }

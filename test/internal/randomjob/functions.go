@@ -90,6 +90,14 @@ func (f functions) consume(r record) int64 {
 	return hash
 }
 
+// stamp returns the hash of a record, and changes it in place. It is for the functions of operators that pass their
+// record on, so the change is part of the result, and no habit.
+func stamp(r record) int64 {
+	hash := r.hash()
+	r.Text[0]++
+	return hash
+}
+
 // changeBy changes each field but ID and Draw, depending on the record and on seen.
 func (f functions) changeBy(r record, seen int64) record {
 	r = f.own(r)
@@ -122,7 +130,7 @@ func (f functions) variant(r record, n int64) record {
 
 // oneIn returns a filter that keeps one record in n.
 func (f functions) oneIn(n int64) func(record) bool {
-	return func(r record) bool { return f.consume(r)%n == 0 }
+	return func(r record) bool { return stamp(r)%n == 0 }
 }
 
 // pair is the result of a join.
@@ -158,7 +166,7 @@ func smallest(list []int64) []int64 {
 
 // byGroup returns a key that is the same for the records of a Group.
 func (f functions) byGroup(r record) key {
-	f.consume(r)
+	stamp(r)
 	day := time.Date(2026, time.March, int(r.Group%300), 0, 0, 0, 0, f.zone(r.Group))
 	return key{Path: []int64{r.Group, 1, 2}, Day: day}
 }

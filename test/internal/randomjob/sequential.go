@@ -3,6 +3,7 @@ package randomjob
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 )
@@ -27,10 +28,19 @@ func (s sequential) Map(f func(record) record) dataset {
 	return s.Process(func(r record, emit func(record)) { emit(f(r)) })
 }
 
-func (s sequential) MapValues(_ keyFunc, f func(record) record) dataset { return s.Map(f) }
+func (s sequential) MapValues(by keyFunc, f func(record) record) dataset {
+	return s.Map(func(r record) record {
+		by(r)
+		return f(r)
+	})
+}
 
 func (s sequential) Filter(keep func(record) bool) dataset {
-	return s.with(slices.DeleteFunc(slices.Clone(s.records), func(r record) bool { return !keep(r.clone()) }))
+	return s.Process(func(r record, emit func(record)) {
+		if keep(r) {
+			emit(r)
+		}
+	})
 }
 
 func (s sequential) FlatMap(f emitFunc) dataset { return s.Process(f) }
@@ -116,10 +126,11 @@ type group struct {
 func (s sequential) groups(by keyFunc) []group {
 	groups := map[string]group{}
 	for _, r := range s.records {
-		k := by(r.clone())
+		r = r.clone()
+		k := by(r)
 		k.Path = slices.Clip(k.Path)
 		text := fmt.Sprint(k.Path, k.Day.Unix())
-		groups[text] = group{k, append(groups[text].values, r.clone())}
+		groups[text] = group{k, append(groups[text].values, r)}
 	}
 	return slices.Collect(maps.Values(groups))
 }
@@ -133,7 +144,9 @@ func (s sequential) GroupByKey(by keyFunc, f groupFunc) dataset {
 }
 
 func (s sequential) GroupSorted(by keyFunc, rank rankFunc, f groupFunc) dataset {
-	return s.sorted(rank).GroupByKey(by, f)
+	return s.GroupByKey(by, func(k key, values iter.Seq[record], emit func(record)) {
+		f(k, slices.Values(s.with(slices.Collect(values)).sorted(rank).records), emit)
+	})
 }
 
 func (s sequential) CoGroup(other dataset, by keyFunc, f groupFunc) dataset {

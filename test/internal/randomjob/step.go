@@ -13,7 +13,6 @@ type step struct {
 var steps = map[string]step{
 	"Map":              {apply: mapAndFilter},
 	"MapIntoBuffer":    {apply: mapIntoBuffer, oneProcess: true},
-	"MapToConstant":    {apply: mapToConstant},
 	"FlatMap":          {apply: func(f functions, in dataset) dataset { return in.FlatMap(f.upToTwo) }},
 	"Process":          {apply: func(f functions, in dataset) dataset { return in.Process(f.upToTwo) }},
 	"EmitTwice":        {apply: emitTwice},

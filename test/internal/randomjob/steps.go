@@ -10,7 +10,7 @@ import (
 // The steps in this file are deterministic. They test who owns the memory of a record.
 
 func mapAndFilter(f functions, in dataset) dataset {
-	most := func(r record) bool { return f.consume(r)%16 != 0 }
+	most := func(r record) bool { return stamp(r)%16 != 0 }
 	return in.Map(f.change).Filter(most).MapValues(f.byGroup, f.change)
 }
 
@@ -24,16 +24,6 @@ func mapIntoBuffer(f functions, in dataset) dataset {
 		}
 		return r
 	})
-}
-
-// mapToConstant puts the same slice into each record, which the next function changes.
-func mapToConstant(f functions, in dataset) dataset {
-	defaults := []int64{30, 20, 10, 0}
-	return in.Map(func(r record) record {
-		r = f.change(r)
-		r.List = defaults[:3]
-		return r
-	}).Map(f.change)
 }
 
 func (f functions) upToTwo(r record, emit func(record)) {
@@ -97,7 +87,8 @@ func topN(f functions, in dataset) dataset {
 }
 
 func distinct(f functions, in dataset) dataset {
-	return in.Union(in.Filter(f.oneIn(4))).DistinctBy(f.consume).Map(f.change)
+	again := func(r record) bool { return r.hash()%4 == 0 }
+	return in.Union(in.Filter(again)).DistinctBy(stamp).Map(f.change)
 }
 
 // label is a reducer that keeps its values, and gives each one of two lists that it has made by appending to the key.
@@ -175,7 +166,7 @@ func ownTotal(f functions, in dataset) dataset {
 		r.Draw = r.hash() % 1000
 		return r
 	}
-	most := func(r record, total int64) bool { return mix(f.consume(r), total)%16 != 0 }
+	most := func(r record, total int64) bool { return mix(stamp(r), total)%16 != 0 }
 	return in.Map(weigh).MapWith(f.changeBy).FilterWith(most)
 }
 

@@ -48,7 +48,8 @@ func randomSort(f functions, in dataset) dataset {
 func saltedReduce(f functions, in dataset) dataset {
 	salted := func(r record) key { return key{Path: []int64{r.Group, f.draw(r) % 16}} }
 	partial := f.atGate(in.Reduce(salted, f.merge))
-	return f.withTotals(in, partial.Reduce(f.byGroup, f.merge))
+	unsalted := func(r record) key { return key{Path: []int64{r.Group}} }
+	return f.withTotals(in, partial.Reduce(unsalted, f.merge))
 }
 
 // joinOnRandomID finds each record's partner only if both branches have the same IDs.
