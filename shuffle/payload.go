@@ -10,6 +10,7 @@ import (
 	"fletch/engine/batch/frame"
 	"fletch/engine/batch/gather"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/zone"
 )
 
 // The first four bytes of a frame's payload say what it is. A worker serves frames without looking
@@ -17,6 +18,7 @@ import (
 const (
 	packedMagic = 0x4b504c46 // "FLPK" in little-endian order
 	lz4Magic    = 0x5a4c4c46 // "FLLZ"
+	zonesMagic  = 0x5a544c46 // "FLTZ"
 	lz4Header   = 12         // the magic and two lengths
 	magicBytes  = 4
 )
@@ -35,11 +37,6 @@ const (
 // frameLength returns the bytes of a measured piece's frame.
 func frameLength(piece *gather.Piece) int {
 	return (frame.HeaderBytes + magicBytes + piece.Bytes + 7) &^ 7
-}
-
-// beginFrame appends what precedes packed rows.
-func beginFrame(dst []byte) []byte {
-	return binary.LittleEndian.AppendUint32(frame.Begin(dst), packedMagic)
 }
 
 // compressFrame compresses an unfinished frame in place, if that saves an eighth. It leaves a large row alone, to save memory.
@@ -77,6 +74,8 @@ func decompress(payload []byte) ([]byte, error) {
 type decoder struct {
 	small *gather.Unpacker
 	large *gather.Unpacker // a single frame, which follows the small ones
+	// zones is for the frame that was added last. Unless it is empty, that frame is not merged with others.
+	zones zone.Renumbering
 }
 
 func newDecoder(schema *arrow.Schema) decoder {
@@ -90,13 +89,16 @@ func (d *decoder) add(b []byte) (rows int, err error) {
 	if len(payload) >= lz4Header && err == nil && binary.LittleEndian.Uint32(payload) == lz4Magic {
 		payload, err = decompress(payload)
 	}
+	if len(payload) >= magicBytes && err == nil && binary.LittleEndian.Uint32(payload) == zonesMagic {
+		payload, err = d.zones.Learn(payload[magicBytes:])
+	}
 	if err != nil {
 		return 0, err
 	}
 	if rows == 0 || len(payload) < magicBytes || binary.LittleEndian.Uint32(payload) != packedMagic {
 		return 0, errors.New("a frame without packed rows")
 	}
-	if len(payload) < smallFrameBytes {
+	if len(payload) < smallFrameBytes && len(d.zones) == 0 {
 		return rows, d.small.Add(payload[magicBytes:], rows)
 	}
 	return rows, d.large.Add(payload[magicBytes:], rows)
@@ -113,7 +115,7 @@ func (d *decoder) take() arrow.Record {
 	case d.small.Rows() > 0:
 		return d.small.Take()
 	case d.large.Rows() > 0:
-		return d.large.Take()
+		return d.zones.Apply(d.large.Take())
 	default:
 		return nil
 	}

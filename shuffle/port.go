@@ -11,6 +11,7 @@ import (
 	"fletch/engine/batch/frame"
 	"fletch/engine/batch/gather"
 	"fletch/fault"
+	"fletch/internal/data/zone"
 	"fletch/shuffle/extent"
 )
 
@@ -27,6 +28,10 @@ type Port struct {
 	buffer   *rowBuffer
 	pieces   []gather.Piece // that are being packed
 	blocks   []block        // by partition
+
+	// These are nil until a time has a zone: see defineZones.
+	defined []zone.Set          // by partition
+	defines map[uint32]zone.Set // by the first row of a piece that is being packed
 }
 
 // block is what has been written for one partition. Rows go to frames and from there to extents, always in order.
@@ -171,6 +176,7 @@ func (p *Port) partition(rec arrow.Record, parts []uint32) error {
 		p.pieces = halveLong(p.pieces)
 	}
 	defer clear(p.pieces)
+	p.defineZones(rec, parts)
 	for rest := p.pieces; len(rest) > 0; {
 		n, err := p.pack(rest, parts)
 		if err != nil {
@@ -209,7 +215,7 @@ func (p *Port) pack(pieces []gather.Piece, parts []uint32) (n int, _ error) {
 	memory := w.allocate(size, n)
 	for i := range pieces {
 		length := frameLength(&pieces[i])
-		pieces[i].To, memory = beginFrame(memory[:0:length]), memory[length:]
+		pieces[i].To, memory = p.beginPiece(memory[:0:length], &pieces[i]), memory[length:]
 	}
 	p.source.Pack(pieces)
 	compress := w.store.disk.slow()

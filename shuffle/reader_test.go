@@ -117,7 +117,7 @@ func unfinishedFrame(tb testing.TB, of []row) []byte {
 		pieces[0].Rows = append(pieces[0].Rows, uint32(i))
 	}
 	source.Measure(pieces)
-	pieces[0].To = beginFrame(make([]byte, 0, frameLength(&pieces[0])))
+	pieces[0].To = new(Port).beginPiece(make([]byte, 0, frameLength(&pieces[0])), &pieces[0])
 	source.Pack(pieces)
 	return pieces[0].To
 }

@@ -6,8 +6,8 @@
 // uses the Builder's buffers, so it must be encoded or dropped before the next Append or Reset. Nothing in the package is reference counted
 // or safe for concurrent use.
 //
-// The columns are those that datasets have: Boolean, the integers, floats, Decimal128, Date32, Duration and Timestamp, String, Binary, Struct, List
-// and FixedSizeList, nested in any way. This package is not an API.
+// The columns are those that datasets have: Boolean, the integers, floats, Decimal128, Date32, Time32, Duration and
+// Timestamp, String, Binary, Struct, List and FixedSizeList, nested in any way. This package is not an API.
 package gather
 
 import (
@@ -27,7 +27,7 @@ func width(dt arrow.DataType) int {
 		return 1
 	case arrow.INT16, arrow.UINT16:
 		return 2
-	case arrow.INT32, arrow.UINT32, arrow.FLOAT32, arrow.DATE32:
+	case arrow.INT32, arrow.UINT32, arrow.FLOAT32, arrow.DATE32, arrow.TIME32:
 		return 4
 	case arrow.INT64, arrow.UINT64, arrow.FLOAT64, arrow.DURATION, arrow.TIMESTAMP:
 		return 8

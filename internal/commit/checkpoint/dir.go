@@ -32,6 +32,7 @@ const (
 // Each file ends with a JSON value and a footer that has the format, the value's length and its CRC32C.
 const (
 	format      = 1
+	zonedFormat = 2 // of a piece whose times have zones, which a reader of format 1 would take for other instants
 	footerForm  = "\nfletch-checkpoint %04d %08x %08x\n"
 	footerBytes = len("\nfletch-checkpoint 0001 00000000 00000000\n")
 	maxValue    = 64 << 20 // bytes
@@ -79,16 +80,19 @@ func (d Dir) readAt(file storage.File, name string, from, to int64) ([]byte, err
 }
 
 // appendValue appends a value and its footer.
-func appendValue[T any](dst []byte, value *T) []byte {
+func appendValue[T any](dst []byte, value *T) []byte { return appendValueIn(dst, format, value) }
+
+// appendValueIn is appendValue for a file of a given format.
+func appendValueIn[T any](dst []byte, version int, value *T) []byte {
 	text, err := json.Marshal(value)
 	if err != nil {
 		panic(err) // all values are plain
 	}
-	return appendFooter(append(dst, text...), text)
+	return appendFooter(append(dst, text...), version, text)
 }
 
-func appendFooter(dst, value []byte) []byte {
-	return fmt.Appendf(dst, footerForm, format, len(value), crc32.Checksum(value, castagnoli))
+func appendFooter(dst []byte, version int, value []byte) []byte {
+	return fmt.Appendf(dst, footerForm, version, len(value), crc32.Checksum(value, castagnoli))
 }
 
 // readValue reads the value at the end of a file, and returns where it begins.
@@ -114,7 +118,7 @@ func readValue[T any](d Dir, file storage.File, name string, value *T) (start in
 	case version > format && name == recordName: // in another file, the number is more likely damaged
 		return 0, permanentf("%s has format %d, which a later Fletch has written: use that version, "+
 			"or start over in another directory (--checkpoints)", d.folder, version)
-	case version != format:
+	case version != format && (version != zonedFormat || !IsPiece(name)):
 		return 0, d.damaged(name, fmt.Errorf("it has format %d", version))
 	}
 	if err := json.Unmarshal(text, value); err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch/frame"
+	"fletch/internal/data/zone"
 	"fletch/internal/plan"
 	"fletch/storage"
 )
@@ -29,6 +30,8 @@ type index struct {
 	// Checksums are those of the piece, of its forks, and of its stage's input, ranked: see plan.Checksums.Ranked. They
 	// are missing in the pieces of version 1.10 and earlier.
 	Checksums plan.Checksums `json:"checksums,omitempty"`
+	// Zones defines the time zones in the frames. A piece that has any has zonedFormat.
+	Zones []byte `json:"zones,omitempty"`
 }
 
 // at returns the offset and the row at which a frame begins. It accepts the number after the last frame.
@@ -74,6 +77,7 @@ type Writer struct {
 	storage.FolderFile
 	encoder *frame.Encoder
 	index   index
+	zones   zone.Set
 	buf     []byte
 }
 
@@ -94,6 +98,7 @@ func (w *Writer) Add(rec arrow.Record, rowBytes int64) (err error) {
 	offset, row := w.index.at(len(w.index.Ends))
 	w.index.Ends = append(w.index.Ends, [2]int64{offset + int64(len(w.buf)), row + rec.NumRows()})
 	w.index.Bytes += rowBytes
+	w.zones.AddBatch(rec)
 	if _, err = w.Write(w.buf); cap(w.buf) > 2<<20 { // after a large record
 		w.buf = nil
 	}
@@ -104,7 +109,11 @@ func (w *Writer) Add(rec arrow.Record, rowBytes int64) (err error) {
 func (w *Writer) Finish(reusable bool, records int64, checksums plan.Checksums) (plan.Part, error) {
 	w.index.Checksums = checksums
 	w.index.Reusable, w.index.Records, w.buf = reusable, records, nil
-	_, err := w.Write(appendValue(nil, &w.index))
+	version := format
+	if len(w.zones) > 0 {
+		version, w.index.Zones = zonedFormat, w.zones.AppendDefinitions(nil)
+	}
+	_, err := w.Write(appendValueIn(nil, version, &w.index))
 	return w.index.part(), err
 }
 
@@ -113,6 +122,7 @@ type Piece struct {
 	dir   Dir
 	file  storage.File
 	index index
+	zones zone.Renumbering
 }
 
 // OpenPiece opens a piece, and checks that it is the one that was committed.
@@ -136,6 +146,11 @@ func (d Dir) openPiece(ctx context.Context, name string) (*Piece, error) {
 	end, err := readValue(d, file, name, &p.index)
 	if err == nil && !p.index.describes(name, end) {
 		err = d.damaged(name, errors.New("its index is that of another file"))
+	}
+	if err == nil && p.index.Zones != nil {
+		if _, err = p.zones.Learn(p.index.Zones); err != nil {
+			err = d.damaged(name, err)
+		}
 	}
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
@@ -200,6 +215,7 @@ func (f *Frames) Next(schema *arrow.Schema) (arrow.Record, error) {
 	if err != nil {
 		return nil, f.piece.dir.damaged(x.Name, err)
 	}
+	rec = f.piece.zones.Apply(rec)
 	if f.next, f.bytes = f.next+1, f.bytes[end-start:]; first >= f.from && last <= f.until {
 		return rec, nil
 	}

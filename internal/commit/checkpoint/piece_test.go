@@ -126,7 +126,7 @@ func FuzzPiece(f *testing.F) {
 	f.Add(intact, []byte(nil))
 	f.Fuzz(func(t *testing.T, content, value []byte) {
 		if len(value) > 0 {
-			content = appendFooter(append(slices.Clone(content), value...), value)
+			content = appendFooter(append(slices.Clone(content), value...), format, value)
 		}
 		must(t, os.WriteFile(path, content, 0o600))
 		_, _, err := d.Reusable(t.Context(), testPiece, numbers, nil, func() {})

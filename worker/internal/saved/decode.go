@@ -30,7 +30,7 @@ func (s *Store) decode(p segment, content []byte) (batches []arrow.Record, err e
 		return nil, errors.New("its checksum does not match")
 	}
 	// The file has the magic, the schema's message, the batches, an optional end mark, the footer, the footer's length and the magic.
-	const headBytes, tailBytes, endMark = 16, 10, "\xff\xff\xff\xff\x00\x00\x00\x00"
+	const headBytes, endMark = 16, "\xff\xff\xff\xff\x00\x00\x00\x00"
 	if len(content) < headBytes+tailBytes {
 		return nil, errors.New("it is too short")
 	}
@@ -38,6 +38,10 @@ func (s *Store) decode(p segment, content []byte) (batches []arrow.Record, err e
 	end := len(content) - tailBytes - int(binary.LittleEndian.Uint32(content[len(content)-tailBytes:]))
 	if begin >= end {
 		return nil, errors.New("it has no batches")
+	}
+	zones, err := zonesOf(content[end:])
+	if err != nil {
+		return nil, err
 	}
 	for rest := content[begin:end:end]; len(rest) > 0 && string(rest) != endMark; {
 		var rec arrow.Record
@@ -47,7 +51,7 @@ func (s *Store) decode(p segment, content []byte) (batches []arrow.Record, err e
 		if first, last, err := keyRange(rec); err != nil || first < p.first || last > p.last {
 			return nil, errors.New("its keys do not match its name")
 		}
-		if batches = append(batches, fromFile(rec, s.cfg.Schema)); len(batches) > maxBatches {
+		if batches = append(batches, fromFile(zones.Restore(rec), s.cfg.Schema)); len(batches) > maxBatches {
 			return nil, errors.New("it has too many batches")
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/ipc"
 
 	"fletch/engine/batch/gather"
+	"fletch/internal/data/zone"
 )
 
 // batchBytes is the size at which a batch ends.
@@ -26,6 +27,7 @@ type writer struct {
 	file    *ipc.FileWriter // nil between segments
 	content buffer
 	segment segment
+	zones   zone.Appendix // of the segment
 	written []segment
 }
 
@@ -104,16 +106,19 @@ func (w *writer) endBatch(lastIsLarge bool) (err error) {
 	}
 	w.segment.first, w.segment.last = min(w.segment.first, first), max(w.segment.last, last)
 	if lastIsLarge && n > 1 {
-		return errors.Join(w.file.Write(rec.NewSlice(0, n-1)), w.file.Write(rec.NewSlice(n-1, n)))
+		return errors.Join(w.writeBatch(rec.NewSlice(0, n-1)), w.writeBatch(rec.NewSlice(n-1, n)))
 	}
-	return w.file.Write(rec)
+	return w.writeBatch(rec)
 }
+
+func (w *writer) writeBatch(rec arrow.Record) error { return w.file.Write(w.zones.Remove(rec)) }
 
 func (w *writer) endSegment(ctx context.Context) error {
 	if err := w.file.Close(); err != nil {
 		return err
 	}
-	p, content := w.segment, w.content.Bytes()
+	p, content := w.segment, withZones(w.content.Bytes(), &w.zones)
+	w.zones = zone.Appendix{}
 	p.level, p.bytes, p.sum = w.level, len(content), crc32.Checksum(content, castagnoli)
 	if !w.isSmall(p.bytes) {
 		p.level = topLevel

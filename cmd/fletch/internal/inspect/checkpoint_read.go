@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/internal/commit/checkpoint"
+	"fletch/internal/data/zone"
 	"fletch/internal/plan"
 	"fletch/storage"
 )
@@ -88,7 +89,7 @@ func (c *storedCheckpoint) read(ctx context.Context, part plan.Part, rows int64)
 		for frames, row, err = p.Read(row, rows); err == nil; {
 			var rec arrow.Record
 			if rec, err = frames.Next(c.Schema); err == nil {
-				batches, err = append(batches, rec), ctx.Err()
+				batches, err = append(batches, zone.InUTC(rec)), ctx.Err()
 			}
 		}
 		if err != io.EOF { //nolint:errorlint // only the end of the frames
