@@ -18,7 +18,7 @@ type Date = batch.Date
 // NewDate returns a date: NewDate(2026, time.May, 1). Like time.Date, it normalizes months and days outside their ranges.
 func NewDate(year int, month time.Month, day int) Date { return batch.NewDate(year, month, day) }
 
-// DateOf returns the date of t in t's zone. The times in records are in UTC, so for the date in another zone, pass t.In(zone).
+// DateOf returns the date of t in t's zone. Times from files are in UTC, so for the date in another zone, pass t.In(zone).
 func DateOf(t time.Time) Date { return batch.DateOf(t) }
 
 // ParseDate reads a date such as 2026-05-01.

@@ -40,8 +40,8 @@
 // A Dataset[T] holds records of type T: bool, numbers, Decimal, Date, string, []byte, time.Time, time.Duration, any, types that encode
 // themselves, and arrays, slices, maps, pointers, structs, Optional and KV of these. RegisterCodec adds other types: see
 // docs/reference/records.md. The tag `fletch:"name"` names a field's column, and `fletch:"-"` leaves the field out.
-// Package batch says how each becomes an Arrow column. After a shuffle, times are in UTC, because the zone of a time.Time is not preserved:
-// call t.In(zone) before you ask for its day or hour.
+// Package batch says how each becomes an Arrow column. A time.Time keeps its zone through all operators, and
+// compares by instant as a key. Files and Arrow batches have times in UTC.
 //
 // # Functions
 //

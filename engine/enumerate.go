@@ -3,7 +3,6 @@ package engine
 import (
 	"reflect"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/sequence"
 	"fletch/internal/plan"
@@ -19,7 +18,7 @@ func Enumerate[T any](in Dataset[T]) Dataset[KV[int64, T]] {
 
 func (in dataset) enumerate(kv reflect.Type) dataset {
 	if in.job == nil || !in.op().Permutes {
-		in = in.keep("Enumerate", kv.Field(1).Type, nil)
+		in = in.keep("Enumerate", kv.Field(1).Type, in.typ)
 	}
 	rows := in.counted("Enumerate")
 	sequence.Track(in.op())
@@ -30,10 +29,10 @@ func (in dataset) enumerate(kv reflect.Type) dataset {
 	return out
 }
 
-// keep adds an exchange that stores the records in their order, in the columns of a codec, which may be nil. See plan.Node.Keeps.
-func (in dataset) keep(name string, typ reflect.Type, codec *batch.RowCodec) dataset {
+// keep adds an exchange that stores the records in their order, in the columns of the type records. See plan.Node.Keeps.
+func (in dataset) keep(name string, typ reflect.Type, records *exec.Type) dataset {
 	out := in.exchange(name+".keep", typ, plan.UsesOrder, plan.Shuffle{Partitioning: plan.ByRange}, nil)
-	op, records := out.op(), out.columns(codec)
+	op := out.op()
 	op.Role, op.Moved = plan.RoleKeep, records.Schema()
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream { return exec.Keep(t, op.ID, port, records) }
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error { return exec.Pull(t, src, records, to) }

@@ -119,6 +119,7 @@ func MapValues[K, V, W any](in Dataset[KV[K, V]], f func(V) W) Dataset[KV[K, W]]
 // MapBatches calls f with Arrow batches of the records, and returns the rows of the batches that f returns. Use it for vectorised code. The
 // batches have the schemas that batch.CodecOf gives for T and U. The batch that f gets is valid during the call. The engine releases the
 // batch that f returns, so f must retain its argument if it returns that. A nil batch is empty.
+// Times in batches are in UTC.
 func MapBatches[T, U any](in Dataset[T], f func(t *Task, rec arrow.Record) (arrow.Record, error)) Dataset[U] {
 	return Dataset[U]{d: in.d.mapBatches(reflect.TypeFor[U](), f)}
 }
@@ -127,7 +128,8 @@ func (in dataset) mapBatches(typ reflect.Type, f func(t *Task, rec arrow.Record)
 	// A batch has several records, so the result of f may depend on their order.
 	return in.narrow("MapBatches", typ, plan.UsesOrder, given(f != nil), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
 		task := taskOf(t, out.op())
-		return exec.MapBatches(t, out.node, in.typ, out.typ, func(rec arrow.Record) (arrow.Record, error) { return f(task, rec) }, to)
+		each := func(rec arrow.Record) (arrow.Record, error) { return f(task, rec) }
+		return exec.MapBatches(t, out.node, in.typ.InUTC(), out.typ, each, to)
 	})
 }
 

@@ -41,10 +41,11 @@ func To[T any](in Dataset[T], sink Sink[T]) { in.d.to(reflect.TypeFor[T](), anyS
 // anySink is a Sink for records of any type.
 type anySink = Sink[struct{}]
 
-// columns returns the type of the records with the columns of a codec, which may be nil.
+// columns returns the type of the records with the columns of a codec, which may be nil. It is for the batches of
+// sources and sinks, whose times are in UTC.
 func (in dataset) columns(codec *batch.RowCodec) *exec.Type {
 	if codec == nil {
-		return in.typ
+		return in.typ.InUTC()
 	}
 	return exec.TypeWith(codec)
 }

@@ -32,8 +32,12 @@ func Collect[T any](ctx context.Context, in engine.Dataset[T]) ([]T, error) {
 func CollectWith[T any](ctx context.Context, in engine.Dataset[T], config Config) ([]T, error) {
 	codec, err := batch.CodecOf[T]()
 	path := "mem:collect-" + rand.Text()
+	var zoned *batch.RowCodec // the frames stay in this process, so they need no definitions of zones
+	if err == nil {
+		zoned = codec.Rows().WithZones()
+	}
 	job := engine.Only(in, engine.Sink[T]{
-		Op: "Collect", Location: plan.Location{Path: path, Suffix: ".frames"},
+		Op: "Collect", Location: plan.Location{Path: path, Suffix: ".frames"}, Codec: zoned,
 		Open: func(_ *engine.Task, w io.Writer) (engine.Writer, error) {
 			return &frameWriter{w: w, encoder: frame.NewEncoder(codec.Schema())}, nil
 		},

@@ -301,9 +301,9 @@ func TestExtremesInAnyOrder(t *testing.T) {
 		return agg.Columns{agg.Min(&r[0], v), agg.Max(&r[1], v)}
 	}
 	east, west := time.Unix(0, 0).In(time.FixedZone("E", 3600)), time.Unix(0, 0).In(time.FixedZone("W", -3600))
-	const utc = "[[1970-01-01 00:00:00 +0000 UTC 1970-01-01 00:00:00 +0000 UTC]]"
-	expect(t, []time.Time{east, west}, times, utc)
-	expect(t, []time.Time{west, east}, times, utc)
+	const first = "[[1970-01-01 01:00:00 +0100 E 1970-01-01 01:00:00 +0100 E]]"
+	expect(t, []time.Time{east, west}, times, first)
+	expect(t, []time.Time{west, east}, times, first)
 }
 
 func TestShapes(t *testing.T) {

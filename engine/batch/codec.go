@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"reflect"
@@ -37,6 +38,8 @@ type RowCodec struct {
 	scalar      bool
 	converts    bool
 	zeroesNulls bool
+	hasTimes    bool
+	zoned       *RowCodec // see WithZones
 }
 
 // column compiles to the two sides of one Go type. Both see values at base, base+stride, ...
@@ -84,9 +87,15 @@ func RowCodecOf(t reflect.Type) (*RowCodec, error) {
 	if c, ok := codecs.Load(t); ok {
 		return c.(*RowCodec), nil
 	}
-	c, err := compileRecord(t, shuffled{})
+	c, err := compileRecord(t, shuffled{}, false)
 	if err != nil {
 		return nil, err
+	}
+	if c.hasTimes {
+		if c.zoned, err = compileRecord(t, shuffled{}, true); err != nil {
+			return nil, err
+		}
+		c.zoned.schema = c.schema // batches are checked faster by its address
 	}
 	codecs.Store(t, c)
 	return c, nil
@@ -106,7 +115,7 @@ func RowCodecIn(t reflect.Type, form convert.Form) (*RowCodec, error) {
 	if _, err := RowCodecOf(t); err != nil { // forms rely on this
 		return nil, err
 	}
-	return compileRecord(t, form)
+	return compileRecord(t, form, false)
 }
 
 // Schema returns the columns of a record.
@@ -128,6 +137,12 @@ func (c *RowCodec) Converts() bool { return c.converts }
 //
 // ZeroesNulls is not an API: it is exported for Fletch's own packages.
 func (c *RowCodec) ZeroesNulls() bool { return c.zeroesNulls }
+
+// WithZones returns the codec with which the engine moves records, given that of RowCodecOf. Its times keep their
+// zones. It has the same schema, but only a Decoder understands its batches, so they must not reach a format or a job.
+//
+// WithZones is not an API: it is exported for Fletch's own packages.
+func (c *RowCodec) WithZones() *RowCodec { return cmp.Or(c.zoned, c) }
 
 // Size returns the bytes of a record in memory, without what it points to.
 func (c *RowCodec) Size() int64 { return int64(c.size) }

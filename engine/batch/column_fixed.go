@@ -2,7 +2,6 @@ package batch
 
 import (
 	"slices"
-	"time"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -119,61 +118,5 @@ func (r *boolReader) reset(arr arrow.Array) {
 func (r *boolReader) read(base unsafe.Pointer, stride uintptr, from, n int) {
 	for i := range n {
 		*(*bool)(unsafe.Add(base, uintptr(i)*stride)) = bitutil.BitIsSet(r.values, r.offset+from+i)
-	}
-}
-
-// timeColumn holds times as seconds and nanoseconds, which together cover every time.Time.
-type timeColumn struct{}
-
-var timeStruct = arrow.StructOf(
-	arrow.Field{Name: "sec", Type: arrow.FixedWidthTypes.Timestamp_s},
-	arrow.Field{Name: "nano", Type: arrow.PrimitiveTypes.Int32},
-)
-
-func (timeColumn) dataType() arrow.DataType { return timeStruct }
-func (timeColumn) nullable() bool           { return false }
-func (timeColumn) reader() reader           { return &timeReader{} }
-func (timeColumn) appender(mem memory.Allocator) appender {
-	return &timeAppender{sec: buffer[int64]{mem: mem}, nano: buffer[int32]{mem: mem}}
-}
-
-type timeAppender struct {
-	sec  buffer[int64]
-	nano buffer[int32]
-}
-
-func (a *timeAppender) append(base unsafe.Pointer, stride uintptr, n int) error {
-	sec, nano := a.sec.extend(n), a.nano.extend(n)
-	for i := range n {
-		t := (*time.Time)(unsafe.Add(base, uintptr(i)*stride))
-		sec[i], nano[i] = t.Unix(), int32(t.Nanosecond())
-	}
-	return nil
-}
-
-func (a *timeAppender) bytes() int { return a.sec.bytes() + a.nano.bytes() }
-func (a *timeAppender) release()   { a.sec.release(); a.nano.release() }
-
-func (a *timeAppender) take(n int) *array.Data {
-	return nest(timeStruct, n, 0, nil,
-		newData(arrow.FixedWidthTypes.Timestamp_s, n, 0, nil, a.sec.take()),
-		newData(arrow.PrimitiveTypes.Int32, n, 0, nil, a.nano.take()))
-}
-
-type timeReader struct {
-	sec  fixedReader[int64]
-	nano fixedReader[int32]
-}
-
-func (r *timeReader) reset(arr arrow.Array) {
-	s := arr.(*array.Struct)
-	r.sec.reset(s.Field(0))
-	r.nano.reset(s.Field(1))
-}
-
-func (r *timeReader) read(base unsafe.Pointer, stride uintptr, from, n int) {
-	sec, nano := r.sec.values[from:][:n], r.nano.values[from:][:n]
-	for i := range n {
-		*(*time.Time)(unsafe.Add(base, uintptr(i)*stride)) = time.Unix(sec[i], int64(nano[i])).UTC()
 	}
 }

@@ -24,12 +24,13 @@ func Normalised[K, V any]() (*Codec[KV[string, V]], error) {
 }
 
 // NormalisedRows is Normalised without types. rows is a struct with the fields Key, a string, and Value.
+// Its times keep their zones: see RowCodec.WithZones.
 func NormalisedRows(keyer *RowKeyer, rows reflect.Type) (*RowCodec, error) {
 	c, err := RowCodecOf(rows)
 	if err != nil {
 		return nil, err
 	}
-	return c.normalised(keyer.code), nil
+	return c.WithZones().normalised(keyer.code), nil
 }
 
 // normalised returns the codec whose first field has keys that code has encoded.

@@ -13,6 +13,7 @@ import (
 
 	"fletch/engine/batch/decimal"
 	"fletch/internal/data/convert"
+	"fletch/internal/data/zone"
 )
 
 // UnsupportedError means that records of a type can't become columns.
@@ -55,6 +56,8 @@ type compiler struct {
 	inside      map[reflect.Type]bool
 	conversions int // so far
 	zeroesNulls bool
+	zones       bool // times keep their zones
+	times       int  // so far
 }
 
 func (c *compiler) unsupported(format string, args ...any) error {
@@ -69,9 +72,9 @@ func (c *compiler) refuse(t reflect.Type, why string) error {
 	return c.unsupported("has type %v, which %s", t, why)
 }
 
-// compileRecord returns the codec of records of type t.
-func compileRecord(t reflect.Type, form convert.Form) (codec *RowCodec, err error) {
-	c := &compiler{record: t, inside: map[reflect.Type]bool{}}
+// compileRecord returns the codec of records of type t. Without zones, it writes times in UTC.
+func compileRecord(t reflect.Type, form convert.Form, zones bool) (codec *RowCodec, err error) {
+	c := &compiler{record: t, inside: map[reflect.Type]bool{}, zones: zones}
 	codec = &RowCodec{typ: t, size: t.Size()}
 	columns, inner := t, form
 	if whole, as := form.Conversion(t); whole != nil && hasColumns(whole.As, as) {
@@ -90,6 +93,7 @@ func compileRecord(t reflect.Type, form convert.Form) (codec *RowCodec, err erro
 		return nil, err
 	}
 	codec.converts, codec.zeroesNulls, codec.schema = c.conversions > 0, c.zeroesNulls, arrow.NewSchema(describe(codec.fields), nil)
+	codec.hasTimes = c.times > 0
 	return codec, nil
 }
 
@@ -110,7 +114,10 @@ func (c *compiler) column(t reflect.Type, form convert.Form) (column, error) {
 	}
 	switch {
 	case convert.IsTime(t):
-		return timeColumn{}, nil
+		c.times++
+		return timeColumn{zones: c.zones}, nil
+	case t == reflect.TypeFor[zone.Number]():
+		return fixedColumn[zone.Number]{zone.NumberType}, nil
 	case t == durationType:
 		return fixedColumn[int64]{arrow.FixedWidthTypes.Duration_ns}, nil
 	case t == dateType:

@@ -11,7 +11,7 @@
 //	string, named strings                    String
 //	[]byte                                   Binary; nil is null
 //	time.Duration                            Duration in nanoseconds
-//	time.Time                                Struct{sec: Timestamp in seconds UTC, nano: Int32}; the location becomes UTC
+//	time.Time                                Struct{sec: Timestamp in seconds UTC, nano: Int32}; in UTC, but see RowCodec.WithZones
 //	Date                                     Date32
 //	Optional[T]                              the column of T, null if the value is absent
 //	[N]T                                     FixedSizeList; N is at least 1

@@ -36,6 +36,7 @@ func (c *RowCodec) Type() reflect.Type { return c.typ }
 // Renamed is not an API: it is exported for Fletch's own packages.
 func (c *RowCodec) Renamed(names []string) *RowCodec {
 	renamed := *c
+	renamed.zoned = nil
 	renamed.fields = slices.Clone(c.fields)
 	for i, name := range names {
 		renamed.fields[i].name = name

@@ -37,7 +37,18 @@ func TypeOf(t reflect.Type) (*Type, error) {
 	if err != nil {
 		return nil, err
 	}
-	return TypeWith(codec), nil
+	return TypeWith(codec.WithZones()), nil
+}
+
+// InUTC returns the type whose batches may leave the engine, given that of TypeOf. It writes times in UTC. It is nil
+// if the type is nil.
+func (r *Type) InUTC() *Type {
+	if r == nil {
+		return nil
+	}
+	plain := *r
+	plain.codec, _ = batch.RowCodecOf(r.Type) //nolint:errcheck // TypeOf has succeeded
+	return &plain
 }
 
 // TypeWith returns the type of a codec's records, which has the columns of that codec.

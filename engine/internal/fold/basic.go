@@ -57,7 +57,7 @@ func Of(t reflect.Type) Basic {
 	}
 	switch {
 	case t.Kind() == reflect.Struct && t.ConvertibleTo(reflect.TypeFor[time.Time]()):
-		return ordered(time.Time.Before)
+		return times()
 	case decimal.Is(t):
 		if places, err := decimal.PlacesOf(t); err == nil { // otherwise the job reports the type
 			return decimals(places)

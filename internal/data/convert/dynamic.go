@@ -2,15 +2,18 @@ package convert
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"maps"
 	"reflect"
 	"slices"
 	"strconv"
+	"time"
 	"unsafe"
 
 	"fletch/internal/data/zerocopy"
+	"fletch/internal/data/zone"
 )
 
 // An empty interface is stored as a tag and the value. JSON would not do: a function would get an int from the task's own records and a
@@ -27,6 +30,8 @@ const (
 	tagOther  // its JSON, which is read as a json.RawMessage
 	tagNilArray
 	tagNilObject
+	tagTime      // its JSON in UTC; not in keys
+	tagZonedTime // the same, and then the length and the definition of its zone
 )
 
 // MaxDepth is how many arrays and objects may be within each other, as in encoding/json.
@@ -98,9 +103,25 @@ func appendDynamic(dst []byte, value any, ranked bool, depth int) (_ []byte, err
 			}
 		}
 		return append(dst, tagEnd), nil
+	case time.Time:
+		if !ranked { // the bytes of keys are stored data
+			return appendTime(dst, v)
+		}
 	}
 	text, err := MarshalJSON(value)
 	return appendText(append(dst, tagOther), string(text)), err
+}
+
+// appendTime appends a time with the whole definition of its zone, because nothing looks for zone numbers in here.
+func appendTime(dst []byte, t time.Time) ([]byte, error) {
+	text, err := t.UTC().MarshalJSON()
+	number := new(zone.Coder).NumberOf(&t)
+	if number == zone.UTC {
+		return appendText(append(dst, tagTime), string(text)), err
+	}
+	dst = appendText(append(dst, tagZonedTime), string(text))
+	definition := number.Definition()
+	return append(binary.AppendUvarint(dst, uint64(len(definition))), definition...), err
 }
 
 // SortedNames returns the names of an object in increasing order.
@@ -197,9 +218,31 @@ func (d *dynamicDecoder) value(depth int) any {
 		return map[string]any(nil)
 	case tagOther:
 		return slices.Clip(json.RawMessage(d.text()))
+	case tagTime:
+		return d.time()
+	case tagZonedTime:
+		return d.time().In(d.zone().Location())
 	}
 	d.failed = true
 	return nil
+}
+
+func (d *dynamicDecoder) time() (t time.Time) {
+	err := t.UnmarshalJSON([]byte(d.text()))
+	d.failed = d.failed || err != nil
+	return t
+}
+
+func (d *dynamicDecoder) zone() zone.Number {
+	length, n := binary.Uvarint(d.data)
+	if n <= 0 || length > uint64(len(d.data)-n) {
+		d.failed = true
+		return zone.UTC
+	}
+	number, err := zone.Parse(zerocopy.String(d.data[n:][:length]))
+	d.data = d.data[n:][length:]
+	d.failed = d.failed || err != nil
+	return number
 }
 
 // numberTypes has a zero of each type of number, by its kind.

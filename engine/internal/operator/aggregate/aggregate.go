@@ -19,11 +19,11 @@ import (
 // spilled.
 func Pull(t *exec.Task, src exec.Source, x *Keyed, ordered bool, to exec.Stream) error {
 	g := newAggregator(t, x, ordered && keyOrderMatters(t, x))
-	defer g.table.Release()
+	defer func() { g.table.Release() }() // collect may replace it
 	if err := g.collect(src); err != nil {
 		return err
 	}
-	out := newResults(t, x, to)
+	out := newResults(t, x, g.zoned, to)
 	if x.Total && g.table.Len() == 0 && len(g.runs.All) == 0 {
 		out.add([]string{""}, []unsafe.Pointer{g.acc.Make(1).First})
 	}
@@ -32,7 +32,7 @@ func Pull(t *exec.Task, src exec.Source, x *Keyed, ordered bool, to exec.Stream)
 	}
 	out.Flush()
 	if len(g.runs.All) == 0 { // keys that are merged with runs are views of the table
-		g.table.Recycle(&x.aggregating)
+		g.table.Recycle(g.spare)
 	}
 	g.runs.Drop()
 	return nil
@@ -59,6 +59,8 @@ type aggregator struct {
 	acc     *layout.Layout
 	keyer   batch.RowKeyer // changes nothing, as keys are normalised
 	table   *hashtable.Table
+	spare   *hashtable.Spare // for the table
+	zoned   bool             // see keepZones
 	ordered bool
 	runs    spill.Runs
 	views   bool // accumulators may point into the batches that were read
@@ -70,22 +72,29 @@ type aggregator struct {
 func newAggregator(t *exec.Task, x *Keyed, ordered bool) *aggregator {
 	keyer, err := batch.RowKeyerOf(reflect.TypeFor[string]())
 	t.AbortOn(err) // cannot fail: strings have an order
-	g := &aggregator{
-		task: t, keyed: x, acc: layout.Of(x.Acc), keyer: keyer, table: hashtable.Reuse(x.Acc, &x.aggregating, t.Share, hashtable.Of(x.Node)),
-		ordered: ordered, allocated: batch.RowPointed(x.Acc),
-	}
-	g.views = g.allocated != nil
-	if x.Fold.Borrows {
-		g.allocated = batch.RowListed(x.Acc)
-	}
+	g := &aggregator{task: t, keyed: x, keyer: keyer, ordered: ordered}
+	g.newTable(x.Acc, &x.aggregating)
 	g.runs = spill.NewRuns(t, x.Node, x.Moved, keyed.Order(x.Node, &g.keyer, ordered), g.fold)
 	return g
+}
+
+// newTable begins a table for a type of accumulators.
+func (g *aggregator) newTable(acc reflect.Type, spare *hashtable.Spare) {
+	g.table = hashtable.Reuse(acc, spare, g.task.Share, hashtable.Of(g.keyed.Node))
+	g.spare = spare
+	g.acc = layout.Of(acc)
+	g.allocated = batch.RowPointed(acc)
+	g.views = g.allocated != nil
+	if g.keyed.Fold.Borrows {
+		g.allocated = batch.RowListed(acc)
+	}
 }
 
 // fold merges an accumulator into an earlier one of the same key.
 func (g *aggregator) fold(into, rec unsafe.Pointer) {
 	g.task.Enter(g.keyed.Node)
 	g.keyed.Fold.Merge.One(unsafe.Add(into, accOffset), unsafe.Add(rec, accOffset), false)
+	g.keyed.MergeZones(unsafe.Add(into, accOffset), unsafe.Add(rec, accOffset))
 }
 
 // collect merges all accumulators of src.
@@ -96,6 +105,9 @@ func (g *aggregator) collect(src exec.Source) error {
 	return exec.Vectors(g.task, src, typ, func(first unsafe.Pointer, _, n int) bool {
 		values := typ.Values(first).Field(accOffset)
 		g.keyed.restoreKeyCopies(first, n)
+		if !g.zoned && g.keyed.zones.any(values, n) {
+			g.keepZones()
+		}
 		if g.views {
 			bytes := g.task.Views().Read - counted
 			for i := 0; g.allocated != nil && i < n; i++ {
@@ -112,6 +124,7 @@ func (g *aggregator) collect(src exec.Source) error {
 		f := Folding{Fresh: fresh[:n], values: values}
 		f.accs, f.at = g.table.AccsAt(at[:n], at)
 		g.keyed.Fold.Merge(f)
+		g.mergeZones(&f)
 		return true
 	})
 }

@@ -159,7 +159,7 @@ func aggregateWork(ordered bool) optest.WorkOperator {
 			return 0, 0, err
 		}
 		w.Probes = float64(g.table.Probes())
-		results := newResults(t, x, optest.Consuming(func(r optest.WorkRow) bool { out += int(r.Value); return true }))
+		results := newResults(t, x, false, optest.Consuming(func(r optest.WorkRow) bool { out += int(r.Value); return true }))
 		err = g.feed(results, nil)
 		results.Flush()
 		return len(rows), out, err

@@ -25,7 +25,10 @@ type combiner struct {
 	keyed      *Keyed
 	acc        *layout.Layout
 	keyer      *batch.RowKeyer
+	zones      *batch.KeyZones // nil if keys have no times
+	zoned      bool            // see keepZones
 	table      *hashtable.Table
+	spare      *hashtable.Spare // for the table
 	out        *exec.Encoder
 	partitions int
 	rowBytes   int // about the size of a written row without its key
@@ -49,11 +52,12 @@ type combiner struct {
 func newCombiner(t *exec.Task, port exec.Port, partitions int, x *Keyed) *combiner {
 	c := &combiner{
 		task: t, keyed: x, keyer: Form(t, &x.Keyer), out: exec.NewEncoder(t, x.Node, port, x.Moved), partitions: partitions, rowBytes: 5 + int(x.Acc.Size()),
-		benefit: newBenefit(int(x.Acc.Size())), pointed: newPointedBytes(t, x), acc: layout.Of(x.Acc),
-		table: hashtable.Reuse(x.Acc, &x.combining, t.Share, hashtable.Combining),
+		benefit: newBenefit(int(x.Acc.Size())), pointed: newPointedBytes(t, x, x.Acc), acc: layout.Of(x.Acc),
+		table: hashtable.Reuse(x.Acc, &x.combining, t.Share, hashtable.Combining), spare: &x.combining,
 	}
 	c.folded = t.Folded(x.Node)
 	c.folded.Grows = c.pointed.acc != nil
+	c.zones = c.keyer.Zones()
 	if t.Search != nil && t.MaxFailed > 0 {
 		c.benefit.bypassing = math.MaxInt64 // a record must fail by itself, not because of the accumulator that others have left
 	}
@@ -112,6 +116,9 @@ func (c *combiner) take(recs layout.Values, n int) {
 		fold.Add(Folding{Fresh: noneFresh[:n], at: c.at[:n], accs: layout.Values{First: c.table.Acc(c.at[0])}, values: values})
 		return
 	}
+	if c.zones != nil && !c.zoned && !c.zones.AllUTC(recs.First, recs.Stride, n) {
+		c.keepZones()
+	}
 	if c.takeDense(recs, n) {
 		return
 	}
@@ -139,7 +146,7 @@ func (c *combiner) take(recs layout.Values, n int) {
 
 // add folds n records into the table. If they have codes, it remembers their places.
 func (c *combiner) add(values layout.Values, n int, hasCodes bool) {
-	if c.keyed.Fold.Counts && !hasCodes && len(c.keyed.Key) > 0 {
+	if c.keyed.Fold.Counts && !hasCodes && len(c.keyed.Key) > 0 && !c.zoned {
 		c.table.Count(&c.keys)
 	} else {
 		c.table.Locate(&c.keys, c.at[:], c.fresh[:])
@@ -158,6 +165,7 @@ func (c *combiner) fold(values layout.Values, fresh []bool) {
 	if c.keyed.Fold.Sends {
 		f.send = c.send
 	}
+	c.addZones(&f)
 	c.keyed.Fold.Add(f)
 	c.pointed.count(c.table, &f)
 }
@@ -216,7 +224,9 @@ func (c *combiner) bypass(values layout.Values, n int) {
 func (c *combiner) bypassAll(values layout.Values, n int) {
 	recs := c.keyed.Moved.Values(c.out.Next())
 	c.keyed.Moved.Clear(recs.First, n)
-	c.keyed.Fold.Add(Folding{Fresh: allFresh[:n], at: inOrder[:n], accs: recs.Field(accOffset), values: values})
+	f := Folding{Fresh: allFresh[:n], at: inOrder[:n], accs: recs.Field(accOffset), values: values}
+	c.addZones(&f)
+	c.keyed.Fold.Add(f)
 	for i := range n {
 		key := c.keys.Key(i)
 		*(*string)(recs.At(i)) = key
@@ -232,6 +242,7 @@ func (c *combiner) bypassEach(values layout.Values, n int) {
 		rec := c.out.Next()
 		c.keyed.Moved.Clear(rec, 1)
 		*(*string)(rec) = c.keys.Key(i)
+		c.addZonesOf(unsafe.Add(rec, accOffset), values.At(i))
 		c.keyed.Fold.Add.One(unsafe.Add(rec, accOffset), values.At(i), true)
 		c.keyed.dropKeyCopies(rec, 1)
 		c.assign(c.keys.Words[i].Hash, c.keys.Key(i))
@@ -292,6 +303,6 @@ func (c *combiner) finish() error {
 		return err
 	}
 	c.folded.Records += c.benefit.all
-	c.table.Recycle(&c.keyed.combining)
+	c.table.Recycle(c.spare)
 	return nil
 }

@@ -1,6 +1,7 @@
 package aggregate
 
 import (
+	"reflect"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -29,9 +30,9 @@ type pointedBytes struct {
 	wasteful       bool       // the table has to be emptied before the next records; their views are not counted then
 }
 
-func newPointedBytes(t *exec.Task, x *Keyed) pointedBytes {
+func newPointedBytes(t *exec.Task, x *Keyed, acc reflect.Type) pointedBytes {
 	return pointedBytes{
-		task: t, acc: batch.RowPointed(x.Acc), value: batch.RowPointed(x.Value.Type), valueBytes: int64(x.Value.Type.Size()), grows: x.Fold.Grows,
+		task: t, acc: batch.RowPointed(acc), value: batch.RowPointed(x.Value.Type), valueBytes: int64(x.Value.Type.Size()), grows: x.Fold.Grows,
 		empty: t.Views(), counted: t.Views(),
 	}
 }

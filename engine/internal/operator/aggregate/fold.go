@@ -199,8 +199,13 @@ type Keyed struct {
 	// Compile sets these: the keyers of Key and OutKey, and a struct of a normalised key and an accumulator.
 	Keyer, OutKeyer batch.RowKeyer
 	Moved           *exec.Type
+	// Zoned is the value of Moved. It is Acc, followed by a zoneField if the key has times.
+	Zoned reflect.Type
+	zones *zoneField
 	// These let the exchange's tasks in this process reuse the memory of earlier tables, before and after the shuffle.
 	combining, aggregating hashtable.Spare
+	// These are the same for tables of Zoned.
+	combiningZoned, aggregatingZoned hashtable.Spare
 }
 
 // Form returns a copy of a keyer that normalises keys as the aggregations of a task's job do. Compact keys go to other partitions, so they
@@ -223,8 +228,12 @@ func (x *Keyed) Compile() (moved *exec.Type, err error) {
 	if x.OutKeyer, err = batch.RowKeyerOfFields(x.OutKey); err != nil {
 		return nil, err
 	}
+	x.Zoned = x.Acc
+	if zones := x.Keyer.Zones(); zones != nil {
+		x.Zoned, x.zones = withZones(x.Acc, zones)
+	}
 	codec, err := batch.NormalisedRows(&x.Keyer, reflect.StructOf([]reflect.StructField{
-		{Name: "Key", Type: reflect.TypeFor[string](), Tag: `fletch:"key"`}, {Name: "Value", Type: x.Acc, Tag: `fletch:"value"`},
+		{Name: "Key", Type: reflect.TypeFor[string](), Tag: `fletch:"key"`}, {Name: "Value", Type: x.Zoned, Tag: `fletch:"value"`},
 	}))
 	if err != nil {
 		return nil, err

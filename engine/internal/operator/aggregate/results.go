@@ -3,7 +3,6 @@ package aggregate
 import (
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 )
 
@@ -12,11 +11,11 @@ type results struct {
 	*exec.Output
 	task  *exec.Task
 	keyed *Keyed
-	keyer *batch.RowKeyer
+	keys  *KeyDecoder
 }
 
-func newResults(t *exec.Task, x *Keyed, to exec.Stream) *results {
-	return &results{exec.NewOutput(t, x.Node, x.Out, to), t, x, Form(t, &x.OutKeyer)}
+func newResults(t *exec.Task, x *Keyed, zoned bool, to exec.Stream) *results {
+	return &results{exec.NewOutput(t, x.Node, x.Out, to), t, x, NewKeyDecoder(t, x, zoned)}
 }
 
 // add adds the results of normalised keys, which may be kept. It returns false if no more are wanted.
@@ -25,7 +24,7 @@ func (r *results) add(keys []string, accs []unsafe.Pointer) bool {
 	for done := 0; done < len(keys); {
 		some := keys[done:min(len(keys), done+r.Room())]
 		r.keyed.Out.Clear(r.Next(), len(some)) // keys are decoded to zero values
-		r.keyer.DecodeAll(some, r.Next(), r.keyed.Out.Size)
+		r.keys.Decode(some, accs[done:], r.Next())
 		for range some {
 			r.task.Advance()
 			r.keyed.Finish(r.Next(), accs[done])

@@ -38,6 +38,7 @@ type selection struct {
 	aggregates    int // how many of the first Fields are known before the key is decoded
 	recs          layout.Values
 	entries, open [exec.VectorRows]int32
+	accs          [exec.VectorRows]unsafe.Pointer
 }
 
 // candidate is an entry. Its key is that of the order, followed by that of the table, which breaks ties as the order of the input would.
@@ -70,7 +71,7 @@ func (g *aggregator) feedTop(top *exec.Top, out *results) bool {
 	}
 	for from := 0; from < entries.Len(); from += exec.VectorRows {
 		g.task.EnterMany(g.keyed.Node)
-		g.considerVector(s, &entries, from, out.keyer)
+		g.considerVector(s, &entries, from, out.keys)
 		if s.bytes > s.taken && !g.task.Share.Take(s.bytes-s.taken) {
 			return false
 		}
@@ -86,7 +87,7 @@ func (g *aggregator) feedTop(top *exec.Top, out *results) bool {
 }
 
 // considerVector considers the entries from one on. It decodes only the keys of those that their aggregates don't rule out.
-func (g *aggregator) considerVector(s *selection, entries *hashtable.Entries, from int, keyer *batch.RowKeyer) {
+func (g *aggregator) considerVector(s *selection, entries *hashtable.Entries, from int, decoder *KeyDecoder) {
 	x := g.keyed
 	numbers := exec.Numbers(s.entries[:min(exec.VectorRows, entries.Len()-from)])
 	x.Out.Clear(s.recs.First, len(numbers))
@@ -99,11 +100,12 @@ func (g *aggregator) considerVector(s *selection, entries *hashtable.Entries, fr
 	}
 	keys := entries.Pick(g.keys[:], from, numbers) // an order's function may keep them
 	for i, number := range numbers {
+		s.accs[i] = entries.Acc(from + int(number))
 		if i < int(number) {
 			x.Out.Copy(s.recs.At(i), s.recs.At(int(number)))
 		}
 	}
-	keyer.DecodeAll(keys, s.recs.First, s.recs.Stride)
+	decoder.Decode(keys, s.accs[:], s.recs.First)
 	open := exec.Numbers(s.open[:len(keys)])
 	if s.cutoff != nil {
 		open = exec.Narrow(s.Fields, s.recs, open, s.cutoff)

@@ -14,13 +14,14 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/internal/data/zone"
 )
 
 // requestHead is the beginning of a record of RequestType.
 type requestHead struct {
-	Key   string
-	Place int64 // of the split or partition that the request came from: see exec.Task.Place
-	Row   int64 // in that; in a backlog, in the whole input
+	Key   string // followed by its zoneSuffix
+	Place int64  // of the split or partition that the request came from: see exec.Task.Place
+	Row   int64  // in that; in a backlog, in the whole input
 }
 
 // RequestType returns the type of the records that carry requests to the tasks that make the calls.
@@ -45,17 +46,29 @@ func requestOf(rec unsafe.Pointer) unsafe.Pointer {
 // keyBytes is the length of a request's key before it is written in hexadecimal.
 const keyBytes = 16
 
+// zoneSuffix tells apart requests that differ only in the zones of their times. They have one key, but the function
+// may answer them differently, so they don't share a call. It is empty for a request in UTC.
+func zoneSuffix(zones *batch.KeyZones, request unsafe.Pointer) string {
+	if list := zones.Of(request); len(list) > 0 {
+		return strconv.FormatUint(zone.Digest(list), 16)
+	}
+	return ""
+}
+
+// withoutSuffix returns a key as it is saved and as the job sees it.
+func withoutSuffix(key string) string { return key[:2*keyBytes] }
+
 // WriteRequests returns the stream that sends each record to the task that owns its key. Keys are stored data: see docs/format/saved.md.
 func (c *Operator) WriteRequests(t *exec.Task, port exec.Port, partitions int) exec.Stream {
 	request, keyer := c.requestKeyer(t)
 	e, concurrency := exec.NewEncoder(t, c.Node, port, c.Requests), t.Program()[c.Node].Calls.Concurrency
 	head, hashed := requestHead{Place: c.place(t)}, []byte(c.Name+"\x00"+c.Version+"\x00")
-	prefix := len(hashed)
+	prefix, zones := len(hashed), keyer.Zones()
 	return exec.Stream{Finish: e.Finish, Consume: t.Each(request, func(one exec.Vector) bool {
 		t.Enter(c.Node)
 		hashed = keyer.Append(hashed[:prefix], one.First)
 		sum := sha256.Sum256(hashed)
-		head.Key = hex.EncodeToString(sum[:keyBytes])
+		head.Key = hex.EncodeToString(sum[:keyBytes]) + zoneSuffix(zones, one.First)
 		rec := e.Next()
 		*(*requestHead)(rec) = head
 		request.Copy(requestOf(rec), one.First)
@@ -82,7 +95,7 @@ func (c *Operator) place(t *exec.Task) int64 {
 
 // keyPrefix returns the first eight bytes of a key. It returns false if the text is not a key.
 func keyPrefix(key string) (uint64, bool) {
-	if len(key) != 2*keyBytes {
+	if len(key) < 2*keyBytes {
 		return 0, false
 	}
 	prefix, err := strconv.ParseUint(key[:16], 16, 64)
@@ -95,7 +108,11 @@ type callKeysKey struct{}
 func Keys(ctx context.Context) []string {
 	if c, ok := ctx.Value(callKeysKey{}).(*call); ok {
 		c.usesKeys.Store(true)
-		return slices.Clone(c.keys)
+		keys := make([]string, len(c.keys))
+		for i, key := range c.keys {
+			keys[i] = withoutSuffix(key)
+		}
+		return keys
 	}
 	return nil
 }

@@ -80,33 +80,22 @@ func (x *callTask) reuse(src exec.Source, store exec.SavedStore, todo *backlog) 
 
 // reuser returns the function that gets the requests of a key with its saved results.
 func (x *callTask) reuser(todo *backlog) func(key unsafe.Pointer, requests, saved group.Values) {
-	t, oldest, request := x.task, x.saved.Make(1).First, x.Requests.Make(1).First
-	result := unsafe.Add(oldest, x.saved.Type.Field(3).Offset)
-	var fresh time.Time // earlier results are too old
-	if x.MaxAge > 0 {
-		fresh = x.Submitted().Add(-x.MaxAge)
-	}
+	t, answers, request := x.task, newSavedAnswers(x), x.Requests.Make(1).First
 	return func(at unsafe.Pointer, requests, saved group.Values) {
+		key, first := *(*string)(at), true
+		if saved.Exists() {
+			answers.load(key, saved)
+		}
 		if !requests.Exists() {
 			return
 		}
-		key, found, first := *(*string)(at), false, true
-		if saved.Exists() {
-			saved.Each(func(value unsafe.Pointer) bool { // two jobs may have saved different answers, and all later ones should agree
-				rec := recordOf(value)
-				if at := (*savedHead)(rec).Time; !at.Before(fresh) && (!found || at.Before((*savedHead)(oldest).Time)) {
-					x.saved.Copy(oldest, rec)
-					found = true
-				}
-				return true
-			})
-		}
+		result := answers.find(key)
 		requests.Each(func(value unsafe.Pointer) bool {
 			switch number := x.numbers.of((*requestHead)(recordOf(value))); {
 			case t.HasQuarantined() && t.Skips(exec.IDOf([]byte(key))):
 				t.Progress.Calls.Failed.Add(1)
 				t.Records++
-			case found:
+			case result != nil:
 				if first {
 					x.shared.begun.Add(1)
 				}

@@ -112,10 +112,10 @@ func (s *saver) appendLocked(c *call) (err error) {
 			err = s.fatal(s.task, &exec.OperatorError{Err: fmt.Errorf("encode a result: %w", err)})
 		}
 	}()
-	rec, fields, now := s.mu.record, s.saved.Type, time.Now()
+	rec, fields, now := s.mu.record, s.saved.Type, time.Now().UTC()
 	request, result := unsafe.Add(rec, fields.Field(2).Offset), unsafe.Add(rec, fields.Field(3).Offset)
 	for i := 0; i < len(c.keys) && err == nil; i++ {
-		*(*savedHead)(rec) = savedHead{c.keys[i], now}
+		*(*savedHead)(rec) = savedHead{withoutSuffix(c.keys[i]), now}
 		s.request.Copy(request, c.requests.At(i))
 		s.result.Copy(result, layout.Values{First: c.results, Stride: s.result.Size}.At(i))
 		err = s.mu.builder.Append(rec, 1)

@@ -71,9 +71,10 @@ type results struct{ *exec.Feed }
 
 // feed calls the function with the groups of two streams, and with groups of equal keys together. Equal keys may differ,
 // as -0 and 0 do. The function gets their normal form if normalise is set, and otherwise the key of the first record.
+// Its times always have the zones of the first record.
 func (g *Operator) feed(t *exec.Task, lefts, rights *groupStream, normalise bool, to exec.Stream) {
 	keyType, keyer := layout.Of(g.In[0].Fields[0].Type), g.In[0].RowKeyer.Clone()
-	key := keyType.Make(1).First
+	key, keyZones := keyType.Make(1).First, keyer.Zones()
 	t.SetKey(func() any { return keyType.Interface(key) })
 	out := exec.StateOf[results](t.RunState())
 	if out.Feed == nil {
@@ -93,9 +94,13 @@ func (g *Operator) feed(t *exec.Task, lefts, rights *groupStream, normalise bool
 			left = lefts.values()
 		}
 		if normalise && !keyer.Exact() {
-			encoded := string(keyer.Append(nil, key))
+			encoded, zones := string(keyer.Append(nil, key)), keyZones.Of(key)
 			keyType.Clear(key, 1)
-			keyer.DecodeAll([]string{encoded}, key, 0)
+			if len(zones) > 0 {
+				keyZones.Decode(encoded, zones, key)
+			} else {
+				keyer.DecodeAll([]string{encoded}, key, 0)
+			}
 		}
 		out.Begin()
 		if call(key, left, right); !out.End() {

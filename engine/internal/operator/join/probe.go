@@ -34,6 +34,7 @@ type prober struct {
 	decoded  unsafe.Pointer      // one of their records
 	copied   unsafe.Pointer      // see copyOf; nil if no record that streams needs a copy
 	outKey   *layout.Layout      // nil unless the keys of results are normalised
+	outZones *batch.KeyZones     // of outKey; nil if it has no times
 	keyBytes []byte              // that these keys may point to
 
 	// Of the current vector:
@@ -65,6 +66,7 @@ func (j *Operator) newProber(t *exec.Task, table *joinTable, out *exec.Output) (
 	}
 	if j.Keyed && !in.RowKeyer.Exact() {
 		p.outKey = layout.Of(in.Fields[0].Type)
+		p.outZones = p.keyer.RowKeyer.Zones()
 	}
 	for _, rec := range table.batches {
 		d := build.Codec().NewDecoder()
@@ -288,15 +290,20 @@ func (p *prober) emit(streamed, held unsafe.Pointer, row int32) bool {
 	return p.out.Added(row)
 }
 
-// normalise replaces the key of a result by the one that its bytes stand for.
+// normalise replaces the key of a result by the one that its bytes stand for. Its times keep their zones.
 func (p *prober) normalise(result unsafe.Pointer) {
 	if cap(p.keyBytes) < exec.LargeBytes {
 		p.keyBytes = make([]byte, 0, 16*exec.LargeBytes)
 	}
 	key := p.keyer.RowKeyer.Append(p.keyBytes, result)
 	p.keyBytes = key[len(key):]
+	zones := p.outZones.Of(result)
 	p.outKey.Clear(result, 1)
-	p.keyer.RowKeyer.DecodeAll([]string{zerocopy.String(key)}, result, 0)
+	if len(zones) > 0 {
+		p.outZones.Decode(zerocopy.String(key), zones, result)
+	} else {
+		p.keyer.RowKeyer.DecodeAll([]string{zerocopy.String(key)}, result, 0)
+	}
 }
 
 // finish emits the results that the records of the table make by themselves.

@@ -41,17 +41,21 @@ func Bundling(floats func(dst []float64, values layout.Values), of uintptr, vali
 // Pull reads one partition of an exchange whose fold is Bundling, and feeds a result for each key to a stream. The function store
 // gets the quantiles of each key that has values.
 func Pull(t *exec.Task, src exec.Source, x *aggregate.Keyed, probabilities []float64, store func(result unsafe.Pointer, quantiles []float64), to exec.Stream) error {
-	keyer := aggregate.Form(t, &x.OutKeyer)
+	keys, held := aggregate.NewKeyDecoder(t, x, true), layout.Of(x.Zoned)
 	in, err := keyed.NewSide(x.Moved, []batch.KeyField{{Type: reflect.TypeFor[string]()}}, nil)
 	if err != nil {
 		return err
 	}
 	g := group.Operator{Node: x.Node, In: []*keyed.Side{in}, Out: x.Out, Call: func(f *exec.Feed) func(unsafe.Pointer, group.Values, group.Values) {
 		q, result := newQuantiles(t, x.Node, probabilities), x.Out.Make(1).First
+		zones := []unsafe.Pointer{held.Make(1).First}
+		mergeZones := func(bundle unsafe.Pointer) { x.MergeZones(zones[0], bundle) }
 		return func(key unsafe.Pointer, bundles, _ group.Values) {
+			held.Clear(zones[0], 1)
+			found := q.of(bundles, mergeZones)
 			x.Out.Clear(result, 1)
-			keyer.DecodeAll(unsafe.Slice((*string)(key), 1), result, 0)
-			if found := q.of(bundles); len(found) > 0 {
+			keys.Decode(unsafe.Slice((*string)(key), 1), zones, result)
+			if len(found) > 0 {
 				store(result, found)
 			}
 			f.Add(result)

@@ -50,10 +50,12 @@ func floatOf(ordered uint64) float64 {
 
 // of returns the quantiles of Bundles, or none if these are empty. They are valid until the next call. Each lies between the two nearest values,
 // in proportion to its rank (definition 7 of Hyndman and Fan: Sample Quantiles in Statistical Packages, 1996).
-func (q *quantiles) of(bundles group.Values) []float64 {
+// It also calls visit with each Bundle.
+func (q *quantiles) of(bundles group.Values, visit func(bundle unsafe.Pointer)) []float64 {
 	n := 0
 	q.values, q.results = q.values[:0], q.results[:0]
 	bundles.Each(func(b unsafe.Pointer) bool {
+		visit(b)
 		for _, v := range (*Bundle)(b) {
 			if v == 0 {
 				break

@@ -34,7 +34,7 @@ func quantilesOf(t *exec.Task, groups [][]float64) (out [][]float64, runs int, e
 		q := newQuantiles(t, 0, probabilities)
 		return func(_ unsafe.Pointer, values, _ group.Values) {
 			before := spill.Runs
-			out = append(out, slices.Clone(q.of(values)))
+			out = append(out, slices.Clone(q.of(values, func(unsafe.Pointer) {})))
 			runs += spill.Runs - before
 		}
 	}}

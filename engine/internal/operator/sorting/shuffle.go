@@ -9,6 +9,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/internal/data/zone"
 )
 
 // HashKey returns the key that puts records into a pseudorandom order: XXH3-128 of the record as a key. Users rely on a seed giving the same
@@ -17,6 +18,7 @@ func HashKey(t *exec.Task, node int, typ *exec.Type, seed uint64) exec.SortKey {
 	keyer, err := batch.RowKeyerOf(typ.Type)
 	t.AbortOn(err) // cannot fail: jobs with types that have no columns do not run
 	var scratch []byte
+	keyZones := keyer.Zones()
 	return func(dst []byte, rec unsafe.Pointer) []byte {
 		t.Enter(node)
 		// The seed is part of the text. As XXH3's own seed it is only xored with short texts, so seeds would give related orders.
@@ -25,6 +27,9 @@ func HashKey(t *exec.Task, node int, typ *exec.Type, seed uint64) exec.SortKey {
 			scratch = text
 		}
 		hash := xxh3.Hash128(text)
+		if zones := keyZones.Of(rec); len(zones) > 0 { // this orders only equal instants, as others differ in hash.Hi
+			hash.Lo ^= zone.Digest(zones) >> 32
+		}
 		return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(dst, hash.Hi), hash.Lo)
 	}
 }
