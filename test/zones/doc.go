@@ -1,3 +1,3 @@
 // Package zones tests that a time keeps its zone through every operator and in stored data, and that files and
-// batches get UTC.
+// batches get UTC. This package is not an API.
 package zones
