@@ -27,19 +27,19 @@ func Mix(hash, value uint64) uint64 {
 
 // mixBytes is Mix for a string of bytes.
 func mixBytes(hash uint64, b []byte) uint64 {
-	var first, last uint64
-	switch n := len(b); {
-	case n > 16:
-		first = batch.HashBytes(b)
-	case n >= 8:
-		first, last = binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[n-8:])
-	case n >= 4:
-		first, last = uint64(binary.LittleEndian.Uint32(b)), uint64(binary.LittleEndian.Uint32(b[n-4:]))
-	case n > 0:
-		first = uint64(b[0]) | uint64(b[n/2])<<8 | uint64(b[n-1])<<16
+	n := len(b)
+	hash += uint64(n) * multiplier // a small difference could cancel one between the bytes
+	switch {
+	case n == 0:
+		return Mix(hash, 0)
+	case n < 4:
+		return Mix(hash, uint64(b[0])|uint64(b[n>>1])<<8|uint64(b[n-1])<<16)
+	case n <= 8:
+		return Mix(hash, uint64(binary.LittleEndian.Uint32(b))|uint64(binary.LittleEndian.Uint32(b[n-4:]))<<32)
+	case n <= 16:
+		return Mix(Mix(hash, binary.LittleEndian.Uint64(b)), binary.LittleEndian.Uint64(b[n-8:]))
 	}
-	hash += uint64(len(b)) * multiplier // a small difference could cancel one between the bytes
-	return Mix(Mix(hash, first), last)
+	return Mix(hash, batch.HashBytes(b))
 }
 
 // mixFixed mixes a value of a fixed width into each hash. The values are stride bytes apart.

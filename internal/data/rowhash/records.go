@@ -83,7 +83,8 @@ func isPlainStruct(t reflect.Type) bool {
 // add adds a leaf once, however many aggregates read it.
 func (r *Records) add(l leaf) {
 	same := func(o leaf) bool { return o.KeyField == l.KeyField && slices.Equal(o.Valid, l.Valid) }
-	if !slices.ContainsFunc(r.leaves, same) {
+	isConstant := l.Type.Size() == 0 && l.Valid == nil
+	if !isConstant && !slices.ContainsFunc(r.leaves, same) {
 		r.leaves = append(r.leaves, l)
 	}
 }
