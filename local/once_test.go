@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -107,5 +108,28 @@ func TestScanIsNotStored(t *testing.T) {
 	}
 	if calls.Load() != records {
 		t.Errorf("%d calls for %d records", calls.Load(), records)
+	}
+}
+
+// TestPassesAreCompared has a job that quarantines records, and so computes a dataset in two passes.
+func TestPassesAreCompared(t *testing.T) {
+	run := func(prepare func(in numbers) numbers) ([]int64, error) {
+		in := prepare(engine.Range(engine.NewJob("passes"), 0, 5000))
+		return local.CollectWith(t.Context(), balance(in, totalOf(in)), local.Config{MaxFailedRecords: 1})
+	}
+	_, err := run(func(in numbers) numbers { return engine.Map(in, drawn) })
+	if err == nil || !strings.Contains(err.Error(), "once_test.go") || !strings.Contains(err.Error(), "Repartition") {
+		t.Errorf("random records: %v", err)
+	}
+	for name, prepare := range map[string]func(in numbers) numbers{
+		"Repartition": func(in numbers) numbers { return engine.Repartition(engine.Map(in, drawn), 2) },
+		"Checkpoint":  func(in numbers) numbers { return engine.Checkpoint(engine.Map(in, drawn), "drawn", "") },
+		"only the order differs": func(in numbers) numbers {
+			return engine.FlatMap(in, func(n int64) iter.Seq[int64] { return maps.Keys(map[int64]bool{n: true, -7: true}) })
+		},
+	} {
+		if got, err := run(prepare); err != nil || !slices.Equal(got, []int64{0}) {
+			t.Errorf("%s: %v, %v", name, got, err)
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/plan"
 )
 
@@ -36,6 +37,29 @@ func (j *Job) restartIfChanged(t *Task, c *Commit, ws workers) *Job {
 		return l.job.note(c.At, "the stages downstream start over: "+why.Message)
 	}
 	return l.withEvent()
+}
+
+// comparePasses follows the commit of a task. It fails a job that quarantines records if an earlier pass has computed
+// other records from the same input. Other jobs store such records instead of computing them twice.
+func (j *Job) comparePasses(c *Commit) *Job {
+	s, index := j.Stages[c.Attempt.Stage], c.Attempt.Task
+	if !j.Quarantines() || s.Pass == 0 || j.Status.Ended() {
+		return j
+	}
+	forks := c.Result.Checksums.Only(func(d plan.Dataset) bool { return d.Fork })
+	skipped := len(j.skippedBy(s.ID, index))
+	for _, o := range j.Stages {
+		isEarlier := o.Root == s.Root && o.Pass < s.Pass && !o.tasks.lacks(index)
+		if !isEarlier || !o.Task(index).Committed || len(j.skippedBy(o.ID, index)) != skipped {
+			continue
+		}
+		if d, differs := forks.Conflict(o.Task(index).Checksums); differs {
+			const text = "%s gave other records when it ran a second time, as it must in a job with " +
+				"--max-failed-records: put engine.Checkpoint or engine.Repartition after it"
+			return j.failAt(c, fault.Permanent, fmt.Sprintf(text, &j.Graph.Nodes[d.Node]))
+		}
+	}
+	return j
 }
 
 // isUnhashed reports whether an attempt has written to an exchange without hashing the rows, as in one process.

@@ -51,13 +51,15 @@ func (j *Job) checksOf(stage *plan.Stage) []checks.Check {
 func (r *run) beginChecksums(stage *plan.Stage) {
 	r.task.Summers = nil
 	for _, c := range r.job.checksOf(stage) {
-		if r.task.Search != nil || r.job.OneProcess && !c.Stored {
+		compared := c.Compared && r.task.MaxFailed > 0
+		guardsRerun := !c.Fork && !r.job.OneProcess
+		if r.task.Search != nil || !c.Stored && !compared && !guardsRerun {
 			continue
 		}
 		r.task.Summers = append(r.task.Summers, &exec.Summer{
 			Summed:  plan.Summed{Dataset: c.Dataset, Checksum: plan.NoRows()},
 			Ordered: c.Ordered,
-			Drains:  r.latest.Has(c.Dataset) || r.job.checks().sealed.Has(c.Dataset),
+			Drains:  compared || r.latest.Has(c.Dataset) || r.job.checks().sealed.Has(c.Dataset),
 		})
 	}
 }

@@ -314,7 +314,8 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 	if err := cmp.Or(r.task.Share.Err(), failpoint.Check(failpoint.ExecutorWorking)); err != nil {
 		return err
 	}
-	if r.last || len(r.stage.Outputs) > 0 && r.job.Graph != nil && r.job.Graph.Checkpoints != nil { // a piece outlives a failed task
+	mayWritePiece := r.job.Graph != nil && r.job.Graph.Checkpoints != nil // it would outlive a failed task
+	if r.last || mayWritePiece {
 		if err := r.job.Program.VerifySideInputs(r.task); err != nil {
 			return err
 		}

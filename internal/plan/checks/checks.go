@@ -17,6 +17,8 @@ type Check struct {
 	Ordered bool
 	// Stored is set if a checkpoint needs the checksum. The others are needed only if a committed task runs again.
 	Stored bool
+	// Compared is set for a fork that several passes compute. A job that quarantines records fails if they disagree.
+	Compared bool
 }
 
 // Job has the checks of a job.
@@ -41,6 +43,9 @@ func New(g *plan.Graph, stages []plan.Stage) *Job {
 			checks.Forks[checkpoint] = c.addCheckpoint(checkpoint)
 		}
 	}
+	for i := range stages {
+		c.compared = append(c.compared, c.recomputed(&stages[i])...)
+	}
 	for i, unstable := range planner.UnstableOrders(g, stages) {
 		checks.Stages[i] = c.checksOf(&stages[i], unstable)
 	}
@@ -52,6 +57,8 @@ type checker struct {
 	stages  []plan.Stage
 	readers map[int][]*plan.Stage  // by exchange
 	stored  map[int][]plan.Dataset // by stage: what checkpoints need
+	// compared are the forks at which a later pass leaves the nodes of an earlier one.
+	compared []int
 }
 
 // addCheckpoint notes the checksums that a checkpoint needs, and returns its forks.
@@ -111,19 +118,38 @@ func (c *checker) forksOf(nodes []int, stages []plan.Stage) (forks []int) {
 	return forks
 }
 
-// checksOf returns the checks of a stage. Unstable are the nodes whose order the engine itself may change.
-func (c *checker) checksOf(s *plan.Stage, unstable []int) (checks []Check) {
-	if s.OrderDependent { // its readers always start over with it, and its results are never mixed with another run's
+// recomputed returns the forks that a stage computes after an earlier pass has done so.
+func (c *checker) recomputed(s *plan.Stage) []int {
+	if s.Pass == 0 || s.Sampled || s.Loop != 0 {
 		return nil
 	}
+	return c.forksOf(plan.CountedElsewhere(c.stages, s), []plan.Stage{*s})
+}
+
+// isStored reports whether a checkpoint needs the checksum of a dataset from any stage.
+func (c *checker) isStored(d plan.Dataset) bool {
+	for _, stored := range c.stored {
+		if slices.Contains(stored, d) {
+			return true
+		}
+	}
+	return false
+}
+
+// checksOf returns the checks of a stage. Unstable are the nodes whose order the engine itself may change.
+func (c *checker) checksOf(s *plan.Stage, unstable []int) (checks []Check) {
 	for _, id := range s.Nodes {
 		d := plan.Dataset{Node: id, Fork: !slices.Contains(s.Outputs, id)}
 		n := &c.graph.Nodes[id]
 		stored := n.Checkpoint != nil && !d.Fork || slices.Contains(c.stored[s.ID], d)
+		stored = stored && !s.OrderDependent // its results are never mixed with another run's
+		compared := !s.Sampled && slices.Contains(c.compared, id)
 		switch {
-		case d.Fork && stored:
-			checks = append(checks, Check{Dataset: d, Ordered: !slices.Contains(unstable, id), Stored: true})
+		case d.Fork && (stored || compared):
+			ordered := c.isStored(d) && !slices.Contains(unstable, id)
+			checks = append(checks, Check{Dataset: d, Ordered: ordered, Stored: stored, Compared: compared})
 		case d.Fork || n.Kind != plan.Exchange:
+		case s.OrderDependent: // its readers always start over with it
 		case stored || !c.hasOneReader(s):
 			ordered := c.showsOrder(n) && (!slices.Contains(unstable, id) || c.isShared(id))
 			checks = append(checks, Check{Dataset: d, Ordered: ordered, Stored: stored})

@@ -10,16 +10,19 @@ import (
 // both passes might give other records the second time, as when it ranges over a map or draws random numbers. So each
 // such operator is declared with a spare exchange (see plan.Graph.HasSpare), which the planner connects unless the passes
 // share nothing but stored records. The first pass then writes the operator's input there, and no second pass is needed.
+//
+// A job that quarantines records keeps both passes, because a record that fails in the second must be taken out of the
+// first. Their checksums are compared instead: see checks.Check.Compared.
 
 // computeOnce connects the spare exchanges that are needed, and returns the resulting graph and its stages.
 func (r *Rules) computeOnce(j Job, stages []plan.Stage) (*plan.Graph, []plan.Stage, error) {
 	g := j.Graph
-	if r.Scale == (Scale{}) || len(neededSpares(g, stages, &j.Facts)) == 0 {
+	if r.Scale == (Scale{}) || len(neededSpares(g, stages, &j)) == 0 {
 		return g, stages, nil
 	}
 	beforeStored := r.beforeStoredPasses(j, stages)
 	for {
-		needed := neededSpares(g, stages, &j.Facts)
+		needed := neededSpares(g, stages, &j)
 		needed = slices.DeleteFunc(needed, func(spare int) bool { return beforeStored[spare+1] })
 		if len(needed) == 0 {
 			return g, stages, nil
@@ -33,10 +36,13 @@ func (r *Rules) computeOnce(j Job, stages []plan.Stage) (*plan.Graph, []plan.Sta
 }
 
 // neededSpares returns the spare exchanges of the operators that make a stage repeat the work of an earlier pass.
-func neededSpares(g *plan.Graph, stages []plan.Stage, facts *plan.Facts) (spares []int) {
+func neededSpares(g *plan.Graph, stages []plan.Stage, j *Job) (spares []int) {
 	for i := range stages {
 		s := &stages[i]
-		if s.Pass == 0 || s.Sampled || sharesOnlyStored(g, stages, s, facts) {
+		if s.Pass == 0 || s.Sampled || sharesOnlyStored(g, stages, s, &j.Facts) {
+			continue
+		}
+		if j.Quarantines && s.Loop == 0 && isRepeatable(g, plan.CountedElsewhere(stages, s)) {
 			continue
 		}
 		waiting := afterPreviousPass(g, stages, s)
@@ -65,6 +71,20 @@ func sharesOnlyStored(g *plan.Graph, stages []plan.Stage, s *plan.Stage, facts *
 	default:
 		return false
 	}
+}
+
+// isRepeatable reports whether the first nodes of a stage give the same records in each pass, provided that the job's
+// functions do.
+func isRepeatable(g *plan.Graph, nodes []int) bool {
+	reordered := false
+	for _, id := range nodes {
+		order := g.Nodes[id].Order
+		if order == plan.Varies || order == plan.UsesOrder && reordered {
+			return false
+		}
+		reordered = reordered || order == plan.LosesOrder
+	}
+	return true
 }
 
 // afterPreviousPass reports for each exchange whether it is written by the pass before a stage, or by a stage that waits
