@@ -205,9 +205,11 @@ func TestDamagedShuffleFile(t *testing.T) {
 	if lines := readSorted(t, out); len(lines) != n*writers || len(slices.Compact(lines)) != n*writers {
 		t.Errorf("%d lines, or some of them twice, want %d", len(lines), n*writers)
 	}
-	restarts := slices.DeleteFunc(done.Events, func(e report.Event) bool { return !strings.Contains(e.Text, "other records") })
-	if len(restarts) == 0 || len(restarts) > writers {
-		t.Errorf("the readers have started over %d times", len(restarts))
+	losses := slices.DeleteFunc(slices.Clone(done.Events), func(e report.Event) bool {
+		return strings.Contains(e.Text, "other records")
+	})
+	if len(losses) != 1 || len(done.Events) == 1 {
+		t.Errorf("want one loss, and a restart of the readers: %v", done.Events)
 	}
 }
 

@@ -31,8 +31,8 @@ var table = []file{
 		{"one restart for each lost task", `«l.forgetChecksums(t.Stage)»`, skipped, "TestScripts/checksums"},
 	}},
 	{"worker/attempt/checksums.go", []safeguard{
-		{"a piece that disagrees with its fork", `computed.Conflict(r.latest); «differs» {`, "differs && false", "local.TestResumeAgreesWithForks"},
-		{"a seal that disagrees with its fork", `if «!differs» {`, "!differs || true", "local.TestResumeAgreesWithForks"},
+		{"a piece that disagrees with its fork", `computed.Conflict(r.latest); «differs» {`, "false", "local.TestResumeAgreesWithForks"},
+		{"a seal that disagrees with its fork", `if «!differs» {`, "true", "local.TestResumeAgreesWithForks"},
 	}},
 	{"master/state/plan.go", []safeguard{
 		{"tasks of a lost plan", `if «s.Connector != ""» && !slices.EqualFunc(`, "false", "TestReplanFences"},
@@ -377,7 +377,7 @@ var table = []file{
 		{"a quarantine that another pass misses", `«alignPasses(p.Stages)»`, skipped, "master/state.TestPassesHaveTheSameTasks"},
 	}},
 	{"internal/plan/planner/reuse.go", []safeguard{
-		{"seals of two executions", `plan.SealedChecksums(r.graph, other)); «differs» {`, "differs && false", "local.TestResumeWithSealsOfTwoRuns"},
+		{"seals of two executions", `plan.SealedChecksums(r.graph, other)); «differs» {`, "false", "local.TestResumeWithSealsOfTwoRuns"},
 		{"a checkpoint of other rules", `if «r.rulesID != ""» {`, "false", "internal/control/planlog.TestCheckpointNamesItsRules"},
 		{"pieces of other slices or runs", `if «s.Grain != ""» {`, "false", "TestPiecesOfRuns"},
 		{"a checkpoint of other stages", `«seal.Layout != r.Layout(c)»`, "false", "TestCheckpointMustFit"},

@@ -10,14 +10,40 @@ import (
 )
 
 // fickle reports whether the job's functions emit their records in another order in each attempt, as if they ranged
-// over maps. The planner does not know that.
-func (j *job) fickle() bool { return j.salt%3 == 0 }
+// over maps, and give them other keys, as if they drew random numbers. The planner does not know that.
+func (j *job) fickle() bool { return j.salt>>32%2 == 0 }
+
+// keyOf returns the hash of the key that a record has in an exchange.
+func (r *run) keyOf(x *plan.Node, rec record) uint64 {
+	if id := r.out.id; r.job.fickle() && x.Calls == nil {
+		return mix(uint64(rec) ^ mix(id.Term<<32^id.Number))
+	}
+	return mix(uint64(rec))
+}
 
 // call does what a function does to the order of records.
 func (r *run) call(in []record) {
 	if id := r.out.id; r.job.fickle() {
 		rand.New(rand.NewPCG(id.Term, id.Number)).Shuffle(len(in), func(i, k int) { in[i], in[k] = in[k], in[i] })
 	}
+}
+
+// mostSpoiled is how many blocks of a job may be damaged.
+const mostSpoiled = 3
+
+// findsDamage may fail an attempt because of a damaged block, if another task of its stage has committed. Lost workers
+// rarely hit that moment, at which two executions could be mixed.
+func (t *attempt) findsDamage() bool {
+	w, producers := t.agent.world, t.producers.GetAttempts()
+	if w.churn || w.now >= w.luck.until || len(producers) == 0 || t.job.spoiled == mostSpoiled {
+		return false
+	}
+	if j := w.raft.truth.Job(t.id.Job); j.Fence(t.id) != nil || j.Stages[t.id.Stage].Committed == 0 || w.chance(1, 2) {
+		return false
+	}
+	t.job.spoiled++
+	t.lose([]string{pick(w, producers)}, "a checksum does not match")
+	return true
 }
 
 // partitionsOf returns what an attempt has written to an exchange, as blocks or as pieces.

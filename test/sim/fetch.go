@@ -28,6 +28,9 @@ func (t *attempt) fetch() {
 		return
 	}
 	if t.at == len(t.holders) {
+		if t.findsDamage() {
+			return
+		}
 		a.process.after(time.Duration(a.slowness)*a.world.between(t.job.pace/2, t.job.pace), t.call)
 		return
 	}

@@ -29,6 +29,7 @@ type job struct {
 	converges map[int]int           // by the node Done of a loop: after how many rounds
 	pieces    map[string]*piece     // by name
 	damaged   int                   // pieces so far
+	spoiled   int                   // blocks so far
 	answer    *answer
 	cancelled bool // a client has asked for it
 	ended     bool

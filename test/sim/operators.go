@@ -177,7 +177,7 @@ func (r *run) write(n *plan.Node, ordinal int, in []record) {
 		case n.Order == plan.Varies && n.Calls == nil:
 			at = r.rand.Uint64()
 		case n.Exchange.Partitioning == plan.ByHash:
-			if at = mix(uint64(rec)); r.job.hotKey && at>>63 == 0 {
+			if at = r.keyOf(n, rec); r.job.hotKey && at>>63 == 0 {
 				at = 0
 			}
 			if n.Exchange.Combine {
