@@ -160,8 +160,10 @@ func TestLossOfTheSameRecords(t *testing.T) {
 		"sort": func(job *engine.Job) lines {
 			return engine.SortBy(keys(job), engine.Asc(func(key string) string { return key }))
 		},
-		"join, distinct":           func(job *engine.Job) lines { return engine.Distinct(joined(job)) },
-		"join, shuffle, enumerate": func(job *engine.Job) lines { return asLines(engine.Enumerate(engine.Shuffle(joined(job), 1))) },
+		"join, distinct": func(job *engine.Job) lines { return engine.Distinct(joined(job)) },
+		"join, shuffle, enumerate": func(job *engine.Job) lines {
+			return asLines(engine.Enumerate(engine.Shuffle(joined(job), 1)))
+		},
 		"join, semi join": func(job *engine.Job) lines {
 			again := engine.Map(joined(job), func(line string) keyed { return engine.Pair(int64(len(line)), line) })
 			return engine.Distinct(asLines(engine.SemiJoin(again, side(job, n))))
@@ -182,8 +184,8 @@ func TestLossOfTheSameRecords(t *testing.T) {
 	}
 }
 
-// TestDamagedShuffleFile damages a file in one process, where no rows are hashed, when half of its readers have finished
-// and their blocks are freed.
+// TestDamagedShuffleFile damages a file in one process, where no rows are hashed, when half of its readers have
+// finished and their blocks are freed.
 func TestDamagedShuffleFile(t *testing.T) {
 	const n, writers = 72_000, 5
 	temp, out, job := t.TempDir(), filepath.Join(t.TempDir(), "out"), engine.NewJob("damaged")

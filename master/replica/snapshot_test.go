@@ -192,6 +192,38 @@ func TestSnapshotKeepsEverything(t *testing.T) {
 	}
 }
 
+// TestSnapshotKeepsChecksums has those of a lost winner, and those of the complete stages of a job with a checkpoint.
+func TestSnapshotKeepsChecksums(t *testing.T) {
+	m := state.New()
+	apply := func(c state.Command) {
+		t.Helper()
+		if commit, isCommit := c.(state.Commit); isCommit {
+			commit.Result.Checksums = plan.Checksums{{Dataset: plan.Dataset{Node: 1}, Checksum: plan.Checksum{Sum: 7, Scale: 3}}}
+			commit.Result.Quarantine = nil
+			c = commit
+		}
+		if _, err := m.Apply(c); err != nil {
+			t.Fatal(err)
+		}
+	}
+	apply(state.Register{Worker: "w1", Incarnation: "x", At: epoch})
+	apply(state.Register{Worker: "w2", Incarnation: "y", At: epoch})
+	apply(state.Raise{Version: 4})
+	apply(loopJob())
+	for !m.Job("loop").Stages[0].Complete() {
+		apply(loopStep(m))
+	}
+	apply(shuffleJob("a"))
+	apply(planlog.New().Next(m.Job("a"), epoch))
+	lost := shuffleCommit("a", 0, 0, "w2", m)
+	apply(lost)
+	apply(state.Lose{Worker: lost.Worker, Epoch: lost.Epoch, At: epoch})
+	if task := m.Job("a").Stages[0].Task(0); task.Committed || task.Checksums == nil {
+		t.Fatalf("after its loss, the task is %+v", task)
+	}
+	checkSnapshot(t, m)
+}
+
 func checkSnapshot(t *testing.T, before *state.Machine) {
 	t.Helper()
 	after, _, err := readSnapshot(bytes.NewReader(encodeSnapshot(t, before)))

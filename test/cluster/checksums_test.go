@@ -50,7 +50,9 @@ func TestLossOfOtherRecords(t *testing.T) {
 			t.Errorf("%s: the outputs differ, and have %d and %d lines", shape, len(before), len(after))
 		}
 		done := c.Job(t, id)
-		told := slices.ContainsFunc(done.Events, func(e report.Event) bool { return strings.Contains(e.Text, "other records") })
+		told := slices.ContainsFunc(done.Events, func(e report.Event) bool {
+			return strings.Contains(e.Text, "other records")
+		})
 		if restarted := last(done).Attempts >= tasks+finished; restarted != differs || told != differs {
 			t.Errorf("%s: %d attempts at %d tasks, and the events %v", shape, last(done).Attempts, tasks, done.Events)
 		}

@@ -120,7 +120,8 @@ func (c *checks) oneExecution(j *state.Job) {
 						continue
 					}
 					if !slices.EqualFunc(read.blocks[x].partitions, last.blocks[x].partitions, sameRecords) {
-						c.world.violated(readStands, "%s has read of %s, and %s has other records", t.Winner, read.name, last.name)
+						c.world.violated(readStands, "%s has read of %s, and %s has other records",
+							t.Winner, read.name, last.name)
 					}
 				}
 			}

@@ -37,7 +37,8 @@
 //     made again in the same way. A new leader waits until the workers have said what they run.
 //  5. An attempt neither wins nor counts as failed if its worker was declared lost or restarted after the attempt was ordered.
 //  6. What a winner has read from an order-dependent stage is still valid output, and the same holds for everything that its
-//     producers have read. In the end all readers of a task have the records of its last winner, even if functions differ in each attempt.
+//     producers have read. In the end all readers of a task have the records of its last winner, even if functions
+//     differ in each attempt.
 //  7. No worker runs more attempts than it has slots, besides those that make calls, and twice as many extra ones.
 //  8. After the last job nothing is left: no attempts, no blocks, no parts that will never be published. Only a worker that begins
 //     an output after its job has ended may leave it staged.

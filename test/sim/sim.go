@@ -138,7 +138,8 @@ func emptyWorld(config Config) *world {
 	if config.Seed%largeEvery == 0 {
 		w.scale = large
 	}
-	w.network, w.checks = newNetwork(w), &checks{world: w, winners: map[stageAttempt]state.AttemptID{}, lastWinners: map[stageAttempt]*written{}}
+	w.network = newNetwork(w)
+	w.checks = &checks{world: w, winners: map[stageAttempt]state.AttemptID{}, lastWinners: map[stageAttempt]*written{}}
 	w.attemptChecker = &attemptChecker{world: w, known: map[stageAttempt][]*attempt{}}
 	w.plannedFailures = &plannedFailures{world: w, meant: map[string]bool{}, failures: map[stageAttempt]int{}}
 	w.service = newService(w)
