@@ -98,7 +98,7 @@ func (in dataset) with(
 // plan.Graph.HasSpare.
 func (in dataset) spare(name string) {
 	if in.typ != nil {
-		in.keep(name, in.typ.Type, nil).op().Order = plan.KeepsOrder
+		in.keep(name, in.typ.Type, in.typ).op().Order = plan.KeepsOrder
 		in.job.spares++
 	}
 }
