@@ -157,6 +157,11 @@ func TestLossOfTheSameRecords(t *testing.T) {
 				}
 			}))
 		},
+		"count of times in zones": func(job *engine.Job) lines {
+			return asLines(engine.Count(engine.Map(rows(job), func(r row) time.Time {
+				return time.Unix(r.N*7919%(n/3), 0).In(time.FixedZone("", int(r.N%7)*3600))
+			})))
+		},
 		"sort": func(job *engine.Job) lines {
 			return engine.SortBy(keys(job), engine.Asc(func(key string) string { return key }))
 		},

@@ -172,6 +172,39 @@ func TestResumeAfterMapOrder(t *testing.T) {
 	f.resume()
 }
 
+// TestSealInheritsForks resumes a job twice. The second checkpoint is sealed in a run that takes the first one as it is,
+// and the last run reads only the second. Before both is a dataset that is stored for its own total.
+func TestSealInheritsForks(t *testing.T) {
+	try := 0
+	f := &forked{t: t, dir: t.TempDir(), random: true, broken: true}
+	f.declare = func(f *forked, in engine.Dataset[int64]) (a, b engine.Dataset[int64]) {
+		failsIn := func(n int, in engine.Dataset[int64]) engine.Dataset[int64] {
+			return pass(in, func(int64) error {
+				if try == n {
+					return errBug
+				}
+				return nil
+			})
+		}
+		in = engine.MapWith(in, engine.Limit(in, 1), func(id, _ int64) int64 { return id })
+		first := engine.Checkpoint(f.slow(in), "c", "")
+		a = failsIn(1, engine.Checkpoint(failsIn(0, first), "d", ""))
+		if try == 1 { // so nothing computes the fork
+			return a, a
+		}
+		return a, in
+	}
+	for ; try < 2; try++ {
+		if _, err := f.run(local.Config{Partitions: 8, Resume: try > 0}); !errors.Is(err, errBug) {
+			t.Fatalf("run %d: %v", try, err)
+		}
+	}
+	if f.calls.Load() > 0 {
+		t.Error("the second run has not used the first checkpoint")
+	}
+	f.resume()
+}
+
 // TestResumeWithSealsOfTwoRuns resumes a job whose checkpoints are complete, but were made of other records.
 func TestResumeWithSealsOfTwoRuns(t *testing.T) {
 	declare := func(f *forked, in engine.Dataset[int64]) (a, b engine.Dataset[int64]) {

@@ -138,7 +138,7 @@ func (all Checksums) Unranked(ancestors []int) (current Checksums) {
 }
 
 // SealedChecksums returns the checksums in the seal that an earlier run has left of a checkpoint, by the nodes of this
-// graph.
+// graph. That must be reordered for the stages, because a spare exchange has a rank only if it is connected.
 func SealedChecksums(g *Graph, checkpoint int) Checksums {
 	stored := g.StoredOf(checkpoint)
 	if stored == nil || stored.Seal == nil || len(stored.Seal.Checksums) == 0 {

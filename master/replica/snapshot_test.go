@@ -217,7 +217,10 @@ func TestSnapshotKeepsChecksums(t *testing.T) {
 	apply(planlog.New().Next(m.Job("a"), epoch))
 	lost := shuffleCommit("a", 0, 0, "w2", m)
 	apply(lost)
-	apply(state.Lose{Worker: lost.Worker, Epoch: lost.Epoch, At: epoch})
+	apply(shuffleCommit("a", 0, 1, "w1", m))
+	apply(planlog.New().Next(m.Job("a"), epoch))
+	reader := state.AttemptID{Job: "a", Stage: 1, Term: 3}
+	apply(state.Fail{Attempt: reader, Class: fault.FetchFailed, Lost: []state.AttemptID{lost.Attempt}, At: epoch})
 	if task := m.Job("a").Stages[0].Task(0); task.Committed || task.Checksums == nil {
 		t.Fatalf("after its loss, the task is %+v", task)
 	}

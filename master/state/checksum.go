@@ -100,7 +100,7 @@ func (j *Job) checksumsOf(stages []int) plan.Checksums {
 	for _, id := range stages {
 		s := j.Stages[id]
 		if s.Seals && s.Reuse.Stored {
-			sealed = sealed.Or(plan.SealedChecksums(j.Graph, s.Root))
+			sealed = sealed.Or(plan.SealedChecksums(plan.Reordered(j.Graph, j.Executed()), s.Root))
 		}
 		computed = computed.Then(s.checksums.Only(func(d plan.Dataset) bool {
 			if !d.Fork {

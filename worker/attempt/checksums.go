@@ -99,11 +99,11 @@ func (r *run) pieceChecksums(node int) plan.Checksums {
 	return r.orders.Checksums.Or(ofPiece(r.latest, node)).Ranked(r.job.Graph.Ancestors(node))
 }
 
-// sealChecksums returns what the seal of the stage's checkpoint stores. The checksums of other datasets may depend on
-// the slots.
+// sealChecksums returns what the seal of the stage's checkpoint stores. That includes the forks in the seals
+// upstream, but not the checksums of ordinary exchanges, which may depend on the slots.
 func (r *run) sealChecksums() plan.Checksums {
 	root := r.stage.Root
-	isFork := func(d plan.Dataset) bool { return slices.Contains(r.job.checks().Forks[root], d) }
+	isFork := func(d plan.Dataset) bool { return d.Fork || slices.Contains(r.job.checks().Forks[root], d) }
 	return r.orders.Checksums.Only(isFork).Ranked(r.job.Graph.Ancestors(root))
 }
 
