@@ -133,3 +133,31 @@ func TestPassesAreCompared(t *testing.T) {
 		}
 	}
 }
+
+// TestSealAfterOwnTotal resumes a job with another limit on failed records, which changes its passes.
+func TestSealAfterOwnTotal(t *testing.T) {
+	for _, limits := range [][2]int{{0, 0}, {0, 1}, {1, 0}, {1, 1}} {
+		f := &forked{t: t, dir: t.TempDir(), broken: true}
+		f.declare = func(f *forked, in numbers) (a, b numbers) {
+			in = f.slow(in)
+			stored := engine.Checkpoint(engine.MapWith(in, totalOf(in), func(n, _ int64) int64 { return n }), "c", "")
+			// A reducer's failure is never quarantined.
+			failing := engine.GroupByKey(engine.KeyBy(stored, func(n int64) int64 { return n }),
+				func(_ int64, values iter.Seq[int64]) iter.Seq[int64] {
+					if f.broken {
+						panic(errBug)
+					}
+					return values
+				})
+			return failing, stored
+		}
+		if _, err := f.run(local.Config{MaxFailedRecords: limits[0]}); err == nil {
+			t.Fatal("the first run has not failed")
+		}
+		f.broken = false
+		_, err := f.run(local.Config{MaxFailedRecords: limits[1], Resume: true})
+		if err != nil || f.calls.Load() != 0 {
+			t.Errorf("limits %v: %d records were computed again: %v", limits, f.calls.Load(), err)
+		}
+	}
+}

@@ -37,17 +37,17 @@ func (r *Rules) computeOnce(j Job, stages []plan.Stage) (*plan.Graph, []plan.Sta
 
 // neededSpares returns the spare exchanges of the operators that make a stage repeat the work of an earlier pass.
 func neededSpares(g *plan.Graph, stages []plan.Stage, j *Job) (spares []int) {
+	// The run that has sealed a checkpoint may not have quarantined records. See beforeStoredPasses for the other case.
+	beforeSeal := leadsTo(g, func(n *plan.Node) bool { return g.StoredOf(n.ID) != nil && g.StoredOf(n.ID).Seal != nil })
 	for i := range stages {
 		s := &stages[i]
 		if s.Pass == 0 || s.Sampled || sharesOnlyStored(g, stages, s, &j.Facts) {
 			continue
 		}
-		if j.Quarantines && s.Loop == 0 && isRepeatable(g, plan.CountedElsewhere(stages, s)) {
-			continue
-		}
+		isCompared := j.Quarantines && s.Loop == 0 && isRepeatable(g, plan.CountedElsewhere(stages, s))
 		waiting := afterPreviousPass(g, stages, s)
 		for _, id := range s.Nodes {
-			if g.HasSpare(id) && waiting[g.Nodes[id].Sides[0]] {
+			if g.HasSpare(id) && waiting[g.Nodes[id].Sides[0]] && (!isCompared || beforeSeal[id]) {
 				spares = append(spares, id-1)
 			}
 		}
@@ -103,7 +103,7 @@ func afterPreviousPass(g *plan.Graph, stages []plan.Stage, s *plan.Stage) []bool
 }
 
 // beforeStoredPasses reports for each node whether it leads to a complete checkpoint that was computed without spare
-// exchanges, as by version 1.10. Other stages before it would outdate it.
+// exchanges: by version 1.10, or in a job that quarantined records. Other stages before it would outdate it.
 func (r *Rules) beforeStoredPasses(j Job, stages []plan.Stage) []bool {
 	g := j.Graph
 	j.Graph = g.WithoutSpares()
