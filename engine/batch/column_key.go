@@ -43,6 +43,15 @@ func (c *RowCodec) normalised(code keyCode) *RowCodec {
 	return &RowCodec{typ: c.typ, schema: arrow.NewSchema(describe(fields), nil), fields: fields, size: c.size, converts: c.converts}
 }
 
+// HasShortKeys reports whether the first field is a string that views a Uint64 column. It is not an API.
+func (c *RowCodec) HasShortKeys() bool {
+	if len(c.fields) == 0 {
+		return false
+	}
+	_, short := c.fields[0].column.(shortKeyColumn)
+	return short
+}
+
 // longKeyColumn holds keys of varying length.
 type longKeyColumn struct{ stringColumn }
 

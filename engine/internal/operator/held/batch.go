@@ -5,6 +5,7 @@ import (
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/batch"
 	"fletch/engine/exec/mergesort"
@@ -39,15 +40,19 @@ type heldBatch struct {
 func (b *heldBatch) keepTexts(column arrow.ArrayData) {
 	switch column.DataType().ID() {
 	case arrow.STRING, arrow.BINARY:
-		if text := column.Buffers()[2]; text != nil {
-			b.texts = append(b.texts, text.Bytes())
-			b.bytes += int64(text.Len())
-		}
+		b.keepText(column.Buffers()[2])
 	case arrow.DICTIONARY:
 		b.keepTexts(column.Dictionary())
 	}
 	for _, child := range column.Children() {
 		b.keepTexts(child)
+	}
+}
+
+func (b *heldBatch) keepText(text *memory.Buffer) {
+	if text != nil {
+		b.texts = append(b.texts, text.Bytes())
+		b.bytes += int64(text.Len())
 	}
 }
 

@@ -2,6 +2,7 @@ package held
 
 import (
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"unsafe"
@@ -29,6 +30,28 @@ func TestPooledRecordsKeepTheirStrings(t *testing.T) {
 		rec.Release()
 		if runtime.GC(); key.Value() == nil || value.Value() == nil {
 			t.Error("the strings of a held record have been freed")
+		}
+		records.Release(1)
+		return nil
+	})
+}
+
+// A normalised key of up to eight bytes is a view of a column of numbers.
+func TestPooledRecordsKeepTheirShortKeys(t *testing.T) {
+	optest.OnCoroutine(t, func(task *exec.Task) error {
+		codec := optest.NormalisedCodec[int64, int64]()
+		recs := slices.Repeat([]batch.KV[string, int64]{{Key: "8 bytes."}}, 100)
+		rec := optest.Must(optest.NewSource(optest.Arriving(task), codec, recs, len(recs)).Next())
+		records, decoder := New(task, optest.TypeOf(codec), Order{}), codec.NewDecoder()
+		task.AbortOn(records.Add(rec))
+		task.AbortOn(decoder.Reset(rec))
+		decoder.Read(recs, 0)
+		records.Keep(unsafe.Pointer(&recs[0]), 0, len(recs))
+		key := weak.Make(unsafe.StringData(recs[0].Key))
+		clear(recs)
+		rec.Release()
+		if runtime.GC(); key.Value() == nil {
+			t.Error("the key of a held record has been freed")
 		}
 		records.Release(1)
 		return nil

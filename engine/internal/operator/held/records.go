@@ -64,6 +64,9 @@ func (r *Records) Add(rec arrow.Record) error {
 	for _, column := range rec.Columns() {
 		b.keepTexts(column.Data())
 	}
+	if r.typ.Codec().HasShortKeys() {
+		b.keepText(rec.Column(0).Data().Buffers()[1])
+	}
 	if r.listed != nil {
 		b.decoded = r.typ.Make(b.rows).First
 		b.bytes += size * rec.NumRows()
