@@ -44,6 +44,22 @@ func TestCopiesHaveNoSpareCapacity(t *testing.T) {
 	}
 }
 
+func TestInterfaceLeavesOtherFieldsCopied(t *testing.T) {
+	type outcome struct {
+		Items []int
+		Err   error
+	}
+	type record struct {
+		Last outcome `fletch:"-"`
+	}
+	original := record{outcome{[]int{1}, errors.ErrUnsupported}}
+	got := copyOf(original)
+	got.Last.Items[0]++
+	if original.Last.Items[0] != 1 || !errors.Is(got.Last.Err, errors.ErrUnsupported) {
+		t.Errorf("the original is %v, and the copy %v", original, got)
+	}
+}
+
 func TestFieldsWithoutColumnsAreKept(t *testing.T) {
 	type tree struct{ Parent *tree }
 	type record struct {

@@ -150,6 +150,9 @@ func (c compiler) field(f reflect.StructField) (_ copier, ok bool) {
 	if !convert.Visible(f) && !c.mayCopyUnexported(f.Type) {
 		return nil, false
 	}
+	if c.place == unstored && f.Type.Kind() == reflect.Interface && !convert.IsAny(f.Type) {
+		return nil, true // only this field stays shared, as an error may
+	}
 	return c.compile(f.Type)
 }
 
