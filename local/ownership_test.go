@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -301,6 +302,45 @@ func TestQuarantineOfChangedRecord(t *testing.T) {
 	got, err := local.CollectWith(t.Context(), in, local.Config{MaxFailedRecords: 1})
 	if err != nil || len(got) != basketCount-1 || slices.Contains(got, 7) {
 		t.Errorf("%d records: %v", len(got), err)
+	}
+}
+
+// letters has another encoding each time.
+type letters map[byte]bool
+
+func (l letters) MarshalBinary() ([]byte, error) { return slices.Collect(maps.Keys(l)), nil }
+
+func (l *letters) UnmarshalBinary(data []byte) error {
+	*l = letters{}
+	for _, c := range data {
+		(*l)[c] = true
+	}
+	return nil
+}
+
+// TestSideInputsBeyondTheirEncoding has changes that no encoding shows, and an encoding that changes by itself.
+func TestSideInputsBeyondTheirEncoding(t *testing.T) {
+	type rule struct {
+		At      time.Time
+		Letters letters
+		Seen    bool `fletch:"-"`
+	}
+	for name, change := range map[string]func(*rule){
+		"nothing": func(*rule) {},
+		"zone":    func(r *rule) { r.At = r.At.In(time.FixedZone("east", 3600)) },
+		"skipped": func(r *rule) { r.Seen = true },
+	} {
+		job := engine.NewJob("side")
+		set := letters{1: true, 2: true, 3: true, 4: true, 5: true, 6: true, 7: true, 8: true}
+		small := engine.FromSlice(job, []rule{{At: time.Unix(1, 0).UTC(), Letters: set}})
+		_, err := local.Collect(t.Context(), engine.Broadcast(engine.Range(job, 0, 1000), small,
+			func(n int64, small []rule) iter.Seq[int64] {
+				change(&small[0])
+				return slices.Values([]int64{n})
+			}))
+		if failed := strings.Contains(fmt.Sprint(err), "change a copy"); failed != (name != "nothing") {
+			t.Errorf("a change of %s: %v", name, err)
+		}
 	}
 }
 

@@ -2,6 +2,8 @@ package exec
 
 import (
 	"errors"
+	"hash/maphash"
+	"unsafe"
 
 	"fletch/engine/batch"
 )
@@ -15,7 +17,19 @@ type sideGuard struct {
 	node    int
 	typ     *Type
 	records Records
-	sum     uint64 // before the first call
+	sums    []sideSum // of each vector, before the first call
+	keyer   batch.RowKeyer
+	keys    batch.Vector
+}
+
+func newSideGuard(t *Task, node int, typ *Type, records Records) *sideGuard {
+	keyer, err := batch.RowKeyerOf(typ.Type)
+	t.AbortOn(err) // cannot fail: jobs with types that have no columns do not run
+	g := &sideGuard{node: node, typ: typ, records: records, keyer: keyer}
+	for i := 0; i*VectorRows < records.Len; i++ {
+		g.sums = append(g.sums, g.hash(t, i))
+	}
+	return g
 }
 
 // GuardSideInput returns the stream of a node whose function gets the records that all returns. The task fails if the
@@ -28,8 +42,7 @@ func GuardSideInput(t *Task, node int, from, typ *Type, all func() Records, to S
 			return consume(v)
 		}
 		t.Enter(node)
-		g := &sideGuard{node: node, typ: typ, records: all()}
-		g.sum = g.hash(t)
+		g := newSideGuard(t, node, typ, all())
 		if t.guards == nil {
 			t.guards = map[int]*sideGuard{}
 		}
@@ -53,25 +66,46 @@ func (p Program) VerifySideInputs(t *Task) error {
 
 // verify blames no record, because quarantining one would hide the mistake.
 func (g *sideGuard) verify(t *Task) error {
-	if g.hash(t) == g.sum {
-		return nil
+	for i, before := range g.sums {
+		now := g.hash(t, i)
+		if now.memory != before.memory || now.encoding != before.encoding && g.encodesAlike(t, i, now) {
+			t.EnterMany(g.node)
+			return t.Blame(errSideChanged, nil)
+		}
 	}
-	t.EnterMany(g.node)
-	return t.Blame(errSideChanged, nil)
+	return nil
 }
 
-// hash returns a hash of the records and their order.
-func (g *sideGuard) hash(t *Task) (sum uint64) {
-	keyer, err := batch.RowKeyerOf(g.typ.Type)
-	t.AbortOn(err) // cannot fail: jobs with types that have no columns do not run
-	var keys batch.Vector
-	recs := g.typ.Values(g.records.First)
-	for from := 0; from < g.records.Len; from += VectorRows {
-		t.MaybeYield()
-		keyer.Normalise(&keys, recs.At(from), recs.Stride, min(VectorRows, g.records.Len-from))
-		for i := range keys.Words {
-			sum = sum*0x9e3779b97f4a7c15 + keys.Words[i].Hash // odd, so the multiplication loses nothing
+// encodesAlike reports whether a vector has the same encoding each time. A marshaler that ranges over a map does not.
+func (g *sideGuard) encodesAlike(t *Task, vector int, sum sideSum) bool {
+	const tries = 256 // the rarer order of a map of two keys has a chance of one in eight
+	for range tries {
+		if g.hash(t, vector).encoding != sum.encoding {
+			return false
 		}
+	}
+	return true
+}
+
+// sideSum identifies a vector of records.
+type sideSum struct {
+	memory   uint64 // the records themselves, which include the zones of times and the skipped fields
+	encoding uint64 // covers their slices, maps and pointers' targets
+}
+
+func (g *sideGuard) hash(t *Task, vector int) (sum sideSum) {
+	t.MaybeYield()
+	from := vector * VectorRows
+	first, n := g.typ.Values(g.records.First).At(from), min(VectorRows, g.records.Len-from)
+	sum.memory = maphash.Bytes(sideSeed, unsafe.Slice((*byte)(first), uintptr(n)*g.typ.Size))
+	if g.typ.Clone == nil {
+		return sum
+	}
+	g.keyer.Normalise(&g.keys, first, g.typ.Size, n)
+	for i := range g.keys.Words {
+		sum.encoding = sum.encoding*0x9e3779b97f4a7c15 + g.keys.Words[i].Hash // odd, so the product loses nothing
 	}
 	return sum
 }
+
+var sideSeed = maphash.MakeSeed()
