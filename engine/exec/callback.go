@@ -41,9 +41,6 @@ func NewFeed(t *Task, node int, name string, typ *Type, to Stream) *Feed {
 	return f
 }
 
-// Intercept replaces the feed's consumer by what wrap makes of it.
-func (f *Feed) Intercept(wrap func(to func(Vector) bool) func(Vector) bool) { f.to = wrap(f.to) }
-
 // Ready reports whether the function is running and may feed another record.
 func (f *Feed) Ready() bool { return f.at == inFunction }
 

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"fletch/internal/text/units"
@@ -68,11 +67,6 @@ func (n Needs) Check() error {
 func ParseLabels(text string) ([]string, error) {
 	n := Needs{Labels: SortedSet(strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' }))}
 	return n.Labels, n.Check()
-}
-
-// HasNeeds reports whether an operator of the graph asks for labels or memory.
-func (g *Graph) HasNeeds() bool {
-	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return !n.Needs.IsZero() })
 }
 
 // needs checks the needs of each operator, and those of all together, which one stage may have.
