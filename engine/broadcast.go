@@ -8,6 +8,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/clone"
 	"fletch/engine/plan"
+	"fletch/internal/data/convert"
 )
 
 // Broadcast calls f with each record of in and with all records of small, in the order of small's parts. It returns everything that f
@@ -95,9 +96,9 @@ func (in dataset) with(
 }
 
 // spare adds an exchange that stores the records for the next operator, if that would otherwise compute them again. See
-// plan.Graph.HasSpare.
+// plan.Graph.HasSpare. Records with skipped fields would lose these, so they are computed again.
 func (in dataset) spare(name string) {
-	if in.typ != nil {
+	if in.typ != nil && !convert.HasSkipped(in.typ.Type) {
 		in.keep(name, in.typ.Type, in.typ).op().Order = plan.KeepsOrder
 		in.job.spares++
 	}

@@ -134,6 +134,47 @@ func TestPassesAreCompared(t *testing.T) {
 	}
 }
 
+// TestOwnTotalKeepsSkippedFields has records that would lose a field if they were stored.
+func TestOwnTotalKeepsSkippedFields(t *testing.T) {
+	type parsed struct {
+		N    int64
+		Same []int64 `fletch:"-"`
+	}
+	balanced := func(in numbers) numbers {
+		records := engine.Map(in, func(n int64) parsed { return parsed{n, []int64{n}} })
+		total := totalOf(engine.Map(records, func(p parsed) int64 { return p.N }))
+		return balance(engine.MapWith(records, total, func(p parsed, _ int64) int64 { return p.Same[0] }), total)
+	}
+	inLoop := func(body func(numbers) numbers) func(numbers) numbers {
+		return func(in numbers) numbers {
+			last, _ := engine.Iterate(in, 2, func(state numbers) (numbers, engine.Dataset[bool]) {
+				return body(state), engine.Map(state, func(int64) bool { return false })
+			})
+			return last
+		}
+	}
+	random := func(in numbers) numbers { return balanced(engine.Map(in, drawn)) }
+	advised := func(in numbers) numbers { return balanced(engine.Repartition(engine.Map(in, drawn), 2)) }
+	for name, c := range map[string]struct {
+		declare func(numbers) numbers
+		fails   bool
+	}{
+		"deterministic":     {balanced, false},
+		"random":            {random, true},
+		"advised":           {advised, false},
+		"random in a loop":  {inLoop(random), true},
+		"advised in a loop": {inLoop(advised), false},
+	} {
+		got, err := local.Collect(t.Context(), c.declare(engine.Range(engine.NewJob("skipped"), 0, 5000)))
+		if c.fails && (err == nil || !strings.Contains(err.Error(), "Repartition")) {
+			t.Errorf("%s: the error is %v", name, err)
+		}
+		if !c.fails && (err != nil || !slices.Equal(got, []int64{0})) {
+			t.Errorf("%s: %v, %v", name, got, err)
+		}
+	}
+}
+
 // TestSealAfterOwnTotal resumes a job with another limit on failed records, which changes its passes.
 func TestSealAfterOwnTotal(t *testing.T) {
 	for _, limits := range [][2]int{{0, 0}, {0, 1}, {1, 0}, {1, 1}} {

@@ -39,11 +39,11 @@ func (j *Job) restartIfChanged(t *Task, c *Commit, ws workers) *Job {
 	return l.withEvent()
 }
 
-// comparePasses follows the commit of a task. It fails a job that quarantines records if an earlier pass has computed
-// other records from the same input. Other jobs store such records instead of computing them twice.
+// comparePasses follows the commit of a task. It fails the job if an earlier pass has computed other records from the
+// same input. Most jobs store such records instead of computing them twice.
 func (j *Job) comparePasses(c *Commit) *Job {
 	s, index := j.Stages[c.Attempt.Stage], c.Attempt.Task
-	if !j.Quarantines() || s.Pass == 0 || j.Status.Ended() {
+	if s.Pass == 0 || len(c.Result.Checksums) == 0 || j.Status.Ended() {
 		return j
 	}
 	forks := c.Result.Checksums.Only(func(d plan.Dataset) bool { return d.Fork })
@@ -54,8 +54,8 @@ func (j *Job) comparePasses(c *Commit) *Job {
 			continue
 		}
 		if d, differs := forks.Conflict(o.Task(index).Checksums); differs {
-			const text = "%s gave other records when it ran a second time, as it must in a job with " +
-				"--max-failed-records: put engine.Checkpoint or engine.Repartition after it"
+			const text = "%s gave other records the second time. It runs twice because of --max-failed-records, or a " +
+				"field with the tag fletch:\"-\": put engine.Repartition after the function that is not deterministic"
 			return j.failAt(c, fault.Permanent, fmt.Sprintf(text, &j.Graph.Nodes[d.Node]))
 		}
 	}

@@ -51,15 +51,14 @@ func (j *Job) checksOf(stage *plan.Stage) []checks.Check {
 func (r *run) beginChecksums(stage *plan.Stage) {
 	r.task.Summers = nil
 	for _, c := range r.job.checksOf(stage) {
-		compared := c.Compared && r.task.MaxFailed > 0
 		guardsRerun := !c.Fork && !r.job.OneProcess
-		if r.task.Search != nil || !c.Stored && !compared && !guardsRerun {
+		if r.task.Search != nil || !c.Stored && !c.Compared && !guardsRerun {
 			continue
 		}
 		r.task.Summers = append(r.task.Summers, &exec.Summer{
 			Summed:  plan.Summed{Dataset: c.Dataset, Checksum: plan.NoRows()},
 			Ordered: c.Ordered,
-			Drains:  compared || r.latest.Has(c.Dataset) || r.job.checks().sealed.Has(c.Dataset),
+			Drains:  c.Compared || r.latest.Has(c.Dataset) || r.job.checks().sealed.Has(c.Dataset),
 		})
 	}
 }

@@ -17,7 +17,7 @@ type Check struct {
 	Ordered bool
 	// Stored is set if a checkpoint needs the checksum. The others are needed only if a committed task runs again.
 	Stored bool
-	// Compared is set for a fork that several passes compute. A job that quarantines records fails if they disagree.
+	// Compared is set for a fork that several passes compute. The job fails if they disagree.
 	Compared bool
 }
 
@@ -118,12 +118,14 @@ func (c *checker) forksOf(nodes []int, stages []plan.Stage) (forks []int) {
 	return forks
 }
 
-// recomputed returns the forks that a stage computes after an earlier pass has done so.
+// recomputed returns the forks that a stage computes again, because it has waited for a side input.
 func (c *checker) recomputed(s *plan.Stage) []int {
-	if s.Pass == 0 || s.Sampled || s.Loop != 0 {
+	hasSideInput := func(id int) bool { return c.graph.Nodes[id].Kind == plan.Narrow && len(c.graph.Nodes[id].Sides) > 0 }
+	if s.Pass == 0 || s.Sampled || !slices.ContainsFunc(s.Nodes, hasSideInput) {
 		return nil
 	}
-	return c.forksOf(plan.CountedElsewhere(c.stages, s), []plan.Stage{*s})
+	forks := c.forksOf(plan.CountedElsewhere(c.stages, s), []plan.Stage{*s})
+	return slices.DeleteFunc(forks, func(id int) bool { return planner.IsReadAlike(&c.graph.Nodes[id]) })
 }
 
 // isStored reports whether a checkpoint needs the checksum of a dataset from any stage.

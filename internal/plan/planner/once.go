@@ -12,7 +12,7 @@ import (
 // share nothing but stored records. The first pass then writes the operator's input there, and no second pass is needed.
 //
 // A job that quarantines records keeps both passes, because a record that fails in the second must be taken out of the
-// first. Their checksums are compared instead: see checks.Check.Compared.
+// first. So does an operator without a spare exchange. The passes are then compared: see checks.Check.Compared.
 
 // computeOnce connects the spare exchanges that are needed, and returns the resulting graph and its stages.
 func (r *Rules) computeOnce(j Job, stages []plan.Stage) (*plan.Graph, []plan.Stage, error) {
@@ -62,15 +62,18 @@ func sharesOnlyStored(g *plan.Graph, stages []plan.Stage, s *plan.Stage, facts *
 	if slices.ContainsFunc(plan.CountedElsewhere(stages, s), isShared) {
 		return false
 	}
-	switch root := &g.Nodes[s.Root]; root.Kind {
-	case plan.Source:
-		return isVersionedScan(root, facts)
-	case plan.Exchange: // the others call functions of the job, or round floats
-		passesOn := root.Forwards() || root.Keeps() || root.Exchange.Partitioning == plan.ByRow
-		return passesOn || root.Order == plan.MakesOrder
-	default:
+	root := &g.Nodes[s.Root]
+	return IsReadAlike(root) || root.Kind == plan.Source && isVersionedScan(root, facts)
+}
+
+// IsReadAlike reports whether a node is an exchange that yields the same records whenever it is read. The others call
+// functions of the job, or round floats.
+func IsReadAlike(n *plan.Node) bool {
+	if n.Kind != plan.Exchange {
 		return false
 	}
+	passesOn := n.Forwards() || n.Keeps() || n.Exchange.Partitioning == plan.ByRow
+	return passesOn || n.Order == plan.MakesOrder
 }
 
 // isRepeatable reports whether the first nodes of a stage give the same records in each pass, provided that the job's
