@@ -63,7 +63,7 @@ func sharesOnlyStored(g *plan.Graph, stages []plan.Stage, s *plan.Stage, facts *
 		return false
 	}
 	root := &g.Nodes[s.Root]
-	return IsReadAlike(root) || root.Kind == plan.Source && isVersionedScan(root, facts)
+	return IsReadAlike(root) || readsVersions(root, facts)
 }
 
 // IsReadAlike reports whether a node is an exchange that yields the same records whenever it is read. The others call

@@ -42,7 +42,12 @@ func (sc *scaler) mayRepeat(node int) bool {
 
 // isVersionedScan reports whether a node reads files that can't change unnoticed, and runs none of the job's code.
 func isVersionedScan(n *plan.Node, facts *plan.Facts) bool {
-	if n.Role != plan.RolePlainScan || n.Kind != plan.Source || n.ReadsStdin() {
+	return n.Role == plan.RolePlainScan && readsVersions(n, facts)
+}
+
+// readsVersions reports whether a node reads files that can't change unnoticed.
+func readsVersions(n *plan.Node, facts *plan.Facts) bool {
+	if n.Kind != plan.Source || len(n.Source.Patterns) == 0 || n.ReadsStdin() {
 		return false
 	}
 	return all(facts.Splits[n.ID], func(s plan.Split) bool { return all(s.Files, plan.FileRange.HasVersion) })
