@@ -56,7 +56,8 @@ func (j *Job) comparePasses(c *Commit) *Job {
 		if d, differs := forks.Conflict(o.Task(index).Checksums); differs {
 			const text = "%s gave other records the second time. It runs twice because of --max-failed-records, or a " +
 				"field with the tag fletch:\"-\": put engine.Repartition after the function that is not deterministic"
-			return j.failAt(c, fault.Permanent, fmt.Sprintf(text, &j.Graph.Nodes[d.Node]))
+			fork := &j.Graph.Nodes[d.Node] //nolint:forbidigo // it is only named
+			return j.failAt(c, fault.Permanent, fmt.Sprintf(text, fork))
 		}
 	}
 	return j

@@ -78,11 +78,11 @@ func TestSameBytes(t *testing.T) {
 		c.Run(t, 0, append([]string{"run", "--quiet"}, append(args, dir+"/embedded")...)...)
 		id := c.Detach(t, append(args, dir+"/cluster")...)
 		c.Run(t, 0, "job", "wait", "--quiet", id)
-		for _, output := range []string{"", "-sorted", "-joined", "-found"} {
+		for _, output := range []string{"", "-sorted", "-joined", "-found", "-places"} {
 			harness.Same(t, dir+"/cluster"+output, dir+"/embedded"+output)
 		}
 		plan := c.Run(t, 0, "job", "explain", id).Stdout
-		for _, want := range []string{"a sample of ", "read again", "shuffle by range to stage", "send to every task of stage", " join 15 and 16 by key", "look up all of ", "skipped"} {
+		for _, want := range []string{"a sample of ", "read again", "shuffle by range to stage", "send to every task of stage", " join 16 and 17 by key", "look up all of ", "skipped", "keep for stage"} {
 			if !strings.Contains(plan, want) {
 				t.Errorf("the plan has no %q:\n%s", want, plan)
 			}

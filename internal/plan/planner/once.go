@@ -47,7 +47,10 @@ func neededSpares(g *plan.Graph, stages []plan.Stage, j *Job) (spares []int) {
 		isCompared := j.Quarantines && s.Loop == 0 && isRepeatable(g, plan.CountedElsewhere(stages, s))
 		waiting := afterPreviousPass(g, stages, s)
 		for _, id := range s.Nodes {
-			if g.HasSpare(id) && waiting[g.Nodes[id].Sides[0]] && (!isCompared || beforeSeal[id]) {
+			if !g.HasSpare(id) || isStored(&g.Nodes[g.Nodes[id].Inputs[0]], s, &j.Facts) {
+				continue
+			}
+			if waiting[g.Nodes[id].Sides[0]] && (!isCompared || beforeSeal[id]) {
 				spares = append(spares, id-1)
 			}
 		}
@@ -55,15 +58,18 @@ func neededSpares(g *plan.Graph, stages []plan.Stage, j *Job) (spares []int) {
 	return plan.SortedSet(spares)
 }
 
-// sharesOnlyStored reports whether a stage has only its root in common with the earlier passes, and that root yields the
-// same records whenever it is read.
+// sharesOnlyStored reports whether a stage has only its root in common with the earlier passes, and that is stored.
 func sharesOnlyStored(g *plan.Graph, stages []plan.Stage, s *plan.Stage, facts *plan.Facts) bool {
 	isShared := func(node int) bool { return node != s.Root }
 	if slices.ContainsFunc(plan.CountedElsewhere(stages, s), isShared) {
 		return false
 	}
-	root := &g.Nodes[s.Root]
-	return IsReadAlike(root) || readsVersions(root, facts)
+	return isStored(&g.Nodes[s.Root], s, facts)
+}
+
+// isStored reports whether a node is the root of a stage, and yields the same records whenever it is read.
+func isStored(n *plan.Node, s *plan.Stage, facts *plan.Facts) bool {
+	return n.ID == s.Root && (IsReadAlike(n) || readsVersions(n, facts))
 }
 
 // IsReadAlike reports whether a node is an exchange that yields the same records whenever it is read. The others call

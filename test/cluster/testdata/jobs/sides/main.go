@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 
 	"fletch/engine"
@@ -13,11 +14,12 @@ import (
 )
 
 // Job writes three outputs: each word with the most frequent word that does not come after it; the words in descending order; and the words
-// that are or begin with a word of at most 11 letters, with its count. It also writes the most frequent words with their counts, twice.
+// that are or begin with a word of at most 11 letters, with its count. It also writes the most frequent words with their counts, twice,
+// and the places in lines at which the most frequent one occurs.
 func Job(args []string) (*engine.Job, error) {
 	flags := flag.NewFlagSet("sides", flag.ContinueOnError)
 	input := flags.String("input", "", "text files")
-	output := flags.String("output", "", "directory for the ranks; NAME-sorted, NAME-joined and NAME-found get the others")
+	output := flags.String("output", "", "directory for the ranks; NAME-sorted, NAME-joined, NAME-found and NAME-places get the others")
 	gate := flags.String("hot", "", "run hotJob instead, with this gate")
 	if err := flags.Parse(args); err != nil {
 		return nil, err
@@ -26,12 +28,13 @@ func Job(args []string) (*engine.Job, error) {
 		return hotJob(*input, *output, *gate), nil
 	}
 	job := engine.NewJob("sides")
-	words := engine.FlatMap(textio.Read(job, *input), func(line string) iter.Seq[string] { return strings.FieldsSeq(line) })
+	lines := textio.Read(job, *input)
+	words := engine.FlatMap(lines, func(line string) iter.Seq[string] { return strings.FieldsSeq(line) })
 	counts := engine.Count(words)
 	top := engine.TopN(counts, 20,
 		engine.Desc(func(kv engine.KV[string, int64]) int64 { return kv.Value }),
 		engine.Asc(func(kv engine.KV[string, int64]) string { return kv.Key }))
-	// The words are read again for this when the most frequent ones are known.
+	// The words are stored for this until the most frequent ones are known.
 	ranked := engine.Broadcast(words, top, func(word string, top []engine.KV[string, int64]) iter.Seq[string] {
 		return func(yield func(string) bool) {
 			for rank, kv := range top {
@@ -55,6 +58,11 @@ func Job(args []string) (*engine.Job, error) {
 	textio.Write(engine.Map(engine.Count(found), func(kv engine.KV[engine.KV[string, engine.Joined[string, int64]], int64]) string {
 		return fmt.Sprint(kv.Key.Key, " ", kv.Key.Value.Right, " ", kv.Value)
 	}), *output+"-found")
+	// The lines are read again for this, because no function precedes it.
+	firstOfTop := func(line string, top []engine.KV[string, int64]) iter.Seq[string] {
+		return slices.Values([]string{fmt.Sprint(strings.Index(line, top[0].Key))})
+	}
+	textio.Write(engine.Distinct(engine.Broadcast(lines, top, firstOfTop)), *output+"-places")
 	return job, nil
 }
 
