@@ -8,6 +8,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/batch"
+	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/format/source"
 )
@@ -30,12 +31,15 @@ type File struct {
 // it) or a glob, in which ** matches any directories. Records come in the order of the files' names. A file that does not fit into a task's
 // share of the memory fails the job: use Process for such files.
 func Read(job *engine.Job, pattern string, set ...Option) engine.Dataset[File] {
-	return process(job, "fileio.Read", pattern, set, func(_ *engine.Task, s *entries, file File, r io.Reader, emit func(File)) (err error) {
+	files := process(job, "fileio.Read", pattern, set, func(_ *engine.Task, s *entries, file File, r io.Reader, emit func(File)) (err error) {
 		if file.Content, err = s.load(s.visitHold, r, file.Size); err == nil {
 			emit(file)
 		}
 		return err
 	})
+	program := job.Program()
+	program[len(program)-1].Results = exec.Owned // each content is new, and a copy would double a task's memory
+	return files
 }
 
 // Process calls f for each file that Read would return, with a reader of its content, and returns what f emits. The reader is valid until f
