@@ -338,13 +338,18 @@ func TestReduceOwnsMapsAndPointers(t *testing.T) {
 	}
 }
 
-func TestCheckFindsChangedMap(t *testing.T) {
+func TestChangedMapStaysInItsBranch(t *testing.T) {
+	changed, same := filepath.Join(t.TempDir(), "changed"), filepath.Join(t.TempDir(), "same")
 	err := runJob(t, local.Config{}, func(job *engine.Job) {
 		objects := engine.FromSlice(job, []map[string]any{{"a": 1}})
-		jsonio.Write(engine.Map(objects, func(m map[string]any) map[string]any { m["b"] = 2; return m }), filepath.Join(t.TempDir(), "out"))
+		jsonio.Write(engine.Map(objects, func(m map[string]any) map[string]any { m["b"] = 2; return m }), changed)
+		jsonio.Write(objects, same)
 	})
-	if err == nil || !strings.Contains(err.Error(), "clone it first") {
-		t.Errorf("error %v, want one about a changed map", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := content(t, changed) + content(t, same); got != `{"a":1,"b":2}`+"\n"+`{"a":1}`+"\n" {
+		t.Errorf("got\n%s", got)
 	}
 }
 
