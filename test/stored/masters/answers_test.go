@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"fletch/client"
+	"fletch/report"
 	"fletch/test/harness"
 )
 
@@ -109,8 +110,13 @@ func directoryAnswers(t *testing.T, c *harness.Cluster, ended []string, unfinish
 		a.add(t, "journal of "+id, string(lines))
 	}
 	j := c.Job(t, unfinished)
-	state := fmt.Sprintf("the unfinished job has ended: %t, and has %d tasks", client.Ended(j.State), j.Stages[0].Tasks)
-	return append(a, state)
+	hadEnded := client.Ended(j.State) && !needsRebuild(j)
+	return append(a, fmt.Sprintf("the unfinished job has ended: %t, and has %d tasks", hadEnded, j.Stages[0].Tasks))
+}
+
+// needsRebuild reports whether the leader has found a job running, and failed it because of its protocol.
+func needsRebuild(j report.Job) bool {
+	return j.State == report.Failed && strings.Contains(j.Error, "rebuild the job")
 }
 
 func writeAnswers(t *testing.T, file string, a answers) {

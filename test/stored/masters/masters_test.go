@@ -41,7 +41,10 @@ func TestDirectory(t *testing.T) {
 		c.Run(t, 0, "job", "list", "--secret", here(t, "bob.token"))
 		c.Complains(t, 1, "your token", "job", "list", "--secret", here(t, "eve.token"))
 
-		c.Run(t, 0, "job", "cancel", unfinished)
+		_, err := dial(t, c).Cancel(t.Context(), unfinished, "")
+		if err != nil && !needsRebuild(c.Job(t, unfinished)) {
+			t.Fatal(err)
+		}
 		stopMaster()
 		c = start(t)
 		repeatUnfinished(t, c, job, "--secret", here(t, "ann.token"))
