@@ -21,6 +21,11 @@ func CountedElsewhere(stages []Stage, s *Stage) []int {
 	return again
 }
 
+// SharedNodes returns the nodes that the same records pass in two stages of one root.
+func SharedNodes(stages []Stage, a, b int) []int {
+	return sharedNodes(&stages[a], &stages[b], outputsOf(stages))
+}
+
 func outputsOf(stages []Stage) map[int]bool {
 	outputs := map[int]bool{}
 	for i := range stages {

@@ -39,21 +39,21 @@ func (j *Job) restartIfChanged(t *Task, c *Commit, ws workers) *Job {
 	return l.withEvent()
 }
 
-// comparePasses follows the commit of a task. It fails the job if an earlier pass has computed other records from the
-// same input. Most jobs store such records instead of computing them twice.
+// comparePasses follows the commit of a task. If that completes a pass, and an earlier one has computed other records
+// from the same input, the job fails. Most jobs store such records instead of computing them twice.
 func (j *Job) comparePasses(c *Commit) *Job {
-	s, index := j.Stages[c.Attempt.Stage], c.Attempt.Task
-	if s.Pass == 0 || len(c.Result.Checksums) == 0 || j.Status.Ended() {
+	s := j.Stages[c.Attempt.Stage]
+	if s.Pass == 0 || !s.Complete() || j.Status.Ended() {
 		return j
 	}
-	forks := c.Result.Checksums.Only(func(d plan.Dataset) bool { return d.Fork })
-	skipped := len(j.skippedBy(s.ID, index))
 	for _, o := range j.Stages {
-		isEarlier := o.Root == s.Root && o.Pass < s.Pass && !o.tasks.lacks(index)
-		if !isEarlier || !o.Task(index).Committed || len(j.skippedBy(o.ID, index)) != skipped {
+		isEarlier := o.Root == s.Root && o.Pass < s.Pass && !o.Sampled
+		if !isEarlier || !o.Complete() || j.quarantinedAfter(o) {
 			continue
 		}
-		if d, differs := forks.Conflict(o.Task(index).Checksums); differs {
+		shared := plan.SharedNodes(j.Executed(), s.ID, o.ID)
+		isShared := func(d plan.Dataset) bool { return d.Fork && slices.Contains(shared, d.Node) }
+		if d, differs := s.allChecksums().Only(isShared).Conflict(o.allChecksums()); differs {
 			const text = "%s gave other records the second time. It runs twice because of --max-failed-records, or a " +
 				"field with the tag fletch:\"-\": put engine.Repartition after the function that is not deterministic"
 			fork := &j.Graph.Nodes[d.Node] //nolint:forbidigo // it is only named
@@ -61,6 +61,22 @@ func (j *Job) comparePasses(c *Commit) *Job {
 		}
 	}
 	return j
+}
+
+// quarantinedAfter reports whether a later pass has left out records that a stage has read.
+func (j *Job) quarantinedAfter(s *Stage) bool {
+	return slices.ContainsFunc(j.Quarantined, func(q *Quarantined) bool {
+		by := j.Stages[q.Stage]
+		return by.Root == s.Root && by.Pass > s.Pass
+	})
+}
+
+// allChecksums combines the checksums of the stage's tasks.
+func (s *Stage) allChecksums() (all plan.Checksums) {
+	for t := range s.Tasks() {
+		all = all.Then(t.Checksums)
+	}
+	return all
 }
 
 // isUnhashed reports whether an attempt has written to an exchange without hashing the rows, as in one process.
@@ -83,14 +99,11 @@ func (l *loss) forgetChecksums(stage int) {
 }
 
 // sumChecksums returns the checksums of all that a complete stage has computed. Only checkpoints need them.
-func (j *Job) sumChecksums(s *Stage) (all plan.Checksums) {
+func (j *Job) sumChecksums(s *Stage) plan.Checksums {
 	if j.Graph.Earlier == nil || !s.Complete() {
 		return nil
 	}
-	for t := range s.Tasks() {
-		all = all.Then(t.Checksums)
-	}
-	return all
+	return s.allChecksums()
 }
 
 // checksumsOf returns the checksums of what some complete stages have computed, or taken from a sealed checkpoint.
