@@ -132,7 +132,7 @@ func TestPipeLogsStandardError(t *testing.T) {
 }
 
 // withChild begins a script whose shell and a child of it keep the FIFO $1 open for writing.
-const withChild = `exec 3>"$1"; sleep 100000 & echo >&3; `
+const withChild = `exec 3>"$1"; sleep 100000 >/dev/null & echo >&3; `
 
 // watchProcesses returns a FIFO for withChild. It calls started when the child runs. Wait returns when both processes have ended.
 func watchProcesses(t *testing.T, started func()) (fifo string, wait func()) {
@@ -159,6 +159,7 @@ func watchProcesses(t *testing.T, started func()) (fifo string, wait func()) {
 func TestPipeLeavesNoProcess(t *testing.T) {
 	for name, c := range map[string]struct{ script, err string }{
 		"success": {"cat", "<nil>"}, "failure": {"exit 1", "exit status 1"}, "limit": {"yes", "<nil>"}, "cancelled": {"wait", "stop now"},
+		"late output": {"cat; (sleep 100000; echo late) &", "wait for them, or redirect their output"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithCancelCause(t.Context())

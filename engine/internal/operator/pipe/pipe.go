@@ -206,6 +206,7 @@ func (p *pipe) conclude(unwritten bool) {
 	if c.Err != nil {
 		c.Kill()
 	}
+	orphaned := false
 	// Processes that it has started may still be writing. The clock is read first, so that a pause of this process can't cut off output.
 	for quiet := time.Now(); p.out.More() && c.Stdout.IsOpen(); t.MaybeYield() {
 		late, lines, size := time.Since(quiet) > linger, p.lines, len(p.partial)
@@ -214,7 +215,7 @@ func (p *pipe) conclude(unwritten bool) {
 			quiet = time.Now()
 			t.Alive()
 		} else if late && c.Stdout.IsOpen() {
-			t.Warnings.Add(p.node, fmt.Sprintf("%s: %s left processes running, which were killed: wait for them if their output is needed", t.OperatorName(), p.command))
+			orphaned = true
 			break
 		} else if !logged && c.Stdout.IsOpen() {
 			p.park(false)
@@ -231,6 +232,9 @@ func (p *pipe) conclude(unwritten bool) {
 		p.fail(fmt.Errorf("%s failed: %w%s", p.command, c.Err, p.log.Tail()))
 	case unwritten || c.Unread() > 0:
 		p.fail(fmt.Errorf("%s exited before it had read all its input: let it read to the end, and use Limit to keep only the first records%s", p.command, p.log.Tail()))
+	case orphaned:
+		p.fail(fmt.Errorf("%s exited, but left processes that may still print records: "+
+			"wait for them, or redirect their output, as with >/dev/null", p.command))
 	case len(p.partial) > 0:
 		p.emit(string(p.partial))
 		p.out.Flush()
