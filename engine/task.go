@@ -41,12 +41,25 @@ func (t *Task) Warn(text string) {
 // can't tell, for example because it has no records, passes an empty text. In the text, {topic} stands for the topic, so that many topics
 // can share one text. An attempt keeps 16 KB of topics and 3 KB of different texts. Of further texts it keeps the part before the first semicolon.
 func (t *Task) WarnIfAll(topic, text string) {
-	if text != "" {
-		text = t.op.String() + ": " + text
-	}
 	if !t.task.Sampled {
-		t.task.Warnings.Vote(t.op.ID, topic, text)
+		t.task.Warnings.Vote(t.op.ID, topic, t.signed(text))
 	}
+}
+
+// FailIfAll is like WarnIfAll, but fails the job with the text when the operator's last task ends, so nothing is
+// published. A resumed job repeats the tasks that have called it, unless their checkpoint is complete.
+func (t *Task) FailIfAll(topic, text string) {
+	if !t.task.Sampled {
+		t.task.Warnings.VoteToFail(t.op.ID, topic, t.signed(text))
+	}
+}
+
+// signed puts the operator's name before a text, unless that is empty.
+func (t *Task) signed(text string) string {
+	if text == "" {
+		return ""
+	}
+	return t.op.String() + ": " + text
 }
 
 // Logger logs for the attempt and adds the operator's name.

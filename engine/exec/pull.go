@@ -19,7 +19,7 @@ func Pull(t *Task, src Source, typ *Type, to Stream) error {
 	rows := firstRows
 	t.restrict(typ, to)
 	t.record = func() any { return typ.shown(typ.Values(current.First).At(t.row - int(rows[0]))) }
-	return Vectors(t, src, typ, func(first unsafe.Pointer, from, n int) bool {
+	err := Vectors(t, src, typ, func(first unsafe.Pointer, from, n int) bool {
 		if from+n <= len(firstRows) {
 			rows = firstRows[from:]
 		} else {
@@ -31,6 +31,34 @@ func Pull(t *Task, src Source, typ *Type, to Stream) error {
 		current, t.row = Vector{first, rows[:n]}, -1 // t.record must not get a row of the vector before
 		return to.Consume(current)
 	})
+	if err != nil {
+		return err
+	}
+	return t.readUntilDecided(src)
+}
+
+// Suspecter is a Source that may suspect a fault which only the rest of its split can confirm or rule out.
+type Suspecter interface {
+	// Suspects reports whether the source would vote to fail the job if its split ended here.
+	Suspects() bool
+}
+
+// readUntilDecided reads on after the stream has had enough records, as with Limit, while the source suspects them.
+func (t *Task) readUntilDecided(src Source) error {
+	s, ok := t.source.(Suspecter)
+	for ok && !t.Sampled && s.Suspects() {
+		rec, err := t.NextBatch(src)
+		if err == io.EOF { //nolint:errorlint // see Vectors
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		rec.Release()
+		t.Advance()
+		t.MaybeYield()
+	}
+	return nil
 }
 
 // firstRows are the numbers of the rows of most batches.

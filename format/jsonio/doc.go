@@ -37,7 +37,8 @@
 // one that differs only in case is used. Names that T does not have are skipped. If an object has a name twice, the last one wins.
 // A field that a record lacks may be in the names of the file's directories: year=2026/month=01. Otherwise, in a struct without
 // json tags, a field that is missing or null is an error, unless it is an Optional or can be nil. If no record of the input has a
-// field, the job's summary warns, unless its tag says omitempty or omitzero.
+// field, and some have a member that no field reads, the job fails, unless the field is an Optional, can be nil, or has
+// omitempty or omitzero in its tag.
 //
 // As in encoding/json, each byte of a string or a name that is not UTF-8 becomes \ufffd, and so does half a surrogate pair. A
 // json.RawMessage keeps them. Commas after the last element, control characters in strings, and the floats NaN, Infinity and

@@ -78,7 +78,8 @@ func newSource(typ reflect.Type, patterns []string, set []Option) forms.Source {
 			columns := filename.Without(codec.Schema(), source.FileNameField(set...))
 			return newReader(split.Files, columns, codec.Scalar(), &settings{
 				ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), path: o.path, arrays: arrays, members: members, memory: t,
-				start: input.ReadAhead[lines.Block](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject, long: input.RejectLong(t), warn: t.WarnIfAll,
+				start: input.ReadAhead[lines.Block](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject, long: input.RejectLong(t),
+				warn: t.WarnIfAll, stop: t.FailIfAll,
 			}), nil
 		},
 	}, set...)

@@ -7,7 +7,7 @@ import (
 	"fletch/format/internal/missingfield"
 )
 
-// names collects the names that the records of a split have, to warn of fields that none has.
+// names collects the names that the records of a split have, to find fields that none has.
 type names struct {
 	fields  *missingfield.Fields
 	scalar  bool
@@ -31,9 +31,16 @@ func (n *names) first(records *jsontext.Records, advice func() string) {
 }
 
 // report is called at the end of the split.
-func (n *names) report(records *jsontext.Records, warnIfAll func(topic, text string)) {
+func (n *names) report(records *jsontext.Records, warnIfAll, failIfAll func(topic, text string)) {
 	if n.fields.Add(records.Seen()); n.fields.Any() {
 		n.advice = ""
 	}
 	n.fields.Report(warnIfAll, n.records, n.advice)
+	n.fields.ReportRenamed(failIfAll, n.advice)
+}
+
+// Suspects implements exec.Suspecter.
+func (r *reader) Suspects() bool {
+	r.names.fields.Add(r.records.Seen())
+	return r.names.fields.SeemsRenamed()
 }

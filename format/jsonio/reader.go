@@ -42,6 +42,7 @@ type settings struct {
 	reject  func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
 	long    func(*input.Long) error  // nil: a long record is an error
 	warn    func(topic, text string) // see engine.Task.WarnIfAll; nil: nothing is reported
+	stop    func(topic, text string) // see engine.Task.FailIfAll; nil if warn is
 }
 
 // reader returns the records of a split. It reads the next chunk of text while the task works on the current one. Only the
@@ -88,8 +89,10 @@ func (r *reader) Next() (arrow.Record, error) {
 		return nil, r.err
 	}
 	rec, err := r.next()
-	if r.err = cmp.Or(err, r.err); err == io.EOF && r.warn != nil { //nolint:errorlint // a wrapped io.EOF is damage
-		r.names.report(r.records, r.warn)
+	r.err = cmp.Or(err, r.err)
+	ended := r.err == io.EOF || exec.DamageOf(r.err) != nil //nolint:errorlint // the job may go on after damage
+	if ended && r.warn != nil {
+		r.names.report(r.records, r.warn, r.stop)
 	}
 	return rec, err
 }

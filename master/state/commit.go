@@ -49,7 +49,7 @@ func (c Commit) change(j *Job, ws workers) (*Job, error) {
 	}
 	// Use the state's own copies of names. Those of a decoded command would take memory for each task.
 	c.Attempt.Job, c.Worker = j.ID, ws[c.Worker].ID
-	after := j.win(t, &c).quarantine(&c).checkShare(&c).comparePasses(&c)
+	after := j.win(t, &c).quarantine(&c).checkShare(&c).countVotes(&c).comparePasses(&c)
 	after = after.restartIfChanged(t, &c, ws).rerunEarlierPasses(&c, ws)
 	err := after.Fence(c.Attempt)
 	if s.Loop != 0 && after.Stages[s.ID].Complete() {

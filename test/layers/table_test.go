@@ -69,7 +69,7 @@ const (
 
 	jobs   = "-examples -bench"
 	oracle = "test/runsim/internal/oracle" // it must share no mistake with the code that it judges, nor may its tests
-	pure   = "master/state master/schedule master/lead internal/control/planlog internal/diag/joinrows"
+	pure   = "master/state master/schedule master/lead internal/control/planlog internal/diag/joinrows internal/diag/vote"
 
 	// Every job links the protocol of stores, because it also commits outputs on file systems.
 	stores = "fletch/storage -fletch/storage$ -fletch/storage/object$ -fletch/storage/object/retry"
@@ -78,7 +78,8 @@ const (
 
 	impure = `fletch -fletch/fault -fletch/api -fletch/internal/text -fletch/internal/plan -fletch/internal/control/planlog
 		-fletch/master/state -fletch/master/schedule -fletch/master/lead -fletch/master/view
-		-fletch/internal/coord/outcome -fletch/internal/coord/ratelimit -fletch/internal/diag/outage -fletch/internal/diag/joinrows`
+		-fletch/internal/coord/outcome -fletch/internal/coord/ratelimit -fletch/internal/diag/outage -fletch/internal/diag/joinrows
+		-fletch/internal/diag/vote`
 
 	planners = `-internal/plan -engine/plan -internal/control/planlog -internal/commit/steps -local -worker/attempt -bench
 		-master/state/compat_1_8.go`

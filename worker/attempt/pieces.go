@@ -82,6 +82,9 @@ func (r *run) pieceName(node int) string {
 
 // reusable reports whether the run's pieces may be combined with those of any other run.
 func (r *run) reusable() bool {
+	if r.task.Warnings.HasVotedToFail() { // a task that takes the piece would not vote
+		return false
+	}
 	return r.orders.Reusable && len(r.spec.Quarantined)+len(r.orders.Skip)+r.found.Count+len(r.found.damage)+r.task.Rejected.Count == 0
 }
 

@@ -200,7 +200,7 @@ func TestFletchTagWins(t *testing.T) {
 	if got, want := content(t, written(t, []row{{}})), `{"a":0,"b":0,"v,omitempty":null,"d":0}`+"\n"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	expect(t, `{"x":"9","A":1,"b":2,"c":3,"v":["p"]} {"v,omitempty":["q"],"v":["p"]}`, row{A: 1, B: 2, V: []string{"p"}}, row{V: []string{"q"}})
+	expect(t, `{"x":"9","A":1,"b":2,"c":3,"d":0,"v":["p"]} {"v,omitempty":["q"],"v":["p"]}`, row{A: 1, B: 2, V: []string{"p"}}, row{V: []string{"q"}})
 }
 
 func TestObjectsWithFreeKeys(t *testing.T) {
@@ -317,7 +317,7 @@ func TestWarnsOfMembersThatNoRecordHas(t *testing.T) {
 		Counts map[string]*int `json:"counts"`
 	}
 	job := engine.NewJob("warn")
-	jsonio.Write(jsonio.Read[row](job, files(t, "in.json", `{"id":1,"Old":2,"inner":{"v":1},"counts":{"a":1}}`)), filepath.Join(t.TempDir(), "out"))
+	jsonio.Write(jsonio.Read[row](job, files(t, "in.json", `{"Old":2,"inner":{},"counts":{"a":1}}`)), filepath.Join(t.TempDir(), "out"))
 	result, err := local.Run(t.Context(), job, local.Config{})
 	if err != nil {
 		t.Fatal(err)

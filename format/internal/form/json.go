@@ -162,6 +162,8 @@ func (f jsonForm) member(t reflect.Type, field jsonField) convert.Member {
 	empty, zero := slices.Contains(field.options, "omitempty"), slices.Contains(field.options, "omitzero")
 	if empty || zero {
 		marks[convert.ZeroIfAbsent] = convert.Expected
+	} else if !field.indirect && !showsAbsence(field.typ) {
+		marks[convert.ZeroIfAbsent] = convert.Required
 	}
 	m := convert.Member{Name: field.name, Index: field.index, Form: f.of(field.typ), Marks: marks}
 	switch {
@@ -173,6 +175,12 @@ func (f jsonForm) member(t reflect.Type, field jsonField) convert.Member {
 		m.Omit, marks[convert.Embedded] = never, ""
 	}
 	return m
+}
+
+// showsAbsence reports whether the zero value of a type means that there is no value.
+func showsAbsence(t reflect.Type) bool {
+	nilable := []reflect.Kind{reflect.Pointer, reflect.Slice, reflect.Map, reflect.Interface}
+	return slices.Contains(nilable, t.Kind()) || convert.IsOptional(t) || isSQLNull(t)
 }
 
 // hasCodec reports whether a value, or each element of an array, is decoded from something other than its JSON.

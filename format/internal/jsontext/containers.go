@@ -113,6 +113,8 @@ func (c *elements) readObject(t *Text, at int) (next int, err error) {
 	if next = t.Space(at + 1); t.Bytes[next] == '}' {
 		return next + 1, c.end()
 	}
+	key.seen = max(key.seen, 1) // for Records.Seen
+	value.seen = max(value.seen, 1)
 	n := 0
 	for more := true; more; n++ {
 		name := next

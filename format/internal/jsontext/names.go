@@ -9,7 +9,7 @@ import (
 
 // An object's column keeps up to maxOthers names that no field has, and up to maxOtherBytes of each.
 const (
-	maxOthers     = 16
+	maxOthers     = 32
 	maxOtherBytes = 200
 )
 
@@ -41,7 +41,7 @@ func membersIn(c column) *members {
 
 func seen(values column) arrow.DataType {
 	c := membersIn(values)
-	if c == nil || c.serial == 0 {
+	if c == nil {
 		return arrow.Null
 	}
 	var fields []arrow.Field
@@ -49,6 +49,9 @@ func seen(values column) arrow.DataType {
 		if f := &c.fields[i]; f.seen > 0 {
 			fields = append(fields, arrow.Field{Name: cmp.Or(f.spelling, f.name), Type: seen(f.column)})
 		}
+	}
+	if c.serial == 0 && len(fields) == 0 {
+		return arrow.Null
 	}
 	for _, name := range c.others {
 		fields = append(fields, arrow.Field{Name: name, Type: arrow.Null})

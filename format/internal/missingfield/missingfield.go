@@ -1,6 +1,6 @@
-// Package missingfield warns of fields that no record of an input has. Formats read them as null, which is right if only some
-// records lack them, and hides a wrong name if all do. Each task notes the names in its part of the input, and the engine
-// shows the warning if all tasks agree: see engine.Task.WarnIfAll.
+// Package missingfield finds fields that no record of an input has. Formats read them as null or zero, which is right
+// if only some records lack them, and hides a wrong name if all do. Each task notes the names in its part of the input,
+// and the engine fails the job or warns if all tasks agree: see engine.Task.FailIfAll and WarnIfAll.
 package missingfield
 
 import (
@@ -20,16 +20,20 @@ const (
 	maxNameRunes = 40
 )
 
+// maxOthers limits the names that are noted for each struct although no field has them.
+const maxOthers = 32
+
 // Fields notes which fields of a struct an input has.
 type Fields struct {
 	fields []field
 	met    bool     // the input has such a struct
-	others []string // names in the input that no field has; one more than maxNames if there are more
+	others []string // names in the input that no field has
 }
 
 type field struct {
 	name     string
 	warns    bool   // otherwise a record that lacks it fails, or its tag says that it may be missing
+	required bool   // its zero value would pass for data
 	tag      string // the key of the tag that names it
 	found    bool
 	spelling string  // of its name in the input; empty if only directories have it
@@ -52,7 +56,10 @@ func New(column arrow.Field) *Fields {
 			if jsontext.Marked(f, convert.Field) && ok {
 				tag = "json"
 			}
-			s.fields = append(s.fields, field{name: f.Name, tag: tag, warns: (f.Nullable || ok) && zero != convert.Expected, inner: New(f)})
+			s.fields = append(s.fields, field{
+				name: f.Name, tag: tag, inner: New(f),
+				warns: (f.Nullable || ok) && zero != convert.Expected, required: zero == convert.Required,
+			})
 		}
 	}
 	return s
@@ -85,7 +92,7 @@ func (s *Fields) Add(t arrow.DataType) {
 		if i >= 0 {
 			s.fields[i].found, s.fields[i].spelling = true, f.Name
 			s.fields[i].inner.Add(f.Type)
-		} else if len(s.others) <= maxNames && !slices.Contains(s.others, f.Name) {
+		} else if len(s.others) < maxOthers && !slices.Contains(s.others, f.Name) {
 			s.others = append(s.others, f.Name)
 		}
 	}

@@ -55,8 +55,13 @@ const (
 	Ignored = "fletch.ignored"
 )
 
-// Expected is the value of the mark ZeroIfAbsent if the member's tag says that it may be missing.
-const Expected = "expected"
+// The values of the mark ZeroIfAbsent, besides the empty one.
+const (
+	// Expected says that the member's tag allows it to be missing.
+	Expected = "expected"
+	// Required says that neither the tag nor the type allows that, so its zero value would pass for data.
+	Required = "required"
+)
 
 // Entries is the name of the elements of a list that holds a Go map, in place of "item".
 const Entries = "entries"

@@ -7,34 +7,37 @@ package warning
 import (
 	"cmp"
 	"maps"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
+
+	"fletch/internal/diag/vote"
 )
 
 // Masters keep the counters of each task, so what an attempt reports is limited.
 const (
-	maxBytes    = 1000 // of a text
-	maxOfNode   = 10   // texts of one operator in an attempt
-	maxOfTask   = 100  // texts of all its operators
-	maxOfJob    = 20   // texts that are shown
+	maxOfNode   = 10  // texts of one operator in an attempt
+	maxOfTask   = 100 // texts of all its operators
+	maxOfJob    = 20  // texts that are shown
 	leftOut     = "further warnings were left out"
-	prefix      = "fletch.warning"
+	prefix      = string(vote.Warn)
 	plainPrefix = prefix + ": "
 )
 
 // Set is the warnings of one attempt. The zero value is empty. It is safe for concurrent use.
 type Set struct {
-	mu     sync.Mutex
-	texts  map[string]bool
-	ofNode map[int]int // how many of the texts each operator has added
-	votes  votes
-	full   bool // a text was left out
+	mu       sync.Mutex
+	texts    map[string]bool
+	ofNode   map[int]int // how many of the texts each operator has added
+	votes    vote.Votes
+	failures vote.Votes // to fail the job
+	full     bool       // a text was left out
 }
 
 // Add adds a warning of an operator.
 func (s *Set) Add(node int, text string) {
-	text = shorten(text)
+	text = vote.Shorten(text)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
@@ -50,20 +53,33 @@ func (s *Set) Add(node int, text string) {
 	}
 }
 
-// shorten limits the length of a text, and makes it valid UTF-8, as the names of counters must be.
-func shorten(text string) string {
-	text = strings.ToValidUTF8(text[:min(len(text), 2*maxBytes)], "\uFFFD")
-	if len(text) <= maxBytes {
-		return text
-	}
-	return strings.ToValidUTF8(text[:maxBytes-len("...")], "") + "..."
+// Vote adds a warning that is shown only if every task of the stage votes on its topic. An empty text agrees with the others.
+// In the text, {topic} stands for the topic.
+func (s *Set) Vote(node int, name, text string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.votes.Add(node, url.QueryEscape(name), text)
+}
+
+// VoteToFail is like Vote, but the job fails with the text: see vote.Failure.
+func (s *Set) VoteToFail(node int, name, text string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.failures.Add(node, url.QueryEscape(name), text)
+}
+
+// HasVotedToFail reports whether VoteToFail was called.
+func (s *Set) HasVotedToFail() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return !s.failures.IsEmpty()
 }
 
 // Counters returns the warnings as counters of a task of the given stage.
 func (s *Set) Counters(stage int) map[string]int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.texts)+len(s.votes.texts) == 0 {
+	if len(s.texts) == 0 && s.votes.IsEmpty() && s.failures.IsEmpty() {
 		return nil
 	}
 	counters := map[string]int64{}
@@ -73,7 +89,8 @@ func (s *Set) Counters(stage int) map[string]int64 {
 	if s.full {
 		counters[plainPrefix+leftOut] = 1
 	}
-	s.votes.addTo(counters, stage)
+	s.votes.AddTo(counters, vote.Warn, stage)
+	s.failures.AddTo(counters, vote.Fail, stage)
 	return counters
 }
 
@@ -84,18 +101,15 @@ func Split(sums map[string]int64, tasks func(stage int) int) (counters map[strin
 		return nil, nil
 	}
 	counters = map[string]int64{}
-	texts, ballots := map[string]int64{}, polls{}
+	texts := vote.Unanimous(sums, vote.Warn, tasks)
 	for name, n := range sums {
 		head, text, ok := strings.Cut(name, ": ")
 		if ok && head == prefix {
-			texts[shorten(text)] += n
-		} else if id, isVote := strings.CutPrefix(head, prefix+"/"); ok && isVote {
-			ballots.add(id, text, n)
-		} else {
+			texts[vote.Shorten(text)] += n
+		} else if !ok || !vote.Warn.Has(head) && !vote.Fail.Has(head) {
 			counters[name] = n
 		}
 	}
-	ballots.addUnanimous(texts, tasks)
 	_, more := texts[leftOut]
 	delete(texts, leftOut)
 	warnings = slices.SortedFunc(maps.Keys(texts), func(a, b string) int { return cmp.Or(cmp.Compare(texts[b], texts[a]), cmp.Compare(a, b)) })

@@ -86,7 +86,7 @@ func TestLimits(t *testing.T) {
 	if len(one) != maxOfNode+2 || !slices.Equal(one[maxOfNode:], []string{"of another operator", leftOut}) {
 		t.Errorf("one task: %.20q", one)
 	}
-	if text := one[0]; len(text) > maxBytes || !utf8.ValidString(text) || !strings.HasSuffix(text, "é...") {
+	if text := one[0]; len(text) > 1000 || !utf8.ValidString(text) || !strings.HasSuffix(text, "é...") {
 		t.Errorf("a long text became %q", text)
 	}
 	if many := summed(t, flood(0, 500), flood(10_000, 500)); len(many) != maxOfJob+1 || many[maxOfJob] != leftOut {

@@ -1,0 +1,184 @@
+// Package vote finds out what holds for a whole input, of which each task sees a part. An attempt reports its votes as
+// counters with reserved names, and a topic counts only if all tasks of a stage have voted on it. The names are in
+// docs/format/executor.md. The package is pure, because the masters' state uses it.
+package vote
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Kind says what unanimous votes lead to. It begins the names of their counters.
+type Kind string
+
+// The kinds of votes.
+const (
+	Warn Kind = "fletch.warning"
+	Fail Kind = "fletch.failure"
+)
+
+// Has reports whether a counter holds votes of the kind.
+func (k Kind) Has(counter string) bool { return strings.HasPrefix(counter, string(k)+"/") }
+
+// A task may vote on hundreds of topics, such as the sparse fields that its split lacks. So one counter has a text and all
+// the topics that share it.
+const (
+	placeholder   = "{topic}"
+	maxBytes      = 1000   // of a text
+	maxTopicBytes = 16_000 // of all topics of an attempt
+	maxVoteBytes  = 3000   // of its different texts; as much again is for texts that were cut to their first clause
+)
+
+// Votes are those of one attempt, of one Kind. The zero value is empty.
+type Votes struct {
+	texts                 map[topic]string
+	known                 map[string]string // the different texts
+	topicBytes, textBytes int
+}
+
+type topic struct {
+	node int
+	name string // escaped
+}
+
+// IsEmpty reports whether there is no vote.
+func (v *Votes) IsEmpty() bool { return len(v.texts) == 0 }
+
+// Add adds an operator's vote on a topic, whose name is escaped as in a URL query. An empty text agrees with the
+// others. In the text, {topic} stands for the topic.
+func (v *Votes) Add(node int, name, text string) {
+	t := topic{node, strings.Clone(name)}
+	if v.texts == nil {
+		v.texts, v.known = map[topic]string{}, map[string]string{}
+	}
+	old, voted := v.texts[t]
+	if !voted {
+		if v.topicBytes+len(t.name) >= maxTopicBytes {
+			return
+		}
+		v.topicBytes += len(t.name) + 1
+	}
+	if old == "" {
+		v.texts[t] = v.keep(Shorten(text))
+	}
+}
+
+// keep returns as much of a text as there is room for.
+func (v *Votes) keep(text string) string {
+	if v.known[text] == "" && v.textBytes+len(text) > maxVoteBytes {
+		text, _, _ = strings.Cut(text, ";")
+	}
+	if v.known[text] == "" && v.textBytes+len(text) <= 2*maxVoteBytes {
+		text = strings.Clone(text)
+		v.known[text] = text
+		v.textBytes += len(text)
+	}
+	return v.known[text]
+}
+
+// AddTo adds the votes to the counters of a task of the given stage.
+func (v *Votes) AddTo(counters map[string]int64, kind Kind, stage int) {
+	type group struct {
+		node int
+		text string
+	}
+	groups := map[group][]string{}
+	for t, text := range v.texts {
+		g := group{t.node, text}
+		groups[g] = append(groups[g], t.name)
+	}
+	for g, names := range groups {
+		slices.Sort(names)
+		counters[fmt.Sprintf("%s/%d/%d/%s: %s", kind, stage, g.node, strings.Join(names, ","), g.text)] = 1
+	}
+}
+
+// Failure returns the message with which all tasks of a stage have voted to fail the job, or an empty one. sums are
+// those of the tasks' counters.
+func Failure(sums map[string]int64, tasks int) string {
+	texts := Unanimous(sums, Fail, func(int) int { return tasks })
+	return strings.Join(slices.Sorted(maps.Keys(texts)), "\n")
+}
+
+// Unanimous returns the most common text of each topic on which all tasks of its stage have voted, and their number.
+func Unanimous(sums map[string]int64, kind Kind, tasks func(stage int) int) map[string]int64 {
+	all := polls{}
+	for name, n := range sums {
+		if head, text, ok := strings.Cut(name, ": "); ok && kind.Has(head) {
+			all.add(head[len(kind)+len("/"):], text, n)
+		}
+	}
+	return all.unanimous(tasks)
+}
+
+// polls are the votes of a job's tasks on each topic.
+type polls map[pollID][]ballot
+
+type pollID struct{ stage, node, topic string }
+
+// ballot is the votes of n tasks.
+type ballot struct {
+	text string
+	n    int64
+}
+
+// add adds the sum of a counter. id is STAGE/OPERATOR/TOPICS.
+func (p polls) add(id, text string, n int64) {
+	stage, rest, _ := strings.Cut(id, "/")
+	node, topics, _ := strings.Cut(rest, "/")
+	for name := range strings.SplitSeq(topics, ",") {
+		id := pollID{stage, node, name}
+		p[id] = append(p[id], ballot{text, n})
+	}
+}
+
+func (p polls) unanimous(tasks func(stage int) int) map[string]int64 {
+	texts := map[string]int64{}
+	for id, ballots := range p {
+		var sum int64
+		for _, b := range ballots {
+			sum += b.n
+		}
+		stage, err := strconv.Atoi(id.stage)
+		if err != nil || sum != int64(tasks(stage)) {
+			continue
+		}
+		if name, err := unescape(id.topic); err == nil {
+			if text := mostCommon(ballots); text != "" {
+				texts[Shorten(strings.ReplaceAll(Shorten(text), placeholder, Shorten(name)))] += sum
+			}
+		}
+	}
+	return texts
+}
+
+// unescape undoes url.QueryEscape, whose package pure code may not import.
+func unescape(name string) (string, error) {
+	return strconv.Unquote(`"` + strings.NewReplacer("%", `\x`, "+", " ").Replace(name) + `"`)
+}
+
+// mostCommon ignores empty texts, and breaks ties by the order of the texts.
+func mostCommon(ballots []ballot) (best string) {
+	counts := map[string]int64{}
+	for _, b := range ballots {
+		if b.text == "" {
+			continue
+		}
+		if counts[b.text] += b.n; counts[b.text] > counts[best] || counts[b.text] == counts[best] && b.text < best {
+			best = b.text
+		}
+	}
+	return best
+}
+
+// Shorten limits the length of a text, and makes it valid UTF-8, as the names of counters must be.
+func Shorten(text string) string {
+	text = strings.ToValidUTF8(text[:min(len(text), 2*maxBytes)], "\uFFFD")
+	if len(text) <= maxBytes {
+		return text
+	}
+	return strings.ToValidUTF8(text[:maxBytes-len("...")], "") + "..."
+}
