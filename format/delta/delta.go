@@ -82,7 +82,7 @@ func AsOf(t time.Time) Option {
 
 // ReadZone names the time zone of the partition values of the type timestamp that have none, such as "Europe/Berlin",
 // "UTC" or "+08:00". Before Delta Lake 3.3, Spark writes them in its spark.sql.session.timeZone. Without this option, a
-// job that depends on such values assumes UTC and warns, or fails if the table shows another zone.
+// job that depends on such values fails before any task runs.
 // See docs/reference/tables.md#time-zones-of-delta-lake-partitions.
 func ReadZone(name string) Option {
 	return source.Own(func(o *options) {

@@ -115,7 +115,7 @@ func (s *successor) addFiles(ctx context.Context) error {
 	if err := s.survey.read(ctx, surveyedFiles); err != nil {
 		return err
 	}
-	spelling := s.survey.spelling(s.Mode)
+	spelling := s.survey.spelling()
 	for _, f := range s.Files {
 		add := &addRecord{
 			Path: f.Name, Size: f.Size, ModificationTime: s.now, DataChange: true, PartitionValues: map[string]*string{}, Stats: new(statsText(d.Fields, indexed, f)),

@@ -119,15 +119,15 @@ func (s *successor) removeFiles(ctx context.Context) error {
 	})
 }
 
-// checkZone refuses a commit that is likely to remove the wrong partitions. The error is a conflict, so that the next
+// checkZone refuses a commit that may remove the wrong partitions. The error is a conflict, so that the next
 // run, which may have other records, does not try to complete this commit.
 func (s *successor) checkZone() error {
-	switch d, evidence := s.doubted, s.survey.times.evidence; {
+	switch d := s.doubted; {
 	case d == nil:
+		return nil
 	case d.twice:
 		return fmt.Errorf("%w with rows of both times, or after deleting that partition", tablesink.Conflict("%v", d))
-	case evidence != "":
-		return fmt.Errorf("%w with %s", tablesink.Conflict("%v, and %s", d, evidence), zoneAdvice(writeZone))
+	default:
+		return fmt.Errorf("%w with %s", tablesink.Conflict("%s", s.survey.times.explain(d)), zoneAdvice(writeZone))
 	}
-	return nil
 }

@@ -35,13 +35,11 @@ func (s *scanner) run(ctx context.Context, probing bool) error {
 	case s.doubted == nil:
 	case s.doubted.twice:
 		s.scan.Assume(fmt.Sprintf("%v, and is read as the earlier time, as in Spark", s.doubted))
-	case s.times.evidence == "":
-		s.scan.Assume(fmt.Sprintf("%v, and is read as UTC: add %s", s.doubted, zoneAdvice(readZone)))
 	case probing:
-		s.scan.Assume(fmt.Sprintf("%v, and is shown as UTC although %s: a job needs %s",
-			s.doubted, s.times.evidence, zoneAdvice(readZone)))
+		s.scan.Assume(fmt.Sprintf("%s, so it is shown as UTC: a job needs %s",
+			s.times.explain(s.doubted), zoneAdvice(readZone)))
 	default:
-		return table.Errorf("%v, and %s: add %s", s.doubted, s.times.evidence, zoneAdvice(readZone))
+		return table.Errorf("%s: add %s", s.times.explain(s.doubted), zoneAdvice(readZone))
 	}
 	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablesink"
@@ -28,8 +27,7 @@ type survey struct {
 	delta [2]int
 
 	localTimes   bool // a timestamp looks like Spark's local time
-	zonedTimes   bool // a timestamp has a zone
-	foreignZoned bool // and is not from Fletch
+	foreignZoned bool // a timestamp has a zone, and is not from Fletch
 	exponents    bool // a decimal has one
 	doubted      *doubt
 }
@@ -84,7 +82,7 @@ func (s *survey) noteSpelling(a *fileAction) {
 			s.exponents = s.exponents || strings.Contains(text, "E")
 		case !isInstant(f) || text == "":
 		case hasZone(text):
-			s.zonedTimes, s.foreignZoned = true, s.foreignZoned || !strings.HasPrefix(a.Path, "fletch-")
+			s.foreignZoned = s.foreignZoned || !strings.HasPrefix(a.Path, "fletch-")
 		case len(text) < len(localLayout): // six digits of a fraction may be from any writer
 			s.localTimes = true
 		}
@@ -102,21 +100,16 @@ func (s *survey) wantsLocalTimes() bool {
 	return !s.foreignZoned && (s.localTimes || s.of.zone != nil && s.spark == 0)
 }
 
-// spelling follows Spark. Only ReplacePartitions guesses a zone, as it must for the old values anyway, and not in a
-// table that has unambiguous times. Other jobs write such times, which are right in any zone.
-func (s *survey) spelling(mode tablesink.Mode) spelling {
+// spelling follows Spark. Unless the job names the zone, times are written with one, so they are right in any zone.
+func (s *survey) spelling() spelling {
 	out := spelling{exponents: s.spark < 4 && (s.spark > 0 || s.exponents)}
-	switch {
-	case !s.wantsLocalTimes():
-	case s.of.zone != nil:
+	if s.wantsLocalTimes() {
 		out.zone = s.of.zone
-	case mode == tablesink.ReplacePartitions && s.times.evidence == "" && !s.zonedTimes:
-		out.zone = time.UTC
 	}
 	return out
 }
 
-func (h head) Warning(ctx context.Context, mode tablesink.Mode) (string, error) {
+func (h head) Review(ctx context.Context, mode tablesink.Mode) (string, error) {
 	s, files, replaces := newSurvey(h.snapshot), surveyedFiles, mode == tablesink.ReplacePartitions
 	if replaces {
 		files = math.MaxInt
@@ -125,21 +118,18 @@ func (h head) Warning(ctx context.Context, mode tablesink.Mode) (string, error) 
 		return "", err
 	}
 	const local = "the table's partition values are in local time"
-	var problem string
+	root, advice := h.log.store.Root, zoneAdvice(writeZone)
 	switch {
 	case s.times.contradictsOption():
-		return h.log.store.Root + ": " + s.times.contradiction(writeZone), nil
+		return root + ": " + s.times.contradiction(writeZone), nil
 	case h.zone != nil:
-		return "", nil
 	case replaces && s.doubted != nil:
-		problem = fmt.Sprintf("%v, and %s takes such values for UTC (if that is wrong, restore version %d)",
-			s.doubted, tablesink.PartitionsOption, h.version)
-	case s.spelling(mode).zone != nil:
-		problem = local + ", which is assumed to be UTC"
+		return "", table.Errorf("%s, so %s could remove the wrong rows: add %s",
+			s.times.explain(s.doubted), tablesink.PartitionsOption, advice)
+	case replaces && s.wantsLocalTimes():
+		return "", table.Errorf("%s, and it does not record the zone: add %s", local, advice)
 	case s.wantsLocalTimes():
-		problem = local + ", so Spark's dynamic overwrite may miss the new rows"
-	default:
-		return "", nil
+		return root + ": " + local + ", so Spark's dynamic overwrite may miss the new rows: add " + advice, nil
 	}
-	return fmt.Sprintf("%s: %s: add %s", h.log.store.Root, problem, zoneAdvice(writeZone)), nil
+	return "", nil
 }

@@ -2,6 +2,7 @@ package delta
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -56,8 +57,8 @@ func newPartitionTimes(s *snapshot, used func(*table.Field) bool) *partitionTime
 		}
 	}
 	table.Walk(s.schema.Fields, func(f *table.Field) {
-		if path := s.schema.statsPaths[f]; isInstant(f) && path != nil && !slices.Contains(s.schema.partitions, f) {
-			p.clues = append(p.clues, path)
+		if clue := s.schema.statsPaths[f]; isInstant(f) && clue != nil && !slices.Contains(s.schema.partitions, f) {
+			p.clues = append(p.clues, clue)
 		}
 	})
 	return p
@@ -81,7 +82,7 @@ func (p *partitionTimes) constants(a *fileAction) (constants []table.Constant, d
 		case p.zone != nil:
 			d.first, d.last = instants(d.local, p.zone)
 			c.Value, d.twice, p.applied = f.Int(d.first.UnixMicro()), true, true
-		case !isPadded(text) || p.evidenceIn(a) != "":
+		case !meansUTC(a, text) || p.evidenceIn(a) != "":
 			d.first, d.last = d.local.Add(-timetext.MaxJavaOffset), d.local.Add(timetext.MaxJavaOffset)
 		}
 		if !d.first.Equal(d.last) {
@@ -96,9 +97,14 @@ func hasZone(text string) bool {
 	return strings.Trim(clock, "0123456789:.") != ""
 }
 
-// isPadded reports whether a time's fraction has six digits and ends with a zero. Spark never writes that. delta-rs and
-// the Delta Kernel do, and they mean UTC.
-func isPadded(text string) bool { return len(text) == len(localLayout) && strings.HasSuffix(text, "0") }
+// meansUTC recognises a time of delta-rs or the Delta Kernel, whose fractions always have six digits. Spark never ends
+// a fraction with a zero. In a partitioned table, it ends a file's name with .c000.*, where delta-rs has -c000.*.
+func meansUTC(a *fileAction, text string) bool {
+	if len(text) != len(localLayout) {
+		return false
+	}
+	return strings.HasSuffix(text, "0") || strings.Contains(path.Base(a.Path), "-c000.")
+}
 
 func taggedTime(a *fileAction, f *table.Field) (time.Time, bool) {
 	text := a.Tags[timeTag+f.Stored[0]]

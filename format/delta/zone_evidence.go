@@ -67,6 +67,14 @@ func timeOfPartition(a *fileAction, f *table.Field) time.Time {
 	return time.Time{}
 }
 
+// explain says why a job needs to name the zone.
+func (p *partitionTimes) explain(d *doubt) string {
+	if p.evidence == "" {
+		return d.String()
+	}
+	return fmt.Sprintf("%v, and %s", d, p.evidence)
+}
+
 // contradictsOption reports whether the job relies on a zone that does not fit the evidence. The option still counts,
 // because a table may have writers in several zones.
 func (p *partitionTimes) contradictsOption() bool { return p.applied && p.evidence != "" }

@@ -93,7 +93,9 @@ func TestReadLocalTimes(t *testing.T) {
 		options    []Option
 		want, says string
 	}{
-		"assumed":       {plain, nil, "1@12", "is read as UTC"},
+		"unnamed":       {plain, nil, "", "has no time zone: add the option delta.ReadZone"},
+		"UTC":           {plain, []Option{ReadZone("UTC")}, "1@12", ""},
+		"microseconds":  {add("a", at("2026-05-01 12:00:00.000006")), nil, "", readZone},
 		"named":         {shown + add("b", july), []Option{zone}, "1@10 3@8", ""},
 		"offset":        {plain, []Option{ReadZone("GMT+8")}, "1@4", ""},
 		"unknown":       {plain, []Option{ReadZone("Local")}, "", `"Local" is unknown`},
@@ -101,7 +103,7 @@ func TestReadLocalTimes(t *testing.T) {
 		"directory":     {plain + add("at=2026-07-01%2003%253A00%253A00/b", july), nil, "", "-05:00 from UTC"},
 		"overruled":     {shown, []Option{ReadZone("UTC")}, "1@12", "does not fit the zone UTC"},
 		"pruned":        {plain + add("b", at("2026-05-01 10:00:00")), []Option{zone, is("05-01 10")}, "1@10", ""},
-		"pruned in UTC": {plain, []Option{is("05-01 10")}, "", "is read as UTC"},
+		"pruned in UTC": {plain, []Option{is("05-01 10")}, "", readZone},
 		"far away":      {shown + add("b", july), []Option{is("07-01 08")}, "3@8", ""},
 		"delta-rs":      {add("a", at("2026-05-01 12:00:00.000000")), nil, "1@12", ""},
 		"repeated hour": {add("a", at("2026-10-25 02:00:00")), []Option{zone}, "1@0", "the earlier time"},
@@ -116,7 +118,7 @@ func TestReadLocalTimes(t *testing.T) {
 	}
 	l := newLake(t, byTime+shown, add("b", noon))
 	expect(t, l.ids(), "[1 2 3 4]") // the job does not use the column
-	expect(t, must(l.open()).Assumption, "is shown as UTC although")
+	expect(t, must(l.open()).Assumption, "from UTC, so it is shown as UTC")
 	list := func(r exec.TableRequest, options ...Option) error {
 		r.Name = string(l)
 		_, err := Read[timed](engine.NewJob("list"), r.Name, options...).Job().Program()[0].ListTable(t.Context(), r)
@@ -154,7 +156,8 @@ func TestWrittenTimes(t *testing.T) {
 		})
 	}
 	l := newLake(t, byTime+spark3)
-	says(t, l.put(t, "05-01 10", ReplacePartitions()), "assumed to be UTC")
+	says(t, l.put(t, "05-01 10", ReplacePartitions()), writeZone)
+	says(t, l.put(t, "05-01 10", ReplacePartitions(), WriteZone("UTC")), "")
 	expect(t, l.firstWrite(), at(inUTC))
 }
 
@@ -173,10 +176,13 @@ func TestReplaceLocalTimes(t *testing.T) {
 	}
 	l = newLake(t, byTime+spark3+add("a", at("2026-05-01 10:00:00"))+add("b", at("2026-05-01 12:00:00"), fromBerlin)+
 		add(c, at("2026-05-01T10:00:00.000000Z")))
-	replace("05-01 10", "", "run the job again with the option delta.WriteZone", "1@8 3@10 5@10")
+	replace("05-01 10", "", "wrong rows: add the option delta.WriteZone", "1@8 3@10 5@10")
 	replace("05-01 10", berlin, "", "1@8 9@10")
 	replace("05-01 08", "", "+02:00 from UTC", "1@8 9@10") // the evidence is now in Fletch's file
-	replace("06-01 03", "", "takes such values for UTC", "1@8 9@10 9@3")
+
+	l = newLake(t, byTime+add("a", at("2026-05-01 10:00:00"))+add("b", at("2026-05-01 12:00:00"))) // without evidence
+	replace("05-01 10", "", writeZone, "1@8 3@10")
+	replace("05-01 10", berlin, "", "1@8 9@10")
 
 	l = newLake(t, byTime+spark3+add("a", at("2026-10-25 02:00:00")))
 	replace("10-25 00", berlin, "with rows of both times", "1@0")
@@ -185,6 +191,29 @@ func TestReplaceLocalTimes(t *testing.T) {
 	replace("10-25 00", berlin, "", "9@0 9@1")
 	expect(t, l.firstWrite(), at("2026-10-25 02:00:00"))
 	expect(t, l.firstWrite(), at("2026-10-25T01:00:00.000000Z")) // Spark would take its local time for the hour before
+}
+
+func TestLocalTimeArrivesDuringReplacement(t *testing.T) {
+	l, job := newLake(t, byTime), engine.NewJob("write")
+	rows := engine.Map(engine.FromSlice(job, []int64{9}), func(id int64) timed {
+		l.commit(1, add("a", at("2026-05-01 10:00:00"), noChange))
+		return timed{id, utc("05-01 10")}
+	})
+	Write(rows, string(l), ReplacePartitions())
+	_, err := local.Run(t.Context(), job, local.Config{})
+	expect(t, fmt.Sprint(err), "run the job again with the option delta.WriteZone")
+	expect(t, l.ids(), "[1 2]")
+}
+
+func TestMicrosecondsOfDeltaRSNeedNoZone(t *testing.T) {
+	const ofSpark, ofDeltaRS = "part-00000-5f3c.c000.snappy.parquet", "part-00000-5f3c-c000.snappy.parquet"
+	for name, want := range map[string]string{ofSpark: "has no time zone", ofDeltaRS: ""} {
+		l := newLake(t, byTime+add(name, at("2026-05-01 12:00:00.000006")))
+		l.write(name, dataFiles["a"])
+		_, said := l.times(t)
+		says(t, said, want)
+		says(t, l.put(t, "05-01 10", ReplacePartitions()), want)
+	}
 }
 
 func TestNamedRunIsRepeatedWithTheZone(t *testing.T) {

@@ -47,8 +47,9 @@ type Head interface {
 	CheckCommit(ctx context.Context) error
 	// Define returns an error if the table has rules that Fletch can't keep.
 	Define(mode Mode) (*Definition, error)
-	// Warning returns what the user should know if the job writes any rows, or "".
-	Warning(ctx context.Context, mode Mode) (string, error)
+	// Review looks at the table's files before any task runs. It fails if the job lacks an option that they need.
+	// The warning is what the user should know if the job writes any rows, or "".
+	Review(ctx context.Context, mode Mode) (warning string, _ error)
 	// State returns what the last commit with a key has stored.
 	State(ctx context.Context, key string) (State, error)
 	// Restored says what restores have done since the latest commit with a key and a Sink.

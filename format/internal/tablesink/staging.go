@@ -177,14 +177,14 @@ func (s *sink) createRecord(ctx context.Context, id string, head Head, d *Defini
 		if err != nil || len(st.stored) > 0 {
 			return err
 		}
+		if st.Warning, err = head.Review(ctx, s.mode); err != nil {
+			return err
+		}
 		data, err := st.store.Folder(ctx, d.DataDir)
 		if err == nil {
 			err = data.Make(ctx)
 		}
 		if err != nil {
-			return err
-		}
-		if st.Warning, err = head.Warning(ctx, s.mode); err != nil {
 			return err
 		}
 		st.Format, st.Token, st.Definition, st.Mode = stagingFormat, newToken(), d, s.mode
