@@ -117,6 +117,7 @@ func TestParseRefuses(t *testing.T) {
 		"https://c?warehouse=":        "one value",
 		"https://c?env=a&env=b":       "one value",
 		"https://c?vending=no":        "true or false",
+		"https://c?allow_http=1":      "true or false",
 		"https://c?region=a/b":        "a single word",
 		"https://c?oauth2_server=https://me:" + secret + "@d": "without credentials",
 	} {
@@ -234,7 +235,7 @@ var stores = []struct {
 	{name: "own endpoint", variable: "AWS_ENDPOINT_URL=http://own", fields: inS3 + `, "config": {"s3.endpoint": "http://s"}`},
 	{name: "no vending", options: "vending=false&s3_endpoint=http://own&region=eu", want: "endpoint=http%3A%2F%2Fown&region=eu",
 		fields: inS3 + `, "remote-signing-config": {}, "config": {"s3.endpoint": "http://s", ` + keys + `}`},
-	{name: "config", want: "endpoint=http%3A%2F%2Fs&path_style=false&vended=KEY", object: "s3://c/1",
+	{name: "config", options: "allow_http=true", want: "endpoint=http%3A%2F%2Fs&path_style=false&vended=KEY", object: "s3://c/1",
 		fields:      inS3 + `, "config": {"s3.endpoint": "http://s/", "s3.path-style-access": "false", "s3.remote-signing-enabled": "true", ` + keys + `}`,
 		credentials: catalogcreds.Credentials{Prefix: "s3://", KeyID: "id", Secret: secret}},
 	{name: "grant before config", want: "region=eu&vended=KEY", object: "s3://b/t/1",

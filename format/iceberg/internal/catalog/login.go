@@ -36,17 +36,20 @@ func (e *exchange) variable(kind string) string {
 	return "ICEBERG_" + kind
 }
 
-// logIn sets the token, if there is to be one. It does not use the refused one again.
+// logIn sets the token, if there is to be one. It does not use the refused one again. All later requests
+// go to the origin of the catalog's URL, so it is enough to check that one for encryption.
 func (e *exchange) logIn(ctx context.Context, refused string) error {
 	if e.options.Has("sigv4") {
-		return nil
+		return e.checkEncrypted(e.base)
 	}
 	e.token = strings.TrimSpace(os.Getenv(e.variable("TOKEN")))
 	credential := strings.TrimSpace(os.Getenv(e.variable("CREDENTIAL")))
 	id, secret, ok := strings.Cut(credential, ":")
 	switch {
-	case credential == "":
+	case credential == "" && e.token == "":
 		return nil
+	case credential == "":
+		return e.checkEncrypted(e.base)
 	case e.token != "":
 		return retry.Permanentf("both %s and %s are set: unset one", e.variable("TOKEN"), e.variable("CREDENTIAL"))
 	case !ok: // some servers take a secret alone
@@ -58,6 +61,9 @@ func (e *exchange) logIn(ctx context.Context, refused string) error {
 		form.Del("client_id")
 	}
 	server := cmp.Or(e.options.Get("oauth2_server"), e.base+"/v1/oauth/tokens")
+	if err := e.checkEncrypted(e.base, server); err != nil {
+		return err
+	}
 	known, _ := sessions.LoadOrStore(server+"?"+form.Encode(), &session{lock: make(chan struct{}, 1)})
 	s := known.(*session)
 	select {

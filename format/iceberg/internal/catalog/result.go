@@ -159,6 +159,7 @@ func (t *Table) addS3Options(options url.Values, r *result) error {
 		return retry.Permanentf("its s3.endpoint is not the URL of a store: add s3_endpoint=URL to the catalog's URL")
 	case vends:
 		options.Set("endpoint", endpoint)
+		return t.checkEncrypted(endpoint)
 	case os.Getenv("AWS_ENDPOINT_URL_S3")+os.Getenv("AWS_ENDPOINT_URL") == "":
 		return retry.Permanentf("it names the store %s, but no credentials for it: to use your own there, add s3_endpoint=%[1]s to the catalog's URL", endpoint)
 	}
