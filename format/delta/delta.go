@@ -101,3 +101,7 @@ func OnlyNewRows() Option { return source.Own(func(o *options) { o.OnlyNew = tru
 // SkipChanges makes OnlyNewRows ignore the commits that change or delete rows, including the rows that these add, with a warning.
 // A redo of rows that earlier runs have read is such a commit.
 func SkipChanges() Option { return source.Own(func(o *options) { o.SkipChanges = true }) }
+
+// AllowMismatch reads, with a warning, a local data file whose size is not the committed one. Rows may be missing or
+// changed then. Without it, the job fails.
+func AllowMismatch() Option { return source.Own(func(o *options) { o.AllowMismatch = true }) }

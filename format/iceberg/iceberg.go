@@ -114,3 +114,7 @@ func OnlyNewRows() Option { return source.Own(func(o *options) { o.OnlyNew = tru
 // SkipChanges makes OnlyNewRows ignore the commits that change or delete rows, including the rows that they add. The job warns of them.
 // A redo of rows that earlier runs have read is such a commit.
 func SkipChanges() Option { return source.Own(func(o *options) { o.SkipChanges = true }) }
+
+// AllowMismatch reads, with a warning, a manifest list that has fewer files than its snapshot counts, and a local data
+// file whose size is not the committed one. Rows may be missing or changed then. Without it, the job fails.
+func AllowMismatch() Option { return source.Own(func(o *options) { o.AllowMismatch = true }) }

@@ -1,7 +1,6 @@
 package iceberg
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,26 +54,10 @@ func (m *manifest) counted() bool { return m.Added != nil && m.Existing != nil &
 func (s *scan) manifests(ctx context.Context, of *snapshot) ([]*manifest, error) {
 	list, err := s.readList(ctx, of)
 	if short := checkTotals(list, of); err == nil && short != nil {
-		if !s.mayHaveMiscounted(ctx, of) {
-			return nil, damaged(of.List, short)
-		}
-		s.Warn(fmt.Sprintf("%.300s is incomplete, or its writer has miscounted: %v", of.List, short))
+		// Spark miscounts when it removes a file that was added twice, and later snapshots inherit the totals.
+		err = s.Mismatch(fmt.Sprintf("%.300s is damaged, or its writer has miscounted: %v", of.List, short))
 	}
 	return list, err
-}
-
-// mayHaveMiscounted reports whether a snapshot's totals may be too high. A writer derives them from the parent's, and can go wrong when it
-// removes files, as Spark does with a file that was added twice.
-func (s *scan) mayHaveMiscounted(ctx context.Context, of *snapshot) bool {
-	if of.Parent == nil || *of.Parent == noSnapshot {
-		return false
-	}
-	parent := s.byID[*of.Parent]
-	if parent == nil || cmp.Or(of.Summary.Operation, "append") != "append" {
-		return true
-	}
-	list, err := s.readList(ctx, parent)
-	return err == nil && checkTotals(list, parent) != nil
 }
 
 func (s *scan) readList(ctx context.Context, of *snapshot) (list []*manifest, _ error) {

@@ -87,7 +87,8 @@ func TestMiscountedTotals(t *testing.T) {
 	l.commit("append", m)
 	for _, operation := range []string{"overwrite", "append"} {
 		l.commit(operation, m)["summary"] = object{"operation": operation, "total-data-files": "2"}
-		got, err := listing(l.save(), "", "")
+		expect(t, l.plan(), "error: 1 of the snapshot's 2 data files: restore the file, or read it as it is with")
+		got, err := listing(l.save(), "", "", AllowMismatch())
 		if expect(t, planned(got, err), "/a"); len(got.Warnings) != 1 {
 			t.Errorf("%s: the warnings are %q", operation, got.Warnings)
 		}

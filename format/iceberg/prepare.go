@@ -84,7 +84,11 @@ func (s *successor) publish(ctx context.Context, request []byte) (bool, error) {
 
 // inherit returns the manifests that the snapshot takes from its parent.
 func (s *successor) inherit(ctx context.Context) ([]*manifest, error) {
-	list, err := s.manifests(ctx, s.snapshot)
+	read := s.manifests
+	if s.commit.Mode == tablesink.Replace { // it keeps no file, so it does not matter if the list lacks some
+		read = s.readList
+	}
+	list, err := read(ctx, s.snapshot)
 	if err != nil {
 		return nil, err
 	}

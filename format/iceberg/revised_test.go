@@ -26,7 +26,7 @@ func TestDeletesPreventRedos(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := newLake(t.TempDir())
 			spec, file := l.spec(by("identity", 1)), l.put("rows", "PAR1")
-			data := l.manifest(spec, object{"path": file, "p0": 1})
+			data := l.manifest(spec, object{"path": file, "size": 4, "p0": 1})
 			l.commit("append", data)
 			if c.deletes["path"] = "/deletes"; c.deletes["of"] == own {
 				c.deletes["of"] = file

@@ -9,10 +9,11 @@ import (
 
 // Options are the options that both formats have.
 type Options struct {
-	OnlyNew     bool
-	SkipChanges bool
-	Settings    string // the format's other options that change the rows
-	Err         error  // from invalid options
+	OnlyNew       bool
+	SkipChanges   bool
+	AllowMismatch bool
+	Settings      string // the format's other options that change the rows
+	Err           error  // from invalid options
 
 	conditions where.Tree // all parts have to match
 	selected   string

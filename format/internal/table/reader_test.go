@@ -135,10 +135,12 @@ func TestEqualityKeys(t *testing.T) {
 func TestRewrittenFile(t *testing.T) {
 	table := fixed{fields: []*Field{field(1, "id", Int64)}, files: []File{write(t, idRows(0, 3)...)}}
 	table.files[0].Size++
-	wantRows(t, table, Options{}, idRows(0, 3))
-	table.files[0].Vector = &Vector{Inline: encodeVector(t, 1), Rows: 1}
 	_, err := collect[idRow](t, table, Options{}, local.Config{})
-	faulttest.Want(t, err, fault.Permanent, "restore the file")
+	faulttest.Want(t, err, fault.Permanent, "AllowMismatch()")
+	wantRows(t, table, Options{AllowMismatch: true}, idRows(0, 3))
+	table.files[0].Vector = &Vector{Inline: encodeVector(t, 1), Rows: 1}
+	_, err = collect[idRow](t, table, Options{AllowMismatch: true}, local.Config{})
+	faulttest.Want(t, err, fault.Permanent, "deleted: restore the file")
 	table.files[0].Location += "-vacuumed"
 	_, err = collect[idRow](t, table, Options{}, local.Config{})
 	faulttest.Want(t, err, fault.User, "has ended; the snapshot needs this file")

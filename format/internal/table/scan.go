@@ -3,6 +3,7 @@ package table
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -31,7 +32,7 @@ type Scan struct {
 	// Tested has the fields whose bounds MayMatch asks for. They are neither nested types, nor in a list or a map.
 	Tested []*Field
 
-	options *Options
+	options *Options // nil for a writer
 	until   string   // the ID of the snapshot
 	mark    string   // its mark, if the job has a position
 	adopt   bool     // see exec.TableRequest
@@ -43,7 +44,7 @@ type Scan struct {
 	binding    tablescan.Binding
 	files      []File
 	skipped    []string // commits
-	warning    string
+	mismatch   string   // only one is shown
 	assumption string
 	gap        string // what --adopt has skipped
 }
@@ -105,20 +106,38 @@ func (s *Scan) run(ctx context.Context, snapshot *Snapshot) ([]File, error) {
 	return s.files, nil
 }
 
-// checkSize corrects the size of a file on a disk that was rewritten behind the table's back, because other engines read such files. In a
-// store that would cost a request for each file.
+// checkSize finds a file on a disk that was rewritten behind the table's back. In a store that would cost a request for
+// each file, so a task finds it.
 func (s *Scan) checkSize(store Store, f *File) error {
 	name, _, err := store.resolve(f.Location)
 	if err != nil || schemeOf(name) != "" {
 		return err
 	}
-	if info, err := vfs.Stat(name); err == nil && info.Size() != f.Size { // a task reports a missing file
-		if f.Vector != nil || len(f.Positions) > 0 || slices.ContainsFunc(f.Shared, func(d *Deletes) bool { return d.Keys == nil }) {
-			return Errorf("%s has %d bytes, but %d were committed, so it is unknown which of its rows are deleted: restore the file", name, info.Size(), f.Size)
-		}
-		f.Size = info.Size()
-		s.Warn("files such as " + name + " do not have the size with which they were committed, and are read as they are now")
+	info, err := vfs.Stat(name)
+	if err != nil || info.Size() == f.Size {
+		return nil //nolint:nilerr // a task reports a missing file
 	}
+	problem := fmt.Sprintf("%s has %d bytes, but %d were committed", name, info.Size(), f.Size)
+	byPosition := func(d *Deletes) bool { return d.Keys == nil }
+	if f.Vector != nil || len(f.Positions) > 0 || slices.ContainsFunc(f.Shared, byPosition) {
+		return Errorf("%s, so it is unknown which of its rows are deleted: restore the file", problem)
+	}
+	f.Size = info.Size()
+	return s.Mismatch(problem)
+}
+
+// Mismatch is called for a file that contradicts the metadata. If it returns nil, the file is read as it is.
+func (s *Scan) Mismatch(problem string) error {
+	if s.options == nil { // a writer's commit would hide the damage for good
+		return Errorf("%s: restore the file; or read the table with the option AllowMismatch(), "+
+			"and write its rows back with sink.Replace()", problem)
+	}
+	if !s.options.AllowMismatch {
+		return Errorf("%s: restore the file, or read it as it is with the option AllowMismatch()", problem)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.mismatch = max(s.mismatch, "AllowMismatch() accepts that "+problem)
 	return nil
 }
 
@@ -144,14 +163,7 @@ func (s *Scan) Add(f File) error {
 	return nil
 }
 
-// Warn tells the user of something suspicious. Only one such text is shown.
-func (s *Scan) Warn(text string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.warning = max(s.warning, text)
-}
-
-// Assume tells the user of a guess on which the rows depend. No call of Warn displaces it.
+// Assume tells the user of a guess on which the rows depend.
 func (s *Scan) Assume(text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -159,7 +171,7 @@ func (s *Scan) Assume(text string) {
 }
 
 func (s *Scan) warnings(name string) (all []string) {
-	for _, text := range []string{s.skippedWarning(), s.gap, s.assumption, s.warning} {
+	for _, text := range []string{s.skippedWarning(), s.gap, s.assumption, s.mismatch} {
 		if text != "" {
 			all = append(all, name+": "+text)
 		}
