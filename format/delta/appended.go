@@ -74,7 +74,7 @@ func (f *follower) start(ctx context.Context, base *segment, version int64, visi
 
 func (f *follower) follow(ctx context.Context, commit logFile) error {
 	e := &effect{version: commit.version, later: commit.version > f.target.until}
-	if err := readJSON(ctx, f.target.log.store, commit, func(a *action) error { return f.note(e, a) }); err != nil {
+	if err := readCommit(ctx, f.target.log.store, commit, func(a *action) error { return f.note(e, a) }); err != nil {
 		return err
 	}
 	c := e.commit()

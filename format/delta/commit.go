@@ -99,6 +99,24 @@ func readJSON[T any](ctx context.Context, store table.Store, f logFile, visit fu
 	return f.explain(err)
 }
 
+// readCommit visits all actions of a commit. A commit that is cut at the end of a line is still valid JSON. Only
+// Fletch's own are known to count exactly the files that they add.
+func readCommit(ctx context.Context, store table.Store, f logFile, visit func(*action) error) error {
+	var added, counted int64
+	err := readJSON(ctx, store, f, func(a *action) error {
+		if a.Add != nil {
+			added++
+		} else if info := a.CommitInfo; info != nil && info.EngineInfo == engineName {
+			counted = numberOr(info.OperationMetrics["numFiles"], 0)
+		}
+		return visit(a)
+	})
+	if err == nil && added < counted {
+		return f.explain(damaged("it adds %d of its %d files", added, counted))
+	}
+	return err
+}
+
 func mentions(line []byte, words []string) bool {
 	for _, word := range words {
 		if bytes.Contains(line, []byte(word)) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -231,4 +232,15 @@ func (l lake) withoutRow(t *testing.T, id int64) lake {
 	}
 	check(os.Remove(must(local.Collect(t.Context(), Read[placed](engine.NewJob("find"), dir, Where("id", "=", id), source.FileName("File"))))[0].File))
 	return lake(dir)
+}
+
+func TestOwnCommitIsCutAtALineEnd(t *testing.T) {
+	l := newLake(t, byTime+add("a", at("2026-05-01T10:00:00.000000Z")))
+	says(t, l.put(t, "05-01 10,05-01 11", ReplacePartitions()), "")
+	expect(t, l.ids(), "[9 9]")
+	lines := slices.Collect(strings.Lines(l.firstWrite()))
+	for n := 1; n < len(lines); n++ {
+		l.commit(1, strings.Join(lines[:n], ""))
+		expect(t, l.ids(), "of its 2 files: the log is damaged")
+	}
 }

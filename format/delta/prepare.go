@@ -42,7 +42,7 @@ type successor struct {
 func (h head) Prepare(ctx context.Context, c *tablesink.Commit) (tablesink.Publish, error) {
 	s := &successor{head: h, Commit: c, draft: draft{version: h.version + 1}, now: time.Now().UnixMilli()}
 	s.replaced, s.survey, s.weighed = c.Replaced(), newSurvey(h.snapshot), map[string]bool{}
-	steps := []func(context.Context) error{s.describe, s.addFiles}
+	steps := []func(context.Context) error{s.describe}
 	if c.Mode != tablesink.Append {
 		steps = append(steps, s.checkUnchanged)
 	}
@@ -59,6 +59,9 @@ func (h head) Prepare(ctx context.Context, c *tablesink.Commit) (tablesink.Publi
 	}
 	if c.Key != "" {
 		s.draft.add(record{Txn: &transaction{AppID: appID(c.Key), Version: c.State.File, LastUpdated: new(int64(forever))}})
+	}
+	if err := s.addFiles(ctx); err != nil { // last, so that readCommit notices if earlier lines are cut off too
+		return nil, err
 	}
 	return func(ctx context.Context) (bool, error) { return s.draft.put(ctx, s.log.store) }, nil
 }

@@ -79,7 +79,7 @@ func (s *segment) replay(ctx context.Context, stats arrow.DataType, visit func(*
 		return visit(a)
 	}
 	err := eachCommit(ctx, s.store, s.commits, func(f logFile) error {
-		return readJSON(ctx, s.store, f, func(a *action) (err error) {
+		return readCommit(ctx, s.store, f, func(a *action) (err error) {
 			if a.Remove != nil {
 				_, err = seen.remove(a.Remove, f.version)
 			}
