@@ -39,12 +39,24 @@ var (
 func (c *codec) read(from []byte, to reflect.Value) error {
 	switch {
 	case from != nil:
-		return c.decode(from, to)
+		return c.readValue(from, to)
 	case c.isNull == nil:
 		return errNull
 	}
 	to.SetZero()
 	return nil
+}
+
+// readValue treats JSON's null like NULL.
+func (c *codec) readValue(from []byte, to reflect.Value) error {
+	switch err := c.decode(from, to); {
+	case !errors.Is(err, errJSONNull):
+		return err
+	case c.isNull == nil:
+		return errors.New("a value is JSON's null: use a pointer, an engine.Optional or json.RawMessage")
+	}
+	to.SetZero()
+	return errReadAsNull
 }
 
 // write appends a value after its length, as rows and arrays have it.
@@ -212,7 +224,7 @@ func decodeArray(element *codec, from []byte, to reflect.Value) error {
 		if n := word(0); n >= 0 {
 			value = from[4:][:n]
 		}
-		if err := element.read(value, to.Index(i)); errors.Is(err, errJSONNull) {
+		if err := element.read(value, to.Index(i)); errors.Is(err, errReadAsNull) {
 			inexact = err
 		} else if err != nil {
 			return err

@@ -60,6 +60,14 @@ func SplitBy(column string) ReadOption {
 	})
 }
 
+// VisibleRows reads the rows that row-level security shows to the user. Without it, hidden rows fail the job.
+func VisibleRows() ReadOption {
+	return readOption(func(s *source) error {
+		s.visibleRows = true
+		return nil
+	})
+}
+
 var errTwoModes = errors.New("give only one of the options Replace and Upsert")
 
 // Replace deletes all rows of the table in the transaction that inserts the job's.
@@ -69,6 +77,15 @@ func Replace() WriteOption {
 			return errTwoModes
 		}
 		s.replace = true
+		return nil
+	})
+}
+
+// Cascade lets Replace and repairs delete rows although a foreign key then deletes or changes the rows that refer to
+// them. Inserting the same keys again does not undo that.
+func Cascade() WriteOption {
+	return writeOption(func(s *sink) error {
+		s.cascade = true
 		return nil
 	})
 }

@@ -45,6 +45,7 @@ type source struct {
 	fields      []field
 	condition   string
 	splitBy     string
+	visibleRows bool
 	connections int
 	gate        *gate
 	job         *engine.Job // nil outside a job
@@ -54,7 +55,7 @@ type source struct {
 type split struct {
 	Snapshot snapshot
 	Range    string // in SQL
-	Warning  string `json:",omitempty"` // for the job's summary; only in the first split
+	NoPolicy bool   `json:",omitempty"` // none applies to the statement itself, and none may apply to its functions
 }
 
 func newSource[T any](url string, from Relation, options ...ReadOption) connector.Source[T, split] {
@@ -125,19 +126,20 @@ func (s *source) planIn(ctx context.Context, holder session) ([]connector.Split[
 	if err != nil {
 		return nil, err
 	}
-	warning, err := sel.hiddenRows(ctx, holder)
-	if err != nil {
-		return nil, err
+	noPolicy := false
+	if !s.visibleRows {
+		if noPolicy, err = sel.checkAllVisible(ctx, holder); err != nil {
+			return nil, err
+		}
 	}
 	ranges, err := s.divide(ctx, holder, sel)
 	if err != nil {
 		return nil, err
 	}
-	splits := each(ranges, func(r string) connector.Split[split] {
-		return connector.Split[split]{Value: split{Snapshot: snap, Range: r}, Bytes: int64(min(sel.bytes(), 1e18)) / int64(len(ranges))}
-	})
-	splits[0].Value.Warning = warning
-	return splits, nil
+	return each(ranges, func(r string) connector.Split[split] {
+		part := split{Snapshot: snap, Range: r, NoPolicy: noPolicy}
+		return connector.Split[split]{Value: part, Bytes: int64(min(sel.bytes(), 1e18)) / int64(len(ranges))}
+	}), nil
 }
 
 // sinks returns the types of the records that the job writes to connectors. Which of them share the source's stage or server is not known here.
@@ -170,9 +172,6 @@ func (s *source) read(ctx context.Context, part split, record any, emit func() e
 		return err
 	}
 	defer leave()
-	if part.Warning != "" {
-		connector.Warn(ctx, part.Warning)
-	}
 	return classify(s.readIn(ctx, reader, part, record, emit))
 }
 
@@ -190,8 +189,13 @@ func (s *source) readIn(ctx context.Context, reader session, part split, record 
 	if err != nil {
 		return err
 	}
+	if part.NoPolicy {
+		if _, err := reader.Exec(ctx, refusePolicies); err != nil {
+			return err
+		}
+	}
 	if err := sel.scan(ctx, reader, part.Range, s.writtenTypes(), record, emit); err != nil {
-		return err
+		return explainPolicy(err)
 	}
 	_, err = sel.verifyNames(ctx, reader, verified) // the scan has resolved the names again, and so have the functions that it has called
 	return err

@@ -49,8 +49,10 @@ func (s *sink) checkRedo(ctx context.Context, id string, receipts []receipt, red
 		if err := to.checkKeys(ctx, tx, records); err != nil {
 			return err
 		}
-		_, err = to.checkExact(ctx, tx, &records)
-		return err
+		if obsolete, err := to.checkExact(ctx, tx, &records); err != nil || obsolete == 0 {
+			return err
+		}
+		return to.checkCascades(ctx, tx) // the redo of an upsert often deletes nothing
 	})
 }
 
@@ -68,6 +70,9 @@ func (t *target) checkRepairable(ctx context.Context, tx session) error {
 		}
 	}
 	if t.replace || t.redo != nil && t.keys == nil {
+		if err := t.checkCascades(ctx, tx); err != nil {
+			return err
+		}
 		return t.checkPrivilege(ctx, tx, "DELETE", policyDelete)
 	}
 	if t.redo != nil {
@@ -138,6 +143,9 @@ func (t *target) removeRun(ctx context.Context, tx session, records winners) err
 	t.changes.add(t.run, counts{Records: -t.redo.Records, Unshared: -obsolete})
 	if obsolete == 0 || t.replace {
 		return nil
+	}
+	if err := t.checkCascades(ctx, tx); err != nil {
+		return err
 	}
 	return t.deleteObsolete(ctx, tx, records)
 }

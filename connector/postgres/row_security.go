@@ -2,8 +2,11 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
 )
 
 // The commands of policies, as pg_policy has them.
@@ -72,18 +75,32 @@ func (t *target) checkEmptied(ctx context.Context, tx session) error {
 		"or use Upsert without --rebuild", t.name)
 }
 
-// hiddenRows returns a warning if row-level security may hide rows from the statement, and otherwise "". Its tables must be locked.
-func (sel *selection) hiddenRows(ctx context.Context, in session) (string, error) {
-	// With this setting, the server refuses a statement to which any policy applies, even in a view or a subquery.
-	if _, err := in.Exec(ctx, "SAVEPOINT policies; SET LOCAL row_security = off"); err != nil {
-		return "", err
+// refusePolicies makes the server refuse a statement to which any policy applies, even in a view or a function.
+const refusePolicies = "SET LOCAL row_security = off"
+
+const visibleAdvice = "add the option postgres.VisibleRows() to read only the rows that the policies allow, " +
+	"or give the user BYPASSRLS"
+
+// explainPolicy adds advice to an error that refusePolicies has caused.
+func explainPolicy(err error) error {
+	if server, ok := errors.AsType[*pgconn.PgError](err); ok && server.Routine == "check_enable_rls" {
+		return fmt.Errorf("%w: %s", err, visibleAdvice)
+	}
+	return err
+}
+
+// checkAllVisible fails if row-level security may hide rows from the statement, whose tables must be locked. It can't
+// see what functions read.
+func (sel *selection) checkAllVisible(ctx context.Context, in session) (noPolicy bool, _ error) {
+	if _, err := in.Exec(ctx, "SAVEPOINT policies; "+refusePolicies); err != nil {
+		return false, err
 	}
 	_, probe := in.Exec(ctx, "EXPLAIN "+sel.statement("true"), sel.args...)
 	if probe != nil && code(probe) != codeNoPrivilege {
-		return "", probe
+		return false, probe
 	}
 	if _, err := in.Exec(ctx, "ROLLBACK TO policies; RELEASE policies"); err != nil || probe == nil {
-		return "", err
+		return true, err
 	}
 	// A view may read with its owner's policies. A partition has those of the table that the statement names.
 	tables, err := list[string](ctx, in, `
@@ -95,8 +112,8 @@ func (sel *selection) hiddenRows(ctx context.Context, in session) (string, error
 			AND (c.relforcerowsecurity OR NOT pg_has_role(reader.id, c.relowner, 'USAGE')) AND NOT `+allowsAll("c.oid", "reader.id", policySelect)+`
 		ORDER BY 1`)
 	if err != nil || len(tables) == 0 {
-		return "", err
+		return false, err
 	}
-	return fmt.Sprintf("row-level security may hide rows of %.500s from the job: to read all, the user needs BYPASSRLS, or a policy FOR SELECT USING (true)",
-		strings.Join(tables, ", ")), nil
+	hidden := strings.Join(tables, ", ")
+	return false, refuse("row-level security may hide rows of %.500s from the job: %s", hidden, visibleAdvice)
 }

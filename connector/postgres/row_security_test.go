@@ -5,10 +5,6 @@ package postgres
 import (
 	"strings"
 	"testing"
-
-	"fletch/engine"
-	"fletch/format/jsonio"
-	"fletch/local"
 )
 
 func TestReplaceLeavesNoRows(t *testing.T) {
@@ -64,7 +60,7 @@ func TestUpsertOfHiddenRowFails(t *testing.T) {
 	refused(t, err, "(id, name)=(2, mine)")
 }
 
-func TestHiddenRowsWarn(t *testing.T) {
+func TestHiddenRowsFailTheJob(t *testing.T) {
 	t.Parallel()
 	d := newDatabase(t, "CREATE TABLE plain (id bigint, name text)", insertItems("plain", 1, 3),
 		"CREATE TABLE closed AS TABLE plain", "ALTER TABLE closed ENABLE ROW LEVEL SECURITY",
@@ -82,12 +78,18 @@ func TestHiddenRowsWarn(t *testing.T) {
 		{url, Query("SELECT * FROM plain WHERE id IN (SELECT id FROM partly WHERE id < $1)", 9), "partly"},
 		{url, Table("plain"), ""}, {url, Table("opened"), ""}, {url, Table("of_superuser"), ""}, {d.url, Table("closed"), ""},
 	} {
-		job := engine.NewJob("read")
-		jsonio.Write(Read[item](job, c.url, c.from), t.TempDir()+"/out")
-		result, err := local.Run(t.Context(), job, local.Config{})
-		must(t, err)
-		if got := strings.Join(result.Warnings, "\n"); (got == "") != (c.want == "") || got != "" && !strings.Contains(got, "may hide rows of "+c.want+" from") {
-			t.Errorf("%v: the warnings are %q, want one about %q", c.from, got, c.want)
+		if _, err := collect[item](t, c.url, c.from); c.want == "" {
+			must(t, err)
+		} else {
+			refused(t, err, "may hide rows of "+c.want+" from the job: add the option postgres.VisibleRows()")
 		}
+	}
+	d.exec("CREATE FUNCTION indirect() RETURNS SETOF plain LANGUAGE plpgsql AS 'BEGIN RETURN QUERY TABLE partly; END'")
+	for _, from := range []Relation{Table("partly"), Query("SELECT * FROM indirect()")} {
+		_, err := collect[item](t, url, from)
+		refused(t, err, "postgres.VisibleRows()")
+		got, err := collect[item](t, url, from, VisibleRows())
+		must(t, err)
+		sameItems(t, got, items(2, 3))
 	}
 }

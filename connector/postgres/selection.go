@@ -10,8 +10,6 @@ import (
 	"slices"
 
 	"github.com/jackc/pgx/v5"
-
-	"fletch/connector"
 )
 
 // selection is a source whose names and types have been resolved.
@@ -80,7 +78,7 @@ func (sel *selection) statement(condition string) string {
 
 // scan uses a SELECT with binary results, because COPY takes no parameters.
 //
-// If a field can't hold JSON's null, that is an error only if the job writes fields of its type, and so may store another value.
+// If a field can't tell JSON's null from NULL, that is an error only if the job writes fields of its type, and so may store another value.
 func (sel *selection) scan(ctx context.Context, in session, condition string, written []reflect.Type, record any, emit func() error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	rows, err := in.Query(ctx, sel.statement(condition), slices.Concat([]any{pgx.QueryResultFormats{pgx.BinaryFormatCode}}, sel.args)...)
@@ -90,7 +88,7 @@ func (sel *selection) scan(ctx context.Context, in session, condition string, wr
 	}
 	defer rows.Close()
 	defer cancel() // first, or Close would read all remaining rows
-	values, warned := valuesOf(record, sel.columns), make([]bool, len(sel.columns))
+	values := valuesOf(record, sel.columns)
 	for rows.Next() {
 		row := rows.RawValues()
 		if len(row) != len(values) {
@@ -98,13 +96,9 @@ func (sel *selection) scan(ctx context.Context, in session, condition string, wr
 		}
 		for i := range sel.columns {
 			c := &sel.columns[i]
-			switch err := c.codec.read(row[i], values[i]); {
-			case err == nil:
-			case !errors.Is(err, errJSONNull) || slices.Contains(written, c.field.typ):
+			err := c.codec.read(row[i], values[i])
+			if err != nil && (!errors.Is(err, errReadAsNull) || slices.Contains(written, c.field.typ)) {
 				return c.fail(err)
-			case !warned[i]:
-				warned[i] = true
-				connector.Warn(ctx, c.fail(err).Error())
 			}
 		}
 		if err := emit(); err != nil {

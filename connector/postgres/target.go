@@ -13,6 +13,7 @@ type target struct {
 	table
 	columns []column
 	replace bool
+	cascade bool
 	keys    []string // of an upsert
 	updated []string // the other columns of an upsert
 	newer   *newer   // nil without KeepNewer
@@ -27,7 +28,7 @@ type target struct {
 
 // findTarget takes no lock, so a task that stages rows does not block changes of the table.
 func (s *sink) findTarget(ctx context.Context, tx session, d direction) (to *target, err error) {
-	to = &target{replace: s.replace}
+	to = &target{replace: s.replace, cascade: s.cascade}
 	if to.table, err = findTable(ctx, tx, s.table); err != nil {
 		return nil, err
 	}
@@ -125,9 +126,30 @@ func (t *target) checkStatements(ctx context.Context, tx session, from staging) 
 		if _, err := tx.Exec(ctx, "EXPLAIN DELETE FROM "+t.name); err != nil {
 			return fmt.Errorf("delete the rows that Replace replaces: %w", err)
 		}
+		if err := t.checkCascades(ctx, tx); err != nil {
+			return err
+		}
 		return t.checkPolicies(ctx, tx)
 	}
 	return err
+}
+
+// checkCascades fails if deleting rows would delete or change rows that the commit does not replace.
+func (t *target) checkCascades(ctx context.Context, tx session) error {
+	if t.cascade {
+		return nil
+	}
+	// The actions are CASCADE, SET NULL and SET DEFAULT.
+	keys, err := list[string](ctx, tx, `
+		SELECT format('%I of %s', conname, conrelid::regclass) FROM pg_constraint
+		WHERE confdeltype IN ('c', 'n', 'd') AND confrelid IN (`+t.members()+`)
+			AND NOT ($1 AND conrelid IN (`+t.members()+`))
+		ORDER BY oid`, t.replace)
+	if err != nil || len(keys) == 0 {
+		return err
+	}
+	return refuse("if rows of %s are deleted, the foreign key %s deletes or changes the rows that refer to them, "+
+		"even if the job writes the same keys again: add the option postgres.Cascade() to allow that", t.name, keys[0])
 }
 
 // insert returns a statement that takes the tags as $1.

@@ -118,14 +118,14 @@ func TestRowsShareNothing(t *testing.T) {
 	}
 }
 
-// readsNull checks that JSON's null is read with a warning, unless the job writes it to a table.
+// readsNull checks that JSON's null is read like NULL, unless the job writes it to a table.
 func readsNull[V any](d *database, typ, expression, want string) {
 	d.t.Helper()
 	from, job := Query("SELECT "+expression+"::"+typ+" AS v"), engine.NewJob("read")
 	texts := d.table("text")
 	Write(engine.Map(Read[cell[V]](job, d.url, from), func(c cell[V]) cell[string] { return cell[string]{string(recordText(c.V))} }), d.url, texts)
 	result, err := local.Run(d.t.Context(), job, local.Config{})
-	if err != nil || len(result.Warnings) != 1 || !strings.Contains(result.Warnings[0], "JSON's null") {
+	if err != nil || len(result.Warnings) != 0 {
 		d.t.Fatalf("%s: the warnings are %q: %v", expression, result.Warnings, err)
 	}
 	d.expect("TABLE "+texts, want)
@@ -140,8 +140,10 @@ func TestJSONNull(t *testing.T) {
 	t.Parallel()
 	d := newDatabase(t)
 	readsNull[map[string]any](d, "jsonb", "'null'", "null")
-	readsNull[*struct{ A int }](d, "json", "' null'", `{"A":0}`)
-	readsNull[[]int](d, "jsonb[]", "ARRAY['null', '7']", "[0,7]")
+	readsNull[*struct{ A int }](d, "json", "' null'", "null")
+	readsNull[[]*int](d, "jsonb[]", "ARRAY['null', '7']", "[null,7]")
+	unreadable[int](d, "'null'::jsonb", "JSON's null: use a pointer")
+	unreadable[[]int](d, "ARRAY['null', '7']::jsonb[]", "JSON's null: use a pointer")
 }
 
 func unreadable[V any](d *database, expression, want string) {

@@ -27,6 +27,7 @@ type sink struct {
 	url, table    string
 	fields        []field
 	replace       bool
+	cascade       bool
 	keys          []string // of an upsert
 	newer         string   // the column of KeepNewer, or empty
 	runColumn     string   // empty without RunColumn
