@@ -35,28 +35,20 @@ var (
 	errMalformed = errors.New("the server has sent a malformed value")
 )
 
-// read decodes a value, which is NULL if the bytes are nil.
+// read decodes a value, which is NULL if the bytes are nil. It treats JSON's null like NULL.
 func (c *codec) read(from []byte, to reflect.Value) error {
-	switch {
-	case from != nil:
-		return c.readValue(from, to)
-	case c.isNull == nil:
+	var err error
+	if from != nil {
+		if err = c.decode(from, to); !errors.Is(err, errJSONNull) {
+			return err
+		}
+		err = errReadAsNull
+	}
+	if c.isNull == nil {
 		return errNull
 	}
 	to.SetZero()
-	return nil
-}
-
-// readValue treats JSON's null like NULL.
-func (c *codec) readValue(from []byte, to reflect.Value) error {
-	switch err := c.decode(from, to); {
-	case !errors.Is(err, errJSONNull):
-		return err
-	case c.isNull == nil:
-		return errors.New("a value is JSON's null: use a pointer, an engine.Optional or json.RawMessage")
-	}
-	to.SetZero()
-	return errReadAsNull
+	return err
 }
 
 // write appends a value after its length, as rows and arrays have it.

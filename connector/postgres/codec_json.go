@@ -11,13 +11,12 @@ import (
 
 const jsonbVersion = 1
 
-var (
-	// errJSONNull goes only from a decoder to codec.read.
-	errJSONNull = errors.New("a value is JSON's null")
-	// errReadAsNull is the only error after which a value is completely decoded.
-	errReadAsNull = errors.New("a value is JSON's null, which the Go type can't tell from NULL: " +
-		"use json.RawMessage, or select NULLIF(column::jsonb, 'null') in a query")
-)
+// errJSONNull goes only from a decoder to codec.read.
+var errJSONNull = errors.New("a value is JSON's null")
+
+// errReadAsNull is the only error after which a value is completely decoded.
+var errReadAsNull = errors.New("a value is JSON's null, which the Go type can't tell from NULL: " +
+	"use json.RawMessage, or select NULLIF(column::jsonb, 'null') in a query")
 
 // jsonCodec gives strings and bytes the text of the JSON, and other types what encoding/json makes of it.
 func jsonCodec(g reflect.Type) codec {

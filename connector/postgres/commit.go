@@ -198,8 +198,5 @@ func (t *target) remove(ctx context.Context, tx session, records winners) error 
 	if _, err := tx.Exec(ctx, "LOCK TABLE "+t.name+" IN SHARE ROW EXCLUSIVE MODE; DELETE FROM "+t.name); err != nil {
 		return err
 	}
-	if err := t.checkCascades(ctx, tx); err != nil { // the lock keeps others from adding a foreign key
-		return err
-	}
 	return t.checkEmptied(ctx, tx)
 }

@@ -126,7 +126,7 @@ func (s *source) planIn(ctx context.Context, holder session) ([]connector.Split[
 	if err != nil {
 		return nil, err
 	}
-	noPolicy := false
+	var noPolicy bool
 	if !s.visibleRows {
 		if noPolicy, err = sel.checkAllVisible(ctx, holder); err != nil {
 			return nil, err

@@ -49,10 +49,8 @@ func (s *sink) checkRedo(ctx context.Context, id string, receipts []receipt, red
 		if err := to.checkKeys(ctx, tx, records); err != nil {
 			return err
 		}
-		if obsolete, err := to.checkExact(ctx, tx, &records); err != nil || obsolete == 0 {
-			return err
-		}
-		return to.checkCascades(ctx, tx) // the redo of an upsert often deletes nothing
+		_, err = to.checkExact(ctx, tx, &records)
+		return err
 	})
 }
 
@@ -104,7 +102,10 @@ func (t *target) checkExact(ctx context.Context, tx session, records *winners) (
 		return 0, nil
 	}
 	if t.keys != nil {
-		return t.checkUpsert(ctx, tx, records)
+		if obsolete, err = t.checkUpsert(ctx, tx, records); err != nil || obsolete == 0 {
+			return 0, err
+		}
+		return obsolete, t.checkCascades(ctx, tx)
 	}
 	rows := " FROM " + t.name
 	if !t.replace {
@@ -143,9 +144,6 @@ func (t *target) removeRun(ctx context.Context, tx session, records winners) err
 	t.changes.add(t.run, counts{Records: -t.redo.Records, Unshared: -obsolete})
 	if obsolete == 0 || t.replace {
 		return nil
-	}
-	if err := t.checkCascades(ctx, tx); err != nil {
-		return err
 	}
 	return t.deleteObsolete(ctx, tx, records)
 }

@@ -40,8 +40,12 @@ func (t table) seesAll(ctx context.Context, tx session) (all bool, err error) {
 	return all, err
 }
 
-// checkPolicies fails if row-level security could keep a row from Replace. The rows themselves prove nothing, as the user may not see them.
-func (t *target) checkPolicies(ctx context.Context, tx session) error {
+// checkReplace fails if Replace would change other tables, or if row-level security could keep a row from it. The rows
+// themselves prove nothing, as the user may not see them.
+func (t *target) checkReplace(ctx context.Context, tx session) error {
+	if err := t.checkCascades(ctx, tx); err != nil {
+		return err
+	}
 	var all bool
 	if err := tx.QueryRow(ctx, "SELECT "+reachesAll(policyDelete), t.oid).Scan(&all); err != nil || all {
 		return err
@@ -52,7 +56,7 @@ func (t *target) checkPolicies(ctx context.Context, tx session) error {
 
 // checkEmptied fails unless the DELETE of Replace has left no row. Policies, triggers and rules can keep rows without an error.
 func (t *target) checkEmptied(ctx context.Context, tx session) error {
-	if err := t.checkPolicies(ctx, tx); err != nil {
+	if err := t.checkReplace(ctx, tx); err != nil {
 		return err
 	}
 	// In a trigger's type, 8 is DELETE, and 3 is before each row. The triggers of foreign keys are internal.
@@ -78,8 +82,7 @@ func (t *target) checkEmptied(ctx context.Context, tx session) error {
 // refusePolicies makes the server refuse a statement to which any policy applies, even in a view or a function.
 const refusePolicies = "SET LOCAL row_security = off"
 
-const visibleAdvice = "add the option postgres.VisibleRows() to read only the rows that the policies allow, " +
-	"or give the user BYPASSRLS"
+const visibleAdvice = "add the option postgres.VisibleRows() to accept that, or give the user BYPASSRLS"
 
 // explainPolicy adds advice to an error that refusePolicies has caused.
 func explainPolicy(err error) error {
@@ -114,6 +117,5 @@ func (sel *selection) checkAllVisible(ctx context.Context, in session) (noPolicy
 	if err != nil || len(tables) == 0 {
 		return false, err
 	}
-	hidden := strings.Join(tables, ", ")
-	return false, refuse("row-level security may hide rows of %.500s from the job: %s", hidden, visibleAdvice)
+	return false, refuse("row-level security may hide rows of %.500s: %s", strings.Join(tables, ", "), visibleAdvice)
 }

@@ -81,7 +81,7 @@ func TestHiddenRowsFailTheJob(t *testing.T) {
 		if _, err := collect[item](t, c.url, c.from); c.want == "" {
 			must(t, err)
 		} else {
-			refused(t, err, "may hide rows of "+c.want+" from the job: add the option postgres.VisibleRows()")
+			refused(t, err, "may hide rows of "+c.want+": add the option postgres.VisibleRows()")
 		}
 	}
 	d.exec("CREATE FUNCTION indirect() RETURNS SETOF plain LANGUAGE plpgsql AS 'BEGIN RETURN QUERY TABLE partly; END'")

@@ -78,7 +78,8 @@ func (sel *selection) statement(condition string) string {
 
 // scan uses a SELECT with binary results, because COPY takes no parameters.
 //
-// If a field can't tell JSON's null from NULL, that is an error only if the job writes fields of its type, and so may store another value.
+// If a field can't tell JSON's null from NULL, that is an error only if the job writes fields of its type, and so
+// may store another value.
 func (sel *selection) scan(ctx context.Context, in session, condition string, written []reflect.Type, record any, emit func() error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	rows, err := in.Query(ctx, sel.statement(condition), slices.Concat([]any{pgx.QueryResultFormats{pgx.BinaryFormatCode}}, sel.args)...)

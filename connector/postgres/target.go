@@ -126,10 +126,7 @@ func (t *target) checkStatements(ctx context.Context, tx session, from staging) 
 		if _, err := tx.Exec(ctx, "EXPLAIN DELETE FROM "+t.name); err != nil {
 			return fmt.Errorf("delete the rows that Replace replaces: %w", err)
 		}
-		if err := t.checkCascades(ctx, tx); err != nil {
-			return err
-		}
-		return t.checkPolicies(ctx, tx)
+		return t.checkReplace(ctx, tx)
 	}
 	return err
 }

@@ -142,8 +142,8 @@ func TestJSONNull(t *testing.T) {
 	readsNull[map[string]any](d, "jsonb", "'null'", "null")
 	readsNull[*struct{ A int }](d, "json", "' null'", "null")
 	readsNull[[]*int](d, "jsonb[]", "ARRAY['null', '7']", "[null,7]")
-	unreadable[int](d, "'null'::jsonb", "JSON's null: use a pointer")
-	unreadable[[]int](d, "ARRAY['null', '7']::jsonb[]", "JSON's null: use a pointer")
+	unreadable[int](d, "'null'::jsonb", "NULL: use a pointer")
+	unreadable[[]int](d, "ARRAY['null', '7']::jsonb[]", "NULL: use a pointer")
 }
 
 func unreadable[V any](d *database, expression, want string) {

@@ -51,7 +51,7 @@ func (s *successor) replaces(a *fileAction) (bool, error) {
 	}
 	key := table.Key(values)
 	if s.doubted == nil && len(doubts) > 0 && !s.weighed[key] {
-		if s.weighed[key] = true; s.dependsOn(doubts, values) {
+		if s.weighed[key] = true; !doubts[0].twice || s.dependsOn(doubts, values) {
 			s.doubted = &doubts[0]
 		}
 	}
@@ -75,8 +75,7 @@ func (s *successor) dependsOn(doubts []doubt, values []table.Value) bool {
 			replaced[key] = true
 		}
 	}
-	all := doubts[0].twice && len(replaced) == 1<<len(doubts)
-	return len(replaced) > 0 && !all
+	return len(replaced) > 0 && len(replaced) < 1<<len(doubts)
 }
 
 // checkUnchanged returns a conflict if other writers have changed the rows that the commit removes. A compaction is

@@ -142,15 +142,10 @@ type doubt struct {
 	twice       bool // it is one of these two; otherwise the zone is unknown, and it may be any between them
 }
 
+// allows reports whether a value is one of the two times.
 func (d *doubt) allows(v table.Value) bool {
-	switch t := d.column.Time(v); {
-	case v == nil:
-		return false
-	case d.twice:
-		return t.Equal(d.first) || t.Equal(d.last)
-	default:
-		return !t.Before(d.first) && !t.After(d.last)
-	}
+	t := d.column.Time(v)
+	return v != nil && (t.Equal(d.first) || t.Equal(d.last))
 }
 
 func (d *doubt) String() string {

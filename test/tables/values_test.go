@@ -66,10 +66,11 @@ func overwrites[T any](t *testing.T, e *engines, typ string, values ...T) {
 	e.withTable(t, "delta "+name, func(x *target) {
 		x.set("spark.sql.sources.partitionOverwriteMode", "dynamic")
 		x.sql("create table $t (id long, v " + typ + ") using delta partitioned by (v)")
-		x.check(put(x, cells(values...), x.partitions))
+		x.query = x.query.with(nil, delta.ReadZone("UTC"))
+		x.check(put(x, cells(values...), x.partitions, delta.WriteZone("UTC")))
 		x.sql("insert overwrite $t select -1, v from $t")
 		x.holds(fmt.Sprintf("select max(id) = -1 and count(*) = %d from $t", len(values)))
-		x.check(put(x, cells(values...), x.partitions))
+		x.check(put(x, cells(values...), x.partitions, delta.WriteZone("UTC")))
 		allRead(x, cells(values...))
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -80,6 +81,22 @@ func (e *exchange) logIn(ctx context.Context, refused string) error {
 		s.token, s.renewAt = token, time.Now().Add(lifetime*9/10)
 	}
 	e.token = s.token
+	return nil
+}
+
+// checkEncrypted refuses URLs at which credentials would cross a network in clear text, unless the job allows that.
+func (t *Table) checkEncrypted(addresses ...string) error {
+	if t.options.Get("allow_http") == "true" {
+		return nil
+	}
+	for _, address := range addresses {
+		u, _ := url.Parse(address)                                                          //nolint:errcheck // origin has accepted it
+		isLoopback := u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback() // no proxy gets these
+		if u.Scheme != "https" && !isLoopback {
+			return retry.Permanentf("credentials would go unencrypted to http://%s: use https://, "+
+				"or add allow_http=true to the catalog's URL if you trust the network", u.Host)
+		}
+	}
 	return nil
 }
 
