@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/text/encoding"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"pgregory.net/rapid"
@@ -124,7 +125,9 @@ func fill(t *rapid.T, v reflect.Value, name string) {
 	switch v.Kind() {
 	case reflect.Struct:
 		for i := range v.NumField() {
-			fill(t, v.Field(i), v.Type().Field(i).Name)
+			if f := v.Type().Field(i); f.Type != reflect.TypeFor[encoding.Encoding]() { // it stays within an attempt
+				fill(t, v.Field(i), f.Name)
+			}
 		}
 		mend(v.Addr().Interface())
 	case reflect.Pointer:

@@ -39,6 +39,9 @@ type options struct {
 	path []string
 }
 
+// ReadsText makes the format take source.Encoding.
+func (*options) ReadsText() {}
+
 // RecordsAt reads the elements of an array within an object: RecordsAt("Records") for {"Records": [...]}, and
 // RecordsAt("data", "items") for {"data": {"items": [...]}}. The array may have any size. Other members are skipped,
 // and null holds no records. A file may have several such objects, and arrays of them where the path expects one. The

@@ -87,7 +87,10 @@ func Apply[T any, O ~Option](s engine.Source[T], set ...O) engine.Source[T] {
 }
 
 // owner is an OptionOf any format.
-type owner interface{ owns(set any) bool }
+type owner interface {
+	owns(set any) bool
+	isText() bool
+}
 
 // apply is the part of Apply that is not generic. format is nil if the format has no options of its own.
 func (o *options) apply(s engine.Source[struct{}], typ reflect.Type, format owner) engine.Source[struct{}] {
@@ -102,6 +105,11 @@ func (o *options) apply(s engine.Source[struct{}], typ reflect.Type, format owne
 	}
 	if s.Err == nil && o.ignoresColumns(s.Codec) {
 		s.Err = fmt.Errorf("%s has no columns to choose from: leave out source.Column", s.Op)
+	}
+	if o.encoding != nil && (format == nil || !format.isText()) {
+		s.Err = errors.Join(s.Err, fmt.Errorf("%s reads no text: leave out source.Encoding", s.Op))
+	} else if o.encoding != nil && s.Open != nil {
+		decode(&s, o.encoding)
 	}
 	if o.fileName != "" && s.Err == nil && s.Open != nil {
 		s.Err = filename.Add(&s, typ, o.fileName)

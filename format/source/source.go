@@ -10,6 +10,8 @@ import (
 	"errors"
 	"fmt"
 
+	"golang.org/x/text/encoding"
+
 	"fletch/engine/plan/where"
 )
 
@@ -24,6 +26,7 @@ type options struct {
 	onlyNew          bool
 	keepBeforeDamage bool
 	natural          bool
+	encoding         encoding.Encoding
 	fileName         string // the field
 	columns          []renaming
 	own              []ownOption

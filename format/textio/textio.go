@@ -24,6 +24,9 @@ type Option = source.OptionOf[options]
 
 type options struct{}
 
+// ReadsText makes the format take source.Encoding.
+func (*options) ReadsText() {}
+
 // ReadWith is Read with options: see package source.
 func ReadWith(job *engine.Job, pattern string, set ...Option) engine.Dataset[string] {
 	return read(job, []string{pattern}, set)

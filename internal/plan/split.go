@@ -1,6 +1,10 @@
 package plan
 
-import "strings"
+import (
+	"strings"
+
+	"golang.org/x/text/encoding"
+)
 
 // FileRange is a range of one file's bytes.
 type FileRange struct {
@@ -20,6 +24,8 @@ type FileRange struct {
 	Detail string `json:"detail,omitempty"`
 	// DamagedAt, unless it is zero, is the offset at which this attempt has found damage. A reader that may notice damage late must stop there.
 	DamagedAt int64 `json:"-"`
+	// Encoding, unless it is nil, is that of a text without a byte order mark. The source sets it for its reader.
+	Encoding encoding.Encoding `json:"-"`
 }
 
 // UnknownVersion ends a FileRange.Stamp that is only a hint, because the content may change while it stays the same.

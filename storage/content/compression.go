@@ -26,7 +26,7 @@ const WARC = "WARC/"
 // Plain reports whether a file is text that can be read from any line on: not compressed, with ASCII's line ends, and
 // with lines that end in \n. Unknown content counts as such a text. more says that the file continues after head.
 func Plain(head []byte, more bool) bool {
-	return CompressionOf(head) == Uncompressed && EncodingOf(head) == Bytes && !ReturnsOnly(head, more) && NotText(head) == ""
+	return CompressionOf(head) == Uncompressed && !isDecoded(head) && !ReturnsOnly(head, more) && NotText(head) == ""
 }
 
 // Compression is the format of a compressed file.
@@ -101,7 +101,7 @@ const minCompressedBytes = 9
 // Broken reports whether a file whose name says that it is compressed, and that begins with head, holds neither
 // compressed data nor text. Then its beginning is damaged or missing.
 func Broken(head []byte) bool {
-	return CompressionOf(head) == Uncompressed && EncodingOf(head) == Bytes &&
+	return CompressionOf(head) == Uncompressed && !isDecoded(head) &&
 		(len(head) == 0 || hasControl(head) || len(head) < minCompressedBytes && !utf8.Valid(head))
 }
 

@@ -20,41 +20,35 @@ func encode(text string, order binary.AppendByteOrder) []byte {
 	return out
 }
 
-func TestEncodingOf(t *testing.T) {
+func TestLacksMark(t *testing.T) {
 	for name, text := range map[string]string{
-		"latin":    "Größe;Preis\r\n12;3,50\r\n",
-		"cyrillic": "Город,Население\nМосква,13010112\n",
-		"chinese":  strings.Repeat("上海市人口二千四百萬", 6) + "\n",
-		"emoji":    "mood\n😀\n",
-		"one word": "oak",
+		"latin":       "Größe;Preis\r\n12;3,50\r\n",
+		"cyrillic":    "Город,Население\nМосква,13010112\n",
+		"chinese":     strings.Repeat("上海市人口二千四百萬", 6) + "\n",
+		"emoji":       "mood\n😀\n",
+		"japanese":    "東京では、さくらがさいています。\n",
+		"hindi":       "भारत एक विशाल देश है और इसकी राजधानी नई दिल्ली है\n",
+		"one word":    "oak",
+		"no line end": "Москва река",
+		"like ASCII":  "id,name\n1,你好\n",
 	} {
-		for _, c := range []struct {
-			encoding content.Encoding
-			head     []byte
-		}{
-			{content.UTF16LE, encode(text, binary.LittleEndian)},
-			{content.UTF16BE, encode(text, binary.BigEndian)},
-			{content.UTF16LE, encode("\ufeff"+text, binary.LittleEndian)},
-			{content.UTF16BE, encode("\ufeff"+text, binary.BigEndian)},
-			{content.Bytes, []byte(text)},
-			{content.Bytes, []byte(content.Mark + text)},
-		} {
-			if got := content.EncodingOf(c.head); got != c.encoding {
-				t.Errorf("%s: %q has encoding %d, want %d", name, c.head, got, c.encoding)
+		for _, order := range []binary.AppendByteOrder{binary.LittleEndian, binary.BigEndian} {
+			if head := encode(text, order); !content.LacksMark(head) || content.Plain(head, false) {
+				t.Errorf("%s: %q passes for plain text", name, head)
 			}
 		}
 	}
 }
 
-// Text with zero bytes that is not UTF-16 is not decoded.
-func TestEncodingOfBytesWithZeros(t *testing.T) {
+// Text with zero bytes that is not UTF-16 is not refused.
+func TestBytesWithZeros(t *testing.T) {
 	for _, head := range []string{
-		"", "\x00", "a\x00b", "oak\x00elm\x00ash\x00", "ab\x00cd\x00", "Zoë\x00elm\x00", "x\x00\x00\x00y\x00\x00\x00",
+		"", "\x00", "a\x00b", "oak\x00elm\x00ash\x00", "ab\x00cd\x00", "Zoë\x00elm\x00", "\x1b[1mup\x1b[0m\n" + strings.Repeat("\x00", 101),
 		strings.Repeat("100\t\x00\t\x00\t\x00\n", 200), strings.Repeat("Zoë\t\x00\t\x00\t\x00\t\x00\n", 200), // missing values in exports of databases
 		strings.Repeat("\x00", 4096) + "the log goes on\n", "\x01\x00\x02\x00\x03\x00", "plain\nlines\n\x00\x00",
 	} {
-		if got := content.EncodingOf([]byte(head)); got != content.Bytes {
-			t.Errorf("%.40q has encoding %d", head, got)
+		if content.LacksMark([]byte(head)) {
+			t.Errorf("%.40q is taken for UTF-16", head)
 		}
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"io"
 	"math"
 
+	"golang.org/x/text/encoding"
+
 	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/fault"
@@ -46,9 +48,11 @@ type File struct {
 }
 
 // Open opens the file of a range. It examines the beginning of the file, unless the file is known to be plain text and
-// the range begins later. Text that is compressed, in UTF-16 or has the line ends of old Macs is then read like plain
+// the range begins later. Text that is compressed, encoded or has the line ends of old Macs is then read like plain
 // text.
 func Open(ctx context.Context, in plan.FileRange) (*File, error) {
+	named := in.Encoding
+	in.Encoding = nil // the storage knows the range as it was listed
 	file, err := storage.OpenRange(ctx, in)
 	if err != nil {
 		return nil, err
@@ -70,16 +74,17 @@ func Open(ctx context.Context, in plan.FileRange) (*File, error) {
 	f.head = head[:n]
 	look := head[:min(n, content.HeadBytes)]
 	plain := in.Plain || content.Plain(look, in.Size > int64(len(look))) && !content.NamedCompressed(in.Path)
-	if plain && in.DamagedAt != probe.Unended {
+	if plain && (named == nil || named == encoding.Nop) && in.DamagedAt != probe.Unended {
 		return f, nil
 	}
-	end, err := endOfLine(file, in.Size, look)
+	end, err := endOfLine(file, in.Size, look, named)
 	if err != nil {
 		return nil, errors.Join(f.explain(err), file.Close())
 	}
 	if f.text, err = newStream(in.Path, f.head, io.NewSectionReader(file, int64(n), end-int64(n))); err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
+	f.text.encoding = named
 	f.head, f.size = nil, math.MaxInt64
 	return f, nil
 }

@@ -4,25 +4,25 @@ import (
 	"bytes"
 	"io"
 
+	"golang.org/x/text/encoding"
+
 	"fletch/internal/files/readnotes"
 	"fletch/storage"
 	"fletch/storage/content"
 )
 
-// newlines are the line ends of each encoding.
-var newlines = map[content.Encoding]string{
-	content.Bytes: "\n", content.UTF16LE: "\n\x00", content.UTF16BE: "\x00\n", content.UTF32LE: "\n\x00\x00\x00", content.UTF32BE: "\x00\x00\x00\n",
-}
-
 // endOfLine returns where the text of a file ends that had the given size when it was listed. If the file has grown
 // since, the text includes the rest of the line that was incomplete then. Compressed files are written as a whole.
-func endOfLine(file storage.File, listed int64, head []byte) (int64, error) {
+func endOfLine(file storage.File, listed int64, head []byte, named encoding.Encoding) (int64, error) {
 	if file.Size() == listed || listed == 0 || content.CompressionOf(head) != content.Uncompressed {
 		return listed, nil
 	}
-	encoding := content.EncodingOf(head)
-	newline := newlines[encoding]
-	if encoding == content.Bytes && content.ReturnsOnly(head, listed > int64(len(head))) {
+	e, _ := encodingOf(head, named)
+	newline, err := e.NewEncoder().String("\n")
+	if err != nil {
+		return 0, err
+	}
+	if newline == "\n" && content.ReturnsOnly(head, listed > int64(len(head))) {
 		newline = "\r"
 	}
 	width := int64(len(newline))

@@ -8,6 +8,7 @@ import (
 	"io"
 
 	"github.com/klauspost/compress/zstd"
+	"golang.org/x/text/encoding"
 
 	"fletch/engine"
 	"fletch/engine/exec"
@@ -22,7 +23,9 @@ type stream struct {
 	buf     *bufio.Reader // of file
 	packed  decompression // the zero value: the file is not compressed
 	text    io.Reader     // nil before the first read
-	refused error         // the compressed content is not text
+	refused error         // the content is not text
+	// encoding: see plan.FileRange.Encoding
+	encoding encoding.Encoding
 	// converted: see File.Converted
 	converted bool
 	// windowFits is set if the file names a window within the limit.
@@ -79,8 +82,7 @@ func (s *stream) Read(p []byte) (int, error) {
 
 func (s *stream) open() error {
 	if s.packed.open == nil {
-		s.text, s.converted = decoded(s.buf)
-		return nil
+		return s.decode(s.buf)
 	}
 	s.windowFits = s.window() > 0
 	plain, err := s.packed.open(s.buf)
@@ -107,8 +109,7 @@ func (s *stream) open() error {
 		s.refused = notTextError(s.path, "is compressed and holds", is)
 		return s.refused
 	}
-	s.text, s.converted = decoded(buf)
-	return nil
+	return s.decode(buf)
 }
 
 // holeBytes is the number of zeros from which on the end of a file counts as never written. A decoder turns them into wrong text.
@@ -122,6 +123,9 @@ func (s *stream) explain(err error, pos int64, stopped bool) error {
 	where := fmt.Sprintf("%s (before byte %d of the file)", Position(s.path, pos), s.file.n)
 	if s.file.err != nil {
 		return fmt.Errorf("%s: %w", where, s.file.err)
+	}
+	if errors.Is(err, errNoCharacter) { // another option may read the file, so it is not damaged
+		return fault.WithClass(fault.User, fmt.Errorf("%s: %w", where, err))
 	}
 	if s.windowFits && errors.Is(err, zstd.ErrWindowSizeExceeded) { // the decoder has one error for both
 		err = errors.New("a block is larger than its window, or a later frame needs a much larger window than the first")
