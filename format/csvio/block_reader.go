@@ -3,6 +3,7 @@ package csvio
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 
 	"fletch/engine/plan"
@@ -24,8 +25,8 @@ type settings struct {
 	reject    rejecter                   // see engine.Task.Reject; nil: no record is quarantined
 	long      func(*input.Long) error    // nil: a long line is an error
 	quoteless *quoteless                 // may be nil
-	onEscapes func()                     // is called for a range that seems to have escapes although no option says so; may be nil
-	onComment func()                     // is called for a range with a comment that may be a record; may be nil
+	onEscapes func()                     // is called if a range seems to have escapes; nil: doubt is an error
+	onComment func()                     // is called if a comment may be a record; may be nil
 
 	peeked   *peeked // wraps the task's memory
 	readSize int     // bytes to read at once
@@ -107,9 +108,8 @@ func (b *blockReader) next() (block, error) {
 func (b *blockReader) take(p chunk) (block, error) {
 	s := b.current
 	if p.head != nil {
-		b.reportDoubts()
 		b.head, b.guess = p.head, p.guess
-		b.scanner.delimiter, b.scanner.wanted = p.head.delimiter, p.head.wanted
+		b.scanner.begin(p.head)
 		b.scanner.leading = b.noHeader && s.in.Offset == 0
 		if s.in.Offset == 0 {
 			b.bytes += p.start
@@ -135,7 +135,7 @@ func (b *blockReader) take(p chunk) (block, error) {
 	case found.wrong != nil:
 	case p.last || found.start+int64(found.end) >= s.end && b.skipping == nil:
 		b.rest = nil
-		if err := s.close(); err != nil {
+		if err := errors.Join(b.checkEscapes(), s.close()); err != nil {
 			return block{}, err
 		}
 		b.nextFile()
@@ -188,17 +188,6 @@ func (b *blockReader) skipLong(found *block, at int, last bool) (next int, err e
 		b.skipping = nil
 	}
 	return len(found.text) - len(rest), err
-}
-
-// reportDoubts says what may be misread in a range. It waits for the range's end, because a later record may refute the evidence of escapes.
-func (b *blockReader) reportDoubts() {
-	if b.scanner.escapes > 0 && b.onEscapes != nil {
-		b.onEscapes()
-	}
-	if b.scanner.hidesRecord && b.onComment != nil {
-		b.onComment()
-	}
-	b.scanner.escapes, b.scanner.hidesRecord = 0, false
 }
 
 // reserve returns how much to read after rest, at least n bytes, and takes the memory for it.
@@ -281,7 +270,9 @@ func (b *blockReader) read(n int) {
 
 // close waits for a read in progress.
 func (b *blockReader) close() error {
-	b.reportDoubts()
+	if b.scanner.hidesRecord && b.onComment != nil {
+		b.onComment()
+	}
 	if b.pending {
 		b.join() //nolint:errcheck // after close, neither the result nor its error matters
 		b.pending = false

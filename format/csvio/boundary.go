@@ -52,7 +52,8 @@ type boundary struct {
 func newBoundary(s *rangeReader) *boundary {
 	b := &boundary{settings: s.settings, file: s.file, in: &s.in, scanner: newScanner(s.settings, 0), records: s.head.records, hold: s.beginning.hold}
 	b.scanner.readOnly = true
-	b.scanner.delimiter, b.scanner.wanted = s.head.delimiter, slices.Clone(s.head.wanted)
+	b.scanner.begin(s.head)
+	b.scanner.wanted = slices.Clone(s.head.wanted)
 	for i, cell := range b.scanner.wanted {
 		b.scanner.wanted[i] = min(cell, ignored)
 	}

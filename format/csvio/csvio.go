@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"io"
 	"reflect"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"golang.org/x/text/encoding"
 
 	"fletch/engine"
 	"fletch/engine/plan"
@@ -43,8 +45,11 @@ func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 		return newReader(split.Files, columns, l, settings{
 			options: o, ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), memory: t,
 			start: input.ReadAhead[chunk](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject, long: input.RejectLong(t), quoteless: known,
-			onEscapes: func() { t.Warn(o.escapeWarning()) }, onComment: func() { t.Warn(o.commentWarning()) },
+			onComment: func() { t.Warn(o.commentWarning()) },
 		}), nil
+	}
+	if o.codePage != nil { // the reader decodes the fields
+		set = append(slices.Clip(set), source.EncodedAs(encoding.Nop))
 	}
 	return source.Apply(in, set...)
 }

@@ -69,7 +69,7 @@ func decoderOf(f arrow.Field, o *options) decoder {
 	case *arrow.Float32Type:
 		return decodeNumbers(t, o, "float32", nil, pointed(o, parseFloat32), float32Of)
 	case *arrow.Float64Type:
-		if o.decimalMark == ',' {
+		if o.decimalMark == ',' || o.decimalMark == eitherMark {
 			return decodeNumbers(t, o, "float64", nil, pointed(o, parseFloat64), float64Of)
 		}
 		return decodeNumbers(t, o, "float64", shortFloats, parseFloat64, float64Of)
@@ -124,12 +124,21 @@ type (
 // returns how many it has parsed. It is one loop without calls, because a call would cost more than parsing such a field.
 type shorts[E any] func(p unsafe.Pointer, fields []span, values []E) (n int)
 
-// pointed returns a parser of floats with a decimal point. It refuses all fields if the decimal mark is a comma.
+// pointed returns a parser of floats with a decimal point. It refuses the fields in which the point may separate
+// thousands.
 func pointed[E any](o *options, parse parser[E]) parser[E] {
-	if o.decimalMark != ',' {
-		return parse
+	switch o.decimalMark {
+	case ',':
+		return func(unsafe.Pointer, int, int) (none E, err error) { return none, strconv.ErrSyntax }
+	case eitherMark:
+		return func(p unsafe.Pointer, from, to int) (none E, err error) {
+			if point := to - len(".250"); point > from && byteAt(p, point) == '.' {
+				return none, strconv.ErrSyntax
+			}
+			return parse(p, from, to)
+		}
 	}
-	return func(unsafe.Pointer, int, int) (none E, err error) { return none, strconv.ErrSyntax }
+	return parse
 }
 
 // decodeNumbers decodes values of a fixed width. name describes a valid field in messages. short may be nil.

@@ -43,27 +43,25 @@
 //
 // Unambiguous deviations from RFC 4180 are accepted:
 //
-//   - Empty lines and lines of spaces are ignored. If T has a field that can't be empty or is not text, so are rows without
-//     any value, and repeated headers.
-//   - Empty fields may be missing at the end of a row. But a line with one field of several is not a row, and a row over
-//     several lines must have all its fields. Rows may have more fields than the header if these are empty.
+//   - Empty lines, lines of spaces, and the repeated headers of several columns are ignored. If T has a field that
+//     can't be empty, so are rows without any value.
+//   - Rows may have more fields than the header if these are empty.
 //   - In a field that does not begin with a quote, a quote is a plain character: 3" nail. Spaces may surround a field's
 //     quotes.
 //   - A quote in a quoted field may have a backslash before it instead of being doubled, if its record does not parse with
-//     doubled quotes. But two backslashes stay two, so Read warns of such files and names the option Escape.
-//   - A first line such as sep=; names the delimiter.
+//     doubled quotes.
+//   - If commas do not yield the columns of T, the delimiter is the one of ';', '\t' and '|' that does. A first line
+//     such as sep=; also names it. Numbers may then have a decimal point or comma, so 1.250 is an error.
 //
 // Ambiguous input is an error that names the option to use: Delimiter, NoHeader, SkipLines for text above the header,
-// Comment, Partial for files that lack a column, Encoding, NoQuotes, DecimalMark for 1,250, TimeLayout for 01/05/2024,
-// and Null for words such as NULL.
+// Comment, Partial for files that lack a column and rows that lack fields, Escape for "C:\\a,b", NoQuotes, DecimalMark
+// for 1,250, TimeLayout for 01/05/2024, Null for words such as NULL, and source.Encoding.
 //
-// In four cases the file looks right either way, so there is no error:
+// In three cases the file looks right either way, so there is no error:
 //
-//   - A float of 1.250 is 1.25, unless DecimalMark says that it is 1250.
-//   - A line end within a field without quotes makes two rows that lack fields, if T has strings in their places.
+//   - With commas or the option Delimiter, a float of 1.250 is 1.25, unless DecimalMark says that it is 1250.
 //   - The empty lines of a file with one column are ignored, unless EmptyLines makes them records.
-//   - If quotes are plain characters, those at the beginning of two fields may turn everything between them into one text.
-//     For files without quoting, use NoQuotes.
+//   - Quotes enclose fields. For files without quoting, use NoQuotes.
 //
 // A number drops the leading zeros of 01067, and a float rounds digits that it can't keep. ExactNumbers makes these errors.
 //

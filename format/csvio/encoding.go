@@ -2,52 +2,59 @@ package csvio
 
 import (
 	"bytes"
-	"errors"
-	"fmt"
+	"maps"
 	"slices"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
 )
 
-// checkEncoding says why files in an encoding can't be read. Fields are found before characters are decoded, so the
-// encoding must keep ASCII characters, the delimiter and the escape character, which may be zero.
-func checkEncoding(e encoding.Encoding, delimiter, escape byte) error {
-	ascii := make([]byte, utf8.RuneSelf)
-	for i := range ascii {
-		ascii[i] = byte(i)
-	}
-	if got, err := e.NewDecoder().Bytes(ascii); err != nil || !bytes.Equal(got, ascii) {
-		return errors.New("csvio.Encoding needs an encoding that contains ASCII: files in UTF-16 are read without the option, others must be converted to UTF-8")
-	}
-	switch {
-	case endsCharacter(e, delimiter):
-		return fmt.Errorf("the delimiter %q may be half of a character in this encoding: convert the files to UTF-8", delimiter)
-	case escape != 0 && endsCharacter(e, escape):
-		return fmt.Errorf("the escape character %q may be half of a character in this encoding: convert the files to UTF-8", escape)
-	}
-	return nil
-}
+// ReadsText makes the format take source.Encoding.
+func (*options) ReadsText() {}
 
-// endsCharacter reports whether c is the second byte of any character in an encoding.
-func endsCharacter(e encoding.Encoding, c byte) bool {
-	for first := utf8.RuneSelf; first <= 0xff; first++ {
-		got, err := e.NewDecoder().Bytes([]byte{byte(first), c})
-		if err == nil && utf8.RuneCount(got) == 1 && !bytes.ContainsRune(got, utf8.RuneError) {
-			return true
+// codePageOf returns an encoding if it is a code page that keeps ASCII's characters, and otherwise nil. Fields in such
+// a one can be found before they are decoded, so large files are still read in parallel.
+func codePageOf(e encoding.Encoding) *charmap.Charmap {
+	page, _ := e.(*charmap.Charmap)
+	for c := byte(0); page != nil && c < utf8.RuneSelf; c++ {
+		if page.DecodeByte(c) != rune(c) {
+			return nil
 		}
 	}
-	return false
+	return page
 }
 
-// decoded returns a field in UTF-8. It returns nil if the field is ASCII or there is no encoding.
-func (o *options) decoded(field []byte) []byte {
-	if o.encoding == nil || !slices.ContainsFunc(field, func(b byte) bool { return b >= utf8.RuneSelf }) {
-		return nil
+// decoded returns a field in UTF-8. It returns nil if the field is ASCII or there is no code page.
+func (o *options) decoded(field []byte) (text []byte, valid bool) {
+	if o.codePage == nil || !slices.ContainsFunc(field, func(b byte) bool { return b >= utf8.RuneSelf }) {
+		return nil, true
 	}
-	text, err := o.encoding.NewDecoder().Bytes(field)
-	if err != nil { // x/text's encodings return none: characters that can't be read become U+FFFD
-		return nil
+	text, err := o.codePage.NewDecoder().Bytes(field)
+	return text, err == nil && !bytes.Contains(text, []byte("\ufffd")) // no code page has that character
+}
+
+// decodeFields converts the fields of a block to UTF-8, and removes the rows in which it can't. It stops at one that is
+// not quarantined, and describes it.
+func (r *reader) decodeFields(b *block) (*badRecord, error) {
+	const why = "has a byte that is no character in its encoding: change the option source.Encoding, or repair the file"
+	s, bad := r.blocks.scanner, map[int]span{}
+	b.text = s.rewrite(b.text, func(row int, f span) []byte {
+		field, valid := r.records.decoded(f.of(b.text))
+		if !valid {
+			bad[row] = f
+		}
+		return field
+	})
+	for dropped, row := range slices.Sorted(maps.Keys(bad)) {
+		wrong := &badRecord{from: int(bad[row].from), to: int(bad[row].to &^ doubled), column: -1, why: why}
+		row -= dropped
+		quarantined, err := r.blocks.quarantine(b, wrong, int(s.starts[row]), s.recordOf(b.text, row))
+		if err != nil || !quarantined {
+			return wrong, err
+		}
+		s.move(row, row+1, s.rows)
+		s.rows--
 	}
-	return text
+	return nil, nil
 }

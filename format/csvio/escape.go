@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+
+	"fletch/fault"
+	"fletch/format/internal/input"
 )
 
 // escapeChar returns the character that escapes quotes and itself, or zero if quotes are only doubled.
@@ -41,20 +44,20 @@ func endsInEscape(text []byte, escape byte) bool {
 }
 
 // evidence says whether a file that is read without the option Escape was written with backslash escapes. A positive value counts the
-// records that look so.
+// records that look so, and that would be read differently with the option.
 type evidence int
 
 const (
 	// refuted means that a quoted field has a backslash that a writer of escapes would have doubled, as in "C:\dir".
 	refuted evidence = -1
-	// certain ends the search. One record that parses only with escapes is enough for it.
+	// certain ends the search. One record that parses only with escapes and has two backslashes is enough for it.
 	certain evidence = 100
 )
 
 // weighEscapes updates the evidence with the records of the last scan, which end at an offset of the text. The text is searched once
 // for a backslash, and only if it may have quotes.
 func (s *scanner) weighEscapes(text []byte, end int, eof bool) {
-	if !s.guessEscapes || !s.sawQuotes {
+	if !s.weighsEscapes || !s.sawQuotes {
 		return
 	}
 	starts := s.starts[:s.rows]
@@ -95,8 +98,14 @@ func (s *scanner) weighRecord(text []byte, start int, eof bool) {
 	case l.wrong != "" || l.quotes > 0 || len(l.fields) < s.columns() || !s.fits(text, start, &l),
 		slices.ContainsFunc(l.fields, func(f span) bool { return hasEscapes(f) && !isEscaped(text[f.from:f.to&^doubled]) }):
 		s.escapes = refuted
-	case slices.ContainsFunc(l.fields, hasEscapes):
-		s.escapes++
+	case s.escape == 0:
+		for column, f := range l.fields[:s.columns()] {
+			// Two backslashes change only their own field, but an escaped quote may end the record elsewhere.
+			if hasEscapes(f) && (s.wanted[column] >= 0 || bytes.ContainsRune(f.of(text), '"')) {
+				s.escapes++
+				break
+			}
+		}
 	}
 }
 
@@ -114,8 +123,31 @@ func isEscaped(field []byte) bool {
 	}
 }
 
-// escapeWarning is for files that seem to have escapes, but are read without the option.
-func (o *options) escapeWarning() string {
-	return fmt.Sprintf(`csvio.Read: quoted fields of %s seem to have backslash escapes, as Spark writes them, so \\ may stay doubled and \" may end a `+
-		`field: give Read the option csvio.Escape('\\'), or csvio.Escape('"') if backslashes are plain characters`, o.patterns[0])
+// detectEscapes sets the escape character of a file whose first records can only be read with one, and need it undone.
+func (r *settings) detectEscapes(h *head, text []byte, eof bool) {
+	if !bytes.Contains(text[:min(len(text), input.OverrunBytes)], []byte(`\"`)) {
+		return
+	}
+	if s, _ := r.scanBeginning(h, text, eof); s.sawEscapes && s.escapes > 0 {
+		h.escape = '\\'
+	}
+}
+
+// checkEscapes fails if the current range may have been misread. It waits for the range's end, because a later record
+// may refute the evidence of escapes.
+func (b *blockReader) checkEscapes() error {
+	s := b.scanner
+	detected := s.weighsEscapes && s.escape != 0
+	doubtful := s.escapes > 0 && !detected || s.escapes == refuted && detected
+	seen := doubtful || detected || s.sawEscapes
+	s.escapes, s.sawEscapes = 0, false
+	switch {
+	case seen && b.onEscapes != nil:
+		b.onEscapes()
+	case doubtful && !b.sample && !b.head.isOwn():
+		return fault.WithClass(fault.User, fmt.Errorf(`%s: quoted fields may have backslash escapes, as Spark writes them: `+
+			`give Read the option csvio.Escape('\\'), or csvio.Escape('"') if backslashes are plain characters`,
+			b.current.in.Path))
+	}
+	return nil
 }

@@ -81,7 +81,7 @@ func TestEscapeWithOtherOptions(t *testing.T) {
 	}
 }
 
-// Without the option, files with escapes are reported, and those of RFC 4180 are not. Only the first column is read.
+// Without the option, files with escapes are reported, and those of RFC 4180 are not.
 func TestEscapesAreNoticed(t *testing.T) {
 	for records, want := range map[string]bool{
 		`1,"say \"hi\""`:                   true,
@@ -95,9 +95,9 @@ func TestEscapesAreNoticed(t *testing.T) {
 		`1,"\\server"` + "\n" + `2,"C:\a"`: false,
 		`1,"{""a"":""x\\y\""""}"`:          false,
 	} {
-		in := storagetest.Put("noticed", []byte("column0,b\n"+strings.Repeat("0,plain\n", 5000)+records+"\n"))
+		in := storagetest.Put("noticed", []byte("column0,column1\n"+strings.Repeat("0,plain\n", 5000)+records+"\n"))
 		for _, options := range [][]Option{nil, {Escape('"')}, {Escape('\\')}} {
-			r, noticed := newTestReader(t, textColumns(1), 1<<20, []plan.FileRange{in}, options...), false
+			r, noticed := newTestReader(t, textColumns(2), 1<<20, []plan.FileRange{in}, append(options, Partial())...), false
 			r.blocks.onEscapes = func() { noticed = true }
 			if _, err := readText(t, r); noticed != (want && options == nil) || options == nil && err != nil {
 				t.Errorf("%s with %d options: noticed: %t, error %v", records, len(options), noticed, err)

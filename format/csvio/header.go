@@ -2,6 +2,7 @@ package csvio
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"fletch/format/internal/dirs"
+	"fletch/format/internal/input"
 	"fletch/internal/text/units"
 )
 
@@ -18,7 +20,7 @@ var byteOrderMark = []byte("\xef\xbb\xbf")
 
 // head is what the beginning of a file says about its records.
 type head struct {
-	delimiter  byte
+	*options              // those of Read, with the file's own delimiter, decimal mark and escape character
 	names      []string   // of the columns; without a header, the names that the records' type has for them
 	wanted     []int      // by column: the number of its cell, or a value below zero
 	header     string     // the text of the header
@@ -27,6 +29,10 @@ type head struct {
 	dirColumns dirColumns // those of them whose values the file's directories name
 	spaces     []int      // the cells whose fields may have a space before them that does not belong to them
 	records    int64      // where the records begin
+	// required is how many fields a row must have.
+	required int
+	// isOwn reports whether Fletch has written the file, which then follows RFC 4180 and has one header.
+	isOwn func() bool
 }
 
 // headOf returns the head of a file that begins with text, or nil if it needs more text.
@@ -44,16 +50,29 @@ func (r *settings) headOf(path string, text []byte, eof, converted bool) (*head,
 	if !complete {
 		return nil, nil
 	}
-	h := &head{delimiter: s.delimiter, records: int64(begin), isUTF8: converted || bytes.HasPrefix(text, byteOrderMark)}
+	h := &head{options: new(*r.options), records: int64(begin), isUTF8: converted || bytes.HasPrefix(text, byteOrderMark)}
+	h.delimiter = s.delimiter
+	if !r.hasDelimiter && h.delimiter != ',' {
+		h.decimalMark = cmp.Or(h.decimalMark, eitherMark)
+	}
 	if r.noHeader {
 		if missing := len(r.cells) - len(first.fields); len(first.fields) > 0 && missing > 0 {
 			return nil, fmt.Errorf("the first record has %d fields, but the records' type has %d%s", len(first.fields), len(r.cells), r.suggestDelimiter(text[begin:]))
 		}
 		h.names, h.wanted = inOrder(len(first.fields), r.cells)
+		h.required = len(r.cells)
 		return h, nil
 	}
 	h.records = int64(min(first.end+1, len(text)))
-	h.names, h.header = r.namesOf(text, first, h.isUTF8), string(bytes.TrimSpace(text[first.start:h.records]))
+	h.names, h.header = r.namesOf(text, first, h.isUTF8), string(bytes.TrimRightFunc(text[first.start:h.records], isSpace))
+	for column, f := range first.fields {
+		if quoted := f.from > 0 && text[f.from-1] == '"'; !quoted && strings.Contains(trim(h.names[column]), "\r") {
+			return nil, errors.New("its lines end in carriage returns only: save it with the line ends of Unix or Windows")
+		}
+		if trim(h.names[column]) != "" {
+			h.required = column + 1
+		}
+	}
 	if len(h.names) == 0 && !r.isOnlyInput(path) {
 		return h, nil
 	}
@@ -71,6 +90,18 @@ func (r *settings) headOf(path string, text []byte, eof, converted bool) (*head,
 		return nil, nil
 	}
 	return h, nil
+}
+
+// scanBeginning scans the first records of a file, in no more text than the readers of all its ranges have.
+func (r *settings) scanBeginning(h *head, text []byte, eof bool) (*scanner, *badRecord) {
+	n := min(len(text), input.OverrunBytes)
+	eof = eof && n == len(text)
+	text = pad(append(make([]byte, 0, n+padding), text[:n]...)) // the scanner rewrites escaped quotes
+	s := newScanner(r, len(r.cells))
+	s.begin(h)
+	end, wrong := s.resume(text, int(h.records), n, eof)
+	s.weighEscapes(text, end, eof)
+	return s, wrong
 }
 
 // widen adds columns without a name if the first record has more fields than the header, for example because each
@@ -180,7 +211,7 @@ func (o *options) namesOf(text []byte, header looseRecord, isUTF8 bool) (names [
 		if name == nil {
 			name = f.of(text)
 		}
-		if decoded := o.decoded(name); decoded != nil && !isUTF8 {
+		if decoded, _ := o.decoded(name); decoded != nil && !isUTF8 {
 			name = decoded
 		}
 		names = append(names, string(name))
@@ -282,6 +313,7 @@ func (h *head) spaced(cells []*node) (spaced []int) {
 func (r *settings) suggestOptions(text []byte, names []string) string {
 	const lines = 100
 	s := newScanner(r, 0)
+	s.readOnly = true // another delimiter may yet read the text
 	for line, at := 0, 0; line < lines && at < len(text); line++ {
 		for _, s.delimiter = range append([]byte{r.delimiter}, delimiters...) {
 			l, _ := s.parseAnyWidth(text, at, true)
@@ -309,14 +341,11 @@ func (r *settings) suggestOptions(text []byte, names []string) string {
 	if i := strings.IndexAny(names[0], delimiters); i >= 0 && len(names) == 1 {
 		return fmt.Sprintf("if its delimiter is %q, give Read the option csvio.Delimiter(%[1]q)", names[0][i])
 	}
-	if slices.ContainsFunc(names, func(name string) bool { return strings.Contains(name, "\r") }) {
-		return "its lines seem to end in carriage returns only: save it with the line ends of Unix or Windows"
-	}
 	if slices.ContainsFunc(names, func(name string) bool { _, err := strconv.ParseFloat(name, 64); return err == nil }) {
 		return "if this is a record and not a header, give Read the option csvio.NoHeader()"
 	}
 	if slices.ContainsFunc(names, func(name string) bool { return !utf8.ValidString(name) }) {
-		return "its names are not in UTF-8: give Read the option csvio.Encoding, with charmap.Windows1252 for a file from Windows"
+		return `its names are not in UTF-8: name its encoding with an option such as source.Encoding("windows-1252")`
 	}
 	partial := *r
 	partial.options = &options{partial: true}
@@ -336,12 +365,10 @@ func areComments(lines []byte) bool {
 	return true
 }
 
-// delimiters are the common ones.
-const delimiters = ",;\t|"
-
 // suggestDelimiter suggests a delimiter with which the first line has enough fields, if there is one.
 func (r *settings) suggestDelimiter(text []byte) string {
 	s := newScanner(r, 0)
+	s.readOnly = true // as in suggestOptions
 	for _, s.delimiter = range []byte(delimiters) {
 		if l, _ := s.parseAnyWidth(text, 0, true); l.wrong == "" && len(l.fields) >= len(r.cells) {
 			return fmt.Sprintf(": if the delimiter is %q, give Read the option csvio.Delimiter(%[1]q)", s.delimiter)

@@ -186,15 +186,3 @@ func TestWarningOfComments(t *testing.T) {
 		}
 	}
 }
-
-func TestWarningOfEscapes(t *testing.T) {
-	dir := write(t, map[string]string{"a.csv": "value\n\"C:\\\\a,b\"\n"})
-	for want, options := range [][]csvio.Option{{csvio.Escape('\\')}, nil} {
-		job := engine.NewJob("escapes")
-		csvio.Write(csvio.Read[string](job, dir, options...), filepath.Join(t.TempDir(), "out"))
-		done, err := local.Run(t.Context(), job, local.Config{})
-		if err != nil || len(done.Warnings) != want || want > 0 && !strings.Contains(done.Warnings[0], `csvio.Escape('\\')`) {
-			t.Errorf("the warnings are %q, error %v", done.Warnings, err)
-		}
-	}
-}

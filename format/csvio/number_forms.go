@@ -9,8 +9,30 @@ import (
 // This file reads the numbers, bools and durations that the fast parsers refuse: those written by people, databases and
 // spreadsheets, if they are unambiguous.
 
+// eitherMark is the decimal mark of a file whose delimiter was detected and is not a comma. Such files come from
+// locales with either mark, so each number must show which one it has.
+const eitherMark = -1
+
+var withPoint, withComma = &options{decimalMark: '.'}, &options{decimalMark: ','}
+
+// numberWithEitherMark is number for eitherMark.
+func numberWithEitherMark(field string) (string, error) {
+	point, pointErr := withPoint.number(field)
+	comma, commaErr := withComma.number(field)
+	switch {
+	case pointErr != nil:
+		return comma, commaErr
+	case commaErr == nil && comma != point && strings.Trim(comma, "+-.0123456789") == "":
+		return "", hintGroups
+	}
+	return point, nil
+}
+
 // number returns a number in the form that strconv reads: with a decimal point, and without separators between digits.
 func (o *options) number(field string) (string, error) {
+	if o.decimalMark == eitherMark {
+		return numberWithEitherMark(field)
+	}
 	field = trim(strings.Map(narrow, field))
 	sign := ""
 	if rest, ok := strings.CutPrefix(field, "\u2212"); ok { // the minus sign of word processors
@@ -27,7 +49,7 @@ func (o *options) number(field string) (string, error) {
 	switch {
 	case !ok || strings.ContainsAny(fraction, ".,"):
 		if o.decimalMark == 0 {
-			if _, err := floatOf(&options{decimalMark: ','}, field, 64); err == nil {
+			if _, err := floatOf(withComma, field, 64); err == nil {
 				return "", hintComma
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
 
 	"fletch/engine/plan"
 	"fletch/format/internal/form"
@@ -20,29 +21,31 @@ import (
 type Option = source.OptionOf[options]
 
 type options struct {
-	Err        error    // from invalid options; exported for the users of package probe
-	patterns   []string // of the input, with those of source.Also
-	delimiter  byte
-	noHeader   bool
-	skipLines  int
-	noQuotes   bool
-	emptyLines bool
+	Err       error    // from invalid options; exported for the users of package probe
+	patterns  []string // of the input, with those of source.Also
+	delimiter byte
+	// hasDelimiter is set if an option has named it.
+	hasDelimiter bool
+	noHeader     bool
+	skipLines    int
+	noQuotes     bool
+	emptyLines   bool
 	// decimalMark is the character before the fraction of a number. Zero means a point; ambiguous numbers are then
-	// refused.
+	// refused. See also eitherMark.
 	decimalMark rune
 	timeLayouts []string
 	nulls       map[string]bool
-	comment     byte // zero: there are no comments
-	partial     bool // see Partial
-	encoding    encoding.Encoding
-	escape      byte // zero: see scanner.guessEscapes
-	exact       bool // see ExactNumbers
+	comment     byte             // zero: there are no comments
+	partial     bool             // see Partial
+	codePage    *charmap.Charmap // see codePageOf
+	escape      byte             // zero: see scanner.guessEscapes
+	exact       bool             // see ExactNumbers
 }
 
 // signature returns the Options of the source.
 func (o *options) signature() string {
 	text := fmt.Sprintf("%d %t %d %t %t %d %q %#v %d %t %v",
-		o.delimiter, o.noHeader, o.skipLines, o.noQuotes, o.emptyLines, o.decimalMark, o.timeLayouts, o.nulls, o.comment, o.partial, o.encoding)
+		o.delimiter, o.noHeader, o.skipLines, o.noQuotes, o.emptyLines, o.decimalMark, o.timeLayouts, o.nulls, o.comment, o.partial, o.codePage)
 	if o.escape != 0 {
 		text += fmt.Sprintf(" escape %d", o.escape)
 	}
@@ -57,12 +60,9 @@ func newOptions(pattern string, set []Option) *options {
 	o := &options{patterns: in.Patterns, delimiter: ','}
 	source.Configure(o, set...)
 	o.refuse(o.comment == o.delimiter, "%q can't be both the delimiter and the beginning of a comment: choose another one for csvio.Delimiter or csvio.Comment", o.comment)
-	o.refuse(o.partial && o.noHeader, "csvio.Partial needs the names in the files' headers: remove it or csvio.NoHeader")
 	o.refuse(o.escape == o.delimiter, "%q can't be both the delimiter and the escape character: choose another one for csvio.Delimiter or csvio.Escape", o.escape)
 	o.refuse(o.escape != 0 && o.noQuotes, "csvio.Escape applies only within quotes: remove it or csvio.NoQuotes")
-	if o.encoding != nil {
-		o.Err = errors.Join(o.Err, checkEncoding(o.encoding, o.delimiter, o.escapeChar()))
-	}
+	o.codePage = codePageOf(source.EncodingOf(set...))
 	return o
 }
 
@@ -79,12 +79,14 @@ func (o *options) isOnlyInput(path string) bool {
 	return len(o.patterns) == 1 && (path == o.patterns[0] || path == only || strings.HasSuffix(path, "/"+only))
 }
 
-// Delimiter separates the fields of a record by c instead of a comma. c is an ASCII character such as '\t', ';' or '|'.
+// Delimiter separates the fields of a record by c, an ASCII character. Without this option, each file has a comma, or
+// else the one of ';', '\t' and '|' that yields the columns of T.
 func Delimiter(c rune) Option {
 	return source.Own(func(o *options) {
 		o.refuse(c <= 0 || c >= utf8.RuneSelf || c == '"' || c == '\n' || c == '\r',
 			"the delimiter is %q: it must be an ASCII character, but not a quote or a line end", c)
 		o.delimiter = byte(c)
+		o.hasDelimiter = true
 	})
 }
 
@@ -108,8 +110,8 @@ func NoQuotes() Option { return source.Own(func(o *options) { o.noQuotes = true 
 // "3\" nail" is 3" nail and "C:\\" is C:\. Before any other character and outside of quotes, c is a plain character. Doubled quotes are
 // still read.
 //
-// Escape('"') means RFC 4180, in which a backslash is always a plain character. Without the option, Read warns if a file seems to have
-// backslash escapes.
+// Escape('"') means RFC 4180, in which a backslash is always a plain character. Without the option, Read fails if a file seems to have
+// backslash escapes but does not prove it.
 func Escape(c rune) Option {
 	return source.Own(func(o *options) {
 		o.refuse(c <= ' ' || c >= utf8.RuneSelf, "the escape character is %q: it must be an ASCII character, but not a space or a line end", c)
@@ -170,13 +172,12 @@ func Comment(c rune) Option {
 }
 
 // Partial allows a file to lack the columns of Optional fields, as files written before a column was added do. Those
-// fields then have no value. A file must have either all columns of an Optional struct or none.
+// fields then have no value. A file must have either all columns of an Optional struct or none. A row may also lack
+// its last fields, which are then empty.
 func Partial() Option { return source.Own(func(o *options) { o.partial = true }) }
 
-// Encoding names the encoding of files whose non-ASCII characters are neither UTF-8 nor UTF-16, for example
-// charmap.Windows1252 of golang.org/x/text. Without it, their bytes stay as they are. If a file begins with a byte
-// order mark, the mark decides.
-func Encoding(e encoding.Encoding) Option { return source.Own(func(o *options) { o.encoding = e }) }
+// Encoding is source.Encoding for an encoding of golang.org/x/text, such as charmap.Windows1252.
+func Encoding(e encoding.Encoding) Option { return source.EncodedAs(e) }
 
 const (
 	writeOp       = "csvio.Write"

@@ -3,11 +3,13 @@ package csvio
 import (
 	"errors"
 	"fmt"
+	"sync"
 
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
 	"fletch/internal/data/bufpool"
+	"fletch/storage"
 )
 
 const (
@@ -170,13 +172,24 @@ func (s *rangeReader) readHead() (chunk, error) {
 		}
 		b.size += got
 		p := chunk{buf: b.buf, text: pad(b.buf[headroom:][:b.size]), last: eof}
-		if s.head, err = s.headOf(s.in.Path, p.text, eof, s.file.Converted()); err != nil {
+		if s.head, err = s.detectHead(s.in.Path, p.text, eof, s.file.Converted()); err != nil {
 			return chunk{}, fault.WithClass(fault.User, fmt.Errorf("%s: %w", s.in.Path, err))
 		}
 		if s.head != nil {
+			s.head.isOwn = sync.OnceValue(s.isOwn)
+			s.detectEscapes(s.head, p.text, eof)
 			return p, nil
 		}
 	}
+}
+
+// isOwn is head.isOwn. The task calls it.
+func (s *rangeReader) isOwn() (own bool) {
+	err := s.do(func() error {
+		own = storage.IsOwnPart(s.ctx, s.in.Path)
+		return nil
+	})
+	return err == nil && own
 }
 
 // close releases everything that is open. It must not be called while next runs.

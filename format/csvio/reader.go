@@ -1,6 +1,9 @@
 package csvio
 
 import (
+	"errors"
+	"slices"
+
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/plan"
@@ -82,6 +85,8 @@ func (r *reader) next() (arrow.Record, error) {
 // batch makes a batch of a block's records. If a record is wrong and is not quarantined, batch describes the first one.
 func (r *reader) batch(b *block) (arrow.Record, *badRecord, error) {
 	s := r.blocks.scanner
+	r.records.use(b.head.options)
+	r.dropHeaders(b)
 	for _, cell := range b.head.lacks {
 		s.leaveEmpty(cell)
 	}
@@ -89,10 +94,12 @@ func (r *reader) batch(b *block) (arrow.Record, *badRecord, error) {
 		s.trimLeft(b.text, cell)
 	}
 	if s.escape != 0 {
-		b.text = s.rewrite(b.text, r.records.unescaped)
+		b.text = s.rewrite(b.text, func(_ int, f span) []byte { return r.records.unescaped(b.text, f) })
 	}
-	if r.records.encoding != nil && !b.head.isUTF8 {
-		b.text = s.rewrite(b.text, func(text []byte, f span) []byte { return r.records.decoded(f.of(text)) })
+	if r.records.codePage != nil && !b.head.isUTF8 {
+		if wrong, err := r.decodeFields(b); wrong != nil || err != nil {
+			return nil, wrong, err
+		}
 	}
 	for {
 		if rec, wrong := r.records.batch(b.text, s, 0, s.rows, b.head.dirColumns); wrong == nil {
@@ -100,6 +107,23 @@ func (r *reader) batch(b *block) (arrow.Record, *badRecord, error) {
 		}
 		if wrong, err := r.dropWrong(b, r.records.wrong.row); wrong != nil || err != nil {
 			return nil, wrong, err
+		}
+	}
+}
+
+// dropHeaders removes the headers that concatenated files have between their records. If a column is not text, they
+// fail to decode, and dropWrong removes them.
+func (r *reader) dropHeaders(b *block) {
+	s, header := r.blocks.scanner, b.head.header
+	isTyped := func(cell int) bool { return cell >= 0 && !arrow.IsBinaryLike(r.blocks.cells[cell].field.Type.ID()) }
+	if header == "" || slices.ContainsFunc(b.head.wanted, isTyped) {
+		return
+	}
+	for row, start := range s.starts[:s.rows] {
+		line := b.text[afterBOM(b.text, int(start)):]
+		begins := len(line) >= len(header) && line[0] == header[0] && string(line[:len(header)]) == header
+		if begins && (b.head.isOwn() || s.dropNonRecords(b.text, row, header)) {
+			return
 		}
 	}
 }
@@ -142,7 +166,10 @@ func (r *reader) Place(row int) (file string, offset int64) {
 }
 
 // Close waits for a read in progress.
-func (r *reader) Close() error {
+func (r *reader) Close() (err error) {
 	r.hold.Release()
-	return r.blocks.close()
+	if r.err == nil && r.blocks.current != nil { // the task has stopped early, as under a Limit
+		err = r.blocks.checkEscapes()
+	}
+	return errors.Join(err, r.blocks.close())
 }

@@ -24,7 +24,7 @@ func (r *reader) recordError(b block, wrong *badRecord) error {
 	if err != nil && r.blocks.ctx.Err() != nil {
 		return err
 	}
-	if r.blocks.scanner.escapes > 0 { // a job that fails shows no warning
+	if s := r.blocks.scanner; s.escapes > 0 || s.sawEscapes {
 		wrong.why += `; the file seems to have backslash escapes: give Read the option csvio.Escape('\\')`
 	}
 	// If the file could not be read again, the bad record is still the more useful error.

@@ -15,6 +15,7 @@ import (
 type records struct {
 	*options
 	schema  *arrow.Schema
+	layout  *layout
 	columns []*column
 
 	wantsUnread bool
@@ -41,11 +42,20 @@ type column struct {
 }
 
 func newRecords(schema *arrow.Schema, l *layout, o *options) *records {
-	r := &records{schema: schema, options: o}
-	for _, n := range l.columns {
-		r.columns = append(r.columns, newColumn(n, o, nil))
-	}
+	r := &records{schema: schema, layout: l}
+	r.use(o)
 	return r
+}
+
+// use takes the options of a file. It compiles the columns, unless they already read its numbers.
+func (r *records) use(o *options) {
+	if r.options == nil || r.decimalMark != o.decimalMark {
+		r.columns = nil
+		for _, n := range r.layout.columns {
+			r.columns = append(r.columns, newColumn(n, o, nil))
+		}
+	}
+	r.options = o
 }
 
 // newColumn compiles a node. outer holds the optional cells of the enclosing node.

@@ -26,7 +26,7 @@ type looseRecord struct {
 //   - Spaces may surround a field's quotes.
 //   - Without the option Escape, a quote in a quoted field may have a backslash before it instead of being doubled. The record
 //     is read so if doubled quotes yield the wrong number of fields, or quotes that are plain characters.
-//   - Fields may be missing at the end.
+//   - Fields may be missing at the end, unless they are required.
 //   - A line of spaces is an empty line.
 //
 // If a record's quoting is malformed, it ends with its first line, so that a surplus quote damages no other record.
@@ -37,7 +37,7 @@ func (s *scanner) repair(text []byte, start int, eof bool) (next int, wrong *bad
 	switch {
 	case !complete:
 		return -1, nil
-	case fits(&l):
+	case fits(&l) && (len(l.fields) >= s.required || isEmpty(text, l.fields)):
 		s.add(text, start, &l)
 		return l.end + 1, nil
 	}
@@ -71,8 +71,11 @@ func (s *scanner) parse(text []byte, start int, eof bool, fits, whole func(*loos
 		return l, false
 	case l.quotes == 0 && fits(&l) && (whole(&l) || !doubled):
 		if !s.readOnly {
+			if bytes.Contains(text[start:l.end], []byte(`\\`)) {
+				s.escapes = certain
+			}
+			s.sawEscapes = true
 			doubleQuotes(text[start:l.end])
-			s.escapes = certain
 		}
 		return l, true
 	}
@@ -224,6 +227,8 @@ func (s *scanner) diagnose(text []byte, start int, l *looseRecord) *badRecord {
 			wrong.why += ": if it is a comment, give Read the option csvio.Comment('#')"
 		case l.end == len(text) && len(l.fields) < s.columns():
 			wrong.why += ": if the file was not cut off there, end its last line with a newline"
+		case s.fits(text, start, l):
+			wrong.why += ": if rows may lack their last fields, give Read the option csvio.Partial()"
 		}
 		return wrong
 	}

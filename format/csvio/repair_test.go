@@ -7,8 +7,6 @@ import (
 	"testing"
 
 	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/japanese"
-	"golang.org/x/text/encoding/unicode"
 
 	"fletch/engine/batch"
 	"fletch/engine/plan"
@@ -36,9 +34,9 @@ func TestLooseFiles(t *testing.T) {
 		"at the end of some":                 {"id,item,price\n1,\"3\"\" nail, iron\",0.1\n2,rope,4,\n3,tar,,,\n", nil},
 		"comments":                           {"# it's \"odd\n#\nid,item,price\n# iron, \"old\n1,\"3\"\" nail, iron\",0.1\n2,rope,4\n#,,\n3,tar,\n# the end", []Option{Comment('#')}},
 		"comments that were added":           {"id,item,price\n1,\"3\"\" nail, iron\",0.1\n\ufeff# more\n2,rope,4\n3,tar,\n", []Option{Comment('#')}},
-		"fields left out behind a backslash": {"id,item,price\n1,\"3\\\" nail, iron\",0.1\n2,rope,4\n3,\"tar\"\n", nil},
+		"fields left out behind a backslash": {"id,item,price\n1,\"3\\\" nail, iron\",0.1\n2,rope,4\n3,\"tar\"\n", []Option{Partial()}},
 		"several delimiters":                 {"id,item,price\n\n1,\"3\"\" nail, iron\",0.1,,\n2,rope,4,,\n3,tar,,,\n", nil},
-		"fields left out":                    {"id,item,price,note\n1,\"3\"\" nail, iron\",0.1\n2,rope,4,x\n3,tar\n", nil},
+		"fields left out":                    {"id,item,price,note\n1,\"3\"\" nail, iron\",0.1\n2,rope,4,x\n3,tar\n", []Option{Partial()}},
 		"spaces around names":                {" id , item,\"price \"\n1,\"3\"\" nail, iron\",0.1\n2,rope,4\n3,tar,\n", nil},
 		"spaces around quotes":               {"id,item,price\n1, \"3\"\" nail, iron\" ,0.1\n2,\t\"rope\", 4\n3,tar, \n", nil},
 		"backslashes":                        {"id,item,price\n1,\"3\\\" nail, iron\",0.1\n2,\"rope\",\"4\"\n3,tar,\n", nil},
@@ -94,7 +92,7 @@ func TestPartial(t *testing.T) {
 	}
 	_, err := readRows[row](t, storagetest.Put("partial", []byte("price\n1\n")), Partial())
 	faulttest.Want(t, err, fault.User, `no column "ID"`)
-	_, err = readRows[struct{ Price batch.Optional[float64] }](t, storagetest.Put("partial", []byte("id;price\n1;2\n")), Partial())
+	_, err = readRows[struct{ Price batch.Optional[float64] }](t, storagetest.Put("partial", []byte("id;price\n1;2\n")), Partial(), Delimiter(','))
 	faulttest.Want(t, err, fault.User, "csvio.Delimiter(';')")
 }
 
@@ -114,7 +112,7 @@ func TestEncoding(t *testing.T) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	_, err = readRows[row](t, in)
-	faulttest.Want(t, err, fault.User, "csvio.Encoding")
+	faulttest.Want(t, err, fault.User, "source.Encoding")
 	marked := storagetest.Put("marked", []byte("\ufeffgröße,names,town\n1,\"[\"\"Zoë\"\"]\",\"Zürich, \"\"West\"\"\"\n2,,Oslo\n"))
 	if got, err := readRows[row](t, marked, Encoding(charmap.Windows1252)); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("a file in UTF-8 among them: %+v, %v", got, err)
@@ -125,17 +123,11 @@ func TestEncoding(t *testing.T) {
 func TestOptionsThatContradict(t *testing.T) {
 	for words, options := range map[string][]Option{
 		"the beginning of a comment": {Comment(';'), Delimiter(';')},
-		"needs the names in":         {Partial(), NoHeader()},
-		"contains ASCII":             {Encoding(unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM))},
-		"half of a character":        {Encoding(japanese.ShiftJIS), Delimiter('|')},
 		"an ASCII character, but":    {Comment('é')},
 	} {
 		if err := newOptions("", options).Err; err == nil || !strings.Contains(err.Error(), words) {
 			t.Errorf("%q: %v", words, err)
 		}
-	}
-	if err := newOptions("", []Option{Encoding(japanese.ShiftJIS)}).Err; err != nil {
-		t.Error(err)
 	}
 }
 
@@ -152,11 +144,11 @@ func TestLongComment(t *testing.T) {
 	}
 }
 
-// A backslash is a plain character wherever doubled quotes make sense.
+// A backslash is a plain character unless the file has escapes.
 func TestBackslashes(t *testing.T) {
 	for field, want := range map[string]string{
-		`"C:\"`: `C:\`, `"C:\\"`: `C:\\`, `C:\`: `C:\`, `"a\b"`: `a\b`, `"a\""b"`: `a\"b`,
-		`"a\"b"`: `a"b`, `"a\""`: `a"`, `"\"a\", b"`: `"a", b`, `"\\ \"a\" \\"`: `\\ "a" \\`, `"a \"b\" ""c"""`: `a "b" "c"`,
+		`"C:\"`: `C:\`, `C:\`: `C:\`, `"a\b"`: `a\b`, `"a\""b"`: `a\"b`,
+		`"a\"b"`: `a"b`, `"a\""`: `a"`, `"\"a\", b"`: `"a", b`, `"\\ \"a\" \\"`: `\ "a" \`, `"a \"b\" ""c"""`: `a "b" "c"`,
 	} {
 		got, err := readText(t, newTestReader(t, textColumns(2), 100, cutAt(storagetest.Put("backslash", []byte("1,"+field+"\n2,\"x\"\n"))), NoHeader()))
 		if err != nil || len(got) != 2 || got[0][1] != want {
@@ -200,12 +192,12 @@ func TestAdvice(t *testing.T) {
 		words   string
 		then    []Option
 	}{
-		{"id;item;price\n1;rope;4\n", nil, "give Read csvio.Delimiter(';')", []Option{Delimiter(';')}},
+		{"id;item;price\n1;rope;4\n", []Option{Delimiter(',')}, "give Read csvio.Delimiter(';')", []Option{Delimiter(';')}},
 		{"id,item,price\n1,rope,4\n", []Option{Delimiter(';')}, "give Read csvio.Delimiter(',')", []Option{Delimiter(',')}},
 		{"Parts,\n,\nid,item,price\n1,rope,4\n", nil, "to find it in line 3, give Read csvio.SkipLines(2)", []Option{SkipLines(2)}},
 		{"Parts\n\nid\titem\tprice\n1\trope\t4\n", nil, "give Read csvio.SkipLines(2) and csvio.Delimiter('\\t')", []Option{SkipLines(2), Delimiter('\t')}},
 		{"1,rope,4\n", nil, "give Read the option csvio.NoHeader()", []Option{NoHeader()}},
-		{"1|rope|4\n", []Option{NoHeader()}, "give Read the option csvio.Delimiter('|')", []Option{NoHeader(), Delimiter('|')}},
+		{"1|rope|4\n", []Option{NoHeader(), Delimiter(',')}, "give Read the option csvio.Delimiter('|')", []Option{NoHeader(), Delimiter('|')}},
 		{"id,item,price,item\n1,rope,4,x\n", nil, "csvio.SkipLines(1) and csvio.NoHeader()", []Option{SkipLines(1), NoHeader()}},
 		{"id,item,price\n1,\"rope\" of hemp,4\n", nil, "csvio.NoQuotes()", []Option{NoQuotes()}},
 		{"# parts\n# of 2026\nid,item,price\n1,rope,4\n", nil, "csvio.Comment('#')", []Option{Comment('#')}},

@@ -148,6 +148,7 @@ func roundTrip[T any](record *rapid.Generator[T]) func(t *testing.T) {
 			cuts := rapid.SliceOfN(rapid.Int64Range(1, int64(len(content))), 0, 3).Draw(t, "cuts")
 			r := newTestReader(t, codec.Schema(), 1<<20, cutAt(storagetest.Put("round trip", content), cuts...))
 			r.blocks.readSize = rapid.IntRange(1, 300).Draw(t, "chunk")
+			r.blocks.onEscapes = func() {} // in a job, the output's manifest settles such doubts
 			got, err := readAll(t, codec, r)
 			if err != nil {
 				t.Fatalf("%v\nin %s", err, content)

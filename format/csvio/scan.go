@@ -38,15 +38,18 @@ type scanner struct {
 	comment    byte // see Comment
 	readOnly   bool // only the beginnings of records are wanted, so the text must not be changed
 	maxLine    int  // the longest record, in bytes
-	escape     byte // see options.escapeChar
-	// guessEscapes is set if no option says whether a backslash escapes a quote. See parse and weighEscapes.
-	guessEscapes bool
+	// weighsEscapes is set if no option says whether a backslash escapes a quote.
+	weighsEscapes bool
 	// Of the file that the text is from:
-	delimiter   byte
-	wanted      []int // by column: the index of its fields in spans, or ignored or surplus
-	escapes     evidence
-	leading     bool // it has no header, and no earlier text had a record, so a comment may name the columns
-	hidesRecord bool // a comment has as many fields as a record
+	escape       byte // see options.escapeChar
+	guessEscapes bool // its beginning does not say that either: see parse
+	sawEscapes   bool // a record has parsed only with escapes
+	required     int  // see head.required
+	delimiter    byte
+	wanted       []int // by column: the index of its fields in spans, or ignored or surplus
+	escapes      evidence
+	leading      bool // it has no header, and no earlier text had a record, so a comment may name the columns
+	hidesRecord  bool // a comment has as many fields as a record
 
 	// Of the last text:
 	sawQuotes bool // false only if its records have none
@@ -66,9 +69,21 @@ const (
 
 // newScanner returns a scanner for a number of wanted columns.
 func newScanner(r *settings, columns int) *scanner {
+	unknown := r.escape == 0 && !r.noQuotes
 	return &scanner{
 		noQuotes: r.noQuotes, emptyLines: r.emptyLines, comment: r.comment, maxLine: r.maxLine, delimiter: r.delimiter, spans: make([][]span, columns),
-		escape: r.escapeChar(), guessEscapes: r.escape == 0 && !r.noQuotes,
+		escape: r.escapeChar(), guessEscapes: unknown, weighsEscapes: unknown,
+	}
+}
+
+// begin prepares the scanner for a range of a file.
+func (s *scanner) begin(h *head) {
+	s.delimiter = h.delimiter
+	s.wanted = h.wanted
+	s.escape = h.escapeChar()
+	s.guessEscapes = s.weighsEscapes && s.escape == 0
+	if !h.partial {
+		s.required = h.required
 	}
 }
 
@@ -279,10 +294,28 @@ func (s *scanner) end(text []byte, start, mark, fields int, eof bool) (next int,
 		return mark + 1, nil
 	case fields != len(s.wanted):
 		return s.repair(text, start, eof)
+	case s.sawQuotes && s.delimiter == '\t' && s.weighsEscapes && areRows(text[start:mark], fields):
+		const why = `has quotes around lines that each have all fields: if quotes are plain characters in this file, ` +
+			`give Read the option csvio.NoQuotes(); if not, csvio.Escape('"')`
+		return 0, &badRecord{from: start, to: mark, column: -1, why: why, begin: start, next: mark + 1}
 	}
 	s.starts[s.rows] = uint32(start)
 	s.rows++
 	return mark + 1, nil
+}
+
+// areRows reports whether a record with tabs between its fields has several lines that could each be a row. Databases
+// write such files without quoting, so two quotes in their texts would merge the rows between them.
+func areRows(record []byte, fields int) bool {
+	if fields == 1 || bytes.IndexByte(record, '\n') < 0 {
+		return false
+	}
+	for line := range bytes.Lines(record) {
+		if bytes.Count(line, []byte{'\t'}) != fields-1 {
+			return false
+		}
+	}
+	return true
 }
 
 // recordOf returns the text of a row, with its line end.
@@ -317,11 +350,11 @@ func (s *scanner) trimLeft(text []byte, cell int) {
 }
 
 // rewrite replaces each field found in a text by what convert returns, unless that is nil. It returns the text, followed by the new fields.
-func (s *scanner) rewrite(text []byte, convert func(text []byte, f span) []byte) []byte {
+func (s *scanner) rewrite(text []byte, convert func(row int, f span) []byte) []byte {
 	all := text[:len(text):len(text)]
 	for _, spans := range s.spans {
 		for row, f := range spans[:s.rows] {
-			field := convert(text, f)
+			field := convert(row, f)
 			if field == nil {
 				continue
 			}
@@ -340,8 +373,8 @@ func (s *scanner) rewrite(text []byte, convert func(text []byte, f span) []byte)
 }
 
 // dropNonRecords removes rows that are not records: the header repeated in concatenated files, or rows of a spreadsheet
-// without a value. The row at from must have failed to decode, because strings may hold either. If that row is of one
-// of these kinds, dropNonRecords removes it and all later rows of its kind.
+// without a value. If the row at from is of one of these kinds, dropNonRecords removes it and all later rows of
+// its kind.
 func (s *scanner) dropNonRecords(text []byte, from int, header string) bool {
 	kind := func(row int) (repeated, empty bool) {
 		start := int(s.starts[row])
@@ -349,7 +382,7 @@ func (s *scanner) dropNonRecords(text []byte, from int, header string) bool {
 		if l.wrong != "" {
 			return false, false
 		}
-		return string(bytes.TrimSpace(text[afterBOM(text, start):l.end])) == header, isEmpty(text, l.fields)
+		return string(bytes.TrimRightFunc(text[afterBOM(text, start):l.end], isSpace)) == header, isEmpty(text, l.fields)
 	}
 	repeated, empty := kind(from)
 	if len(s.wanted) == 1 || !repeated && !empty {

@@ -1,0 +1,42 @@
+package csvio
+
+import "fmt"
+
+// delimiters are the common ones. The first is the default.
+const delimiters = ",;\t|"
+
+// detectHead is headOf for a file whose delimiter no option may have named. If a comma does not yield the wanted
+// columns, it takes the one other delimiter that does.
+func (r *settings) detectHead(path string, text []byte, eof, converted bool) (*head, error) {
+	h, err := r.headOf(path, text, eof, converted)
+	// Names prove a delimiter. A number of fields does not: Aldorf;12,5 has two either way.
+	counted := h != nil && r.noHeader && len(h.names) > 0 && len(r.cells) > 1 && h.delimiter == r.delimiter
+	if r.hasDelimiter || err == nil && !counted {
+		return h, err
+	}
+	var others []*head
+	for _, c := range []byte(delimiters[1:]) {
+		if c == r.comment || c == r.escape {
+			continue
+		}
+		with := *r
+		with.options = new(*r.options)
+		with.delimiter = c
+		switch other, wrong := with.headOf(path, text, eof, converted); {
+		case other == nil && wrong == nil:
+			return nil, nil
+		case other != nil && other.delimiter == c: // else the file names its own
+			others = append(others, other)
+		}
+	}
+	if h == nil && len(others) == 1 {
+		return others[0], nil
+	}
+	for _, other := range others {
+		if _, wrong := r.scanBeginning(other, text, eof); h != nil && wrong == nil {
+			return nil, fmt.Errorf("the delimiter may be ',' or %q: give Read the option csvio.Delimiter(',') or "+
+				"csvio.Delimiter(%[1]q)", other.delimiter)
+		}
+	}
+	return h, err
+}
