@@ -33,7 +33,7 @@ func (s *lookSettings) section() config.Section {
 		{Name: "skip-lines", Usage: "CSV: the table begins after `N` lines", Value: config.Count(&s.skipLines, 0, 10_000)},
 		{Name: "comment", Usage: "CSV: skip the lines that begin with `CHARACTER`; '' is none", Value: config.Text(&s.comment)},
 		{Name: "empty-lines", Usage: "CSV: in a file with one column, an empty line is a record", Value: config.Switch(&s.EmptyLines)},
-		{Name: "encoding", Usage: "CSV: the text is in `ENCODING`, such as utf-8, windows-1250 or iso-8859-15", Value: config.Choice(&s.Encoding, inspect.Encodings...)},
+		{Name: "encoding", Usage: "text, CSV or JSON is in `ENCODING`, such as windows-1252 or utf-16le", Value: config.Text(&s.Encoding)},
 		{Name: "decimal-mark", Usage: "CSV: the fraction of a number follows `MARK`, a point or a comma", Value: config.Choice(&s.DecimalMark, ".", ",")},
 		{Name: "time-layout", Usage: "CSV: dates are in Go's `LAYOUT`, such as 02/01/2006 if the day comes first", Value: config.Text(&s.TimeLayout)},
 		{Name: "null", Usage: "CSV: the `WORDS` mean no value, such as NULL,NA; '' is none", Value: config.Text(&s.null)},

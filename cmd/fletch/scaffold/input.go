@@ -16,7 +16,7 @@ type input struct {
 	Call    string // of Read
 	Default string // of --input
 	Flag    string // see InputFlag
-	Charmap bool   // an option needs that package
+	Encoded bool   // an option needs package source
 	// Key is the string field by which the job counts, or empty. Low and High are two values of it, in order.
 	Key, KeyType, Low, High string
 }
@@ -28,7 +28,7 @@ func newInput(from *inspect.Input, dir string) (*input, error) {
 		return nil, err
 	}
 	in := &input{Source: source, Call: source.Read("*input"), Flag: InputFlag(from), KeyType: "string", Low: `"a"`, High: `"b"`}
-	in.Charmap = slices.ContainsFunc(from.Options, func(option string) bool { return strings.HasPrefix(option, "csvio.Encoding(charmap.") })
+	in.Encoded = slices.ContainsFunc(from.Options, func(o string) bool { return strings.HasPrefix(o, "source.") })
 	for _, f := range source.Fields {
 		if f.GoName != "" && (f.Type == "string" || f.Type == "Optional[string]") {
 			if in.Key = f.GoName; f.Optional {

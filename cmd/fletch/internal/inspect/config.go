@@ -3,14 +3,12 @@ package inspect
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"golang.org/x/text/encoding/charmap"
-
 	"fletch/format/csvio"
+	"fletch/format/source"
 	"fletch/internal/probe"
 )
 
@@ -21,6 +19,8 @@ type Config struct {
 	Checkpoint string
 	// Strings names the columns whose types are not inferred, with commas between them, or is * for all.
 	Strings string
+	// Encoding is that of text, CSV or JSON: see source.Encoding.
+	Encoding string
 
 	// Of tables:
 	Catalog  string
@@ -33,7 +33,6 @@ type Config struct {
 	Header, Quotes  string // whether files have them: "yes" or "no"
 	SkipLines       *int   // above the header or the first record
 	EmptyLines      bool
-	Encoding        string // one of Encodings
 	DecimalMark     string
 	TimeLayout      string
 	Null            []string // if it is empty but not nil, no word means no value
@@ -45,6 +44,8 @@ type Config struct {
 	Records int
 	// OtherFiles says that the types and options will also read files that were not sampled.
 	OtherFiles bool
+
+	shortRows bool // rows of CSV may lack their last fields
 }
 
 // Validate refuses settings with which no file could be read.
@@ -52,13 +53,15 @@ func (c *Config) Validate() error {
 	switch {
 	case c.TimeLayout != "" && probe.With(csvio.TimeLayout(c.TimeLayout)).Err != nil:
 		return fmt.Errorf("--time-layout is %q: write how the files would have January 2, 2006, such as 02/01/2006 if the day comes first", c.TimeLayout)
+	case c.Encoding != "" && source.EncodingOf(source.Encoding(c.Encoding)) == nil:
+		return fmt.Errorf("--encoding is %q: give an IANA name such as windows-1252 or utf-16le", c.Encoding)
 	case c.Quotes == "no" && c.Escape != nil && *c.Escape != 0:
 		return errors.New("--escape applies only within quotes: leave out either it or --quotes no")
 	case c.Snapshot != "" && c.AsOf != nil:
 		return errors.New("--snapshot and --as-of both select a snapshot: leave out one of them")
 	case c.Catalog != "" && c.Format == Delta:
 		return errors.New("--catalog is for Iceberg: name a Delta Lake table by its directory")
-	case c.impliesTable() && (c.impliesCSV() || c.RecordsAt != nil || c.Checkpoint != "" || !slices.Contains([]string{"", Iceberg, Delta}, c.Format)):
+	case c.impliesTable() && (c.impliesCSV() || c.RecordsAt != nil || c.Checkpoint+c.Encoding != "" || !slices.Contains([]string{"", Iceberg, Delta}, c.Format)):
 		return errors.New("the flags describe both a table and plain files: a table takes only --catalog, --snapshot, --as-of, and --format iceberg or delta")
 	}
 	return nil
@@ -72,31 +75,8 @@ func (c *Config) impliesTable() bool {
 // impliesCSV reports whether a setting is given that only CSV has.
 func (c *Config) impliesCSV() bool {
 	return c.Delimiter != 0 || c.Comment != nil || c.Escape != nil || c.SkipLines != nil || c.EmptyLines || c.Null != nil ||
-		c.Header+c.Quotes+c.Encoding+c.DecimalMark+c.TimeLayout != ""
+		c.Header+c.Quotes+c.DecimalMark+c.TimeLayout != ""
 }
-
-// The encodings that are detected.
-const (
-	utf8Name    = "utf-8"
-	windowsName = "windows-1252"
-)
-
-// charmaps are the encodings other than UTF-8, with their names in package charmap.
-var charmaps = map[string]struct {
-	value *charmap.Charmap
-	code  string
-}{
-	"windows-1250": {charmap.Windows1250, "Windows1250"}, "windows-1251": {charmap.Windows1251, "Windows1251"},
-	"windows-1252": {charmap.Windows1252, "Windows1252"}, "windows-1253": {charmap.Windows1253, "Windows1253"},
-	"windows-1254": {charmap.Windows1254, "Windows1254"}, "windows-1255": {charmap.Windows1255, "Windows1255"},
-	"windows-1256": {charmap.Windows1256, "Windows1256"}, "windows-1257": {charmap.Windows1257, "Windows1257"},
-	"iso-8859-1": {charmap.ISO8859_1, "ISO8859_1"}, "iso-8859-2": {charmap.ISO8859_2, "ISO8859_2"}, "iso-8859-15": {charmap.ISO8859_15, "ISO8859_15"},
-	"cp437": {charmap.CodePage437, "CodePage437"}, "cp850": {charmap.CodePage850, "CodePage850"},
-	"koi8-r": {charmap.KOI8R, "KOI8R"}, "macintosh": {charmap.Macintosh, "Macintosh"},
-}
-
-// Encodings are the names of all encodings that can be given.
-var Encodings = append([]string{utf8Name}, slices.Sorted(maps.Keys(charmaps))...)
 
 // isString reports whether Config.Strings names a column.
 func (in *Input) isString(column string) bool {

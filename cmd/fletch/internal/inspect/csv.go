@@ -1,7 +1,6 @@
 package inspect
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -52,7 +51,7 @@ func (in *Input) inferCSV(ctx context.Context, first head) error {
 		options.add(csvio.ExactNumbers(), "ExactNumbers()")
 	}
 	if d.header {
-		if in.addDirectories(); in.partial {
+		if in.addDirectories(); in.partial && !d.shortRows {
 			options.add(csvio.Partial(), "Partial()")
 		}
 	}
@@ -65,11 +64,19 @@ func (in *Input) inferCSV(ctx context.Context, first head) error {
 	return nil
 }
 
-// sampleCSV detects the dialect, and reads a sample with it. The reader tells whether the sample has escapes, as it would warn a job.
+// sampleCSV detects the dialect, and reads a sample with it. The reader tells whether the sample has escapes, which may stop a job.
 func (in *Input) sampleCSV(ctx context.Context, first head) (dialect, []part, error) {
-	d, parts, err := in.sampleWith(ctx, first, in.config)
+	config := in.config
+	d, parts, err := in.sampleWith(ctx, first, config)
+	if err == nil && failures(parts) > 0 {
+		padding := config
+		padding.shortRows = true
+		if padded, again, err := in.sampleWith(ctx, first, padding); err == nil && failures(again) < failures(parts) {
+			config, d, parts = padding, padded, again
+			in.note("Some rows lack their last fields, which are read as empty. Check that these rows are not cut off.")
+		}
+	}
 	if err == nil && slices.ContainsFunc(parts, func(p part) bool { return p.escapes }) {
-		config := in.config
 		config.Escape = new(byte('\\'))
 		if escaped, again, err := in.sampleWith(ctx, first, config); err == nil && failures(again) <= failures(parts) {
 			d, parts = escaped, again
@@ -82,9 +89,6 @@ func (in *Input) sampleCSV(ctx context.Context, first head) (dialect, []part, er
 		return d, nil, err
 	}
 	in.Guesses = append(in.Guesses, d.guesses...)
-	if in.config.Encoding == "" && slices.ContainsFunc(parts, func(p part) bool { return p.encoding != "" && p.encoding != cmp.Or(d.encoding, utf8Name) }) {
-		in.note("Only some of the files are in UTF-8, so letters may be wrong. Name the files of one encoding alone, or give --encoding.")
-	}
 	return d, parts, in.accept(parts)
 }
 
@@ -146,13 +150,8 @@ func (in *Input) countRecords(t *table) int64 {
 	} else if t.emptyRows > 0 {
 		in.note("Rows without any value are skipped; the sample has %d. To keep them, give --strings '*'.", t.emptyRows)
 	}
-	switch {
-	case len(t.headers) == 0:
-	case every(in.Record.Inner, func(c *probe.Column) bool { return c.Type == probe.String }):
-		n += len(t.headers)
-		in.note("Rows that repeat the header are records, because all columns are strings; the sample has %d.", len(t.headers))
-	default:
-		in.note("Rows that repeat the header are skipped; the sample has %d. To keep them, give --strings '*'.", len(t.headers))
+	if len(t.headers) > 0 {
+		in.note("Rows that repeat the header are skipped; the sample has %d. To keep them, give --header no.", len(t.headers))
 	}
 	return int64(n)
 }

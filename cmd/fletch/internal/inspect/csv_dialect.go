@@ -7,11 +7,9 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"fletch/format/csvio"
 	"fletch/internal/probe"
-	"fletch/storage/content"
 )
 
 // dialect says how the records of CSV files are found.
@@ -23,7 +21,7 @@ type dialect struct {
 	skipLines  int
 	emptyLines bool
 	header     bool
-	encoding   string // one of Encodings
+	shortRows  bool // see csvio.Partial
 
 	guesses []string // see Input.Guesses
 }
@@ -51,8 +49,8 @@ func (d dialect) options() (all csvOptions) {
 	if d.emptyLines {
 		all.add(csvio.EmptyLines(), "EmptyLines()")
 	}
-	if e, ok := charmaps[d.encoding]; ok {
-		all.add(csvio.Encoding(e.value), "Encoding(charmap.%s)", e.code)
+	if d.shortRows {
+		all.add(csvio.Partial(), "Partial()")
 	}
 	return all
 }
@@ -99,7 +97,7 @@ func commonWidth(rows []probe.Row) (width int, share float64) {
 
 // detectDialect completes what the configuration gives. alone says that no other file will be read with the dialect.
 func detectDialect(h head, c Config, alone bool) dialect {
-	d := dialect{delimiter: c.Delimiter, noQuotes: c.Quotes == "no", emptyLines: c.EmptyLines, encoding: c.Encoding}
+	d := dialect{delimiter: c.Delimiter, noQuotes: c.Quotes == "no", emptyLines: c.EmptyLines, shortRows: c.shortRows}
 	if c.SkipLines != nil {
 		d.skipLines = *c.SkipLines
 	}
@@ -109,16 +107,15 @@ func detectDialect(h head, c Config, alone bool) dialect {
 	if c.Comment != nil {
 		d.comment = *c.Comment
 	}
-	if d.encoding == "" && encodingOf(h.text) == windowsName {
-		d.encoding = windowsName
-		d.guess("The text is not UTF-8. Windows-1252 is a guess: if letters are wrong, give --encoding.")
-	}
 	if d.delimiter == 0 {
 		d.chooseDelimiter(h)
 	}
 	if c.Quotes == "" && (c.Escape == nil || *c.Escape == 0) && d.hasPlainQuotes(h) {
 		d.noQuotes = true
 		d.guess("Quotes were taken for plain characters. If they enclose fields, give --quotes yes.")
+	}
+	if c.Quotes == "yes" && d.escape == 0 && d.delimiter == '\t' && d.hasPlainQuotes(h) { // the reader would doubt them
+		d.escape = '"'
 	}
 	if c.Comment == nil && d.delimiter != '#' && bytes.IndexByte(h.text, '#') >= 0 {
 		d.chooseComment(h, alone && c.SkipLines == nil)
@@ -168,19 +165,6 @@ func (d *dialect) chooseHeader(rows []probe.Row, given string) {
 	case !sure:
 		d.guess("The first row was taken for the names of the columns. If it is a record, give --header no.")
 	}
-}
-
-// encodingOf returns the likely encoding of a text, or nothing if it is ASCII or has a byte order mark. It is UTF-8 if at least as many
-// bytes continue a character as are invalid, because UTF-8 may be damaged, too.
-func encodingOf(text []byte) string {
-	valid := bytes.ToValidUTF8(text, nil)
-	switch invalid, continuing := len(text)-len(valid), len(valid)-utf8.RuneCount(valid); {
-	case invalid > continuing:
-		return windowsName
-	case continuing > 0 && !bytes.HasPrefix(text, []byte(content.Mark)):
-		return utf8Name
-	}
-	return ""
 }
 
 // isTable reports whether a text is CSV even if its name does not say so.

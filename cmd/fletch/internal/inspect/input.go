@@ -10,11 +10,13 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"slices"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
 
 	"fletch/engine/plan"
+	"fletch/format/source"
 	"fletch/format/textio"
 	"fletch/format/warcio"
 	"fletch/internal/probe"
@@ -97,6 +99,9 @@ func (in *Input) examineFiles(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if in.config.Encoding != "" && !slices.Contains([]string{Text, CSV, JSON}, in.Format) {
+		return fmt.Errorf("input %s is %s: leave out --encoding", in.Pattern, titles[in.Format])
+	}
 	switch in.Format {
 	case Parquet, Arrow:
 		err = in.describe(ctx)
@@ -108,6 +113,9 @@ func (in *Input) examineFiles(ctx context.Context) error {
 		err = in.sampleFixed(ctx, probe.With[warcio.Option](), warcRecord())
 	default:
 		err = in.sampleFixed(ctx, probe.With[textio.Option](), &probe.Column{Name: "line", Type: probe.String})
+	}
+	if in.config.Encoding != "" {
+		in.Options = append(in.Options, fmt.Sprintf("source.Encoding(%q)", in.config.Encoding))
 	}
 	return err
 }
@@ -149,6 +157,7 @@ func (in *Input) list(ctx context.Context) error {
 		for _, f := range split.Files {
 			if f.Offset == 0 {
 				f.Length, f.Blocks = f.Size, false
+				f.Encoding = source.EncodingOf(source.Encoding(in.config.Encoding))
 				if in.unended {
 					f.DamagedAt = probe.Unended
 				}

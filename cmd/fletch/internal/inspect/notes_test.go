@@ -55,7 +55,8 @@ func TestGuesses(t *testing.T) {
 		{"spark.csv", "n,s\n1,\"a\\\"\nb\\\\\"\n", `1,"a\"\nb\\"`, "--escape ''", Config{Escape: new(byte('\\'))}, `1,"a\"\nb\\"`},
 		{"share.csv", "n,s\n1,\"\\\\a\"\n", `1,"\\a"`, "--escape ''", Config{Escape: none}, `1,"\\\\a"`},
 		{"quotes.tsv", "n\ts\n1\t\"a\n2\tb\"\n", `1,"\"a" | 2,"b\""`, "--quotes yes", Config{Quotes: "yes"}, `1,"a\n2\tb"`},
-		{"polish.csv", "n,s\n1,\xb3\n", `1,"³"`, "--encoding", Config{Encoding: "windows-1250"}, `1,"ł"`},
+		{"short.csv", "a,b\n1\n2,3\n", "1,null | 2,3", "lack their last fields", Config{Format: Text}, `"a,b" | "1" | "2,3"`},
+		{"twice.csv", "a,b\nx,y\na,b\n", `"x","y"`, "--header no", Config{Header: "no"}, `"a","b" | "x","y" | "a","b"`},
 		{"lines.csv", "n\n1\n\n2\n", "1 | 2", "--empty-lines", Config{EmptyLines: true}, "1 | null | 2"},
 		{"empty-row.csv", "a,b\n1,2\n,\n", "1,2", "--strings '*'", Config{Strings: "*"}, `"1","2" | "",""`},
 		{"tie.csv", "1,5;2\n3,5;4\n", "1.5,2 | 3.5,4", "--delimiter", Config{Delimiter: ','}, `1,"5;2" | 3,"5;4"`},
@@ -76,6 +77,29 @@ func TestGuesses(t *testing.T) {
 				t.Errorf("with the flag: got %s, want %s and no note with %q:\n%s", got, test.then, test.note, notes)
 			}
 		})
+	}
+}
+
+func TestEncodingIsNotGuessed(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for name, c := range map[string]struct{ text, want, call string }{
+		"a.csv":  {"n,s\n1,\xb3\n", `1,"ł"`, "csvio.Read[Record]"},
+		"a.log":  {"\xb3\n", `"ł"`, "textio.ReadWith"},
+		"a.json": {"{\"n\":1}\n{\"n\":2,\"s\":\"\xb3\"}\n", `1,null | 2,"ł"`, "jsonio.ReadWith[Record]"},
+	} {
+		write(t, name, c.text)
+		in := open(t, name, Config{})
+		if notes := strings.Join(in.Notes(), "\n"); len(in.Options) > 0 || !strings.Contains(notes, "--encoding") {
+			t.Errorf("%s has the options %q and the notes %q", name, in.Options, notes)
+		}
+		in = open(t, name, Config{Encoding: "windows-1250"})
+		source, err := in.Source()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, call := values(t, in), source.Read("in"); got != c.want || call != c.call+`(job, in, source.Encoding("windows-1250"))` {
+			t.Errorf("%s: got %s by %s", name, got, call)
+		}
 	}
 }
 

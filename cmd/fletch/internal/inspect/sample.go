@@ -1,12 +1,14 @@
 package inspect
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -33,7 +35,7 @@ type part struct {
 	complete bool    // the file ends with them
 	rejects  int     // the number of records that were skipped
 	escapes  bool    // see probe.Request.Escapes
-	encoding string  // of the file's head: see encodingOf
+	notUTF8  bool    // the file's head is not valid UTF-8
 	rejected error   // why a record that was skipped can't be read
 	err      error   // that ended it
 }
@@ -114,7 +116,7 @@ func (in *Input) readSample(ctx context.Context, headers int, asText textReader)
 			return part{stored: float64(f.Size), complete: true}, err
 		}
 		p := in.read(ctx, format, record, h, headers+records, int64(share*float64(f.Size))+1)
-		p.encoding = encodingOf(h.text)
+		p.notUTF8 = !utf8.Valid(h.text[:bytes.LastIndexByte(h.text, '\n')+1])
 		return p, context.Cause(ctx)
 	}
 	parts, err := each(files, func(f plan.FileRange) (part, error) { return read(f, 1) })
@@ -151,6 +153,9 @@ func (in *Input) accept(parts []part) error {
 	}
 	if first := cmp.Or(failed, rejected); first != nil && in.Sampled == 0 {
 		return fmt.Errorf("%w\n\nthe input was read as %s; --format names another format", first, titles[in.Format])
+	}
+	if in.Format != WARC && slices.ContainsFunc(parts, func(p part) bool { return p.notUTF8 }) {
+		in.note("The text is not UTF-8. To convert it, name its encoding, as in --encoding windows-1252.")
 	}
 	if in.Failure = skippedNote(rejected); failed != nil {
 		in.Failure = failureNote(failed)

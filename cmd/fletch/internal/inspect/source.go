@@ -147,7 +147,7 @@ func (s *Source) Read(pattern string) string {
 		return ""
 	}
 	function := s.Package() + ".Read"
-	if s.Format == JSON && len(s.Options) > 0 {
+	if (s.Format == JSON || s.Format == Text) && len(s.Options) > 0 {
 		function += "With"
 	}
 	if s.Format != Text && s.Format != WARC {
