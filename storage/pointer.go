@@ -11,11 +11,10 @@ import (
 	"fletch/storage/content"
 )
 
-// watchedFile tells package readnotes how many bytes are read, and whether the file is a pointer, such as that of Git
-// LFS. It looks only at what its reader asks for, so it costs no request.
+// watchedFile tells package readnotes how many bytes are read, and refuses a pointer, such as that of Git LFS. That
+// costs no request if the reader asks for all of a small file.
 type watchedFile struct {
 	File
-	ctx   context.Context //nolint:containedctx // that of OpenRange
 	name  string
 	bytes *atomic.Int64 // may be nil
 }
@@ -27,7 +26,7 @@ func watched(ctx context.Context, f File, r plan.FileRange) File {
 	if r.Blocks || bytes == nil && f.Size() > content.MaxPointerBytes {
 		return f
 	}
-	return watchedFile{f, ctx, r.Path, bytes}
+	return watchedFile{f, r.Path, bytes}
 }
 
 func (f watchedFile) ReadAt(p []byte, at int64) (int, error) {
@@ -35,8 +34,14 @@ func (f watchedFile) ReadAt(p []byte, at int64) (int, error) {
 	if f.bytes != nil {
 		f.bytes.Add(int64(n))
 	}
-	if int64(n) == f.Size() && n <= content.MaxPointerBytes {
-		readnotes.ReportDoubt(f.ctx, content.PointerError(f.name, p[:n]))
+	var refusal error
+	if int64(n) == f.Size() {
+		refusal = fault.WithClass(fault.Permanent, content.PointerError(f.name, p[:n]))
+	} else if at == 0 {
+		refusal = refusePointer(f.name, f.File)
+	}
+	if refusal != nil {
+		return 0, refusal
 	}
 	return n, err
 }
@@ -47,7 +52,7 @@ func refusePointer(name string, f File) error {
 		return nil
 	}
 	text := make([]byte, f.Size())
-	n, _ := f.ReadAt(text, 0) //nolint:errcheck // the caller has another error for the file
+	n, _ := f.ReadAt(text, 0) //nolint:errcheck // the caller meets the error again
 	return fault.WithClass(fault.Permanent, content.PointerError(name, text[:n]))
 }
 

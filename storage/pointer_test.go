@@ -12,25 +12,23 @@ import (
 	"fletch/storage/content"
 )
 
-func TestOpenRangeCountsBytesAndDoubtsPointers(t *testing.T) {
+func TestOpenRangeCountsBytesAndRefusesPointers(t *testing.T) {
 	pointer := "version https://git-lfs.github.com/spec/v1\noid sha256:" + strings.Repeat("a", 64) + "\nsize 12345\n"
-	for text, wantDoubt := range map[string]bool{pointer: true, strings.Repeat("x", content.MaxPointerBytes+1): false} {
+	for text, refused := range map[string]bool{
+		pointer: true, "/annex/objects/SHA256E-s12--5e5e.csv\n": true,
+		"version 2 of the text\n": false, strings.Repeat("x", content.MaxPointerBytes+1): false,
+	} {
 		path, size := filepath.Join(t.TempDir(), "a.txt"), int64(len(text))
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		var read atomic.Int64
-		doubted := false
-		ctx := readnotes.WatchDoubts(readnotes.CountBytes(t.Context(), &read), func(error) { doubted = true })
-		f, err := OpenRange(ctx, plan.FileRange{Path: path, Length: size, Size: size})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := f.ReadAt(make([]byte, size), 0); err != nil || read.Load() != size || doubted != wantDoubt {
-			t.Errorf("%d bytes: counted %d, doubt %t (want %t), error %v", size, read.Load(), doubted, wantDoubt, err)
-		}
-		if err := f.Close(); err != nil {
-			t.Error(err)
+		must(t, os.WriteFile(path, []byte(text), 0o600))
+		for _, length := range []int64{size, 4} {
+			var read atomic.Int64
+			f, err := OpenRange(readnotes.CountBytes(t.Context(), &read), plan.FileRange{Path: path, Length: size, Size: size})
+			must(t, err)
+			n, err := f.ReadAt(make([]byte, length), 0)
+			if (err != nil) != refused || (n == 0) != refused || read.Load() != length {
+				t.Errorf("%.20q: read %d of %d bytes and counted %d: %v", text, n, length, read.Load(), err)
+			}
+			must(t, f.Close())
 		}
 	}
 }
