@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"fletch/engine"
 	"fletch/format/csvio"
@@ -19,11 +20,13 @@ func TestFileThatIsBeingWritten(t *testing.T) {
 	for name, c := range map[string]struct {
 		text, added   string // added is written once the job has read text
 		open, onlyNew bool
+		old           bool
 		want, says    string
 	}{
 		"complete without a newline": {text: "12", want: "12"},
 		"open with a newline":        {text: "12\n", open: true, want: "12"},
-		"open without a newline":     {text: "12", open: true, want: "12", says: "its last record may be cut"},
+		"open without a newline":     {text: "12", open: true, says: "still open for writing"},
+		"open and paused for days":   {text: "12", open: true, old: true, says: "still open for writing"},
 		"another line follows":       {text: "12", added: "\n34", open: true, want: "12"},
 		"the line grows":             {text: "12", added: "34\n5", open: true, want: "1234"},
 		"the line of a new file grows": {
@@ -44,6 +47,9 @@ func TestFileThatIsBeingWritten(t *testing.T) {
 			}
 			if write("Cents\n" + c.text); !c.open {
 				file.Close()
+			}
+			if then := time.Now().AddDate(0, 0, -3); c.old {
+				os.Chtimes("in.csv", then, then)
 			}
 			var options []csvio.Option
 			if c.onlyNew {

@@ -29,7 +29,7 @@ func (r *run) judgeNotes() error {
 // maxRunsForCutLine limits how often an attempt reads its input, in case a line keeps growing.
 const maxRunsForCutLine = 3
 
-// checkLastLines fails if a line has grown after it was read. The next run reads the rest of it.
+// checkLastLines fails if a line has grown after it was read, or still may. The next run reads the rest of it.
 func (r *run) checkLastLines() error {
 	root, files := r.job.Program[r.stage.Root], r.notes.Unended()
 	if len(files) == 0 || root.Source == nil || root.Source.Cut != plan.CutText {
@@ -40,14 +40,11 @@ func (r *run) checkLastLines() error {
 	}
 	return r.block(func() error {
 		for _, f := range files {
-			warning, err := storage.CheckLastLine(r.task.Context, f.File, f.End)
-			if err != nil {
+			if err := storage.CheckLastLine(r.task.Context, f.File, f.End); err != nil {
 				r.cutLine = true
 				return fmt.Errorf("%v: %w", root, err)
 			}
-			if r.task.Alive(); warning != "" {
-				r.task.Warnings.Add(root.ID, fmt.Sprintf("%v: %s", root, warning))
-			}
+			r.task.Alive()
 		}
 		return nil
 	})
