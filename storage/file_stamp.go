@@ -24,7 +24,7 @@ type stamp struct {
 	at int64
 	// end identifies the last bytes of the file when it was listed; see endOf. It is zero if unknown.
 	end uint64
-	// nanos is the fraction of written. Only Version uses it, because machines may differ about it.
+	// nanos is the fraction of written.
 	nanos int64
 }
 
@@ -76,16 +76,20 @@ func endOf(f io.ReaderAt, offset int64) (uint64, error) {
 	return 1<<32 | uint64(crc32.Checksum(last, castagnoli)), nil
 }
 
-// sameTime is how many seconds two machines may differ about the time of a file. Some file systems store only even
-// seconds.
-const sameTime = 2
+// Two machines may differ about the time of a file, because file systems and protocols round it. Those without
+// fractions may store only even seconds.
+const (
+	sameTime        = time.Microsecond
+	sameRoundedTime = 2 * time.Second
+)
 
 // replaces reports whether an open file differs from the listed one, or is the same file with other content. Machines
 // may have separate copies with other inodes and times, if these existed before the listing. For a file that has grown,
 // the time says nothing.
 func (s stamp) replaces(listed stamp, grown bool) bool {
-	apart := s.written - listed.written
-	if s.at < listed.at || -sameTime <= apart && apart <= sameTime {
+	apart := time.Unix(s.written, s.nanos).Sub(time.Unix(listed.written, listed.nanos)).Abs()
+	isRounded := s.nanos == 0 || listed.nanos == 0
+	if s.at < listed.at || apart <= sameTime || isRounded && apart <= sameRoundedTime {
 		return false
 	}
 	return s.inode != listed.inode || !grown
