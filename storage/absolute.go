@@ -149,11 +149,10 @@ func below(dir, pattern string) string {
 	if _, err := vfs.Lstat(path); err == nil || !glob.Is(pattern) {
 		return path
 	}
+	slash := pattern[len(strings.TrimRight(pattern, "/")):] // it makes the glob match only directories
 	// Resolve ../ here, because afterwards it is no longer clear which part of the path is the directory's.
 	for pattern = filepath.Clean(pattern); strings.HasPrefix(pattern, "../"); pattern = pattern[len("../"):] {
 		dir = filepath.Dir(dir)
 	}
-	return filepath.Join(escapeGlob.Replace(dir), pattern)
+	return filepath.Join(glob.Escape(dir), pattern) + slash
 }
-
-var escapeGlob = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`, `{`, `\{`, `}`, `\}`)

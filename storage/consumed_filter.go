@@ -20,6 +20,7 @@ type consumedFilter struct {
 	named    []ledger.Input
 	seen     []uint8 // a bit for each position in the list, because a listing may find a file twice
 	count    int     // of these bits
+	hits     int     // see dropped
 	err      error   // from reading the list; the listing's result is void then
 }
 
@@ -33,6 +34,7 @@ func newConsumedFilter(lists []*consumed.List, adoptAll bool) *consumedFilter {
 // drops reports whether the listing leaves out a file of the input. A nil filter drops none.
 func (c *consumedFilter) drops(f *file) bool {
 	if c != nil && c.adoptAll {
+		c.hits++
 		c.adopted = append(c.adopted, f.entry())
 		if len(c.named) < maxAdoptedNames {
 			c.named = append(c.named, f.input())
@@ -40,6 +42,14 @@ func (c *consumedFilter) drops(f *file) bool {
 		return true
 	}
 	return c != nil && c.has(f)
+}
+
+// dropped returns a number that rises whenever a file is dropped.
+func (c *consumedFilter) dropped() int {
+	if c == nil {
+		return 0
+	}
+	return c.hits
 }
 
 // has is drops for a file that may turn out not to be part of the input, so it adopts none.
@@ -63,6 +73,9 @@ func (c *consumedFilter) findAll(queries []consumed.Query) {
 		}
 	}
 	for _, q := range queries {
+		if q.Same {
+			c.hits++
+		}
 		if q.Same && c.seen[q.Position/8]&(1<<(q.Position%8)) == 0 {
 			c.seen[q.Position/8] |= 1 << (q.Position % 8)
 			c.count++

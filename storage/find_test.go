@@ -234,3 +234,37 @@ func TestReplaces(t *testing.T) {
 		}
 	}
 }
+
+// The file keeps its size and its last bytes, and its time moves by less than a second.
+func TestRewrittenAtOnce(t *testing.T) {
+	end, then := strings.Repeat("oak\n", 2000), time.Now().Truncate(time.Second).Add(100*time.Millisecond)
+	for _, written := range []string{"a.txt", "a.new"} {
+		dir := t.TempDir()
+		must(t, os.WriteFile(dir+"/a.txt", []byte("elm\n"+end), 0o666))
+		must(t, os.Chtimes(dir+"/a.txt", then, then))
+		splits, err := Splits(t.Context(), []string{dir + "/a.txt"})
+		must(t, err)
+		must(t, os.WriteFile(dir+"/"+written, []byte("ash\n"+end), 0o666))
+		must(t, os.Chtimes(dir+"/"+written, then, then.Add(5*time.Millisecond)))
+		must(t, os.Rename(dir+"/"+written, dir+"/a.txt"))
+		_, err = OpenRange(t.Context(), splits[0].Files[0])
+		faulttest.Want(t, err, fault.User, "rewritten")
+	}
+}
+
+func TestAbsoluteGlobKeepsItsSlash(t *testing.T) {
+	if got := below("/data", "in/*/"); got != "/data/in/*/" {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestPartOfAnotherSizeThroughLinks(t *testing.T) {
+	root := tree(t, "out/d=1/part-0", "dir/d=1 -> ../out/d=1", "file/a -> ../out/d=1/part-0",
+		"annex/d=1/part-0 -> ../../blob", "annex/_SUCCESS -> ../out/_SUCCESS", "blob")
+	must(t, os.WriteFile(root+"/out/_SUCCESS", []byte(`{"job":"j","parts":[{"name":"d=1/part-0","bytes":99}]}`), 0o666))
+	t.Chdir(root + "/out/d=1")
+	for _, pattern := range []string{root + "/dir", root + "/file", root + "/annex", ".", "part-*", "file://" + root + "/out"} {
+		_, err := Splits(t.Context(), []string{pattern})
+		faulttest.Want(t, err, fault.Permanent, "part-0", "says 99")
+	}
+}

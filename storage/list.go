@@ -46,7 +46,7 @@ func localFile(path string, info fs.FileInfo, target string, linked bool) file {
 		path = "./" + path
 	}
 	s := stampOf(info)
-	s.at = time.Now().Unix()
+	s.at = time.Now().Add(-20 * time.Millisecond).Unix() // the times of files lag by up to a tick of the kernel
 	return file{Info: Info{path, info.Size()}, stamp: s, target: target, linked: linked}
 }
 
@@ -56,9 +56,13 @@ type listing struct {
 	left    int    // the number of names that were left out: ignored ones, and those that are not regular files
 	example string // one of them
 
+	// directories are those that a glob has matched, with whether it also matches something in them.
+	directories map[string]bool
+
 	// On a disk, base is the directory in which the pattern begins, and glob is the rest. Both are empty for a single file.
 	base, glob string
-	// Elsewhere, metadata has the directories that the listing has seen and that may hold the metadata of a table.
+	noOutput   map[string]bool // the real paths of directories without a manifest, with a slash at the end
+	// Elsewhere, metadata has the manifests that the listing has seen, and the directories that may describe a table.
 	metadata map[string]bool
 }
 
@@ -109,7 +113,7 @@ func (local) list(ctx context.Context, pattern string, conditions []where.Condit
 	if err := checkPartitionSpelling(path); err != nil {
 		return listing{}, err
 	}
-	info, err := vfs.Stat(path)
+	info, err := statCurrent(path)
 	switch {
 	case err == nil && info.IsDir():
 		return listDir(ctx, pattern, path, conditions, filter)
@@ -127,7 +131,8 @@ func listFile(pattern, path string, info fs.FileInfo, filter *consumedFilter) (l
 	if !info.Mode().IsRegular() {
 		return listing{}, notRegular(pattern, info.Mode())
 	}
-	if err := checkReadable(path); err != nil {
+	info, err := statOpened(path)
+	if err != nil {
 		return listing{}, listError(err)
 	}
 	self, err := vfs.Lstat(path)
@@ -178,14 +183,14 @@ func listGlob(ctx context.Context, pattern, path string, conditions []where.Cond
 	}
 	base, rest := doublestar.SplitPattern(path)
 	w := walk{listing: listing{base: base, glob: rest}, ctx: ctx, where: conditions, filter: filter, named: glob.New(rest)}
-	if _, err := vfs.Stat(base); isMissing(err) {
+	if _, err := statCurrent(base); isMissing(err) {
 		return listing{}, missingf(pattern, nil, "input %s: directory %s does not exist", pattern, base)
 	}
 	if err := w.begin(base); err != nil {
 		return listing{}, listError(err)
 	}
 	if len(w.files) == 0 && filter == nil {
-		return listing{}, missingf(pattern, conditions, "no file matches the input %s%s (* stays within a directory, ** does not)",
+		return w.listing, missingf(pattern, conditions, "no file matches the input %s%s (* stays within a directory, ** does not)",
 			pattern, w.whyEmpty(conditions))
 	}
 	return w.listing, nil

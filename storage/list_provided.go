@@ -19,10 +19,21 @@ func provided(ctx context.Context, p Provider, pattern string, conditions []wher
 		_, ok := where.Below(conditions, name)
 		return !ok
 	}
-	out.metadata = map[string]bool{}
+	out.metadata, out.directories = map[string]bool{}, map[string]bool{}
+	base, rest := doublestar.SplitPattern(withoutOptions(pattern))
+	named, isGlob := glob.New(rest), glob.Is(withoutOptions(pattern))
 	observe := func(name string) {
 		if dir, ok := table.MetadataDir(name); ok {
 			out.metadata[dir] = true
+		} else if strings.HasSuffix(name, "/"+manifestName) {
+			out.metadata[name] = true
+		}
+		below, ok := strings.CutPrefix(name, base+"/")
+		if !ok || !isGlob {
+			return
+		}
+		if dir := named.MatchAbove(below); dir != "" && !excluded(base+"/"+dir+"/") {
+			out.directories[base+"/"+dir] = out.directories[base+"/"+dir] || named.Matches(below)
 		}
 	}
 	options := "" // what the versions begin with

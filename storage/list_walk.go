@@ -24,6 +24,7 @@ type walk struct {
 	limit  int             // the walk ends with errEnough at this number of files; zero: never
 	swaps  int             // see isSwapped
 	parts  partsSeen
+	pruned int // the number of directories that conditions have excluded
 }
 
 var errEnough = errors.New("there are more files")
@@ -35,6 +36,7 @@ type directory struct {
 	target string // its real path
 	linked bool   // it was reached through a symbolic link
 	isLink bool   // it is one itself
+	shared bool   // see isShared
 }
 
 func (w *walk) begin(path string) error {
@@ -42,6 +44,7 @@ func (w *walk) begin(path string) error {
 	if err != nil {
 		return err
 	}
+	w.directories, w.noOutput = map[string]bool{}, map[string]bool{}
 	return w.dir(directory{path: path, target: target}, nil)
 }
 
@@ -50,12 +53,15 @@ func (w *walk) dir(d directory, parents []fs.FileInfo) error {
 	if err := context.Cause(w.ctx); err != nil {
 		return err
 	}
-	self, err := vfs.Stat(d.path)
+	self, err := statCurrent(d.path)
 	if err != nil {
 		return err
 	}
 	if slices.ContainsFunc(parents, func(p fs.FileInfo) bool { return vfs.SameFile(p, self) }) {
 		return nil
+	}
+	if len(parents) == 0 || d.isLink || vfs.IsMountPoint(d.path) {
+		d.shared = isShared(d.path)
 	}
 	before := w.listing
 	changed, err := w.publishedEntries(d, append(parents, self))
@@ -104,27 +110,36 @@ func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {
 		rel:    filepath.Join(d.rel, e.Name()),
 		target: filepath.Join(d.target, e.Name()),
 		linked: d.linked,
+		shared: d.shared,
 	}
 	w.parts.add(e.Name())
 	mode, isLink := e.Type(), e.Type()&fs.ModeSymlink != 0
 	wanted := w.named.Matches(in.rel)
 	enters := (mode.IsDir() || isLink) && w.named.Enters(in.rel, len(parents))
+	mayBeDir := mode.IsDir() || enters
 	switch {
-	case !wanted && !enters || mode.IsDir() && (isStaging(e.Name()) || where.Excludes(w.where, e.Name())):
+	case !wanted && !enters || mode.IsDir() && isStaging(e.Name()):
 		return nil
-	case mode.IsDir() && w.named.IgnoresDir(e.Name()), !mode.IsDir() && w.named.Ignores(e.Name()):
+	case mode.IsDir() && where.Excludes(w.where, e.Name()):
+		w.pruned++
+		return nil
+	case mayBeDir && w.named.IgnoresDir(e.Name()), !mayBeDir && w.named.Ignores(e.Name()):
 		w.leaveOut(in.path)
 		return nil
 	}
 	var info fs.FileInfo
 	if isLink || mode.IsRegular() {
 		var err error
-		if info, err = vfs.Stat(in.path); err == nil && isLink {
+		info, err = statCurrent(in.path)
+		if mayBeStale := d.shared || isLink; err == nil && wanted && mayBeStale && info.Mode().IsRegular() {
+			info, err = statOpened(in.path)
+		}
+		if err == nil && isLink {
 			in.linked, in.isLink = true, true
 			in.target, err = realPath(in.path)
 		}
 		if err != nil {
-			if !wanted {
+			if !wanted && !errors.Is(err, fs.ErrPermission) {
 				return nil // a dangling link that the glob does not name
 			}
 			if isMissing(err) {
@@ -133,6 +148,10 @@ func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {
 			return err
 		}
 		mode = info.Mode()
+	}
+	if mode.IsDir() && wanted && w.glob != "" {
+		before := w.met()
+		defer func() { w.directories[in.path] = w.met() > before }()
 	}
 	switch {
 	case mode.IsDir() && enters:
@@ -153,3 +172,6 @@ func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {
 	}
 	return checkReadable(in.path)
 }
+
+// met returns a number that rises with each file that the walk takes, and with what it omits on purpose.
+func (w *walk) met() int { return len(w.files) + w.filter.dropped() + w.pruned }

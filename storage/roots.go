@@ -8,7 +8,6 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"fletch/internal/plan"
-	"fletch/internal/sys/vfs"
 )
 
 // Roots returns the directories in which the job's sources of new files begin.
@@ -46,7 +45,7 @@ func rootOf(pattern string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	switch info, err := vfs.Stat(path); {
+	switch info, err := statCurrent(path); {
 	case isMissing(err):
 		path, _ = doublestar.SplitPattern(path)
 	case err != nil:

@@ -70,13 +70,26 @@ func selectFiles(ctx context.Context, in *plan.Input, op string, filter *consume
 	if filter != nil { // it collects what it sees
 		atOnce = 1
 	}
-	each, err := listEach(in.Patterns, atOnce, func(pattern string) (listing, error) { return list(ctx, pattern, in.Where, filter, tables) })
+	each, err := listEach(in.Patterns, atOnce, func(pattern string) (listing, error) {
+		return listPattern(ctx, pattern, filter, func(pattern string) (listing, error) {
+			found, err := list(ctx, pattern, in.Where, filter, tables)
+			if err == nil {
+				err = found.checkPartSizes(ctx, pattern, tables)
+			}
+			return found, err
+		})
+	})
 	if err != nil {
 		return selection{}, err
 	}
 	for _, found := range each {
 		all.files = append(all.files, found.files...)
 		all.left, all.example = all.left+found.left, cmp.Or(all.example, found.example)
+	}
+	for i := range each {
+		if err := each[i].checkDirectories(in.Patterns[i], in.Patterns, all.files); err != nil {
+			return selection{}, err
+		}
 	}
 	files, err := deduplicate(all.files)
 	return selection{files, plan.Found{LeftOut: all.left, Example: all.example}}, err

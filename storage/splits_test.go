@@ -64,6 +64,8 @@ func TestSplitsList(t *testing.T) {
 		"double star":             {[]string{"logs/**/*.txt"}, "logs/deep/y.txt logs/x.txt"},
 		"double star last":        {[]string{"logs/**"}, "logs/deep/y.txt logs/deep/z.log logs/x.txt"},
 		"braces":                  {[]string{"{logs/deep,done}/*.txt"}, "done/part-00000.txt logs/deep/y.txt"},
+		"directories":             {[]string{"logs/*/"}, "logs/deep/y.txt logs/deep/z.log"},
+		"link to a directory":     {[]string{"links/d*"}, "links/dir/y.txt links/dir/z.log"},
 		"overlap":                 {[]string{"b.txt", "*.txt", "./a.txt"}, "a.txt b.txt c[1].txt"},
 		"published output":        {[]string{"done"}, "done/part-00000.txt"},
 		"hidden by its name":      {[]string{".hidden.txt"}, ".hidden.txt"},

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -159,5 +160,6 @@ func (t *tables) option() string {
 	case slices.Contains([]string{"arrowio", "jsonio", "textio"}, pkg):
 		return fmt.Sprintf("give %sWith the option source.TablesAsFiles()", t.op)
 	}
-	return fmt.Sprintf("give %s the option source.TablesAsFiles(), or set TablesAsFiles in its plan.Input,", t.op)
+	return fmt.Sprintf("give %s the option source.TablesAsFiles(), or set TablesAsFiles in its plan.Input,",
+		cmp.Or(t.op, "the source"))
 }

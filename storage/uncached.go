@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"fletch/internal/sys/vfs"
@@ -25,4 +26,34 @@ func refresh(output, dir string) {
 func lstatCurrent(output, path string) (fs.FileInfo, error) {
 	refresh(output, filepath.Dir(path))
 	return vfs.Lstat(path)
+}
+
+// localTypes are file systems that only this machine changes.
+var localTypes = []string{"ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "tmpfs", "overlay"}
+
+// isShared reports whether other machines may change an existing path, so that what this one has cached may be stale.
+func isShared(path string) bool { return !slices.Contains(localTypes, vfs.MountOf(path).Type) }
+
+// statCurrent is Stat for an input that another machine may have made since this one has found it missing.
+func statCurrent(path string) (fs.FileInfo, error) {
+	info, err := vfs.Stat(path)
+	dir := filepath.Dir(path)
+	if !isMissing(err) || dir == path {
+		return info, err
+	}
+	if _, err := statCurrent(dir); err == nil && isShared(dir) {
+		refresh(dir, dir)
+		// FUSE looks a missing name up again only for a call that would create it.
+		vfs.Link("/", path) //nolint:errcheck // it always fails, because a directory can't have hard links
+	}
+	return vfs.Stat(path)
+}
+
+// statOpened is Stat for a regular file that another machine may have just written.
+func statOpened(path string) (fs.FileInfo, error) {
+	f, info, err := openRevalidated(path)
+	if err != nil {
+		return nil, err
+	}
+	return info, f.Close()
 }

@@ -43,6 +43,7 @@ func reads(pattern string, output *plan.Location) bool {
 	if pattern == plan.Stdio || output.Path == plan.Stdio {
 		return false
 	}
+	mayNameDirectories := !strings.HasSuffix(pattern, "/*") // that one usually matches files too
 	pattern, err := Absolute(pattern)
 	if err != nil {
 		return false
@@ -53,6 +54,9 @@ func reads(pattern string, output *plan.Location) bool {
 	}
 	if strings.HasPrefix(dir, strings.TrimSuffix(pattern, "/")+"/") {
 		return true
+	}
+	if mayNameDirectories {
+		pattern = strings.TrimSuffix(pattern, "/") + "/**"
 	}
 	return glob.Is(pattern) && doublestar.MatchUnvalidated(pattern, filepath.ToSlash(dir)+"/part-00000"+output.Suffix)
 }

@@ -9,6 +9,7 @@ import (
 func TestWarnings(t *testing.T) {
 	for pattern, want := range map[string]bool{
 		"/data/texts": true, "/data/texts/": true, "/data": true, "/data/**/*.csv": true, "/data/**": true, "/data/texts/*/*": true,
+		"/data/texts/*/": true, "/data/texts/c*": true, "/data/texts/*": false,
 		"/data/text": false, "/data/texts/*.csv": false, "/data/texts/**/*.txt": false, "/data/texts/counts2": false, "s3://data/texts": false, "texts": false,
 	} {
 		g := &plan.Graph{Nodes: []plan.Node{

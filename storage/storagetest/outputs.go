@@ -79,10 +79,12 @@ func publish(t *testing.T, job string, loc plan.Location, texts ...string) {
 // read reads the files of a directory as a job does.
 func read(t *testing.T, path string) (found []string) {
 	t.Helper()
-	splits, _, err := storage.Find(t.Context(), []string{path})
+	in := &plan.Input{Patterns: []string{path}, TablesAsFiles: true} // some tests edit parts
+	g := &plan.Graph{Nodes: []plan.Node{{Kind: plan.Source, Source: in}}}
+	splits, err := storage.Inputs(t.Context(), g, []plan.Stage{{}})
 	must(t, err)
 	last := "" // the file that the range before is in
-	for _, s := range splits {
+	for _, s := range splits[0] {
 		for _, r := range s.Files {
 			f, err := storage.OpenRange(t.Context(), r)
 			must(t, err)

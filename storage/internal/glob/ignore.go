@@ -31,19 +31,21 @@ func isIgnored(name string) bool {
 	return strings.HasPrefix(name, ".") || slices.ContainsFunc(ignoredNames, func(pattern string) bool { return doublestar.MatchUnvalidated(pattern, name) })
 }
 
-// Ignores reports whether a file or directory is left out, with everything below it. As in a shell, a part of the
-// pattern names an ignored name only if it begins with the same character.
-func (p *Pattern) Ignores(name string) bool {
+// Ignores reports whether a file is left out. As in a shell, the last part of the pattern names an ignored name only if
+// it begins with the same character.
+func (p *Pattern) Ignores(name string) bool { return ignores(p.parts[len(p.parts)-1:], name) }
+
+func ignores(parts []string, name string) bool {
 	if !isIgnored(name) {
 		return false
 	}
-	return !slices.ContainsFunc(p.parts, func(part string) bool { return names(part, name) || namesEnd(part, name) })
+	return !slices.ContainsFunc(parts, func(part string) bool { return names(part, name) || namesEnd(part, name) })
 }
 
 // IgnoresDir is Ignores for a directory. One such as user=a~ has a value of a column in its name, which may look like anything.
 func (p *Pattern) IgnoresDir(name string) bool {
 	_, _, isValue := where.Directory(name)
-	return p.Ignores(name) && (!isValue || strings.HasPrefix(name, "."))
+	return ignores(p.parts, name) && (!isValue || strings.HasPrefix(name, "."))
 }
 
 // IsMarker reports whether a file stands for a directory. Tools for object stores write such empty objects, and copies to a disk keep them:

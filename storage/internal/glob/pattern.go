@@ -3,10 +3,14 @@
 package glob
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/bmatcuk/doublestar/v4"
 )
+
+// Below is appended to a glob of directories to name the files in them.
+const Below = "/**/*"
 
 // Pattern names files below a directory: all of them, or the matches of a glob. It leaves out ignored names that the glob itself does not
 // name.
@@ -21,14 +25,21 @@ type Pattern struct {
 
 // New returns the pattern for a glob that is relative to a directory. An empty one names all files.
 func New(text string) *Pattern {
-	p := &Pattern{text: text, parts: strings.Split(text, "/")}
+	p := &Pattern{parts: strings.Split(text, "/")}
+	globs := slices.Clone(p.parts)
+	for i, part := range globs[:len(globs)-1] {
+		if strings.Contains(part, "[") && !strings.ContainsAny(part, `{,}\`) { // as in */export [2026]/*.txt
+			globs[i] = "{" + part + "," + Escape(part) + "}"
+		}
+	}
+	p.text = strings.Join(globs, "/")
 	for i, part := range p.parts {
 		if part == "**" || strings.Count(part, "{") != strings.Count(part, "}") {
 			p.open = true
 			break
 		}
 		if i < len(p.parts)-1 {
-			p.prefixes = append(p.prefixes, strings.Join(p.parts[:i+1], "/"))
+			p.prefixes = append(p.prefixes, strings.Join(globs[:i+1], "/"))
 		}
 	}
 	return p
@@ -46,6 +57,21 @@ func (p *Pattern) Enters(name string, depth int) bool {
 	}
 	return doublestar.MatchUnvalidated(p.prefixes[depth-1], name)
 }
+
+// MatchAbove returns the outermost directory above a file that the pattern matches and does not ignore, or "".
+func (p *Pattern) MatchAbove(name string) string {
+	for i, c := range name {
+		if c == '/' && p.Matches(name[:i]) && !slices.ContainsFunc(strings.Split(name[:i], "/"), p.IgnoresDir) {
+			return name[:i]
+		}
+	}
+	return ""
+}
+
+// Escape returns a glob that matches only the name.
+func Escape(name string) string { return escapes.Replace(name) }
+
+var escapes = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`, `{`, `\{`, `}`, `\}`)
 
 // Is reports whether a name may be a glob. Call it only if no file has that name.
 func Is(name string) bool { return Prefix(name) != name }
