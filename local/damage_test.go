@@ -316,6 +316,7 @@ func TestCompactionKeepsWhatItCannotRead(t *testing.T) {
 		}
 		parts, _ := filepath.Glob(lake + "/part-*")
 		write(t, parts[0], content)
+		write(t, lake+"/_SUCCESS", strings.ReplaceAll(files(t, lake)["_SUCCESS"], `"bytes": 5`, fmt.Sprint(`"bytes": `, len(content))))
 		job, before := engine.NewJob("compact"), files(t, lake)
 		textio.WriteWith(textio.Read(job, lake), lake, sink.Replace(), sink.CopyOf(lake))
 		_, err := local.Run(t.Context(), job, local.Config{MaxFailedRecords: 1, MaxLineBytes: 100})

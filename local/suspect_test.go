@@ -77,11 +77,9 @@ func TestPointers(t *testing.T) {
 	dir, config := t.TempDir(), local.Config{}
 	path := dir + "/a.gz"
 	write(t, path, lfsPointer)
-	c := copyWords(t, textWords, path, nil, config)
-	c.want(t, strings.Fields(lfsPointer), 0)
-	c.wantWarning(t, "a.gz is a Git LFS pointer")
-	copyWords(t, firstWords(nil), path, nil, config).wantWarning(t, "Git LFS")
-	copyWords(t, jsonWords, path, nil, local.Config{MaxFailedRecords: 3}).wantWarning(t, "Git LFS")
+	copyWords(t, textWords, path, nil, config).wantError(t, "a.gz is a Git LFS pointer")
+	copyWords(t, firstWords(nil), path, nil, config).wantError(t, "Git LFS")
+	copyWords(t, jsonWords, path, nil, local.Config{MaxFailedRecords: 3}).wantError(t, "Git LFS")
 	parquetWords := func(job *engine.Job, pattern string, _ input.Option) engine.Dataset[string] {
 		return wordsIn(parquetio.Read[wordRow](job, pattern))
 	}
@@ -89,7 +87,7 @@ func TestPointers(t *testing.T) {
 		copyWords(t, read, path, nil, config).wantError(t, "Git LFS")
 	}
 	write(t, path, zipStored(lfsPointer))
-	copyWords(t, firstWords(fileio.Members()), path, nil, config).wantWarning(t, `member "m" is a Git LFS pointer`)
+	copyWords(t, firstWords(fileio.Members()), path, nil, config).wantError(t, `member "m" is a Git LFS pointer`)
 
 	os.Symlink(".git/annex/objects/Xk/2p/MD5E-s12--5e/MD5E-s12--5e", dir+"/link")
 	copyWords(t, textWords, dir, nil, config).wantError(t, "git annex get")

@@ -56,7 +56,7 @@ func CheckRemoval(ctx context.Context, loc plan.Location, r plan.Removal) error 
 // program. A rebuild removes only parts, so it would double their rows.
 func checkAllNamed(ctx context.Context, loc plan.Location) error {
 	keepsAll := newConsumedFilter([]*consumed.List{{}}, false) // it also allows an empty directory
-	found, err := selectFiles(ctx, &plan.Input{Patterns: []string{loc.Path}}, "", keepsAll)
+	found, err := selectFiles(ctx, &plan.Input{Patterns: []string{loc.Path}, TablesAsFiles: true}, "", keepsAll)
 	if err != nil {
 		return unlessPermanent(err) // the output need not exist
 	}

@@ -8,7 +8,7 @@ import (
 	"io"
 	"slices"
 
-	"fletch/internal/files/readnotes"
+	"fletch/fault"
 	"fletch/storage/content"
 )
 
@@ -42,7 +42,7 @@ func beginsTar(block []byte) bool {
 	return err == nil || errors.Is(err, tar.ErrInsecurePath) || bytes.HasPrefix(block[257:], []byte("ustar"))
 }
 
-// smallMember reports to package readnotes if it is a pointer, as in the archive of a repository that uses Git LFS.
+// smallMember fails if it is a pointer, as in the archive of a repository that uses Git LFS.
 // Package storage does that for files.
 type smallMember struct {
 	io.Reader
@@ -60,7 +60,7 @@ func (s *entries) watched(member io.Reader) io.Reader {
 func (m smallMember) Read(p []byte) (int, error) {
 	n, err := m.Reader.Read(p)
 	if int64(n) == m.of.size && content.PointerError("", p[:n]) != nil { // the name is too slow for every member
-		readnotes.ReportDoubt(m.of.task.Context(), content.PointerError(m.of.Position(0), p[:n]))
+		return 0, fault.WithClass(fault.Permanent, content.PointerError(m.of.Position(0), p[:n]))
 	}
 	return n, err
 }

@@ -12,6 +12,7 @@ import (
 	"fletch/format/csvio"
 	"fletch/format/sink"
 	"fletch/format/source"
+	"fletch/format/textio"
 	"fletch/local"
 )
 
@@ -74,5 +75,19 @@ func TestFileThatIsBeingWritten(t *testing.T) {
 				t.Errorf("the job wrote %q and said %q, want %q and %q", got, said, c.want, c.says)
 			}
 		})
+	}
+}
+
+func TestDecodedFileThatIsBeingWritten(t *testing.T) {
+	for text, complete := range map[string]bool{"\xff\xfea\x00\n\x00": true, "\xff\xfea\x00\n\x00b\x00": false} {
+		file, err := os.Create(t.TempDir() + "/in.txt")
+		if err != nil {
+			t.Fatal(err)
+		}
+		file.WriteString(text)
+		lines, err := local.Collect(t.Context(), textio.Read(engine.NewJob("lines"), file.Name()))
+		if file.Close(); (err == nil) != complete {
+			t.Errorf("%q: %q, %v", text, lines, err)
+		}
 	}
 }

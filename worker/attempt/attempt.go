@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"sync/atomic"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -88,7 +87,7 @@ func (j *Job) Run(ctx context.Context, c *coro.Coroutine, spec Spec, done func(p
 		j.leave(spec.Task.Stage)
 		j.leaveLoop(a.kept)
 		a.found.close()
-		done(a.result, a.explain(a.err))
+		done(a.result, a.err)
 	}()
 	a.found.forgetFailures(j.TempDir)
 	if a.run(); a.findsDamage() {
@@ -107,7 +106,6 @@ type attempt struct {
 	shared    *sharedState
 	kept      *sharedState // nil outside loops
 	maxFailed int
-	pointer   atomic.Pointer[error] // describes the first input file that is a pointer, as of Git LFS
 
 	runs   int       // so far
 	since  time.Time // when its last run ended, or when it was asked for

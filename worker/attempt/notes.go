@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/files/readnotes"
 	"fletch/internal/plan"
@@ -32,10 +31,13 @@ const maxRunsForCutLine = 3
 // checkLastLines fails if a line has grown after it was read, or still may. The next run reads the rest of it.
 func (r *run) checkLastLines() error {
 	root, files := r.job.Program[r.stage.Root], r.notes.Unended()
-	if len(files) == 0 || root.Source == nil || root.Source.Cut != plan.CutText {
+	if len(files) == 0 || root.Source == nil {
 		return nil
 	}
-	if root.Source.Multiline && r.task.Rejected.Count == 0 { // such a format rejects an incomplete record
+	if root.Source.Cut != plan.CutText && !root.Source.Multiline { // the files are not text
+		return nil
+	}
+	if root.Source.Multiline && root.Source.Cut == plan.CutText && r.task.Rejected.Count == 0 { // such a format rejects an incomplete record
 		return nil
 	}
 	return r.block(func() error {
@@ -98,25 +100,11 @@ func withoutOptions(output string) string {
 	return output
 }
 
-// watchFiles returns a context that turns doubts about input files into warnings. Of the pointers it names only the
-// first, because a repository may have thousands.
+// watchFiles returns a context that turns doubts about input files into warnings.
 func (a *attempt) watchFiles(r *run) context.Context {
 	return readnotes.WatchDoubts(r.task.Context, func(doubt error) {
-		if exec.DamageOf(doubt) == nil {
-			a.pointer.CompareAndSwap(nil, &doubt)
-			doubt = *a.pointer.Load()
-		}
 		if root := r.job.Program[r.stage.Root]; !r.task.Sampled {
 			r.task.Warnings.Add(root.ID, fmt.Sprintf("%v: %v", root, doubt))
 		}
 	})
-}
-
-// explain adds the pointer that the attempt has read to a failure that it may have caused.
-func (a *attempt) explain(err error) error {
-	pointer, class := a.pointer.Load(), fault.ClassOf(err)
-	if pointer == nil || class != fault.User && class != fault.Permanent {
-		return err
-	}
-	return fmt.Errorf("%w\n%w", *pointer, err)
 }

@@ -77,7 +77,7 @@ func Open(ctx context.Context, in plan.FileRange) (*File, error) {
 	if plain && (named == nil || named == encoding.Nop) && in.DamagedAt != probe.Unended {
 		return f, nil
 	}
-	end, err := endOfLine(file, in.Size, look, named)
+	end, err := endOfLine(ctx, file, in, look, named)
 	if err != nil {
 		return nil, errors.Join(f.explain(err), file.Close())
 	}

@@ -2,10 +2,13 @@ package input
 
 import (
 	"bytes"
+	"context"
 	"io"
+	"strings"
 
 	"golang.org/x/text/encoding"
 
+	"fletch/engine/plan"
 	"fletch/internal/files/readnotes"
 	"fletch/storage"
 	"fletch/storage/content"
@@ -13,8 +16,10 @@ import (
 
 // endOfLine returns where the text of a file ends that had the given size when it was listed. If the file has grown
 // since, the text includes the rest of the line that was incomplete then. Compressed files are written as a whole.
-func endOfLine(file storage.File, listed int64, head []byte, named encoding.Encoding) (int64, error) {
-	if file.Size() == listed || listed == 0 || content.CompressionOf(head) != content.Uncompressed {
+func endOfLine(ctx context.Context, file storage.File, in plan.FileRange, head []byte, named encoding.Encoding) (int64, error) {
+	listed := in.Size
+	isFinal := file.Size() == listed && strings.Contains(in.Path, "://") // objects don't grow
+	if isFinal || listed == 0 || content.CompressionOf(head) != content.Uncompressed {
 		return listed, nil
 	}
 	e, _ := encodingOf(head, named)
@@ -38,6 +43,7 @@ func endOfLine(file storage.File, listed int64, head []byte, named encoding.Enco
 			}
 		}
 	}
+	readnotes.NoteUnended(ctx, readnotes.Unended{File: in, End: file.Size()})
 	return file.Size(), nil
 }
 

@@ -16,8 +16,8 @@ func TestPointers(t *testing.T) {
 		if _, err := Open(t.Context(), name, Config{}); !strings.Contains(fmt.Sprint(err), "git lfs pull") {
 			t.Errorf("%s: %v", name, err)
 		}
-		if in := open(t, name, Config{Format: Text}); in.Rows != 3 || !strings.Contains(fmt.Sprint(in.Notes()), "LFS") {
-			t.Errorf("%s as text has %d rows: %q", name, in.Rows, in.Notes())
+		if _, err := Open(t.Context(), name, Config{Format: Text}); !strings.Contains(fmt.Sprint(err), "git lfs pull") {
+			t.Errorf("%s as text: %v", name, err)
 		}
 	}
 }
