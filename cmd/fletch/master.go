@@ -14,10 +14,10 @@ import (
 	"fletch/api"
 	"fletch/client"
 	"fletch/cmd/fletch/config"
-	"fletch/cmd/fletch/userdir"
 	"fletch/internal/auth/trust"
 	"fletch/internal/sys/kube"
 	"fletch/internal/sys/platform"
+	"fletch/internal/sys/xdg"
 	"fletch/master"
 	"fletch/master/replica"
 )
@@ -88,7 +88,7 @@ func (s *masterSettings) run(c *cli.Context) (err error) {
 		}
 	}
 	if s.dir == "" {
-		if s.dir, err = userdir.State("master"); err != nil {
+		if s.dir, err = xdg.State("master"); err != nil {
 			return err
 		}
 	}

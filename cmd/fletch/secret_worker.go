@@ -25,9 +25,6 @@ is rotated. With an external CA, append each worker's certificate and private ke
 		if name := c.String("kubernetes-secret"); name != "" {
 			return syncKubernetesSecret(c, c.Args().First(), name)
 		}
-		if trust.IsOwn(c.Args().First()) {
-			fmt.Fprintln(c.App.ErrWriter, "warning: this is your default secret: start the masters with --secret, or the credential can forge dashboard keys")
-		}
 		text, err := workerCredential(c.Args().First())
 		if err == nil {
 			_, err = fmt.Fprint(c.App.Writer, text)

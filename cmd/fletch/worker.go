@@ -9,10 +9,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/fletch/config"
-	"fletch/cmd/fletch/userdir"
 	"fletch/internal/auth/trust"
 	"fletch/internal/sys/machine"
 	"fletch/internal/sys/platform"
+	"fletch/internal/sys/xdg"
 	"fletch/master"
 	"fletch/worker"
 )
@@ -110,7 +110,7 @@ func (s *workerSettings) run(c *cli.Context) (err error) {
 		return err
 	}
 	if s.dir == "" {
-		if s.dir, err = userdir.State("worker"); err != nil {
+		if s.dir, err = xdg.State("worker"); err != nil {
 			return err
 		}
 	}

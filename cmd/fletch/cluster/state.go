@@ -10,8 +10,8 @@ import (
 	"slices"
 	"syscall"
 
-	"fletch/cmd/fletch/userdir"
 	"fletch/fault"
+	"fletch/internal/sys/xdg"
 )
 
 // state describes a cluster's processes. It is stored as JSON in the cluster's directory:
@@ -118,7 +118,7 @@ func (s *state) addresses() []string {
 }
 
 // DefaultDir returns the directory of the local cluster that commands use by default.
-func DefaultDir() (string, error) { return userdir.State("cluster") }
+func DefaultDir() (string, error) { return xdg.State("cluster") }
 
 // Running returns the addresses of the masters of the cluster in a directory. It returns none if no master is running.
 func Running(dir string) ([]string, error) {

@@ -17,12 +17,13 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"fletch/internal/sys/xdg"
 
 	"fletch/internal/text/terminal"
 )
@@ -150,11 +151,8 @@ func (s *Setting) read(c *cli.Context, keys map[string]entry) error {
 
 // defaultFile returns the path of the default file. It is empty if this user has no directory for configurations.
 func defaultFile() string {
-	dir, err := os.UserConfigDir()
-	if err != nil {
-		return ""
-	}
-	return filepath.Join(dir, "fletch", "config.toml")
+	path, _ := xdg.Config("config.toml") //nolint:errcheck // the path is empty then
+	return path
 }
 
 // check refuses unknown sections and keys.

@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/cmd/fletch/userdir"
 	"fletch/internal/sys/machine"
+	"fletch/internal/sys/xdg"
 	"fletch/plugins/source"
 	"fletch/storage"
 )
@@ -108,7 +108,7 @@ func compiler(ctx context.Context) (Level, string) {
 }
 
 func cache(context.Context) (Level, string) {
-	dir, err := userdir.Cache()
+	dir, err := xdg.Cache()
 	if err == nil {
 		err = os.MkdirAll(dir, 0o755)
 	}

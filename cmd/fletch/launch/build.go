@@ -11,6 +11,7 @@ import (
 
 	"fletch/cmd/fletch/userdir"
 	"fletch/internal/sys/machine"
+	"fletch/internal/sys/xdg"
 	"fletch/local"
 	"fletch/plugins"
 	"fletch/plugins/build"
@@ -137,7 +138,7 @@ func programOf(packed *plugins.Packed, dir string) (string, error) {
 func tempDir() (string, error) {
 	parent := os.TempDir()
 	if machine.NoExec(parent) {
-		cache, err := userdir.Cache()
+		cache, err := xdg.Cache()
 		if err != nil {
 			return "", err
 		}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"fletch/cmd/fletch/flock"
+	"fletch/internal/sys/xdg"
 )
 
 // LockName is the name of the lock in the directory of a Build. The file holds the directory of the package.
@@ -25,7 +26,7 @@ type Build struct {
 // LockBuild makes the directory if necessary, and locks it until Unlock. The package is given by its absolute directory, or by an
 // import path and the directory in which that is valid. Builds of packages that no longer exist are removed.
 func LockBuild(ctx context.Context, kind, at, importPath string) (*Build, error) {
-	cache, err := Cache()
+	cache, err := xdg.Cache()
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/sys/xdg"
 )
 
 // programTTL is how long a program is kept after its last use.
@@ -15,7 +17,7 @@ const programTTL = 24 * time.Hour
 // Program returns the path of the program with a SHA-256. If the cache has no intact copy, write has to create the program as a new
 // file, and to check its sum. Adding a program removes those that were not used for a day.
 func Program(sum string, write func(path string) error) (path string, err error) {
-	cache, err := Cache()
+	cache, err := xdg.Cache()
 	if err != nil {
 		return "", err
 	}

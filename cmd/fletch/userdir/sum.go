@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/sys/xdg"
 	"fletch/plugins"
 )
 
@@ -67,6 +68,6 @@ func cachedSum(path string, user int, now time.Time, hash func(path string) (str
 
 // sumDir returns the directory of the sums. Each is the target of a link that is named after its file's version.
 func sumDir() (string, error) {
-	cache, err := Cache()
+	cache, err := xdg.Cache()
 	return filepath.Join(cache, "sums"), err
 }

@@ -5,26 +5,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 )
-
-func TestState(t *testing.T) {
-	t.Setenv("XDG_STATE_HOME", "/state")
-	if dir, err := State("worker"); err != nil || dir != "/state/fletch/worker" {
-		t.Errorf("%s, %v", dir, err)
-	}
-	t.Setenv("XDG_STATE_HOME", "")
-	t.Setenv("HOME", "/home/ann")
-	if dir, err := State("worker"); err != nil || dir != "/home/ann/.local/state/fletch/worker" {
-		t.Errorf("%s, %v", dir, err)
-	}
-	t.Setenv("HOME", "")
-	if _, err := State("worker"); err == nil || !strings.Contains(err.Error(), "XDG_STATE_HOME") {
-		t.Errorf("without a home: %v", err)
-	}
-}
 
 // Each kind of build of each package has its own lock.
 func TestLockBuild(t *testing.T) {

@@ -37,8 +37,8 @@ func (c *Credentials) hasSecret() bool {
 
 // VerifyPageKey returns the identity in a key from PageKey, if the key is valid. sender is the role that the connection has proved.
 //
-// Up to 1.8, page keys were signed with the key of tickets, which is part of the worker credential. So such a key is valid only if a master
-// sends it, or in a local cluster: that listens on loopback, and its workers have the user's default secret.
+// A ForwardedKey is signed with the key of tickets, which is part of the worker credential. So it is valid only if a
+// master sends it.
 func (c *Credentials) VerifyPageKey(pageKey string, sender Role, now time.Time) (who Identity, ok bool) {
 	text, ok := strings.CutPrefix(pageKey, pagePrefix)
 	parts := strings.Split(text, ".")
@@ -51,7 +51,7 @@ func (c *Credentials) VerifyPageKey(pageKey string, sender Role, now time.Time) 
 	if err != nil || bad != nil || wrong != nil || now.Unix() >= until {
 		return who, false
 	}
-	signed, trustsTickets := "page "+strings.Join(parts[:3], "."), sender == Master || c.implicit
+	signed, trustsTickets := "page "+strings.Join(parts[:3], "."), sender == Master
 	if !slices.ContainsFunc(c.secret().keys, func(k *key) bool {
 		return hmac.Equal(sum, mac(k.pages, signed)) || trustsTickets && hmac.Equal(sum, mac(k.tickets, signed))
 	}) {

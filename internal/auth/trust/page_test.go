@@ -40,14 +40,14 @@ func TestPageKey(t *testing.T) {
 	}
 }
 
-// TestReleasedPageKey checks where a key of 1.8 is valid. A worker credential can sign one too.
+// TestReleasedPageKey checks that only a master may send a key of 1.8, which a worker credential can sign too.
 func TestReleasedPageKey(t *testing.T) {
 	const released = "fletch-page-1-4102444800.owner.YW5u.IAFs2Qm_e7WrKNO4V2BmLbQG0CZFjAvGMVE2yL1FSzk"
 	state := t.TempDir()
 	t.Setenv("XDG_STATE_HOME", state)
 	own := state + "/fletch/secret"
-	if err := Create(own, mustParse(t, prefix+strings.Repeat("A", 43))); err != nil || !IsOwn(own) || IsOwn(state) {
-		t.Fatal(err, IsOwn(own), IsOwn(state))
+	if err := Create(own, mustParse(t, prefix+strings.Repeat("A", 43))); err != nil {
+		t.Fatal(err)
 	}
 	for _, path := range []string{"", own} {
 		master, err := ForDaemon(Master, "m1", path, false, false, nil)
@@ -58,7 +58,7 @@ func TestReleasedPageKey(t *testing.T) {
 			t.Errorf("a leader of 1.8 would refuse %s", key)
 		}
 		for _, sender := range []Role{"", Worker, Submitter, Master} {
-			if _, ok := master.VerifyPageKey(released, sender, time.Now()); ok != (path == "" || sender == Master) {
+			if _, ok := master.VerifyPageKey(released, sender, time.Now()); ok != (sender == Master) {
 				t.Errorf("secret %q, sender %q: valid is %t", path, sender, ok)
 			}
 		}

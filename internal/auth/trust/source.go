@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"fletch/internal/sys/durable"
+	"fletch/internal/sys/xdg"
 )
 
 // Source is the file with a secret. It reloads the file when that changes.
@@ -82,25 +83,7 @@ func (s *Source) refresh() (secret *Secret, failed error) {
 }
 
 // OwnPath returns the path of this user's default secret. Commands, and clusters that the user starts on this machine, use it.
-func OwnPath() (string, error) {
-	dir := os.Getenv("XDG_STATE_HOME")
-	if dir == "" {
-		home, err := os.UserHomeDir()
-		if err != nil {
-			return "", fmt.Errorf("find the directory of your secret: %w: set that variable or XDG_STATE_HOME", err)
-		}
-		dir = filepath.Join(home, ".local", "state")
-	}
-	return filepath.Join(dir, "fletch", "secret"), nil
-}
-
-// IsOwn reports whether a file is this user's default secret.
-func IsOwn(path string) bool {
-	own, _ := OwnPath()  //nolint:errcheck // then there is no such file
-	a, _ := os.Stat(own) //nolint:errcheck // SameFile is false for nil
-	b, err := os.Stat(path)
-	return err == nil && os.SameFile(a, b)
-}
+func OwnPath() (string, error) { return xdg.State("secret") }
 
 // Own returns this user's default secret. If there is none, it makes one.
 func Own(warn func(error)) (*Source, error) {
