@@ -125,11 +125,14 @@ func unavailable(format string, args ...any) error {
 // staticEnv returns the environment of an ordinary build for a platform, with defaults that make it reproducible.
 func (s *settings) staticEnv(platform string) []string {
 	defaults := []string{"-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false"}
+	goos, goarch, _ := strings.Cut(platform, "/")
 	// With these tags the standard library does not use the C library, so only C code in the job's packages can. Instrumented
 	// programs need it too, and more memory than a worker allows.
-	tags := "-tags=" + strings.Join(append(s.tags(), "netgo", "osusergo"), ",")
-	overrides := []string{tags, "-race=false", "-msan=false", "-asan=false", "-cover=false"}
-	goos, goarch, _ := strings.Cut(platform, "/")
+	tags := append(s.tags(), "osusergo")
+	if goos == "linux" { // on macOS, only the system's resolver knows the names of a VPN
+		tags = append(tags, "netgo")
+	}
+	overrides := []string{"-tags=" + strings.Join(tags, ","), "-race=false", "-msan=false", "-asan=false", "-cover=false"}
 	return []string{
 		"GOFLAGS=" + joinQuoted(slices.Concat(defaults, s.ordinaryFlags(), overrides)),
 		"GO111MODULE=on", "GOOS=" + goos, "GOARCH=" + goarch, source.FewerCollections,
