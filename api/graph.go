@@ -7,6 +7,9 @@ import (
 	"fletch/internal/plan"
 )
 
+// ZoneRules begins a graph's Zone that has no name. The content of its TZif file follows, in base64.
+const ZoneRules = "tzif:"
+
 // GraphOf returns the message for a graph.
 func GraphOf(g *plan.Graph) *Graph {
 	m := &Graph{Job: g.Job, Nodes: EachAt(g.Nodes, nodeOf), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), RowBytes: g.RowBytes, OmitEmpty: g.OmitEmpty, Steps: g.Steps, PlanVersion: g.PlanVersion, Adopt: g.Adopt}

@@ -1,9 +1,9 @@
 package client
 
 import (
-	"errors"
-	"io/fs"
+	"encoding/base64"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -19,21 +19,30 @@ func graphOf(g *plan.Graph) *api.Graph {
 	return m
 }
 
-// zone returns the name of this process's time zone, as package time finds it. It is empty if the zone has no name that
-// other machines know.
+// zone returns this process's time zone, as package time finds it, in the form of plan.Graph.Zone.
 func zone() string {
 	name, set := os.LookupEnv("TZ")
 	if name = strings.TrimPrefix(name, ":"); !set {
-		target, err := os.Readlink("/etc/localtime")
-		if errors.Is(err, fs.ErrNotExist) {
-			return "UTC"
+		name = "/etc/localtime"
+	}
+	if !filepath.IsAbs(name) {
+		if isZone(name) {
+			return name
 		}
-		_, name, _ = strings.Cut(target, "zoneinfo/")
-	} else if name == "" {
-		name = "UTC"
+		return "UTC"
 	}
-	if _, err := time.LoadLocation(name); err != nil || name == "" || name == "Local" {
-		return ""
+	target, _ := os.Readlink(name) //nolint:errcheck // it may be a copy
+	if _, linked, _ := strings.Cut(target, "zoneinfo/"); isZone(linked) {
+		return linked
 	}
-	return name
+	rules, _ := os.ReadFile(name) //nolint:errcheck // package time then uses UTC too
+	if _, err := time.LoadLocationFromTZData("Local", rules); err != nil {
+		return "UTC"
+	}
+	return api.ZoneRules + base64.StdEncoding.EncodeToString(rules)
+}
+
+func isZone(name string) bool {
+	_, err := time.LoadLocation(name)
+	return err == nil && name != "" && name != "Local"
 }

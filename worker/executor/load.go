@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -184,7 +183,9 @@ func (c *code) close(killed time.Time) {
 
 // load opens the plugin, calls its function Job, and checks that the graph is the submitted one.
 func (d *description) load(open Opener) (*engine.Job, error) {
-	adoptZone(d.graph.Zone)
+	if err := adoptZone(d.graph.Zone); err != nil {
+		return nil, err
+	}
 	declare, err := open(d.plugin, d.args)
 	if err != nil {
 		return nil, err
@@ -207,18 +208,4 @@ func missingFile(err error) string {
 		return ""
 	}
 	return ": the working directory differs on a worker, so ship the file with fletch submit --file, or use an absolute path that is the same on all machines"
-}
-
-// adoptZone makes the time zone in which the job was submitted the local one of this process. It must be called before
-// any code of the job runs.
-func adoptZone(name string) {
-	if name == "" {
-		return // the client has no name for its zone, or is older
-	}
-	zone, err := time.LoadLocation(name)
-	if err != nil {
-		slog.Warn("this machine does not know the time zone in which the job was submitted, and uses its own", "error", err)
-		return
-	}
-	time.Local = zone // other goroutines may read it now to print a time: it is one word, so they see the old or the new zone
 }
