@@ -60,6 +60,7 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 	result := os.Stdout
 	if err == nil && config.JSON {
 		result, err = reserveStdout()
+		result = cmp.Or(status.stdout, result)
 	}
 	if err != nil {
 		printError(os.Stderr, err)
@@ -176,7 +177,8 @@ func reserveForRecords(config Config, status status) (*os.File, error) {
 	}
 	// After 2>&1, standard error may be the closed pipe. Writing to it must not end the process before it has cleaned up.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	return reserveStdout()
+	stdout, err := reserveStdout()
+	return cmp.Or(status.stdout, stdout), err
 }
 
 // reserveStdout returns standard output, reserved for the result. Everything else that this process prints there, such as
@@ -246,7 +248,7 @@ func (p *prepared) explain(w io.Writer) error {
 
 // show runs the job with progress on standard error. If the result is to be JSON, it writes that to result.
 func show(ctx context.Context, result io.Writer, job *engine.Job, config Config) (report.Job, error) {
-	display := report.DisplayOf(os.Stderr)
+	display := report.DisplayOf(cmp.Or(config.status.stderr, os.Stderr))
 	progress := report.NewProgress(os.Stderr, display)
 	config.Log, config.progress = slog.New(slog.NewTextHandler(mask.Own().Writer(progress), nil)), progress
 	onProgress := func(j report.Job) { progress.Update(time.Now(), j) }

@@ -3,11 +3,13 @@ package local
 import (
 	"fmt"
 	"os"
+	"os/signal"
 	"strconv"
 	"strings"
 	"syscall"
 
 	"fletch/engine"
+	"fletch/internal/auth/mask"
 	"fletch/storage"
 )
 
@@ -76,19 +78,34 @@ func Sweep(config Config, outputs []string) {
 }
 
 // status is where Main reports. The zero status reports nowhere.
-type status struct{ file *os.File }
+type status struct {
+	file           *os.File
+	stdout, stderr *os.File // the real ones, if fletch run masks what this process prints; otherwise nil
+}
 
 func openStatus() status {
-	fd, err := strconv.Atoi(os.Getenv(StatusEnv))
-	if err != nil || fd <= 2 {
-		return status{}
+	var s status
+	if fd, ok := takeDescriptor(StatusEnv); ok {
+		s.file = inherit(fd, "status")
 	}
-	// Only this process uses it. Processes that the job starts must not write to it or keep it open.
+	if fd, ok := takeDescriptor(mask.OutputsVariable); ok {
+		s.stdout, s.stderr = inherit(fd, "result"), inherit(fd+1, "standard error")
+		// If fletch run is killed, printing to its pipes must not end this process before it has cleaned up.
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	}
+	return s
+}
+
+// takeDescriptor returns the number in a variable, and removes the variable.
+func takeDescriptor(variable string) (fd int, ok bool) {
+	fd, err := strconv.Atoi(os.Getenv(variable))
+	return fd, err == nil && fd > 2 && os.Unsetenv(variable) == nil
+}
+
+// inherit opens a descriptor for this process only. Processes that the job starts must not write to it or keep it open.
+func inherit(fd int, name string) *os.File {
 	syscall.CloseOnExec(fd)
-	if err := os.Unsetenv(StatusEnv); err != nil {
-		return status{}
-	}
-	return status{os.NewFile(uintptr(fd), "status")}
+	return os.NewFile(uintptr(fd), name)
 }
 
 func (s status) outputs(job *engine.Job) {

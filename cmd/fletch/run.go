@@ -15,6 +15,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/fletch/launch"
+	"fletch/internal/auth/mask"
 	"fletch/internal/submit/describe"
 	"fletch/internal/submit/rerun"
 	"fletch/local"
@@ -97,6 +98,7 @@ func launchConfig(c *cli.Context, args []string) (launch.Config, error) {
 		return launch.Config{}, err
 	}
 	config := launch.Config{Job: args[0], Args: args[1:], Env: env.process(), Stderr: c.App.ErrWriter}
+	config.Mask = mask.New(env.secrets)
 	err = settings(c, &config)
 	return config, err
 }

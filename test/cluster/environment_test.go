@@ -144,12 +144,15 @@ func TestSecretStaysHidden(t *testing.T) {
 	u.wantResult(t, "local")
 	for _, flags := range []string{"--json", "--max-failed-records 1"} {
 		code := map[bool]int{true: 1}[flags == "--json"]
-		for line := range strings.Lines(u.start(t, code, "run --journal journal "+flags, "local-failed", "--fail", "3")) {
-			if !strings.HasPrefix(line, "printed") && !strings.HasPrefix(line, "cut") { // these go straight to the terminal
-				wantNoKey(t, "the output of fletch run", line)
-			}
-		}
+		wantNoKey(t, "the output of fletch run", u.start(t, code, "run --journal journal "+flags, "local-failed", "--fail", "3"))
 		wantNoKeyBelow(t, u.dir)
+	}
+	if out := u.start(t, 1, "run", "local-crashed", "--crash"); !strings.Contains(out, "panic: crashed with ***") {
+		t.Errorf("a crash under fletch run: %s", out)
+	}
+	harness.Must(t, os.WriteFile(u.dir+"/in/key", []byte(apiKey), 0o600))
+	if out := u.start(t, 0, "run --quiet", "-"); !strings.Contains(out, apiKey+" table small") {
+		t.Errorf("fletch run has changed a record on standard output: %s", out)
 	}
 	if out := u.start(t, 2, "submit", "never", "--fail", "x"+apiKey); !strings.Contains(out, "API_KEY is also in the job's arguments") {
 		t.Errorf("a secret among the arguments: %s", out)

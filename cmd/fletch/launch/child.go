@@ -9,9 +9,11 @@ import (
 	"math"
 	"os"
 	"os/exec"
+	"os/signal"
 	"runtime"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -24,7 +26,9 @@ import (
 // child is the running program of a job.
 type child struct {
 	cmd    *exec.Cmd
-	status *os.File // receives local.Main's status; a file, so that writing never blocks
+	status *os.File   // receives local.Main's status; a file, so that writing never blocks
+	pipes  []*os.File // the ends that the relays read; none unless the job has secrets
+	relays sync.WaitGroup
 	config Config
 	help   bool       // the job was asked for its help, which package flag prints before it ends the process
 	ended  chan error // receives the result of cmd.Wait; capacity 1
@@ -50,8 +54,14 @@ func start(ctx context.Context, p program, config Config) (*child, error) {
 	c.cmd.Env = append(c.cmd.Env, local.RunsEnv+"="+config.Runs)
 	// SIGTERM lets an orphaned child clean up: local.Main cancels the job and does not wait for functions that hang.
 	c.cmd.SysProcAttr = platform.DieWithParent(&syscall.SysProcAttr{}, syscall.SIGTERM)
-	err = c.cmd.Start()
+	if config.Mask != nil {
+		err = c.startRelays()
+	}
+	if err == nil {
+		err = c.cmd.Start()
+	}
 	if err = errors.Join(err, p.release()); err != nil {
+		c.endRelays()
 		return nil, errors.Join(err, status.Close())
 	}
 	go func() { c.ended <- c.cmd.Wait() }()
@@ -75,7 +85,7 @@ func statusFile() (*os.File, error) {
 const interruptDebounce = 500 * time.Millisecond
 
 // wait waits for the child and forwards signals to it. The first signal is forwarded; a later one kills the child.
-func (c *child) wait(signals <-chan os.Signal) (code int, err error) {
+func (c *child) wait(signals chan os.Signal) (code int, err error) {
 	defer runtime.UnlockOSThread()
 	defer c.status.Close()
 	var first time.Time
@@ -92,6 +102,10 @@ func (c *child) wait(signals <-chan os.Signal) (code int, err error) {
 				return 0, fmt.Errorf("forward a signal to the job: %w", err)
 			}
 		case err := <-c.ended:
+			if len(c.pipes) > 0 {
+				signal.Stop(signals) // if a reader such as a pager blocks the relays, the next signal ends this process
+				c.endRelays()
+			}
 			return c.outcome(err, !first.IsZero())
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"fletch/internal/auth/mask"
 	"fletch/internal/text/terminal"
 	"fletch/local"
 )
@@ -21,6 +22,7 @@ type Config struct {
 	Job    string       // a directory or an import path as for go build, or a file from fletch build
 	Args   []string     // the job's arguments
 	Env    []string     // the job's variables and the engine's settings, as NAME=value; they override this process's environment
+	Mask   *mask.Mask   // for what the job prints; nil if it has no secrets
 	Local  local.Config // the same settings, parsed
 	Runs   string       // the value of local.RunsEnv; empty to run the job
 	Stderr io.Writer    // receives messages before the job starts
@@ -37,6 +39,9 @@ func Run(ctx context.Context, config Config) (code int, err error) {
 	signals := make(chan os.Signal, 8) // never closed
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	defer signal.Stop(signals)
+	if config.Mask != nil { // the relay's write to a closed pipe must not end this process
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	}
 
 	p, err := prepare(ctx, config)
 	if err == nil {

@@ -6,7 +6,6 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
-	"io"
 	"net/url"
 	"os"
 	"strconv"
@@ -19,6 +18,9 @@ const (
 	// Variable lists the variables of a job's process that hold secrets, separated by commas. It does not begin with FLETCH_, because older
 	// programs warn of such variables if they don't know them.
 	Variable = "_FLETCH_SECRETS"
+	// OutputsVariable is set if fletch run masks a job's standard output and error. Its value is the descriptor of the
+	// real standard output, and the next one is the real standard error.
+	OutputsVariable = "_FLETCH_OUTPUTS_FD"
 	// MinBytes is the size of the shortest secret. Shorter ones would match all over a log.
 	MinBytes = 4
 	// fragmentBytes is the size of the fragments that are looked for. Text may be cut, split into lines or partly escaped before it arrives here, so
@@ -33,6 +35,7 @@ type Mask struct {
 	fragments map[uint64]bool
 	filter    [1 << 16]bool // by slot: there may be such a fragment; it saves most lookups
 	short     []string      // forms that are shorter than a fragment
+	forms     string        // all of them, one on each line
 }
 
 func slot(fragment uint64) uint16 { return uint16(fragment * 0x9e3779b97f4a7c15 >> 48) }
@@ -43,12 +46,15 @@ func New[T string | []byte](secrets []T) *Mask {
 		return nil
 	}
 	m := &Mask{fragments: map[uint64]bool{}}
+	var all []string
 	for _, secret := range secrets {
 		_, value, _ := strings.Cut(string(secret), "=")
-		for _, form := range forms(value) {
-			m.add(form)
-		}
+		all = append(all, forms(value)...)
 	}
+	for _, form := range all {
+		m.add(form)
+	}
+	m.forms = strings.Join(all, "\n")
 	return m
 }
 
@@ -101,12 +107,16 @@ func (m *Mask) Text(s string) string {
 	if m == nil {
 		return s
 	}
-	hidden := m.find(s)
+	return replace(s, m.find(s), 0)
+}
+
+// replace returns s from an offset on, with *** for each run of hidden bytes that begins there or later.
+func replace(s string, hidden []bool, offset int) string {
 	if hidden == nil {
-		return s
+		return s[offset:]
 	}
 	var out strings.Builder
-	for i := range len(s) {
+	for i := offset; i < len(s); i++ {
 		if !hidden[i] {
 			out.WriteByte(s[i])
 		} else if i == 0 || !hidden[i-1] {
@@ -161,24 +171,4 @@ func (m *Mask) Counters(counters map[string]int64) map[string]int64 {
 		masked[m.Text(name)] += n
 	}
 	return masked
-}
-
-// Writer returns a writer that masks each write to w by itself.
-func (m *Mask) Writer(w io.Writer) io.Writer {
-	if m == nil {
-		return w
-	}
-	return writer{m, w}
-}
-
-type writer struct {
-	mask *Mask
-	to   io.Writer
-}
-
-func (w writer) Write(p []byte) (int, error) {
-	if _, err := io.WriteString(w.to, w.mask.Text(string(p))); err != nil {
-		return 0, err
-	}
-	return len(p), nil
 }

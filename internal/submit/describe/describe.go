@@ -101,12 +101,13 @@ func Job(ctx context.Context, config Config) (*Description, error) {
 
 // describer is a running child.
 type describer struct {
-	cmd    *exec.Cmd
-	args   []string // the job's
-	mask   *mask.Mask
-	pipe   *os.File
-	answer chan []byte // everything that the child writes; capacity 1
-	ended  chan error  // capacity 1: receives once the child has ended and can still be waited for
+	cmd     *exec.Cmd
+	args    []string // the job's
+	mask    *mask.Mask
+	printed *mask.Writer
+	pipe    *os.File
+	answer  chan []byte // everything that the child writes; capacity 1
+	ended   chan error  // capacity 1: receives once the child has ended and can still be waited for
 }
 
 // submittedEnv names the variable that passes Config.Submitted. Programs before version 1.8 would refuse a flag.
@@ -131,7 +132,8 @@ func startDescriber(config Config) (*describer, error) {
 	d.cmd.Args[0], d.cmd.Env = "fletch", append(storecreds.Inherited(os.Environ(), config.Env), config.Env...)
 	d.cmd.Env = append(d.cmd.Env, submittedEnv+"="+strconv.FormatInt(config.Submitted, 10), verifiedEnv+"="+config.Verified)
 	d.cmd.Env = append(d.cmd.Env, protocolEnv+"="+strconv.Itoa(api.Protocol))
-	printed := &truncatingWriter{w: config.Mask.Writer(config.Stderr), left: printedBytes}
+	d.printed = config.Mask.Writer(config.Stderr)
+	printed := &truncatingWriter{w: d.printed, left: printedBytes}
 	d.cmd.Stdout, d.cmd.Stderr = printed, printed
 	d.cmd.ExtraFiles = []*os.File{w}
 	d.cmd.SysProcAttr = platform.DieWithParent(&syscall.SysProcAttr{Setpgid: true}, syscall.SIGKILL)
@@ -167,6 +169,7 @@ func (d *describer) wait(ctx context.Context, timeout time.Duration) (*Descripti
 	if err := errors.Join(<-d.ended, d.reap()); err != nil {
 		return nil, fmt.Errorf("wait for the process of the job's code: %w", err)
 	}
+	d.printed.Flush() //nolint:errcheck // this is where errors would be shown
 	a, err := parseAnswer(<-d.answer, d.mask)
 	switch {
 	case a.err != nil:
