@@ -19,26 +19,32 @@ import (
 // A spare executor does not know its job yet. It sees an empty directory, which becomes the directory of the job that gets it. A job that already has
 // outputs on disk needs a new executor.
 
-// confine finds out whether this machine can confine executors, and what to hide from them.
-func (w *Worker) confine() {
+// confine finds out whether this machine can confine executors, and what to hide from them. It fails if there is no
+// sandbox, unless a setting says that the jobs are trusted.
+func (w *Worker) confine() error {
 	if w.config.Unconfined {
 		w.unconfinedReason = "the worker was told so"
-		return
+		return nil
 	}
 	w.hidden = append([]string{w.dir.path}, w.config.Hide...)
 	if err := w.chooseSandbox(); err != nil {
 		w.hidden, w.unconfinedReason = nil, fmt.Sprintf("this machine does not let this user hide files from jobs: %v", err)
+		if trusted := w.config.Sandbox == Namespaces || w.config.UnconfinedSecrets; !trusted {
+			return fmt.Errorf("jobs could read the cluster's secret and each other's data, because %s: "+
+				"if you trust all jobs, start the worker with --unconfined (FLETCH_UNCONFINED=true)", w.unconfinedReason)
+		}
 		w.config.Log.Warn("jobs can read the cluster's secret and the data of other jobs", "reason", w.unconfinedReason)
-		return
+		return nil
 	}
 	if w.landlock > 0 {
-		return // Landlock can't keep a job from moving to another control group
+		return nil // Landlock can't keep a job from moving to another control group
 	}
 	// The agent checks memory only ten times a second. The kernel's limit stops a job that allocates too much between two checks.
 	var err error
 	if w.groups, err = confine.NewGroups(w.config.MemoryBytes / 2 * 3); err != nil {
 		w.config.Log.Debug("the kernel does not limit the memory of jobs", "reason", err)
 	}
+	return nil
 }
 
 // The kinds of sandbox, for Config.Sandbox.

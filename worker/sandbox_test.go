@@ -151,13 +151,19 @@ func TestLateMount(t *testing.T) {
 	succeeded(t, s.end("words_0"))
 }
 
-// TestNoSandbox has a worker on a machine that can't confine executors. It says so once, and runs jobs.
+// TestNoSandbox has a worker on a machine that can't confine executors. It starts only if its jobs are trusted. Then it
+// says so once, and runs them.
 func TestNoSandbox(t *testing.T) {
 	kerneltest.NeedNamespaces(t)
 	var b *bench
+	var refused error
 	disktest.Refusing(t, unix.ENOSYS, []uint32{unix.SYS_MOUNT_SETATTR, unix.SYS_LANDLOCK_CREATE_RULESET}, func() {
-		b = newBench(t, func(c *Config) { c.Unconfined = false })
+		_, refused = New(Config{Dir: t.TempDir(), Listen: "127.0.0.1:0", Masters: []string{"127.0.0.1:1"}})
+		b = newBench(t, func(c *Config) { c.Unconfined, c.UnconfinedSecrets = false, true })
 	})
+	if refused == nil || !strings.Contains(refused.Error(), "--unconfined") {
+		t.Errorf("with default settings: %v", refused)
+	}
 	s := b.master.session()
 	s.job("words", b.plugin, "ok", "ok")
 	s.start("words", "words_0", 0)

@@ -50,7 +50,6 @@ func New(config Config) (*Worker, error) {
 		return nil, err
 	}
 	w := &Worker{config: config, id: dir.identity.ID, dir: dir, spawner: newSpawner(), shutdownWithin: make(chan time.Duration, 1)}
-	w.confine()
 	if err := w.prepare(); err != nil {
 		return nil, errors.Join(err, dir.close())
 	}
@@ -58,6 +57,9 @@ func New(config Config) (*Worker, error) {
 }
 
 func (w *Worker) prepare() (err error) {
+	if err := w.confine(); err != nil {
+		return err
+	}
 	if w.plugins, err = plugins.NewCache(w.dir.plugins()); err != nil {
 		return err
 	}
