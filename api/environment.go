@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"fletch/internal/auth/mask"
+	"fletch/internal/auth/secretargs"
 )
 
 // The limits of a job's variables and secrets together.
@@ -59,12 +60,17 @@ func (m *Environment) Check() error {
 // CheckEnvironment checks the job's variables and secrets. It refuses a secret that is also in what the masters store as clear text.
 func (r *SubmitRequest) CheckEnvironment() error {
 	env := r.GetEnvironment()
-	if err := env.Check(); err != nil || len(env.GetSecrets()) == 0 {
+	if err := env.Check(); err != nil {
 		return err
 	}
 	graph, err := proto.Marshal(r.GetGraph())
 	if err != nil {
 		return err
+	}
+	if i := secretargs.Repeated(r.GetArgs(), string(graph)); i >= 0 {
+		return fmt.Errorf("the password in the argument %q is also in the job's plan, such as in the name of an input "+
+			"or output, which the masters store as clear text: remove it there, and let the job's functions use it. "+
+			"If it is no password, pass it with --env", secretargs.Mask(r.GetArgs())[i])
 	}
 	for _, stored := range []struct {
 		what string

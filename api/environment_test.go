@@ -25,6 +25,8 @@ func TestCheckEnvironment(t *testing.T) {
 		{secrets: "KEY=" + value, arg: "http://host/?key=open%2Fsesame", want: "arguments"},
 		{secrets: "KEY=" + value, variables: "URL=x/" + value, want: "variables"},
 		{secrets: "KEY=" + value, job: value, want: "plan"},
+		{arg: "--password=" + value, job: value, want: `"--password=***" is also in the job's plan`},
+		{variables: "WORD=" + value, job: value},
 	} {
 		r := &SubmitRequest{Args: []string{test.arg}, Graph: &Graph{Job: test.job},
 			Environment: &Environment{Variables: bytes.Fields([]byte(test.variables)), Secrets: bytes.Fields([]byte(test.secrets))}}

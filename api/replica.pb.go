@@ -891,6 +891,8 @@ type ReplicatedEnvironment struct {
 	Variables     [][]byte               `protobuf:"bytes,1,rep,name=variables,proto3" json:"variables,omitempty"`
 	Sealed        [][]byte               `protobuf:"bytes,2,rep,name=sealed,proto3" json:"sealed,omitempty"`
 	Files         string                 `protobuf:"bytes,3,opt,name=files,proto3" json:"files,omitempty"`
+	OnlyArgs      bool                   `protobuf:"varint,4,opt,name=only_args,json=onlyArgs,proto3" json:"only_args,omitempty"` // since 1.11
+	Args          [][]byte               `protobuf:"bytes,5,rep,name=args,proto3" json:"args,omitempty"`                          // since 1.11
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -944,6 +946,20 @@ func (x *ReplicatedEnvironment) GetFiles() string {
 		return x.Files
 	}
 	return ""
+}
+
+func (x *ReplicatedEnvironment) GetOnlyArgs() bool {
+	if x != nil {
+		return x.OnlyArgs
+	}
+	return false
+}
+
+func (x *ReplicatedEnvironment) GetArgs() [][]byte {
+	if x != nil {
+		return x.Args
+	}
+	return nil
 }
 
 // SnapshotMeta is what Raft knows about a snapshot.
@@ -4702,11 +4718,13 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\aprofile\x18\t \x01(\bR\aprofile\x12\x1a\n" +
 	"\bpriority\x18\n" +
 	" \x01(\x11R\bpriority\x12(\n" +
-	"\x10max_failed_share\x18\v \x01(\x01R\x0emaxFailedShare\"c\n" +
+	"\x10max_failed_share\x18\v \x01(\x01R\x0emaxFailedShare\"\x94\x01\n" +
 	"\x15ReplicatedEnvironment\x12\x1c\n" +
 	"\tvariables\x18\x01 \x03(\fR\tvariables\x12\x16\n" +
 	"\x06sealed\x18\x02 \x03(\fR\x06sealed\x12\x14\n" +
-	"\x05files\x18\x03 \x01(\tR\x05files\"w\n" +
+	"\x05files\x18\x03 \x01(\tR\x05files\x12\x1b\n" +
+	"\tonly_args\x18\x04 \x01(\bR\bonlyArgs\x12\x12\n" +
+	"\x04args\x18\x05 \x03(\fR\x04args\"w\n" +
 	"\fSnapshotMeta\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +

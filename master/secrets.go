@@ -3,10 +3,15 @@ package master
 import (
 	"bytes"
 	"context"
+	"encoding/json"
+	"errors"
+	"slices"
 	"time"
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/auth/secretargs"
+	"fletch/internal/auth/trust"
 	"fletch/master/state"
 )
 
@@ -16,8 +21,8 @@ import (
 // environmentOf checks what a submitter gives to a job, and returns it as it is replicated.
 func (l *leader) environmentOf(ctx context.Context, r *api.SubmitRequest) (env state.Environment, err error) {
 	given := r.GetEnvironment()
-	if err = r.CheckEnvironment(); err == nil && len(given.GetSecrets()) > 0 {
-		env.Encrypted, err = l.config.Credentials.Encrypt(r.GetId(), bytes.Join(given.GetSecrets(), separator))
+	if err = r.CheckEnvironment(); err == nil {
+		env, err = l.encrypt(r)
 	}
 	if err != nil {
 		return env, fault.WithClass(fault.Permanent, err)
@@ -29,10 +34,28 @@ func (l *leader) environmentOf(ctx context.Context, r *api.SubmitRequest) (env s
 	return env, err
 }
 
+// encrypt returns an environment with a job's secrets, and with its real arguments if the stored ones are masked.
+func (l *leader) encrypt(r *api.SubmitRequest) (env state.Environment, err error) {
+	secrets := r.GetEnvironment().GetSecrets()
+	if !slices.Equal(secretargs.Mask(r.GetArgs()), r.GetArgs()) {
+		args, _ := json.Marshal(r.GetArgs()) //nolint:errcheck // strings can't fail
+		env.OnlyArgs = len(secrets) == 0
+		secrets = append(slices.Clip(secrets), args)
+	}
+	if len(secrets) == 0 {
+		return env, nil
+	}
+	env.Encrypted, err = l.config.Credentials.Encrypt(r.GetId(), bytes.Join(secrets, separator))
+	if errors.Is(err, trust.ErrOpen) && env.OnlyArgs { // anybody can join such a cluster as a worker, and get them
+		return state.Environment{Args: r.GetArgs()}, nil
+	}
+	return env, err
+}
+
 // separator is between a job's secrets when they are encrypted. No variable can contain it.
 var separator = []byte{0}
 
-// secretsOf returns a job's secrets, each as NAME=value.
+// secretsOf is lead.Config.Secrets.
 func (l *leader) secretsOf(j *state.Job) ([][]byte, error) {
 	secrets, _, err := l.decrypt(j)
 	return bytes.Split(secrets, separator), err

@@ -13,6 +13,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/auth/secretargs"
 	"fletch/internal/auth/trust"
 	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
@@ -102,6 +103,10 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 	if err := graph.CheckQuarantine(c.Settings.MaxFailedRecords); err != nil {
 		return c, fault.WithClass(fault.Permanent, err)
 	}
+	if _, err := c.Draft(); err != nil { // the limits apply to the real arguments
+		return c, fault.WithClass(fault.Permanent, err)
+	}
+	c.Args = secretargs.Mask(c.Args)
 	if c.Environment, err = l.environmentOf(ctx, r); err == nil {
 		err = l.ensureOnQuorum(ctx, c.Code.Plugin)
 	}
@@ -196,7 +201,7 @@ func (s *clusterServer) isSubmitted(ctx context.Context, r *api.SubmitRequest, g
 	switch {
 	case j == nil:
 		return false, nil
-	case j.Code.Plugin == r.GetPlugin() && slices.Equal(j.Args, r.GetArgs()) && j.MadeOf(graph):
+	case j.Code.Plugin == r.GetPlugin() && slices.Equal(j.Args, secretargs.Mask(r.GetArgs())) && j.MadeOf(graph):
 		return true, nil
 	default:
 		return true, fault.WithClass(fault.Permanent, fmt.Errorf("job ID %s belongs to another job: choose another ID", r.GetId()))

@@ -8,8 +8,11 @@ import (
 	"os"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"fletch/api"
 	"fletch/internal/auth/mask"
+	"fletch/internal/auth/secretargs"
 	"fletch/internal/submit/jobfiles"
 )
 
@@ -25,9 +28,15 @@ type jobEnvironment struct {
 func (a *agent) environmentOf(j *job) (env jobEnvironment) {
 	given := j.order.GetEnvironment()
 	env.variables = api.Strings(slices.Concat(given.GetVariables(), given.GetSecrets()))
-	if env.mask = mask.New(given.GetSecrets()); env.mask != nil {
-		env.variables = append(env.variables, mask.Names(given.GetSecrets())) // the executor masks the errors that it writes to outputs
+	secrets := api.Strings(given.GetSecrets())
+	if len(secrets) > 0 {
+		env.variables = append(env.variables, mask.Names(secrets)) // the executor masks the errors that it writes to outputs
 	}
+	graph, _ := proto.Marshal(j.order.GetGraph()) //nolint:errcheck // it has arrived in this form
+	for _, value := range secretargs.Values(j.order.GetArgs(), string(graph)) {
+		secrets = append(secrets, "="+value) // the masters store the job's errors
+	}
+	env.mask = mask.New(secrets)
 	env.archive, _ = a.archives.Path(given.GetFiles())
 	return env
 }

@@ -64,7 +64,8 @@ type Config struct {
 	Kinds []schedule.Kind
 	// Hidden are paths that no output may replace or extend.
 	Hidden [][]byte
-	// Secrets decrypts the secrets of a job that has some, each as NAME=value. It must not block.
+	// Secrets decrypts the secrets of a job that has some, each as NAME=value. If its arguments are masked, the real ones
+	// follow as a JSON array. It must not block.
 	Secrets func(*state.Job) ([][]byte, error)
 }
 

@@ -83,7 +83,7 @@ func (l *Coordinator) incompatibility(j *job, w *worker) string {
 
 // whyNoSecrets returns why a worker must not get a job's secrets. It returns "" if it may, or if there are none.
 func whyNoSecrets(env *state.Environment, hello *api.Hello) string {
-	if len(env.Encrypted) == 0 || takesSecrets(hello) {
+	if len(env.Encrypted) == 0 || env.OnlyArgs || takesSecrets(hello) {
 		return ""
 	}
 	return "the job has secrets, which other jobs could read because this worker has no sandbox (fletch node list says why): " +

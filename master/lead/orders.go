@@ -1,7 +1,9 @@
 package lead
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -87,8 +89,7 @@ func (l *Coordinator) describe(c *Connection, j *job, why purpose) (*sentJob, er
 	order := jobOrder(j.state)
 	order.Preload, order.User = why == forPreload, j.state.Owner()
 	l.host.Read(func(m *state.Machine) { order.Weight = int32(m.Quota(order.GetUser()).Weight) })
-	var err error
-	if order.Environment, err = l.environmentFor(j.state, c.hello); err != nil {
+	if err := l.addEnvironment(order, j.state, c.hello); err != nil {
 		return nil, err
 	}
 	if filesOnly || !sent.listed {
@@ -121,20 +122,30 @@ func jobOrder(j *state.Job) *api.JobOrder {
 	}
 }
 
-// environmentFor returns what the executors of a job get on a worker, or nil.
-func (l *Coordinator) environmentFor(j *state.Job, worker *api.Hello) (m *api.Environment, err error) {
+// addEnvironment adds what the executors of a job get on a worker, and replaces masked arguments by the real ones.
+func (l *Coordinator) addEnvironment(order *api.JobOrder, j *state.Job, worker *api.Hello) error {
 	env := &j.Environment
 	if env.IsZero() {
-		return nil, nil
+		return nil
 	}
 	if why := whyNoSecrets(env, worker); why != "" { // such a worker is excluded, but no mistake there may reveal a secret
-		return nil, errors.New(why)
+		return errors.New(why)
 	}
-	m = &api.Environment{Variables: api.BytesOf(env.Variables), Files: env.Files}
-	if len(env.Encrypted) > 0 {
-		m.Secrets, err = l.config.Secrets(j)
+	order.Environment = &api.Environment{Variables: api.BytesOf(env.Variables), Files: env.Files}
+	if len(env.Args) > 0 {
+		order.Args = env.Args
 	}
-	return m, err
+	if len(env.Encrypted) == 0 {
+		return nil
+	}
+	secrets, err := l.config.Secrets(j)
+	if last := len(secrets) - 1; err == nil && bytes.HasPrefix(secrets[last], []byte("[")) {
+		order.Args = nil // or Unmarshal would write into the job's slice
+		err = json.Unmarshal(secrets[last], &order.Args)
+		secrets = secrets[:last]
+	}
+	order.Environment.Secrets = secrets
+	return err
 }
 
 // producersOf returns what a stage reads. The list is made once, and again only after a loss or a handover has changed it.

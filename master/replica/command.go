@@ -226,11 +226,17 @@ func environmentOf(e *state.Environment) *api.ReplicatedEnvironment {
 	if e.IsZero() {
 		return nil
 	}
-	return &api.ReplicatedEnvironment{Variables: api.BytesOf(e.Variables), Sealed: e.Encrypted, Files: api.Text(e.Files)}
+	return &api.ReplicatedEnvironment{
+		Variables: api.BytesOf(e.Variables), Sealed: e.Encrypted, Files: api.Text(e.Files),
+		Args: api.BytesOf(e.Args), OnlyArgs: e.OnlyArgs,
+	}
 }
 
 func environment(m *api.ReplicatedEnvironment) state.Environment {
-	return state.Environment{Variables: api.Strings(m.GetVariables()), Encrypted: m.GetSealed(), Files: m.GetFiles()}
+	return state.Environment{
+		Variables: api.Strings(m.GetVariables()), Encrypted: m.GetSealed(), Files: m.GetFiles(),
+		Args: api.Strings(m.GetArgs()), OnlyArgs: m.GetOnlyArgs(),
+	}
 }
 
 // codeOf reads what names a job's code, in a command or in a snapshot.

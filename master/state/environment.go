@@ -5,11 +5,15 @@ type Environment struct {
 	Variables []string // NAME=value
 	Encrypted [][]byte // the job's secrets, as trust.Credentials.Encrypt returns them; nil if it has none
 	Files     string   // SHA-256 of the archive of its files; empty if it has none
+	// If Job.Args has masked passwords, the real arguments are in Encrypted. Only an open cluster, which has no key, has
+	// them in Args.
+	Args     []string
+	OnlyArgs bool // Encrypted has no declared secret, so the job needs no sandbox
 }
 
 // IsZero reports whether the job is given nothing.
 func (e *Environment) IsZero() bool {
-	return len(e.Variables) == 0 && len(e.Encrypted) == 0 && e.Files == ""
+	return len(e.Variables) == 0 && len(e.Encrypted) == 0 && len(e.Args) == 0 && e.Files == ""
 }
 
 // Reencrypt replaces a job's encrypted secrets with the same secrets, encrypted with the cluster's current keys.

@@ -33,7 +33,7 @@ type Submit struct {
 	Legacy   bool                 // see Job.Legacy; there is no Plan
 	Settings Settings
 	Code     Code
-	Args     []string // the job's own; must not change either
+	Args     []string // the job's own, with passwords masked: see Environment; must not change either
 	User     string   // the user who submits
 	// Lookups says that a join of a legacy job may become a lookup even if its result goes to a sink. Masters before version 1.2 plan no such
 	// stages.

@@ -30,6 +30,7 @@ var packages = map[string]string{
 	"fickle":        "testdata/jobs/fickle",
 	"formats":       "testdata/jobs/formats",
 	"joins":         "testdata/jobs/joins",
+	"login":         "testdata/jobs/login",
 	"pipeline":      "testdata/jobs/pipeline",
 	"planned":       "testdata/jobs/planned",
 	"relay":         "testdata/jobs/relay",
