@@ -14,7 +14,7 @@ import (
 // no sandbox, and the leader changes while the job runs.
 func TestPasswordInArguments(t *testing.T) {
 	t.Parallel()
-	const password = "Zq7xW2kp9RhT4"
+	const password = "Lp3yU8dc6NsG1"
 	job := plugin(t, "login")
 	for _, open := range []bool{false, true} {
 		settings := []string{"FLETCH_UNCONFINED=true"}

@@ -14,7 +14,7 @@ func runWithSecret(t *testing.T, script string, stdout, stderr *os.File) int {
 	t.Helper()
 	defer func(stdout, stderr *os.File) { os.Stdout, os.Stderr = stdout, stderr }(os.Stdout, os.Stderr)
 	os.Stdout, os.Stderr = stdout, stderr
-	secrets := []string{"KEY=Zq7xW2kp9RhT4"}
+	secrets := []string{"KEY=Mv5xW2kp9RhT4"}
 	config := Config{Env: secrets, Mask: mask.New(secrets)}
 	config.Local.TempDir = t.TempDir()
 	c, err := start(t.Context(), program{path: "/bin/sh", name: "sh", args: []string{"-c", script}}, config)
@@ -45,9 +45,9 @@ func TestRelayMasks(t *testing.T) {
 	stdout, out := newFile(t)
 	stderr, errors := newFile(t)
 	const script = `echo "record $KEY" >&$` + mask.OutputsVariable + `
-		printf Zq7xW; echo "panic: $KEY" >&2; printf '2kp9RhT4 Zq7'; echo ended 1 >&3`
+		printf Mv5xW; echo "panic: $KEY" >&2; printf '2kp9RhT4 Mv5'; echo ended 1 >&3`
 	code := runWithSecret(t, script, stdout, stderr)
-	if code != 1 || out() != "record Zq7xW2kp9RhT4\n*** Zq7" || errors() != "panic: ***\n" {
+	if code != 1 || out() != "record Mv5xW2kp9RhT4\n*** Mv5" || errors() != "panic: ***\n" {
 		t.Errorf("exit code %d, standard output %q, standard error %q", code, out(), errors())
 	}
 }

@@ -22,10 +22,10 @@ func TestRepeated(t *testing.T) {
 		args, plan string
 		want       int
 	}{
-		{"--n 1 --api-key Zq7xW2kp9R", "https://host/Zq7xW2kp9R/a.csv", 3},
+		{"--n 1 --api-key Mv5xW2kp9R", "https://host/Mv5xW2kp9R/a.csv", 3},
 		{"--db mysql://ann:hunter2@db", "mysql://ann:hunter2@db orders", 1},
 		{"--input=https://host/a.csv?key=hunter2", "https://host/a.csv?key=hunter2", 0},
-		{"--password Zq7xW2kp9R", "/data/a.csv", -1},
+		{"--password Mv5xW2kp9R", "/data/a.csv", -1},
 		{"--password postgres", "postgres://db/shop", -1},
 		{"--key customer_id --keys /data/keys.csv", "customer_id /data/keys.csv", -1},
 		{"--input https://host/a.csv?download=1", "https://host/a.csv?download=1", -1},
