@@ -10,12 +10,18 @@ import (
 	"github.com/hashicorp/raft"
 
 	"fletch/api"
+	"fletch/internal/auth/secretargs"
 	"fletch/master/state"
 )
 
 // EncodeBackup returns the file for a result of state.Snapshot.Backup: see docs/format/backup.md. It leaves out the jobs that ended first if the
 // file would be too large to restore.
 func EncodeBackup(s state.Snapshot) ([]byte, error) {
+	s.Jobs = api.Each(s.Jobs, func(j *state.Job) *state.Job {
+		masked := *j
+		masked.Args = secretargs.Mask(j.Args) // versions before 1.11 stored passwords unmasked
+		return &masked
+	})
 	for {
 		var file bytes.Buffer
 		if _, err := writeSnapshot(&file, &s); err != nil || file.Len() <= api.MaxBackupBytes || len(s.Jobs) == 0 {

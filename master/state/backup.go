@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/auth/secretargs"
 )
 
 // The old cluster may have run on after the backup, so nothing can say that a job has not published.
@@ -33,7 +32,6 @@ func (s Snapshot) Backup(user string, at time.Time) Snapshot {
 		}
 		kept := *j
 		kept.Leftovers, kept.Environment = false, Environment{}
-		kept.Args = secretargs.Mask(j.Args) // versions before 1.11 stored them unmasked
 		m.history.add(&kept)
 	}
 	for _, t := range s.Tokens {
