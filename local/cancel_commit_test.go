@@ -40,7 +40,7 @@ func TestCancelAfterRollback(t *testing.T) {
 		},
 	})
 	var shown strings.Builder
-	if _, err := Run(ctx, job, Config{status: status{file}, progress: report.NewProgress(&shown, report.Display{})}); fault.ClassOf(err) != fault.Cancelled {
+	if _, err := Run(ctx, job, Config{status: status{file: file}, progress: report.NewProgress(&shown, report.Display{})}); fault.ClassOf(err) != fault.Cancelled {
 		t.Fatal(err)
 	}
 	if reported, _ := os.ReadFile(file.Name()); ParseStatus(string(reported)).Publishing != "" {

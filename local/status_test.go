@@ -39,7 +39,7 @@ func TestStatusNamesJob(t *testing.T) {
 	}
 	defer file.Close()
 	textio.Write(engine.FromSlice(job, []string{"line"}), dir+"/out")
-	if _, err := Run(t.Context(), job, Config{status: status{file}}); err != nil {
+	if _, err := Run(t.Context(), job, Config{status: status{file: file}}); err != nil {
 		t.Fatal(err)
 	}
 	reported, _ := os.ReadFile(file.Name())
