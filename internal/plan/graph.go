@@ -40,7 +40,7 @@ type Graph struct {
 	Nodes []Node `json:"nodes"` // Nodes[i].ID == i; a node's inputs come before it
 	// Submitted is when the job was submitted, in nanoseconds since 1970; zero if that is unknown.
 	Submitted int64 `json:"submitted,omitempty"`
-	// Zone is the time zone of the machine where it was submitted, in the form of time.LoadLocation; empty if that is unknown.
+	// Zone is the time zone of the machine where it was submitted, in the form of time.LoadLocation or of api.ZoneRules; empty if that is unknown.
 	Zone string `json:"zone,omitempty"`
 	// RowBytes is set if the job's program measures shuffled data by the size of its rows: see ShuffleOutput. Programs before version 1.2
 	// measure frames, whose size depends on the memory.
