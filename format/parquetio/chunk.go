@@ -2,6 +2,7 @@ package parquetio
 
 import (
 	"io"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -167,6 +168,12 @@ func (c *chunkWriter) closeDictionary() {
 func (c *chunkWriter) pack(p *pagePacker, h *parquet.PageHeader, values zstdenc.Section) []byte {
 	page := p.pack(h, values)
 	c.done.Size += int64(len(page) - h.Compressed + h.Size)
+	i := slices.IndexFunc(c.done.Pages, func(n parquet.PageCount) bool { return n.Kind == h.Kind && n.Encoding == h.Encoding })
+	if i < 0 {
+		i = len(c.done.Pages)
+		c.done.Pages = append(c.done.Pages, parquet.PageCount{Kind: h.Kind, Encoding: h.Encoding})
+	}
+	c.done.Pages[i].Count++
 	return page
 }
 

@@ -28,8 +28,9 @@ const (
 	strideBytes = 256 << 10
 )
 
-// createdBy identifies the writer in the footer's created_by field.
-const createdBy = "Fletch"
+// createdBy is the footer's created_by field. Unless parquet-mr can parse it, Spark ignores the bounds of strings. It
+// repeats the module's Version, whose package would add all sources to each job.
+const createdBy = "Fletch version 1.11.0 (build release)"
 
 // writer writes the records of one part. The file and Buffered depend only on the rows, not on their batches or on the memory.
 type writer struct {

@@ -14,8 +14,16 @@ type ChunkPages struct {
 	Values     int64
 	Size       int64 // of all pages before they were compressed, with their headers
 	Stats      Statistics
+	Pages      []PageCount // from these, readers know whether they can skip the row group by its dictionary
 	// The indexes of its pages; empty if they were not written.
 	ColumnIndex, OffsetIndex Span
+}
+
+// PageCount is an element of encoding_stats.
+type PageCount struct {
+	Kind     PageKind
+	Encoding Encoding
+	Count    int32
 }
 
 // GroupPages describes a row group that was written.
@@ -175,6 +183,13 @@ func (e *encoder) chunk(c *ChunkPages, n *Node, path []string) {
 				e.i64(11, c.Dictionary.Start)
 			}
 			e.structure(12, func() { e.statistics(&c.Stats) })
+			e.list(13, thriftStruct, len(c.Pages), func(i int) {
+				e.fields(func() {
+					e.i32(1, int32(c.Pages[i].Kind))
+					e.i32(2, int32(c.Pages[i].Encoding))
+					e.i32(3, c.Pages[i].Count)
+				})
+			})
 		})
 		if c.OffsetIndex.Bytes > 0 {
 			e.i64(4, c.OffsetIndex.Start)

@@ -69,7 +69,7 @@ func (d *decoder) keyValue(m *metadata) {
 
 // apply completes the schema of a footer.
 func (m *metadata) apply(f *Footer) {
-	f.ArrowSchema = m.arrowSchema && f.CreatedBy != "Fletch" // whose schema adds only the sizes of lists
+	f.ArrowSchema = m.arrowSchema && writerOf(f.CreatedBy).name != "Fletch" // whose schema adds only the sizes of lists
 	var (
 		legacy      = m.sparkLegacy || m.sparkBefore(f, 3, 0)
 		legacyInt96 = m.sparkLegacyInt96 || m.sparkBefore(f, 3, 1)
