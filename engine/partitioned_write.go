@@ -46,7 +46,7 @@ func (in dataset) groupedFor(typ reflect.Type, sink anySink, suffix string) (x *
 		Exchange: &plan.Shuffle{Partitioning: plan.ByHash, Ordered: true},
 	}}
 	together = in.job.add(x, typ)
-	if records = together.columns(sink.Codec); records != nil {
+	if records = together.columns(sink.Codec).Checked(sink.Check); records != nil {
 		files := FileColumns(records.Schema(), sink.Location.By)
 		x.Moved = arrow.NewSchema(append([]arrow.Field{{Name: "directory", Type: arrow.BinaryTypes.String}}, files.Fields()...), nil)
 	}

@@ -8,6 +8,8 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/callsite"
@@ -28,6 +30,9 @@ type Sink[T any] struct {
 	Open func(t *Task, w io.Writer) (Writer, error)
 	// Codec makes the batches. If it is nil, that of batch.CodecOf does.
 	Codec *batch.RowCodec
+	// Check may refuse a batch of Codec. The records that it refuses on their own are failed records, which the job may
+	// quarantine. It is called concurrently, and may be nil.
+	Check func(arrow.Record) error
 	// Err is a mistake that the format has found in T or in its options. Job.Err reports it with the operator's line. To reports a type
 	// without a codec.
 	Err error
@@ -68,7 +73,7 @@ func (in dataset) to(typ reflect.Type, sink anySink) {
 func (in dataset) toParts(typ reflect.Type, sink anySink) *exec.Operator {
 	location := sink.Location
 	op := &exec.Operator{Node: plan.Node{Kind: plan.Sink, Op: sink.Op, Inputs: []int{in.node}, Sink: &location}}
-	records := in.job.add(op, typ).columns(sink.Codec)
+	records := in.job.add(op, typ).columns(sink.Codec).Checked(sink.Check)
 	if sink.Err != nil {
 		in.job.mistake(op, sink.Err)
 	}

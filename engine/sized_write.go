@@ -11,7 +11,7 @@ import (
 // toSizedFiles writes files with a size, a number of rows or a count, whichever tasks have made their records. The records are kept until all
 // are counted, and stay in columns from there on.
 func (in dataset) toSizedFiles(typ reflect.Type, sink anySink) {
-	kept := in.keep(sink.Op, typ, in.columns(sink.Codec))
+	kept := in.keep(sink.Op, typ, in.columns(sink.Codec).Checked(sink.Check))
 	// Its readers choose their partitions themselves, so they have it as a side input.
 	kept.op().Pull = func(*exec.Task, exec.Source, exec.Stream) error { return nil }
 	files := &sequence.Files{Sequence: kept.counted(sink.Op)}

@@ -14,7 +14,7 @@ import (
 // every format, including those of users.
 func (in dataset) toStdout(typ reflect.Type, sink anySink) {
 	gathered := in.gather(sink.Op+".gather", typ, plan.KeepsOrder)
-	x, records := gathered.op(), gathered.columns(sink.Codec)
+	x, records := gathered.op(), gathered.columns(sink.Codec).Checked(sink.Check)
 	x.Moved = records.Schema()
 	x.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
 		return exec.RoundRobin(t, x.ID, port, records, 1)

@@ -1,11 +1,15 @@
 package exec
 
 import (
+	"errors"
 	"unsafe"
+
+	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch"
 	"fletch/engine/internal/clone"
 	"fletch/engine/internal/layout"
+	"fletch/internal/data/convert"
 )
 
 // longVector is the length from which the fixed costs of a vector are less than those of copying it.
@@ -35,12 +39,38 @@ func CollectOwned(
 // collectExactly returns the stream that adds records to a batcher, after it has called adding with their number. Where batches end depends
 // only on the records, not on how these arrive. Otherwise it would depend on the memory of earlier tasks, and show in an output.
 func collectExactly(t *Task, typ *Type, out *Batcher, adding func(n int)) Stream {
+	out.check = typ.check
+	if t.Search != nil && (typ.check != nil || typ.codec.Converts()) {
+		out.port = portFunc(func(arrow.Record, []uint32) error { return nil }) // its rows have no partitions
+		return encodeSingly(t, typ, out)
+	}
 	c := &collector{task: t, typ: typ, most: VectorRows, exact: out, take: func(first unsafe.Pointer, n int) {
 		adding(n)
-		t.AbortOn(out.appendRows(first, n))
+		t.AbortOn(blameIfAltered(out.appendRows(first, n)))
 	}}
 	c.encodeBorrowed(out.node)
 	return c.stream(out.node, out.Write)
+}
+
+// encodeSingly returns the stream of a search, in which the record is known that can't be encoded or fails the check.
+func encodeSingly(t *Task, typ *Type, out *Batcher) Stream {
+	return Stream{Finish: func() error { return nil }, Consume: t.Each(typ, func(one Vector) bool {
+		if !t.Search.Refusals { // the next run notices if there are any
+			return true
+		}
+		out.builder.Release() // an error leaves a part of a record there
+		t.AbortOn(blameIfAltered(out.appendRows(one.First, 1)))
+		t.AbortOn(out.Write())
+		return true
+	})}
+}
+
+// blameIfAltered makes an error of appendRows that of a record, if JSON would have altered its text.
+func blameIfAltered(err error) error {
+	if e, ok := errors.AsType[*OperatorError](err); ok && errors.Is(err, convert.ErrNotUTF8) {
+		e.ofRecord, e.Refused = true, true
+	}
+	return err
 }
 
 // collector has the records of the next vector.

@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch"
+	"fletch/fault"
 )
 
 // Encoder collects records one by one into batches, and writes these to the port of a node.
@@ -95,9 +96,10 @@ type Batcher struct {
 	node    int
 	port    Port
 	builder *batch.RowBuilder
-	parts   []uint32 // the partitions of the rows in builder and of those that the encoder still has; empty for a sink
-	inner   bool     // the port is not an output of the stage, so its rows are not counted
-	limit   int      // the size of a batch in bytes
+	parts   []uint32                 // the partitions of the rows in builder and of those that the encoder still has; empty for a sink
+	inner   bool                     // the port is not an output of the stage, so its rows are not counted
+	limit   int                      // the size of a batch in bytes
+	check   func(arrow.Record) error // may be nil: see Type.Checked
 }
 
 // NewBatcher returns the batcher for the port of a node.
@@ -152,6 +154,12 @@ func (b *Batcher) Write() error {
 	}
 	rec := b.builder.Record()
 	defer rec.Release()
+	if b.check != nil {
+		if err := b.check(rec); err != nil {
+			op := b.task.program[b.node].String()
+			return fault.WithClass(fault.User, &OperatorError{Op: op, Err: err, Refused: true, ofRecord: true})
+		}
+	}
 	var parts []uint32
 	if len(b.parts) > 0 {
 		parts = b.parts[:rows]

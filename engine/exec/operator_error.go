@@ -15,6 +15,7 @@ type OperatorError struct {
 	Group    string // instead of Position and Record, where a function of many records was
 	Err      error
 	Stack    []byte // of a panic
+	Refused  bool   // the record can't be encoded as it is, or fails the check of its sink
 
 	ofRecord bool // the function worked on the results of one record, and maybe of others
 }

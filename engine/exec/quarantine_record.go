@@ -48,6 +48,8 @@ type Failures struct {
 	Keep  func(*FailedRecord) error // gets each record; may be nil
 	// Guessed is set if an ID does not say which of the records with its content has failed.
 	Guessed bool
+	// Refusals makes a search look for records with OperatorError.Refused too, which takes ten times as long.
+	Refusals bool
 }
 
 func (s *Failures) add(f *FailedRecord) error {

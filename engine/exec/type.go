@@ -20,7 +20,8 @@ type Type struct {
 	Sizer batch.Sizer
 	// Clone makes an assigned record independent of the original. It is nil if it is already.
 	Clone clone.Func
-	texts []uintptr // the offsets of the strings, if the type is plain
+	check func(arrow.Record) error // may be nil: see Checked
+	texts []uintptr                // the offsets of the strings, if the type is plain
 	// plain is set if records point to nothing but strings. Others may point to memory that the job's function uses again for
 	// its next result, so they are passed on one at a time.
 	plain bool
@@ -49,6 +50,14 @@ func (r *Type) InUTC() *Type {
 	plain := *r
 	plain.codec, _ = batch.RowCodecOf(r.Type) //nolint:errcheck // TypeOf has succeeded
 	return &plain
+}
+
+// Checked gives a type, which may be nil, the Check of the one sink that uses it.
+func (r *Type) Checked(check func(arrow.Record) error) *Type {
+	if r != nil {
+		r.check = check
+	}
+	return r
 }
 
 // TypeWith returns the type of a codec's records, which has the columns of that codec.

@@ -149,9 +149,11 @@ func (a *attempt) searchFailedRecords() (runAgain bool) {
 	if !searchHelps && !wrongGuess {
 		return false
 	}
+	refusals := a.found.Refusals || failure != nil && failure.Refused
 	if a.found.mayRetract() { // a wrong guess can also make another record fail
 		a.found.retract(a.job.TempDir)
 	}
+	a.found.Refusals = refusals
 	failed, search, before := a.err, &a.found.Failures, a.found.Count
 	a.runOnce(a.newRun(search))
 	switch {
