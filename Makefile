@@ -242,8 +242,8 @@ fuzz: ## Fuzz each decoder for FUZZTIME=10s
 
 COMMA := ,
 SPACE := $(subst ,, )
-RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing slow restarts divided flips store calls postgres resume ingest retries schedules runs each-call planted history jobs properties real-stores tables table-writes arm64)
-STORMS = $(filter-out schedules runs each-call planted history jobs properties real-stores tables table-writes arm64,$(RUNS))
+RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing slow restarts divided flips store calls postgres resume ingest retries schedules runs each-call planted history jobs properties real-stores tables table-writes arm64 newest-go)
+STORMS = $(filter-out schedules runs each-call planted history jobs properties real-stores tables table-writes arm64 newest-go,$(RUNS))
 
 # The run simulator uses one core, so this starts a shard of it on each.
 SIMULATE = seq $$(nproc) | xargs -P0 -I{} go test ./test/runsim -count=1 -vet=off -timeout=0 -v -shard={} -shards=$$(nproc)
@@ -251,6 +251,9 @@ SIMULATE = seq $$(nproc) | xargs -P0 -I{} go test ./test/runsim -count=1 -vet=of
 # qemu-user has no seccomp, which these tests need. Nor can an emulated worker start executors, so test/smoke is left out too.
 SECCOMP = '|^Test(RefusedRename|AccessWithoutFaccessat2|CopyPermissionsWithoutTheGroup)$$'
 ON_ARM64 = CGO_ENABLED=0 GOARCH=arm64 $(TEST) -exec='env -u GOGC $(CURDIR)/test/arm64/qemu.sh' -timeout=0
+
+# Users build their jobs with later versions of Go than go.mod names, whose encoding/json may differ.
+NEWEST_GO = newest=$$(go list -m -f '{{.Version}}' go@latest); GOTOOLCHAIN=go$$newest
 
 soak: NEW_SEED := $(or $(SEED),$(shell date +%s))
 soak: export FLETCH_TEST_SEED = $(NEW_SEED)
@@ -274,6 +277,7 @@ soak: ## Run the randomized tests for several hours, with a new seed: RUN=kills,
 	$(if $(filter real-stores,$(RUNS)),test/install-tools.sh stores && go test -tags=stores ./test/stores -count=1 -vet=off -timeout=0 -v)
 	$(if $(filter arm64,$(RUNS)),test/install-tools.sh qemu && go test -tags=soak ./test/arm64 -count=1 -vet=off -timeout=0 -v)
 	$(if $(filter arm64,$(RUNS)),@$(ON_ARM64) -short -skip=$(LONG)$(SECCOMP) $(filter-out ./test/smoke,$(CORE)) ./engine/internal/getter $(TALLY))
+	$(if $(filter newest-go,$(RUNS)),$(NEWEST_GO) $(TEST) $(CORE) ./internal/data/convert ./format/internal/form ./format/internal/jsontext ./format/jsonio ./connector)
 	$(if $(filter properties,$(RUNS)),RAPID_CHECKS=1000 go test -count=1 -vet=off -timeout=0 \
 		$$(git grep -lE 'pgregory.net/rapid|fletch/test/seed' -- '*_test.go' ':!test' ':!bench' ':!local' | xargs dirname | sort -u | sed 's|^|./|'))
 

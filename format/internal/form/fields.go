@@ -1,10 +1,11 @@
 package form
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
-	"unicode"
 
 	"fletch/engine/batch/decimal"
 	"fletch/internal/data/convert"
@@ -54,8 +55,9 @@ func appendFields(all []jsonField, t reflect.Type, within jsonField) []jsonField
 			index: slices.Concat(within.index, f.Index), goName: append(slices.Clip(within.goName), goName),
 		}
 		parts := strings.Split(tag, ",")
-		if field.options = parts[1:]; isValidName(parts[0]) {
-			field.name, field.named = parts[0], true
+		field.options = parts[1:]
+		if name := nameIn(parts[0]); name != "" {
+			field.name, field.named = name, true
 		}
 		if embedded, ok := embeddedStruct(f); ok && !field.named {
 			field.indirect = field.indirect || f.Type.Kind() == reflect.Pointer
@@ -75,11 +77,18 @@ func jsonTag(f reflect.StructField) string {
 	return f.Tag.Get("json")
 }
 
-// isValidName reports whether encoding/json accepts a name in a tag.
-func isValidName(name string) bool {
-	return name != "" && !strings.ContainsFunc(name, func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("!#$%&()*+-./:;<=>?@[]^_{|}~ ", r)
-	})
+// nameIn returns the name that encoding/json takes from the first part of a tag, or "". Which characters it accepts
+// depends on the version of Go, so this asks it.
+func nameIn(part string) string {
+	const unnamed = "NoNameInTheTag"
+	tag := reflect.StructTag(fmt.Sprintf("json:%q", part+","))
+	probe := reflect.StructOf([]reflect.StructField{{Name: unnamed, Type: reflect.TypeFor[bool](), Tag: tag}})
+	text, _ := marshal(reflect.New(probe))
+	name, err := strconv.Unquote(strings.TrimSuffix(strings.TrimPrefix(text, "{"), ":false}"))
+	if err != nil || name == unnamed {
+		return ""
+	}
+	return name
 }
 
 // embeddedStruct returns the struct whose fields a field adds to the enclosing one. A struct that encodes itself stays one value.

@@ -2,6 +2,7 @@ package convert
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -109,7 +110,7 @@ func appendDynamic(dst []byte, value any, ranked bool, depth int) (_ []byte, err
 		}
 	}
 	text, err := MarshalJSON(value)
-	return appendText(append(dst, tagOther), string(text)), err
+	return appendText(append(dst, tagOther), string(text)), cmp.Or(err, CheckReplaced(text, value))
 }
 
 // appendTime appends a time with the whole definition of its zone, because nothing looks for zone numbers in here.

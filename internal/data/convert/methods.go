@@ -2,6 +2,7 @@ package convert
 
 import (
 	"bytes"
+	"cmp"
 	"encoding"
 	"encoding/json"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"reflect"
 	"runtime"
 	"sync"
+	"unicode/utf8"
 	"unsafe"
 )
 
@@ -27,12 +29,20 @@ func TextOf(t reflect.Type) Encoding {
 	if t.PkgPath() == "net/url" && t.Name() == "URL" { // its binary form is its text
 		return binaryOf(t)
 	}
-	return encodingOf(t, encoding.TextMarshaler.MarshalText, encoding.TextUnmarshaler.UnmarshalText)
+	e := encodingOf(t, encoding.TextMarshaler.MarshalText, encoding.TextUnmarshaler.UnmarshalText)
+	if e.Marshal == nil && marshalerTo != nil { // then encoding/json calls AppendText too
+		appendText := func(a encoding.TextAppender) ([]byte, error) { return a.AppendText(nil) }
+		return encodingOf(t, appendText, encoding.TextUnmarshaler.UnmarshalText)
+	}
+	return e
 }
 
-// JSONOf returns the methods MarshalJSON and UnmarshalJSON of a type. The JSON is validated and compacted, so it fits on one line.
+// The interfaces of the streaming methods. They are nil unless encoding/json calls them, as it does since Go 1.27.
+var marshalerTo, unmarshalerFrom reflect.Type
+
+// JSONOf returns the JSON methods of a type. The JSON is validated and compacted, so it fits on one line.
 func JSONOf(t reflect.Type) Encoding {
-	return encodingOf(t, func(m json.Marshaler) ([]byte, error) {
+	e := encodingOf(t, func(m json.Marshaler) ([]byte, error) {
 		text, err := m.MarshalJSON()
 		if err != nil {
 			return nil, err
@@ -44,8 +54,25 @@ func JSONOf(t reflect.Type) Encoding {
 		if err := json.Compact(&compact, text); err != nil {
 			return nil, fmt.Errorf("%.100q is not valid JSON: %w", text, err)
 		}
-		return compact.Bytes(), nil
+		return compact.Bytes(), CheckReplaced(text, m)
 	}, json.Unmarshaler.UnmarshalJSON)
+	if marshalerTo == nil || t == reflect.TypeFor[json.Number]() { // its form must be the same with each version of Go
+		return e
+	}
+	// Package json calls the streaming methods, so they get its options, and may defer to the type's other methods.
+	if implements(t, marshalerTo) {
+		e.Marshal = func(p unsafe.Pointer) ([]byte, error) {
+			value := reflect.NewAt(t, p).Interface()
+			text, err := MarshalJSON(value)
+			return text, cmp.Or(err, CheckReplaced(text, value))
+		}
+	}
+	if implements(t, unmarshalerFrom) {
+		e.Unmarshal = func(data []byte, p unsafe.Pointer) error {
+			return json.Unmarshal(data, reflect.NewAt(t, p).Interface())
+		}
+	}
+	return e
 }
 
 func binaryOf(t reflect.Type) Encoding {
@@ -101,6 +128,12 @@ func declares(t, with reflect.Type) bool {
 		m, ok = t.MethodByName("MarshalJSON")
 	case reflect.TypeFor[json.Unmarshaler]():
 		m, ok = t.MethodByName("UnmarshalJSON")
+	case marshalerTo:
+		m, ok = t.MethodByName("MarshalJSONTo")
+	case unmarshalerFrom:
+		m, ok = t.MethodByName("UnmarshalJSONFrom")
+	case reflect.TypeFor[encoding.TextAppender]():
+		m, ok = t.MethodByName("AppendText")
 	case reflect.TypeFor[encoding.TextMarshaler]():
 		m, ok = t.MethodByName("MarshalText")
 	case reflect.TypeFor[encoding.TextUnmarshaler]():
@@ -180,10 +213,10 @@ func losesInJSON(t reflect.Type) bool {
 // Readable returns the encoding of a type as text, or else as JSON. A JSON string loses its quotes, unless it would then read as other JSON.
 func Readable(t reflect.Type) Encoding {
 	text, value := TextOf(t), JSONOf(t)
-	if text.Complete() || !value.Complete() {
+	if text.Complete() || value.Marshal == nil {
 		return text
 	}
-	return Encoding{
+	e := Encoding{
 		Marshal: func(p unsafe.Pointer) ([]byte, error) {
 			data, err := value.Marshal(p)
 			if err == nil && data[0] == '"' && !bytes.Contains(data, []byte{'\\'}) && !json.Valid(data[1:len(data)-1]) {
@@ -192,6 +225,9 @@ func Readable(t reflect.Type) Encoding {
 			return data, err
 		},
 		Unmarshal: func(data []byte, p unsafe.Pointer) (err error) {
+			if !utf8.Valid(data) {
+				return ErrNotUTF8
+			}
 			if !json.Valid(data) {
 				if data, err = MarshalJSON(string(data)); err != nil {
 					return err
@@ -200,6 +236,10 @@ func Readable(t reflect.Type) Encoding {
 			return value.Unmarshal(data, p)
 		},
 	}
+	if value.Unmarshal == nil {
+		e.Unmarshal = nil
+	}
+	return e
 }
 
 // Strings returns the conversion to strings.
