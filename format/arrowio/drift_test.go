@@ -212,7 +212,7 @@ func TestWhereOfOtherTypes(t *testing.T) {
 	}
 }
 
-// TestInvalidValues writes what other programs refuse, first as it is, and then with the options that the warnings name.
+// TestInvalidValues writes what other programs refuse, first as it is, and then with the options that the messages name.
 func TestInvalidValues(t *testing.T) {
 	type entries = []engine.KV[[2]string, string]
 	type record struct {
@@ -232,11 +232,17 @@ func TestInvalidValues(t *testing.T) {
 		options := []sink.Option{arrowio.AsBytes("Halves"), arrowio.AsBytes("Inner.Map.value")}
 		wrong := arrowio.AsBytes("Unique")
 		if d.parquet {
-			calls = []string{`parquetio.AsBytes("Halves")`, `parquetio.AsBytes("Inner.Map.value")`, `parquetio.AsList("Inner.Map")`}
+			calls = []string{`parquetio.AsBytes("Halves")`, `parquetio.AsBytes("Inner.Map.value")`}
 			options = []sink.Option{parquetio.AsBytes("Halves"), parquetio.AsBytes("Inner.Map.value"), parquetio.AsList("Inner.Map")}
 			wrong = parquetio.AsBytes("Unique")
 		}
-		warnings, err := write(d, records)
+		var needed []sink.Option
+		if d.parquet {
+			_, err := write(&directory{T: d.T, path: d.TempDir(), parquet: true}, records)
+			faulttest.Want(d.T, err, fault.User, `parquetio.AsList("Inner.Map")`)
+			needed = options[2:]
+		}
+		warnings, err := write(d, records, needed...)
 		for _, call := range calls {
 			if err != nil || len(warnings) != len(calls) || !strings.Contains(strings.Join(warnings, "\n"), call) {
 				d.Errorf("%q, want %s: %v", warnings, call, err)

@@ -28,7 +28,7 @@
 //
 // # Writing
 //
-// JSON text is UTF-8, so other bytes in a string become \ufffd. A []byte keeps them. A float that is NaN or infinite fails
+// JSON text is UTF-8, so a record with other bytes in a string fails. A []byte keeps them. A float that is NaN or infinite fails
 // the job.
 //
 // # Reading
@@ -40,7 +40,7 @@
 // field, and some have a member that no field reads, the job fails, unless the field is an Optional, can be nil, or has
 // omitempty or omitzero in its tag.
 //
-// As in encoding/json, each byte of a string or a name that is not UTF-8 becomes \ufffd, and so does half a surrogate pair. A
+// A record fails if a string that is read is not UTF-8, or has half a surrogate pair: see source.Encoding. A
 // json.RawMessage keeps them. Commas after the last element, control characters in strings, and the floats NaN, Infinity and
 // -Infinity are accepted.
 //

@@ -15,6 +15,7 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/lines"
+	"fletch/format/internal/writecheck"
 	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/internal/data/convert"
@@ -100,6 +101,11 @@ func newSink(typ reflect.Type, dir string, options []sink.Option) forms.Sink {
 	out := forms.Sink{Op: "jsonio.Write", Location: plan.Location{Path: dir, Suffix: ".jsonl"}}
 	codec, err := forms.WriteJSON(typ, options, sink.Apply(out, options...).Location.By) // To says what is wrong with T
 	out.Codec = codec
+	if err == nil {
+		var columns *writecheck.Output
+		columns, out.Err = writecheck.NewOutput(out.Op, dir, codec.Schema(), options, writecheck.JSON)
+		out.Check = columns.Refuse
+	}
 	out.Open = func(_ *engine.Task, w io.Writer) (engine.Writer, error) {
 		if err != nil {
 			return nil, err

@@ -58,7 +58,7 @@ func check[T any](t *testing.T, want string, rows ...T) {
 
 func TestGolden(t *testing.T) {
 	check(t, "", []string{}...)
-	check(t, "\"a\"\n\"\"\n\"\\ufffd\"\n", "a", "", "\xff")
+	check(t, "\"a\"\n\"\"\n\"é\"\n", "a", "", "é")
 	check(t, "-9223372036854775808\n9007199254740993\n", int64(math.MinInt64), int64(1<<53+1))
 	check(t, "1.5\n1e+100\n", 1.5, 1e100)
 	check(t, "{\"key\":\"a\",\"value\":1}\n", batch.KV[string, int]{Key: "a", Value: 1})

@@ -51,8 +51,8 @@
 //
 // A time with sub-microsecond precision fails the job, because it would be rounded. Round it first, or use the option Nanoseconds.
 //
-// Other programs require that a STRING is valid UTF-8 and that a MAP has each key once. Other values are written with a warning. The options
-// AsBytes and AsList write them validly.
+// Other programs require that a STRING is valid UTF-8 and that a MAP has each key once. Other strings are written with a warning, and a
+// record with a key twice fails. The options AsBytes and AsList write them validly.
 //
 // Pages are compressed with zstd. They have checksums, statistics and an index, so that readers can skip them. A row group has about 128 MiB in
 // the file, and less with over 4,096 columns. Its pages are spilled if they do not fit into memory. There is a file for each task, and no

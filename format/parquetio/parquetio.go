@@ -68,6 +68,7 @@ func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
 	}
 	if columns, err := newOutput(); err == nil {
 		_, out.Err = schemaOf(columns.Schema, unit)
+		out.Check = columns.Refuse
 	} else if unsupported == nil { // otherwise To says why T is not supported
 		out.Err = err
 	}

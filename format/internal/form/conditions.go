@@ -9,7 +9,7 @@ import (
 
 // CheckConditions refuses conditions that would select other rows than they seem to: they see what a file stores, not what a field decodes.
 func CheckConditions(conditions where.Tree, natural bool) error {
-	f := columns{natural}
+	f := columns{natural: natural}
 	for _, c := range conditions.Leaves() {
 		if c.Is == where.If {
 			parameter := c.Func.Type().In(0)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"reflect"
 	"time"
+	"unicode/utf8"
 	"unsafe"
 
 	"fletch/engine"
@@ -30,10 +31,10 @@ func Read[O ~source.Option](t reflect.Type, in *Source, set []O) (_ *batch.RowCo
 	if natural {
 		in.Options += " natural"
 	}
-	if in.Codec, err = codecOf(t, columns{natural}, nil); err != nil {
+	if in.Codec, err = codecOf(t, columns{natural: natural}, nil); err != nil {
 		return nil, err
 	}
-	switch other, _ := codecOf(t, columns{!natural}, nil); { //nolint:errcheck // a form that T can't have is no advice
+	switch other, _ := codecOf(t, columns{natural: !natural}, nil); { //nolint:errcheck // a form that T can't have is no advice
 	case t.Kind() == reflect.Map || convert.IsAny(t):
 		in.Advice = "only JSON has whole records as maps: for the columns of other files, use the struct that fletch schema --go prints"
 	case other == nil || other.Schema().Fingerprint() == in.Codec.Schema().Fingerprint():
@@ -60,7 +61,7 @@ func AdviceForJSON(codec *batch.RowCodec) string {
 
 // Write sets and returns the codec of a sink in a format with columns. The error is one that To reports.
 func Write(t reflect.Type, out *Sink, options []sink.Option) (_ *batch.RowCodec, err error) {
-	out.Codec, err = codecOf(t, columns{isNatural(options)}, nil)
+	out.Codec, err = codecOf(t, columns{natural: isNatural(options), writing: true}, nil)
 	return out.Codec, err
 }
 
@@ -82,10 +83,10 @@ func codecOf(t reflect.Type, f convert.Form, by []string) (*batch.RowCodec, erro
 
 // columns is the form in CSV, Parquet and Arrow files. Unless it is natural, a type that has a structure is stored by it, under its Go
 // names, as stored files have it.
-type columns struct{ natural bool }
+type columns struct{ natural, writing bool }
 
 func (f columns) Conversion(t reflect.Type) (*convert.Conversion, convert.Form) {
-	stored := columns{natural: true}
+	stored := columns{natural: true, writing: f.writing}
 	switch c := convert.Of(t, convert.File); {
 	case c != nil:
 		return c, stored
@@ -97,7 +98,12 @@ func (f columns) Conversion(t reflect.Type) (*convert.Conversion, convert.Form) 
 		return rawMessageInColumn, f
 	}
 	// A struct's JSON methods are for its fields, which are of more use as columns.
-	if text := convert.Readable(t); text.Complete() && (t.Kind() != reflect.Struct || convert.TextOf(t).Complete()) {
+	text := convert.Readable(t)
+	if text.Complete() && (t.Kind() != reflect.Struct || convert.TextOf(t).Complete()) {
+		return text.Strings(), f
+	}
+	// A method without an inverse may hide a secret. The column of a string can be read back all the same.
+	if f.writing && t.Kind() == reflect.String && text.Marshal != nil {
 		return text.Strings(), f
 	}
 	return nil, nil
@@ -145,14 +151,22 @@ var anyInColumn = convert.To(func(p unsafe.Pointer) (batch.Optional[convert.JSON
 	text, err := encodeAny(p)
 	return batch.Optional[convert.JSON]{Value: text, Valid: *(*any)(p) != nil}, err
 }, func(text batch.Optional[convert.JSON], p unsafe.Pointer) error {
-	if text.Valid && decodeAny(text.Value, p) != nil {
-		*(*any)(p) = string(text.Value)
+	if !text.Valid {
+		return nil
 	}
-	return nil
+	err := decodeAny(text.Value, p)
+	if err != nil && !json.Valid([]byte(text.Value)) {
+		*(*any)(p) = string(text.Value)
+		return nil
+	}
+	return err
 })
 
 func encodeAny(p unsafe.Pointer) (convert.JSON, error) {
 	text, err := jsontext.AppendValue(nil, *(*any)(p))
+	if err == nil && !utf8.Valid(text) {
+		err = convert.ErrNotUTF8
+	}
 	return convert.JSON(zerocopy.String(text)), err
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"pgregory.net/rapid"
@@ -269,6 +270,9 @@ func FuzzRead(f *testing.F) {
 		got, err := readRows(jsonForm{}, reflect.TypeFor[row](), text)
 		var want row
 		if !strings.HasPrefix(text, "{") || decode(text, &want) != nil || hasOddNames(text) {
+			return
+		}
+		if err != nil && (!utf8.ValidString(text) || strings.Contains(err.Error(), "half a surrogate pair")) {
 			return
 		}
 		if err != nil && !strings.Contains(err.Error(), "null is not") && !strings.Contains(err.Error(), "field t") && !strings.Contains(text, `"null"`) {

@@ -32,7 +32,7 @@ func hasFunction(conditions where.Tree) bool {
 // decodesByJob reports whether a part of a record is decoded by its methods or by a registered codec. RowCodec.Converts can't tell,
 // because it also counts Fletch's own conversions, such as that of a map.
 func decodesByJob(t reflect.Type, natural bool) (found bool) {
-	_, err := codecOf(t, watched{columns{natural}, &found}, nil)
+	_, err := codecOf(t, watched{columns{natural: natural}, &found}, nil)
 	return found || err != nil
 }
 

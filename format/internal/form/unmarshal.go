@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
+	"unicode/utf8"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -49,6 +50,12 @@ func (u *unmarshaler) decode(raw convert.JSON, p unsafe.Pointer) error {
 		return nil
 	}
 	to, bare := reflect.NewAt(u.typ, p), strings.Trim(text, `"`)
+	suspect := !utf8.ValidString(text) || strings.Contains(text, `\ud`) || strings.Contains(text, `\uD`)
+	if suspect && u.typ != rawMessageType && !inDirectory { // a method would replace what is not UTF-8
+		if _, err := jsontext.ParseValue(text); err != nil {
+			return convert.Explain(bare, err)
+		}
+	}
 	// A directory does not say whether its value is a string.
 	isText := u.typ.Kind() == reflect.String || u.form.natural && u.value.Unmarshal == nil && !underGoName
 	if inDirectory && !isText && json.Valid([]byte(bare)) {

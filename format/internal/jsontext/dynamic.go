@@ -1,9 +1,11 @@
 package jsontext
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"strconv"
+	"unicode/utf8"
 
 	"fletch/internal/data/convert"
 	"fletch/internal/data/zerocopy"
@@ -24,7 +26,7 @@ func ParseValue(text string) (any, error) {
 
 func isPlain(s string) bool {
 	for i := range len(s) {
-		if !plain[s[i]] {
+		if !plain[s[i]] || s[i] >= utf8.RuneSelf {
 			return false
 		}
 	}
@@ -59,7 +61,7 @@ func (t *Text) value(at, depth int) (value any, next int, err error) {
 func (t *Text) view(at int) (s string, next int, err error) {
 	text, next, err := t.text(at)
 	if len(text) > 0 && &text[0] == &t.Bytes[at+1] { // nothing was replaced
-		return zerocopy.String(text), next, nil
+		return zerocopy.String(text), next, err
 	}
 	return string(text), next, err
 }
@@ -88,7 +90,10 @@ func (t *Text) container(at, depth int) (value any, next int, err error) {
 		if object == nil {
 			array = append(array, value)
 		} else {
-			name, _, _ := t.view(key) //nolint:errcheck // Key has read it
+			name, _, err := t.view(key)
+			if err != nil {
+				return nil, at, err
+			}
 			object[name] = value
 		}
 		if next, more, err = t.after(next, end); err != nil {
@@ -153,5 +158,5 @@ func appendValue(dst []byte, value any, depth int) (_ []byte, err error) {
 		return append(dst, '}'), nil
 	}
 	text, err := convert.MarshalJSON(value)
-	return append(dst, text...), err
+	return append(dst, text...), cmp.Or(err, convert.CheckReplaced(text, value))
 }

@@ -4,7 +4,7 @@
 //
 //	bool, numbers      JSON's own; a float that is NaN or infinite is an error, because JSON has no such numbers
 //	decimals           numbers with all their digits and places
-//	strings            quoted; bytes that are not UTF-8 become \ufffd
+//	strings            quoted; bytes that are not UTF-8 are kept, so a JSON file needs writecheck.JSON
 //	bytes              base64 in quotes
 //	durations          nanoseconds
 //	times              RFC 3339 in quotes, with as many digits of the second as necessary
@@ -133,26 +133,31 @@ type float[T float32 | float64] struct {
 
 func (e *float[T]) Reset(c arrow.Array) { e.values = arrow.GetValues[T](c.Data(), 1) }
 
-// Append uses exponents in the same cases as encoding/json and ECMAScript.
 func (e *float[T]) Append(dst []byte, row int) ([]byte, error) {
 	v := float64(e.values[row])
 	if math.IsNaN(v) || math.IsInf(v, 0) {
 		return dst, fmt.Errorf("column %s: JSON can't represent %v: map it to another value, or write CSV", e.name, v)
 	}
+	return AppendFloat(dst, v, e.bits), nil
+}
+
+// AppendFloat appends the shortest digits that are read as a float of that many bits again. It uses exponents in the
+// same cases as encoding/json and ECMAScript. It writes NaN, +Inf and -Inf, which are not JSON.
+func AppendFloat(dst []byte, v float64, bits int) []byte {
 	abs := math.Abs(v)
 	small, large := 1e-6, 1e21
-	if e.bits == 32 {
+	if bits == 32 {
 		small, large = float64(float32(small)), float64(float32(large))
 	}
 	if abs == 0 || small <= abs && abs < large {
-		return strconv.AppendFloat(dst, v, 'f', -1, e.bits), nil
+		return strconv.AppendFloat(dst, v, 'f', -1, bits)
 	}
-	dst = strconv.AppendFloat(dst, v, 'e', -1, e.bits)
+	dst = strconv.AppendFloat(dst, v, 'e', -1, bits)
 	if n := len(dst); n >= 4 && dst[n-4] == 'e' && dst[n-3] == '-' && dst[n-2] == '0' {
 		dst[n-2] = dst[n-1] // e-09 becomes e-9
 		dst = dst[:n-1]
 	}
-	return dst, nil
+	return dst
 }
 
 type decimals struct {

@@ -6,6 +6,7 @@ import (
 	"math"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"go.uber.org/goleak"
@@ -35,7 +36,17 @@ func FuzzString(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		if got, want := string(AppendString(nil, s)), marshal(t, s); got != want {
+		want := ""
+		for rest := s; rest != ""; {
+			r, size := utf8.DecodeRuneInString(rest)
+			if quoted := marshal(t, rest[:size]); r != utf8.RuneError {
+				want += quoted[1 : len(quoted)-1]
+			} else { // invalid bytes are kept
+				want += rest[:size]
+			}
+			rest = rest[size:]
+		}
+		if got := string(AppendString(nil, s)); got != `"`+want+`"` {
 			t.Errorf("%q became %s, want %s", s, got, want)
 		}
 	})

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -22,6 +23,7 @@ type members struct {
 	byName, byFold map[string]int
 	byGoName       *goName
 	ambiguous      bool // a Go name is also the name of a member
+	nonASCII       bool // the name of a field is not ASCII
 
 	names  []name   // of the last objects, in their order
 	serial uint64   // of the current object; a multiple of ranks
@@ -84,6 +86,7 @@ func newMembers(t arrow.DataType, fields []arrow.Field, reserve Reserve) *member
 			embedded: Marked(f, convert.Embedded), renamed: Marked(f, convert.GoName),
 		})
 		c.byName[f.Name] = i
+		c.nonASCII = c.nonASCII || utf8.RuneCountInString(f.Name) < len(f.Name)
 		if _, taken := c.byFold[strings.ToLower(f.Name)]; !taken || !Marked(f, convert.Field) { // in encoding/json, the first one counts
 			c.byFold[strings.ToLower(f.Name)] = i
 		}
@@ -161,6 +164,9 @@ func (c *members) name(t *Text, at int, expected *int) (n *name, value int, err 
 	text, value, err := t.Key(at)
 	if err != nil {
 		return nil, at, err
+	}
+	if c.nonASCII && !isUTF8(text) { // it may be a field's name in another encoding
+		return nil, at, &Error{Why: convert.ErrNotUTF8.Error()}
 	}
 	found := name{field: unknown, inner: c.byGoName.inner[string(text)]}
 	if i, ok := c.byName[string(text)]; ok {

@@ -167,13 +167,19 @@ func TestParseRefuses(t *testing.T) {
 }
 
 func FuzzParseValue(f *testing.F) {
-	for _, s := range []string{`{"b": [1.0, -0, 1e999, null, true], "a": 1, "a": {}, "\u00e9\ud800": []} `, `"plain"`, "{\"\xff\": [\"\\n\\t\xe9\", \"\\nab\"]}", `"a"b"`, `[1,]`, `01`, `-`, `1 2`, `NaN`, `nul`, ``, "[\"\n\"]"} {
+	for _, s := range []string{`{"b": [1.0, -0, 1e999, null, true], "a": 1, "a": {}, "\u00e9": []} `, `{"\ud800": 1}`, `"plain"`, "\"\xe9\"", "{\"\xff\": [\"\\n\\t\xe9\", \"\\nab\"]}", `"a"b"`, `[1,]`, `01`, `-`, `1 2`, `NaN`, `nul`, ``, "[\"\n\"]"} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		got, err := ParseValue(text)
 		if !json.Valid([]byte(text)) {
 			if err == nil && !lenient(strings.ReplaceAll(text, "\n", " ")) {
+				t.Errorf("%q was read as %#v", text, got)
+			}
+			return
+		}
+		if altered, known := isAltered(text); altered && (known || err != nil) {
+			if err == nil {
 				t.Errorf("%q was read as %#v", text, got)
 			}
 			return

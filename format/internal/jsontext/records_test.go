@@ -45,7 +45,7 @@ type one[T any] struct{ V batch.Optional[T] }
 
 func FuzzRecords(f *testing.F) {
 	for _, s := range []string{
-		`{"V": 1}`, `{"v": -0.0, "V": null}`, `{"V": 30.0, "x": {"V": [1, {"a": []}]}}`, `{"V": "\ud83d\ude00\ud800\u0041\/"}`, `{"V": 1e-7, "V": 18446744073709551615}`,
+		`{"V": 1}`, `{"v": -0.0, "V": null}`, `{"V": 30.0, "x": {"V": [1, {"a": []}]}}`, `{"V": "\ud83d\ude00\u0041\/"}`, `{"V": "\ud800"}`, `{"V": 1e-7, "V": 18446744073709551615}`,
 		`{"V": 9223372036854775808}`, `{"V": 123456789012345678901234567890e-11}`, `{"V": "\t\xff"}`, `{"V": 1.7976931348623159e308}`, `{}`, `{"V": ["a", null]} ,`, `{"\u0056": true}`,
 		`{"V": 4.35, "y": -Infinity}`, `{"V": 0.000000000000000000000000000000000000000000001}`,
 	} {
@@ -68,6 +68,12 @@ func FuzzRecords(f *testing.F) {
 			return
 		}
 		want, ok := object["V"]
+		if altered, _ := isAltered(text); altered { // TestInvalidUTF8 has these
+			if v, err := read[one[string]](t, text); err == nil && !utf8.ValidString(v.V.Value) {
+				t.Errorf("%q became %q", text, v.V.Value)
+			}
+			return
+		}
 		check(t, text, want == nil, func(v string) bool {
 			s, isText := want.(string)
 			if !isText {

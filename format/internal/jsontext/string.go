@@ -4,22 +4,25 @@ import (
 	"bytes"
 	"slices"
 	"strconv"
+	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"fletch/internal/data/convert"
 )
 
-// plain marks the bytes that need no escape in a quoted string.
+// plain marks the bytes that begin no character that is escaped in a quoted string.
 var plain = func() (t [256]bool) {
-	for c := ' '; c < utf8.RuneSelf; c++ {
-		t[c] = c != '"' && c != '\\'
+	for c := int(' '); c < len(t); c++ {
+		t[c] = c != '"' && c != '\\' && byte(c) != "\u2028"[0]
 	}
 	return t
 }()
 
 const hexDigits = "0123456789abcdef"
 
-// AppendString appends s in quotes. As in encoding/json, bytes that are not UTF-8 become \ufffd. The two line
-// separators of Unicode are escaped, for readers that treat JSON as JavaScript. Unlike there, < > & are not escaped.
+// AppendString appends s in quotes. Bytes that are not UTF-8 are kept. As in encoding/json, the two line separators
+// of Unicode are escaped, for readers that treat JSON as JavaScript. Unlike there, < > & are not escaped.
 func AppendString(dst []byte, s string) []byte {
 	if len(s) > maxKeptBytes { // it would otherwise be moved many times
 		dst = slices.Grow(dst, len(s)+len(s)/16)
@@ -33,24 +36,16 @@ func AppendString(dst []byte, s string) []byte {
 			continue
 		}
 		size := 1
-		if c >= utf8.RuneSelf {
-			var r rune
-			r, size = utf8.DecodeRuneInString(s[i:])
-			invalid := r == utf8.RuneError && size == 1
-			if !invalid && r != '\u2028' && r != '\u2029' {
-				i += size
-				continue
-			}
-			dst = append(dst, s[done:i]...)
-			if invalid {
-				dst = append(dst, `\ufffd`...)
-			} else {
-				dst = append(dst, `\u202`...)
-				dst = append(dst, hexDigits[r&0xf])
-			}
-		} else {
-			dst = append(dst, s[done:i]...)
-			dst = appendEscape(dst, c)
+		switch rest := s[i:]; {
+		case c < utf8.RuneSelf:
+			dst = appendEscape(append(dst, s[done:i]...), c)
+		case strings.HasPrefix(rest, "\u2028"), strings.HasPrefix(rest, "\u2029"):
+			size = len("\u2028")
+			dst = append(append(dst, s[done:i]...), `\u202`...)
+			dst = append(dst, hexDigits[rest[2]&0xf])
+		default:
+			i++
+			continue
 		}
 		i += size
 		done = i
@@ -76,8 +71,8 @@ func appendEscape(dst []byte, c byte) []byte {
 	return append(dst, '\\', 'u', '0', '0', hexDigits[c>>4], hexDigits[c&0xf])
 }
 
-// appendUnescaped appends what a string's text stands for. As in encoding/json, half a surrogate pair becomes \ufffd. If
-// an escape is not valid, bad is its offset, otherwise -1.
+// appendUnescaped appends what a string's text stands for. Half a surrogate pair keeps its escape's number,
+// in three bytes that are not valid UTF-8. If an escape is not valid, bad is its offset, otherwise -1.
 func appendUnescaped(dst, s []byte) (_ []byte, bad int) {
 	for i := 0; ; {
 		n := bytes.IndexByte(s[i:], '\\')
@@ -104,20 +99,26 @@ func appendUnescaped(dst, s []byte) (_ []byte, bad int) {
 		}
 		i += len(`\u0000`)
 		if utf16.IsSurrogate(r) {
-			if r = utf16.DecodeRune(r, unitAt(s, i)); r != utf8.RuneError {
-				i += len(`\u0000`)
+			half := r
+			if r = utf16.DecodeRune(half, unitAt(s, i)); r == utf8.RuneError {
+				dst = append(dst, 0xed, 0x80|byte(half>>6)&0x3f, 0x80|byte(half)&0x3f)
+				continue
 			}
+			i += len(`\u0000`)
 		}
 		dst = utf8.AppendRune(dst, r)
 	}
 }
 
-// validUTF8 returns s, or a copy with \ufffd for each byte that is not UTF-8, as in encoding/json. bytes.ToValidUTF8 replaces whole runs.
-func (t *Text) validUTF8(s []byte) []byte {
-	if t.inField || t.inDirectory || isUTF8(s) {
-		return s
+// checkUTF8 returns an error unless a string that was read is UTF-8, or may have any bytes.
+func (t *Text) checkUTF8(s, quoted []byte) error {
+	switch {
+	case t.inField || t.inDirectory || isUTF8(s):
+		return nil
+	case isUTF8(quoted):
+		return &Error{Why: `the text has half a surrogate pair, which is no character: read it as a json.RawMessage`}
 	}
-	return bytes.Map(func(r rune) rune { return r }, s)
+	return &Error{Why: convert.ErrNotUTF8.Error()}
 }
 
 // unescaped has the characters that a backslash and a letter stand for.

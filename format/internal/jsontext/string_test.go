@@ -10,7 +10,12 @@ import (
 
 // TestInvalidUTF8 puts the bytes at each place of a word, and at the end of the text, which is read byte by byte.
 func TestInvalidUTF8(t *testing.T) {
-	for _, odd := range []string{"é", "\xe9", "\xff\xfe", "\xe2\x82", "\xed\xa0\x80", "\xc3\\u00a9", `\n` + "\x80", `\udc00\ud800`} {
+	const option, half = "source.Encoding", "half a surrogate pair"
+	for odd, why := range map[string]string{
+		"é": "", "\ufffd": "", `\ufffd`: "", `\ud83d\ude00`: "", `\\ud800`: "",
+		"\xe9": option, "\xff\xfe": option, "\xe2\x82": option, "\xed\xa0\x80": option, "\xc3\\u00a9": option,
+		`\n` + "\x80": option, `\udc00\ud800`: half, `\ud83d`: half,
+	} {
 		for before := range 10 {
 			for _, after := range []string{"", strings.Repeat("z", 10)} {
 				quoted := `"` + strings.Repeat("a", before) + odd + after + `"`
@@ -19,13 +24,28 @@ func TestInvalidUTF8(t *testing.T) {
 					t.Fatal(err)
 				}
 				got, _, err := (&Text{Bytes: []byte(quoted + "\n")}).text(0)
-				if err != nil || string(got) != want {
+				if why == "" && (err != nil || string(got) != want) {
 					t.Errorf("%q became %q, %v, want %q", quoted, got, err, want)
+				}
+				if why != "" && (err == nil || !strings.Contains(err.Error(), why)) {
+					t.Errorf("%q became %q, %v, want an error with %q", quoted, got, err, why)
 				}
 			}
 		}
 	}
-	check(t, "{\"V\":[\"\xe9\"]}", false, func(v string) bool { return v == "[\"\ufffd\"]" }, true)
+	check(t, "{\"V\":[\"\xe9\"]}", false, func(string) bool { return false }, false)
+}
+
+// isAltered reports whether encoding/json puts U+FFFD into a string of a valid text. known is false if the text has
+// that character itself.
+func isAltered(text string) (altered, known bool) {
+	d := json.NewDecoder(strings.NewReader(text))
+	d.UseNumber()
+	for token, err := d.Token(); err == nil; token, err = d.Token() {
+		s, _ := token.(string)
+		altered = altered || strings.Contains(s, "\ufffd")
+	}
+	return altered, !strings.Contains(text, "\ufffd") && !strings.Contains(strings.ToLower(text), "ufffd")
 }
 
 // TestIsUTF8 tries all sequences of four bytes at the limits of their classes, across the halves and the end of a block, and cut off.

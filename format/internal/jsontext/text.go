@@ -79,6 +79,7 @@ func (t *Text) quoted(at int) (end int, escaped bool, seen uint64) {
 }
 
 // text returns what the string at an offset stands for, and where it ends. The result is valid until the next call.
+// A string that is not UTF-8 is returned along with its error.
 func (t *Text) text(at int) (s []byte, next int, err error) {
 	end, escaped, seen := t.quoted(at)
 	s = t.Bytes[at+1 : end]
@@ -87,10 +88,10 @@ func (t *Text) text(at int) (s []byte, next int, err error) {
 			return nil, at, err
 		}
 	}
-	if seen&tops != 0 { // an escape stands for a whole character, so it can't complete an invalid one
-		s = t.validUTF8(s)
+	if escaped || seen&tops != 0 {
+		err = t.checkUTF8(s, t.Bytes[at:end])
 	}
-	return s, end + 1, nil
+	return s, end + 1, err
 }
 
 // unescape returns the string at an offset without its escapes. end is what quoted has returned.
@@ -266,11 +267,11 @@ func (t *Text) Key(at int) (name []byte, value int, err error) {
 	if t.Bytes[at] != '"' {
 		return nil, at, t.Invalid(at, "a name in quotes is missing")
 	}
-	name, at, err = t.text(at)
-	if err != nil {
+	name, end, err := t.text(at)
+	if end == at { // a name in another encoding is no error, because its member may be skipped
 		return nil, at, err
 	}
-	if at = t.Space(at); t.Bytes[at] != ':' {
+	if at = t.Space(end); t.Bytes[at] != ':' {
 		return nil, at, t.Invalid(at, "a colon is missing")
 	}
 	return name, t.Space(at + 1), nil

@@ -67,8 +67,10 @@ func (c *texts) read(t *Text, at int) (next int, err error) {
 	case 'n':
 		return at, t.typeError(at, "string")
 	default:
-		next, err = t.Skip(at)
-		s = t.validUTF8(t.Bytes[at:next])
+		if next, err = t.Skip(at); err == nil {
+			s = t.Bytes[at:next]
+			err = t.checkUTF8(s, s)
+		}
 	}
 	if err == nil {
 		err = c.data.grow(len(s))

@@ -11,8 +11,9 @@ import (
 // UniqueKeys requires that a map has each key once. Without it, the entries are written as a list.
 var UniqueKeys = &Rule{
 	option:  "AsList",
+	refuses: true,
 	kind:    "maps or []engine.KV",
-	broken:  "a key twice in one map, so Polars and others lose entries or refuse the files",
+	broken:  "a key twice in one map, of which Polars and others would lose entries",
 	applies: IsMap,
 	holds:   func(a arrow.Array) bool { return hasUniqueKeys(a.(array.ListLike)) },
 	waived: func(f arrow.Field) arrow.Field {
@@ -38,7 +39,7 @@ func IsMap(t arrow.DataType) bool {
 		pair.NumFields() == 2 && pair.Field(0).Name == "key" && pair.Field(1).Name == "value" && !pair.Field(0).Nullable
 }
 
-// hasUniqueKeys compares hashes of 64 bits. A collision would only cause a needless warning.
+// hasUniqueKeys compares hashes of 64 bits. Their seed is random, so no input can make them collide.
 func hasUniqueKeys(maps array.ListLike) bool {
 	entries := elementsOf(maps)
 	defer entries.Release()
@@ -47,7 +48,7 @@ func hasUniqueKeys(maps array.ListLike) bool {
 		start, end := maps.ValueOffsets(i)
 		keys := hashes[:end-start]
 		hashes = hashes[len(keys):]
-		if hasDuplicate(keys) && maps.IsValid(i) {
+		if hasDuplicate(keys) {
 			return false
 		}
 	}

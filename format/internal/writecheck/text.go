@@ -6,6 +6,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"fletch/internal/data/convert"
 )
 
 // UTF8 requires that strings are valid UTF-8. Without it, they are written as bytes.
@@ -20,6 +22,9 @@ var UTF8 = &Rule{
 		return f
 	},
 }
+
+// JSON is UTF8 for JSON files, whose readers replace other bytes.
+var JSON = &Rule{refuses: true, broken: convert.ErrNotUTF8.Error(), applies: UTF8.applies, holds: UTF8.holds}
 
 // isUTF8 checks all strings at once. They are valid if their concatenation is, and none begins within a character.
 func isUTF8(a *array.String) bool {

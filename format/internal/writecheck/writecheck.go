@@ -1,8 +1,10 @@
-// Package writecheck checks what other programs require of Arrow and Parquet columns, and Go values may break: a string is UTF-8, and a map has
-// each key once. A writer stores such values as they are and warns. An option makes it write the column with a type that allows them.
+// Package writecheck checks what formats require of their columns, and Go values may break: a string is UTF-8, and a
+// map has each key once. A record fails if readers would get other values. If they would only refuse the file, it is
+// written with a warning. An option makes a writer use a type that allows such values, if the format has one.
 package writecheck
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,7 +18,8 @@ import (
 
 // Rule is a requirement on the columns of one kind.
 type Rule struct {
-	option  string // that waives the rule for a column
+	option  string // that waives the rule for a column; empty if there is none
+	refuses bool   // a record that breaks the rule fails; otherwise there is a warning
 	kind    string // of the columns
 	broken  string // what a column has that breaks the rule
 	applies func(arrow.DataType) bool
@@ -47,7 +50,7 @@ type Output struct {
 	checks  []check
 }
 
-// check is a rule that one column has not broken so far.
+// check is a rule for one column.
 type check struct {
 	rule   *Rule
 	column string
@@ -113,21 +116,54 @@ func (o *Output) field(f arrow.Field, column string, route []int) arrow.Field {
 // Check warns of the columns of a batch that break a rule, unless it has done so before.
 func (o *Output) Check(rec arrow.Record, warn func(text string)) {
 	o.checks = slices.DeleteFunc(o.checks, func(c check) bool {
-		a := rec.Column(c.route[0])
-		for _, i := range c.route[1:] {
-			if s, ok := a.(*array.Struct); ok {
-				a = s.Field(i)
-			} else {
-				a = elementsOf(a.(array.ListLike))
-				defer a.Release()
-			}
-		}
-		if a.Len() == 0 || c.rule.holds(a) {
+		if c.rule.refuses || !c.rule.isBroken(rec.Column(c.route[0]), c.route[1:]) {
 			return false
 		}
-		warn(fmt.Sprintf("%s to %s: column %q has %s: give WriteWith the option %s", o.op, o.dir, c.column, c.rule.broken, c.rule.call(o.op, c.column)))
+		warn(fmt.Sprintf("%s to %s: %s", o.op, o.dir, o.describe(c)))
 		return true
 	})
+}
+
+// Refuse is the Check of an engine.Sink, whose batches still have the columns of directories.
+func (o *Output) Refuse(rec arrow.Record) error {
+	for _, c := range o.checks {
+		column := rec.Schema().FieldIndices(o.Schema.Field(c.route[0]).Name)[0]
+		if c.rule.refuses && c.rule.isBroken(rec.Column(column), c.route[1:]) {
+			return errors.New(o.describe(c))
+		}
+	}
+	return nil
+}
+
+func (o *Output) describe(c check) string {
+	if c.rule.option == "" {
+		return fmt.Sprintf("column %q: %s", c.column, c.rule.broken)
+	}
+	option := c.rule.call(o.op, c.column)
+	return fmt.Sprintf("column %q has %s: give WriteWith the option %s", c.column, c.rule.broken, option)
+}
+
+// isBroken reports whether a value at the end of a route breaks the rule.
+func (r *Rule) isBroken(a arrow.Array, route []int) (broken bool) {
+	switch s, isStruct := a.(*array.Struct); {
+	case a.Len() == a.NullN():
+	case len(route) == 0:
+		broken = !r.holds(a)
+	case isStruct:
+		broken = r.isBroken(s.Field(route[0]), route[1:])
+	default:
+		elements := elementsOf(a.(array.ListLike))
+		defer elements.Release()
+		broken = r.isBroken(elements, route[1:])
+	}
+	if !broken || a.NullN() == 0 {
+		return broken
+	}
+	// An Optional that is not valid may still hold a value, which is not written. Halving separates it from the others.
+	left, right := array.NewSlice(a, 0, int64(a.Len()/2)), array.NewSlice(a, int64(a.Len()/2), int64(a.Len()))
+	defer left.Release()
+	defer right.Release()
+	return r.isBroken(left, route) || r.isBroken(right, route)
 }
 
 // elementsOf returns the elements of all lists. The caller releases them.

@@ -12,7 +12,7 @@ import (
 	_ "fletch/test/seed" // seeds rapid
 )
 
-// compare compares the warning about a part of a batch with what plain Go says of its records.
+// compare compares the verdict on a part of a batch with what plain Go says of its records.
 func compare[T any](t *testing.T, rule *Rule, record *rapid.Generator[T], breaks func(T) bool) {
 	codec, err := batch.CodecOf[T]()
 	if err != nil {
@@ -28,9 +28,12 @@ func compare[T any](t *testing.T, rule *Rule, record *rapid.Generator[T], breaks
 			rt.Fatal(err)
 		}
 		warned := false
-		o.Check(b.Record().NewSlice(int64(from), int64(to)), func(string) { warned = true })
-		if want := slices.ContainsFunc(records[from:to], breaks); warned != want {
-			rt.Fatalf("warned: %t", warned)
+		rec := b.Record().NewSlice(int64(from), int64(to))
+		o.Check(rec, func(string) { warned = true })
+		refused := o.Refuse(rec) != nil
+		want := slices.ContainsFunc(records[from:to], breaks)
+		if warned != (want && rule == UTF8) || refused != (want && rule != UTF8) {
+			rt.Fatalf("warned: %t, refused: %t", warned, refused)
 		}
 	})
 }
@@ -39,6 +42,11 @@ func TestUTF8(t *testing.T) {
 	text := rapid.SampledFrom([]string{"", "a", "é", "é"[:1], "é"[1:], "a text of more than thirty-two bytes", "\xff and thirty-two more bytes after it"})
 	invalid := func(s string) bool { return !utf8.ValidString(s) }
 	compare(t, UTF8, text, invalid)
+	compare(t, JSON, text, invalid)
+	optional := rapid.Custom(func(t *rapid.T) batch.Optional[[]string] {
+		return batch.Optional[[]string]{Value: rapid.SliceOfN(text, 0, 2).Draw(t, "value"), Valid: rapid.Bool().Draw(t, "valid")}
+	})
+	compare(t, JSON, optional, func(o batch.Optional[[]string]) bool { return o.Valid && slices.ContainsFunc(o.Value, invalid) })
 	compare(t, UTF8, rapid.SliceOfN(text, 0, 2), func(list []string) bool { return slices.ContainsFunc(list, invalid) })
 }
 
