@@ -72,7 +72,7 @@ func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
 		}
 		out, err := newWriter(sink.Columns(codec.Schema(), options...), w)
 		if err == nil && sink.Has(writeOp, inertFormulas, options...) {
-			out.encoder.escapeFormulas()
+			out.escapeFormulas(w)
 		}
 		return out, err
 	}

@@ -3,7 +3,6 @@ package csvio
 import (
 	"bytes"
 	"encoding/base64"
-	"strconv"
 	"time"
 	"unicode"
 	"unicode/utf8"
@@ -54,7 +53,7 @@ type float struct{ column *array.Float32 }
 
 func (e *float) Reset(c arrow.Array) { e.column = c.(*array.Float32) }
 func (e *float) Append(dst []byte, row int) ([]byte, error) {
-	return strconv.AppendFloat(dst, float64(e.column.Value(row)), 'g', -1, 32), nil
+	return jsontext.AppendFloat(dst, float64(e.column.Value(row)), 32), nil
 }
 
 // list writes a list's JSON as a field.

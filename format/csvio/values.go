@@ -3,6 +3,7 @@ package csvio
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"math"
 	"math/bits"
 	"strconv"
@@ -22,15 +23,12 @@ type values struct {
 	offsets []int32 // of texts in data, and of the last one's end
 	data    []byte
 	clean   bool // data has no special bytes
-	inert   bool // texts must not look like formulas
+	inert   bool // cells must not look like formulas
 	ints32  []int32
 	ints64  []int64
 	floats  []float64
 	encoder jsontext.Encoder // of all other types
 }
-
-// formulas are the characters that begin a spreadsheet formula.
-const formulas = "=+-@\t\r"
 
 type kind uint8
 
@@ -81,12 +79,25 @@ func (v *values) appendText(dst []byte, row int) []byte {
 		return dst
 	}
 	if first := v.data[from]; !v.clean || first <= ' ' || first == '\\' || first >= utf8.RuneSelf {
-		if v.inert && strings.IndexByte(formulas, first) >= 0 {
-			return appendField(dst, append([]byte{'\''}, v.data[from:to]...))
+		if v.inert {
+			return appendField(dst, inert(v.data[from:to]))
 		}
 		return appendField(dst, v.data[from:to])
 	}
 	return append(dst, v.data[from:to]...)
+}
+
+// inert returns the text of a cell, after an apostrophe if a spreadsheet would take it for a formula.
+func inert(cell []byte) []byte {
+	if len(cell) == 0 || strings.IndexByte("=+-@\t\r", cell[0]) < 0 {
+		return cell
+	}
+	if cell[0] == '-' && len(bytes.TrimLeft(cell, "0123456789.eE+-")) == 0 { // -Inf is no number there
+		if _, err := strconv.ParseFloat(string(cell), 64); !errors.Is(err, strconv.ErrSyntax) {
+			return cell
+		}
+	}
+	return append([]byte{'\''}, cell...)
 }
 
 func appendInt(dst []byte, v int64) []byte {
@@ -119,12 +130,12 @@ func digitsOf(v uint64) uint64 {
 	return high | (v-10*high)<<8
 }
 
-// appendFloat appends the shortest text that is read as v again. A number with at most six decimals has at most twelve digits here, and
+// appendFloat appends the shortest text that is read as v again. A number with at most six decimals has at most fifteen digits here, and
 // no two such numbers are the same float, so its digits are the shortest text. Finding that text for any other float takes five times as
 // long.
 func appendFloat(dst []byte, v float64) []byte {
 	const decimals = 1e6
-	if size := math.Abs(v); size >= 1e-4 && size < 1e6 { // strconv writes others with an exponent
+	if size := math.Abs(v); size >= 1e-4 && size < 1e9 {
 		millionths := uint64(size*decimals + 0.5)
 		if float64(millionths)/decimals == size {
 			if v < 0 {
@@ -134,7 +145,7 @@ func appendFloat(dst []byte, v float64) []byte {
 			return appendFraction(dst, millionths%decimals)
 		}
 	}
-	return strconv.AppendFloat(dst, v, 'g', -1, 64)
+	return jsontext.AppendFloat(dst, v, 64)
 }
 
 // appendFraction appends a number of millionths after a point, without the zeros at its end.

@@ -3,6 +3,7 @@ package csvio
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"math"
 	"strconv"
 	"strings"
@@ -23,11 +24,15 @@ func cellText(t *testing.T, v values, row int) string {
 	return string(line[1 : len(line)-1])
 }
 
-// TestNumbers compares the short ways with package strconv.
+// TestNumbers compares the short ways with packages json and strconv.
 func TestNumbers(t *testing.T) {
 	r := seed.Rand(t)
 	float := func(v float64) {
-		if have, want := cellText(t, values{kind: float64s, floats: []float64{v}}, 0), strconv.FormatFloat(v, 'g', -1, 64); have != want {
+		want, err := json.Marshal(v)
+		if err != nil { // NaN and infinities
+			want = strconv.AppendFloat(nil, v, 'g', -1, 64)
+		}
+		if have := cellText(t, values{kind: float64s, floats: []float64{v}}, 0); have != string(want) {
 			t.Fatalf("%s is written as %s", want, have)
 		}
 	}
@@ -38,6 +43,7 @@ func TestNumbers(t *testing.T) {
 	}
 	for _, v := range []float64{
 		0, math.Copysign(0, -1), 1, -1, 1e-4, 9.9999e-5, 0.000123, 999_999.999999, 999_999.9999996, 999_999.9999999999, 1e6, 0.1 + 0.2,
+		1234567.89, 999_999_999.999999, 1e9, 1e-6, 1e-7, 1e20, 1e21,
 		math.NaN(), math.Inf(1), math.Inf(-1), math.MaxFloat64, math.SmallestNonzeroFloat64,
 	} {
 		float(v)
@@ -49,6 +55,7 @@ func TestNumbers(t *testing.T) {
 	for range 300_000 {
 		decimal := float64(r.Int64N(2e12)-1e12) / math.Pow10(r.IntN(10))
 		float(decimal)
+		float(float64(r.Int64N(2e15)) / 1e6)
 		float(math.Nextafter(decimal, 0))
 		float((r.Float64() - 0.5) * math.Pow10(r.IntN(12)-5))
 		integer(int64(r.Uint64()) >> r.IntN(64))

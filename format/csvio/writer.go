@@ -28,6 +28,16 @@ func newWriter(schema *arrow.Schema, out io.Writer) (*writer, error) {
 	return &writer{lines.NewWriter(out, t.appendHeader(nil)), t}, nil
 }
 
+// escapeFormulas makes a new writer write cells so that spreadsheets don't evaluate them. out is that of newWriter.
+func (w *writer) escapeFormulas(out io.Writer) {
+	t := w.encoder
+	for i, c := range t.cells {
+		c.inert = true
+		t.fields[i].Name = string(inert([]byte(t.fields[i].Name)))
+	}
+	w.Writer = lines.NewWriter(out, t.appendHeader(nil))
+}
+
 func (w *writer) Write(rec arrow.Record) error {
 	w.encoder.reset(rec)
 	return w.Batch(int(rec.NumRows()), w.encoder.appendRow)
@@ -108,13 +118,6 @@ func (t *rowEncoder) branch(n *node, above []*nulls) branch {
 	}
 }
 
-// escapeFormulas makes the encoder write strings so that spreadsheets don't evaluate them.
-func (t *rowEncoder) escapeFormulas() {
-	for _, c := range t.cells {
-		c.inert = true
-	}
-}
-
 func (n *nulls) reset(c arrow.Array) {
 	n.valid, n.offset = nil, c.Data().Offset()
 	if c.NullN() > 0 {
@@ -150,6 +153,9 @@ func (t *rowEncoder) appendRow(dst []byte, row int) (_ []byte, err error) {
 		}
 		if dst, err = cells[0].append(dst, row); err != nil {
 			return dst, err
+		}
+		if cells[0].inert && cells[0].kind != text { // of these, only lists have quotes, and they begin with a bracket
+			dst = append(dst[:end], inert(dst[end:])...)
 		}
 		dst = append(dst, ',')
 	}
