@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/net/html"
 
@@ -90,6 +91,9 @@ func resolve(base *url.URL, text string) (link string, ok bool) {
 	u.Host, u.User, u.Fragment = strings.ToLower(u.Host), nil, ""
 	if u.Path == "" {
 		u.Path = "/"
+	}
+	if !utf8.ValidString(u.RawQuery) { // JSON can't hold such bytes, and String escapes them only in other parts
+		u.RawQuery = u.Query().Encode()
 	}
 	return u.String(), true
 }
