@@ -168,7 +168,8 @@ func (c *chunkWriter) closeDictionary() {
 func (c *chunkWriter) pack(p *pagePacker, h *parquet.PageHeader, values zstdenc.Section) []byte {
 	page := p.pack(h, values)
 	c.done.Size += int64(len(page) - h.Compressed + h.Size)
-	i := slices.IndexFunc(c.done.Pages, func(n parquet.PageCount) bool { return n.Kind == h.Kind && n.Encoding == h.Encoding })
+	alike := func(n parquet.PageCount) bool { return n.Kind == h.Kind && n.Encoding == h.Encoding }
+	i := slices.IndexFunc(c.done.Pages, alike)
 	if i < 0 {
 		i = len(c.done.Pages)
 		c.done.Pages = append(c.done.Pages, parquet.PageCount{Kind: h.Kind, Encoding: h.Encoding})
