@@ -1,18 +1,18 @@
 package connector
 
 import (
-	"bytes"
 	"encoding"
 	"encoding/json"
 	"fmt"
 	"reflect"
+
+	"fletch/internal/data/convert"
 )
 
 // encode returns a split or a receipt as JSON.
 func encode[V any](what string, value V) (string, error) {
 	text, err := json.Marshal(&value)
-	// Package json writes this escape only in place of invalid bytes. A backslash of the value itself is doubled.
-	if err == nil && bytes.Contains(bytes.ReplaceAll(text, []byte(`\\`), nil), []byte(`\ufffd`)) {
+	if err == nil && convert.CheckReplaced(text, value) != nil {
 		err = fmt.Errorf("a string in %.200s is not UTF-8: use a []byte", text)
 	}
 	if err != nil {

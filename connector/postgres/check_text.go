@@ -50,7 +50,7 @@ func checkCharacters(text []byte, characters *charmap.Charmap) error {
 	case bytes.IndexByte(text, 0) >= 0:
 		return fmt.Errorf("the text %.60q has a NUL byte, which PostgreSQL can't store: remove it, or use a column of bytea", text)
 	case !utf8.Valid(text):
-		return fmt.Errorf("the text %.60q is not UTF-8: convert it, or use a column of bytea", text)
+		return fmt.Errorf("the text %.60q is not UTF-8: name the encoding of the input with source.Encoding, or use a column of bytea", text)
 	case characters == nil:
 		return nil
 	}

@@ -45,8 +45,10 @@ func decodeJSON(from []byte, to reflect.Value) error {
 
 func encodeJSON(to []byte, from reflect.Value) ([]byte, error) {
 	text, err := json.Marshal(from.Addr().Interface())
-	if err == nil && bytes.Contains(text, []byte(`\ufffd`)) && hasInvalidString(from, 0) { // package json has replaced its bytes
-		err = errors.New("a string in the value is not UTF-8: convert it, or use strings.ToValidUTF8")
+	// Package json escapes the character only before Go 1.27.
+	suspect := bytes.Contains(text, []byte(`\ufffd`)) || bytes.Contains(text, []byte("\ufffd"))
+	if err == nil && suspect && hasInvalidString(from, 0) { // package json has replaced its bytes
+		err = errors.New("a string in the value is not UTF-8: name the encoding of the input with source.Encoding")
 	}
 	return append(to, text...), err
 }

@@ -184,9 +184,9 @@ const (
 	inertFormulas = "csvio.InertFormulas"
 )
 
-// InertFormulas is an option for WriteWith: it prevents CSV injection by putting a ' before strings that begin with =, +, -, @, a tab or a
-// carriage return. Spreadsheets evaluate such strings as formulas, so untrusted input could leak data. Other readers see the ' as part of the
-// string.
+// InertFormulas is an option for WriteWith: it prevents CSV injection by putting a ' before cells of any type, and names in the
+// header, that begin with =, +, -, @, a tab or a carriage return. Negative numbers stay as they are. Spreadsheets evaluate such cells as
+// formulas, so untrusted input could leak data. Other readers see the ' as part of the text.
 func InertFormulas() sink.Option { return sink.Own(writeOp, inertFormulas) }
 
 // commentWarning is for files in which the option Comment may drop records.

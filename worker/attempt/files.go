@@ -103,7 +103,7 @@ func (f *files) next(directory string) error {
 		f.file.SetContext(f.run.storing)
 		if f.directory = directory; !utf8.ValidString(where.Unescape(directory)) {
 			f.run.task.Warnings.Add(f.sink, fmt.Sprintf("a value in the columns %s of sink.By is not UTF-8, so DuckDB refuses the names of the directories: "+
-				"pass it through strings.ToValidUTF8", strings.Join(f.location.By, ", ")))
+				"name the encoding of the input with source.Encoding", strings.Join(f.location.By, ", ")))
 		}
 		f.writer, err = f.run.newWriter(f.sink, f.file)
 	}

@@ -142,7 +142,7 @@ func toText(maxChars int) conversion {
 		if maxChars > 0 || !utf8.Valid(src.Bytes) || slices.ContainsFunc(src.Offsets, splitsRune) {
 			for i := range src.Len() {
 				if s := src.At(i); !utf8.Valid(s) {
-					return fmt.Sprintf("%.100q, as that is not UTF-8: pass it through strings.ToValidUTF8", s)
+					return fmt.Sprintf("%.100q, as that is not UTF-8: name the encoding of the input with source.Encoding", s)
 				} else if maxChars > 0 && utf8.RuneCount(s) > maxChars {
 					return fmt.Sprintf("%.100q, as that has more than %d characters", s, maxChars)
 				}
