@@ -11,9 +11,6 @@ import (
 	"fletch/engine/plan"
 )
 
-// maxDeletedParts limits the search for a part that is still there. In a store, each one costs a request.
-const maxDeletedParts = 100
-
 // OpenLatestPart opens the most recently added part of an output that has rows, and returns its name in the output.
 // The file is nil if it finds none. It is not an API.
 func OpenLatestPart(ctx context.Context, loc plan.Location) (name string, _ File, _ error) {
@@ -28,7 +25,6 @@ func OpenLatestPart(ctx context.Context, loc plan.Location) (name string, _ File
 	if err != nil {
 		return "", nil, err
 	}
-	deleted := 0
 	for _, p := range slices.Backward(m.Parts) {
 		if p.Rows == 0 || !strings.HasSuffix(p.Name, loc.Suffix) || !filepath.IsLocal(p.Name) {
 			continue
@@ -40,9 +36,6 @@ func OpenLatestPart(ctx context.Context, loc plan.Location) (name string, _ File
 		}
 		if f, err := dir.Open(ctx, base); !errors.Is(err, ErrGone) {
 			return p.Name, f, err
-		}
-		if deleted++; deleted == maxDeletedParts {
-			break
 		}
 	}
 	return "", nil, nil

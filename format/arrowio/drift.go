@@ -38,7 +38,9 @@ func (w *writer) CompareColumns(_ string, part *io.SectionReader) (changes strin
 
 func driftColumns(fields []arrow.Field) (columns []drift.Column) {
 	for _, f := range fields {
-		columns = append(columns, driftColumn(f))
+		c := driftColumn(f)
+		c.Nullable = f.Nullable
+		columns = append(columns, c)
 	}
 	return columns
 }
@@ -52,5 +54,19 @@ func driftColumn(f arrow.Field) drift.Column {
 	case *arrow.StructType:
 		return drift.Column{Name: f.Name, Type: drift.Struct, Fields: driftColumns(t.Fields())}
 	}
-	return drift.Column{Name: f.Name, Type: f.Type.String()}
+	return drift.Column{Name: f.Name, Type: driftType(f.Type)}
+}
+
+func driftType(t arrow.DataType) string {
+	switch id := t.ID(); {
+	case arrow.IsInteger(id):
+		return drift.Integer
+	case arrow.IsFloating(id):
+		return drift.Float
+	case arrow.IsBaseBinary(id):
+		return drift.String
+	case id == arrow.TIMESTAMP:
+		return drift.Timestamp
+	}
+	return t.String()
 }

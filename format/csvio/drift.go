@@ -2,17 +2,17 @@ package csvio
 
 import (
 	"cmp"
-	"errors"
+	"encoding/csv"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/format/internal/drift"
 	"fletch/format/internal/input"
 	"fletch/internal/files/readnotes"
-	"fletch/internal/probe"
 )
 
 // noteUnread notes the columns of a block that no field has taken, and such members of the JSON in its cells.
@@ -29,24 +29,42 @@ func (r *reader) noteUnread(b *block) {
 
 // CompareColumns says how the writer's columns differ from the header and the first records of an earlier part.
 func (w *writer) CompareColumns(name string, part *io.SectionReader) (string, error) {
-	text, eof, err := input.FirstLines(name, part)
+	text, err := input.Decompress(name, part, func(int) error { return nil })
 	if err != nil {
 		return "", err
 	}
-	o := newOptions("", []Option{Delimiter(',')})
-	rows := o.Rows(text, eof, 1+drift.SampleRecords)
-	if len(rows) == 0 {
-		return "", errors.New("it has no header")
+	rows := csv.NewReader(text)
+	header, err := rows.Read()
+	if err != nil {
+		return "", fmt.Errorf("read its header: %w", err)
+	}
+	for i := range header {
+		header[i] = withoutQuote(header[i])
 	}
 	var sample drift.Sample
-	sample.Names("", rows[0].Fields, w.encoder.fields)
+	values := map[string][]string{} // by column, without the empty ones
+	for n := 0; sample.Wants(n, rows.InputOffset()); n++ {
+		row, err := rows.Read()
+		if err == io.EOF { //nolint:errorlint // a wrapped io.EOF is damage
+			break
+		} else if err != nil {
+			return "", err
+		}
+		for i, cell := range row {
+			if cell != "" {
+				values[header[i]] = append(values[header[i]], withoutQuote(cell))
+			}
+		}
+	}
+	sample.Names("", header, w.comparedFields(header))
+	o := newOptions("", []Option{Delimiter(',')})
 	for _, f := range w.encoder.fields {
-		values := valuesIn(rows[1:], slices.Index(rows[0].Fields, f.Name))
+		f.Name = withoutQuote(f.Name)
 		fits := true
 		if arrow.IsListLike(f.Type.ID()) {
-			fits = !slices.ContainsFunc(values, func(v string) bool { return sample.JSON(v, f) != nil })
+			fits = !slices.ContainsFunc(values[f.Name], func(v string) bool { return sample.JSON(v, f) != nil })
 		} else if f.Type.ID() != arrow.STRING {
-			fits = o.Parses(f, values)
+			fits = o.Parses(f, values[f.Name])
 		}
 		if !fits {
 			sample.Unfit(f)
@@ -55,12 +73,21 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (string, er
 	return sample.Changes(), nil
 }
 
-// valuesIn returns the fields of a column that are not empty. A negative column has none.
-func valuesIn(rows []probe.Row, column int) (values []string) {
-	for _, row := range rows {
-		if 0 <= column && column < len(row.Fields) && row.Fields[column] != "" {
-			values = append(values, row.Fields[column])
+// withoutQuote removes what InertFormulas may have put before a cell.
+func withoutQuote(cell string) string { return strings.TrimPrefix(cell, "'") }
+
+// comparedFields returns the writer's columns. Those of a nullable struct that the header lacks count as nullable.
+func (w *writer) comparedFields(header []string) []arrow.Field {
+	fields := slices.Clone(w.encoder.fields)
+	stored := map[*nulls]bool{}
+	for i, c := range w.encoder.cells {
+		fields[i].Name = withoutQuote(fields[i].Name)
+		for _, n := range c.above {
+			stored[n] = stored[n] || slices.Contains(header, fields[i].Name)
 		}
 	}
-	return values
+	for i, c := range w.encoder.cells {
+		fields[i].Nullable = slices.ContainsFunc(c.above, func(n *nulls) bool { return !stored[n] })
+	}
+	return fields
 }

@@ -1,13 +1,10 @@
 package jsonio
 
 import (
-	"bytes"
 	"io"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/format/internal/drift"
-	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/lines"
 )
@@ -43,24 +40,4 @@ func (w *writer) Write(rec arrow.Record) error {
 func (w *writer) line(dst []byte, row int) ([]byte, error) {
 	dst, err := w.record(dst, row)
 	return append(dst, '\n'), err
-}
-
-// CompareColumns says how the writer's columns differ from the first records of an earlier part.
-func (w *writer) CompareColumns(name string, part *io.SectionReader) (string, error) {
-	text, _, err := input.FirstLines(name, part)
-	if err != nil {
-		return "", err
-	}
-	if len(text) == 0 {
-		return "", io.ErrUnexpectedEOF
-	}
-	var sample drift.Sample
-	for n := 0; n < drift.SampleRecords && len(text) > 0; n++ {
-		var line []byte
-		line, text, _ = bytes.Cut(text, newline)
-		if err := sample.JSON(string(line), w.field); err != nil {
-			return "", err
-		}
-	}
-	return sample.Changes(), nil
 }

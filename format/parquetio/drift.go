@@ -16,8 +16,8 @@ func (r *reader) noteUnread(f *file) {
 	readnotes.NoteUnread(r.ctx, f.in.Path, drift.Unread(driftColumns(f.footer.Root), driftColumns(fields)))
 }
 
-// maxComparedBytes limits the memory for the footer of an earlier part.
-const maxComparedBytes = 64 << 20
+// maxComparedBytes limits the memory for the footer of an earlier part, whose length may be damaged.
+const maxComparedBytes = 1 << 30
 
 // CompareColumns says how the writer's columns differ from those of an earlier part.
 func (w *writer) CompareColumns(name string, part *io.SectionReader) (string, error) {
@@ -43,7 +43,9 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (string, er
 
 func driftColumns(group *parquet.Node) (columns []drift.Column) {
 	for _, n := range group.Children {
-		columns = append(columns, driftColumn(n))
+		c := driftColumn(n)
+		c.Nullable = n.Repetition == parquet.Optional
+		columns = append(columns, c)
 	}
 	return columns
 }
@@ -52,11 +54,27 @@ func driftColumns(group *parquet.Node) (columns []drift.Column) {
 func driftColumn(n *parquet.Node) drift.Column {
 	switch {
 	case !n.IsGroup():
-		return drift.Column{Name: n.Name, Type: n.String()}
+		return drift.Column{Name: n.Name, Type: driftType(n)}
 	case n.Logical.Kind == parquet.Map && len(n.Children) == 1:
 		return drift.Column{Name: n.Name, Type: drift.Map, Fields: driftColumns(n.Children[0]), ByPosition: true}
 	case n.Logical.Kind == parquet.List && len(n.Children) == 1 && len(n.Children[0].Children) == 1:
 		return drift.List(n.Name, driftColumn(n.Children[0].Children[0]))
 	}
 	return drift.Column{Name: n.Name, Type: drift.Struct, Fields: driftColumns(n)}
+}
+
+func driftType(n *parquet.Node) string {
+	switch kind := n.Logical.Kind; {
+	case kind == parquet.Timestamp:
+		return drift.Timestamp
+	case kind == parquet.Decimal || kind == parquet.Date:
+		return n.Logical.String()
+	case n.Type == parquet.Int32 || n.Type == parquet.Int64:
+		return drift.Integer
+	case n.Type == parquet.Float || n.Type == parquet.Double:
+		return drift.Float
+	case n.Type == parquet.ByteArray:
+		return drift.String
+	}
+	return n.String()
 }

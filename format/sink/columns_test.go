@@ -3,6 +3,7 @@ package sink_test
 import (
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -118,11 +119,11 @@ func (l lake) parts() []string {
 func TestCompactionKeepsColumns(t *testing.T) {
 	eachFormat(t, func(l lake) {
 		appendRows(l, "lake", narrow{1})
-		appendRows[wide](l, "lake")
+		l.says(appendRows[either](l, "lake"))
 		l.says(copyAs[narrow](l, "lake", "lake")) // a part without rows loses nothing
 
-		appendRows(l, "lake", wide{2, 5})
-		appendRows(l, "lake", narrow{3})
+		l.says(appendRows(l, "lake", either{2, engine.Some[int64](5)}))
+		l.says(appendRows(l, "lake", either{ID: 3}))
 		before := l.parts()
 		l.says(copyAs[narrow](l, "lake", "lake"), "error", `"Cents"`, before[1], "Map the records")
 		if !slices.Equal(l.parts(), before) {
@@ -173,32 +174,135 @@ func TestCompactionReadsMapByPosition(t *testing.T) {
 	l.says(copyAs[[]wide](l, "lake", "lake"))
 }
 
-func TestAppendWarnsOfOtherColumns(t *testing.T) {
+func TestAppendRefusesOtherColumns(t *testing.T) {
 	eachFormat(t, func(l lake) {
-		l.says(appendRows(l, "lake", narrow{1}))
-		appendRows[wide](l, "lake")
-		l.says(appendRows(l, "lake", wide{1, 5}), "lake than part-00000", `it adds "Cents";`)
+		l.says(appendRows[renamed](l, "empty")) // a part without rows has no say
+		l.says(appendRows(l, "empty", wide{1, 5}))
+
 		l.says(appendRows(l, "lake", wide{1, 5}))
-		l.says(appendRows(l, "lake", retyped{}), `it changes "Cents" from`)
-		l.says(appendRows(l, "lake", renamed{}), `it adds "Amount"; it lacks "Cents";`)
-
-		if err := os.Remove(slices.Max(l.parts())); err != nil {
-			l.Fatal(err)
+		before := l.parts()
+		l.says(appendRows(l, "lake", renamed{}), "error", "lake than part-0", `it adds "Amount"; it lacks "Cents":`, "CopyOf")
+		l.says(appendRows(l, "lake", retyped{}), "error", `it changes "Cents" from`)
+		l.says(appendRows(l, "lake", narrow{}), "error", `it lacks "Cents":`)
+		l.says(appendRows(l, "lake", struct{ ID, Cents, Tax int64 }{}), "error", `it adds "Tax":`)
+		l.says(appendRows(l, "lake", struct {
+			ID     int64
+			Amount *int64
+		}{}), "error", `it adds "Amount"; it lacks "Cents":`)
+		if !slices.Equal(l.parts(), before) {
+			l.Errorf("the parts are %q, want %q", l.parts(), before)
 		}
-		l.says(appendRows(l, "lake", narrow{1}), `it lacks "Cents";`)
-		if err := os.WriteFile(slices.Max(l.parts()), nil, 0o600); err != nil {
-			l.Fatal(err)
-		}
-		l.says(appendRows(l, "lake", narrow{1}), "could not check whether", "lake")
 
-		job := engine.NewJob("by day")
-		before := engine.FromSlice(job, []wideOrder{orderOf(wide{}, wide{})})
-		l.says(writeLake(l, job, before, "days", sink.Append(), sink.By("Day")))
-		job = engine.NewJob("by day")
-		after := engine.FromSlice(job, []order[wide, narrow]{{Day: "d2"}})
-		l.says(writeLake(l, job, after, "days", sink.Append(), sink.By("Day")),
-			`has: it lacks "Items.Cents", "Labels.value.Cents";`)
+		job := engine.NewJob("convert")
+		rows := engine.Map(readLake[wide](l, job, "lake"), func(w wide) renamed { return renamed{w.ID, w.Cents} })
+		l.says(writeLake(l, job, rows, "lake", sink.Replace(), sink.CopyOf("lake")))
+		l.says(appendRows(l, "lake", renamed{}))
 	})
+}
+
+func TestAppendComparesWithAPartThatItCanRead(t *testing.T) {
+	eachFormat(t, func(l lake) {
+		l.says(appendRows(l, "lake", wide{1, 5}))
+		l.says(appendRows(l, "lake", wide{2, 5}))
+		latest := slices.Max(l.parts())
+		if err := os.WriteFile(latest, nil, 0o600); err != nil {
+			l.Fatal(err)
+		}
+		l.says(appendRows(l, "lake", wide{}), "error", filepath.Base(latest))
+		if err := os.Remove(latest); err != nil {
+			l.Fatal(err)
+		}
+		l.says(appendRows(l, "lake", narrow{}), "error", `it lacks "Cents":`)
+		l.says(appendRows(l, "lake", wide{}))
+	})
+}
+
+func appendBy[T any](l lake, by string, rows ...T) string {
+	job := engine.NewJob("append")
+	return writeLake(l, job, engine.FromSlice(job, rows), "days", sink.Append(), sink.By(by))
+}
+
+func TestAppendToPartitions(t *testing.T) {
+	type dated struct {
+		Date   string
+		User   wide
+		Items  []wide
+		Labels map[string]wide
+	}
+	eachFormat(t, func(l lake) {
+		l.says(appendBy(l, "Day", orderOf(wide{}, wide{})))
+		l.says(appendBy(l, "Day", wideOrder{Day: "d2"}, orderOf(wide{}, wide{})))
+		l.says(appendBy(l, "Date", dated{Date: "d2"}), "error", `sink.By from ["Day"] to ["Date"]`)
+		l.says(appendBy(l, "Day", orderOf(wide{}, wide{})))
+		l.says(appendBy(l, "Day", order[wide, narrow]{Day: "d2"}), "error", `it lacks "Items.Cents", "Labels.value.Cents":`)
+	})
+}
+
+func TestAppendAddsNullableColumns(t *testing.T) {
+	type first struct {
+		ID    int32
+		Share float32
+		Buyer *narrow
+	}
+	type second struct {
+		ID     int64
+		Share  float64
+		Buyer  *either
+		Seller *wide
+		Tax    engine.Optional[int64]
+	}
+	eachFormat(t, func(l lake) {
+		added := second{1 << 40, 0.25, &either{2, engine.Some[int64](3)}, &wide{4, 5}, engine.Some[int64](6)}
+		l.says(appendRows(l, "lake", first{1, 0.5, &narrow{7}}))
+		l.says(appendRows(l, "lake", added))
+		got, err := local.Collect(l.Context(), readLake[second](l, engine.NewJob("read"), "lake"))
+		if want := []second{{ID: 1, Share: 0.5, Buyer: &either{ID: 7}}, added}; err != nil || !reflect.DeepEqual(got, want) {
+			l.Errorf("got %v, %v; want %v", got, err, want)
+		}
+
+		l.says(appendRows(l, "nested", order[*narrow, bool]{User: &narrow{1}}))
+		l.says(appendRows(l, "nested", order[*wide, bool]{}), "error", `it adds "User.Cents":`)
+	})
+}
+
+func TestAppendSparseJSON(t *testing.T) {
+	type noted struct {
+		ID   int64  `json:"id"`
+		Note string `json:"note,omitempty"`
+	}
+	type remarked struct {
+		ID     int64  `json:"id"`
+		Remark string `json:"remark,omitempty"`
+	}
+	t.Chdir(t.TempDir())
+	l := lake{t, "jsonl"}
+	l.says(appendRows(l, "lake", noted{}))
+	l.says(appendRows(l, "lake", append(make([]noted, 1000), noted{Note: "late"})...))
+	l.says(appendRows(l, "lake", remarked{}), "error", `it adds "remark"; it lacks "note":`)
+	l.says(appendRows(l, "lake", noted{Note: strings.Repeat("long", 5<<20)}))
+	l.says(appendRows(l, "lake", noted{}))
+}
+
+func TestAppendAfterOptionsOfTheFormat(t *testing.T) {
+	type row struct {
+		Text   string `fletch:"-text"`
+		At     time.Time
+		Late   time.Duration
+		Labels []engine.KV[string, int64]
+	}
+	for format, options := range map[string][]sink.Option{
+		"parquet": {parquetio.AsBytes("-text"), parquetio.AsList("Labels"), parquetio.Nanoseconds()},
+		"arrow":   {arrowio.AsBytes("-text")},
+		"csv":     {csvio.InertFormulas()},
+	} {
+		t.Chdir(t.TempDir())
+		l := lake{t, format}
+		for _, set := range [][]sink.Option{nil, options, nil} {
+			job := engine.NewJob("append")
+			rows := engine.FromSlice(job, []row{{"=\"\x00\\", time.Unix(1, 0), -time.Hour, nil}})
+			l.says(writeLake(l, job, rows, "lake", append(set, sink.Append())...))
+		}
+	}
 }
 
 // varied has the kinds of fields whose stored form differs most from their type.

@@ -1,31 +1,37 @@
 package attempt
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
+	"path"
+	"slices"
+	"strings"
 	"sync"
 
 	"fletch/engine/exec"
+	"fletch/engine/plan/where"
+	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/storage"
 )
 
 // columnComparer is the writer of a format with columns: see fletch/format/internal/drift.
 type columnComparer interface {
-	// CompareColumns says how the writer's columns differ from those of an earlier part, or returns "". It blocks.
+	// CompareColumns says why the writer's columns don't fit those of an earlier part, or returns "". It blocks.
 	CompareColumns(name string, part *io.SectionReader) (string, error)
 }
 
-// columnWarnings holds the result of comparing each sink with its output, so that a process does that once for a job.
-type columnWarnings struct {
+// columnChecks holds the sinks whose columns fit their outputs, so that a process compares them once for a job.
+type columnChecks struct {
 	comparing sync.Mutex
-	bySink    sync.Map // of strings; empty if the columns are the same
+	passed    sync.Map
 }
 
-// warnOfOtherColumns warns if a sink appends other columns than its output has. Every attempt that writes does so,
-// because only the warnings of winners count, and with sink.By no task is sure to write.
-func (r *run) warnOfOtherColumns(sink int, writer exec.Writer) error {
+// checkAppendedColumns fails if a sink appends parts that can't be read together with the earlier ones. Every attempt
+// that writes calls it, because with sink.By no task is sure to write.
+func (r *run) checkAppendedColumns(sink int, writer exec.Writer) error {
 	if packed, ok := writer.(interface{ Unwrap() exec.Writer }); ok {
 		writer = packed.Unwrap()
 	}
@@ -33,61 +39,59 @@ func (r *run) warnOfOtherColumns(sink int, writer exec.Writer) error {
 	if !ok || r.job.Graph == nil || r.job.Graph.Nodes[sink].Sink.Mode != plan.Append {
 		return nil
 	}
-	if r.job.Graph.Repair() == plan.Rebuild { // no earlier part stays
+	checks := &r.job.columnChecks
+	if _, done := checks.passed.Load(sink); done || r.job.Graph.Repair() == plan.Rebuild { // which keeps no part
 		return nil
 	}
-	node, known := &r.job.Graph.Nodes[sink], &r.job.columnWarnings
-	if _, done := known.bySink.Load(sink); !done {
-		if err := r.block(func() error { return r.compareColumns(node, comparer) }); err != nil {
-			return err
+	return r.block(func() error {
+		checks.comparing.Lock()
+		defer checks.comparing.Unlock()
+		if _, done := checks.passed.Load(sink); done {
+			return nil
 		}
-	}
-	if text, _ := known.bySink.Load(sink); text != "" {
-		r.task.Warnings.Add(sink, fmt.Sprintf("%v: %s", node, text))
-	}
-	return nil
+		// If a compaction replaces the part meanwhile, another attempt finds the new one.
+		err := compareWithLatest(r.storing, r.job.Graph.Nodes[sink].Sink, comparer)
+		if err == nil {
+			checks.passed.Store(sink, true)
+		}
+		return cmp.Or(context.Cause(r.storing), err)
+	})
 }
 
-// compareColumns stores the warning for a sink. It fails only if the run is cancelled: a job may append to parts that
-// it can't read.
-func (r *run) compareColumns(sink *plan.Node, writer columnComparer) error {
-	ctx, w := r.storing, &r.job.columnWarnings
-	w.comparing.Lock()
-	defer w.comparing.Unlock()
-	if _, done := w.bySink.Load(sink.ID); done {
-		return nil
-	}
-	text, err := compareWithLatest(ctx, sink.Sink, writer)
-	if err != nil { // it may be transient, or a compaction may have replaced the part
-		text, err = compareWithLatest(ctx, sink.Sink, writer)
-	}
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	if err != nil {
-		text = fmt.Sprintf("could not check whether %s has the columns that the job appends: %v",
-			withoutOptions(sink.Sink.Path), err)
-	}
-	if text != "" { // a job that fails in its commit has no summary, and the one that completes it has no tasks
-		r.task.Log.Warn(text)
-	}
-	w.bySink.Store(sink.ID, text)
-	return nil
-}
+const otherColumnsAdvice = "keep the earlier columns and make new ones Optionals, or write to another directory; " +
+	"to change the columns, first convert the directory with sink.Replace() and sink.CopyOf"
 
-func compareWithLatest(ctx context.Context, to *plan.Location, writer columnComparer) (warning string, _ error) {
+func compareWithLatest(ctx context.Context, to *plan.Location, writer columnComparer) error {
+	output := withoutOptions(to.Path)
 	name, part, err := storage.OpenLatestPart(ctx, *to)
-	if part == nil || err != nil {
-		return "", err
+	if err != nil {
+		return fmt.Errorf("open the latest part of %s, to compare its columns: %w", output, err)
+	}
+	if part == nil {
+		return nil
 	}
 	defer part.Close()
 	changes, err := writer.CompareColumns(name, io.NewSectionReader(part, 0, part.Size()))
 	if err != nil {
-		return "", fmt.Errorf("read %s: %w", name, err)
+		return fmt.Errorf("compare the columns with %s in %s: %w; if that part is damaged, restore or delete it",
+			name, output, err)
+	}
+	if by := partitionColumns(name); !slices.Equal(by, to.By) {
+		changes = fmt.Sprintf("it changes the columns of sink.By from %q to %q", by, to.By)
 	}
 	if changes == "" {
-		return "", nil
+		return nil
 	}
-	return fmt.Sprintf("the job appends other columns to %s than %s has: %s; readers may fail or see nulls: "+
-		"keep the earlier record type, or write to another directory", withoutOptions(to.Path), name, changes), nil
+	return fault.WithClass(fault.Permanent, fmt.Errorf("the job can't append other columns to %s than %s has: %s: %s",
+		output, name, changes, otherColumnsAdvice))
+}
+
+// partitionColumns returns the columns in the directories of a part's name.
+func partitionColumns(part string) (columns []string) {
+	for directory := range strings.SplitSeq(path.Dir(part), "/") {
+		if column, _, ok := strings.Cut(directory, "="); ok {
+			columns = append(columns, where.Unescape(column))
+		}
+	}
+	return columns
 }

@@ -48,10 +48,10 @@ type Job struct {
 	// a committed task run again, its readers start over.
 	OneProcess bool
 
-	sharedChecks   jobChecks
-	shared         sharedStates
-	checkpoints    checkpoints
-	columnWarnings columnWarnings
+	sharedChecks jobChecks
+	shared       sharedStates
+	checkpoints  checkpoints
+	columnChecks columnChecks
 }
 
 func (j *Job) makesCalls(s *plan.Stage) bool { return j.Program[s.Root].Calls != nil }

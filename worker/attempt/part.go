@@ -65,7 +65,7 @@ func (r *run) newWriter(sink int, file *storage.PartWriter) (exec.Writer, error)
 	if err != nil {
 		return nil, err
 	}
-	return writer, r.warnOfOtherColumns(sink, writer)
+	return writer, r.checkAppendedColumns(sink, writer)
 }
 
 // Write encodes a batch into the part.

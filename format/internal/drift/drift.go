@@ -1,6 +1,6 @@
 // Package drift compares the columns of a stored part with those of a job's records. Unread finds what a compaction
-// would lose. Compare and Sample find what an append changes: the writers use them in their method CompareColumns,
-// which package worker/attempt calls.
+// would lose. Compare and Sample find the changes for which an append is refused: the writers use them in their method
+// CompareColumns, which package worker/attempt calls.
 package drift
 
 import (
@@ -14,8 +14,9 @@ import (
 // Column is a column of a file that has a schema.
 type Column struct {
 	Name string
-	// Type is in the format's own words. It says nothing about nulls, or about Fields.
-	Type string
+	// Type is one of the constants below, or else in the format's own words. It says nothing about nulls, or about Fields.
+	Type     string
+	Nullable bool
 	// Fields are those of a struct, those of a list's elements, or the key and the value of a map.
 	Fields []Column
 	// ByPosition says that any struct of two fields can read the key and the value.
@@ -28,10 +29,24 @@ const (
 	Map    = "map"
 )
 
+// These stand for several types each. A reader takes a mix of their widths or units, as a table's column does.
+const (
+	Integer   = "integer"
+	Float     = "float"
+	String    = "string or bytes"
+	Timestamp = "timestamp"
+)
+
 // List returns the column of a list.
 func List(name string, element Column) Column {
 	element.Name, element.Type = name, "list of "+element.Type
 	return element
+}
+
+// sameType reports whether two columns have the same type. A map may be stored as a list of its entries.
+func sameType(a, b Column) bool {
+	const entries = "list of " + Struct
+	return strings.ReplaceAll(a.Type, Map, entries) == strings.ReplaceAll(b.Type, Map, entries)
 }
 
 func index(columns []Column, name string) int {
@@ -63,7 +78,8 @@ func Unread(stored, fields []Column) (paths []string) {
 	return paths
 }
 
-// Compare says how the written columns differ from the stored ones, in any order, or returns "".
+// Compare says how the written columns differ from the stored ones, in any order. It returns "" if they only add
+// nullable columns.
 func Compare(stored, written []Column) string {
 	var c changes
 	c.compare("", stored, written)
@@ -71,14 +87,14 @@ func Compare(stored, written []Column) string {
 }
 
 // changes holds a phrase for each column that differs.
-type changes struct{ added, removed, retyped []string }
+type changes struct{ added, addedNullable, removed, retyped []string }
 
 func (c *changes) compare(prefix string, stored, written []Column) {
 	for _, now := range written {
 		switch i := index(stored, now.Name); {
 		case i < 0:
-			c.add(prefix + now.Name)
-		case stored[i].Type != now.Type:
+			c.add(prefix+now.Name, now.Nullable)
+		case !sameType(stored[i], now):
 			c.retype(prefix+now.Name, stored[i].Type, now.Type)
 		default:
 			c.compare(prefix+now.Name+".", stored[i].Fields, now.Fields)
@@ -91,14 +107,21 @@ func (c *changes) compare(prefix string, stored, written []Column) {
 	}
 }
 
-func (c *changes) add(path string)    { note(&c.added, "%.60q", path) }
+func (c *changes) add(path string, nullable bool) {
+	if nullable {
+		note(&c.addedNullable, "%.60q", path)
+	} else {
+		note(&c.added, "%.60q", path)
+	}
+}
+
 func (c *changes) remove(path string) { note(&c.removed, "%.60q", path) }
 
 func (c *changes) retype(path, was, now string) {
 	note(&c.retyped, "%.60q from %s to %s", path, was, now)
 }
 
-// maxListed is how many changes of each kind a warning names.
+// maxListed is how many changes of each kind an error names.
 const maxListed = 8
 
 func note(list *[]string, format string, args ...any) {
@@ -119,6 +142,9 @@ func (c *changes) String() string {
 		}
 	}
 	add("adds", c.added)
+	if len(c.added) == 0 && len(c.removed) > 0 { // one of them may be the new name
+		add("adds", c.addedNullable)
+	}
 	add("lacks", c.removed)
 	add("changes", c.retyped)
 	return strings.Join(clauses, "; ")

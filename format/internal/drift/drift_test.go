@@ -53,6 +53,7 @@ func TestCompare(t *testing.T) {
 		want            string
 	}{
 		{ints("a b"), ints("b a"), ""},
+		{nil, []Column{{Name: "a", Nullable: true}}, ""},
 		{ints("a"), ints("A"), `it adds "A"; it lacks "a"`},
 		{listOf("l", ints("x y")), listOf("l", ints("y z")), `it adds "l.z"; it lacks "l.x"`},
 		{structOf("s", ints("x")), listOf("s", ints("y")), `it changes "s" from struct to list of struct`},

@@ -12,29 +12,40 @@ import (
 	"fletch/internal/data/convert"
 )
 
-// SampleRecords is how many records of a text file are compared.
-const SampleRecords = 200
+const (
+	sampleRecords  = 200
+	maxSampleBytes = 1 << 20
+)
 
 // Sample compares records of a file without a schema with the fields that a job writes. It reports only what these
 // fields can't have produced. The zero value is ready for use.
 type Sample struct {
-	changes changes
-	present map[string]bool // by the path of a field that is always written: whether any record has it
+	changes  changes
+	present  map[string]bool // by the path of a field: whether any record has it
+	nullable map[string]bool // by the path of a field
+}
+
+// Wants reports whether the sample needs more than so many records and bytes. It goes on while no record has had some
+// field, because a later one may have it under another name.
+func (s *Sample) Wants(records int, bytes int64) bool {
+	unseen := slices.Contains(slices.Collect(maps.Values(s.present)), false)
+	return bytes < maxSampleBytes && (records < sampleRecords || unseen)
 }
 
 // Names compares the names in a header or an object with the fields. prefix is empty or ends in a dot.
 func (s *Sample) Names(prefix string, stored []string, fields []arrow.Field) {
 	if s.present == nil {
 		s.present = map[string]bool{}
+		s.nullable = map[string]bool{}
 	}
 	others := map[string]bool{}
 	for _, name := range stored {
 		others[name] = true
 	}
 	for _, f := range fields {
-		if path := prefix + f.Name; !jsontext.Marked(f, convert.Omittable) {
-			s.present[path] = s.present[path] || others[f.Name]
-		}
+		path := prefix + f.Name
+		s.present[path] = s.present[path] || others[f.Name]
+		s.nullable[path] = f.Nullable
 		delete(others, f.Name)
 	}
 	for _, name := range slices.Sorted(maps.Keys(others)) {
@@ -143,7 +154,7 @@ func writtenKind(f arrow.Field) string {
 func (s *Sample) Changes() string {
 	for _, path := range slices.Sorted(maps.Keys(s.present)) {
 		if !s.present[path] {
-			s.changes.add(path)
+			s.changes.add(path, s.nullable[path])
 		}
 	}
 	return s.changes.String()

@@ -47,7 +47,7 @@ var samples = map[string]string{
 	`{"id":1,"raw":[1]} {"id":1,"raw":{"a":1}}`:     "",
 	`{} {"id":1} {}`:                       "",
 	`{} {}`:                                `it adds "id"`,
-	`{"id":1,"b":1,"a":1} {"id":1,"b":1}`:  `it lacks "a", "b"`,
+	`{"id":1,"b":1,"a":1} {"id":1,"b":1}`:  `it adds "at", "code", "origin", "paid", "path", "places", "price", "raw"; it lacks "a", "b"`,
 	`{"id":1.5}`:                           `it changes "id" from number to integer`,
 	`{"id":1e3}`:                           `it changes "id" from number to integer`,
 	`{"id":1,"code":7}`:                    `it changes "code" from integer to string`,

@@ -1,0 +1,33 @@
+package jsonio
+
+import (
+	"bufio"
+	"cmp"
+	"io"
+	"math"
+
+	"fletch/format/internal/drift"
+	"fletch/format/internal/input"
+)
+
+// CompareColumns says how the writer's columns differ from the first records of an earlier part.
+func (w *writer) CompareColumns(name string, part *io.SectionReader) (string, error) {
+	text, err := input.Decompress(name, part, func(int) error { return nil })
+	if err != nil {
+		return "", err
+	}
+	records := bufio.NewScanner(text)
+	records.Buffer(nil, math.MaxInt)
+	var sample drift.Sample
+	n := 0
+	for read := int64(0); sample.Wants(n, read) && records.Scan(); n++ {
+		read += int64(len(records.Bytes()))
+		if err := sample.JSON(records.Text(), w.field); err != nil {
+			return "", cmp.Or(records.Err(), err)
+		}
+	}
+	if n == 0 {
+		return "", cmp.Or(records.Err(), io.ErrUnexpectedEOF)
+	}
+	return sample.Changes(), records.Err()
+}
