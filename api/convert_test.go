@@ -185,7 +185,7 @@ func mend(v any) {
 		v.Hi += v.Lo + 2
 		v.Coalesced = &plan.Coalesced{Cuts: []int{v.Lo + 1, v.Lo + 2}, Stripe: plan.Stripe{Input: 1, Number: 2, Of: 3}}
 	case *plan.FileRange:
-		v.DamagedAt = 0 // it stays within an attempt
+		v.DamagedAt, v.StoppedBy = 0, 0 // they stay within an attempt
 		v.Offset, v.Length, v.Size = v.Offset/4+1, v.Length/4+1, max(v.Size, math.MaxInt64/2+2)
 	case *plan.Split:
 		v.First, v.Count = v.First/2+1, v.Count/2

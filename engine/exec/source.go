@@ -61,6 +61,10 @@ func (in *input) Next() (arrow.Record, error) {
 	began := time.Now()
 	rec, err := in.Source.Next()
 	t.metrics.ReadNanos += time.Since(began).Nanoseconds()
+	t.LastBatchRows = 0
+	if rec != nil {
+		t.LastBatchRows = int(rec.NumRows())
+	}
 	var refused error
 	if distant {
 		refused = t.Share.TakeSeat(t.Coroutine)

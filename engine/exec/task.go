@@ -112,6 +112,9 @@ type Task struct {
 	// Records is how many records the root has yielded or rejected. It is valid if CountsRecords is set.
 	Records       int64
 	CountsRecords bool
+	// LastBatchRows is the size of the root's latest batch, and zero at the end of its input. So it is positive after a
+	// run that a Limit has ended early.
+	LastBatchRows int
 	// MaxFailed is how many records may be quarantined.
 	MaxFailed int
 	// Check makes the run test folds: see package check. Such a run takes many times as long.

@@ -26,6 +26,9 @@ type FileRange struct {
 	DamagedAt int64 `json:"-"`
 	// Encoding, unless it is nil, is that of a text without a byte order mark. The source sets it for its reader.
 	Encoding encoding.Encoding `json:"-"`
+	// StoppedBy, unless it is zero, is an offset in the file that this attempt's reader has not passed. A verification
+	// may end at the next checksum.
+	StoppedBy int64 `json:"-"`
 }
 
 // UnknownVersion ends a FileRange.Stamp that is only a hint, because the content may change while it stays the same.
