@@ -151,19 +151,3 @@ func TestFailureDoesNotWaitForADistantChecksum(t *testing.T) {
 		}
 	})
 }
-
-func TestLimitBeforeAWrongChecksum(t *testing.T) {
-	path := t.TempDir() + "/a.gz"
-	for _, n := range []int{3, 70_000} {
-		for _, name := range []string{"text", "csv", "jsonl"} {
-			form := textForms[name]
-			whole := gzipStored(form.of(numberedWords("w", n)...))
-			write(t, path, strings.Replace(whole, "w0", "x0", 1))
-			copyWords(t, onlyFirst(form.read), path, nil, local.Config{}).wantWarning(t, "may be garbled")
-			write(t, path, whole[:len(whole)-9])
-			copyWords(t, onlyFirst(form.read), path, nil, local.Config{}).wantWarning(t, "[]")
-		}
-	}
-	write(t, path, strings.Replace(tarStored("sound ", "other ", strings.Repeat("word ", 20_000)), "sound", "wrong", 1))
-	copyWords(t, onlyFirst(firstWords(fileio.Members())), path, nil, local.Config{}).wantWarning(t, "may be garbled")
-}

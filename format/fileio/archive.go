@@ -5,6 +5,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 
@@ -12,7 +13,7 @@ import (
 	"fletch/storage/content"
 )
 
-// archive returns the regular members of an archive.
+// archive returns the regular members of an archive, and its links, which can't be opened.
 type archive interface {
 	// next advances to the next member, or returns io.EOF. Other errors are damage of the whole archive.
 	next() (name string, size int64, err error)
@@ -34,6 +35,13 @@ func openArchive(s *entries) (archive, error) {
 	}
 	a := &tarArchive{entries: s}
 	return a, a.rewind()
+}
+
+// linkError is the error of a member that is a link. Its content is elsewhere: in a tar, often among the members that
+// have already been streamed.
+func linkError(is, command string) error {
+	return fmt.Errorf("the member is %s, and Fletch follows no links in archives: write the archive with %s, give "+
+		"fileio.Members globs that leave it out, or quarantine it with --max-failed-records", is, command)
 }
 
 // beginsTar reports whether a block is a tar header, even a damaged one. The oldest have no magic number.

@@ -75,7 +75,7 @@ func TestMembers(t *testing.T) {
 	t.Setenv("GODEBUG", "tarinsecurepath=0,zipinsecurepath=0")
 	large, long := noise(600_000), strings.Repeat("d/", 200)+"x.jpg"
 	members := []string{
-		"./a.jpg", "1", "dir/", "", `win\`, "", "link", "->", "../up", "2", "/abs", "3", ".env", "4", "empty", "", "./a.jpg", "5",
+		"./a.jpg", "1", "dir/", "", `win\`, "", "../up", "2", "/abs", "3", ".env", "4", "empty", "", "./a.jpg", "5",
 		"__MACOSX/x", "no", "d/._a.jpg", "no", long, large, "in.gz", gz(t, "6"),
 	}
 	for name, archive := range map[string]string{
@@ -180,12 +180,33 @@ func TestZipOfPipe(t *testing.T) {
 	expect(t, directory(t, map[string]string{"x": archive}), with(fileio.Members()), "x:-=piped")
 }
 
-func TestHardLinksWarn(t *testing.T) {
-	job := engine.NewJob("test")
-	textio.Write(described(fileio.Read(job, directory(t, map[string]string{"x": tarOf(t, "a", "1", "b", "=>")}), fileio.Members())), t.TempDir()+"/out")
-	done, err := local.Run(t.Context(), job, local.Config{})
-	if err != nil || !strings.Contains(fmt.Sprint(done.Warnings), "hard links") {
-		t.Errorf("%v, %v", done, err)
+func TestLinksFail(t *testing.T) {
+	for name, archive := range map[string]string{
+		"hard":     tarOf(t, "a", "1", "b", "=>", "c", "2"),
+		"symbolic": gz(t, tarOf(t, "a", "1", "b", "->", "c", "2")),
+		"zip":      zipOf(t, "a", "1", "b", "->", "c", "2"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := directory(t, map[string]string{"x": archive})
+			_, err := local.Collect(t.Context(), fileio.Process(engine.NewJob("test"), dir, names, fileio.Members()))
+			expectError(t, err, `x member "b"`, " link", "--max-failed-records")
+			t.Log(err)
+			expect(t, dir, with(fileio.Members("[ac]")), "x:a=1", "x:c=2")
+			got, failed := quarantining(t, described(fileio.Read(engine.NewJob("test"), dir, fileio.Members())), 1)
+			if !slices.Equal(got, []string{"x:a=1", "x:c=2"}) || len(failed) != 1 || !strings.Contains(failed[0], `"member":"b"`) {
+				t.Errorf("got %q, failed %q", got, failed)
+			}
+		})
+	}
+}
+
+// The archive is read to its end before a member is opened again.
+func TestFailedMemberBeforeALink(t *testing.T) {
+	dir := directory(t, map[string]string{"x": tarOf(t, "a", "1", "b", "->")})
+	fail := func(*engine.Task, fileio.File, io.Reader, func(string)) error { return errors.New("a bug") }
+	_, failed := quarantining(t, fileio.Process(engine.NewJob("test"), dir, fail, fileio.Members()), 2)
+	if len(failed) != 2 || !strings.Contains(failed[0], "a bug") || !strings.Contains(failed[1], "a link") {
+		t.Errorf("failed %q", failed)
 	}
 }
 
@@ -268,7 +289,7 @@ func TestCutAtEveryByte(t *testing.T) {
 // The engine gives a failing member to the function twice, and each time it must have its whole content.
 func TestFunctionFailsOnMembers(t *testing.T) {
 	large := string(make([]byte, 5<<20)) // too large to be kept
-	members := []string{"a", "good", "link", "->", "a", "bad", "b", "bad" + large, "c", "good" + large, "d", "good"}
+	members := []string{"a", "good", "dir/", "", "a", "bad", "b", "bad" + large, "c", "good" + large, "d", "good"}
 	for _, archive := range []string{zipOf(t, members...), gz(t, tarOf(t, members...))} {
 		got, failed := quarantining(t, fileio.Process(engine.NewJob("test"), directory(t, map[string]string{"x": archive}),
 			func(_ *engine.Task, f fileio.File, r io.Reader, emit func(string)) error {

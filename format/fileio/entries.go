@@ -15,7 +15,6 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
-	"fletch/internal/files/readnotes"
 )
 
 // entry is a record of the source: it names a file or a member. The quarantine shows it, and identifies the file by it.
@@ -194,19 +193,6 @@ func (s *entries) findDamage() error {
 	return fault.WithClass(fault.User, fmt.Errorf("%s: %w", s.Position(0), err))
 }
 
-// checkRest reports to package readnotes if the job ends early within a tar archive whose checksum is near, and wrong.
-func (s *entries) checkRest() {
-	a, ok := s.archive.(*tarArchive)
-	if !ok || s.damage != nil || s.task.Context().Err() != nil || s.file.in.Size-s.file.at > input.NearStoredBytes {
-		return
-	}
-	_, err := io.Copy(io.Discard, io.LimitReader(a.stream.Reader, input.NearTextBytes))
-	if err != nil && s.file.err == nil && !errors.Is(err, io.ErrUnexpectedEOF) {
-		err = fmt.Errorf("%s: %w; its members may be garbled", s.at.Path, err)
-		readnotes.ReportDoubt(s.task.Context(), engine.Damaged(s.at.Path, 0, err))
-	}
-}
-
 // FileSize implements exec.Indirect.
 func (s *entries) FileSize() (size int64, whole bool) {
 	if s.file == nil {
@@ -236,7 +222,6 @@ func (s *entries) BytesRead() int64 {
 
 // Close implements engine.Reader. It returns what visit has left for a call of Next that did not come.
 func (s *entries) Close() error {
-	s.checkRest()
 	s.closed()
 	s.builder.Release()
 	s.entryHold.Release()

@@ -75,7 +75,11 @@ func process[T any](job *engine.Job, op, pattern string, set []Option, f func(*e
 		return s, nil
 	}
 	signature := fmt.Sprintf("%t %t %q", o.decompress, o.archives, o.globs)
-	in := source.Apply(engine.Source[entry]{Op: op, Input: from, Options: signature, Err: o.err, Open: open}, set...)
+	in := engine.Source[entry]{Op: op, Input: from, Options: signature, Err: o.err, Open: open}
+	if o.archives {
+		in.Verify = verifyTar
+	}
+	in = source.Apply(in, set...)
 	if in.KeepBeforeDamage {
 		in.Err = errors.Join(in.Err, errors.New("a file or an archive is quarantined as a whole: leave out source.KeepBeforeDamage"))
 	}

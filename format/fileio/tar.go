@@ -3,9 +3,16 @@ package fileio
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
+
+	"fletch/engine"
+	"fletch/engine/plan"
+	"fletch/format/internal/input"
+	"fletch/storage/content"
 )
 
 // tarArchive reads a tar archive from front to back. Members have no checksums, so every error is one of the whole archive.
@@ -17,6 +24,7 @@ type tarArchive struct {
 	opened  bool   // the current member was opened before
 	kept    []byte // its content, if it is small
 	intact  bool   // the archive has been read to its end
+	link    error  // the current member is a link
 }
 
 // keptShare is the inverse of the part of a task's memory that a kept member may take. A member on which the job fails is opened twice, and
@@ -59,7 +67,7 @@ func (u *unended) Read(p []byte) (int, error) {
 }
 
 func (a *tarArchive) next() (name string, size int64, err error) {
-	a.opened, a.kept = false, nil
+	a.opened, a.kept, a.link = false, nil, nil
 	for {
 		h, err := a.header()
 		switch {
@@ -69,8 +77,9 @@ func (a *tarArchive) next() (name string, size int64, err error) {
 			return "", 0, err
 		case h.Typeflag == tar.TypeReg, h.Typeflag == tar.TypeCont, h.Typeflag == tar.TypeGNUSparse:
 			return h.Name, h.Size, nil
-		case h.Typeflag == tar.TypeLink && a.members.wants(h.Name):
-			a.task.Warn("fileio skips the hard links in a tar archive: to read a file under each of its names, write the archive with tar --hard-dereference")
+		case h.Typeflag == tar.TypeLink, h.Typeflag == tar.TypeSymlink:
+			a.link = linkError(fmt.Sprintf("a link to %.200q", h.Linkname), "tar --dereference --hard-dereference")
+			return h.Name, 0, nil
 		}
 	}
 }
@@ -111,6 +120,8 @@ func (a *tarArchive) end() error {
 
 func (a *tarArchive) open() (_ io.Reader, err error) {
 	switch {
+	case a.link != nil:
+		return nil, a.link
 	case a.kept != nil && a.intact:
 	case a.opened:
 		err = a.reopen()
@@ -151,4 +162,22 @@ func (a *tarArchive) Read(p []byte) (int, error) {
 		a.damage = err
 	}
 	return n, err
+}
+
+// verifyTar is the engine.Source.Verify of archives. Only a compressed tar has a checksum after its members.
+func verifyTar(t *engine.Task, in plan.FileRange) error {
+	s := &entries{task: t, file: &stored{task: t, in: in}, at: entry{Path: in.Path}, fileHold: input.NewHold(t)}
+	head := make([]byte, tarBlockBytes)
+	s.file.ReadAt(head, 0) //nolint:errcheck // the file keeps its error
+	if content.CompressionOf(head) == content.Uncompressed {
+		return s.closeFile()
+	}
+	plain, damage := s.decompressed(s.fileHold, in.Path, io.NewSectionReader(s.file, 0, in.Size))
+	if damage == nil {
+		_, damage = io.Copy(io.Discard, &reader{task: t, content: plain})
+	}
+	if err := cmp.Or(s.closeFile(), context.Cause(t.Context())); err != nil || damage == nil {
+		return err
+	}
+	return engine.Damaged(in.Path, 0, fmt.Errorf("%s: %w", in.Path, damage))
 }

@@ -108,7 +108,7 @@ func (a *zipArchive) next() (name string, size int64, err error) {
 	for len(a.unread) > 0 {
 		a.member, a.unread = a.unread[0], a.unread[1:]
 		// What zip has read from a pipe or a device is stored with that mode, and is content like any other.
-		if m := a.member; m.Mode()&fs.ModeSymlink == 0 && (m.Mode().IsRegular() || m.UncompressedSize64 > 0) {
+		if m := a.member; m.Mode().IsRegular() || m.UncompressedSize64 > 0 {
 			if name = memberName(&m.FileHeader); name != m.Name && a.members.matchesAny(m.Name) && !a.members.matchesAny(name) {
 				a.task.Warn("fileio skips zip members whose names match a glob only as they are stored, before they are converted to UTF-8 and " +
 					"backslashes to slashes: to read them, match the converted names, for example with **/ before the glob")
@@ -120,6 +120,9 @@ func (a *zipArchive) next() (name string, size int64, err error) {
 }
 
 func (a *zipArchive) open() (io.Reader, error) {
+	if a.member.Mode()&fs.ModeSymlink != 0 {
+		return nil, linkError("a symbolic link", "zip, without -y")
+	}
 	if a.member.Flags&encryptedFlag != 0 {
 		return nil, errors.New("the member is encrypted: write the archive again without a password")
 	}

@@ -52,6 +52,7 @@ type Job struct {
 	shared       sharedStates
 	checkpoints  checkpoints
 	columnChecks columnChecks
+	earlyEnds    earlyEnds
 }
 
 func (j *Job) makesCalls(s *plan.Stage) bool { return j.Program[s.Root].Calls != nil }

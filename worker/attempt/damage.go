@@ -68,9 +68,9 @@ func (a *attempt) blameDamage(stage *plan.Stage, failed error) error {
 	return damage
 }
 
-// verify returns the first error in the checksums of a split.
-func (r *run) verify(root *exec.Operator, split plan.Split) error {
-	for _, file := range split.Files {
+// verify returns the first error in the checksums of some files.
+func (r *run) verify(root *exec.Operator, files []plan.FileRange) error {
+	for _, file := range files {
 		if err := root.Verify(r.task, file); err != nil {
 			return err
 		}
@@ -81,7 +81,7 @@ func (r *run) verify(root *exec.Operator, split plan.Split) error {
 // inspect finds the damaged files of a split.
 func (r *run) inspect(root *exec.Operator, split plan.Split) error {
 	if r.task.MaxFailed == 0 {
-		return r.verify(root, split)
+		return r.verify(root, split.Files)
 	}
 	r.task.MaxFailed = math.MaxInt // bad records must not hide the damage after them
 	for i, file := range split.Files {

@@ -286,9 +286,14 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 	if err != nil {
 		return err
 	}
-	for _, src := range srcs {
-		defer func() { err = errors.Join(err, r.job.Program.Guard(r.task, r.stage.Root, src.Close)) }()
+	closeSources := func() (err error) {
+		for _, src := range slices.Backward(srcs) {
+			err = errors.Join(err, r.job.Program.Guard(r.task, r.stage.Root, src.Close))
+		}
+		srcs = nil
+		return err
 	}
+	defer func() { err = errors.Join(err, closeSources()) }()
 	ports := maps.Clone(r.ports)
 	var parts []sinkPart
 	for i, node := range stage.Outputs {
@@ -313,6 +318,15 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 	}
 	if err := cmp.Or(r.task.Share.Err(), failpoint.Check(failpoint.ExecutorWorking)); err != nil {
 		return err
+	}
+	if files := r.unverified(stage, srcs[0]); files != nil {
+		if err := closeSources(); err != nil { // the verification needs the reader's memory
+			return err
+		}
+		root := r.job.Program[stage.Root]
+		if err := r.job.Program.Guard(r.task, root.ID, func() error { return r.verify(root, files) }); err != nil {
+			return err
+		}
 	}
 	mayWritePiece := r.job.Graph != nil && r.job.Graph.Checkpoints != nil // it would outlive a failed task
 	if r.last || mayWritePiece {

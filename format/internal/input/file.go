@@ -248,23 +248,24 @@ func (f *File) Close() error {
 	return f.file.Close()
 }
 
-// A reader that stops early, as under a Limit, has returned text that no checksum has confirmed. It reads on to the
-// checksum only if that is near, because such a job must not take as long as reading the whole file.
+// A reader that stops early has returned text that no checksum has confirmed. A job then calls Verify. Without one, as
+// in fletch head, the reader goes on to the checksum only if that is near.
 const (
 	NearStoredBytes = 1 << 20
-	NearTextBytes   = 16 << 20
+	nearTextBytes   = 16 << 20
 )
 
 // checkRest reports to package readnotes if the text that was read may be garbled. That is no error, because the damage
 // may just as well be in the rest.
 func (f *File) checkRest() {
-	if f.text == nil || f.text.packed.open == nil || f.pos == 0 || f.ended {
+	midStream := f.text != nil && f.text.packed.open != nil && f.pos > 0 && !f.ended
+	if !midStream || readnotes.InTask(f.ctx) {
 		return
 	}
 	read, err := f.pos, f.damage
 	if err == nil && f.in.Size-f.text.file.n <= NearStoredBytes {
 		buf := bufpool.Unzeroed(bufferBytes)
-		for err == nil && !f.ended && f.text.verified.plain < read && f.pos < read+NearTextBytes {
+		for err == nil && !f.ended && f.text.verified.plain < read && f.pos < read+nearTextBytes {
 			_, _, err = f.fillText(buf)
 		}
 	}

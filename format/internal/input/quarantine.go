@@ -14,7 +14,8 @@ import (
 	"fletch/internal/data/bufpool"
 )
 
-// Verify is the engine.Source.Verify of text: it decompresses all of a file that is compressed.
+// Verify is the engine.Source.Verify of text: it decompresses a file that is compressed, up to its end or
+// to the first gzip member that ends after StoppedBy.
 func Verify(t *engine.Task, in plan.FileRange) (err error) {
 	if in.Plain || in.Offset > 0 {
 		return nil
@@ -24,14 +25,15 @@ func Verify(t *engine.Task, in plan.FileRange) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, f.Close()) }()
+	defer func() { err = errors.Join(err, f.file.Close()) }()
 	hold, buf := NewHold(t), bufpool.Unzeroed(headBytes)
 	defer hold.Release()
 	err = hold.Await(hold.Grow(f.Window()), in.Path+": to decompress it")
 	for eof := f.text == nil || f.text.packed.open == nil; !eof && err == nil; t.Alive() {
 		eof, err = coro.Join(c, coro.Go(c, func() (bool, error) {
 			_, eof, err := f.Fill(buf)
-			return eof, cmp.Or(context.Cause(t.Context()), err)
+			passed := in.StoppedBy > 0 && f.text.verified.stored >= in.StoppedBy
+			return eof || passed, cmp.Or(context.Cause(t.Context()), err)
 		}))
 	}
 	return err

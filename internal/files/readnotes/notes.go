@@ -42,6 +42,9 @@ func WithNotes(ctx context.Context, n *Notes) context.Context {
 	return context.WithValue(ctx, notesKey{}, n)
 }
 
+// InTask reports whether a context is that of a job's task, which has Notes.
+func InTask(ctx context.Context) bool { return ctx.Value(notesKey{}) != nil }
+
 // WantsUnread reports whether a reader should look for columns that the record type lacks.
 func WantsUnread(ctx context.Context) bool {
 	n, ok := ctx.Value(notesKey{}).(*Notes)
