@@ -59,19 +59,41 @@ func TestQuarantine(t *testing.T) {
 	}
 }
 
-func TestWarnings(t *testing.T) {
-	in := filepath.Join(t.TempDir(), "in")
-	short := strings.Replace(record("metadata", "a\n"), ": 2\r", ": 1\r", 1)
-	long := strings.Replace(record("request", "a"), ": 1", ": 2", 1)
-	os.WriteFile(in, []byte(strings.Replace(resources("a"), "05-01", "03-65", 1)+short+long), 0o644)
-	for typ, want := range map[string]string{
-		"metadata": "may be too small", "request": "include the line ends",
-		"resource": "no valid WARC-Date", "response": `one of the types ["response"]`,
+func TestTypeOfNoRecordWarns(t *testing.T) {
+	in, job := filepath.Join(t.TempDir(), "in"), engine.NewJob("test")
+	os.WriteFile(in, []byte(resources("a")), 0o644)
+	textio.Write(contentsIn(job, in, Types("response")), in+".out")
+	result, err := local.Run(t.Context(), job, local.Config{})
+	if err != nil || len(result.Warnings) != 1 || !strings.Contains(result.Warnings[0], `one of the types ["response"]`) {
+		t.Errorf("got %q, %v", result.Warnings, err)
+	}
+}
+
+func contentsIn(job *engine.Job, pattern string, options ...Option) engine.Dataset[string] {
+	return engine.Map(Read(job, pattern, options...), func(r Record) string { return r.Content })
+}
+
+func TestDoubtfulRecordsNeedLenient(t *testing.T) {
+	for why, c := range map[string]struct{ record, content string }{
+		"may be too small":      {strings.Replace(resources("b\n"), ": 2\r", ": 1\r", 1), "b"},
+		"include the line ends": {strings.Replace(resources("b"), ": 1", ": 2", 1), "b\r"},
+		"WARC-Date":             {strings.Replace(resources("b"), "05-01", "03-65", 1), "b"},
 	} {
-		job := engine.NewJob("test")
-		textio.Write(engine.Map(Read(job, in, Types(typ)), func(r Record) string { return r.Content }), in+typ)
-		if result, err := local.Run(t.Context(), job, local.Config{}); err != nil || len(result.Warnings) != 1 || !strings.Contains(result.Warnings[0], want) {
-			t.Errorf("got %q, %v; want %q", result.Warnings, err, want)
+		in := filepath.Join(t.TempDir(), "in")
+		os.WriteFile(in, []byte(resources("a")+c.record+resources("c")), 0o644)
+		_, err := local.Collect(t.Context(), contentsIn(engine.NewJob("strict"), in))
+		expectError(t, err, why)
+		expectError(t, err, "warcio.Lenient()")
+		got, err := local.Collect(t.Context(), contentsIn(engine.NewJob("lenient"), in, Lenient()))
+		if err != nil || !slices.Equal(got, []string{"a", c.content, "c"}) {
+			t.Errorf("%s: got %q, %v", why, got, err)
+		}
+
+		job := engine.NewJob("quarantine")
+		textio.Write(contentsIn(job, in), in+".out")
+		_, err = local.Run(t.Context(), job, local.Config{MaxFailedRecords: 1})
+		if text, _ := os.ReadFile(in + ".out/part-00000.txt"); err != nil || string(text) != "a\nc\n" {
+			t.Errorf("%s: got %q, %v", why, text, err)
 		}
 	}
 }

@@ -88,18 +88,23 @@ func (r *reader) reject(why error) error {
 	return fault.WithClass(fault.User, err)
 }
 
-// checkSeparator warns if the line ends after the content of the current record suggest a wrong length. That is no
-// error, because some programs write other separators.
-func (r *reader) checkSeparator(content []byte) {
-	want := separator
-	if !strings.HasSuffix(string(r.in.record.Header), "\r\n") {
+// checkStandard returns why the current record may not be what its writer meant, or nil. Some programs write other
+// separators, so the line ends after the content only suggest a wrong length.
+func (r *reader) checkStandard(content []byte) error {
+	rec, want := &r.in.record, separator
+	if !strings.HasSuffix(string(rec.Header), "\r\n") {
 		want = "\n\n"
 	}
+	var why string
 	switch gap, size := r.in.gap, int64(len(want)); {
 	case gap < size && bytes.HasSuffix(content, []byte(want[:size-gap])):
-		r.task.Warn("warcio.Read: the Content-Length of some records seems to include the line ends after them")
+		why = "the record's Content-Length seems to include the line ends after it"
 	case size < gap && gap <= 2*size && r.in.previousGap == size:
-		r.task.Warn("warcio.Read: extra line ends follow some records: their Content-Length may be too small, " +
-			"or that of a record that contains them")
+		why = "extra line ends follow the record, so its Content-Length may be too small, or that of one that contains it"
+	case rec.Date.IsZero() && rec.Header.Get("WARC-Date") != "":
+		why = fmt.Sprintf("the record's WARC-Date %.40q is not valid", rec.Header.Get("WARC-Date"))
+	default:
+		return nil
 	}
+	return errors.New(why + ": to read such records as they are, give Read the option warcio.Lenient()")
 }

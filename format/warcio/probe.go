@@ -8,7 +8,7 @@ import (
 
 // Open implements probe.Format.
 func (o *options) Open(r *probe.Request) (engine.Reader, error) {
-	return newReader(probeTask{r}, o.types, r.Files(), lines.Config{
+	return newReader(probeTask{r}, &options{types: o.types, lenient: true}, r.Files(), lines.Config{
 		Context: r.Context, Chunk: lines.ChunkBytes, MaxLine: probe.MaxLine, Memory: r, Start: probe.Lazily[lines.Block],
 	})
 }

@@ -35,8 +35,8 @@ type task interface {
 
 // reader returns the records of a split. Each batch comes from one file.
 type reader struct {
+	*options
 	task    task
-	types   []string // none: all
 	in      scanner
 	file    string // see Record.File
 	pending bool   // the scanner is between a record's headers and its content
@@ -51,14 +51,14 @@ type reader struct {
 	hold     *input.Hold
 }
 
-func newReader(t task, types []string, files []plan.FileRange, c lines.Config) (engine.Reader, error) {
+func newReader(t task, o *options, files []plan.FileRange, c lines.Config) (engine.Reader, error) {
 	codec, err := batch.CodecOf[Record]()
 	if err != nil {
 		return nil, err
 	}
 	c.Chunked, c.MaxLine = true, min(c.MaxLine, lines.MaxLineLimit)
 	return &reader{
-		task: t, types: types, in: scanner{files: files, chunks: lines.NewReader(files, c), alive: t.Alive},
+		options: o, task: t, in: scanner{files: files, chunks: lines.NewReader(files, c), alive: t.Alive},
 		builder: codec.NewBuilder(memory.DefaultAllocator), hold: input.NewHold(c.Memory),
 	}, nil
 }
@@ -145,11 +145,14 @@ func (r *reader) add() error {
 	if err := r.in.content(r.contents[start:end]); err != nil {
 		return err
 	}
-	rec := r.in.record
-	if rec.File = r.file; rec.Date.IsZero() {
-		r.task.Warn("warcio.Read: some records have no valid WARC-Date, so their Date is zero")
+	if why := r.checkStandard(r.contents[start:end]); why != nil && !r.lenient {
+		if len(r.offsets) == 0 { // the next record begins the batch again
+			r.hold.Release()
+		}
+		return r.reject(why)
 	}
-	r.checkSeparator(r.contents[start:end])
+	rec := r.in.record
+	rec.File = r.file
 	if err := r.builder.Append([]Record{rec}); err != nil {
 		r.offsets = nil // the builder is unusable
 		return err

@@ -45,7 +45,7 @@ func readContents(t testing.TB, chunk int, m *inputtest.Memory, texts []string, 
 	for i, text := range texts {
 		files = append(files, storagetest.Put(fmt.Sprint(i), []byte(text)))
 	}
-	r, _ := newReader(as, []string{"resource"}, files, lines.Config{
+	r, _ := newReader(as, &options{types: []string{"resource"}, lenient: true}, files, lines.Config{
 		Context: t.Context(), Chunk: chunk, MaxLine: 4 << 20, Memory: m, Start: probe.Lazily[lines.Block],
 	})
 	for {

@@ -11,7 +11,7 @@ import (
 type Record struct {
 	Type        string    `fletch:"type"`         // WARC-Type, in lower case
 	URL         string    `fletch:"url"`          // WARC-Target-URI, without the angle brackets that some programs add
-	Date        time.Time `fletch:"date"`         // WARC-Date; zero if it is not valid
+	Date        time.Time `fletch:"date"`         // WARC-Date; see Lenient
 	ID          string    `fletch:"id"`           // WARC-Record-ID, such as <urn:uuid:...>, as other records refer to it
 	ContentType string    `fletch:"content_type"` // of Content; that of a page is in the header of its Response
 	// Content is the record's block, byte for byte: UTF-8 text in a WET file, JSON in a WAT file, an HTTP message in a response.

@@ -28,7 +28,7 @@ var ErrNotHTTP = errors.New("the record does not hold an HTTP response")
 // Response parses the content of a record of the type "response" or "revisit". It removes the encodings chunked, gzip, deflate, br and zstd
 // from the body. If that is damaged or decompresses to more than 16 MiB, the error comes with the status and the header. A body that ends
 // early is not an error if the record has the header WARC-Truncated. A body that the crawler has decoded under its
-// original headers is returned as it is stored.
+// original headers is returned as it is stored. The first segment of a divided record is an error.
 func (r Record) Response() (Response, error) {
 	resp, ok := parseResponse(r.Content)
 	for ok && resp.Status < 200 && strings.HasPrefix(resp.Body, "HTTP/") { // such as 100 Continue
@@ -38,7 +38,11 @@ func (r Record) Response() (Response, error) {
 		return Response{}, ErrNotHTTP
 	}
 	body, encodings := resp.Body, encodingsOf(resp.Header)
-	if resp.Body = ""; len(encodings) > maxEncodings {
+	resp.Body = ""
+	if r.Header.Get("WARC-Segment-Number") != "" {
+		return resp, errors.New("the record has only a segment of the HTTP body: join its Content with that of its continuations")
+	}
+	if len(encodings) > maxEncodings {
 		return resp, fmt.Errorf("the HTTP body has %d encodings", len(encodings))
 	}
 	for _, encoding := range slices.Backward(encodings) {

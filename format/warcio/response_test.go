@@ -61,3 +61,8 @@ func FuzzResponse(f *testing.F) {
 		}
 	})
 }
+
+func TestResponseOfASegment(t *testing.T) {
+	_, err := Record{Header: "WARC-Segment-Number: 1\r\n", Content: "HTTP/1.1 200 OK\r\n\r\nhalf"}.Response()
+	expectError(t, err, "only a segment")
+}

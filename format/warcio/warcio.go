@@ -22,8 +22,9 @@ import (
 type Option = source.OptionOf[options]
 
 type options struct {
-	types []string // none: all
-	err   error
+	types   []string // none: all
+	lenient bool
+	err     error
 }
 
 // recordTypes are those of the standard.
@@ -40,6 +41,10 @@ func Types(types ...string) Option {
 	})
 }
 
+// Lenient accepts records that would otherwise fail: one with an invalid WARC-Date gets a zero Date, and Content-Length
+// counts even if the line ends after the content suggest that it is off.
+func Lenient() Option { return source.Own(func(o *options) { o.lenient = true }) }
+
 // Read returns the records of the files that the pattern names. The pattern is a path, a directory (all files below it) or a glob, in which
 // ** matches any directories. Records come in the order of the files' names. A record whose content is longer than --max-line fails.
 // So does one with a wrong Content-Length. If the job quarantines it, reading continues at the next record.
@@ -49,14 +54,18 @@ func Read(job *engine.Job, pattern string, set ...Option) engine.Dataset[Record]
 	if source.FileNameField(set...) != "" {
 		o.err = errors.Join(o.err, errors.New("a warcio.Record has the name in its field File: leave out source.FileName"))
 	}
+	signature := strings.Join(o.types, " ")
+	if o.lenient {
+		signature += " lenient"
+	}
 	return engine.From(job, source.Apply(engine.Source[Record]{
 		Op:      "warcio.Read",
 		Input:   plan.Input{Patterns: []string{pattern}, Cut: plan.CutNever, Multiline: true},
-		Options: strings.Join(o.types, " "),
+		Options: signature,
 		Verify:  input.Verify,
 		Err:     o.err,
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
-			return newReader(t, o.types, split.Files, lines.Config{
+			return newReader(t, o, split.Files, lines.Config{
 				Context: t.Context(), Chunk: lines.ChunkBytes, MaxLine: t.MaxLine(), Memory: t, Start: input.ReadAhead[lines.Block](t.Coroutine()),
 			})
 		},
