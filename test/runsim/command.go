@@ -188,7 +188,6 @@ func (j *job) describe(run string) oracle.Command {
 		Replaces:    j.setup.Has("replace"),
 		Incremental: j.onlyNew && !j.oneNight,
 		Limited:     j.isLimited(),
-		Wide:        j.wide,
 		GivesUp:     j.options.Has("adopt") || j.options.Has("recompute"),
 	}
 	if j.upstream != nil {

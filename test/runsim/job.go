@@ -41,10 +41,12 @@ type (
 		Region             string `fletch:"region"`
 	}
 	wideRow struct {
-		ID, Version, Night int64
-		Region             string `fletch:"region"`
-		Note               string
-		Channel            engine.Optional[string]
+		ID      int64  `fletch:"id"`
+		Version int64  `fletch:"version"`
+		Night   int64  `fletch:"night"`
+		Region  string `fletch:"region"`
+		Note    string `fletch:"note"`
+		Channel engine.Optional[string]
 	}
 )
 

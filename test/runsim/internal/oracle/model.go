@@ -85,8 +85,6 @@ type place struct {
 	surprise tick // when it last had one: see Surprise
 	warned   bool // about that
 
-	warnedOfColumns bool
-
 	dropped       map[Row]bool    // by the code of the present batches
 	withdrawn     map[int64]bool  // the records that an output has lost at some time
 	repaired      map[int]tick    // when repairs have removed batches, by number

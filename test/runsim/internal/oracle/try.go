@@ -19,7 +19,6 @@ type Command struct {
 	Replaces    bool
 	Incremental bool // a later run reads what this one leaves out
 	Limited     bool // the user has asked for only some of the new files
-	Wide        bool // it writes one more column to directories
 	GivesUp     bool // it has --adopt or --recompute
 
 	Job    string
@@ -205,7 +204,7 @@ func (t *Try) checkMessages(name string) *Violation {
 			return violation(Unmentioned, name, r)
 		}
 	}
-	if output.surprise != 0 && output.surprise < t.run.began && !output.warned || t.model.mixesColumnsSilently(name) {
+	if output.surprise != 0 && output.surprise < t.run.began && !output.warned {
 		return &Violation{Kind: Silent, Place: name}
 	}
 	return t.checkGaps(name)

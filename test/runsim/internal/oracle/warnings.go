@@ -43,8 +43,8 @@ var permitted = []string{
 	"because they change or delete rows",
 }
 
-// Warn records a warning of the command. Besides those above, it may warn about a surprise, missing rows or
-// other columns in an output that it names, and about a file that it may leave out.
+// Warn records a warning of the command. Besides those above, it may warn about a surprise or missing rows
+// in an output that it names, and about a file that it may leave out.
 func (t *Try) Warn(text string) *Violation {
 	t.Print(text)
 	mentions := func(phrase string) bool { return phrase != "" && strings.Contains(text, phrase) }
@@ -59,11 +59,7 @@ func (t *Try) Warn(text string) *Violation {
 		return nil
 	}
 	justified := false
-	ofColumns := mentions("appends other columns") && t.model.widened() != 0 || mentions("could not check whether")
 	for _, name := range t.Outputs {
-		if ofColumns && mentions(name) {
-			t.model.place(name).warnedOfColumns, justified = true, true
-		}
 		if p := t.model.place(name); p.surprise != 0 && mentions(name) {
 			p.warned, justified = true, true
 		}
@@ -97,23 +93,4 @@ func (t *Try) giveUp(named func(file string) bool) {
 			output.givenUp[r] = named(t.source.stored[r].File)
 		}
 	}
-}
-
-// widened returns when the first command with one more column has started, or zero.
-func (m *Model) widened() tick {
-	if i := slices.IndexFunc(m.tries, func(t *Try) bool { return t.Wide }); i >= 0 {
-		return m.tries[i].started
-	}
-	return 0
-}
-
-// mixesColumnsSilently reports whether a directory has rows with the new column and rows from before it, without a
-// warning. A compaction gives all rows the same columns.
-func (m *Model) mixesColumnsSilently(name string) bool {
-	p, widened := m.place(name), m.widened()
-	isWide := func(r Row) bool { return p.stored[r].Channel != "" }
-	isOlder := func(r Row) bool { return p.appeared[r] < widened && !isWide(r) }
-	compacts := func(t *Try) bool { return t.Wide && t.Source == name }
-	return !p.warnedOfColumns && !slices.ContainsFunc(m.tries, compacts) &&
-		slices.ContainsFunc(p.rows(), isWide) && slices.ContainsFunc(p.rows(), isOlder)
 }
