@@ -27,8 +27,8 @@ type Source[T any] struct {
 	Input plan.Input
 	// Open opens one split. The batches have the schema of Codec.
 	Open func(t *Task, split plan.Split) (Reader, error)
-	// Verify, if it is not nil, checks a file's checksums after a task has failed or a Limit has ended it early, and returns
-	// the error of Damaged if one is wrong. A format needs it if it returns records before it has read their checksum.
+	// Verify, if it is not nil, checks a file's checksums after a failure, or after a Limit has ended a task early. It
+	// returns the error of Damaged if one is wrong. A format needs it if it returns records before their checksum.
 	Verify func(t *Task, file plan.FileRange) error
 	// KeepBeforeDamage keeps the records that the reader returns before the damage of a quarantined file.
 	KeepBeforeDamage bool

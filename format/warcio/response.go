@@ -40,7 +40,7 @@ func (r Record) Response() (Response, error) {
 	body, encodings := resp.Body, encodingsOf(resp.Header)
 	resp.Body = ""
 	if r.Header.Get("WARC-Segment-Number") != "" {
-		return resp, errors.New("the record has only a segment of the HTTP body: join its Content with that of its continuations")
+		return resp, errors.New("the record has only a segment of the HTTP body: join it with its continuations")
 	}
 	if len(encodings) > maxEncodings {
 		return resp, fmt.Errorf("the HTTP body has %d encodings", len(encodings))
