@@ -1,6 +1,8 @@
 package sink_test
 
 import (
+	"context"
+	"net/url"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -16,6 +18,8 @@ import (
 	"fletch/format/parquetio"
 	"fletch/format/sink"
 	"fletch/local"
+	"fletch/storage/object"
+	"fletch/storage/object/objecttest"
 )
 
 // order is a record whose nested types vary.
@@ -197,6 +201,22 @@ func TestAppendRefusesOtherColumns(t *testing.T) {
 		rows := engine.Map(readLake[wide](l, job, "lake"), func(w wide) renamed { return renamed{w.ID, w.Cents} })
 		l.says(writeLake(l, job, rows, "lake", sink.Replace(), sink.CopyOf("lake")))
 		l.says(appendRows(l, "lake", renamed{}))
+	})
+}
+
+func TestAppendRefusesOtherColumnsInAStore(t *testing.T) {
+	store := &objecttest.Memory{}
+	scheme := "lake" + filepath.Base(filepath.Dir(t.TempDir()))[len(t.Name()):] // a scheme can be registered only once
+	object.Register(scheme, func(context.Context, string, url.Values) (object.Client, error) { return store, nil })
+	eachFormat(t, func(l lake) {
+		dir := scheme + "://bucket/" + l.format
+		l.says(appendRows(l, dir, narrow{1}))
+		l.says(appendRows(l, dir, either{2, engine.Some[int64](5)}))
+		l.says(appendRows(l, dir, renamed{}), "error", `it adds "Amount"; it lacks "Cents":`)
+		got, err := local.Collect(l.Context(), readLake[either](l, engine.NewJob("read"), dir))
+		if want := []either{{ID: 1}, {2, engine.Some[int64](5)}}; err != nil || !slices.Equal(got, want) {
+			l.Errorf("got %v, %v; want %v", got, err, want)
+		}
 	})
 }
 
