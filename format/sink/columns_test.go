@@ -1,6 +1,7 @@
 package sink_test
 
 import (
+	"cmp"
 	"context"
 	"net/url"
 	"os"
@@ -214,6 +215,7 @@ func TestAppendRefusesOtherColumnsInAStore(t *testing.T) {
 		l.says(appendRows(l, dir, either{2, engine.Some[int64](5)}))
 		l.says(appendRows(l, dir, renamed{}), "error", `it adds "Amount"; it lacks "Cents":`)
 		got, err := local.Collect(l.Context(), readLake[either](l, engine.NewJob("read"), dir))
+		slices.SortFunc(got, func(a, b either) int { return cmp.Compare(a.ID, b.ID) })
 		if want := []either{{ID: 1}, {2, engine.Some[int64](5)}}; err != nil || !slices.Equal(got, want) {
 			l.Errorf("got %v, %v; want %v", got, err, want)
 		}
