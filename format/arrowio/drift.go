@@ -65,8 +65,6 @@ func driftType(t arrow.DataType) string {
 		return drift.Float
 	case arrow.IsBaseBinary(id):
 		return drift.String
-	case id == arrow.TIMESTAMP:
-		return drift.Timestamp
 	}
 	return t.String()
 }

@@ -37,8 +37,7 @@ func openArchive(s *entries) (archive, error) {
 	return a, a.rewind()
 }
 
-// linkError is the error of a member that is a link. Its content is elsewhere: in a tar, often among the members that
-// have already been streamed.
+// linkError is the error of a member that is a link. In a tar, its target has often been streamed already.
 func linkError(is, command string) error {
 	return fmt.Errorf("the member is %s, and Fletch follows no links in archives: write the archive with %s, give "+
 		"fileio.Members globs that leave it out, or quarantine it with --max-failed-records", is, command)

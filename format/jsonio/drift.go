@@ -19,14 +19,14 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (string, er
 	records := bufio.NewScanner(text)
 	records.Buffer(nil, math.MaxInt)
 	var sample drift.Sample
-	n := 0
-	for read := int64(0); sample.Wants(n, read) && records.Scan(); n++ {
+	var read int64
+	for n := 0; sample.Wants(n, read) && records.Scan(); n++ {
 		read += int64(len(records.Bytes()))
 		if err := sample.JSON(records.Text(), w.field); err != nil {
 			return "", cmp.Or(records.Err(), err)
 		}
 	}
-	if n == 0 {
+	if read == 0 {
 		return "", cmp.Or(records.Err(), io.ErrUnexpectedEOF)
 	}
 	return sample.Changes(), records.Err()

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -52,7 +53,7 @@ type Job struct {
 	shared       sharedStates
 	checkpoints  checkpoints
 	columnChecks columnChecks
-	earlyEnds    earlyEnds
+	earlyEnds    sync.Map // its keys are earlyEnds
 }
 
 func (j *Job) makesCalls(s *plan.Stage) bool { return j.Program[s.Root].Calls != nil }

@@ -26,7 +26,7 @@ type Column struct {
 // The types that have fields.
 const (
 	Struct = "struct"
-	Map    = "map"
+	Map    = "list of " + Struct // it may be stored as such a list
 )
 
 // These stand for several types each. A reader takes a mix of their widths or units, as a table's column does.
@@ -41,12 +41,6 @@ const (
 func List(name string, element Column) Column {
 	element.Name, element.Type = name, "list of "+element.Type
 	return element
-}
-
-// sameType reports whether two columns have the same type. A map may be stored as a list of its entries.
-func sameType(a, b Column) bool {
-	const entries = "list of " + Struct
-	return strings.ReplaceAll(a.Type, Map, entries) == strings.ReplaceAll(b.Type, Map, entries)
 }
 
 func index(columns []Column, name string) int {
@@ -94,7 +88,7 @@ func (c *changes) compare(prefix string, stored, written []Column) {
 		switch i := index(stored, now.Name); {
 		case i < 0:
 			c.add(prefix+now.Name, now.Nullable)
-		case !sameType(stored[i], now):
+		case stored[i].Type != now.Type:
 			c.retype(prefix+now.Name, stored[i].Type, now.Type)
 		default:
 			c.compare(prefix+now.Name+".", stored[i].Fields, now.Fields)
