@@ -66,7 +66,7 @@ func driftColumn(n *parquet.Node) drift.Column {
 func driftType(n *parquet.Node) string {
 	switch kind := n.Logical.Kind; {
 	case kind == parquet.Timestamp:
-		return drift.Timestamp
+		return "timestamp" // in any unit
 	case kind == parquet.Decimal || kind == parquet.Date:
 		return n.Logical.String()
 	case n.Type == parquet.Int32 || n.Type == parquet.Int64:

@@ -22,10 +22,9 @@ type earlyEnd struct {
 // been passed through the stage, and is still open.
 func (r *run) unverified(stage *plan.Stage, src exec.Source) []plan.FileRange {
 	t, split := r.task, r.spec.Task.Split
-	if t.LastBatchRows == 0 || split == nil || r.job.Program[stage.Root].Verify == nil {
-		return nil
-	}
-	if t.Sampled || t.Search != nil || r.found.damage != nil { // an inspection has verified all files
+	endedInFile := t.LastBatchRows > 0 && split != nil && r.job.Program[stage.Root].Verify != nil
+	counts := !t.Sampled && t.Search == nil
+	if !endedInFile || !counts || r.found.damage != nil { // an inspection has verified all files
 		return nil
 	}
 	if t.MaxFailed == 0 { // otherwise an earlier task may quarantine its file

@@ -29,12 +29,11 @@ const (
 	Map    = "list of " + Struct // it may be stored as such a list
 )
 
-// These stand for several types each. A reader takes a mix of their widths or units, as a table's column does.
+// These stand for several types each. A reader takes a mix of their widths, as a table's column does.
 const (
-	Integer   = "integer"
-	Float     = "float"
-	String    = "string or bytes"
-	Timestamp = "timestamp"
+	Integer = "integer"
+	Float   = "float"
+	String  = "string or bytes"
 )
 
 // List returns the column of a list.
@@ -72,8 +71,7 @@ func Unread(stored, fields []Column) (paths []string) {
 	return paths
 }
 
-// Compare says how the written columns differ from the stored ones, in any order. It returns "" if they only add
-// nullable columns.
+// Compare says how the written columns differ from the stored ones, apart from their order and new nullable ones.
 func Compare(stored, written []Column) string {
 	var c changes
 	c.compare("", stored, written)
